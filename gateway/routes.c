@@ -40,6 +40,8 @@ static const struct route ROUTES[] = {
     {"POST", "/v1/segments/count", SOURCE_READ, reads_count, 0, NULL, NULL},
     {"POST", "/v1/segments/list", SOURCE_READ, reads_list, 0, NULL, NULL},
     {"POST", "/v1/segments/breakdown", SOURCE_READ, reads_breakdown, 0, NULL, NULL},
+    {"POST", "/v1/segments/report", SOURCE_READ, reads_report, 0, NULL, NULL},
+    {"POST", "/v1/segments/top", SOURCE_READ, reads_top, 0, NULL, NULL},
     {"GET", "/v1/segments", SOURCE_READ, reads_saved, 0, NULL, NULL},
     {"GET", "/v1/segments/{name}", SOURCE_READ, reads_saved, 0, NULL, NULL},
     {"PUT", "/v1/segments/{name}", SOURCE_DEFINE, reads_define, 0, NULL, NULL},

@@ -1,4 +1,4 @@
-foreach(part hashing merge prepare permit count admin watch cross core shell)
+foreach(part hashing merge prepare permit report count admin watch cross core shell)
     add_subdirectory(${part})
 endforeach()
 

@@ -19,4 +19,13 @@ struct page {
 enum error_code page_collect(struct session *s, const struct node *root, one_id cursor,
                              size_t limit, struct page *out, struct error *err);
 
+/* --- rows.c --- */
+/* Chooses the members of a page, in any order. */
+typedef enum error_code (*rows_page_cb)(void *ctx, struct session *s, const struct node *root,
+                                        struct page *out, struct error *err);
+/* As index_list_rows, for those members. */
+enum error_code rows_of_page(struct index *ix, const struct index_query *q, rows_page_cb choose,
+                             void *ctx, const struct index_field *fields, size_t n_fields,
+                             struct arena *arena, struct index_rows *out, struct error *err);
+
 #endif

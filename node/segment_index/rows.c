@@ -398,9 +398,9 @@ static enum error_code fill_rows(struct rows *r, const struct index_field *field
     return code;
 }
 
-enum error_code index_list_rows(struct index *ix, const struct index_query *q, one_id cursor,
-                                size_t limit, const struct index_field *fields, size_t n_fields,
-                                struct arena *arena, struct index_rows *out, struct error *err)
+enum error_code rows_of_page(struct index *ix, const struct index_query *q, rows_page_cb choose,
+                             void *ctx, const struct index_field *fields, size_t n_fields,
+                             struct arena *arena, struct index_rows *out, struct error *err)
 {
     struct rows r = {.query = q, .arena = arena, .out = out, .n_fields = n_fields, .err = err};
     struct node *root = NULL;
@@ -408,7 +408,7 @@ enum error_code index_list_rows(struct index *ix, const struct index_query *q, o
     enum error_code code = session_open(&r.s, ix, q, &root, err);
     if (code != ERR_OK)
         return code;
-    code = page_collect(&r.s, root, cursor, limit, &r.page, err);
+    code = choose(ctx, &r.s, root, &r.page, err);
     if (code == ERR_OK)
         code = fill_rows(&r, fields);
     free(r.hits);
@@ -416,4 +416,24 @@ enum error_code index_list_rows(struct index *ix, const struct index_query *q, o
     if (code != ERR_OK)
         *out = (struct index_rows){0};
     return code;
+}
+
+struct position {
+    one_id cursor;
+    size_t limit;
+};
+
+static enum error_code choose_next(void *position, struct session *s, const struct node *root,
+                                   struct page *out, struct error *err)
+{
+    const struct position *p = position;
+    return page_collect(s, root, p->cursor, p->limit, out, err);
+}
+
+enum error_code index_list_rows(struct index *ix, const struct index_query *q, one_id cursor,
+                                size_t limit, const struct index_field *fields, size_t n_fields,
+                                struct arena *arena, struct index_rows *out, struct error *err)
+{
+    return rows_of_page(ix, q, choose_next, &(struct position){cursor, limit}, fields, n_fields,
+                        arena, out, err);
 }

@@ -144,11 +144,13 @@ static struct caller *caller_of(struct gate *g, struct caller *key, const struct
 }
 
 /* Each person of a page costs a request. A page of more than a second's worth would keep an honest
- * client waiting beyond the deadline of its next request. */
+ * client waiting beyond the deadline of its next request. A table has no next page, and stays
+ * whole. */
 static void limit_page(struct request *q, uint32_t rate)
 {
     uint32_t limit = q->limit == 0 && q->type == REQUEST_WATCH ? WATCH_BATCH_LIMIT : q->limit;
-    if (rate > 0 && limit > rate && q->type != REQUEST_HISTORY)
+    bool is_table = q->type == REQUEST_REPORT || q->type == REQUEST_TOP;
+    if (rate > 0 && limit > rate && !is_table && q->type != REQUEST_HISTORY)
         q->limit = rate;
 }
 
@@ -156,14 +158,15 @@ enum error_code gate_check(struct gate *g, const struct router_client *who, stru
                            struct caller **caller, char **subject, struct error *err)
 {
     struct caller *key = callers_find(&g->callers, who), *c = caller_of(g, key, q);
-    bool is_audited = request_is_audited(q->type);
+    enum request_type like = q->type == REQUEST_TOP && q->n_fields > 0 ? REQUEST_EXPORT : q->type;
+    bool is_audited = request_is_audited(like);
     *subject = c && is_audited ? subject_of(q) : NULL;
     if (!c || (is_audited && !*subject))
         return error_set(err, ERR_NOMEM, "request");
-    unsigned missing = (q->force ? ROLE_ADMIN : request_role(q->type)) & ~who->roles;
+    unsigned missing = (q->force ? ROLE_ADMIN : request_role(like)) & ~who->roles;
     enum error_code rc =
         missing ? error_set(err, ERR_DENIED, "%s needs a key with the role %s",
-                            q->force ? "force" : request_name(q->type), role_name(missing))
+                            q->force ? "force" : request_name(like), role_name(missing))
                 : check_gateway(g, who, key, c, q, err);
     if (rc == ERR_OK)
         rc = check_grant(g, c, q, err);
@@ -215,7 +218,7 @@ static void apply_grant(struct gate *g, const struct caller *c, enum request_typ
 static void write_line(struct gate *g, const struct caller *c, enum request_type type,
                        const char *subject, struct response *resp)
 {
-    if (type != REQUEST_EXPORT || resp->code != ERR_OK)
+    if ((type != REQUEST_EXPORT && type != REQUEST_TOP) || resp->code != ERR_OK)
         (void)audit_note(g->turn, &c->who, type, subject, resp->code, resp->profile);
     else if (!audit_page(g->turn, &c->who, resp))
         withhold(resp, ERR_IO, "the page was not exported: the router cannot write its audit log");

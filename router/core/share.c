@@ -32,7 +32,7 @@ static size_t answer_bytes(const struct request *q)
     size_t rows = q->limit < ROWS_MAX ? q->limit : ROWS_MAX;
     if (q->type == REQUEST_LIST)
         return rows * MEMBER_BYTES;
-    if (q->type == REQUEST_EXPORT || q->type == REQUEST_REFUSED)
+    if (q->type == REQUEST_EXPORT || q->type == REQUEST_REFUSED || q->type == REQUEST_TOP)
         return rows * ROW_BYTES;
     return q->type == REQUEST_COUNT && !q->explain ? 0 : REPORT_BYTES;
 }

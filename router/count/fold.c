@@ -1,5 +1,5 @@
 /* Combines the shards' replies into one answer. */
-#include "gather_internal.h"
+#include "tables.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,6 +51,7 @@ void fold_reset(struct gather *g)
     g->crossings = (struct crossings){0};
     g->held = 0;
     a->age_ms = 0;
+    a->partial = false;
     a->n_groups = a->n_members = a->n_explain = a->n_combos = a->n_rows = 0;
     for (size_t i = 0; a->combos && i < (size_t)1 << g->command.n_exprs; i++)
         a->combos[i] = 0;
@@ -241,18 +242,21 @@ static void add_stats(struct gather *g, shard_id shard, const struct reply *r)
 
 enum error_code fold_reply(struct gather *g, shard_id shard, const struct reply *r)
 {
-    if (g->query) {
+    if (g->query && !g->table.is_later_round) {
         g->answer.population += r->population;
         crossings_add(&g->crossings, &r->crossings);
-        if (r->age_ms > g->answer.age_ms)
-            g->answer.age_ms = r->age_ms;
     }
+    if (g->query && r->age_ms > g->answer.age_ms)
+        g->answer.age_ms = r->age_ms;
     switch ((int)g->type) {
     case REQUEST_COUNT:
         add_count(g, shard, r);
         return ERR_OK;
     case REQUEST_BREAKDOWN:
         return add_groups(g, r);
+    case REQUEST_REPORT:
+    case REQUEST_TOP:
+        return tables_take(g, r);
     case REQUEST_REFRESH:
         return add_refreshed(g, r);
     case REQUEST_OVERLAP:

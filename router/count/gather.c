@@ -1,4 +1,4 @@
-#include "gather_internal.h"
+#include "tables.h"
 
 #include <cluster/generation.h>
 
@@ -209,6 +209,34 @@ static void finish_counts(struct gather *g, msec_t now, struct gather_effects *f
         finish(g, fx);
     else
         settle(g, now, fx);
+}
+
+/* --- reports and top lists --- */
+
+/* A shard that has missed the first round takes no part in the later ones. */
+static void end_round(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    bool is_last;
+    if (tables_end_round(g, &is_last) != ERR_OK) {
+        fail(g, g->err.code, fx);
+        return;
+    }
+    if (is_last) {
+        if (g->answer.partial)
+            finish(g, fx);
+        else
+            finish_counts(g, now, fx);
+        return;
+    }
+    g->n_answered = 0;
+    for (shard_id i = 0; i < g->n_shards; i++) {
+        if (g->parts[i].state == PART_ANSWERED) {
+            ask(g, i, PART_ASKED, now, fx);
+        } else {
+            g->parts[i].state = PART_IDLE;
+            g->n_answered++;
+        }
+    }
 }
 
 /* --- listings --- */
@@ -429,6 +457,7 @@ void gather_free(struct gather *g)
         return;
     catalogue_drop(g->catalogue);
     grant_drop(g->grant);
+    tables_close(g);
     buf_free(&g->sync_content);
     arena_close(&g->arena);
     free(g->answer.groups);
@@ -480,6 +509,8 @@ static void take_answer(struct gather *g, shard_id shard, const struct reply *r,
         fail(g, rc, fx);
     else if (gather_is_paged(g))
         next_page(g, shard, r, now, fx);
+    else if (g->n_answered == g->n_shards && gather_is_of_table(g))
+        end_round(g, now, fx);
     else if (g->n_answered == g->n_shards || gather_is_of_one_shard(g))
         finish_counts(g, now, fx);
 }
@@ -616,7 +647,15 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
         fail_with(g, ERR_TIMEOUT, "not every shard answered, and a listing needs all", fx);
         return;
     }
+    if (g->table.is_later_round) {
+        fail_with(g, ERR_TIMEOUT, "the percentiles were not found within the deadline", fx);
+        return;
+    }
     g->answer.partial = true;
+    if (gather_is_of_table(g)) {
+        end_round(g, now, fx);
+        return;
+    }
     if (gather_is_paged(g)) /* the next page starts with the shard that is missing */
         g->answer.cursor = plan_cursor(g, g->at, g->command.cursor);
     finish(g, fx);
@@ -625,6 +664,9 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
 static msec_t end_ms(const struct gather *g)
 {
     msec_t end = g->deadline_ms - GATHER_MARGIN_MS;
+    bool is_first_round = g->phase == PHASE_ASKING && !g->table.is_later_round;
+    if (is_first_round && g->n_answered > 0 && tables_have_rounds(g)) /* leaves time for those */
+        return g->began_ms + (end - g->began_ms) / 2;
     if (g->phase == PHASE_CARRYING && g->carry_until_ms < end)
         return g->carry_until_ms;
     return g->phase == PHASE_SETTLING && g->settle_until_ms < end ? g->settle_until_ms : end;

@@ -4,6 +4,8 @@
 
 #include <count/gather.h>
 #include <permit/permit.h>
+#include <report/join.h>
+#include <report/top.h>
 
 enum { LIST_DEFAULT = 100, LIST_MAX = 10000, CURSOR_MAX = 80, GROUPS_MAX = 200000 };
 
@@ -21,6 +23,14 @@ struct part {
     uint32_t call; /* of the newest request; replies to older ones are ignored */
     unsigned sends;
     msec_t resend_ms;
+};
+
+/* Of a REPORT or a TOP (tables.h). */
+struct gather_table {
+    struct report_query query;
+    bool has_query, is_later_round;
+    struct report_join *join;
+    struct top_list top;
 };
 
 struct gather {
@@ -60,6 +70,7 @@ struct gather {
     uint64_t digest;           /* of the expression's meaning */
     struct catalogue *catalogue;
     const uint64_t *versions;
+    struct gather_table table;
     struct response answer;
     size_t groups_cap, findings_cap;
     char cursor[CURSOR_MAX];

@@ -213,7 +213,7 @@ class DescriptionTest(unittest.TestCase):
         lines = b'{"message_id":"a","ids":{"member":"m4"},"x":1}\n{broken\n{"message_id":"b","ids":{"member":"m4"},"spend":{"points":9}}'
         shared = {"Call": call, "Batch": {"batch": [call]}, "Form": form.encode()}
         own = {"sendEvents": lines, "findProfile": {"key": "member:m1"}, "getProfileFields": {}, "resumeWatch": b"start",
-               "breakDown": {"expr": "true", "by": ["city"]}}
+               "breakDown": {"expr": "true", "by": ["city"]}, "listBest": {"expr": "true", "sort": "points"}}
         kind = operation.get("requestBody", {}).get("$ref", "").split("/")[-1]
         body = own.get(operation["operationId"], shared.get(kind, {"expr": "tag(vip)"})) if "requestBody" in operation else None
         if method == "GET":

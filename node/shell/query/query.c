@@ -132,7 +132,7 @@ static enum error_code find_measure(struct query_run *r, struct bytes text, stru
     return rc;
 }
 
-static enum error_code find_field(struct query_run *r, struct bytes name, struct index_field *out)
+enum error_code query_find_field(struct query_run *r, struct bytes name, struct index_field *out)
 {
     static const struct {
         const char *name;
@@ -192,7 +192,7 @@ static void put_measure(struct buf *out, enum measure_type type, const struct in
         rows_put_integer(out, c->number);
 }
 
-static void put_cell(struct buf *out, const struct index_field *f, const struct index_cell *c)
+void query_put_cell(struct buf *out, const struct index_field *f, const struct index_cell *c)
 {
     bool is_list = f->kind == INDEX_FIELD_TAGS || f->kind == INDEX_FIELD_CHANNELS;
     if (is_list)
@@ -216,7 +216,7 @@ static enum error_code pack_rows(struct query_run *r, const struct index_field *
     for (; done < rows->n && packed.len < ROWS_BYTES_MAX; done++) {
         rows_put_member(&packed, rows->members[done]);
         for (size_t k = 0; k < n; k++)
-            put_cell(&packed, &fields[k], &rows->cells[done * n + k]);
+            query_put_cell(&packed, &fields[k], &rows->cells[done * n + k]);
     }
     out->rows = arena_copy(r->arena, buf_bytes(&packed));
     out->n_rows = (uint32_t)done;
@@ -233,7 +233,7 @@ static enum error_code run_rows(struct query_run *r, struct reply *out)
     struct index_rows rows;
     enum error_code rc = check_limit(r);
     for (size_t i = 0; i < c->n_fields && rc == ERR_OK; i++)
-        rc = find_field(r, c->fields[i], &fields[i]);
+        rc = query_find_field(r, c->fields[i], &fields[i]);
     if (rc == ERR_OK)
         rc = index_list_rows(r->state->index, &r->query, c->cursor, c->limit, fields, c->n_fields,
                              r->arena, &rows, &r->err);

@@ -21,4 +21,8 @@ struct query_run {
 /* The answer to r->command lives in r->arena; the error is in r->err. */
 enum error_code query_run(struct query_run *r, struct reply *out);
 
+/* A field of an export, and its value in a row (proto/rows.h). */
+enum error_code query_find_field(struct query_run *r, struct bytes name, struct index_field *out);
+void query_put_cell(struct buf *out, const struct index_field *f, const struct index_cell *c);
+
 #endif

@@ -1,12 +1,99 @@
 #include "reports.h"
 
+#include <oneid/v1/report.pb-c.h>
+#include <proto/generated.h>
+#include <proto/rows.h>
+#include <segment_index/report.h>
+#include <segment_wire/report.h>
+
 enum error_code reports_run_round(struct query_run *r, struct reply *out)
 {
-    (void)out;
-    return error_set(&r->err, ERR_CONFLICT, "this node computes no reports");
+    struct report report;
+    struct report_round round;
+    struct report_share share;
+    enum error_code rc =
+        report_round_unpack(r->command->content, &r->scope, r->arena, &report, &round, &r->err);
+    if (rc == ERR_OK)
+        rc = index_report(r->state->index, &r->query, &report, &round, r->arena, &share,
+                          &out->population, &r->err);
+    return rc == ERR_OK ? report_share_pack(&report, &share, r->arena, &out->content, &r->err) : rc;
+}
+
+/* --- top lists --- */
+
+static enum error_code read_top(struct query_run *r, struct index_field *fields,
+                                struct index_top_query *out)
+{
+    const struct command *c = r->command;
+    const Oneid__V1__ReportQuery *m =
+        generated_unpack(&oneid__v1__report_query__descriptor, c->content, r->arena, &r->err);
+    struct measure *measure = NULL;
+    if (!m)
+        return r->err.code;
+    enum error_code rc =
+        measure_parse(bytes_of_binary(m->sort), &r->scope, r->arena, &measure, &r->err);
+    if (rc == ERR_OK && (measure->type == AS_TEXT || c->limit == 0 || c->limit > TOP_LIMIT_MAX))
+        rc = error_set(&r->err, ERR_INVALID, "not a top list");
+    for (size_t i = 0; i < c->n_fields && rc == ERR_OK; i++)
+        rc = query_find_field(r, c->fields[i], &fields[i]);
+    *out = (struct index_top_query){measure, m->ascending, c->limit, fields, c->n_fields};
+    return rc;
+}
+
+static void put_row(struct buf *out, const struct index_top_query *q, const struct index_top *top,
+                    size_t row)
+{
+    bool has_value = row < top->n_values;
+    rows_put_member(out, top->rows.members[row]);
+    for (size_t k = 0; k < q->n_fields; k++)
+        query_put_cell(out, &q->fields[k], &top->rows.cells[row * q->n_fields + k]);
+    if (q->n_fields == 0)
+        query_put_cell(
+            out, &(struct index_field){.kind = INDEX_FIELD_MEASURE, .measure = q->measure},
+            &(struct index_cell){.present = has_value, .number = has_value ? top->values[row] : 0});
+}
+
+/* False: too large. */
+static bool pack_top(struct query_run *r, const struct index_top_query *q,
+                     const struct index_top *top, struct buf *packed, struct reply *out)
+{
+    Oneid__V1__TopShare share = {GENERATED(top_share), .n_sizes = top->rows.n,
+                                 .sizes = arena_alloc(r->arena, top->rows.n * sizeof(uint32_t)),
+                                 .n_values = top->n_values, .values = top->values};
+    out->counts = arena_zalloc(r->arena, sizeof *out->counts);
+    if (!share.sizes || !out->counts)
+        return false;
+    for (size_t row = 0; row < top->rows.n; row++) {
+        size_t before = packed->len;
+        put_row(packed, q, top, row);
+        share.sizes[row] = (uint32_t)(packed->len - before);
+        if (packed->len > REPORT_BYTES_MAX)
+            return false;
+    }
+    size_t rows_len = packed->len;
+    generated_pack(&share.base, packed);
+    struct reader both = reader_of(arena_copy(r->arena, buf_bytes(packed)));
+    out->rows = reader_take(&both, rows_len);
+    out->content = reader_take(&both, packed->len - rows_len);
+    out->n_rows = (uint32_t)top->rows.n;
+    out->counts->members = top->count.members;
+    out->n_counts = 1;
+    out->population = top->count.population;
+    return both.ok;
 }
 
 enum error_code reports_run_top(struct query_run *r, struct reply *out)
 {
-    return reports_run_round(r, out);
+    struct index_field fields[COMMAND_FIELDS_MAX];
+    struct index_top_query query;
+    struct index_top top;
+    struct buf packed = {0};
+    enum error_code rc = read_top(r, fields, &query);
+    if (rc == ERR_OK)
+        rc = index_top(r->state->index, &r->query, &query, r->arena, &top, &r->err);
+    if (rc == ERR_OK && !pack_top(r, &query, &top, &packed, out))
+        rc = error_set(&r->err, ERR_TOO_LARGE, "the list has more than %d MiB; lower the limit",
+                       REPORT_BYTES_MAX >> 20);
+    buf_free(&packed);
+    return rc;
 }

@@ -37,3 +37,5 @@ set(io_symbols
     " U (f?open(64)?|read|write|socket|poll|time|gettimeofday|nanosleep|rand|random|getrandom|getenv|emit_init)\n")
 set_tests_properties(router_has_no_io PROPERTIES FAIL_REGULAR_EXPRESSION "${io_symbols}")
 oneid_test(NAME test_router_restored SOURCES test_router_restored.c USES oneid_router_core)
+oneid_test(NAME test_reports SOURCES test_reports.c report_rig.c ../node/index_rig.c USES oneid_count oneid_node_shell)
+target_include_directories(test_reports PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)

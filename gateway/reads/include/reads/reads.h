@@ -30,6 +30,10 @@ void reads_computed(struct exchange *x);
 void reads_computed_define(struct exchange *x);
 void reads_computed_drop(struct exchange *x);
 
+/* --- reports.c --- */
+void reads_report(struct exchange *x);
+void reads_top(struct exchange *x);
+
 /* --- export.c --- */
 void reads_export(struct exchange *x);
 extern const struct module EXPORT_MODULE;

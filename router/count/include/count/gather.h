@@ -6,6 +6,9 @@
  * as a page needs. A shard that has not answered by the deadline makes the answer partial. If no
  * shard has answered, the answer is an error.
  *
+ * REPORT and TOP also ask all shards at once. A report with percentiles goes on in further rounds
+ * (report/join.h), so its first round waits for only half of the time.
+ *
  * Shards are read at different moments, so a concurrent merge may count a person twice or not at
  * all. The shards' merge counters (cluster/crossings.h) reveal that. Then the counters are read
  * again, and `in_flight` of the answer bounds the error in both directions.

@@ -1,0 +1,100 @@
+/* Reports and top lists, as JSON or CSV. */
+#include "ask.h"
+
+#include <formats/segments.h>
+#include <formats/table.h>
+#include <reads/reads.h>
+
+#include <inttypes.h>
+
+#define COMMON "sort, ascending, limit, format, raw, excel, bom, encoding"
+
+static void write_json(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    (void)a;
+    table_emit(e, oneid_result_table(r), r);
+}
+
+/* CSV has no place to say that it is partial. */
+static void answer_csv(struct ask *a, const struct oneid_result *r)
+{
+    const struct export_plan *plan = a->ctx;
+    struct buf text = {0};
+    char number[24];
+    if (oneid_result_is_partial(r)) {
+        exchange_fail_call(a->x, ONEID_ERR_UNAVAILABLE,
+                           "not every shard answered within the deadline");
+        return;
+    }
+    (void)snprintf(number, sizeof number, "%" PRIu64, result_totals(r).in_flight_merges);
+    exchange_add_header(a->x, "Oneid-In-Flight-Merges", number);
+    table_write_csv(&text, plan, oneid_result_table(r));
+    exchange_write(a->x, buf_bytes(&text));
+    buf_free(&text);
+    exchange_send(a->x, 200,
+                  plan->is_gbk ? "text/csv; charset=gb18030" : "text/csv; charset=utf-8");
+}
+
+/* NULL: ENDS the exchange. */
+static struct ask *begin_table(struct exchange *x, const char *allowed)
+{
+    struct ask *a = ask_begin(x, allowed);
+    if (!a || !ask_require(a, "expr", a->query.expr))
+        return NULL;
+    const struct query *q = &a->query;
+    struct error err;
+    struct export_plan *plan = exchange_alloc(x, sizeof *plan);
+    struct export_form form = {q->format, q->encoding, q->raw, q->excel, q->bom};
+    enum table_format format = TABLE_JSON;
+    if (table_set_form(plan, &form, &format, &err) != ERR_OK) {
+        exchange_fail(x, 400, "invalid", "%s", err.msg);
+        return NULL;
+    }
+    a->ctx = plan;
+    a->delay = format == TABLE_CSV ? answer_csv : NULL;
+    return a;
+}
+
+static const char *joined(struct exchange *x, const struct names *list)
+{
+    size_t size = 1;
+    for (size_t i = 0; i < list->n; i++)
+        size += strlen(", ") + strlen(list->names[i]);
+    char *text = exchange_alloc(x, size);
+    for (size_t i = 0, at = 0; i < list->n; i++)
+        at += (size_t)snprintf(text + at, size - at, "%s%s", i ? ", " : "", list->names[i]);
+    return text;
+}
+
+void reads_report(struct exchange *x)
+{
+    struct ask *a = begin_table(x, "expr, by, measure, " COMMON);
+    if (!a)
+        return;
+    const struct query *q = &a->query;
+    struct oneid_report_query query = {.size = sizeof query,
+                                       .limit = q->limit,
+                                       .ascending = q->ascending,
+                                       .by = joined(x, &q->by),
+                                       .measures = joined(x, &q->measure),
+                                       .sort = q->sort};
+    ask_call(a, oneid_report(exchange_client(x), q->expr, &query, 0), write_json);
+}
+
+void reads_top(struct exchange *x)
+{
+    struct ask *a = begin_table(x, "expr, fields, " COMMON);
+    if (!a || !ask_require(a, "sort", a->query.sort))
+        return;
+    const struct query *q = &a->query;
+    struct oneid_top_query query = {.size = sizeof query,
+                                    .limit = q->limit,
+                                    .ascending = q->ascending,
+                                    .sort = q->sort,
+                                    .fields = q->fields.names,
+                                    .n_fields = q->fields.n};
+    if (query.n_fields > 0 && !(exchange_source(x)->rights & SOURCE_EXPORT))
+        exchange_fail(x, 403, "forbidden", "fields: the source needs the right export");
+    else
+        ask_call(a, oneid_top(exchange_client(x), q->expr, &query, 0), write_json);
+}

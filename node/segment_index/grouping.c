@@ -1,0 +1,204 @@
+#include "grouping.h"
+
+enum { NEAR_SPAN = 1 << 14, GRID_MAX = 1 << 16, FIRST_ROOM = 256, SLOTS_EACH = 4, FEW_BOUNDS = 8 };
+
+struct values *values_in_arena(struct arena *arena)
+{
+    enum { ALIGN = _Alignof(struct values) };
+    uint8_t *p = arena_alloc(arena, sizeof(struct values) + ALIGN);
+    return p ? (void *)(p + (0 - (uintptr_t)p) % ALIGN) : NULL;
+}
+
+static void *allocate(struct grouping *g, size_t n, size_t size)
+{
+    void *p = arena_zalloc(g->arena, n * size);
+    g->is_out_of_memory |= !p;
+    return p;
+}
+
+/* --- hash tables --- */
+
+static inline uint32_t *slot_of(const struct numbering *t, int64_t value)
+{
+    const uint64_t golden = UINT64_C(0x9E3779B97F4A7C15);
+    uint64_t mixed = (uint64_t)value * golden;
+    size_t at = (mixed ^ mixed >> 32) * golden >> t->shift;
+    while (t->slots[at] && t->values[t->slots[at]] != value)
+        at = (at + 1) & ((size_t)t->room * SLOTS_EACH - 1);
+    return &t->slots[at];
+}
+
+static bool grow(struct grouping *g, struct numbering *t)
+{
+    struct numbering next = {.n = t->n, .room = t->room ? 4 * t->room : FIRST_ROOM};
+    next.shift = 64 - (unsigned)__builtin_ctz(next.room * SLOTS_EACH);
+    next.values = allocate(g, next.room + 1, sizeof *next.values);
+    next.slots = allocate(g, (size_t)next.room * SLOTS_EACH, sizeof *next.slots);
+    if (g->is_out_of_memory)
+        return false;
+    for (uint32_t number = 1; number <= t->n; number++) {
+        next.values[number] = t->values[number];
+        *slot_of(&next, t->values[number]) = number;
+    }
+    *t = next;
+    return true;
+}
+
+/* 0: a flag is set. */
+static uint32_t add_value(struct grouping *g, struct numbering *t, int64_t value)
+{
+    g->has_too_many |= t->n == report_groups_max(g->report);
+    if (g->has_too_many || g->is_out_of_memory || (t->n == t->room && !grow(g, t)))
+        return 0;
+    uint32_t *slot = slot_of(t, value);
+    t->values[++t->n] = value;
+    return *slot = t->n;
+}
+
+static inline uint32_t number_of(struct grouping *g, struct numbering *t, int64_t value)
+{
+    uint32_t number = t->n ? *slot_of(t, value) : 0;
+    return number ? number : add_value(g, t, value);
+}
+
+/* --- one key --- */
+
+static void number_ranges(const struct report_key *key, const struct values *v, uint32_t *out)
+{
+    const int64_t *bounds = key->bounds;
+    const size_t n = key->n_bounds;
+    EACH_POSITION(v->present, low, {
+        const int64_t value = v->at[low];
+        size_t from = 0;
+        size_t left = n;
+        for (; left > FEW_BOUNDS; left -= left / 2)
+            from += bounds[from + left / 2] <= value ? left / 2 : 0;
+        size_t below = from;
+        for (size_t i = from; i < from + left; i++)
+            below += bounds[i] <= value;
+        out[low] = (uint32_t)below + 1;
+    })
+}
+
+/* Codes of texts, days and small numbers lie close together, so the first value places the array.
+ */
+static void place_near(struct grouping_key *k, const struct values *v)
+{
+    for (size_t w = 0; w < CHUNK_WORDS; w++) {
+        if (!v->present[w])
+            continue;
+        uint64_t first = (uint64_t)v->at[w * 64 + (unsigned)__builtin_ctzll(v->present[w])];
+        k->base = (int64_t)(first - NEAR_SPAN / 2);
+        return;
+    }
+}
+
+static void number_values(struct grouping *g, struct grouping_key *k, const struct values *v,
+                          uint32_t *out)
+{
+    if (k->values.n == 0)
+        place_near(k, v);
+    uint32_t *near = k->near;
+    const uint64_t base = (uint64_t)k->base;
+    EACH_POSITION(v->present, low, {
+        const uint64_t offset = (uint64_t)v->at[low] - base;
+        uint32_t number = offset < NEAR_SPAN ? near[offset] : 0;
+        if (__builtin_expect(number == 0, 0)) {
+            number = number_of(g, &k->values, v->at[low]);
+            if (offset < NEAR_SPAN)
+                near[offset] = number;
+        }
+        out[low] = number;
+    })
+}
+
+static void number_key(struct grouping *g, size_t key, const struct values *v, uint32_t *out)
+{
+    struct grouping_key *k = &g->keys[key];
+    memset(out, 0, CHUNK_SIZE * sizeof *out);
+    if (g->report->keys[key].n_bounds)
+        number_ranges(&g->report->keys[key], v, out);
+    else if (k->near || (k->near = allocate(g, NEAR_SPAN, sizeof *k->near)))
+        number_values(g, k, v, out);
+}
+
+uint32_t grouping_key_end(const struct grouping *g, size_t key)
+{
+    size_t n_bounds = g->report->keys[key].n_bounds;
+    return n_bounds ? (uint32_t)n_bounds + 2 : g->keys[key].values.n + 1;
+}
+
+int64_t grouping_value(const struct grouping *g, size_t key, uint32_t number)
+{
+    return g->report->keys[key].n_bounds ? number - 1 : g->keys[key].values.values[number];
+}
+
+/* --- further keys --- */
+
+static inline int64_t pair_of(uint32_t group, uint32_t number)
+{
+    return (int64_t)group << 32 | number;
+}
+
+/* False: there are too many possible pairs. */
+static bool fit_grid(struct grouping *g, struct grouping_key *k, uint32_t rows, uint32_t columns)
+{
+    if ((uint64_t)rows * columns > GRID_MAX)
+        return false;
+    if (!k->grid && !(k->grid = allocate(g, GRID_MAX, sizeof *k->grid)))
+        return false;
+    if (columns != k->columns)
+        memset(k->grid, 0, (size_t)k->rows * k->columns * sizeof *k->grid);
+    k->rows = rows;
+    k->columns = columns;
+    return true;
+}
+
+static void number_pairs(struct grouping *g, size_t key, const uint64_t *among)
+{
+    struct grouping_key *k = &g->keys[key];
+    uint32_t *groups = g->groups;
+    const uint32_t *numbers = g->numbers, columns = grouping_key_end(g, key);
+    if (fit_grid(g, k, g->end, columns)) {
+        uint32_t *grid = k->grid;
+        EACH_POSITION(among, low, {
+            uint32_t *known = &grid[groups[low] * columns + numbers[low]];
+            if (__builtin_expect(*known == 0, 0))
+                *known = number_of(g, &k->pairs, pair_of(groups[low], numbers[low]));
+            groups[low] = *known;
+        })
+    } else {
+        EACH_POSITION(among, low, {
+            groups[low] = number_of(g, &k->pairs, pair_of(groups[low], numbers[low]));
+        })
+    }
+    g->end = k->pairs.n + 1;
+}
+
+bool grouping_chunk(struct grouping *g, const uint64_t *among, struct values *const *keys)
+{
+    size_t n_keys = g->report->n_keys;
+    if (!g->groups) {
+        g->groups = allocate(g, CHUNK_SIZE, sizeof *g->groups);
+        g->numbers = n_keys > 1 ? allocate(g, CHUNK_SIZE, sizeof *g->numbers) : NULL;
+    }
+    if (g->is_out_of_memory)
+        return false;
+    number_key(g, 0, keys[0], g->groups);
+    g->end = grouping_key_end(g, 0);
+    for (size_t key = 1; key < n_keys; key++) {
+        number_key(g, key, keys[key], g->numbers);
+        number_pairs(g, key, among);
+    }
+    return !g->has_too_many && !g->is_out_of_memory;
+}
+
+void grouping_split(const struct grouping *g, uint32_t group, uint32_t out[REPORT_KEYS_MAX])
+{
+    for (size_t key = g->report->n_keys - 1; key > 0; key--) {
+        int64_t pair = g->keys[key].pairs.values[group];
+        out[key] = (uint32_t)pair;
+        group = (uint32_t)(pair >> 32);
+    }
+    out[0] = group;
+}

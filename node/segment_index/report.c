@@ -1,0 +1,307 @@
+/* One round of a report: a pass over the query's members, chunk by chunk. */
+#include "formula.h"
+#include "report_folds.h"
+#include "session.h"
+
+#include <segment_index/report.h>
+
+enum { MEASURES_MAX = REPORT_KEYS_MAX + REPORT_TOTALS_MAX };
+
+/* One total's part in the round. */
+struct tracked {
+    size_t measure;                     /* among the formulas, if it has one and is needed */
+    size_t same;                        /* the first total that has the same cells */
+    struct report_cell *cells;          /* by group; NULL: not wanted, or those of `same` */
+    bool is_searched;                   /* in some group */
+    const struct report_scale **scales; /* by group, if so */
+};
+
+struct pass {
+    struct session s;
+    const struct report *report;
+    const struct report_round *round;
+    struct arena *arena;
+    struct error *err;
+    struct formulas *formulas; /* the keys come first; NULL: there are none */
+    struct values *values[MEASURES_MAX];
+    struct grouping grouping;
+    struct tracked totals[REPORT_TOTALS_MAX];
+    uint32_t n_groups, room;
+    struct report_scale *scales; /* by search */
+    struct report_cell *buckets; /* of all searches */
+};
+
+static enum error_code no_room(struct pass *p)
+{
+    return error_set(p->err, ERR_TOO_LARGE,
+                     "the report needs too much memory; ask for fewer groups or measures");
+}
+
+/* --- preparing --- */
+
+static bool has_same_cells(enum report_fold a, enum report_fold b)
+{
+    return a == b || (report_has_range(a) && report_has_range(b));
+}
+
+/* Lists each needed measure once, and returns their number. */
+static size_t list_measures(struct pass *p, const struct measure **out)
+{
+    const struct report *r = p->report;
+    uint8_t alike[REPORT_TOTALS_MAX];
+    size_t n = 0, place[REPORT_TOTALS_MAX] = {0}; /* 1 + that in `out` */
+    report_find_alike(r, alike);
+    for (size_t k = 0; k < r->n_keys; k++)
+        out[n++] = r->keys[k].measure;
+    for (size_t t = 0; t < r->n_totals; t++) {
+        struct tracked *total = &p->totals[t];
+        while (alike[total->same] != alike[t] ||
+               !has_same_cells(r->totals[total->same].fold, r->totals[t].fold))
+            total->same++;
+        if (!r->totals[t].measure || !(p->round->wants_totals || total->is_searched))
+            continue;
+        if (!place[alike[t]]) {
+            out[n] = r->totals[t].measure;
+            place[alike[t]] = ++n;
+        }
+        total->measure = place[alike[t]] - 1;
+    }
+    return n;
+}
+
+static bool prepare_searches(struct pass *p)
+{
+    const struct report_round *round = p->round;
+    size_t n_buckets = round->n_searches * round->buckets;
+    p->scales = arena_alloc(p->arena, (round->n_searches + 1) * sizeof *p->scales);
+    p->buckets = arena_alloc(p->arena, (n_buckets + 1) * sizeof *p->buckets);
+    if (!p->scales || !p->buckets)
+        return false;
+    for (size_t i = 0; i < n_buckets; i++)
+        p->buckets[i] = report_cell_empty(TOTAL_PERCENTILE);
+    for (size_t i = 0; i < round->n_searches; i++) {
+        const struct report_search *s = &round->searches[i];
+        p->scales[i] = report_scale_of(s, &p->buckets[i * round->buckets], round->buckets);
+        p->totals[s->total].is_searched = true;
+    }
+    return true;
+}
+
+static enum error_code prepare(struct pass *p, const struct index_query *q)
+{
+    const struct measure *measures[MEASURES_MAX];
+    if (!prepare_searches(p))
+        return no_room(p);
+    size_t n = list_measures(p, measures);
+    for (size_t i = 0; i < n; i++) {
+        if (!(p->values[i] = values_in_arena(p->arena)))
+            return no_room(p);
+    }
+    return n ? formulas_compile(&p->s.ix->core, q, measures, n, p->arena, &p->formulas, p->err)
+             : ERR_OK;
+}
+
+/* --- new groups --- */
+
+/* Texts borrow from the index. */
+static void label_group(const struct pass *p, uint32_t group, struct report_label *out,
+                        uint32_t numbers[REPORT_KEYS_MAX])
+{
+    const struct report *r = p->report;
+    if (r->n_keys > 0)
+        grouping_split(&p->grouping, group, numbers);
+    for (size_t k = 0; k < r->n_keys; k++) {
+        out[k] = (struct report_label){.is_absent = numbers[k] == 0};
+        if (out[k].is_absent)
+            continue;
+        int64_t value = grouping_value(&p->grouping, k, numbers[k]);
+        if (r->keys[k].measure->type == AS_TEXT)
+            out[k].text = formulas_text(p->formulas, k, value);
+        else
+            out[k].number = value;
+    }
+}
+
+static int compare_search(const struct pass *p, size_t search, const struct report_label *labels)
+{
+    size_t n_keys = p->report->n_keys;
+    return report_labels_compare(&p->round->labels[p->round->searches[search].group * n_keys],
+                                 labels, n_keys);
+}
+
+static void find_searches(struct pass *p, uint32_t group)
+{
+    struct report_label labels[REPORT_KEYS_MAX];
+    uint32_t numbers[REPORT_KEYS_MAX];
+    size_t from = 0, n = p->round->n_searches;
+    label_group(p, group, labels, numbers);
+    for (size_t to = n; from < to;) {
+        size_t middle = from + (to - from) / 2;
+        if (compare_search(p, middle, labels) < 0)
+            from = middle + 1;
+        else
+            to = middle;
+    }
+    for (; from < n && compare_search(p, from, labels) == 0; from++)
+        p->totals[p->round->searches[from].total].scales[group] = &p->scales[from];
+}
+
+static void *moved(struct pass *p, const void *from, size_t size)
+{
+    void *to = arena_alloc(p->arena, p->room * size);
+    if (to && from)
+        memcpy(to, from, p->n_groups * size);
+    return to;
+}
+
+static bool make_room(struct pass *p, uint32_t n_groups)
+{
+    p->room = 2 * n_groups;
+    for (size_t t = 0; t < p->report->n_totals; t++) {
+        struct tracked *total = &p->totals[t];
+        if (p->round->wants_totals && total->same == t &&
+            !(total->cells = moved(p, total->cells, sizeof *total->cells)))
+            return false;
+        if (total->is_searched && !(total->scales = moved(p, total->scales, sizeof(void *))))
+            return false;
+    }
+    return true;
+}
+
+static bool add_groups(struct pass *p, uint32_t end)
+{
+    if (end > p->room && !make_room(p, end))
+        return false;
+    for (; p->n_groups < end; p->n_groups++) {
+        for (size_t t = 0; t < p->report->n_totals; t++) {
+            struct tracked *total = &p->totals[t];
+            if (total->cells)
+                total->cells[p->n_groups] = report_cell_empty(p->report->totals[t].fold);
+            if (total->scales)
+                total->scales[p->n_groups] = NULL;
+        }
+        bool is_unused = p->n_groups == 0 && p->report->n_keys > 1; /* pairs count from 1 */
+        if (p->round->n_searches > 0 && !is_unused)
+            find_searches(p, p->n_groups);
+    }
+    return true;
+}
+
+/* --- chunks --- */
+
+static void fold_total(struct pass *p, size_t t, const uint64_t *members)
+{
+    const struct report_total *spec = &p->report->totals[t];
+    const struct tracked *total = &p->totals[t];
+    const struct values *v = p->values[total->measure];
+    const uint32_t *groups = p->grouping.groups;
+    if (total->scales)
+        report_fold_buckets(v, groups, total->scales);
+    if (!total->cells)
+        return;
+    if (spec->fold == TOTAL_MEMBERS)
+        report_fold_members(spec->measure ? v->present : members, groups, total->cells);
+    else if (spec->fold == TOTAL_SUM)
+        report_fold_sums(v, groups, total->cells);
+    else
+        report_fold_ranges(v, groups, total->cells);
+}
+
+static enum error_code take_chunk(struct pass *p, const struct node *root, uint32_t chunk)
+{
+    struct run *run = &p->s.run;
+    bool has_keys = p->report->n_keys > 0;
+    if (!run_chunk(run, root, chunk) || run->stopped != ERR_OK)
+        return run_check(run, p->err);
+    reg_spread(run->result);
+    const uint64_t *members = run->result->words;
+    if (p->formulas)
+        formulas_chunk(run, p->formulas, chunk, members, p->values);
+    enum error_code code = run_check(run, p->err);
+    if (code != ERR_OK)
+        return code;
+    if (has_keys && !grouping_chunk(&p->grouping, members, p->values))
+        return p->grouping.has_too_many ? report_refuse_groups(p->report, p->err) : no_room(p);
+    if (!add_groups(p, has_keys ? p->grouping.end : 1))
+        return no_room(p);
+    for (size_t t = 0; t < p->report->n_totals; t++)
+        fold_total(p, t, members);
+    return ERR_OK;
+}
+
+/* --- the share --- */
+
+/* Copies each text out of the index once. */
+static bool keep_text(struct pass *p, struct bytes *copy, struct bytes *text)
+{
+    if (text->len > 0 && !copy->data)
+        *copy = arena_copy(p->arena, *text);
+    bool is_kept = copy->len == text->len;
+    *text = *copy;
+    return is_kept;
+}
+
+static bool share_totals(struct pass *p, struct report_share *out)
+{
+    const struct report *r = p->report;
+    struct bytes *copies[REPORT_KEYS_MAX];
+    out->labels = arena_alloc(p->arena, (p->n_groups * r->n_keys + 1) * sizeof *out->labels);
+    out->totals = arena_alloc(p->arena, (p->n_groups * r->n_totals + 1) * sizeof *out->totals);
+    bool ok = out->labels && out->totals;
+    for (size_t k = 0; k < r->n_keys; k++) {
+        copies[k] = arena_zalloc(p->arena, grouping_key_end(&p->grouping, k) * sizeof **copies);
+        ok = ok && copies[k];
+    }
+    for (uint32_t group = 0; ok && group < p->n_groups; group++) {
+        if (p->totals[0].cells[group].members == 0)
+            continue;
+        struct report_label *labels = &out->labels[out->n_groups * r->n_keys];
+        uint32_t numbers[REPORT_KEYS_MAX];
+        label_group(p, group, labels, numbers);
+        for (size_t k = 0; k < r->n_keys; k++)
+            ok = ok && keep_text(p, &copies[k][numbers[k]], &labels[k].text);
+        for (size_t t = 0; t < r->n_totals; t++)
+            out->totals[out->n_groups * r->n_totals + t] =
+                p->totals[p->totals[t].same].cells[group];
+        out->n_groups++;
+    }
+    return ok;
+}
+
+static bool share_buckets(struct pass *p, struct report_share *out)
+{
+    size_t all = p->round->n_searches * p->round->buckets, n = 0;
+    for (size_t i = 0; i < all; i++)
+        n += p->buckets[i].members > 0;
+    out->buckets = arena_alloc(p->arena, (n + 1) * sizeof *out->buckets);
+    for (size_t i = 0; out->buckets && i < all; i++) {
+        if (p->buckets[i].members > 0)
+            out->buckets[out->n_buckets++] = (struct report_bucket){(uint32_t)i, p->buckets[i]};
+    }
+    return out->buckets != NULL;
+}
+
+enum error_code index_report(struct index *ix, const struct index_query *q, const struct report *r,
+                             const struct report_round *round, struct arena *arena,
+                             struct report_share *out, uint64_t *population, struct error *err)
+{
+    struct pass p = {.report = r,
+                     .round = round,
+                     .arena = arena,
+                     .err = err,
+                     .grouping = {.report = r, .arena = arena}};
+    struct node *root = NULL;
+    *out = (struct report_share){0};
+    enum error_code code = session_open(&p.s, ix, q, &root, err);
+    if (code != ERR_OK)
+        return code;
+    code = prepare(&p, q);
+    for (uint32_t chunk = 0; chunk < ix->core.ids.n_chunks && code == ERR_OK; chunk++)
+        code = take_chunk(&p, root, chunk);
+    if (code == ERR_OK &&
+        !(share_buckets(&p, out) && (!round->wants_totals || share_totals(&p, out))))
+        code = no_room(&p);
+    *population = ix->core.ids.n_live;
+    session_close(&p.s);
+    return code;
+}

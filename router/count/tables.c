@@ -1,0 +1,109 @@
+#include "tables.h"
+
+/* --- planning --- */
+
+static enum error_code take_measure(struct texts *t, const struct measure *m, const char *part)
+{
+    enum error_code rc = texts_take_measure(t, m);
+    return rc == ERR_OK ? rc : error_wrap(&t->g->err, "%s", part);
+}
+
+static enum error_code plan_report(struct texts *t)
+{
+    struct gather *g = t->g;
+    enum error_code rc =
+        texts_parsed(t, report_join_new(&g->table.query, g->wanted, &t->scope, g->command.today,
+                                        &g->table.join, &g->err));
+    if (rc != ERR_OK)
+        return rc;
+    const struct report *r = report_join_report(g->table.join);
+    for (size_t k = 0; k < r->n_keys && rc == ERR_OK; k++)
+        rc = take_measure(t, r->keys[k].measure, "by");
+    for (size_t i = 0; i < r->n_totals && rc == ERR_OK; i++)
+        rc = r->totals[i].measure ? take_measure(t, r->totals[i].measure, "measure") : ERR_OK;
+    return rc == ERR_OK ? report_join_next_round(g->table.join, &g->command.content, &g->err) : rc;
+}
+
+static enum error_code plan_top(struct texts *t)
+{
+    struct gather *g = t->g;
+    struct measure *m = NULL;
+    if (g->wanted > TOP_LIMIT_MAX)
+        return error_set(&g->err, ERR_INVALID, "limit: a sorted list has at most %d members",
+                         TOP_LIMIT_MAX);
+    g->table.top =
+        (struct top_list){.limit = g->wanted, .is_ascending = g->table.query.is_ascending};
+    if (texts_parse_measure(t, g->table.query.sort, &m) != ERR_OK)
+        return error_wrap(&g->err, "sort");
+    enum error_code rc = take_measure(t, m, "sort");
+    if (rc == ERR_OK && m->type == AS_TEXT)
+        return error_set(&g->err, ERR_INVALID,
+                         "sort: expected a number, a date or a condition, found a text");
+    return rc;
+}
+
+enum error_code tables_plan(struct texts *t)
+{
+    struct gather *g = t->g;
+    tables_close(g);
+    g->table.is_later_round = false;
+    enum error_code rc =
+        texts_require_rules(t, g->type == REQUEST_TOP ? "a sorted list" : "a report");
+    if (rc == ERR_OK && !g->table.has_query) /* the rounds replace it in the command */
+        rc = report_query_unpack(g->command.content, &g->arena, &g->table.query, &g->err);
+    if (rc != ERR_OK)
+        return rc;
+    g->table.has_query = true;
+    return g->type == REQUEST_TOP ? plan_top(t) : plan_report(t);
+}
+
+void tables_close(struct gather *g)
+{
+    report_join_free(g->table.join);
+    g->table.join = NULL;
+    top_list_clear(&g->table.top);
+}
+
+/* --- replies --- */
+
+bool tables_have_rounds(const struct gather *g)
+{
+    return g->table.join && report_join_has_percentiles(g->table.join);
+}
+
+enum error_code tables_take(struct gather *g, const struct reply *r)
+{
+    if (g->type == REQUEST_REPORT)
+        return report_join_take(g->table.join, r->content, &g->err);
+    g->answer.count += r->n_counts ? r->counts[0].members : 0;
+    return top_list_take(&g->table.top, r, &g->err);
+}
+
+static void answer_top(struct gather *g)
+{
+    struct response *a = &g->answer;
+    a->rows = buf_bytes(&g->table.top.rows);
+    a->n_rows = g->table.top.n_rows;
+    a->fields = g->command.n_fields ? g->command.fields : &g->table.query.sort;
+    a->n_fields = g->command.n_fields ? g->command.n_fields : 1;
+}
+
+enum error_code tables_end_round(struct gather *g, bool *is_last)
+{
+    struct report_table table;
+    *is_last = true;
+    if (g->type == REQUEST_TOP) {
+        answer_top(g);
+        return ERR_OK;
+    }
+    enum error_code rc = report_join_next_round(g->table.join, &g->command.content, &g->err);
+    g->table.is_later_round = true;
+    *is_last = g->command.content.len == 0;
+    if (rc != ERR_OK || !*is_last)
+        return rc;
+    rc = report_join_table(g->table.join, &table, &g->err);
+    g->answer.rows = table.packed;
+    g->answer.n_rows = table.n_personal;
+    g->answer.count = table.members;
+    return rc;
+}

@@ -1,0 +1,210 @@
+/* The columns of a report, from the joined totals. */
+#include "join_internal.h"
+
+#include <base/iso_time.h>
+#include <oneid/v1/report.pb-c.h>
+#include <proto/generated.h>
+
+#include <stdlib.h>
+
+enum { OPERANDS_AT_ONCE = 4, WIDE_TEXT_MAX = 48, DECIMALS = 6 };
+
+/* --- values --- */
+
+static wide_t unit_of(enum measure_type type)
+{
+    return type == AS_DECIMAL ? DECIMAL_ONE : 1;
+}
+
+static struct measure_value value_of_total(const struct report_total *t,
+                                           const struct report_cell *c)
+{
+    if (t->fold == TOTAL_MEMBERS)
+        return value_of_whole((int64_t)c->members);
+    if (t->fold != TOTAL_SUM && c->members == 0)
+        return (struct measure_value){0};
+    return (struct measure_value){.is_present = true,
+                                  .above = t->fold == TOTAL_SUM   ? c->sum
+                                           : t->fold == TOTAL_MAX ? c->most
+                                                                  : c->least,
+                                  .below = unit_of(t->measure->type)};
+}
+
+static struct measure_value evaluate(const struct report_join *j, const struct report_cell *cells,
+                                     const struct measure *m)
+{
+    if (m->kind == MEASURE_TOTAL)
+        return value_of_total(&j->report.totals[m->number], &cells[m->number]);
+    if (m->kind == MEASURE_CONSTANT)
+        return m->type == AS_DECIMAL ? value_of_millionths(m->number) : value_of_whole(m->number);
+    struct measure_value operands[OPERANDS_AT_ONCE];
+    size_t n = 0;
+    for (size_t i = 0; i < m->n_operands; i++) {
+        if (n == OPERANDS_AT_ONCE) { /* only a choice has more, and that may be made in steps */
+            operands[0] = value_apply(m->kind, operands, n, j->today);
+            n = 1;
+        }
+        operands[n++] = evaluate(j, cells, m->operands[i]);
+    }
+    return value_apply(m->kind, operands, n, j->today);
+}
+
+/* As value_shown, but with all 128 bits. */
+struct measure_value table_cell(const struct report_join *j, uint32_t group, size_t column)
+{
+    const struct measure *formula = j->report.columns[column].formula;
+    struct measure_value v = evaluate(j, cells_of(j, group), formula), rest = v;
+    wide_t unit = unit_of(formula->type);
+    if (!v.is_present || v.below == unit)
+        return v;
+    rest.above = v.above % v.below;
+    if (__builtin_mul_overflow(v.above / v.below, unit, &v.above) ||
+        __builtin_add_overflow(v.above, value_shown(&rest, formula->type), &v.above))
+        return (struct measure_value){0};
+    v.below = unit;
+    return v;
+}
+
+/* --- texts --- */
+
+static void put_text(struct buf *out, const char *text)
+{
+    buf_put(out, text, strlen(text));
+}
+
+static void put_number(struct buf *out, wide_t v, int decimals)
+{
+    char digits[WIDE_TEXT_MAX], *end = digits + sizeof digits, *at = end;
+    if (v < 0)
+        buf_put_u8(out, '-');
+    for (; v > INT64_MAX || v < INT64_MIN; v /= 10)
+        *--at = (char)('0' + abs((int)(v % 10)));
+    for (int64_t rest = (int64_t)v; rest != 0 || end - at <= decimals; rest /= 10)
+        *--at = (char)('0' + abs((int)(rest % 10)));
+    char *point = end - decimals;
+    while (end > point && end[-1] == '0')
+        end--;
+    buf_put(out, at, (size_t)(point - at));
+    if (end > point)
+        buf_put_u8(out, '.');
+    buf_put(out, point, (size_t)(end - point));
+}
+
+/* False: a date beyond the calendar. */
+static bool put_shown(struct buf *out, enum measure_type type, wide_t v)
+{
+    enum { FIRST_DAY = -719162, LAST_DAY = 2932896 };
+    if (type != AS_DATE)
+        put_number(out, v, type == AS_DECIMAL ? DECIMALS : 0);
+    else if (v >= FIRST_DAY && v <= LAST_DAY)
+        put_text(out, iso_time_date((int32_t)v).text);
+    else
+        return false;
+    return true;
+}
+
+/* "<0", "0..<1000" or ">=1000". */
+static void put_range(struct buf *out, const struct report_key *key, size_t range)
+{
+    put_text(out, range == 0 ? "<" : range == key->n_bounds ? ">=" : "");
+    (void)put_shown(out, key->measure->type, key->bounds[range ? range - 1 : 0]);
+    if (range == 0 || range == key->n_bounds)
+        return;
+    put_text(out, "..<");
+    (void)put_shown(out, key->measure->type, key->bounds[range]);
+}
+
+/* `column` counts the keys first. False: no value. */
+static bool put_cell(struct buf *out, const struct report_join *j, uint32_t group, size_t column)
+{
+    const struct report *r = &j->report;
+    struct measure_value v;
+    enum measure_type type;
+    if (column < r->n_keys) {
+        const struct report_label *l = &labels_of(j, group)[column];
+        if (r->keys[column].n_bounds && !l->is_absent) {
+            put_range(out, &r->keys[column], (size_t)l->number);
+            return true;
+        }
+        v = (struct measure_value){
+            .is_present = !l->is_absent, .above = l->number, .text = l->text};
+        type = r->keys[column].measure->type;
+    } else {
+        v = table_cell(j, group, column - r->n_keys);
+        type = r->columns[column - r->n_keys].formula->type;
+    }
+    buf_put(out, v.text.data, v.text.len);
+    return v.is_present && (type == AS_TEXT || put_shown(out, type, v.above));
+}
+
+/* --- the table --- */
+
+static const Oneid__V1__ReportKind KINDS[] = {
+    [AS_WHOLE] = ONEID__V1__REPORT_KIND__REPORT_KIND_WHOLE,
+    [AS_DECIMAL] = ONEID__V1__REPORT_KIND__REPORT_KIND_DECIMAL,
+    [AS_DATE] = ONEID__V1__REPORT_KIND__REPORT_KIND_DATE,
+    [AS_TEXT] = ONEID__V1__REPORT_KIND__REPORT_KIND_TEXT,
+    [AS_TRUTH] = ONEID__V1__REPORT_KIND__REPORT_KIND_TRUTH};
+
+/* False: no memory. */
+static bool fill_column(struct report_join *j, size_t column, Oneid__V1__ReportColumn *out)
+{
+    const struct report *r = &j->report;
+    const struct report_key *key = column < r->n_keys ? &r->keys[column] : NULL;
+    const struct report_column *total = key ? NULL : &r->columns[column - r->n_keys];
+    *out = (Oneid__V1__ReportColumn){
+        GENERATED(report_column),
+        .name = binary_of_bytes(key ? key->text : total->text),
+        .kind = KINDS[!key            ? total->formula->type
+                      : key->n_bounds ? AS_TEXT
+                                      : key->measure->type],
+        .n_cells = j->n_rows,
+        .cells = arena_alloc(&j->scratch, (j->n_rows + 1) * sizeof *out->cells),
+        .n_has_value = j->n_rows,
+        .has_value = arena_alloc(&j->scratch, (j->n_rows + 1) * sizeof *out->has_value)};
+    struct buf text = {0};
+    bool ok = out->cells && out->has_value;
+    for (uint32_t i = 0; ok && i < j->n_rows; i++) {
+        buf_reset(&text);
+        out->has_value[i] = put_cell(&text, j, j->rows[i], column);
+        out->cells[i] = binary_of_bytes(arena_copy(&j->scratch, buf_bytes(&text)));
+        ok = out->cells[i].len == text.len;
+    }
+    buf_free(&text);
+    return ok;
+}
+
+static bool pack_table(struct report_join *j, struct bytes *out)
+{
+    enum { COLUMNS_MAX = REPORT_KEYS_MAX + REPORT_COLUMNS_MAX };
+    Oneid__V1__ReportColumn columns[COLUMNS_MAX], *pointers[COLUMNS_MAX];
+    Oneid__V1__ReportTable table = {
+        GENERATED(report_table), .n_columns = j->report.n_keys + j->report.n_columns,
+        .columns = pointers, .n_keys = (uint32_t)j->report.n_keys, .groups = j->n_groups};
+    arena_reset(&j->scratch);
+    for (size_t i = 0; i < table.n_columns; i++) {
+        pointers[i] = &columns[i];
+        if (!fill_column(j, i, &columns[i]))
+            return false;
+    }
+    size_t size = protobuf_c_message_get_packed_size(&table.base);
+    uint8_t *data = size <= REPORT_BYTES_MAX ? arena_alloc(&j->arena, size) : NULL;
+    *out = bytes_of(data, data ? protobuf_c_message_pack(&table.base, data) : 0);
+    return data != NULL;
+}
+
+enum error_code report_join_table(struct report_join *j, struct report_table *out,
+                                  struct error *err)
+{
+    *out = (struct report_table){0};
+    if (!order_for_table(j) || !pack_table(j, &out->packed))
+        return error_set(err, ERR_TOO_LARGE, "the table has more than %d MiB; give a limit",
+                         REPORT_BYTES_MAX >> 20);
+    for (uint32_t group = 0; group < j->n_groups; group++)
+        out->members += cells_of(j, group)->members;
+    for (uint32_t i = 0; i < j->n_rows; i++) {
+        uint64_t members = cells_of(j, j->rows[i])->members;
+        out->n_personal += members > 0 && members < REPORT_ANONYMOUS_MEMBERS;
+    }
+    return ERR_OK;
+}
