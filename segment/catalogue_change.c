@@ -11,8 +11,8 @@
 
 struct change {
     struct schema_version *own;
-    const struct schema *fallback;
-    const struct catalogue_entry *leaves; /* may be NULL, like the next */
+    const struct schema *fallback; /* may be NULL, like the next two */
+    const struct catalogue_entry *leaves;
     const struct catalogue_row *comes;
 };
 
@@ -29,7 +29,6 @@ static enum error_code build(const struct catalogue *c, const struct change *cha
     }
     if (change->comes)
         rows[n++] = *change->comes;
-    /* Only another schema or a new definition makes it parse, and then the caller has one. */
     const struct schema *fallback = change->fallback ? change->fallback : catalogue_schema(c);
     enum error_code rc =
         catalogue_of_rows(c->version + 1, change->own, rows, n, fallback, c, out, err);
@@ -116,9 +115,10 @@ static enum error_code derive(const struct catalogue *c, const struct change *ch
 /* Words of the language, and the fields of exports and profiles. */
 static bool is_reserved(struct bytes name)
 {
-    static const char *const WORDS[] = {"at",        "by",      "case",  "channels", "else",
-                                        "ever",      "history", "none",  "one_id",   "segments",
-                                        "statement", "tags",    "today", "yesterday"};
+    static const char *const WORDS[] = {
+        "at",        "by",      "case",       "else",    "ever",     "none",     "today",
+        "yesterday", "one_id",  "identities", "current", "traits",   "counters", "tags",
+        "channels",  "metrics", "segments",   "history", "statement"};
     for (size_t i = 0; i < sizeof WORDS / sizeof *WORDS; i++) {
         if (lexer_is_word(name, WORDS[i]))
             return true;

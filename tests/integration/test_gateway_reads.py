@@ -198,6 +198,7 @@ class DescriptionTest(unittest.TestCase):
         table = subprocess.run([f"{BIN}/oneid-gateway", "-R"], capture_output=True, text=True, check=True).stdout
         self.assertEqual(api.operations(), {tuple(line.split()[:2]) for line in table.splitlines()})
         api.call("PUT", "/v1/segments/vips", {"expr": "tag(vip)"})
+        api.call("PUT", "/v1/traits/vips", {"measure": "points * 2"})
         for method, path in sorted(api.operations(), key=lambda o: (o[0] == "DELETE", o)):
             with self.subTest(method=method, path=path):
                 self.try_route(api, method, path)
@@ -213,6 +214,7 @@ class DescriptionTest(unittest.TestCase):
         lines = b'{"message_id":"a","ids":{"member":"m4"},"x":1}\n{broken\n{"message_id":"b","ids":{"member":"m4"},"spend":{"points":9}}'
         shared = {"Call": call, "Batch": {"batch": [call]}, "Form": form.encode()}
         own = {"sendEvents": lines, "findProfile": {"key": "member:m1"}, "getProfileFields": {}, "resumeWatch": b"start",
+               "defineComputedTrait": {"measure": "points * 3"},
                "breakDown": {"expr": "true", "by": ["city"]}, "listBest": {"expr": "true", "sort": "points"}}
         kind = operation.get("requestBody", {}).get("$ref", "").split("/")[-1]
         body = own.get(operation["operationId"], shared.get(kind, {"expr": "tag(vip)"})) if "requestBody" in operation else None

@@ -434,7 +434,8 @@ class SalvageTest(ArchiveCase):
         if with_backup:
             self.backup(c, "run")
         c.events(links(40))
-        c.ctl("segment", "define", "linked", "growth = 20")
+        c.ctl("trait", "define", "half", "growth / 2")
+        c.ctl("segment", "define", "linked", "half = 10")
         c.wait(lambda: c.stats()["merging"] == 0, "no merge in flight")
         c.terminate("router-1")
         c.kill(f"node-{node}")

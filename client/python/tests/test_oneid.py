@@ -77,6 +77,14 @@ class ClientTest(unittest.TestCase):
             "counters": {"growth": 2**33}, "tags": ["vip"], "level": "black", "channels": {"shop": times},
             "metrics": {"order": {"count": 1, **times, "sums": {"amount": 9.5}, "last_fields": {"amount": 9.5}}}})
 
+    def test_computed_traits(self):
+        self.client.define_trait("spare", "growth * 0")
+        self.assertEqual(self.client.computed_traits()["spare"], {"measure": "growth * 0", "type": "integer"})
+        self.assertEqual(self.client.count("spare > 0"), 0)
+        self.fails("SYNTAX", self.client.define_trait, "spare", "growth *")
+        self.client.drop_trait("spare")
+        self.fails("NOT_FOUND", self.client.drop_trait, "spare")
+
     def test_removing_and_spending(self):
         ids = {"member": "bob"}
         self.client.ingest("a", ids, traits={"city": "Wuhan"}, tags_add=["x", "y"], counters={"points": 5})

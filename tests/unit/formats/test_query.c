@@ -28,6 +28,20 @@ static void test_query_takes_lists_as_arrays_and_as_text(void **state)
     arena_close(&arena);
 }
 
+static void test_the_commas_of_a_case_stay_in_its_name(void **state)
+{
+    (void)state;
+    struct arena arena = {0};
+    struct query q = {.allowed = "fields", .arena = &arena};
+    const char *list = "id:a,id:b, CASE x > 1: a, y in (1, 2): b, else c , case,else";
+    assert_int_equal(query_take_text(&q, "fields", list, NULL), ERR_OK);
+    assert_int_equal(q.fields.n, 5);
+    assert_string_equal(q.fields.names[1], "id:b");
+    assert_string_equal(q.fields.names[2], "CASE x > 1: a, y in (1, 2): b, else c");
+    assert_string_equal(q.fields.names[4], "else");
+    arena_close(&arena);
+}
+
 static void test_query_refuses_without_repeating_the_input(void **state)
 {
     static const char *const BODIES[] = {"{\"1390\":1}",
@@ -78,6 +92,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_query_takes_lists_as_arrays_and_as_text),
+        cmocka_unit_test(test_the_commas_of_a_case_stay_in_its_name),
         cmocka_unit_test(test_query_refuses_without_repeating_the_input),
         cmocka_unit_test(test_emit_writes_extreme_values_to_a_buffer),
     };

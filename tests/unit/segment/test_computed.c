@@ -1,6 +1,7 @@
 /* Computed traits in the catalogue. */
 #include <segment/expand.h>
 
+#include <base/rng.h>
 #include <cluster/config.h>
 
 #include "retail_yaml.h"
@@ -298,6 +299,55 @@ static void test_stored_rows_that_do_not_fit_stay_unusable(void **state)
     assert_non_null(catalogue_expr(c, B("s")));
 }
 
+/* A replica that restarts parses all texts anew, and must get what the changes have led to. */
+static void assert_decodes_alike(void)
+{
+    struct buf whole = {0};
+    struct catalogue *copy;
+    catalogue_encode(c, &whole);
+    OK(catalogue_decode(buf_bytes(&whole), NULL, NULL, &copy, &err));
+    for (size_t i = 0; i < c->n_traits; i++) {
+        struct arena arena = {0};
+        struct bytes name = segment_name(c->traits[i].segment), kept, anew;
+        OK(catalogue_expand_measure(c, name, NULL, &arena, &kept, &err));
+        OK(catalogue_expand_measure(copy, name, NULL, &arena, &anew, &err));
+        assert_true(bytes_equal(kept, anew));
+        arena_close(&arena);
+    }
+    for (size_t i = 0; i < c->n; i++)
+        assert_true(c->entries[i].code == ERR_OK && copy->entries[i].code == ERR_OK);
+    catalogue_drop(copy);
+    buf_free(&whole);
+}
+
+static void test_random_changes_leave_all_definitions_usable(void **state)
+{
+    static const char *const NAMES[] = {"a", "b", "c", "d", "e"};
+    static const char *const FORMS[] = {
+        "points", "city",       "@ + 1",          "@ > @",
+        "@ = @",  "segment(@)", "coalesce(@, @)", "case tag(x): @, else @",
+        "tag(@)"};
+    struct rng rng = rng_of_seed(1);
+    uint64_t first = c->version;
+    (void)state;
+    for (int step = 0; step < 1000; step++) {
+        char text[40];
+        const char *name = NAMES[rng_below(&rng, 5)];
+        uint64_t version = c->version, action = rng_below(&rng, 6);
+        (void)snprintf(text, sizeof text, "%s",
+                       FORMS[rng_below(&rng, sizeof FORMS / sizeof *FORMS)]);
+        for (char *at = text; (at = strchr(at, '@'));)
+            *at = NAMES[rng_below(&rng, 5)][0];
+        if (action < 4)
+            (void)(action < 3 ? trait : segment)(name, text);
+        else
+            (void)(action == 4 ? drop_trait : drop_segment)(name);
+        if (c->version != version)
+            assert_decodes_alike();
+    }
+    assert_true(c->version > first + 150);
+}
+
 static uint64_t digest(const char *text)
 {
     struct arena arena = {0};
@@ -341,6 +391,7 @@ int main(void)
         TEST(test_a_schema_must_fit_the_traits),
         TEST(test_depth_is_bounded_and_decodes),
         TEST(test_stored_rows_that_do_not_fit_stay_unusable),
+        TEST(test_random_changes_leave_all_definitions_usable),
         TEST(test_the_digest_follows_definitions),
         cmocka_unit_test_setup_teardown(test_older_rules_refuse_new_forms, setup_old, teardown),
     };
