@@ -1,14 +1,16 @@
 #include "aggregate.h"
 
 #include "expiry.h"
-#include "fold.h"
+#include "kept_chunk.h"
 #include "refill.h"
 
 /* With PERIOD_EVER, the value is that of one of the event's columns. At a past moment, the fold
  * then takes the later events out of it. */
 struct aggregate {
+    const struct core *core;
     struct fold fold;
     bool has_fold;
+    struct kept *kept; /* has the fold's values; NULL: its rows are read */
     const struct column *column;
     const struct event_index *event;
     int64_t until; /* the last day that counts in `column` */
@@ -26,166 +28,129 @@ static enum error_code unknown(struct error *err, const char *what)
     return error_set(err, ERR_UNKNOWN_NAME, "the index has no such %s", what);
 }
 
-/* -1: the field has no such column. */
-static int column_of(const struct metric *x, const int8_t *columns, const struct schema_field *f)
+static struct aggregate *aggregate_new(const struct core *c, struct arena *arena)
 {
-    int place = metric_field_place(x, f);
-    return place < 0 ? -1 : columns[place];
+    struct aggregate *a = arena_alloc(arena, sizeof *a);
+    if (a)
+        *a = (struct aggregate){.core = c, .has_fold = true, .until = INT64_MAX};
+    return a;
 }
 
-static bool add_condition(struct selection *s, const struct expr_where *w)
+static enum error_code compile_fold(struct aggregate *a, const struct measure_events *e,
+                                    struct arena *arena, struct error *err)
 {
-    int column = column_of(s->metric, s->metric->sum_of, w->field);
-    s->numbers[s->n_numbers++] =
-        (struct number_condition){(uint8_t)column, w->negate, w->lo, w->hi};
-    return column >= 0;
+    a->event = e->event ? core_event(a->core, e->event->id) : NULL;
+    if (!a->event)
+        return unknown(err, "event");
+    if (refill_check(a->core, NULL, e->event, err) != ERR_OK)
+        return ERR_BUSY;
+    enum error_code code = fold_compile(&a->event->metric, e, arena, &a->fold);
+    return code == ERR_OK ? code : code == ERR_NOMEM ? nomem(err) : unknown(err, "field");
 }
 
-static enum error_code compile_conditions(const struct measure_events *e, struct arena *arena,
-                                          struct selection *s, struct error *err)
-{
-    const struct expr_where has_field = {.field = e->field, .lo = INT64_MIN, .hi = INT64_MAX};
-    bool has_enums = false, is_known = true;
-    s->numbers = arena_alloc(arena, (e->n_wheres + 1) * sizeof *s->numbers);
-    if (!s->numbers)
-        return nomem(err);
-    for (size_t i = 0; i < e->n_wheres; i++) {
-        if (e->wheres[i].field->type == FIELD_NUMBER)
-            is_known &= add_condition(s, &e->wheres[i]);
-        else
-            has_enums = true;
-    }
-    if (e->fold == FOLD_MIN || e->fold == FOLD_MAX)
-        is_known &= add_condition(s, &has_field);
-    const struct expr term = {.wheres = e->wheres, .n_wheres = e->n_wheres};
-    enum error_code code = has_enums ? filter_new(s->metric, &term, arena, &s->filter) : ERR_OK;
-    if (code == ERR_NOMEM)
-        return nomem(err);
-    return code == ERR_OK && is_known ? ERR_OK : unknown(err, "field");
-}
-
-static bool find_fields(const struct measure_events *e, struct fold *f)
-{
-    const struct metric *x = f->rows.metric;
-    const bool by_value = e->fold == FOLD_DISTINCT || e->fold == FOLD_TOP;
-    const bool by_number = e->fold == FOLD_SUM || e->fold == FOLD_MIN || e->fold == FOLD_MAX;
-    const struct schema_field *number = by_number ? e->field : e->fold == FOLD_TOP ? e->by : NULL;
-    const int place = by_value ? column_of(x, x->enum_of, e->field) : 0;
-    f->sum = column_of(x, x->sum_of, number);
-    f->place = (uint8_t)place;
-    return place >= 0 && (!number || f->sum >= 0);
-}
-
-static enum error_code compile_ever(const struct measure *m, struct aggregate *a, struct error *err)
+static const struct column *column_of(const struct aggregate *a, bool is_time)
 {
     const struct event_index *e = a->event;
-    struct period_span *span = &a->fold.rows.span;
-    const bool is_time = m->type == AS_TIME;
-    a->until = span->day_to;
-    a->has_fold = a->until != INT64_MAX && a->fold.kind != FOLD_FIRST;
     if (a->fold.kind == FOLD_FIRST)
-        a->column = is_time ? &e->first_second : &e->first;
-    else if (a->fold.kind == FOLD_LAST)
-        a->column = is_time ? &e->last_second : &e->last;
-    else
-        a->column = a->fold.sum < 0 ? &e->count : &e->sums[a->fold.sum];
-    if (a->has_fold && is_time)
+        return is_time ? &e->first_second : &e->first;
+    if (a->fold.kind == FOLD_LAST)
+        return is_time ? &e->last_second : &e->last;
+    return a->fold.sum < 0 ? &e->count : &e->sums[a->fold.sum];
+}
+
+static enum error_code compile_events(struct aggregate *a, const struct measure *m,
+                                      const struct moment *moment, struct arena *arena,
+                                      struct error *err)
+{
+    const struct measure_events *e = &m->events;
+    enum error_code code = compile_fold(a, e, arena, err);
+    if (code == ERR_OK)
+        code = fold_set_period(&a->fold, e, moment, m->column, err);
+    if (code != ERR_OK)
+        return code;
+    a->has_fold = fold_is_needed(e, moment);
+    if (e->period.kind == PERIOD_EVER) {
+        a->column = column_of(a, m->type == AS_TIME);
+        a->until = moment_is_past(moment) ? moment->today : INT64_MAX;
+    }
+    if (a->has_fold && m->type == AS_TIME)
         return error_set(err, ERR_INVALID, "column %u: within 'at', last() is a day and not a time",
                          m->column);
-    if (a->has_fold && fold_is_additive(a->fold.kind)) {
-        span->day_from = a->until + 1;
-        span->day_to = INT64_MAX;
-    }
+    a->kept = a->has_fold ? kept_find(a->core, e, &a->fold) : NULL;
     return ERR_OK;
 }
 
-static enum error_code compile_events(const struct core *c, const struct measure *m,
-                                      const struct moment *moment, struct arena *arena,
-                                      struct aggregate *a, struct error *err)
+static enum error_code compile_expiring(struct aggregate *a, const struct expr *e, int32_t today,
+                                        struct error *err)
 {
-    const struct measure_events *e = &m->events;
-    struct selection *s = &a->fold.rows;
-    a->event = core_event(c, e->event->id);
-    if (!a->event)
-        return unknown(err, "event");
-    a->fold.kind = e->fold;
-    s->metric = &a->event->metric;
-    enum error_code code = refill_check(c, NULL, e->event, err);
-    if (code == ERR_OK)
-        code = period_resolve(&e->period, e->event, e->needs_history, moment, m->column, &s->span,
-                              err);
-    if (code == ERR_OK)
-        code =
-            find_fields(e, &a->fold) ? compile_conditions(e, arena, s, err) : unknown(err, "field");
-    if (code != ERR_OK)
-        return code;
-    s->needs_singles = s->n_numbers > 0 || e->period.kind == PERIOD_SECONDS;
-    s->takes_totals = fold_is_additive(e->fold) && !s->filter && !s->needs_singles;
-    if (e->period.kind != PERIOD_EVER)
-        return ERR_OK;
-    if (e->fold == FOLD_LAST)
-        s->span.day_from = (int64_t)moment->real_today - e->event->keep_days + 1;
-    return compile_ever(m, a, err);
-}
-
-static enum error_code compile_expiring(const struct core *c, const struct expr *e, int32_t today,
-                                        struct aggregate *a, struct error *err)
-{
-    const struct trait_index *t = core_trait(c, e->trait->id);
-    struct selection *s = &a->fold.rows;
+    const struct trait_index *t = e->trait ? core_trait(a->core, e->trait->id) : NULL;
     if (!t)
         return unknown(err, "trait");
-    a->fold.kind = FOLD_SUM;
-    s->metric = &t->lots;
-    s->span = (struct period_span){.second_from = INT64_MIN, .second_to = INT64_MAX};
-    expiry_period(e, today, &s->span.day_from, &s->span.day_to);
-    return refill_check(c, e->trait, NULL, err);
+    a->fold = (struct fold){.kind = FOLD_SUM, .rows = {.metric = &t->lots, .span = SPAN_OPEN}};
+    expiry_period(e, today, &a->fold.rows.span.day_from, &a->fold.rows.span.day_to);
+    return refill_check(a->core, e->trait, NULL, err);
 }
 
 enum error_code aggregate_compile(const struct core *c, const struct measure *m,
                                   const struct moment *moment, struct arena *arena,
                                   struct aggregate **out, struct error *err)
 {
-    struct aggregate *a = *out = arena_alloc(arena, sizeof *a);
+    struct aggregate *a = *out = aggregate_new(c, arena);
     if (!a)
         return nomem(err);
-    *a = (struct aggregate){.has_fold = true, .until = INT64_MAX};
     if (m->kind == MEASURE_EXPIRING)
-        return compile_expiring(c, m->condition, moment->today, a, err);
-    return compile_events(c, m, moment, arena, a, err);
+        return compile_expiring(a, m->condition, moment->today, err);
+    return compile_events(a, m, moment, arena, err);
 }
 
-static bool numbers_equal(const struct selection *a, const struct selection *b)
+enum error_code aggregate_compile_term(const struct core *c, const struct expr *e, int32_t today,
+                                       struct arena *arena, struct aggregate **out,
+                                       struct error *err)
 {
-    bool same = a->n_numbers == b->n_numbers;
-    for (size_t i = 0; same && i < a->n_numbers; i++) {
-        const struct number_condition *x = &a->numbers[i], *y = &b->numbers[i];
-        same = x->column == y->column && x->negate == y->negate && x->lo == y->lo && x->hi == y->hi;
+    struct aggregate *a = *out = aggregate_new(c, arena);
+    if (!a)
+        return nomem(err);
+    if (e->kind == EXPR_EXPIRING)
+        return compile_expiring(a, e, today, err);
+    const struct measure_events events = fold_events_of_term(e);
+    enum error_code code = compile_fold(a, &events, arena, err);
+    if (code != ERR_OK)
+        return code;
+    if (e->window_days) {
+        a->fold.rows.span.day_from = (int64_t)today - e->window_days + 1;
+        a->fold.rows.span.day_to = today;
     }
-    return same;
+    a->kept = kept_find(c, &events, &a->fold);
+    return ERR_OK;
 }
 
 bool aggregate_equal(const struct aggregate *a, const struct aggregate *b)
 {
-    const struct selection *x = &a->fold.rows, *y = &b->fold.rows;
-    return a->column == b->column && a->until == b->until && a->fold.kind == b->fold.kind &&
-           a->fold.sum == b->fold.sum && a->fold.place == b->fold.place && x->metric == y->metric &&
-           memcmp(&x->span, &y->span, sizeof x->span) == 0 && numbers_equal(x, y) &&
-           filter_equal(x->filter, y->filter);
+    return a->column == b->column && a->until == b->until && fold_equal(&a->fold, &b->fold);
+}
+
+bool aggregate_is_total(const struct aggregate *a)
+{
+    return fold_is_total(a->fold.kind);
+}
+
+bool aggregate_is_kept(const struct aggregate *a)
+{
+    return a->kept != NULL;
 }
 
 enum node_cost aggregate_cost(const struct aggregate *a)
 {
-    return a->has_fold ? COST_METRIC : COST_COLUMN;
+    return !a->has_fold || (a->kept && kept_is_cheap(a->core, a->kept)) ? COST_COLUMN : COST_METRIC;
 }
 
-/* A watch may ask for each entry, so a few chunks stand for all. */
+/* A few chunks stand for all. */
 uint64_t aggregate_rows(const struct aggregate *a)
 {
     enum { SAMPLES = 4 };
     const uint32_t n = a->fold.rows.metric->n_chunks, step = n / SAMPLES + 1;
     uint64_t rows = 0;
-    for (uint32_t chunk = 0; aggregate_cost(a) == COST_METRIC && chunk < n; chunk += step)
+    for (uint32_t chunk = 0; a->has_fold && !a->kept && chunk < n; chunk += step)
         rows += selection_rows(&a->fold.rows, chunk) * (n - chunk < step ? n - chunk : step);
     return rows;
 }
@@ -195,48 +160,140 @@ const struct dict *aggregate_texts(const struct aggregate *a)
     return a->fold.kind == FOLD_TOP ? &a->fold.rows.metric->values[a->fold.place] : NULL;
 }
 
-/* --- the event's columns at a past moment --- */
+/* --- one member --- */
 
-/* `*value` comes in as the fold's, if `has_value`. False: no value. */
-static bool as_of_then(const struct aggregate *a, uint32_t ordinal, bool has_value, int64_t *value)
+static struct scan_scope scope_of(uint32_t ordinal, uint64_t *rows_read)
 {
-    int64_t day;
-    if (a->fold.kind == FOLD_LAST && column_get(&a->event->last, ordinal, &day) &&
-        day <= a->until) {
-        *value = day;
+    return (struct scan_scope){
+        .chunk = chunk_of(ordinal), .low = (uint16_t)low_of(ordinal), .rows_read = rows_read};
+}
+
+/* A first or last day at a past moment, for a member who has no kept row up to then. */
+static bool day_then(const struct aggregate *a, uint32_t ordinal, int64_t *out)
+{
+    if (a->fold.kind == FOLD_LAST && column_get(&a->event->last, ordinal, out) && *out <= a->until)
         return true;
-    }
-    if (has_value || !column_get(&a->event->first, ordinal, &day) || day > a->until)
-        return has_value;
-    *value = day;
-    return a->fold.kind == FOLD_LAST || column_get(a->column, ordinal, value);
+    if (!column_get(&a->event->first, ordinal, out) || *out > a->until)
+        return false;
+    return a->fold.kind == FOLD_LAST || column_get(a->column, ordinal, out);
 }
 
 /* `later` is the clamped sum of the events after the moment. */
 static int64_t total_then(const struct aggregate *a, uint32_t ordinal, int64_t later,
                           uint64_t *rows_read)
 {
-    const struct scan_scope scope = {
-        .chunk = chunk_of(ordinal), .low = (uint16_t)low_of(ordinal), .rows_read = rows_read};
+    const struct scan_scope scope = scope_of(ordinal, rows_read);
     int64_t total = 0;
     (void)column_get(a->column, ordinal, &total);
     bool is_clamped = later == INT64_MAX || later == INT64_MIN;
     return wide_bounded(total - (is_clamped ? fold_total(&a->fold, &scope) : (wide_t)later));
 }
 
-/* --- values --- */
-
-static void column_values(const struct run *r, const struct column_chunk *c, bool is_total,
-                          const uint64_t *among, struct values *out)
+static bool folded(struct aggregate *a, uint32_t ordinal, int64_t *out, uint64_t *rows_read)
 {
+    const struct scan_scope scope = scope_of(ordinal, rows_read);
+    const struct kept_chunk *kept = a->kept ? kept_read(a->core, a->kept, &a->fold, &scope) : NULL;
+    if (!kept)
+        return fold_member(&a->fold, &scope, out);
+    return kept_chunk_get(kept, scope.low, out) || fold_is_total(a->fold.kind);
+}
+
+bool aggregate_member(struct aggregate *a, uint32_t ordinal, int64_t *out, uint64_t *rows_read)
+{
+    *out = 0;
+    if (a->column && a->until == INT64_MAX)
+        return column_get(a->column, ordinal, out) || fold_is_total(a->fold.kind);
+    bool has_value = a->has_fold && folded(a, ordinal, out, rows_read);
+    if (!a->column)
+        return has_value;
+    if (!fold_is_additive(a->fold.kind))
+        return has_value || day_then(a, ordinal, out);
+    *out = total_then(a, ordinal, *out, rows_read);
+    return true;
+}
+
+/* --- a chunk --- */
+
+/* The values of 64 positions, with 0 where there is none. Returns which exist. */
+static uint64_t widen(const struct run *r, struct aggregate_column c, size_t word, int64_t *out)
+{
+    const uint64_t exists = c.values ? c.values->exists[word] : 0;
+    if (exists)
+        r->kernels->widen(c.values->data + word * 64 * c.values->width, c.values->width,
+                          c.values->base, c.unit, exists, out);
+    else
+        memset(out, 0, 64 * sizeof *out);
+    return exists;
+}
+
+static struct aggregate_column plain(const struct column *column, uint32_t chunk)
+{
+    return (struct aggregate_column){column_chunk_at(column, chunk), 1};
+}
+
+/* The values that are stored of it: those of its fold, or without one of its column. */
+static bool find_stored(struct run *r, struct aggregate *a, uint32_t chunk,
+                        struct aggregate_column *out)
+{
+    if (!a->has_fold) {
+        *out = plain(a->column, chunk);
+        return true;
+    }
+    const struct scan_scope scope = {.chunk = chunk, .run = r, .rows_read = &r->rows_read};
+    const struct kept_chunk *kept = a->kept ? kept_read(a->core, a->kept, &a->fold, &scope) : NULL;
+    if (kept)
+        *out = (struct aggregate_column){column_chunk_at(&kept->column, 0), kept->unit};
+    return kept != NULL;
+}
+
+bool aggregate_column(struct run *r, struct aggregate *a, uint32_t chunk,
+                      struct aggregate_column *out)
+{
+    return a->until == INT64_MAX && find_stored(r, a, chunk, out);
+}
+
+static void totals_then(struct run *r, const struct aggregate *a, uint32_t chunk,
+                        struct values *out)
+{
+    const struct aggregate_column column = plain(a->column, chunk);
+    const uint64_t half = UINT64_C(1) << 62; /* numbers within it cannot overflow */
+    int64_t totals[64];
     for (uint32_t w = 0; w < CHUNK_WORDS; w++) {
-        uint64_t exists = c ? c->exists[w] : 0;
-        out->present[w] = is_total ? among[w] : among[w] & exists;
-        if (out->present[w] && exists)
-            r->kernels->widen(c->data + (size_t)w * 64 * c->width, c->width, c->base, 1, exists,
-                              out->at + (size_t)w * 64);
-        else if (out->present[w])
-            memset(out->at + (size_t)w * 64, 0, 64 * sizeof *out->at);
+        int64_t *at = out->at + (size_t)w * 64;
+        uint64_t large = 0;
+        if (!out->present[w])
+            continue;
+        (void)widen(r, column, w, totals);
+        for (size_t i = 0; i < 64; i++)
+            large |= ((uint64_t)totals[i] + half) | ((uint64_t)at[i] + half);
+        if (large >> 63 == 0) {
+            for (size_t i = 0; i < 64; i++)
+                at[i] = totals[i] - at[i];
+            continue;
+        }
+        for (uint32_t i = 0; i < 64; i++)
+            at[i] = total_then(a, chunk << CHUNK_BITS | (w * 64 + i), at[i], &r->rows_read);
+    }
+}
+
+static void days_then(const struct run *r, const struct aggregate *a, uint32_t chunk,
+                      const uint64_t *among, struct values *out)
+{
+    const struct aggregate_column first = plain(&a->event->first, chunk);
+    int64_t days[64];
+    for (uint32_t w = 0; w < CHUNK_WORDS; w++) {
+        uint64_t open = a->has_fold ? among[w] & ~out->present[w] : out->present[w], had_begun;
+        if (!open)
+            continue;
+        open &= widen(r, first, w, days);
+        r->kernels->range64((const uint64_t *)days, 64, (uint64_t)INT64_MIN, (uint64_t)a->until,
+                            &had_begun);
+        open &= had_begun;
+        out->present[w] = a->has_fold ? out->present[w] | open : open;
+        for (; a->has_fold && open; open &= open - 1) {
+            uint32_t low = w * 64 + (uint32_t)__builtin_ctzll(open);
+            (void)day_then(a, chunk << CHUNK_BITS | low, &out->at[low]);
+        }
     }
 }
 
@@ -245,37 +302,17 @@ void aggregate_chunk(struct run *r, struct aggregate *a, uint32_t chunk, const u
 {
     const struct scan_scope scope = {
         .chunk = chunk, .among = among, .run = r, .rows_read = &r->rows_read};
-    if (a->has_fold)
+    const uint64_t always = fold_is_total(a->fold.kind) ? UINT64_MAX : 0;
+    struct aggregate_column stored;
+    if (find_stored(r, a, chunk, &stored)) {
+        for (size_t w = 0; w < CHUNK_WORDS; w++)
+            out->present[w] =
+                among[w] ? among[w] & (widen(r, stored, w, out->at + w * 64) | always) : 0;
+    } else {
         fold_chunk(&a->fold, &scope, out);
-    else
-        column_values(r, column_chunk_at(a->column, chunk), fold_is_total(a->fold.kind), among,
-                      out);
-    if (a->until == INT64_MAX)
-        return;
-    for (struct positions p = positions_of(among); positions_next(&p);) {
-        const uint32_t low = p.low;
-        uint32_t ordinal = chunk << CHUNK_BITS | low;
-        if (fold_is_additive(a->fold.kind))
-            out->at[low] = total_then(a, ordinal, out->at[low], &r->rows_read);
-        else if (as_of_then(a, ordinal, a->has_fold && bit_get(out->present, low), &out->at[low]))
-            bit_set(out->present, low);
-        else
-            bit_clear(out->present, low);
     }
-}
-
-bool aggregate_member(struct aggregate *a, uint32_t ordinal, int64_t *out, uint64_t *rows_read)
-{
-    const struct scan_scope scope = {
-        .chunk = chunk_of(ordinal), .low = (uint16_t)low_of(ordinal), .rows_read = rows_read};
-    *out = 0;
-    if (a->column && a->until == INT64_MAX)
-        return column_get(a->column, ordinal, out) || fold_is_total(a->fold.kind);
-    bool has_value = a->has_fold && fold_member(&a->fold, &scope, out);
-    if (!a->column)
-        return has_value;
-    if (!fold_is_additive(a->fold.kind))
-        return as_of_then(a, ordinal, has_value, out);
-    *out = total_then(a, ordinal, *out, rows_read);
-    return true;
+    if (a->until != INT64_MAX && fold_is_additive(a->fold.kind))
+        totals_then(r, a, chunk, out);
+    else if (a->until != INT64_MAX)
+        days_then(r, a, chunk, among, out);
 }

@@ -16,8 +16,15 @@ struct aggregate;
 enum error_code aggregate_compile(const struct core *c, const struct measure *m,
                                   const struct moment *moment, struct arena *arena,
                                   struct aggregate **out, struct error *err);
+/* The same for the left side of an EXPR_COUNT, EXPR_SUM or EXPR_EXPIRING. */
+enum error_code aggregate_compile_term(const struct core *c, const struct expr *e, int32_t today,
+                                       struct arena *arena, struct aggregate **out,
+                                       struct error *err);
 /* Do both always give the same numbers? */
 bool aggregate_equal(const struct aggregate *a, const struct aggregate *b);
+/* Do members without rows have the value 0? Else they have none. */
+bool aggregate_is_total(const struct aggregate *a);
+bool aggregate_is_kept(const struct aggregate *a);
 /* COST_COLUMN if it reads no rows. */
 enum node_cost aggregate_cost(const struct aggregate *a);
 /* About how many rows it reads for all members. */
@@ -27,7 +34,15 @@ uint64_t aggregate_rows(const struct aggregate *a);
  * FOLD_TOP gives the number of a value in aggregate_texts. It checks whether the run must stop. */
 void aggregate_chunk(struct run *r, struct aggregate *a, uint32_t chunk, const uint64_t *among,
                      struct values *out);
-/* The same for one member, who may be away. False: no value. */
+/* Its values in a chunk, where they are stored as they are. A count or sum without one is 0. */
+struct aggregate_column {
+    const struct column_chunk *values; /* NULL: none */
+    uint32_t unit;                     /* that the stored numbers are multiplied by */
+};
+/* False: they are not stored; use aggregate_chunk. */
+bool aggregate_column(struct run *r, struct aggregate *a, uint32_t chunk,
+                      struct aggregate_column *out);
+/* Its value for one member, who may be away. False: no value. */
 bool aggregate_member(struct aggregate *a, uint32_t ordinal, int64_t *out, uint64_t *rows_read);
 const struct dict *aggregate_texts(const struct aggregate *a);
 

@@ -62,7 +62,7 @@ void core_clean_chunk(struct core *c, uint32_t chunk)
             column_drop_chunk(&c->mem, event_column(&c->events[i], k), chunk, gone);
         metric_drop_chunk(&c->mem, &c->events[i].metric, chunk, gone);
     }
-    windows_clean_chunk(&c->windows, chunk, gone);
+    kept_clean_chunk(c, chunk, gone);
     ids_release_dead(&c->mem, &c->ids, chunk);
 }
 
@@ -129,6 +129,7 @@ static void add_member(struct core *c, one_id member)
 {
     core_remove(c, member);
     (void)ids_add(&c->mem, &c->ids, member);
+    kept_chunk_added(c);
 }
 
 /* A tag or an element of a set; true when something changed. */
@@ -262,7 +263,7 @@ static void apply_event(struct core *c, const struct index_op *op, uint32_t ordi
     if (x->has_singles && row.count != 0)
         row.detail = metric_detail_of(op->event->day, op->event->second, lacks);
     metric_add(&c->mem, x, ordinal, op->event->day, &row);
-    windows_add(&c->mem, &c->windows, x, ordinal, op->event->day, row.count, row.sums);
+    kept_add(c, x, chunk_of(ordinal), op->event->day, &row);
 }
 
 static void apply_to_member(struct core *c, const struct index_op *op, uint32_t ordinal)

@@ -28,15 +28,6 @@ static void apply_watches(struct core *c, struct bytes text)
     watches_set(c, list, n);
 }
 
-static void apply_windows(struct core *c, struct bytes text)
-{
-    struct index_window windows[INDEX_WINDOWS_MAX];
-    size_t len = text.len < sizeof windows ? text.len : sizeof windows;
-    if (len > 0)
-        memcpy(windows, text.data, len);
-    core_set_windows(c, windows, len / sizeof *windows);
-}
-
 void change_apply(struct core *c, const struct index_op *op)
 {
     switch ((int)op->kind) {
@@ -51,9 +42,6 @@ void change_apply(struct core *c, const struct index_op *op)
         return;
     case CHANGE_WATCHES:
         apply_watches(c, op->text);
-        return;
-    case CHANGE_WINDOWS:
-        apply_windows(c, op->text);
         return;
     default:
         core_apply(c, op);

@@ -11,7 +11,6 @@ enum {
     CHANGE_EXPIRE = 28,    /* number: today */
     CHANGE_TODAY = 29,     /* number: today */
     CHANGE_WATCHES = 30,   /* text: `bytes` name and `bytes` expression of each */
-    CHANGE_WINDOWS = 31,   /* text: an array of struct index_window; never in a file */
 };
 
 /* Zero it to start. */

@@ -1,6 +1,5 @@
 #include "compile_internal.h"
 #include "estimate.h"
-#include "expiry.h"
 #include "refill.h"
 
 #include <stdlib.h>
@@ -338,69 +337,31 @@ static enum error_code compile_day(struct compiler *k, const struct expr *e, str
                                 false, out);
 }
 
-static enum error_code compile_wheres(struct compiler *k, const struct expr *e, struct node *n)
+enum error_code compile_aggregate_range(struct compiler *k, struct aggregate *a, struct range range,
+                                        bool negate, struct node **out)
 {
-    enum error_code code = e->n_wheres ? filter_new(n->metric, e, k->arena, &n->filter) : ERR_OK;
-    if (code == ERR_UNKNOWN_NAME)
-        return unknown(k, "field");
-    return code == ERR_OK ? code : compiler_nomem(k);
-}
-
-enum error_code compile_metric(struct compiler *k, const struct expr *e, struct node **out)
-{
-    const struct event_index *x = e->event ? core_event(k->core, e->event->id) : NULL;
-    if (!x)
-        return unknown(k, "event");
-    struct node *n = compile_node(k, NODE_METRIC);
+    struct node *n = *out = compile_node(k, NODE_AGGREGATE);
     if (!n)
         return compiler_nomem(k);
-    n->cost = COST_METRIC;
-    n->metric = &x->metric;
-    n->sum = -1;
-    n->estimate = population(k) / 2;
-    if (e->kind == EXPR_SUM) {
-        int field = metric_field_place(n->metric, e->field);
-        n->sum = field < 0 ? -1 : n->metric->sum_of[field];
-        if (n->sum < 0)
-            return unknown(k, "field");
-    }
-    n->lo = e->lo;
-    n->hi = e->hi;
-    n->negate = e->negate;
-    n->absent = in_range(0, e->lo, e->hi, e->negate);
-    n->day_from = e->window_days ? (int64_t)k->query->today - e->window_days + 1 : INT64_MIN;
-    n->day_to = e->window_days ? k->query->today : INT64_MAX;
-    *out = n;
-    n->window = windows_find(&k->core->windows, n->metric, n->sum, e->window_days, k->query->today);
-    if (n->window && e->n_wheres == 0) {
-        uint64_t inside = estimate_window(n->window, e->lo, e->hi, population(k));
-        n->estimate = e->negate ? population(k) - inside : inside;
-        n->kind = NODE_WINDOW;
-        n->cost = COST_COLUMN;
-        n->regs = 1;
-        return ERR_OK;
-    }
-    return compile_wheres(k, e, n);
-}
-
-static enum error_code compile_expiring(struct compiler *k, const struct expr *e, struct node **out)
-{
-    const struct trait_index *t = e->trait ? core_trait(k->core, e->trait->id) : NULL;
-    if (!t)
-        return unknown(k, "trait");
-    struct node *n = compile_node(k, NODE_METRIC);
-    if (!n)
-        return compiler_nomem(k);
-    n->cost = COST_METRIC;
-    n->metric = &t->lots;
-    n->estimate = population(k) / 2;
-    n->lo = e->lo;
-    n->hi = e->hi;
-    n->negate = e->negate;
-    n->absent = in_range(0, e->lo, e->hi, e->negate);
-    expiry_period(e, k->query->today, &n->day_from, &n->day_to);
-    *out = n;
+    n->aggregate = a;
+    n->cost = aggregate_cost(a);
+    n->regs = 1;
+    n->lo = range.lo;
+    n->hi = range.hi;
+    n->negate = negate;
+    n->absent = aggregate_is_total(a) && in_range(0, range.lo, range.hi, negate);
+    n->estimate = n->absent ? population(k) - population(k) / 4 : population(k) / 4;
     return ERR_OK;
+}
+
+static enum error_code compile_total(struct compiler *k, const struct expr *e, struct node **out)
+{
+    struct aggregate *a;
+    enum error_code code =
+        aggregate_compile_term(k->core, e, k->query->today, k->arena, &a, k->err);
+    if (code != ERR_OK)
+        return code;
+    return compile_aggregate_range(k, a, (struct range){e->lo, e->hi}, e->negate, out);
 }
 
 /* Combines the sets among a disjunction's children into one union, which needs no registers per
@@ -553,10 +514,9 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
     case EXPR_RANGE:
         return compile_range(k, e, out);
     case EXPR_EXPIRING:
-        return compile_expiring(k, e, out);
     case EXPR_COUNT:
     case EXPR_SUM:
-        return compile_metric(k, e, out);
+        return compile_total(k, e, out);
     case EXPR_FIRST:
     case EXPR_LAST:
         return compile_day(k, e, out);

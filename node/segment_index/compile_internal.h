@@ -35,8 +35,8 @@ struct node *compile_node(struct compiler *k, enum node_kind kind);
 enum error_code compile_level(struct compiler *k, size_t i, struct node **out);
 enum error_code compile_column_range(struct compiler *k, const struct column *column, int64_t lo,
                                      int64_t hi, bool negate, bool absent, struct node **out);
-/* An EXPR_COUNT or EXPR_SUM, at the present moment. */
-enum error_code compile_metric(struct compiler *k, const struct expr *e, struct node **out);
+enum error_code compile_aggregate_range(struct compiler *k, struct aggregate *a, struct range range,
+                                        bool negate, struct node **out);
 /* The members whose value of a text trait is (negate: is another one than) one of `texts`. */
 enum error_code compile_texts(struct compiler *k, const struct trait_index *t,
                               const struct bytes *texts, size_t n, bool are_labels, bool negate,

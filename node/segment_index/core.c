@@ -56,7 +56,7 @@ void core_init(struct core *c, const struct schema *schema, bool has_measures)
 void core_close(struct core *c)
 {
     struct mem *m = &c->mem;
-    windows_close(m, &c->windows);
+    kept_set(c, NULL);
     dict_close(m, &c->tags);
     dict_close(m, &c->channels);
     for (uint32_t i = 0; i < c->n_seen; i++)
@@ -99,7 +99,7 @@ static void move_columns(const struct core *from, struct core *to)
 
 void core_switch_schema(struct core *c, const struct schema *schema)
 {
-    windows_set(&c->mem, &c->windows, NULL, 0); /* they point into the columns */
+    kept_set(c, NULL); /* they point into the columns */
     refill_begin(c, schema);
     struct core old = *c;
     open_columns(c, schema);
@@ -161,16 +161,19 @@ void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)
     if (c->watches.is_changed && time_ms > c->watches.changed_ms)
         c->watches.changed_ms = time_ms;
     c->watches.is_changed = false;
+    kept_serve_watches(c, true);
     if (c->watches.n > 0 || c->watches.n_dirty > 0)
         watches_end_entry(c, log_index, time_ms);
+    kept_serve_watches(c, false);
 }
 
 void core_set_today(struct core *c, int32_t day)
 {
-    if (day != c->today)
-        watches_day_changed(c);
+    if (day == c->today)
+        return;
+    watches_day_changed(c);
     c->today = day;
-    windows_set_today(&c->mem, &c->windows, day);
+    kept_day_changed(c);
 }
 
 void core_expire(struct core *c, int32_t today)
@@ -180,7 +183,7 @@ void core_expire(struct core *c, int32_t today)
         int64_t from = (int64_t)today - c->schema->events[i].keep_days + 1;
         if (from <= INT32_MIN || from > INT32_MAX)
             continue;
-        windows_expire(&c->mem, &c->windows, &c->events[i].metric, (int32_t)from);
+        kept_expire(c, &c->events[i].metric, (int32_t)from);
         metric_expire(&c->mem, &c->events[i].metric, (int32_t)from);
     }
 }
@@ -191,20 +194,6 @@ int core_sum_column(const struct event_index *e, name_id field)
     while (k < e->schema->n_fields && e->schema->fields[k].id != field)
         k++;
     return k == e->schema->n_fields ? -1 : e->metric.sum_of[k];
-}
-
-void core_set_windows(struct core *c, const struct index_window *windows, size_t n)
-{
-    struct window wanted[INDEX_WINDOWS_MAX];
-    uint32_t known = 0;
-    for (size_t i = 0; i < n && known < INDEX_WINDOWS_MAX; i++) {
-        const struct event_index *e = core_event(c, windows[i].event);
-        int sum = e ? core_sum_column(e, windows[i].field) : -1;
-        if (e && (windows[i].field == 0 || sum >= 0))
-            wanted[known++] =
-                (struct window){.metric = &e->metric, .sum = sum, .days = windows[i].days};
-    }
-    windows_set(&c->mem, &c->windows, wanted, known);
 }
 
 size_t core_level_of(const struct schema *s, int64_t value)

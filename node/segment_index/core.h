@@ -5,9 +5,10 @@
 #include "column.h"
 #include "dict.h"
 #include "ids.h"
+#include "kept.h"
+#include "metric.h"
 #include "recency.h"
 #include "watch.h"
-#include "window.h"
 
 #include <segment_index/index.h>
 
@@ -55,16 +56,17 @@ struct core {
     struct set *namespaces; /* in schema order, like the next two */
     struct trait_index *traits;
     struct event_index *events;
-    struct windows windows;
-    uint64_t applied;  /* 0: being rebuilt */
-    bool is_torn;      /* published with a part of the next entry, so it must not be saved */
-    bool is_refilling; /* a trait or an event is */
-    bool has_measures; /* the rules are RULES_MEASURES or newer */
-    bool may_sweep;    /* an event may have a step of metric_sweep_step left */
-    uint32_t refilled; /* the ordinals below it are done */
+    struct kept_list *kept; /* NULL: no aggregate is kept */
+    size_t kept_bytes_max;  /* 0: the bound follows the number of members; tests set it */
+    uint64_t applied;       /* 0: being rebuilt */
+    bool is_torn;           /* published with a part of the next entry, so it must not be saved */
+    bool is_refilling;      /* a trait or an event is */
+    bool has_measures;      /* the rules are RULES_MEASURES or newer */
+    bool may_sweep;         /* an event may have a step of metric_sweep_step left */
+    uint32_t refilled;      /* the ordinals below it are done */
     struct crossings crossings;
     struct holds *holds; /* owned by the index; may be NULL */
-    int32_t today;       /* reference day of windows and watches; 0: not set */
+    int32_t today;       /* reference day of kept aggregates and watches; 0: not set */
     struct watches watches;
     one_id recent; /* the member looked up last; 0: none */
     uint32_t recent_ordinal;
@@ -83,8 +85,6 @@ void core_refill(struct core *c, const struct index_op *op);
 void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);
 void core_set_today(struct core *c, int32_t day);
 void core_expire(struct core *c, int32_t today);
-/* Replaces the registered windows. */
-void core_set_windows(struct core *c, const struct index_window *windows, size_t n);
 /* Frees all dead ordinals of the chunk. */
 void core_clean_chunk(struct core *c, uint32_t chunk);
 /* See index_scrub. */

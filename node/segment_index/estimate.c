@@ -25,12 +25,3 @@ uint64_t estimate_range(const struct column *column, int64_t lo, int64_t hi)
     uint64_t n = seen > 0 ? (uint64_t)((double)column->n * inside / seen) : 0;
     return n < column->n ? n : column->n;
 }
-
-/* Assumes that most totals are 0 and that small totals are more common than large ones. */
-uint64_t estimate_window(const struct window *w, int64_t lo, int64_t hi, uint64_t population)
-{
-    uint64_t nonzero = w->n_nonzero < population ? w->n_nonzero : population;
-    if (lo <= 0 && 0 <= hi)
-        return population - nonzero / 2;
-    return lo > 1 ? nonzero / 2 : nonzero;
-}

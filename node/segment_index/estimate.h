@@ -7,7 +7,5 @@
 /* Members with a value in lo..hi. Samples a few chunks and assumes that values are uniform within
  * each chunk's bounds. */
 uint64_t estimate_range(const struct column *column, int64_t lo, int64_t hi);
-/* Members, out of `population`, whose window total is in lo..hi. */
-uint64_t estimate_window(const struct window *w, int64_t lo, int64_t hi, uint64_t population);
 
 #endif

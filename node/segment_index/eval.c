@@ -1,5 +1,4 @@
 #include "formula_scratch.h"
-#include "metric_totals.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -8,8 +7,6 @@
 enum {
     PROBE_MAX = 512,        /* up to this many candidates, probe a column instead of scanning */
     RUN_WORK_MAX = 1 << 20, /* words and rows between two checks of the clock */
-    SELECT_MAX = CHUNK_SIZE / 4, /* up to this many candidates, their rows are selected first */
-    SELECT_ROWS = 1024,
 };
 
 static bool eval(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
@@ -39,8 +36,7 @@ enum error_code run_init(struct run *r, const struct core *c, const struct index
 void run_close(struct run *r)
 {
     free(r->result);
-    free(r->totals);
-    free(r->carries);
+    free(r->values);
     scratch_free(r->formulas);
     *r = (struct run){0};
 }
@@ -116,11 +112,6 @@ static bool eval_exists(struct run *r, const struct node *n, uint32_t chunk, str
         return reg_and_words(reg, c->exists, r->kernels);
     reg_clear(reg);
     return false;
-}
-
-static bool in_node_range(const struct node *n, int64_t v)
-{
-    return (n->lo <= v && v <= n->hi) != n->negate;
 }
 
 /* `lo` and `hi` in the column's frame. */
@@ -241,37 +232,25 @@ static bool keep_by_presence(struct run *r, const struct column_chunk *c, bool p
                    : reg_and_not_words(reg, c->exists, r->kernels);
 }
 
-static bool eval_range(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
-                       struct reg *scratch)
+/* `range` is the node's, in the column's unit. */
+static bool eval_range(struct run *r, const struct node *n, const struct column_chunk *c,
+                       struct range range, struct reg *reg, struct reg *scratch)
 {
-    const struct column_chunk *c = column_chunk_at(n->column, chunk);
-    enum span span = c ? span_of(n->lo, n->hi, c->min, c->max) : SPAN_NONE;
+    enum span span = c ? span_of(range.lo, range.hi, c->min, c->max) : SPAN_NONE;
     if (!c || span != SPAN_SOME) {
         note_decided(r, n);
         if (!c)
             return n->absent ? keep_all(r, reg) : keep_none(reg);
         return keep_by_presence(r, c, (span == SPAN_ALL) != n->negate, n->absent, reg);
     }
-    uint64_t lo = (uint64_t)(n->lo > c->min ? n->lo : c->min) - c->base;
-    uint64_t hi = (uint64_t)(n->hi < c->max ? n->hi : c->max) - c->base;
+    uint64_t lo = (uint64_t)(range.lo > c->min ? range.lo : c->min) - c->base;
+    uint64_t hi = (uint64_t)(range.hi < c->max ? range.hi : c->max) - c->base;
     if (want_probes(r, n, reg))
         return probe_whole(n, c, lo, hi, reg);
     scan_raw(r->kernels, c->data, c->width, c->cap, lo, hi, scratch->words);
     memset(scratch->words + c->cap / 64, 0, (CHUNK_WORDS - c->cap / 64) * sizeof(uint64_t));
     return r->kernels->keep(reg->words, scratch->words, c->exists, n->negate ? UINT64_MAX : 0,
                             n->absent ? UINT64_MAX : 0) != 0;
-}
-
-static bool window_probe(const struct node *n, uint32_t chunk, struct reg *reg)
-{
-    uint32_t left = 0;
-    for (uint32_t i = 0; i < reg->n; i++) {
-        uint16_t low = reg->list[i];
-        reg->list[left] = low;
-        left += in_node_range(n, window_get(n->window, chunk << CHUNK_BITS | low));
-    }
-    reg->n = left;
-    return left > 0;
 }
 
 static int64_t div_up(int64_t v, int64_t unit)
@@ -284,201 +263,33 @@ static int64_t div_down(int64_t v, int64_t unit)
     return v / unit - (v % unit < 0);
 }
 
-/* Like scan_raw, for a column whose sums exceed 64 bits. */
-static void scan_wide(const struct node *n, uint32_t chunk, uint32_t cap, int64_t lo, int64_t hi,
-                      uint64_t *out)
-{
-    memset(out, 0, cap / 8);
-    for (uint32_t low = 0; low < cap; low++) {
-        int64_t v = window_get(n->window, chunk << CHUNK_BITS | low);
-        if (lo <= v && v <= hi)
-            bit_set(out, low);
-    }
-}
-
-static bool eval_window(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
+static bool eval_folded(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
                         struct reg *scratch)
 {
-    const struct window_chunk *c = window_chunk_at(n->window, chunk);
-    int64_t unit = c ? window_unit(n->window, c) : 1;
-    int64_t lo = div_up(n->lo, unit), hi = div_down(n->hi, unit);
-    enum span span = span_of(lo, hi, c ? c->min : 0, c ? c->max : 0);
-    if (span != SPAN_SOME) {
-        note_decided(r, n);
-        return (span == SPAN_ALL) != n->negate ? keep_all(r, reg) : keep_none(reg);
-    }
-    if (want_probes(r, n, reg))
-        return window_probe(n, chunk, reg);
-    lo = lo > c->min ? lo : c->min;
-    hi = hi < c->max ? hi : c->max;
-    if (c->width > 8)
-        scan_wide(n, chunk, c->cap, lo, hi, scratch->words);
-    else
-        scan_raw(r->kernels, c->data, c->width, c->cap, (uint64_t)lo, (uint64_t)hi, scratch->words);
-    /* All values past the column's end are 0. */
-    bool rest = (lo <= 0 && 0 <= hi);
-    memset(scratch->words + c->cap / 64, rest ? 0xFF : 0,
-           (CHUNK_WORDS - c->cap / 64) * sizeof(uint64_t));
-    return n->negate ? reg_and_not_words(reg, scratch->words, r->kernels)
-                     : reg_and_words(reg, scratch->words, r->kernels);
-}
-
-static inline void total_add(struct run *r, uint32_t low, int64_t v)
-{
-    if (__builtin_add_overflow(r->totals[low], v, &r->totals[low])) {
-        r->carries[low] += v < 0 ? -1 : 1;
-        r->has_overflow = true;
-    }
-    bit_set(r->touched, low);
-}
-
-/* The sum, clamped to 64 bits. */
-static inline int64_t total_at(const struct run *r, uint32_t low)
-{
-    if (!r->has_overflow || r->carries[low] == 0)
-        return r->totals[low];
-    return r->carries[low] > 0 ? INT64_MAX : INT64_MIN;
-}
-
-static void total_counts(struct run *r, const struct metric_block *b)
-{
-    const loose_u16 *pos = metric_positions(b);
-    for (uint32_t i = 0; i < b->n; i++)
-        total_add(r, pos[i], metric_count_at(b, i));
-}
-
-static void total_sums(struct run *r, const struct node *n, const struct metric_block *b)
-{
-    const loose_u16 *pos = metric_positions(b);
-    const void *column = metric_sum_column(b, (uint32_t)n->sum);
-    bool wide = metric_sum_width(b, (uint32_t)n->sum) == 8;
-    for (uint32_t i = 0; i < b->n; i++) {
-        int64_t v = wide ? ((const loose_i64 *)column)[i]
-                         : (int64_t)((const loose_i32 *)column)[i] * METRIC_CENT;
-        total_add(r, pos[i], v);
-    }
-}
-
-/* Selects rows by their position, or without `wanted` by the filter. Reads no more of the others.
- */
-static void total_selected(struct run *r, const struct node *n, const struct metric_block *b,
-                           const uint64_t *wanted)
-{
-    uint16_t rows[SELECT_ROWS];
-    for (uint32_t from = 0; from < b->n; from += SELECT_ROWS) {
-        uint32_t piece = b->n - from < SELECT_ROWS ? b->n - from : SELECT_ROWS;
-        uint32_t found = wanted
-                             ? r->kernels->select(b->data + (size_t)from * 2, piece, wanted, rows)
-                             : filter_select(n->filter, b, from, piece, rows);
-        for (uint32_t k = 0; k < found; k++) {
-            uint32_t i = from + rows[k];
-            if (!wanted || node_takes_row(n, b, i))
-                total_add(r, metric_positions(b)[i],
-                          n->sum < 0 ? metric_count_at(b, i)
-                                     : metric_sum_at(b, (uint32_t)n->sum, i));
-        }
-    }
-}
-
-static uint64_t rows_ahead(struct metric_walk walk)
-{
-    uint64_t rows = 0;
-    for (const struct metric_block *b; (b = metric_walk_next(&walk));)
-        rows += b->n;
-    return rows;
-}
-
-/* Fills totals and touched with the node's days, at least for the candidates. */
-static void total_days(struct run *r, const struct node *n, const struct metric_chunk *c,
-                       const struct reg *candidates)
-{
-    struct reg wanted;
-    _Alignas(64) uint64_t not_gone[CHUNK_WORDS];
-    bool are_few = reg_count(candidates, r->kernels) <= SELECT_MAX;
-    if (are_few || c->gone) {
-        reg_copy(&wanted, candidates);
-        reg_spread(&wanted);
-    }
-    if (c->gone)
-        (void)r->kernels->and_not(memcpy(not_gone, wanted.words, CHUNK_BYTES), c->gone);
-    struct metric_walk walk = metric_walk_of(c, n->day_from, n->day_to, n->filter != NULL);
-    if (n->filter && !n->filter->table && !are_few)
-        filter_expect(n->filter, rows_ahead(walk) * n->metric->n_chunks);
-    for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
-        if (run_is_stopped(r, b->n))
-            return;
-        r->rows_read += b->n;
-        if (are_few || b->gone)
-            total_selected(r, n, b, b->gone ? not_gone : wanted.words);
-        else if (n->filter)
-            total_selected(r, n, b, NULL);
-        else if (n->sum < 0)
-            total_counts(r, b);
-        else
-            total_sums(r, n, b);
-    }
-}
-
-static bool metric_keep_list(struct run *r, const struct node *n, struct reg *reg)
-{
-    uint32_t left = 0;
-    for (uint32_t i = 0; i < reg->n; i++) {
-        uint16_t low = reg->list[i];
-        reg->list[left] = low;
-        left += in_node_range(n, total_at(r, low));
-    }
-    reg->n = left;
-    return left > 0;
-}
-
-static bool metric_keep_words(struct run *r, const struct node *n, struct reg *reg)
-{
-    uint64_t any = 0, absent = n->absent ? UINT64_MAX : 0;
-    for (uint32_t w = 0; w < CHUNK_WORDS; w++) {
-        uint64_t kept = reg->words[w] & ~r->touched[w] & absent;
-        for (uint64_t bits = reg->words[w] & r->touched[w]; bits; bits &= bits - 1) {
-            uint64_t one = bits & (0 - bits);
-            if (in_node_range(n, total_at(r, w * 64 + (uint32_t)__builtin_ctzll(bits))))
-                kept |= one;
-        }
-        reg->words[w] = kept;
-        any |= kept;
-    }
-    return any != 0;
-}
-
-static void total_clear(struct run *r)
-{
-    for (uint32_t w = 0; w < CHUNK_WORDS; w++) {
-        for (uint64_t bits = r->touched[w]; bits; bits &= bits - 1)
-            r->totals[w * 64 + (uint32_t)__builtin_ctzll(bits)] = 0;
-        r->touched[w] = 0;
-    }
-    if (r->has_overflow)
-        memset(r->carries, 0, CHUNK_SIZE * sizeof *r->carries);
-    r->has_overflow = false;
-}
-
-static bool has_totals(struct run *r)
-{
-    if (!r->totals)
-        r->totals = calloc(CHUNK_SIZE, sizeof *r->totals);
-    if (!r->carries)
-        r->carries = calloc(CHUNK_SIZE, sizeof *r->carries);
-    if (!r->totals || !r->carries)
+    if (!r->values && !(r->values = aligned_alloc(64, sizeof *r->values))) {
         r->stopped = ERR_NOMEM;
-    return r->totals && r->carries;
+        return false;
+    }
+    reg_spread(reg);
+    aggregate_chunk(r, n->aggregate, chunk, reg->words, r->values);
+    for (size_t w = 0; w < CHUNK_WORDS; w++) {
+        scratch->words[w] = 0;
+        if (r->values->present[w] && n->lo <= n->hi)
+            scan_raw(r->kernels, r->values->at + w * 64, sizeof(int64_t), 64, (uint64_t)n->lo,
+                     (uint64_t)n->hi, &scratch->words[w]);
+    }
+    return r->kernels->keep(reg->words, scratch->words, r->values->present,
+                            n->negate ? UINT64_MAX : 0, n->absent ? UINT64_MAX : 0) != 0;
 }
 
-static bool eval_metric(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg)
+static bool eval_aggregate(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
+                           struct reg *scratch)
 {
-    if (!has_totals(r))
-        return false;
-    if (chunk < n->metric->n_chunks)
-        total_days(r, n, &n->metric->chunks[chunk], reg);
-    bool any = reg->is_list ? metric_keep_list(r, n, reg) : metric_keep_words(r, n, reg);
-    total_clear(r);
-    return any;
+    struct aggregate_column c;
+    if (!aggregate_column(r, n->aggregate, chunk, &c))
+        return eval_folded(r, n, chunk, reg, scratch);
+    const struct range range = {div_up(n->lo, c.unit), div_down(n->hi, c.unit)};
+    return eval_range(r, n, c.values, range, reg, scratch);
 }
 
 static bool eval_and(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
@@ -534,11 +345,10 @@ static bool eval_node(struct run *r, const struct node *n, uint32_t chunk, struc
     case NODE_EXISTS:
         return eval_exists(r, n, chunk, reg);
     case NODE_RANGE:
-        return eval_range(r, n, chunk, reg, scratch);
-    case NODE_METRIC:
-        return eval_metric(r, n, chunk, reg);
-    case NODE_WINDOW:
-        return eval_window(r, n, chunk, reg, scratch);
+        return eval_range(r, n, column_chunk_at(n->column, chunk), (struct range){n->lo, n->hi},
+                          reg, scratch);
+    case NODE_AGGREGATE:
+        return eval_aggregate(r, n, chunk, reg, scratch);
     case NODE_SEEN:
         recency_since(n->seen, chunk, recency_day(n->day_from), r->kernels, scratch->words);
         return reg_and_words(reg, scratch->words, r->kernels);

@@ -1,3 +1,4 @@
+#include "aggregate.h"
 #include "session.h"
 
 struct explainer {
@@ -20,10 +21,10 @@ static enum index_strategy strategy_of(const struct node *n)
     case NODE_RANGE:
     case NODE_SEEN:
         return INDEX_BY_COLUMN;
-    case NODE_METRIC:
-        return INDEX_BY_EVENTS;
-    case NODE_WINDOW:
-        return INDEX_BY_WINDOW;
+    case NODE_AGGREGATE:
+        if (n->cost == COST_METRIC)
+            return INDEX_BY_EVENTS;
+        return aggregate_is_kept(n->aggregate) ? INDEX_BY_WINDOW : INDEX_BY_COLUMN;
     case NODE_MEASURE:
         return n->cost == COST_METRIC ? INDEX_BY_EVENTS : INDEX_BY_COLUMN;
     case NODE_AND:

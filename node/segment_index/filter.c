@@ -32,11 +32,11 @@ static enum error_code resolve(const struct metric *x, const struct expr_where *
     return ERR_OK;
 }
 
-enum error_code filter_new(const struct metric *x, const struct expr *term, struct arena *arena,
-                           struct filter **out)
+enum error_code filter_new(const struct metric *x, const struct expr_where *wheres, size_t n,
+                           struct arena *arena, struct filter **out)
 {
     struct filter *f = arena_alloc(arena, sizeof *f);
-    struct filter_condition *conditions = arena_alloc(arena, term->n_wheres * sizeof *conditions);
+    struct filter_condition *conditions = arena_alloc(arena, n * sizeof *conditions);
     if (!f || !conditions)
         return ERR_NOMEM;
     *f = (struct filter){.metric = x,
@@ -46,9 +46,9 @@ enum error_code filter_new(const struct metric *x, const struct expr *term, stru
                          .tests_left = 1 + x->combos.n / COMBOS_A_TEST};
     *out = f;
     enum error_code code = ERR_OK;
-    for (size_t i = 0; i < term->n_wheres && code == ERR_OK; i++) {
-        if (term->wheres[i].field->type != FIELD_NUMBER)
-            code = resolve(x, &term->wheres[i], arena, &conditions[f->n_conditions++]);
+    for (size_t i = 0; i < n && code == ERR_OK; i++) {
+        if (wheres[i].field->type != FIELD_NUMBER)
+            code = resolve(x, &wheres[i], arena, &conditions[f->n_conditions++]);
     }
     return code;
 }
@@ -135,22 +135,4 @@ bool filter_test(struct filter *f, uint32_t combo)
             return false;
     }
     return true;
-}
-
-uint32_t filter_select(struct filter *f, const struct metric_block *b, uint32_t from, uint32_t n,
-                       uint16_t *out)
-{
-    const struct metric_block rows = *b; /* copies, which stay in registers */
-    const uint64_t *table = f->table;
-    const uint32_t n_combos = f->n_combos;
-    uint32_t found = 0;
-    for (uint32_t i = 0; table && i < n; i++) {
-        out[found] = (uint16_t)i;
-        found += (uint32_t)bit_get(table, metric_combo_below(&rows, from + i, n_combos));
-    }
-    for (uint32_t i = 0; !table && i < n; i++) {
-        out[found] = (uint16_t)i;
-        found += filter_takes(f, b, from + i);
-    }
-    return found;
 }

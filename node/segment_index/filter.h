@@ -27,24 +27,14 @@ struct filter {
     const uint64_t *table; /* a bit for each combination, or NULL */
 };
 
-/* It lives in `arena`, and so will its table. ERR_NOMEM, or ERR_UNKNOWN_NAME for a field.
- * Conditions on numbers are left out. */
-enum error_code filter_new(const struct metric *x, const struct expr *term, struct arena *arena,
-                           struct filter **out);
+/* It lives in `arena`, and so will its table. Conditions on numbers are left out. ERR_NOMEM, or
+ * ERR_UNKNOWN_NAME for a field. */
+enum error_code filter_new(const struct metric *x, const struct expr_where *wheres, size_t n,
+                           struct arena *arena, struct filter **out);
 /* Do both take the same rows? NULL takes all. */
 bool filter_equal(const struct filter *a, const struct filter *b);
 /* A hint: about so many rows will be tested. */
 void filter_expect(struct filter *f, uint64_t rows);
 bool filter_test(struct filter *f, uint32_t combo);
-/* Lists the places of the rows that it takes, among `n` from `from` on. Returns their number. */
-uint32_t filter_select(struct filter *f, const struct metric_block *b, uint32_t from, uint32_t n,
-                       uint16_t *out);
-
-/* A damaged file may give any number as the row's combination. */
-static inline bool filter_takes(struct filter *f, const struct metric_block *b, uint32_t i)
-{
-    uint32_t combo = metric_combo_below(b, i, f->n_combos);
-    return f->table ? bit_get(f->table, combo) : filter_test(f, combo);
-}
 
 #endif

@@ -49,7 +49,7 @@ static void gather_piece(const struct fold *f, struct scan *s, struct ledger *l)
         l->cap = cap;
     }
     const bool by_number = f->kind == FOLD_MIN || f->kind == FOLD_MAX;
-    const bool by_value = f->kind == FOLD_DISTINCT || f->kind == FOLD_TOP;
+    const bool by_value = fold_is_by_value(f->kind);
     const int64_t *numbers = by_number ? scan_numbers(s, f->sum) : scan_sums(s, f->sum);
     const uint32_t *values = by_value ? scan_values(s, f->place) : NULL;
     const int32_t *counts = scan_counts(s), day = s->day;

@@ -53,10 +53,31 @@ static inline bool fold_is_extreme(enum events_fold kind)
 {
     return kind == FOLD_MIN || kind == FOLD_MAX || kind == FOLD_FIRST || kind == FOLD_LAST;
 }
+static inline bool fold_is_by_value(enum events_fold kind)
+{
+    return kind == FOLD_DISTINCT || kind == FOLD_TOP;
+}
 static inline bool fold_seeks_least(enum events_fold kind)
 {
     return kind == FOLD_MIN || kind == FOLD_FIRST;
 }
+
+/* With PERIOD_EVER, rows are read only to take later events out of the event's columns. */
+static inline bool fold_is_needed(const struct measure_events *e, const struct moment *moment)
+{
+    return e->period.kind != PERIOD_EVER || (moment_is_past(moment) && e->fold != FOLD_FIRST);
+}
+
+/* The fold of all days. It lives in `arena`. ERR_NOMEM, or ERR_UNKNOWN_NAME for a field. */
+enum error_code fold_compile(const struct metric *x, const struct measure_events *e,
+                             struct arena *arena, struct fold *out);
+/* The errors of period_resolve. For PERIOD_EVER, a count or sum gets the days after the moment, and
+ * a last day the kept ones up to it. */
+enum error_code fold_set_period(struct fold *f, const struct measure_events *e,
+                                const struct moment *moment, uint32_t column, struct error *err);
+/* The left side of an EXPR_COUNT or EXPR_SUM. */
+struct measure_events fold_events_of_term(const struct expr *e);
+bool fold_equal(const struct fold *a, const struct fold *b);
 
 /* Fills `out` for the positions in `scope->among`; no other one is present. */
 void fold_chunk(struct fold *f, const struct scan_scope *scope, struct values *out);

@@ -1,6 +1,7 @@
 /* Compiles a comparison of measures. Against constants, it finds a cheaper way where that is exact:
  * a node that the index has anyway, the arms of a case, or ranges of the subject's numerator. */
 #include "compile_internal.h"
+#include "fold.h"
 
 #include <math.h>
 
@@ -184,29 +185,14 @@ static enum error_code lower_texts(struct compiler *k, const struct measure_test
                          t->test.negate, out);
 }
 
-/* A count or sum that reads rows stays a step, because other terms may share it. */
-static enum error_code lower_window(struct compiler *k, const struct measure_test *t,
-                                    struct node **out)
+/* An aggregate that reads rows stays a step, because other terms may share it. */
+static enum error_code lower_aggregate(struct compiler *k, const struct measure_test *t,
+                                       struct node **out)
 {
-    const struct measure *m = t->subject->events;
-    const struct measure_events *e = &m->events;
-    const struct period *p = &e->period;
-    if (m->kind != MEASURE_EVENTS || (e->fold != FOLD_COUNT && e->fold != FOLD_SUM) ||
-        e->n_wheres || p->kind != PERIOD_DAYS || !p->from.is_relative || p->from.day > 0 ||
-        !p->to.is_relative || p->to.day != 0 || t->subject->today != k->moment.real_today ||
-        moment_is_past(&k->moment))
+    const struct step *s = t->subject;
+    if (s->cost == COST_METRIC || s->type == AS_TEXT)
         return ERR_OK;
-    const struct expr term = {.kind = e->fold == FOLD_SUM ? EXPR_SUM : EXPR_COUNT,
-                              .event = e->event,
-                              .field = e->field,
-                              .window_days = (uint32_t)(1 - p->from.day),
-                              .negate = t->test.negate,
-                              .lo = t->ranges[0].lo,
-                              .hi = t->ranges[0].hi};
-    struct node *n = NULL;
-    enum error_code code = compile_metric(k, &term, &n);
-    *out = code == ERR_OK && n->kind == NODE_WINDOW ? n : NULL;
-    return code;
+    return compile_aggregate_range(k, s->aggregate, t->ranges[0], t->test.negate, out);
 }
 
 static enum error_code lower(struct compiler *k, const struct measure_test *t, bool names_trait,
@@ -218,7 +204,7 @@ static enum error_code lower(struct compiler *k, const struct measure_test *t, b
     if (t->n_ranges != 1 || (s->kind != STEP_COLUMN && s->kind != STEP_AGGREGATE))
         return ERR_OK;
     if (s->kind == STEP_AGGREGATE)
-        return lower_window(k, t, out);
+        return lower_aggregate(k, t, out);
     struct range r = t->ranges[0];
     bool absent = s->is_zero_if_absent && (r.lo <= 0 && 0 <= r.hi) != t->test.negate;
     return compile_column_range(k, s->column, r.lo, r.hi, t->test.negate, absent, out);
@@ -297,8 +283,7 @@ enum error_code compile_comparison(struct compiler *k, const struct expr *e, str
 static struct measure measure_of_term(const struct expr *e)
 {
     struct measure m = {.kind = MEASURE_EVENTS, .column = e->column};
-    m.events = (struct measure_events){
-        .event = e->event, .field = e->field, .wheres = e->wheres, .n_wheres = e->n_wheres};
+    m.events = fold_events_of_term(e);
     if (e->kind == EXPR_FIRST || e->kind == EXPR_LAST) {
         m.type = AS_DATE;
         m.events.fold = e->kind == EXPR_FIRST ? FOLD_FIRST : FOLD_LAST;
@@ -306,10 +291,6 @@ static struct measure measure_of_term(const struct expr *e)
         return m;
     }
     m.type = e->kind == EXPR_SUM ? AS_DECIMAL : AS_WHOLE;
-    m.events.fold = e->kind == EXPR_SUM ? FOLD_SUM : FOLD_COUNT;
-    if (e->window_days)
-        m.events.period = (struct period){
-            .kind = PERIOD_DAYS, .from = {true, 1 - (int32_t)e->window_days}, .to = {true, 0}};
     return m;
 }
 

@@ -1,4 +1,5 @@
 #include "index_internal.h"
+#include "kept_list.h"
 #include "refill.h"
 #include "spill.h"
 #include "watch_keep.h"
@@ -25,6 +26,9 @@ struct index *index_new(const struct schema *schema)
 static void pending_apply(struct index *ix)
 {
     uint64_t applied = 0;
+    if (ix->wanted)
+        kept_set(&ix->core, ix->wanted);
+    ix->wanted = NULL;
     if (!changes_apply(&ix->core, buf_bytes(&ix->pending.bytes), &applied))
         abort();
     changes_clear(&ix->pending);
@@ -78,6 +82,7 @@ bool index_switch_rules(struct index *ix, uint32_t rules)
         return false;
     stop_recording(ix);
     refill_switch_measures(&ix->core);
+    kept_set(&ix->core, kept_copy(&ix->core)); /* the metrics have other columns */
     ix->core.is_torn = ix->is_in_entry;
     return index_publish(ix);
 }
@@ -113,6 +118,7 @@ void index_free(struct index *ix)
         return;
     gate_close(&ix->gate);
     core_close(&ix->core);
+    kept_list_free(ix->wanted);
     row_files_free(ix->saved.rows);
     holds_close(&ix->holds);
     buf_free(&ix->pending.bytes);
@@ -220,36 +226,19 @@ void index_expire(struct index *ix, int32_t today)
     index_apply(ix, &op);
 }
 
-static bool knows_window(const struct schema *s, const struct index_window *w)
+void index_keep(struct index *ix, const struct index_definition *definitions, size_t n)
 {
-    for (size_t i = 0; i < s->n_events; i++) {
-        if (s->events[i].id != w->event)
-            continue;
-        if (w->field == 0)
-            return true;
-        for (size_t k = 0; k < s->events[i].n_fields; k++)
-            if (s->events[i].fields[k].id == w->field && s->events[i].fields[k].summed)
-                return true;
-    }
-    return false;
-}
-
-enum error_code index_set_windows(struct index *ix, const struct index_window *windows, size_t n,
-                                  struct error *err)
-{
-    if (n > INDEX_WINDOWS_MAX)
-        return error_set(err, ERR_TOO_LARGE, "at most %d windows can be registered, not %zu",
-                         INDEX_WINDOWS_MAX, n);
+    struct kept_list *wanted = kept_list_new();
     for (size_t i = 0; i < n; i++) {
-        if (!knows_window(ix->core.schema, &windows[i]))
-            return error_set(err, ERR_UNKNOWN_NAME,
-                             "window %zu refers to an event or field that is not indexed", i + 1);
-        if (windows[i].days == 0)
-            return error_set(err, ERR_INVALID, "window %zu has no days", i + 1);
+        kept_list_add_expr(wanted, definitions[i].expr);
+        kept_list_add_measure(wanted, definitions[i].measure);
     }
-    struct index_op op = call(CHANGE_WINDOWS, 0, bytes_of(windows, n * sizeof *windows));
-    apply_or_defer(ix, &op);
-    return ERR_OK;
+    if (writer_enter(ix)) {
+        kept_set(&ix->core, wanted);
+        return;
+    }
+    kept_list_free(ix->wanted);
+    ix->wanted = wanted;
 }
 
 bool index_publish(struct index *ix)
@@ -277,22 +266,5 @@ void index_get_stats(const struct index *ix, struct index_stats *out)
 {
     out->members = ix->core.ids.n_live;
     out->bytes = sizeof *ix + __atomic_load_n(&ix->core.mem.bytes, __ATOMIC_RELAXED) +
-                 ix->pending.bytes.cap + ix->recent.list.bytes.cap;
-}
-
-size_t index_windows_of(const struct expr *e, struct index_window *out, size_t n, size_t room)
-{
-    for (size_t i = 0; i < e->n_children; i++)
-        n = index_windows_of(e->children[i], out, n, room);
-    bool is_metric = e->kind == EXPR_COUNT || e->kind == EXPR_SUM;
-    if (!is_metric || e->window_days == 0 || e->n_wheres > 0 || n == room)
-        return n;
-    struct index_window w = {.event = e->event->id,
-                             .field = e->kind == EXPR_SUM ? e->field->id : 0,
-                             .days = e->window_days};
-    for (size_t i = 0; i < n; i++)
-        if (out[i].event == w.event && out[i].field == w.field && out[i].days == w.days)
-            return n;
-    out[n] = w;
-    return n + 1;
+                 kept_bytes(&ix->core) + ix->pending.bytes.cap + ix->recent.list.bytes.cap;
 }

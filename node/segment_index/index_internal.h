@@ -38,6 +38,7 @@ struct index {
     /* Used only by the writer. */
     enum writer_mode mode;
     struct changes pending;
+    struct kept_list *wanted;    /* by index_keep, while changes are pending */
     struct changes_frame recent; /* since the last index_freeze or index_load */
     bool is_recording;           /* `recent` has all of that */
     bool is_in_entry;            /* there are changes since the last entry ended */

@@ -529,22 +529,6 @@ static enum error_code load_core(struct core *c, struct saved *saved, const char
     return code;
 }
 
-/* Rebuilds the registered windows in the loaded core. */
-static void move_windows(const struct core *from, struct core *to)
-{
-    struct window wanted[INDEX_WINDOWS_MAX];
-    const struct windows *w = &from->windows;
-    for (uint32_t i = 0; i < w->n; i++) {
-        wanted[i] = w->items[i];
-        wanted[i].metric = &core_event(to, w->items[i].metric->event->id)->metric;
-    }
-    if (to->today == 0)
-        to->today = from->today;
-    if (w->has_today || to->today != 0)
-        windows_set_today(&to->mem, &to->windows, to->today);
-    windows_set(&to->mem, &to->windows, wanted, w->n);
-}
-
 enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_id, uint16_t shard,
                            uint64_t store_index, struct error *err)
 {
@@ -560,7 +544,8 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
         (void)row_files_sweep(saved.rows, path, NULL, NULL);
     }
     if (code == ERR_OK) {
-        move_windows(&ix->core, &fresh);
+        fresh.today = fresh.today ? fresh.today : ix->core.today;
+        kept_set(&fresh, kept_copy(&ix->core));
         watches_set_transitions_max(&fresh, ix->core.watches.transitions_max);
         code = changes_file_replay(&saved.changes, path, &fresh, err);
     }

@@ -67,17 +67,6 @@ static void add_ids(const struct ids *ids, struct index_memory *out)
         out->ids += (uint64_t)ids->tables[i].cap * IDS_SLOT_BYTES;
 }
 
-static void add_windows(const struct windows *w, struct index_memory *out)
-{
-    out->windows += w->n * sizeof *w->items;
-    for (uint32_t i = 0; i < w->n; i++) {
-        const struct window *one = &w->items[i];
-        out->windows += one->n_chunks * sizeof *one->chunks;
-        for (uint32_t k = 0; k < one->n_chunks; k++)
-            out->windows += (uint64_t)one->chunks[k].cap * one->chunks[k].width;
-    }
-}
-
 void index_get_memory(const struct index *ix, struct index_memory *out)
 {
     const struct core *c = &ix->core;
@@ -99,5 +88,5 @@ void index_get_memory(const struct index *ix, struct index_memory *out)
             add_column(event_column(&c->events[i], k), out);
         add_metric(&c->events[i].metric, out);
     }
-    add_windows(&c->windows, out);
+    out->kept = kept_bytes(c);
 }

@@ -5,19 +5,17 @@
 #define SEGMENT_INDEX_PROGRAM_INTERNAL_H
 
 #include "core.h"
-#include "filter.h"
 #include "reg.h"
 
 enum node_kind {
-    NODE_CONST,   /* truth */
-    NODE_SET,     /* in `sets[0]` */
-    NODE_UNION,   /* in any of `sets` */
-    NODE_EXISTS,  /* `column` has a value */
-    NODE_RANGE,   /* the column's value is in (negate: outside) lo..hi; absent ones: `absent` */
-    NODE_METRIC,  /* likewise count or sum over days; absent rows count as 0 */
-    NODE_WINDOW,  /* the same, from a registered window */
-    NODE_SEEN,    /* `seen` has day_from or a later day */
-    NODE_MEASURE, /* `test` holds */
+    NODE_CONST,     /* truth */
+    NODE_SET,       /* in `sets[0]` */
+    NODE_UNION,     /* in any of `sets` */
+    NODE_EXISTS,    /* `column` has a value */
+    NODE_RANGE,     /* the column's value is in (negate: outside) lo..hi; absent ones: `absent` */
+    NODE_AGGREGATE, /* likewise the value of `aggregate` */
+    NODE_SEEN,      /* `seen` has day_from or a later day */
+    NODE_MEASURE,   /* `test` holds */
     NODE_AND,
     NODE_OR,
     NODE_NOT,
@@ -26,8 +24,10 @@ enum node_kind {
 /* The cost of a node per chunk, by order of magnitude. */
 enum node_cost { COST_SET, COST_COLUMN, COST_METRIC };
 
+struct aggregate;
 struct measure_test;
 struct formula_scratch;
+struct values;
 
 struct node {
     enum node_kind kind;
@@ -41,22 +41,14 @@ struct node {
     size_t n_sets;
     const struct column *column;
     int64_t lo, hi;
-    const struct metric *metric;
-    int sum; /* sum column, -1: the count */
-    int64_t day_from, day_to;
-    struct filter *filter; /* which rows count; NULL: all */
-    const struct window *window;
+    struct aggregate *aggregate;
+    int64_t day_from;
     const struct recency *seen;
     struct measure_test *test;
     const struct expr *source; /* the source term; NULL for an operator, or for combined terms,
                                   which are then its children */
     uint32_t id;               /* below the program's number of nodes */
 };
-
-static inline bool node_takes_row(const struct node *n, const struct metric_block *b, uint32_t i)
-{
-    return !n->filter || filter_takes(n->filter, b, i);
-}
 
 /* Statistics of a node over the chunks so far, for explain. */
 struct node_trace {
@@ -75,12 +67,7 @@ struct run {
     const struct kernels *kernels;
     struct reg *result; /* of the last chunk */
     struct reg *regs;
-    int64_t *totals; /* per position; 0 between uses; NULL before the first */
-    /* Per position: overflows minus underflows of the total. Nonzero means that the sum is outside
-     * 64 bits. Valid if `has_overflow`. */
-    int32_t *carries;
-    bool has_overflow;
-    uint64_t touched[CHUNK_WORDS];
+    struct values *values; /* of a NODE_AGGREGATE; NULL before the first */
     /* Checked between chunks, and within a chunk after RUN_WORK_MAX. */
     msec_t deadline_mono_ms;
     const bool *cancelled;

@@ -2,10 +2,7 @@
 
 #include "program_internal.h"
 
-enum {
-    FEW_MAX = CHUNK_SIZE / 4, /* up to this many members, their rows are selected first */
-    ROWS_A_CHECK = 1 << 20,
-};
+enum { FEW_MAX = CHUNK_SIZE / 4 }; /* up to this many members, their rows are selected first */
 
 static struct metric_walk walk_of(const struct selection *s, uint32_t chunk)
 {
@@ -205,9 +202,8 @@ static void keep_singles(struct scan *s)
     const struct selection *sel = s->selection;
     const uint32_t *details = s->values;
     const int32_t day = s->day;
-    uint32_t lacks = 0, unfit = 0;
-    for (size_t i = 0; i < sel->n_numbers; i++)
-        lacks |= 1U << (METRIC_SECOND_BITS + sel->numbers[i].column);
+    const uint32_t lacks = sel->lacks;
+    uint32_t unfit = 0;
     decode_details(s);
     if (sel->span.second_from != INT64_MIN || sel->span.second_to != INT64_MAX) {
         const struct number_condition time = {.lo = sel->span.second_from,
@@ -242,9 +238,7 @@ static bool next_block(struct scan *s)
     s->day = s->block->day;
     s->next = 0;
     *s->scope.rows_read += s->block->n;
-    if (r && (r->work += s->block->n) > ROWS_A_CHECK)
-        (void)run_check(r, NULL);
-    return !r || r->stopped == ERR_OK;
+    return !r || !run_is_stopped(r, s->block->n);
 }
 
 bool scan_next(struct scan *s)

@@ -22,6 +22,16 @@ static inline bool number_passes(const struct number_condition *c, int64_t numbe
     return ((c->lo <= number) & (number <= c->hi)) != c->negate;
 }
 
+/* As metric_number_at. */
+static inline int64_t row_number(const struct metric_row *row, uint32_t column)
+{
+    if (row->count == -1)
+        return (int64_t)(0 - (uint64_t)row->sums[column]);
+    return row->count == 0 || row->count == 1 ? row->sums[column] : row->sums[column] / row->count;
+}
+
+#define SPAN_OPEN ((struct period_span){INT64_MIN, INT64_MAX, INT64_MIN, INT64_MAX})
+
 /* The rows that a measure looks at. */
 struct selection {
     const struct metric *metric;
@@ -29,6 +39,7 @@ struct selection {
     struct filter *filter; /* NULL: no condition on an enum */
     struct number_condition *numbers;
     size_t n_numbers;
+    uint32_t lacks;     /* the bits of a detail that say that one of those numbers is missing */
     bool needs_singles; /* bulk does not count */
     bool takes_totals;
 };

@@ -43,22 +43,20 @@ static void fill_index(struct state *s, const char *why)
     machine_rebuild(s->machine, on_change, s);
 }
 
-/* The windows of saved segments are kept at write time. Those beyond the bound are added up when a
- * query needs them. */
-static void set_windows(struct state *s)
+static void keep_aggregates(struct state *s)
 {
-    struct index_window windows[INDEX_WINDOWS_MAX];
+    struct index_definition list[CATALOGUE_SEGMENTS_MAX + CATALOGUE_TRAITS_MAX];
     const struct catalogue *c = s->catalogue;
-    struct error err;
     size_t n = 0;
-    for (size_t i = 0; i < c->n; i++) {
-        if (c->entries[i].code == ERR_OK)
-            n = index_windows_of(segment_expr(c->entries[i].segment), windows, n,
-                                 INDEX_WINDOWS_MAX);
+    for (size_t i = 0; i < c->n_traits && i < CATALOGUE_TRAITS_MAX; i++) {
+        if (c->traits[i].code == ERR_OK)
+            list[n++] = (struct index_definition){.measure = segment_measure(c->traits[i].segment)};
     }
-    if (index_set_windows(s->index, windows, n, &err) != ERR_OK)
-        log_event(s->options.log, LOG_LEVEL_WARN, "window_setup_failed", "shard=%u text=\"%s\"",
-                  s->options.shard, err.msg);
+    for (size_t i = 0; i < c->n && i < CATALOGUE_SEGMENTS_MAX; i++) {
+        if (c->entries[i].code == ERR_OK)
+            list[n++] = (struct index_definition){.expr = segment_expr(c->entries[i].segment)};
+    }
+    index_keep(s->index, list, n);
 }
 
 static void set_watches(struct state *s)
@@ -150,7 +148,7 @@ static void sync_catalogue(struct state *s)
     s->catalogue = now;
     (void)pthread_mutex_unlock(&s->catalogue_lock);
     catalogue_drop(was);
-    set_windows(s);
+    keep_aggregates(s);
 }
 
 struct catalogue *state_catalogue(struct state *s)
@@ -171,7 +169,7 @@ static enum error_code new_index(struct state *s, struct error *err)
         return error_set(err, ERR_NOMEM, "index");
     (void)index_switch_rules(s->index, machine_rules(s->machine));
     index_set_transitions_max(s->index, s->options.watch_transitions);
-    set_windows(s); /* the watches use them while the saved changes are applied */
+    keep_aggregates(s); /* the watches use them while the saved changes are applied */
     (void)index_publish(s->index);
     return ERR_OK;
 }

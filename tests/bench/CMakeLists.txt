@@ -11,7 +11,10 @@ target_link_libraries(oneid_bench_common PRIVATE oneid_warnings)
 add_executable(lines_bench lines_bench.c)
 target_link_libraries(lines_bench PRIVATE oneid_warnings oneid_bench_common oneid_test_support oneid_segment_index oneid_segment oneid_cluster)
 
-add_custom_target(bench_programs DEPENDS lines_bench index_bench oneidctl oneid-load oneid-node oneid-router oneid-gateway
+add_executable(aggregates_bench aggregates_bench.c)
+target_link_libraries(aggregates_bench PRIVATE oneid_warnings oneid_bench_common oneid_test_support oneid_segment_index oneid_segment oneid_cluster)
+
+add_custom_target(bench_programs DEPENDS aggregates_bench lines_bench index_bench oneidctl oneid-load oneid-node oneid-router oneid-gateway
     oneid-backup)
 function(oneid_bench_client system)
     add_executable(bench_${system} clients/${system}.c)

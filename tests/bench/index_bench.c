@@ -308,23 +308,29 @@ static const struct {
      5, true},
 };
 
-static void register_windows(struct bench *b)
+/* A query builds the kept aggregates that it reads, and moves them to its day. */
+static void read_windows(struct bench *b, struct index_query q, int32_t today)
 {
     struct error err;
-    struct index_stats before, after;
-    struct index_window windows[] = {
-        {.event = b->order, .days = 30},
-        {.event = b->order, .field = b->config->schema.events[0].fields[0].id, .days = 90}};
-    index_get_stats(b->ix, &before);
-    index_set_today(b->ix, TODAY);
-    double begin = cpu_s();
-    if (index_set_windows(b->ix, windows, 2, &err) != ERR_OK || !index_publish(b->ix))
+    struct index_count count;
+    q.today = today;
+    index_set_today(b->ix, today);
+    if (!index_publish(b->ix) || index_count_members(b->ix, &q, &count, &err) != ERR_OK)
         stop("windows", &err);
+}
+
+static void register_windows(struct bench *b)
+{
+    struct index_stats before, after;
+    const struct index_query q = parse(b, "count(order, 30d) < 0 or sum(order.amount, 90d) < 0");
+    index_get_stats(b->ix, &before);
+    double begin = cpu_s();
+    index_keep(b->ix, &(struct index_definition){.expr = q.expr}, 1);
+    read_windows(b, q, TODAY);
     put(b, "windows_built", "ms", (cpu_s() - begin) * 1e3, 0);
     begin = cpu_s();
-    index_set_today(b->ix, TODAY + 1);
-    index_set_today(b->ix, TODAY);
-    (void)index_publish(b->ix);
+    read_windows(b, q, TODAY + 1);
+    read_windows(b, q, TODAY);
     put(b, "windows_day_moved", "ms", (cpu_s() - begin) * 1e3 / 2, 0);
     index_get_stats(b->ix, &after);
     put(b, "windows_memory", "B/member", (double)(after.bytes - before.bytes) / (double)b->n, 8);
@@ -542,7 +548,7 @@ static double bytes_a_member(const struct bench *b)
     struct index_stats stats;
     index_get_memory(b->ix, &m);
     index_get_stats(b->ix, &stats);
-    return (double)(stats.bytes + m.mapped - m.windows - m.pending) / (double)stats.members;
+    return (double)(stats.bytes + m.mapped - m.kept - m.pending) / (double)stats.members;
 }
 
 static void save_and_load(struct bench *b)

@@ -48,7 +48,7 @@ oneid_test(NAME test_index_corrections SOURCES test_index_corrections.c index_mo
     USES oneid_segment_index oneid_segment oneid_cluster)
 target_include_directories(test_index_corrections PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
 oneid_test(NAME test_index_aggregates SOURCES test_index_aggregates.c index_rig.c
-    USES oneid_segment_index oneid_segment oneid_cluster)
+    USES oneid_segment_index oneid_segment oneid_cluster Threads::Threads THREADS)
 target_include_directories(test_index_aggregates PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
 oneid_test(NAME test_index_scrub SOURCES test_index_scrub.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)

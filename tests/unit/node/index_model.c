@@ -230,16 +230,18 @@ void model_expire(struct model *m, int32_t today)
 
 void model_windows(struct model *m)
 {
-    struct index_window windows[6];
+    struct expr terms[6];
+    struct index_definition definitions[6];
     size_t n = (size_t)below(m, 7);
     for (size_t i = 0; i < n; i++) {
         const struct schema_event *e =
             schema_event_by_name(m->rig->schema, bytes_of_str(event_names[below(m, 2)]));
         const struct schema_field *f = schema_field_by_name(e, bytes_of_str("amount"));
-        windows[i] = (struct index_window){.event = e->id, .days = (uint32_t)below(m, 12) + 1};
-        windows[i].field = f && below(m, 2) ? f->id : 0;
+        terms[i] = (struct expr){.event = e, .field = f, .window_days = (uint32_t)below(m, 12) + 1};
+        terms[i].kind = f && below(m, 2) ? EXPR_SUM : EXPR_COUNT;
+        definitions[i] = (struct index_definition){.expr = &terms[i]};
     }
-    assert_int_equal(index_set_windows(m->rig->ix, windows, n, &m->rig->err), ERR_OK);
+    index_keep(m->rig->ix, definitions, n);
 }
 
 /* Chances fall by tag, so that containers of every kind come about. */

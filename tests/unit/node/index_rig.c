@@ -189,6 +189,11 @@ const struct measure *rig_measure_of(struct rig *r, const struct expr *term)
     return m;
 }
 
+void rig_keep(struct index *ix, const struct expr *e)
+{
+    index_keep(ix, &(struct index_definition){.expr = e}, 1);
+}
+
 struct index_query rig_query(const struct expr *e)
 {
     return (struct index_query){.expr = e, .today = RIG_TODAY};

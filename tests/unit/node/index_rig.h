@@ -43,6 +43,8 @@ void rig_publish(struct rig *r);
 const struct expr *rig_parse(struct rig *r, const char *text);
 /* The measure that a count, sum, expiring, first or last compares. */
 const struct measure *rig_measure_of(struct rig *r, const struct expr *term);
+/* Keeps the aggregates of an expression, and no others; NULL: none. */
+void rig_keep(struct index *ix, const struct expr *e);
 struct index_query rig_query(const struct expr *e);
 uint64_t rig_count(struct rig *r, const char *text);
 

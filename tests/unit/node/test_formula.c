@@ -254,18 +254,13 @@ static void test_simple_comparisons_become_plain_nodes(void **state)
     } CASES[] = {{"birth > 9000d ago", NODE_RANGE},
                  {"1 + 2 > points", NODE_RANGE},
                  {"town = a", NODE_SET},
-                 {"spend >= 2.5", NODE_WINDOW},
+                 {"spend >= 2.5", NODE_AGGREGATE},
                  {"1 / 0 != 1", NODE_CONST},
                  {"score > rate", NODE_MEASURE}};
     struct formula_model *m = *state;
-    const struct schema_event *order = &m->rig.schema->events[0];
-    const struct index_window window = {.event = order->id,
-                                        .field =
-                                            schema_field_by_name(order, bytes_of_str("amount"))->id,
-                                        .days = 30};
     begin_anew(m);
     index_set_today(m->rig.ix, RIG_TODAY);
-    assert_int_equal(index_set_windows(m->rig.ix, &window, 1, NULL), ERR_OK);
+    rig_keep(m->rig.ix, rig_parse(&m->rig, "sum(order.amount, 30d) > 0"));
     rig_publish(&m->rig);
     formula_model_define(m, "town", "city");
     formula_model_define(m, "spend", "sum(order.amount, 30d)");
@@ -275,7 +270,7 @@ static void test_simple_comparisons_become_plain_nodes(void **state)
         check_condition(m, CASES[i].text);
     }
     check_condition(m, "town != a and (spend at 20d ago) >= 2.5");
-    assert_int_equal(index_set_windows(m->rig.ix, NULL, 0, NULL), ERR_OK);
+    rig_keep(m->rig.ix, NULL);
     rig_publish(&m->rig);
 }
 

@@ -1,9 +1,13 @@
 /* Random measures over random rows, against a plain list of the rows. */
 #include "aggregate.h"
+#include "kept_chunk.h"
+#include "kept_list.h"
 #include "watch_rig.h"
 
 #include <base/wide.h>
 #include <effort.h>
+
+#include <sched.h>
 
 static const char YAML[] =
     "cluster: test\ndata: ./data\nshards: 1\nreplicas: 1\nsecurity: none\n"
@@ -42,7 +46,8 @@ struct person {
 
 struct question {
     struct measure m;
-    int32_t days_ago; /* of `at` */
+    struct measure at; /* of `m` */
+    const struct measure *operand;
     struct expr_where wheres[WHERES_MAX];
     struct bytes values[WHERES_MAX][2];
 };
@@ -53,6 +58,7 @@ struct world {
     struct rng rng;
     int32_t today;
     one_id next_id;
+    bool keeps_all;
     bool is_extreme; /* numbers overflow, and corrections come before their events */
     struct person people[PEOPLE];
     struct question questions[QUESTIONS];
@@ -78,7 +84,8 @@ static uint32_t below(struct world *w, uint32_t n)
 
 static struct moment moment_in(const struct world *w, const struct question *q)
 {
-    return (struct moment){w->today - q->days_ago, w->today, (int64_t)w->today * DAY + DAY / 2};
+    return (struct moment){q->at.day.day + (q->at.day.is_relative ? w->today : 0), w->today,
+                           (int64_t)w->today * DAY + DAY / 2};
 }
 
 /* --- the model --- */
@@ -325,7 +332,9 @@ static struct period some_period(struct world *w)
 static void make_question(struct world *w, struct question *q)
 {
     struct measure_events *e = &q->m.events;
-    *q = (struct question){.m.kind = MEASURE_EVENTS};
+    *q = (struct question){.m.kind = MEASURE_EVENTS, .operand = &q->m};
+    q->at = (struct measure){
+        .kind = MEASURE_AT, .operands = &q->operand, .n_operands = 1, .day.is_relative = true};
     *e = (struct measure_events){.event = w->event, .wheres = q->wheres, .period = some_period(w)};
     e->fold = (enum events_fold)below(w, FOLD_LAST + 1);
     if (e->fold == FOLD_SUM || e->fold == FOLD_MIN || e->fold == FOLD_MAX)
@@ -334,10 +343,13 @@ static void make_question(struct world *w, struct question *q)
         e->field = &w->event->fields[below(w, 2)];
     if (e->fold == FOLD_TOP && below(w, 3))
         e->by = &w->event->fields[AMOUNT];
-    q->days_ago = e->period.kind != PERIOD_SECONDS && below(w, 3) == 0 ? (int32_t)below(w, 20) : 0;
+    if (e->period.kind != PERIOD_SECONDS && below(w, 3) == 0)
+        q->at.day = below(w, 2) ? (struct period_day){true, -(int32_t)below(w, 20)}
+                                : (struct period_day){false, w->today - (int32_t)below(w, 2)};
     if ((e->fold <= FOLD_SUM || e->fold >= FOLD_FIRST) && !w->is_extreme && below(w, 4) == 0) {
         e->period = (struct period){.kind = PERIOD_EVER};
-        q->days_ago = (int32_t)below(w, KEEP_DAYS) * (below(w, 4) > 0);
+        if (q->at.day.is_relative && below(w, 4))
+            q->at.day.day = -(int32_t)below(w, KEEP_DAYS);
         return;
     }
     e->needs_history =
@@ -392,11 +404,13 @@ static void check_question(struct world *w, struct question *q)
     const struct moment moment = moment_in(w, q);
     struct aggregate *a, *again;
     enum error_code code = aggregate_compile(c, &q->m, &moment, &w->rig->arena, &a, NULL);
-    if (code == ERR_INVALID && !q->m.events.period.from.is_relative)
+    if (code == ERR_INVALID && !(q->m.events.period.from.is_relative && q->at.day.is_relative))
         return; /* its dates have expired */
     assert_int_equal(code, ERR_OK);
     assert_int_equal(aggregate_compile(c, &q->m, &moment, &w->rig->arena, &again, NULL), ERR_OK);
     assert_true(aggregate_equal(a, again));
+    if (w->keeps_all && q->m.events.period.kind != PERIOD_SECONDS)
+        assert_int_equal(aggregate_cost(a), COST_COLUMN);
     for (uint32_t chunk = 0; chunk < c->ids.n_chunks; chunk++) {
         if (below(w, 2))
             check_chunk(w, q, a, chunk);
@@ -420,6 +434,7 @@ static struct world *open_world(struct rig *r, unsigned seed)
     w->event = &r->schema->events[0];
     w->rng = rng_of_seed(seed);
     w->is_extreme = seed % 2 == 0;
+    w->keeps_all = seed % 3 != 0;
     for (int i = 0; i < VALUES; i++)
         (void)snprintf(w->texts[i], sizeof *w->texts, "v%d", i);
     rig_renew(r);
@@ -433,6 +448,22 @@ static struct world *open_world(struct rig *r, unsigned seed)
     return w;
 }
 
+static void keep_questions(struct world *w)
+{
+    struct index_definition definitions[QUESTIONS];
+    for (size_t i = 0; i < QUESTIONS; i++)
+        definitions[i] = (struct index_definition){.measure = &w->questions[i].at};
+    index_keep(w->rig->ix, definitions, w->keeps_all ? QUESTIONS : QUESTIONS / 2);
+}
+
+static void restart(struct world *w, const char *path)
+{
+    rig_renew(w->rig);
+    keep_questions(w);
+    rig_publish(w->rig);
+    assert_int_equal(index_load(w->rig->ix, path, 1, 2, 0, NULL), ERR_OK);
+}
+
 static void play_round(struct world *w, const char *path)
 {
     struct rig *r = w->rig;
@@ -444,11 +475,16 @@ static void play_round(struct world *w, const char *path)
         change_a_person(w);
     for (size_t i = 0; i < PEOPLE; i++)
         put_columns(w, &w->people[i]);
-    for (int n = 0; n < 3; n++)
+    for (int n = 0; n < 2; n++)
         make_question(w, &w->questions[below(w, QUESTIONS)]);
+    keep_questions(w);
     rig_publish(r);
-    if (below(w, 6) == 0)
+    if (below(w, 6) == 0) {
         assert_int_equal(index_save(r->ix, path, 1, 2, 0, NULL), ERR_OK);
+        if (below(w, 8) == 0)
+            restart(w, path);
+    }
+    r->ix->core.kept_bytes_max = w->keeps_all ? 1 << 30 : 1 << 20;
     for (size_t i = 0; i < QUESTIONS; i += 1 + below(w, 2))
         check_question(w, &w->questions[i]);
     arena_reset(&r->arena);
@@ -472,10 +508,160 @@ static void test_aggregates_agree_with_the_rows(void **state)
         assert_true(n_present[i] > 100);
 }
 
+/* --- what is kept --- */
+
+static void put_order(struct rig *r, one_id member, int32_t day, const char *shop)
+{
+    struct index_event e = {.day = day, .count = 1, .second = (int64_t)day * DAY};
+    e.fields[SHOP].text = bytes_of_str(shop);
+    e.fields[AMOUNT].sum = DECIMAL_ONE;
+    e.fields[SHOP].present = e.fields[AMOUNT].present = true;
+    index_apply(r->ix, &(struct index_op){.kind = INDEX_EVENT,
+                                          .member = member,
+                                          .name = r->schema->events[0].id,
+                                          .event = &e});
+}
+
+static const char SAVED[] = "days(order, 30d) >= 1 and top(order.shop by amount, 30d) = a and "
+                            "count(order where shop = a, 30d) >= 1";
+
+/* Each member has one order in shop `a`. */
+static void open_shop(struct rig *r, one_id members)
+{
+    index_set_today(r->ix, RIG_TODAY);
+    for (one_id m = 1; m <= members; m++) {
+        rig_add(r, m);
+        put_order(r, m, RIG_TODAY - 1, "a");
+    }
+    rig_keep(r->ix, rig_parse(r, SAVED));
+    rig_publish(r);
+}
+
+static size_t value_bytes(const struct rig *r)
+{
+    return r->ix->core.kept->value_bytes;
+}
+
+static void test_equal_aggregates_are_kept_once(void **state)
+{
+    struct rig *r = *state;
+    rig_keep(r->ix, rig_parse(r, "count(order, 7d) > 1 and count(order, 7d) * 2 > days(order, 7d) "
+                                 "and (count(order, 7d) at 3d ago) > count(order, 3h) + "
+                                 "count(order, ever) and count(order where shop = a, 7d) > 0"));
+    assert_int_equal(r->ix->core.kept->n, 4);
+    struct kept_list *l = kept_list_new();
+    for (int lo = 0; lo <= INDEX_KEPT_MAX; lo++) {
+        struct expr_where w = {.field = &r->schema->events[0].fields[AMOUNT], .lo = lo, .hi = lo};
+        const struct measure_events e = {.event = r->schema->events, .wheres = &w, .n_wheres = 1};
+        kept_list_add(l, &e, (struct period_day){.is_relative = true});
+    }
+    assert_int_equal(l->n, INDEX_KEPT_MAX);
+    kept_list_free(l);
+}
+
+static void test_values_are_kept_only_while_they_are_read(void **state)
+{
+    struct rig *r = *state;
+    open_shop(r, 100);
+    assert_int_equal(value_bytes(r), 0);
+    assert_int_equal(rig_count(r, SAVED), 100);
+    assert_true(value_bytes(r) > 0);
+    for (int i = 0; i < 40000; i++)
+        put_order(r, 1, RIG_TODAY, "a");
+    rig_publish(r);
+    assert_int_equal(value_bytes(r), 0);
+    assert_int_equal(rig_count(r, SAVED), 100);
+    for (int32_t day = 1; day <= 8; day++) {
+        assert_true(value_bytes(r) > 0);
+        index_set_today(r->ix, RIG_TODAY + day);
+    }
+    assert_int_equal(value_bytes(r), 0);
+}
+
+static void test_watches_get_memory_that_queries_do_not(void **state)
+{
+    struct rig *r = *state;
+    open_shop(r, 100);
+    assert_int_equal(rig_count(r, "days(order, 30d) = 1"), 100);
+    const size_t full = r->ix->core.kept_bytes_max = value_bytes(r);
+    assert_int_equal(rig_count(r, SAVED), 100);
+    assert_int_equal(value_bytes(r), full);
+    watch(r, "w", "count(order where shop = a, 30d) >= 1");
+    end(r, 1);
+    assert_true(value_bytes(r) > full);
+}
+
+static void test_an_erased_member_leaves_no_kept_value(void **state)
+{
+    struct rig *r = *state;
+    uint32_t cursor = 0;
+    open_shop(r, 3);
+    assert_int_equal(rig_count(r, SAVED), 3);
+    index_apply(r->ix, &(struct index_op){.kind = INDEX_ERASE, .member = 2});
+    while (index_scrub(r->ix, &cursor, true) != INDEX_SCRUB_DONE)
+        ;
+    for (uint32_t i = 0; i < r->ix->core.kept->n; i++) {
+        const struct kept_chunk *c = r->ix->core.kept->chunks[i];
+        assert_int_equal(c->column.n, 2);
+        assert_int_equal(column_raw(c->column.chunks, 1), 0);
+        assert_true(!c->days || c->days[1] == 0);
+    }
+}
+
+static void *count_saved(void *ctx)
+{
+    struct rig *r = ctx;
+    struct arena arena = {0};
+    struct expr *e;
+    struct index_count count = {0};
+    bool is_right = expr_parse(bytes_of_str(SAVED), r->schema, &arena, &e, NULL) == ERR_OK;
+    for (int i = 0; i < 30 && is_right; i++) {
+        const struct index_query q = rig_query(e);
+        is_right = index_count_members(r->ix, &q, &count, NULL) == ERR_OK &&
+                   count.members == 1000 - count.applied;
+    }
+    arena_close(&arena);
+    return is_right ? ctx : NULL;
+}
+
+/* Each entry takes one member out of the segment. */
+static void test_queries_share_kept_values_with_the_writer(void **state)
+{
+    struct rig *r = *state;
+    const struct expr *saved = rig_parse(r, SAVED);
+    pthread_t threads[3];
+    open_shop(r, 1000);
+    for (size_t i = 0; i < 3; i++)
+        assert_int_equal(pthread_create(&threads[i], NULL, count_saved, r), 0);
+    for (uint64_t entry = 1; entry <= 40; entry++) {
+        put_order(r, entry, RIG_TODAY, "b");
+        put_order(r, entry, RIG_TODAY, "b");
+        if (entry % 8 >= 6)
+            rig_keep(r->ix, entry % 2 ? saved : NULL);
+        index_set_applied(r->ix, entry);
+        while (!index_publish(r->ix))
+            (void)sched_yield();
+        assert_int_equal(rig_count(r, SAVED), 1000 - entry);
+    }
+    for (size_t i = 0; i < 3; i++) {
+        void *result;
+        assert_int_equal(pthread_join(threads[i], &result), 0);
+        assert_non_null(result);
+    }
+}
+
+#define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_aggregates_agree_with_the_rows, setup, rig_teardown),
+        SHOP_TEST(test_aggregates_agree_with_the_rows),
+        SHOP_TEST(test_equal_aggregates_are_kept_once),
+        SHOP_TEST(test_values_are_kept_only_while_they_are_read),
+        SHOP_TEST(test_watches_get_memory_that_queries_do_not),
+        SHOP_TEST(test_an_erased_member_leaves_no_kept_value),
+        SHOP_TEST(test_queries_share_kept_values_with_the_writer),
     };
+    ONLY_THREADED_TEST(test_queries_share_kept_values_with_the_writer);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

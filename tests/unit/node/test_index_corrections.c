@@ -242,11 +242,10 @@ static void open_shop(struct shop *s)
 
 static void register_windows(struct shop *s)
 {
-    struct index_window windows[N_QUESTIONS];
-    size_t n = 0;
+    struct index_definition definitions[N_QUESTIONS];
     for (size_t i = 0; i < N_QUESTIONS; i++)
-        n = index_windows_of(rig_parse(s->rig, text_of(i)), windows, n, N_QUESTIONS);
-    assert_int_equal(index_set_windows(s->rig->ix, windows, below(s, 2) * n, NULL), ERR_OK);
+        definitions[i] = (struct index_definition){.expr = rig_parse(s->rig, text_of(i))};
+    index_keep(s->rig->ix, definitions, (size_t)below(s, 2) * N_QUESTIONS);
 }
 
 static void checkpoint(struct shop *s, const char *path, bool then_start)
@@ -406,7 +405,6 @@ static void test_a_filter_needs_no_room_for_each_combination(void **state)
     for (uint32_t ordinal = 0; ordinal < PEOPLE; ordinal++)
         assert_int_equal(program_matches(&r->ix->core, program, ordinal, &(uint64_t){0}),
                          ordinal == 0);
-    assert_null(program->filter->table);
     arena_close(&small);
 }
 

@@ -122,13 +122,11 @@ static void check_day(struct walk *w, int32_t today)
 
 static void register_windows(struct walk *w)
 {
-    static const uint32_t days[] = {1, 7, 30, 365};
-    const struct schema_event *e = schema_event_by_name(w->rig->schema, bytes_of_str("order"));
-    const struct schema_field *f = schema_field_by_name(e, bytes_of_str("amount"));
-    struct index_window windows[8];
-    for (size_t i = 0; i < 8; i++)
-        windows[i] = (struct index_window){e->id, i % 2 ? f->id : 0, days[i / 2]};
-    assert_int_equal(index_set_windows(w->rolling, windows, 8, &w->rig->err), ERR_OK);
+    rig_keep(w->rolling,
+             rig_parse(w->rig, "count(order, 1d) > 1 or sum(order.amount, 1d) > 1 or "
+                               "count(order, 7d) > 1 or sum(order.amount, 7d) > 1 or "
+                               "count(order, 30d) > 1 or sum(order.amount, 30d) > 1 or "
+                               "count(order, 365d) > 1 or sum(order.amount, 365d) > 1"));
 }
 
 static void test_index_windows_through_a_leap_year_with_daylight_saving(void **state)
@@ -167,42 +165,12 @@ static void test_index_windows_through_a_leap_year_with_daylight_saving(void **s
     free(w.sales);
 }
 
-static void test_index_refuses_windows_that_it_cannot_keep(void **state)
-{
-    struct rig *r = *state;
-    struct index_window many[INDEX_WINDOWS_MAX + 1] = {{0}};
-    const struct schema_event *e = schema_event_by_name(r->schema, bytes_of_str("order"));
-    struct index_window w = {.event = e->id, .days = 3};
-    assert_int_equal(index_set_windows(r->ix, many, INDEX_WINDOWS_MAX + 1, &r->err), ERR_TOO_LARGE);
-    assert_int_equal(index_set_windows(r->ix, many, 1, &r->err), ERR_UNKNOWN_NAME);
-    w.field = schema_field_by_name(e, bytes_of_str("category"))->id;
-    assert_int_equal(index_set_windows(r->ix, &w, 1, &r->err), ERR_UNKNOWN_NAME);
-    w = (struct index_window){.event = e->id};
-    assert_int_equal(index_set_windows(r->ix, &w, 1, &r->err), ERR_INVALID);
-    assert_int_equal(index_set_windows(r->ix, NULL, 0, &r->err), ERR_OK);
-}
-
-static void test_index_finds_the_windows_of_an_expression(void **state)
-{
-    struct rig *r = *state;
-    struct index_window w[3];
-    const struct expr *e = rig_parse(r, "count(order, 7d) >= 1 and not (sum(order.amount, 30d) > 5 "
-                                        "or count(order, 7d) = 0) and count(view) > 1 and "
-                                        "count(order where category = milk, 7d) > 1");
-    assert_int_equal(index_windows_of(e, w, 0, 3), 2);
-    assert_int_equal(w[0].days + w[1].days, 37);
-    assert_int_equal(index_windows_of(rig_parse(r, "count(view, 3d) = 1"), w, 2, 3), 3);
-    assert_int_equal(index_windows_of(rig_parse(r, "count(view, 4d) = 1"), w, 3, 3), 3);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, rig_setup, rig_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_index_windows_through_a_leap_year_with_daylight_saving),
-        TEST(test_index_refuses_windows_that_it_cannot_keep),
-        TEST(test_index_finds_the_windows_of_an_expression),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -566,9 +566,7 @@ static uint32_t check_long_windows(struct model *m)
     for (int i = 0; i < 8; i++) {
         arena_reset(&m->rig->arena);
         const struct expr *e = long_term(m, i % 2, 1 + (uint32_t)rng_below(&m->rng, 400));
-        const struct index_window w = {
-            .event = e->event->id, .field = e->field ? e->field->id : 0, .days = e->window_days};
-        assert_int_equal(index_set_windows(m->rig->ix, &w, i % 3 == 0, &m->rig->err), ERR_OK);
+        rig_keep(m->rig->ix, i % 3 == 0 ? e : NULL);
         rig_publish(m->rig);
         check_count(m, e, expected(m, e, matched));
         check_measure(m, e, e);

@@ -70,8 +70,8 @@ static void change(struct world *w)
 
 static void register_window(struct rig *r)
 {
-    struct index_window window = {.event = r->schema->events[0].id, .days = 2};
-    assert_int_equal(index_set_windows(r->ix, &window, 1, &r->err), ERR_OK);
+    rig_keep(r->ix,
+             &(struct expr){.kind = EXPR_COUNT, .event = &r->schema->events[0], .window_days = 2});
 }
 
 static void begin(struct world *w, struct rig *r, uint64_t seed, const char *watched)

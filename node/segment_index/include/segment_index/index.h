@@ -41,8 +41,8 @@ void index_free(struct index *ix);
 /* --- writer: the state's owner --- */
 
 /* Switches to another schema, borrows it, and publishes. Traits and events with the same meaning in
- * both stay. The others are emptied, and listings end: see index_refill. The caller must register
- * windows again. False: queries are running; retry. */
+ * both stay. The others are emptied, and listings end: see index_refill. The caller must call
+ * index_keep again. False: queries are running; retry. */
 bool index_switch_schema(struct index *ix, const struct schema *schema);
 /* The same for the shard's rules; a new index has the newest. Before RULES_MEASURES it keeps no
  * single events, and its files are those of older releases. Crossing that refills the events. */
@@ -147,25 +147,20 @@ enum index_scrubbed {
 };
 enum index_scrubbed index_scrub(struct index *ix, uint32_t *cursor, bool force);
 
-/* A frequently queried window over the last days of one metric, without conditions on its fields.
- * It is maintained at write time, in 1 to 8 bytes a member. */
-struct index_window {
-    name_id event;
-    name_id field; /* sum(event.field); 0: count(event) */
-    uint32_t days;
+/* A saved segment's expression, or a computed trait's measure; NULL stands for none. */
+struct index_definition {
+    const struct expr *expr;
+    const struct measure *measure;
 };
-enum { INDEX_WINDOWS_MAX = 256 };
-/* Replaces the registered windows and drops duplicates. New windows are built from the metrics.
- * They survive index_load but are not saved. On ERR_TOO_LARGE, ERR_UNKNOWN_NAME (event or field) or
- * ERR_INVALID (no days) nothing changes. */
-enum error_code index_set_windows(struct index *ix, const struct index_window *windows, size_t n,
-                                  struct error *err);
-/* Sets the reference day of windows and watches (watch.h). Queries for another day read the events
- * instead. The day is saved: a loaded index has the day of its log position. */
+enum { INDEX_KEPT_MAX = 1024 };
+/* Replaces the kept aggregates with the first INDEX_KEPT_MAX distinct ones that these definitions
+ * read. Any query or watch that reads one of them then finds it in a column, as far as memory
+ * allows. Saved segments and computed traits that a definition refers to must be in the list too.
+ * The list survives index_load, but is not saved. */
+void index_keep(struct index *ix, const struct index_definition *definitions, size_t n);
+/* Sets the reference day of kept aggregates and watches (watch.h). Queries for another day read the
+ * events instead. The day is saved: a loaded index has the day of its log position. */
 void index_set_today(struct index *ix, int32_t today);
-/* Appends the expression's registrable windows to the `n` in `out`, without duplicates. Returns the
- * new count, at most `room`. Does not descend into saved segments. */
-size_t index_windows_of(const struct expr *e, struct index_window *out, size_t n, size_t room);
 
 /* --- queries: any thread --- */
 
@@ -229,7 +224,7 @@ enum index_strategy {
     INDEX_BY_SET,    /* a stored set of members */
     INDEX_BY_COLUMN, /* a value per member; scanned, or probed if few candidates remain */
     INDEX_BY_EVENTS, /* the window's event rows are summed */
-    INDEX_BY_WINDOW, /* a registered window */
+    INDEX_BY_WINDOW, /* a kept aggregate */
 };
 struct index_explain_row {
     struct bytes text; /* the term in canonical form: personal data; operators: their name */
@@ -378,7 +373,7 @@ struct index_memory {
     uint64_t ids;          /* One-IDs, lookup tables, live bitmaps */
     uint64_t sets;         /* member sets of tags, channels, namespaces, values */
     uint64_t dictionaries; /* the values' texts */
-    uint64_t columns, events, windows;
+    uint64_t columns, events, kept;
     uint64_t mapped;  /* event metrics in the file; not part of index_stats.bytes */
     uint64_t totals;  /* of periods, also in the file */
     uint64_t pending; /* changes that wait for queries to end, or for a checkpoint */

@@ -1,0 +1,105 @@
+/* Resolves the fields, the conditions and the period of a measure. */
+#include "fold.h"
+
+/* -1: the field has no such column. */
+static int column_of(const struct metric *x, const int8_t *columns, const struct schema_field *f)
+{
+    int place = metric_field_place(x, f);
+    return place < 0 ? -1 : columns[place];
+}
+
+static bool add_condition(struct selection *s, const struct expr_where *w)
+{
+    int column = column_of(s->metric, s->metric->sum_of, w->field);
+    s->numbers[s->n_numbers++] =
+        (struct number_condition){(uint8_t)column, w->negate, w->lo, w->hi};
+    s->lacks |= column < 0 ? 0 : 1U << (METRIC_SECOND_BITS + column);
+    return column >= 0;
+}
+
+static enum error_code compile_conditions(const struct measure_events *e, struct arena *arena,
+                                          struct selection *s)
+{
+    const struct expr_where has_field = {.field = e->field, .lo = INT64_MIN, .hi = INT64_MAX};
+    bool has_enums = false, is_known = true;
+    s->numbers = arena_alloc(arena, (e->n_wheres + 1) * sizeof *s->numbers);
+    if (!s->numbers)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < e->n_wheres; i++) {
+        if (e->wheres[i].field->type == FIELD_NUMBER)
+            is_known &= add_condition(s, &e->wheres[i]);
+        else
+            has_enums = true;
+    }
+    if (e->fold == FOLD_MIN || e->fold == FOLD_MAX)
+        is_known &= add_condition(s, &has_field);
+    if (!is_known)
+        return ERR_UNKNOWN_NAME;
+    return has_enums ? filter_new(s->metric, e->wheres, e->n_wheres, arena, &s->filter) : ERR_OK;
+}
+
+enum error_code fold_compile(const struct metric *x, const struct measure_events *e,
+                             struct arena *arena, struct fold *out)
+{
+    const bool by_number = e->fold == FOLD_SUM || e->fold == FOLD_MIN || e->fold == FOLD_MAX;
+    const struct schema_field *number = by_number ? e->field : e->fold == FOLD_TOP ? e->by : NULL;
+    const int place = fold_is_by_value(e->fold) ? column_of(x, x->enum_of, e->field) : 0;
+    struct selection *s = &out->rows;
+    *out = (struct fold){.kind = e->fold,
+                         .rows = {.metric = x, .span = SPAN_OPEN},
+                         .sum = column_of(x, x->sum_of, number),
+                         .place = (uint8_t)place};
+    if (place < 0 || (number && out->sum < 0))
+        return ERR_UNKNOWN_NAME;
+    enum error_code code = compile_conditions(e, arena, s);
+    s->needs_singles = s->n_numbers > 0 || e->period.kind == PERIOD_SECONDS;
+    s->takes_totals = fold_is_additive(e->fold) && !s->filter && !s->needs_singles;
+    return code;
+}
+
+enum error_code fold_set_period(struct fold *f, const struct measure_events *e,
+                                const struct moment *moment, uint32_t column, struct error *err)
+{
+    struct period_span *span = &f->rows.span;
+    enum error_code code =
+        period_resolve(&e->period, e->event, e->needs_history, moment, column, span, err);
+    if (e->period.kind != PERIOD_EVER)
+        return code;
+    span->day_from = (int64_t)moment->real_today - e->event->keep_days + 1;
+    if (fold_is_additive(e->fold)) {
+        span->day_from = (int64_t)moment->today + 1;
+        span->day_to = INT64_MAX;
+    }
+    return code;
+}
+
+struct measure_events fold_events_of_term(const struct expr *e)
+{
+    struct measure_events events = {.fold = e->kind == EXPR_SUM ? FOLD_SUM : FOLD_COUNT,
+                                    .event = e->event,
+                                    .field = e->kind == EXPR_SUM ? e->field : NULL,
+                                    .wheres = e->wheres,
+                                    .n_wheres = e->n_wheres};
+    if (e->window_days)
+        events.period = (struct period){
+            .kind = PERIOD_DAYS, .from = {true, 1 - (int32_t)e->window_days}, .to = {true, 0}};
+    return events;
+}
+
+static bool numbers_equal(const struct selection *a, const struct selection *b)
+{
+    bool same = a->n_numbers == b->n_numbers;
+    for (size_t i = 0; same && i < a->n_numbers; i++) {
+        const struct number_condition *x = &a->numbers[i], *y = &b->numbers[i];
+        same = x->column == y->column && x->negate == y->negate && x->lo == y->lo && x->hi == y->hi;
+    }
+    return same;
+}
+
+bool fold_equal(const struct fold *a, const struct fold *b)
+{
+    const struct selection *x = &a->rows, *y = &b->rows;
+    return a->kind == b->kind && a->sum == b->sum && a->place == b->place &&
+           x->metric == y->metric && memcmp(&x->span, &y->span, sizeof x->span) == 0 &&
+           numbers_equal(x, y) && filter_equal(x->filter, y->filter);
+}

@@ -1,0 +1,358 @@
+#include "kept.h"
+
+#include "core.h"
+#include "kept_chunk.h"
+#include "kept_list.h"
+
+#include <stdlib.h>
+
+enum {
+    /* Queries build chunks while the values take less than this. Watches get a quarter more. A
+     * chunk that grows beyond a half more is dropped. */
+    BYTES_A_MEMBER = 256,
+    BYTES_MAX = 1 << 30,
+    IDLE_DAYS = 8, /* a chunk that is not read for so long is dropped */
+};
+
+static struct kept_chunk **slot_of(const struct kept_list *l, const struct kept *k, uint32_t chunk)
+{
+    return &l->chunks[(size_t)chunk * l->n + (size_t)(k - l->items)];
+}
+
+/* --- memory --- */
+
+static bool has_room(const struct core *c, size_t quarters)
+{
+    size_t bound = (size_t)BYTES_A_MEMBER * (c->ids.next > CHUNK_SIZE ? c->ids.next : CHUNK_SIZE);
+    bound = c->kept_bytes_max ? c->kept_bytes_max : bound < BYTES_MAX ? bound : BYTES_MAX;
+    return __atomic_load_n(&c->kept->value_bytes, __ATOMIC_RELAXED) < bound / 4 * quarters;
+}
+
+static bool may_build(const struct core *c)
+{
+    return has_room(c, c->kept->is_for_watches ? 5 : 4);
+}
+
+/* The chunk has had `before` bytes. */
+static void account(struct kept_list *l, const struct kept_chunk *values, size_t before)
+{
+    if (values->mem.bytes != before)
+        (void)__atomic_fetch_add(&l->value_bytes, values->mem.bytes - before, __ATOMIC_RELAXED);
+}
+
+/* Only the writer frees a chunk: queries look at `is_fresh` without a lock. */
+static void drop(struct kept_list *l, struct kept_chunk **slot)
+{
+    if (!*slot)
+        return;
+    (void)__atomic_fetch_sub(&l->value_bytes, (*slot)->mem.bytes, __ATOMIC_RELAXED);
+    kept_chunk_empty(*slot);
+    free(*slot);
+    *slot = NULL;
+}
+
+/* After a change by the writer. */
+static void settle(struct core *c, struct kept_chunk **slot, size_t before)
+{
+    const struct kept_chunk *values = *slot;
+    account(c->kept, values, before);
+    if (!values->is_built || values->idle > values->idle_max ||
+        (values->mem.bytes > before && !has_room(c, 6)))
+        drop(c->kept, slot);
+}
+
+size_t kept_bytes(const struct core *c)
+{
+    const struct kept_list *l = c->kept;
+    if (!l)
+        return 0;
+    return l->mem.bytes + arena_held(&l->arena) +
+           __atomic_load_n(&l->value_bytes, __ATOMIC_RELAXED);
+}
+
+void kept_serve_watches(struct core *c, bool is_on)
+{
+    if (c->kept)
+        c->kept->is_for_watches = is_on;
+}
+
+/* --- the list --- */
+
+void kept_chunk_added(struct core *c)
+{
+    struct kept_list *l = c->kept;
+    if (!l || l->n_chunks >= c->ids.n_chunks)
+        return;
+    const size_t row = l->n * sizeof(struct kept_chunk *);
+    l->chunks = mem_resize_zero(&l->mem, l->chunks, l->n_chunks * row, c->ids.n_chunks * row);
+    l->n_chunks = c->ids.n_chunks;
+}
+
+static void take_over(struct kept_list *l, const struct kept *k, struct kept_list *old)
+{
+    uint32_t place = kept_list_find(old, &k->events, k->at);
+    for (uint32_t chunk = 0; place < old->n && chunk < old->n_chunks; chunk++) {
+        struct kept_chunk **from = slot_of(old, &old->items[place], chunk);
+        *slot_of(l, k, chunk) = *from;
+        l->value_bytes += *from ? (*from)->mem.bytes : 0;
+        *from = NULL;
+    }
+}
+
+static void close_list(struct kept_list *l)
+{
+    for (size_t i = 0; i < (size_t)l->n_chunks * l->n; i++)
+        drop(l, &l->chunks[i]);
+    for (uint32_t i = 0; i < l->n; i++)
+        (void)pthread_mutex_destroy(&l->items[i].lock);
+    free(l->chunks);
+    kept_list_free(l);
+}
+
+static void set_days(const struct core *c, struct kept *k)
+{
+    const struct moment today = moment_of(c->today, 0);
+    struct moment then;
+    k->is_usable = k->fold.rows.metric && c->today != 0 &&
+                   moment_at(&today, k->at, 0, &then, NULL) == ERR_OK &&
+                   fold_is_needed(&k->events, &then) &&
+                   fold_set_period(&k->fold, &k->events, &then, 0, NULL) == ERR_OK;
+}
+
+void kept_set(struct core *c, struct kept_list *wanted)
+{
+    struct kept_list *old = c->kept;
+    if (wanted && wanted->n == 0) {
+        kept_list_free(wanted);
+        wanted = NULL;
+    }
+    c->kept = wanted;
+    kept_chunk_added(c);
+    for (uint32_t i = 0; wanted && i < wanted->n; i++) {
+        struct kept *k = &wanted->items[i];
+        const struct event_index *e = core_event(c, k->events.event->id);
+        (void)pthread_mutex_init(&k->lock, NULL);
+        if (!e || !kept_bind(wanted, k, &e->metric))
+            k->fold.rows.metric = NULL;
+        set_days(c, k);
+        if (old && k->is_usable)
+            take_over(wanted, k, old);
+    }
+    if (old)
+        close_list(old);
+}
+
+struct kept_list *kept_copy(const struct core *c)
+{
+    struct kept_list *l = kept_list_new();
+    for (uint32_t i = 0; c->kept && i < c->kept->n; i++)
+        kept_list_add(l, &c->kept->items[i].events, c->kept->items[i].at);
+    return l;
+}
+
+/* --- days --- */
+
+static bool has_day(int64_t from, int64_t to, int32_t day)
+{
+    return from <= day && day <= to;
+}
+
+/* 1: the day enters, -1: it leaves. */
+static int change_of(const struct kept_chunk *values, int64_t from, int64_t to, int32_t day)
+{
+    return has_day(from, to, day) - has_day(values->from, values->to, day);
+}
+
+static void take_block(const struct kept *k, struct kept_chunk *values,
+                       const struct metric_block *b, int sign)
+{
+    struct metric_row row;
+    for (uint32_t i = 0; i < b->n && values->is_built; i++) {
+        metric_block_row(b, i, &row);
+        row.combo = metric_combo_below(b, i, k->fold.rows.metric->combos.n);
+        if (!metric_is_gone(b, row.low) && kept_takes(k, &row))
+            kept_chunk_take(values, &k->fold, b->day, &row, sign);
+    }
+}
+
+/* Takes back the rows that leave and takes those that enter, unless building costs less. */
+static void move(const struct kept *k, uint32_t chunk, struct kept_chunk *values, int64_t from,
+                 int64_t to)
+{
+    const struct metric *x = k->fold.rows.metric;
+    const uint32_t n = chunk < x->n_chunks ? x->chunks[chunk].n : 0;
+    uint64_t rows = 0;
+    if (from == values->from && to == values->to)
+        return;
+    for (uint32_t i = 0; i < n; i++) {
+        const struct metric_block *b = &x->chunks[chunk].blocks[i];
+        rows += change_of(values, from, to, b->day) ? b->n : 0;
+    }
+    if (rows > values->idle_max)
+        kept_chunk_empty(values);
+    for (uint32_t i = 0; i < n; i++) {
+        const struct metric_block *b = &x->chunks[chunk].blocks[i];
+        int sign = change_of(values, from, to, b->day);
+        if (sign != 0)
+            take_block(k, values, b, sign);
+    }
+    values->from = from;
+    values->to = to;
+}
+
+/* A chunk moves to the new days when it is next read. */
+void kept_day_changed(struct core *c)
+{
+    struct kept_list *l = c->kept;
+    for (uint32_t i = 0; l && i < l->n; i++)
+        set_days(c, &l->items[i]);
+    for (size_t i = 0; l && i < (size_t)l->n_chunks * l->n; i++) {
+        struct kept_chunk *values = l->chunks[i];
+        if (!values)
+            continue;
+        values->is_fresh = false;
+        values->idle += l->items[i % l->n].is_usable ? values->idle_max / IDLE_DAYS + 1 : INT32_MAX;
+        settle(c, &l->chunks[i], values->mem.bytes);
+    }
+}
+
+void kept_expire(struct core *c, const struct metric *x, int32_t from)
+{
+    struct kept_list *l = c->kept;
+    for (size_t i = 0; l && i < (size_t)l->n_chunks * l->n; i++) {
+        struct kept_chunk *values = l->chunks[i];
+        const struct kept *k = &l->items[i % l->n];
+        if (!values || k->fold.rows.metric != x || values->from >= from)
+            continue;
+        const size_t before = values->mem.bytes;
+        move(k, (uint32_t)(i / l->n), values, from, values->to);
+        settle(c, &l->chunks[i], before);
+    }
+}
+
+/* --- rows --- */
+
+void kept_add(struct core *c, const struct metric *x, uint32_t chunk, int32_t day,
+              const struct metric_row *row)
+{
+    struct kept_list *l = c->kept;
+    if (!l || __atomic_load_n(&l->value_bytes, __ATOMIC_RELAXED) == 0)
+        return;
+    struct kept_chunk **slots = slot_of(l, l->items, chunk);
+    for (uint32_t i = 0; i < l->n; i++) {
+        const struct kept *k = &l->items[i];
+        struct kept_chunk *values = slots[i];
+        if (!values || k->fold.rows.metric != x || !values->is_built ||
+            !has_day(values->from, values->to, day) || !kept_takes(k, row))
+            continue;
+        const size_t before = values->mem.bytes;
+        kept_chunk_take(values, &k->fold, day, row, 1);
+        values->idle++;
+        settle(c, &slots[i], before);
+    }
+}
+
+void kept_clear(struct core *c, const struct metric *x)
+{
+    struct kept_list *l = c->kept;
+    for (size_t i = 0; l && i < (size_t)l->n_chunks * l->n; i++) {
+        if (l->items[i % l->n].fold.rows.metric == x)
+            drop(l, &l->chunks[i]);
+    }
+}
+
+void kept_clean_chunk(struct core *c, uint32_t chunk, const uint64_t *gone)
+{
+    struct kept_list *l = c->kept;
+    for (uint32_t i = 0; l && i < l->n; i++) {
+        struct kept_chunk **slot = slot_of(l, &l->items[i], chunk);
+        if (!*slot)
+            continue;
+        const size_t before = (*slot)->mem.bytes;
+        kept_chunk_clean(*slot, gone);
+        settle(c, slot, before);
+    }
+}
+
+/* --- reading --- */
+
+/* Days that have expired make no difference. */
+static int64_t first_day_of(const struct selection *s)
+{
+    return s->span.day_from > s->metric->kept_from ? s->span.day_from : s->metric->kept_from;
+}
+
+struct kept *kept_find(const struct core *c, const struct measure_events *e, const struct fold *f)
+{
+    const struct kept_list *l = c->kept;
+    for (uint32_t i = 0; l && e->period.kind != PERIOD_SECONDS && i < l->n; i++) {
+        const struct fold *own = &l->items[i].fold;
+        if (own->rows.metric == f->rows.metric && own->kind == f->kind && l->items[i].is_usable &&
+            own->rows.span.day_to == f->rows.span.day_to &&
+            first_day_of(&own->rows) == first_day_of(&f->rows) && kept_is_like(&l->items[i], e))
+            return &l->items[i];
+    }
+    return NULL;
+}
+
+static bool is_fresh(const struct kept_chunk *values)
+{
+    return values && __atomic_load_n(&values->is_fresh, __ATOMIC_ACQUIRE);
+}
+
+/* Chunks are built in their order. */
+bool kept_is_cheap(const struct core *c, const struct kept *k)
+{
+    const struct kept_list *l = c->kept;
+    return may_build(c) ||
+           (l->n_chunks > 0 && __atomic_load_n(slot_of(l, k, l->n_chunks / 2), __ATOMIC_RELAXED));
+}
+
+static void build(const struct core *c, struct kept_chunk *values, struct fold *f,
+                  struct scan_scope scope)
+{
+    _Alignas(64) uint64_t taken[CHUNK_WORDS];
+    for (uint32_t w = 0; w < CHUNK_WORDS; w++)
+        taken[w] = ids_taken(&c->ids.chunks[scope.chunk], w);
+    scope.among = taken;
+    kept_chunk_build(values, f, &scope);
+}
+
+static struct kept_chunk *make_fresh(const struct core *c, struct kept *k, struct fold *f,
+                                     const struct scan_scope *scope)
+{
+    struct kept_chunk **slot = slot_of(c->kept, k, scope->chunk), *values = *slot;
+    if (is_fresh(values) || (!values && !may_build(c)))
+        return values;
+    const size_t before = values ? values->mem.bytes : 0;
+    if (!values) {
+        struct mem mem = {0};
+        values = mem_resize_zero(&mem, NULL, 0, sizeof *values);
+        values->mem = mem;
+        __atomic_store_n(slot, values, __ATOMIC_RELEASE);
+    }
+    if (values->is_built)
+        move(k, scope->chunk, values, k->fold.rows.span.day_from, k->fold.rows.span.day_to);
+    if (values->is_built)
+        kept_chunk_refresh(values, f, scope);
+    if (!values->is_built && (before > sizeof *values || may_build(c)))
+        build(c, values, f, *scope);
+    account(c->kept, values, before);
+    __atomic_store_n(&values->is_fresh, values->is_built, __ATOMIC_RELEASE);
+    return values->is_built ? values : NULL;
+}
+
+const struct kept_chunk *kept_read(const struct core *c, struct kept *k, struct fold *f,
+                                   const struct scan_scope *scope)
+{
+    struct kept_chunk *values =
+        __atomic_load_n(slot_of(c->kept, k, scope->chunk), __ATOMIC_ACQUIRE);
+    if (!is_fresh(values)) {
+        (void)pthread_mutex_lock(&k->lock);
+        values = make_fresh(c, k, f, scope);
+        (void)pthread_mutex_unlock(&k->lock);
+    }
+    if (values && __atomic_load_n(&values->idle, __ATOMIC_RELAXED) != 0)
+        __atomic_store_n(&values->idle, 0, __ATOMIC_RELAXED);
+    return values;
+}

@@ -1,0 +1,52 @@
+/* The values of one kept aggregate (kept.h) in one chunk.
+ *
+ * A row that arrives changes its member's value at once if the old value and the row decide the new
+ * one. Else the member becomes stale, and is folded again before the chunk is next read. */
+#ifndef SEGMENT_INDEX_KEPT_CHUNK_H
+#define SEGMENT_INDEX_KEPT_CHUNK_H
+
+#include "column.h"
+#include "fold.h"
+
+struct kept_chunk {
+    /* Nothing is stale, and the days are today's. Atomic: the rest changes only while this is
+     * false, or in the writer. */
+    bool is_fresh;
+    bool is_built;
+    bool has_stale;
+    bool has_debts;       /* as in struct fold: a new extreme may only pay one */
+    uint32_t unit;        /* of the column's numbers: 1 or METRIC_CENT */
+    uint32_t idle;        /* rows taken since it was last read; atomic */
+    uint32_t idle_max;    /* so many cost as much as building it again */
+    int64_t from, to;     /* the days whose rows it has taken */
+    struct column column; /* by position. Where it has no value, a total is 0 */
+    uint64_t *stale;
+    /* DAYS, DISTINCT, TOP: by position, the scan_day_bit of all rows that it has taken. A stale
+     * member is folded from these days alone. */
+    uint64_t *days;
+    uint32_t n_days;
+    struct mem mem;
+};
+
+/* Frees the values, and leaves the chunk unbuilt. */
+void kept_chunk_empty(struct kept_chunk *c);
+/* `scope` has all positions in use. A run that stops leaves the chunk unbuilt. */
+void kept_chunk_build(struct kept_chunk *c, struct fold *f, const struct scan_scope *scope);
+/* Folds the stale members. It may leave the chunk unbuilt. */
+void kept_chunk_refresh(struct kept_chunk *c, struct fold *f, const struct scan_scope *scope);
+/* Adds a row that meets the conditions (`sign` 1), or takes it back (-1). Likewise. */
+void kept_chunk_take(struct kept_chunk *c, const struct fold *f, int32_t day,
+                     const struct metric_row *row, int sign);
+/* Wipes the positions in `gone`. */
+void kept_chunk_clean(struct kept_chunk *c, const uint64_t *gone);
+
+/* False: no value, or a total of 0. */
+static inline bool kept_chunk_get(const struct kept_chunk *c, uint32_t low, int64_t *out)
+{
+    const struct column_chunk *values = c->column.chunks;
+    bool has = values && values->exists && bit_get(values->exists, low);
+    *out = has ? column_chunk_value(values, low) * c->unit : 0;
+    return has;
+}
+
+#endif

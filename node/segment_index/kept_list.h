@@ -1,0 +1,59 @@
+/* The distinct aggregates that saved definitions read, copied out of their trees. */
+#ifndef SEGMENT_INDEX_KEPT_LIST_H
+#define SEGMENT_INDEX_KEPT_LIST_H
+
+#include "fold.h"
+
+#include <pthread.h>
+
+/* The texts that a condition on an enum looks for, sorted. */
+struct kept_labels {
+    struct bytes *texts;
+    size_t n;
+    uint8_t place; /* of the field in a tuple */
+    bool negate;
+};
+
+struct kept {
+    struct fold fold; /* with today's days, and without a filter */
+    bool is_usable;   /* today, its period is valid and it reads rows */
+    struct kept_labels *labels;
+    size_t n_labels;
+    struct measure_events events;
+    struct period_day at;
+    pthread_mutex_t lock; /* of a query that makes one of its chunks fresh */
+};
+
+struct kept_list {
+    struct kept *items;
+    uint32_t n;
+    struct arena arena;
+    struct mem mem;
+    uint32_t steps; /* nodes walked */
+
+    /* The rest belongs to kept.c. */
+    struct kept_chunk **chunks; /* `n` for each chunk; NULL: never read. Atomic */
+    uint32_t n_chunks;
+    size_t value_bytes; /* of the chunks; atomic */
+    bool is_for_watches;
+};
+
+struct kept_list *kept_list_new(void);
+/* It must have no chunks. Accepts NULL. */
+void kept_list_free(struct kept_list *l);
+/* Each leaves out what the list has, and what is beyond INDEX_KEPT_MAX. */
+void kept_list_add(struct kept_list *l, const struct measure_events *e, struct period_day at);
+void kept_list_add_expr(struct kept_list *l, const struct expr *e);
+void kept_list_add_measure(struct kept_list *l, const struct measure *m);
+/* Its place, or `n`. */
+uint32_t kept_list_find(const struct kept_list *l, const struct measure_events *e,
+                        struct period_day at);
+
+/* Are they the same but for their periods? */
+bool kept_is_like(const struct kept *k, const struct measure_events *e);
+/* Resolves the fields in the event's metric. False: it has no such fields. */
+bool kept_bind(struct kept_list *l, struct kept *k, const struct metric *x);
+/* Does the row meet the conditions? */
+bool kept_takes(const struct kept *k, const struct metric_row *row);
+
+#endif
