@@ -230,11 +230,6 @@ struct measure_value person_fold(struct person *p, const struct measure_events *
     if (p->err.code != ERR_OK || period_resolve(&e->period, e->event, e->needs_history, at, column,
                                                 &span, &p->err) != ERR_OK)
         return NO_VALUE;
-    if (type == AS_TIME && e->fold == FOLD_LAST && moment_is_past(at)) {
-        (void)error_set(&p->err, ERR_INVALID,
-                        "column %u: within 'at', last() is a day and not a time", column);
-        return NO_VALUE;
-    }
     if (e->period.kind == PERIOD_EVER)
         return e->fold == FOLD_COUNT || e->fold == FOLD_SUM ? total_ever(p, e, span.day_to)
                                                             : end_ever(p, e, type, span.day_to);

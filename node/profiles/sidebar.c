@@ -66,14 +66,16 @@ static void set_value(struct answering *a, enum measure_type type, const struct 
     }
 }
 
-static void add_value(struct answering *a, struct person *person, ProtobufCBinaryData field)
+static void add_value(struct answering *a, struct person *person,
+                      const Oneid__V1__SidebarNote *asked)
 {
+    ProtobufCBinaryData field = asked->name, text = asked->text.len ? asked->text : field;
     struct machine *m = a->m;
     struct expr_scope scope = catalogue_scope(m->catalogue, m->o.schema);
     struct measure *measure;
     struct measure_value v;
     struct error err;
-    if (measure_parse(bytes_of_binary(field), &scope, &m->scratch, &measure, &err) != ERR_OK ||
+    if (measure_parse(bytes_of_binary(text), &scope, &m->scratch, &measure, &err) != ERR_OK ||
         person_measure(person, measure, &v, &err) != ERR_OK) {
         a->out.failed_fields[a->out.n_failed_fields++] = note_of(a, bytes_of_binary(field), &err);
         return;

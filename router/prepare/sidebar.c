@@ -15,12 +15,12 @@ struct planning {
     struct error err;
     struct error too_early; /* not ERR_OK: the cluster's rules allow only the profile */
     Oneid__V1__SidebarQuery query;
-    ProtobufCBinaryData measures[FIELDS_MAX];
     Oneid__V1__SidebarHistory histories[SIDEBAR_HISTORIES_MAX],
         *history_list[SIDEBAR_HISTORIES_MAX];
     uint8_t hidden[(CATALOGUE_SEGMENTS_MAX + 7) / 8];
     Oneid__V1__Sidebar answer;
-    Oneid__V1__SidebarNote notes[FIELDS_MAX], *unknown[FIELDS_MAX], *failed[FIELDS_MAX];
+    Oneid__V1__SidebarNote notes[FIELDS_MAX];
+    Oneid__V1__SidebarNote *measures[FIELDS_MAX], *unknown[FIELDS_MAX], *failed[FIELDS_MAX];
 };
 
 /* --- notes: at most one for a field --- */
@@ -28,7 +28,7 @@ struct planning {
 static Oneid__V1__SidebarNote *new_note(struct planning *p, struct bytes field, struct bytes text)
 {
     Oneid__V1__SidebarNote *note =
-        &p->notes[p->answer.n_unknown_fields + p->answer.n_failed_fields];
+        &p->notes[p->query.n_measures + p->answer.n_unknown_fields + p->answer.n_failed_fields];
     *note = (Oneid__V1__SidebarNote){GENERATED(sidebar_note), .name = binary_of_bytes(field),
                                      .text = binary_of_bytes(text)};
     return note;
@@ -51,34 +51,51 @@ static enum error_code note_failed(struct planning *p, struct bytes field, const
 
 /* --- measures --- */
 
-static enum error_code check_in(struct planning *p, const struct schema *schema, struct bytes text)
+static enum error_code check_tree(struct planning *p, const struct measure *m)
 {
-    struct expr_scope scope = permit_scope(&p->view, p->rules->schema);
-    struct measure *m;
-    struct arena_mark mark = arena_mark(p->scratch);
-    scope.schema = schema;
-    p->view.has_named_hidden = false;
-    enum error_code rc = measure_parse(text, &scope, p->scratch, &m, &p->err);
-    if (rc == ERR_OK) /* first, because it tells no hidden segment from a missing one */
-        rc = permit_measure(&p->view, m, &p->err);
-    if (rc == ERR_OK)
-        rc = catalogue_check_measure(p->rules->catalogue, m, &p->err);
-    arena_rewind(p->scratch, mark);
-    return rc;
+    /* Permissions first, because they tell no hidden segment from a missing one. */
+    enum error_code rc = permit_measure(&p->view, m, &p->err);
+    return rc == ERR_OK ? catalogue_check_measure(p->rules->catalogue, m, &p->err) : rc;
 }
 
-/* The shard parses with the whole schema, so that decides. The error comes from the visible part.
- */
-static enum error_code check_measure(struct planning *p, struct bytes text)
+static enum error_code parse_in(struct planning *p, const struct schema *schema, struct bytes text,
+                                struct measure **out)
+{
+    struct expr_scope scope = permit_scope(&p->view, p->rules->schema);
+    scope.schema = schema;
+    p->view.has_named_hidden = false;
+    return measure_parse(text, &scope, p->scratch, out, &p->err);
+}
+
+/* As the shard will read it. */
+static enum error_code check_text(struct planning *p, struct bytes text)
+{
+    struct measure *m;
+    enum error_code rc = parse_in(p, p->rules->schema, text, &m);
+    return rc == ERR_OK ? check_tree(p, m) : rc;
+}
+
+/* Reads the field as if there were no hidden names. Then one of them may be just a label, as in
+ * `case tag(a): illness, else none`, and the shard needs the canonical text. */
+static enum error_code reread_visible(struct planning *p, struct bytes field, struct bytes *out)
 {
     struct schema visible;
-    enum error_code rc = check_in(p, p->rules->schema, text);
-    if (rc == ERR_OK || !grant_hides(p->rules->grant))
-        return rc;
+    struct measure *m;
+    struct buf text = {0};
     if (!sidebar_visible_schema(p->rules->grant, p->rules->schema, p->scratch, &visible))
         return error_set(&p->err, ERR_NOMEM, "request");
-    rc = check_in(p, &visible, text);
-    return rc != ERR_OK ? rc : error_set(&p->err, ERR_DENIED, "the key may not see this measure");
+    enum error_code rc = parse_in(p, &visible, field, &m);
+    p->view.has_named_hidden = false;
+    if (rc == ERR_OK)
+        rc = check_tree(p, m);
+    if (rc != ERR_OK)
+        return rc;
+    measure_format(m, &text);
+    *out = arena_copy(p->scratch, buf_bytes(&text));
+    buf_free(&text);
+    if (check_text(p, *out) != ERR_OK)
+        return error_set(&p->err, ERR_DENIED, "the key may not see this measure");
+    return ERR_OK;
 }
 
 static enum error_code take_measure(struct planning *p, struct bytes field)
@@ -86,11 +103,15 @@ static enum error_code take_measure(struct planning *p, struct bytes field)
     const struct catalogue_entry *trait = catalogue_find_trait(p->rules->catalogue, field);
     if (trait && trait->code != ERR_OK && permit_trait(&p->view, field))
         return note_failed(p, field, SIDEBAR_UNFIT);
-    enum error_code rc = check_measure(p, field);
-    if (rc == ERR_OK)
-        p->measures[p->query.n_measures++] = binary_of_bytes(field);
-    return rc == ERR_OK || rc == ERR_NOMEM || sidebar_is_measure(field) ? rc
-                                                                        : note_unknown(p, field);
+    struct bytes text = {0};
+    enum error_code rc = check_text(p, field);
+    if (rc != ERR_OK && grant_hides(p->rules->grant))
+        rc = reread_visible(p, field, &text);
+    if (rc != ERR_OK)
+        return rc == ERR_NOMEM || sidebar_is_measure(field) ? rc : note_unknown(p, field);
+    Oneid__V1__SidebarNote *note = new_note(p, field, text);
+    p->measures[p->query.n_measures++] = note;
+    return ERR_OK;
 }
 
 /* --- segments, histories and the statement --- */

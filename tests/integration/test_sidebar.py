@@ -102,6 +102,8 @@ class SidebarTest(SharedClusterTest):
         hidden, missing = (json.dumps(self.get(f"count({name})", "key-of-guide", status=400)).replace(name, "")
                            for name in ("visit", "qqqqq"))
         self.assertEqual(hidden, missing)
+        label = "case points > 1: city, else visits"
+        self.assertEqual(self.get(label, "key-of-guide")["measures"], {label: "city"})
         self.get("tag(vip)", "key-of-guide", status=403)
 
     def test_a_new_definition_holds_at_once_at_every_router(self):

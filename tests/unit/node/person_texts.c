@@ -6,7 +6,7 @@ enum { DEPTH_MAX = 3 };
 
 /* Choices have '|' between them. Those of `deep` may lead back to their symbol. */
 static const struct symbol {
-    char name;
+    uint8_t name;
     const char *flat, *deep;
 } SYMBOLS[] = {
     {'C',

@@ -390,11 +390,14 @@ static void test_a_shard_checks_the_catalogue_and_spares_a_long_batch(void **sta
     struct world *w = *state;
     one_id id = heavy_person(w, 100);
     uint64_t version = w->machines[0]->catalogue->version;
-    ProtobufCBinaryData measures[COMMAND_FIELDS_MAX];
+    Oneid__V1__SidebarNote *measures[COMMAND_FIELDS_MAX];
+    Oneid__V1__SidebarNote one = {
+        GENERATED(sidebar_note),
+        .name = binary_of_bytes(bytes_of_str("distinct(view.sku where sku != a)"))};
     Oneid__V1__SidebarQuery q = {GENERATED(sidebar_query), .catalogue = version + 1,
                                  .measures = measures};
     for (size_t i = 0; i < COMMAND_FIELDS_MAX; i++)
-        measures[i] = binary_of_bytes(bytes_of_str("distinct(view.sku where sku != a)"));
+        measures[i] = &one;
     assert_int_equal(ask(w, id, q, 0).status, REPLY_HERE); /* it needs no definition */
     q.n_measures = 1;
     assert_int_equal(ask(w, id, q, 0).status, REPLY_STALE);

@@ -59,7 +59,7 @@ static void put_plan(struct buf *out, const struct sidebar_plan *plan)
     const ProtobufCBinaryData none = {0};
     put_words(out, plan->query.len ? "query" : "plain", none);
     for (size_t i = 0; i < q->n_measures; i++)
-        put_words(out, " measure:", q->measures[i]);
+        put_words(out, " measure:", q->measures[i]->name);
     for (size_t i = 0; i < q->n_histories; i++)
         put_words(out, " history:", q->histories[i]->event);
     put_words(out, !q->has_segments ? "" : q->hidden_segments.len ? " some" : " segments", none);
@@ -156,7 +156,9 @@ static void test_a_hidden_name_is_like_a_missing_one(void **state)
                                            {"history(clinik)", "clinik"},
                                            {"passport", "passport"},
                                            {"has(passport)", "passport"},
-                                           {"segment(sick)", "sick"}};
+                                           {"segment(sick)", "sick"},
+                                           {"case points > 1: illness, else b", "illness"},
+                                           {"case points > 1: risk, else b", "risk"}};
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
         const char *field = CASES[i][0], *name = CASES[i][1];
         assert_string_equal(without(plan_in(current, GUIDE, field), name),
