@@ -13,7 +13,8 @@ static uint8_t lower(uint8_t c)
 static size_t edit_distance(struct bytes a, struct bytes b)
 {
     size_t row[NAME_MAX_LEN + 1];
-    if (a.len > NAME_MAX_LEN || b.len > NAME_MAX_LEN)
+    if (a.len > NAME_MAX_LEN || b.len > NAME_MAX_LEN || a.len > b.len + EDIT_DISTANCE_MAX ||
+        b.len > a.len + EDIT_DISTANCE_MAX)
         return EDIT_DISTANCE_MAX + 1;
     for (size_t j = 0; j <= b.len; j++)
         row[j] = j;

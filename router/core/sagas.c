@@ -316,6 +316,8 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
         catalogue_sync_note(s->catalogue_sync, shard, reply->catalogue);
         turn_learn_time(s->turn, reply->cursor);
     }
+    if (t->share && reply->nanos)
+        share_note_read_time(t->share, (usec_t)(reply->nanos / 1000), s->turn->now);
     step_saga(s, t, &(struct saga_event){.kind = SAGA_REPLY, .call = call, .reply = reply});
 }
 

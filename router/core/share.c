@@ -9,6 +9,7 @@ enum {
     REST_FACTOR = 64,  /* divided by the weight */
     REST_CREDIT_MS = 50,
     AVERAGE_OF = 16,
+    FREE_READ_US = 2000, /* of a node's loop */
     /* Estimates. */
     COPIED_BYTES_PER_US = 128,
     PARSED_BYTES_PER_US = 8,
@@ -39,9 +40,9 @@ static size_t answer_bytes(const struct request *q)
 
 struct demand demand_of(const struct request *q, size_t size, shard_id n_shards)
 {
+    size_t bytes_per_us = q->type == REQUEST_SIDEBAR ? PARSED_BYTES_PER_US : COPIED_BYTES_PER_US;
     if (is_point(q))
-        return (struct demand){.cost_us =
-                                   (uint32_t)(SHARE_REQUEST_US + size / COPIED_BYTES_PER_US)};
+        return (struct demand){.cost_us = (uint32_t)(SHARE_REQUEST_US + size / bytes_per_us)};
     uint64_t asked = q->type == REQUEST_PROFILE ? 1 : n_shards;
     uint32_t cost_us = (uint32_t)(asked * SHARD_US + size / PARSED_BYTES_PER_US);
     if (q->type == REQUEST_WATCH)
@@ -136,6 +137,12 @@ void share_note_query_time(struct share *s, usec_t took_us, msec_t now)
 {
     if (share_is_penalised(s, now))
         rest(s, took_us, now);
+}
+
+void share_note_read_time(struct share *s, usec_t took_us, msec_t now)
+{
+    if (s->budget.is_reader && s->is_contended && took_us > FREE_READ_US)
+        rest(s, took_us - FREE_READ_US, now);
 }
 
 void share_end(struct share *s, struct demand d)

@@ -60,6 +60,8 @@ bool share_fits(const struct share *s, struct demand d);
 void share_start(struct share *s, struct demand d, msec_t now);
 void share_note_answer(struct share *s, struct demand d, size_t bytes, msec_t now);
 void share_note_query_time(struct share *s, usec_t took_us, msec_t now);
+/* A reader rests after a sidebar that has held up a node's loop, while other keys are active. */
+void share_note_read_time(struct share *s, usec_t took_us, msec_t now);
 void share_end(struct share *s, struct demand d);
 
 /* Charges a refused request, or a message without requests: the key rests for a multiple of it. */

@@ -42,7 +42,8 @@ class SidebarTest(SharedClusterTest):
         c = cls.cluster
         parts = {"source": "clinic", "counters": {"points": 5, "growth": 6}, "traits": {"birth": "1990-01-02"}}
         send(c, [order("A1", NOW - 40 * DAY, parts=parts, amount=100), order("A2", NOW - 3 * DAY, amount=0.5),
-                 order("A3", NOW - 2 * DAY, {"openid": "o1"}, parts, amount=20), event("visit", NOW - DAY, shop="ward")])
+                 order("A3", NOW - 2 * DAY, {"openid": "o1"}, parts, amount=20),
+                 event("visit", NOW - DAY, shop="ward")])
         cls.one_ids = [c.json("get", key)["one_id"] for key in ("member:ann", "openid:o1")]
         send(c, [{"ids": {"member": "ann", "openid": "o1"}}])
         c.ctl("trait", "define", "spent", "sum(order.amount, 90d)")
@@ -88,7 +89,8 @@ class SidebarTest(SharedClusterTest):
         self.assertIn("field 2: column 7: unknown event 'ordr'",
                       self.get("points,count(ordr)", status=400)["error"]["message"])
         out = self.cluster.ctl("get", "member:ann", "--fields", "pionts,spent," + FIELDS, check=False)
-        self.assertEqual((out.returncode, out.stderr), (1, "oneidctl: unknown field 'pionts'; did you mean 'points'?\n"))
+        self.assertEqual((out.returncode, out.stderr),
+                         (1, "oneidctl: unknown field 'pionts'; did you mean 'points'?\n"))
         self.assertRegex(out.stdout, r"(?s)points = 10\n.*spent: 120.5\n.*big, seen\n.* A3 .*--cursor h.*statement\n")
         self.assertNotIn("birth", out.stdout)
 
