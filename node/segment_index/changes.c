@@ -224,9 +224,10 @@ static bool apply_rest(struct core *c, struct decoder *d, uint64_t *applied)
             if (is_other_member(batch, i))
                 ids_prefetch_member(&c->ids, batch[i].op.member);
         }
-        for (size_t i = 0; i < n; i++)
+        for (size_t i = 0; i < n; i++) {
             change_apply(c, &batch[i].op);
-        *applied += n;
+            *applied += change_is_work(&batch[i].op);
+        }
     }
     return d->r.ok;
 }

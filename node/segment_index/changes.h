@@ -21,11 +21,16 @@ struct changes {
 };
 
 void change_apply(struct core *c, const struct index_op *op);
+/* A total adds little to the change before it, which has found the member. */
+static inline bool change_is_work(const struct index_op *op)
+{
+    return op->kind != INDEX_TOTAL;
+}
 void changes_put(struct changes *list, const struct index_op *op);
 /* Keeps a small buffer. */
 void changes_clear(struct changes *list);
 
-/* Applies a list. Adds the number of its changes to `*applied`. False: it does not decode. */
+/* Applies a list. Adds its work to `*applied`. False: it does not decode. */
 bool changes_apply(struct core *c, struct bytes list, uint64_t *applied);
 /* The same for a list that begins after log index `after`, leaving out the entries that the core
  * has. Also false: there is a gap. */

@@ -144,7 +144,7 @@ void index_apply(struct index *ix, const struct index_op *op)
     }
     if (ix->is_recording) {
         changes_put(&ix->recent.list, op);
-        ix->recent.work++;
+        ix->recent.work += change_is_work(op);
     }
     ix->is_in_entry = true;
     apply_or_defer(ix, op);

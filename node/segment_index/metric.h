@@ -229,7 +229,7 @@ static inline int32_t metric_count_at(const struct metric_block *b, uint32_t i)
 
 static inline const uint8_t *metric_detail_column(const struct metric_block *b)
 {
-    size_t before = 4u * (b->n_sums + (uint32_t)__builtin_popcount(b->wide_sums));
+    size_t before = 4 * (b->n_sums + (size_t)__builtin_popcount(b->wide_sums));
     return metric_count_column(b) + (size_t)b->cap * (b->count_width + before);
 }
 static inline uint32_t metric_detail_at(const struct metric_block *b, uint32_t i)

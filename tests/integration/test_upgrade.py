@@ -218,6 +218,34 @@ class RollingLongTest(unittest.TestCase):
         c.wait(lambda: receiver.told.members == self.watcher.told.members, "the webhook has all transitions")
         self.assertEqual(receiver.told.mistakes, [])
 
+    def test_a_watch_of_orders_notices_no_switch(self):
+        c = self.cluster = MixedCluster()
+        self.addCleanup(c.stop)
+        c.start()
+        told, cursor = Consumer(), os.path.join(c.folder, "cursor")
+
+        def buy(step, *options):
+            c.events([{"message_id": f"{step}-{p}", "ids": {"member": f"m{p}"},
+                       "event": {"name": "order", "amount": 10}} for p in range(10 * step)])
+            watch_once(c, told, "twice", cursor, *options)
+            self.assertEqual((told.events, told.repeated), (10 * (step - 1), 0))
+
+        c.ctl("segment", "define", "twice", "sum(order.amount, 30d) >= 20 and last(order) > 9d ago")
+        buy(1, "--from", "start")
+        buy(2)
+        for key in c.keys:
+            c.replace(key, is_old=False)
+        buy(3)
+        self.assertNotIn("index_rebuild", c.log("node-1"))
+        c.ctl("upgrade", "--yes")
+        c.wait(lambda: active_rules(c) == {11}, "all replicas have rules 11")
+        self.assertIn("the rules changed", c.log("node-1"))
+        buy(4)
+        c.replace("node-1", is_old=False)
+        buy(5)
+        self.assertNotIn("the saved index", c.log("node-1"))
+        c.ctl("check")
+
     def kill_during_the_switch(self, victim):
         """Kills a process as soon as any node has recorded the rules."""
         c = self.start()
