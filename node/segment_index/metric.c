@@ -19,10 +19,6 @@ void metric_init(struct metric *x, const struct schema_event *event, bool has_si
         else if (event->fields[i].summed)
             x->sum_of[i] = (int8_t)x->n_sums++;
     }
-    for (size_t i = 0; i < event->n_fields && has_singles; i++) {
-        if (x->enum_of[i] < 0 && x->sum_of[i] < 0)
-            x->sum_of[i] = (int8_t)x->n_sums++;
-    }
 }
 
 int metric_field_place(const struct metric *x, const struct schema_field *f)

@@ -105,8 +105,8 @@ struct metric {
     struct metric_combos combos;
     struct metric_sweep sweep;
     int32_t kept_from; /* days before it were dropped and are ignored */
-    /* It keeps single events, and has a sum column for each number field, summed or not. Before
-     * the event's history_days, only the rows' sums mean anything: a rebuild makes them bulk. */
+    /* It keeps single events. Before the event's history_days, only the rows' sums mean anything: a
+     * rebuild makes them bulk. */
     bool has_singles;
     struct metric_chunk *chunks;
     uint32_t n_chunks;
