@@ -1,13 +1,6 @@
 #include "grouping.h"
 
-enum { NEAR_SPAN = 1 << 14, GRID_MAX = 1 << 16, FIRST_ROOM = 256, SLOTS_EACH = 4, FEW_BOUNDS = 8 };
-
-struct values *values_in_arena(struct arena *arena)
-{
-    enum { ALIGN = _Alignof(struct values) };
-    uint8_t *p = arena_alloc(arena, sizeof(struct values) + ALIGN);
-    return p ? (void *)(p + (0 - (uintptr_t)p) % ALIGN) : NULL;
-}
+enum { NEAR_SPAN = 1 << 16, GRID_MAX = 1 << 16, FIRST_ROOM = 256, SLOTS_EACH = 4, FEW_BOUNDS = 4 };
 
 static void *allocate(struct grouping *g, size_t n, size_t size)
 {
@@ -63,48 +56,49 @@ static inline uint32_t number_of(struct grouping *g, struct numbering *t, int64_
 
 /* --- one key --- */
 
-static void number_ranges(const struct report_key *key, const struct values *v, uint32_t *out)
+/* Halves the bounds until FEW_BOUNDS are left, and counts among those. Nothing depends on a branch.
+ */
+static void number_ranges(const struct report_key *key, struct slice v, uint32_t *out)
 {
-    const int64_t *bounds = key->bounds;
     const size_t n = key->n_bounds;
-    EACH_POSITION(v->present, low, {
-        const int64_t value = v->at[low];
-        size_t from = 0;
-        size_t left = n;
-        for (; left > FEW_BOUNDS; left -= left / 2)
-            from += bounds[from + left / 2] <= value ? left / 2 : 0;
-        size_t below = from;
-        for (size_t i = from; i < from + left; i++)
-            below += bounds[i] <= value;
-        out[low] = (uint32_t)below + 1;
+    int64_t bounds[REPORT_BOUNDS_MAX + FEW_BOUNDS];
+    for (size_t i = 0; i < n + FEW_BOUNDS; i++)
+        bounds[i] = i < n ? key->bounds[i] : INT64_MAX;
+    SLICE_EACH(v.present, low, {
+        const int64_t value = v.at[low];
+        const int64_t *from = bounds;
+        for (size_t left = n; left > FEW_BOUNDS; left -= left / 2)
+            from += from[left / 2] <= value ? left / 2 : 0;
+        size_t below = (size_t)(from - bounds) + (from[0] <= value) + (from[1] <= value) +
+                       (from[2] <= value) + (from[3] <= value);
+        out[low] = (uint32_t)(below < n ? below : n) + 1;
     })
 }
 
 /* Codes of texts, days and small numbers lie close together, so the first value places the array.
  */
-static void place_near(struct grouping_key *k, const struct values *v)
+static void place_near(struct grouping_key *k, struct slice v)
 {
-    for (size_t w = 0; w < CHUNK_WORDS; w++) {
-        if (!v->present[w])
+    for (size_t w = 0; w < SLICE_WORDS; w++) {
+        if (!v.present[w])
             continue;
-        uint64_t first = (uint64_t)v->at[w * 64 + (unsigned)__builtin_ctzll(v->present[w])];
+        uint64_t first = (uint64_t)v.at[w * 64 + (unsigned)__builtin_ctzll(v.present[w])];
         k->base = (int64_t)(first - NEAR_SPAN / 2);
         return;
     }
 }
 
-static void number_values(struct grouping *g, struct grouping_key *k, const struct values *v,
-                          uint32_t *out)
+static void number_values(struct grouping *g, struct grouping_key *k, struct slice v, uint32_t *out)
 {
     if (k->values.n == 0)
         place_near(k, v);
     uint32_t *near = k->near;
     const uint64_t base = (uint64_t)k->base;
-    EACH_POSITION(v->present, low, {
-        const uint64_t offset = (uint64_t)v->at[low] - base;
+    SLICE_EACH(v.present, low, {
+        const uint64_t offset = (uint64_t)v.at[low] - base;
         uint32_t number = offset < NEAR_SPAN ? near[offset] : 0;
         if (__builtin_expect(number == 0, 0)) {
-            number = number_of(g, &k->values, v->at[low]);
+            number = number_of(g, &k->values, v.at[low]);
             if (offset < NEAR_SPAN)
                 near[offset] = number;
         }
@@ -112,10 +106,10 @@ static void number_values(struct grouping *g, struct grouping_key *k, const stru
     })
 }
 
-static void number_key(struct grouping *g, size_t key, const struct values *v, uint32_t *out)
+static void number_key(struct grouping *g, size_t key, struct slice v, uint32_t *out)
 {
     struct grouping_key *k = &g->keys[key];
-    memset(out, 0, CHUNK_SIZE * sizeof *out);
+    memset(out, 0, SLICE_SIZE * sizeof *out);
     if (g->report->keys[key].n_bounds)
         number_ranges(&g->report->keys[key], v, out);
     else if (k->near || (k->near = allocate(g, NEAR_SPAN, sizeof *k->near)))
@@ -154,41 +148,36 @@ static bool fit_grid(struct grouping *g, struct grouping_key *k, uint32_t rows, 
     return true;
 }
 
-static void number_pairs(struct grouping *g, size_t key, const uint64_t *among)
+static void number_pairs(struct grouping *g, size_t key, const uint64_t *among,
+                         const uint32_t *numbers)
 {
     struct grouping_key *k = &g->keys[key];
     uint32_t *groups = g->groups;
-    const uint32_t *numbers = g->numbers, columns = grouping_key_end(g, key);
+    const uint32_t columns = grouping_key_end(g, key);
     if (fit_grid(g, k, g->end, columns)) {
         uint32_t *grid = k->grid;
-        EACH_POSITION(among, low, {
+        SLICE_EACH(among, low, {
             uint32_t *known = &grid[groups[low] * columns + numbers[low]];
             if (__builtin_expect(*known == 0, 0))
                 *known = number_of(g, &k->pairs, pair_of(groups[low], numbers[low]));
             groups[low] = *known;
         })
     } else {
-        EACH_POSITION(among, low, {
-            groups[low] = number_of(g, &k->pairs, pair_of(groups[low], numbers[low]));
-        })
+        SLICE_EACH(among, low,
+                   { groups[low] = number_of(g, &k->pairs, pair_of(groups[low], numbers[low])); })
     }
     g->end = k->pairs.n + 1;
 }
 
-bool grouping_chunk(struct grouping *g, const uint64_t *among, struct values *const *keys)
+bool grouping_slice(struct grouping *g, const uint64_t *among, const struct slice *keys)
 {
     size_t n_keys = g->report->n_keys;
-    if (!g->groups) {
-        g->groups = allocate(g, CHUNK_SIZE, sizeof *g->groups);
-        g->numbers = n_keys > 1 ? allocate(g, CHUNK_SIZE, sizeof *g->numbers) : NULL;
-    }
-    if (g->is_out_of_memory)
-        return false;
+    uint32_t numbers[SLICE_SIZE];
     number_key(g, 0, keys[0], g->groups);
     g->end = grouping_key_end(g, 0);
     for (size_t key = 1; key < n_keys; key++) {
-        number_key(g, key, keys[key], g->numbers);
-        number_pairs(g, key, among);
+        number_key(g, key, keys[key], numbers);
+        number_pairs(g, key, among, numbers);
     }
     return !g->has_too_many && !g->is_out_of_memory;
 }

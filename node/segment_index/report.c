@@ -1,5 +1,6 @@
 /* One round of a report: a pass over the query's members, chunk by chunk. */
 #include "formula.h"
+#include "grouping.h"
 #include "report_folds.h"
 #include "session.h"
 
@@ -24,6 +25,7 @@ struct pass {
     struct error *err;
     struct formulas *formulas; /* the keys come first; NULL: there are none */
     struct values *values[MEASURES_MAX];
+    size_t n_values;
     struct grouping grouping;
     struct tracked totals[REPORT_TOTALS_MAX];
     uint32_t n_groups, room;
@@ -92,7 +94,7 @@ static enum error_code prepare(struct pass *p, const struct index_query *q)
     const struct measure *measures[MEASURES_MAX];
     if (!prepare_searches(p))
         return no_room(p);
-    size_t n = list_measures(p, measures);
+    size_t n = p->n_values = list_measures(p, measures);
     for (size_t i = 0; i < n; i++) {
         if (!(p->values[i] = values_in_arena(p->arena)))
             return no_room(p);
@@ -189,44 +191,64 @@ static bool add_groups(struct pass *p, uint32_t end)
 
 /* --- chunks --- */
 
-static void fold_total(struct pass *p, size_t t, const uint64_t *members)
+static void fold_total(struct pass *p, size_t t, const uint64_t *members,
+                       const struct slice *slices)
 {
     const struct report_total *spec = &p->report->totals[t];
     const struct tracked *total = &p->totals[t];
-    const struct values *v = p->values[total->measure];
-    const uint32_t *groups = p->grouping.groups;
+    const struct slice v = slices[total->measure];
+    const uint32_t *groups = p->report->n_keys > 0 ? p->grouping.groups : NULL;
     if (total->scales)
         report_fold_buckets(v, groups, total->scales);
     if (!total->cells)
         return;
     if (spec->fold == TOTAL_MEMBERS)
-        report_fold_members(spec->measure ? v->present : members, groups, total->cells);
+        report_fold_members(spec->measure ? v.present : members, groups, total->cells);
     else if (spec->fold == TOTAL_SUM)
         report_fold_sums(v, groups, total->cells);
     else
         report_fold_ranges(v, groups, total->cells);
 }
 
-static enum error_code take_chunk(struct pass *p, const struct node *root, uint32_t chunk)
+static bool is_empty(const uint64_t *words)
 {
-    struct run *run = &p->s.run;
+    uint64_t any = 0;
+    for (size_t w = 0; w < SLICE_WORDS; w++)
+        any |= words[w];
+    return any == 0;
+}
+
+static enum error_code take_slice(struct pass *p, size_t first_word)
+{
+    const uint64_t *members = p->s.run.result->words + first_word;
+    struct slice slices[MEASURES_MAX];
     bool has_keys = p->report->n_keys > 0;
-    if (!run_chunk(run, root, chunk) || run->stopped != ERR_OK)
-        return run_check(run, p->err);
-    reg_spread(run->result);
-    const uint64_t *members = run->result->words;
-    if (p->formulas)
-        formulas_chunk(run, p->formulas, chunk, members, p->values);
-    enum error_code code = run_check(run, p->err);
-    if (code != ERR_OK)
-        return code;
-    if (has_keys && !grouping_chunk(&p->grouping, members, p->values))
+    if (is_empty(members))
+        return ERR_OK;
+    slices[0] = (struct slice){0};
+    for (size_t i = 0; i < p->n_values; i++)
+        slices[i] = slice_of(p->values[i], first_word);
+    if (has_keys && !grouping_slice(&p->grouping, members, slices))
         return p->grouping.has_too_many ? report_refuse_groups(p->report, p->err) : no_room(p);
     if (!add_groups(p, has_keys ? p->grouping.end : 1))
         return no_room(p);
     for (size_t t = 0; t < p->report->n_totals; t++)
-        fold_total(p, t, members);
+        fold_total(p, t, members, slices);
     return ERR_OK;
+}
+
+static enum error_code take_chunk(struct pass *p, const struct node *root, uint32_t chunk)
+{
+    struct run *run = &p->s.run;
+    if (!run_chunk(run, root, chunk) || run->stopped != ERR_OK)
+        return run_check(run, p->err);
+    reg_spread(run->result);
+    if (p->formulas)
+        formulas_chunk(run, p->formulas, chunk, run->result->words, p->values);
+    enum error_code code = run_check(run, p->err);
+    for (size_t w = 0; w < CHUNK_WORDS && code == ERR_OK; w += SLICE_WORDS)
+        code = take_slice(p, w);
+    return code;
 }
 
 /* --- the share --- */

@@ -12,32 +12,32 @@ static inline void widen(struct report_cell *c, int64_t value)
 void report_fold_members(const uint64_t *members, const uint32_t *groups, struct report_cell *cells)
 {
     if (groups) {
-        EACH_POSITION(members, low, { cells[groups[low]].members++; })
+        SLICE_EACH(members, low, { cells[groups[low]].members++; })
         return;
     }
-    for (size_t w = 0; w < CHUNK_WORDS; w++)
+    for (size_t w = 0; w < SLICE_WORDS; w++)
         cells->members += (unsigned)__builtin_popcountll(members[w]);
 }
 
-void report_fold_sums(const struct values *v, const uint32_t *groups, struct report_cell *cells)
+void report_fold_sums(struct slice v, const uint32_t *groups, struct report_cell *cells)
 {
     if (groups) {
-        EACH_POSITION(v->present, low, { cells[groups[low]].sum += v->at[low]; })
+        SLICE_EACH(v.present, low, { cells[groups[low]].sum += v.at[low]; })
         return;
     }
     wide_t sum = cells->sum;
-    EACH_POSITION(v->present, low, { sum += v->at[low]; })
+    SLICE_EACH(v.present, low, { sum += v.at[low]; })
     cells->sum = sum;
 }
 
-void report_fold_ranges(const struct values *v, const uint32_t *groups, struct report_cell *cells)
+void report_fold_ranges(struct slice v, const uint32_t *groups, struct report_cell *cells)
 {
     if (groups) {
-        EACH_POSITION(v->present, low, { widen(&cells[groups[low]], v->at[low]); })
+        SLICE_EACH(v.present, low, { widen(&cells[groups[low]], v.at[low]); })
         return;
     }
     struct report_cell cell = *cells;
-    EACH_POSITION(v->present, low, { widen(&cell, v->at[low]); })
+    SLICE_EACH(v.present, low, { widen(&cell, v.at[low]); })
     *cells = cell;
 }
 
@@ -77,17 +77,17 @@ static inline void add_to_bucket(const struct report_scale *s, int64_t value)
     widen(&s->buckets[offset >> s->shift], value);
 }
 
-void report_fold_buckets(const struct values *v, const uint32_t *groups,
+void report_fold_buckets(struct slice v, const uint32_t *groups,
                          const struct report_scale *const *scales)
 {
     if (groups) {
-        EACH_POSITION(v->present, low, {
+        SLICE_EACH(v.present, low, {
             const struct report_scale *s = scales[groups[low]];
             if (s)
-                add_to_bucket(s, v->at[low]);
+                add_to_bucket(s, v.at[low]);
         })
     } else if (scales[0]) {
         const struct report_scale s = *scales[0];
-        EACH_POSITION(v->present, low, { add_to_bucket(&s, v->at[low]); })
+        SLICE_EACH(v.present, low, { add_to_bucket(&s, v.at[low]); })
     }
 }

@@ -1,15 +1,17 @@
-/* The inner loops of a report: they add the values of one chunk to totals and buckets. `groups` has
+/* The inner loops of a report: they add the values of one slice to totals and buckets. `groups` has
  * the group of each position; NULL: all are in group 0. */
 #ifndef SEGMENT_INDEX_REPORT_FOLDS_H
 #define SEGMENT_INDEX_REPORT_FOLDS_H
 
-#include "grouping.h"
+#include "slice.h"
+
+#include <segment/report_cells.h>
 
 /* `cells` has one for each group. */
 void report_fold_members(const uint64_t *members, const uint32_t *groups,
                          struct report_cell *cells);
-void report_fold_sums(const struct values *v, const uint32_t *groups, struct report_cell *cells);
-void report_fold_ranges(const struct values *v, const uint32_t *groups, struct report_cell *cells);
+void report_fold_sums(struct slice v, const uint32_t *groups, struct report_cell *cells);
+void report_fold_ranges(struct slice v, const uint32_t *groups, struct report_cell *cells);
 
 /* Cuts the range of a search into buckets. Amounts spread over orders of magnitude, so a wide range
  * is cut by logarithms. All shards of a cluster must cut alike. */
@@ -25,7 +27,7 @@ struct report_scale {
 struct report_scale report_scale_of(const struct report_search *s, struct report_cell *buckets,
                                     uint32_t n_buckets);
 /* `scales` has one for each group; NULL: the group has no search. */
-void report_fold_buckets(const struct values *v, const uint32_t *groups,
+void report_fold_buckets(struct slice v, const uint32_t *groups,
                          const struct report_scale *const *scales);
 
 #endif

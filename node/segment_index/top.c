@@ -1,7 +1,7 @@
 /* The best members of a query by a measure, and their fields, at one point of the log. */
 #include "formula.h"
-#include "grouping.h"
 #include "page.h"
+#include "slice.h"
 
 #include <segment_index/report.h>
 
@@ -63,25 +63,30 @@ static int64_t least_score(const struct contest *c)
     return is_full_of_values(c) ? c->heap[0].score : INT64_MIN;
 }
 
-static void offer_chunk(struct contest *c, const struct ids *ids, uint32_t chunk,
-                        const uint64_t *among, const struct values *v)
+static void offer_member(struct contest *c, const struct ids *ids, size_t ordinal, bool has_value,
+                         int64_t score)
 {
-    const one_id *members = ids->chunks[chunk].members;
-    const uint32_t first = chunk << CHUNK_BITS;
+    offer(c, (struct candidate){
+                 has_value, score, {ids_member(ids, (uint32_t)ordinal), (uint32_t)ordinal}});
+}
+
+/* `first`: the ordinal at which it begins. */
+static void offer_slice(struct contest *c, const struct ids *ids, size_t first,
+                        const uint64_t *among, struct slice v)
+{
     const int64_t flip = c->flip;
     int64_t needed = least_score(c);
-    EACH_POSITION(v->present, low, {
-        if (__builtin_expect((v->at[low] ^ flip) >= needed, 0)) {
-            offer(c, ((struct candidate){
-                         true, v->at[low] ^ flip, {members[low], first + (uint32_t)low}}));
+    SLICE_EACH(v.present, low, {
+        if (__builtin_expect((v.at[low] ^ flip) >= needed, 0)) {
+            offer_member(c, ids, first + low, true, v.at[low] ^ flip);
             needed = least_score(c);
         }
     })
     if (is_full_of_values(c))
         return;
-    EACH_POSITION(among, low, {
-        if (!bit_get(v->present, (uint32_t)low))
-            offer(c, ((struct candidate){.row = {members[low], first + (uint32_t)low}}));
+    SLICE_EACH(among, low, {
+        if (!bit_get(v.present, (uint32_t)low))
+            offer_member(c, ids, first + low, false, 0);
     })
 }
 
@@ -99,8 +104,9 @@ static enum error_code run_contest(struct contest *c, struct session *s, const s
             formulas_chunk(&s->run, f, chunk, s->run.result->words, &v);
         }
         code = run_check(&s->run, err);
-        if (has_members && code == ERR_OK)
-            offer_chunk(c, &core->ids, chunk, s->run.result->words, v);
+        for (size_t w = 0; has_members && code == ERR_OK && w < CHUNK_WORDS; w += SLICE_WORDS)
+            offer_slice(c, &core->ids, (size_t)chunk * CHUNK_SIZE + 64 * w,
+                        s->run.result->words + w, slice_of(v, w));
     }
     c->out->count.population = core->ids.n_live;
     c->out->count.applied = core->applied;

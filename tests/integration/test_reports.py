@@ -1,5 +1,4 @@
 """Reports and top lists through oneidctl, Python and HTTP, also with a restricted key."""
-import json
 import os
 import pty
 import subprocess
@@ -15,7 +14,8 @@ SPENT = "sum(order.amount, 90d)"
 PEOPLE = [
     {"ids": {"member": "ann", "phone": "13900001111"}, "traits": {"city": "上海", "birth": "1990-01-02"},
      "counters": {"qty": BIG}, "event": {"name": "order", "amount": 100.25}},
-    {"ids": {"member": "bob"}, "traits": {"city": "上海"}, "counters": {"qty": BIG}, "event": {"name": "order", "amount": 20}},
+    {"ids": {"member": "bob"}, "traits": {"city": "上海"}, "counters": {"qty": BIG},
+     "event": {"name": "order", "amount": 20}},
     {"ids": {"member": "cy"}, "traits": {"city": "=1+1"}, "event": {"name": "order", "amount": 60}},
     {"ids": {"member": "di"}},
 ]
@@ -35,7 +35,8 @@ print(repr(client.top("net > 0", "net", ascending=True, limit=1, fields=["net", 
 
 class ReportsTest(KeyedTest):
     options = {"nodes": 1, "shards": 3, "schema": SCHEMA, "gateways": 1,
-               "sources": {"all": ("key-of-all", "read, export"), "app": ("key-of-the-app", "read", None, "mask: [birth]")}}
+               "sources": {"all": ("key-of-all", "read, export"),
+                           "app": ("key-of-the-app", "read", None, "mask: [birth]")}}
 
     def test_all_clients_give_the_same_tables(self):
         self.cluster.events(PEOPLE)
@@ -73,9 +74,11 @@ class ReportsTest(KeyedTest):
             self.assertEqual(ctl(*wrong, check=False).returncode, 2, wrong)
 
     def check_lists(self):
-        best = self.cluster.json("list", "true", "--sort", "net", "--limit", "2", "--fields", "city,qty", "--ids", "phone")
+        best = self.cluster.json("list", "true", "--sort", "net", "--limit", "2",
+                                 "--fields", "city,qty", "--ids", "phone")
         self.assertEqual((best["columns"], best["count"]), (["one_id", "city", "qty", "phone"], 4))
-        self.assertEqual(best["rows"], [[self.ids["ann"], "上海", BIG, ["+8613900001111"]], [self.ids["cy"], "=1+1", None, []]])
+        self.assertEqual(best["rows"],
+                         [[self.ids["ann"], "上海", BIG, ["+8613900001111"]], [self.ids["cy"], "=1+1", None, []]])
         self.assertEqual([(n["fields"], n["rows"]) for n in self.audit("admin", "export")], [(["city", "qty"], 2)])
 
     def check_keys(self):
@@ -89,11 +92,14 @@ class ReportsTest(KeyedTest):
                          [[self.ids["ann"], 100.25], [self.ids["cy"], 60], [self.ids["bob"], 20]])
 
     def check_python(self):
-        out = subprocess.run([PYTHON, "-c", PROGRAM, self.cluster.router_ends[0], f"{self.keys}/admin.key", self.allowed],
-                             env=python_environment(), capture_output=True, text=True, timeout=WAIT_S, check=False)
-        report = {"columns": ["city", "qty", "avg(net)", "min(birth)"], "rows": [["上海", Decimal(2 * BIG), Decimal("60.125"), "1990-01-02"]],
+        command = [PYTHON, "-c", PROGRAM, self.cluster.router_ends[0], f"{self.keys}/admin.key", self.allowed]
+        out = subprocess.run(command, env=python_environment(), capture_output=True, text=True, timeout=WAIT_S,
+                             check=False)
+        report = {"columns": ["city", "qty", "avg(net)", "min(birth)"],
+                  "rows": [["上海", Decimal(2 * BIG), Decimal("60.125"), "1990-01-02"]],
                   "groups": 3, "count": 4, "in_flight_merges": 0}
-        self.assertEqual(out.stdout.splitlines(), [repr(report), repr([[int(self.ids["bob"], 16), Decimal(20), []]])], out.stderr)
+        top = [[int(self.ids["bob"], 16), Decimal(20), []]]
+        self.assertEqual(out.stdout.splitlines(), [repr(report), repr(top)], out.stderr)
 
     def check_http(self):
         api = Described(self.cluster.gateway_ports[0], "key-of-all")
@@ -102,8 +108,10 @@ class ReportsTest(KeyedTest):
         self.assertEqual(api.post("/v1/segments/report", {"expr": "true", "by": "city", "limit": 1, "encoding": "gbk"}),
                          "city,count\r\n上海,2\r\n".encode("gbk"))
         top = {"expr": "true", "sort": "net", "limit": 1}
-        self.assertEqual(api.post("/v1/segments/top", {**top, "fields": ["birth"]})["rows"], [[self.ids["ann"], "1990-01-02"]])
+        self.assertEqual(api.post("/v1/segments/top", {**top, "fields": ["birth"]})["rows"],
+                         [[self.ids["ann"], "1990-01-02"]])
         self.assertEqual(api.post("/v1/segments/top", top, key="key-of-the-app")["rows"], [[self.ids["ann"], 100.25]])
         api.post("/v1/segments/top", {**top, "fields": ["city"]}, key="key-of-the-app", status=403)
         api.post("/v1/segments/report", {"expr": "true", "measure": "max(birth)"}, key="key-of-the-app", status=403)
-        self.assertIn("by", json.dumps(api.post("/v1/segments/report", {"expr": "true", "by": "one_id"}, status=400)))
+        refusal = api.post("/v1/segments/report", {"expr": "true", "by": "one_id"}, status=400)
+        self.assertIn("by: column 1", refusal["error"]["message"])

@@ -30,7 +30,7 @@ endforeach()
 # base/ has clocks and files beside its pure parts, so the linker alone would allow them.
 add_test(NAME router_has_no_io COMMAND ${CMAKE_NM} --undefined-only $<TARGET_FILE:oneid_router_core>
     $<TARGET_FILE:oneid_merge> $<TARGET_FILE:oneid_count> $<TARGET_FILE:oneid_watch> $<TARGET_FILE:oneid_prepare>
-    $<TARGET_FILE:oneid_permit> $<TARGET_FILE:oneid_admin> $<TARGET_FILE:oneid_hashing>)
+    $<TARGET_FILE:oneid_permit> $<TARGET_FILE:oneid_report> $<TARGET_FILE:oneid_admin> $<TARGET_FILE:oneid_hashing>)
 set(io_symbols
     " U (net|server|endpoint|frame|inbox|outbox|security|http|whole_file|pthread|epoll|zmq)_"
     " U (clock_(wall|mono|gettime|set_timezone)|link_(open|send|recv|flush)|log_(re)?open)"

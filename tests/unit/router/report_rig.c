@@ -24,7 +24,7 @@ int world_setup(void **state)
     w->rng = rng_of_seed(32);
     assert_int_equal(catalogue_take_rules(empty, RULES_MEASURES, &w->known, &err), ERR_OK);
     catalogue_drop(empty);
-    for (shard_id i = 0; i < SHARDS; i++) {
+    for (int i = 0; i < SHARDS; i++) {
         void *rig;
         assert_int_equal(rig_setup(&rig), 0);
         w->shards[i] = rig;
@@ -38,9 +38,9 @@ int world_teardown(void **state)
     struct world *w = *state;
     gather_free(w->gather);
     catalogue_drop(w->known);
-    for (shard_id i = 0; i < SHARDS; i++)
+    for (int i = 0; i < SHARDS; i++)
         catalogue_drop(w->catalogues[i]);
-    for (shard_id i = 0; i < SHARDS; i++)
+    for (int i = 0; i < SHARDS; i++)
         (void)rig_teardown(&(void *){w->shards[i]});
     arena_close(&w->arena);
     free(w->members);
