@@ -152,9 +152,11 @@ levels:
   by: growth
   steps: {silver: 1000, gold: 5000, black: 20000}
 
-# Gateways post the members who enter and exit a saved segment (docs/http-push.md).
+# Gateways post the members who enter and exit a saved segment, or whose fields change
+# (docs/http-push.md).
 # webhooks:
 #   - {name: crm, segment: vips, url: "https://crm.example/vips", secret_file: crm.secret, ids: [phone], from: start}
+#   - {name: shops, fields: [points, level], url: "https://shop.example/points", secret_file: crm.secret}
 
 # Optional, and not part of the schema: the names that Segment and Sensors SDKs send, where the
 # defaults do not fit (docs/http-events.md). "" leaves a name out without listing it.
@@ -180,7 +182,7 @@ limits:
   deadline_ms: 10000       # default deadline of a request
   # loops: 2               # threads of a node that run shards; default: its share of the cores
   # query_threads: 4       # of a node, for segment queries; default: one per core, at most 4
-  watch_transitions: 1000000   # enters and exits of watched segments that each shard keeps
+  watch_transitions: 1000000   # transitions of watches that each shard keeps
   watch_idle_days: 7       # a watch that nobody polls ends after this time
   election_ms: 700         # election timeout, randomised up to twice this value
   scrub_seconds: 43200     # an erased person is gone from all files of a running node within this time

@@ -1,11 +1,12 @@
-/* Watching a saved segment (segments.h). With namespaces, the call goes on to read the profile of
- * each member. If one read fails, the batch fails without a cursor, so the application loses
- * nothing. */
+/* Watching a saved segment or fields (segments.h). With namespaces, the call goes on to read the
+ * profile of each member. If one read fails, the batch fails without a cursor, so the application
+ * loses nothing. */
 #include "client.h"
 #include "profile.h"
 
 #include <oneid/v1/client.pb-c.h>
 #include <proto/generated.h>
+#include <proto/rows.h>
 #include <proto/watch.h>
 
 #include <stdlib.h>
@@ -47,15 +48,10 @@ static enum oneid_cause cause_of(Oneid__V1__Cause cause)
                                                      : ONEID_CAUSE_OTHER;
 }
 
-static enum error_code read_causes(struct bytes packed, struct oneid_transition *to, size_t n,
-                                   struct arena *scratch)
+static enum error_code read_causes(const Oneid__V1__TransitionCauses *all,
+                                   struct oneid_transition *to, size_t n)
 {
-    struct error err;
-    const Oneid__V1__TransitionCauses *all =
-        generated_unpack(&oneid__v1__transition_causes__descriptor, packed, scratch, &err);
     size_t next = 0;
-    if (!all)
-        return err.code;
     for (struct oneid_transition *t = to; t < to + n && next < all->n_causes; t++) {
         const Oneid__V1__TransitionCause *c = all->causes[next];
         if (c->one_id != t->one_id || c->log_index != t->log_index)
@@ -67,6 +63,52 @@ static enum error_code read_causes(struct bytes packed, struct oneid_transition 
         next++;
     }
     return next == all->n_causes ? ERR_OK : ERR_MALFORMED;
+}
+
+static enum error_code read_row(struct builder *b, const char *const *names, size_t n,
+                                ProtobufCBinaryData packed, struct arena *scratch,
+                                struct oneid_transition *t)
+{
+    struct reader r = reader_of(bytes_of(packed.data, packed.len));
+    struct oneid_value *values = builder_array(b, n, sizeof *values);
+    if (!names || !values)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < n; i++) {
+        struct named_value v = {.type = VALUE_NULL};
+        if (!rows_take_value(&r, scratch, &v))
+            return r.ok ? ERR_NOMEM : ERR_MALFORMED;
+        values[i] = builder_value(b, names[i], &v);
+    }
+    t->values = values;
+    t->n_values = n;
+    return ERR_OK;
+}
+
+static enum error_code read_values(struct builder *b, const struct response *r,
+                                   const Oneid__V1__TransitionCauses *all,
+                                   struct oneid_transition *to, struct arena *scratch)
+{
+    const char **names = builder_texts(b, r->fields, r->n_fields);
+    enum error_code code = ERR_OK;
+    size_t next = 0;
+    for (struct oneid_transition *t = to; t < to + r->n_events && code == ERR_OK; t++) {
+        t->is_gone = !t->enter;
+        if (t->enter)
+            code = next < all->n_values
+                       ? read_row(b, names, r->n_fields, all->values[next++], scratch, t)
+                       : ERR_MALFORMED;
+    }
+    return code == ERR_OK && next != all->n_values ? ERR_MALFORMED : code;
+}
+
+static enum error_code read_details(struct builder *b, const struct response *r,
+                                    struct oneid_transition *to, struct arena *scratch)
+{
+    struct error err;
+    const Oneid__V1__TransitionCauses *all =
+        generated_unpack(&oneid__v1__transition_causes__descriptor, r->rows, scratch, &err);
+    enum error_code code = all ? read_causes(all, to, r->n_events) : err.code;
+    return all && code == ERR_OK && r->n_fields > 0 ? read_values(b, r, all, to, scratch) : code;
 }
 
 static enum error_code read_transitions(struct oneid_result *out, const struct response *r,
@@ -90,7 +132,7 @@ static enum error_code read_transitions(struct oneid_result *out, const struct r
     out->watch.elements = to;
     out->watch.transitions =
         (struct oneid_transitions){POINTERS_TO(b, to, r->n_events), r->n_events};
-    return to && r->rows.len > 0 ? read_causes(r->rows, to, r->n_events, scratch) : ERR_OK;
+    return to ? read_details(b, r, to, scratch) : ERR_OK;
 }
 
 static const struct result_type TRANSITIONS = {PART_TRANSITIONS, read_transitions};
@@ -147,9 +189,11 @@ static void add_identities(struct builder *b, const struct lookup *l, size_t fir
     for (size_t i = 0; i < n; i++)
         ids[i] = builder_identity(b, bytes_of_str(ids[i].ns), value_of(&ids[i]));
     /* The One-ID of a merge's loser leads to the winner, who may still be a member. Its enter has
-     * to name the person all the same: the winner's is a handover. */
+     * to name the person all the same: the winner's is a handover. Its values are not the person's.
+     */
     for (size_t i = first, end = end_of_member(l, first); i < end; i++) {
-        if (p->one_id != l->by_member[i]->one_id && !l->by_member[i]->enter)
+        const struct oneid_transition *t = l->by_member[i];
+        if (p->one_id != t->one_id && (!t->enter || t->n_values > 0))
             continue;
         l->by_member[i]->ids = ids;
         l->by_member[i]->n_ids = n;
@@ -237,35 +281,63 @@ static uint32_t default_deadline_ms(const struct oneid_client *c, const struct s
 }
 
 /* The router shortens the wait to fit the request's deadline. */
-struct oneid_call *oneid_watch(struct oneid_client *c, const char *segment, const char *cursor,
-                               const struct oneid_watch_options *options, uint32_t deadline_ms)
+static struct oneid_call *start(struct oneid_client *c, struct input *in, struct request request,
+                                const struct oneid_watch_options *options, uint32_t deadline_ms)
 {
-    struct input in = {.copies = true};
     struct oneid_watch_options o = {0};
     struct lookup *state = NULL;
     if (options)
-        input_sized(&in, "options", options, SIZE_THROUGH(struct oneid_watch_options, n_namespaces),
+        input_sized(in, "options", options, SIZE_THROUGH(struct oneid_watch_options, n_namespaces),
                     &o, sizeof o);
-    struct step s = {.request = {.type = REQUEST_WATCH,
-                                 .name = bytes_of_str(segment),
-                                 .cursor = bytes_of_str(cursor),
-                                 .limit = o.limit},
-                     .type = &TRANSITIONS};
+    struct step s = {.request = request, .type = &TRANSITIONS};
+    s.request.limit = o.limit;
     if (!o.no_wait)
         s.request.wait_ms = o.wait_ms ? o.wait_ms : WAIT_DEFAULT_MS;
     if (o.n_namespaces > 0) {
         struct lookup l = {.namespaces =
-                               input_texts(&in, "namespaces", o.namespaces, o.n_namespaces),
+                               input_texts(in, "namespaces", o.namespaces, o.n_namespaces),
                            .n_namespaces = o.n_namespaces};
-        state = builder_copy(&in.memory, &l, 1, sizeof l);
+        state = builder_copy(&in->memory, &l, 1, sizeof l);
         plan_reads(&s, deadline_ms);
     }
-    return client_start_with(c, &in, &s, state,
+    return client_start_with(c, in, &s, state,
                              deadline_ms ? deadline_ms : default_deadline_ms(c, &s));
+}
+
+struct oneid_call *oneid_watch(struct oneid_client *c, const char *segment, const char *cursor,
+                               const struct oneid_watch_options *options, uint32_t deadline_ms)
+{
+    struct input in = {.copies = true};
+    struct request r = {
+        .type = REQUEST_WATCH, .name = bytes_of_str(segment), .cursor = bytes_of_str(cursor)};
+    return start(c, &in, r, options, deadline_ms);
+}
+
+struct oneid_call *oneid_watch_fields(struct oneid_client *c, const char *const *fields,
+                                      size_t n_fields, const char *cursor,
+                                      const struct oneid_watch_options *options,
+                                      uint32_t deadline_ms)
+{
+    struct input in = {.copies = true};
+    struct request r = {.type = REQUEST_WATCH_FIELDS,
+                        .fields = input_texts(&in, "fields", fields, n_fields),
+                        .n_fields = n_fields,
+                        .cursor = bytes_of_str(cursor)};
+    return start(c, &in, r, options, deadline_ms);
 }
 
 struct oneid_call *oneid_unwatch(struct oneid_client *c, const char *segment, uint32_t deadline_ms)
 {
     struct step s = {.request = {.type = REQUEST_UNWATCH, .name = bytes_of_str(segment)}};
     return client_start(c, NULL, &s, deadline_ms);
+}
+
+struct oneid_call *oneid_unwatch_fields(struct oneid_client *c, const char *const *fields,
+                                        size_t n_fields, uint32_t deadline_ms)
+{
+    struct input in = {0};
+    struct step s = {.request = {.type = REQUEST_UNWATCH_FIELDS,
+                                 .fields = input_texts(&in, "fields", fields, n_fields),
+                                 .n_fields = n_fields}};
+    return client_start(c, &in, &s, deadline_ms);
 }

@@ -1,7 +1,7 @@
 /* The section `webhooks:`. */
 #include "config_internal.h"
 
-enum { URL_MAX = 2048, PATH_LEN_MAX = 4000 };
+enum { URL_MAX = 2048, PATH_LEN_MAX = 4000, FIELD_LEN_MAX = 1000 };
 
 /* The error does not show the URL, which may hold a token. */
 static const char *read_url(struct config_node n)
@@ -39,13 +39,33 @@ static void read_ids(struct config_node n, const struct cluster_config *c,
     }
 }
 
+/* Only the cluster can check the fields: the file has no computed traits. */
+static void read_subject(struct config_node n, struct cluster_webhook *w)
+{
+    struct config_node segment = config_get(n, "segment"), fields = config_get(n, "fields");
+    if (config_exists(segment) == config_exists(fields))
+        config_fail(n, "expected either segment or fields");
+    if (config_exists(segment))
+        w->segment = config_text(segment, NAME_MAX_LEN);
+    if (!config_list(fields, "field", 1, WEBHOOK_FIELDS_MAX))
+        return;
+    for (; w->n_fields < config_count(fields) && w->n_fields < WEBHOOK_FIELDS_MAX; w->n_fields++) {
+        struct config_node item = config_item(fields, w->n_fields);
+        w->fields[w->n_fields] = config_text(item, FIELD_LEN_MAX);
+        for (size_t i = 0; i < w->n_fields; i++) {
+            if (strcmp(w->fields[i], w->fields[w->n_fields]) == 0)
+                config_fail(item, "this field is listed twice");
+        }
+    }
+}
+
 static void read_webhook(struct config_node n, struct cluster_config *c)
 {
     static const struct config_key KEYS[] = {
-        {"name", true},        {"segment", true},   {"url", true},
+        {"name", true},        {"segment", false},  {"url", true},
         {"secret_file", true}, {"ca_file", false},  {"ids", false},
         {"from", false},       {"parallel", false}, {"timeout_seconds", false},
-        {"set_aside", false}};
+        {"set_aside", false},  {"fields", false}};
     static const char *const FROM[] = {"now", "start"};
     struct cluster_webhook *w = &c->webhooks[c->n_webhooks++];
     config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
@@ -57,7 +77,7 @@ static void read_webhook(struct config_node n, struct cluster_config *c)
         if (*w->name && strcmp(other->name, w->name) == 0)
             config_fail(name, "webhook %s is declared twice", w->name);
     }
-    w->segment = config_text(config_get(n, "segment"), NAME_MAX_LEN);
+    read_subject(n, w);
     w->url = read_url(config_get(n, "url"));
     w->secret_file = config_text(config_get(n, "secret_file"), PATH_LEN_MAX);
     w->ca_file = config_exists(ca) ? config_text(ca, PATH_LEN_MAX) : NULL;

@@ -4,7 +4,13 @@
 
 /* A state without transitions that are set aside keeps the form that release 0.2 reads. */
 enum { STATE_VERSION = 1, STATE_VERSION_ASIDE = 2 };
-enum { FLAG_ENTER = 1, FLAG_HANDOVER = 2, FLAG_RECEIVES = 4, FLAG_STATE_SHIFT = 3 };
+enum {
+    FLAG_ENTER = 1,
+    FLAG_HANDOVER = 2,
+    FLAG_RECEIVES = 4,
+    FLAG_STATE_SHIFT = 3,
+    FLAG_OF_FIELDS = 128
+};
 
 struct webhook_state webhook_state_new(uint64_t run, bool from_start)
 {
@@ -22,8 +28,10 @@ static void put_aside(const struct webhook_aside *a, struct buf *out)
     buf_put_u16(out, a->shard);
     buf_put_u16(out, a->status);
     buf_put_u8(out, a->cause);
-    buf_put_u8(out, (uint8_t)((a->enter ? FLAG_ENTER : 0U) | (a->handover ? FLAG_HANDOVER : 0U) |
-                              (receives ? FLAG_RECEIVES : 0U) | a->state << FLAG_STATE_SHIFT));
+    buf_put_u8(out,
+               (uint8_t)((a->enter ? FLAG_ENTER : 0U) | (a->handover ? FLAG_HANDOVER : 0U) |
+                         (receives ? FLAG_RECEIVES : 0U) | (a->is_of_fields ? FLAG_OF_FIELDS : 0U) |
+                         a->state << FLAG_STATE_SHIFT));
 }
 
 static bool take_aside(struct reader *r, struct webhook_aside *a)
@@ -39,7 +47,8 @@ static bool take_aside(struct reader *r, struct webhook_aside *a)
     unsigned flags = reader_u8(r);
     a->enter = flags & FLAG_ENTER;
     a->handover = flags & FLAG_HANDOVER;
-    a->state = (enum webhook_aside_state)(flags >> FLAG_STATE_SHIFT);
+    a->is_of_fields = flags & FLAG_OF_FIELDS;
+    a->state = (enum webhook_aside_state)(flags % FLAG_OF_FIELDS >> FLAG_STATE_SHIFT);
     if (other) {
         a->from_one_id = flags & FLAG_RECEIVES ? other : a->one_id;
         a->to_one_id = flags & FLAG_RECEIVES ? a->one_id : other;

@@ -174,6 +174,23 @@ void segments_emit_refresh(struct emit *e, const struct oneid_result *r)
     emit_end(e);
 }
 
+const char *segments_transition_name(const struct oneid_transition *t)
+{
+    if (t->n_values > 0 || t->is_gone)
+        return t->is_gone ? "gone" : "changed";
+    return t->enter ? "enter" : "exit";
+}
+
+void segments_emit_values(struct emit *e, const char *key, const struct oneid_transition *t)
+{
+    if (t->n_values == 0)
+        return;
+    emit_object(e, key);
+    for (size_t i = 0; i < t->n_values; i++)
+        emit_value(e, t->values[i].name, &t->values[i]);
+    emit_end(e);
+}
+
 void segments_emit_cause(struct emit *e, const struct oneid_transition *t)
 {
     if (t->cause == ONEID_CAUSE_NONE)

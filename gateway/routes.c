@@ -79,6 +79,8 @@ static const struct route ROUTES[] = {
     SENSORS("POST", "/debug", sdk_sensors_debug),
     {"GET", "/v1/segments/{name}/watch", SOURCE_WATCH, push_watch, ROUTE_CORS, "key", NULL},
     {"POST", "/v1/segments/{name}/watch", SOURCE_WATCH, push_watch, ROUTE_CORS, "key", NULL},
+    {"GET", "/v1/watch", SOURCE_WATCH, push_watch_fields, ROUTE_CORS, "key", NULL},
+    {"POST", "/v1/watch", SOURCE_WATCH, push_watch_fields, ROUTE_CORS, "key", NULL},
 };
 
 static const struct module *const MODULES[] = {

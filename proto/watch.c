@@ -1,5 +1,36 @@
 #include <proto/watch.h>
 
+#include <base/hash.h>
+
+#include <stdlib.h>
+
+static int by_bytes(const void *a, const void *b)
+{
+    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+size_t watch_sort_fields(struct bytes *fields, size_t n)
+{
+    size_t kept = 0;
+    if (n > 1)
+        qsort(fields, n, sizeof *fields, by_bytes);
+    for (size_t i = 0; i < n; i++)
+        if (kept == 0 || !bytes_equal(fields[kept - 1], fields[i]))
+            fields[kept++] = fields[i];
+    return kept;
+}
+
+struct watch_name watch_name_of_fields(const struct bytes *sorted, size_t n)
+{
+    struct watch_name name = {{WATCH_FIELDS_MARK}};
+    uint64_t hash = 0;
+    for (size_t i = 0; i < n; i++)
+        hash = hash64_seed(sorted[i], hash);
+    for (size_t i = 0; i < sizeof hash; i++)
+        name.bytes[1 + i] = (uint8_t)(hash >> 8 * i);
+    return name;
+}
+
 void watch_row_put(struct buf *out, const struct watch_row *row)
 {
     buf_put_varint(out, row->shard);

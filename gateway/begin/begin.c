@@ -18,10 +18,28 @@ static struct oneid_call *read_bookmark(struct begin *b)
     return oneid_bookmarks(b->client, name, BOOKMARK_DEADLINE_MS);
 }
 
+struct oneid_call *begin_watch(struct oneid_client *client, const struct cluster_webhook *w,
+                               const char *cursor, const struct oneid_watch_options *options,
+                               uint32_t deadline_ms)
+{
+    if (w->segment)
+        return oneid_watch(client, w->segment, cursor, options, deadline_ms);
+    return oneid_watch_fields(client, w->fields, w->n_fields, cursor, options, deadline_ms);
+}
+
+static bool watches(const struct cluster_webhook *w, const char *name)
+{
+    for (size_t i = 0; i < w->n_fields; i++) {
+        if (strcmp(w->fields[i], name) == 0)
+            return true;
+    }
+    return w->segment && strcmp(w->segment, name) == 0;
+}
+
 /* Goes on with the first fitting webhook from `at` on. NULL: there is none. */
 static struct oneid_call *turn_to(struct begin *b, size_t at)
 {
-    while (at < b->n && b->segment && strcmp(b->list[at].segment, b->segment) != 0)
+    while (at < b->n && b->segment && !watches(&b->list[at], b->segment))
         at++;
     b->at = at;
     b->conflicts = 0;
@@ -66,7 +84,7 @@ static struct oneid_call *after_read(struct begin *b, const struct oneid_bookmar
         return write_bookmark(b, &s, stored ? stored->version : 0);
     struct oneid_watch_options o = {.size = sizeof o, .no_wait = true};
     b->step = BEGIN_WATCHES;
-    return oneid_watch(b->client, w->segment, "now", &o, WATCH_DEADLINE_MS);
+    return begin_watch(b->client, w, "now", &o, WATCH_DEADLINE_MS);
 }
 
 /* Returns the next call; NULL: all is done. */

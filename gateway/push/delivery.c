@@ -277,10 +277,14 @@ static struct parcel *add_parcel(struct delivery *d, struct batch *b,
                                       .shard = t->shard,
                                       .cause = (uint8_t)t->cause,
                                       .enter = t->enter,
-                                      .handover = t->handover};
+                                      .handover = t->handover,
+                                      .is_of_fields = d->config->n_fields > 0};
     p->is_behind = find_member(TAILQ_FIRST(&l->parcels), t->one_id) != NULL;
     message_webhook_id(d->state->run, t, p->id);
-    message_write_track(&p->body, p->id, d->config->segment, t, clock_wall_ms());
+    if (d->config->segment)
+        message_write_track(&p->body, p->id, d->config->segment, t, clock_wall_ms());
+    else
+        message_write_change(&p->body, p->id, t, clock_wall_ms());
     TAILQ_INSERT_TAIL(&l->parcels, p, link);
     b->n++;
     b->left++;

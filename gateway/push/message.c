@@ -26,12 +26,13 @@ void message_write_event(FILE *out, const struct oneid_transition *t, const char
     (void)fputs("data: ", out);
     emit_init(&e, out);
     emit_object(&e, NULL);
-    emit_string(&e, "event", t->enter ? "enter" : "exit");
+    emit_string(&e, "event", segments_transition_name(t));
     emit_one_id(&e, "one_id", t->one_id);
     if (t->at_ms)
         emit_time(&e, "time", t->at_ms);
     emit_unsigned(&e, "shard", t->shard);
     emit_unsigned(&e, "log_index", t->log_index);
+    segments_emit_values(&e, "values", t);
     segments_emit_cause(&e, t);
     if (n_namespaces > 0)
         emit_object(&e, "ids");
@@ -92,12 +93,14 @@ void message_webhook_id(uint64_t run, const struct oneid_transition *t,
                    run, t->shard, t->log_index, t->one_id);
 }
 
+/* `segment` is NULL for a watch on fields. */
 static void emit_context(struct emit *e, const char *segment, const struct oneid_transition *t)
 {
     emit_object(e, "context");
     emit_object(e, "personas");
-    emit_string(e, "computation_class", "audience");
-    emit_string(e, "computation_key", segment);
+    emit_string(e, "computation_class", segment ? "audience" : "trait");
+    if (segment)
+        emit_string(e, "computation_key", segment);
     emit_end(e);
     if (t->cause != ONEID_CAUSE_NONE) {
         emit_object(e, "transition");
@@ -133,6 +136,23 @@ void message_write_track(struct buf *out, const char *id, const char *segment,
     emit_bool(&e, segment, t->enter);
     emit_end(&e);
     emit_context(&e, segment, t);
+    emit_end(&e);
+}
+
+void message_write_change(struct buf *out, const char *id, const struct oneid_transition *t,
+                          msec_t listed_ms)
+{
+    struct emit e;
+    emit_init_buf(&e, out);
+    emit_object(&e, NULL);
+    emit_string(&e, "type", t->is_gone ? "track" : "identify");
+    if (t->is_gone)
+        emit_string(&e, "event", "Profile Removed");
+    emit_string(&e, "messageId", id);
+    emit_one_id(&e, "userId", t->one_id);
+    emit_time(&e, "timestamp", t->at_ms ? t->at_ms : listed_ms);
+    segments_emit_values(&e, "traits", t);
+    emit_context(&e, NULL, t);
     emit_end(&e);
 }
 

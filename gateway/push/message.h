@@ -27,6 +27,9 @@ void message_webhook_id(uint64_t run, const struct oneid_transition *t,
 /* Appends Segment's track call. `listed_ms` is the time of a transition that has none. */
 void message_write_track(struct buf *out, const char *id, const char *segment,
                          const struct oneid_transition *t, msec_t listed_ms);
+/* The same for a watch on fields: an identify call, or a track call if the One-ID is gone. */
+void message_write_change(struct buf *out, const char *id, const struct oneid_transition *t,
+                          msec_t listed_ms);
 
 enum { SECRETS_MAX = 4, SECRET_BYTES_MIN = 24, SECRET_BYTES_MAX = 64 };
 struct secrets {

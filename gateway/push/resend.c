@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 #include <formats/segments.h>
+#include <oneid/sidebar.h>
 
 #include <stdlib.h>
 
@@ -60,14 +61,60 @@ static size_t select_ids(const struct cluster_webhook *w, const struct oneid_pro
     return n;
 }
 
-void resend_with(struct delivery *d, const struct webhook_aside *a,
-                 const struct oneid_profile *profile, const char *cursor)
+bool resend_needs_lookup(const struct cluster_webhook *w, const struct webhook_aside *a)
 {
+    return w->n_fields > 0 ? a->enter : w->n_ids > 0;
+}
+
+/* In parentheses each field is a measure, so a trait's value has the form that a watch gives it. */
+struct oneid_call *resend_look_up(struct oneid_client *c, const struct cluster_webhook *w,
+                                  const struct webhook_aside *a)
+{
+    struct buf list = {0};
+    if (w->n_fields == 0)
+        return oneid_get(c, NULL, a->one_id, 0);
+    for (size_t i = 0; i < w->n_fields; i++) {
+        buf_put_u8(&list, '(');
+        buf_put(&list, w->fields[i], strlen(w->fields[i]));
+        buf_put(&list, i + 1 < w->n_fields ? ")," : ")", 2); /* the last one ends with its NUL */
+    }
+    const char *fields = (const char *)list.data;
+    struct oneid_call *call = oneid_get_sidebar(c, NULL, a->one_id, &fields, 1, 0);
+    buf_free(&list);
+    return call;
+}
+
+static void take_values(const struct cluster_webhook *w, const struct oneid_sidebar *s,
+                        struct oneid_value *out)
+{
+    for (size_t i = 0; i < w->n_fields; i++) {
+        bool lacks_level = strcmp(w->fields[i], "level") == 0 && !s->profile->level;
+        out[i] = lacks_level ? (struct oneid_value){.type = ONEID_NULL} : s->values[i]->value;
+        out[i].name = w->fields[i];
+    }
+}
+
+void resend_with(struct delivery *d, const struct webhook_aside *a,
+                 const struct oneid_result *lookup, const char *cursor)
+{
+    const struct oneid_sidebar *sidebar = oneid_result_sidebar(lookup);
+    const struct oneid_profile *profile = sidebar ? sidebar->profile : oneid_result_profile(lookup);
+    const struct cluster_webhook *w = d->config;
     struct oneid_transition t = segments_transition_of(a);
+    struct oneid_value values[WEBHOOK_FIELDS_MAX];
     struct oneid_identity *ids = NULL;
-    if (profile && (a->enter || profile->one_id == a->one_id)) {
+    bool is_own = profile && profile->one_id == a->one_id;
+    if (sidebar && sidebar->n_values != w->n_fields)
+        return; /* a field cannot be evaluated; the watch reports that */
+    t.is_gone = w->n_fields > 0 && !is_own;
+    if (sidebar && is_own) {
+        take_values(w, sidebar, values);
+        t.values = values;
+        t.n_values = w->n_fields;
+    }
+    if (profile && !t.is_gone && (a->enter || is_own)) {
         t.ids = ids = zalloc_or_abort((profile->n_current + profile->n_ids + 1) * sizeof *ids);
-        t.n_ids = select_ids(d->config, profile, ids);
+        t.n_ids = select_ids(w, profile, ids);
     }
     delivery_resend(d, &t, cursor);
     free(ids);

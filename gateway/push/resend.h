@@ -8,9 +8,13 @@
 bool resend_outdate(struct webhook_state *s, const struct oneid_transitions *batch);
 /* The first one that an operator wants sent; NULL: none. */
 struct webhook_aside *resend_next(struct webhook_state *s);
-/* Gives it to the delivery, with identities as a batch would have them. `profile`: of its One-ID,
- * or NULL. */
+/* Does it go out with identities or values? */
+bool resend_needs_lookup(const struct cluster_webhook *w, const struct webhook_aside *a);
+struct oneid_call *resend_look_up(struct oneid_client *c, const struct cluster_webhook *w,
+                                  const struct webhook_aside *a);
+/* Gives it to the delivery, with identities and values as a batch would have them. `lookup`: the
+ * result of resend_look_up, also if nobody was found, or NULL. */
 void resend_with(struct delivery *d, const struct webhook_aside *a,
-                 const struct oneid_profile *profile, const char *cursor);
+                 const struct oneid_result *lookup, const char *cursor);
 
 #endif

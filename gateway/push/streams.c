@@ -2,6 +2,7 @@
  * so a slow client costs one batch of memory. */
 #include "message.h"
 
+#include <formats/names.h>
 #include <metrics/metrics.h>
 #include <push/push.h>
 
@@ -13,6 +14,7 @@ enum {
     STREAMS_MAX = 256,
     SOURCE_STREAMS_MAX = 16,
     NAMESPACES_MAX = 16,
+    FIELDS_MAX = 16,
     WAIT_MS = 10000, /* for a transition; then a keep-alive is sent */
     RETRY_MS = 1000
 };
@@ -24,6 +26,8 @@ struct stream {
     struct cluster_source source;
     const char *namespaces[NAMESPACES_MAX];
     size_t n_namespaces;
+    const char *fields[FIELDS_MAX];
+    size_t n_fields;   /* 0: it watches the segment of its path */
     struct buf cursor; /* with a NUL */
     bool has_begun;    /* the status has been sent */
     bool is_revoked;
@@ -123,8 +127,11 @@ static void fetch(void *ctx)
                                     .no_wait = !s->has_begun,
                                     .namespaces = s->namespaces,
                                     .n_namespaces = s->n_namespaces};
-    struct oneid_call *call = oneid_watch(exchange_client(s->x), exchange_param(s->x, "name"),
-                                          (const char *)s->cursor.data, &o, 0);
+    struct oneid_client *c = exchange_client(s->x);
+    const char *cursor = (const char *)s->cursor.data;
+    struct oneid_call *call = s->n_fields > 0
+                                  ? oneid_watch_fields(c, s->fields, s->n_fields, cursor, &o, 0)
+                                  : oneid_watch(c, exchange_param(s->x, "name"), cursor, &o, 0);
     s->call = oneid_call_number(call);
     enum oneid_code code = oneid_then(call, on_batch, s);
     if (code != ONEID_OK) {
@@ -180,6 +187,21 @@ static bool take_namespaces(struct stream *s, const char *list)
     }
 }
 
+static bool take_fields(struct stream *s)
+{
+    if (!(s->source.rights & SOURCE_READ)) {
+        exchange_fail(s->x, 403, "forbidden", "fields needs a source that may also read");
+        return false;
+    }
+    if (names_split(exchange_arena(s->x), exchange_query(s->x, "fields"), s->fields, FIELDS_MAX,
+                    &s->n_fields) &&
+        s->n_fields > 0)
+        return true;
+    exchange_fail(s->x, 400, "invalid", "fields: expected 1 to %d names, as in points,level",
+                  FIELDS_MAX);
+    return false;
+}
+
 /* An EventSource repeats its URL, so the header wins over the query. */
 static bool take_start(struct stream *s)
 {
@@ -200,7 +222,7 @@ static bool take_start(struct stream *s)
     return true;
 }
 
-void push_watch(struct exchange *x)
+static void open_stream(struct exchange *x, bool has_fields)
 {
     struct streams *all = exchange_module(x, &STREAMS_MODULE);
     struct stream *s = exchange_alloc(x, sizeof *s);
@@ -209,11 +231,22 @@ void push_watch(struct exchange *x)
                          .g = exchange_gateway(x),
                          .source = *exchange_source(x),
                          .retry = {.fire = fetch, .ctx = s}};
-    if (!has_room(x, all) || (ids && !take_namespaces(s, ids)) || !take_start(s))
+    if (!has_room(x, all) || (has_fields && !take_fields(s)) || (ids && !take_namespaces(s, ids)) ||
+        !take_start(s))
         return;
     LIST_INSERT_HEAD(all, s, link);
     exchange_on_gone(x, cut, s);
     fetch(s);
+}
+
+void push_watch(struct exchange *x)
+{
+    open_stream(x, false);
+}
+
+void push_watch_fields(struct exchange *x)
+{
+    open_stream(x, true);
 }
 
 /* --- the module --- */
@@ -227,7 +260,7 @@ static enum error_code start(const struct gateway *g, void **state, struct error
 
 static bool is_allowed(const struct stream *s, const struct cluster_config *config)
 {
-    unsigned needs = SOURCE_WATCH | (s->n_namespaces ? SOURCE_READ : 0U);
+    unsigned needs = SOURCE_WATCH | (s->n_namespaces || s->n_fields ? SOURCE_READ : 0U);
     for (size_t i = 0; i < config->n_sources; i++) {
         if (memcmp(config->sources[i].hash, s->source.hash, SOURCE_HASH_SIZE) == 0)
             return (config->sources[i].rights & needs) == needs;

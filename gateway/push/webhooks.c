@@ -172,7 +172,7 @@ static void fetch(struct webhook *w)
                                     .limit = BATCH_LIMIT,
                                     .namespaces = w->config->ids,
                                     .n_namespaces = w->config->n_ids};
-    struct oneid_call *call = oneid_watch(w->g->client, w->config->segment, next_cursor(w), &o, 0);
+    struct oneid_call *call = begin_watch(w->g->client, w->config, next_cursor(w), &o, 0);
     w->fetch = oneid_call_number(call);
     w->is_fetch_void = false;
     enum oneid_code code = oneid_then(call, on_batch, w);
@@ -186,24 +186,23 @@ static void fetch(struct webhook *w)
 /* --- sending again, one at a time --- */
 
 /* After an error the next tick asks again. */
-static void on_profile(void *ctx, const struct oneid_result *r)
+static void on_lookup(void *ctx, const struct oneid_result *r)
 {
     struct webhook *w = ctx;
     enum oneid_code code = oneid_result_code(r);
     const struct webhook_aside *a = resend_next(&w->state);
     bool is_known = code == ONEID_OK || code == ONEID_ERR_NOT_FOUND || code == ONEID_ERR_ERASED;
     if (w->is_holder && is_known && a && a->one_id == w->lookup)
-        resend_with(&w->delivery, a, oneid_result_profile(r), next_cursor(w));
+        resend_with(&w->delivery, a, r, next_cursor(w));
     w->lookup = 0;
 }
 
 static void resend(struct webhook *w)
 {
     const struct webhook_aside *a = resend_next(&w->state);
-    if (a && w->config->n_ids == 0)
+    if (a && !resend_needs_lookup(w->config, a))
         resend_with(&w->delivery, a, NULL, next_cursor(w));
-    else if (a &&
-             oneid_then(oneid_get(w->g->client, NULL, a->one_id, 0), on_profile, w) == ONEID_OK)
+    else if (a && oneid_then(resend_look_up(w->g->client, w->config, a), on_lookup, w) == ONEID_OK)
         w->lookup = a->one_id;
 }
 

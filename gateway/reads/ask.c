@@ -1,5 +1,7 @@
 #include "ask.h"
 
+#include <begin/begin.h>
+
 enum { ANSWER_GUESS = 2048 }; /* bytes; most answers need no second allocation */
 
 static enum error_code take_parameters(struct exchange *x, struct query *q, struct error *err)
@@ -73,4 +75,34 @@ void ask_call(struct ask *a, struct oneid_call *call, ask_write_cb write)
         exchange_on_gone(a->x, on_gone, a);
     else
         exchange_fail_call(a->x, code, oneid_error_text());
+}
+
+struct definition {
+    struct ask *ask;
+    struct oneid_result *result;
+    struct begin webhooks;
+};
+
+/* A webhook that has not begun reports that itself. */
+static void answer_definition(void *ctx)
+{
+    const struct definition *d = ctx;
+    struct oneid_result *result = d->result; /* `d` ends with the exchange */
+    ask_answer(d->ask, result);
+    oneid_result_free(result);
+}
+
+void ask_begin_webhooks(struct ask *a, const struct oneid_result *r)
+{
+    const struct gateway *g = exchange_gateway(a->x);
+    struct definition *d = exchange_alloc(a->x, sizeof *d);
+    *d = (struct definition){a,
+                             oneid_result_copy(r),
+                             {.client = g->client,
+                              .list = g->config->webhooks,
+                              .n = g->config->n_webhooks,
+                              .segment = exchange_param(a->x, "name"),
+                              .done = answer_definition,
+                              .ctx = d}};
+    begin_then(&d->webhooks);
 }

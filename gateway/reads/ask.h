@@ -35,5 +35,7 @@ bool ask_require(const struct ask *a, const char *name, const char *value);
 void ask_call(struct ask *a, struct oneid_call *call, ask_write_cb write);
 /* ENDS the exchange with a successful result. */
 void ask_answer(struct ask *a, const struct oneid_result *r);
+/* An ask_delay_cb after a definition: begins the webhooks of the name in the path. */
+void ask_begin_webhooks(struct ask *a, const struct oneid_result *r);
 
 #endif

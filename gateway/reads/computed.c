@@ -29,6 +29,7 @@ void reads_computed_define(struct exchange *x)
     struct ask *a = ask_begin(x, "measure");
     if (!a)
         return;
+    a->delay = ask_begin_webhooks;
     const struct names *measure = &a->query.measure;
     if (measure->n == 1)
         ask_call(

@@ -1,7 +1,6 @@
 /* Queries in the segment language, and saved segments. */
 #include "ask.h"
 
-#include <begin/begin.h>
 #include <formats/segments.h>
 #include <reads/reads.h>
 
@@ -99,41 +98,11 @@ static void write_change(struct emit *e, const struct oneid_result *r, const str
     segments_emit_change(e, oneid_result_catalogue(r));
 }
 
-struct definition {
-    struct ask *ask;
-    struct oneid_result *result;
-    struct begin webhooks;
-};
-
-/* A webhook that has not begun reports that itself. */
-static void answer_definition(void *ctx)
-{
-    const struct definition *d = ctx;
-    struct oneid_result *result = d->result; /* `d` ends with the exchange */
-    ask_answer(d->ask, result);
-    oneid_result_free(result);
-}
-
-static void begin_webhooks(struct ask *a, const struct oneid_result *r)
-{
-    const struct gateway *g = exchange_gateway(a->x);
-    struct definition *d = exchange_alloc(a->x, sizeof *d);
-    *d = (struct definition){a,
-                             oneid_result_copy(r),
-                             {.client = g->client,
-                              .list = g->config->webhooks,
-                              .n = g->config->n_webhooks,
-                              .segment = exchange_param(a->x, "name"),
-                              .done = answer_definition,
-                              .ctx = d}};
-    begin_then(&d->webhooks);
-}
-
 void reads_define(struct exchange *x)
 {
     struct ask *a = begin_with_expr(x, "expr");
     if (a)
-        a->delay = begin_webhooks;
+        a->delay = ask_begin_webhooks;
     if (a)
         ask_call(a,
                  oneid_segment_define(exchange_client(a->x), exchange_param(x, "name"),

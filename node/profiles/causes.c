@@ -52,7 +52,8 @@ static void emit_guest(struct machine *m, struct profile *loser, struct bytes bo
 
 void causes_absorb(struct machine *m, one_id winner, struct profile *loser, struct bytes book)
 {
-    if (is_watched(m) && !machine_owns(m, slot_of_one_id(loser->id)))
+    if (is_watched(m) && watch_rows_count_segments(m) > 0 &&
+        !machine_owns(m, slot_of_one_id(loser->id)))
         emit_guest(m, loser, book);
     emit_cause(m, INDEX_CAUSE_MERGE, winner, loser->id, true);
 }

@@ -150,6 +150,7 @@ void machine_close(struct machine *m)
     if (!m)
         return;
     flight_close(&m->flight);
+    watch_rows_close(m);
     catalogue_drop(m->catalogue);
     free(m->map);
     buf_free(&m->key);

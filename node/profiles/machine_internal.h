@@ -13,11 +13,12 @@
 #include <proto/facts.h>
 #include <segment/catalogue.h>
 
-/* A watched segment. */
+/* A watched segment, or a watch on fields. */
 struct machine_watch {
     uint8_t name[NAME_MAX_LEN];
     uint8_t len;
-    int32_t asked; /* the log's day of the last request for it; 0: before the first DAY */
+    int32_t asked;     /* the log's day of the last request for it; 0: before the first DAY */
+    struct buf fields; /* each as `bytes`; empty for a segment */
 };
 struct machine_watches {
     struct machine_watch list[INDEX_WATCHES_MAX];
@@ -423,8 +424,10 @@ void schema_set(struct machine *m, const struct command *c, struct arena *arena,
 uint32_t schema_number(const struct machine *m);
 /* Was the event prepared with this shard's schema? If not, fills the reply. */
 bool schema_is_same(const struct machine *m, const struct command *c, struct reply *out);
-/* watches.c: which segments are watched ('w' rows). */
+/* watches.c: which segments and fields are watched ('w' rows). */
 void watch_rows_load(struct machine *m);
+void watch_rows_close(struct machine *m);
+size_t watch_rows_count_segments(const struct machine *m);
 void watch_start(struct machine *m, const struct command *c, struct arena *arena,
                  struct reply *out);
 void watch_stop(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);

@@ -1,10 +1,18 @@
-/* The watched segments of this shard: rows 'w' name, in RAM as a short list. A watch ends with its
- * segment, by WATCH_STOP, or after watch_idle_days without a request. */
+/* The watches of this shard: rows 'w' name, in RAM as a short list. A watch ends with its segment
+ * or one of its fields, by WATCH_STOP, or after watch_idle_days without a request. */
 #include "machine_internal.h"
 
+#include <proto/watch.h>
 #include <segment/expand.h>
 
-enum { ROW_VERSION = 1 };
+#include <ctype.h>
+
+/* Only a watch on fields has the second version, in which they follow. */
+enum { ROW_VERSION = 1, ROW_VERSION_FIELDS = 2 };
+
+_Static_assert((int)WATCH_FIELDS_MARK == (int)INDEX_WATCH_FIELDS_MARK &&
+                   (int)WATCH_FIELDS_MAX == (int)INDEX_WATCH_FIELDS_MAX,
+               "the index knows a watch on fields as the wire does");
 
 static struct bytes key_of_watch(struct machine *m, struct bytes name)
 {
@@ -22,8 +30,9 @@ static struct bytes name_of(const struct machine_watch *w)
 static void put_row(struct machine *m, const struct machine_watch *w)
 {
     buf_reset(&m->row);
-    buf_put_u8(&m->row, ROW_VERSION);
+    buf_put_u8(&m->row, w->fields.len ? ROW_VERSION_FIELDS : ROW_VERSION);
     buf_put_zigzag(&m->row, w->asked);
+    buf_put(&m->row, w->fields.data, w->fields.len);
     store_put(m->o.store, key_of_watch(m, name_of(w)), buf_bytes(&m->row));
 }
 
@@ -35,11 +44,12 @@ static struct machine_watch *find(struct machine *m, struct bytes name)
     return NULL;
 }
 
-static struct machine_watch *add(struct machine *m, struct bytes name)
+static struct machine_watch *add(struct machine *m, struct bytes name, struct bytes fields)
 {
     struct machine_watch *w = &m->watches.list[m->watches.n++];
     *w = (struct machine_watch){.len = (uint8_t)name.len};
     memcpy(w->name, name.data, name.len);
+    buf_put(&w->fields, fields.data, fields.len);
     m->watches.generation++;
     return w;
 }
@@ -48,9 +58,62 @@ static void end_watch(struct machine *m, size_t i)
 {
     struct machine_watches *ws = &m->watches;
     store_del(m->o.store, key_of_watch(m, name_of(&ws->list[i])));
+    buf_free(&ws->list[i].fields);
     memmove(&ws->list[i], &ws->list[i + 1], (ws->n - i - 1) * sizeof *ws->list);
     ws->n--;
     ws->generation++;
+}
+
+size_t watch_rows_count_segments(const struct machine *m)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < m->watches.n; i++)
+        n += m->watches.list[i].fields.len == 0;
+    return n;
+}
+
+/* --- fields --- */
+
+/* The length of the word that begins a field. The rest may have values, which no error shows. */
+static int word_length(struct bytes field)
+{
+    size_t n = 0;
+    while (n < field.len &&
+           (field.data[n] >= 0x80 || field.data[n] == '_' || isalnum(field.data[n])))
+        n++;
+    return n <= NAME_MAX_LEN ? (int)n : 0;
+}
+
+/* Appends each field as `bytes`, with its computed traits and saved segments written out. */
+static enum error_code expand_fields(const struct machine *m, struct bytes fields, struct buf *out,
+                                     struct error *err)
+{
+    struct arena arena = {0};
+    struct error why;
+    enum error_code code = ERR_OK;
+    for (struct reader r = reader_of(fields); code == ERR_OK && r.ok && reader_left(&r) > 0;) {
+        struct bytes field = reader_bytes(&r), text;
+        code = catalogue_expand_measure(m->catalogue, field, m->o.schema, &arena, &text, &why);
+        if (code != ERR_OK)
+            (void)error_set(err, code, "field '%.*s': %s", word_length(field),
+                            field.len ? (const char *)field.data : "", why.msg);
+        else if (out->len + text.len > SEGMENT_TEXT_MAX)
+            code =
+                error_set(err, ERR_TOO_LARGE,
+                          "the fields have more than 64 KiB with their definitions: watch fewer");
+        else
+            buf_put_bytes(out, text);
+    }
+    arena_close(&arena);
+    return code;
+}
+
+static enum error_code try_fields(const struct machine *m, struct bytes fields, struct error *err)
+{
+    struct buf texts = {0};
+    enum error_code code = expand_fields(m, fields, &texts, err);
+    buf_free(&texts);
+    return code;
 }
 
 /* --- opening --- */
@@ -61,18 +124,29 @@ static bool load_row(void *ctx, struct bytes key, struct bytes value)
     struct reader r = reader_of(value);
     uint8_t form = reader_u8(&r);
     int64_t asked = reader_zigzag(&r);
-    if (!machine_knows_row(m, value, ROW_VERSION, "watch") || !r.ok || form != ROW_VERSION ||
-        key.len < 2 || key.len - 1 > NAME_MAX_LEN || m->watches.n == INDEX_WATCHES_MAX) {
+    struct bytes name = bytes_of(key.data + 1, key.len - 1);
+    bool has_fields = index_watch_is_of_fields(name);
+    uint8_t version = has_fields ? ROW_VERSION_FIELDS : ROW_VERSION;
+    struct bytes fields = reader_take(&r, has_fields ? reader_left(&r) : 0);
+    if (!machine_knows_row(m, value, version, "watch") || !r.ok || form != version ||
+        has_fields != (fields.len > 0) || name.len == 0 || name.len > NAME_MAX_LEN ||
+        m->watches.n == INDEX_WATCHES_MAX) {
         machine_damaged(m, "watch");
         return false;
     }
-    add(m, bytes_of(key.data + 1, key.len - 1))->asked = (int32_t)asked;
+    add(m, name, fields)->asked = (int32_t)asked;
     return true;
 }
 
 void watch_rows_load(struct machine *m)
 {
     store_scan(m->o.store, bytes_of_str("w"), load_row, m);
+}
+
+void watch_rows_close(struct machine *m)
+{
+    for (size_t i = 0; i < m->watches.n; i++)
+        buf_free(&m->watches.list[i].fields);
 }
 
 /* --- commands --- */
@@ -86,21 +160,54 @@ static enum error_code check_segment(struct machine *m, struct bytes name, struc
     return catalogue_expand(m->catalogue, name, m->o.schema, &m->scratch, &text, err);
 }
 
+/* The same holds for the rules and for computed traits. */
+static enum error_code check_fields(const struct machine *m, const struct command *c,
+                                    struct bytes fields, struct error *err)
+{
+    struct watch_name name = watch_name_of_fields(c->fields, c->n_fields);
+    if (c->n_fields > WATCH_FIELDS_MAX ||
+        !bytes_equal(c->name, bytes_of(name.bytes, sizeof name.bytes)))
+        return error_set(err, ERR_MALFORMED, "the name of the watch is not that of its fields");
+    enum error_code code =
+        rules_require(machine_rules(m), RULES_MEASURES, "a watch on fields", err);
+    if (code == ERR_OK)
+        code = try_fields(m, fields, err);
+    if (code != ERR_OK && m->o.shard != SEGMENTS_AUTHORITY)
+        return error_set(err, ERR_BUSY, "this shard has no such fields yet");
+    return code;
+}
+
+static enum error_code check_room(const struct machine *m, bool has_fields, struct error *err)
+{
+    if (m->watches.n == INDEX_WATCHES_MAX)
+        return error_set(err, ERR_TOO_LARGE, "%d segments are watched already: stop a watch first",
+                         INDEX_WATCHES_MAX);
+    if (has_fields && m->watches.n - watch_rows_count_segments(m) == INDEX_FIELD_WATCHES_MAX)
+        return error_set(err, ERR_TOO_LARGE,
+                         "there are %d watches on fields already: stop one first",
+                         INDEX_FIELD_WATCHES_MAX);
+    return ERR_OK;
+}
+
 void watch_start(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
     struct error err;
-    enum error_code code = check_segment(m, c->name, &err);
+    struct buf fields = {0};
+    for (size_t i = 0; i < c->n_fields; i++)
+        buf_put_bytes(&fields, c->fields[i]);
+    enum error_code code = c->n_fields > 0 ? check_fields(m, c, buf_bytes(&fields), &err)
+                                           : check_segment(m, c->name, &err);
     struct machine_watch *w = find(m, c->name);
-    if (code == ERR_OK && !w && m->watches.n == INDEX_WATCHES_MAX)
-        code = error_set(&err, ERR_TOO_LARGE, "%d segments are watched already: stop a watch first",
-                         INDEX_WATCHES_MAX);
+    bool is_new = !w;
+    if (code == ERR_OK && is_new)
+        code = check_room(m, c->n_fields > 0, &err);
+    if (code == ERR_OK && is_new)
+        w = add(m, c->name, buf_bytes(&fields));
+    buf_free(&fields);
     if (code != ERR_OK) {
         reply_fail_copy(out, code, err.msg, arena);
         return;
     }
-    bool is_new = !w;
-    if (is_new)
-        w = add(m, c->name);
     if (is_new || w->asked != m->today) {
         w->asked = m->today;
         put_row(m, w);
@@ -119,10 +226,17 @@ void watch_stop(struct machine *m, const struct command *c, struct arena *arena,
 
 /* --- changes of the catalogue and the day --- */
 
+static bool has_lost_subject(const struct machine *m, const struct machine_watch *w)
+{
+    if (w->fields.len > 0)
+        return try_fields(m, buf_bytes(&w->fields), NULL) == ERR_UNKNOWN_NAME;
+    return !catalogue_find(m->catalogue, name_of(w));
+}
+
 void watch_rows_segments_changed(struct machine *m)
 {
     for (size_t i = m->watches.n; i-- > 0;)
-        if (!catalogue_find(m->catalogue, name_of(&m->watches.list[i])))
+        if (has_lost_subject(m, &m->watches.list[i]))
             end_watch(m, i);
     if (m->watches.n > 0)
         m->watches.generation++;
@@ -151,14 +265,33 @@ uint64_t machine_watch_generation(const struct machine *m)
 
 /* An expression that has become too large to expand is passed unexpanded. The index refuses to
  * evaluate it and reports that to readers. */
+static struct bytes text_of_segment(const struct machine *m, struct bytes name, struct arena *arena)
+{
+    const struct catalogue_entry *e = catalogue_find(m->catalogue, name);
+    struct bytes text;
+    if (catalogue_expand(m->catalogue, name, m->o.schema, arena, &text, NULL) == ERR_OK)
+        return text;
+    return e ? segment_text(e->segment) : bytes_of(NULL, 0);
+}
+
+/* It is empty if they cannot be expanded, with the same outcome. */
+static struct bytes text_of_fields(const struct machine *m, struct bytes fields,
+                                   struct arena *arena)
+{
+    struct buf texts = {0};
+    bool is_whole = expand_fields(m, fields, &texts, NULL) == ERR_OK;
+    struct bytes text = is_whole ? arena_must_copy(arena, buf_bytes(&texts)) : bytes_of(NULL, 0);
+    buf_free(&texts);
+    return text;
+}
+
 size_t machine_watched(struct machine *m, struct arena *arena, struct index_watch *out)
 {
     for (size_t i = 0; i < m->watches.n; i++) {
-        struct bytes name = name_of(&m->watches.list[i]);
-        const struct catalogue_entry *e = catalogue_find(m->catalogue, name);
-        out[i] = (struct index_watch){.name = name};
-        if (catalogue_expand(m->catalogue, name, m->o.schema, arena, &out[i].text, NULL) != ERR_OK)
-            out[i].text = e ? segment_text(e->segment) : bytes_of(NULL, 0);
+        const struct machine_watch *w = &m->watches.list[i];
+        out[i].name = name_of(w);
+        out[i].text = w->fields.len > 0 ? text_of_fields(m, buf_bytes(&w->fields), arena)
+                                        : text_of_segment(m, name_of(w), arena);
     }
     return m->watches.n;
 }

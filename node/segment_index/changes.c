@@ -32,6 +32,7 @@ void change_apply(struct core *c, const struct index_op *op)
 {
     switch ((int)op->kind) {
     case CHANGE_END_ENTRY:
+        watches_set_now(c, (int64_t)op->name * 60);
         core_end_entry(c, op->member, op->number);
         return;
     case CHANGE_EXPIRE:

@@ -7,7 +7,7 @@
 
 /* Calls other than index_apply, as further kinds of a struct index_op. */
 enum {
-    CHANGE_END_ENTRY = 27, /* member: log index; number: time */
+    CHANGE_END_ENTRY = 27, /* member: log index; number: time; name: minute since 1970 */
     CHANGE_EXPIRE = 28,    /* number: today */
     CHANGE_TODAY = 29,     /* number: today */
     CHANGE_WATCHES = 30,   /* text: `bytes` name and `bytes` expression of each */

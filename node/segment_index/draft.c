@@ -339,7 +339,7 @@ static void save_watches(struct saver *s)
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
         if (!slots[i])
             continue;
-        watch_file_put(&s->part, i, slots[i]);
+        watch_file_put(&s->part, s->core, i);
         end_part(s, PART_WATCH);
     }
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++)

@@ -105,8 +105,8 @@ bool index_refill(struct index *ix, uint32_t members, index_member_cb emit, void
         refill_begin_events(c);
     }
     ix->takes_profiles = true;
-    for (uint32_t n = refill_is_watched(c) ? UINT32_MAX : members; n > 0 && refill_next(c, &member);
-         n--)
+    for (uint32_t n = watches_need_refill(c) ? UINT32_MAX : members;
+         n > 0 && refill_next(c, &member); n--)
         emit(ctx, member);
     ix->takes_profiles = false;
     return true;
@@ -159,6 +159,7 @@ void index_end_entry(struct index *ix, uint64_t log_index, msec_t time_ms)
 {
     struct index_op op = call(CHANGE_END_ENTRY, time_ms, bytes_of(NULL, 0));
     op.member = log_index;
+    op.name = ix->minute;
     if (ix->kept.cap > 0 && writer_enter(ix)) {
         watch_keep_take(&ix->core, buf_bytes(&ix->kept), ix->kept_from);
         buf_free(&ix->kept);
@@ -177,6 +178,11 @@ void index_set_today(struct index *ix, int32_t day)
 {
     struct index_op op = call(CHANGE_TODAY, day, bytes_of(NULL, 0));
     index_apply(ix, &op);
+}
+
+void index_set_now(struct index *ix, int64_t now)
+{
+    ix->minute = (uint32_t)(now / 60);
 }
 
 void index_set_watches(struct index *ix, const struct index_watch *watches, size_t n)

@@ -44,6 +44,7 @@ struct index {
     bool is_in_entry;            /* there are changes since the last entry ended */
     bool takes_profiles;         /* inside index_refill */
     uint64_t applied;
+    uint32_t minute;    /* since 1970; see index_set_now */
     struct buf kept;    /* watches from before a rebuild (watch_keep.h), until the entry ends */
     uint64_t kept_from; /* the log index that their journals must reach */
 };

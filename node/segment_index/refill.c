@@ -2,7 +2,6 @@
 
 #include "expiry.h"
 #include "hold.h"
-#include "program_internal.h"
 
 #include <cluster/schema_change.h>
 
@@ -119,21 +118,6 @@ bool refill_next(struct core *c, one_id *member)
         }
     }
     end_refill(c);
-    return false;
-}
-
-bool refill_is_watched(struct core *c)
-{
-    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
-        const struct watch *w = c->watches.slots[i];
-        struct node *root;
-        if (!w || !w->expr)
-            continue;
-        const struct index_query q = {.expr = w->expr, .today = c->today};
-        arena_reset(&c->watches.scratch);
-        if (program_compile(c, &q, &c->watches.scratch, &root, NULL) == ERR_BUSY)
-            return true;
-    }
     return false;
 }
 

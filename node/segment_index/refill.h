@@ -16,8 +16,6 @@ void refill_switch_measures(struct core *c);
 bool refill_covers(const struct core *c, const struct index_op *op);
 /* The next live or away member, which then counts as done. False: the refill has ended. */
 bool refill_next(struct core *c, one_id *member);
-/* True: a watch reads what is being refilled. */
-bool refill_is_watched(struct core *c);
 /* ERR_BUSY if the trait or the event is being refilled. Both may be NULL. */
 enum error_code refill_check(const struct core *c, const struct schema_trait *trait,
                              const struct schema_event *event, struct error *err);

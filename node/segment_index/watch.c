@@ -32,8 +32,24 @@ uint64_t *watch_ensure_chunk(struct core *c, struct watch *w, uint32_t chunk)
     return w->chunks[chunk];
 }
 
+void watch_mark(struct core *c, struct watch *w, uint32_t ordinal, bool is_member)
+{
+    if (is_member)
+        bit_set(watch_ensure_chunk(c, w, chunk_of(ordinal)), low_of(ordinal));
+    else if (watch_has(w, ordinal))
+        bit_clear(w->chunks[chunk_of(ordinal)], low_of(ordinal));
+}
+
+void watch_resize_digests(struct core *c, struct watch *w, uint32_t n)
+{
+    w->digests = mem_resize_zero(&c->mem, w->digests, w->n_digests * sizeof *w->digests,
+                                 n * sizeof *w->digests);
+    w->n_digests = n;
+}
+
 static void forget_members(struct core *c, struct watch *w)
 {
+    watch_resize_digests(c, w, 0);
     for (uint32_t i = 0; i < w->n_chunks; i++)
         mem_bitmap_free(&c->mem, w->chunks[i]);
     (void)mem_resize(&c->mem, w->chunks, w->n_chunks * sizeof *w->chunks, 0);
@@ -42,6 +58,37 @@ static void forget_members(struct core *c, struct watch *w)
 }
 
 /* --- the list of watches --- */
+
+static void parse_segment(const struct core *c, struct watch *w)
+{
+    if (expr_parse(w->text, c->schema, &w->arena, &w->expr, NULL) != ERR_OK) {
+        w->expr = NULL;
+        return;
+    }
+    w->facets = facets_of_expr(w->expr, c->schema);
+    w->timed = expr_is_timed(w->expr);
+    w->by_minute = expr_reads_minute(w->expr);
+}
+
+static void parse_fields(const struct core *c, struct watch *w)
+{
+    const struct expr_scope scope = {.schema = c->schema};
+    size_t n = 0;
+    for (struct reader r = reader_of(w->text); reader_left(&r) > 0; n++) {
+        struct bytes text = reader_bytes(&r);
+        struct measure *m;
+        if (!r.ok || n == INDEX_WATCH_FIELDS_MAX ||
+            measure_parse(text, &scope, &w->arena, &m, NULL) != ERR_OK)
+            return;
+        w->fields[n] = m;
+    }
+    for (; w->n_fields < n; w->n_fields++) {
+        const struct measure *m = w->fields[w->n_fields];
+        w->facets |= FACET_LIFE | facets_of_measure(m, c->schema);
+        w->timed = w->timed || measure_is_timed(m);
+        w->by_minute = w->by_minute || measure_reads_minute(m);
+    }
+}
 
 static void set_text(struct core *c, struct watch *w, struct bytes name, struct bytes text)
 {
@@ -54,10 +101,10 @@ static void set_text(struct core *c, struct watch *w, struct bytes name, struct 
     w->text = bytes_of(source.data + name.len, text.len);
     arena_reset(&w->arena);
     w->expr = NULL;
-    if (expr_parse(w->text, c->schema, &w->arena, &w->expr, NULL) != ERR_OK)
-        w->expr = NULL;
-    w->facets = w->expr ? facets_of_expr(w->expr, c->schema) : 0;
-    w->timed = w->expr && expr_is_timed(w->expr);
+    w->n_fields = w->facets = 0;
+    w->timed = w->by_minute = false;
+    (index_watch_is_of_fields(w->name) ? parse_fields : parse_segment)(c, w);
+    c->watches.facets |= w->facets;
 }
 
 struct watch *watch_new(struct core *c, uint32_t slot, struct bytes name, struct bytes text)
@@ -125,7 +172,7 @@ static void set_one(struct core *c, const struct index_watch *to)
     if (w && bytes_equal(w->text, to->text))
         return;
     if (w) {
-        w->fresh = w->fresh || !w->expr;
+        w->fresh = w->fresh || !watch_is_parsed(w);
         w->due = true;
         set_text(c, w, to->name, to->text);
         return;
@@ -147,6 +194,9 @@ void watches_set(struct core *c, const struct index_watch *list, size_t n)
             drop(c, i);
     for (size_t i = 0; i < n; i++)
         set_one(c, &list[i]);
+    c->watches.facets = 0;
+    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++)
+        c->watches.facets |= c->watches.slots[i] ? c->watches.slots[i]->facets : 0;
 }
 
 void watches_switch_schema(struct core *c)
@@ -167,9 +217,19 @@ void watches_switch_schema(struct core *c)
 void watches_day_changed(struct core *c)
 {
     c->watches.is_changed = true;
-    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++)
-        if (c->watches.slots[i] && c->watches.slots[i]->timed)
+    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
+        struct watch *w = c->watches.slots[i];
+        if (w && (w->timed || watch_has_failed(w)))
+            w->due = true;
+    }
+}
+
+void watches_set_now(struct core *c, int64_t now)
+{
+    for (uint32_t i = 0; now != c->watches.now && i < INDEX_WATCHES_MAX; i++)
+        if (c->watches.slots[i] && c->watches.slots[i]->by_minute)
             c->watches.slots[i]->due = true;
+    c->watches.now = now;
 }
 
 /* --- journals --- */
@@ -240,8 +300,12 @@ static void note_cause(struct core *c, const struct index_op *op)
 
 void watches_note(struct core *c, const struct index_op *op)
 {
+    uint64_t facets = facets_of_op(op);
+    if (facets != 0 && !(facets & c->watches.facets))
+        return;
     struct watch_dirty *d = dirty_of(c, op->member);
-    d->facets |= facets_of_op(op);
+    d->facets |= facets;
+    d->is_back = d->is_back || op->kind == INDEX_BACK;
     d->is_leaving = d->is_leaving || op->kind == INDEX_LEAVING;
     d->is_guest = d->is_guest || op->kind == INDEX_GUEST;
     if (op->kind == INDEX_CAUSE)
@@ -259,6 +323,8 @@ void watches_note_removal(struct core *c, one_id member, uint32_t ordinal)
     d->facets |= FACET_LIFE;
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
         struct watch *w = c->watches.slots[i];
+        if (w && ordinal < w->n_digests)
+            w->digests[ordinal] = 0;
         if (!w || !watch_has(w, ordinal))
             continue;
         bit_clear(w->chunks[chunk_of(ordinal)], low_of(ordinal));

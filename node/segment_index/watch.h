@@ -1,4 +1,4 @@
-/* The watched segments of a core: their members, and the members to re-evaluate when the log entry
+/* The watches of a core: their members, and the members to re-evaluate when the log entry
  * ends. Part of the core: one writer, readers inside the gate. */
 #ifndef SEGMENT_INDEX_WATCH_CORE_H
 #define SEGMENT_INDEX_WATCH_CORE_H
@@ -12,13 +12,21 @@ struct core;
 struct watch {
     struct buf source; /* name, then text */
     struct bytes name, text;
-    struct arena arena; /* holds expr */
-    struct expr *expr;  /* NULL: it does not parse, or cannot be compiled */
-    uint64_t facets;    /* the facets that its terms read; see watch_dirty */
-    bool timed;         /* a new day alone may change its members */
-    bool fresh;         /* not evaluated yet: the journal starts when the entry ends */
-    bool due;           /* needs a comparison of all members */
-    uint64_t **chunks;  /* live or away members, by ordinal; NULL: none in the chunk */
+    struct arena arena; /* holds expr or fields */
+    struct expr *expr;  /* of a segment; NULL: it does not parse */
+    const struct measure *fields[INDEX_WATCH_FIELDS_MAX];
+    size_t n_fields; /* 0: it is of a segment, or they do not parse */
+    uint64_t facets; /* the facets that its terms read; see watch_dirty */
+    bool timed;      /* a new day alone may change its members */
+    bool by_minute;  /* so may a new minute */
+    bool fresh;      /* not evaluated yet: the journal starts when the entry ends */
+    bool due;        /* needs a comparison of all members */
+    /* Why it cannot be compiled on this day. Meanwhile it only loses the members that are removed.
+     */
+    struct error failure;
+    uint64_t *digests; /* of the fields' values, by ordinal; 0: unknown */
+    uint32_t n_digests;
+    uint64_t **chunks; /* live or away members, by ordinal; NULL: none in the chunk */
     uint32_t n_chunks;
     struct journal journal;
     /* A journal from before a rebuild has all transitions up to this log index, which the replay
@@ -30,11 +38,13 @@ struct watch {
 /* A member that the entry touched. */
 struct watch_dirty {
     one_id member;
-    uint64_t facets; /* changed data, as hashed bits; FACET_LIFE for add and remove */
-    uint64_t was;    /* the watches (by slot) that it was in when it was removed */
-    one_id heir_of;  /* used by watch_causes_explain */
-    bool is_leaving; /* INDEX_LEAVING */
-    bool is_guest;   /* INDEX_GUEST */
+    uint64_t facets;  /* changed data, as hashed bits; FACET_LIFE for add and remove */
+    uint64_t was;     /* the watches (by slot) that it was in when it was removed */
+    one_id heir_of;   /* used by watch_causes_explain */
+    uint32_t ordinal; /* when the entry ends; WATCH_NO_ORDINAL: it is removed */
+    bool is_back;     /* INDEX_BACK */
+    bool is_leaving;  /* INDEX_LEAVING */
+    bool is_guest;    /* INDEX_GUEST */
 };
 
 /* An INDEX_CAUSE of this entry. */
@@ -47,6 +57,8 @@ struct watch_cause {
 struct watches {
     struct watch *slots[INDEX_WATCHES_MAX];
     uint32_t n;
+    uint64_t facets; /* at least those of all watches */
+    int64_t now;     /* as in struct moment */
     struct watch_dirty *dirty;
     uint32_t n_dirty, cap_dirty;
     struct watch_cause *causes; /* in the order of the entry's commands */
@@ -61,6 +73,16 @@ struct watches {
 };
 
 #define FACET_LIFE (UINT64_C(1) << 63)
+#define WATCH_NO_ORDINAL UINT32_MAX
+
+static inline bool watch_is_parsed(const struct watch *w)
+{
+    return w->expr || w->n_fields > 0;
+}
+static inline bool watch_has_failed(const struct watch *w)
+{
+    return w->failure.code != ERR_OK;
+}
 
 void watches_init(struct watches *w);
 void watches_close(struct core *c);
@@ -71,6 +93,9 @@ void watches_switch_schema(struct core *c);
 void watches_set_transitions_max(struct core *c, uint64_t n);
 /* Call it when the reference day changes. */
 void watches_day_changed(struct core *c);
+void watches_set_now(struct core *c, int64_t now);
+/* True: a watch reads a trait or an event that is being refilled, or may come to. */
+bool watches_need_refill(struct core *c);
 /* Records a change; needless if n is 0, but for a guest. Record a removal while the member is still
  * live. */
 void watches_note(struct core *c, const struct index_op *op);
@@ -88,6 +113,9 @@ struct watch *watch_new(struct core *c, uint32_t slot, struct bytes name, struct
 /* Appends to the journal; over the limit, the fullest journal drops its oldest. */
 void watch_push(struct core *c, struct watch *w, const struct journal_transition *e);
 bool watch_has(const struct watch *w, uint32_t ordinal);
+void watch_mark(struct core *c, struct watch *w, uint32_t ordinal, bool is_member);
+/* New digests are 0. */
+void watch_resize_digests(struct core *c, struct watch *w, uint32_t n);
 /* The bitmap of a chunk, created if needed. */
 uint64_t *watch_ensure_chunk(struct core *c, struct watch *w, uint32_t chunk);
 

@@ -43,8 +43,8 @@ static bool was_member(const struct watch_verdict *v, one_id giver, const struct
         return d->was & v->slot_bit;
     if (!ids_find(&v->core->ids, giver, &ordinal))
         return false;
-    return d && d->is_guest ? program_matches_held(v->program, ordinal, v->rows_read)
-                            : watch_has(v->watch, ordinal);
+    return d && d->is_guest && v->program ? program_matches_held(v->program, ordinal, v->rows_read)
+                                          : watch_has(v->watch, ordinal);
 }
 
 /* Returns the member whose place the receiver has taken so far; 0: none. */
@@ -73,9 +73,10 @@ static void explain(const struct watch_verdict *v, const struct watch_cause *c)
         bsearch(&c->member, v->found, v->n_found, sizeof *v->found, with_transition);
     if (!e || (journal_enters(e) && (journal_why(e) & JOURNAL_HANDOVER)))
         return;
-    if (journal_enters(e))
+    bool has_handovers = v->watch->n_fields == 0;
+    if (has_handovers && journal_enters(e))
         set_why(e, c, heir_of ? heir_of : c->other, heir_of != 0);
-    else if (c->receives || c->other == 0)
+    else if (!has_handovers || c->receives || c->other == 0)
         set_why(e, c, c->other, false);
     else
         set_why(e, c, c->other, c->cause == INDEX_CAUSE_MERGE || is_member(v, c->other));

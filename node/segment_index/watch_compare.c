@@ -1,7 +1,8 @@
-/* At the end of a log entry, compares each watched segment's members with the previous ones. */
-#include "core.h"
+#include "watch_compare.h"
+
 #include "match.h"
 #include "watch_causes.h"
+#include "watch_fields.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,21 +11,10 @@ enum {
     /* A count or sum for one member scans its chunk's rows. From this many members per chunk on,
      * one scan for all of them is cheaper (measured). */
     PROBES_PER_CHUNK = 16,
+    ROWS_A_VALUE = 16, /* that a scan reads while a value is hashed */
 };
 
-struct comparison {
-    struct core *core;
-    struct watch *watch;
-    uint64_t slot_bit;
-    uint64_t log_index;
-    msec_t time_ms;
-    struct node *root;
-    struct run run;
-    struct journal_transition *found; /* transitions found, in any order */
-    size_t n_found, cap_found;
-};
-
-static void note_transition(struct comparison *k, one_id member, bool enter)
+void comparison_note(struct comparison *k, one_id member, bool enter)
 {
     if (k->n_found == k->cap_found) {
         size_t cap = k->cap_found ? k->cap_found * 2 : 64;
@@ -42,10 +32,25 @@ static int by_member(const void *a, const void *b)
     return x->member < y->member ? -1 : x->member > y->member;
 }
 
+/* Leaves one for each member. Often they are in order already. */
+static void sort_found(struct comparison *k)
+{
+    size_t kept = 1;
+    while (kept < k->n_found && k->found[kept - 1].member < k->found[kept].member)
+        kept++;
+    if (kept >= k->n_found)
+        return;
+    qsort(k->found, k->n_found, sizeof *k->found, by_member);
+    kept = 1;
+    for (size_t i = 1; i < k->n_found; i++)
+        if (k->found[i].member != k->found[kept - 1].member)
+            k->found[kept++] = k->found[i];
+    k->n_found = kept;
+}
+
 static void push_transitions(struct comparison *k)
 {
-    if (k->n_found > 1)
-        qsort(k->found, k->n_found, sizeof *k->found, by_member);
+    sort_found(k);
     watch_causes_explain(&(struct watch_verdict){k->core, k->watch, k->slot_bit, k->root,
                                                  &k->run.rows_read, k->found, k->n_found});
     for (size_t i = 0; i < k->n_found && k->log_index > k->watch->known_until; i++)
@@ -53,23 +58,22 @@ static void push_transitions(struct comparison *k)
     (void)mem_resize(&k->core->mem, k->found, k->cap_found * sizeof *k->found, 0);
 }
 
-/* --- all members --- */
-
-/* Deleted members no longer have an ordinal, so they exit here. A re-added member has a new
- * ordinal; its old bit is restored there before the chunk is compared. */
+/* Deleted members have no ordinal, so they exit here. A re-added member has a new ordinal; its old
+ * bit is restored there before it is compared. */
 static void put_back_removed(struct comparison *k)
 {
     const struct watches *ws = &k->core->watches;
     for (uint32_t i = 0; i < ws->n_dirty; i++) {
-        uint32_t ordinal;
         if (!(ws->dirty[i].was & k->slot_bit))
             continue;
-        if (ids_find(&k->core->ids, ws->dirty[i].member, &ordinal))
-            bit_set(watch_ensure_chunk(k->core, k->watch, chunk_of(ordinal)), low_of(ordinal));
+        if (ws->dirty[i].ordinal != WATCH_NO_ORDINAL)
+            watch_mark(k->core, k->watch, ws->dirty[i].ordinal, true);
         else
-            note_transition(k, ws->dirty[i].member, false);
+            comparison_note(k, ws->dirty[i].member, false);
     }
 }
+
+/* --- all members --- */
 
 static void note_differences(struct comparison *k, uint32_t chunk, const uint64_t *old,
                              const uint64_t *now)
@@ -78,7 +82,7 @@ static void note_differences(struct comparison *k, uint32_t chunk, const uint64_
     for (uint32_t w = 0; w < CHUNK_WORDS; w++)
         for (uint64_t bits = old[w] ^ now[w]; bits; bits &= bits - 1) {
             uint32_t low = w * 64 + (uint32_t)__builtin_ctzll(bits);
-            note_transition(k, members[low], bit_get(now, low));
+            comparison_note(k, members[low], bit_get(now, low));
         }
 }
 
@@ -109,16 +113,8 @@ static void compare_chunk(struct comparison *k, uint32_t chunk)
 
 static void compare_all(struct comparison *k)
 {
-    if (!k->watch->fresh)
-        put_back_removed(k);
     for (uint32_t chunk = 0; chunk < k->core->ids.n_chunks; chunk++)
         compare_chunk(k, chunk);
-    if (k->watch->fresh) {
-        k->core->watches.n_transitions -= k->watch->journal.n;
-        journal_begin(&k->core->mem, &k->watch->journal, k->log_index);
-        k->watch->known_until = 0;
-        k->watch->unseen_ms = k->core->watches.changed_ms;
-    }
 }
 
 /* --- the members that the entry touched --- */
@@ -134,13 +130,13 @@ struct touched {
 static void mark_neighbours(const struct touched *t, const struct watch_dirty *d, uint64_t *words)
 {
     const struct core *c = t->k->core;
-    for (uint32_t ordinal; d < c->watches.dirty + c->watches.n_dirty; d++) {
-        if (!(d->facets & t->k->watch->facets) || !ids_find(&c->ids, d->member, &ordinal) ||
-            ids_is_away(&c->ids, ordinal))
+    for (; d < c->watches.dirty + c->watches.n_dirty; d++) {
+        if (!(d->facets & t->k->watch->facets) || d->ordinal == WATCH_NO_ORDINAL ||
+            ids_is_away(&c->ids, d->ordinal))
             continue;
-        if (chunk_of(ordinal) != t->chunk)
+        if (chunk_of(d->ordinal) != t->chunk)
             return;
-        bit_set(words, low_of(ordinal));
+        bit_set(words, low_of(d->ordinal));
     }
 }
 
@@ -170,21 +166,14 @@ static bool matches(struct touched *t, const struct watch_dirty *d, uint32_t ord
 static void compare_one(struct touched *t, const struct watch_dirty *d)
 {
     struct comparison *k = t->k;
-    uint32_t ordinal;
-    bool was = d->was & k->slot_bit, is = false;
-    if (ids_find(&k->core->ids, d->member, &ordinal)) {
-        if (ids_is_away(&k->core->ids, ordinal) && !d->is_leaving)
-            return;
-        bool marked = watch_has(k->watch, ordinal);
-        was = was || marked;
-        is = matches(t, d, ordinal);
-        if (is && !marked)
-            bit_set(watch_ensure_chunk(k->core, k->watch, chunk_of(ordinal)), low_of(ordinal));
-        else if (!is && marked)
-            bit_clear(k->watch->chunks[chunk_of(ordinal)], low_of(ordinal));
-    }
-    if (was != is)
-        note_transition(k, d->member, is);
+    if (d->ordinal == WATCH_NO_ORDINAL ||
+        (ids_is_away(&k->core->ids, d->ordinal) && !d->is_leaving))
+        return;
+    bool is = matches(t, d, d->ordinal);
+    if (is == watch_has(k->watch, d->ordinal))
+        return;
+    watch_mark(k->core, k->watch, d->ordinal, is);
+    comparison_note(k, d->member, is);
 }
 
 static void compare_touched(struct comparison *k)
@@ -202,10 +191,9 @@ static void compare_leaving(struct comparison *k)
 {
     const struct core *c = k->core;
     struct touched t = {.k = k};
-    for (uint32_t i = 0, ordinal; i < c->watches.n_dirty; i++) {
+    for (uint32_t i = 0; i < c->watches.n_dirty; i++) {
         const struct watch_dirty *d = &c->watches.dirty[i];
-        if (d->is_leaving && ids_find(&c->ids, d->member, &ordinal) &&
-            ids_is_away(&c->ids, ordinal))
+        if (d->is_leaving && d->ordinal != WATCH_NO_ORDINAL && ids_is_away(&c->ids, d->ordinal))
             compare_one(&t, d);
     }
 }
@@ -231,6 +219,7 @@ static uint64_t merge_dirty(struct watches *ws)
         if (kept > 0 && ws->dirty[kept - 1].member == d.member) {
             ws->dirty[kept - 1].facets |= d.facets;
             ws->dirty[kept - 1].was |= d.was;
+            ws->dirty[kept - 1].is_back |= d.is_back;
             ws->dirty[kept - 1].is_leaving |= d.is_leaving;
             ws->dirty[kept - 1].is_guest |= d.is_guest;
         } else {
@@ -239,6 +228,15 @@ static uint64_t merge_dirty(struct watches *ws)
     }
     ws->n_dirty = kept;
     return facets;
+}
+
+static void find_ordinals(struct core *c)
+{
+    for (uint32_t i = 0; i < c->watches.n_dirty; i++) {
+        struct watch_dirty *d = &c->watches.dirty[i];
+        if (!ids_find(&c->ids, d->member, &d->ordinal))
+            d->ordinal = WATCH_NO_ORDINAL;
+    }
 }
 
 static uint32_t count_touched(const struct comparison *k)
@@ -253,21 +251,78 @@ static uint32_t count_touched(const struct comparison *k)
 /* Expensive programs run per chunk if the touched members are dense enough. */
 static bool is_by_chunk(const struct comparison *k)
 {
-    return k->watch->due || (k->root->cost == COST_METRIC &&
-                             count_touched(k) / PROBES_PER_CHUNK >= k->core->ids.n_chunks);
+    enum node_cost cost = k->root ? k->root->cost : formulas_cost(k->formulas);
+    return k->watch->due ||
+           (cost == COST_METRIC && count_touched(k) / PROBES_PER_CHUNK >= k->core->ids.n_chunks);
 }
 
-/* A watch that fails to compile has no transitions; its readers get an error. */
-static bool prepare(struct comparison *k)
+static enum error_code compile(struct comparison *k, struct error *err)
 {
     struct core *c = k->core;
-    const struct index_query q = {.expr = k->watch->expr, .today = c->today};
-    enum error_code code = program_compile(c, &q, &c->watches.scratch, &k->root, NULL);
+    const struct watch *w = k->watch;
+    const struct index_query q = watch_query(c, w);
+    arena_reset(&c->watches.scratch);
+    if (w->expr)
+        return program_compile(c, &q, &c->watches.scratch, &k->root, err);
+    return formulas_compile(c, &q, w->fields, w->n_fields, &c->watches.scratch, &k->formulas, err);
+}
+
+bool watches_need_refill(struct core *c)
+{
+    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
+        struct comparison k = {.core = c, .watch = c->watches.slots[i]};
+        if (k.watch && watch_is_parsed(k.watch) && compile(&k, NULL) != ERR_OK)
+            return true;
+    }
+    return false;
+}
+
+/* A failure depends only on the text, the schema and the day, so all replicas fail alike and mend
+ * alike. They drop the digests, which a rebuild could not find again. Before RULES_MEASURES they
+ * give up, and the next definition begins a new journal. */
+static bool prepare(struct comparison *k)
+{
+    struct watch *w = k->watch;
+    const struct index_query q = watch_query(k->core, w);
+    if (watch_has_failed(w) && !w->due)
+        return false;
+    enum error_code code = compile(k, &w->failure);
     if (code == ERR_OK && is_by_chunk(k))
-        code = run_init(&k->run, c, &q, &k->root, 1, NULL);
-    if (code != ERR_OK)
-        k->watch->expr = NULL;
+        code = run_init(&k->run, k->core, &q, &k->root, 1, &w->failure);
+    w->failure.code = k->core->has_measures ? code : ERR_OK;
+    if (code != ERR_OK) {
+        w->expr = k->core->has_measures ? w->expr : NULL;
+        k->root = NULL;
+        watch_resize_digests(k->core, w, 0);
+    }
     return code == ERR_OK;
+}
+
+static void compare(struct comparison *k)
+{
+    const struct watch *w = k->watch;
+    if (k->formulas)
+        watch_fields_compare(k);
+    else if (w->due)
+        compare_all(k);
+    else
+        compare_touched(k);
+    if (k->root && w->due && !w->fresh)
+        compare_leaving(k);
+    if (w->due)
+        k->run.rows_read += k->core->ids.n_live * (w->n_fields * ROWS_A_VALUE + 1);
+}
+
+static void begin_journal(struct comparison *k)
+{
+    struct watches *ws = &k->core->watches;
+    struct watch *w = k->watch;
+    ws->n_transitions -= w->journal.n;
+    journal_begin(&k->core->mem, &w->journal, k->log_index);
+    w->known_until = 0;
+    w->unseen_ms =
+        w->by_minute && ws->now * 1000 > ws->changed_ms ? ws->now * 1000 : ws->changed_ms;
+    w->fresh = false;
 }
 
 static void end_watch(struct core *c, uint32_t slot, uint64_t log_index, msec_t time_ms)
@@ -278,30 +333,36 @@ static void end_watch(struct core *c, uint32_t slot, uint64_t log_index, msec_t 
                            .slot_bit = UINT64_C(1) << slot,
                            .log_index = log_index,
                            .time_ms = time_ms};
-    arena_reset(&c->watches.scratch);
-    if (w->expr && prepare(&k)) {
-        if (w->due)
-            compare_all(&k);
-        else
-            compare_touched(&k);
-        if (w->due && !w->fresh)
-            compare_leaving(&k);
-        push_transitions(&k);
-        w->due = w->fresh = false;
-    }
+    if (!w->fresh)
+        put_back_removed(&k);
+    bool is_ready = prepare(&k);
+    if (is_ready)
+        compare(&k);
+    if (w->n_fields > 0 && !w->fresh)
+        watch_fields_note_causes(&k);
+    push_transitions(&k);
+    if (w->fresh && is_ready)
+        begin_journal(&k);
+    w->due = false;
     c->watches.rows_read += k.run.rows_read;
     run_close(&k.run);
+}
+
+/* A cause alone may be a transition of a watch on fields. */
+static bool is_concerned(const struct watches *ws, const struct watch *w, uint64_t facets)
+{
+    return watch_is_parsed(w) &&
+           (w->due || (w->facets & facets) || (w->n_fields > 0 && ws->n_causes > 0));
 }
 
 void watches_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)
 {
     struct watches *ws = &c->watches;
     uint64_t facets = merge_dirty(ws);
-    for (uint32_t i = 0; i < INDEX_WATCHES_MAX && ws->n > 0; i++) {
-        const struct watch *w = ws->slots[i];
-        if (w && (w->due || (w->facets & facets)))
+    find_ordinals(c);
+    for (uint32_t i = 0; i < INDEX_WATCHES_MAX && ws->n > 0; i++)
+        if (ws->slots[i] && is_concerned(ws, ws->slots[i], facets))
             end_watch(c, i, log_index, time_ms);
-    }
     for (uint32_t i = 0, n = ws->n_dirty; i < n; i++) {
         if (ws->dirty[i].is_guest)
             core_remove(c, ws->dirty[i].member);

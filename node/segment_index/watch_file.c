@@ -1,6 +1,13 @@
 #include "watch_file.h"
 
-enum { FLAG_FRESH = 1, FLAG_DUE = 2, FLAG_VALID = 4 };
+enum {
+    FLAG_FRESH = 1,
+    FLAG_DUE = 2,
+    FLAG_VALID = 4,
+    FLAG_FAILED = 8,
+    FLAG_NOW = 16,
+    FLAG_DIGESTS = 32
+};
 
 static void put_members(struct buf *b, const struct watch *w)
 {
@@ -16,16 +23,35 @@ static void put_members(struct buf *b, const struct watch *w)
     }
 }
 
-void watch_file_put(struct buf *b, uint32_t slot, const struct watch *w)
+void watch_file_put(struct buf *b, const struct core *c, uint32_t slot)
 {
+    const struct watch *w = c->watches.slots[slot];
+    uint32_t n_digests = w->n_digests < c->ids.next ? w->n_digests : c->ids.next;
     buf_put_u8(b, (uint8_t)slot);
     buf_put_u8(b, (uint8_t)((w->fresh ? FLAG_FRESH : 0) | (w->due ? FLAG_DUE : 0) |
-                            (w->expr ? FLAG_VALID : 0)));
+                            (watch_is_parsed(w) ? FLAG_VALID : 0) |
+                            (watch_has_failed(w) ? FLAG_FAILED : 0) |
+                            (w->by_minute ? FLAG_NOW : 0) | (n_digests ? FLAG_DIGESTS : 0)));
     buf_put_bytes(b, w->name);
     buf_put_bytes(b, w->text);
     buf_put_u64(b, w->journal.begin_index);
     buf_put_u64(b, w->journal.begin_member);
     put_members(b, w);
+    if (w->by_minute)
+        buf_put_u64(b, (uint64_t)c->watches.now);
+    if (n_digests)
+        buf_put_bytes(b, bytes_of(w->digests, n_digests * sizeof *w->digests));
+}
+
+static bool get_digests(struct core *c, struct watch *w, struct reader *r)
+{
+    struct bytes raw = reader_bytes(r);
+    size_t n = raw.len / sizeof *w->digests;
+    if (n == 0 || n > c->ids.next || raw.len % sizeof *w->digests != 0)
+        return false;
+    watch_resize_digests(c, w, (uint32_t)n);
+    memcpy(w->digests, raw.data, raw.len);
+    return true;
 }
 
 /* Only members that are live or away are in a watch. */
@@ -55,15 +81,21 @@ bool watch_file_get(struct core *c, struct reader *r)
         return false;
     struct watch *w = watch_new(c, slot, name, text);
     w->fresh = flags & FLAG_FRESH;
-    w->due = flags & FLAG_DUE;
-    if (!(flags & FLAG_VALID))
+    w->due = flags & (FLAG_DUE | FLAG_FAILED); /* the next entry finds the reason again */
+    if (flags & FLAG_FAILED)
+        (void)error_set(&w->failure, ERR_INVALID, "its definition does not fit this day");
+    if (!(flags & FLAG_VALID)) {
         w->expr = NULL;
+        w->n_fields = 0;
+    }
     w->journal.begin_index = begin_index;
     w->journal.begin_member = begin_member;
     for (uint64_t i = 0; i < n; i++)
         if (!get_chunk(c, w, r))
             return false;
-    return true;
+    if (flags & FLAG_NOW)
+        c->watches.now = (int64_t)reader_u64(r);
+    return !(flags & FLAG_DIGESTS) || get_digests(c, w, r);
 }
 
 void watch_file_put_transitions(struct buf *b, uint32_t slot, const struct watch *w, uint32_t from,

@@ -5,7 +5,7 @@
 
 #include "core.h"
 
-void watch_file_put(struct buf *b, uint32_t slot, const struct watch *w);
+void watch_file_put(struct buf *b, const struct core *c, uint32_t slot);
 bool watch_file_get(struct core *c, struct reader *r);
 /* `n` transitions, starting at index `from`. */
 void watch_file_put_transitions(struct buf *b, uint32_t slot, const struct watch *w, uint32_t from,

@@ -1,9 +1,10 @@
 #include "watch_keep.h"
 
-static void put_away(const struct ids_chunk *c, const uint64_t *words, struct buf *out)
+static void put_chunk(const struct ids_chunk *c, const uint64_t *words, const uint64_t *among,
+                      struct buf *out)
 {
-    for (uint32_t i = 0; words && c->away && i < CHUNK_WORDS; i++) {
-        for (uint64_t bits = words[i] & c->away[i]; bits; bits &= bits - 1)
+    for (uint32_t i = 0; words && among && i < CHUNK_WORDS; i++) {
+        for (uint64_t bits = words[i] & among[i]; bits; bits &= bits - 1)
             buf_put_u64(out, c->members[i * 64 + (uint32_t)__builtin_ctzll(bits)]);
     }
 }
@@ -12,7 +13,8 @@ static void put_members(const struct core *c, uint32_t slot, struct buf *out)
 {
     const struct watch *w = c->watches.slots[slot];
     for (uint32_t i = 0; i < w->n_chunks; i++)
-        put_away(&c->ids.chunks[i], w->chunks[i], out);
+        put_chunk(&c->ids.chunks[i], w->chunks[i],
+                  watch_has_failed(w) ? w->chunks[i] : c->ids.chunks[i].away, out);
     buf_put_u64(out, 0);
 }
 
@@ -20,7 +22,7 @@ void watch_keep_put(const struct core *c, struct buf *out)
 {
     for (uint32_t slot = 0; slot < INDEX_WATCHES_MAX; slot++) {
         const struct watch *w = c->watches.slots[slot];
-        if (!w || w->fresh || !w->expr)
+        if (!w || w->fresh || !watch_is_parsed(w))
             continue;
         buf_put_bytes(out, w->name);
         buf_put_u64(out, w->known_until > c->applied ? w->known_until : c->applied);
@@ -81,7 +83,7 @@ void watch_keep_take(struct core *c, struct bytes kept, uint64_t at_least)
     while (reader_left(&r) > 0 && next_watch(&r, &k)) {
         for (uint32_t slot = 0; slot < INDEX_WATCHES_MAX && k.until >= at_least; slot++) {
             const struct watch *w = c->watches.slots[slot];
-            if (w && w->fresh && w->expr && bytes_equal(w->name, k.name))
+            if (w && w->fresh && watch_is_parsed(w) && bytes_equal(w->name, k.name))
                 restore(c, slot, &k);
         }
     }

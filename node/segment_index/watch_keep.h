@@ -9,7 +9,8 @@
 
 #include "core.h"
 
-/* Between entries. It lists only the members that are away: evaluation finds the others again. */
+/* Between entries. It lists only the members that evaluation cannot find again: those that are
+ * away, and all of a watch that has failed. */
 void watch_keep_put(const struct core *c, struct buf *out);
 /* After the rebuild, gives the core's new watches their journals and members. It leaves out a
  * journal that ends before the log index `at_least`. */

@@ -1,5 +1,6 @@
-/* Reads a watched segment: pages of its members as of an entry, and its transitions. */
+/* Reads a watch: pages of its members as of an entry, its transitions, and values of fields. */
 #include "index_internal.h"
+#include "watch_fields.h"
 
 #include <stdlib.h>
 
@@ -156,11 +157,12 @@ static int by_correction(const void *a, const void *b)
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-/* One correction per member in (from.member, upto], sorted by One-ID. NULL: out of memory. */
+/* One correction per member in (from.member, upto], sorted by One-ID. NULL: out of memory. A watch
+ * on fields needs none, because it delivers present values. */
 static struct correction *find_corrections(const struct reading *r, one_id upto, size_t *n_out)
 {
     const struct journal *j = &r->watch->journal;
-    uint32_t first = journal_find(j, r->from.log_index, UINT64_MAX);
+    uint32_t first = r->watch->n_fields ? j->n : journal_find(j, r->from.log_index, UINT64_MAX);
     size_t n = 0, kept = 0;
     for (uint32_t i = first; i < j->n; i++)
         n += journal_at(j, i)->member > r->from.member && journal_at(j, i)->member <= upto;
@@ -284,14 +286,26 @@ static enum error_code resolve_place(struct reading *r)
     return ERR_OK;
 }
 
+static enum error_code find_usable(const struct core *c, struct bytes name,
+                                   const struct watch **out, struct error *err)
+{
+    const struct watch *w = *out = watches_find(c, name);
+    const char *subject = index_watch_is_of_fields(name) ? "a field" : "the segment";
+    if (w && watch_has_failed(w))
+        return error_set(err, ERR_INVALID, "%s cannot be evaluated, define it again: %s", subject,
+                         w->failure.msg);
+    if (!w || w->fresh)
+        return error_set(err, ERR_NOT_FOUND, "%s is not watched", subject);
+    if (!watch_is_parsed(w))
+        return error_set(err, ERR_INVALID, "%s cannot be evaluated: define it again", subject);
+    return ERR_OK;
+}
+
 static enum error_code read_inside(struct reading *r, struct bytes name)
 {
-    r->watch = watches_find(r->core, name);
-    if (!r->watch || r->watch->fresh)
-        return error_set(r->err, ERR_NOT_FOUND, "the segment is not watched");
-    if (!r->watch->expr)
-        return error_set(r->err, ERR_INVALID, "the segment cannot be evaluated: define it again");
-    enum error_code code = resolve_place(r);
+    enum error_code code = find_usable(r->core, name, &r->watch, r->err);
+    if (code == ERR_OK)
+        code = resolve_place(r);
     if (code != ERR_OK)
         return code;
     if (r->from.from == INDEX_WATCH_LISTING)
@@ -323,6 +337,57 @@ enum error_code index_watch_read(struct index *ix, struct bytes name,
     return ERR_OK;
 }
 
+/* --- values --- */
+
+static enum error_code compile_fields(const struct core *c, const struct watch *w,
+                                      struct arena *arena, struct formulas **out, struct error *err)
+{
+    const struct index_query q = watch_query(c, w);
+    if (c->is_torn) /* no transition would correct a value that the entry takes back */
+        return error_set(err, ERR_BUSY, "the shard is changing its schema");
+    return formulas_compile(c, &q, w->fields, w->n_fields, arena, out, err);
+}
+
+enum error_code index_watch_values(struct index *ix, struct bytes name,
+                                   struct index_watch_transition *list, size_t n,
+                                   msec_t deadline_mono_ms, index_watch_values_cb cb, void *ctx,
+                                   struct error *err)
+{
+    const struct watch *w;
+    struct formulas *formulas = NULL;
+    struct arena arena = {0};
+    struct index_watch_value values[INDEX_WATCH_FIELDS_MAX];
+    uint64_t rows_read = 0;
+    enum error_code code = gate_read(&ix->gate, deadline_mono_ms, NULL);
+    if (code != ERR_OK)
+        return error_set(err, code, "while waiting for pending index changes");
+    code = find_usable(&ix->core, name, &w, err);
+    if (code == ERR_OK)
+        code = compile_fields(&ix->core, w, &arena, &formulas, err);
+    for (size_t i = 0; code == ERR_OK && i < n; i++) {
+        uint32_t ordinal;
+        list[i].enter = ids_find(&ix->core.ids, list[i].member, &ordinal);
+        if (!list[i].enter)
+            continue;
+        watch_fields_read(w, formulas, ordinal, values, &rows_read);
+        cb(ctx, values, w->n_fields);
+    }
+    gate_read_end(&ix->gate);
+    arena_close(&arena);
+    return code;
+}
+
+/* --- for the writer --- */
+
+bool index_watches_read_minute(const struct index *ix)
+{
+    const struct watches *ws = &ix->core.watches;
+    for (uint32_t i = 0; ws->n > 0 && i < INDEX_WATCHES_MAX; i++)
+        if (ws->slots[i] && ws->slots[i]->by_minute)
+            return true;
+    return false;
+}
+
 void index_get_watch_stats(const struct index *ix, struct index_watch_stats *out)
 {
     const struct watches *ws = &ix->core.watches;
@@ -331,7 +396,8 @@ void index_get_watch_stats(const struct index *ix, struct index_watch_stats *out
         const struct watch *w = ws->slots[i];
         if (!w)
             continue;
-        out->bytes += (uint64_t)w->journal.cap * sizeof *w->journal.ring;
+        out->bytes += (uint64_t)w->journal.cap * sizeof *w->journal.ring +
+                      (uint64_t)w->n_digests * sizeof *w->digests;
         for (uint32_t k = 0; k < w->n_chunks; k++)
             out->bytes += w->chunks[k] ? CHUNK_BYTES : 0;
     }

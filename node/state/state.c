@@ -67,6 +67,7 @@ static void set_watches(struct state *s)
     index_set_watches(s->index, list, machine_watched(s->machine, &texts, list));
     arena_close(&texts);
     s->watch_generation = machine_watch_generation(s->machine);
+    atomic_store(&s->watches_catalogue, s->catalogue->version);
 }
 
 /* Running queries have deadlines, and new ones wait. */
@@ -100,6 +101,7 @@ static void end_index_entry(struct state *s, msec_t time_ms)
         while (!index_refill(s->index, REFILL_MEMBERS, emit_member, s))
             wait_for_queries();
     }
+    index_set_now(s->index, moment_now_of_ms(machine_clock(s->machine)));
     index_end_entry(s->index, s->applied, time_ms);
 }
 

@@ -148,7 +148,7 @@ static struct caller *caller_of(struct gate *g, struct caller *key, const struct
  * whole. */
 static void limit_page(struct request *q, uint32_t rate)
 {
-    uint32_t limit = q->limit == 0 && q->type == REQUEST_WATCH ? WATCH_BATCH_LIMIT : q->limit;
+    uint32_t limit = q->limit == 0 && request_reads_watch(q->type) ? WATCH_BATCH_LIMIT : q->limit;
     bool is_table = q->type == REQUEST_REPORT || q->type == REQUEST_TOP;
     if (rate > 0 && limit > rate && !is_table && q->type != REQUEST_HISTORY)
         q->limit = rate;

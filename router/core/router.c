@@ -299,8 +299,12 @@ static void wire_kinds(struct router *r)
                                   .on_checked = cross_checks_follow,
                                   .checked_ctx = &r->cross_checks};
     r->listing.gathers = r->cross_checks.gathers = &r->gathers;
-    r->watch_batches = (struct watch_batches){
-        .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .map_cache = &r->map_cache};
+    r->watch_batches = (struct watch_batches){.turn = &r->turn,
+                                              .tasks = &r->tasks,
+                                              .shards = r->shards,
+                                              .map_cache = &r->map_cache,
+                                              .schemas = &r->schemas,
+                                              .catalogue_sync = &r->catalogue_sync};
     r->map_requests = (struct map_requests){
         .turn = &r->turn, .tasks = &r->tasks, .shards = r->shards, .map_cache = &r->map_cache};
     r->status_polls = (struct status_polls){.turn = &r->turn,

@@ -45,7 +45,7 @@ struct demand demand_of(const struct request *q, size_t size, shard_id n_shards)
         return (struct demand){.cost_us = (uint32_t)(SHARE_REQUEST_US + size / bytes_per_us)};
     uint64_t asked = q->type == REQUEST_PROFILE ? 1 : n_shards;
     uint32_t cost_us = (uint32_t)(asked * SHARD_US + size / PARSED_BYTES_PER_US);
-    if (q->type == REQUEST_WATCH)
+    if (request_reads_watch(q->type))
         return (struct demand){DEMAND_WATCH, 0, cost_us};
     uint64_t bytes = asked * (SHARD_BYTES + size) + answer_bytes(q);
     return (struct demand){DEMAND_QUERY, bytes < UINT32_MAX ? (uint32_t)bytes : UINT32_MAX,

@@ -1,7 +1,8 @@
-/* Tasks that read the transitions of watched segments: runs watch/watch_batch.h. */
+/* Tasks that read the transitions of watches: runs watch/watch_batch.h. */
 #ifndef ROUTE_WATCH_BATCHES_H
 #define ROUTE_WATCH_BATCHES_H
 
+#include "catalogue_sync.h"
 #include "map_cache.h"
 #include "tasks.h"
 
@@ -12,6 +13,8 @@ struct watch_batches {
     struct tasks *tasks;
     struct shards *shards;
     struct map_cache *map_cache;
+    const struct schemas *schemas;
+    struct catalogue_sync *catalogue_sync;
     struct watch_batch_effects effects; /* of one step */
 };
 

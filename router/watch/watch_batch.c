@@ -33,6 +33,9 @@ struct watch_batch {
     shard_id n_parts;
     struct watch_cursor cursor; /* the places move as replies come */
     struct bytes name;
+    struct bytes fields[WATCH_FIELDS_MAX]; /* sorted */
+    size_t n_fields;
+    uint64_t catalogue;
     uint32_t limit; /* of one shard's read */
     int32_t today;
     msec_t began_ms, silent_ms, wait_until_ms, deadline_ms;
@@ -115,6 +118,8 @@ static void finish(struct watch_batch *f, msec_t now, struct watch_batch_effects
     f->answer.cursor = buf_bytes(&f->text);
     f->answer.events = buf_bytes(&f->rows);
     f->answer.rows = buf_bytes(&f->causes);
+    f->answer.fields = f->fields;
+    f->answer.n_fields = f->n_fields;
     end(f, fx);
 }
 
@@ -131,7 +136,8 @@ static void fill_read(const struct watch_batch *f, shard_id shard, msec_t now, m
                           .cursor = place->log_index,
                           .profile = place->member,
                           .age_ms = (uint32_t)wait_ms,
-                          .other = f->cursor.number};
+                          .other = f->cursor.number,
+                          .catalogue = f->catalogue};
     /* A prompt read needs no clocks to agree. */
     if (place->from == WATCH_NOW && place->log_index == 0 && now - f->began_ms >= LATE_MS)
         c->cursor = (uint64_t)f->time_ms;
@@ -144,9 +150,13 @@ static void send_part(struct watch_batch *f, shard_id shard, msec_t now,
     msec_t wait_ms = p->state == PART_WAITING ? f->wait_until_ms - now : 0;
     wait_ms = wait_ms < 0 ? 0 : wait_ms < WATCH_BATCH_SLICE_MS ? wait_ms : WATCH_BATCH_SLICE_MS;
     p->asked_ms = now;
-    if (p->state == PART_STARTING)
-        p->command = (struct command){.type = f->stops ? COMMAND_WATCH_STOP : COMMAND_WATCH_START,
-                                      .name = f->name};
+    if (p->state == PART_STARTING && f->stops)
+        p->command = (struct command){.type = COMMAND_WATCH_STOP, .name = f->name};
+    else if (p->state == PART_STARTING)
+        p->command = (struct command){.type = COMMAND_WATCH_START,
+                                      .name = f->name,
+                                      .fields = f->fields,
+                                      .n_fields = f->n_fields};
     else
         fill_read(f, shard, now, wait_ms, &p->command);
     p->resend_ms = now + wait_ms +
@@ -177,7 +187,41 @@ bool watch_batch_is_costly(const struct watch_batch *f)
     return f->is_costly;
 }
 
+uint64_t watch_batch_catalogue(const struct watch_batch *f)
+{
+    return f->catalogue;
+}
+
+void watch_batch_set_catalogue(struct watch_batch *f, uint64_t version)
+{
+    f->catalogue = version;
+}
+
+const struct bytes *watch_batch_fields(const struct watch_batch *f, size_t *n)
+{
+    *n = f->n_fields;
+    return f->fields;
+}
+
 /* --- beginning --- */
+
+/* False: no memory. */
+static bool take_subject(struct watch_batch *f, const struct request *r)
+{
+    if (r->type == REQUEST_WATCH || r->type == REQUEST_UNWATCH) {
+        f->name = arena_copy(&f->arena, r->name);
+        return f->name.len == r->name.len;
+    }
+    for (; f->n_fields < r->n_fields && f->n_fields < WATCH_FIELDS_MAX; f->n_fields++) {
+        f->fields[f->n_fields] = arena_copy(&f->arena, r->fields[f->n_fields]);
+        if (!f->fields[f->n_fields].data)
+            return false;
+    }
+    f->n_fields = watch_sort_fields(f->fields, f->n_fields);
+    struct watch_name name = watch_name_of_fields(f->fields, f->n_fields);
+    f->name = arena_copy(&f->arena, bytes_of(name.bytes, sizeof name.bytes));
+    return f->name.data != NULL;
+}
 
 static enum error_code new_places(struct watch_batch *f, enum watch_from from)
 {
@@ -199,7 +243,8 @@ static enum error_code old_places(struct watch_batch *f, struct bytes text,
     if (f->cursor.cluster_id != mine->cluster_id)
         return error_set(&f->err, ERR_INVALID, "cursor: of another cluster");
     if (f->cursor.segment != mine->segment)
-        return error_set(&f->err, ERR_INVALID, "cursor: of another segment");
+        return error_set(&f->err, ERR_INVALID, "cursor: of %s",
+                         f->n_fields ? "a watch on other fields" : "another segment");
     code = generation_check_cursor(f->cursor.generation, mine->generation, &f->err);
     if (code != ERR_OK)
         return code;
@@ -215,13 +260,14 @@ static enum error_code take_request(struct watch_batch *f, const struct watch_ba
     const struct request *r = b->request;
     struct watch_cursor mine = {.cluster_id = b->cluster_id,
                                 .generation = b->generation,
-                                .segment = hash64(r->name),
+                                .segment = hash64(f->name),
                                 .number = b->number,
                                 .day = b->today - 1};
     uint32_t limit = r->limit ? r->limit : WATCH_BATCH_LIMIT;
     msec_t last = b->deadline_ms - WATCH_BATCH_MARGIN_MS - NEVER_SAYS_MS;
-    f->name = arena_copy(&f->arena, r->name);
-    f->limit = limit / b->n_shards ? limit / b->n_shards : 1;
+    uint32_t most = f->n_fields && limit > WATCH_BATCH_VALUES_MAX ? WATCH_BATCH_VALUES_MAX : limit;
+    f->limit = most / b->n_shards ? most / b->n_shards : 1;
+    f->catalogue = b->catalogue;
     f->today = b->today;
     f->began_ms = now;
     f->time_ms = b->time_ms;
@@ -232,7 +278,7 @@ static enum error_code take_request(struct watch_batch *f, const struct watch_ba
                          WATCH_BATCH_LIMIT_MAX);
     if (r->wait_ms > WATCH_BATCH_WAIT_MAX_MS)
         return error_set(&f->err, ERR_INVALID, "wait: at most %d ms", WATCH_BATCH_WAIT_MAX_MS);
-    f->stops = r->type == REQUEST_UNWATCH;
+    f->stops = !request_reads_watch(r->type);
     bool now_on = f->stops || r->cursor.len == 0 || bytes_equal(r->cursor, bytes_of_str("now"));
     bool all = bytes_equal(r->cursor, bytes_of_str("start"));
     f->marks = bytes_equal(r->cursor, bytes_of_str("mark"));
@@ -250,7 +296,7 @@ struct watch_batch *watch_batch_new(const struct watch_batch_begin *b, msec_t no
         return NULL;
     f->n_parts = b->n_shards;
     f->parts = arena_zalloc(&f->arena, f->n_parts * sizeof *f->parts);
-    if (!f->parts) {
+    if (!f->parts || !take_subject(f, b->request)) {
         watch_batch_free(f);
         return NULL;
     }
@@ -381,8 +427,10 @@ void watch_batch_reply(struct watch_batch *f, shard_id shard, uint32_t call, con
         return;
     struct part *p = &f->parts[shard];
     bool asked = p->state != PART_READ && p->call == call;
-    bool later = r->status == REPLY_WRONG_SHARD ||
+    bool later = r->status == REPLY_WRONG_SHARD || r->status == REPLY_STALE ||
                  (r->status == REPLY_ERROR && error_is_retryable(r->error));
+    if (asked && r->status == REPLY_STALE) /* it may have cut a wait short */
+        p->resend_ms = now + WATCH_BATCH_RESEND_MS;
     if (!asked || later)
         return; /* the timer retries */
     bool starting = p->state == PART_STARTING;

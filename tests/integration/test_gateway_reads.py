@@ -214,13 +214,15 @@ class DescriptionTest(unittest.TestCase):
         lines = b'{"message_id":"a","ids":{"member":"m4"},"x":1}\n{broken\n{"message_id":"b","ids":{"member":"m4"},"spend":{"points":9}}'
         shared = {"Call": call, "Batch": {"batch": [call]}, "Form": form.encode()}
         own = {"sendEvents": lines, "findProfile": {"key": "member:m1"}, "getProfileFields": {}, "resumeWatch": b"start",
-               "defineComputedTrait": {"measure": "points * 3"},
+               "defineComputedTrait": {"measure": "points * 3"}, "resumeFieldWatch": b"start",
                "breakDown": {"expr": "true", "by": ["city"]}, "listBest": {"expr": "true", "sort": "points"}}
         kind = operation.get("requestBody", {}).get("$ref", "").split("/")[-1]
         body = own.get(operation["operationId"], shared.get(kind, {"expr": "tag(vip)"})) if "requestBody" in operation else None
         if method == "GET":
             url += {"/v1/export": "?expr=true", "/sa": f"?{form}", "/sa.gif": f"?{form}", "/debug": f"?{form}",
                     "/v1/segments/{name}/watch": "?from=start&ids=phone"}.get(path, "")
+        if path == "/v1/watch":
+            url += "?fields=city,points&from=start&ids=phone"
         if operation.get("security") != []:
             api.call(method, url, body, key="", status=403 if path.startswith(("/sa", "/debug")) else 401)
         if not path.endswith("/watch"):

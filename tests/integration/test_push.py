@@ -78,7 +78,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             mode = 422 if any(text.encode() in body for text in r.refuses) else r.mode
             r.posts.append((self.path, {k.lower(): v for k, v in self.headers.items()}, body))
             if mode in (200, "lose"):
-                r.told.take(self.headers["webhook-id"], track["userId"], track["event"] == "Audience Entered")
+                r.told.take(self.headers["webhook-id"], track["userId"], track.get("event") == "Audience Entered")
         if isinstance(mode, str):
             self.rfile.read()  # until the gateway gives up
             self.close_connection = True
@@ -95,7 +95,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Stream:
     def __init__(self, port, path, key, headers=None, body=None):
         self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=WAIT_S)
-        self.connection.request("POST" if body else "GET", "/v1/segments/" + path, body,
+        self.connection.request("POST" if body else "GET", os.path.join("/v1/segments", path), body,
                                 {"Authorization": f"Bearer {key}", **(headers or {})})
         self.answer = self.connection.getresponse()
         self.status, self.id, self.events = self.answer.status, None, []

@@ -140,6 +140,7 @@ static const char HASH_HELP[] =
     "  --cursor C         continue where an interrupted link ended\n";
 
 static const char WATCH_HELP[] =
+    "  --fields A,B,...   in place of NAME: changes of traits, counters, level or computed traits\n"
     "  --from WHERE       now (default): new transitions; start: all members first;\n"
     "                     or a cursor from an earlier watch\n"
     "  --cursor-file FILE save the cursor there after each printed batch; a watch\n"
@@ -147,7 +148,7 @@ static const char WATCH_HELP[] =
     "  --token-file FILE  an older name of --cursor-file\n"
     "  --ids NS,NS,...    also print each member's identities of these namespaces\n"
     "  --once             exit when no more transitions are waiting\n"
-    "  --stop             stop recording the segment's transitions\n";
+    "  --stop             stop recording these transitions, for all watchers\n";
 
 static const char WEBHOOK_HELP[] =
     "  webhook list                    shows which gateway delivers each webhook, and its failure\n"
@@ -180,7 +181,7 @@ static const char KEYGEN_HELP[] =
     "                     level, channels\n"
     "  --mask A,B,...     the key never sees these\n"
     "  --write A,B,...    its events may name only these (default: all that it sees)\n"
-    "  --watch A,B,...    the saved segments that a restricted key may watch\n"
+    "  --watch A,B,...    the saved segments and fields that a restricted key may watch\n"
     "  --rate N           requests per second, or unlimited (default: 200 for a reader)\n"
     "  --out FOLDER       output folder (default: the cluster file's keys folder, else .)\n";
 
@@ -278,8 +279,9 @@ static const struct command COMMANDS[] = {
      "Saved segments: define, show, list, drop, refresh, overlap", SEGMENT_HELP, run_segment},
     {"trait", "VERB", 1, TAKES_ROUTER | TAKES_MORE, "Computed traits: define, show, list, drop",
      TRAIT_HELP, run_trait},
-    {"watch", "NAME", 1, TAKES_ROUTER | TAKES_WATCH | TAKES_IDS,
-     "Stream the members that enter and exit a saved segment", WATCH_HELP, run_watch},
+    {"watch", "[NAME]", 0, TAKES_ROUTER | TAKES_WATCH | TAKES_IDS | TAKES_FIELDS | TAKES_MORE,
+     "Stream the members that enter and exit a saved segment, or changes of fields", WATCH_HELP,
+     run_watch},
     {"webhook", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_YES,
      "The gateways' webhooks: list, restart, aside, resend, discard", WEBHOOK_HELP, run_webhook},
     {"refused", "", 0, TAKES_ROUTER | TAKES_LIMIT | TAKES_CURSOR | TAKES_KEYS,

@@ -174,7 +174,7 @@ ONEID_CALL struct oneid_call *oneid_computed_traits(struct oneid_client *c, cons
 ONEID_API const struct oneid_computed_traits *
 oneid_result_computed_traits(const struct oneid_result *r);
 
-/* --- watching a saved segment (docs/watch.md) --- */
+/* --- watching a saved segment, or fields (docs/watch.md) --- */
 
 /* Why a member entered or left. A later library may have more values. */
 enum oneid_cause {
@@ -206,6 +206,11 @@ struct oneid_transition {
     /* The membership only went with them. Update a list of members, but send no welcome and no
      * goodbye. */
     bool handover;
+    /* Only from oneid_watch_fields. Either there are values, and `enter` is set: the person's, at
+     * the time of the call, sorted by name. Or the One-ID is gone: merged away, or erased. */
+    const struct oneid_value *values;
+    size_t n_values;
+    bool is_gone;
 };
 
 struct oneid_transitions {
@@ -243,6 +248,18 @@ ONEID_API const struct oneid_transitions *oneid_result_transitions(const struct 
 /* Role admin. Ends the recording for all watchers. */
 ONEID_CALL struct oneid_call *oneid_unwatch(struct oneid_client *c, const char *segment,
                                             uint32_t deadline_ms);
+
+/* As oneid_watch, for the changes of 1 to 16 fields: traits, counters, "level", computed traits or
+ * measures. Their order does not matter. A batch has about 2,000 transitions at most. A One-ID that
+ * was merged away has no identities. ONEID_ERR_CONFLICT: the cluster lacks rules 11. */
+ONEID_CALL struct oneid_call *oneid_watch_fields(struct oneid_client *c, const char *const *fields,
+                                                 size_t n_fields, const char *cursor,
+                                                 const struct oneid_watch_options *options,
+                                                 uint32_t deadline_ms);
+/* Role admin. Ends the recording of exactly these fields for all watchers. */
+ONEID_CALL struct oneid_call *oneid_unwatch_fields(struct oneid_client *c,
+                                                   const char *const *fields, size_t n_fields,
+                                                   uint32_t deadline_ms);
 
 /* --- bookmarks (docs/watch.md) --- */
 

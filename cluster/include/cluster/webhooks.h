@@ -56,6 +56,7 @@ struct webhook_aside {
     uint16_t status; /* of that answer */
     uint8_t cause;
     bool enter, handover;
+    bool is_of_fields; /* then `enter` is a change, and the opposite a One-ID that is gone */
     enum webhook_aside_state state;
 };
 

@@ -30,6 +30,10 @@ void segments_emit_refresh(struct emit *e, const struct oneid_result *r);
 const struct oneid_group *segments_find_count(const struct oneid_groups *counts,
                                               struct oneid_str name);
 
+/* "enter" or "exit"; of a watch on fields "changed" or "gone". */
+const char *segments_transition_name(const struct oneid_transition *t);
+/* Adds a transition's values as an object to the open one, if it has any. */
+void segments_emit_values(struct emit *e, const char *key, const struct oneid_transition *t);
 /* Adds the keys of a transition's cause to the open object, if it has one. */
 void segments_emit_cause(struct emit *e, const struct oneid_transition *t);
 struct webhook_aside;

@@ -163,6 +163,7 @@ void applier_publish(struct applier *a)
     if (news != a->news)
         (void)turn_emit(t, MAIL_NEWS, a->group->shard);
     a->news = news;
+    a->reads_minute = index_watches_read_minute(a->state->index);
 }
 
 struct mail *applier_lend(struct applier *a, enum mail_kind kind)

@@ -26,6 +26,7 @@ struct applier {
     /* Of the state when the loop last had it: */
     msec_t time_ms;
     int32_t today;
+    bool reads_minute; /* a watch does, as of the last publish */
     bool has_schema;
     uint64_t memtable_bytes;
 };

@@ -73,6 +73,18 @@ static void propose_expiry(struct duties *d, const struct machine *m)
     turn_due_at_tick(t, wait > 0 ? t->now + wait : d->expiry_ms);
 }
 
+static void propose_time(struct writes *w)
+{
+    struct turn *t = w->group->turn;
+    if (!w->flying && !w->applier->backlog && writes_need_day(w))
+        (void)writes_propose(w, NULL, 0);
+    msec_t due = writes_next_minute_ms(w);
+    if (due == INT64_MAX)
+        return;
+    msec_t wait = due - writes_time_ms(w);
+    turn_due_at_tick(t, t->now + (wait > 0 ? wait : AGAIN_MS));
+}
+
 void duties_step(struct duties *d, const struct state *s)
 {
     struct writes *w = d->writes;
@@ -83,8 +95,7 @@ void duties_step(struct duties *d, const struct state *s)
         cluster_map_encode(map, &turn_emit(t, MAIL_MAP, 0)->bytes);
     if (!g->role.leader || t->stopping_ms)
         return;
-    if (!w->flying && !w->applier->backlog && writes_have_new_day(w))
-        (void)writes_propose(w, NULL, 0);
+    propose_time(w);
     propose_expiry(d, s->machine);
     if (g->shard != 0)
         return;

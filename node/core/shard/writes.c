@@ -4,6 +4,7 @@
 
 enum {
     FLYING_MAX = 4,
+    MINUTE_MS = 60000,
     ENTRY_BYTES = 2 << 20,   /* the request that reaches this ends its entry */
     BACKLOG_BYTES = 8 << 20, /* committed and not applied: no more is submitted */
     MEMTABLE_OVERFLOW = 4    /* times the limit: writes are refused until a checkpoint ends */
@@ -69,14 +70,24 @@ msec_t writes_time_ms(const struct writes *w)
     return now > least ? now : least;
 }
 
-static bool is_new_day(const struct writes *w, msec_t time_ms)
+msec_t writes_next_minute_ms(const struct writes *w)
 {
-    return w->applier->has_schema && clock_day_of_ms(time_ms) > w->applier->today;
+    const struct applier *a = w->applier;
+    return a->reads_minute ? (a->time_ms / MINUTE_MS + 1) * MINUTE_MS : INT64_MAX;
 }
 
-bool writes_have_new_day(const struct writes *w)
+/* A new minute is logged as a DAY too. The entry's time moves the clock, and the command makes the
+ * entry a slow one, in which watches may compare all members. */
+static bool needs_day(const struct writes *w, msec_t time_ms)
 {
-    return is_new_day(w, writes_time_ms(w));
+    const struct applier *a = w->applier;
+    return a->has_schema &&
+           (clock_day_of_ms(time_ms) > a->today || time_ms >= writes_next_minute_ms(w));
+}
+
+bool writes_need_day(const struct writes *w)
+{
+    return needs_day(w, writes_time_ms(w));
 }
 
 static struct batch *begin_entry(struct writes *w)
@@ -84,7 +95,7 @@ static struct batch *begin_entry(struct writes *w)
     struct batch *b = batch_take(&w->group->turn->spare);
     msec_t time_ms = writes_time_ms(w);
     batch_begin_entry(b, time_ms);
-    if (is_new_day(w, time_ms)) /* no spend of a new day may find the lots of the old one */
+    if (needs_day(w, time_ms)) /* no spend of a new day may find the lots of the old one */
         batch_add_own(b, &(struct command){.type = COMMAND_DAY, .today = clock_day_of_ms(time_ms)});
     return b;
 }

@@ -27,8 +27,10 @@ bool writes_propose(struct writes *w, const struct command *commands, size_t n);
 /* The time of the next entry: the cluster's, but never before that of an applied entry, or before
  * the clock of a request. */
 msec_t writes_time_ms(const struct writes *w);
-/* True: the next entry will begin with a new day. */
-bool writes_have_new_day(const struct writes *w);
+/* The time from which the log lacks a minute that a watch reads; INT64_MAX: no watch does. */
+msec_t writes_next_minute_ms(const struct writes *w);
+/* True: the next entry will begin with a new day, or with such a minute. */
+bool writes_need_day(const struct writes *w);
 /* The outcome of in-flight batches is unknown; clients must retry. */
 void writes_abandon(struct writes *w);
 void writes_close(struct writes *w);

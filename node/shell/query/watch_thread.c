@@ -3,9 +3,12 @@
 #include "threads/thread.h"
 
 #include <base/clock.h>
+#include <base/iso_time.h>
 #include <oneid/v1/client.pb-c.h>
 #include <proto/generated.h>
+#include <proto/rows.h>
 #include <proto/watch.h>
+#include <segment/catalogue.h>
 #include <segment_index/watch.h>
 
 #include <stdlib.h>
@@ -77,6 +80,67 @@ static void put_cause(struct buf *out, const struct index_watch_transition *t)
     generated_pack(&one.base, out);
 }
 
+static void put_value(struct buf *out, const struct index_watch_value *v)
+{
+    if (!v->is_present)
+        rows_put_none(out);
+    else if (v->type == AS_TEXT)
+        rows_put_text(out, v->text);
+    else if (v->type == AS_DATE)
+        rows_put_text(out, bytes_of_str(iso_time_date((int32_t)v->number).text));
+    else if (v->type == AS_DECIMAL)
+        rows_put_decimal(out, v->number);
+    else
+        rows_put_integer(out, v->number);
+}
+
+struct details {
+    struct buf packed; /* a TransitionCauses */
+    struct buf row;    /* scratch */
+};
+
+static void put_values(void *details, const struct index_watch_value *values, size_t n)
+{
+    struct details *d = details;
+    buf_reset(&d->row);
+    for (size_t i = 0; i < n; i++)
+        put_value(&d->row, &values[i]);
+    ProtobufCBinaryData row = {.len = d->row.len, .data = d->row.data};
+    Oneid__V1__TransitionCauses one = {GENERATED(transition_causes), .n_values = 1, .values = &row};
+    generated_pack(&one.base, &d->packed);
+}
+
+/* Leaves the place to the caller. */
+static enum error_code pack(struct look *l, const struct command *c,
+                            struct index_watch_transition *events, size_t n, struct reply *out,
+                            struct error *err)
+{
+    struct arena *arena = &l->thread->arena;
+    struct details details = {0};
+    struct buf rows = {0};
+    enum error_code code = ERR_OK;
+    if (n > 0 && index_watch_is_of_fields(c->name))
+        code = index_watch_values(l->state->index, c->name, events, n, clock_mono_ms() + GATE_MS,
+                                  put_values, &details, err);
+    for (size_t i = 0; i < n; i++) {
+        watch_row_put(&rows,
+                      &(struct watch_row){l->message->envelope.shard, events[i].log_index,
+                                          events[i].member, events[i].time_ms, events[i].enter});
+        if (events[i].cause != INDEX_CAUSE_NONE)
+            put_cause(&details.packed, &events[i]);
+    }
+    *out = (struct reply){.status = REPLY_OK,
+                          .rows = arena_copy(arena, buf_bytes(&rows)),
+                          .n_rows = (uint32_t)n,
+                          .content = arena_copy(arena, buf_bytes(&details.packed))};
+    if (out->rows.len != rows.len || out->content.len != details.packed.len)
+        code = error_set(err, ERR_NOMEM, "no memory left for transitions");
+    buf_free(&rows);
+    buf_free(&details.packed);
+    buf_free(&details.row);
+    return code;
+}
+
 static enum error_code read_one(struct look *l, const struct command *c, struct reply *out,
                                 struct error *err)
 {
@@ -90,30 +154,25 @@ static enum error_code read_one(struct look *l, const struct command *c, struct 
         return error_set(err, ERR_NOMEM, "no memory left for transitions");
     enum error_code code = index_watch_read(l->state->index, c->name, &place, c->limit,
                                             clock_mono_ms() + GATE_MS, events, &n, &place, err);
-    if (code != ERR_OK)
-        return code;
-    struct buf rows = {0}, causes = {0};
-    for (size_t i = 0; i < n; i++) {
-        watch_row_put(&rows,
-                      &(struct watch_row){l->message->envelope.shard, events[i].log_index,
-                                          events[i].member, events[i].time_ms, events[i].enter});
-        if (events[i].cause != INDEX_CAUSE_NONE)
-            put_cause(&causes, &events[i]);
-    }
-    *out = (struct reply){.status = REPLY_OK,
-                          .rows = arena_copy(arena, buf_bytes(&rows)),
-                          .n_rows = (uint32_t)n,
-                          .content = arena_copy(arena, buf_bytes(&causes)),
-                          .version = (uint32_t)place.from,
-                          .cursor = place.log_index,
-                          .profile = place.member};
-    bool is_whole = out->rows.len == rows.len && out->content.len == causes.len;
-    buf_free(&rows);
-    buf_free(&causes);
+    if (code == ERR_OK)
+        code = pack(l, c, events, n, out, err);
+    out->version = (uint32_t)place.from;
+    out->cursor = place.log_index;
+    out->profile = place.member;
     l->news = l->news || n > 0 || c->version != INDEX_WATCH_AFTER;
-    if (!is_whole)
-        return error_set(err, ERR_NOMEM, "no memory left for transitions");
-    return ERR_OK;
+    return code;
+}
+
+/* The watch had at least the version `before` when the read began, and has at most the state's. */
+static void check_catalogue(struct look *l, const struct command *c, uint64_t before,
+                            struct reply *out)
+{
+    struct catalogue *after = state_catalogue(l->state);
+    if (before != c->catalogue || after->version != c->catalogue) {
+        *out = (struct reply){.status = REPLY_STALE, .catalogue = after->version};
+        l->news = true;
+    }
+    catalogue_drop(after);
 }
 
 static void read_all(struct look *l)
@@ -122,6 +181,7 @@ static void read_all(struct look *l)
         struct reply reply = {0};
         struct error err;
         const struct command *c = &l->commands[i];
+        uint64_t catalogue = atomic_load(&l->state->watches_catalogue);
         enum error_code code = command_is_watch(c->type)
                                    ? read_one(l, c, &reply, &err)
                                    : error_set(&err, ERR_MALFORMED, "not a read of a watch");
@@ -130,6 +190,8 @@ static void read_all(struct look *l)
             reply = (struct reply){.status = REPLY_ERROR, .error = code, .text = text};
             l->news = true;
         }
+        if (c->catalogue != 0 && code != ERR_NOT_FOUND)
+            check_catalogue(l, c, catalogue, &reply);
         reply_encode(&reply, &l->out);
     }
 }

@@ -228,8 +228,8 @@ struct skip {
  *         log index, profile = One-ID; age_ms = how long to wait for a transition, other = the
  *         asker's number: a read that waits under the same number is answered at once.
  *         → OK (rows, n_rows: proto/watch.h; the place to go on from in version, cursor, profile),
- *           ERROR (NOT_FOUND: not watched, TOO_OLD: the place is not kept any more; BUSY: catalogue
- *           is not 0, and the watch has the definitions of another version)
+ *           ERROR (NOT_FOUND: not watched, TOO_OLD: the place is not kept any more). With catalogue
+ *           also STALE (catalogue): the watch may have the definitions of another version
  *         All queries: catalogue, where saved segments or computed traits are named: the version
  *         that defines them. → STALE (catalogue: the version here) where that is another one
  *         now, from rules 11: as in struct moment (segment/period.h).

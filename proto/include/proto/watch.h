@@ -9,6 +9,15 @@
 
 enum { WATCH_FIELDS_MAX = 16 };
 
+/* The name of a watch on fields: this byte, which no segment's name has, and a hash of them. */
+enum { WATCH_FIELDS_MARK = 0xFF };
+struct watch_name {
+    uint8_t bytes[1 + sizeof(uint64_t)];
+};
+/* Sorts the fields and drops repeats, so that equal sets share a watch. Returns their number. */
+size_t watch_sort_fields(struct bytes *fields, size_t n);
+struct watch_name watch_name_of_fields(const struct bytes *sorted, size_t n);
+
 /* The position where a read continues: segment_index/watch.h says what they mean. */
 enum watch_from { WATCH_NOW, WATCH_ALL, WATCH_LISTING, WATCH_AFTER };
 

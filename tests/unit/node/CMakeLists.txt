@@ -89,7 +89,7 @@ oneid_test(NAME test_person SOURCES test_person.c person_texts.c machine_rig.c s
 target_include_directories(test_person PRIVATE $<TARGET_PROPERTY:oneid_profiles,SOURCE_DIR>)
 oneid_test(NAME test_points SOURCES test_points.c machine_rig.c saga_rig.c USES oneid_profiles oneid_prepare)
 foreach(name test_changing_values test_history test_records test_records_corners test_records_life
-        test_single_events test_watch_causes)
+        test_single_events test_watch_causes test_watch_fields)
     oneid_test(NAME ${name} SOURCES ${name}.c machine_rig.c records_rig.c saga_rig.c USES oneid_profiles oneid_prepare)
 endforeach()
 target_include_directories(test_single_events PRIVATE ${PROJECT_SOURCE_DIR}/node/segment_index)
@@ -116,7 +116,7 @@ foreach(name roster lead)
 endforeach()
 target_link_options(test_lead PRIVATE -Wl,--wrap=replica_get_status -Wl,--wrap=replica_members
     -Wl,--wrap=replica_transfer)
-foreach(name node node_ahead node_check node_cut node_generation node_memory node_pull node_rules node_scrub)
+foreach(name node node_ahead node_check node_cut node_generation node_memory node_minutes node_pull node_rules node_scrub)
     oneid_test(NAME test_${name} SOURCES test_${name}.c node_rig.c USES oneid_node_core)
 endforeach()
 target_link_options(test_node_memory PRIVATE -Wl,--wrap=store_active_bytes)

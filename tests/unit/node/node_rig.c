@@ -152,7 +152,9 @@ static void open_nodes(unsigned n_shards, unsigned n_replicas, uint16_t n_loops,
                    "  - {id: 2, listen: 'tcp://127.0.0.1:7102'}\n"
                    "  - {id: 3, listen: 'tcp://127.0.0.1:7103'}\n"
                    "routers: [{id: 1, listen: 'tcp://127.0.0.1:7001'}]\ntimezone: UTC\n"
-                   "identities: [{name: member, limit: 1}]\nlimits: {scrub_seconds: 600}\n",
+                   "identities: [{name: member, limit: 1}]\nevents: {order: {keep_days: 30, "
+                   "metrics: [count]}}\n"
+                   "limits: {scrub_seconds: 600}\n",
                    n_shards, n_replicas);
     memset(&rig, 0, sizeof rig);
     if (cluster_config_parse("rig.yml", bytes_of_str(text), &rig.config, &err) != ERR_OK)

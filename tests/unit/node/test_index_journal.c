@@ -234,7 +234,7 @@ static void test_watch_that_cannot_be_evaluated_says_so(void **state)
     rig_tag(r, 1, "a", true);
     watch(r, "s", "segment(other)");
     end(r, 1);
-    assert_int_equal(read_some(r, "s", &all, 1, e, &n), ERR_NOT_FOUND);
+    assert_int_equal(read_some(r, "s", &all, 1, e, &n), ERR_INVALID);
     watch(r, "s", "tag(a)");
     end(r, 2);
     assert_string_equal(events_after(r, "s", &all), "+1");

@@ -488,11 +488,54 @@ static void test_mark_gives_the_beginning_of_a_listing(void **state)
     assert_true(p.from == WATCH_LISTING && p.log_index == 11 && p.member == 0);
 }
 
+static void begin_fields(struct rig *r, struct bytes *fields, size_t n, const char *token)
+{
+    struct request q = {.type = REQUEST_WATCH_FIELDS,
+                        .fields = fields,
+                        .n_fields = n,
+                        .cursor = bytes_of_str(token),
+                        .limit = WATCH_BATCH_LIMIT_MAX};
+    struct watch_batch_begin b = {.request = &q,
+                                  .catalogue = 5,
+                                  .number = NUMBER,
+                                  .n_shards = SHARDS,
+                                  .deadline_ms = DEADLINE};
+    watch_batch_free(r->follow);
+    r->fx.n = 0;
+    r->follow = watch_batch_new(&b, 0, &r->fx);
+    note(r);
+}
+
+static void test_fields_in_any_order_are_one_watch_and_follow_the_catalogue(void **state)
+{
+    struct rig *r = *state;
+    struct bytes fields[] = {bytes_of_str("tier"), bytes_of_str("points"), bytes_of_str("tier")};
+    begin_fields(r, fields, 3, "now");
+    assert_int_equal(r->fx.items[0].command->n_fields, 2);
+    for (shard_id i = 0; i < SHARDS; i++)
+        ok(r, i, 1);
+    assert_int_equal(r->fx.items[0].command->catalogue, 5);
+    assert_int_equal(r->fx.items[0].command->limit, WATCH_BATCH_VALUES_MAX / SHARDS);
+    reply(r, 0, &(struct reply){.status = REPLY_STALE, .catalogue = 6}, 2);
+    assert_int_equal(r->fx.n, 0);
+    watch_batch_set_catalogue(r->follow, 6);
+    tick(r, 2 + WATCH_BATCH_RESEND_MS);
+    assert_int_equal(r->fx.items[0].command->catalogue, 6);
+    for (shard_id i = 0; i < SHARDS; i++)
+        events(r, i, 10, 0, 200);
+    assert_true(bytes_equal(answer(r)->fields[0], fields[1]));
+    begin_fields(r, fields + 1, 2, r->token);
+    assert_int_equal(r->fx.items[0].kind, WATCH_BATCH_READ);
+    begin_fields(r, fields, 1, r->token);
+    assert_int_equal(answer(r)->code, ERR_INVALID);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_starts_and_scans_are_costly, setup, teardown),
         TEST(test_follow_from_now_starts_the_watch_and_gives_a_token),
+        TEST(test_fields_in_any_order_are_one_watch_and_follow_the_catalogue),
         TEST(test_mark_gives_the_beginning_of_a_listing),
         TEST(test_shards_that_answer_late_begin_at_the_time_of_the_request),
         TEST(test_follow_goes_on_where_its_token_stands),

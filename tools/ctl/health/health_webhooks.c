@@ -31,10 +31,10 @@ static void add_trouble(struct look *l, const char *name, const struct webhook_s
         break;
     case WEBHOOK_REFUSED:
         f = finding_add(l, FINDING_WEBHOOK_REFUSED);
-        finding_says(f, "webhook %s cannot watch its segment: %s", name, s->reason);
+        finding_says(f, "webhook %s cannot watch its segment or fields: %s", name, s->reason);
         finding_remedy(f,
-                       "define the segment, or correct the webhook in the cluster file; after a "
-                       "change of its segment: oneidctl webhook restart %s start",
+                       "define them, or correct the webhook in the cluster file; after a change "
+                       "of its segment or fields: oneidctl webhook restart %s start",
                        name);
         break;
     }

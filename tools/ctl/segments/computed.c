@@ -2,13 +2,17 @@
 #include "commands.h"
 #include "definitions.h"
 #include "show.h"
+#include "webhook.h"
 
 #include <stdio.h>
 
 static int define(struct session *s, const struct options *o)
 {
-    return definitions_change(o, "defined", segments_emit_change,
-                              oneid_trait_define(s->client, o->args[1], o->args[2], 0));
+    int rc = definitions_change(o, "defined", segments_emit_change,
+                                oneid_trait_define(s->client, o->args[1], o->args[2], 0));
+    if (rc == EXIT_OK)
+        webhooks_begin(s, o->args[1]);
+    return rc;
 }
 
 static int drop(struct session *s, const struct options *o)

@@ -1,4 +1,4 @@
-/* watch: prints a saved segment's transitions as they happen. */
+/* watch: prints the transitions of a saved segment, or of fields, as they happen. */
 #include "commands.h"
 #include "interrupt.h"
 #include "namespaces.h"
@@ -26,11 +26,12 @@ struct watch {
     const struct options *o;
     struct session session;
     const struct names *ids;
-    char *cursor; /* where to resume; owned */
-    bool at_end;  /* --once has got an empty batch */
-    bool moved;   /* the cursor came from the cluster */
-    bool away;    /* an outage has been reported */
-    bool partial; /* a partial answer has been reported */
+    struct names fields; /* none: it watches a segment */
+    char *cursor;        /* where to resume; owned */
+    bool at_end;         /* --once has got an empty batch */
+    bool moved;          /* the cursor came from the cluster */
+    bool away;           /* an outage has been reported */
+    bool partial;        /* a partial answer has been reported */
 };
 
 /* --- the cursor --- */
@@ -124,13 +125,28 @@ static void print_cause(const struct oneid_transition *v)
     (void)printf("%s)", v->handover ? ", handover" : "");
 }
 
+static void print_values(const struct names *fields, const struct oneid_transition *v)
+{
+    for (size_t i = 0; i < fields->n; i++) {
+        const struct oneid_value *value =
+            oneid_find_value(v->values, v->n_values, fields->names[i]);
+        if (!value)
+            continue;
+        (void)printf("  ");
+        show_text(stdout, oneid_str_of(value->name));
+        (void)printf("=");
+        show_value(stdout, value);
+    }
+}
+
 static void print_transition(const struct watch *w, const struct oneid_transition *v)
 {
     char id[17];
     oneid_format(v->one_id, id);
     if (!w->o->json) {
         print_time(v->at_ms);
-        (void)printf("  %s  %s", v->enter ? "enter" : "exit ", id);
+        (void)printf(w->fields.n ? "  %-7s  %s" : "  %-5s  %s", segments_transition_name(v), id);
+        print_values(&w->fields, v);
         for (size_t i = 0; i < v->n_ids; i++) {
             (void)printf("  ");
             show_identity(stdout, &v->ids[i]);
@@ -142,7 +158,7 @@ static void print_transition(const struct watch *w, const struct oneid_transitio
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_string(&e, "event", v->enter ? "enter" : "exit");
+    emit_string(&e, "event", segments_transition_name(v));
     emit_string(&e, "one_id", id);
     if (v->at_ms == 0)
         emit_null(&e, "at");
@@ -150,6 +166,7 @@ static void print_transition(const struct watch *w, const struct oneid_transitio
         emit_integer(&e, "at", v->at_ms);
     emit_unsigned(&e, "shard", v->shard);
     emit_unsigned(&e, "log_index", v->log_index);
+    segments_emit_values(&e, "values", v);
     segments_emit_cause(&e, v);
     if (w->ids->n > 0)
         emit_ids(&e, w->ids, v);
@@ -226,6 +243,14 @@ static int take_result(struct watch *w, const struct oneid_result *r)
     return EXIT_OK;
 }
 
+static struct oneid_call *fetch(const struct watch *w, const struct oneid_watch_options *options)
+{
+    struct oneid_client *c = w->session.client;
+    if (w->fields.n > 0)
+        return oneid_watch_fields(c, w->fields.names, w->fields.n, w->cursor, options, 0);
+    return oneid_watch(c, w->o->args[0], w->cursor, options, 0);
+}
+
 static int stream(struct watch *w)
 {
     const struct oneid_watch_options options = {.size = sizeof options,
@@ -236,8 +261,7 @@ static int stream(struct watch *w)
                                                 .n_namespaces = w->ids->n};
     int rc = EXIT_OK;
     while (rc == EXIT_OK && !w->at_end && !interrupted()) {
-        struct oneid_result *r =
-            session_wait(oneid_watch(w->session.client, w->o->args[0], w->cursor, &options, 0));
+        struct oneid_result *r = session_wait(fetch(w, &options));
         rc = take_result(w, r);
         oneid_result_free(r);
     }
@@ -252,10 +276,28 @@ static int stream(struct watch *w)
 
 static int stop(struct watch *w)
 {
-    struct oneid_result *r = session_wait(oneid_unwatch(w->session.client, w->o->args[0], 0));
+    struct oneid_client *c = w->session.client;
+    struct oneid_result *r =
+        session_wait(w->fields.n > 0 ? oneid_unwatch_fields(c, w->fields.names, w->fields.n, 0)
+                                     : oneid_unwatch(c, w->o->args[0], 0));
     int rc = result_check(r);
     oneid_result_free(r);
     return rc;
+}
+
+static int choose_subject(struct watch *w, struct arena *arena)
+{
+    const struct options *o = w->o;
+    if (o->n_args + (o->fields != NULL) != 1) {
+        complain(o->n_args > 0 ? "watch: too many arguments: give one NAME, or --fields"
+                               : "watch: NAME is missing, or --fields");
+        return EXIT_USAGE;
+    }
+    if (!o->fields || (names_split(arena, o->fields, w->fields.names, NAMES_MAX, &w->fields.n) &&
+                       w->fields.n > 0))
+        return EXIT_OK;
+    complain("--fields: expected 1 to 16 names with commas between them");
+    return EXIT_USAGE;
 }
 
 int run_watch(const struct options *o)
@@ -263,7 +305,9 @@ int run_watch(const struct options *o)
     struct names ids;
     struct watch w = {.o = o, .ids = &ids};
     struct arena names = {0};
-    int rc = namespaces_parse(&ids, o->ids, &names);
+    int rc = choose_subject(&w, &names);
+    if (rc == EXIT_OK)
+        rc = namespaces_parse(&ids, o->ids, &names);
     if (rc == EXIT_OK)
         rc = choose_cursor(&w);
     if (rc == EXIT_OK)

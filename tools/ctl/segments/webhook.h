@@ -4,7 +4,7 @@
 
 #include "session.h"
 
-/* Begins the cluster file's webhooks of the segment (begin/begin.h). Reports a failure. */
+/* Begins the cluster file's webhooks of the segment or field (begin/begin.h). Reports a failure. */
 void webhooks_begin(const struct session *s, const char *segment);
 
 /* `s` is the stored state, or NULL if there is none or it has another form. Returns false to write

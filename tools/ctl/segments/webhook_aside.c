@@ -16,11 +16,18 @@ struct request {
 static const char *const STATES[] = {
     [ASIDE_WAITS] = "waits", [ASIDE_DUE] = "due", [ASIDE_OUTDATED] = "outdated"};
 
+static const char *event_of(const struct webhook_aside *a)
+{
+    if (a->is_of_fields)
+        return a->enter ? "changed" : "gone";
+    return a->enter ? "enter" : "exit";
+}
+
 static void emit_aside(struct emit *e, const struct webhook_aside *a)
 {
     struct oneid_transition t = segments_transition_of(a);
     emit_object(e, NULL);
-    emit_string(e, "event", a->enter ? "enter" : "exit");
+    emit_string(e, "event", event_of(a));
     emit_one_id(e, "one_id", a->one_id);
     if (a->at_ms == 0)
         emit_null(e, "at");
@@ -50,9 +57,9 @@ static void emit_all(const struct webhook_state *s)
 static void print_all(const struct webhook_state *s)
 {
     for (const struct webhook_aside *a = s->aside; a < s->aside + s->n_aside; a++)
-        (void)printf("%-24s  %s  %016" PRIx64 "  %-8s  answered %u at %s\n",
+        (void)printf("%-24s  %-*s  %016" PRIx64 "  %-8s  answered %u at %s\n",
                      a->at_ms ? iso_time_stamp(a->at_ms, ISO_MILLISECONDS).text : "-",
-                     a->enter ? "enter" : "exit ", a->one_id, STATES[a->state], a->status,
+                     a->is_of_fields ? 7 : 5, event_of(a), a->one_id, STATES[a->state], a->status,
                      iso_time_stamp(a->refused_ms, ISO_MILLISECONDS).text);
     if (s->n_aside == 0)
         (void)printf("nothing is set aside\n");

@@ -4,12 +4,13 @@ import os
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ._changes import Change, Changes, change_of
 from ._computed import ComputedTrait, computed_traits_of
 from ._ffi import ARRAYS, CODES, STATES, ffi, lib
 from ._reports import Table, joined, table_of
 from ._sidebar import Sidebar, sidebar_of
 
-__all__ = ["Client", "ComputedTrait", "Error", "Sidebar", "Table"]
+__all__ = ["Change", "Changes", "Client", "ComputedTrait", "Error", "Sidebar", "Table"]
 
 
 class Error(Exception):
@@ -162,6 +163,11 @@ def _history_item(item: Any) -> dict[str, Any]:
         "refunds": [{"id": _text(r.id), "ts_ms": r.ts_ms, "amount": r.amount} for r in _items(item, "refunds")],
         "converted": {"from": _name(item.currency), "rate": item.rate} if item.currency else None,
     }
+
+
+def _watch_options(a: _Arguments, ids: str | Iterable[str] | None, limit: int, wait_ms: int) -> Any:
+    return a.sized("watch_options", **a.counted("namespaces", "char *", [a.name(ns) for ns in _many(ids)]),
+                   limit=limit, wait_ms=wait_ms, no_wait=wait_ms == 0)
 
 
 def _transition(t: Any) -> dict[str, Any]:
@@ -388,8 +394,20 @@ class Client:
         if not hasattr(lib, "oneid_cause_name"):
             raise Error(lib.ONEID_ERR_USAGE, "a watch needs liboneid 0.3 or later")
         a = _Arguments()
-        options = a.sized("watch_options", **a.counted("namespaces", "char *", [a.name(ns) for ns in _many(ids)]),
-                          limit=limit, wait_ms=wait_ms, no_wait=wait_ms == 0)
+        options = _watch_options(a, ids, limit, wait_ms)
         with self._call(lib.oneid_watch, a.name(segment), a.name(cursor), options, deadline_ms) as r:
             return {"transitions": [_transition(t) for t in _items(lib.oneid_result_transitions(r), "transitions")],
+                    "cursor": _name(lib.oneid_result_cursor(r)), "partial": lib.oneid_result_is_partial(r)}
+
+    def watch_fields(self, fields: str | Iterable[str], cursor: str = "now", *, ids: str | Iterable[str] | None = None,
+                     limit: int = 0, wait_ms: int = 5000, deadline_ms: int = 0) -> Changes:
+        """As watch, for the changes of one field or a list of them. Each has the person's present "values"."""
+        if not hasattr(lib, "oneid_watch_fields"):
+            raise Error(lib.ONEID_ERR_USAGE, "a watch on fields needs liboneid 0.5 or later")
+        a = _Arguments()
+        names = [a.name(field) for field in _many(fields)]
+        with self._call(lib.oneid_watch_fields, a.array("char *", names), len(names), a.name(cursor),
+                        _watch_options(a, ids, limit, wait_ms), deadline_ms) as r:
+            batch = _items(lib.oneid_result_transitions(r), "transitions")
+            return {"transitions": [change_of(_transition(t), _values(t, "values")) for t in batch],
                     "cursor": _name(lib.oneid_result_cursor(r)), "partial": lib.oneid_result_is_partial(r)}

@@ -237,6 +237,9 @@ struct oneid_transition {
     enum oneid_cause cause;
     uint64_t from_one_id, to_one_id;
     bool handover;
+    const struct oneid_value *values;
+    size_t n_values;
+    bool is_gone;
 };
 struct oneid_transitions {
     const struct oneid_transition *const *transitions;
@@ -301,6 +304,8 @@ const struct oneid_table *oneid_result_table(const struct oneid_result *r);
 const char *oneid_cause_name(enum oneid_cause cause);
 struct oneid_call *oneid_watch(struct oneid_client *c, const char *segment, const char *cursor,
     const struct oneid_watch_options *options, uint32_t deadline_ms);
+struct oneid_call *oneid_watch_fields(struct oneid_client *c, const char *const *fields, size_t n_fields,
+    const char *cursor, const struct oneid_watch_options *options, uint32_t deadline_ms);
 const struct oneid_transitions *oneid_result_transitions(const struct oneid_result *r);
 bool oneid_is_retryable(enum oneid_code code);
 const char *oneid_error_text(void);

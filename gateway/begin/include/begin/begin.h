@@ -12,7 +12,7 @@ struct begin {
     struct oneid_client *client;
     const struct cluster_webhook *list;
     size_t n;
-    const char *segment; /* only its webhooks; NULL: all */
+    const char *segment; /* only the webhooks of this segment or field; NULL: all */
     void (*done)(void *ctx);
     void *ctx;
 
@@ -29,5 +29,10 @@ struct begin {
 void begin_wait(struct begin *b);
 /* Calls `done` exactly once, perhaps before it returns. `b` must not move until then. */
 void begin_then(struct begin *b);
+
+/* Gets the next transitions of the webhook's segment or fields, as oneid_watch does. */
+struct oneid_call *begin_watch(struct oneid_client *client, const struct cluster_webhook *w,
+                               const char *cursor, const struct oneid_watch_options *options,
+                               uint32_t deadline_ms);
 
 #endif

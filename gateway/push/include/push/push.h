@@ -1,4 +1,4 @@
-/* Pushes a saved segment's transitions to applications (docs/http-push.md). */
+/* Pushes the transitions of watches to applications (docs/http-push.md). */
 #ifndef PUSH_PUSH_H
 #define PUSH_PUSH_H
 
@@ -6,6 +6,8 @@
 
 /* GET or POST /v1/segments/{name}/watch: server-sent events. Needs STREAMS_MODULE. */
 void push_watch(struct exchange *x);
+/* The same for /v1/watch?fields=. */
+void push_watch_fields(struct exchange *x);
 extern const struct module STREAMS_MODULE;
 
 /* Delivers the `webhooks:` of the cluster file. */

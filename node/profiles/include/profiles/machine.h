@@ -31,7 +31,7 @@
  *   's'                              the schema, under its number
  *   'r'                              the active rules
  *   'd'                              the day of the shard's log
- *   'w' name                         a watched segment, and when it was last requested
+ *   'w' name                         a watch, when it was last requested, and its fields
  *   'M'                              the cluster map; at shard 0 only
  *   'm' / 't' be64 one_id            merges in flight / tombstones, with the time they began
  *   'T'                              the ends of the queues of tombstones
@@ -135,7 +135,7 @@ msec_t machine_expiry_due(const struct machine *m);
  * another shard. Borrowed until the next machine_apply. */
 const struct cluster_map *machine_map(const struct machine *m);
 
-/* The watched segments with their expressions, INDEX_WATCHES_MAX at most, for index_set_watches;
+/* The watches with their expanded texts, INDEX_WATCHES_MAX at most, for index_set_watches;
  * the names live until the next machine_apply, the texts also in `arena`. Pass them to the index
  * again whenever the generation changes. */
 uint64_t machine_watch_generation(const struct machine *m);

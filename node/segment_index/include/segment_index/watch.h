@@ -1,8 +1,12 @@
 /* Watched segments: a journal of transitions (a member enters or exits) for each.
  *
  * Transitions depend only on the shard's log. At the end of each log entry, every watched segment
- * is evaluated for the members that the entry touched (all members if the day changed or the
- * segment is new or redefined). Each difference from the previous result is a transition.
+ * is evaluated for the members that the entry touched (all members if the day or the minute that it
+ * reads has changed, or the segment is new or redefined). Each difference from the previous result
+ * is a transition.
+ *
+ * A watch on fields is evaluated alike. An enter says that a member's values have changed, and an
+ * exit that it is gone. Its members are those with a value other than 0 and none.
  *
  * A transition's position is (log index, One-ID): an entry gives at most one per member, in
  * ascending One-ID order. So every replica gives the same transitions at the same positions, also
@@ -11,21 +15,38 @@
 #ifndef SEGMENT_INDEX_WATCH_H
 #define SEGMENT_INDEX_WATCH_H
 
+#include <segment/measure.h>
 #include <segment_index/index.h>
 
 enum { INDEX_WATCHES_MAX = 64, INDEX_WATCH_TRANSITIONS = 1 << 20 };
+enum {
+    INDEX_FIELD_WATCHES_MAX = 16,  /* of all watches; each takes 8 bytes a member */
+    INDEX_WATCH_FIELDS_MAX = 16,   /* of one */
+    INDEX_WATCH_FIELDS_MARK = 0xFF /* the first byte of its name */
+};
+
+static inline bool index_watch_is_of_fields(struct bytes name)
+{
+    return name.len > 0 && name.data[0] == INDEX_WATCH_FIELDS_MARK;
+}
 
 /* --- writer: the state's owner --- */
 
 struct index_watch {
     struct bytes name; /* of the segment */
-    struct bytes text; /* its expression, without segment(...) */
+    /* Its expression, or each of its fields as `bytes`; without saved segments or computed traits.
+     */
+    struct bytes text;
 };
 
 /* Replaces the watched segments from the current log entry on; ignores those beyond
  * INDEX_WATCHES_MAX. A new watch is evaluated at the end of the entry, and its journal starts
  * there. A changed text yields the differences as transitions of this entry. Copies its input. */
 void index_set_watches(struct index *ix, const struct index_watch *watches, size_t n);
+/* Sets the minute (`now` of struct moment) at which this and later entries end. */
+void index_set_now(struct index *ix, int64_t now);
+/* True: a watch depends on that minute. Call it after index_publish. */
+bool index_watches_read_minute(const struct index *ix);
 /* index_set_applied for an entry with changes; `time_ms` is the entry's wall clock time. */
 void index_end_entry(struct index *ix, uint64_t log_index, msec_t time_ms);
 /* After a start: no member has changed after this time. For INDEX_WATCH_NOW. */
@@ -90,8 +111,22 @@ enum error_code index_watch_read(struct index *ix, struct bytes name,
                                  msec_t deadline_mono_ms, struct index_watch_transition *out,
                                  size_t *n_out, struct index_watch_place *next, struct error *err);
 
+struct index_watch_value {
+    bool is_present;
+    enum measure_type type;
+    int64_t number;    /* as value_shown gives it */
+    struct bytes text; /* AS_TEXT; borrowed for the call */
+};
+typedef void (*index_watch_values_cb)(void *ctx, const struct index_watch_value *values, size_t n);
+/* Brings transitions of a watch on fields up to date: `enter` tells whether the member exists now,
+ * and `cb` gets the present values of each that does. Errors as with index_watch_read. */
+enum error_code index_watch_values(struct index *ix, struct bytes name,
+                                   struct index_watch_transition *list, size_t n,
+                                   msec_t deadline_mono_ms, index_watch_values_cb cb, void *ctx,
+                                   struct error *err);
+
 struct index_watch_stats {
-    uint64_t watches, transitions, bytes; /* bytes: bitmaps and journals */
+    uint64_t watches, transitions, bytes; /* bytes: bitmaps, digests and journals */
 };
 /* Writer's thread. */
 void index_get_watch_stats(const struct index *ix, struct index_watch_stats *out);

@@ -51,6 +51,7 @@ struct state {
     struct catalogue *catalogue; /* the owner changes the pointer, under the lock */
 
     _Atomic uint64_t merging;                /* machine_in_flight, for queries */
+    _Atomic uint64_t watches_catalogue;      /* the version that the index's watches have reached */
     _Atomic bool is_file_claimed;            /* by an urgent scrub: checks stop, no copy starts */
     _Atomic uint64_t walk;                   /* number of the current check; others stop at once */
     _Atomic uint64_t walked_rows, walk_rows; /* its progress and total */

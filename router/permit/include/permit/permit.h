@@ -42,6 +42,11 @@ struct expr_scope permit_scope(struct permit_view *v, const struct schema *fallb
 /* Passes on the code of a parse in that scope, or denies a text that has named such a trait. */
 enum error_code permit_parsed(const struct permit_view *v, enum error_code code, struct error *err);
 
+/* The fields of a watch must be visible, and listed in `watch`: a watch costs every shard memory,
+ * and its journal also has the changes under earlier definitions. */
+enum error_code permit_watched(struct permit_view *v, const struct schema *fallback,
+                               const struct bytes *fields, size_t n, struct error *err);
+
 /* The number of a listing at the shards. A client can forge the number in its cursor, so each grant
  * gets a range of its own: a key cannot page through a listing that another made by hidden data. */
 uint64_t permit_listing(const struct grant *g, uint64_t listing);

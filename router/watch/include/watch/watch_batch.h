@@ -1,4 +1,4 @@
-/* Collects one batch of a watched segment's transitions from all shards.
+/* Collects one batch of a watch's transitions from all shards.
  *
  * A core: events in, effects out, no clock, no socket. First it reads every shard without waiting.
  * If none has transitions, it sends reads that wait, and the first transition ends the batch. A
@@ -13,6 +13,8 @@
  *        └────────────────────> done: there are transitions, or a place has moved
  *
  * UNWATCH tells all shards that the segment is no longer watched, and reads nothing.
+ *
+ * A watch on fields works alike, under the name that its fields give it.
  */
 #ifndef WATCH_WATCH_BATCH_H
 #define WATCH_WATCH_BATCH_H
@@ -31,6 +33,7 @@ enum {
     WATCH_BATCH_MARGIN_MS = 50,     /* the answer leaves this long before the deadline */
     WATCH_BATCH_LIMIT = 1000,       /* default number of transitions in a batch */
     WATCH_BATCH_LIMIT_MAX = 10000,
+    WATCH_BATCH_VALUES_MAX = 2000, /* of a watch on fields: the longest texts fit one message */
     WATCH_BATCH_WAIT_MAX_MS = 30000,
 };
 
@@ -48,7 +51,8 @@ struct watch_batch_effects {
 void watch_batch_effects_free(struct watch_batch_effects *fx);
 
 struct watch_batch_begin {
-    const struct request *request; /* WATCH, UNWATCH; copied */
+    const struct request *request; /* WATCH, UNWATCH, or one of their kin for fields; copied */
+    uint64_t catalogue; /* not 0: shards answer only with the definitions of this version */
     uint64_t cluster_id;
     uint32_t generation;
     uint64_t number; /* for a watcher without a cursor; not 0 */
@@ -67,6 +71,11 @@ void watch_batch_reply(struct watch_batch *f, shard_id shard, uint32_t call,
 void watch_batch_tick(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx);
 /* The latest time for the next tick. */
 msec_t watch_batch_wake_ms(const struct watch_batch *f);
+uint64_t watch_batch_catalogue(const struct watch_batch *f);
+/* Changes it for the next reads. */
+void watch_batch_set_catalogue(struct watch_batch *f, uint64_t version);
+/* Of a watch on fields. They live as long as the batch. */
+const struct bytes *watch_batch_fields(const struct watch_batch *f, size_t *n);
 /* Has it asked a shard to write to its log, or to scan the segment's members? */
 bool watch_batch_is_costly(const struct watch_batch *f);
 

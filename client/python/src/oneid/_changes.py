@@ -1,0 +1,32 @@
+"""The results of a watch on fields. See docs/watch.md."""
+from typing import Any, Literal, TypedDict
+
+Value = int | float | str | None
+
+
+class Change(TypedDict):
+    """A repeated delivery has the same shard, log_index and one_id."""
+
+    event: Literal["changed", "gone"]
+    one_id: int
+    values: dict[str, Value]  # as of the call; empty if the One-ID is gone
+    at_ms: int | None  # None: it is one of those that "start" lists
+    shard: int
+    log_index: int
+    ids: dict[str, list[str]]
+    cause: str | None
+    from_one_id: int | None
+    to_one_id: int | None
+
+
+class Changes(TypedDict):
+    transitions: list[Change]
+    cursor: str
+    partial: bool
+
+
+def change_of(transition: dict[str, Any], values: dict[str, Value]) -> Change:
+    t = transition
+    return Change(event="changed" if values else "gone", one_id=t["one_id"], values=values, at_ms=t["at_ms"],
+                  shard=t["shard"], log_index=t["log_index"], ids=t["ids"], cause=t["cause"],
+                  from_one_id=t["from_one_id"], to_one_id=t["to_one_id"])

@@ -1,0 +1,176 @@
+#include "watch_fields.h"
+
+#include <base/hash.h>
+
+#include <stdlib.h>
+
+/* --- values --- */
+
+static bool is_none(struct bytes text)
+{
+    return bytes_equal(text, bytes_of("none", 4));
+}
+
+/* Below the first level a member has none, as in a profile. */
+static struct index_watch_value value_of(const struct watch *w, const struct formulas *f, size_t i,
+                                         bool is_present, int64_t number)
+{
+    const struct measure *m = w->fields[i];
+    if (!is_present)
+        return (struct index_watch_value){.type = m->type};
+    if (m->type != AS_TEXT)
+        return (struct index_watch_value){.is_present = true, .type = m->type, .number = number};
+    struct bytes text = formulas_text(f, i, number);
+    return (struct index_watch_value){
+        .is_present = m->kind != MEASURE_LEVEL || !is_none(text), .type = AS_TEXT, .text = text};
+}
+
+void watch_fields_read(const struct watch *w, struct formulas *f, uint32_t ordinal,
+                       struct index_watch_value *out, uint64_t *rows_read)
+{
+    for (size_t i = 0; i < w->n_fields; i++) {
+        int64_t number = 0;
+        bool is_present = formulas_member(f, i, ordinal, &number, rows_read);
+        out[i] = value_of(w, f, i, is_present, number);
+    }
+}
+
+static bool is_blank(const struct index_watch_value *v)
+{
+    if (!v->is_present)
+        return true;
+    return v->type == AS_TEXT ? is_none(v->text) : v->type != AS_DATE && v->number == 0;
+}
+
+static uint64_t add_to_digest(uint64_t digest, const struct index_watch_value *v)
+{
+    if (!v->is_present)
+        return hash_u64(digest + 1);
+    uint64_t part = v->type == AS_TEXT ? hash64(v->text) : (uint64_t)v->number;
+    return hash_u64(hash_u64(digest + 2 + v->type) ^ part);
+}
+
+/* Without an earlier digest a member is reported unless it was blank and still is. So the visitors
+ * who never get a value cause no transitions. */
+static void judge(struct comparison *k, uint32_t ordinal, const struct index_watch_value *values)
+{
+    struct watch *w = k->watch;
+    uint64_t digest = 0, old = w->digests[ordinal];
+    bool is_member = false;
+    for (size_t i = 0; i < w->n_fields; i++) {
+        digest = add_to_digest(digest, &values[i]);
+        is_member = is_member || !is_blank(&values[i]);
+    }
+    digest += digest == 0;
+    if (digest == old)
+        return;
+    if (!w->fresh && (old != 0 || is_member || watch_has(w, ordinal)))
+        comparison_note(k, ids_member(&k->core->ids, ordinal), true);
+    w->digests[ordinal] = digest;
+    watch_mark(k->core, w, ordinal, is_member);
+}
+
+/* --- by chunk --- */
+
+static void judge_chunk(struct comparison *k, uint32_t chunk, const uint64_t *among,
+                        struct values *const *columns)
+{
+    const struct watch *w = k->watch;
+    struct index_watch_value values[INDEX_WATCH_FIELDS_MAX];
+    formulas_chunk(&k->run, k->formulas, chunk, among, columns);
+    for (uint32_t word = 0; word < CHUNK_WORDS; word++) {
+        for (uint64_t bits = among[word]; bits; bits &= bits - 1) {
+            uint32_t low = word * 64 + (uint32_t)__builtin_ctzll(bits);
+            for (size_t i = 0; i < w->n_fields; i++) {
+                bool is_present = bit_get(columns[i]->present, low);
+                values[i] =
+                    value_of(w, k->formulas, i, is_present, is_present ? columns[i]->at[low] : 0);
+            }
+            judge(k, chunk << CHUNK_BITS | low, values);
+        }
+    }
+}
+
+static bool is_touched(const struct comparison *k, const struct watch_dirty *d)
+{
+    return d->ordinal != WATCH_NO_ORDINAL && (d->facets & k->watch->facets) &&
+           !ids_is_away(&k->core->ids, d->ordinal);
+}
+
+/* False: there is none. */
+static bool mark_touched(const struct comparison *k, uint32_t chunk, uint64_t *among)
+{
+    const struct watches *ws = &k->core->watches;
+    bool has_any = false;
+    memset(among, 0, CHUNK_BYTES);
+    for (const struct watch_dirty *d = ws->dirty; d < ws->dirty + ws->n_dirty; d++) {
+        if (chunk_of(d->ordinal) == chunk && is_touched(k, d)) {
+            bit_set(among, low_of(d->ordinal));
+            has_any = true;
+        }
+    }
+    return has_any;
+}
+
+static void judge_chunks(struct comparison *k)
+{
+    const struct ids *ids = &k->core->ids;
+    _Alignas(64) uint64_t among[CHUNK_WORDS];
+    struct values *columns[INDEX_WATCH_FIELDS_MAX];
+    struct values *room = aligned_alloc(_Alignof(struct values), k->watch->n_fields * sizeof *room);
+    if (!room)
+        abort(); /* as in mem.h */
+    for (size_t i = 0; i < k->watch->n_fields; i++)
+        columns[i] = &room[i];
+    for (uint32_t chunk = 0; chunk < ids->n_chunks; chunk++) {
+        if (k->watch->due && ids->chunks[chunk].n_live > 0)
+            judge_chunk(k, chunk, ids->chunks[chunk].live, columns);
+        else if (!k->watch->due && mark_touched(k, chunk, among))
+            judge_chunk(k, chunk, among, columns);
+    }
+    free(room);
+}
+
+/* --- the entry --- */
+
+/* A rebuild cannot know the digest of a member that is away, so no replica relies on it. */
+static void forget_returned(struct comparison *k)
+{
+    const struct watches *ws = &k->core->watches;
+    for (const struct watch_dirty *d = ws->dirty; d < ws->dirty + ws->n_dirty; d++)
+        if (d->is_back && d->ordinal != WATCH_NO_ORDINAL)
+            k->watch->digests[d->ordinal] = 0;
+}
+
+void watch_fields_compare(struct comparison *k)
+{
+    struct core *c = k->core;
+    struct watch *w = k->watch;
+    struct index_watch_value values[INDEX_WATCH_FIELDS_MAX];
+    bool is_by_chunk = k->run.result != NULL;
+    if (w->n_digests < c->ids.next)
+        watch_resize_digests(c, w, mem_grow_cap(w->n_digests, c->ids.next));
+    forget_returned(k);
+    if (is_by_chunk)
+        judge_chunks(k);
+    for (uint32_t i = 0; i < c->watches.n_dirty && !w->fresh; i++) {
+        const struct watch_dirty *d = &c->watches.dirty[i];
+        bool is_leaving = d->is_leaving && d->ordinal != WATCH_NO_ORDINAL;
+        if (!is_leaving && (is_by_chunk || !is_touched(k, d)))
+            continue;
+        watch_fields_read(w, k->formulas, d->ordinal, values, &k->run.rows_read);
+        judge(k, d->ordinal, values);
+    }
+}
+
+void watch_fields_note_causes(struct comparison *k)
+{
+    const struct watches *ws = &k->core->watches;
+    for (const struct watch_cause *c = ws->causes; c < ws->causes + ws->n_causes; c++) {
+        uint32_t ordinal;
+        bool exists = ids_find(&k->core->ids, c->member, &ordinal);
+        if (c->cause != INDEX_CAUSE_MERGE ||
+            (c->receives && exists && watch_has(k->watch, ordinal)))
+            comparison_note(k, c->member, exists);
+    }
+}

@@ -1,0 +1,30 @@
+/* The fields of a watch. */
+#include <permit/permit.h>
+
+enum { PARSE_ARENA_MAX = 16 << 20 };
+
+static bool sees_field(struct permit_view *v, const struct schema *fallback, struct bytes text)
+{
+    struct expr_scope scope = permit_scope(v, fallback);
+    struct arena scratch;
+    struct measure *m;
+    struct error err;
+    arena_init(&scratch, PARSE_ARENA_MAX);
+    bool is_visible = measure_parse(text, &scope, &scratch, &m, &err) == ERR_OK &&
+                      permit_measure(v, m, &err) == ERR_OK;
+    arena_close(&scratch);
+    return is_visible;
+}
+
+enum error_code permit_watched(struct permit_view *v, const struct schema *fallback,
+                               const struct bytes *fields, size_t n, struct error *err)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (!grant_may_watch(v->grant, fields[i]))
+            return error_set(err, ERR_DENIED,
+                             "the key may not watch one of the fields; add it to the key's watch=");
+        if (grant_hides(v->grant) && !sees_field(v, fallback, fields[i]))
+            return error_set(err, ERR_DENIED, "the key may not see one of the watched fields");
+    }
+    return ERR_OK;
+}

@@ -1,0 +1,52 @@
+/* A leader logs each minute, but only while a watch reads it. */
+#include "node_rig.h"
+
+#include <segment/catalogue.h>
+#include <state/state.h>
+
+enum { MINUTE_MS = 60000 };
+
+static void run_command(enum command_type type, const char *expr)
+{
+    uint64_t version = rig.nodes[1].states[0]->catalogue->version;
+    rig_send(1, 0, 0,
+             (struct command){.type = type,
+                              .name = bytes_of_str("left"),
+                              .expr = bytes_of_str(expr),
+                              .catalogue = version});
+    rig_run(100);
+    assert_int_equal(rig_answer().reply.status, REPLY_OK);
+}
+
+static uint64_t entries_in_three_minutes(void)
+{
+    uint64_t before = rig_status(2, 0).applied;
+    rig_run((msec_t)3 * MINUTE_MS);
+    return rig_status(2, 0).applied - before;
+}
+
+static void test_an_idle_leader_logs_the_minutes_that_a_watch_reads(void **state)
+{
+    (void)state;
+    rig_open_with_rules(1, 3, 1, RULES_NEWEST);
+    run_command(COMMAND_SEGMENT_DEFINE, "last(order) < 1d ago");
+    run_command(COMMAND_WATCH_START, NULL);
+    rig_run(5000);
+    assert_int_equal(entries_in_three_minutes(), 0);
+    run_command(COMMAND_SEGMENT_DEFINE, "last(order) < 1h ago");
+    rig_run(5000);
+    assert_int_equal(entries_in_three_minutes(), 3);
+    assert_in_range(machine_clock(rig.nodes[2].states[0]->machine) % MINUTE_MS, 0, 500);
+    run_command(COMMAND_WATCH_STOP, NULL);
+    rig_run(5000);
+    assert_int_equal(entries_in_three_minutes(), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(test_an_idle_leader_logs_the_minutes_that_a_watch_reads,
+                                  rig_close),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
