@@ -281,6 +281,11 @@ class RunTest(unittest.TestCase):
                     "a page of 20 orders of 200, 1 in flight, p50, to a profile", "events without history, rate, to the baseline")
 
     @long_only
+    def test_measures_give_rows(self):
+        self.expect(self.run_bench("--only", "measures"), "revenue by city, DuckDB to oneid", "revenue by city, saved",
+                    "sidebar, p99, to a profile", "ingest with definitions, to without")
+
+    @long_only
     def test_single_gives_rows(self):
         names = self.run_bench("--only", "single", "--parts", "events", "floor")
         self.expect(names, "100 events/s one by one")

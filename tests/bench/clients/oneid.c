@@ -3,16 +3,22 @@
  *     bench_oneid dump ROUTER                              every profile, one canonical line each
  *     bench_oneid get ROUTER IDS IN_FLIGHT SECONDS         profiles by identity, closed loop
  *     bench_oneid history ROUTER IDS IN_FLIGHT SECONDS     likewise, pages of 20 orders
+ *     bench_oneid sidebar ROUTER IDS IN_FLIGHT SECONDS     likewise, a guide's sidebar
  *     bench_oneid ask ROUTER REPEATS < QUESTIONS           segment questions, one at a time
  *
- * IDS has an `ns:value` a line. A question is `count<TAB>name<TAB>expression` or
- * `breakdown<TAB>name<TAB>trait<TAB>expression`. The canonical line is that of lib/truth.py.
+ * IDS has an `ns:value` a line. The canonical line is that of lib/truth.py. A question is one of
+ * these, with tabs:
+ *
+ *     count NAME EXPRESSION                 report NAME EXPRESSION BY MEASURES
+ *     breakdown NAME TRAIT EXPRESSION       top NAME EXPRESSION SORT
  */
 #include "common.h"
 
 #include <oneid/history.h>
 #include <oneid/people.h>
+#include <oneid/report.h>
 #include <oneid/segments.h>
+#include <oneid/sidebar.h>
 
 #include <math.h>
 #include <stdbool.h>
@@ -176,11 +182,13 @@ static void dump(struct oneid_client *c)
 
 /* --- get --- */
 
+enum read_kind { READ_PROFILE, READ_HISTORY, READ_SIDEBAR };
+
 struct get {
     struct oneid_client *client;
     struct oneid_identity *ids;
     size_t n_ids, next;
-    bool is_history;
+    enum read_kind kind;
     double count_from, until;
     struct latencies latencies;
     uint64_t missed;
@@ -203,6 +211,26 @@ static bool is_full_page(const struct oneid_history_page *page)
     return is_full;
 }
 
+static bool is_whole(enum read_kind kind, const struct oneid_result *r)
+{
+    const struct oneid_sidebar *s = oneid_result_sidebar(r);
+    if (kind == READ_SIDEBAR)
+        return s && s->n_values == 3 && s->has_segments && s->n_histories == 1 && s->statement &&
+               s->n_failed_fields + s->n_failed_segments == 0;
+    return kind == READ_HISTORY ? is_full_page(oneid_result_history(r))
+                                : oneid_result_profile(r) != NULL;
+}
+
+static struct oneid_call *read_one(const struct get *g, const struct oneid_identity *id)
+{
+    static const char *const FIELDS =
+        "points, tier, stage, segments, count(order, 30d), history(order, 10), statement";
+    if (g->kind == READ_SIDEBAR)
+        return oneid_get_sidebar(g->client, id, 0, &FIELDS, 1, 0);
+    return g->kind == READ_HISTORY ? oneid_history(g->client, id, 0, NULL, 0)
+                                   : oneid_get(g->client, id, 0, 0);
+}
+
 static void on_get(void *ctx, const struct oneid_result *r)
 {
     struct slot *s = ctx;
@@ -212,8 +240,7 @@ static void on_get(void *ctx, const struct oneid_result *r)
         expect_ok(r, "get");
     if (now >= g->count_from && now < g->until) {
         latencies_add(&g->latencies, now - s->sent);
-        g->missed +=
-            g->is_history ? !is_full_page(oneid_result_history(r)) : !oneid_result_profile(r);
+        g->missed += !is_whole(g->kind, r);
     }
     s->next_free = g->free;
     g->free = s;
@@ -224,10 +251,7 @@ static void send_gets(struct get *g)
     while (g->free) {
         struct slot *s = g->free;
         s->sent = now_s();
-        const struct oneid_identity *id = &g->ids[g->next];
-        struct oneid_call *call = g->is_history ? oneid_history(g->client, id, 0, NULL, 0)
-                                                : oneid_get(g->client, id, 0, 0);
-        if (oneid_then(call, on_get, s) != ONEID_OK)
+        if (oneid_then(read_one(g, &g->ids[g->next]), on_get, s) != ONEID_OK)
             die("get: %s", oneid_error_text());
         g->free = s->next_free;
         g->next = (g->next + 1) % g->n_ids;
@@ -249,12 +273,12 @@ static void parse_ids(struct get *g, struct lines *l)
     }
 }
 
-static void get_loop(struct oneid_client *c, bool is_history, const char *path, size_t in_flight,
-                     double seconds)
+static void get_loop(struct oneid_client *c, enum read_kind kind, const char *path,
+                     size_t in_flight, double seconds)
 {
     static const double warmup_s = 0.5;
     struct lines l;
-    struct get g = {.client = c, .is_history = is_history};
+    struct get g = {.client = c, .kind = kind};
     lines_read(&l, path);
     parse_ids(&g, &l);
     struct slot *slots = need(calloc(in_flight, sizeof *slots));
@@ -299,25 +323,57 @@ static void print_groups(const struct oneid_result *r)
     answer_groups_end();
 }
 
-/* `by` NULL: a count. */
-static void ask(struct oneid_client *c, const char *name, const char *expr, const char *by,
-                size_t repeats)
+/* Every cell as a text. None of the benchmark's needs an escape. */
+static void print_table(const struct oneid_table *t)
+{
+    printf(",\"answer\":[");
+    for (size_t i = 0; i < t->n_rows; i++) {
+        for (size_t k = 0; k < t->n_columns; k++) {
+            struct oneid_str text = t->rows[i]->values[k].text;
+            printf("%s\"%.*s\"", k ? "," : i ? "],[" : "[", (int)text.len, text.data);
+        }
+    }
+    printf(t->n_rows ? "]]" : "]");
+}
+
+struct question {
+    const char *kind, *name, *texts[3];
+};
+
+static struct oneid_call *send_question(struct oneid_client *c, const struct question *q)
+{
+    const char *const *t = q->texts;
+    struct oneid_report_query report = {.size = sizeof report, .by = t[1], .measures = t[2]};
+    struct oneid_top_query top = {.size = sizeof top, .limit = 20, .sort = t[1]};
+    if (strcmp(q->kind, "report") == 0)
+        return oneid_report(c, t[0], &report, 0);
+    if (strcmp(q->kind, "top") == 0)
+        return oneid_top(c, t[0], &top, 0);
+    if (strcmp(q->kind, "breakdown") == 0)
+        return oneid_breakdown(c, t[1], t[0], NULL, 0);
+    if (strcmp(q->kind, "count") != 0)
+        die("expected count, breakdown, report or top, found '%s'", q->kind);
+    return oneid_count(c, t[0], 0);
+}
+
+static void ask(struct oneid_client *c, const struct question *q, size_t repeats)
 {
     double *seconds = need(calloc(repeats, sizeof *seconds));
     for (size_t i = 0; i <= repeats; i++) { /* the first is not measured */
         double begin = now_s();
-        struct oneid_result *r =
-            oneid_wait(by ? oneid_breakdown(c, expr, by, NULL, 0) : oneid_count(c, expr, 0));
+        struct oneid_result *r = oneid_wait(send_question(c, q));
         double took = now_s() - begin;
-        expect_ok(r, name);
+        expect_ok(r, q->name);
         if (i > 0)
             seconds[i - 1] = took;
         if (i == repeats) {
-            answer_begin(name);
-            if (by)
+            answer_begin(q->name);
+            if (strcmp(q->kind, "count") == 0)
+                print_count(r);
+            else if (strcmp(q->kind, "breakdown") == 0)
                 print_groups(r);
             else
-                print_count(r);
+                print_table(expect_part(oneid_result_table(r)));
         }
         oneid_result_free(r);
     }
@@ -330,14 +386,11 @@ static void ask_all(struct oneid_client *c, size_t repeats)
     struct lines l;
     lines_read(&l, "-");
     for (size_t i = 0; i < l.n; i++) {
-        char *kind = l.line[i], *name = after_tab(kind), *rest = after_tab(name), *by = NULL;
-        if (strcmp(kind, "breakdown") == 0) {
-            by = rest;
-            rest = after_tab(by);
-        } else if (strcmp(kind, "count") != 0) {
-            die("expected count or breakdown, found '%s'", kind);
-        }
-        ask(c, name, rest, by, repeats);
+        char *rest = after_tab(l.line[i]);
+        struct question q = {.kind = l.line[i], .name = rest};
+        for (size_t k = 0; k < 3 && strchr(rest, '\t'); k++)
+            q.texts[k] = rest = after_tab(rest);
+        ask(c, &q, repeats);
     }
     lines_free(&l);
 }
@@ -388,16 +441,17 @@ static void change_all(struct oneid_client *c, const char *verb, long n)
 int main(int argc, char **argv)
 {
     const char *command = argc > 2 ? argv[1] : "";
-    bool is_history = strcmp(command, "history") == 0;
+    enum read_kind kind = strcmp(command, "history") == 0   ? READ_HISTORY
+                          : strcmp(command, "sidebar") == 0 ? READ_SIDEBAR
+                                                            : READ_PROFILE;
     struct oneid_client *c = NULL;
     if (strcmp(command, "dump") == 0 && argc == 3) {
         c = connect_to(argv[2], DUMP_IN_FLIGHT);
         dump(c);
-    } else if ((is_history || strcmp(command, "get") == 0) && argc == 6) {
+    } else if ((kind != READ_PROFILE || strcmp(command, "get") == 0) && argc == 6) {
         long in_flight = number_of(argv[4], 1, "IN_FLIGHT");
         c = connect_to(argv[2], (uint32_t)in_flight);
-        get_loop(c, is_history, argv[3], (size_t)in_flight,
-                 (double)number_of(argv[5], 1, "SECONDS"));
+        get_loop(c, kind, argv[3], (size_t)in_flight, (double)number_of(argv[5], 1, "SECONDS"));
     } else if (strcmp(command, "ask") == 0 && argc == 4) {
         c = connect_to(argv[2], 1);
         ask_all(c, (size_t)number_of(argv[3], 1, "REPEATS"));
