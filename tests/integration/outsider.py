@@ -1,8 +1,11 @@
 """Runs programs that load the built liboneid.so, with the sanitizers of this build."""
+import ctypes
+import importlib
 import os
 import pathlib
 import re
 import subprocess
+import sys
 import unittest
 
 from abi import ROOT
@@ -25,3 +28,10 @@ def python_environment():
         runtime = subprocess.check_output([setting("CMAKE_C_COMPILER"), "-print-file-name=libasan.so"], text=True)
         env.update(LD_PRELOAD=runtime.strip(), ASAN_OPTIONS="detect_leaks=0")  # Python does not free all at its exit
     return env
+
+
+def python_client(cluster):
+    """A client in this process, for builds without a sanitizer."""
+    ctypes.CDLL(f"{BUILD}/client/liboneid.so.0.2")
+    sys.path.insert(0, f"{ROOT}/client/python/src")
+    return importlib.import_module("oneid").Client(cluster.router_ends, deadline_ms=60000)

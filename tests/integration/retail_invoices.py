@@ -42,3 +42,11 @@ def refunded(orders: list[Invoice], refunds: list[Invoice]) -> list[Invoice]:
     for r in refunds:
         times[r.customer, -r.pence].append(r.time)
     return [o for o in orders if o.pence > 0 and any(t > o.time for t in times.get((o.customer, o.pence), ()))]
+
+
+def countries(path: str) -> dict[str, str]:
+    """Each customer's latest."""
+    with gzip.open(path, "rt", encoding="utf-8-sig", newline="") as f:
+        rows = sorted(((row["InvoiceDate"], row["CustomerID"], row["Country"]) for row in csv.DictReader(f)),
+                      key=lambda row: row[0])
+    return {customer.removesuffix(".0"): country for _, customer, country in rows if customer}
