@@ -12,14 +12,14 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             formula_lanes.c formula_member.c formula_piece.c formula_scratch.c
             grouping.c report.c report_folds.c top.c
             draft.c metric_saved.c metric_totals.c metric_unused.c refill.c row_files.c spill.c
-            aggregate.c fold.c fold_compile.c kept.c kept_chunk.c kept_list.c scan.c
+            aggregate.c fold.c fold_compile.c fold_keys.c kept.c kept_chunk.c kept_list.c scan.c
             journals_file.c watch_causes.c watch_fields.c watch_file.c watch_keep.c watch_read.c ${index_x86}
     USES oneid_base oneid_cluster oneid_segment Threads::Threads)
 target_include_directories(oneid_segment_index PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 
 # The inner loops rely on the auto-vectoriser; one file per instruction set, chosen at run time.
 set(index_fast "$<$<CONFIG:Release,RelWithDebInfo>:-O3>")
-set_source_files_properties(kernels.c formula_kernels.c aggregate.c fold.c scan.c PROPERTIES COMPILE_OPTIONS "${index_fast}")
+set_source_files_properties(kernels.c formula_kernels.c aggregate.c fold.c fold_keys.c scan.c PROPERTIES COMPILE_OPTIONS "${index_fast}")
 if(index_x86)
     target_compile_definitions(oneid_segment_index PRIVATE INDEX_KERNELS_X86)
     set_source_files_properties(kernels_avx2.c formula_kernels_avx2.c PROPERTIES

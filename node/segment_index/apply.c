@@ -69,8 +69,10 @@ void core_clean_chunk(struct core *c, uint32_t chunk)
 enum index_scrubbed core_scrub(struct core *c, uint32_t *cursor, bool force)
 {
     if (*cursor >= c->ids.n_chunks) {
-        for (size_t i = 0; i < c->schema->n_events; i++)
+        for (size_t i = 0; i < c->schema->n_events; i++) {
+            kept_catch_up(c, &c->events[i]);
             metric_drop_unused(&c->mem, &c->events[i].metric);
+        }
         return INDEX_SCRUB_DONE;
     }
     const uint64_t *dead = c->ids.chunks[*cursor].dead;
@@ -263,7 +265,7 @@ static void apply_event(struct core *c, const struct index_op *op, uint32_t ordi
     if (x->has_singles && row.count != 0)
         row.detail = metric_detail_of(op->event->day, op->event->second, lacks);
     metric_add(&c->mem, x, ordinal, op->event->day, &row);
-    kept_add(c, x, chunk_of(ordinal), op->event->day, &row);
+    kept_add(c, e, chunk_of(ordinal), op->event->day, &row);
 }
 
 static void apply_to_member(struct core *c, const struct index_op *op, uint32_t ordinal)

@@ -147,9 +147,12 @@ struct set *core_namespace(const struct core *c, name_id id)
 
 static bool sweep_a_step(struct core *c)
 {
-    for (size_t i = 0; i < c->schema->n_events; i++)
+    for (size_t i = 0; i < c->schema->n_events; i++) {
+        if (c->events[i].metric.sweep.cause == SWEEP_EXPIRY)
+            kept_catch_up(c, &c->events[i]);
         if (metric_sweep_step(&c->mem, &c->events[i].metric))
             return true;
+    }
     return false;
 }
 
@@ -183,7 +186,7 @@ void core_expire(struct core *c, int32_t today)
         int64_t from = (int64_t)today - c->schema->events[i].keep_days + 1;
         if (from <= INT32_MIN || from > INT32_MAX)
             continue;
-        kept_expire(c, &c->events[i].metric, (int32_t)from);
+        kept_expire(c, &c->events[i], (int32_t)from);
         metric_expire(&c->mem, &c->events[i].metric, (int32_t)from);
     }
 }

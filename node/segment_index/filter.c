@@ -99,7 +99,7 @@ static bool apply_to_table(const struct filter *f, const struct filter_condition
 
 static void make_table(struct filter *f)
 {
-    uint64_t *table = new_bitmap(f->arena, f->n_combos, true);
+    uint64_t *table = new_bitmap(f->arena, f->n_combos | UINT8_MAX, true);
     f->tests_left = 0;
     for (size_t i = 0; table && i < f->n_conditions; i++) {
         if (!apply_to_table(f, &f->conditions[i], table))

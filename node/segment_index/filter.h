@@ -24,7 +24,7 @@ struct filter {
     struct arena *arena;
     uint32_t n_combos;
     uint32_t tests_left;   /* until the table is made; 0: that has been tried */
-    const uint64_t *table; /* a bit for each combination, or NULL */
+    const uint64_t *table; /* a bit for each combination, and at least 256; or NULL */
 };
 
 /* It lives in `arena`, and so will its table. Conditions on numbers are left out. ERR_NOMEM, or

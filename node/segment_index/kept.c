@@ -11,12 +11,29 @@ enum {
      * chunk that grows beyond a half more is dropped. */
     BYTES_A_MEMBER = 256,
     BYTES_MAX = 1 << 30,
+    BACKLOG_ROWS = 2048,
+    PREFETCH_ROWS = 12,
     IDLE_DAYS = 8, /* a chunk that is not read for so long is dropped */
 };
 
 static struct kept_chunk **slot_of(const struct kept_list *l, const struct kept *k, uint32_t chunk)
 {
     return &l->chunks[(size_t)chunk * l->n + (size_t)(k - l->items)];
+}
+
+static struct kept_backlog *backlog_of(const struct kept_list *l, uint32_t event, uint32_t chunk)
+{
+    return &l->backlogs[(size_t)chunk * l->n_events + event];
+}
+
+static uint32_t place_of(const struct core *c, const struct event_index *e)
+{
+    return (uint32_t)(e - c->events);
+}
+
+static bool has_day(int64_t from, int64_t to, int32_t day)
+{
+    return from <= day && day <= to;
 }
 
 /* --- memory --- */
@@ -40,7 +57,7 @@ static void account(struct kept_list *l, const struct kept_chunk *values, size_t
         (void)__atomic_fetch_add(&l->value_bytes, values->mem.bytes - before, __ATOMIC_RELAXED);
 }
 
-/* Only the writer frees a chunk: queries look at `is_fresh` without a lock. */
+/* Only the writer frees a chunk: queries look at `fresh_at` without a lock. */
 static void drop(struct kept_list *l, struct kept_chunk **slot)
 {
     if (!*slot)
@@ -76,6 +93,92 @@ void kept_serve_watches(struct core *c, bool is_on)
         c->kept->is_for_watches = is_on;
 }
 
+/* --- backlogs --- */
+
+struct dated_row {
+    int32_t day;
+    struct metric_row row;
+};
+
+static size_t row_bytes(const struct metric *x)
+{
+    return offsetof(struct dated_row, row.sums) + x->n_sums * sizeof(int64_t);
+}
+
+static struct dated_row *row_at(const struct kept_backlog *b, size_t i, size_t size)
+{
+    return (void *)(b->rows + i * size);
+}
+
+static void take_backlog(const struct kept *k, struct kept_chunk *values,
+                         const struct kept_backlog *b)
+{
+    const size_t size = row_bytes(k->fold.rows.metric);
+    const size_t n = values->is_built ? b->end - values->taken : 0;
+    values->taken = b->end;
+    for (size_t i = b->n - n, ahead = i; i < b->n && values->is_built; i++) {
+        const struct dated_row *r = row_at(b, i, size);
+        for (; ahead < b->n && ahead < i + PREFETCH_ROWS; ahead++)
+            kept_chunk_prefetch(values, row_at(b, ahead, size)->row.low);
+        if (has_day(values->from, values->to, r->day) && kept_takes(k, &r->row))
+            kept_chunk_take(values, &k->fold, r->day, &r->row, 1);
+    }
+}
+
+/* The last row has room for all sums. */
+static size_t backlog_bytes(const struct metric *x)
+{
+    return BACKLOG_ROWS * row_bytes(x) + sizeof(struct dated_row);
+}
+
+/* Lets all aggregates take the rows, and frees them. */
+static void end_backlog(struct core *c, uint32_t event, uint32_t chunk)
+{
+    struct kept_list *l = c->kept;
+    struct kept_backlog *b = backlog_of(l, event, chunk);
+    if (!b->rows)
+        return;
+    b->is_used = false;
+    for (const struct kept *k = l->items; k < l->items + l->n; k++) {
+        struct kept_chunk **slot = slot_of(l, k, chunk), *values = *slot;
+        if (!values || k->event != event)
+            continue;
+        const size_t before = values->mem.bytes;
+        values->idle += (uint32_t)(b->end - values->taken);
+        take_backlog(k, values, b);
+        settle(c, slot, before);
+        b->is_used |= *slot != NULL;
+    }
+    (void)__atomic_fetch_sub(&l->value_bytes, backlog_bytes(&c->events[event].metric),
+                             __ATOMIC_RELAXED);
+    free(b->rows);
+    b->rows = NULL;
+    b->n = 0;
+}
+
+void kept_add(struct core *c, const struct event_index *e, uint32_t chunk, int32_t day,
+              const struct metric_row *row)
+{
+    struct kept_backlog *b = c->kept ? backlog_of(c->kept, place_of(c, e), chunk) : NULL;
+    if (!b || !b->is_used)
+        return;
+    if (!b->rows) {
+        struct mem mem = {0};
+        b->rows = mem_resize(&mem, NULL, 0, backlog_bytes(&e->metric));
+        (void)__atomic_fetch_add(&c->kept->value_bytes, mem.bytes, __ATOMIC_RELAXED);
+    }
+    *row_at(b, b->n, row_bytes(&e->metric)) = (struct dated_row){day, *row};
+    b->end++;
+    if (++b->n == BACKLOG_ROWS)
+        end_backlog(c, place_of(c, e), chunk);
+}
+
+void kept_catch_up(struct core *c, const struct event_index *e)
+{
+    for (uint32_t chunk = 0; c->kept && chunk < c->kept->n_chunks; chunk++)
+        end_backlog(c, place_of(c, e), chunk);
+}
+
 /* --- the list --- */
 
 void kept_chunk_added(struct core *c)
@@ -85,6 +188,9 @@ void kept_chunk_added(struct core *c)
         return;
     const size_t row = l->n * sizeof(struct kept_chunk *);
     l->chunks = mem_resize_zero(&l->mem, l->chunks, l->n_chunks * row, c->ids.n_chunks * row);
+    const size_t backlogs = l->n_events * sizeof *l->backlogs;
+    l->backlogs =
+        mem_resize_zero(&l->mem, l->backlogs, l->n_chunks * backlogs, c->ids.n_chunks * backlogs);
     l->n_chunks = c->ids.n_chunks;
 }
 
@@ -99,12 +205,26 @@ static void take_over(struct kept_list *l, const struct kept *k, struct kept_lis
     }
 }
 
+static void take_over_backlogs(const struct core *c, struct kept_list *old)
+{
+    struct kept_list *l = c->kept;
+    for (size_t i = 0; i < (size_t)old->n_chunks * old->n_events; i++) {
+        l->backlogs[i] = old->backlogs[i];
+        if (old->backlogs[i].rows)
+            l->value_bytes += backlog_bytes(&c->events[i % l->n_events].metric);
+        old->backlogs[i].rows = NULL;
+    }
+}
+
 static void close_list(struct kept_list *l)
 {
     for (size_t i = 0; i < (size_t)l->n_chunks * l->n; i++)
         drop(l, &l->chunks[i]);
     for (uint32_t i = 0; i < l->n; i++)
         (void)pthread_mutex_destroy(&l->items[i].lock);
+    for (size_t i = 0; i < (size_t)l->n_chunks * l->n_events; i++)
+        free(l->backlogs[i].rows);
+    free(l->backlogs);
     free(l->chunks);
     kept_list_free(l);
 }
@@ -127,11 +247,16 @@ void kept_set(struct core *c, struct kept_list *wanted)
         wanted = NULL;
     }
     c->kept = wanted;
+    if (wanted)
+        wanted->n_events = (uint32_t)c->schema->n_events;
     kept_chunk_added(c);
+    if (wanted && old)
+        take_over_backlogs(c, old);
     for (uint32_t i = 0; wanted && i < wanted->n; i++) {
         struct kept *k = &wanted->items[i];
         const struct event_index *e = core_event(c, k->events.event->id);
         (void)pthread_mutex_init(&k->lock, NULL);
+        k->event = e ? place_of(c, e) : UINT32_MAX;
         if (!e || !kept_bind(wanted, k, &e->metric))
             k->fold.rows.metric = NULL;
         set_days(c, k);
@@ -151,11 +276,6 @@ struct kept_list *kept_copy(const struct core *c)
 }
 
 /* --- days --- */
-
-static bool has_day(int64_t from, int64_t to, int32_t day)
-{
-    return from <= day && day <= to;
-}
 
 /* 1: the day enters, -1: it leaves. */
 static int change_of(const struct kept_chunk *values, int64_t from, int64_t to, int32_t day)
@@ -210,60 +330,46 @@ void kept_day_changed(struct core *c)
         struct kept_chunk *values = l->chunks[i];
         if (!values)
             continue;
-        values->is_fresh = false;
+        values->fresh_at = 0;
         values->idle += l->items[i % l->n].is_usable ? values->idle_max / IDLE_DAYS + 1 : INT32_MAX;
         settle(c, &l->chunks[i], values->mem.bytes);
     }
 }
 
-void kept_expire(struct core *c, const struct metric *x, int32_t from)
+void kept_expire(struct core *c, const struct event_index *e, int32_t from)
 {
     struct kept_list *l = c->kept;
     for (size_t i = 0; l && i < (size_t)l->n_chunks * l->n; i++) {
         struct kept_chunk *values = l->chunks[i];
         const struct kept *k = &l->items[i % l->n];
-        if (!values || k->fold.rows.metric != x || values->from >= from)
+        const uint32_t chunk = (uint32_t)(i / l->n);
+        if (!values || k->event != place_of(c, e) || values->from >= from)
             continue;
         const size_t before = values->mem.bytes;
-        move(k, (uint32_t)(i / l->n), values, from, values->to);
+        values->fresh_at = 0;
+        take_backlog(k, values, backlog_of(l, k->event, chunk));
+        move(k, chunk, values, from, values->to);
         settle(c, &l->chunks[i], before);
     }
 }
 
-/* --- rows --- */
+/* --- rows that go --- */
 
-void kept_add(struct core *c, const struct metric *x, uint32_t chunk, int32_t day,
-              const struct metric_row *row)
-{
-    struct kept_list *l = c->kept;
-    if (!l || __atomic_load_n(&l->value_bytes, __ATOMIC_RELAXED) == 0)
-        return;
-    struct kept_chunk **slots = slot_of(l, l->items, chunk);
-    for (uint32_t i = 0; i < l->n; i++) {
-        const struct kept *k = &l->items[i];
-        struct kept_chunk *values = slots[i];
-        if (!values || k->fold.rows.metric != x || !values->is_built ||
-            !has_day(values->from, values->to, day) || !kept_takes(k, row))
-            continue;
-        const size_t before = values->mem.bytes;
-        kept_chunk_take(values, &k->fold, day, row, 1);
-        values->idle++;
-        settle(c, &slots[i], before);
-    }
-}
-
-void kept_clear(struct core *c, const struct metric *x)
+void kept_clear(struct core *c, const struct event_index *e)
 {
     struct kept_list *l = c->kept;
     for (size_t i = 0; l && i < (size_t)l->n_chunks * l->n; i++) {
-        if (l->items[i % l->n].fold.rows.metric == x)
+        if (l->items[i % l->n].event == place_of(c, e))
             drop(l, &l->chunks[i]);
     }
+    kept_catch_up(c, e);
 }
 
 void kept_clean_chunk(struct core *c, uint32_t chunk, const uint64_t *gone)
 {
     struct kept_list *l = c->kept;
+    for (uint32_t event = 0; l && event < l->n_events; event++)
+        end_backlog(c, event, chunk);
     for (uint32_t i = 0; l && i < l->n; i++) {
         struct kept_chunk **slot = slot_of(l, &l->items[i], chunk);
         if (!*slot)
@@ -295,9 +401,9 @@ struct kept *kept_find(const struct core *c, const struct measure_events *e, con
     return NULL;
 }
 
-static bool is_fresh(const struct kept_chunk *values)
+static bool is_fresh(const struct kept_chunk *values, const struct kept_backlog *b)
 {
-    return values && __atomic_load_n(&values->is_fresh, __ATOMIC_ACQUIRE);
+    return values && __atomic_load_n(&values->fresh_at, __ATOMIC_ACQUIRE) == b->end + 1;
 }
 
 /* Chunks are built in their order. */
@@ -322,7 +428,8 @@ static struct kept_chunk *make_fresh(const struct core *c, struct kept *k, struc
                                      const struct scan_scope *scope)
 {
     struct kept_chunk **slot = slot_of(c->kept, k, scope->chunk), *values = *slot;
-    if (is_fresh(values) || (!values && !may_build(c)))
+    struct kept_backlog *b = backlog_of(c->kept, k->event, scope->chunk);
+    if (is_fresh(values, b) || (!values && !may_build(c)))
         return values;
     const size_t before = values ? values->mem.bytes : 0;
     if (!values) {
@@ -331,6 +438,8 @@ static struct kept_chunk *make_fresh(const struct core *c, struct kept *k, struc
         values->mem = mem;
         __atomic_store_n(slot, values, __ATOMIC_RELEASE);
     }
+    __atomic_store_n(&b->is_used, true, __ATOMIC_RELAXED);
+    take_backlog(k, values, b);
     if (values->is_built)
         move(k, scope->chunk, values, k->fold.rows.span.day_from, k->fold.rows.span.day_to);
     if (values->is_built)
@@ -338,7 +447,7 @@ static struct kept_chunk *make_fresh(const struct core *c, struct kept *k, struc
     if (!values->is_built && (before > sizeof *values || may_build(c)))
         build(c, values, f, *scope);
     account(c->kept, values, before);
-    __atomic_store_n(&values->is_fresh, values->is_built, __ATOMIC_RELEASE);
+    __atomic_store_n(&values->fresh_at, values->is_built ? b->end + 1 : 0, __ATOMIC_RELEASE);
     return values->is_built ? values : NULL;
 }
 
@@ -347,7 +456,7 @@ const struct kept_chunk *kept_read(const struct core *c, struct kept *k, struct 
 {
     struct kept_chunk *values =
         __atomic_load_n(slot_of(c->kept, k, scope->chunk), __ATOMIC_ACQUIRE);
-    if (!is_fresh(values)) {
+    if (!is_fresh(values, backlog_of(c->kept, k->event, scope->chunk))) {
         (void)pthread_mutex_lock(&k->lock);
         values = make_fresh(c, k, f, scope);
         (void)pthread_mutex_unlock(&k->lock);

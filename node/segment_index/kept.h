@@ -8,11 +8,11 @@
 #include <segment/measure.h>
 
 struct core;
+struct event_index;
 struct fold;
 struct kept;
 struct kept_chunk;
 struct kept_list;
-struct metric;
 struct metric_row;
 struct scan_scope;
 
@@ -25,13 +25,15 @@ struct kept_list *kept_copy(const struct core *c);
 /* Call these after the core has got a new day, and a new chunk. */
 void kept_day_changed(struct core *c);
 void kept_chunk_added(struct core *c);
-/* Call it for each row added to a metric. */
-void kept_add(struct core *c, const struct metric *x, uint32_t chunk, int32_t day,
+/* Call it for each row added to an event's metric. */
+void kept_add(struct core *c, const struct event_index *e, uint32_t chunk, int32_t day,
               const struct metric_row *row);
-/* Days of the metric before `from` are about to be dropped. */
-void kept_expire(struct core *c, const struct metric *x, int32_t from);
-/* All rows of the metric are about to be dropped. */
-void kept_clear(struct core *c, const struct metric *x);
+/* Days of the event before `from` are about to be dropped. */
+void kept_expire(struct core *c, const struct event_index *e, int32_t from);
+/* All rows of the event are about to be dropped. */
+void kept_clear(struct core *c, const struct event_index *e);
+/* Combinations of the event are about to be dropped. */
+void kept_catch_up(struct core *c, const struct event_index *e);
 /* Wipes the positions in `gone`. */
 void kept_clean_chunk(struct core *c, uint32_t chunk, const uint64_t *gone);
 /* While watches are evaluated, they may use memory that queries do not get. */

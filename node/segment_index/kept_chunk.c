@@ -7,8 +7,10 @@ enum {
     /* Measured, in rows that a fold reads: taking a row, and storing a chunk's values. */
     TAKE_COST = 8,
     STORE_COST = 1 << 18,
-    /* Stale members are folded one by one if their days add up to at most so many 64ths. */
-    SINGLY_MAX = 8 * 64,
+    /* Stale members are folded one by one while that reads the positions of all rows at most so
+     * many times. A member's share is counted in 4096ths, with some for the walk over the days. */
+    SINGLY_MAX = 6 * 4096,
+    WALK_SHARE = 32,
 };
 
 static bool keeps_days(const struct fold *f)
@@ -29,7 +31,6 @@ void kept_chunk_empty(struct kept_chunk *c)
     c->stale = NULL;
     c->n_days = 0;
     c->is_built = c->has_stale = c->has_debts = false;
-    __atomic_store_n(&c->is_fresh, false, __ATOMIC_RELAXED);
 }
 
 static uint64_t *days_at(struct kept_chunk *c, uint32_t low)
@@ -90,10 +91,12 @@ static void fold_many(struct kept_chunk *c, struct fold *f, const struct scan_sc
 
 static void note_days(struct kept_chunk *c, const struct fold *f, const struct scan_scope *scope)
 {
+    struct scan_scope exact = *scope; /* a free position may have rows of an erased member */
     struct scan s;
-    for (scan_begin(&s, &f->rows, scope); scan_next(&s);) {
+    exact.is_exact = true;
+    for (scan_begin(&s, &f->rows, &exact); scan_next(&s);) {
         for (uint32_t i = 0; i < s.n; i++)
-            *days_at(c, s.lows[i]) |= scan_day_bit(s.day);
+            *days_at(c, s.lows[i]) |= scan_day_bits(s.day);
     }
 }
 
@@ -142,7 +145,8 @@ void kept_chunk_refresh(struct kept_chunk *c, struct fold *f, const struct scan_
     c->has_stale = false;
     for (struct positions p = positions_of(stale); positions_next(&p);) {
         days |= days_of(c, p.low);
-        cost += 1 + (uint64_t)__builtin_popcountll(days_of(c, p.low));
+        uint64_t bits = (uint64_t)__builtin_popcountll(days_of(c, p.low));
+        cost += WALK_SHARE + bits * bits;
     }
     part.skipped_days = ~days;
     if (cost <= SINGLY_MAX)
@@ -160,7 +164,6 @@ static void make_stale(struct kept_chunk *c, uint32_t low)
         c->stale = mem_bitmap_new(&c->mem);
     bit_set(c->stale, low);
     c->has_stale = true;
-    __atomic_store_n(&c->is_fresh, false, __ATOMIC_RELAXED);
 }
 
 /* A total at the end of the range may have been clamped. */
@@ -215,7 +218,7 @@ void kept_chunk_take(struct kept_chunk *c, const struct fold *f, int32_t day,
         return;
     if (keeps_days(f)) {
         was = *days_at(c, low);
-        c->days[low] |= scan_day_bit(day);
+        c->days[low] |= scan_day_bits(day);
     }
     if (c->has_stale && bit_get(c->stale, low))
         return;

@@ -9,9 +9,10 @@
 #include "fold.h"
 
 struct kept_chunk {
-    /* Nothing is stale, and the days are today's. Atomic: the rest changes only while this is
-     * false, or in the writer. */
-    bool is_fresh;
+    uint64_t taken; /* of the rows of its backlog (kept_list.h) */
+    /* `taken` + 1 if nothing is stale and the days are today's; else less. Atomic: while it is up
+     * to date with the backlog, only the writer changes the rest. */
+    uint64_t fresh_at;
     bool is_built;
     bool has_stale;
     bool has_debts;       /* as in struct fold: a new extreme may only pay one */
@@ -21,7 +22,7 @@ struct kept_chunk {
     int64_t from, to;     /* the days whose rows it has taken */
     struct column column; /* by position. Where it has no value, a total is 0 */
     uint64_t *stale;
-    /* DAYS, DISTINCT, TOP: by position, the scan_day_bit of all rows that it has taken. A stale
+    /* DAYS, DISTINCT, TOP: by position, the scan_day_bits of all rows that it has taken. A stale
      * member is folded from these days alone. */
     uint64_t *days;
     uint32_t n_days;
@@ -39,6 +40,17 @@ void kept_chunk_take(struct kept_chunk *c, const struct fold *f, int32_t day,
                      const struct metric_row *row, int sign);
 /* Wipes the positions in `gone`. */
 void kept_chunk_clean(struct kept_chunk *c, const uint64_t *gone);
+
+static inline void kept_chunk_prefetch(const struct kept_chunk *c, uint32_t low)
+{
+    const struct column_chunk *values = c->column.chunks;
+    if (values && low < values->cap) {
+        __builtin_prefetch(values->exists + low / 64);
+        __builtin_prefetch(values->data + (size_t)low * values->width, 1);
+    }
+    if (low < c->n_days)
+        __builtin_prefetch(&c->days[low], 1);
+}
 
 /* False: no value, or a total of 0. */
 static inline bool kept_chunk_get(const struct kept_chunk *c, uint32_t low, int64_t *out)

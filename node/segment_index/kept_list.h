@@ -16,12 +16,22 @@ struct kept_labels {
 
 struct kept {
     struct fold fold; /* with today's days, and without a filter */
+    uint32_t event;   /* its place in the schema */
     bool is_usable;   /* today, its period is valid and it reads rows */
     struct kept_labels *labels;
     size_t n_labels;
     struct measure_events events;
     struct period_day at;
     pthread_mutex_t lock; /* of a query that makes one of its chunks fresh */
+};
+
+/* The latest rows of one event and chunk. Each aggregate takes them when it is read, and all do
+ * when there is no more room: many rows for one column cost far less than one row for many. */
+struct kept_backlog {
+    uint8_t *rows; /* each a day and a struct metric_row, cut off after its sums */
+    uint32_t n;
+    uint64_t end; /* counts all rows so far */
+    bool is_used; /* an aggregate may need the rows; atomic */
 };
 
 struct kept_list {
@@ -32,9 +42,10 @@ struct kept_list {
     uint32_t steps; /* nodes walked */
 
     /* The rest belongs to kept.c. */
-    struct kept_chunk **chunks; /* `n` for each chunk; NULL: never read. Atomic */
-    uint32_t n_chunks;
-    size_t value_bytes; /* of the chunks; atomic */
+    struct kept_chunk **chunks;    /* `n` for each chunk; NULL: never read. Atomic */
+    struct kept_backlog *backlogs; /* `n_events` for each chunk */
+    uint32_t n_chunks, n_events;
+    size_t value_bytes; /* of the chunks and backlogs; atomic */
     bool is_for_watches;
 };
 

@@ -27,7 +27,11 @@ struct kernels {
     /* Lists the places of those among `n` unaligned u16 positions that are in `words`. Returns
      * their number. `out` has room for `n`. */
     uint32_t (*select)(const uint8_t *positions, uint32_t n, const uint64_t *words, uint16_t *out);
-    /* The same for the one position `low`. */
+    /* The same for numbers of 1, 2 or 4 bytes. One above `last` is taken for `last`. `words` has
+     * at least 256 bits. */
+    uint32_t (*select_numbers)(const uint8_t *v, uint8_t width, uint32_t n, uint32_t last,
+                               const uint64_t *words, uint16_t *out);
+    /* As `select`, for the one position `low`. */
     uint32_t (*find)(const uint8_t *positions, uint32_t n, uint16_t low, uint16_t *out);
     /* Of 64 values of `width` bytes: (base + v[i]) * unit where `exists` has bit i, else 0. */
     void (*widen)(const void *v, uint8_t width, uint64_t base, uint32_t unit, uint64_t exists,

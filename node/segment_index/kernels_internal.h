@@ -248,32 +248,86 @@ RANGE(32)
 RANGE(64)
 #endif
 
-static uint32_t kernel_select(const uint8_t *positions, uint32_t n, const uint64_t *words,
-                              uint16_t *out)
+#if defined(__AVX2__)
+static inline __m256i load_eight(const void *v, size_t width)
+{
+    if (width == 4)
+        return _mm256_loadu_si256(v);
+    return width == 2 ? _mm256_cvtepu16_epi32(_mm_loadu_si128(v))
+                      : _mm256_cvtepu8_epi32(_mm_loadl_epi64(v));
+}
+
+/* A bit for each of 64 numbers. */
+static inline uint64_t look_up(const uint8_t *v, size_t width, uint32_t last, const uint64_t *words)
+{
+    uint64_t hits = 0;
+    for (size_t k = 0; k < 64; k += 8) {
+        __m256i at =
+            _mm256_min_epu32(load_eight(v + k * width, width), _mm256_set1_epi32((int)last));
+        __m256i word = _mm256_i32gather_epi32((const void *)words, _mm256_srli_epi32(at, 5), 4);
+        __m256i top = _mm256_sllv_epi32(word, _mm256_andnot_si256(at, _mm256_set1_epi32(31)));
+        hits |= (uint64_t)(uint32_t)_mm256_movemask_ps(_mm256_castsi256_ps(top)) << k;
+    }
+    return hits;
+}
+
+/* The same for bytes, whose table fits two registers. */
+static inline uint64_t look_up_bytes(const uint8_t *v, uint32_t last, const uint8_t *table)
+{
+    const __m256i lower = _mm256_broadcastsi128_si256(_mm_loadu_si128((const void *)table));
+    const __m256i upper = _mm256_broadcastsi128_si256(_mm_loadu_si128((const void *)(table + 16)));
+    const __m256i bits = _mm256_set1_epi64x((int64_t)UINT64_C(0x8040201008040201));
+    const __m256i top = _mm256_set1_epi8((char)(last < UINT8_MAX ? last : UINT8_MAX));
+    uint64_t hits = 0;
+    for (size_t k = 0; k < 2; k++) {
+        __m256i at = _mm256_min_epu8(_mm256_loadu_si256((const void *)(v + k * 32)), top);
+        __m256i place = _mm256_and_si256(_mm256_srli_epi16(at, 3), _mm256_set1_epi8(15));
+        __m256i byte = _mm256_blendv_epi8(_mm256_shuffle_epi8(lower, place),
+                                          _mm256_shuffle_epi8(upper, place), at);
+        __m256i bit = _mm256_shuffle_epi8(bits, _mm256_and_si256(at, _mm256_set1_epi8(7)));
+        __m256i has = _mm256_cmpeq_epi8(_mm256_and_si256(byte, bit), bit);
+        hits |= (uint64_t)(uint32_t)_mm256_movemask_epi8(has) << k * 32;
+    }
+    return hits;
+}
+#endif
+
+/* Inlined for each width. */
+__attribute__((always_inline)) static inline uint32_t
+select_of_width(const uint8_t *v, size_t width, uint32_t n, uint32_t last, const uint64_t *words,
+                uint16_t *out)
 {
     uint32_t found = 0, i = 0;
 #if defined(__AVX2__)
     for (; i + 64 <= n; i += 64) {
-        uint64_t hits = 0;
-        for (uint32_t k = 0; k < 64; k += 8) {
-            const void *eight = positions + (size_t)(i + k) * 2;
-            __m256i low = _mm256_cvtepu16_epi32(_mm_loadu_si128(eight));
-            __m256i word =
-                _mm256_i32gather_epi32((const void *)words, _mm256_srli_epi32(low, 5), 4);
-            __m256i top = _mm256_sllv_epi32(word, _mm256_andnot_si256(low, _mm256_set1_epi32(31)));
-            hits |= (uint64_t)(uint32_t)_mm256_movemask_ps(_mm256_castsi256_ps(top)) << k;
-        }
+        uint64_t hits = width == 1 ? look_up_bytes(v + i, last, (const uint8_t *)words)
+                                   : look_up(v + i * width, width, last, words);
         for (; hits; hits &= hits - 1)
             out[found++] = (uint16_t)(i + (uint32_t)__builtin_ctzll(hits));
     }
 #endif
     for (; i < n; i++) {
-        uint16_t low;
-        memcpy(&low, positions + (size_t)i * 2, sizeof low);
+        uint32_t at = 0;
+        memcpy(&at, v + i * width, width);
         out[found] = (uint16_t)i;
-        found += (uint32_t)bit_get(words, low);
+        found += (uint32_t)bit_get(words, at < last ? at : last);
     }
     return found;
+}
+
+static uint32_t kernel_select(const uint8_t *positions, uint32_t n, const uint64_t *words,
+                              uint16_t *out)
+{
+    return select_of_width(positions, 2, n, UINT32_MAX, words, out);
+}
+
+static uint32_t kernel_select_numbers(const uint8_t *v, uint8_t width, uint32_t n, uint32_t last,
+                                      const uint64_t *words, uint16_t *out)
+{
+    if (width == 1)
+        return select_of_width(v, 1, n, last, words, out);
+    return width == 2 ? select_of_width(v, 2, n, last, words, out)
+                      : select_of_width(v, 4, n, last, words, out);
 }
 
 static uint32_t kernel_find(const uint8_t *positions, uint32_t n, uint16_t low, uint16_t *out)
@@ -282,6 +336,8 @@ static uint32_t kernel_find(const uint8_t *positions, uint32_t n, uint16_t low, 
     typedef uint16_t unaligned __attribute__((aligned(1)));
     const unaligned *at = (const unaligned *)(const void *)positions;
     uint32_t found = 0;
+    for (size_t i = 0; i < n; i += 32)
+        __builtin_prefetch(at + i);
     for (size_t from = 0; from < n; from += RUN) {
         const size_t end = from + RUN < n ? from + RUN : n;
         uint16_t any = n < RUN;
@@ -306,6 +362,8 @@ static void kernel_widen(const void *restrict v, uint8_t width, uint64_t base, u
                          uint64_t exists, int64_t *restrict out)
 {
     const uint64_t from = base * unit;
+    for (size_t i = 0; i < width; i++)
+        __builtin_prefetch((const uint8_t *)v + 2048 + i * 64);
     if (width == 1)
         WIDEN(uint8_t);
     else if (width == 2)
@@ -329,6 +387,7 @@ const struct kernels KERNELS = {
     .range32 = kernel_range32,
     .range64 = kernel_range64,
     .select = kernel_select,
+    .select_numbers = kernel_select_numbers,
     .find = kernel_find,
     .widen = kernel_widen,
 };

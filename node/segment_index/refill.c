@@ -16,7 +16,7 @@ static void empty_trait(struct core *c, struct trait_index *t)
 
 static void empty_event(struct core *c, struct event_index *e, const struct schema_event *as)
 {
-    kept_clear(c, &e->metric);
+    kept_clear(c, e);
     core_close_event_columns(&c->mem, e);
     metric_close(&c->mem, &e->metric);
     *e = (struct event_index){.schema = e->schema, .is_refilling = true};

@@ -27,15 +27,17 @@ void scan_begin(struct scan *s, const struct selection *selection, const struct 
     s->kernels = kernels_get();
     s->walk = walk_of(selection, scope->chunk);
     s->block = NULL;
+    s->sums_read = 0;
     s->are_few = s->has_gone = false;
     if (!scope->among)
         return;
     const uint64_t *gone = s->walk.chunk->gone;
-    s->are_few = scope->is_exact || s->kernels->count(scope->among) <= FEW_MAX;
+    const uint32_t n = s->kernels->count(scope->among);
+    s->are_few = n <= (scope->is_exact ? CHUNK_SIZE - 1 : FEW_MAX);
     s->has_gone = gone && s->kernels->and_count(scope->among, gone) > 0;
     if (s->has_gone)
         (void)s->kernels->and_not(memcpy(s->not_gone, scope->among, CHUNK_BYTES), gone);
-    if (selection->filter && !selection->filter->table && !s->are_few)
+    if (selection->filter && !selection->filter->table && n > FEW_MAX)
         filter_expect(selection->filter,
                       selection_rows(selection, scope->chunk) * selection->metric->n_chunks);
 }
@@ -82,6 +84,7 @@ const int64_t *scan_sums(struct scan *s, int column)
 {
     if (column < 0)
         return wide_counts(s);
+    s->sums_read |= 1U << column;
     const uint8_t *sums = metric_sum_column(s->block, (uint32_t)column);
     if (metric_sum_width(s->block, (uint32_t)column) == 8)
         DECODE(s, loose_i64, sums, numbers, cell);
@@ -168,6 +171,13 @@ static void keep_values(struct scan *s, struct filter *f)
 {
     const uint64_t *table = f->table;
     const uint32_t n_combos = f->n_combos, *combos = s->values;
+    const uint8_t width = s->block->combo_width;
+    if (table && s->is_whole && width > 0) {
+        s->n = s->kernels->select_numbers(metric_combo_column(s->block) + (size_t)s->from * width,
+                                          width, s->n, n_combos, table, s->rows);
+        s->is_whole = false;
+        return;
+    }
     decode_combos(s);
     if (table)
         KEEP(s, bit_get(table, combos[i] < n_combos ? combos[i] : 0));
@@ -175,11 +185,53 @@ static void keep_values(struct scan *s, struct filter *f)
         KEEP(s, combos[i] < n_combos && filter_test(f, combos[i]));
 }
 
+/* Is each row of the whole piece one event, with its number in hundredths? */
+static bool is_plain(const struct scan *s, uint8_t column)
+{
+    if (!s->is_whole || s->block->count_width != 1 || metric_sum_width(s->block, column) != 4)
+        return false;
+    const uint8_t *counts = metric_count_column(s->block) + s->from;
+    uint8_t others = 0;
+    for (size_t i = 0, n = s->n; i < n; i++)
+        others |= counts[i] ^ 1;
+    return others == 0;
+}
+
+static void keep_cents(struct scan *s, const struct number_condition *c)
+{
+    const uint32_t n = s->n, rounded = (n + 63) / 64 * 64;
+    int64_t lo = c->lo / METRIC_CENT + (c->lo % METRIC_CENT > 0);
+    int64_t hi = c->hi / METRIC_CENT - (c->hi % METRIC_CENT < 0);
+    uint64_t words[SCAN_PIECE / 64] = {0};
+    lo = lo > INT32_MIN ? lo : INT32_MIN;
+    hi = hi < INT32_MAX ? hi : INT32_MAX;
+    s->sums_read |= 1U << c->column;
+    memcpy(s->values, metric_sum_column(s->block, c->column) + s->from * sizeof *s->values,
+           n * sizeof *s->values);
+    memset(s->values + n, 0, (rounded - n) * sizeof *s->values);
+    if (lo <= hi)
+        s->kernels->range32(s->values, rounded, (uint32_t)lo, (uint32_t)hi, words);
+    uint32_t left = 0;
+    for (uint32_t from = 0; from < n; from += 64) {
+        uint64_t bits = c->negate ? ~words[from / 64] : words[from / 64];
+        if (n - from < 64)
+            bits &= ~(UINT64_MAX << (n - from));
+        for (; bits; bits &= bits - 1)
+            s->rows[left++] = (uint16_t)(from + (uint32_t)__builtin_ctzll(bits));
+    }
+    s->n = left;
+    s->is_whole = left == n;
+}
+
 static void keep_numbers(struct scan *s, const struct number_condition *condition)
 {
     const struct number_condition c = *condition;
     if (c.lo == INT64_MIN && c.hi == INT64_MAX && !c.negate)
         return;
+    if (is_plain(s, c.column)) {
+        keep_cents(s, &c);
+        return;
+    }
     const int64_t *numbers = scan_numbers(s, c.column);
     KEEP(s, number_passes(&c, numbers[i]));
 }
@@ -222,7 +274,7 @@ static void keep_singles(struct scan *s)
 
 static bool is_of_use(const struct scan *s, const struct metric_block *b)
 {
-    return !(s->scope.skipped_days & scan_day_bit(b->day)) &&
+    return !(s->scope.skipped_days & scan_day_bits(b->day)) &&
            !(s->selection->needs_singles && b->detail_width == 0) &&
            (s->scope.among || !metric_is_gone(b, s->scope.low));
 }
@@ -241,6 +293,28 @@ static bool next_block(struct scan *s)
     return !r || !run_is_stopped(r, s->block->n);
 }
 
+static void prefetch(const struct scan *s, const uint8_t *column, size_t width)
+{
+    for (size_t at = s->from * width; at < s->next * width; at += 64)
+        __builtin_prefetch(column + at);
+}
+
+/* A piece's columns are too short for the processor to guess them. */
+static void prefetch_piece(const struct scan *s)
+{
+    const struct metric_block *b = s->block;
+    if (s->selection->filter)
+        prefetch(s, metric_combo_column(b), b->combo_width);
+    for (uint32_t left = s->sums_read, k; left; left &= left - 1) {
+        k = (uint32_t)__builtin_ctz(left);
+        prefetch(s, metric_sum_column(b, k), metric_sum_width(b, k));
+    }
+    prefetch(s, b->data, sizeof *s->lows);
+    prefetch(s, metric_count_column(b), b->count_width);
+    if (s->selection->needs_singles)
+        prefetch(s, metric_detail_column(b), b->detail_width);
+}
+
 bool scan_next(struct scan *s)
 {
     const struct selection *sel = s->selection;
@@ -250,6 +324,8 @@ bool scan_next(struct scan *s)
         s->from = s->next;
         s->n = s->block->n - s->from < SCAN_PIECE ? s->block->n - s->from : SCAN_PIECE;
         s->next += s->n;
+        if (s->scope.among && !s->are_few)
+            prefetch_piece(s);
         keep_members(s);
         if (sel->filter && s->n > 0)
             keep_values(s, sel->filter);

@@ -50,14 +50,15 @@ struct scan_scope {
     const uint64_t *among; /* other positions may be read too; NULL: only `low` */
     uint16_t low;
     bool is_exact;         /* no other positions are read */
-    uint64_t skipped_days; /* by scan_day_bit */
+    uint64_t skipped_days; /* days with one of these scan_day_bits are not read */
     struct run *run;       /* is asked whether to stop; may be NULL */
     uint64_t *rows_read;
 };
 
-static inline uint64_t scan_day_bit(int32_t day)
+/* A word is a Bloom filter of days. No two of 1,023 days in a row have the same two bits. */
+static inline uint64_t scan_day_bits(int32_t day)
 {
-    return UINT64_C(1) << ((uint32_t)day % 64);
+    return UINT64_C(1) << (uint32_t)day % 31 | UINT64_C(1) << (31 + (uint32_t)day % 33);
 }
 
 enum { SCAN_PIECE = 1024 };
@@ -73,6 +74,7 @@ struct scan {
     struct metric_walk walk;
     const struct metric_block *block;
     uint32_t from, next;       /* the block's rows at which this piece and the next begin */
+    uint32_t sums_read;        /* a bit for each sum column that was asked for */
     bool is_whole;             /* no row of the piece was left out, and `rows` is not filled */
     bool are_few;              /* rows are first selected by their positions */
     bool has_gone;             /* among the wanted positions, or all if they are not selected */

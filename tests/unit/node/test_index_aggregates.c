@@ -508,18 +508,104 @@ static void test_aggregates_agree_with_the_rows(void **state)
         assert_true(n_present[i] > 100);
 }
 
-/* --- what is kept --- */
+/* --- long runs of rows --- */
 
-static void put_order(struct rig *r, one_id member, int32_t day, const char *shop)
+static void check_selection(const struct kernels *k, struct rng *rng, uint8_t width)
+{
+    enum { N = 300, LAST = 700 };
+    uint8_t numbers[1 + N * 4];
+    uint64_t words[CHUNK_WORDS];
+    uint16_t wanted[N], found[N];
+    const uint32_t n = (uint32_t)rng_below(rng, N), last = (uint32_t)rng_below(rng, LAST);
+    uint32_t n_wanted = 0;
+    for (size_t w = 0; w < CHUNK_WORDS; w++)
+        words[w] = rng_below(rng, UINT64_MAX);
+    for (uint16_t i = 0; i < n; i++) {
+        uint32_t v = (uint32_t)rng_below(rng, i % 9 && width > 1 ? LAST : UINT64_C(1) << 8 * width);
+        memcpy(numbers + 1 + (size_t)i * width, &v, width);
+        if (bit_get(words, v < last ? v : last))
+            wanted[n_wanted++] = i;
+    }
+    assert_int_equal(k->select_numbers(numbers + 1, width, n, last, words, found), n_wanted);
+    assert_memory_equal(found, wanted, n_wanted * sizeof *found);
+}
+
+static void check_finding(const struct kernels *k, struct rng *rng)
+{
+    enum { N = 300 };
+    uint16_t positions[N], wanted[N], found[N];
+    const uint32_t n = (uint32_t)rng_below(rng, N);
+    uint32_t n_wanted = 0;
+    for (uint16_t i = 0; i < n; i++) {
+        positions[i] = (uint16_t)rng_below(rng, 80);
+        if (positions[i] == 7)
+            wanted[n_wanted++] = i;
+    }
+    assert_int_equal(k->find((const uint8_t *)positions, n, 7, found), n_wanted);
+    assert_memory_equal(found, wanted, n_wanted * sizeof *found);
+}
+
+static void check_widening(const struct kernels *k, struct rng *rng, uint8_t width)
+{
+    uint64_t raw[64], exists = rng_below(rng, UINT64_MAX);
+    int64_t out[64];
+    const struct column_chunk c = {.data = (uint8_t *)raw, .base = 0 - exists % 99, .width = width};
+    for (size_t i = 0; i < 64; i++)
+        raw[i] = rng_below(rng, UINT64_MAX);
+    k->widen(raw, width, c.base, METRIC_CENT, exists, out);
+    for (uint32_t i = 0; i < 64; i++)
+        assert_int_equal(out[i],
+                         exists >> i & 1 ? (uint64_t)column_chunk_value(&c, i) * METRIC_CENT : 0);
+}
+
+static void test_all_kernels_select_find_and_widen(void **state)
+{
+    struct rng rng = rng_of_seed(1);
+    (void)state;
+    for (size_t i = 0; kernels_at(i); i++) {
+        for (int round = 0; round < 120; round++) {
+            check_selection(kernels_at(i), &rng, (uint8_t)(1 << round % 3));
+            check_finding(kernels_at(i), &rng);
+            check_widening(kernels_at(i), &rng, (uint8_t)(1 << round % 4));
+        }
+    }
+}
+
+static void put_amount(struct rig *r, one_id member, int32_t day, const char *shop, int64_t amount)
 {
     struct index_event e = {.day = day, .count = 1, .second = (int64_t)day * DAY};
     e.fields[SHOP].text = bytes_of_str(shop);
-    e.fields[AMOUNT].sum = DECIMAL_ONE;
+    e.fields[AMOUNT].sum = amount;
     e.fields[SHOP].present = e.fields[AMOUNT].present = true;
     index_apply(r->ix, &(struct index_op){.kind = INDEX_EVENT,
                                           .member = member,
                                           .name = r->schema->events[0].id,
                                           .event = &e});
+}
+
+/* One order for each of the amounts -10.00 to 189.99. */
+static void test_conditions_on_numbers_hold_in_long_blocks(void **state)
+{
+    struct rig *r = *state;
+    for (int64_t cents = -1000; cents < 19000; cents++) {
+        rig_add(r, (one_id)(cents + 1001));
+        put_amount(r, (one_id)(cents + 1001), RIG_TODAY, cents % 2 ? "a" : "b",
+                   cents * METRIC_CENT);
+    }
+    rig_publish(r);
+    assert_int_equal(rig_count(r, "count(order where amount >= 100.001, 7d) = 1"), 8999);
+    assert_int_equal(rig_count(r, "count(order where amount < -0.005, 7d) = 1"), 1000);
+    assert_int_equal(rig_count(r, "count(order where amount not between -1 and 1, 7d) = 1"), 19799);
+    assert_int_equal(rig_count(r, "count(order where amount != 0.001, 7d) = 1"), 20000);
+    assert_int_equal(rig_count(r, "count(order where amount > 99999999, 7d) = 1"), 0);
+    assert_int_equal(rig_count(r, "max(order.amount where shop = a and amount < 1, 7d) > 0"), 50);
+}
+
+/* --- what is kept --- */
+
+static void put_order(struct rig *r, one_id member, int32_t day, const char *shop)
+{
+    put_amount(r, member, day, shop, DECIMAL_ONE);
 }
 
 static const char SAVED[] = "days(order, 30d) >= 1 and top(order.shop by amount, 30d) = a and "
@@ -656,6 +742,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_aggregates_agree_with_the_rows),
+        cmocka_unit_test(test_all_kernels_select_find_and_widen),
+        SHOP_TEST(test_conditions_on_numbers_hold_in_long_blocks),
         SHOP_TEST(test_equal_aggregates_are_kept_once),
         SHOP_TEST(test_values_are_kept_only_while_they_are_read),
         SHOP_TEST(test_watches_get_memory_that_queries_do_not),
