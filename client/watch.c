@@ -189,8 +189,8 @@ static void add_identities(struct builder *b, const struct lookup *l, size_t fir
     for (size_t i = 0; i < n; i++)
         ids[i] = builder_identity(b, bytes_of_str(ids[i].ns), value_of(&ids[i]));
     /* The One-ID of a merge's loser leads to the winner, who may still be a member. Its enter has
-     * to name the person all the same: the winner's is a handover. Its values are not the person's.
-     */
+     * to name the person all the same: the winner's is a handover. A change must not, because
+     * its values are not the person's. */
     for (size_t i = first, end = end_of_member(l, first); i < end; i++) {
         const struct oneid_transition *t = l->by_member[i];
         if (p->one_id != t->one_id && (!t->enter || t->n_values > 0))

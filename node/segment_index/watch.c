@@ -237,8 +237,9 @@ void watches_set_now(struct core *c, int64_t now)
 static struct watch *fullest(const struct core *c)
 {
     struct watch *most = NULL;
-    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
+    for (uint32_t i = 0, left = c->watches.n; left > 0; i++) {
         struct watch *w = c->watches.slots[i];
+        left -= w != NULL;
         if (w && (!most || w->journal.n > most->journal.n))
             most = w;
     }

@@ -21,8 +21,7 @@ struct watch {
     bool by_minute;  /* so may a new minute */
     bool fresh;      /* not evaluated yet: the journal starts when the entry ends */
     bool due;        /* needs a comparison of all members */
-    /* Why it cannot be compiled on this day. Meanwhile it only loses the members that are removed.
-     */
+    /* Why it does not compile on this day. Meanwhile it only loses removed members. */
     struct error failure;
     uint64_t *digests; /* of the fields' values, by ordinal; 0: unknown */
     uint32_t n_digests;

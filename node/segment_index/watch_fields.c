@@ -4,6 +4,10 @@
 
 #include <stdlib.h>
 
+/* A digest repeats the member's bit, so that most changes need not touch the bitmap. */
+enum { DIGEST_IS_MEMBER = 1, DIGEST_IS_KNOWN = 2, DIGEST_FLAG_BITS = 2 };
+enum { PREFETCH_AHEAD = 16 };
+
 /* --- values --- */
 
 static bool is_none(struct bytes text)
@@ -61,13 +65,14 @@ static void judge(struct comparison *k, uint32_t ordinal, const struct index_wat
         digest = add_to_digest(digest, &values[i]);
         is_member = is_member || !is_blank(&values[i]);
     }
-    digest += digest == 0;
+    digest = digest << DIGEST_FLAG_BITS | DIGEST_IS_KNOWN | is_member;
     if (digest == old)
         return;
     if (!w->fresh && (old != 0 || is_member || watch_has(w, ordinal)))
         comparison_note(k, ids_member(&k->core->ids, ordinal), true);
     w->digests[ordinal] = digest;
-    watch_mark(k->core, w, ordinal, is_member);
+    if (old == 0 || ((old ^ digest) & DIGEST_IS_MEMBER))
+        watch_mark(k->core, w, ordinal, is_member);
 }
 
 /* --- by chunk --- */
@@ -142,25 +147,35 @@ static void forget_returned(struct comparison *k)
             k->watch->digests[d->ordinal] = 0;
 }
 
+/* The members that are leaving, and those that were touched unless the chunks have had them. */
+static void judge_singly(struct comparison *k)
+{
+    const struct watches *ws = &k->core->watches;
+    struct index_watch_value values[INDEX_WATCH_FIELDS_MAX];
+    for (uint32_t i = 0, ahead = 0; i < ws->n_dirty; i++) {
+        const struct watch_dirty *d = &ws->dirty[i];
+        bool is_leaving = d->is_leaving && d->ordinal != WATCH_NO_ORDINAL;
+        for (; ahead < ws->n_dirty && ahead < i + PREFETCH_AHEAD; ahead++)
+            if (ws->dirty[ahead].ordinal != WATCH_NO_ORDINAL)
+                __builtin_prefetch(&k->watch->digests[ws->dirty[ahead].ordinal], 1);
+        if (!is_leaving && (k->run.result || !is_touched(k, d)))
+            continue;
+        watch_fields_read(k->watch, k->formulas, d->ordinal, values, &k->run.rows_read);
+        judge(k, d->ordinal, values);
+    }
+}
+
 void watch_fields_compare(struct comparison *k)
 {
     struct core *c = k->core;
     struct watch *w = k->watch;
-    struct index_watch_value values[INDEX_WATCH_FIELDS_MAX];
-    bool is_by_chunk = k->run.result != NULL;
     if (w->n_digests < c->ids.next)
         watch_resize_digests(c, w, mem_grow_cap(w->n_digests, c->ids.next));
     forget_returned(k);
-    if (is_by_chunk)
+    if (k->run.result)
         judge_chunks(k);
-    for (uint32_t i = 0; i < c->watches.n_dirty && !w->fresh; i++) {
-        const struct watch_dirty *d = &c->watches.dirty[i];
-        bool is_leaving = d->is_leaving && d->ordinal != WATCH_NO_ORDINAL;
-        if (!is_leaving && (is_by_chunk || !is_touched(k, d)))
-            continue;
-        watch_fields_read(w, k->formulas, d->ordinal, values, &k->run.rows_read);
-        judge(k, d->ordinal, values);
-    }
+    if (!w->fresh)
+        judge_singly(k);
 }
 
 void watch_fields_note_causes(struct comparison *k)

@@ -1,4 +1,5 @@
-/* A watch on fields keeps a digest of each member's values, made of texts and not of their codes.
+/* A watch on fields keeps a 62-bit digest of each member's values, made of texts and not of their
+ * codes.
  */
 #ifndef SEGMENT_INDEX_WATCH_FIELDS_H
 #define SEGMENT_INDEX_WATCH_FIELDS_H

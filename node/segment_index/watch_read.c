@@ -294,10 +294,10 @@ static enum error_code find_usable(const struct core *c, struct bytes name,
     if (w && watch_has_failed(w))
         return error_set(err, ERR_INVALID, "%s cannot be evaluated, define it again: %s", subject,
                          w->failure.msg);
+    if (w && !watch_is_parsed(w))
+        return error_set(err, ERR_INVALID, "%s cannot be evaluated: define it again", subject);
     if (!w || w->fresh)
         return error_set(err, ERR_NOT_FOUND, "%s is not watched", subject);
-    if (!watch_is_parsed(w))
-        return error_set(err, ERR_INVALID, "%s cannot be evaluated: define it again", subject);
     return ERR_OK;
 }
 

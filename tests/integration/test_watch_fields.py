@@ -86,8 +86,9 @@ class FieldWatchTest(FieldWatchCase):
 
     def check_refusals(self, stream):
         c = self.cluster
-        for key, fields, status in (("till-key", "city", 403), ("screen-key", "points", 403), ("blind-key", "points", 403),
-                                    (KEY, "pionts", 400), (KEY, "", 400), (KEY, f"points&from={stream.id}", 400)):
+        for key, fields, status in (("till-key", "city", 403), ("screen-key", "points", 403),
+                                    ("blind-key", "points", 403), (KEY, "pionts", 400), (KEY, "", 400),
+                                    (KEY, f"points&from={stream.id}", 400)):
             self.assertEqual(self.stream(f"fields={fields}", key).status, status, (key, fields))
         self.assertIn("field 'pionts'", c.ctl("watch", "--fields", "pionts", check=False).stderr)
         self.assertEqual(c.ctl("watch", "vips", "--fields", "points", check=False).returncode, 2)
@@ -125,13 +126,14 @@ class FieldWatchLongTest(FieldWatchCase):
 
     def test_an_abandoned_visit_enters_without_an_event(self):
         c = self.start()
-        c.ctl("segment", "define", "left", "last(purchase) between 24h ago and 1min ago and not last(order) >= last(purchase)")
+        c.ctl("segment", "define", "left",
+              "last(purchase) between 24h ago and 1min ago and not last(order) >= last(purchase)")
         cursor = os.path.join(c.folder, "cursor")
         c.ctl("watch", "left", "--once", "--cursor-file", cursor)
         ts = int(time.time() - 58) * 1000
         c.events([event(ids={"member": m}, ts=ts, event={"name": "purchase"}) for m in ("anna", "bo")])
         c.events([event(ids={"member": "bo"}, event={"name": "order"})])
-        c.wait(lambda: "enter" in c.ctl("watch", "left", "--once", "--cursor-file", cursor).stdout, "a minute has passed")
+        c.wait(lambda: "enter" in c.ctl("watch", "left", "--once", "--cursor-file", cursor).stdout, "she enters")
         c.wait(lambda: c.count("segment(left)") == 1, "the count agrees")
 
 

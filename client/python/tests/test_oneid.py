@@ -183,10 +183,11 @@ class ClientTest(unittest.TestCase):
     def test_a_watch_on_fields_has_the_values(self):
         batch = self.client.watch_fields(["points", "level"])
         one_id = self.client.ingest("f1", {"member": "saver"}, counters={"points": 7})["one_id"]
-        change, = self.client.watch_fields(["level", "points"], batch["cursor"], ids="member", wait_ms=30_000)["transitions"]
+        batch = self.client.watch_fields(["level", "points"], batch["cursor"], ids="member", wait_ms=30_000)
+        change, = batch["transitions"]
         self.assertEqual([change[key] for key in ("event", "one_id", "values", "ids")],
                          ["changed", one_id, {"points": 7, "level": None}, {"member": ["saver"]}])
-        self.fails("INVALID", self.client.watch_fields, [])
+        self.fails("USAGE", self.client.watch_fields, [])
 
     def earn_in_a_child(self, member):
         pid = os.fork()

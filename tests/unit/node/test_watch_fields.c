@@ -357,11 +357,11 @@ static int teardown(void **state)
 
 static void pass_random_time(struct world *w)
 {
-    static const msec_t MOST[] = {3, 2 * HOUR, 2 * DAY, 25 * DAY};
+    static const unsigned MOST[] = {3, 2 * HOUR, 2 * DAY, 25 * DAY};
     end_entries();
     for (size_t watch = 1; watch < WATCHES; watch++)
         (void)catch_up(watch);
-    pass_minutes(1 + (msec_t)rng_below(&run.life, (uint64_t)MOST[rng_below(&run.life, 4)]));
+    pass_minutes(1 + (msec_t)rng_below(&run.life, MOST[rng_below(&run.life, 4)]));
     for (size_t watch = 1; watch < WATCHES; watch++) {
         seen.by_time[watch] += (unsigned)catch_up(watch);
         assert_members_mirrored(w, watch);
@@ -431,7 +431,7 @@ static uint64_t live(unsigned seed, unsigned restarts_in_100)
     }
     end_entries();
     assert_values_mirrored(w);
-    run.n_held = 0;
+    run.n_held = 0; /* a new consumer begins with the listing */
     memset(run.held, 0, sizeof run.held);
     for (unsigned i = 0; i < WORLD_SHARDS; i++)
         run.places[i][OF_FIELDS].from = INDEX_WATCH_ALL;

@@ -34,8 +34,7 @@ static inline bool index_watch_is_of_fields(struct bytes name)
 
 struct index_watch {
     struct bytes name; /* of the segment */
-    /* Its expression, or each of its fields as `bytes`; without saved segments or computed traits.
-     */
+    /* Its expression, or each of its fields as `bytes`, with all definitions written out. */
     struct bytes text;
 };
 
