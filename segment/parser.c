@@ -148,24 +148,6 @@ bool expr_is_measure(struct bytes text)
     return text.len > 0 && memchr(text.data, '(', text.len);
 }
 
-enum error_code expr_parse_measure(struct bytes text, const struct schema *schema,
-                                   struct arena *arena, struct expr **out, struct error *err)
-{
-    struct measure *m = NULL;
-    *out = NULL;
-    enum error_code rc =
-        measure_parse(text, &(struct expr_scope){.schema = schema}, arena, &m, err);
-    if (rc)
-        return rc;
-    if (m->is_new || (m->kind != MEASURE_EVENTS && m->kind != MEASURE_EXPIRING))
-        return error_set(err, ERR_SYNTAX, "column 1: expected count, sum, expiring, first or last");
-    *out = arena_alloc(arena, sizeof **out);
-    if (!*out)
-        return error_set(err, ERR_NOMEM, "no memory for the expression");
-    (void)term_of_measure(m, *out);
-    return ERR_OK;
-}
-
 bool expr_is_field(struct bytes text)
 {
     return text.len > 0 && memchr(text.data, '.', text.len);

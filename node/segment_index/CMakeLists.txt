@@ -19,7 +19,8 @@ target_include_directories(oneid_segment_index PRIVATE ${CMAKE_CURRENT_SOURCE_DI
 
 # The inner loops rely on the auto-vectoriser; one file per instruction set, chosen at run time.
 set(index_fast "$<$<CONFIG:Release,RelWithDebInfo>:-O3>")
-set_source_files_properties(kernels.c formula_kernels.c aggregate.c fold.c fold_keys.c scan.c PROPERTIES COMPILE_OPTIONS "${index_fast}")
+set_source_files_properties(kernels.c formula_kernels.c formula_chunk.c formula_lanes.c formula_piece.c
+    aggregate.c fold.c fold_keys.c scan.c PROPERTIES COMPILE_OPTIONS "${index_fast}")
 if(index_x86)
     target_compile_definitions(oneid_segment_index PRIVATE INDEX_KERNELS_X86)
     set_source_files_properties(kernels_avx2.c formula_kernels_avx2.c PROPERTIES
@@ -27,3 +28,6 @@ if(index_x86)
     set_source_files_properties(kernels_avx512.c formula_kernels_avx512.c PROPERTIES COMPILE_OPTIONS
         "${index_fast};-mavx512f;-mavx512bw;-mavx512vl;-mavx512vpopcntdq;-mpopcnt;-mbmi;-mprefer-vector-width=512")
 endif()
+# Lets the loops over places vectorise. It changes no result.
+set_property(SOURCE formula_kernels.c formula_kernels_avx2.c formula_kernels_avx512.c
+    APPEND PROPERTY COMPILE_OPTIONS -fno-math-errno -fno-trapping-math)

@@ -36,7 +36,7 @@ enum error_code run_init(struct run *r, const struct core *c, const struct index
 void run_close(struct run *r)
 {
     free(r->result);
-    free(r->values);
+    free(r->folded);
     scratch_free(r->formulas);
     *r = (struct run){0};
 }
@@ -59,8 +59,6 @@ enum error_code run_check(struct run *r, struct error *err)
         return error_set(err, ERR_CANCELLED, "the query was cancelled");
     if (r->stopped == ERR_TIMEOUT)
         return error_set(err, ERR_TIMEOUT, "the query timed out");
-    if (r->stopped == ERR_NOMEM)
-        return error_set(err, ERR_NOMEM, "no memory left for the query");
     return ERR_OK;
 }
 
@@ -263,23 +261,43 @@ static int64_t div_down(int64_t v, int64_t unit)
     return v / unit - (v % unit < 0);
 }
 
+/* The aggregate that was read last. The arms of a case often compare the same one. */
+struct folded {
+    const struct aggregate *aggregate;
+    uint32_t chunk;
+    _Alignas(64) uint64_t known[CHUNK_WORDS];
+    struct values values;
+};
+
+static const struct values *fold_for(struct run *r, const struct node *n, uint32_t chunk,
+                                     const struct reg *reg, struct reg *scratch)
+{
+    struct folded *f = r->folded;
+    if (f && f->chunk == chunk && aggregate_equal(f->aggregate, n->aggregate) &&
+        !r->kernels->and_not(memcpy(scratch->words, reg->words, CHUNK_BYTES), f->known))
+        return &f->values;
+    if (!f)
+        f = r->folded = mem_scratch(sizeof *f);
+    f->aggregate = n->aggregate;
+    f->chunk = chunk;
+    memcpy(f->known, reg->words, CHUNK_BYTES);
+    aggregate_chunk(r, n->aggregate, chunk, f->known, &f->values);
+    return &f->values;
+}
+
 static bool eval_folded(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
                         struct reg *scratch)
 {
-    if (!r->values && !(r->values = aligned_alloc(64, sizeof *r->values))) {
-        r->stopped = ERR_NOMEM;
-        return false;
-    }
     reg_spread(reg);
-    aggregate_chunk(r, n->aggregate, chunk, reg->words, r->values);
+    const struct values *values = fold_for(r, n, chunk, reg, scratch);
     for (size_t w = 0; w < CHUNK_WORDS; w++) {
         scratch->words[w] = 0;
-        if (r->values->present[w] && n->lo <= n->hi)
-            scan_raw(r->kernels, r->values->at + w * 64, sizeof(int64_t), 64, (uint64_t)n->lo,
+        if (values->present[w] && n->lo <= n->hi)
+            scan_raw(r->kernels, values->at + w * 64, sizeof(int64_t), 64, (uint64_t)n->lo,
                      (uint64_t)n->hi, &scratch->words[w]);
     }
-    return r->kernels->keep(reg->words, scratch->words, r->values->present,
-                            n->negate ? UINT64_MAX : 0, n->absent ? UINT64_MAX : 0) != 0;
+    return r->kernels->keep(reg->words, scratch->words, values->present, n->negate ? UINT64_MAX : 0,
+                            n->absent ? UINT64_MAX : 0) != 0;
 }
 
 static bool eval_aggregate(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,

@@ -133,9 +133,11 @@ static bool prepare(struct run *r, struct step *s, const uint64_t *among, struct
 {
     if (!step_is_kept(s))
         return prepare_operands(r, s, among, regs);
-    struct slot *slot = scratch_take_slot(r, s);
-    if (!slot)
-        return false;
+    s->is_stored =
+        s->aggregate && aggregate_column(r, s->aggregate, r->formulas->chunk, &s->stored);
+    if (s->is_stored)
+        return true;
+    struct slot *slot = scratch_take_slot(r->formulas, s);
     if (!slot->is_empty && !reg_of(r, regs, among, slot->known))
         return true;
     const uint64_t *missing = slot->is_empty ? among : regs->words;
@@ -196,13 +198,11 @@ static bool refine_by_pieces(struct run *r, struct measure_test *t, struct reg *
 bool test_refine(struct run *r, struct measure_test *t, uint32_t chunk, struct reg *reg,
                  struct reg *regs)
 {
-    struct formula_scratch *x = scratch_enter(r, t->all, chunk);
-    if (!x)
-        return false;
+    scratch_enter(r, t->all, chunk);
     reg_spread(reg);
     bool any =
         t->way == BY_ARMS ? refine_by_arms(r, t, reg, regs) : refine_by_pieces(r, t, reg, regs);
-    scratch_leave(x);
+    scratch_leave(r->formulas);
     return any;
 }
 
@@ -229,14 +229,12 @@ void step_fill(struct run *r, const struct steps *all, struct step *s, uint32_t 
                const uint64_t *among, struct values *out)
 {
     memset(out->present, 0, CHUNK_BYTES);
-    struct formula_scratch *x = r->stopped == ERR_OK ? scratch_enter(r, all, chunk) : NULL;
-    if (!x)
-        return;
-    struct reg *regs = scratch_regs(r, s->regs);
-    bool is_ready = regs && prepare(r, s, among, regs);
+    scratch_enter(r, all, chunk);
+    bool is_ready =
+        r->stopped == ERR_OK && prepare(r, s, among, scratch_regs(r->formulas, s->regs));
     for (uint32_t first = 0; is_ready && first < CHUNK_SIZE; first += PIECE) {
         if (goes_on(r, mask_at(among, first), s->size))
             fill_piece(r, s, first, mask_at(among, first), out);
     }
-    scratch_leave(x);
+    scratch_leave(r->formulas);
 }

@@ -112,7 +112,7 @@ static void add_text_ranges(struct measure_test *t)
 static bool plan_ranges(struct compiler *k, struct measure_test *t)
 {
     bool is_text = t->subject->type == AS_TEXT;
-    bool is_possible = is_text ? t->test.test == TEST_IN : !t->subject->has_below;
+    bool is_possible = !t->subject->has_below;
     for (size_t i = 0; i < t->test.n_others; i++)
         is_possible = is_possible && !t->others[i]->is_wide && t->others[i]->value.is_present;
     if (!is_possible)
@@ -125,10 +125,9 @@ static bool plan_ranges(struct compiler *k, struct measure_test *t)
     return true;
 }
 
-/* Of a distance in millionths of kilometres, with value.c's radius. */
-static double haversine_of(double distance)
+static double haversine_of(double metres)
 {
-    double sine = sin(fmin(fmax(distance, 0) / (2 * 6371008800.0), asin(1)));
+    double sine = sin(fmin(fmax(metres, 0) / (2 * EARTH_METRES), asin(1)));
     return sine * sine;
 }
 
@@ -136,9 +135,11 @@ static double haversine_of(double distance)
  * farther. Only those in between must be exact. A margin of two metres covers their rounding. */
 static bool plan_rings(struct compiler *k, struct measure_test *t)
 {
-    enum { MARGIN = 2000 };
-    const int64_t beyond = 30000 * (int64_t)DECIMAL_ONE;
-    double least = (double)beyond, most = 0;
+    enum { MARGIN = 2 };
+    struct step *const *place = t->subject->operands + 2;
+    double least = RINGS_BEYOND, most = 0;
+    if (!are_constants(place, 2) || !place[0]->value.is_present || !place[1]->value.is_present)
+        return true;
     for (size_t i = 0; i < 2 * t->n_ranges; i++) {
         int64_t bound = i % 2 ? t->ranges[i / 2].hi : t->ranges[i / 2].lo;
         if (bound != INT64_MIN && bound != INT64_MAX) {
@@ -150,8 +151,10 @@ static bool plan_rings(struct compiler *k, struct measure_test *t)
     struct step *own = arena_alloc(k->arena, sizeof *own);
     if (!rings || !own)
         return false;
-    *rings = (struct rings){(float)(haversine_of(least - MARGIN) * (1 - RINGS_ERROR)),
-                            (float)(haversine_of(most + MARGIN) * (1 + RINGS_ERROR)), beyond};
+    *rings = (struct rings){value_shown(&place[0]->value, AS_DECIMAL),
+                            value_shown(&place[1]->value, AS_DECIMAL),
+                            (float)(haversine_of(least - MARGIN) * (1 - RINGS_ERROR)),
+                            (float)(haversine_of(most + MARGIN) * (1 + RINGS_ERROR))};
     *own = *t->subject; /* a computed trait's other uses need exact values */
     own->rings = rings;
     own->is_shared = false;
@@ -172,16 +175,18 @@ static bool plan_against_constants(struct compiler *k, struct measure_test *t)
 
 /* --- nodes that the index has anyway; `*out` stays NULL if there is none --- */
 
-/* `are_labels`: the comparison names an enum trait itself, as an EXPR_VALUES does. */
+/* A watch has its computed traits written out, which may make this an EXPR_VALUES. So an enum's
+ * labels match in the same way. */
 static enum error_code lower_texts(struct compiler *k, const struct measure_test *t,
-                                   bool are_labels, struct node **out)
+                                   struct node **out)
 {
+    const struct trait_index *trait = t->subject->text_trait;
     struct bytes *texts = arena_alloc(k->arena, t->test.n_others * sizeof *texts);
     if (!texts)
         return compiler_nomem(k);
     for (size_t i = 0; i < t->test.n_others; i++)
         texts[i] = t->others[i]->value.text;
-    return compile_texts(k, t->subject->text_trait, texts, t->test.n_others, are_labels,
+    return compile_texts(k, trait, texts, t->test.n_others, trait->schema->type == TRAIT_ENUM,
                          t->test.negate, out);
 }
 
@@ -195,12 +200,11 @@ static enum error_code lower_aggregate(struct compiler *k, const struct measure_
     return compile_aggregate_range(k, s->aggregate, t->ranges[0], t->test.negate, out);
 }
 
-static enum error_code lower(struct compiler *k, const struct measure_test *t, bool names_trait,
-                             struct node **out)
+static enum error_code lower(struct compiler *k, const struct measure_test *t, struct node **out)
 {
     const struct step *s = t->subject;
     if (s->text_trait)
-        return lower_texts(k, t, names_trait && s->text_trait->schema->type == TRAIT_ENUM, out);
+        return lower_texts(k, t, out);
     if (t->n_ranges != 1 || (s->kind != STEP_COLUMN && s->kind != STEP_AGGREGATE))
         return ERR_OK;
     if (s->kind == STEP_AGGREGATE)
@@ -275,8 +279,7 @@ enum error_code compile_comparison(struct compiler *k, const struct expr *e, str
     if (code == ERR_OK && are_constants(t->others, e->n_others) && !plan_against_constants(k, t))
         code = compiler_nomem(k);
     if (code == ERR_OK && t->way == BY_RANGES)
-        code = lower(k, t, e->subject->kind == MEASURE_TRAIT || e->others[0]->kind == MEASURE_TRAIT,
-                     out);
+        code = lower(k, t, out);
     return code != ERR_OK || *out ? code : make_node(k, t, out);
 }
 

@@ -221,8 +221,7 @@ static enum error_code compile_aggregate(struct compiler *k, const struct measur
     if (m->type == AS_TEXT && !find_dict(k, aggregate_texts(s->aggregate), &s->number))
         return compiler_nomem(k);
     s->cost = aggregate_cost(s->aggregate);
-    s->events = m;
-    s->today = k->moment.today;
+    s->is_zero_if_absent = aggregate_is_total(s->aggregate);
     return add_known(k, m, true, s);
 }
 
@@ -306,7 +305,7 @@ static void plan_function(struct compiler *k, struct step *s)
         s->unit = a->unit / common_divisor_of(a->unit, b->unit);
         s->has_below = true;
     } else if (f == MEASURE_FLOOR || f == MEASURE_DISTANCE) {
-        s->unit = f == MEASURE_FLOOR ? 1 : DECIMAL_ONE;
+        s->unit = f == MEASURE_FLOOR ? 1 : 1000;
         s->has_below = false;
     } else if (f >= MEASURE_YEAR && f <= MEASURE_AGE) {
         s->is_wide = a->unit != 1 || a->has_below;

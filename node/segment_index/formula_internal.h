@@ -44,16 +44,19 @@ struct step {
     bool is_zero_if_absent;
     const struct trait_index *text_trait; /* COLUMN, if it has texts */
     struct aggregate *aggregate;
-    const struct measure *events; /* AGGREGATE: as it is written */
-    struct node **conditions;     /* CASE: one for each operand; NULL is `else` */
-    size_t n_arms_used;           /* CASE: the later arms matter to nobody */
-    uint32_t first_bitmap;        /* CASE: the evaluated positions; then those of each arm */
-    enum measure_kind function;   /* APPLY */
-    int32_t today;                /* APPLY, AGGREGATE */
-    struct calendar calendar;     /* of a function of a date */
-    const struct rings *rings;    /* of a distance that is only compared with constants, or NULL */
+    struct node **conditions;   /* CASE: one for each operand; NULL is `else` */
+    size_t n_arms_used;         /* CASE: the later arms matter to nobody */
+    uint32_t first_bitmap;      /* CASE: the evaluated positions; then those of each arm */
+    enum measure_kind function; /* APPLY */
+    int32_t today;
+    struct calendar calendar;  /* of a function of a date */
+    const struct rings *rings; /* of a distance that is only compared with constants, or NULL */
 
-    uint32_t slot; /* where a run may keep its values */
+    /* Where its values are in the chunk that was prepared last. */
+    bool is_stored;
+    struct aggregate_column stored;
+    uint32_t slot;
+
     /* The constant, or the value of the member that was evaluated last. */
     struct measure_value value;
     uint64_t valued;                 /* that member's ordinal + 1 */
@@ -79,6 +82,17 @@ struct steps {
 static inline struct bytes steps_text(const struct steps *all, int64_t code)
 {
     return code >> 32 ? dict_text(all->dicts[(code >> 32) - 1], (uint32_t)code) : all->labels[code];
+}
+
+static inline bool steps_are_same_text(const struct steps *all, int64_t a, int64_t b)
+{
+    if (a >> 32 == b >> 32)
+        return a == b;
+    if (a >> 32 && b >> 32 &&
+        all->dicts[(a >> 32) - 1]->values[(uint32_t)a].hash !=
+            all->dicts[(b >> 32) - 1]->values[(uint32_t)b].hash)
+        return false;
+    return bytes_equal(steps_text(all, a), steps_text(all, b));
 }
 
 struct range {

@@ -16,15 +16,18 @@ struct calendar {
     int32_t starts[3]; /* of the year before, of this year, and of the next */
 };
 
-/* Limits of the haversine, which rises with the distance. */
+/* The radius that segment/value.c has. */
+#define EARTH_METRES 6371008.8
+
+/* Two circles around a place, as limits of the haversine, which rises with the distance. */
 struct rings {
+    int64_t lat, lon;
     float near, far;
-    int64_t beyond; /* stands for any distance beyond `far` */
 };
+/* More metres than any distance has. */
+enum { RINGS_BEYOND = 30000000 };
 
 struct formula_kernels {
-    /* base + each of `n` unsigned numbers of `width` bytes. */
-    void (*widen)(const void *data, uint8_t width, size_t n, uint64_t base, int64_t *out);
     void (*fill)(int64_t value, int64_t *out);
     /* Overwrites the lanes that have a bit in `taken`. */
     void (*blend)(const int64_t *a, const uint64_t *taken, int64_t *out);
@@ -35,15 +38,17 @@ struct formula_kernels {
     void (*subtract)(const int64_t *a, const int64_t *b, int64_t *out);
     void (*multiply)(const int64_t *a, const int64_t *b, int64_t *out);
     void (*scale)(const int64_t *a, int64_t factor, int64_t *out);
-    /* -1, 0 or 1. */
-    void (*order)(const int64_t *a, const int64_t *b, int64_t *out);
+    /* A bit for each lane. */
+    void (*less)(const int64_t *a, const int64_t *b, uint64_t *out);
     void (*bucket)(const uint64_t *members, size_t n, uint64_t salt, int64_t *out);
     /* MEASURE_YEAR to MEASURE_AGE, of days in the years 1 to 9999. */
     void (*date)(enum measure_kind kind, const struct calendar *c, const int64_t *days,
                  int64_t *out);
-    /* Of two valid places in millionths of degrees: 0 if near, `beyond` if far, else -1. The
-     * haversine is off by less than RINGS_ERROR of itself. */
-    void (*rings)(const int64_t *const degrees[4], const struct rings *r, int64_t *out);
+    /* Places are valid, and in millionths of degrees. Both give metres, or -1 if they cannot tell.
+     * `rings` gives 0 for all that are near, and RINGS_BEYOND for all that are far. Its haversine
+     * is off by less than RINGS_ERROR of itself. */
+    void (*rings)(const int64_t *lat, const int64_t *lon, const struct rings *r, int64_t *out);
+    void (*metres)(const int64_t *const degrees[4], int64_t *out);
 };
 #define RINGS_ERROR 1e-4
 

@@ -4,6 +4,10 @@
 
 #include <segment/value.h>
 
+#if defined(__AVX2__)
+#include <immintrin.h>
+#endif
+
 /* A lane depends only on the same lane of the inputs, so `out` may be one of them. */
 #if defined(__clang__)
 #define EACH_LANE(i, n) for (size_t i = 0; (i) < (n); (i)++)
@@ -11,23 +15,6 @@
 #define EACH_LANE(i, n)                                                                            \
     _Pragma("GCC ivdep") _Pragma("GCC unroll 4") for (size_t i = 0; (i) < (n); (i)++)
 #endif
-
-static void kernel_widen(const void *data, uint8_t width, size_t n, uint64_t base, int64_t *out)
-{
-    if (width == 1) {
-        EACH_LANE (i, n)
-            out[i] = (int64_t)(base + ((const uint8_t *)data)[i]);
-    } else if (width == 2) {
-        EACH_LANE (i, n)
-            out[i] = (int64_t)(base + ((const uint16_t *)data)[i]);
-    } else if (width == 4) {
-        EACH_LANE (i, n)
-            out[i] = (int64_t)(base + ((const uint32_t *)data)[i]);
-    } else {
-        EACH_LANE (i, n)
-            out[i] = (int64_t)(base + ((const uint64_t *)data)[i]);
-    }
-}
 
 static void kernel_fill(int64_t value, int64_t *out)
 {
@@ -101,10 +88,32 @@ static void kernel_scale(const int64_t *a, int64_t factor, int64_t *out)
         out[i] = (int64_t)((uint64_t)a[i] * (uint64_t)factor);
 }
 
-static void kernel_order(const int64_t *a, const int64_t *b, int64_t *out)
+#if defined(__AVX2__)
+static inline uint64_t signs_of_eight(__m256i low, __m256i high)
 {
-    EACH_LANE (i, PIECE)
-        out[i] = (int64_t)(a[i] > b[i]) - (int64_t)(a[i] < b[i]);
+    __m256i packed = _mm256_permute4x64_epi64(_mm256_packs_epi32(low, high), 0xD8);
+    return (uint32_t)_mm256_movemask_ps(_mm256_castsi256_ps(packed));
+}
+#endif
+
+static void kernel_less(const int64_t *a, const int64_t *b, uint64_t *out)
+{
+    for (size_t w = 0; w < PIECE_WORDS; w++, a += 64, b += 64) {
+        uint64_t word = 0;
+#if defined(__AVX2__)
+        for (size_t i = 0; i < 64; i += 8) {
+            const __m256i *x = (const void *)(a + i), *y = (const void *)(b + i);
+            word |= signs_of_eight(
+                        _mm256_cmpgt_epi64(_mm256_loadu_si256(y), _mm256_loadu_si256(x)),
+                        _mm256_cmpgt_epi64(_mm256_loadu_si256(y + 1), _mm256_loadu_si256(x + 1)))
+                    << i;
+        }
+#else
+        for (size_t i = 64; i-- > 0;)
+            word = 2 * word + (a[i] < b[i]);
+#endif
+        out[w] = word;
+    }
 }
 
 static void kernel_bucket(const uint64_t *members, size_t n, uint64_t salt, int64_t *out)
@@ -174,10 +183,19 @@ static void kernel_date(enum measure_kind kind, const struct calendar *calendar,
 
 /* --- places --- */
 
+enum { HALF_TURN = 180000000 };
+
 static inline uint32_t apart(int64_t a, int64_t b)
 {
     uint32_t d = (uint32_t)a - (uint32_t)b;
     return d < 0 - d ? d : 0 - d;
+}
+
+/* Of two longitudes, the shorter way. */
+static inline uint32_t around(int64_t a, int64_t b)
+{
+    uint32_t one_way = apart(a, b), other_way = 2 * HALF_TURN - one_way;
+    return one_way < other_way ? one_way : other_way;
 }
 
 /* Of half an angle of up to 180 degrees, given in millionths. The series is off by 4e-6 at most. */
@@ -187,27 +205,59 @@ static inline float half_sine(uint32_t millionths)
     return x * (1 + y * (-1.F / 6 + y * (1.F / 120 + y * (-1.F / 5040 + y * (1.F / 362880)))));
 }
 
-static inline float cosine(int64_t latitude)
+static void kernel_rings(const int64_t *lat, const int64_t *lon, const struct rings *rings,
+                         int64_t *out)
 {
-    return half_sine(180000000 - 2 * apart(latitude, 0));
+    const struct rings r = *rings;
+    const float shrink = half_sine(HALF_TURN - 2 * apart(r.lat, 0));
+    EACH_LANE (i, PIECE) {
+        float north = half_sine(apart(lat[i], r.lat)), east = half_sine(around(lon[i], r.lon));
+        float h =
+            north * north + shrink * half_sine(HALF_TURN - 2 * apart(lat[i], 0)) * east * east;
+        out[i] = ((h > r.far ? RINGS_BEYOND : -1) & -(int32_t)(h >= r.near));
+    }
 }
 
-static void kernel_rings(const int64_t *const degrees[4], const struct rings *rings, int64_t *out)
+/* The same to 1e-13. */
+static inline double precise_half_sine(uint32_t millionths)
+{
+    double x = (double)(int32_t)millionths * 8.726646259971648e-9, y = x * x, sum = 1;
+#pragma GCC unroll 8
+    for (int n = 16; n > 0; n -= 2)
+        sum = 1 - sum * (y * (1.0 / (n * (n + 1))));
+    return x * sum;
+}
+
+/* Of the root of `h`. Up to HAVERSINE_MOST, the series is off by less than 1e-11. */
+#define HAVERSINE_MOST 0.15
+enum { METRES_MOST = 5000000 }; /* a little less than that haversine's */
+static inline double root_arcsine(double h)
+{
+    double sum = 1;
+#pragma GCC unroll 10
+    for (int n = 19; n > 0; n -= 2)
+        sum = 1 + sum * (h * ((double)(n * n) / ((n + 1) * (n + 2))));
+    return __builtin_sqrt(h) * sum;
+}
+
+/* The error is below a tenth of a millimetre. */
+static void kernel_metres(const int64_t *const degrees[4], int64_t *out)
 {
     const int64_t *lat = degrees[0], *lon = degrees[1], *to_lat = degrees[2], *to_lon = degrees[3];
-    const struct rings r = *rings;
     EACH_LANE (i, PIECE) {
-        uint32_t one_way = apart(lon[i], to_lon[i]), other_way = 360000000 - one_way;
-        float north = half_sine(apart(lat[i], to_lat[i]));
-        float east = half_sine(one_way < other_way ? one_way : other_way);
-        float h = north * north + cosine(lat[i]) * cosine(to_lat[i]) * east * east;
-        int32_t is_near = h<r.near, is_far = h> r.far;
-        out[i] = (r.beyond & -(int64_t)is_far) | (int64_t)((is_near | is_far) - 1);
+        double north = precise_half_sine(apart(lat[i], to_lat[i]));
+        double east = precise_half_sine(around(lon[i], to_lon[i]));
+        double h = north * north + precise_half_sine(HALF_TURN - 2 * apart(lat[i], 0)) *
+                                       precise_half_sine(HALF_TURN - 2 * apart(to_lat[i], 0)) *
+                                       east * east;
+        double bounded = __builtin_fabs(h) < HAVERSINE_MOST ? __builtin_fabs(h) : HAVERSINE_MOST;
+        double metres = 2 * EARTH_METRES * root_arcsine(bounded);
+        int32_t least = (int32_t)(metres + 0.499), most = (int32_t)(metres + 0.501);
+        out[i] = least | -(int32_t)((least != most) | (most > METRES_MOST));
     }
 }
 
 const struct formula_kernels FORMULA_KERNELS = {
-    .widen = kernel_widen,
     .fill = kernel_fill,
     .blend = kernel_blend,
     .blend_one = kernel_blend_one,
@@ -216,8 +266,9 @@ const struct formula_kernels FORMULA_KERNELS = {
     .subtract = kernel_subtract,
     .multiply = kernel_multiply,
     .scale = kernel_scale,
-    .order = kernel_order,
+    .less = kernel_less,
     .bucket = kernel_bucket,
     .date = kernel_date,
     .rings = kernel_rings,
+    .metres = kernel_metres,
 };

@@ -39,7 +39,9 @@ struct mask lanes_within(const struct lanes *l, struct numbers a, int64_t lo, in
     struct mask inside;
     if (!a.at || lo > hi)
         return lo <= a.all && a.all <= hi ? among : NO_LANES;
-    if (a.most <= INT64_MAX && lo <= -(int64_t)a.most && (int64_t)a.most <= hi)
+    if (a.is_natural && hi < 0)
+        return NO_LANES;
+    if (a.most <= INT64_MAX && lo <= (a.is_natural ? 0 : -(int64_t)a.most) && (int64_t)a.most <= hi)
         return among;
     l->kernels->range64((const uint64_t *)a.at, PIECE, (uint64_t)lo, (uint64_t)hi, inside.words);
     return mask_and(inside, among);
@@ -154,19 +156,28 @@ struct numbers lanes_divide(struct numbers a, struct numbers b, bool to_nearest,
     return (struct numbers){.at = room, .most = a.most};
 }
 
-struct numbers lanes_order(struct lanes *l, struct numbers a, struct numbers x, struct numbers b,
-                           struct numbers y, struct mask among, int64_t room[2][PIECE])
+struct sides lanes_sides(struct lanes *l, struct sides s, struct mask among, int64_t room[2][PIECE])
 {
-    if (product_fits(l, &a, &x, among) && product_fits(l, &b, &y, among)) {
-        a = lanes_multiply(l, a, x, among, room[0]);
-        b = lanes_multiply(l, b, y, among, room[1]);
-        l->loops->order(lanes_spread(l, a, room[0]), lanes_spread(l, b, room[1]), room[0]);
-    } else {
-        MASK_EACH (among, i) {
-            wide_t left = (wide_t)numbers_get(a, i) * numbers_get(x, i);
-            wide_t right = (wide_t)numbers_get(b, i) * numbers_get(y, i);
-            room[0][i] = (left > right) - (left < right);
-        }
+    if (!product_fits(l, &s.a, &s.x, among) || !product_fits(l, &s.b, &s.y, among))
+        return s;
+    return (struct sides){lanes_multiply(l, s.a, s.x, among, room[0]), numbers_all(1),
+                          lanes_multiply(l, s.b, s.y, among, room[1]), numbers_all(1)};
+}
+
+struct mask lanes_less(const struct lanes *l, const struct sides *s, bool is_less,
+                       struct mask among)
+{
+    struct mask found = NO_LANES;
+    if (is_one(s->x) && is_one(s->y)) {
+        _Alignas(64) int64_t room[2][PIECE];
+        const int64_t *a = lanes_spread(l, s->a, room[0]), *b = lanes_spread(l, s->b, room[1]);
+        l->loops->less(is_less ? a : b, is_less ? b : a, found.words);
+        return mask_and(found, among);
     }
-    return (struct numbers){.at = room[0], .most = 1};
+    MASK_EACH (among, i) {
+        wide_t left = (wide_t)numbers_get(s->a, i) * numbers_get(s->x, i);
+        wide_t right = (wide_t)numbers_get(s->b, i) * numbers_get(s->y, i);
+        found.words[i / 64] |= (uint64_t)(is_less ? left < right : left > right) << i % 64;
+    }
+    return found;
 }

@@ -51,7 +51,7 @@ static inline bool mask_any(struct mask m)
 
 /* Runs the statement that follows for each lane `i` of the mask. */
 #define MASK_EACH(m, i)                                                                            \
-    for (uint32_t w_ = 0, i = 0; w_ < PIECE_WORDS; w_++)                                           \
+    for (uint32_t w_ = 0, (i) = 0; w_ < PIECE_WORDS; w_++)                                         \
         for (uint64_t bits_ = (m).words[w_];                                                       \
              bits_ && ((i) = w_ * 64 + (uint32_t)__builtin_ctzll(bits_), true);                    \
              bits_ &= bits_ - 1)
@@ -60,7 +60,8 @@ static inline bool mask_any(struct mask m)
 struct numbers {
     const int64_t *at; /* NULL: each is `all` */
     int64_t all;
-    uint64_t most; /* bounds the magnitudes of the lanes that matter */
+    uint64_t most;   /* bounds the magnitudes of the lanes that matter */
+    bool is_natural; /* true: none of them is negative */
 };
 
 static inline uint64_t magnitude_of(int64_t n)
@@ -107,8 +108,16 @@ struct numbers lanes_negate(struct lanes *l, struct numbers a, struct mask chose
 /* The divisors are positive. The quotient is rounded down, or half away from zero. */
 struct numbers lanes_divide(struct numbers a, struct numbers b, bool to_nearest, struct mask among,
                             int64_t *room);
-/* The sign of a * x - b * y, which never overflows. `x` may be in room[0], and `y` in room[1]. */
-struct numbers lanes_order(struct lanes *l, struct numbers a, struct numbers x, struct numbers b,
-                           struct numbers y, struct mask among, int64_t room[2][PIECE]);
+
+/* a * x against b * y, which never overflows. */
+struct sides {
+    struct numbers a, x, b, y;
+};
+/* Multiplies out if all products fit. `x` may be in room[0], and `y` in room[1]. */
+struct sides lanes_sides(struct lanes *l, struct sides s, struct mask among,
+                         int64_t room[2][PIECE]);
+/* The lanes in which the left side is less, or else greater. */
+struct mask lanes_less(const struct lanes *l, const struct sides *s, bool is_less,
+                       struct mask among);
 
 #endif

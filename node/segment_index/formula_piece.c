@@ -18,29 +18,28 @@ static void set_whole(struct vector *v, struct numbers above, struct mask presen
 
 /* --- leaves --- */
 
-/* How many of the piece's lanes an array of `cap` positions has. */
-static size_t lanes_below(const struct piece *p, uint32_t cap)
+static void load_column(struct piece *p, const struct step *s, struct aggregate_column column,
+                        struct mask among, struct vector *v)
 {
-    return cap <= p->first ? 0 : cap - p->first < PIECE ? cap - p->first : PIECE;
-}
-
-static void load_column(struct piece *p, const struct step *s, struct mask among, struct vector *v)
-{
-    const struct column_chunk *c = column_chunk_at(s->column, p->scratch->chunk);
-    set_whole(v, numbers_all(0), c ? mask_and(among, mask_at(c->exists, p->first)) : NO_LANES);
-    if (c && mask_any(v->present)) {
-        uint64_t least = magnitude_of(c->min), most = magnitude_of(c->max);
-        p->lanes.loops->widen(c->data + (size_t)p->first * c->width, c->width,
-                              lanes_below(p, c->cap), c->base + (uint64_t)s->number, v->room[0]);
-        v->above = numbers_at(v->room[0]);
-        if (s->type != AS_TEXT)
-            v->above.most = least > most ? least : most;
+    const struct column_chunk *c = column.values;
+    struct mask exists = c ? mask_and(among, mask_at(c->exists, p->first)) : NO_LANES;
+    set_whole(v, numbers_all(0), s->is_zero_if_absent ? among : exists);
+    if (!c || !mask_any(exists))
+        return;
+    for (size_t w = 0; w < PIECE_WORDS; w++) {
+        int64_t *out = v->room[0] + w * 64;
+        if (exists.words[w])
+            p->lanes.kernels->widen(c->data + (p->first + w * 64) * c->width, c->width,
+                                    c->base + (uint64_t)s->number, column.unit, exists.words[w],
+                                    out);
+        else if (v->present.words[w])
+            memset(out, 0, 64 * sizeof *out);
     }
-    if (s->is_zero_if_absent) {
-        v->above = lanes_blend(&p->lanes, v->above, numbers_all(0), mask_but(among, v->present),
-                               v->room[0]);
-        v->present = among;
-    }
+    uint64_t least = magnitude_of(c->min), most = magnitude_of(c->max);
+    v->above = numbers_at(v->room[0]);
+    v->above.is_natural = c->min >= 0;
+    if (s->type != AS_TEXT)
+        v->above.most = (least > most ? least : most) * column.unit;
 }
 
 static void load_slot(struct piece *p, const struct step *s, struct mask among, struct vector *v)
@@ -60,8 +59,8 @@ static void load_slot(struct piece *p, const struct step *s, struct mask among, 
 static void load_buckets(struct piece *p, const struct step *s, struct mask among, struct vector *v)
 {
     const struct ids_chunk *c = &p->scratch->all->core->ids.chunks[p->scratch->chunk];
-    p->lanes.loops->bucket(c->members + p->first, lanes_below(p, c->cap), (uint64_t)s->number,
-                           v->room[0]);
+    size_t n = c->cap - p->first < PIECE ? c->cap - p->first : PIECE;
+    p->lanes.loops->bucket(c->members + p->first, n, (uint64_t)s->number, v->room[0]);
     set_whole(v, (struct numbers){.at = v->room[0], .most = VALUE_BUCKETS}, among);
 }
 
@@ -157,17 +156,21 @@ static void evaluate_millionths(struct piece *p, const struct step *s, struct ma
     make_whole(p, v, s->unit / common, true);
 }
 
-/* The signs of a - b, for the lanes of `among`. It uses the vector after `b`. */
-static struct numbers order_of(struct piece *p, const struct vector *a, int64_t a_unit,
-                               struct vector *b, int64_t b_unit, struct mask among)
+/* `a` against `b`, for the lanes of `among`. It uses the vector after `b`. */
+static struct sides sides_of(struct piece *p, const struct vector *a, int64_t a_unit,
+                             struct vector *b, int64_t b_unit, struct mask among)
 {
     struct lanes *l = &p->lanes;
-    int64_t common = common_divisor_of(a_unit, b_unit);
-    struct numbers x =
-        lanes_multiply(l, b->below, numbers_all(b_unit / common), among, b[1].room[0]);
-    struct numbers y =
-        lanes_multiply(l, a->below, numbers_all(a_unit / common), among, b[1].room[1]);
-    return lanes_order(l, a->above, x, b->above, y, among, b[1].room);
+    int64_t common = common_divisor_of(a_unit, b_unit), constant;
+    struct numbers x = numbers_all(b_unit / common), y = numbers_all(a_unit / common),
+                   to = b->above;
+    if (!to.at && !__builtin_mul_overflow(to.all, y.all, &constant)) { /* saves a pass */
+        to = numbers_all(constant);
+        y = numbers_all(1);
+    }
+    x = lanes_multiply(l, b->below, x, among, b[1].room[0]);
+    y = lanes_multiply(l, a->below, y, among, b[1].room[1]);
+    return lanes_sides(l, (struct sides){a->above, x, to, y}, among, b[1].room);
 }
 
 /* --- choices --- */
@@ -210,13 +213,12 @@ static void coalesce(struct piece *p, const struct step *s, struct mask among, s
 static void choose_extreme(struct piece *p, const struct step *s, struct mask among,
                            struct vector *v)
 {
-    int64_t worse = s->function == MEASURE_LEAST ? 1 : -1;
     evaluate_in(p, s->operands[0], s->unit, among, v);
     for (size_t i = 1; i < s->n_operands; i++) {
         evaluate_in(p, s->operands[i], s->unit, among, v + 1);
         struct mask both = mask_and(v->present, v[1].present);
-        struct mask better =
-            lanes_within(&p->lanes, order_of(p, v, 1, v + 1, 1, both), worse, worse, both);
+        struct sides sides = sides_of(p, v, 1, v + 1, 1, both);
+        struct mask better = lanes_less(&p->lanes, &sides, s->function == MEASURE_GREATEST, both);
         take_next(p, v, mask_or(better, mask_but(v[1].present, both)));
     }
 }
@@ -234,29 +236,36 @@ static void of_date(struct piece *p, const struct step *s, struct mask among, st
     set_whole(v, (struct numbers){.at = v->room[0], .most = YEAR_MAX}, valid);
 }
 
+/* In metres. */
+static int64_t exact_distance(const struct vector *degrees, uint32_t lane)
+{
+    struct measure_value place[4];
+    for (size_t k = 0; k < 4; k++)
+        place[k] = value_of_millionths(numbers_get(degrees[k].above, lane));
+    struct measure_value exact = value_apply(MEASURE_DISTANCE, place, 4, 0);
+    return value_shown(&exact, AS_DECIMAL) / 1000;
+}
+
 static void distance(struct piece *p, const struct step *s, struct mask among, struct vector *v)
 {
-    const int64_t *degrees[4];
+    const int64_t *degrees[4] = {NULL};
+    int64_t *out = v->room[1];
     for (size_t k = 0; k < 4; k++) {
         int64_t most = (k % 2 ? 180 : 90) * (int64_t)DECIMAL_ONE;
         evaluate_millionths(p, s->operands[k], among, v + k);
         among = lanes_within(&p->lanes, v[k].above, -most, most, v[k].present);
-        degrees[k] = lanes_spread(&p->lanes, v[k].above, v[k].room[0]);
+        if (k < 2 || !s->rings)
+            degrees[k] = lanes_spread(&p->lanes, v[k].above, v[k].room[0]);
     }
-    int64_t *out = v->room[1];
-    struct mask unsure = among;
-    if (s->rings) {
-        p->lanes.loops->rings(degrees, s->rings, out);
-        unsure = lanes_within(&p->lanes, numbers_at(out), -1, -1, among);
-    }
-    MASK_EACH (unsure, i) {
-        struct measure_value place[4];
-        for (size_t k = 0; k < 4; k++)
-            place[k] = value_of_millionths(degrees[k][i]);
-        struct measure_value exact = value_apply(MEASURE_DISTANCE, place, 4, s->today);
-        out[i] = value_shown(&exact, AS_DECIMAL);
-    }
-    set_whole(v, lanes_copy(&p->lanes, numbers_at(out), v->room[0]), among);
+    if (s->rings)
+        p->lanes.loops->rings(degrees[0], degrees[1], s->rings, out);
+    else
+        p->lanes.loops->metres(degrees, out);
+    struct mask unsure = lanes_within(&p->lanes, numbers_at(out), -1, -1, among);
+    MASK_EACH (unsure, i)
+        out[i] = exact_distance(v, i);
+    struct numbers metres = {.at = out, .most = RINGS_BEYOND};
+    set_whole(v, lanes_copy(&p->lanes, metres, v->room[0]), among);
 }
 
 /* --- steps --- */
@@ -300,10 +309,15 @@ void piece_compute(struct piece *p, const struct step *s, struct mask among, str
         set_whole(v, numbers_all(s->number), s->value.is_present ? among : NO_LANES);
         break;
     case STEP_COLUMN:
-        load_column(p, s, among, v);
+        load_column(p, s,
+                    (struct aggregate_column){column_chunk_at(s->column, p->scratch->chunk), 1},
+                    among, v);
         break;
     case STEP_AGGREGATE:
-        load_slot(p, s, among, v);
+        if (s->is_stored)
+            load_column(p, s, s->stored, among, v);
+        else
+            load_slot(p, s, among, v);
         break;
     case STEP_BUCKET:
         load_buckets(p, s, among, v);
@@ -340,40 +354,35 @@ void piece_show(struct piece *p, const struct step *s, struct mask among, struct
 
 /* --- comparisons --- */
 
-/* A code stands for one text, so the order of the lane before often holds again. */
-static struct numbers order_of_texts(struct piece *p, struct numbers a, struct vector *b)
+static struct mask equal_texts(const struct piece *p, struct numbers a, const struct vector *b)
 {
     const struct steps *all = p->scratch->all;
-    int64_t *out = b[1].room[0], last_a = -1, last_b = -1, order = 0;
+    struct mask equal = NO_LANES;
     MASK_EACH (b->present, i) {
         int64_t x = numbers_get(a, i), y = numbers_get(b->above, i);
-        if (x != last_a || y != last_b)
-            order = x == y ? 0 : bytes_compare(steps_text(all, x), steps_text(all, y));
-        out[i] = order;
-        last_a = x;
-        last_b = y;
+        equal.words[i / 64] |= (uint64_t)steps_are_same_text(all, x, y) << i % 64;
     }
-    return numbers_at(out);
+    return equal;
 }
 
-/* The orders that pass, against the other one of place `i`. */
-static struct range orders_passing(enum expr_test test, size_t i)
+/* The lanes in which the subject passes against the other one of place `i`, in the next vector. */
+static struct mask pass_one(struct piece *p, const struct measure_test *t, size_t i,
+                            struct vector *v)
 {
-    switch (test) {
-    case TEST_IN:
-        break;
-    case TEST_BETWEEN:
-        return i == 0 ? (struct range){0, INT64_MAX} : (struct range){INT64_MIN, 0};
-    case TEST_LESS:
-        return (struct range){INT64_MIN, -1};
-    case TEST_AT_MOST:
-        return (struct range){INT64_MIN, 0};
-    case TEST_GREATER:
-        return (struct range){1, INT64_MAX};
-    case TEST_AT_LEAST:
-        return (struct range){0, INT64_MAX};
-    }
-    return (struct range){0, 0};
+    enum expr_test test = t->test.test;
+    struct mask among = v[1].present;
+    if (t->subject->type == AS_TEXT)
+        return equal_texts(p, v->above, v + 1);
+    struct sides sides = sides_of(p, v, t->subject->unit, v + 1, t->others[i]->unit, among);
+    if (test == TEST_LESS || test == TEST_GREATER)
+        return lanes_less(&p->lanes, &sides, test == TEST_LESS, among);
+    if (test == TEST_BETWEEN)
+        test = i == 0 ? TEST_AT_LEAST : TEST_AT_MOST;
+    if (test != TEST_AT_MOST)
+        among = mask_but(among, lanes_less(&p->lanes, &sides, true, among));
+    if (test != TEST_AT_LEAST)
+        among = mask_but(among, lanes_less(&p->lanes, &sides, false, among));
+    return among;
 }
 
 /* Takes the lanes in which another one has no value from v->present. */
@@ -383,12 +392,7 @@ static struct mask pass_by_order(struct piece *p, const struct measure_test *t, 
     for (size_t i = 0; i < t->test.n_others; i++) {
         evaluate(p, t->others[i], v->present, v + 1);
         v->present = v[1].present;
-        struct numbers order =
-            t->subject->type == AS_TEXT
-                ? order_of_texts(p, v->above, v + 1)
-                : order_of(p, v, t->subject->unit, v + 1, t->others[i]->unit, v->present);
-        struct range r = orders_passing(t->test.test, i);
-        struct mask now = lanes_within(&p->lanes, order, r.lo, r.hi, v->present);
+        struct mask now = pass_one(p, t, i, v);
         passed = t->test.test == TEST_IN ? mask_or(passed, now) : mask_and(passed, now);
     }
     return passed;

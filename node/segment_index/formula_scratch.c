@@ -1,46 +1,36 @@
 #include "formula_scratch.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* With this many slots, an older turn's slot is taken rather than a new one. */
 enum { SLOTS_SPARED = 16 };
 
-static void *nomem(struct run *r)
+/* A block that grows loses its content. */
+static void *block_fit(struct block *b, size_t size)
 {
-    r->stopped = ERR_NOMEM;
-    return NULL;
+    if (size > b->size) {
+        free(b->at);
+        *b = (struct block){mem_scratch(size), size};
+    }
+    return b->at;
 }
 
-/* `size` is a multiple of 64. A block that grows loses its content. */
-static bool block_fit(struct block *b, size_t size)
+void scratch_enter(struct run *r, const struct steps *all, uint32_t chunk)
 {
-    if (size <= b->size)
-        return true;
-    free(b->at);
-    b->at = aligned_alloc(64, size);
-    b->size = b->at ? size : 0;
-    return b->at != NULL;
-}
-
-struct formula_scratch *scratch_enter(struct run *r, const struct steps *all, uint32_t chunk)
-{
-    if (!r->formulas && !(r->formulas = calloc(1, sizeof *r->formulas)))
-        return nomem(r);
+    if (!r->formulas)
+        r->formulas = memset(mem_scratch(sizeof *r->formulas), 0, sizeof *r->formulas);
     struct formula_scratch *x = r->formulas;
     size_t bitmaps = (size_t)all->n_bitmaps * CHUNK_BYTES;
     if (x->all != all || x->chunk != chunk) {
-        x->all = NULL;
-        if (!block_fit(&x->bitmaps, bitmaps) ||
-            !block_fit(&x->vectors, (all->vectors + VECTORS_SPARE) * sizeof(struct vector)))
-            return nomem(r);
+        (void)block_fit(&x->vectors, (all->vectors + VECTORS_SPARE) * sizeof(struct vector));
         if (bitmaps)
-            memset(x->bitmaps.at, 0, bitmaps);
+            memset(block_fit(&x->bitmaps, bitmaps), 0, bitmaps);
         x->all = all;
         x->chunk = chunk;
     }
     x->turn += x->depth++ == 0;
-    return x;
 }
 
 void scratch_leave(struct formula_scratch *x)
@@ -48,10 +38,9 @@ void scratch_leave(struct formula_scratch *x)
     x->depth--;
 }
 
-struct reg *scratch_regs(struct run *r, uint32_t n)
+struct reg *scratch_regs(struct formula_scratch *x, uint32_t n)
 {
-    struct block *b = &r->formulas->regs;
-    return block_fit(b, ((size_t)n + 1) * sizeof(struct reg)) ? b->at : nomem(r);
+    return block_fit(&x->regs, n * sizeof(struct reg));
 }
 
 static bool has_values_of(const struct formula_scratch *x, const struct slot *slot,
@@ -81,26 +70,18 @@ static uint32_t free_slot(const struct formula_scratch *x)
     return x->n_slots >= SLOTS_SPARED && x->slots[oldest]->turn < x->turn ? oldest : x->n_slots;
 }
 
-static bool add_slot(struct formula_scratch *x)
+struct slot *scratch_take_slot(struct formula_scratch *x, struct step *s)
 {
-    struct slot *slot = x->n_slots < FORMULA_KEPT_MAX ? aligned_alloc(64, sizeof *slot) : NULL;
-    if (!slot)
-        return false;
-    slot->below = NULL;
-    x->slots[x->n_slots++] = slot;
-    return true;
-}
-
-struct slot *scratch_take_slot(struct run *r, struct step *s)
-{
-    struct formula_scratch *x = r->formulas;
     uint32_t at = 0;
     while (at < x->n_slots && !has_values_of(x, x->slots[at], s))
         at++;
     if (at == x->n_slots) {
         at = free_slot(x);
-        if (at == x->n_slots && !add_slot(x))
-            return nomem(r);
+        if (at == x->n_slots) {
+            assert(at < FORMULA_KEPT_MAX);
+            x->slots[x->n_slots++] = mem_scratch(sizeof(struct slot));
+            x->slots[at]->below = NULL;
+        }
         x->slots[at]->chunk = x->chunk;
         x->slots[at]->is_empty = true;
     }
@@ -109,8 +90,8 @@ struct slot *scratch_take_slot(struct run *r, struct step *s)
     slot->turn = x->turn;
     s->slot = at;
     if (s->has_below && !slot->below)
-        slot->below = aligned_alloc(64, sizeof slot->values.at);
-    return s->has_below && !slot->below ? nomem(r) : slot;
+        slot->below = mem_scratch(sizeof slot->values.at);
+    return slot;
 }
 
 void scratch_free(struct formula_scratch *x)

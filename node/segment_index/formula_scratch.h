@@ -31,13 +31,12 @@ struct formula_scratch {
     uint32_t n_slots;
 };
 
-/* These three return NULL, and stop the run, if there is no memory. */
-struct formula_scratch *scratch_enter(struct run *r, const struct steps *all, uint32_t chunk);
-/* The slot of the step, or of an equal aggregate, or else an empty one. */
-struct slot *scratch_take_slot(struct run *r, struct step *s);
-struct reg *scratch_regs(struct run *r, uint32_t n);
-/* Ends a scratch_enter that succeeded. */
+/* Begins a comparison or a formula, which scratch_leave ends. They nest. */
+void scratch_enter(struct run *r, const struct steps *all, uint32_t chunk);
 void scratch_leave(struct formula_scratch *x);
+/* The slot of the step, or of an equal aggregate, or else an empty one. */
+struct slot *scratch_take_slot(struct formula_scratch *x, struct step *s);
+struct reg *scratch_regs(struct formula_scratch *x, uint32_t n);
 void scratch_free(struct formula_scratch *x);
 
 /* NULL: no slot has values of the step in this chunk. */

@@ -201,6 +201,24 @@ static void kernel_range32(const uint32_t *v, uint32_t n, uint32_t lo, uint32_t 
     }
 }
 
+/* Eight values, as 32-bit flags. */
+static inline __m256i beyond8(const uint64_t *v, __m256i low, __m256i span)
+{
+    return _mm256_packs_epi32(_mm256_cmpgt_epi64(_mm256_sub_epi64(load_at(v, 0), low), span),
+                              _mm256_cmpgt_epi64(_mm256_sub_epi64(load_at(v, 1), low), span));
+}
+
+static inline uint32_t beyond32(const uint64_t *v, __m256i low, __m256i span)
+{
+    __m256i a = _mm256_packs_epi32(beyond8(v, low, span), beyond8(v + 8, low, span));
+    __m256i b = _mm256_packs_epi32(beyond8(v + 16, low, span), beyond8(v + 24, low, span));
+    /* The lower half has values 0, 1, 4, 5 and so on, and the upper half 2, 3, 6, 7. */
+    __m256i c = _mm256_permute4x64_epi64(_mm256_packs_epi16(a, b), 0xD8);
+    const __m128i order = _mm_setr_epi8(0, 1, 8, 9, 2, 3, 10, 11, 4, 5, 12, 13, 6, 7, 14, 15);
+    return (uint32_t)_mm256_movemask_epi8(
+        _mm256_shuffle_epi8(c, _mm256_broadcastsi128_si256(order)));
+}
+
 /* AVX2 has no unsigned 64-bit comparison, so flip the sign bit on both sides. */
 static void kernel_range64(const uint64_t *v, uint32_t n, uint64_t lo, uint64_t hi, uint64_t *out)
 {
@@ -208,13 +226,7 @@ static void kernel_range64(const uint64_t *v, uint32_t n, uint64_t lo, uint64_t 
     const __m256i low = _mm256_set1_epi64x((int64_t)(lo ^ sign));
     const __m256i span = _mm256_set1_epi64x((int64_t)((hi - lo) ^ sign));
     for (const uint64_t *end = v + n; v < end; v += 64) {
-        uint64_t word = 0;
-        for (size_t i = 0; i < 16; i++) {
-            __m256i beyond = _mm256_cmpgt_epi64(_mm256_sub_epi64(load_at(v, i), low), span);
-            uint64_t bits = (uint64_t)_mm256_movemask_pd(_mm256_castsi256_pd(beyond));
-            word |= (bits ^ 15) << (i * 4);
-        }
-        *out++ = word;
+        *out++ = ~((uint64_t)beyond32(v + 32, low, span) << 32 | beyond32(v, low, span));
     }
 }
 #else
@@ -354,6 +366,35 @@ static uint32_t kernel_find(const uint8_t *positions, uint32_t n, uint16_t low, 
     return found;
 }
 
+#if defined(__AVX2__) && !defined(__AVX512BW__)
+static inline __m256i four_at(const uint8_t *v, size_t width)
+{
+    if (width == 1)
+        return _mm256_cvtepu8_epi64(_mm_loadu_si32(v));
+    if (width == 2)
+        return _mm256_cvtepu16_epi64(_mm_loadl_epi64((const void *)v));
+    return _mm256_cvtepu32_epi64(_mm_loadu_si128((const void *)v));
+}
+
+/* From the last four values down, so that each one's bit of `exists` is shifted into its sign. */
+static inline void widen_narrow(const uint8_t *v, size_t width, uint64_t from, uint32_t unit,
+                                uint64_t exists, int64_t *out)
+{
+    const __m256i factor = _mm256_set1_epi64x(unit), base = _mm256_set1_epi64x((int64_t)from);
+    __m256i signs =
+        _mm256_sllv_epi64(_mm256_set1_epi64x((int64_t)exists), _mm256_setr_epi64x(3, 2, 1, 0));
+    for (size_t i = 64; i > 0; i -= 4, signs = _mm256_slli_epi64(signs, 4)) {
+        __m256i x = _mm256_mul_epu32(four_at(v + (i - 4) * width, width), factor);
+        __m256i has = _mm256_cmpgt_epi64(_mm256_setzero_si256(), signs);
+        _mm256_storeu_si256((void *)(out + i - 4),
+                            _mm256_and_si256(_mm256_add_epi64(x, base), has));
+    }
+}
+#define WIDEN_NARROW(type) widen_narrow(v, sizeof(type), from, unit, exists, out)
+#else
+#define WIDEN_NARROW(type) WIDEN(type)
+#endif
+
 #define WIDEN(type)                                                                                \
     for (uint64_t i = 0; i < 64; i++)                                                              \
     out[i] = (int64_t)(((uint64_t)((const type *)v)[i] * unit + from) & (0 - (exists >> i & 1)))
@@ -365,11 +406,11 @@ static void kernel_widen(const void *restrict v, uint8_t width, uint64_t base, u
     for (size_t i = 0; i < width; i++)
         __builtin_prefetch((const uint8_t *)v + 2048 + i * 64);
     if (width == 1)
-        WIDEN(uint8_t);
+        WIDEN_NARROW(uint8_t);
     else if (width == 2)
-        WIDEN(uint16_t);
+        WIDEN_NARROW(uint16_t);
     else if (width == 4)
-        WIDEN(uint32_t);
+        WIDEN_NARROW(uint32_t);
     else
         WIDEN(uint64_t);
 }

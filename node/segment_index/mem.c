@@ -12,6 +12,11 @@ static void *checked(void *p, size_t size)
     abort();
 }
 
+void *mem_scratch(size_t size)
+{
+    return checked(aligned_alloc(64, (size + 63) / 64 * 64), size);
+}
+
 void *mem_resize(struct mem *m, void *p, size_t old_size, size_t size)
 {
     m->bytes = m->bytes - old_size + size;

@@ -21,6 +21,9 @@ struct mem {
 void *mem_resize(struct mem *m, void *p, size_t old_size, size_t size);
 /* The same, new bytes zeroed. */
 void *mem_resize_zero(struct mem *m, void *p, size_t old_size, size_t size);
+/* Uncounted space of any thread, aligned to 64 bytes; release it with free. A watch that is half
+ * evaluated cannot fail, so a run gets its space here. */
+void *mem_scratch(size_t size);
 /* A zeroed bitmap of one chunk, aligned to 64 bytes. */
 uint64_t *mem_bitmap_new(struct mem *m);
 void mem_bitmap_free(struct mem *m, uint64_t *bitmap);

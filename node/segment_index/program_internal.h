@@ -27,7 +27,7 @@ enum node_cost { COST_SET, COST_COLUMN, COST_METRIC };
 struct aggregate;
 struct measure_test;
 struct formula_scratch;
-struct values;
+struct folded;
 
 struct node {
     enum node_kind kind;
@@ -67,7 +67,7 @@ struct run {
     const struct kernels *kernels;
     struct reg *result; /* of the last chunk */
     struct reg *regs;
-    struct values *values; /* of a NODE_AGGREGATE; NULL before the first */
+    struct folded *folded; /* of a NODE_AGGREGATE; NULL before the first */
     /* Checked between chunks, and within a chunk after RUN_WORK_MAX. */
     msec_t deadline_mono_ms;
     const bool *cancelled;
@@ -87,7 +87,7 @@ enum error_code run_init(struct run *r, const struct core *c, const struct index
 void run_close(struct run *r);
 /* Counts words and rows that were read; true if evaluation must stop. */
 bool run_is_stopped(struct run *r, uint32_t work);
-/* ERR_OK, or ERR_TIMEOUT, ERR_CANCELLED or ERR_NOMEM if the query must stop. */
+/* ERR_OK, or ERR_TIMEOUT or ERR_CANCELLED if the query must stop. */
 enum error_code run_check(struct run *r, struct error *err);
 /* The live members of a chunk that satisfy the program, in r->result; false: none. */
 bool run_chunk(struct run *r, const struct node *root, uint32_t chunk);

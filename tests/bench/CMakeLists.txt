@@ -14,7 +14,11 @@ target_link_libraries(lines_bench PRIVATE oneid_warnings oneid_bench_common onei
 add_executable(aggregates_bench aggregates_bench.c)
 target_link_libraries(aggregates_bench PRIVATE oneid_warnings oneid_bench_common oneid_test_support oneid_segment_index oneid_segment oneid_cluster)
 
-add_custom_target(bench_programs DEPENDS aggregates_bench lines_bench index_bench oneidctl oneid-load oneid-node oneid-router oneid-gateway
+add_executable(measures_bench measures_bench.c)
+target_link_libraries(measures_bench PRIVATE oneid_warnings oneid_bench_common oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(measures_bench PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+
+add_custom_target(bench_programs DEPENDS measures_bench aggregates_bench lines_bench index_bench oneidctl oneid-load oneid-node oneid-router oneid-gateway
     oneid-backup)
 function(oneid_bench_client system)
     add_executable(bench_${system} clients/${system}.c)

@@ -124,10 +124,6 @@ struct expr_scope {
 enum error_code expr_parse_in(struct bytes text, const struct expr_scope *scope,
                               struct arena *arena, struct expr **out, struct error *err);
 
-/* A measure is a count, sum, expiring, first or last without its comparison, such as `count(order,
- * 30d)`. The bounds of the result are open. Memory and errors as with expr_parse. */
-enum error_code expr_parse_measure(struct bytes text, const struct schema *schema,
-                                   struct arena *arena, struct expr **out, struct error *err);
 /* Is the text meant as a measure, and not as a plain name? */
 bool expr_is_measure(struct bytes text);
 

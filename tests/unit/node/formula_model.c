@@ -96,7 +96,8 @@ static void give_orders(struct formula_model *m, struct person *p, bool is_extre
     p->n_orders = below(m, PERSON_ORDERS + 1);
     for (size_t i = 0; i < p->n_orders; i++) {
         int32_t day = p->orders[i].day = RIG_TODAY - 60 + (int32_t)(20 * i + below(m, 21));
-        p->orders[i].amount = random_number(m, DECIMAL_ONE, is_extreme) / 4;
+        p->orders[i].amount = is_extreme ? random_number(m, DECIMAL_ONE, true) / 4
+                                         : random_number(m, 100, false) * (DECIMAL_ONE / 100);
         rig_order(&m->rig, p->id, day, 1, p->orders[i].amount, ONE_OF(m, "a", "c", NULL), NULL);
         for (int last = i > 0; last < 2; last++)
             index_apply(m->rig.ix, &(struct index_op){.kind = last ? INDEX_LAST : INDEX_FIRST,

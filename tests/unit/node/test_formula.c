@@ -1,5 +1,6 @@
 /* Measures in the index: chunks with all kernels, and single members, against a plain model. */
 #include "formula.h"
+#include "formula_kernels.h"
 #include "formula_model.h"
 #include "index_internal.h"
 #include "match.h"
@@ -148,17 +149,24 @@ static void begin_anew(struct formula_model *m)
 
 static void test_random_measures_equal_the_model(void **state)
 {
+    static const char KEPT[] = "sum(order.amount, 30d) + avg(order.amount) > days(order) or "
+                               "top(order.category) = a or last(order, 50d) < today";
     struct formula_model *m = *state;
     const char *seeds = getenv("ONEID_SIM_SEEDS"); /* NOLINT(concurrency-mt-unsafe) */
     for (uint64_t seed = 0; seed < (seeds ? strtoull(seeds, NULL, 10) : 12); seed++) {
         begin_anew(m);
         m->rng = rng_of_seed(seed);
         formula_model_define_random(m);
+        index_set_today(m->rig.ix, RIG_TODAY);
+        rig_keep(m->rig.ix, seed % 2 ? NULL : rig_parse(&m->rig, KEPT));
+        rig_publish(&m->rig);
         for (int depth = 0; depth < 3; depth++)
             check_condition(m, formula_model_random_condition(m, depth));
         const char *a = formula_model_random(m, 1), *b = formula_model_random(m, 2);
         check_values(m, a, b, formula_model_random(m, 3));
     }
+    rig_keep(m->rig.ix, NULL);
+    rig_publish(&m->rig);
 }
 
 static void test_fractions_beyond_64_bits_stay_exact(void **state)
@@ -198,7 +206,36 @@ static void test_rings_never_change_an_answer(void **state)
         check_condition(m, TEXT(m, p % 2 ? "away <= %.3f" : "away < %.3f", km));
     }
     check_condition(m, "away between 2 and 4 or away * 2 > 9");
-    check_values(m, "away < 3", "away", "away + 1");
+    check_condition(m, "distance(lat, lon, 90 + 1, 0) > 1 or distance(lat, lon, 1 / 0, 0) > 1");
+    check_values(m, "away < 3", "away", "distance(lat, lon, lat + score / 150, lon - rate / 150)");
+}
+
+static int64_t random_degrees(struct formula_model *m, int64_t most)
+{
+    return (int64_t)rng_below(&m->rng, (uint64_t)(2 * most * DECIMAL_ONE)) - most * DECIMAL_ONE;
+}
+
+static void test_series_give_exact_metres_or_none(void **state)
+{
+    enum { PIECES = 100 };
+    struct formula_model *m = *state;
+    int64_t at[4][PIECE], metres[PIECE], decided = 0;
+    for (size_t piece = 0; piece < PIECES; piece++) {
+        for (size_t i = 0; i < (size_t)4 * PIECE; i++)
+            at[i % 4][i / 4] = random_degrees(m, i % 2 ? 180 : 90) / (piece % 2 ? 5 : 1);
+        formula_kernels_of(kernels_get())
+            ->metres((const int64_t *const[]){at[0], at[1], at[2], at[3]}, metres);
+        for (size_t i = 0; i < PIECE; i++) {
+            struct measure_value place[4];
+            for (size_t k = 0; k < 4; k++)
+                place[k] = value_of_millionths(at[k][i]);
+            decided += metres[i] >= 0;
+            if (metres[i] >= 0)
+                assert_true(value_apply(MEASURE_DISTANCE, place, 4, 0).above ==
+                            (wide_t)metres[i] * 1000);
+        }
+    }
+    assert_true(decided > PIECES * PIECE / 3);
 }
 
 static void test_times_compare_by_the_second(void **state)
@@ -232,6 +269,9 @@ static void test_equal_aggregates_are_read_once(void **state)
     uint64_t once = rows_read_by(m, "net > 0");
     assert_true(once > 0);
     assert_int_equal(rows_read_by(m, "tier = gold or net < 0 or 2 * sum(order.amount, 30d) = 4"),
+                     once);
+    assert_int_equal(rows_read_by(m, "(case sum(order.amount, 30d) >= 5000: 1, "
+                                     "sum(order.amount, 30d) >= 1: 2) = 2"),
                      once);
     assert_int_equal(rows_read_by(m, "(case tag(vip): 1, net > 0: 2) = 1"), 0);
 }
@@ -443,6 +483,7 @@ int main(void)
         cmocka_unit_test(test_fractions_beyond_64_bits_stay_exact),
         cmocka_unit_test(test_dates_around_leap_days),
         cmocka_unit_test(test_rings_never_change_an_answer),
+        cmocka_unit_test(test_series_give_exact_metres_or_none),
         cmocka_unit_test(test_times_compare_by_the_second),
         cmocka_unit_test(test_equal_aggregates_are_read_once),
         cmocka_unit_test(test_many_aggregates_take_turns),
