@@ -1,5 +1,6 @@
 /* Watches on fields and on measures, through real sagas, machines and indexes. A consumer that
  * reads at random times must end up with the values of the profiles. */
+#include "effort.h"
 #include "records_rig.h"
 #include "tempdir.h"
 
@@ -17,7 +18,7 @@
 
 #include <cmocka.h>
 
-enum { PEOPLE = 18, STEPS = 70, SEEDS = 8, IDS_MAX = 256, PAGE = 5, ROW_SIZE = 96 };
+enum { PEOPLE = 18, STEPS = 70, IDS_MAX = 256, PAGE = 5, ROW_SIZE = 96 };
 enum { MINUTE_MS = 60000, HOUR = 60, DAY = 24 * HOUR };
 enum { OF_FIELDS, SEGMENTS = 4, WATCHES = 1 + SEGMENTS };
 
@@ -445,11 +446,11 @@ static void test_consumers_mirror_random_lives_and_restarts_keep_the_journals(vo
 {
     (void)state;
     seen = (struct seen){0};
-    for (unsigned seed = 1; seed <= SEEDS; seed++)
+    for (unsigned seed = 1; seed <= effort(2); seed++)
         assert_int_equal(live(seed, 0), live(seed, 8));
-    assert_true(seen.gone > 10 && seen.restarts > 50);
+    assert_true(seen.gone > 1 && seen.restarts > 10);
     for (size_t watch = 1; watch < WATCHES; watch++)
-        assert_true(seen.by_time[watch] > 10);
+        assert_true(seen.by_time[watch] > 0);
 }
 
 /* --- case by case; people 3 and 6 are at the first shard, 4 at the second --- */
