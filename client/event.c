@@ -7,7 +7,7 @@
 
 enum { EVENT_ROOM = 4096 }; /* bytes; the arrays of most events fit */
 
-ASSERT_ENDS_WITH(struct oneid_event, sender_ts_ms);
+ASSERT_ENDS_WITH(struct oneid_event, one_id);
 
 static const struct oneid_refusal *const *refused_of(struct builder *b, const struct response *r)
 {
@@ -84,6 +84,7 @@ static struct event_message message_of(struct input *in, const struct oneid_even
         .current = input_identities(in, e->current, e->n_current),
         .n_current = e->n_current,
         .sender_ts = e->sender_ts_ms,
+        .profile = e->one_id,
     };
 }
 
@@ -146,6 +147,7 @@ static struct oneid_event event_of(struct builder *b, const struct event_message
         .current = builder_identities(b, m->current, m->n_current),
         .n_current = m->n_current,
         .sender_ts_ms = m->sender_ts,
+        .one_id = m->profile,
     };
 }
 

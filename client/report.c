@@ -130,6 +130,16 @@ struct oneid_call *oneid_report(struct oneid_client *c, const char *expr,
     return client_start(c, &in, &s, deadline_ms);
 }
 
+struct oneid_call *oneid_segment_sizes(struct oneid_client *c, const char *name, uint32_t days,
+                                       uint32_t deadline_ms)
+{
+    static const struct result_type SIZES = {PART_TABLE, read_report};
+    struct input in = {0};
+    struct step s = {.request = {.type = REQUEST_SIZES, .name = bytes_of_str(name), .limit = days},
+                     .type = &SIZES};
+    return client_start(c, &in, &s, deadline_ms);
+}
+
 /* --- top lists --- */
 
 static bool read_field(struct builder *b, struct reader *r, const char *name, struct arena *scratch,

@@ -118,6 +118,20 @@ static bool read_ids(struct event_line *l, json_t *object)
     return true;
 }
 
+/* After the ids. Beside identities it is ignored, as the key of an exported row. */
+static bool read_one_id(struct event_line *l, const json_t *v)
+{
+    if (l->event.n_ids > 0) {
+        leave_out(l, "one_id: it counts only in an event without ids");
+        return true;
+    }
+    if (!json_is_string(v) || !oneid_parse(json_string_value(v), &l->event.one_id) ||
+        l->event.one_id == 0)
+        return refuse(l, "one_id: a text of 16 hex digits is expected");
+    v = json_object_get(l->doc.root, "current");
+    return !v || json_is_null(v) || refuse(l, "current: it needs ids in place of one_id");
+}
+
 /* After the ids, to which it adds. */
 static bool read_current(struct event_line *l, json_t *object)
 {
@@ -437,7 +451,7 @@ static bool read_key(struct event_line *l, const char *key, json_t *v)
         return read_time(l, v);
     if (strcmp(key, "traits") == 0)
         return read_traits(l, v);
-    if (strcmp(key, "current") == 0) /* read after the ids */
+    if (strcmp(key, "current") == 0 || strcmp(key, "one_id") == 0) /* read after the ids */
         return true;
     if (strcmp(key, "tags") == 0)
         return read_tags(l, v);
@@ -474,8 +488,11 @@ static bool read_line(struct event_line *l, struct bytes line)
     }
     if (l->event.message_id.len == 0 && l->event.n_fields == 0) /* else it may be a record */
         return refuse(l, "message_id is missing");
+    v = json_object_get(l->doc.root, "one_id");
+    if (v && !json_is_null(v) && !read_one_id(l, v))
+        return false;
     if (l->event.n_ids == 0)
-        return refuse(l, "ids: at least one identity is expected");
+        return l->event.one_id || refuse(l, "ids: at least one identity is expected");
     v = json_object_get(l->doc.root, "current");
     return !v || read_current(l, v);
 }

@@ -24,7 +24,7 @@ static const struct parameter {
     ROW(class, TEXT) ROW(fields, LIST) ROW(ids, LIST) ROW(by, LIST) ROW(include, LIST)
     ROW(exclude, LIST) ROW(limit, LIMIT) ROW(raw, FLAG) ROW(counts, FLAG) ROW(event, LIST)
     ROW(excel, FLAG) ROW(bom, FLAG) ROW(encoding, TEXT) ROW(measure, LIST) ROW(sort, TEXT)
-    ROW(ascending, FLAG)
+    ROW(ascending, FLAG) ROW(days, LIMIT)
     /* clang-format on */
 };
 

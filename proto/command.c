@@ -205,6 +205,7 @@ static bool check_payload(struct decoder *d, const struct command *c)
         return false;
     switch ((int)c->type) {
     case COMMAND_APPLY:
+    case COMMAND_UPDATE:
         if (!facts_check(c->facts))
             return decoder_fail(d, "facts are not canonical");
         return c->behaviour.len == 0 || behaviour_decode(c->behaviour, &b) ||

@@ -263,6 +263,7 @@
     FIELD(X, 17, STRINGS, traits_replace, ANY)                                                     \
     FIELD(X, 18, LIST, current, ANY, named_identity)                                               \
     FIELD(X, 19, S64, sender_ts, ANY)                                                              \
+    FIELD(X, 20, FIXED64, profile, ANY)                                                            \
     FIELD(X, 50, LIST, spends, ANY, named_value)
 
 #define FIELDS_request(X)                                                                          \

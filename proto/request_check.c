@@ -48,6 +48,9 @@ static bool check_text(struct checker *c, struct bytes b, size_t most, const cha
 
 static bool check_ids(struct checker *c, const struct event_message *e)
 {
+    if (e->profile)
+        return e->n_ids + e->n_current == 0 ||
+               fail(c, ERR_INVALID, "one_id: it stands in place of ids and current; send only one");
     if (e->n_ids == 0)
         return fail(c, ERR_NO_IDENTITY, "ids: at least one identity is expected");
     if (e->n_ids > EVENT_IDENTITIES_MAX)

@@ -151,6 +151,8 @@ static void note_error(struct batch *b, size_t position, enum oneid_code code, c
     struct batch_refusal r = {.position = position, .code = "invalid", .reason = text};
     if (code == ONEID_ERR_ERASED) {
         r.code = "erased";
+    } else if (code == ONEID_ERR_NOT_FOUND) {
+        r.code = "not_found";
     } else if (code == ONEID_ERR_TOO_OLD) {
         r.code = "too_old";
     } else if (code == ONEID_ERR_SHORT) {

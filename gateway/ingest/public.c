@@ -361,6 +361,8 @@ bool public_admit(struct public_call *c, const struct public_rules *rules,
                                     .n_ignored = e->n_ignored};
     if (c->is_out_of_memory || e->n_ids > EVENT_IDENTITIES_MAX)
         return refuse(c, "ids: more than 64 identities", "");
+    if (e->one_id)
+        return refuse(c, "one_id: a public source cannot write by One-ID", "");
     if (e->message_id.len == 0 || schema_is_junk_message_id(bytes_of_text(e->message_id)))
         return refuse(c, "message_id: a public source needs one, and sends no records", "");
     if (!admit_time(c, rules, e))

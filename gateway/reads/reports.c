@@ -1,4 +1,4 @@
-/* Reports and top lists, as JSON or CSV. */
+/* Reports, top lists and the daily sizes of saved segments, as JSON or CSV. */
 #include "ask.h"
 
 #include <formats/segments.h>
@@ -7,7 +7,8 @@
 
 #include <inttypes.h>
 
-#define COMMON "sort, ascending, limit, format, raw, excel, bom, encoding"
+#define FORM "format, raw, excel, bom, encoding"
+#define COMMON "sort, ascending, limit, " FORM
 
 static void write_json(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
@@ -36,11 +37,9 @@ static void answer_csv(struct ask *a, const struct oneid_result *r)
 }
 
 /* NULL: ENDS the exchange. */
-static struct ask *begin_table(struct exchange *x, const char *allowed)
+static struct ask *choose_form(struct ask *a)
 {
-    struct ask *a = ask_begin(x, allowed);
-    if (!a || !ask_require(a, "expr", a->query.expr))
-        return NULL;
+    struct exchange *x = a->x;
     const struct query *q = &a->query;
     struct error err;
     struct export_plan *plan = exchange_alloc(x, sizeof *plan);
@@ -53,6 +52,13 @@ static struct ask *begin_table(struct exchange *x, const char *allowed)
     a->ctx = plan;
     a->delay = format == TABLE_CSV ? answer_csv : NULL;
     return a;
+}
+
+/* NULL: ENDS the exchange. */
+static struct ask *begin_table(struct exchange *x, const char *allowed)
+{
+    struct ask *a = ask_begin(x, allowed);
+    return a && ask_require(a, "expr", a->query.expr) ? choose_form(a) : NULL;
 }
 
 static const char *joined(struct exchange *x, const struct names *list)
@@ -97,4 +103,20 @@ void reads_top(struct exchange *x)
         exchange_fail(x, 403, "forbidden", "fields: the source needs the right export");
     else
         ask_call(a, oneid_top(exchange_client(x), q->expr, &query, 0), write_json);
+}
+
+static void write_sizes(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    (void)a;
+    emit_object(e, NULL);
+    table_emit_rows(e, oneid_result_table(r));
+    emit_end(e);
+}
+
+void reads_sizes(struct exchange *x)
+{
+    const char *name = exchange_param(x, "name");
+    struct ask *a = ask_begin(x, "days, " FORM);
+    if (a && choose_form(a))
+        ask_call(a, oneid_segment_sizes(exchange_client(x), name, a->query.days, 0), write_sizes);
 }

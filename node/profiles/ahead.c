@@ -17,7 +17,7 @@ static void read_fragment(struct machine *m, uint64_t handle, const struct comma
 {
     struct fragment f;
     struct bytes row;
-    bool is_event = c->type == COMMAND_APPLY;
+    bool is_event = c->type == COMMAND_APPLY || c->type == COMMAND_UPDATE;
     if (!fragment_get(m, handle, &f))
         return;
     if (f.ledger_blocks > 0 && (!is_event || c->bookings.len > 0))

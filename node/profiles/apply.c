@@ -76,7 +76,7 @@ static bool make_facts(struct applying *a)
         return false;
     a->has_behaviour = c->behaviour.len > 0;
     facts_builder_init(&b, &a->m->scratch);
-    if (c->source.len && c->mandate == MANDATE_EVENT) {
+    if (c->source.len && c->mandate == MANDATE_EVENT && c->type != COMMAND_UPDATE) {
         struct fact channel = {.kind = FACT_CHANNEL,
                                .sub = c->source,
                                .ts = c->ts,

@@ -269,7 +269,7 @@ static bool may_run(struct machine *m, const struct command *c, struct reply *ou
         *out = (struct reply){.status = REPLY_WRONG_SHARD};
         return false;
     }
-    return c->type != COMMAND_APPLY || schema_is_same(m, c, out);
+    return (c->type != COMMAND_APPLY && c->type != COMMAND_UPDATE) || schema_is_same(m, c, out);
 }
 
 static void repair(struct machine *m, const struct command *c, struct arena *arena,
@@ -337,7 +337,8 @@ void machine_prefetch(struct machine *m, const struct command *c, enum store_hin
         store_prefetch(m->o.store, key_of_number(m, 'P', c->profile), hint);
     else if (c->n_ids > 0)
         store_prefetch(m->o.store, key_of_identity(m, c->ids[0]), hint);
-    if (c->profile && (c->type == COMMAND_APPLY || c->type == COMMAND_GET))
+    if (c->profile &&
+        (c->type == COMMAND_APPLY || c->type == COMMAND_UPDATE || c->type == COMMAND_GET))
         store_prefetch(m->o.store, view_key(m, c->profile), hint);
 }
 

@@ -368,6 +368,9 @@ enum mandate merge_mandate(struct machine *m, const struct profile *p, const str
 
 void apply_event(struct machine *m, const struct command *c, struct arena *arena,
                  struct reply *out);
+/* update.c: an event by One-ID. */
+void update_profile(struct machine *m, const struct command *c, struct arena *arena,
+                    struct reply *out);
 
 void merge_claim(struct machine *m, const struct command *c, struct arena *arena,
                  struct reply *out);
@@ -402,6 +405,12 @@ void segments_answer(const struct machine *m, enum reply_status status, struct a
 /* May the command change the catalogue? If not, fills the reply. */
 bool segments_may_change(const struct machine *m, const struct command *c, struct arena *arena,
                          struct reply *out);
+/* sizes.c: the daily sizes of saved segments ('n' rows). */
+void sizes_add(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
+void sizes_read(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
+                struct reply *out);
+/* Deletes the sizes of the segments that `next` lacks. */
+void sizes_adopt(struct machine *m, const struct catalogue *next);
 /* archives.c: the marks of archives ('A' row). */
 void archives_load(struct machine *m);
 void archives_mark(struct machine *m, const struct command *c, struct arena *arena,

@@ -118,6 +118,8 @@ uint32_t newest_room(struct machine *m, struct profile *p, const struct command 
 one_id newest_trim(struct machine *m, struct profile *p, const struct command *c)
 {
     bool *leaves = NULL, is_over = false;
+    if (c->type == COMMAND_UPDATE) /* it has not seen its identity in use */
+        return 0;
     for (size_t i = 0; i < m->o.schema->n_namespaces && p->rec.n_ids > 1; i++) {
         const struct schema_namespace *ns = &m->o.schema->namespaces[i];
         struct aged *list;

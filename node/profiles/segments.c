@@ -50,6 +50,7 @@ static void put_rows(struct machine *m, const struct catalogue *next, bool is_tr
 void segments_adopt(struct machine *m, struct catalogue *next)
 {
     struct catalogue *was = m->catalogue;
+    sizes_adopt(m, next);
     put_rows(m, next, false);
     put_rows(m, next, true);
     m->catalogue = next;
@@ -174,7 +175,8 @@ void segments_define(struct machine *m, const struct command *c, struct arena *a
     struct catalogue *next = NULL;
     if (!segments_may_change(m, c, arena, out))
         return;
-    if ((c->type == COMMAND_TRAIT_DEFINE ? catalogue_define_trait : catalogue_define)(m->catalogue, c->name, c->expr, m->o.schema, &next, &err) != ERR_OK) {
+    if ((c->type == COMMAND_TRAIT_DEFINE ? catalogue_define_trait : catalogue_define)(
+            m->catalogue, c->name, c->expr, m->o.schema, &next, &err) != ERR_OK) {
         reply_fail_copy(out, err.code, err.msg, arena);
         return;
     }
@@ -192,7 +194,8 @@ void segments_drop(struct machine *m, const struct command *c, struct arena *are
     struct catalogue *next = NULL;
     if (!segments_may_change(m, c, arena, out))
         return;
-    if ((c->type == COMMAND_TRAIT_DROP ? catalogue_remove_trait : catalogue_remove)(m->catalogue, c->name, &next, &err) != ERR_OK) {
+    if ((c->type == COMMAND_TRAIT_DROP ? catalogue_remove_trait : catalogue_remove)(
+            m->catalogue, c->name, &next, &err) != ERR_OK) {
         reply_fail_copy(out, err.code, err.msg, arena);
         return;
     }

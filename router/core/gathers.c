@@ -29,6 +29,8 @@ static void finish(struct gathers *g, struct task *t, const struct response *ans
 /* A restricted key, such as a till's, has no more claim to the query threads than a reader. */
 static uint16_t asker_of(const struct gathers *g, const struct task *t)
 {
+    if (!t->share) /* the router's own */
+        return 0;
     bool is_restricted = gate_grant(g->tasks->gate, t->caller) != NULL;
     return (uint16_t)(share_asker(t->share, g->turn->now) | (is_restricted ? ENVELOPE_READER : 0));
 }
@@ -44,36 +46,44 @@ static void send_command(struct gathers *g, const struct task *t, const struct g
                     e->command, ref);
 }
 
+void gathers_perform(struct gathers *g, const struct task *t, const struct gather_effect *e)
+{
+    if (e->kind == GATHER_SEND)
+        send_command(g, t, e);
+    else if (e->kind == GATHER_LEARN)
+        schemas_learn(g->schemas, e->catalogue);
+}
+
 static void perform(struct gathers *g, struct task *t)
 {
     for (size_t i = 0; i < g->effects.n; i++) {
         const struct gather_effect *e = &g->effects.items[i];
-        switch (e->kind) {
-        case GATHER_SEND:
-            send_command(g, t, e);
-            break;
-        case GATHER_LEARN:
-            schemas_learn(g->schemas, e->catalogue);
-            break;
-        case GATHER_ANSWER:
+        if (e->kind == GATHER_ANSWER) {
             finish(g, t, e->answer);
             return;
         }
+        gathers_perform(g, t, e);
     }
     tasks_wake_at(g->tasks, t, gather_wake_ms(t->state));
 }
 
+void gathers_complete(struct gathers *g, const struct task *t, msec_t time_ms,
+                      struct gather_start *start)
+{
+    start->schema = schemas_current(g->schemas);
+    start->node_of_shard = shards_leaders(g->shards);
+    start->catalogue = g->schemas->catalogue;
+    start->map_epoch = g->map_cache->map.epoch;
+    start->n_shards = g->map_cache->map.n_shards;
+    start->today = clock_day_of_ms(time_ms);
+    start->now = moment_now_of_ms(time_ms);
+    start->listing = turn_random(g->turn) | 1;
+    start->deadline_ms = t->deadline_ms;
+}
+
 static void begin(struct gathers *g, struct task *t, struct gather_start start)
 {
-    start.schema = schemas_current(g->schemas);
-    start.node_of_shard = shards_leaders(g->shards);
-    start.catalogue = g->schemas->catalogue;
-    start.map_epoch = g->map_cache->map.epoch;
-    start.n_shards = g->map_cache->map.n_shards;
-    start.today = clock_day_of_ms(turn_cluster_ms(g->turn));
-    start.now = moment_now_of_ms(turn_cluster_ms(g->turn));
-    start.listing = turn_random(g->turn) | 1;
-    start.deadline_ms = t->deadline_ms;
+    gathers_complete(g, t, turn_cluster_ms(g->turn), &start);
     g->effects.n = 0;
     t->state = gather_new(&start, g->turn->now, &g->effects);
     if (t->state)

@@ -27,4 +27,11 @@ void gathers_close(struct gathers *g);
 /* Starts a task without a request; see `versions` and `fetch_from` of struct gather_start. */
 void gathers_fetch(struct gathers *g, struct task *t, const uint64_t *versions, shard_id from);
 
+/* For another kind of task that runs a gather. Fills in the cluster's state, and `time_ms` as the
+ * time of the query. */
+void gathers_complete(struct gathers *g, const struct task *t, msec_t time_ms,
+                      struct gather_start *start);
+/* Performs any effect but the answer. */
+void gathers_perform(struct gathers *g, const struct task *t, const struct gather_effect *e);
+
 #endif

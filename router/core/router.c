@@ -1,5 +1,6 @@
 #include <core/router.h>
 
+#include "census.h"
 #include "cross_checks.h"
 #include "map_requests.h"
 #include "watch_batches.h"
@@ -30,6 +31,7 @@ struct router {
     struct answers answers;
     struct tasks tasks;
     struct gathers gathers;
+    struct census census;
     struct listing listing;
     struct cross_checks cross_checks;
     struct watch_batches watch_batches;
@@ -252,6 +254,7 @@ msec_t router_end_turn(struct router *r)
     watch_map(r);
     tasks_tick(&r->tasks);
     sweeps_tick(&r->sweeps);
+    census_tick(&r->census);
     listing_tick(&r->listing);
     intake_serve(&r->intake);
     uint32_t n_used = r->tasks.n_used;
@@ -298,7 +301,7 @@ static void wire_kinds(struct router *r)
                                   .schemas = &r->schemas,
                                   .on_checked = cross_checks_follow,
                                   .checked_ctx = &r->cross_checks};
-    r->listing.gathers = r->cross_checks.gathers = &r->gathers;
+    r->census.gathers = r->listing.gathers = r->cross_checks.gathers = &r->gathers;
     r->watch_batches = (struct watch_batches){.turn = &r->turn,
                                               .tasks = &r->tasks,
                                               .shards = r->shards,
@@ -374,6 +377,7 @@ void router_close(struct router *r)
     watch_batches_close(&r->watch_batches);
     cross_checks_close(&r->cross_checks);
     listing_close(&r->listing);
+    census_close(&r->census);
     gathers_close(&r->gathers);
     gate_stop(&r->gate);
     schemas_close(&r->schemas);

@@ -127,7 +127,8 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
         resp.code = ERR_CONFLICT;
         resp.text = bytes_of_str(refusal_text(refused[0].reason));
     }
-    if (t->type == REQUEST_INGEST && resp.code != ERR_OK)
+    /* A job tries its event on a One-ID that nobody has. */
+    if (t->type == REQUEST_INGEST && resp.code != ERR_OK && resp.code != ERR_NOT_FOUND)
         listing_note_refusal(s->listing, p->source, resp.code, resp.text);
     if (t->type == REQUEST_SIDEBAR)
         sidebar_finish(p->sidebar, &s->sidebar, &resp);

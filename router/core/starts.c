@@ -51,6 +51,9 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema,
                        saga_arena(w->place->saga), &in->barred))
         return error_set(err, ERR_NOMEM, "event");
+    if (in->profile && !permit_namespaces(gate_grant(s->gate, w->task->caller), rules.schema,
+                                          saga_arena(w->place->saga), &in->namespaces))
+        return error_set(err, ERR_NOMEM, "event");
     w->n = in->n_ids;
     for (size_t i = 0; i < w->n; i++)
         w->hints[i] = idcache_announce(s->cache, in->ids[i]);

@@ -93,6 +93,8 @@ void ingest_send_apply(struct saga *s)
     c->barred = g->in.barred;
     c->mandate = (uint8_t)g->in.mandate;
     c->version = g->in.schema;
+    if (g->in.profile)
+        update_fill(s, c);
     if (g->in.bookings.len)
         spend_fill(s, c);
     saga_send(s, CALL_APPLY, 0,
@@ -129,6 +131,8 @@ void ingest_again(struct saga *s)
 {
     struct ingest *g = &s->u.ingest;
 
+    if (g->in.profile)
+        update_rewind(g);
     if (++g->restarts <= RESTARTS_FREE)
         ingest_apply(s);
     else
@@ -137,8 +141,8 @@ void ingest_again(struct saga *s)
 
 static bool input_is_valid(const struct saga_ingest *in)
 {
-    return in->n_ids >= 1 && in->n_ids <= EVENT_IDENTITIES_MAX && in->n_bridging <= in->n_ids &&
-           in->message_id.len > 0;
+    return (in->n_ids == 0) == (in->profile != 0) && in->n_ids <= EVENT_IDENTITIES_MAX &&
+           in->n_bridging <= in->n_ids && in->message_id.len > 0;
 }
 
 void ingest_start(struct saga *s, const struct saga_ingest *in)
@@ -147,7 +151,10 @@ void ingest_start(struct saga *s, const struct saga_ingest *in)
 
     assert(input_is_valid(in));
     g->in = *in;
-    g->profile = in->hints ? in->hints[0] : 0;
+    if (in->profile)
+        update_rewind(g);
+    else
+        g->profile = in->hints ? in->hints[0] : 0;
     g->epoch = g->gate = 0;
     g->held = bytes_of(NULL, 0);
     g->skip = saga_alloc(s, 2 * in->n_ids); /* all REFUSAL_NONE */
@@ -232,6 +239,8 @@ static void on_apply(struct saga *s, const struct reply *r)
 
     g->next = NEXT_AGAIN;
     if (g->in.bookings.len && spend_on_reply(s, r))
+        return;
+    if (g->in.profile && update_on_reply(s, r))
         return;
     if (r->status == REPLY_OK || r->status == REPLY_DUP) {
         answer_ok(s, r);

@@ -179,6 +179,7 @@ struct ingest {
     one_id help; /* NEXT_HELP: the profile to help. NEXT_TAIL: the event's ERASING record, or 0 */
     struct detour *detours;
     struct spending spend;
+    struct identity witness; /* by One-ID: the digest to follow; an empty value: none yet */
 };
 
 /* The index of the identity that ids[i] is linked with: the primary, or for a hash its value. */
@@ -313,6 +314,14 @@ void change_after_help(struct saga *s);
 void spend_fill(struct saga *s, struct command *c);
 /* True: the reply to an APPLY was handled. */
 bool spend_on_reply(struct saga *s, const struct reply *r);
+
+/* update.c, for events by One-ID */
+/* Begins again at the One-ID that the event names. */
+void update_rewind(struct ingest *g);
+/* Turns an APPLY without identities into an UPDATE. */
+void update_fill(struct saga *s, struct command *c);
+/* True: the reply to an UPDATE was handled. */
+bool update_on_reply(struct saga *s, const struct reply *r);
 
 /* read.c, sweep.c */
 void read_start(struct saga *s, const struct saga_read *in);

@@ -22,6 +22,15 @@ static bool writes_ids(const struct grant *g, const struct schema *schema,
     return true;
 }
 
+static bool writes_any_id(const struct grant *g, const struct schema *schema)
+{
+    for (size_t i = 0; i < schema->n_namespaces; i++) {
+        if (grant_may_write_ids(g, &schema->namespaces[i]))
+            return true;
+    }
+    return false;
+}
+
 static bool writes_traits(const struct grant *g, const struct named_value *values, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
@@ -87,6 +96,9 @@ static enum error_code check_event(const struct grant *g, const struct schema *s
         return error_set(
             err, ERR_DENIED,
             "%s: the key may not write one of these names; add it to the key's write=", part);
+    if (e->profile && !writes_any_id(g, schema))
+        return error_set(err, ERR_DENIED,
+                         "one_id: the key may write no namespace; add one to the key's write=");
     if (probes_balance(g, schema, e))
         return error_set(err, ERR_DENIED, "spend: it needs a key that may see the counter");
     return ERR_OK;
@@ -105,6 +117,20 @@ bool permit_barred(const struct grant *g, const struct schema *schema, struct ar
     bool ok = out->len == ids.len;
     buf_free(&ids);
     return ok;
+}
+
+bool permit_namespaces(const struct grant *g, const struct schema *schema, struct arena *arena,
+                       struct bytes *out)
+{
+    struct buf ids = {0};
+    for (size_t i = 0; g && i < schema->n_namespaces; i++) {
+        if (grant_may_write_ids(g, &schema->namespaces[i]))
+            buf_put_u32(&ids, schema->namespaces[i].id);
+    }
+    size_t len = ids.len == schema->n_namespaces * sizeof(uint32_t) ? 0 : ids.len;
+    *out = len ? arena_copy(arena, buf_bytes(&ids)) : bytes_of(NULL, 0);
+    buf_free(&ids);
+    return out->len == len;
 }
 
 /* --- requests --- */

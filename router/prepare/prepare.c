@@ -2,6 +2,7 @@
 
 #include <base/hash.h>
 #include <base/iso_time.h>
+#include <cluster/rules.h>
 #include <cluster/walk_in.h>
 #include <prepare/hashes.h>
 #include <proto/facts.h>
@@ -376,7 +377,9 @@ static enum error_code check_message_id(const struct preparing *r)
 static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *out)
 {
     enum error_code rc = note_ignored(r);
-    if (rc == ERR_OK)
+    if (rc == ERR_OK && out->profile)
+        rc = rules_require(r->rules->active_rules, RULES_MEASURES, "an event by One-ID", r->err);
+    else if (rc == ERR_OK)
         rc = prepare_ids(r, out);
     if (rc == ERR_OK)
         rc = prepare_facts(r, &out->facts);
@@ -399,7 +402,8 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
                           .arena = arena,
                           .is_whole = true,
                           .err = err};
-    *out = (struct saga_ingest){.message_id = e->message_id, .source = e->source};
+    *out = (struct saga_ingest){
+        .message_id = e->message_id, .source = e->source, .profile = e->profile};
     facts_builder_init(&r.builder, arena);
     enum error_code rc = prepare_time(e, rules, &r.ts, err);
     *n_ignored = 0;

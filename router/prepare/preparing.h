@@ -42,7 +42,8 @@ struct shown {
 struct shown prepare_show(struct bytes name);
 /* `rc` is the verdict on one part of the event. A part that is refused is left out, unless the
  * rules are strict, or it is vital: without its points or its amount an order would count wrongly,
- * and the corrected message would be a duplicate. */
+ * and the corrected message would be a duplicate. The same holds for all parts of an event by
+ * One-ID, which has no links to save. */
 enum error_code prepare_leave_out(struct preparing *r, enum error_code rc);
 enum error_code prepare_wrong_type(struct preparing *r, const char *where, const char *name,
                                    const char *expected);

@@ -25,7 +25,7 @@ struct shown prepare_show(struct bytes name)
 
 enum error_code prepare_leave_out(struct preparing *r, enum error_code rc)
 {
-    if (rc == ERR_OK || rc == ERR_NOMEM || r->rules->is_strict || r->is_vital)
+    if (rc == ERR_OK || rc == ERR_NOMEM || r->rules->is_strict || r->is_vital || r->event->profile)
         return rc;
     r->n_ignored++;
     if (r->rules->on_ignored)

@@ -24,7 +24,7 @@ add_library(oneid_ctl STATIC
     people/history.c people/history_table.c people/points.c people/preview.c people/shared_keys.c
     segments/computed.c segments/definitions.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
-    segments/report.c segments/table.c
+    segments/job.c segments/report.c segments/sizes.c segments/table.c segments/update.c
     segments/other_case.c segments/segment.c segments/watch.c segments/webhook.c segments/webhook_aside.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_hashing oneid_segment

@@ -28,6 +28,7 @@ int run_list_or_top(const struct options *o);
 int run_report(const struct options *o);
 int run_breakdown(const struct options *o);
 int run_export(const struct options *o);
+int run_update(const struct options *o);
 int run_segment(const struct options *o);
 int run_trait(const struct options *o);
 int run_watch(const struct options *o);

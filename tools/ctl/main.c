@@ -80,7 +80,22 @@ static const char SEGMENT_HELP[] =
     "  segment list [--counts]    lists all segments, optionally with counts\n"
     "  segment drop NAME          deletes it, unless other definitions use it\n"
     "  segment refresh            counts all segments in one pass\n"
-    "  segment overlap A B ...    2 to 8 names or expressions: counts each combination\n\n";
+    "  segment overlap A B ...    2 to 8 names or expressions: counts each combination\n"
+    "  segment sizes [NAME]       shows its size at the end of each day, or that of all\n\n"
+    "  --days N           sizes: so many days up to yesterday (default: 30; at most "
+    "400)\n" TABLE_HELP;
+
+static const char UPDATE_HELP[] =
+    "Each member gets the changes once. After an interruption, repeat the command: it goes on,\n"
+    "and also finds those who have entered since. The changes may be given several times.\n\n"
+    "  --tag TAG          add a tag\n"
+    "  --untag TAG        remove a tag\n"
+    "  --set TRAIT=VALUE  set a trait, or add an element to a set\n"
+    "  --unset TRAIT      remove a trait\n"
+    "  --add COUNTER=N    add to a counter; N may be negative\n"
+    "  --job NAME         the job's name; with other changes it is another job\n"
+    "  --dry-run          check the changes and count the members, but change nobody\n"
+    "  --in-flight N      maximum members in flight (default: 1024)\n";
 
 static const char TRAIT_HELP[] =
     "A computed trait is a named measure. It stands wherever a trait can, and holds for all old\n"
@@ -275,8 +290,11 @@ static const struct command COMMANDS[] = {
      TAKES_ROUTER | TAKES_CURSOR | TAKES_FIELDS | TAKES_EXPORT | TAKES_IDS | TAKES_OUT |
          TAKES_STALE,
      "Export matching members with chosen fields, as JSON lines or CSV", EXPORT_HELP, run_export},
-    {"segment", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_COUNTS,
-     "Saved segments: define, show, list, drop, refresh, overlap", SEGMENT_HELP, run_segment},
+    {"update", "EXPR", 1, TAKES_ROUTER | TAKES_UPDATE | TAKES_IN_FLIGHT,
+     "Change the tags, traits or counters of matching members, once each", UPDATE_HELP, run_update},
+    {"segment", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_COUNTS | TAKES_DAYS | TAKES_EXPORT,
+     "Saved segments: define, show, list, drop, refresh, overlap, sizes", SEGMENT_HELP,
+     run_segment},
     {"trait", "VERB", 1, TAKES_ROUTER | TAKES_MORE, "Computed traits: define, show, list, drop",
      TRAIT_HELP, run_trait},
     {"watch", "[NAME]", 0, TAKES_ROUTER | TAKES_WATCH | TAKES_IDS | TAKES_FIELDS | TAKES_MORE,

@@ -11,6 +11,7 @@ enum {
     DEADLINE_MS = 10000,
     DEADLINE_MAX_MS = 3600000,
     LIMIT_MAX = 100000000,
+    DAYS_MAX = 400,
     IN_FLIGHT = 1024,
     IN_FLIGHT_MAX = 65536
 };
@@ -20,6 +21,7 @@ enum option_type {
     OPTION_TEXT,
     OPTION_TEXT_ONCE, /* a second --mask must not silently replace the first */
     OPTION_NUMBER,
+    OPTION_EDIT,
     OPTION_ROUTER
 };
 
@@ -89,6 +91,14 @@ static const struct option OPTIONS[] = {
     {"quick", OPTION_FLAG, AT(quick), TAKES_QUICK, 0},
     {"keys", OPTION_FLAG, AT(keys), TAKES_KEYS, 0},
     {"simulate", OPTION_FLAG, AT(simulate), TAKES_SIMULATE, 0},
+    {"tag", OPTION_EDIT, AT(edits), TAKES_UPDATE, 0},
+    {"untag", OPTION_EDIT, AT(edits), TAKES_UPDATE, 0},
+    {"set", OPTION_EDIT, AT(edits), TAKES_UPDATE, 0},
+    {"unset", OPTION_EDIT, AT(edits), TAKES_UPDATE, 0},
+    {"add", OPTION_EDIT, AT(edits), TAKES_UPDATE, 0},
+    {"job", OPTION_TEXT_ONCE, AT(job), TAKES_UPDATE, 0},
+    {"dry-run", OPTION_FLAG, AT(dry_run), TAKES_UPDATE, 0},
+    {"days", OPTION_NUMBER, AT(days), TAKES_DAYS, DAYS_MAX},
     {"port", OPTION_NUMBER, AT(port), TAKES_INIT, UINT16_MAX},
     {"nodes", OPTION_NUMBER, AT(nodes), TAKES_INIT, CLUSTER_NODES_MAX},
 };
@@ -166,6 +176,16 @@ static bool add_router(struct parser *p, const char *endpoint)
     return true;
 }
 
+static bool add_edit(struct parser *p, const struct option *o, const char *text)
+{
+    if (p->out->n_edits == EDITS_MAX) {
+        (void)error_set(p->err, ERR_USAGE, "--%s: more than %d changes", o->name, EDITS_MAX);
+        return false;
+    }
+    p->out->edits[p->out->n_edits++] = (struct edit){o->name, text};
+    return true;
+}
+
 static bool apply(struct parser *p, const struct option *o, const char *value)
 {
     void *field = (char *)p->out + o->field;
@@ -173,6 +193,8 @@ static bool apply(struct parser *p, const struct option *o, const char *value)
     p->out->has_deadline |= field == &p->out->deadline_ms;
     if (o->type == OPTION_ROUTER)
         return add_router(p, value);
+    if (o->type == OPTION_EDIT)
+        return add_edit(p, o, value);
     if (o->type == OPTION_NUMBER)
         return parse_number(p, o->name, value, o->max, field);
     bool is_by_of_report =

@@ -10,7 +10,7 @@
 
 enum { EXIT_OK = 0, EXIT_PROBLEM = 1, EXIT_USAGE = 2 };
 
-enum { ARGS_MAX = 1024, ROUTERS_MAX = 64 };
+enum { ARGS_MAX = 1024, ROUTERS_MAX = 64, EDITS_MAX = 64 };
 
 /* Options that only some commands take; bits of `command.takes`. */
 enum {
@@ -49,6 +49,8 @@ enum {
 /* An enum has no room for more. */
 #define TAKES_SORT (UINT64_C(1) << 40)   /* --sort, --ascending */
 #define TAKES_REPORT (UINT64_C(1) << 41) /* --measure, and --by as an option */
+#define TAKES_UPDATE (UINT64_C(1) << 46) /* --job, --dry-run, and the changes */
+#define TAKES_DAYS (UINT64_C(1) << 47)
 
 struct options;
 
@@ -60,6 +62,12 @@ struct command {
     const char *summary; /* one line */
     const char *help;    /* describes the options; may be NULL */
     int (*run)(const struct options *o);
+};
+
+/* One of the changes of an update. */
+struct edit {
+    const char *option; /* "tag", "untag", "set", "unset" or "add" */
+    const char *text;
 };
 
 /* The parsed command line; strings borrow from argv. */
@@ -95,9 +103,14 @@ struct options {
     bool convert; /* of schema: traits may change their policy */
     bool yes;     /* does not ask */
     bool preview, force, forever, dot;
-    const char *to; /* of free */
-    bool keys;      /* of refused: by identity */
-    uint32_t limit; /* 0: not given */
+    const char *to;               /* of free */
+    bool keys;                    /* of refused: by identity */
+    uint32_t limit;               /* 0: not given */
+    uint32_t days;                /* of segment sizes; 0: not given */
+    struct edit edits[EDITS_MAX]; /* of update */
+    size_t n_edits;
+    const char *job;
+    bool dry_run;
     uint32_t in_flight;
     uint32_t port, nodes; /* of init; 0: not given */
 };

@@ -249,7 +249,7 @@ struct oneid_event {
     uint32_t order;          /* leave it 0: the part of a stamp that is finer than ts_ms */
     struct oneid_str time;   /* ISO 8601, in place of ts_ms; the default zone is the cluster's */
     struct oneid_str source; /* the channel; may be empty */
-    const struct oneid_identity *ids; /* at least one */
+    const struct oneid_identity *ids; /* at least one, unless `one_id` is set */
     size_t n_ids;
     const struct oneid_value *traits; /* ONEID_NULL removes one */
     size_t n_traits;
@@ -288,6 +288,9 @@ struct oneid_event {
     /* For a program that passes on the events of others, and has corrected ts_ms or set `order`:
      * the time that their sender gave. Copies are told by it, so a retry may get another ts_ms. */
     int64_t sender_ts_ms;
+    /* In place of `ids` (docs/updates.md). ONEID_ERR_NOT_FOUND and ONEID_ERR_ERASED: there is no
+     * such person. A part that does not fit the schema refuses the whole event. */
+    uint64_t one_id;
 };
 
 /* An identity that was not linked. docs/events.md lists the reasons. A reason of a later server is

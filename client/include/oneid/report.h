@@ -53,7 +53,12 @@ struct oneid_top_query {
 ONEID_CALL struct oneid_call *oneid_top(struct oneid_client *c, const char *expr,
                                         const struct oneid_top_query *query, uint32_t deadline_ms);
 
-/* Of these two. */
+/* Gets the sizes of a saved segment at the end of the last `days` days (0: 30; at most 400). `name`
+ * NULL: of all. The columns are segment, day, members (ONEID_NULL: unknown) and redefined. */
+ONEID_CALL struct oneid_call *oneid_segment_sizes(struct oneid_client *c, const char *name,
+                                                  uint32_t days, uint32_t deadline_ms);
+
+/* Of these three. */
 ONEID_API const struct oneid_table *oneid_result_table(const struct oneid_result *r);
 
 #ifdef __cplusplus

@@ -13,7 +13,7 @@ struct query {
     struct arena *arena; /* holds the texts */
     const char *key, *expr, *cursor, *format, *next, *class, *encoding, *sort;
     struct names fields, ids, by, include, exclude, event, measure;
-    uint32_t limit; /* 1 to QUERY_LIMIT_MAX */
+    uint32_t limit, days; /* 1 to QUERY_LIMIT_MAX */
     bool raw, counts, excel, bom, ascending;
     unsigned given; /* private */
 };

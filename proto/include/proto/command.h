@@ -35,6 +35,7 @@ enum {
     COMMAND_TEXT_MAX = 64 * 1024,    /* bytes of `expr` and of `by` */
     COMMAND_EXPRS_MAX = 8,           /* of an OVERLAP */
     COMMAND_FIELDS_MAX = 64,         /* of ROWS */
+    COMMAND_SIZES_DAYS = 400,        /* for which the size of a saved segment is kept */
     COMMAND_CATALOGUE_MAX = 6 << 20, /* bytes of `content` of a SEGMENT_SYNC */
     COMMAND_SCHEMA_MAX = 1 << 20,    /* of a SCHEMA */
     COMMAND_MAP_MAX = 1 << 20        /* of a MAP */
@@ -115,6 +116,10 @@ struct skip {
  *         mandate: an operator's link, which counts nothing and opens no profile.
  *         With spends among its bookings, and spend_step, also → SHORT (profile, 0: nobody; counter,
  *           balance): refused for good; BALANCE (the same fields): nothing is decided or changed
+ * UPDATE  an event by One-ID, from rules 11. As APPLY, but only at `profile` itself, and for its
+ *         witness, or for the identity of the digest in ids[0]. content: u32 ids of namespaces, one
+ *         of which the person must have; empty: any. → OK, DUP, SHORT, STALE, REFUSED (error, text);
+ *         if the profile is not LIVE or lacks the identity, the state as LOCATE says it
  * CLAIM   ids[0] = i, ids[1] = a, profile = W, gate = W's, held = W's if it has tags. At i's slot.
  *         → CLAIMED (profile = L, epoch 1) born MERGING into W with evidence (i, a), empty content;
  *           KNOWN (profile: where the index points). Where i was freed or erased before: CLAIMED
@@ -158,6 +163,8 @@ struct skip {
  * TRAIT_DEFINE, TRAIT_DROP  the same for a computed trait, from rules 11.
  * SEGMENT_SYNC    content: a whole catalogue (segment/catalogue.h). At any shard but 0.
  *         → OK (catalogue: the version here now, which may be a newer one)
+ * SIZES_ADD content: a SizesList (sizes.proto) with one day each, from rules 11. At shard 0. → OK
+ * SIZES   name, empty: all; today, limit: the days before it. At shard 0. → OK (content: a SizesList)
  * WATCH_START  name. The segment is watched from here on, and was asked for on this day. → OK,
  *         ERROR (NOT_FOUND: no such segment; BUSY: this shard does not have it yet; or another reason)
  *         From rules 11 with fields: a watch on those, named by watch_name_of_fields.

@@ -82,6 +82,11 @@ enum command_flag {
     X(BOOKMARKS, 42, READ, bookmarks_read, , 0, 0, , F(name))                                      \
     X(IGNORED, 43, READ, ignored_row_read, , 0, 0, , F(name))                                      \
     X(INSPECT, 44, READ, inspect_read, , 0, 0, F(content), )                                       \
+    X(UPDATE, 45, WRITE, update_profile, IS(AT_PROFILE), 0, 1, F(profile) F(message_id),           \
+      F(version) F(scope) F(ts) F(day) F(source) F(facts) F(behaviour) F(bookings) F(record)       \
+      F(barred) F(spend_step) F(content))                                                          \
+    X(SIZES_ADD, 46, WRITE, sizes_add, IS(SLOW), 0, 0, F(content), )                               \
+    X(SIZES, 47, READ, sizes_read, , 0, 0, F(limit), F(name) F(today))                             \
     X(ARCHIVE, 60, WRITE, archives_mark, , 0, 0, F(content), )                                     \
     X(COUNT, 64, QUERY, on_count, IS(PARSED), 0, 0,                                                \
       F(expr), F(explain) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))         \

@@ -101,6 +101,7 @@ struct event_message {
     size_t n_current;
     /* Not 0: a gateway has corrected the time or set `order`, and the event's sender gave this. */
     msec_t sender_ts;
+    one_id profile; /* in place of `ids`; so an older router finds no identity, and refuses */
 };
 
 struct request {

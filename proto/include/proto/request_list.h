@@ -107,7 +107,9 @@ enum request_flag {
     X(UNWATCH_FIELDS, 45, "unwatch_fields", ADMIN, WATCH_BATCHES, 0, check_watch_fields,           \
       IS(AUDITED), F(fields))                                                                      \
     X(SIDEBAR, 46, "sidebar", READER, SAGAS, 0, check_sidebar,                                     \
-      IS(OPEN) IS(POINT), F(ns) F(value) F(profile) F(fields) F(stale_ok))
+      IS(OPEN) IS(POINT), F(ns) F(value) F(profile) F(fields) F(stale_ok))                         \
+    X(SIZES, 47, "sizes", READER, GATHERS, COMMAND_SIZES, check_segments,                          \
+      IS(OPEN) IS(ON_CATALOGUE), F(name) F(limit))
 /* clang-format on */
 
 #endif

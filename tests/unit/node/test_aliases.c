@@ -1,5 +1,5 @@
-/* The life of a phone and its hashes, through real sagas. Each story is told for many numbers, so
- * that its identities fall on the shards in all ways. */
+/* The life of a phone and its hashes, and events by One-ID, through real sagas. Each story is told
+ * for many numbers, so that its identities fall on the shards in all ways. */
 #include "saga_race.h"
 
 #include <cluster/rules.h>
@@ -33,6 +33,7 @@ static struct world *w;
 static struct hashers all_hashers;
 static const struct hashers *hashers; /* NULL: as before the hashes were declared */
 static unsigned round_number;
+static one_id noted[3];
 
 static int setup(void **state)
 {
@@ -78,7 +79,7 @@ static struct named_identity id_named(const char *word)
                                    keep(hasher_hash(h, bytes_of_str(text), room))};
 }
 
-/* Identities, points (+5, -5), and the message (#1). */
+/* Identities or a noted One-ID (@0), points (+5, -5), and the message (#1). */
 static struct event_message parse(const char *text)
 {
     static struct named_identity ids[WORDS_MAX];
@@ -90,6 +91,8 @@ static struct event_message parse(const char *text)
     for (char *word = strtok_r(copy, " ", &rest); word; word = strtok_r(NULL, " ", &rest)) {
         if (word[0] == '#') {
             (void)snprintf(id, sizeof id, "%s", word);
+        } else if (word[0] == '@') {
+            e.profile = noted[word[1] - '0'];
         } else if (word[0] == '+' || word[0] == '-') {
             e.n_counters = 1;
             points = (struct named_value){.name = bytes_of_str("points"),
@@ -493,10 +496,12 @@ static struct saga_answer answers[RACE_MAX];
 static void race(const char *const *texts, size_t n)
 {
     struct saga_start starts[RACE_MAX];
-    enum request_type type = texts[0][0] == 'f' ? REQUEST_FREE : REQUEST_ERASE;
+    enum request_type type = texts[0][0] == 'f'   ? REQUEST_FREE
+                             : texts[0][0] == 'u' ? REQUEST_UNLINK
+                                                  : REQUEST_ERASE;
     for (size_t i = 0; i < n; i++) {
         w->now++;
-        if (strchr("fe", texts[i][0]))
+        if (strchr("feu", texts[i][0]))
             starts[i] = start_change(type, strchr(texts[i], ' ') + 1);
         else if (texts[i][0] == 'l')
             starts[i] = start_link_hashes(strchr(texts[i], ' ') + 1);
@@ -605,6 +610,64 @@ STORY(an_erase_races_with_copies)
     assert_person("p1 t1 j1 +16");
 }
 
+/* --- events by One-ID --- */
+
+/* Three people, of whom the first is the oldest. */
+static void note_people(const char *a, const char *b, const char *c)
+{
+    const char *words[] = {a, b, c};
+    for (size_t i = 0; i < 3; i++)
+        noted[i] = send(words[i]).profile;
+}
+
+STORY(a_one_id_leads_to_its_witness)
+{
+    note_people("a1", "a2", "p1");
+    SEND("a1 a2 p1");
+    SEND("m1 a1");
+    SEND("#1 @0 +1");
+    SEND("@1 +2");
+    assert_true(send("#1 @1 +1").duplicate);
+    CHANGE(UNLINK, "a1 a2");
+    assert_true(send("#1 @1 +1").duplicate);
+    SEND("@1 +4");
+    assert_person("a2 +6");
+    CHANGE(FREE, "p1");
+    SEND("m2 p1");
+    SEND("@2 +8");
+    assert_person("m2 p1 t1 j1");
+    assert_int_equal(send("@2 -10").code, ERR_SHORT);
+    CHANGE(UNLINK, "a1 m1");
+    assert_person("m1 +9");
+    assert_int_equal(SUM("a1"), 0);
+    CHANGE(ERASE, "a2");
+    assert_int_equal(send("@1 +1").code, ERR_ERASED);
+    noted[0] = 1;
+    assert_int_equal(send("@0 +1").code, ERR_NOT_FOUND);
+}
+
+STORY(one_ids_race_with_merges_and_an_unlink)
+{
+    note_people("a1", "a2", "a3");
+    RACE("a3 a2", "@0 +1", "@1 +2", "a2 a1", "#1 @2 +4", "#1 @2 +4");
+    assert_person("a1 a2 a3 +7");
+    RACE("unlink a1 a2", "@0 +8", "@1 +16", "#2 @2 +32", "#2 @2 +32", "#1 @1 +4");
+    assert_person("a1 +9");
+    assert_person("a2 a3 +54");
+}
+
+STORY(one_ids_race_with_a_free_and_an_erase)
+{
+    note_people("m1", "p1", "a1");
+    SEND("m1 p1 a1");
+    RACE("free p1", "@1 +1", "@0 +2", "#1 @1 +4", "#1 @1 +4");
+    assert_int_equal(SUM("m1"), 7);
+    assert_int_equal(find("p1", hashers), 0);
+    RACE("erase m1", "@0 +8", "@1 +16", "@2 +32");
+    assert_int_equal(find("m1", NULL) | find("a1", NULL) | find("p1", hashers), 0);
+    assert_int_equal(send("@1 +1").code, ERR_ERASED);
+}
+
 /* --- limits and rules --- */
 
 static void test_hashes_count_among_an_events_identities(void **state)
@@ -653,6 +716,9 @@ int main(void)
         TEST(racing_numbers_displace_whole),
         TEST(a_free_races_with_both_owners),
         TEST(an_erase_races_with_copies),
+        TEST(a_one_id_leads_to_its_witness),
+        TEST(one_ids_race_with_merges_and_an_unlink),
+        TEST(one_ids_race_with_a_free_and_an_erase),
         TEST(hashes_count_among_an_events_identities),
         cmocka_unit_test_teardown(test_a_hash_needs_the_upgrade, world_teardown)};
     return cmocka_run_group_tests(tests, NULL, NULL);

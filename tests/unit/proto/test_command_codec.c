@@ -123,7 +123,8 @@ static void test_command_required_fields(void **state)
         enum command_type t = all_types[i];
         struct command c = full_command(f, t), *got;
         bool to_profile = (t >= COMMAND_CLAIM && t <= COMMAND_DROP) ||
-                          (t >= COMMAND_UNLINK && t <= COMMAND_ERASE) || t == COMMAND_REERASE;
+                          (t >= COMMAND_UNLINK && t <= COMMAND_ERASE) || t == COMMAND_REERASE ||
+                          t == COMMAND_UPDATE;
         c.profile = 0;
         if (to_profile)
             refuse(f, c, "missing profile");

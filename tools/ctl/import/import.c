@@ -81,7 +81,8 @@ static void fail(struct import *m, uint64_t line, enum oneid_code code, const ch
 
 static bool is_refusal(enum oneid_code code)
 {
-    return code == ONEID_ERR_INVALID || code == ONEID_ERR_USAGE || code == ONEID_ERR_TOO_OLD;
+    return code == ONEID_ERR_INVALID || code == ONEID_ERR_USAGE || code == ONEID_ERR_TOO_OLD ||
+           code == ONEID_ERR_NOT_FOUND;
 }
 
 static void settle(struct import *m, const struct pending *p, const struct oneid_result *r)

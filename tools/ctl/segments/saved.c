@@ -1,6 +1,7 @@
 /* segment: the saved segments of the cluster. */
 #include "commands.h"
 #include "definitions.h"
+#include "sizes.h"
 #include "show.h"
 #include "webhook.h"
 
@@ -242,12 +243,17 @@ static int overlap(struct session *s, const struct options *o)
 /* --- the verbs --- */
 
 static const struct definitions_verb VERBS[] = {
-    {"define", 2, 2, define}, {"show", 1, 1, show},       {"list", 0, 0, list},
-    {"drop", 1, 1, drop},     {"refresh", 0, 0, refresh}, {"overlap", 2, OVERLAP_MAX, overlap},
-    {NULL, 0, 0, NULL},
+    {"define", 2, 2, define},    {"show", 1, 1, show},       {"list", 0, 0, list},
+    {"drop", 1, 1, drop},        {"refresh", 0, 0, refresh}, {"overlap", 2, OVERLAP_MAX, overlap},
+    {"sizes", 0, 1, sizes_show}, {NULL, 0, 0, NULL},
 };
 
 int run_segment(const struct options *o)
 {
-    return definitions_run(o, VERBS, "define, show, list, drop, refresh or overlap");
+    bool is_of_sizes = o->days || o->format || o->encoding || o->raw || o->excel || o->bom;
+    if (is_of_sizes && strcmp(o->args[0], "sizes") != 0) {
+        complain("segment: only sizes takes --days and the options of a table");
+        return EXIT_USAGE;
+    }
+    return definitions_run(o, VERBS, "define, show, list, drop, refresh, overlap or sizes");
 }

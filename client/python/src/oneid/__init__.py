@@ -1,16 +1,17 @@
 """A client of a oneid cluster: events, profiles, histories, counts and transitions. See docs/client.md."""
 import contextlib
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
 from ._changes import Change, Changes, change_of
 from ._computed import ComputedTrait, computed_traits_of
 from ._ffi import ARRAYS, CODES, STATES, ffi, lib
-from ._reports import Table, joined, table_of
+from ._reports import SegmentSize, Table, joined, sizes_of, table_of
 from ._sidebar import Sidebar, sidebar_of
+from ._updates import LISTINGS_MAX, NOBODY, PAGE, Summary, message_id_of, new_summary, send_page
 
-__all__ = ["Change", "Changes", "Client", "ComputedTrait", "Error", "Sidebar", "Table"]
+__all__ = ["Change", "Changes", "Client", "ComputedTrait", "Error", "SegmentSize", "Sidebar", "Summary", "Table"]
 
 
 class Error(Exception):
@@ -34,7 +35,7 @@ class _Stamp(tuple[int, int]):
 
 def _stamp(event: Any) -> _Stamp:
     stamp = _Stamp((event.ts_ms, event.order))
-    if event.size >= ffi.sizeof(ARRAYS["event"].item):  # an older library's is shorter
+    if event.size > ffi.offsetof(ARRAYS["event"].item, "sent_us"):  # an older library's is shorter
         stamp.sent_us = event.sent_us
     return stamp
 
@@ -249,21 +250,21 @@ class Client:
         with self._call(lib.oneid_ping, deadline_ms):
             pass
 
-    def ingest(self, message_id, ids, *, source="", traits=(), tags_add=(), tags_remove=(), counters=(), spends=(),
+    def ingest(self, message_id, ids=None, *, source="", traits=(), tags_add=(), tags_remove=(), counters=(), spends=(),
                name=None, fields=(), ts_ms=0, stamp=None, deadline_ms=0, lines=(), traits_remove=(), traits_replace=(),
-               current=()):
+               current=(), one_id=0):
         """Sends a struct oneid_event. `ids` maps namespaces to a string, several or None. A trait of None is removed.
 
         `lines` is a list of dicts. A version of a record (docs/orders.md) may have None as its `message_id`.
         `traits_remove` maps sets to elements that leave them, and `traits_replace` names sets that keep only those
-        in `traits`. `current` maps namespaces to one of `ids`, or to None.
+        in `traits`. `current` maps namespaces to one of `ids`, or to None. `one_id` stands in place of `ids`.
         """
         a = _Arguments()
         ts_ms, order = stamp or (ts_ms, 0)
         event = a.sized(
             "event", message_id=a.text("" if message_id is None else message_id), source=a.text(source),
-            name=a.name(name), ts_ms=ts_ms, order=order, sent_us=getattr(stamp, "sent_us", 0),
-            **a.counted("ids", "identity", [a.identity(ns, v) for ns, values in ids.items() for v in _many(values)]),
+            name=a.name(name), ts_ms=ts_ms, order=order, sent_us=getattr(stamp, "sent_us", 0), one_id=one_id,
+            **a.counted("ids", "identity", [a.identity(ns, v) for ns, vs in (ids or {}).items() for v in _many(vs)]),
             **a.texts("tags_add", tags_add), **a.texts("tags_remove", tags_remove), **a.values("traits", traits),
             **a.values("counters", counters), **a.values("spends", spends),
             **a.values("fields", {k: _field(k, v) for k, v in dict(fields).items()}),
@@ -337,6 +338,68 @@ class Client:
             if lib.oneid_result_is_partial(r):
                 raise Error(lib.ONEID_ERR_UNAVAILABLE, "a shard did not answer")
             return lib.oneid_result_totals(r).count
+
+    def _pages(self, expression: str, deadline_ms: int) -> Iterator[tuple[list[int], int]]:
+        """Yields the One-IDs and the in_flight_merges of each page."""
+        cursor = None
+        while cursor != "":
+            a = _Arguments()
+            with self._call(lib.oneid_list, a.name(expression), a.name(cursor), PAGE, deadline_ms) as r:
+                one_ids, cursor = _items(lib.oneid_result_members(r), "one_ids"), _name(lib.oneid_result_cursor(r))
+                if lib.oneid_result_is_partial(r) and not one_ids:
+                    raise Error(lib.ONEID_ERR_UNAVAILABLE, "a shard did not answer")
+                merges = lib.oneid_result_totals(r).in_flight_merges
+            yield one_ids, merges
+
+    def members(self, expression: str, *, deadline_ms: int = 0) -> Iterator[int]:
+        """Yields the One-IDs of those who match when it begins. TOO_OLD: the cluster has dropped the listing."""
+        for one_ids, _ in self._pages(expression, deadline_ms):
+            yield from one_ids
+
+    def update(self, expression: str, *, job: str, tags_add: str | Iterable[str] = (),
+               tags_remove: str | Iterable[str] = (), traits: Mapping[str, Any] | None = None,
+               counters: Mapping[str, float] | None = None, progress: Callable[[Summary], object] | None = None,
+               deadline_ms: int = 0) -> Summary:
+        """Changes each member of a segment once (docs/updates.md). After an Error, the same call goes on.
+
+        A trait of None is removed. `progress` gets the summary after each page. The deadline is that of each request.
+        """
+        if not hasattr(lib, "oneid_segment_sizes"):
+            raise Error(lib.ONEID_ERR_USAGE, "an update needs liboneid 0.5 or later")
+        a = _Arguments()
+        tags_add, tags_remove, traits, counters = _many(tags_add), _many(tags_remove), traits or {}, counters or {}
+        summary = new_summary(message_id_of(job, tags_add, tags_remove, traits, counters))
+        event = a.sized("event", message_id=a.text(summary["message_id"]), one_id=NOBODY,
+                        **a.texts("tags_add", tags_add), **a.texts("tags_remove", tags_remove),
+                        **a.values("traits", traits), **a.values("counters", counters))
+        try:
+            with self._call(lib.oneid_ingest, event, deadline_ms):
+                pass
+        except Error as error:
+            if error.code != "NOT_FOUND":
+                raise
+        for listings_left in reversed(range(LISTINGS_MAX)):
+            summary["already_done"] = summary["gone"] = summary["in_flight_merges"] = 0
+            try:
+                for one_ids, merges in self._pages(expression, deadline_ms):
+                    summary["in_flight_merges"] += merges
+                    if failure := send_page(self._handle(), event, one_ids, summary, deadline_ms):
+                        raise Error(*failure)
+                    if progress:
+                        progress(summary)
+                break
+            except Error as error:
+                if error.code != "TOO_OLD" or not listings_left:
+                    raise
+        return summary
+
+    def segment_sizes(self, name: str | None = None, *, days: int = 30, deadline_ms: int = 0) -> list[SegmentSize]:
+        """Returns the sizes of a saved segment, or of all, at the end of each day (docs/reports.md)."""
+        if not hasattr(lib, "oneid_segment_sizes"):
+            raise Error(lib.ONEID_ERR_USAGE, "daily sizes need liboneid 0.5 or later")
+        a = _Arguments()
+        with self._call(lib.oneid_segment_sizes, a.name(name), days, deadline_ms) as r:
+            return sizes_of(r)
 
     def _call_on_traits(self, operation: str, *texts: str | None,
                         deadline_ms: int) -> contextlib.AbstractContextManager[Any]:

@@ -79,6 +79,7 @@ struct oneid_event {
     const struct oneid_identity *current;
     size_t n_current;
     int64_t sender_ts_ms;
+    uint64_t one_id;
 };
 struct oneid_refusal {
     const char *ns, *reason;
@@ -300,6 +301,14 @@ struct oneid_call *oneid_report(struct oneid_client *c, const char *expr, const 
     uint32_t deadline_ms);
 struct oneid_call *oneid_top(struct oneid_client *c, const char *expr, const struct oneid_top_query *query,
     uint32_t deadline_ms);
+struct oneid_call *oneid_segment_sizes(struct oneid_client *c, const char *name, uint32_t days, uint32_t deadline_ms);
+struct oneid_members {
+    const uint64_t *one_ids;
+    size_t n_one_ids;
+};
+struct oneid_call *oneid_list(struct oneid_client *c, const char *expr, const char *cursor, uint32_t limit,
+    uint32_t deadline_ms);
+const struct oneid_members *oneid_result_members(const struct oneid_result *r);
 const struct oneid_table *oneid_result_table(const struct oneid_result *r);
 const char *oneid_cause_name(enum oneid_cause cause);
 struct oneid_call *oneid_watch(struct oneid_client *c, const char *segment, const char *cursor,

@@ -18,6 +18,13 @@ class Table(TypedDict):
     in_flight_merges: int
 
 
+class SegmentSize(TypedDict):
+    segment: str
+    day: str  # "2026-11-11"
+    members: int | None  # None: unknown
+    redefined: bool  # since the size before it
+
+
 def joined(measures: str | Iterable[str] | None) -> str | None:
     return measures if measures is None or isinstance(measures, str) else ", ".join(measures)
 
@@ -45,3 +52,11 @@ def table_of(result: Any) -> Table:
         rows = [[table.rows[i].one_id, *row] for i, row in enumerate(rows)]
     return {"columns": columns, "rows": rows, "groups": table.n_all, "count": totals.count,
             "in_flight_merges": totals.in_flight_merges}
+
+
+def sizes_of(result: Any) -> list[SegmentSize]:
+    table = lib.oneid_result_table(result)
+    rows = (table.rows[i].values for i in range(table.n_rows))
+    return [{"segment": _text(row[0].text), "day": _text(row[1].text),
+             "members": row[2].integer if row[2].type == lib.ONEID_INTEGER else None,
+             "redefined": bool(row[3].integer)} for row in rows]

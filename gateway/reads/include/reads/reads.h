@@ -33,6 +33,7 @@ void reads_computed_drop(struct exchange *x);
 /* --- reports.c --- */
 void reads_report(struct exchange *x);
 void reads_top(struct exchange *x);
+void reads_sizes(struct exchange *x);
 
 /* --- export.c --- */
 void reads_export(struct exchange *x);

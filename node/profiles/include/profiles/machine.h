@@ -28,6 +28,7 @@
  *   'x' be64 hash                    where the row of such a pair is
  *   'y' be64 digest                  the newest such row that names an identity
  *   'G' name, 'C' name, 'g'          saved segments, computed traits; the catalogue's version
+ *   'n' name                         the daily sizes of a saved segment; at shard 0 only
  *   's'                              the schema, under its number
  *   'r'                              the active rules
  *   'd'                              the day of the shard's log

@@ -36,7 +36,7 @@ struct saga_ingest {
     const struct identity *ids; /* normalised, all different; bridging ones first, each part
                                    strongest first; ids[0] is the primary */
     const one_id *hints;      /* from the identity cache, one per id; 0: unknown. NULL: no hints */
-    size_t n_ids;             /* 1 … EVENT_IDENTITIES_MAX */
+    size_t n_ids;             /* 1 … EVENT_IDENTITIES_MAX; 0 with `profile` */
     size_t n_bridging;        /* ids[n_bridging …] never cause a merge (the primary may be one) */
     const struct skip *skips; /* identities that were left out before (blocked, bad value) */
     size_t n_skips;
@@ -52,7 +52,9 @@ struct saga_ingest {
     struct bytes record;   /* proto/records.h */
     struct bytes barred;   /* as in a command */
     enum mandate mandate;
-    uint32_t schema; /* the schema version that it was prepared with */
+    uint32_t schema;         /* the schema version that it was prepared with */
+    one_id profile;          /* not 0: the event names this One-ID in place of identities ... */
+    struct bytes namespaces; /* ... and its person must have one of these, as in UPDATE */
 };
 
 /* Looks up a person by identity (in saga_arena()), or by One-ID if id.value is empty. */
@@ -116,7 +118,7 @@ enum saga_effect_kind {
 };
 
 struct saga_answer {
-    /* OK, TIMEOUT, NOT_FOUND (READ), ERASED, BUSY (INGEST: prepare the event again with the current
+    /* OK, TIMEOUT, NOT_FOUND, ERASED, BUSY (INGEST: prepare the event again with the current
      * schema), or a shard's error */
     enum error_code code;
     struct bytes text; /* why, if a shard has said so */

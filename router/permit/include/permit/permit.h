@@ -18,6 +18,10 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
  * back all counters of its record. False: no memory. */
 bool permit_barred(const struct grant *g, const struct schema *schema, struct arena *arena,
                    struct bytes *out);
+/* For an event by One-ID that permit_request has passed: the u32 ids of the namespaces that the key
+ * may write. Empty: all. False: no memory. */
+bool permit_namespaces(const struct grant *g, const struct schema *schema, struct arena *arena,
+                       struct bytes *out);
 
 /* A trait, a built-in field or an event's field, as a column. Measures go to permit_measure. */
 enum error_code permit_column(const struct grant *g, const struct schema *schema, struct bytes text,

@@ -2,8 +2,8 @@
  * become ids, identities are normalised and ordered, traits, tags and counters become facts.
  *
  * Parts that do not fit the schema are left out and reported one by one; the rest of the event
- * counts. Strict rules refuse the whole event instead. An invalid spend, counter or amount always
- * refuses the event.
+ * counts. Strict rules refuse the whole event instead, and so does a One-ID in it. An invalid
+ * spend, counter or amount always refuses the event.
  *
  * Pure except for the process's time zone. One thread for each call. */
 #ifndef PREPARE_PREPARE_H

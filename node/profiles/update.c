@@ -1,0 +1,42 @@
+/* UPDATE: an event by One-ID. Choosing the identity and counting the event are one step at one LIVE
+ * profile, so no merge, unlink, free or erase comes between them. */
+#include "erase.h"
+
+static bool has_namespace(const struct record *r, struct bytes namespaces)
+{
+    for (size_t at = 0; at + sizeof(uint32_t) <= namespaces.len; at += sizeof(uint32_t)) {
+        if (record_count(r, bytes_load_u32(namespaces.data + at)) > 0)
+            return true;
+    }
+    return namespaces.len == 0;
+}
+
+void update_profile(struct machine *m, const struct command *c, struct arena *arena,
+                    struct reply *out)
+{
+    struct profile p;
+    if (!profile_load_with(m, c->profile, c->ids, c->n_ids, &p)) {
+        *out = (struct reply){.status = REPLY_ABSENT};
+        return;
+    }
+    ptrdiff_t at =
+        c->n_ids ? record_find(&p.rec, c->ids[0]) : (ptrdiff_t)profile_witness(m, &p.rec);
+    if (p.rec.state == PROFILE_ERASING) /* its FORGET may have come before this entry */
+        erase_mark_files(m);
+    if (p.rec.state != PROFILE_LIVE || at < 0) {
+        reply_locate(m, &p, c, arena, out);
+        return;
+    }
+    if (!has_namespace(&p.rec, c->content)) {
+        *out = (struct reply){
+            .status = REPLY_REFUSED,
+            .error = ERR_DENIED,
+            .text = bytes_of_str("one_id: the person has no identity that the key may write")};
+        return;
+    }
+    struct identity witness = p.rec.ids[at].id;
+    struct command event = *c;
+    event.ids = &witness;
+    event.n_ids = 1;
+    apply_event(m, &event, arena, out);
+}

@@ -1,0 +1,177 @@
+/* The daily sizes of saved segments: from a count to a command, and from a reply to a table. */
+#include "gather_internal.h"
+
+#include <base/iso_time.h>
+#include <count/sizes.h>
+#include <oneid/v1/report.pb-c.h>
+#include <oneid/v1/sizes.pb-c.h>
+#include <proto/generated.h>
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { SEGMENT, DAY, MEMBERS, REDEFINED, COLUMNS };
+
+static uint32_t definition_of(const struct catalogue *c, const struct catalogue_entry *e)
+{
+    return e->code == ERR_OK ? (uint32_t)catalogue_digest(c, segment_expr(e->segment)) : 0;
+}
+
+/* Packed lists that follow each other are one list. */
+void sizes_pack(const struct catalogue *c, const struct response *counted, int32_t day,
+                struct buf *out)
+{
+    for (size_t i = 0; i < counted->n_groups; i++) {
+        const struct count_row *row = &counted->groups[i];
+        const struct catalogue_entry *e = catalogue_find(c, row->value);
+        if (!e || row->error != ERR_OK)
+            continue;
+        uint64_t members = row->members;
+        uint32_t definition = definition_of(c, e);
+        Oneid__V1__SegmentSizes sizes = {GENERATED(segment_sizes),
+                                         .name = binary_of_bytes(row->value),
+                                         .n_days = 1,
+                                         .days = &day,
+                                         .n_members = 1,
+                                         .members = &members,
+                                         .n_definitions = 1,
+                                         .definitions = &definition};
+        Oneid__V1__SegmentSizes *one = &sizes;
+        Oneid__V1__SizesList list = {GENERATED(sizes_list), .n_segments = 1, .segments = &one};
+        generated_pack(&list.base, out);
+    }
+}
+
+/* --- reading --- */
+
+static bool is_shown(const struct gather *g, struct permit_view *view, struct bytes name)
+{
+    return (g->name.len == 0 || bytes_equal(name, g->name)) && permit_segment(view, name);
+}
+
+static size_t count_shown(const struct gather *g)
+{
+    struct permit_view view = {.grant = g->grant, .catalogue = g->catalogue};
+    size_t n = 0;
+    for (size_t i = 0; i < g->catalogue->n; i++)
+        n += is_shown(g, &view, segment_name(g->catalogue->entries[i].segment));
+    return n;
+}
+
+enum error_code sizes_plan(struct gather *g)
+{
+    size_t n = count_shown(g);
+    if (rules_require(g->catalogue->rules, RULES_MEASURES, "a segment's daily size", &g->err) !=
+        ERR_OK)
+        return g->err.code;
+    if (g->wanted > COMMAND_SIZES_DAYS)
+        return error_set(&g->err, ERR_INVALID, "days: sizes are kept for %d days",
+                         COMMAND_SIZES_DAYS);
+    if (g->name.len > 0 && n == 0)
+        return error_set(&g->err, ERR_NOT_FOUND, "%s", gather_not_found_text(g));
+    if (n * g->wanted > SIZES_ROWS_MAX)
+        return error_set(&g->err, ERR_TOO_LARGE,
+                         "days: the table would pass %d rows; name a segment, or ask for %zu days",
+                         SIZES_ROWS_MAX, SIZES_ROWS_MAX / n);
+    return ERR_OK;
+}
+
+struct table {
+    struct gather *g;
+    Oneid__V1__ReportColumn columns[COLUMNS];
+    bool has_failed; /* no memory */
+};
+
+static void open_table(struct table *t, size_t n_rows)
+{
+    static const char *const NAMES[COLUMNS] = {"segment", "day", "members", "redefined"};
+    static const Oneid__V1__ReportKind KINDS[COLUMNS] = {
+        ONEID__V1__REPORT_KIND__REPORT_KIND_TEXT, ONEID__V1__REPORT_KIND__REPORT_KIND_DATE,
+        ONEID__V1__REPORT_KIND__REPORT_KIND_WHOLE, ONEID__V1__REPORT_KIND__REPORT_KIND_TRUTH};
+    for (size_t k = 0; k < COLUMNS; k++) {
+        Oneid__V1__ReportColumn *c = &t->columns[k];
+        *c = (Oneid__V1__ReportColumn){
+            GENERATED(report_column), .name = binary_of_bytes(bytes_of_str(NAMES[k])),
+            .kind = KINDS[k], .cells = arena_alloc(&t->g->arena, (n_rows + 1) * sizeof *c->cells),
+            .has_value = arena_alloc(&t->g->arena, (n_rows + 1) * sizeof *c->has_value)};
+        t->has_failed |= !c->cells || !c->has_value;
+    }
+}
+
+/* An empty text is no value. */
+static void add_cell(struct table *t, size_t column, struct bytes text)
+{
+    Oneid__V1__ReportColumn *c = &t->columns[column];
+    struct bytes copy = arena_copy(&t->g->arena, text);
+    t->has_failed |= copy.len != text.len;
+    c->cells[c->n_cells++] = binary_of_bytes(copy);
+    c->has_value[c->n_has_value++] = text.len > 0;
+}
+
+/* The rows begin with the first count, or else with yesterday. An earlier definition may have used
+ * data that a restricted key does not see. */
+static void add_rows(struct table *t, const struct catalogue_entry *e,
+                     const Oneid__V1__SegmentSizes *s)
+{
+    const struct gather *g = t->g;
+    int32_t today = g->command.today, first = today - (int32_t)g->wanted;
+    int32_t begun = s->n_days > 0 && s->days[0] < today ? s->days[0] : today - 1;
+    bool hides = grant_hides(g->grant);
+    uint32_t current = hides ? definition_of(g->catalogue, e) : 0;
+    size_t at = 0;
+    for (int32_t day = begun > first ? begun : first; day < today; day++) {
+        char members[24] = "";
+        while (at < s->n_days && s->days[at] < day)
+            at++;
+        bool is_known =
+            at < s->n_days && s->days[at] == day && (!hides || s->definitions[at] == current);
+        bool is_redefined = is_known && at > 0 && s->definitions[at] != s->definitions[at - 1];
+        if (is_known)
+            (void)snprintf(members, sizeof members, "%" PRIu64, s->members[at]);
+        add_cell(t, SEGMENT, segment_name(e->segment));
+        add_cell(t, DAY, bytes_of_str(iso_time_date(day).text));
+        add_cell(t, MEMBERS, bytes_of_str(members));
+        add_cell(t, REDEFINED, bytes_of_str(is_redefined ? "1" : "0"));
+    }
+}
+
+static const Oneid__V1__SegmentSizes *find_sizes(const Oneid__V1__SizesList *list,
+                                                 struct bytes name)
+{
+    static const Oneid__V1__SegmentSizes NONE = {GENERATED(segment_sizes)};
+    for (size_t i = 0; i < list->n_segments; i++) {
+        const Oneid__V1__SegmentSizes *s = list->segments[i];
+        if (bytes_equal(bytes_of_binary(s->name), name))
+            return s->n_members == s->n_days && s->n_definitions == s->n_days ? s : &NONE;
+    }
+    return &NONE;
+}
+
+enum error_code sizes_take(struct gather *g, const struct reply *r)
+{
+    struct permit_view view = {.grant = g->grant, .catalogue = g->catalogue};
+    struct table t = {.g = g};
+    const Oneid__V1__SizesList *list =
+        generated_unpack(&oneid__v1__sizes_list__descriptor, r->content, &g->arena, &g->err);
+    if (!list)
+        return g->err.code;
+    open_table(&t, count_shown(g) * g->wanted);
+    for (size_t i = 0; i < g->catalogue->n && !t.has_failed; i++) {
+        const struct catalogue_entry *e = &g->catalogue->entries[i];
+        if (is_shown(g, &view, segment_name(e->segment)))
+            add_rows(&t, e, find_sizes(list, segment_name(e->segment)));
+    }
+    Oneid__V1__ReportColumn *columns[COLUMNS];
+    for (size_t k = 0; k < COLUMNS; k++)
+        columns[k] = &t.columns[k];
+    Oneid__V1__ReportTable table = {GENERATED(report_table), .n_columns = COLUMNS,
+                                    .columns = columns, .n_keys = MEMBERS,
+                                    .groups = t.columns[DAY].n_cells};
+    uint8_t *data = t.has_failed
+                        ? NULL
+                        : arena_alloc(&g->arena, protobuf_c_message_get_packed_size(&table.base));
+    if (!data)
+        return error_set(&g->err, ERR_NOMEM, "answer");
+    g->answer.rows = bytes_of(data, protobuf_c_message_pack(&table.base, data));
+    return ERR_OK;
+}

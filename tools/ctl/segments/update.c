@@ -1,0 +1,251 @@
+/* update: lists a segment page by page, and sends each member the job's event by One-ID. Only the
+ * members remember the job, by its message id, so any step may be repeated. */
+#include "commands.h"
+#include "import/progress.h"
+#include "interrupt.h"
+#include "job.h"
+#include "session.h"
+
+#include <base/emit.h>
+#include <cluster/schema_version.h>
+
+#include <inttypes.h>
+#include <stdio.h>
+
+enum { PAGE = 10000, LISTINGS_MAX = 10, FAILURES_SHOWN = 10 };
+enum { NOBODY = 1 }; /* a One-ID from before the first cluster */
+
+struct update {
+    const struct options *o;
+    struct oneid_client *client;
+    struct job job;
+    struct progress progress;
+    size_t open;          /* events in flight */
+    enum oneid_code code; /* not OK: the job stops */
+    char text[256];
+    uint64_t members;                  /* by a count before the first page */
+    uint64_t changed, failed_in_part;  /* in all listings; a repeat would not find these again */
+    uint64_t seen, done, gone, failed; /* in this listing */
+    uint64_t uncertain;
+};
+
+static void stop(struct update *u, enum oneid_code code, const char *text)
+{
+    if (u->code != ONEID_OK)
+        return;
+    u->code = code;
+    (void)snprintf(u->text, sizeof u->text, "%s", text);
+}
+
+/* --- members --- */
+
+static void tell_failure(struct update *u, const struct oneid_result *r, const char *why)
+{
+    const struct oneid_event *e = oneid_result_event(r);
+    char id[17];
+    if (u->failed + u->failed_in_part > FAILURES_SHOWN || !e)
+        return;
+    oneid_format(e->one_id, id);
+    progress_clear(&u->progress);
+    complain("%s: %s", id, why);
+}
+
+static void on_answer(void *ctx, const struct oneid_result *r)
+{
+    struct update *u = ctx;
+    const struct oneid_outcome *outcome = oneid_result_outcome(r);
+    enum oneid_code code = oneid_result_code(r);
+    u->open--;
+    if (code == ONEID_OK && outcome->duplicate) {
+        u->done++;
+    } else if (code == ONEID_OK && outcome->n_refused > 0) {
+        u->failed_in_part++;
+        tell_failure(u, r, "the person has no room for a tag or a value; see 'oneidctl refused'");
+    } else if (code == ONEID_OK) {
+        u->changed++;
+    } else if (code == ONEID_ERR_NOT_FOUND || code == ONEID_ERR_ERASED) {
+        u->gone++;
+    } else if (code == ONEID_ERR_SHORT || code == ONEID_ERR_DENIED) {
+        u->failed++;
+        tell_failure(u, r, oneid_result_text(r));
+    } else {
+        u->failed += code != ONEID_ERR_CANCELLED;
+        stop(u, code, oneid_result_text(r));
+    }
+    u->seen++;
+    progress_update(&u->progress, u->seen, u->seen);
+}
+
+static void await_room(struct update *u, size_t most)
+{
+    while (u->open > most)
+        (void)oneid_poll(u->client, -1);
+}
+
+static void send_page(struct update *u, const struct oneid_members *page)
+{
+    for (size_t i = 0; i < page->n_one_ids && u->code == ONEID_OK; i++) {
+        await_room(u, u->o->in_flight - 1);
+        u->job.event.one_id = page->one_ids[i];
+        enum oneid_code code =
+            oneid_then(interrupt_cover(oneid_ingest(u->client, &u->job.event, 0)), on_answer, u);
+        if (code == ONEID_OK)
+            u->open++;
+        else
+            stop(u, code, oneid_error_text());
+    }
+}
+
+/* --- listings --- */
+
+static void send_listing(struct update *u)
+{
+    struct oneid_result *last = NULL;
+    u->seen = u->done = u->gone = u->failed = u->uncertain = 0;
+    progress_init(&u->progress, u->members);
+    do {
+        const char *cursor = last ? oneid_result_cursor(last) : NULL;
+        await_room(u, u->o->in_flight - 1);
+        struct oneid_result *r =
+            session_wait(oneid_list(u->client, u->o->args[0], cursor, PAGE, 0));
+        const struct oneid_members *page = oneid_result_members(r);
+        oneid_result_free(last);
+        last = r;
+        u->uncertain += result_totals(r).in_flight_merges;
+        if (!page)
+            stop(u, oneid_result_code(r), oneid_result_text(r));
+        else if (oneid_result_is_partial(r) && page->n_one_ids == 0)
+            stop(u, ONEID_ERR_TIMEOUT, "not every shard answered");
+        else
+            send_page(u, page);
+    } while (u->code == ONEID_OK && oneid_result_cursor(last)[0]);
+    oneid_result_free(last);
+    await_room(u, 0);
+    progress_clear(&u->progress);
+}
+
+/* A listing ends with its shard's leader, or when it is idle. */
+static void send_all(struct update *u)
+{
+    send_listing(u);
+    for (int n = 1; u->code == ONEID_ERR_TOO_OLD && n < LISTINGS_MAX; n++) {
+        complain("the cluster has dropped the listing: going on with a new one");
+        u->code = ONEID_OK;
+        send_listing(u);
+    }
+}
+
+/* --- before the first member --- */
+
+/* A restricted key cannot read the schema. Its values stay texts, which the router converts. */
+static void type_values(struct update *u)
+{
+    struct schema_version *version = NULL;
+    struct error err;
+    if (u->job.event.n_traits == 0)
+        return;
+    struct oneid_result *r = session_wait(oneid_schema_get(u->client, 0));
+    const struct oneid_schema *s = oneid_result_schema(r);
+    if (s && schema_version_open(s->version, bytes_of_str(s->text), &version, &err) == ERR_OK)
+        job_apply_schema(&u->job, schema_version_schema(version));
+    schema_version_drop(version);
+    oneid_result_free(r);
+}
+
+/* The router checks names, values and permissions before it looks for the person. */
+static void try_event(struct update *u)
+{
+    u->job.event.one_id = NOBODY;
+    struct oneid_result *r = session_wait(oneid_ingest(u->client, &u->job.event, 0));
+    if (oneid_result_code(r) != ONEID_ERR_NOT_FOUND)
+        stop(u, oneid_result_code(r), oneid_result_text(r));
+    oneid_result_free(r);
+}
+
+static void count_members(struct update *u)
+{
+    struct oneid_result *r = session_wait(oneid_count(u->client, u->o->args[0], 0));
+    stop(u, oneid_result_code(r), oneid_result_text(r));
+    if (oneid_result_is_partial(r))
+        stop(u, ONEID_ERR_TIMEOUT, "not every shard answered");
+    u->members = result_totals(r).count;
+    oneid_result_free(r);
+}
+
+/* --- the command --- */
+
+static void emit_summary(const struct update *u)
+{
+    struct emit e;
+    emit_init(&e, stdout);
+    emit_object(&e, NULL);
+    emit_string(&e, "message_id", u->job.message_id);
+    emit_unsigned(&e, "members", u->members);
+    emit_unsigned(&e, "changed", u->changed);
+    emit_unsigned(&e, "already_done", u->done);
+    emit_unsigned(&e, "gone", u->gone);
+    emit_unsigned(&e, "failed", u->failed + u->failed_in_part);
+    emit_unsigned(&e, "in_flight_merges", u->uncertain);
+    emit_bool(&e, "dry_run", u->o->dry_run);
+    emit_bool(&e, "complete", u->code == ONEID_OK);
+    emit_end(&e);
+}
+
+static int conclude(const struct update *u)
+{
+    uint64_t failed = u->failed + u->failed_in_part;
+    if (u->o->json)
+        emit_summary(u);
+    else if (u->o->dry_run)
+        (void)printf("%" PRIu64 " members match, and the changes are valid; nobody was changed\n",
+                     u->members);
+    else
+        (void)printf("changed %" PRIu64 ", already done %" PRIu64 ", gone %" PRIu64
+                     ", failed %" PRIu64 "\n",
+                     u->changed, u->done, u->gone, failed);
+    (void)fflush(stdout);
+    if (u->code != ONEID_OK) {
+        complain_code(u->code, u->text);
+        complain("the job is not complete: repeat the command to go on");
+    } else if (u->uncertain) {
+        complain("people merged while the listing began: repeat the command for at most %" PRIu64
+                 " that it may have missed",
+                 u->uncertain);
+    }
+    return u->code == ONEID_OK && failed == 0 ? EXIT_OK : EXIT_PROBLEM;
+}
+
+static int run_job(struct update *u)
+{
+    count_members(u);
+    if (u->code == ONEID_OK) {
+        type_values(u);
+        try_event(u);
+    }
+    if (u->code != ONEID_OK) {
+        complain_code(u->code, u->text);
+        return EXIT_PROBLEM;
+    }
+    if (!u->o->dry_run)
+        send_all(u);
+    return conclude(u);
+}
+
+int run_update(const struct options *o)
+{
+    struct update u = {.o = o};
+    struct session s = {0};
+    struct error err;
+    int rc = EXIT_USAGE;
+    if (job_read(&u.job, o, &err) != ERR_OK)
+        complain("update: %s", err.msg);
+    else
+        rc = session_open_interruptible(&s, o);
+    if (rc == EXIT_OK) {
+        u.client = s.client;
+        rc = run_job(&u);
+    }
+    session_close(&s);
+    job_close(&u.job);
+    return rc;
+}
