@@ -294,7 +294,8 @@ static void make_where(struct world *w, struct question *q)
     *c = (struct expr_where){.field = &w->event->fields[f], .negate = below(w, 3) == 0};
     if (f >= AMOUNT) {
         c->lo = below(w, 3) ? some_number(w) : INT64_MIN;
-        c->hi = below(w, 3) && c->lo != INT64_MIN ? c->lo + below(w, 5) * DECIMAL_ONE : INT64_MAX;
+        c->hi = below(w, 3) && c->lo != INT64_MIN ? c->lo + (int64_t)below(w, 5) * DECIMAL_ONE
+                                                  : INT64_MAX;
         e->needs_history = true;
         return;
     }
