@@ -156,7 +156,7 @@ struct numbers lanes_divide(struct numbers a, struct numbers b, bool to_nearest,
     return (struct numbers){.at = room, .most = a.most};
 }
 
-struct sides lanes_sides(struct lanes *l, struct sides s, struct mask among, int64_t room[2][PIECE])
+struct sides lanes_sides(struct lanes *l, struct sides s, struct mask among, int64_t (*room)[PIECE])
 {
     if (!product_fits(l, &s.a, &s.x, among) || !product_fits(l, &s.b, &s.y, among))
         return s;

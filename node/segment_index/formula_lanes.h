@@ -115,7 +115,7 @@ struct sides {
 };
 /* Multiplies out if all products fit. `x` may be in room[0], and `y` in room[1]. */
 struct sides lanes_sides(struct lanes *l, struct sides s, struct mask among,
-                         int64_t room[2][PIECE]);
+                         int64_t (*room)[PIECE]);
 /* The lanes in which the left side is less, or else greater. */
 struct mask lanes_less(const struct lanes *l, const struct sides *s, bool is_less,
                        struct mask among);
