@@ -78,7 +78,7 @@ struct expr_scope catalogue_scope(const struct catalogue *c, const struct schema
     if (!c)
         return (struct expr_scope){.schema = fallback};
     const struct schema *schema = c->schema ? schema_version_schema(c->schema) : fallback;
-    return (struct expr_scope){schema, computed_of, c};
+    return (struct expr_scope){.schema = schema, .computed = computed_of, .ctx = c};
 }
 
 /* --- the references of a query --- */
@@ -134,9 +134,9 @@ static bool check_use(struct checking *k, bool is_trait, struct bytes name, uint
     if (u && u->code == ERR_OK)
         return add_nodes(k, 1 + u->nodes, column);
     if (u)
-        k->code = error_set(k->err, ERR_INVALID,
-                            "column %u: the %s no longer fits the schema; define it again", column,
-                            kind);
+        k->code =
+            error_set(k->err, ERR_INVALID,
+                      "column %u: the %s no longer fits the schema; define it again", column, kind);
     else
         k->code = error_set(k->err, ERR_UNKNOWN_NAME, "column %u: unknown %s", column, kind);
     return false;
@@ -184,7 +184,8 @@ enum error_code catalogue_require_rules(uint32_t rules, const struct expr *e, st
 
 /* Hashes the texts of all referenced definitions, recursively. The depth and node limits of
  * catalogue_check bound the work. */
-static uint64_t digest_uses(const struct catalogue *c, const struct segment_uses *uses, uint64_t sum)
+static uint64_t digest_uses(const struct catalogue *c, const struct segment_uses *uses,
+                            uint64_t sum)
 {
     for (size_t i = 0; i < uses->n; i++) {
         const struct segment_use *use = &uses->list[i];

@@ -1,7 +1,8 @@
 /* Makes a catalogue of stored or encoded rows.
  *
  * A text is parsed after the computed traits that it names, and only the parser knows which these
- * are. So the entries are settled in rounds: one that needs an unsettled entry waits for the next. */
+ * are. So the entries are settled in rounds: one that needs an unsettled entry waits for the next.
+ */
 #include "catalogue_internal.h"
 
 #include <stdlib.h>
@@ -296,7 +297,8 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
     if (!r.ok || (form != FORMAT_OF_OLDEST_RULES && form != FORMAT_WITH_RULES))
         return error_set(err, ERR_MALFORMED, "saved segments: unknown format, or truncated");
     size_t n = 0;
-    struct catalogue_row *rows = calloc(CATALOGUE_SEGMENTS_MAX + CATALOGUE_TRAITS_MAX, sizeof *rows);
+    struct catalogue_row *rows =
+        calloc(CATALOGUE_SEGMENTS_MAX + CATALOGUE_TRAITS_MAX, sizeof *rows);
     if (!rows)
         return catalogue_nomem(err);
     enum error_code rc = rules_check(rules, "the cluster", err);

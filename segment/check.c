@@ -83,6 +83,8 @@ enum error_code check_trait(struct parser *p, const struct token *name,
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < p->schema->n_traits; i++)
         suggest(&s, p->schema->traits[i].name);
+    if (p->scope && p->scope->suggest)
+        p->scope->suggest(p->scope->ctx, &s);
     return check_unknown_name(p, name, "trait", &s);
 }
 

@@ -2,8 +2,8 @@
 
 enum { SCRATCH_MAX = 32 << 20 };
 
-/* A copy of a tree without its references to saved segments. Computed traits stay in it, because the
- * formatter writes them out. Recursion is bounded: a usable definition nests at most
+/* A copy of a tree without its references to saved segments. Computed traits stay in it, because
+ * the formatter writes them out. Recursion is bounded: a usable definition nests at most
  * CATALOGUE_DEPTH_MAX deep. */
 struct expansion {
     const struct catalogue *catalogue;
@@ -53,7 +53,8 @@ static const struct measure *expanded_measure(struct expansion *x, const struct 
     copy->operands = expanded_list(x, m->operands, m->n_operands);
     copy->condition = expanded(x, m->condition);
     if (m->conditions)
-        copy->conditions = copy_of(x, (const void *)m->conditions, m->n_operands * sizeof(struct expr *));
+        copy->conditions =
+            copy_of(x, (const void *)m->conditions, m->n_operands * sizeof(struct expr *));
     for (size_t i = 0; copy->conditions && i < m->n_operands; i++)
         copy->conditions[i] = expanded(x, m->conditions[i]);
     return copy;

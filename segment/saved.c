@@ -1,5 +1,7 @@
 #include "saved.h"
 
+#include <segment/suggestion.h>
+
 #include <stdlib.h>
 
 struct bytes segment_name(const struct segment *s)
@@ -147,6 +149,16 @@ static const struct measure *look_up(const void *ctx, struct bytes name)
     return word.trait ? word.trait->measure : NULL;
 }
 
+static void suggest(const void *ctx, struct suggestion *s)
+{
+    const struct parsing *p = ctx;
+    for (size_t i = 0; i < p->catalogue->n_traits; i++) {
+        const struct catalogue_entry *e = &p->catalogue->traits[i];
+        if (e->code == ERR_OK && !segment_is(p->segment, true, e->segment->name))
+            suggestion_add(s, e->segment->name);
+    }
+}
+
 static int by_word(const void *a, const void *b)
 {
     const struct segment_word *x = a, *y = b;
@@ -200,7 +212,7 @@ struct segment *segment_new(const struct catalogue_row *row)
 bool segment_parse(struct segment *s, const struct catalogue *c, const struct schema *schema)
 {
     struct buf words = {0};
-    struct expr_scope scope = {schema, look_up, &(struct parsing){s, c, &words}};
+    struct expr_scope scope = {schema, look_up, &(struct parsing){s, c, &words}, suggest};
     enum error_code rc = s->is_trait
                              ? measure_parse(s->text, &scope, &s->arena, &s->measure, &s->error)
                              : expr_parse_in(s->text, &scope, &s->arena, &s->expr, &s->error);

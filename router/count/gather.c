@@ -617,6 +617,12 @@ static void list_pending(struct gather *g)
     }
 }
 
+/* The cached catalogue lacks a word of the query, which is far more often misspelt than new. */
+static bool is_checking_word(const struct gather *g)
+{
+    return g->phase == PHASE_FETCHING && g->has_unknown_word && g->err.code != ERR_OK;
+}
+
 static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
 {
     bool status = g->type == REQUEST_STATS;
@@ -631,7 +637,7 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
     }
     if (g->phase == PHASE_FETCHING && g->err.code != ERR_OK) { /* by the cached catalogue */
         (void)error_wrap(&g->err, "shard 0, which may have newer definitions, does not answer");
-        fail(g, ERR_TIMEOUT, fx);
+        fail(g, is_checking_word(g) ? g->err.code : ERR_TIMEOUT, fx);
         return;
     }
     if (g->phase != PHASE_ASKING) {
@@ -667,6 +673,8 @@ static msec_t end_ms(const struct gather *g)
     bool is_first_round = g->phase == PHASE_ASKING && !g->table.is_later_round;
     if (is_first_round && g->n_answered > 0 && tables_have_rounds(g)) /* leaves time for those */
         return g->began_ms + (end - g->began_ms) / 2;
+    if (is_checking_word(g) && g->began_ms + GATHER_WORD_MS < end)
+        return g->began_ms + GATHER_WORD_MS;
     if (g->phase == PHASE_CARRYING && g->carry_until_ms < end)
         return g->carry_until_ms;
     return g->phase == PHASE_SETTLING && g->settle_until_ms < end ? g->settle_until_ms : end;

@@ -62,8 +62,9 @@ struct gather {
     struct command command, fetch, change, sync, settle, hold, keep;
     struct buf sync_content;
     bool query, done;
-    bool names_segments; /* the catalogue matters */
-    bool wanted_there;   /* a drop: the definition existed at the first lookup */
+    bool names_segments;   /* the catalogue matters */
+    bool has_unknown_word; /* a text has a word that is no trait and no known computed trait */
+    bool wanted_there;     /* a drop: the definition existed at the first lookup */
     struct bytes name;
     shard_id at; /* paged: the shard whose turn it is; LEAD: the only one */
     uint32_t wanted;

@@ -139,7 +139,7 @@ static enum error_code check_field(struct texts *t, struct bytes text)
         return permit_column(g->grant, g->schema, text, &g->err);
     enum error_code rc = texts_parse_measure(t, text, &m);
     if (rc != ERR_OK && rc != ERR_DENIED && !expr_is_measure(text) &&
-        !memchr(text.data, ' ', text.len))
+        !memchr(text.data, ' ', text.len) && !strstr(g->err.msg, "did you mean"))
         return error_set(&g->err, ERR_UNKNOWN_NAME,
                          "expected a trait of the cluster file, level, tags, channels, or a "
                          "measure such as count(order, 30d) or a computed trait");
@@ -188,6 +188,8 @@ enum error_code plan_check(struct gather *g)
 {
     struct texts texts;
     g->names_segments = g->type == REQUEST_REFRESH;
+    g->has_unknown_word = false;
+    g->err = (struct error){0};
     g->digest = 0;
     texts_open(&texts, g);
     enum error_code rc = check_exprs(&texts);

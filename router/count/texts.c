@@ -8,15 +8,23 @@ enum { PARSE_ARENA_MAX = 16 << 20 };
 static const struct measure *look_up(const void *ctx, struct bytes name)
 {
     const struct texts *t = ctx;
+    const struct measure *m = t->permitted.computed(t->permitted.ctx, name);
     t->g->names_segments = true;
-    return t->permitted.computed(t->permitted.ctx, name);
+    t->g->has_unknown_word |= !m;
+    return m;
+}
+
+static void suggest(const void *ctx, struct suggestion *s)
+{
+    const struct texts *t = ctx;
+    t->permitted.suggest(t->permitted.ctx, s);
 }
 
 void texts_open(struct texts *t, struct gather *g)
 {
     *t = (struct texts){.g = g, .view = {.grant = g->grant, .catalogue = g->catalogue}};
     t->permitted = permit_scope(&t->view, g->schema);
-    t->scope = (struct expr_scope){g->schema, look_up, t};
+    t->scope = (struct expr_scope){g->schema, look_up, t, suggest};
     arena_init(&t->scratch, PARSE_ARENA_MAX);
 }
 

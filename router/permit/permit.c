@@ -1,5 +1,7 @@
 #include <permit/permit.h>
 
+#include <segment/suggestion.h>
+
 enum { PARSE_ARENA_MAX = 16 << 20, LISTING_BITS = 40 };
 enum verdict { UNDECIDED, VISIBLE, HIDDEN };
 
@@ -318,9 +320,20 @@ static const struct measure *visible_trait(const void *ctx, struct bytes name)
     return NULL;
 }
 
+static void suggest_visible(const void *ctx, struct suggestion *s)
+{
+    struct permit_view *v = (struct permit_view *)(uintptr_t)ctx;
+    for (size_t i = 0; v->catalogue && i < v->catalogue->n_traits; i++) {
+        const struct catalogue_entry *e = &v->catalogue->traits[i];
+        if (e->code == ERR_OK && permit_trait(v, segment_name(e->segment)))
+            suggestion_add(s, segment_name(e->segment));
+    }
+}
+
 struct expr_scope permit_scope(struct permit_view *v, const struct schema *fallback)
 {
-    return (struct expr_scope){catalogue_scope(v->catalogue, fallback).schema, visible_trait, v};
+    return (struct expr_scope){catalogue_scope(v->catalogue, fallback).schema, visible_trait, v,
+                               suggest_visible};
 }
 
 enum error_code permit_parsed(const struct permit_view *v, enum error_code code, struct error *err)

@@ -112,6 +112,8 @@ struct expr {
 enum error_code expr_parse(struct bytes text, const struct schema *schema, struct arena *arena,
                            struct expr **out, struct error *err);
 
+struct suggestion;
+
 /* What the names of a text refer to. */
 struct expr_scope {
     const struct schema *schema;
@@ -119,6 +121,8 @@ struct expr_scope {
      * asked only for names that the schema lacks. May be NULL. */
     const struct measure *(*computed)(const void *ctx, struct bytes name);
     const void *ctx;
+    /* Adds the names that `computed` knows, for a misspelt one. May be NULL. */
+    void (*suggest)(const void *ctx, struct suggestion *s);
 };
 /* expr_parse with computed traits. */
 enum error_code expr_parse_in(struct bytes text, const struct expr_scope *scope,

@@ -67,7 +67,8 @@ enum events_fold {
     FOLD_TOP,      /* of those, the one with the greatest sum of `by`; ties: the least by bytes */
     /* The earliest and the latest day that occurs. With PERIOD_EVER, which takes no conditions,
      * they are those of the profile, and may be AS_TIME. Such a FOLD_LAST at a past moment is the
-     * last day up to then; if that is older than keep_days, the first day stands in for it. */
+     * profile's last day, if that is not later than the moment. Otherwise it is the last day up to
+     * then; if that is older than keep_days, the first day stands in for it. */
     FOLD_FIRST,
     FOLD_LAST,
 };

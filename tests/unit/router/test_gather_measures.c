@@ -9,6 +9,7 @@ enum { NOW = 1800000000 };
 /* What the router has, and what shard 0 has. */
 static struct catalogue *cached, *newest;
 static const char *key;
+static bool is_away; /* shard 0 */
 
 static struct outcome {
     enum error_code code;
@@ -16,6 +17,7 @@ static struct outcome {
     unsigned fetches;
     uint64_t catalogue; /* of the last query command, like the next */
     int64_t now;
+    msec_t waited_ms;
 } got;
 
 static void adopt(enum error_code rc, struct catalogue **next)
@@ -49,6 +51,7 @@ static int setup(void **state)
 {
     (void)state;
     key = "";
+    is_away = false;
     newest = catalogue_new();
     switch_rules(RULES_MEASURES - 1);
     cached = catalogue_keep(newest);
@@ -100,6 +103,10 @@ static enum error_code ask(struct request q)
     struct buf whole = {0};
     struct gather *g = gather_new(&start, 1, &fx);
     got = (struct outcome){0};
+    while (is_away && fx.items[fx.n - 1].kind == GATHER_SEND) {
+        got.waited_ms = gather_wake_ms(g) - 1;
+        gather_tick(g, gather_wake_ms(g), &fx);
+    }
     while (fx.items[fx.n - 1].kind == GATHER_SEND) {
         struct gather_effect e = fx.items[fx.n - 1];
         struct reply reply = answer_to(e.command, &whole);
@@ -182,6 +189,25 @@ static void test_a_stale_router_finds_new_definitions(void **state)
     assert_true(got.fetches == 0 && got.catalogue == 0);
 }
 
+static void test_a_misspelt_trait_does_not_wait_for_shard_0(void **state)
+{
+    (void)state;
+    switch_rules(RULES_MEASURES);
+    define(true, "spend", "points");
+    refresh_cache();
+    is_away = true;
+    assert_int_equal(count("citty = x"), ERR_UNKNOWN_NAME);
+    assert_int_equal(got.waited_ms, GATHER_WORD_MS);
+    assert_non_null(strstr(got.text, "shard 0"));
+    assert_non_null(strstr(got.text, "did you mean 'city'?"));
+    assert_int_equal(export_page("spent", ""), ERR_UNKNOWN_NAME);
+    assert_non_null(strstr(got.text, "did you mean 'spend'?"));
+    assert_int_equal(breakdown("citty"), ERR_UNKNOWN_NAME);
+    assert_int_equal(count("points > many"), ERR_INVALID);
+    assert_int_equal(count("segment(new)"), ERR_TIMEOUT);
+    assert_true(got.waited_ms > GATHER_WORD_MS);
+}
+
 static void test_an_export_keeps_one_meaning_of_a_field(void **state)
 {
     char cursor[sizeof got.cursor];
@@ -236,7 +262,11 @@ static void test_permissions_hold_through_definitions(void **state)
     define(true, "half", "growth / 2");
     assert_int_equal(ask((struct request){.type = REQUEST_TRAITS}), ERR_OK);
     assert_string_equal(got.names, "bonus:integer half:number net:integer tier:text ");
+    assert_int_equal(count("tiar = gold"), ERR_UNKNOWN_NAME);
+    assert_non_null(strstr(got.text, "did you mean 'tier'?"));
     key = "mask=points";
+    assert_int_equal(count("halv > 1"), ERR_UNKNOWN_NAME);
+    assert_non_null(strstr(got.text, "did you mean 'half'?"));
     for (size_t i = 0; i < sizeof HIDDEN / sizeof *HIDDEN; i++) {
         assert_int_equal(count(HIDDEN[i]), ERR_DENIED);
         assert_null(strstr(got.text, "gold"));
@@ -263,6 +293,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_new_forms_wait_for_the_rules),
         TEST(test_a_stale_router_finds_new_definitions),
+        TEST(test_a_misspelt_trait_does_not_wait_for_shard_0),
         TEST(test_an_export_keeps_one_meaning_of_a_field),
         TEST(test_each_measure_needs_its_field),
         TEST(test_permissions_hold_through_definitions),

@@ -189,6 +189,8 @@ static void test_cycles_are_refused_through_both_kinds(void **state)
     (void)state;
     define_chain();
     REFUSED(trait("net", "net + 1"), ERR_UNKNOWN_NAME, "cannot refer to itself");
+    assert_null(strstr(err.msg, "did you mean 'net'"));
+    REFUSED(segment("new", "bonsu > 1"), ERR_UNKNOWN_NAME, "did you mean 'bonus'?");
     REFUSED(trait("net", "1 + bonus"), ERR_INVALID, "column 5: this computed trait refers to");
     REFUSED(trait("net", "case segment(rich): 1, else 2"), ERR_INVALID, "cycle");
     REFUSED(segment("rich", "bonus > 1"), ERR_INVALID, "cycle");

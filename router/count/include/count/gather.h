@@ -22,7 +22,7 @@
  * that version answer it: one that is behind is brought up to date first and asked again; where one
  * is ahead, the catalogue is fetched from the authority (shard 0) and all shards are asked again.
  * So an answer never mixes two meanings of a name. It is also fetched before a name is called
- * unknown.
+ * unknown; for the name of a trait, the wait is short.
  *
  *   FETCHING ──> ASKING ──> done         (queries that need no catalogue start at ASKING)
  *       │          │  └───> SETTLING ──> done   (counts with a merge in between)
@@ -44,6 +44,7 @@ struct gather;
 enum {
     GATHER_RESEND_MS = 1000, /* doubles with each retry */
     GATHER_MARGIN_MS = 50,
+    GATHER_WORD_MS = 500,    /* how long shard 0 is asked for a trait that the router lacks */
     GATHER_CARRY_MS = 2000,  /* then a definition is acknowledged, with its pending shards */
     GATHER_SETTLE_MS = 1000, /* timeout for the merge counters */
     GATHER_HOLD_MS = 1000    /* how long HOLD is retried while merges overlap it */
