@@ -45,7 +45,9 @@ static enum error_code compile_fold(struct aggregate *a, const struct measure_ev
     if (refill_check(a->core, NULL, e->event, err) != ERR_OK)
         return ERR_BUSY;
     enum error_code code = fold_compile(&a->event->metric, e, arena, &a->fold);
-    return code == ERR_OK ? code : code == ERR_NOMEM ? nomem(err) : unknown(err, "field");
+    if (code != ERR_OK)
+        return code == ERR_NOMEM ? nomem(err) : unknown(err, "field");
+    return a->fold.rows.needs_singles ? refill_check_upgraded(a->event, err) : ERR_OK;
 }
 
 static const struct column *column_of(const struct aggregate *a, bool is_time)
@@ -72,6 +74,9 @@ static enum error_code compile_events(struct aggregate *a, const struct measure 
     if (e->period.kind == PERIOD_EVER) {
         a->column = column_of(a, m->type == AS_TIME);
         a->until = moment_is_past(moment) ? moment->today : INT64_MAX;
+        if (a->column != &a->event->first && a->column != &a->event->last &&
+            refill_check_upgraded(a->event, err) != ERR_OK)
+            return ERR_CONFLICT;
     }
     if (a->has_fold && m->type == AS_TIME)
         return error_set(err, ERR_INVALID, "column %u: within 'at', last() is a day and not a time",

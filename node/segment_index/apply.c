@@ -241,7 +241,7 @@ static void apply_total(struct core *c, const struct index_op *op, uint32_t ordi
                      op->number);
 }
 
-static void apply_event(struct core *c, const struct index_op *op, uint32_t ordinal)
+static void apply_event(struct core *c, const struct index_op *op, uint32_t ordinal, bool is_refill)
 {
     struct event_index *e = core_event(c, op->name);
     if (!e || !op->event || op->event->day < e->metric.kept_from)
@@ -264,8 +264,12 @@ static void apply_event(struct core *c, const struct index_op *op, uint32_t ordi
     row.combo = metric_combo_of(&c->mem, x, tuple);
     if (x->has_singles && row.count != 0)
         row.detail = metric_detail_of(op->event->day, op->event->second, lacks);
-    metric_add(&c->mem, x, ordinal, op->event->day, &row);
-    kept_add(c, e, chunk_of(ordinal), op->event->day, &row);
+    if (is_refill && x->has_singles)
+        metric_add_net(&c->mem, x, ordinal, op->event->day, &row);
+    else
+        metric_add(&c->mem, x, ordinal, op->event->day, &row);
+    if (!is_refill || !e->is_upgrading) /* else kept aggregates have the replaced rows */
+        kept_add(c, e, chunk_of(ordinal), op->event->day, &row);
 }
 
 static void apply_to_member(struct core *c, const struct index_op *op, uint32_t ordinal)
@@ -302,7 +306,7 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
         apply_total(c, op, ordinal);
         return;
     case INDEX_EVENT:
-        apply_event(c, op, ordinal);
+        apply_event(c, op, ordinal, false);
         return;
     case INDEX_LOT:
         expiry_add(c, op, ordinal);
@@ -335,7 +339,11 @@ static bool is_left_to_refill(const struct core *c, const struct index_op *op, u
 void core_refill(struct core *c, const struct index_op *op)
 {
     uint32_t ordinal;
-    if (refill_covers(c, op) && find_member(c, op->member, &ordinal))
+    if (!refill_wants(c, op) || !find_member(c, op->member, &ordinal))
+        return;
+    if (op->kind == INDEX_EVENT)
+        apply_event(c, op, ordinal, true);
+    else
         apply_to_member(c, op, ordinal);
 }
 

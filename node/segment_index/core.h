@@ -33,7 +33,7 @@ struct event_index {
     struct column sums[EVENT_FIELDS_MAX];    /* likewise, by the metric's sum columns */
     struct metric metric;
     bool is_refilling;
-    bool keeps_rows; /* only its columns are being refilled */
+    bool is_upgrading; /* refill.h */
 };
 
 enum { EVENT_COLUMNS = 5 + EVENT_FIELDS_MAX };
@@ -60,7 +60,7 @@ struct core {
     size_t kept_bytes_max;  /* 0: the bound follows the number of members; tests set it */
     uint64_t applied;       /* 0: being rebuilt */
     bool is_torn;           /* published with a part of the next entry, so it must not be saved */
-    bool is_refilling;      /* a trait or an event is */
+    bool is_refilling;      /* a trait or an event is, or is upgrading */
     bool has_measures;      /* the rules are RULES_MEASURES or newer */
     bool may_sweep;         /* an event may have a step of metric_sweep_step left */
     uint32_t refilled;      /* the ordinals below it are done */
@@ -80,7 +80,7 @@ void core_switch_schema(struct core *c, const struct schema *schema);
 void core_apply(struct core *c, const struct index_op *op);
 /* As INDEX_REMOVE. */
 void core_remove(struct core *c, one_id member);
-/* A change from the member's profile: applies it only to what is being refilled. */
+/* A change from the member's profile: applies it only to what is being refilled or upgraded. */
 void core_refill(struct core *c, const struct index_op *op);
 void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);
 void core_set_today(struct core *c, int32_t day);

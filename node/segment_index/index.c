@@ -82,7 +82,6 @@ bool index_switch_rules(struct index *ix, uint32_t rules)
         return false;
     stop_recording(ix);
     refill_switch_measures(&ix->core);
-    kept_set(&ix->core, kept_copy(&ix->core)); /* the metrics have other columns */
     ix->core.is_torn = ix->is_in_entry;
     return index_publish(ix);
 }
@@ -95,7 +94,6 @@ bool index_is_refilling(const struct index *ix)
 bool index_refill(struct index *ix, uint32_t members, index_member_cb emit, void *ctx)
 {
     struct core *c = &ix->core;
-    one_id member;
     if (!index_is_refilling(ix))
         return true;
     if (!writer_catch_up(ix))
@@ -105,9 +103,7 @@ bool index_refill(struct index *ix, uint32_t members, index_member_cb emit, void
         refill_begin_events(c);
     }
     ix->takes_profiles = true;
-    for (uint32_t n = watches_need_refill(c) ? UINT32_MAX : members;
-         n > 0 && refill_next(c, &member); n--)
-        emit(ctx, member);
+    refill_step(c, watches_need_refill(c) ? UINT32_MAX : members, emit, ctx);
     ix->takes_profiles = false;
     return true;
 }

@@ -349,6 +349,17 @@ void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day,
         block_append(m, metric_block_at(m, x, chunk_of(ordinal), day), row);
 }
 
+void metric_add_net(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day,
+                    struct metric_row *row)
+{
+    row->low = (uint16_t)low_of(ordinal);
+    if (day < x->kept_from || row_is_zero(row, x->n_sums))
+        return;
+    struct metric_block *b = metric_block_at(m, x, chunk_of(ordinal), day);
+    metric_block_push(m, b, row);
+    b->merged++;
+}
+
 static void chunk_drop_blocks(struct mem *m, struct metric_chunk *c, uint32_t n)
 {
     if (n == 0)
@@ -395,18 +406,17 @@ void metric_expire(struct mem *m, struct metric *x, int32_t from)
     }
 }
 
+/* The last rows fill the gaps, so the others need not move. */
 static void block_filter(struct mem *m, struct metric_block *b, const uint64_t *gone)
 {
+    const loose_u16 *positions = metric_positions(b);
     struct metric_row row = {0};
-    uint32_t n = 0;
-    for (uint32_t i = 0; i < b->n; i++) {
-        if (bit_get(gone, metric_positions(b)[i]))
-            continue;
-        if (n != i) {
-            metric_block_row(b, i, &row);
-            block_store(b, n, &row);
+    uint32_t n = b->n;
+    for (uint32_t i = n; i-- > 0;) {
+        if (bit_get(gone, positions[i]) && i != --n) {
+            metric_block_row(b, n, &row);
+            block_store(b, i, &row);
         }
-        n++;
     }
     b->n = n;
     b->merged = b->merged < n ? b->merged : n;

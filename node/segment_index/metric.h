@@ -137,6 +137,9 @@ uint32_t metric_detail_of(int32_t day, int64_t second, uint32_t lacks);
 /* The ordinal gives the row its position. */
 void metric_add(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day,
                 struct metric_row *row);
+/* The same for a row that corrects no other, so that its block need not be merged for it. */
+void metric_add_net(struct mem *m, struct metric *x, uint32_t ordinal, int32_t day,
+                    struct metric_row *row);
 /* Drops the days before `from`. */
 void metric_expire(struct mem *m, struct metric *x, int32_t from);
 /* Drops the rows of the positions in `gone`. */

@@ -44,7 +44,7 @@ static void end_refill(struct core *c)
     for (size_t i = 0; i < c->schema->n_traits; i++)
         c->traits[i].is_refilling = false;
     for (size_t i = 0; i < c->schema->n_events; i++)
-        c->events[i].is_refilling = c->events[i].keeps_rows = false;
+        c->events[i].is_refilling = c->events[i].is_upgrading = false;
     c->is_refilling = false;
 }
 
@@ -73,25 +73,30 @@ void refill_begin_events(struct core *c)
         core_expire(c, c->today);
 }
 
-/* Rows without history stay, since they are most of an index, and mostly lie in files. */
 void refill_switch_measures(struct core *c)
 {
     c->has_measures = !c->has_measures;
-    restart(c);
-    for (size_t i = 0; i < c->schema->n_events; i++) {
-        struct event_index *e = &c->events[i];
-        if (e->is_refilling || e->schema->history_days > 0) {
-            empty_event(c, e, e->schema);
-            continue;
-        }
-        core_close_event_columns(&c->mem, e);
-        e->is_refilling = e->keeps_rows = true;
+    if (c->is_refilling)
+        restart(c);
+    for (struct event_index *e = c->events; e < c->events + c->schema->n_events; e++) {
+        e->metric.has_singles = core_keeps_singles(c, e->schema);
+        e->is_upgrading = !e->is_refilling;
     }
+    c->is_refilling = true;
+    c->refilled = 0;
     if (c->ids.next == 0)
         end_refill(c);
     watches_switch_schema(c);
     if (c->today != 0)
         core_expire(c, c->today);
+}
+
+/* NULL: it is no change of an event. */
+static const struct event_index *event_of(const struct core *c, const struct index_op *op)
+{
+    bool is_of_event = op->kind == INDEX_FIRST || op->kind == INDEX_LAST ||
+                       op->kind == INDEX_EVENT || op->kind == INDEX_TOTAL;
+    return is_of_event ? core_event(c, op->name) : NULL;
 }
 
 bool refill_covers(const struct core *c, const struct index_op *op)
@@ -100,25 +105,74 @@ bool refill_covers(const struct core *c, const struct index_op *op)
         const struct trait_index *t = core_trait(c, op->name);
         return t && t->is_refilling;
     }
-    if (op->kind == INDEX_FIRST || op->kind == INDEX_LAST || op->kind == INDEX_EVENT ||
-        op->kind == INDEX_TOTAL) {
-        const struct event_index *e = core_event(c, op->name);
-        return e && e->is_refilling && !(e->keeps_rows && op->kind == INDEX_EVENT);
-    }
-    return false;
+    const struct event_index *e = event_of(c, op);
+    return e && e->is_refilling;
 }
 
-bool refill_next(struct core *c, one_id *member)
+static bool replaces_rows(const struct event_index *e)
 {
-    while (c->refilled < c->ids.next) {
-        uint32_t ordinal = c->refilled++, low = low_of(ordinal);
-        if (ids_held(&c->ids.chunks[chunk_of(ordinal)], low / 64) >> low % 64 & 1) {
-            *member = ids_member(&c->ids, ordinal);
-            return true;
+    return e->is_upgrading && e->metric.has_singles;
+}
+
+bool refill_wants(const struct core *c, const struct index_op *op)
+{
+    const struct event_index *e = event_of(c, op);
+    if (e && e->is_upgrading)
+        return op->kind != INDEX_EVENT || replaces_rows(e);
+    return refill_covers(c, op);
+}
+
+/* Marks up to `n` members of the next chunk, which then count as done. Returns their number. */
+static uint32_t take_group(struct core *c, uint32_t n, uint64_t *group)
+{
+    const uint32_t chunk = chunk_of(c->refilled);
+    uint32_t taken = 0;
+    for (; taken < n && c->refilled < c->ids.next && chunk_of(c->refilled) == chunk;
+         c->refilled++) {
+        const uint32_t low = low_of(c->refilled);
+        const uint64_t bit = ids_held(&c->ids.chunks[chunk], low / 64) & UINT64_C(1) << low % 64;
+        group[low / 64] |= bit;
+        taken += bit != 0;
+    }
+    return taken;
+}
+
+/* A guest has no profile on this shard, so its rows must stay. */
+static void leave_out_guests(const struct core *c, uint32_t chunk, uint64_t *group)
+{
+    for (uint32_t i = 0, ordinal; i < c->watches.n_dirty; i++) {
+        const struct watch_dirty *d = &c->watches.dirty[i];
+        if (d->is_guest && ids_find(&c->ids, d->member, &ordinal) && chunk_of(ordinal) == chunk)
+            bit_clear(group, low_of(ordinal));
+    }
+}
+
+static void refill_group(struct core *c, uint32_t chunk, const uint64_t *group,
+                         index_member_cb emit, void *ctx)
+{
+    for (size_t i = 0; i < c->schema->n_events; i++) {
+        if (replaces_rows(&c->events[i]))
+            metric_drop_chunk(&c->mem, &c->events[i].metric, chunk, group);
+    }
+    for (uint32_t w = 0; w < CHUNK_WORDS; w++) {
+        for (uint64_t bits = group[w]; bits; bits &= bits - 1) {
+            uint32_t low = w * 64 + (uint32_t)__builtin_ctzll(bits);
+            emit(ctx, ids_member(&c->ids, chunk << CHUNK_BITS | low));
         }
     }
-    end_refill(c);
-    return false;
+}
+
+void refill_step(struct core *c, uint32_t n, index_member_cb emit, void *ctx)
+{
+    while (n > 0 && c->refilled < c->ids.next) {
+        const uint32_t chunk = chunk_of(c->refilled);
+        uint64_t group[CHUNK_WORDS] = {0};
+        n -= take_group(c, n, group);
+        leave_out_guests(c, chunk, group);
+        refill_group(c, chunk, group, emit, ctx);
+    }
+    if (n > 0)
+        end_refill(c);
 }
 
 enum error_code refill_check(const struct core *c, const struct schema_trait *trait,
@@ -131,4 +185,15 @@ enum error_code refill_check(const struct core *c, const struct schema_trait *tr
     if (e && e->is_refilling)
         return error_set(err, ERR_BUSY, "the index of event %s is being rebuilt", event->name);
     return ERR_OK;
+}
+
+/* A router would repeat ERR_BUSY until the deadline, and then drop the text. */
+enum error_code refill_check_upgraded(const struct event_index *e, struct error *err)
+{
+    if (!e->is_upgrading)
+        return ERR_OK;
+    return error_set(err, ERR_CONFLICT,
+                     "the index is being filled after the upgrade, and lacks the totals, times and "
+                     "single events of %s; ask again later",
+                     e->schema->name);
 }

@@ -152,9 +152,8 @@ static void follow_rules(struct world *w, unsigned shard, uint32_t was)
     struct index *ix = w->indexes[shard];
     struct machine *m = w->machines[shard];
     if (was < RULES_MEASURES && machine_rules(m) >= RULES_MEASURES)
-        assert_true(index_switch_rules(ix, was) && index_refill(ix, UINT32_MAX, emit_member, m) &&
-                    index_switch_rules(ix, machine_rules(m)) &&
-                    index_refill(ix, UINT32_MAX, emit_member, m));
+        assert_true(index_switch_rules(ix, was) && index_switch_rules(ix, machine_rules(m)) &&
+                    (w->steps_refill || index_refill(ix, UINT32_MAX, emit_member, m)));
 }
 
 struct reply world_run_at(struct world *w, unsigned shard, const struct command *c)

@@ -32,6 +32,7 @@ struct world {
     struct logged *first[WORLD_SHARDS], **last[WORLD_SHARDS];
     msec_t now;
     unsigned next_message;
+    bool steps_refill; /* the test does, after a switch of the rules */
     void (*before_write)(struct world *w, unsigned shard, const struct command *c); /* or NULL */
 };
 

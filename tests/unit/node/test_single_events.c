@@ -160,15 +160,32 @@ static void test_an_event_that_the_book_lacks_is_bulk(void **state)
     world_check(w);
 }
 
+static void test_an_event_in_a_full_row_of_cells_is_single(void **state)
+{
+    struct world *w = *state;
+    for (unsigned i = 0; i < 180; i++) {
+        char lines[2048];
+        for (unsigned k = 0, n = 0; k < 12; k++)
+            n += (unsigned)sprintf(lines + n, "| sku=s%0120u amount=1 ", i * 12 + k);
+        SEND("1 id=m%u ago=1 event=browse | price=1 %s", i, lines);
+    }
+    SEND("1 id=last ago=1 event=browse | page=new price=77 | sku=new amount=9");
+    assert_int_equal(count(w, "count(browse where page = \"new\", 5d) >= 1"), 0);
+    assert_int_equal(count(w, "max(browse.price, 5d) = 77"), 1);
+    assert_int_equal(count(w, "max(browse.line.amount, 5d) = 9"), 1);
+    world_check(w);
+}
+
 /* --- random lives --- */
 
-static void send_random(struct world *w, struct rng *rng, unsigned message)
+static void send_random(struct world *w, struct rng *rng, unsigned people, unsigned message)
 {
     static const char *const PRICES[] = {"price=5", "price=5", "price=0", "seconds=1", "price=9"};
     static const char *const LINES[] = {"", "| sku=x amount=1 | sku=x amount=1", "| sku=y"};
     static const char *const CHANGES[] = {"amount=5", "amount=9", "tax=1", "void=1",
                                           "refund=R amount=4"};
-    unsigned who = 1 + (unsigned)rng_below(rng, 6), other = 1 + (unsigned)rng_below(rng, 6);
+    unsigned who = 1 + (unsigned)rng_below(rng, people),
+             other = 1 + (unsigned)rng_below(rng, people);
     unsigned ago = (unsigned)rng_below(rng, rng_below(rng, 3) ? 2 : 50);
     uint64_t what = rng_below(rng, 20);
     if (what == 0 && who != other) {
@@ -205,7 +222,7 @@ static void test_a_rebuild_and_the_files_equal_the_live_index(void **state)
         (void)snprintf(path, sizeof path, "%s/index", dir);
         index_allow_row_files(w->indexes[0], 1);
         for (unsigned message = 1; message <= 160; message++) {
-            send_random(w, &rng, message);
+            send_random(w, &rng, 6, message);
             if (message % 20 != 0)
                 continue;
             world_check(w);
@@ -292,7 +309,221 @@ static void test_the_switch_of_the_rules_finds_the_old_events(void **state)
     world_check(w);
 }
 
+/* --- between the steps of an upgrade --- */
+
+static const char WATCH[] = "watched";
+
+static void watch(struct world *w, const char *text)
+{
+    struct command c = {.type = COMMAND_SEGMENT_DEFINE,
+                        .name = bytes_of_str(WATCH),
+                        .expr = bytes_of_str(text),
+                        .catalogue = machine_catalogue(w->machines[0])->version};
+    struct command sync = {.type = COMMAND_SEGMENT_SYNC, .content = world_run_at(w, 0, &c).content};
+    struct command start = {.type = COMMAND_WATCH_START, .name = c.name};
+    for (unsigned i = 0; i < WORLD_SHARDS; i++) {
+        assert_true(i == 0 || world_run_at(w, i, &sync).status == REPLY_OK);
+        assert_int_equal(world_run_at(w, i, &start).status, REPLY_OK);
+    }
+}
+
+/* Refills so many members before each shard's entry ends. Returns how many shards have more. */
+static unsigned end_entries(struct world *w, uint32_t members)
+{
+    unsigned refilling = 0;
+    for (unsigned i = 0; i < WORLD_SHARDS; i++) {
+        struct index_watch list[INDEX_WATCHES_MAX];
+        struct index *ix = w->indexes[i];
+        index_expire(ix, today(w));
+        index_set_today(ix, today(w));
+        index_set_watches(ix, list, machine_watched(w->machines[i], &w->arena, list));
+        assert_true(index_refill(ix, members, emit_member, w->machines[i]));
+        index_end_entry(ix, index_applied(ix) + 1, w->now);
+        assert_true(index_publish(ix));
+        refilling += index_is_refilling(ix);
+    }
+    return refilling;
+}
+
+enum { PEOPLE = 36 };
+
+static size_t read_watch(struct index *ix, struct index_watch_place place,
+                         struct index_watch_transition *out)
+{
+    size_t n;
+    assert_int_equal(
+        index_watch_read(ix, bytes_of_str(WATCH), &place, PEOPLE, 0, out, &n, &place, NULL),
+        ERR_OK);
+    return n;
+}
+
+static struct index_query query_of(struct world *w, const char *text)
+{
+    struct expr *e;
+    assert_int_equal(expr_parse(bytes_of_str(text), w->schema, &w->arena, &e, NULL), ERR_OK);
+    return (struct index_query){.expr = e, .today = today(w), .now = w->now / 1000};
+}
+
+static uint64_t members_of(struct index *ix, const struct index_query *q)
+{
+    struct index_count n;
+    assert_int_equal(index_count_members(ix, q, &n, NULL), ERR_OK);
+    return n.members;
+}
+
+/* The first is watched, and the second is kept. */
+static const char *const OLD[] = {
+    "sum(browse.price, 30d) >= 15 or count(order, 30d) >= 2",
+    "count(browse where page = \"p1\", 30d) >= 2 and sum(browse.price, 9d) < 15",
+    "count(browse.line, 30d) >= 3",
+    "sum(order.amount) >= 9",
+    "last(browse) >= 1d ago",
+    "first(order) < 5d ago"};
+static const char *const NEW[] = {"max(browse.price, 15d) >= 9", "count(order, ever) >= 2",
+                                  "count(browse, 48h) >= 1", "last(browse) > last(order)",
+                                  "count(order where amount > 5, 30d) >= 1"};
+
+static void to_index(void *ix, const struct index_op *op)
+{
+    index_apply(ix, op);
+}
+
+static void assert_answers(struct world *w, unsigned shard)
+{
+    struct index *ix = w->indexes[shard], *fresh = index_new(w->schema);
+    struct index_watch_transition watched[PEOPLE];
+    machine_rebuild(w->machines[shard], to_index, fresh);
+    index_expire(fresh, today(w));
+    assert_true(index_publish(fresh));
+    for (size_t i = 0; i < sizeof OLD / sizeof *OLD; i++) {
+        struct index_query q = query_of(w, OLD[i]);
+        assert_int_equal(members_of(ix, &q), members_of(fresh, &q));
+        if (i == 0)
+            assert_int_equal(
+                read_watch(ix, (struct index_watch_place){.from = INDEX_WATCH_ALL}, watched),
+                members_of(fresh, &q));
+    }
+    for (size_t i = 0; i < sizeof NEW / sizeof *NEW; i++) {
+        struct index_query q = query_of(w, NEW[i]);
+        struct index_count n;
+        struct error err;
+        if (!index_is_refilling(ix)) {
+            assert_int_equal(members_of(ix, &q), members_of(fresh, &q));
+            continue;
+        }
+        assert_int_equal(index_count_members(ix, &q, &n, &err), ERR_CONFLICT);
+        assert_non_null(strstr(err.msg, "being filled after the upgrade"));
+    }
+    index_free(fresh);
+}
+
+static int setup_for_steps(void **state)
+{
+    int code = setup_before_measures(state);
+    struct world *w = *state;
+    w->steps_refill = true;
+    w->options.watch_idle_days = 1000;
+    world_reopen(w);
+    for (unsigned i = 0; i < WORLD_SHARDS; i++)
+        assert_true(index_switch_rules(w->indexes[i], RULES_MEASURES - 1));
+    return code;
+}
+
+/* Shard 0 has its rows in files, tries checkpoints meanwhile, and holds a listing. */
+static void upgrade_while_serving(struct world *w, struct rng rng, const char *path)
+{
+    struct index *ix = w->indexes[0];
+    struct index_query kept = query_of(w, OLD[1]), listed = query_of(w, OLD[2]);
+    unsigned message = 1, steps = 0;
+    uint64_t members;
+    watch(w, OLD[0]);
+    for (; message <= 200; message++) {
+        send_random(w, &rng, PEOPLE, message);
+        (void)end_entries(w, 0);
+    }
+    for (unsigned i = 0; i < WORLD_SHARDS; i++) {
+        index_keep(w->indexes[i], &(struct index_definition){.expr = kept.expr}, 1);
+        assert_true(index_publish(w->indexes[i]));
+        (void)members_of(w->indexes[i], &kept);
+    }
+    index_allow_row_files(ix, 1);
+    assert_int_equal(index_save(ix, path, 1, 0, 0, NULL), ERR_OK);
+    listed.listing = 7;
+    assert_int_equal(index_begin_listing(ix, &listed, &members, NULL), ERR_OK);
+    switch_rules(w);
+    assert_int_equal(index_keep_listing(ix, listed.listing, NULL), ERR_OK);
+    for (unsigned left = WORLD_SHARDS; left > 0; steps++) {
+        left = end_entries(w, steps % 5 == 4);
+        for (unsigned i = 0; i < WORLD_SHARDS; i++)
+            assert_answers(w, i);
+        if (steps == 12 && index_is_refilling(ix))
+            assert_int_equal(index_save(ix, path, 1, 0, 0, NULL), ERR_BUSY);
+        send_random(w, &rng, PEOPLE, message++);
+    }
+    assert_true(steps > 20);
+    (void)end_entries(w, 0);
+    world_check(w);
+    check_files(w, path);
+}
+
+static void test_old_questions_are_answered_during_an_upgrade(void **state)
+{
+    for (uint64_t seed = 1; seed <= 2; seed++) {
+        char *dir = tempdir_make(), path[512];
+        (void)snprintf(path, sizeof path, "%s/index", dir);
+        upgrade_while_serving(*state, rng_of_seed(seed), path);
+        assert_int_equal(world_teardown(state) + setup_for_steps(state), 0);
+        tempdir_remove(dir);
+    }
+}
+
+static void test_a_watch_that_needs_the_new_data_ends_the_upgrade(void **state)
+{
+    struct world *w = *state;
+    SEND("1 id=a ago=1 event=browse | price=9");
+    SEND("7 id=b ago=1 event=browse | price=9");
+    switch_rules(w);
+    assert_int_equal(end_entries(w, 1), 1);
+    watch(w, NEW[0]);
+    assert_int_equal(end_entries(w, 0), 0);
+    assert_int_equal(count(w, NEW[0]), 2);
+}
+
+/* Of two merges across shards, one has the member as its loser, whom the winner's shard judges as
+ * a guest. */
+static void assert_a_guest_hands_over(struct world *w, const char *text, bool upgrades)
+{
+    unsigned handovers = 0;
+    watch(w, text);
+    for (unsigned person = 1; person <= 4; person++)
+        SEND("%u id=a ago=1 event=browse | price=%u", person, person % 3 == 1 ? 9 : 1);
+    (void)end_entries(w, 0);
+    if (upgrades)
+        switch_rules(w);
+    SEND("1 2 id=link");
+    SEND("3 4 id=link");
+    (void)end_entries(w, UINT32_MAX);
+    for (unsigned i = 0; i < WORLD_SHARDS; i++) {
+        struct index_watch_transition told[PEOPLE];
+        struct index_watch_place first = {INDEX_WATCH_AFTER, 1, UINT64_MAX};
+        for (size_t n = read_watch(w->indexes[i], first, told); n-- > 0;)
+            handovers += told[n].enter && told[n].handover;
+    }
+    assert_int_equal(handovers, 1);
+}
+
+static void test_a_guest_has_single_events(void **state)
+{
+    assert_a_guest_hands_over(*state, NEW[0], false);
+}
+
+static void test_an_upgrade_leaves_a_guest_its_rows(void **state)
+{
+    assert_a_guest_hands_over(*state, "sum(browse.price, 15d) >= 9", true);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, records_setup, world_teardown)
+#define UPGRADE(f) cmocka_unit_test_setup_teardown(f, setup_for_steps, world_teardown)
 
 int main(void)
 {
@@ -301,10 +532,15 @@ int main(void)
         TEST(test_a_record_is_net_of_its_corrections),
         TEST(test_single_events_follow_merges_and_unlinks),
         TEST(test_an_event_that_the_book_lacks_is_bulk),
+        TEST(test_an_event_in_a_full_row_of_cells_is_single),
+        TEST(test_a_guest_has_single_events),
         TEST(test_a_rebuild_and_the_files_equal_the_live_index),
         TEST(test_a_history_has_only_the_events_of_its_time),
         cmocka_unit_test_setup_teardown(test_the_switch_of_the_rules_finds_the_old_events,
                                         setup_before_measures, world_teardown),
+        UPGRADE(test_old_questions_are_answered_during_an_upgrade),
+        UPGRADE(test_a_watch_that_needs_the_new_data_ends_the_upgrade),
+        UPGRADE(test_an_upgrade_leaves_a_guest_its_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
