@@ -72,7 +72,7 @@ class DuckDB:
 
 
 def bucket(salt, one_id):
-    """As docs/measures.md promises it."""
+    """Experiments rely on this function, so it must never change."""
     xxh3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
     xxh3.restype = ctypes.c_uint64
     x = one_id ^ xxh3(salt, ctypes.c_size_t(len(salt)))
