@@ -243,3 +243,12 @@ void calls_close(struct calls *t)
     arena_close(&t->scratch);
     free(t->places);
 }
+
+struct oneid_result *call_tell_old_router(struct oneid_call *call, struct oneid_result *r)
+{
+    (void)call;
+    if (r->code != ONEID_ERR_INVALID || strcmp(r->text, "request 0: unknown type") != 0)
+        return r;
+    return result_fail(r, ONEID_ERR_CONFLICT,
+                       "the router's release is too old for this read; upgrade it");
+}

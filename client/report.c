@@ -126,7 +126,8 @@ struct oneid_call *oneid_report(struct oneid_client *c, const char *expr,
                                  .expr = bytes_of_str(expr),
                                  .change = pack_query(&in, q.by, q.measures, q.sort, q.ascending),
                                  .limit = q.limit},
-                     .type = &REPORT};
+                     .type = &REPORT,
+                     .then = call_tell_old_router};
     return client_start(c, &in, &s, deadline_ms);
 }
 
@@ -206,7 +207,8 @@ struct oneid_call *oneid_top(struct oneid_client *c, const char *expr,
                                  .fields = input_texts(&in, "fields", q.fields, q.n_fields),
                                  .n_fields = q.n_fields,
                                  .limit = q.limit},
-                     .type = &TOP};
+                     .type = &TOP,
+                     .then = call_tell_old_router};
     return client_start(c, &in, &s, deadline_ms);
 }
 

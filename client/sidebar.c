@@ -114,15 +114,6 @@ static enum error_code read_sidebar(struct oneid_result *out, const struct respo
 
 static const struct result_type SIDEBAR = {PART_SIDEBAR, read_sidebar};
 
-static struct oneid_result *on_sidebar(struct oneid_call *call, struct oneid_result *r)
-{
-    (void)call;
-    if (r->code != ONEID_ERR_INVALID || strcmp(r->text, "request 0: unknown type") != 0)
-        return r;
-    return result_fail(r, ONEID_ERR_CONFLICT,
-                       "the router's release is too old for this read; upgrade it");
-}
-
 struct oneid_call *oneid_get_sidebar(struct oneid_client *c, const struct oneid_identity *id,
                                      uint64_t person, const char *const *fields, size_t n_fields,
                                      uint32_t deadline_ms)
@@ -133,7 +124,7 @@ struct oneid_call *oneid_get_sidebar(struct oneid_client *c, const struct oneid_
                                  .fields = input_texts(&in, "fields", fields, n_fields),
                                  .n_fields = n_fields},
                      .type = &SIDEBAR,
-                     .then = on_sidebar};
+                     .then = call_tell_old_router};
     if (id)
         s.request.id = input_identity(&in, id);
     return client_start(c, &in, &s, deadline_ms);

@@ -125,13 +125,14 @@ static void collect(struct person *p, void (*emit)(struct machine *, struct prof
     m->o = was;
 }
 
-/* Looks only at the sizes of the rows, and stops beyond the bound. */
-static uint64_t event_bytes(const struct person *p)
+/* Looks only at the sizes of the rows, and stops beyond the bound. The rows count as read. */
+static uint64_t event_bytes(struct person *p)
 {
     struct machine *m = p->m;
     struct record all = p->profile->rec;
     struct book book;
-    uint64_t bytes = all.book && book_open(m, all.book, &book) ? book.bytes : 0;
+    const uint64_t in_book = all.book && book_open(m, all.book, &book) ? book.bytes : 0;
+    uint64_t bytes = in_book;
     overflow_fetch_ids(m, &all);
     for (size_t i = 0; i < all.n_ids && bytes <= p->bounds->event_bytes; i++) {
         struct fragment f;
@@ -142,6 +143,7 @@ static uint64_t event_bytes(const struct person *p)
         for (size_t k = 0; k < f.n_buckets; k++)
             bytes += behaviour_row_get(m, all.ids[i].handle, f.buckets[k], &row) ? row.len : 0;
     }
+    p->bytes_read = bytes - in_book;
     return bytes;
 }
 

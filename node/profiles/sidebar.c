@@ -19,7 +19,8 @@ struct answering {
     struct profile *p;
     const Oneid__V1__SidebarQuery *query;
     Oneid__V1__Sidebar out;
-    uint64_t work; /* in steps */
+    uint32_t room; /* for the answer, in a long batch; else 0 */
+    uint64_t work; /* in steps; a byte of the answer is one */
     bool has_met_bound;
 };
 
@@ -133,7 +134,8 @@ static bool add_history(struct answering *a, const Oneid__V1__SidebarHistory *as
                         struct reply *failure)
 {
     struct reply page = {0};
-    history_pack(a->m, a->p, &(struct command){.content = bytes_of_binary(asked->page)},
+    history_pack(a->m, a->p,
+                 &(struct command){.content = bytes_of_binary(asked->page), .limit = a->room},
                  &a->m->scratch, &page);
     if (page.status == REPLY_ERROR) {
         *failure = page;
@@ -181,12 +183,13 @@ static bool is_valid(const Oneid__V1__SidebarQuery *q)
            q->now <= INT64_C(86400) * BOOKING_DAY_MAX;
 }
 
-static void put_answer(struct answering *a, uint32_t room, struct arena *arena, struct reply *out)
+static void put_answer(struct answering *a, struct arena *arena, struct reply *out)
 {
     struct buf *packed = &a->m->row;
     buf_reset(packed);
     generated_pack(&a->out.base, packed);
-    if (room && (packed->len > room || a->has_met_bound)) {
+    a->work += packed->len;
+    if (a->room && (packed->len > a->room || a->has_met_bound)) {
         reply_fail(out, ERR_BUSY, "the answer has no room for a large sidebar");
         return;
     }
@@ -199,7 +202,7 @@ void sidebar_pack(struct machine *m, struct profile *p, const struct command *c,
                   struct arena *arena, struct reply *out)
 {
     struct error err;
-    struct answering a = {.m = m, .p = p, .out = {GENERATED(sidebar)}};
+    struct answering a = {.m = m, .p = p, .out = {GENERATED(sidebar)}, .room = c->limit};
     a.query =
         generated_unpack(&oneid__v1__sidebar_query__descriptor, c->content, &m->scratch, &err);
     if (!is_valid(a.query)) {
@@ -213,14 +216,15 @@ void sidebar_pack(struct machine *m, struct profile *p, const struct command *c,
         return;
     }
     a.work = c->content.len * PARSE_STEPS;
-    if (c->limit && a.work > NARROW.steps) {
+    /* The size of a statement is known only when its work is done. */
+    if (a.room && (a.work > NARROW.steps || a.query->has_statement)) {
         reply_fail(out, ERR_BUSY, "the batch has no time left for a long sidebar");
         return;
     }
     if (!add_stored(&a, out))
         return;
     if (needs_definitions(a.query))
-        evaluate(&a, c->limit ? &NARROW : &WIDE);
-    put_answer(&a, c->limit, arena, out);
+        evaluate(&a, a.room ? &NARROW : &WIDE);
+    put_answer(&a, arena, out);
     out->nanos = a.work * STEP_NANOS;
 }

@@ -18,6 +18,8 @@ static void finish(struct gathers *g, struct task *t, const struct response *ans
                   (int)resp.text.len, (const char *)resp.text.data);
         g->mismatch_ms = g->turn->now + MISMATCH_LOG_MS;
     }
+    if (t->share)
+        share_note_join_time(t->share, (usec_t)gather_join_cost_us(t->state), g->turn->now);
     if (resp.n_explain)
         resp.nanos = (uint64_t)took_us * 1000;
     if (t->type == REQUEST_CHECK && resp.code == ERR_OK && resp.n_pending == 0)

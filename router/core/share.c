@@ -10,6 +10,7 @@ enum {
     REST_CREDIT_MS = 50,
     AVERAGE_OF = 16,
     FREE_READ_US = 2000, /* of a node's loop */
+    FREE_JOIN_US = 10000,
     /* Estimates. */
     COPIED_BYTES_PER_US = 128,
     PARSED_BYTES_PER_US = 8,
@@ -46,10 +47,10 @@ struct demand demand_of(const struct request *q, size_t size, shard_id n_shards)
     uint64_t asked = q->type == REQUEST_PROFILE ? 1 : n_shards;
     uint32_t cost_us = (uint32_t)(asked * SHARD_US + size / PARSED_BYTES_PER_US);
     if (request_reads_watch(q->type))
-        return (struct demand){DEMAND_WATCH, 0, cost_us};
+        return (struct demand){.kind = DEMAND_WATCH, .cost_us = cost_us};
     uint64_t bytes = asked * (SHARD_BYTES + size) + answer_bytes(q);
-    return (struct demand){DEMAND_QUERY, bytes < UINT32_MAX ? (uint32_t)bytes : UINT32_MAX,
-                           cost_us};
+    return (struct demand){DEMAND_QUERY, bytes < UINT32_MAX ? (uint32_t)bytes : UINT32_MAX, cost_us,
+                           q->type == REQUEST_REPORT};
 }
 
 /* --- admission --- */
@@ -96,6 +97,8 @@ bool share_fits(const struct share *s, struct demand d)
         return true;
     if (d.kind == DEMAND_WATCH)
         return n < s->budget.watches;
+    if (d.is_report && s->n_reports >= SHARE_REPORTS_MAX)
+        return false;
     return n < s->budget.queries && s->reserved_bytes + d.bytes <= s->budget.answer_bytes;
 }
 
@@ -121,6 +124,7 @@ void share_start(struct share *s, struct demand d, msec_t now)
 {
     s->in_flight++;
     s->running[d.kind]++;
+    s->n_reports += d.is_report;
     s->reserved_bytes += d.bytes;
     charge(s, d.kind, d.cost_us, now);
 }
@@ -139,16 +143,27 @@ void share_note_query_time(struct share *s, usec_t took_us, msec_t now)
         rest(s, took_us, now);
 }
 
+static void note_hold_up(struct share *s, usec_t excess_us, msec_t now)
+{
+    if (s->budget.is_reader && s->is_contended && excess_us > 0)
+        rest(s, excess_us, now);
+}
+
 void share_note_read_time(struct share *s, usec_t took_us, msec_t now)
 {
-    if (s->budget.is_reader && s->is_contended && took_us > FREE_READ_US)
-        rest(s, took_us - FREE_READ_US, now);
+    note_hold_up(s, took_us - FREE_READ_US, now);
+}
+
+void share_note_join_time(struct share *s, usec_t took_us, msec_t now)
+{
+    note_hold_up(s, took_us - FREE_JOIN_US, now);
 }
 
 void share_end(struct share *s, struct demand d)
 {
     s->in_flight--;
     s->running[d.kind]--;
+    s->n_reports -= d.is_report;
     s->reserved_bytes -= d.bytes;
 }
 

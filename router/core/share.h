@@ -13,7 +13,8 @@ enum {
     SHARE_REQUEST_US = 4,
     SHARE_QUANTUM_US = 256,   /* of one turn, times the weight */
     SHARE_PENALTY_MS = 10000, /* after a reader has overrun its share */
-    SHARE_REST_MAX_MS = 1000
+    SHARE_REST_MAX_MS = 1000,
+    SHARE_REPORTS_MAX = 16 /* running; the groups of one may take 100 MiB */
 };
 
 enum demand_kind {
@@ -28,6 +29,7 @@ struct demand {
     enum demand_kind kind;
     uint32_t bytes; /* of a query's commands and answer */
     uint32_t cost_us;
+    bool is_report;
 };
 /* `size`: of the encoded request, in bytes. */
 struct demand demand_of(const struct request *q, size_t size, shard_id n_shards);
@@ -36,7 +38,7 @@ struct demand demand_of(const struct request *q, size_t size, shard_id n_shards)
 struct share {
     struct budget budget;
     uint16_t number; /* by which nodes tell askers apart */
-    uint32_t in_flight, running[DEMAND_KINDS];
+    uint32_t in_flight, running[DEMAND_KINDS], n_reports;
     size_t reserved_bytes; /* by running queries */
     size_t point_bytes;    /* a moving average of the answers to point requests */
     int64_t tokens;        /* thousandths of requests that the rate still allows */
@@ -62,6 +64,8 @@ void share_note_answer(struct share *s, struct demand d, size_t bytes, msec_t no
 void share_note_query_time(struct share *s, usec_t took_us, msec_t now);
 /* A reader rests after a sidebar that has held up a node's loop, while other keys are active. */
 void share_note_read_time(struct share *s, usec_t took_us, msec_t now);
+/* Likewise after a report whose groups have held up the router. */
+void share_note_join_time(struct share *s, usec_t took_us, msec_t now);
 void share_end(struct share *s, struct demand d);
 
 /* Charges a refused request, or a message without requests: the key rests for a multiple of it. */

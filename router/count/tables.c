@@ -64,6 +64,11 @@ void tables_close(struct gather *g)
     top_list_clear(&g->table.top);
 }
 
+uint64_t gather_join_cost_us(const struct gather *g)
+{
+    return g->table.join ? report_join_cost_us(g->table.join) : 0;
+}
+
 /* --- replies --- */
 
 bool tables_have_rounds(const struct gather *g)

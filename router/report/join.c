@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 enum { ARENA_MAX = 64 << 20, FIRST_ROOM = 64 };
+enum { TAKEN_CELLS_PER_US = 12, SHOWN_CELLS_PER_US = 4, SORTED_GROUPS_PER_US = 1 };
 
 enum error_code report_query_unpack(struct bytes in, struct arena *arena, struct report_query *out,
                                     struct error *err)
@@ -94,6 +95,7 @@ enum error_code report_join_take(struct report_join *j, struct bytes packed, str
     struct report_share share = {0};
     arena_reset(&j->scratch);
     enum error_code rc = report_share_unpack(r, &j->round, packed, &j->scratch, &share, err);
+    j->n_taken += share.n_groups;
     for (size_t i = 0; rc == ERR_OK && i < share.n_groups; i++) {
         uint32_t group = 0;
         rc = find_group(j, &share.labels[i * r->n_keys], &group, err);
@@ -184,6 +186,14 @@ void report_join_free(struct report_join *j)
 const struct report *report_join_report(const struct report_join *j)
 {
     return &j->report;
+}
+
+uint64_t report_join_cost_us(const struct report_join *j)
+{
+    const struct report *r = &j->report;
+    return j->n_taken * (r->n_keys + r->n_totals) / TAKEN_CELLS_PER_US +
+           j->n_groups / SORTED_GROUPS_PER_US +
+           j->n_rows * (r->n_keys + r->n_columns) / SHOWN_CELLS_PER_US;
 }
 
 bool report_join_has_percentiles(const struct report_join *j)

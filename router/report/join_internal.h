@@ -30,6 +30,7 @@ struct report_join {
     uint32_t *slots; /* a hash table of 1 + group, twice as large as `room` */
     uint32_t *rows;  /* the groups that may be shown; NULL in the first round */
     uint32_t n_rows;
+    uint64_t n_taken; /* groups, in all shares */
 
     unsigned n_rounds; /* begun */
     struct report_round round;

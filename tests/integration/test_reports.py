@@ -63,6 +63,8 @@ class ReportsTest(KeyedTest):
         ctl, by_city = self.cluster.ctl, ("report", "true", "--by", "city", "--measure", f"{SPENT}, count")
         self.assertEqual(ctl(*by_city).stdout, TABLE)
         self.assertEqual([line.count("█") for line in self.on_terminal(*by_city)], [0, 30, 15, 0])
+        below_zero = self.on_terminal("report", "true", "--by", "city", "--measure", "sum(net - 50)")
+        self.assertEqual([(line.count("█"), line.count("░")) for line in below_zero[1:]], [(12, 0), (6, 0), (0, 30)])
         self.assertEqual(ctl(*by_city, "--format", "csv", "--sort", "2", "--ascending").stdout,
                          f"city,\"{SPENT}\",count\n,0,1\n'=1+1,60,1\n上海,120.25,2\n")
         self.assertEqual(self.cluster.json("report", "net > 0", "--measure", "qty, median(net)"),
@@ -80,6 +82,8 @@ class ReportsTest(KeyedTest):
         self.assertEqual(best["rows"],
                          [[self.ids["ann"], "上海", BIG, ["+8613900001111"]], [self.ids["cy"], "=1+1", None, []]])
         self.assertEqual([(n["fields"], n["rows"]) for n in self.audit("admin", "export")], [(["city", "qty"], 2)])
+        self.assertEqual(self.cluster.json("list", "true", "--sort", "birth + qty", "--limit", "1")["rows"],
+                         [[self.ids["ann"], None]])
 
     def check_keys(self):
         self.key("guide", "reader", "--fields", "city, event:order", "--rate", "2")
@@ -112,6 +116,9 @@ class ReportsTest(KeyedTest):
                          [[self.ids["ann"], "1990-01-02"]])
         self.assertEqual(api.post("/v1/segments/top", top, key="key-of-the-app")["rows"], [[self.ids["ann"], 100.25]])
         api.post("/v1/segments/top", {**top, "fields": ["city"]}, key="key-of-the-app", status=403)
-        api.post("/v1/segments/report", {"expr": "true", "measure": "max(birth)"}, key="key-of-the-app", status=403)
+        for route, hidden in (("report", {"measure": "max(birth)"}), ("report", {"by": "ranges(birth, 1990-01-01)"}),
+                              ("report", {"measure": "count / median(age(birth))"}),
+                              ("top", {"sort": "case birth < today: 1"})):
+            api.post(f"/v1/segments/{route}", {"expr": "true", **hidden}, key="key-of-the-app", status=403)
         refusal = api.post("/v1/segments/report", {"expr": "true", "by": "one_id"}, status=400)
         self.assertIn("by: column 1", refusal["error"]["message"])

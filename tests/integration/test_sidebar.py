@@ -115,6 +115,13 @@ class SidebarTest(SharedClusterTest):
             answer = self.cluster.json("get", "member:ann", "--fields", fields.replace("fresh", name), router=2)
             self.assertEqual(list(answer["measures"].values()), [10 + n])
 
+    def test_sidebars_that_a_long_batch_leaves_out_are_asked_for_again(self):
+        long_fields = ",".join(f'city = "{n}{"x" * 1000}"' for n in range(50))
+        out = self.cluster.ctl("get", "-", "--fields", f"{FIELDS},{long_fields}", "--json", *PATIENT,
+                               data="member:ann\n" * 40)
+        answers = [json.loads(line) for line in out.stdout.splitlines()]
+        self.assertEqual([(len(a["measures"]), a["statement"]["points"]["balance"]) for a in answers], [(51, 10)] * 40)
+
     def test_many_keys_and_python(self):
         out = self.cluster.ctl("get", "-", "--fields", "spent", "--json", *PATIENT, data="member:ann\nopenid:o1\n")
         self.assertEqual([json.loads(line)["measures"] for line in out.stdout.splitlines()], [{"spent": 120.5}] * 2)
@@ -136,7 +143,8 @@ class SidebarTest(SharedClusterTest):
 
 class UpgradeLongTest(unittest.TestCase):
     def test_fields_work_with_old_routers_and_before_the_switch(self):
-        c = test_upgrade.MixedCluster(gateways=1, sources={"all": SOURCES["all"]})
+        sources = {"all": SOURCES["all"], "guide": ("key-of-guide", "read", None, "mask: [points]")}
+        c = test_upgrade.MixedCluster(gateways=1, sources=sources)
         self.addCleanup(c.stop)
         c.old.discard("gateway-1")
         c.start()
@@ -148,10 +156,17 @@ class UpgradeLongTest(unittest.TestCase):
             self.assertEqual(answer["counters"], {"points": 7})
             return [[note["field"] for note in answer.get(key, [])] for key in ("unknown_fields", "failed_fields")]
 
+        def as_guide(status):
+            return Described(c.gateway_ports[0], "key-of-guide").get("/v1/profiles/member:ann?fields=counters",
+                                                                     status=status)
+
         self.assertEqual(notes(), [[], ["count(order)", "segments"]])
+        self.assertIn("too old", as_guide(503)["error"]["message"])
+        self.assertIn("release is too old", c.ctl("report", "true", check=False).stderr)
         for key in ("router-1", "router-2"):
             c.replace(key, False)
         self.assertEqual(notes(), [["pionts"], ["count(order)", "segments"]])
+        self.assertEqual(as_guide(200)["counters"], {})
         for key in ("node-1", "node-2", "node-3"):
             c.replace(key, False)
         c.ctl("upgrade", "--yes")

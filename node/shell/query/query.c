@@ -182,8 +182,11 @@ static void put_trait(struct buf *out, enum trait_type type, const struct index_
 
 static void put_measure(struct buf *out, enum measure_type type, const struct index_cell *c)
 {
+    enum { FIRST_DAY = -719162, LAST_DAY = 2932896 }; /* the years 1 to 9999 */
     if (type == AS_TEXT)
         rows_put_text(out, c->text);
+    else if (type == AS_DATE && (c->number < FIRST_DAY || c->number > LAST_DAY))
+        rows_put_none(out);
     else if (type == AS_DATE)
         put_date(out, c->number);
     else if (type == AS_DECIMAL)

@@ -361,6 +361,7 @@ static void test_a_bound_fails_only_what_needs_more(void **state)
     struct person *person =
         open_person(w->machines[0], id, &p, now, &(struct person_bounds){1000, 1000});
     assert_int_equal(measure_in(w, person, "count(view, 7d)"), -1);
+    assert_true(person_work(person) > 1000); /* finding that out was work */
     assert_int_equal(measure_in(w, person, "count(view, ever)"), 100);
     person_close(person);
 
@@ -371,10 +372,11 @@ static void test_a_bound_fails_only_what_needs_more(void **state)
     person_close(person);
 }
 
+/* The query's `today` counts from the world's. */
 static struct reply ask(struct world *w, one_id id, Oneid__V1__SidebarQuery query, uint32_t limit)
 {
     struct buf packed = {0};
-    query.today = today(w);
+    query.today += today(w);
     generated_pack(&query.base, &packed);
     struct reply r = world_run(w, &(struct command){.type = COMMAND_GET,
                                                     .profile = id,
@@ -408,6 +410,32 @@ static void test_a_shard_checks_the_catalogue_and_spares_a_long_batch(void **sta
     q.n_measures = COMMAND_FIELDS_MAX;
     assert_int_equal(ask(w, id, q, 16000).error, ERR_BUSY);
     assert_int_equal(ask(w, id, q, 0).status, REPLY_HERE);
+    q.n_measures = 0;
+    q.has_statement = true;
+    assert_int_equal(ask(w, id, q, 16000).error, ERR_BUSY);
+    struct reply whole = ask(w, id, q, 0);
+    assert_true(whole.status == REPLY_HERE && whole.nanos > whole.content.len);
+}
+
+static void test_a_segment_that_fails_is_named_unless_it_is_hidden(void **state)
+{
+    struct world *w = *state;
+    struct error err;
+    one_id id = heavy_person(w, 1);
+    define(w, COMMAND_SEGMENT_DEFINE, "lapsed", "count(view, 2026-11-01..2026-11-10) > 0");
+    define(w, COMMAND_SEGMENT_DEFINE, "seen", "count(view, ever) > 0");
+    for (uint8_t hidden = 0; hidden <= 1; hidden++) {
+        Oneid__V1__SidebarQuery q = {GENERATED(sidebar_query), .today = 100, .has_segments = true,
+                                     .catalogue = w->machines[0]->catalogue->version,
+                                     .hidden_segments = {1, &hidden}};
+        const Oneid__V1__Sidebar *s = generated_unpack(&oneid__v1__sidebar__descriptor,
+                                                       ask(w, id, q, 0).content, &w->arena, &err);
+        assert_int_equal(s->n_segments, 1);
+        assert_memory_equal(s->segments[0].data, "seen", 4);
+        assert_int_equal(s->n_failed_segments, !hidden);
+        if (!hidden)
+            assert_memory_equal(s->failed_segments[0]->name.data, "lapsed", 6);
+    }
 }
 
 int main(void)
@@ -417,6 +445,7 @@ int main(void)
         TEST(test_results_equal_the_index),
         TEST(test_a_bound_fails_only_what_needs_more),
         TEST(test_a_shard_checks_the_catalogue_and_spares_a_long_batch),
+        TEST(test_a_segment_that_fails_is_named_unless_it_is_hidden),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

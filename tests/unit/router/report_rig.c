@@ -124,8 +124,10 @@ static bool answer(struct world *w, shard_id shard, const struct command *c, str
     } else if (c->type == COMMAND_SEGMENT_SYNC) {
         catalogue_drop(*own);
         *own = catalogue_keep(w->known);
-    } else {
+    } else if (c->type != COMMAND_STATS) {
         w->n_queries[shard]++;
+        if (shard == 0)
+            out->crossings = w->crossings;
         if (w->before_query && !w->before_query(w, shard, w->n_queries[shard]))
             return false;
         if (c->catalogue && c->catalogue != (*own)->version)

@@ -327,6 +327,29 @@ static void test_a_silent_shard(void **state)
     expect_error(w, REQUEST_REPORT, q, ERR_TIMEOUT, "the percentiles");
 }
 
+static void test_open_merges_count_once_in_all_rounds(void **state)
+{
+    struct world *w = *state;
+    for (int64_t i = 0; i < 30; i++)
+        world_add(w, (shard_id)(i % SHARDS), (struct member){.points = i});
+    w->crossings.open = 2;
+    expect_text(w, ASK(.by = "city", .measures = "median(points)"), "c0,14");
+    assert_true(w->n_queries[0] > 1);
+    assert_int_equal(w->answer->in_flight, 2);
+    assert_int_equal(world_ask(w, REQUEST_TOP, ASK(.sort = "points"))->in_flight, 2);
+}
+
+static void test_groups_beyond_the_limit_have_a_cost(void **state)
+{
+    struct world *w = *state;
+    for (int64_t i = 0; i < 1000; i++)
+        world_add(w, (shard_id)(i % SHARDS), (struct member){.points = i});
+    expect_text(w, ASK(.by = "city"), "c0,1000");
+    assert_in_range(gather_join_cost_us(w->gather), 0, 10);
+    expect_text(w, ASK(.by = "points", .limit = 1), "0,1");
+    assert_in_range(gather_join_cost_us(w->gather), 1000, 2000);
+}
+
 static bool redefine(struct world *w, shard_id shard, unsigned n)
 {
     if (shard == 0 && n == 2) {
@@ -419,6 +442,8 @@ int main(void)
         TEST(test_too_many_groups_are_refused),
         TEST(test_a_percentile_ends_under_writes),
         TEST(test_a_silent_shard),
+        TEST(test_open_merges_count_once_in_all_rounds),
+        TEST(test_groups_beyond_the_limit_have_a_cost),
         TEST(test_an_answer_has_one_catalogue),
         TEST(test_older_rules_refuse_both),
         TEST(test_top_lists_equal_the_model),

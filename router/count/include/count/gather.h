@@ -99,5 +99,7 @@ void gather_reply(struct gather *g, shard_id shard, uint32_t call, const struct 
 void gather_tick(struct gather *g, msec_t now, struct gather_effects *fx);
 /* The latest time for the next tick. */
 msec_t gather_wake_ms(const struct gather *g);
+/* The router's estimated time for a report's groups, also for those that are not shown; else 0. */
+uint64_t gather_join_cost_us(const struct gather *g);
 
 #endif

@@ -1,7 +1,7 @@
 /* Joins the shards' shares of a report into its table (docs/internals/reports.md). A core.
  *
  * The first round gets all totals. Further rounds narrow down percentiles, and must go to the
- * shards that have answered the first. After an error, only report_join_free may follow. */
+ * shards that have answered the first. After an error, it takes no more rounds or shares. */
 #ifndef REPORT_JOIN_H
 #define REPORT_JOIN_H
 
@@ -27,6 +27,8 @@ enum error_code report_join_new(const struct report_query *q, uint32_t limit,
 void report_join_free(struct report_join *j);
 const struct report *report_join_report(const struct report_join *j);
 bool report_join_has_percentiles(const struct report_join *j);
+/* An estimate of the CPU time that its groups have taken so far. */
+uint64_t report_join_cost_us(const struct report_join *j);
 
 /* The next round's ReportRound, valid until the next call. Empty: the table is ready.
  * ERR_TOO_LARGE. */
