@@ -2,6 +2,7 @@
 import datetime
 import json
 import os
+import shutil
 import subprocess
 import time
 import unittest
@@ -10,6 +11,7 @@ from described import Described
 from harness import WAIT_S, Cluster, faketime_library, with_clock, write_clock
 from outsider import PYTHON, python_environment
 from test_days import DAY_S
+from test_restore import ArchiveCase
 
 PROGRAM = "import json, sys, oneid; print(json.dumps(oneid.Client(sys.argv[1]).segment_sizes('vips', days=1)))"
 
@@ -45,7 +47,8 @@ class TravellingCluster(Cluster):
 class SizesTest(unittest.TestCase):
     def test_each_day_has_its_size_or_is_unknown(self):
         c = TravellingCluster(nodes=3, shards=3, replicas=3, routers=2, gateways=1, secure=False,
-                              sources={"all": ("key-of-all", "read"), "app": ("key-of-the-app", "read", None, "mask: [birth]")})
+                              sources={"all": ("key-of-all", "read"),
+                                       "app": ("key-of-the-app", "read", None, "mask: [birth]")})
         self.addCleanup(c.stop)
         c.start()
         for name, expr in (("vips", "tag(vip) or birth < 1950-01-01"), ("buyers", "count(order, 1d) >= 1"),
@@ -89,4 +92,25 @@ class SizesTest(unittest.TestCase):
         api.call("GET", "/v1/segments/old/sizes", key="key-of-the-app", status=404)
         out = subprocess.run([PYTHON, "-c", PROGRAM, c.router_ends[0]], env=python_environment(), capture_output=True,
                              text=True, timeout=WAIT_S, check=True)
-        self.assertEqual(json.loads(out.stdout), [{"segment": "vips", "day": c.date(4), "members": 20, "redefined": True}])
+        self.assertEqual(json.loads(out.stdout),
+                         [{"segment": "vips", "day": c.date(4), "members": 20, "redefined": True}])
+
+
+@unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
+class RestoredSizesLongTest(ArchiveCase):
+    def test_a_restore_brings_the_sizes_back(self):
+        c = TravellingCluster(nodes=1, shards=2, secure=False, folder=self.top)
+        self.addCleanup(c.stop)
+        c.go_to(-3, 3600)
+        c.start()
+        c.ctl("segment", "define", "vips", "true")
+        c.events([{"ts": f"{c.date(-3)}T00:30:00", "ids": {"member": f"m{i}"}} for i in range(5)])
+        c.end_day(-3, 60)
+        c.go_to(0, int(time.time()) % DAY_S)
+        c.wait(lambda: len(c.sizes("vips")) >= 3, "the real day has come")
+        self.backup(c, "run")
+        self.wipe(c)
+        shutil.rmtree(os.path.join(c.folder, "data"))
+        self.restore(c)
+        c.start()
+        self.assertEqual(c.sizes("vips")[0], ["vips", c.date(-3), 5, 0])

@@ -38,7 +38,8 @@ class UpdatesTest(KeyedTest):
     options = {"nodes": 1, "shards": 3, "gateways": 1,
                "schema": SCHEMA.replace("points, type: counter}", "points, type: counter, min: 0}\n"
                                         "  - {name: score, type: number, merge: latest}"),
-               "sources": {"crm": (KEY, "write, read"), "shop": ("key-of-the-shop", "write", None, "write: [tmall, tags]"),
+               "sources": {"crm": (KEY, "write, read"),
+                           "shop": ("key-of-the-shop", "write", None, "write: [tmall, tags]"),
                            "web": ("key-of-the-web", "write", None, "public: true, write: [tags]")}}
 
     def allow(self, text):
@@ -56,7 +57,8 @@ class UpdatesTest(KeyedTest):
     def test_all_clients_write_by_one_id(self):
         self.cluster.events([{"ids": {"member": "ann", "phone": "13900001111"}, "counters": {"points": 20}},
                              {"ids": {"member": "bob"}}, {"ids": {"tmall": "cy"}}, {"ids": {"tmall": "di"}}])
-        self.ids = {key.split(":")[1]: self.get(key)["one_id"] for key in ("member:ann", "member:bob", "tmall:cy", "tmall:di")}
+        self.ids = {key.split(":")[1]: self.get(key)["one_id"]
+                    for key in ("member:ann", "member:bob", "tmall:cy", "tmall:di")}
         self.cluster.ctl("erase", "tmall:di", "--yes")
         for check in (self.check_lines, self.check_mistakes, self.check_jobs, self.check_python, self.check_keys,
                       self.check_http):

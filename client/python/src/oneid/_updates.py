@@ -63,7 +63,8 @@ def send_page(handle: Any, event: Any, one_ids: Sequence[int], summary: Summary,
               deadline_ms: int) -> tuple[int, str] | None:
     """Returns the code and the text of an error that stops the job."""
     for first in range(0, len(one_ids), _IN_FLIGHT):
-        calls, results = [], []
+        calls: list[Any] = []
+        results: list[Any] = []
         try:
             for one_id in one_ids[first:first + _IN_FLIGHT]:
                 event[0].one_id = one_id
