@@ -1,5 +1,6 @@
 /* The daily sizes of saved segments: rows 'n' name, at shard 0. A router counts the whole cluster
- * (router/core/census.h), so a stored size is never a partial sum. The first count of a day stays.
+ * (router/core/day_count.h), so a stored size is never a partial sum. The first count of a day
+ * stays.
  */
 #include "machine_internal.h"
 

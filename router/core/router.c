@@ -1,6 +1,6 @@
 #include <core/router.h>
 
-#include "census.h"
+#include "day_count.h"
 #include "cross_checks.h"
 #include "map_requests.h"
 #include "watch_batches.h"
@@ -31,7 +31,7 @@ struct router {
     struct answers answers;
     struct tasks tasks;
     struct gathers gathers;
-    struct census census;
+    struct day_count day_count;
     struct listing listing;
     struct cross_checks cross_checks;
     struct watch_batches watch_batches;
@@ -254,7 +254,7 @@ msec_t router_end_turn(struct router *r)
     watch_map(r);
     tasks_tick(&r->tasks);
     sweeps_tick(&r->sweeps);
-    census_tick(&r->census);
+    day_count_tick(&r->day_count);
     listing_tick(&r->listing);
     intake_serve(&r->intake);
     uint32_t n_used = r->tasks.n_used;
@@ -301,7 +301,7 @@ static void wire_kinds(struct router *r)
                                   .schemas = &r->schemas,
                                   .on_checked = cross_checks_follow,
                                   .checked_ctx = &r->cross_checks};
-    r->census.gathers = r->listing.gathers = r->cross_checks.gathers = &r->gathers;
+    r->day_count.gathers = r->listing.gathers = r->cross_checks.gathers = &r->gathers;
     r->watch_batches = (struct watch_batches){.turn = &r->turn,
                                               .tasks = &r->tasks,
                                               .shards = r->shards,
@@ -377,7 +377,7 @@ void router_close(struct router *r)
     watch_batches_close(&r->watch_batches);
     cross_checks_close(&r->cross_checks);
     listing_close(&r->listing);
-    census_close(&r->census);
+    day_count_close(&r->day_count);
     gathers_close(&r->gathers);
     gate_stop(&r->gate);
     schemas_close(&r->schemas);

@@ -4,13 +4,13 @@
  * moment before midnight, while the shards' windows and points are still those of the day. A count
  * that some shard misses is repeated for ten minutes; then the day stays unknown. Every router does
  * this, and the first sums of a day stay. */
-#ifndef ROUTE_CENSUS_H
-#define ROUTE_CENSUS_H
+#ifndef ROUTE_DAY_COUNT_H
+#define ROUTE_DAY_COUNT_H
 
 #include "gathers.h"
 
 /* Zero it, and set `gathers`. */
-struct census {
+struct day_count {
     struct gathers *gathers;
     int32_t day;     /* the last one that has ended, or is about to */
     msec_t seen_ms;  /* monotonic, like the next two: when the day was last looked at */
@@ -23,7 +23,7 @@ struct census {
 };
 
 /* Sweeps make a turn each second, so it needs no timer. */
-void census_tick(struct census *c);
-void census_close(struct census *c);
+void day_count_tick(struct day_count *c);
+void day_count_close(struct day_count *c);
 
 #endif

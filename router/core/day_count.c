@@ -1,4 +1,4 @@
-#include "census.h"
+#include "day_count.h"
 
 #include <base/iso_time.h>
 #include <count/sizes.h>
@@ -16,7 +16,7 @@ enum {
 
 /* --- the task --- */
 
-static void end(struct census *c, struct task *t, bool is_stored)
+static void end(struct day_count *c, struct task *t, bool is_stored)
 {
     const struct turn *turn = c->gathers->turn;
     if (is_stored && c->counted == c->day)
@@ -28,7 +28,7 @@ static void end(struct census *c, struct task *t, bool is_stored)
     tasks_release(c->gathers->tasks, t);
 }
 
-static void store(struct census *c, struct task *t)
+static void store(struct day_count *c, struct task *t)
 {
     struct gathers *g = c->gathers;
     struct command add = {.type = COMMAND_SIZES_ADD, .content = buf_bytes(&c->sums)};
@@ -36,7 +36,7 @@ static void store(struct census *c, struct task *t)
     tasks_wake_at(g->tasks, t, g->turn->now + STORE_AGAIN_MS);
 }
 
-static void on_counted(struct census *c, struct task *t, const struct response *answer)
+static void on_counted(struct day_count *c, struct task *t, const struct response *answer)
 {
     const struct catalogue *catalogue = c->gathers->schemas->catalogue;
     if (answer->code == ERR_OK && !answer->partial && answer->catalogue == catalogue->version)
@@ -47,7 +47,7 @@ static void on_counted(struct census *c, struct task *t, const struct response *
         end(c, t, false);
 }
 
-static void perform(struct census *c, struct task *t)
+static void perform(struct day_count *c, struct task *t)
 {
     struct gathers *g = c->gathers;
     for (size_t i = 0; i < c->effects.n; i++) {
@@ -64,7 +64,7 @@ static void perform(struct census *c, struct task *t)
 static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
                      const struct reply *reply)
 {
-    struct census *c = owner;
+    struct day_count *c = owner;
     if (call == CALL_STORE && reply->status == REPLY_OK)
         end(c, t, true);
     else if (c->sums.len == 0) {
@@ -76,7 +76,7 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
 
 static void on_tick(void *owner, struct task *t)
 {
-    struct census *c = owner;
+    struct day_count *c = owner;
     msec_t now = c->gathers->turn->now;
     if (c->sums.len == 0) {
         c->effects.n = 0;
@@ -94,7 +94,7 @@ static void on_free(void *state)
     gather_free(state);
 }
 
-static void begin(struct census *c)
+static void begin(struct day_count *c)
 {
     static const struct task_kind KIND = {.reply = on_reply, .tick = on_tick, .free = on_free};
     struct gathers *g = c->gathers;
@@ -120,7 +120,7 @@ static void begin(struct census *c)
 /* --- the day --- */
 
 /* A router that was there when the day ended may count it, even if the clocks have jumped. */
-static void look_at_day(struct census *c, const struct catalogue *catalogue)
+static void look_at_day(struct day_count *c, const struct catalogue *catalogue)
 {
     const struct turn *turn = c->gathers->turn;
     msec_t time_ms = turn_cluster_ms(turn);
@@ -136,7 +136,7 @@ static void look_at_day(struct census *c, const struct catalogue *catalogue)
     c->until_ms = is_recent && has_segments ? turn->now + GRACE_MS : 0;
 }
 
-void census_tick(struct census *c)
+void day_count_tick(struct day_count *c)
 {
     const struct gathers *g = c->gathers;
     const struct turn *turn = g->turn;
@@ -156,7 +156,7 @@ void census_tick(struct census *c)
               iso_time_date(c->day).text);
 }
 
-void census_close(struct census *c)
+void day_count_close(struct day_count *c)
 {
     buf_free(&c->sums);
     gather_effects_free(&c->effects);
