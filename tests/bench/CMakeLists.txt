@@ -1,5 +1,5 @@
 # Measurements, not tests: every build compiles them, and tests/bench/run runs them.
-add_executable(index_bench index_bench.c)
+add_executable(index_bench index_bench.c index_bench_files.c)
 target_link_libraries(index_bench PRIVATE oneid_warnings oneid_test_support oneid_segment_index oneid_segment oneid_cluster Threads::Threads)
 
 # The measuring clients. A peer's client is built only if its library is installed (tools/packages bench).
