@@ -144,6 +144,23 @@ bool aggregate_is_kept(const struct aggregate *a)
     return a->kept != NULL;
 }
 
+struct aggregate *aggregate_within(const struct aggregate *a, int64_t lo, int64_t hi,
+                                   struct arena *arena)
+{
+    struct aggregate narrow = *a;
+    struct period_span *span = &narrow.fold.rows.span;
+    if (a->kept || a->column)
+        return NULL;
+    if (a->fold.kind == FOLD_LAST && lo > span->day_from && lo <= INT32_MAX)
+        span->day_from = lo;
+    else if (a->fold.kind == FOLD_FIRST && hi < span->day_to && hi >= INT32_MIN)
+        span->day_to = hi;
+    else
+        return NULL;
+    struct aggregate *copy = arena_alloc(arena, sizeof *copy);
+    return copy ? memcpy(copy, &narrow, sizeof narrow) : NULL;
+}
+
 enum node_cost aggregate_cost(const struct aggregate *a)
 {
     return !a->has_fold || (a->kept && kept_is_cheap(a->core, a->kept)) ? COST_COLUMN : COST_METRIC;

@@ -25,6 +25,10 @@ bool aggregate_equal(const struct aggregate *a, const struct aggregate *b);
 /* Do members without rows have the value 0? Else they have none. */
 bool aggregate_is_total(const struct aggregate *a);
 bool aggregate_is_kept(const struct aggregate *a);
+/* One that reads fewer rows, and has the same values within lo..hi: a last day needs no row before
+ * `lo`, and a first day none after `hi`. NULL: there is none, or no memory. */
+struct aggregate *aggregate_within(const struct aggregate *a, int64_t lo, int64_t hi,
+                                   struct arena *arena);
 /* COST_COLUMN if it reads no rows. */
 enum node_cost aggregate_cost(const struct aggregate *a);
 /* About how many rows it reads for all members. */

@@ -190,14 +190,17 @@ static enum error_code lower_texts(struct compiler *k, const struct measure_test
                          t->test.negate, out);
 }
 
-/* An aggregate that reads rows stays a step, because other terms may share it. */
+/* An aggregate that reads rows stays a step, because other terms may share it, unless the range
+ * spares it some days. */
 static enum error_code lower_aggregate(struct compiler *k, const struct measure_test *t,
                                        struct node **out)
 {
     const struct step *s = t->subject;
-    if (s->cost == COST_METRIC || s->type == AS_TEXT)
-        return ERR_OK;
-    return compile_aggregate_range(k, s->aggregate, t->ranges[0], t->test.negate, out);
+    struct range r = t->ranges[0];
+    struct aggregate *a = s->type == AS_TEXT ? NULL : s->aggregate;
+    if (a && s->cost == COST_METRIC)
+        a = t->test.negate ? NULL : aggregate_within(a, r.lo, r.hi, k->arena);
+    return a ? compile_aggregate_range(k, a, r, t->test.negate, out) : ERR_OK;
 }
 
 static enum error_code lower(struct compiler *k, const struct measure_test *t, struct node **out)

@@ -100,7 +100,9 @@ QUESTIONS = [
              f"select quantile_disc(coalesce(net, 0)::bigint, 0.9) * 0.01 from person left join ({NET_SQL}) "
              "using (pid)"),
     Question("a guide's best", ("top", "guide = g7", NET), ("top", "guide = g7", "net"),
-             f"select coalesce(net, 0) * 0.01 from person left join ({NET_SQL}) using (pid) where guide = 7 "
+             "with own as (select pid from person where guide = 7) select sum(cents) * 0.01 from (select pid, cents "
+             "from orders semi join own using (pid) where day > {t} - 365 union all select pid, -cents from refunds "
+             "semi join own using (pid) where day > {t} - 365 union all select pid, 0 from own) group by pid "
              "order by 1 desc limit 20"),
 ]
 
