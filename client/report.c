@@ -137,7 +137,8 @@ struct oneid_call *oneid_segment_sizes(struct oneid_client *c, const char *name,
     static const struct result_type SIZES = {PART_TABLE, read_report};
     struct input in = {0};
     struct step s = {.request = {.type = REQUEST_SIZES, .name = bytes_of_str(name), .limit = days},
-                     .type = &SIZES};
+                     .type = &SIZES,
+                     .then = call_tell_old_router};
     return client_start(c, &in, &s, deadline_ms);
 }
 

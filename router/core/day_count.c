@@ -6,6 +6,7 @@
 enum {
     LOOK_MS = 500,
     LEAD_MS = 2000,
+    LEAD_EACH_MS = 50, /* for each segment */
     GRACE_MS = 10 * 60 * 1000,
     DEADLINE_MS = 5 * 60 * 1000, /* of one count */
     AGAIN_MS = 5000,
@@ -16,12 +17,15 @@ enum {
 
 /* --- the task --- */
 
-static void end(struct day_count *c, struct task *t, bool is_stored)
+/* `is_through`: the next segment may follow. */
+static void end(struct day_count *c, struct task *t, bool is_through)
 {
-    const struct turn *turn = c->gathers->turn;
-    if (is_stored && c->counted == c->day)
-        c->until_ms = 0;
-    c->again_ms = turn->now + AGAIN_MS;
+    if (!is_through) {
+        c->again_ms = c->gathers->turn->now + AGAIN_MS;
+    } else if (c->counted == c->day) {
+        buf_reset(&c->done);
+        buf_put(&c->done, c->name.data, c->name.len);
+    }
     c->is_running = false;
     buf_free(&c->sums);
     shards_cancel(c->gathers->shards, task_ref(t, 0));
@@ -36,15 +40,18 @@ static void store(struct day_count *c, struct task *t)
     tasks_wake_at(g->tasks, t, g->turn->now + STORE_AGAIN_MS);
 }
 
+/* A segment that is refused for good is left out. */
 static void on_counted(struct day_count *c, struct task *t, const struct response *answer)
 {
     const struct catalogue *catalogue = c->gathers->schemas->catalogue;
     if (answer->code == ERR_OK && !answer->partial && answer->catalogue == catalogue->version)
-        sizes_pack(catalogue, answer, c->counted, &c->sums);
+        sizes_pack(catalogue, buf_bytes(&c->name), c->counted, answer->count, &c->sums);
+    bool may_pass =
+        answer->code == ERR_OK || answer->code == ERR_TIMEOUT || error_is_retryable(answer->code);
     if (c->sums.len > 0)
         store(c, t);
     else
-        end(c, t, false);
+        end(c, t, !may_pass);
 }
 
 static void perform(struct day_count *c, struct task *t)
@@ -94,7 +101,7 @@ static void on_free(void *state)
     gather_free(state);
 }
 
-static void begin(struct day_count *c)
+static void begin(struct day_count *c, struct bytes name)
 {
     static const struct task_kind KIND = {.reply = on_reply, .tick = on_tick, .free = on_free};
     struct gathers *g = c->gathers;
@@ -104,13 +111,18 @@ static void begin(struct day_count *c)
     msec_t at_ms = turn_cluster_ms(g->turn);
     while (clock_day_of_ms(at_ms) > c->day)
         at_ms -= MINUTE_MS;
-    struct request refresh = {.type = REQUEST_REFRESH};
-    struct gather_start start = {.request = &refresh};
+    struct buf text = {0};
+    expr_format(&(struct expr){.kind = EXPR_SEGMENT, .name = name}, &text);
+    struct request count = {.type = REQUEST_COUNT, .expr = buf_bytes(&text)};
+    struct gather_start start = {.request = &count};
     gathers_complete(g, t, at_ms, &start);
     c->is_running = true;
     c->counted = c->day;
+    buf_reset(&c->name);
+    buf_put(&c->name, name.data, name.len);
     c->effects.n = 0;
     t->state = gather_new(&start, g->turn->now, &c->effects);
+    buf_free(&text);
     if (t->state)
         perform(c, t);
     else
@@ -124,7 +136,7 @@ static void look_at_day(struct day_count *c, const struct catalogue *catalogue)
 {
     const struct turn *turn = c->gathers->turn;
     msec_t time_ms = turn_cluster_ms(turn);
-    int32_t day = clock_day_of_ms(time_ms + LEAD_MS) - 1;
+    int32_t day = clock_day_of_ms(time_ms + LEAD_MS + LEAD_EACH_MS * (msec_t)catalogue->n) - 1;
     bool was_there = day == c->day + 1 && turn->now - c->seen_ms < GRACE_MS;
     c->seen_ms = turn->now;
     if (day == c->day)
@@ -133,31 +145,47 @@ static void look_at_day(struct day_count *c, const struct catalogue *catalogue)
     bool has_segments = catalogue->rules >= RULES_MEASURES && catalogue->n > 0;
     c->day = day;
     c->again_ms = 0;
+    buf_reset(&c->done);
     c->until_ms = is_recent && has_segments ? turn->now + GRACE_MS : 0;
+}
+
+/* NULL: the day is through with all. */
+static const struct catalogue_entry *next_segment(const struct day_count *c)
+{
+    const struct catalogue *all = c->gathers->schemas->catalogue;
+    for (const struct catalogue_entry *e = all->entries; e < all->entries + all->n; e++) {
+        if (e->code == ERR_OK && bytes_compare(segment_name(e->segment), buf_bytes(&c->done)) > 0)
+            return e;
+    }
+    return NULL;
 }
 
 void day_count_tick(struct day_count *c)
 {
     const struct gathers *g = c->gathers;
     const struct turn *turn = g->turn;
-    if (!turn->has_time || !g->map_cache->has_map || schemas_number(g->schemas) == 0 ||
-        turn->now - c->seen_ms < LOOK_MS)
+    if (!turn->has_time || !g->map_cache->has_map || schemas_number(g->schemas) == 0)
         return;
-    look_at_day(c, g->schemas->catalogue);
+    if (turn->now - c->seen_ms >= LOOK_MS)
+        look_at_day(c, g->schemas->catalogue);
     if (c->is_running || c->until_ms == 0 || turn->now < c->again_ms)
         return;
-    if (turn->now < c->until_ms) {
-        begin(c);
+    const struct catalogue_entry *next = next_segment(c);
+    if (next && turn->now < c->until_ms) {
+        begin(c, segment_name(next->segment));
         return;
     }
     c->until_ms = 0;
-    log_event(turn->o.log, LOG_LEVEL_WARN, "sizes_missed",
-              "day=%s text=\"this router could not count the saved segments\"",
-              iso_time_date(c->day).text);
+    if (next)
+        log_event(turn->o.log, LOG_LEVEL_WARN, "sizes_missed",
+                  "day=%s text=\"this router could not count all saved segments\"",
+                  iso_time_date(c->day).text);
 }
 
 void day_count_close(struct day_count *c)
 {
+    buf_free(&c->done);
+    buf_free(&c->name);
     buf_free(&c->sums);
     gather_effects_free(&c->effects);
 }

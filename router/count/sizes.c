@@ -17,29 +17,24 @@ static uint32_t definition_of(const struct catalogue *c, const struct catalogue_
     return e->code == ERR_OK ? (uint32_t)catalogue_digest(c, segment_expr(e->segment)) : 0;
 }
 
-/* Packed lists that follow each other are one list. */
-void sizes_pack(const struct catalogue *c, const struct response *counted, int32_t day,
+void sizes_pack(const struct catalogue *c, struct bytes name, int32_t day, uint64_t members,
                 struct buf *out)
 {
-    for (size_t i = 0; i < counted->n_groups; i++) {
-        const struct count_row *row = &counted->groups[i];
-        const struct catalogue_entry *e = catalogue_find(c, row->value);
-        if (!e || row->error != ERR_OK)
-            continue;
-        uint64_t members = row->members;
-        uint32_t definition = definition_of(c, e);
-        Oneid__V1__SegmentSizes sizes = {GENERATED(segment_sizes),
-                                         .name = binary_of_bytes(row->value),
-                                         .n_days = 1,
-                                         .days = &day,
-                                         .n_members = 1,
-                                         .members = &members,
-                                         .n_definitions = 1,
-                                         .definitions = &definition};
-        Oneid__V1__SegmentSizes *one = &sizes;
-        Oneid__V1__SizesList list = {GENERATED(sizes_list), .n_segments = 1, .segments = &one};
-        generated_pack(&list.base, out);
-    }
+    const struct catalogue_entry *e = catalogue_find(c, name);
+    if (!e)
+        return;
+    uint32_t definition = definition_of(c, e);
+    Oneid__V1__SegmentSizes sizes = {GENERATED(segment_sizes),
+                                     .name = binary_of_bytes(name),
+                                     .n_days = 1,
+                                     .days = &day,
+                                     .n_members = 1,
+                                     .members = &members,
+                                     .n_definitions = 1,
+                                     .definitions = &definition};
+    Oneid__V1__SegmentSizes *one = &sizes;
+    Oneid__V1__SizesList list = {GENERATED(sizes_list), .n_segments = 1, .segments = &one};
+    generated_pack(&list.base, out);
 }
 
 /* --- reading --- */

@@ -39,12 +39,32 @@ class TravellingCluster(Cluster):
 
     def end_day(self, day, second):
         self.go_to(day + 1, second)
-        self.wait(lambda: any(row[1] == self.date(day) and row[2] is not None for row in self.sizes("vips")),
-                  f"day {day} is counted")
+
+        def is_counted():
+            rows = self.sizes("--days", "1")
+            return rows and all(row[1] == self.date(day) and row[2] is not None for row in rows)
+
+        self.wait(is_counted, f"day {day} is counted")
 
 
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 class SizesTest(unittest.TestCase):
+    def test_each_segment_gets_its_size_at_midnight(self):
+        c = TravellingCluster(nodes=1, shards=2, routers=2, secure=False)
+        self.addCleanup(c.stop)
+        c.start()
+        segments = {"buyers": ("count(order, 1d) >= 1", 4), "nobody": ("false", 0), "vips": ("tag(vip)", 3),
+                    "新客": ("not segment(vips)", 2)}
+        for name, (expr, _) in segments.items():
+            c.ctl("segment", "define", name, expr)
+        c.events([{"ts": f"{c.date(1)}T00:30:00", "ids": {"member": f"m{i}"}, "tags": ["vip"] * (i < 3),
+                   **({"event": {"name": "order", "amount": 1}} if i else {})} for i in range(5)])
+        c.end_day(1, 60)
+        self.assertEqual(c.sizes(), [[name, c.date(1), size, 0] for name, (_, size) in segments.items()])
+
+
+@unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
+class SizesLongTest(unittest.TestCase):
     def test_each_day_has_its_size_or_is_unknown(self):
         c = TravellingCluster(nodes=3, shards=3, replicas=3, routers=2, gateways=1, secure=False,
                               sources={"all": ("key-of-all", "read"),

@@ -54,14 +54,16 @@ class UpdatesTest(KeyedTest):
     def update(self, *args, **options):
         return self.cluster.json("update", *args, *PATIENT, **options)
 
+    def checks(self):
+        return self.check_lines, self.check_jobs, self.check_keys, self.check_http
+
     def test_all_clients_write_by_one_id(self):
         self.cluster.events([{"ids": {"member": "ann", "phone": "13900001111"}, "counters": {"points": 20}},
                              {"ids": {"member": "bob"}}, {"ids": {"tmall": "cy"}}, {"ids": {"tmall": "di"}}])
         self.ids = {key.split(":")[1]: self.get(key)["one_id"]
                     for key in ("member:ann", "member:bob", "tmall:cy", "tmall:di")}
         self.cluster.ctl("erase", "tmall:di", "--yes")
-        for check in (self.check_lines, self.check_mistakes, self.check_jobs, self.check_python, self.check_keys,
-                      self.check_http):
+        for check in self.checks():
             with self.subTest(check.__name__):
                 check()
         self.assertEqual(self.cluster.count("true"), 3)
@@ -132,6 +134,11 @@ class UpdatesTest(KeyedTest):
         self.assertEqual(post("key-of-the-shop", self.ids["ann"], self.ids["cy"]), (1, [(1, "invalid")]))
         self.assertEqual(post("key-of-the-web", self.ids["ann"]), (0, [(1, "invalid")]))
         self.assertEqual(self.cluster.count('tag("key-of-the-web")'), 0)
+
+
+class UpdatesLongTest(UpdatesTest):
+    def checks(self):
+        return self.check_mistakes, self.check_jobs, self.check_python
 
 
 class ResumeTest(ClusterTest):

@@ -2,12 +2,11 @@
 #ifndef COUNT_SIZES_H
 #define COUNT_SIZES_H
 
-#include <proto/request.h>
 #include <segment/catalogue.h>
 
-/* Appends the content of a SIZES_ADD. `counted` is the whole answer to a REFRESH with `c`. A
- * segment that could not be counted is left out. */
-void sizes_pack(const struct catalogue *c, const struct response *counted, int32_t day,
+/* Appends the content of a SIZES_ADD for a count that was made with `c`; nothing if `c` has no such
+ * segment. */
+void sizes_pack(const struct catalogue *c, struct bytes name, int32_t day, uint64_t members,
                 struct buf *out);
 
 #endif
