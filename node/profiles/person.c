@@ -143,11 +143,33 @@ static const struct measure_value *values_of(struct person *p, const struct meas
     return values;
 }
 
+static const struct measure *definition_of(const struct measure *m)
+{
+    return m->kind == MEASURE_COMPUTED ? definition_of(m->operands[0]) : m;
+}
+
+static bool is_enum_among_constants(const struct expr *e)
+{
+    const struct measure *m = definition_of(e->subject);
+    bool is = m->kind == MEASURE_TRAIT && m->trait->type == TRAIT_ENUM;
+    for (size_t i = 0; is && i < e->n_others; i++)
+        is = definition_of(e->others[i])->kind == MEASURE_CONSTANT;
+    return is;
+}
+
+/* An enum's labels match as in a term, also behind the name of a computed trait. */
 static bool holds_comparison(struct person *p, const struct expr *e, const struct moment *at)
 {
     struct measure_value few[FEW_OPERANDS], subject = value_of(p, e->subject, at);
-    return subject.is_present &&
-           value_passes(e, &subject, values_of(p, e->others, e->n_others, at, few));
+    if (!subject.is_present)
+        return false;
+    const struct measure_value *others = values_of(p, e->others, e->n_others, at, few);
+    if (!is_enum_among_constants(e))
+        return value_passes(e, &subject, others);
+    bool has = false;
+    for (size_t i = 0; !has && i < e->n_others; i++)
+        has = labels_have(labels_of(p, &others[i].text, 1), subject.text);
+    return has != e->negate;
 }
 
 static bool holds_group(struct person *p, const struct expr *e, const struct moment *at)

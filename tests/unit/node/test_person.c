@@ -294,6 +294,8 @@ static void compare(struct trial *t, const char *pattern)
 static void test_results_equal_the_index(void **state)
 {
     static const char *const PATTERNS[] = {"$C", "$N", "$C", "$A", "$D", "$T"};
+    static const char *const PADDED[] = {"home = \" a\"", "home not in (\"b \", \" a\")",
+                                         "called = \" a\""};
     struct world *w = *state;
     struct trial t = {.w = w};
     unsigned taken = 0;
@@ -302,6 +304,8 @@ static void test_results_equal_the_index(void **state)
     define(w, COMMAND_SEGMENT_DEFINE, "s0", "tag(a) or count(view, 30d) > 2");
     define(w, COMMAND_SEGMENT_DEFINE, "s1", "segment(s0) and net <= 0");
     define(w, COMMAND_SEGMENT_DEFINE, "s2", "not segment(s1) or stage = \"b\"");
+    define(w, COMMAND_TRAIT_DEFINE, "home", "city");
+    define(w, COMMAND_TRAIT_DEFINE, "called", "nick");
     for (int i = 0; i < MESSAGES; i++)
         taken += send_random(w);
     assert_in_range(taken, MESSAGES * 3 / 4, MESSAGES);
@@ -314,6 +318,11 @@ static void test_results_equal_the_index(void **state)
         }
         t.moment = moment_of(today(w), moment_now_of_ms(w->now));
         compare(&t, PATTERNS[i % 6]);
+    }
+    for (size_t i = 0; i < sizeof PADDED / sizeof *PADDED; i++) {
+        unsigned before = t.compared;
+        compare(&t, PADDED[i]);
+        assert_int_equal(t.compared, before + 1);
     }
     buf_free(&t.text);
     assert_in_range(t.compared, TEXTS * 3 / 4, TEXTS);
