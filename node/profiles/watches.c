@@ -9,6 +9,7 @@
 
 /* Only a watch on fields has the second version, in which they follow. */
 enum { ROW_VERSION = 1, ROW_VERSION_FIELDS = 2 };
+enum { LISTED_BYTES = 120 }; /* of fields in an error */
 
 _Static_assert((int)WATCH_FIELDS_MARK == (int)INDEX_WATCH_FIELDS_MARK &&
                    (int)WATCH_FIELDS_MAX == (int)INDEX_WATCH_FIELDS_MAX,
@@ -116,6 +117,27 @@ static enum error_code try_fields(const struct machine *m, struct bytes fields, 
     return code;
 }
 
+/* The shard's writer evaluates a watch, and no limit of a query's cost holds there. So any reader
+ * may watch a name, but only an admin gives it a meaning. */
+static enum error_code check_names(const struct machine *m, const struct command *c,
+                                   struct error *err)
+{
+    const struct expr_scope scope = catalogue_scope(m->catalogue, m->o.schema);
+    struct arena arena = {0};
+    enum error_code code = ERR_OK;
+    for (size_t i = 0; code == ERR_OK && i < c->n_fields; i++) {
+        struct measure *field;
+        code = measure_parse(c->fields[i], &scope, &arena, &field, err);
+        if (code == ERR_OK && field->kind != MEASURE_TRAIT && field->kind != MEASURE_LEVEL &&
+            field->kind != MEASURE_COMPUTED)
+            code = error_set(err, ERR_INVALID,
+                             "a watched field must be a trait, a counter, level or a computed "
+                             "trait: name the measure with `oneidctl trait define`");
+    }
+    arena_close(&arena);
+    return code;
+}
+
 /* --- opening --- */
 
 static bool load_row(void *ctx, struct bytes key, struct bytes value)
@@ -172,9 +194,38 @@ static enum error_code check_fields(const struct machine *m, const struct comman
         rules_require(machine_rules(m), RULES_MEASURES, "a watch on fields", err);
     if (code == ERR_OK)
         code = try_fields(m, fields, err);
+    if (code == ERR_OK)
+        code = check_names(m, c, err);
     if (code != ERR_OK && m->o.shard != SEGMENTS_AUTHORITY)
         return error_set(err, ERR_BUSY, "this shard has no such fields yet");
     return code;
+}
+
+/* A watch is stopped by its fields, and nothing else lists them. */
+static enum error_code refuse_fields(const struct machine *m, struct error *err)
+{
+    struct bytes fields = {0};
+    struct buf list = {0};
+    int32_t asked = INT32_MAX;
+    for (const struct machine_watch *w = m->watches.list; w < m->watches.list + m->watches.n; w++) {
+        if (w->fields.len > 0 && w->asked < asked) {
+            fields = buf_bytes(&w->fields);
+            asked = w->asked;
+        }
+    }
+    for (struct reader r = reader_of(fields); r.ok && reader_left(&r) > 0;) {
+        struct bytes field = reader_bytes(&r);
+        bool fits = list.len + field.len < LISTED_BYTES;
+        buf_put(&list, ",", list.len > 0);
+        buf_put(&list, fits ? (const void *)field.data : "...", fits ? field.len : 3);
+        if (!fits)
+            break;
+    }
+    (void)error_set(err, ERR_TOO_LARGE,
+                    "there are %d watches on fields already: stop one, such as that on %.*s",
+                    INDEX_FIELD_WATCHES_MAX, (int)list.len, (const char *)list.data);
+    buf_free(&list);
+    return ERR_TOO_LARGE;
 }
 
 static enum error_code check_room(const struct machine *m, bool has_fields, struct error *err)
@@ -183,9 +234,7 @@ static enum error_code check_room(const struct machine *m, bool has_fields, stru
         return error_set(err, ERR_TOO_LARGE, "%d segments are watched already: stop a watch first",
                          INDEX_WATCHES_MAX);
     if (has_fields && m->watches.n - watch_rows_count_segments(m) == INDEX_FIELD_WATCHES_MAX)
-        return error_set(err, ERR_TOO_LARGE,
-                         "there are %d watches on fields already: stop one first",
-                         INDEX_FIELD_WATCHES_MAX);
+        return refuse_fields(m, err);
     return ERR_OK;
 }
 

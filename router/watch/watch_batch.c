@@ -265,7 +265,8 @@ static enum error_code take_request(struct watch_batch *f, const struct watch_ba
                                 .day = b->today - 1};
     uint32_t limit = r->limit ? r->limit : WATCH_BATCH_LIMIT;
     msec_t last = b->deadline_ms - WATCH_BATCH_MARGIN_MS - NEVER_SAYS_MS;
-    uint32_t most = f->n_fields && limit > WATCH_BATCH_VALUES_MAX ? WATCH_BATCH_VALUES_MAX : limit;
+    uint32_t most = f->n_fields ? WATCH_BATCH_VALUES_MAX / (uint32_t)f->n_fields : limit;
+    most = most < limit ? most : limit;
     f->limit = most / b->n_shards ? most / b->n_shards : 1;
     f->catalogue = b->catalogue;
     f->today = b->today;

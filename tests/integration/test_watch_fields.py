@@ -1,11 +1,14 @@
 """A watch on fields through oneidctl, a stream and a webhook: every channel shows the same balance."""
 import json
 import os
+import shutil
 import time
 import unittest
 
-from harness import KEY, Cluster
+import test_upgrade
+from harness import KEY, PATIENT, Cluster
 from test_push import SECRET, Receiver, Stream
+from test_restore import ArchiveCase
 from test_watch import event
 
 SOURCES = {"test": (KEY, "write, read, watch, define"),
@@ -88,7 +91,7 @@ class FieldWatchTest(FieldWatchCase):
         c = self.cluster
         for key, fields, status in (("till-key", "city", 403), ("screen-key", "points", 403),
                                     ("blind-key", "points", 403), (KEY, "pionts", 400), (KEY, "", 400),
-                                    (KEY, f"points&from={stream.id}", 400)):
+                                    (KEY, "count(order,30d)", 400), (KEY, f"points&from={stream.id}", 400)):
             self.assertEqual(self.stream(f"fields={fields}", key).status, status, (key, fields))
         self.assertIn("field 'pionts'", c.ctl("watch", "--fields", "pionts", check=False).stderr)
         self.assertEqual(c.ctl("watch", "vips", "--fields", "points", check=False).returncode, 2)
@@ -106,7 +109,9 @@ class FieldWatchTest(FieldWatchCase):
 
 class FieldWatchLongTest(FieldWatchCase):
     def test_a_change_that_was_set_aside_is_sent_again_with_its_values(self):
-        c = self.start(set_aside=2, fields=["points", "tier", "level", "count(order, 30d)", "points > 5"])
+        c = self.start(set_aside=2, fields=["points", "tier", "level", "orders", "rich"])
+        c.ctl("trait", "define", "orders", "count(order, 30d)")
+        c.ctl("trait", "define", "rich", "points > 5")
         self.receiver.refuses = ["anna"]
         c.events([earn("anna", 20)])
 
@@ -121,7 +126,7 @@ class FieldWatchLongTest(FieldWatchCase):
         c.wait(lambda: not aside(), "it is accepted")
         first, *_, last = (p for p in self.posted() if p["context"]["externalIds"][0]["id"] == "anna")
         self.assertEqual(first["traits"],
-                         {"points": 20, "tier": "silver", "level": None, "count(order, 30d)": 0, "points > 5": 1})
+                         {"points": 20, "tier": "silver", "level": None, "orders": 0, "rich": 1})
         self.assertEqual((last["messageId"], last["traits"]), (first["messageId"], first["traits"]))
 
     def test_an_abandoned_visit_enters_without_an_event(self):
@@ -135,6 +140,111 @@ class FieldWatchLongTest(FieldWatchCase):
         c.events([event(ids={"member": "bo"}, event={"name": "order"})])
         c.wait(lambda: "enter" in c.ctl("watch", "left", "--once", "--cursor-file", cursor).stdout, "she enters")
         c.wait(lambda: c.count("segment(left)") == 1, "the count agrees")
+
+
+class Mirror:
+    """Follows points and tier with one cursor."""
+
+    def __init__(self, cluster):
+        self.cluster, self.told = cluster, []
+        self.cursor = os.path.join(cluster.folder, "cursor")
+
+    def read(self, *args):
+        out = self.cluster.ctl("watch", "--fields", "points,tier", "--once", "--json", "--cursor-file", self.cursor,
+                               *args)
+        self.told += [e for e in map(json.loads, out.stdout.splitlines()) if "event" in e]
+
+    def catch_up(self):
+        out = self.cluster.ctl("export", "true", "--fields", "points,tier", *PATIENT)
+        rows = map(json.loads, out.stdout.splitlines())
+        truth = {row["one_id"]: {"points": row["points"], "tier": row.get("tier")} for row in rows}
+
+        def has_all():
+            self.read()
+            return replay((e["one_id"], e.get("values")) for e in self.told) == truth
+
+        self.cluster.wait(has_all, "the watch has all changes")
+
+    def positions(self):
+        return sorted((e["shard"], e["log_index"], e["one_id"]) for e in self.told)
+
+
+def earn_and_merge(c, step):
+    """The second identity's profile joins its member a step later."""
+    c.events([earn(f"m{p}", 3) for p in range(12)] + [earn(None, 1, tmall=f"t{step}-{p}") for p in range(4)]
+             + [earn(f"m{p}", 1, tmall=f"t{step - 1}-{p}") for p in range(4)])
+
+
+class LifeLongTest(ArchiveCase):
+    def begin(self, c):
+        c.ctl("trait", "define", "tier", "case points >= 10: gold, count(order, 30d) = 0: idle")
+        earn_and_merge(c, 0)
+        mirror = Mirror(c)
+        mirror.read("--from", "start")
+        return mirror
+
+    def test_all_replicas_have_the_same_positions(self):
+        c = self.new_cluster(nodes=3, shards=3, replicas=3).start()
+        c.wait(lambda: c.ctl("check", "--quick", check=False).returncode == 0, "all replicas are there")
+        first = self.begin(c)
+        first.catch_up()
+        start = shutil.copy(first.cursor, first.cursor + ".start")
+        listed = len(first.told)
+        for node in (1, 2, 3):
+            c.kill(f"node-{node}")
+            earn_and_merge(c, node)
+            first.catch_up()
+            again = Mirror(c)
+            again.cursor, again.told = shutil.copy(start, start + ".again"), first.told[:listed]
+
+            def agree(again=again):
+                first.read()
+                again.read()
+                return again.positions() == first.positions()
+
+            c.wait(agree, "the new leaders repeat what the old ones told")
+            c.start_node(node)
+            c.wait(lambda: c.ctl("check", "--quick", check=False).returncode == 0, "it has caught up")
+        self.assertEqual(len(set(first.positions())), len(first.told))
+        self.assertGreaterEqual(sum(e.get("cause") == "merge" for e in first.told), 2 * 3 * 4)
+
+    def test_a_restore_ends_the_cursors_and_the_watch_goes_on(self):
+        c = self.new_cluster(nodes=1, shards=2, folder=self.top).start()
+        old = self.begin(c)
+        self.backup(c, "run")
+        earn_and_merge(c, 1)
+        old.catch_up()
+        self.backup(c, "run")
+        self.wipe(c)
+        shutil.rmtree(os.path.join(c.folder, "data"))
+        self.restore(c)
+        c.start()
+        with self.assertRaisesRegex(AssertionError, "--from start"):
+            old.read()
+        os.remove(old.cursor)
+        mirror = Mirror(c)
+        mirror.read("--from", "start")
+        earn_and_merge(c, 2)
+        mirror.catch_up()
+        self.assert_clean(c)
+
+    def test_fields_wait_for_the_switch(self):
+        c = test_upgrade.MixedCluster()
+        self.addCleanup(c.stop)
+        c.start()
+
+        def refusal():
+            return c.ctl("watch", "--fields", "points", "--once", check=False).stderr
+
+        self.assertIn("too old", refusal())
+        for key in reversed(c.keys):
+            c.replace(key, is_old=False)
+            if key != "router-2":
+                self.assertIn("oneidctl upgrade", refusal())
+        c.ctl("upgrade", "--yes")
+        mirror = self.begin(c)
+        earn_and_merge(c, 1)
+        mirror.catch_up()
 
 
 if __name__ == "__main__":

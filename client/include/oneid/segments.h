@@ -249,9 +249,9 @@ ONEID_API const struct oneid_transitions *oneid_result_transitions(const struct 
 ONEID_CALL struct oneid_call *oneid_unwatch(struct oneid_client *c, const char *segment,
                                             uint32_t deadline_ms);
 
-/* As oneid_watch, for the changes of 1 to 16 fields: traits, counters, "level", computed traits or
- * measures. Their order does not matter. A batch has about 2,000 transitions at most. A One-ID that
- * was merged away has no identities. ONEID_ERR_CONFLICT: the cluster lacks rules 11. */
+/* As oneid_watch, for the changes of 1 to 16 fields: traits, counters, "level" or computed
+ * traits. Their order does not matter. A batch has at most 8,000 values. A One-ID that was merged
+ * away has no identities. ONEID_ERR_CONFLICT: the cluster lacks rules 11. */
 ONEID_CALL struct oneid_call *oneid_watch_fields(struct oneid_client *c, const char *const *fields,
                                                  size_t n_fields, const char *cursor,
                                                  const struct oneid_watch_options *options,

@@ -579,11 +579,19 @@ static void test_fields_are_checked_and_bounded(void **state)
     assert_int_equal(r.error, ERR_UNKNOWN_NAME);
     assert_memory_equal(r.text.data, "field 'pionts'", 14);
     assert_int_equal(start_fields(1, "pionts").error, ERR_BUSY); /* it may be a new trait */
+    assert_int_equal(start_fields(0, "points, count(order, 30d)").error, ERR_INVALID);
+    assert_int_equal(start_fields(1, "points + 1").error, ERR_BUSY);
+    pass_minutes(DAY);
+    assert_int_equal(start_fields(0, "points, tier, city, level").error, ERR_OK);
+    pass_minutes(DAY);
     for (unsigned i = 1; i <= INDEX_FIELD_WATCHES_MAX; i++) {
-        (void)snprintf(field, sizeof field, "points + %u", i);
-        assert_int_equal(start_fields(0, field).error,
-                         i < INDEX_FIELD_WATCHES_MAX ? ERR_OK : ERR_TOO_LARGE);
+        (void)snprintf(field, sizeof field, "t%u", i);
+        change_catalogue(COMMAND_TRAIT_DEFINE, field, "points + 1");
+        r = start_fields(0, field);
+        assert_int_equal(r.error, i < INDEX_FIELD_WATCHES_MAX ? ERR_OK : ERR_TOO_LARGE);
     }
+    assert_true(bytes_equal(r.text, bytes_of_str("there are 16 watches on fields already: stop "
+                                                 "one, such as that on city,level,points,tier")));
     assert_int_equal(count_watches(1), WATCHES);
     change_catalogue(COMMAND_TRAIT_DROP, "tier", "");
     assert_int_equal(count_watches(1), SEGMENTS);

@@ -515,7 +515,7 @@ static void test_fields_in_any_order_are_one_watch_and_follow_the_catalogue(void
     for (shard_id i = 0; i < SHARDS; i++)
         ok(r, i, 1);
     assert_int_equal(r->fx.items[0].command->catalogue, 5);
-    assert_int_equal(r->fx.items[0].command->limit, WATCH_BATCH_VALUES_MAX / SHARDS);
+    assert_int_equal(r->fx.items[0].command->limit, WATCH_BATCH_VALUES_MAX / 2 / SHARDS);
     reply(r, 0, &(struct reply){.status = REPLY_STALE, .catalogue = 6}, 2);
     assert_int_equal(r->fx.n, 0);
     watch_batch_set_catalogue(r->follow, 6);

@@ -33,7 +33,7 @@ enum {
     WATCH_BATCH_MARGIN_MS = 50,     /* the answer leaves this long before the deadline */
     WATCH_BATCH_LIMIT = 1000,       /* default number of transitions in a batch */
     WATCH_BATCH_LIMIT_MAX = 10000,
-    WATCH_BATCH_VALUES_MAX = 2000, /* of a watch on fields: the longest texts fit one message */
+    WATCH_BATCH_VALUES_MAX = 8000, /* of all fields: the longest texts fit one message */
     WATCH_BATCH_WAIT_MAX_MS = 30000,
 };
 
