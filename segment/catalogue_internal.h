@@ -1,5 +1,5 @@
-/* Shared by the files of the catalogue: catalogue.c looks up and checks, catalogue_build.c makes one
- * of rows, and catalogue_change.c derives one from another. */
+/* Shared by the files of the catalogue: catalogue.c looks up and checks, catalogue_build.c makes
+ * one of rows, and catalogue_change.c derives one from another. */
 #ifndef SEGMENT_CATALOGUE_INTERNAL_H
 #define SEGMENT_CATALOGUE_INTERNAL_H
 

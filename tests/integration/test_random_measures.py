@@ -162,7 +162,8 @@ class RandomTest(unittest.TestCase):
 
     def check_sidebar(self):
         pid = int(self.rng.random() ** 2 * PEOPLE)
-        values = {v.text: v for v in (self.value() for _ in range(4)) if v.text not in ("city", "birth", "points", "score")}
+        values = {v.text: v for v in (self.value() for _ in range(4))
+                  if v.text not in ("city", "birth", "points", "score")}  # those are in the profile
         found, m = self.within_a_minute(
             lambda: self.client.sidebar("member", f"m{pid}", fields=["segments", *values]))
         name = self.rng.choice(list(self.watched))
