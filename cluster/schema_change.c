@@ -283,8 +283,10 @@ static void compare_history(const struct comparing *c, const struct schema_event
             "are; they count again if they are sent with another message_id.",
             now->name, schema_any_field_by_id(now, now->key)->name);
     if (now->history_days > was->history_days)
-        say(c, SCHEMA_CHANGES, "event %s: its history grows to %u days, from now on.", now->name,
-            now->history_days);
+        say(c, SCHEMA_CHANGES,
+            "event %s: its history grows to %u days, from now on. min(), max(), conditions on "
+            "numbers and windows in hours will see only events that arrive from now on%s.",
+            now->name, now->history_days, was->history_days ? ", and those that it has now" : "");
     if (now->history_days < was->history_days)
         say(c, SCHEMA_CHANGES, "event %s: its history has %u days, not %u. Older ones are deleted.",
             now->name, now->history_days, was->history_days);

@@ -212,8 +212,9 @@ static enum error_code check_list(const struct grant *g, enum grant_list list,
         int meanings = __builtin_popcount(r->kinds & declared_kinds(schema, name_of(r)));
         if ((r->kinds & DECLARED) && meanings == 0)
             return error_set(err, ERR_DENIED,
-                             "'%s' in the key's %s is not in the schema; correct the name", r->name,
-                             grant_list_name(list));
+                             "'%s' in the key's %s is not in the schema; correct the name. A "
+                             "computed trait cannot be named there: name the data that it reads",
+                             r->name, grant_list_name(list));
         if ((r->kinds & DECLARED) && schema_event_stem(name_of(r)).len != r->len)
             return error_set(err, ERR_DENIED,
                              "'%s' in the key's %s: lines go with their event; name that", r->name,

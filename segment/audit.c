@@ -5,6 +5,8 @@
 
 #include <base/character.h>
 
+#include <stdio.h>
+
 /* Where a node stands. */
 struct place {
     struct parser *p;
@@ -144,7 +146,7 @@ static enum error_code check_kept(const struct place *at, const struct measure_e
         return ERR_OK;
     return error_set(at->p->err, ERR_INVALID,
                      "column %u: %s needs single events; give event '%.*s' history_days: %lld or "
-                     "more in cluster.yml%s",
+                     "more in cluster.yml%s. It will see only events that arrive from then on",
                      at->column, history_use(e), (int)stem.len, (const char *)stem.data,
                      days ? days : e->event->keep_days,
                      history ? ", or choose a shorter window" : "");
@@ -191,9 +193,14 @@ static enum error_code visit_past_term(const struct place *at, const struct expr
 
 /* --- labels --- */
 
+enum { LABELS_SHOWN = 8, LABELS_SHOWN_BYTES = 80 };
+
 struct labels {
     struct suggestion suggestion;
     bool has_case, is_given;
+    struct bytes shown[LABELS_SHOWN]; /* the first different ones */
+    size_t n_shown, shown_bytes;
+    bool has_more;
 };
 
 static void add_label(struct labels *l, struct bytes label)
@@ -217,6 +224,20 @@ static bool each_label(const struct schema *s, const struct measure *m, struct l
     return m->kind != MEASURE_TRAIT && m->kind != MEASURE_EVENTS;
 }
 
+static void show_label(struct labels *l, struct bytes label)
+{
+    for (size_t i = 0; i < l->n_shown; i++) {
+        if (bytes_equal(l->shown[i], label))
+            return;
+    }
+    if (l->n_shown == LABELS_SHOWN || l->shown_bytes + label.len > LABELS_SHOWN_BYTES) {
+        l->has_more = true;
+        return;
+    }
+    l->shown[l->n_shown++] = label;
+    l->shown_bytes += label.len;
+}
+
 static void suggest_label(struct labels *l, struct bytes label)
 {
     for (size_t i = 0; i < label.len; i += character_at(label, i).len) {
@@ -224,6 +245,28 @@ static void suggest_label(struct labels *l, struct bytes label)
             return;
     }
     suggestion_add(&l->suggestion, label);
+    if (label.len > 0)
+        show_label(l, label);
+}
+
+/* The labels of a computed trait are a definition. Those of a query's own case may be anything. */
+static bool is_computed(const struct measure *m)
+{
+    while (m->kind == MEASURE_AT)
+        m = m->operands[0];
+    return m->kind == MEASURE_COMPUTED;
+}
+
+static enum error_code list_labels(const struct place *at, uint32_t column, const struct labels *l)
+{
+    char list[LABELS_SHOWN_BYTES + LABELS_SHOWN * sizeof ", ''"];
+    size_t len = 0;
+    for (size_t i = 0; i < l->n_shown; i++)
+        len += (size_t)snprintf(list + len, sizeof list - len, "%s'%.*s'", i ? ", " : "",
+                                (int)l->shown[i].len, (const char *)l->shown[i].data);
+    return error_set(at->p->err, ERR_UNKNOWN_NAME,
+                     "column %u: unknown label: the other side gives %.*s%s", column, (int)len,
+                     list, l->has_more ? " and more" : "");
 }
 
 static enum error_code check_label(const struct place *at, const struct measure *subject,
@@ -238,6 +281,8 @@ static enum error_code check_label(const struct place *at, const struct measure 
     (void)each_label(s, subject, &l, suggest_label);
     const struct token value = {.kind = TOKEN_STRING,
                                 .column = at->is_in_definition ? at->column : other->column};
+    if (l.suggestion.best.len == 0 && l.n_shown > 0 && is_computed(subject))
+        return list_labels(at, value.column, &l);
     return check_unknown_name(at->p, &value, "label: the other side never gives it", &l.suggestion);
 }
 

@@ -97,6 +97,32 @@ static enum error_code type_of_names(struct parser *p, const struct operand_list
     return n == 1 ? ambiguous(p, name) : ERR_OK;
 }
 
+/* The results are only names. If a bare one names a value and another nothing, then either the
+ * second is misspelt, or the first is meant as a label. */
+static enum error_code check_mixed_names(struct parser *p, const struct operand_list *results)
+{
+    const struct token *value = NULL, *unknown = NULL;
+    for (size_t i = 0; i < results->n; i++) {
+        const struct operand *o = &results->items[i];
+        enum measure_type type = AS_TEXT;
+        if (!operand_is_word(o) || token_is_word(&o->token, "none"))
+            continue;
+        if (!parser_knows(p, o->token.text, &type) && !unknown)
+            unknown = &o->token;
+        if (type != AS_TEXT && !value)
+            value = &o->token;
+    }
+    if (!value || !unknown)
+        return ERR_OK;
+    struct bytes like = check_similar_trait(p, unknown->text).best;
+    return error_set(p->err, ERR_UNKNOWN_NAME,
+                     "column %u: this result is no trait, but the one at column %u is%s%.*s%s "
+                     "Write a \"label\" in quotes, a (value) in parentheses, and none or no else "
+                     "for no value",
+                     unknown->column, value->column, like.len ? "; did you mean '" : "",
+                     (int)like.len, like.len ? (const char *)like.data : "", like.len ? "'?" : ".");
+}
+
 /* The type of the first result that is no name, which tells what the names are. */
 static enum error_code type_of_results(struct parser *p, const struct operand_list *results,
                                        enum measure_type *out)
@@ -110,7 +136,8 @@ static enum error_code type_of_results(struct parser *p, const struct operand_li
             *out = o->measure->type;
         return rc;
     }
-    return type_of_names(p, results, out);
+    enum error_code rc = check_mixed_names(p, results);
+    return rc ? rc : type_of_names(p, results, out);
 }
 
 static enum error_code read_result(struct parser *p, struct operand *o, enum measure_type *type)

@@ -63,6 +63,16 @@ enum error_code check_namespace(struct parser *p, const struct token *name,
     return check_unknown_name(p, name, "identity namespace", &s);
 }
 
+struct suggestion check_similar_trait(const struct parser *p, struct bytes name)
+{
+    struct suggestion s = {.wanted = name};
+    for (size_t i = 0; i < p->schema->n_traits; i++)
+        suggest(&s, p->schema->traits[i].name);
+    if (p->scope && p->scope->suggest)
+        p->scope->suggest(p->scope->ctx, &s);
+    return s;
+}
+
 enum error_code check_trait(struct parser *p, const struct token *name,
                             const struct schema_trait **out)
 {
@@ -80,11 +90,7 @@ enum error_code check_trait(struct parser *p, const struct token *name,
                          "column %u: expected a trait, found an identity; write has(%s), or get "
                          "one person by the key %s:VALUE",
                          name->column, ns->name, ns->name);
-    struct suggestion s = {.wanted = name->text};
-    for (size_t i = 0; i < p->schema->n_traits; i++)
-        suggest(&s, p->schema->traits[i].name);
-    if (p->scope && p->scope->suggest)
-        p->scope->suggest(p->scope->ctx, &s);
+    struct suggestion s = check_similar_trait(p, name->text);
     return check_unknown_name(p, name, "trait", &s);
 }
 

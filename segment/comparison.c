@@ -195,21 +195,17 @@ static enum error_code choose_seconds(struct parser *p, struct measure *subject,
     return rc;
 }
 
-/* Is it the count of the last hours, of an event whose history is too short to tell? */
-static bool counts_unkept_hours(const struct measure *m)
+static bool counts_last_hours(const struct measure *m)
 {
     const struct measure_events *e = &m->events;
-    if (m->kind != MEASURE_EVENTS || e->fold != FOLD_COUNT || e->n_wheres > 0 ||
-        e->period.kind != PERIOD_SECONDS || e->period.back_to > 0)
-        return false;
-    uint32_t days = period_days_of_seconds(&e->period);
-    return days > period_history_days(e->event) || days > e->event->keep_days;
+    return m->kind == MEASURE_EVENTS && e->fold == FOLD_COUNT && e->n_wheres == 0 &&
+           e->period.kind == PERIOD_SECONDS && e->period.back_to == 0;
 }
 
 /* Does the comparison of a count ask for some events (1), for none (0), or for more (-1)? */
 static int asks_for_some(const struct expr *e)
 {
-    const struct measure *m = e->others[0];
+    const struct measure *m = measure_defined(e->others[0]);
     if (e->n_others > 1 || m->kind != MEASURE_CONSTANT || m->type != AS_WHOLE)
         return -1;
     if (m->number == 0 && e->test == TEST_IN)
@@ -221,13 +217,17 @@ static int asks_for_some(const struct expr *e)
     return -1;
 }
 
-/* `count(view, 3h) >= 1` is `last(view) >= 3h ago`, which needs no history. */
+bool comparison_reads_as_last(const struct expr *e)
+{
+    return counts_last_hours(measure_defined(e->subject)) && asks_for_some(e) >= 0;
+}
+
+/* `count(view, 3h) >= 1` is `last(view) >= 3h ago`, which also sees the events that a history
+ * lacks. */
 static enum error_code count_by_last(struct parser *p, struct measure *count, struct measure *bound,
                                      struct expr **e)
 {
     int some = asks_for_some(*e);
-    if (some < 0)
-        return ERR_OK;
     bound->kind = MEASURE_NOW;
     bound->number = -(int64_t)count->events.period.back;
     count->events = (struct measure_events){
@@ -315,7 +315,8 @@ static enum error_code compare_measures(struct parser *p, struct measure *subjec
     for (; e->n_others < cmp->values.n; e->n_others++)
         e->others[e->n_others] = cmp->values.items[e->n_others].measure;
     rc = check_constants(p, e);
-    if (rc || !counts_unkept_hours(subject))
+    if (rc || subject->kind == MEASURE_COMPUTED || e->others[0]->kind == MEASURE_COMPUTED ||
+        !comparison_reads_as_last(e))
         return rc;
     return count_by_last(p, subject, cmp->values.items[0].measure, out);
 }
@@ -342,6 +343,25 @@ static enum error_code read_names(struct parser *p, const struct operand_list *v
     return rc;
 }
 
+/* A term takes only literals, so its own error would not think of a trait. */
+static enum error_code check_misspelt(struct parser *p, const struct measure *subject,
+                                      const struct operand_list *values)
+{
+    for (size_t i = 0; subject->type != AS_TEXT && i < values->n; i++) {
+        const struct token *t = &values->items[i].token;
+        if (t->kind != TOKEN_WORD)
+            continue;
+        struct bytes like = check_similar_trait(p, t->text).best;
+        if (like.len == 0)
+            break;
+        return error_set(p->err, ERR_INVALID,
+                         "column %u: expected %s, found an unknown name; did you mean '%.*s'?",
+                         t->column, type_text(subject->type), (int)like.len,
+                         (const char *)like.data);
+    }
+    return ERR_OK;
+}
+
 static enum error_code check_comparison(struct parser *p, struct measure *subject,
                                         const struct comparison *cmp, struct expr **out)
 {
@@ -351,6 +371,9 @@ static enum error_code check_comparison(struct parser *p, struct measure *subjec
         return rc;
     if (!term_of_measure(subject, &term) || !fits_term(subject, &cmp->values))
         return compare_measures(p, subject, cmp, out);
+    rc = check_misspelt(p, subject, &cmp->values);
+    if (rc)
+        return rc;
     term.lo = term.hi = 0;
     parser_drop_measure(p, subject);
     return check_term(p, &term, cmp, out);

@@ -247,6 +247,9 @@ void format_comparison(struct buf *out, const struct expr *e, bool in_full)
         [TEST_GREATER] = {" > "},    [TEST_AT_LEAST] = {" >= "},
     };
     put_measure(out, e->subject, SLOT_SUBJECT, in_full);
+    /* Behind a name it is a count, and must stay one. */
+    if (in_full && comparison_reads_as_last(e))
+        put(out, " + 0");
     if (e->test == TEST_IN && e->n_others > 1) {
         put(out, e->negate ? " not in " : " in ");
         put_list(out, e->others, e->n_others, SLOT_VALUE, in_full);

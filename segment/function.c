@@ -233,6 +233,11 @@ static enum error_code no_function(struct parser *p, const struct token *name)
                               "the report gives");
     if (token_is_word(name, "ranges"))
         return parser_invalid(p, name->column, "ranges() stands only as a whole group of a report");
+    if (token_is_word(name, "round") || token_is_word(name, "ceil"))
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         "column %u: unknown function; write floor(x + 0.5) to round, and "
+                         "-floor(-x) to round up",
+                         name->column);
     for (int k = KEYWORD_TAG; k <= KEYWORD_SEGMENT; k++)
         suggestion_add(&s, bytes_of_str(keyword_text((enum keyword)k)));
     for (int fold = FOLD_COUNT; fold <= FOLD_LAST; fold++)

@@ -1,6 +1,6 @@
-/* Chinese words and full-width letters are names to the lexer, so the grammar fails at or just
- * after them. This adds what was probably meant. Nothing new is accepted: every node must read what
- * a router does, also one of an older release. */
+/* Chinese words, full-width letters and words of SQL are names to the lexer, so the grammar fails
+ * at or just after them. This adds what was probably meant. Nothing new is accepted: every node
+ * must read what a router does, also one of an older release. */
 #include "parser.h"
 
 #include <base/character.h>
@@ -19,6 +19,16 @@ static const struct {
     {"大于", ">", true},      {"小于", "<", true},      {"和", "and", false},
     {"与", "and", false},     {"不是", "not", false},   {"非", "not", false},
     {"是", "=", false},       {"天前", "d ago", false}, {"天", "d", false},
+};
+
+static const char CASE_FORM[] = "write case CONDITION: RESULT, CONDITION: RESULT, else RESULT";
+static const struct {
+    const char *word, *hint;
+} SQL_WORDS[] = {
+    {"when", CASE_FORM},
+    {"then", CASE_FORM},
+    {"is", "write = for 'is', not exists(TRAIT) for 'is null', exists(TRAIT) for 'is not null'"},
+    {"null", "for null, write not exists(TRAIT), or none as a result of a case"},
 };
 
 static bool is_apart(uint8_t c)
@@ -57,6 +67,18 @@ static bool find_hint(struct bytes text, size_t from, char *out, size_t size)
     return false;
 }
 
+static const char *sql_hint(struct bytes text, size_t from)
+{
+    size_t to = from;
+    while (to < text.len && !is_apart(text.data[to]))
+        to++;
+    for (size_t i = 0; i < sizeof SQL_WORDS / sizeof *SQL_WORDS; i++) {
+        if (lexer_is_word(bytes_of(text.data + from, to - from), SQL_WORDS[i].word))
+            return SQL_WORDS[i].hint;
+    }
+    return NULL;
+}
+
 void parser_add_hint(const struct parser *p)
 {
     struct bytes text = p->lexer.text;
@@ -69,8 +91,11 @@ void parser_add_hint(const struct parser *p)
         before--;
     while (before > 0 && !is_apart(text.data[before - 1]))
         before--;
-    if ((find_hint(text, at, hint.text, sizeof hint.text) ||
-         (p->err->code == ERR_SYNTAX && find_hint(text, before, hint.text, sizeof hint.text))) &&
-        len + strlen(hint.text) + 2 < sizeof p->err->msg)
-        (void)snprintf(msg + len, sizeof p->err->msg - len, "; %s", hint.text);
+    const char *meant = strstr(msg, "for no value") ? NULL : sql_hint(text, at);
+    if (!meant &&
+        (find_hint(text, at, hint.text, sizeof hint.text) ||
+         (p->err->code == ERR_SYNTAX && find_hint(text, before, hint.text, sizeof hint.text))))
+        meant = hint.text;
+    if (meant && len + strlen(meant) + 2 < sizeof p->err->msg)
+        (void)snprintf(msg + len, sizeof p->err->msg - len, "; %s", meant);
 }

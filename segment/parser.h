@@ -237,6 +237,8 @@ enum error_code parse_expiring(struct parser *p, struct expr *term);
 /* check.c. `name` is the token that has the name. */
 enum error_code check_unknown_name(struct parser *p, const struct token *name, const char *what,
                                    const struct suggestion *s);
+/* The trait or computed trait whose name is most like this one. */
+struct suggestion check_similar_trait(const struct parser *p, struct bytes name);
 enum error_code check_text(struct parser *p, const struct token *name, const char *what,
                            size_t max_len);
 enum error_code check_namespace(struct parser *p, const struct token *name,

@@ -1,28 +1,43 @@
 #include <segment/suggestion.h>
 
+#include <base/character.h>
 #include <cluster/schema.h>
 
 enum { EDIT_DISTANCE_MAX = 2 };
 
-static uint8_t lower(uint8_t c)
+/* The characters of a name, with ASCII in lower case. */
+struct letters {
+    uint32_t codes[NAME_MAX_LEN];
+    size_t n;
+};
+
+/* False: it has a slip of an input method, for which there is a better hint. */
+static bool read_letters(struct bytes name, struct letters *out)
 {
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c - 'A' + 'a') : c;
+    out->n = 0;
+    for (size_t at = 0; at < name.len;) {
+        struct character c = character_at(name, at);
+        if (c.len > 1 && character_meant(c.code))
+            return false;
+        out->codes[out->n++] = c.code >= 'A' && c.code <= 'Z' ? c.code - 'A' + 'a' : c.code;
+        at += c.len;
+    }
+    return true;
 }
 
-/* Levenshtein distance, ignoring ASCII case; capped at EDIT_DISTANCE_MAX + 1. */
-static size_t edit_distance(struct bytes a, struct bytes b)
+/* Levenshtein distance; any number beyond EDIT_DISTANCE_MAX stands for all of them. */
+static size_t edit_distance(const struct letters *a, const struct letters *b)
 {
     size_t row[NAME_MAX_LEN + 1];
-    if (a.len > NAME_MAX_LEN || b.len > NAME_MAX_LEN || a.len > b.len + EDIT_DISTANCE_MAX ||
-        b.len > a.len + EDIT_DISTANCE_MAX)
+    if (a->n > b->n + EDIT_DISTANCE_MAX || b->n > a->n + EDIT_DISTANCE_MAX)
         return EDIT_DISTANCE_MAX + 1;
-    for (size_t j = 0; j <= b.len; j++)
+    for (size_t j = 0; j <= b->n; j++)
         row[j] = j;
-    for (size_t i = 0; i < a.len; i++) {
+    for (size_t i = 0; i < a->n; i++) {
         size_t diagonal = row[0];
         row[0] = i + 1;
-        for (size_t j = 0; j < b.len; j++) {
-            size_t best = diagonal + (lower(a.data[i]) != lower(b.data[j]));
+        for (size_t j = 0; j < b->n; j++) {
+            size_t best = diagonal + (a->codes[i] != b->codes[j]);
             diagonal = row[j + 1];
             if (row[j] + 1 < best)
                 best = row[j] + 1;
@@ -31,13 +46,19 @@ static size_t edit_distance(struct bytes a, struct bytes b)
             row[j + 1] = best;
         }
     }
-    return row[b.len] <= EDIT_DISTANCE_MAX ? row[b.len] : EDIT_DISTANCE_MAX + 1;
+    return row[b->n];
 }
 
 void suggestion_add(struct suggestion *s, struct bytes name)
 {
-    size_t d = edit_distance(s->wanted, name);
-    if (d <= EDIT_DISTANCE_MAX && d < s->wanted.len && (!s->best.len || d < s->distance)) {
+    struct letters wanted, offered;
+    if (s->wanted.len > NAME_MAX_LEN || name.len > NAME_MAX_LEN ||
+        !read_letters(s->wanted, &wanted) || !read_letters(name, &offered))
+        return;
+    size_t d = edit_distance(&wanted, &offered);
+    /* A Chinese character says more than a letter, so half of such a name must be right. */
+    bool is_close = wanted.n == s->wanted.len ? d < wanted.n : 2 * d <= wanted.n;
+    if (d <= EDIT_DISTANCE_MAX && is_close && (!s->best.len || d < s->distance)) {
         s->best = name;
         s->distance = d;
     }

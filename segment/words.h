@@ -53,6 +53,9 @@ static inline bool period_ends_today(const struct period *p)
     return p->kind == PERIOD_DAYS && p->from.is_relative && p->to.is_relative && p->to.day == 0;
 }
 
+/* Would the parser take this EXPR_COMPARE for one of last(), with computed traits written out? */
+bool comparison_reads_as_last(const struct expr *e);
+
 /* The measure itself, or the definition behind its name. */
 static inline const struct measure *measure_defined(const struct measure *m)
 {

@@ -139,7 +139,8 @@ static enum error_code check_field(struct texts *t, struct bytes text)
         return permit_column(g->grant, g->schema, text, &g->err);
     enum error_code rc = texts_parse_measure(t, text, &m);
     if (rc != ERR_OK && rc != ERR_DENIED && !expr_is_measure(text) &&
-        !memchr(text.data, ' ', text.len) && !strstr(g->err.msg, "did you mean"))
+        !memchr(text.data, ' ', text.len) && !strstr(g->err.msg, "did you mean") &&
+        !strstr(g->err.msg, "(U+"))
         return error_set(&g->err, ERR_UNKNOWN_NAME,
                          "expected a trait of the cluster file, level, tags, channels, or a "
                          "measure such as count(order, 30d) or a computed trait");

@@ -103,14 +103,14 @@ static void add_cell(struct table *t, size_t column, struct bytes text)
     c->has_value[c->n_has_value++] = text.len > 0;
 }
 
-/* The rows begin with the first count, or else with yesterday. An earlier definition may have used
- * data that a restricted key does not see. */
+/* The rows begin with the first count. An earlier definition may have used data that a restricted
+ * key does not see. */
 static void add_rows(struct table *t, const struct catalogue_entry *e,
                      const Oneid__V1__SegmentSizes *s)
 {
     const struct gather *g = t->g;
     int32_t today = g->command.today, first = today - (int32_t)g->wanted;
-    int32_t begun = s->n_days > 0 && s->days[0] < today ? s->days[0] : today - 1;
+    int32_t begun = s->n_days > 0 ? s->days[0] : today;
     bool hides = grant_hides(g->grant);
     uint32_t current = hides ? definition_of(g->catalogue, e) : 0;
     size_t at = 0;

@@ -2,6 +2,7 @@
 
 #include "sidebar_names.h"
 
+#include <base/character.h>
 #include <prepare/history.h>
 #include <proto/history.h>
 #include <proto/sidebar.h>
@@ -47,6 +48,19 @@ static enum error_code note_failed(struct planning *p, struct bytes field, const
     Oneid__V1__SidebarNote *note = new_note(p, field, bytes_of_str(why));
     p->failed[p->answer.n_failed_fields++] = note;
     return ERR_OK;
+}
+
+/* A full-width comma joins two names into one. */
+static enum error_code note_no_name(struct planning *p, struct bytes field)
+{
+    size_t at = character_find(field, ",;");
+    if (at == field.len)
+        return note_unknown(p, field);
+    struct character_hint *hint = arena_alloc(p->scratch, sizeof *hint);
+    if (!hint)
+        return error_set(&p->err, ERR_NOMEM, "request");
+    *hint = character_hint(field, at);
+    return note_failed(p, field, hint->text);
 }
 
 /* --- measures --- */
@@ -108,7 +122,7 @@ static enum error_code take_measure(struct planning *p, struct bytes field)
     if (rc != ERR_OK && grant_hides(p->rules->grant))
         rc = reread_visible(p, field, &text);
     if (rc != ERR_OK)
-        return rc == ERR_NOMEM || sidebar_is_measure(field) ? rc : note_unknown(p, field);
+        return rc == ERR_NOMEM || sidebar_is_measure(field) ? rc : note_no_name(p, field);
     Oneid__V1__SidebarNote *note = new_note(p, field, text);
     p->measures[p->query.n_measures++] = note;
     return ERR_OK;

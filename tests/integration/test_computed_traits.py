@@ -34,6 +34,7 @@ class ComputedTraitsTest(ClusterTest):
         self.assertEqual(self.trait("list").stdout, f"net   number   {NET}\n等级  text     {TIER}\n")
         self.assertEqual(self.trait("show", "net").stdout, NET + "\n")
         self.check_mistakes()
+        self.check_notes()
         self.check_queries()
         self.check_gateway()
 
@@ -67,6 +68,14 @@ class ComputedTraitsTest(ClusterTest):
             self.assertEqual(out.returncode, status, args)
             self.assertIn(text, out.stderr)
 
+    def check_notes(self):
+        for text, *args in (("write not exists(city)", "count", "city = null"),
+                            ("column 8: this name is a text here; for the trait's value, write (等级)",
+                             "count", "city = 等级"), ("watch --fields", "watch", "等级", "--once")):
+            self.assertIn(text, self.cluster.ctl(*args, check=False).stderr)
+        for expr in ('city = "null"', 'city = "等级"', "city = 北京", "city = net"):
+            self.assertEqual(self.cluster.ctl("count", expr).stderr, "")
+
     def check_queries(self):
         c = self.cluster
         fields = "等级, case points > 7: high, else low, net / 2, net > 700"
@@ -87,6 +96,10 @@ class ComputedTraitsTest(ClusterTest):
         self.assertEqual(api.get("/v1/traits/best")["traits"],
                          [{"name": "best", "measure": measure, "type": "integer"}])
         self.assertEqual(api.post("/v1/segments/count", {"expr": "best = 1"})["count"], 1)
+        answer = api.post("/v1/profiles", {"key": "member:m1", "fields": "city，best"})
+        self.assertIn("found '，' (U+FF0C); write ','", answer["failed_fields"][0]["reason"])
+        self.assertIn("found '，'", api.post("/v1/export", {"expr": "true", "fields": "city，best"},
+                                            status=400)["error"]["message"])
         api.call("PUT", "/v1/traits/best", {}, status=400)
         api.call("DELETE", "/v1/traits/best")
         api.get("/v1/traits/best", status=404)
@@ -101,9 +114,13 @@ class ComputedPermissionsTest(KeyedTest):
         self.assertEqual([t["name"] for t in self.ask("tablet", "trait", "list")["traits"]], ["twice"])
         self.assertEqual(self.ask("tablet", "count", "twice > 10")["count"], 5)
         self.refused(self.as_key("tablet", "count", "net > 10"), "may not see")
+        self.cluster.ctl("trait", "define", "tier", TIER)
+        out = self.as_key("tablet", "count", "tier = other")
+        self.refused(out, "may not see")
+        self.assertNotIn("gold", out.stderr)
         self.assertEqual(self.as_key("tablet", "trait", "drop", "twice").returncode, 1)
         lines = self.audit("admin", "trait_define")
-        self.assertEqual([(n["trait"], n["outcome"]) for n in lines], [("net", "OK"), ("twice", "OK")])
+        self.assertEqual([(n["trait"], n["outcome"]) for n in lines], [("net", "OK"), ("twice", "OK"), ("tier", "OK")])
         self.assertNotIn("points", json.dumps(lines))
 
 

@@ -83,7 +83,8 @@ class PermissionsTest(KeyedTest):
         self.assertIn("not in the schema", self.cluster.ctl("keygen", "--name", "x", "--mask", "phnoe", check=False).stderr)
         self.assertFalse(os.path.exists(f"{self.keys}/x.key"))
         self.allow(f"{others}{line} mask=phnoe\n")
-        self.refused(self.as_key("tablet", "get", "member:ann"), "'phnoe' in the key's mask is not in the schema")
+        self.refused(self.as_key("tablet", "get", "member:ann"), "'phnoe' in the key's mask is not in the schema; "
+                     "correct the name. A computed trait cannot be named there")
         self.assertIn("key_blocked", self.cluster.log("router-1"))
         self.allow(f"{others}{line} mask: [phone, birth]\n")
         for args in (("get", "member:ann"), ("export", "true", "--fields", "city", "--ids", "phone")):

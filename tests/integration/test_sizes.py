@@ -76,7 +76,8 @@ class SizesLongTest(unittest.TestCase):
             c.ctl("segment", "define", name, expr)
         c.events([{"ts": f"{c.date(1)}T00:30:00", "ids": {"member": f"m{i}"}, "tags": ["vip"] * (i < 7),
                    "event": {"name": "order", "amount": 1}} for i in range(20)])
-        self.assertEqual(c.sizes("vips"), [["vips", c.date(0), None, 0]])
+        self.assertEqual(c.sizes("vips"), [])
+        self.assertIn("no sizes yet", c.ctl("segment", "sizes").stderr)
         c.end_day(1, -4)
         c.ctl("update", "true", "--tag", "vip", "--job", "all")
         c.end_day(2, 60)
@@ -96,7 +97,7 @@ class SizesLongTest(unittest.TestCase):
 
         c.ctl("segment", "drop", "buyers")
         c.ctl("segment", "define", "buyers", "true")
-        self.assertEqual(c.sizes("buyers"), [["buyers", c.date(4), None, 0]])
+        self.assertEqual(c.sizes("buyers"), [])
         self.assertEqual({f["code"] for f in c.json("check", check=False)["findings"]} - {"clock_off"}, set())
         for node in ("1", "2"):
             c.wait(lambda n=node: c.ctl("leader", "0", n, check=False).returncode == 0, "the leader changes")

@@ -37,7 +37,8 @@ def counts(summary):
 class UpdatesTest(KeyedTest):
     options = {"nodes": 1, "shards": 3, "gateways": 1,
                "schema": SCHEMA.replace("points, type: counter}", "points, type: counter, min: 0}\n"
-                                        "  - {name: score, type: number, merge: latest}"),
+                                        "  - {name: score, type: number, merge: latest}\n"
+                                        "  - {name: first_guide, type: enum, merge: first}"),
                "sources": {"crm": (KEY, "write, read"),
                            "shop": ("key-of-the-shop", "write", None, "write: [tmall, tags]"),
                            "web": ("key-of-the-web", "write", None, "public: true, write: [tags]")}}
@@ -55,7 +56,7 @@ class UpdatesTest(KeyedTest):
         return self.cluster.json("update", *args, *PATIENT, **options)
 
     def checks(self):
-        return self.check_lines, self.check_jobs, self.check_keys, self.check_http
+        return self.check_lines, self.check_jobs, self.check_keys, self.check_http, self.check_notes
 
     def test_all_clients_write_by_one_id(self):
         self.cluster.events([{"ids": {"member": "ann", "phone": "13900001111"}, "counters": {"points": 20}},
@@ -93,6 +94,16 @@ class UpdatesTest(KeyedTest):
             self.assertIn(text, out.stderr)
         summary = self.update("has(member)", "--tag", "t", "--dry-run")
         self.assertEqual((summary["members"], counts(summary), self.cluster.count("tag(t)")), (2, [0] * 4, 0))
+
+    def check_notes(self):
+        c = self.cluster
+        c.ctl("trait", "define", "tier", "case points > 9: gold")
+        self.refused(c.ctl("update", "true", "--set", "tier=gold", "--dry-run", check=False), "tier is a computed")
+        self.assertIn("comma is a part", c.ctl("update", "true", "--tag", "对照组,春季", "--dry-run").stderr)
+        for guide in ("g1", "g9"):
+            out = c.ctl("update", "true", "--set", f"first_guide={guide}", "--job", "guides")
+            self.assertIn("first_guide has merge: first, so members who have a value keep it", out.stderr)
+        self.assertEqual(c.count("first_guide = g1"), 3)
 
     def check_jobs(self):
         changes = ["--tag", "frozen", "--set", "city=上海", "--set", "score=1.5", "--add", "points=5"]

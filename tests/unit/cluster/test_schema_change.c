@@ -120,6 +120,9 @@ static void test_schema_changes_are_said(void **state)
         {"events: {order: {fields: {amount: number, kind: enum}, metrics: [count], keep_days: "
          "19}}\n",
          SCHEMA_CHANGES, "kept for 19 days", "", true},
+        {"events: {order: {fields: {amount: number, kind: enum}, metrics: [count], "
+         "keep_days: 9, history_days: 5}}\n",
+         SCHEMA_CHANGES, "in hours will see only events that arrive from now on.", "", true},
         {"timezone: UTC\n", SCHEMA_REFUSED, "timezone cannot change", "", false},
         {"events: {}\n", SCHEMA_REMOVES, "event order goes.", "last(order) >= 1900-01-01", false},
         {"levels: {by: growth, steps: {gold: 50}}\n", SCHEMA_CHANGES, "levels", "", false},

@@ -223,16 +223,32 @@ static void test_a_label_stays_a_label(void **state)
     OK(trait("stage", "case points > 0: active, else asleep"));
     REFUSED(trait("active", "stage = active"), ERR_CONFLICT, "stage has this name as a label");
     REFUSED(trait("active", "city"), ERR_CONFLICT, "stage has this name as a label");
-    OK(trait("active", "points"));
-    REFUSED(trait("asleep", "growth"), ERR_CONFLICT, "stage has this name as a label");
-    OK(drop_trait("active"));
+    REFUSED(trait("active", "points"), ERR_CONFLICT, "stage has this name as a label");
     OK(trait("stage", "case points > 0: \"active\", else asleep"));
     OK(trait("active", "stage = active"));
     OK(trait("vip", "case points > 9: vip, else plain"));
     assert_means(c, "vip", "case points > 9: \"vip\", else \"plain\"");
 
     OK(trait("best", "case tag(a): qty, else score"));
+    REFUSED(take_schema("name: qty", "name: pieces"), ERR_CONFLICT, "this result is no trait");
+    OK(trait("best", "case tag(a): qty, else qty"));
     REFUSED(take_schema("name: qty", "name: pieces"), ERR_CONFLICT, "between a trait and a text");
+}
+
+static void test_suggestions_go_by_characters(void **state)
+{
+    (void)state;
+    OK(trait("会员等级", "case points > 9: 金卡, points > 5: 银卡, points > 1: 银卡"));
+    OK(trait("net", "points - 1"));
+    REFUSED(segment("s", "会员级别 = 金卡"), ERR_UNKNOWN_NAME, "did you mean '会员等级'?");
+    REFUSED(segment("s", "等级 = 金卡"), ERR_UNKNOWN_NAME, "unknown trait");
+    assert_null(strstr(err.msg, "did you mean"));
+    REFUSED(segment("s", "会员等级 = 金"), ERR_UNKNOWN_NAME, "gives '金卡', '银卡'");
+    assert_null(strstr(err.msg, "'银卡', "));
+    REFUSED(segment("s", "points > nett"), ERR_INVALID, "did you mean 'net'?");
+    OK(trait("many", "case tag(a): a1, tag(b): a2, tag(c): a3, tag(d): a4, tag(e): a5, "
+                     "tag(f): a6, tag(g): a7, tag(h): a8, else a9"));
+    REFUSED(segment("s", "many = other"), ERR_UNKNOWN_NAME, "'a8' and more");
 }
 
 static void test_a_schema_must_fit_the_traits(void **state)
@@ -390,6 +406,7 @@ int main(void)
         TEST(test_cycles_are_refused_through_both_kinds),
         TEST(test_names),
         TEST(test_a_label_stays_a_label),
+        TEST(test_suggestions_go_by_characters),
         TEST(test_a_schema_must_fit_the_traits),
         TEST(test_depth_is_bounded_and_decodes),
         TEST(test_stored_rows_that_do_not_fit_stay_unusable),

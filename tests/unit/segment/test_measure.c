@@ -232,7 +232,7 @@ static void test_measures_have_types(void **state)
         {"greatest(points, score)", AS_DECIMAL, true, NULL},
         {"birth - birth", AS_WHOLE, true, NULL},
         {"points + birth", AS_DATE, true, NULL},
-        {"case tag(a): points, else other", AS_TEXT, true,
+        {"case tag(a): \"points\", else other", AS_TEXT, true,
          "case tag(a): \"points\", else \"other\""},
         {"case tag(a): today, else none", AS_TEXT, true, "case tag(a): \"today\", else \"none\""},
         {"case tag(a): (city), else \"city\"", AS_TEXT, true, NULL},
@@ -290,7 +290,9 @@ static void test_only_plain_first_and_last_compare_by_the_second(void **state)
         {"count(view, 3h) != 0", "last(view) >= 3h ago"},
         {"count(view, 3h) = 0", "not last(view) >= 3h ago"},
         {"not count(view, 3h) < 1", "last(view) >= 3h ago"},
-        {"count(order, 3h) >= 1"},
+        {"count(order, 3h) >= 1", "last(order) >= 3h ago"},
+        {"count(order, 3h) >= 2"},
+        {"count(order, 3h) >= five"},
     };
     check_canonical(&plain, cases, N_OF(cases), true);
 }
@@ -303,9 +305,13 @@ static void test_computed_traits_are_written_out_in_full(void **state)
         {"east = city and city = (east)", "(\"city\") = \"city\" and city = \"city\""},
         {"loyal at 7d ago", "(count(order, 90d) >= 3) at 7d ago = true"},
         {"seen_too < last(view)", "last(order) < last(view)"},
+        {"lately >= 1", "count(order, 3h) + 0 >= 1"},
+        {"count(order, 3h) = zero", "count(order, 3h) + 0 = 0"},
         {"stage = asleep", "(case last(order) >= 29d ago: \"active\", last(order) >= 89d ago: "
                            "\"cooling\", else \"asleep\") = \"asleep\""},
     };
+    assert_int_equal(measures_define(&plain, "lately", "count(order, 3h)", &err), ERR_OK);
+    assert_int_equal(measures_define(&plain, "zero", "0", &err), ERR_OK);
     for (size_t i = 0; i < N_OF(cases); i++) {
         struct expr *e = condition(&plain, cases[i][0]);
         expr_format_full(e, &text);
@@ -335,6 +341,10 @@ static void test_mistakes_say_what_to_write(void **state)
         /* spellings that people try */
         {"birth = \"12-26\"", ERR_INVALID,
          "write month(birth) = 1 and day(birth) = 31, or anniversary(birth) = 0"},
+        {"city is null", ERR_SYNTAX, "not exists(TRAIT) for 'is null'"},
+        {"score = NULL", ERR_INVALID, "for null, write not exists(TRAIT)"},
+        {"round(net) > 1", ERR_UNKNOWN_NAME, "unknown function; write floor(x + 0.5)"},
+        {"points > growht", ERR_INVALID, "found an unknown name; did you mean 'growth'?"},
         {"anniversary(birth, 7d)", ERR_SYNTAX, "write anniversary(birth) < 7"},
         {"count(order, 2026-11-01, 2026-11-11) >= 1", ERR_SYNTAX, "2026-11-01..2026-11-11)"},
         {"count(order between 2026-11-01 and 2026-11-11) >= 1", ERR_SYNTAX,
@@ -380,7 +390,8 @@ static void test_mistakes_say_what_to_write(void **state)
          "reach back 91 days, but event 'view' has keep_days: 90"},
         {"count(refund, last_year) > 1", ERR_INVALID, "reach back 731 days"},
         {"count(view, 3h) >= 2", ERR_INVALID,
-         "give event 'view' history_days: 2 or more in cluster.yml"},
+         "give event 'view' history_days: 2 or more in cluster.yml. It will see only events that "
+         "arrive from then on"},
         {"count(view where page = secret, 3h) >= 1", ERR_INVALID, "history_days: 2"},
         {"max(refund.amount) > 1", ERR_INVALID,
          "history_days: 400 or more in cluster.yml, or choose a shorter window"},
@@ -410,6 +421,15 @@ static void test_mistakes_say_what_to_write(void **state)
         {"tier = glod", ERR_UNKNOWN_NAME,
          "column 8: unknown label: the other side never gives it; did you mean 'gold'?"},
         {"stage at 7d ago in (active, secret)", ERR_UNKNOWN_NAME, "column 29: unknown label"},
+        {"tier = 金", ERR_UNKNOWN_NAME, "the other side gives 'gold', 'silver', 'none'"},
+        {"(case tag(a): secret, else b) = 金", ERR_UNKNOWN_NAME, "never gives it"},
+        {"(case tag(a): points, else growht) > 1", ERR_UNKNOWN_NAME,
+         "column 28: this result is no trait, but the one at column 15 is; did you mean 'growth'?"},
+        {"(case net > 100: net, else null) > 1", ERR_UNKNOWN_NAME, "none or no else for no value"},
+        {"(case tag(a): secret, else birth) = b", ERR_UNKNOWN_NAME, "a \"label\" in quotes"},
+        {"(case loyal: loyal, else secret) = b", ERR_UNKNOWN_NAME, "a (value) in parentheses"},
+        {"(CASE WHEN net > 1 THEN a END) = a", ERR_UNKNOWN_NAME, "write case CONDITION: RESULT"},
+        {"(case net > 1 then a) = a", ERR_SYNTAX, "write case CONDITION: RESULT"},
         {"(case tag(a): city, else b) = b", ERR_INVALID,
          "write (city) for its value, or \"city\" for the text"},
         {"(case tag(a): net, else none) > 1", ERR_INVALID, "write (net) for its value"},

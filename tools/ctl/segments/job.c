@@ -1,5 +1,7 @@
 #include "job.h"
 
+#include "session.h"
+
 #include <base/decimal.h>
 
 #include <sodium.h>
@@ -136,6 +138,35 @@ void job_apply_schema(struct job *j, const struct schema *schema)
             schema_trait_by_name(schema, bytes_of_str(j->traits[i].name));
         if (t && t->type == TRAIT_NUMBER)
             (void)make_number(&j->traits[i]);
+    }
+}
+
+void job_note_merges(const struct job *j, const struct schema *schema)
+{
+    static const char *const EFFECTS[] = {
+        [MERGE_FIRST] = "first, so members who have a value keep it",
+        [MERGE_MIN] = "min, so members who have a lesser value keep it",
+        [MERGE_MAX] = "max, so members who have a greater value keep it",
+        [MERGE_SUM] = "sum, so the value is added to that of each member",
+        [MERGE_UNION] = "union, so members keep their other elements",
+        [MERGE_SOURCE_PRIORITY] = "source_priority, so members keep a value from a better source",
+    };
+    for (size_t i = 0; i < j->event.n_traits; i++) {
+        const struct schema_trait *t =
+            schema_trait_by_name(schema, bytes_of_str(j->traits[i].name));
+        if (t && t->merge != MERGE_LATEST && j->traits[i].type != ONEID_NULL)
+            complain("note: %s has merge: %s; all count as changed", t->name, EFFECTS[t->merge]);
+    }
+}
+
+void job_note_commas(const struct options *o)
+{
+    for (const struct edit *e = o->edits; e < o->edits + o->n_edits; e++) {
+        if (is_of_tag(e) &&
+            (strchr(e->text, ',') || strstr(e->text, "，") || strstr(e->text, "、")))
+            complain("note: --%s takes one tag, and the comma is a part of it; for several, repeat "
+                     "the option",
+                     e->option);
     }
 }
 

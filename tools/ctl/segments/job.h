@@ -22,6 +22,9 @@ struct job {
 enum error_code job_read(struct job *j, const struct options *o, struct error *err);
 /* Turns the texts of number traits into numbers, as a strict cluster needs them. */
 void job_apply_schema(struct job *j, const struct schema *schema);
+/* Notes on standard error, where a change does not do what it seems to. */
+void job_note_merges(const struct job *j, const struct schema *schema);
+void job_note_commas(const struct options *o);
 void job_close(struct job *j);
 
 #endif

@@ -1,12 +1,14 @@
 #include "other_case.h"
 
 #include <base/character.h>
+#include <formats/names.h>
 #include <formats/segments.h>
 #include <segment/spelling.h>
 
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <strings.h>
 
 enum { TEXTS_MAX = 4 };
 enum letters { AS_WRITTEN, LOWER, UPPER, CAPITAL, N_LETTERS };
@@ -77,6 +79,39 @@ static void tell_slip(struct oneid_client *client, const struct spelling *s, str
         complain("note: column %u: nobody has this text: %s", s->column, hint.text);
 }
 
+/* Only the cluster knows its traits, and which of them the key sees. */
+static bool is_trait(struct oneid_client *client, struct bytes left, struct bytes word,
+                     struct buf *term)
+{
+    buf_reset(term);
+    buf_put(term, left.data, left.len);
+    buf_put(term, " = (", 4);
+    buf_put(term, word.data, word.len);
+    buf_put(term, ")", sizeof ")");
+    return count(client, term) >= 0;
+}
+
+/* A bare word after `=` is a text, also if it is null or the name of a trait. */
+static void tell_word(struct oneid_client *client, const struct spelling *s, struct buf *term)
+{
+    size_t sign = (size_t)(s->value.data - s->term.data) - 1;
+    struct bytes left = names_trim(bytes_of(s->term.data, sign)), word = names_trim(s->value);
+    if (s->term.data[sign] != '=' || memchr(word.data, '"', word.len))
+        return;
+    bool is_null = word.len == 4 && strncasecmp((const char *)word.data, "null", 4) == 0;
+    if (!is_null && !is_trait(client, left, word, term))
+        return;
+    write_term(s, AS_WRITTEN, term);
+    if (count(client, term) != 0)
+        return;
+    if (is_null)
+        complain("note: column %u: null is a text here; for no value, write not exists(%.*s)",
+                 s->column, (int)left.len, (const char *)left.data);
+    else
+        complain("note: column %u: this name is a text here; for the trait's value, write (%.*s)",
+                 s->column, (int)word.len, (const char *)word.data);
+}
+
 void other_case_tell(const struct options *o, struct oneid_client *client)
 {
     struct spelling texts[TEXTS_MAX];
@@ -85,6 +120,7 @@ void other_case_tell(const struct options *o, struct oneid_client *client)
     for (size_t i = 0; i < n; i++) {
         tell(client, &texts[i], &term);
         tell_slip(client, &texts[i], &term);
+        tell_word(client, &texts[i], &term);
     }
     buf_free(&term);
 }

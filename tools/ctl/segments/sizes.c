@@ -12,6 +12,8 @@ int sizes_show(struct session *s, const struct options *o)
     const struct oneid_table *t = oneid_result_table(r);
     if (t)
         table_print(&form, t, t->n_keys, NULL);
+    if (t && t->n_rows == 0 && !o->json)
+        complain("note: no sizes yet; a saved segment gets its first at the end of the day");
     int rc = result_check(r);
     oneid_result_free(r);
     return rc;

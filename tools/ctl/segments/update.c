@@ -148,6 +148,8 @@ static void type_values(struct update *u)
     const struct oneid_schema *s = oneid_result_schema(r);
     if (s && schema_version_open(s->version, bytes_of_str(s->text), &version, &err) == ERR_OK)
         job_apply_schema(&u->job, schema_version_schema(version));
+    if (version)
+        job_note_merges(&u->job, schema_version_schema(version));
     schema_version_drop(version);
     oneid_result_free(r);
 }
@@ -160,6 +162,18 @@ static void try_event(struct update *u)
     if (oneid_result_code(r) != ONEID_ERR_NOT_FOUND)
         stop(u, oneid_result_code(r), oneid_result_text(r));
     oneid_result_free(r);
+}
+
+static void tell_computed(struct update *u, const struct oneid_value *values, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        struct oneid_result *r = session_wait(oneid_computed_traits(u->client, values[i].name, 0));
+        if (oneid_result_code(r) == ONEID_OK)
+            complain("%s is a computed trait, which stores nothing: change the data that it "
+                     "reads, or its definition",
+                     values[i].name);
+        oneid_result_free(r);
+    }
 }
 
 static void count_members(struct update *u)
@@ -224,8 +238,13 @@ static int run_job(struct update *u)
     }
     if (u->code != ONEID_OK) {
         complain_code(u->code, u->text);
+        if (u->code == ONEID_ERR_INVALID) {
+            tell_computed(u, u->job.traits, u->job.event.n_traits);
+            tell_computed(u, u->job.counters, u->job.event.n_counters);
+        }
         return EXIT_PROBLEM;
     }
+    job_note_commas(u->o);
     if (!u->o->dry_run)
         send_all(u);
     return conclude(u);

@@ -234,6 +234,8 @@ static int take_result(struct watch *w, const struct oneid_result *r)
         int rc = result_check(r);
         if (oneid_result_code(r) == ONEID_ERR_TOO_OLD)
             complain("remove the cursor file, and begin again with --from start");
+        if (oneid_result_code(r) == ONEID_ERR_NOT_FOUND && w->fields.n == 0 && !w->moved)
+            complain("NAME is a saved segment; for a trait, write 'watch --fields NAME'");
         return rc;
     }
     if (!w->away)
