@@ -112,7 +112,9 @@ static enum error_code check_by(struct texts *t, struct bytes by)
         return rc;
     if (rc == ERR_OK)
         return error_set(&g->err, ERR_INVALID,
-                         "breakdown: to group by a computed trait or a measure, ask for a report");
+                         "breakdown: expected a trait, level, or an event's field such as "
+                         "order.category(30d); to group by a computed trait or a measure, ask for "
+                         "a report");
     if (expr_is_field(by))
         return error_set(&g->err, why.code, "breakdown: %s", why.msg);
     return error_set(&g->err, ERR_UNKNOWN_NAME,
