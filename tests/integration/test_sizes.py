@@ -37,12 +37,13 @@ class TravellingCluster(Cluster):
     def sizes(self, *args):
         return self.json("segment", "sizes", *args)["rows"]
 
-    def end_day(self, day, second):
+    def end_day(self, day, second, segments=1):
+        """Segments are stored one by one, and a new one has no row until then."""
         self.go_to(day + 1, second)
 
         def is_counted():
             rows = self.sizes("--days", "1")
-            return rows and all(row[1] == self.date(day) and row[2] is not None for row in rows)
+            return len(rows) >= segments and all(row[1] == self.date(day) and row[2] is not None for row in rows)
 
         self.wait(is_counted, f"day {day} is counted")
 
@@ -59,7 +60,7 @@ class SizesTest(unittest.TestCase):
             c.ctl("segment", "define", name, expr)
         c.events([{"ts": f"{c.date(1)}T00:30:00", "ids": {"member": f"m{i}"}, "tags": ["vip"] * (i < 3),
                    **({"event": {"name": "order", "amount": 1}} if i else {})} for i in range(5)])
-        c.end_day(1, 60)
+        c.end_day(1, 60, len(segments))
         self.assertEqual(c.sizes(), [[name, c.date(1), size, 0] for name, (_, size) in segments.items()])
 
 
@@ -78,7 +79,7 @@ class SizesLongTest(unittest.TestCase):
                    "event": {"name": "order", "amount": 1}} for i in range(20)])
         self.assertEqual(c.sizes("vips"), [])
         self.assertIn("no sizes yet", c.ctl("segment", "sizes").stderr)
-        c.end_day(1, -4)
+        c.end_day(1, -4, 3)
         c.ctl("update", "true", "--tag", "vip", "--job", "all")
         c.end_day(2, 60)
         c.ctl("segment", "define", "vips", "tag(vip)")
