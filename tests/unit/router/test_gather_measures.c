@@ -6,7 +6,7 @@
 
 enum { NOW = 1800000000 };
 
-/* What the router has, and what shard 0 has. */
+/* The catalogues of the router and of shard 0. */
 static struct catalogue *cached, *newest;
 static const char *key;
 static bool is_away; /* shard 0 */
