@@ -10,7 +10,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             field_values.c filter.c recency.c recency_file.c changes.c changes_file.c checkpoint.c fileio.c
             formula.c formula_chunk.c formula_compare.c formula_compile.c formula_kernels.c
             formula_lanes.c formula_member.c formula_piece.c formula_scratch.c
-            grouping.c report.c report_folds.c top.c
+            grouping.c remembered.c report.c report_columns.c report_folds.c top.c
             draft.c metric_saved.c metric_totals.c metric_unused.c refill.c row_files.c spill.c
             aggregate.c fold.c fold_compile.c fold_keys.c kept.c kept_chunk.c kept_list.c scan.c
             journals_file.c watch_causes.c watch_fields.c watch_file.c watch_keep.c watch_read.c ${index_x86}

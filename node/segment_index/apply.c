@@ -130,7 +130,7 @@ static void erase_member(struct core *c, one_id member)
 static void add_member(struct core *c, one_id member)
 {
     core_remove(c, member);
-    (void)ids_add(&c->mem, &c->ids, member);
+    remembered_touch(c->remembered, ids_add(&c->mem, &c->ids, member));
     kept_chunk_added(c);
 }
 
@@ -276,6 +276,7 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
 {
     struct trait_index *t;
     struct set *s;
+    remembered_touch(c->remembered, ordinal);
     switch (op->kind) {
     case INDEX_TAG:
         (void)apply_word(c, &c->tags, op->text, ordinal, op->on);

@@ -478,7 +478,10 @@ static enum error_code compile_segment(struct compiler *k, const struct expr *e,
         k->query->segment ? k->query->segment(k->query->segment_ctx, e->name) : NULL;
     if (!inner)
         return error_set(k->err, ERR_UNKNOWN_NAME, "column %u: no such saved segment", e->column);
-    return compile_condition(k, inner, out);
+    enum error_code code = compile_condition(k, inner, out);
+    if (code == ERR_OK)
+        remembered_plan(k, inner, *out);
+    return code;
 }
 
 static enum error_code compile_term(struct compiler *k, const struct expr *e, struct node **out)

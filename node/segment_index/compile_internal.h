@@ -18,6 +18,8 @@ struct compiler {
     struct steps *steps;      /* NULL until there is one */
     struct known_step *known; /* the aggregates and computed traits so far */
     uint32_t n_steps, n_kept;
+    uint32_t computed_depth; /* above 0 within a computed trait */
+    size_t key_bytes;        /* that remembered_plan has hashed */
 };
 
 struct compiler compiler_of(const struct core *c, const struct index_query *q, struct arena *arena,

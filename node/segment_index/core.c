@@ -49,6 +49,7 @@ static void close_columns(struct core *c, struct mem *m)
 void core_init(struct core *c, const struct schema *schema, bool has_measures)
 {
     *c = (struct core){.schema = schema, .has_measures = has_measures};
+    c->remembered = remembered_new();
     watches_init(&c->watches);
     open_columns(c, schema);
 }
@@ -57,6 +58,7 @@ void core_close(struct core *c)
 {
     struct mem *m = &c->mem;
     kept_set(c, NULL);
+    remembered_free(c->remembered);
     dict_close(m, &c->tags);
     dict_close(m, &c->channels);
     for (uint32_t i = 0; i < c->n_seen; i++)
@@ -100,6 +102,7 @@ static void move_columns(const struct core *from, struct core *to)
 void core_switch_schema(struct core *c, const struct schema *schema)
 {
     kept_set(c, NULL); /* they point into the columns */
+    remembered_forget(c->remembered);
     refill_begin(c, schema);
     struct core old = *c;
     open_columns(c, schema);
@@ -174,6 +177,7 @@ void core_set_today(struct core *c, int32_t day)
 {
     if (day == c->today)
         return;
+    remembered_forget(c->remembered);
     watches_day_changed(c);
     c->today = day;
     kept_day_changed(c);
@@ -182,6 +186,7 @@ void core_set_today(struct core *c, int32_t day)
 void core_expire(struct core *c, int32_t today)
 {
     c->may_sweep = true;
+    remembered_forget(c->remembered);
     for (size_t i = 0; i < c->schema->n_events; i++) {
         int64_t from = (int64_t)today - c->schema->events[i].keep_days + 1;
         if (from <= INT32_MIN || from > INT32_MAX)

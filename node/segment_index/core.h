@@ -8,6 +8,7 @@
 #include "kept.h"
 #include "metric.h"
 #include "recency.h"
+#include "remembered.h"
 #include "watch.h"
 
 #include <segment_index/index.h>
@@ -64,6 +65,7 @@ struct core {
     bool has_measures;      /* the rules are RULES_MEASURES or newer */
     bool may_sweep;         /* an event may have a step of metric_sweep_step left */
     uint32_t refilled;      /* the ordinals below it are done */
+    struct remembered *remembered;
     struct crossings crossings;
     struct holds *holds; /* owned by the index; may be NULL */
     int32_t today;       /* reference day of kept aggregates and watches; 0: not set */

@@ -1,4 +1,5 @@
 #include "formula_scratch.h"
+#include "match.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -6,6 +7,7 @@
 
 enum {
     PROBE_MAX = 512,        /* up to this many candidates, probe a column instead of scanning */
+    ONE_BY_ONE_MAX = 256,   /* changed members of a remembered condition */
     RUN_WORK_MAX = 1 << 20, /* words and rows between two checks of the clock */
 };
 
@@ -382,6 +384,40 @@ static bool eval_node(struct run *r, const struct node *n, uint32_t chunk, struc
     return false;
 }
 
+/* A few scattered members are faster one by one than in pieces, unless rows must be read. */
+static void eval_unknown(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
+                         struct reg *scratch)
+{
+    if (n->cost == COST_METRIC || reg_count(reg, r->kernels) > ONE_BY_ONE_MAX) {
+        if (!eval_node(r, n, chunk, reg, scratch))
+            reg_clear(reg);
+        reg_spread(reg);
+        return;
+    }
+    REG_EACH(reg, low, {
+        if (run_is_stopped(r, CHUNK_WORDS) ||
+            !program_matches_held(n, chunk << CHUNK_BITS | low, &r->rows_read))
+            bit_clear(reg->words, low);
+    });
+}
+
+static bool eval_remembered(struct run *r, const struct node *n, uint32_t chunk, struct reg *reg,
+                            struct reg *scratch)
+{
+    struct reg *unknown = scratch, *passed = scratch + 1;
+    reg_spread(reg);
+    if (remembered_recall(r->core->remembered, &n->key, chunk, reg->words, unknown->words)) {
+        unknown->is_list = false;
+        reg_copy(passed, unknown);
+        eval_unknown(r, n, chunk, passed, scratch + 2);
+        if (r->stopped != ERR_OK)
+            return false;
+        remembered_learn(r->core->remembered, &n->key, chunk, unknown->words, passed->words);
+        r->kernels->or (reg->words, passed->words);
+    }
+    return any_of(reg, r->kernels);
+}
+
 static uint64_t now_ns(void)
 {
     struct timespec ts;
@@ -404,7 +440,7 @@ static bool eval(struct run *r, const struct node *n, uint32_t chunk, struct reg
     if (run_is_stopped(r, CHUNK_WORDS))
         return false;
     if (!r->trace)
-        return eval_node(r, n, chunk, reg, scratch);
+        return (n->is_remembered ? eval_remembered : eval_node)(r, n, chunk, reg, scratch);
     uint64_t since = now_ns();
     bool any = eval_node(r, n, chunk, reg, scratch);
     note(r, n, since, any);
@@ -465,7 +501,7 @@ static uint32_t count_conjunction(struct run *r, const struct node *root, uint32
 
 uint32_t run_count_chunk(struct run *r, const struct node *root, uint32_t chunk)
 {
-    if (root->kind != NODE_AND || root->n_children == 0 ||
+    if (root->kind != NODE_AND || root->n_children == 0 || (root->is_remembered && !r->trace) ||
         root->children[root->n_children - 1]->kind != NODE_SET)
         return run_chunk(r, root, chunk) ? reg_count(r->result, r->kernels) : 0;
     uint64_t since = r->trace ? now_ns() : 0;

@@ -57,8 +57,10 @@ static void wake_watches(struct core *c, name_id counter)
 void expiry_lapse(struct core *c, int32_t today)
 {
     for (size_t i = 0; i < c->schema->n_traits; i++) {
-        if (lapse_counter(&c->mem, &c->traits[i], today))
-            wake_watches(c, c->schema->traits[i].id);
+        if (!lapse_counter(&c->mem, &c->traits[i], today))
+            continue;
+        remembered_forget(c->remembered);
+        wake_watches(c, c->schema->traits[i].id);
     }
 }
 

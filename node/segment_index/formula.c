@@ -49,6 +49,42 @@ void formulas_chunk(struct run *r, struct formulas *f, uint32_t chunk, const uin
         formulas_chunk_of(r, f, i, chunk, among, out[i]);
 }
 
+size_t formulas_n_arms(const struct formulas *f, size_t i)
+{
+    const struct step *s = f->roots[i];
+    for (size_t arm = 0; arm < s->n_operands; arm++) {
+        if (s->operands[arm]->kind != STEP_CONSTANT)
+            return 0;
+    }
+    return s->kind == STEP_CASE ? s->n_operands : 0;
+}
+
+bool formulas_arm_value(const struct formulas *f, size_t i, size_t arm, int64_t *out)
+{
+    const struct measure_value *v = &f->roots[i]->operands[arm]->value;
+    *out = v->is_present ? step_shown(f->roots[i], v) : 0;
+    return v->is_present;
+}
+
+const uint64_t *formulas_chunk_arms(struct run *r, struct formulas *f, size_t i, uint32_t chunk,
+                                    const uint64_t *among)
+{
+    return step_arms(r, f->all, f->roots[i], chunk, among);
+}
+
+bool formulas_chunk_column(struct run *r, struct formulas *f, size_t i, uint32_t chunk,
+                           struct formula_column *out)
+{
+    const struct step *s = f->roots[i];
+    struct aggregate_column c = {.unit = 1};
+    if (s->kind == STEP_COLUMN)
+        c.values = column_chunk_at(s->column, chunk);
+    else if (s->kind != STEP_AGGREGATE || !aggregate_column(r, s->aggregate, chunk, &c))
+        return false;
+    *out = (struct formula_column){c.values, s->number, c.unit, s->is_zero_if_absent};
+    return c.values != NULL;
+}
+
 bool formulas_member(struct formulas *f, size_t i, uint32_t ordinal, int64_t *out,
                      uint64_t *rows_read)
 {

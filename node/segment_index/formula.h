@@ -32,6 +32,24 @@ void formulas_chunk(struct run *r, struct formulas *f, uint32_t chunk, const uin
 /* The same for measure `i` alone. */
 void formulas_chunk_of(struct run *r, struct formulas *f, size_t i, uint32_t chunk,
                        const uint64_t *among, struct values *out);
+/* The number of arms of measure `i`, if it is a case of constants; else 0. */
+size_t formulas_n_arms(const struct formulas *f, size_t i);
+/* The value of such an arm. False: it has none. */
+bool formulas_arm_value(const struct formulas *f, size_t i, size_t arm, int64_t *out);
+/* A bitmap for each arm, one after the other, of those in `among` who take it; others may be in it
+ * too. They last until the run turns to another chunk, program or list of formulas. */
+const uint64_t *formulas_chunk_arms(struct run *r, struct formulas *f, size_t i, uint32_t chunk,
+                                    const uint64_t *among);
+/* A measure's values in one chunk, where a column has them: (its value + offset) * unit. */
+struct formula_column {
+    const struct column_chunk *values;
+    int64_t offset;
+    uint32_t unit;
+    bool is_zero_if_absent;
+};
+/* False: measure `i` must be calculated, or the chunk has no values of it. */
+bool formulas_chunk_column(struct run *r, struct formulas *f, size_t i, uint32_t chunk,
+                           struct formula_column *out);
 /* Measure `i` of one member, who may be away. False: no value. */
 bool formulas_member(struct formulas *f, size_t i, uint32_t ordinal, int64_t *out,
                      uint64_t *rows_read);

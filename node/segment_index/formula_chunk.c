@@ -238,3 +238,12 @@ void step_fill(struct run *r, const struct steps *all, struct step *s, uint32_t 
     }
     scratch_leave(r->formulas);
 }
+
+const uint64_t *step_arms(struct run *r, const struct steps *all, const struct step *s,
+                          uint32_t chunk, const uint64_t *among)
+{
+    scratch_enter(r, all, chunk);
+    (void)prepare_arms(r, s, among, scratch_regs(r->formulas, s->regs));
+    scratch_leave(r->formulas);
+    return scratch_arm(r->formulas, s, 0);
+}

@@ -230,7 +230,9 @@ static enum error_code compile_computed(struct compiler *k, const struct measure
 {
     struct step *s = *out = find_known(k, definition, false);
     if (!s) {
+        k->computed_depth++;
         enum error_code code = compile_measure(k, definition, out);
+        k->computed_depth--;
         return code == ERR_OK ? add_known(k, definition, false, *out) : code;
     }
     if (s->is_shared || (s->kind != STEP_APPLY && s->kind != STEP_CASE))
@@ -368,6 +370,14 @@ static enum error_code begin_case(struct compiler *k, enum measure_type type, si
     return ERR_OK;
 }
 
+static enum error_code compile_arm(struct compiler *k, const struct expr *e, struct node **out)
+{
+    enum error_code code = compile_condition(k, e, out);
+    if (code == ERR_OK && k->computed_depth > 0)
+        remembered_plan(k, e, *out);
+    return code;
+}
+
 static void plan_case(struct compiler *k, struct step *s)
 {
     take_operands(k, s, 1, 1);
@@ -387,7 +397,7 @@ static enum error_code compile_case(struct compiler *k, const struct measure *m,
         code = m->operands[i] ? compile_measure(k, m->operands[i], operand)
                               : make_constant(k, m->type, NO_VALUE, operand);
         if (code == ERR_OK && m->conditions[i])
-            code = compile_condition(k, m->conditions[i], &(*out)->conditions[i]);
+            code = compile_arm(k, m->conditions[i], &(*out)->conditions[i]);
     }
     if (code == ERR_OK)
         plan_case(k, *out);
@@ -400,7 +410,7 @@ static enum error_code compile_truth(struct compiler *k, const struct measure *m
     for (size_t i = 0; i < 2 && code == ERR_OK; i++)
         code = make_constant(k, m->type, value_of_whole(i == 0), &(*out)->operands[i]);
     if (code == ERR_OK)
-        code = compile_condition(k, m->condition, &(*out)->conditions[0]);
+        code = compile_arm(k, m->condition, &(*out)->conditions[0]);
     if (code == ERR_OK)
         plan_case(k, *out);
     return code;

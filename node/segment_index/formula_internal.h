@@ -148,5 +148,8 @@ bool test_refine(struct run *r, struct measure_test *t, uint32_t chunk, struct r
 /* As formulas_chunk. */
 void step_fill(struct run *r, const struct steps *all, struct step *s, uint32_t chunk,
                const uint64_t *among, struct values *out);
+/* As formulas_chunk_arms. */
+const uint64_t *step_arms(struct run *r, const struct steps *all, const struct step *s,
+                          uint32_t chunk, const uint64_t *among);
 
 #endif

@@ -88,13 +88,36 @@ static void place_near(struct grouping_key *k, struct slice v)
     }
 }
 
+/* 64 values without a branch. False: some are new or far, and `out` is undefined. */
+static bool number_near(const struct grouping_key *k, const int64_t *at, uint32_t *out)
+{
+    const uint32_t *near = k->near;
+    const uint64_t base = (uint64_t)k->base;
+    uint64_t offsets = 0;
+    uint32_t below = 0;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < 64; i++) {
+        const uint64_t offset = (uint64_t)at[i] - base;
+        const uint32_t number = near[offset % NEAR_SPAN];
+        offsets |= offset;
+        below |= number - 1;
+        out[i] = number;
+    }
+    return offsets < NEAR_SPAN && below != UINT32_MAX;
+}
+
 static void number_values(struct grouping *g, struct grouping_key *k, struct slice v, uint32_t *out)
 {
     if (k->values.n == 0)
         place_near(k, v);
     uint32_t *near = k->near;
     const uint64_t base = (uint64_t)k->base;
-    SLICE_EACH(v.present, low, {
+    uint64_t left[SLICE_WORDS];
+    for (size_t w = 0; w < SLICE_WORDS; w++) {
+        bool is_done = v.present[w] == UINT64_MAX && number_near(k, v.at + w * 64, out + w * 64);
+        left[w] = is_done ? 0 : v.present[w];
+    }
+    SLICE_EACH(left, low, {
         const uint64_t offset = (uint64_t)v.at[low] - base;
         uint32_t number = offset < NEAR_SPAN ? near[offset] : 0;
         if (__builtin_expect(number == 0, 0)) {
@@ -180,6 +203,17 @@ bool grouping_slice(struct grouping *g, const uint64_t *among, const struct slic
         number_pairs(g, key, among, numbers);
     }
     return !g->has_too_many && !g->is_out_of_memory;
+}
+
+bool grouping_one(struct grouping *g, const int64_t *const *values, uint32_t *out)
+{
+    static const uint64_t FIRST[SLICE_WORDS] = {1}, NOBODY[SLICE_WORDS];
+    struct slice keys[REPORT_KEYS_MAX] = {0};
+    for (size_t key = 0; key < g->report->n_keys; key++)
+        keys[key] = (struct slice){values[key] ? FIRST : NOBODY, values[key]};
+    bool ok = grouping_slice(g, FIRST, keys);
+    *out = g->groups[0];
+    return ok;
 }
 
 void grouping_split(const struct grouping *g, uint32_t group, uint32_t out[REPORT_KEYS_MAX])

@@ -38,6 +38,8 @@ struct grouping {
 
 /* `keys` has the values of each key. False: one of the two flags is set. */
 bool grouping_slice(struct grouping *g, const uint64_t *among, const struct slice *keys);
+/* The group of those whose keys have these values; NULL: a key has none. False as above. */
+bool grouping_one(struct grouping *g, const int64_t *const *values, uint32_t *out);
 /* The number of each key of a group that has members. */
 void grouping_split(const struct grouping *g, uint32_t group, uint32_t out[REPORT_KEYS_MAX]);
 /* All numbers of the key are below it. */

@@ -81,6 +81,7 @@ bool index_switch_rules(struct index *ix, uint32_t rules)
     if (!writer_catch_up(ix))
         return false;
     stop_recording(ix);
+    remembered_forget(ix->core.remembered);
     refill_switch_measures(&ix->core);
     ix->core.is_torn = ix->is_in_entry;
     return index_publish(ix);
@@ -100,6 +101,7 @@ bool index_refill(struct index *ix, uint32_t members, index_member_cb emit, void
         return false;
     if (atomic_exchange(&ix->has_damaged_rows, false)) {
         stop_recording(ix);
+        remembered_forget(c->remembered);
         refill_begin_events(c);
     }
     ix->takes_profiles = true;
@@ -268,5 +270,6 @@ void index_get_stats(const struct index *ix, struct index_stats *out)
 {
     out->members = ix->core.ids.n_live;
     out->bytes = sizeof *ix + __atomic_load_n(&ix->core.mem.bytes, __ATOMIC_RELAXED) +
-                 kept_bytes(&ix->core) + ix->pending.bytes.cap + ix->recent.list.bytes.cap;
+                 kept_bytes(&ix->core) + remembered_bytes(ix->core.remembered) +
+                 ix->pending.bytes.cap + ix->recent.list.bytes.cap;
 }

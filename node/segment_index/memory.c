@@ -88,5 +88,5 @@ void index_get_memory(const struct index *ix, struct index_memory *out)
             add_column(event_column(&c->events[i], k), out);
         add_metric(&c->events[i].metric, out);
     }
-    out->kept = kept_bytes(c);
+    out->kept = kept_bytes(c) + remembered_bytes(c->remembered);
 }

@@ -45,6 +45,8 @@ struct node {
     int64_t day_from;
     const struct recency *seen;
     struct measure_test *test;
+    bool is_remembered; /* under `key`; it then has two more `regs` */
+    struct remembered_key key;
     const struct expr *source; /* the source term; NULL for an operator, or for combined terms,
                                   which are then its children */
     uint32_t id;               /* below the program's number of nodes */

@@ -1,12 +1,15 @@
 /* One round of a report: a pass over the query's members, chunk by chunk. */
 #include "formula.h"
 #include "grouping.h"
+#include "report_columns.h"
 #include "report_folds.h"
 #include "session.h"
 
 #include <segment_index/report.h>
 
 enum { MEASURES_MAX = REPORT_KEYS_MAX + REPORT_TOTALS_MAX };
+/* The most combinations of arms for which bitmaps are faster, with counts alone and with values. */
+enum { ARMS_COUNTED_MAX = 256, ARMS_FOLDED_MAX = 6 };
 
 /* One total's part in the round. */
 struct tracked {
@@ -15,6 +18,7 @@ struct tracked {
     struct report_cell *cells;          /* by group; NULL: not wanted, or those of `same` */
     bool is_searched;                   /* in some group */
     const struct report_scale **scales; /* by group, if so */
+    bool is_in_buckets;                 /* they have all its values, and give its cell */
 };
 
 struct pass {
@@ -26,6 +30,7 @@ struct pass {
     struct formulas *formulas; /* the keys come first; NULL: there are none */
     struct values *values[MEASURES_MAX];
     size_t n_values;
+    bool is_by_arms; /* the keys are read as bitmaps, and have no values */
     struct grouping grouping;
     struct tracked totals[REPORT_TOTALS_MAX];
     uint32_t n_groups, room;
@@ -85,8 +90,20 @@ static bool prepare_searches(struct pass *p)
         const struct report_search *s = &round->searches[i];
         p->scales[i] = report_scale_of(s, &p->buckets[i * round->buckets], round->buckets);
         p->totals[s->total].is_searched = true;
+        p->totals[s->total].is_in_buckets =
+            p->report->n_keys == 0 && round->wants_totals && p->scales[i].span == UINT64_MAX;
     }
     return true;
+}
+
+static bool has_few_arms(const struct pass *p)
+{
+    const size_t n_keys = p->report->n_keys;
+    size_t combinations = n_keys > 0;
+    for (size_t k = 0; k < n_keys && combinations <= ARMS_COUNTED_MAX; k++)
+        combinations *= formulas_n_arms(p->formulas, k);
+    return combinations > 0 &&
+           combinations <= (p->n_values > n_keys ? ARMS_FOLDED_MAX : ARMS_COUNTED_MAX);
 }
 
 static enum error_code prepare(struct pass *p, const struct index_query *q)
@@ -99,8 +116,11 @@ static enum error_code prepare(struct pass *p, const struct index_query *q)
         if (!(p->values[i] = values_in_arena(p->arena)))
             return no_room(p);
     }
-    return n ? formulas_compile(&p->s.ix->core, q, measures, n, p->arena, &p->formulas, p->err)
-             : ERR_OK;
+    enum error_code code =
+        n ? formulas_compile(&p->s.ix->core, q, measures, n, p->arena, &p->formulas, p->err)
+          : ERR_OK;
+    p->is_by_arms = code == ERR_OK && has_few_arms(p);
+    return code;
 }
 
 /* --- new groups --- */
@@ -191,23 +211,27 @@ static bool add_groups(struct pass *p, uint32_t end)
 
 /* --- chunks --- */
 
-static void fold_total(struct pass *p, size_t t, const uint64_t *members,
-                       const struct slice *slices)
+/* Without `groups`, all members are in `group`. */
+static void fold_total(struct pass *p, size_t t, const uint64_t *members, struct slice v,
+                       const uint32_t *groups, uint32_t group)
 {
     const struct report_total *spec = &p->report->totals[t];
     const struct tracked *total = &p->totals[t];
-    const struct slice v = slices[total->measure];
-    const uint32_t *groups = p->report->n_keys > 0 ? p->grouping.groups : NULL;
     if (total->scales)
-        report_fold_buckets(v, groups, total->scales);
-    if (!total->cells)
+        report_fold_buckets(v, groups, total->scales + group);
+    if (!total->cells || total->is_in_buckets)
         return;
     if (spec->fold == TOTAL_MEMBERS)
-        report_fold_members(spec->measure ? v.present : members, groups, total->cells);
+        report_fold_members(spec->measure ? v.present : members, groups, total->cells + group);
     else if (spec->fold == TOTAL_SUM)
-        report_fold_sums(v, groups, total->cells);
+        report_fold_sums(v, groups, total->cells + group);
     else
-        report_fold_ranges(v, groups, total->cells);
+        report_fold_ranges(v, groups, total->cells + group);
+}
+
+static enum error_code refuse_groups(struct pass *p)
+{
+    return p->grouping.has_too_many ? report_refuse_groups(p->report, p->err) : no_room(p);
 }
 
 static bool is_empty(const uint64_t *words)
@@ -229,12 +253,114 @@ static enum error_code take_slice(struct pass *p, size_t first_word)
     for (size_t i = 0; i < p->n_values; i++)
         slices[i] = slice_of(p->values[i], first_word);
     if (has_keys && !grouping_slice(&p->grouping, members, slices))
-        return p->grouping.has_too_many ? report_refuse_groups(p->report, p->err) : no_room(p);
+        return refuse_groups(p);
     if (!add_groups(p, has_keys ? p->grouping.end : 1))
         return no_room(p);
     for (size_t t = 0; t < p->report->n_totals; t++)
-        fold_total(p, t, members, slices);
+        fold_total(p, t, members, slices[p->totals[t].measure],
+                   has_keys ? p->grouping.groups : NULL, 0);
     return ERR_OK;
+}
+
+/* Adds the members of one group to a total that has a measure. */
+static void fold_group(struct pass *p, size_t t, const uint64_t *members, uint32_t group)
+{
+    const struct values *values = p->values[p->totals[t].measure];
+    uint64_t present[SLICE_WORDS];
+    for (size_t first = 0; first < CHUNK_WORDS; first += SLICE_WORDS) {
+        for (size_t w = 0; w < SLICE_WORDS; w++)
+            present[w] = members[first + w] & values->present[first + w];
+        fold_total(p, t, NULL, (struct slice){present, values->at + 64 * first}, NULL, group);
+    }
+}
+
+static enum error_code take_group(struct pass *p, const int64_t *const *keys,
+                                  const uint64_t *members)
+{
+    uint32_t group;
+    if (!grouping_one(&p->grouping, keys, &group))
+        return refuse_groups(p);
+    if (!add_groups(p, p->grouping.end))
+        return no_room(p);
+    for (size_t t = 0; t < p->report->n_totals; t++) {
+        const struct tracked *total = &p->totals[t];
+        if (p->report->totals[t].measure && (total->cells || total->scales))
+            fold_group(p, t, members, group);
+        else if (total->cells)
+            total->cells[group].members += p->s.run.kernels->count(members);
+    }
+    return ERR_OK;
+}
+
+/* Splits the members by the arms of key `k`, and by those of all later keys. `keys` has the values
+ * of the earlier ones. */
+static enum error_code take_arms(struct pass *p, const uint64_t *const *arms, size_t k,
+                                 const int64_t **keys, const uint64_t *members)
+{
+    const struct kernels *kernels = p->s.run.kernels;
+    if (k == p->report->n_keys)
+        return take_group(p, keys, members);
+    _Alignas(64) uint64_t left[CHUNK_WORDS], taken[CHUNK_WORDS];
+    memcpy(left, members, CHUNK_BYTES);
+    for (size_t i = 0, n = formulas_n_arms(p->formulas, k); i < n; i++) {
+        int64_t value;
+        if (!kernels->and (memcpy(taken, left, CHUNK_BYTES), arms[k] + i * CHUNK_WORDS))
+            continue;
+        keys[k] = formulas_arm_value(p->formulas, k, i, &value) ? &value : NULL;
+        enum error_code code = take_arms(p, arms, k + 1, keys, taken);
+        keys[k] = NULL;
+        if (code != ERR_OK || !kernels->and_not(left, taken))
+            return code;
+    }
+    keys[k] = NULL;
+    return take_arms(p, arms, k + 1, keys, left);
+}
+
+static enum error_code take_chunk_by_arms(struct pass *p, uint32_t chunk)
+{
+    struct run *run = &p->s.run;
+    const uint64_t *members = run->result->words, *arms[REPORT_KEYS_MAX] = {0};
+    const int64_t *keys[REPORT_KEYS_MAX] = {0};
+    for (size_t i = 0; i < p->n_values; i++) {
+        if (i < p->report->n_keys)
+            arms[i] = formulas_chunk_arms(run, p->formulas, i, chunk, members);
+        else
+            formulas_chunk_of(run, p->formulas, i, chunk, members, p->values[i]);
+    }
+    enum error_code code = run_check(run, p->err);
+    return code == ERR_OK ? take_arms(p, arms, 0, keys, members) : code;
+}
+
+/* Do columns have the only key, and all that is counted or added up? */
+static bool find_columns(struct pass *p, uint32_t chunk, struct formula_column *out)
+{
+    const struct report *r = p->report;
+    bool ok = r->n_keys == 1 && p->round->wants_totals && p->round->n_searches == 0;
+    for (size_t t = 0; t < r->n_totals; t++)
+        ok = ok && !report_has_range(r->totals[t].fold);
+    for (size_t i = 0; ok && i < p->n_values; i++)
+        ok = formulas_chunk_column(&p->s.run, p->formulas, i, chunk, &out[i]) &&
+             (i == 0 ? report_column_is_key(&out[i]) : report_column_is_narrow(&out[i]));
+    return ok;
+}
+
+static enum error_code take_chunk_by_columns(struct pass *p, const struct formula_column *columns)
+{
+    const uint64_t *members = p->s.run.result->words;
+    struct report_places places;
+    report_places_find(&columns[0], members, &places);
+    if (!grouping_slice(&p->grouping, places.taken, &(struct slice){places.present, places.at}))
+        return refuse_groups(p);
+    if (!add_groups(p, p->grouping.end))
+        return no_room(p);
+    for (size_t t = 0; t < p->report->n_totals; t++) {
+        const struct report_total *spec = &p->report->totals[t];
+        if (p->totals[t].cells)
+            report_places_fold(&places, spec->fold,
+                               spec->measure ? &columns[p->totals[t].measure] : NULL,
+                               p->grouping.groups, p->totals[t].cells);
+    }
+    return run_check(&p->s.run, p->err);
 }
 
 static enum error_code take_chunk(struct pass *p, const struct node *root, uint32_t chunk)
@@ -243,6 +369,11 @@ static enum error_code take_chunk(struct pass *p, const struct node *root, uint3
     if (!run_chunk(run, root, chunk) || run->stopped != ERR_OK)
         return run_check(run, p->err);
     reg_spread(run->result);
+    if (p->is_by_arms)
+        return take_chunk_by_arms(p, chunk);
+    struct formula_column columns[MEASURES_MAX];
+    if (find_columns(p, chunk, columns))
+        return take_chunk_by_columns(p, columns);
     if (p->formulas)
         formulas_chunk(run, p->formulas, chunk, run->result->words, p->values);
     enum error_code code = run_check(run, p->err);
@@ -297,8 +428,12 @@ static bool share_buckets(struct pass *p, struct report_share *out)
         n += p->buckets[i].members > 0;
     out->buckets = arena_alloc(p->arena, (n + 1) * sizeof *out->buckets);
     for (size_t i = 0; out->buckets && i < all; i++) {
-        if (p->buckets[i].members > 0)
-            out->buckets[out->n_buckets++] = (struct report_bucket){(uint32_t)i, p->buckets[i]};
+        if (p->buckets[i].members == 0)
+            continue;
+        const struct tracked *total = &p->totals[p->round->searches[i / p->round->buckets].total];
+        if (total->is_in_buckets && total->cells)
+            report_cell_merge(TOTAL_PERCENTILE, total->cells, &p->buckets[i]);
+        out->buckets[out->n_buckets++] = (struct report_bucket){(uint32_t)i, p->buckets[i]};
     }
     return out->buckets != NULL;
 }

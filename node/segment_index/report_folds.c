@@ -1,5 +1,7 @@
 #include "report_folds.h"
 
+#include "kernels.h"
+
 enum { MANTISSA_BITS = 52 };
 
 static inline void widen(struct report_cell *c, int64_t value)
@@ -67,14 +69,36 @@ struct report_scale report_scale_of(const struct report_search *s, struct report
     return scale;
 }
 
+/* A bucket's ends seldom move. */
+static inline void add_at(const struct report_scale *s, uint64_t offset, int64_t value)
+{
+    struct report_cell *c = &s->buckets[offset >> s->shift];
+    if (__builtin_expect(value < c->least || value > c->most, 0))
+        widen(c, value);
+    else
+        c->members++;
+}
+
 static inline void add_to_bucket(const struct report_scale *s, int64_t value)
 {
     uint64_t offset = (uint64_t)value - (uint64_t)s->least;
-    if (offset > s->span)
+    if (offset <= s->span)
+        add_at(s, s->is_linear ? offset : (uint64_t)(logarithm_of(value) - s->base), value);
+}
+
+static void fold_one_search(struct slice v, const struct report_scale s)
+{
+    if (s.span == UINT64_MAX) {
+        SLICE_EACH(v.present, low,
+                   { add_at(&s, (uint64_t)(logarithm_of(v.at[low]) - s.base), v.at[low]); })
         return;
-    if (!s->is_linear)
-        offset = (uint64_t)(logarithm_of(value) - s->base);
-    widen(&s->buckets[offset >> s->shift], value);
+    }
+    uint64_t within[SLICE_WORDS];
+    kernels_get()->range64((const uint64_t *)v.at, SLICE_SIZE, (uint64_t)s.least,
+                           (uint64_t)s.least + s.span, within);
+    for (size_t w = 0; w < SLICE_WORDS; w++)
+        within[w] &= v.present[w];
+    SLICE_EACH(within, low, { add_to_bucket(&s, v.at[low]); })
 }
 
 void report_fold_buckets(struct slice v, const uint32_t *groups,
@@ -87,7 +111,6 @@ void report_fold_buckets(struct slice v, const uint32_t *groups,
                 add_to_bucket(s, v.at[low]);
         })
     } else if (scales[0]) {
-        const struct report_scale s = *scales[0];
-        SLICE_EACH(v.present, low, { add_to_bucket(&s, v.at[low]); })
+        fold_one_search(v, *scales[0]);
     }
 }

@@ -32,6 +32,9 @@ target_include_directories(test_index_random PRIVATE $<TARGET_PROPERTY:oneid_seg
 oneid_test(NAME test_formula SOURCES test_formula.c formula_model.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 target_include_directories(test_formula PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+oneid_test(NAME test_index_remembered SOURCES test_index_remembered.c index_model.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_index_remembered PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
 oneid_test(NAME test_index_save SOURCES test_index_save.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_index_changes SOURCES test_index_changes.c index_model.c index_rig.c
