@@ -80,10 +80,10 @@ static void read_limits(struct config_node n, struct cluster_gateway *g)
 
 void config_read_gateways(struct config_node n, struct cluster_config *c)
 {
-    static const struct config_key KEYS[] = {{"id", true},       {"listen", true},
-                                             {"tls", false},     {"allow_plain_http", false},
-                                             {"metrics", false}, {"access_log", false},
-                                             {"limits", false},  {"identities_in_urls", false}};
+    static const struct config_key KEYS[] = {
+        {"id", true},       {"listen", true},      {"tls", false},    {"allow_plain_http", false},
+        {"metrics", false}, {"access_log", false}, {"limits", false}, {"identities_in_urls", false},
+        {"console", false}};
     if (!config_list(n, "gateway", 0, CLUSTER_GATEWAYS_MAX) ||
         !(c->gateways = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *c->gateways)))
         return;
@@ -95,6 +95,7 @@ void config_read_gateways(struct config_node n, struct cluster_config *c)
         g->metrics = config_read_metrics(config_get(item, "metrics"));
         g->access_log = config_bool(config_get(item, "access_log"), true);
         g->identities_in_urls = config_bool(config_get(item, "identities_in_urls"), true);
+        g->has_console = config_bool(config_get(item, "console"), false);
         read_listen(item, g);
         read_limits(config_get(item, "limits"), g);
         for (size_t j = 0; j < i; j++) {

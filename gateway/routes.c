@@ -1,6 +1,7 @@
 /* All that the gateway serves. http/exchange.h explains a route, http/gateway.h a module. */
 #include "routes.h"
 
+#include <console/console.h>
 #include <ingest/batch.h>
 #include <ingest/lines.h>
 #include <ingest/sdk.h>
@@ -28,6 +29,8 @@
 static const struct route ROUTES[] = {
     {"GET", "/healthz", 0, health_get, 0, NULL, NULL},
     {"GET", "/v1/openapi.json", 0, reads_openapi, 0, NULL, NULL},
+    {"GET", "/console", 0, console_file, 0, NULL, NULL},
+    {"GET", "/console/{file}", 0, console_file, 0, NULL, NULL},
     {"POST", "/v1/profiles", SOURCE_READ, reads_profile, 0, NULL, NULL},
     {"GET", "/v1/profiles/{key}", SOURCE_READ, reads_profile, 0, NULL, NULL},
     {"POST", "/v1/profiles/{key}", SOURCE_READ, reads_profile, 0, NULL, NULL},

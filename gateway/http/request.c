@@ -250,6 +250,7 @@ static bool read_head(struct exchange *x, const char *method)
     x->raw_query = mark ? mark + 1 : "";
     if (mark)
         *mark = '\0';
+    x->has_final_slash = path[0] && path[strlen(path) - 1] == '/';
     x->is_post = strcmp(method, "POST") == 0;
     if (has_unclear_length(x)) {
         refuse(x, &TWO_LENGTHS);
@@ -452,6 +453,11 @@ void *exchange_module(const struct exchange *x, const struct module *m)
             return x->server->states[i];
     }
     abort(); /* gateway/routes.c lacks the module */
+}
+
+bool exchange_has_final_slash(const struct exchange *x)
+{
+    return x->has_final_slash;
 }
 
 const struct route *exchange_route(const struct exchange *x)

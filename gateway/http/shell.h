@@ -115,7 +115,7 @@ struct exchange {
     struct buf body;
     size_t received, held;
     struct refusal refusal;
-    bool is_preflight, is_post;
+    bool is_preflight, is_post, has_final_slash;
     /* the answer */
     unsigned status, retry_seconds;
     const char *type, *code;

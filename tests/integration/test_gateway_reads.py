@@ -199,10 +199,11 @@ class DescriptionTest(unittest.TestCase):
         self.assertEqual(api.operations(), {tuple(line.split()[:2]) for line in table.splitlines()})
         api.call("PUT", "/v1/segments/vips", {"expr": "tag(vip)"})
         api.call("PUT", "/v1/traits/vips", {"measure": "points * 2"})
-        for method, path in sorted(api.operations(), key=lambda o: (o[0] == "DELETE", o)):
+        untagged = api.operations_of(None)  # the test of each tag tries its routes
+        for method, path in sorted(untagged, key=lambda o: (o[0] == "DELETE", o)):
             with self.subTest(method=method, path=path):
                 self.try_route(api, method, path)
-        self.assertEqual(api.succeeded, api.operations())
+        self.assertEqual(api.succeeded, untagged)
 
     def try_route(self, api, method, path):
         """One valid request, and one without a key where the route needs one."""

@@ -19,7 +19,7 @@ struct cluster_gateway {
     uint32_t buffer_mb;                  /* all bodies and unsent answers */
     uint32_t request_seconds;            /* for a request's head, and again for its body */
     uint32_t idle_seconds;               /* between requests, or while a client reads nothing */
-    bool access_log;
+    bool access_log, has_console;
     bool identities_in_urls; /* false: a path may name a person only by One-ID */
 };
 
@@ -28,9 +28,24 @@ enum source_right {
     SOURCE_READ = 2,
     SOURCE_EXPORT = 4,
     SOURCE_WATCH = 8,
-    SOURCE_DEFINE = 16
+    SOURCE_DEFINE = 16,
+    SOURCE_TAG = 1 << 5,
+    SOURCE_IMPORT = 1 << 6,
+    SOURCE_REVEAL = 1 << 7,
+    SOURCE_WHY = 1 << 8,
+    SOURCE_GRAPH = 1 << 9,
+    SOURCE_PREVIEW = 1 << 10,
+    SOURCE_UNLINK = 1 << 11,
+    SOURCE_LINK = 1 << 12,
+    SOURCE_FREE = 1 << 13,
+    SOURCE_ERASE = 1 << 14,
+    SOURCE_STATEMENT = 1 << 15,
+    SOURCE_SCHEMA = 1 << 16,
+    SOURCE_REFUSED = 1 << 17,
+    SOURCE_IGNORED = 1 << 18,
+    SOURCE_STATUS = 1 << 19
 };
-enum { SOURCE_RIGHTS = 5, SOURCE_HASH_SIZE = 32, SOURCE_NAME_MAX = 64 };
+enum { SOURCE_RIGHTS = 20, SOURCE_HASH_SIZE = 32, SOURCE_NAME_MAX = 64 };
 /* The word for bit number `i`. */
 extern const char *const SOURCE_RIGHT_NAMES[SOURCE_RIGHTS];
 
@@ -41,6 +56,9 @@ struct cluster_source {
     unsigned rights;                /* of enum source_right */
     uint32_t rate;                  /* requests and events a second at each gateway; 0: no limit */
     const char *permissions;        /* its lists, one on each line: "write=a,b\n"; NULL: none */
+    /* A person who has signed in (docs/accounts.md). It gets phones masked. `hash` is then a secret
+     * of the account that all gateways share, and that its holder does not know. */
+    bool is_account;
     /* docs/public-keys.md */
     bool is_public;
     const char *anonymous;         /* the namespace of anonymous ids; NULL: the usual one */

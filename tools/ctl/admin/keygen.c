@@ -251,7 +251,7 @@ static const char *source_mistake(const struct options *o, bool is_public)
 {
     if (!source_name_is_valid(o->args[0]) || !(is_public || are_rights(o->args[1])))
         return "expected a name of a-z, 0-9, - and _, and then public, or some of "
-               "write,read,export,watch,define";
+               "write,read,export,watch,define; docs/gateway.md has all";
     if (o->all || o->name || o->roles)
         return "--all, --name and --roles are options of keygen";
     if (is_public && (!o->write || o->fields || o->mask || o->watch))

@@ -44,6 +44,8 @@ const struct gateway *exchange_gateway(const struct exchange *x);
 /* The state that the module's `start` has made. */
 void *exchange_module(const struct exchange *x, const struct module *m);
 const struct route *exchange_route(const struct exchange *x);
+/* Does the path end with a slash? */
+bool exchange_has_final_slash(const struct exchange *x);
 /* Freed when the exchange has ended. */
 struct arena *exchange_arena(struct exchange *x);
 /* Zeroed memory of that arena; never NULL. */

@@ -1,0 +1,107 @@
+/** The root: the sign-in form, or the navigation around a page. */
+import { LogOut } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useEffect, useErrorBoundary, useRef } from 'preact/hooks';
+import { ApiError, get, send } from '../core/api';
+import { useAction, useLoad } from '../core/load';
+import { href, place } from '../core/route';
+import { type Session, session } from '../core/session';
+import { language, theme } from '../core/settings';
+import { useStore } from '../core/store';
+import { texts } from '../core/texts';
+import { Button } from '../ui/controls';
+import { Empty, Failure, Loaded, Toast } from '../ui/states';
+import './app.css';
+import { allowedPages, type PageEntry, titles } from './pages';
+import { Brand, Switches } from './parts';
+import { SignIn } from './SignIn';
+
+const t = texts({
+  signOut: ['Sign out', '退出登录'],
+  skip: ['Skip to the content', '跳到正文'],
+  noPage: ['There is no such page for your account.', '页面不存在，或您的账号无权查看。'],
+  agent: ['Agent', '客服'],
+  analyst: ['Analyst', '分析师'],
+  admin: ['Admin', '管理员'],
+});
+
+/** A script that fails to load belongs to an earlier release of the gateway, so only a reload helps. */
+function OpenPage({ page, parts }: { page: PageEntry; parts: string[] }): JSX.Element {
+  const code = useLoad(page.load, []);
+  const [crash, reset] = useErrorBoundary() as [unknown, () => void];
+  if (crash) return <Failure error={new Error(String(crash))} onRetry={reset} />;
+  return (
+    <Loaded load={{ ...code, reload: () => location.reload() }}>{(module) => <module.default parts={parts} />}</Loaded>
+  );
+}
+
+function Frame({ account }: { account: Session }): JSX.Element {
+  const [name = account.role === 'agent' ? 'person' : 'overview', ...parts] = useStore(place);
+  const page = allowedPages().find((entry) => entry.name === name);
+  const main = useRef<HTMLElement>(null);
+  // The reload drops all that the pages have read.
+  const signOut = useAction(async () => {
+    await send('DELETE', '/v1/session');
+    location.replace(location.pathname);
+  });
+  const title = page ? `${titles[page.name]} · oneid` : 'oneid';
+  useEffect(() => void (document.title = title), [title]);
+  useEffect(() => scrollTo(0, 0), [name]);
+  return (
+    <div class="app">
+      <button type="button" class="button skip" onClick={() => main.current?.focus()}>
+        {t.skip}
+      </button>
+      <aside class="side">
+        <Brand cluster={account.cluster} />
+        <nav>
+          {allowedPages().map((entry) => (
+            <a key={entry.name} href={href(entry.name)} aria-current={entry === page ? 'page' : undefined}>
+              <entry.icon size={18} />
+              {titles[entry.name]}
+            </a>
+          ))}
+        </nav>
+        <div>
+          <div class="account">
+            <strong>{account.name}</strong>
+            <div class="muted small">{t[account.role]}</div>
+          </div>
+          <Switches>
+            {!account.by_proxy && <Button kind="quiet" icon={LogOut} label={t.signOut} onClick={signOut.run} />}
+          </Switches>
+        </div>
+      </aside>
+      <main ref={main} tabIndex={-1}>
+        {signOut.error && <Failure error={signOut.error} />}
+        {page ? <OpenPage key={page.name} page={page} parts={parts} /> : <Empty title={t.noPage} />}
+      </main>
+      <Toast />
+    </div>
+  );
+}
+
+async function findSession(signal: AbortSignal): Promise<true> {
+  try {
+    session.set(await get<Session>('/v1/session', signal));
+  } catch (error) {
+    if (!(error instanceof ApiError && error.status === 401)) throw error;
+  }
+  return true;
+}
+
+export function App(): JSX.Element | null {
+  useStore(language);
+  useStore(theme);
+  const account = useStore(session);
+  const start = useLoad(findSession, []);
+  if (account) return <Frame key={account.name} account={account} />;
+  if (start.error) {
+    return (
+      <main class="sign-in">
+        <Failure error={start.error} onRetry={start.reload} />
+      </main>
+    );
+  }
+  return start.data ? <SignIn /> : null;
+}

@@ -1,0 +1,33 @@
+/** The pages. Each is loaded when it is first opened. */
+import { ChartColumn, Database, LayoutDashboard, type LucideIcon, Server, UserSearch, Users } from 'lucide-preact';
+import type { ComponentType } from 'preact';
+import type { PageProps } from '../core/route';
+import { may, type Right } from '../core/session';
+import { texts } from '../core/texts';
+
+export const titles = texts({
+  overview: ['Overview', '概览'],
+  audiences: ['Audiences', '人群'],
+  reports: ['Reports', '报表'],
+  person: ['Person', '客户'],
+  data: ['Data', '数据'],
+  cluster: ['Cluster', '集群'],
+});
+
+export interface PageEntry {
+  name: keyof typeof titles;
+  icon: LucideIcon;
+  needs: Right;
+  load: () => Promise<{ default: ComponentType<PageProps> }>;
+}
+
+const PAGES: PageEntry[] = [
+  { name: 'overview', icon: LayoutDashboard, needs: 'read', load: () => import('../pages/overview/Overview') },
+  { name: 'audiences', icon: Users, needs: 'read', load: () => import('../pages/audiences/Audiences') },
+  { name: 'reports', icon: ChartColumn, needs: 'read', load: () => import('../pages/reports/Reports') },
+  { name: 'person', icon: UserSearch, needs: 'read', load: () => import('../pages/person/Person') },
+  { name: 'data', icon: Database, needs: 'ignored', load: () => import('../pages/data/Data') },
+  { name: 'cluster', icon: Server, needs: 'status', load: () => import('../pages/cluster/Cluster') },
+];
+
+export const allowedPages = (): PageEntry[] => PAGES.filter((page) => may(page.needs));

@@ -1,0 +1,45 @@
+/** Numbers and times, in the chosen language and the cluster's time zone. */
+import { language } from './settings';
+import { session } from './session';
+
+const locale = (): string => (language.value === 'zh' ? 'zh-CN' : 'en-GB');
+
+export const number = (n: number, decimals = 2): string =>
+  n.toLocaleString(locale(), { maximumFractionDigits: decimals });
+
+/** 1.2M, or 120万. */
+export const compact = (n: number): string =>
+  n.toLocaleString(language.value === 'zh' ? 'zh-CN' : 'en', { notation: 'compact', maximumFractionDigits: 1 });
+
+export const percent = (part: number, whole: number): string =>
+  (whole ? part / whole : 0).toLocaleString(locale(), { style: 'percent', maximumFractionDigits: 1 });
+
+export function bytes(n: number): string {
+  const step = Math.min(4, Math.floor(Math.log2(Math.max(n, 1)) / 10));
+  return `${number(n / 1024 ** step, step ? 1 : 0)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][step]}`;
+}
+
+/** 2026-11-11 20:05. Sweden's format is that of ISO 8601. */
+export const time = (ms: number): string =>
+  new Date(ms).toLocaleString('sv', { dateStyle: 'short', timeStyle: 'short', timeZone: session.value?.timezone });
+
+export const day = (ms: number): string => time(ms).slice(0, 10);
+
+const UNITS = [
+  ['day', 86_400_000],
+  ['hour', 3_600_000],
+  ['minute', 60_000],
+  ['second', 1000],
+] as const;
+
+const unitOf = (ms: number): (typeof UNITS)[number] => UNITS.find(([, size]) => Math.abs(ms) >= size) ?? UNITS[3];
+
+export function duration(ms: number): string {
+  const [unit, size] = unitOf(ms);
+  return Math.floor(ms / size).toLocaleString(locale(), { style: 'unit', unit, unitDisplay: 'long' });
+}
+
+export function ago(ms: number): string {
+  const [unit, size] = unitOf(Date.now() - ms);
+  return new Intl.RelativeTimeFormat(locale()).format(Math.trunc((ms - Date.now()) / size), unit);
+}

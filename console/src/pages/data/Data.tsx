@@ -1,0 +1,7 @@
+import type { JSX } from 'preact';
+import { titles } from '../../app/pages';
+import { Page } from '../../ui/layout';
+
+export default function Data(): JSX.Element {
+  return <Page title={titles.data} />;
+}

@@ -1,0 +1,94 @@
+/** Tables, lists of facts, badges and bars. */
+import { type ComponentChildren, type CSSProperties, Fragment, type JSX } from 'preact';
+import * as format from '../core/format';
+import type { Tone } from './states';
+
+export const Badge = (props: { tone?: Tone; children: ComponentChildren }): JSX.Element => (
+  <span class={`badge ${props.tone ?? 'plain'}`}>{props.children}</span>
+);
+
+export interface Column<R> {
+  title: string;
+  cell: (row: R, index: number) => ComponentChildren;
+  number?: boolean;
+  /** It is left out at a phone's width. */
+  wideOnly?: boolean;
+}
+
+export function Table<R>({ label, columns, rows }: { label: string; columns: Column<R>[]; rows: R[] }): JSX.Element {
+  const classOf = (c: Column<R>): string => `${c.number ? 'number' : ''} ${c.wideOnly ? 'wide-only' : ''}`;
+  return (
+    <div class="table-frame">
+      <table class="table" aria-label={label}>
+        <thead>
+          <tr>
+            {columns.map((c, i) => (
+              <th key={i} scope="col" class={classOf(c)}>
+                {c.title}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row, r) => (
+            <tr key={r}>
+              {columns.map((c, i) => (
+                <td key={i} class={classOf(c)}>
+                  {c.cell(row, r)}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+export function Facts({ facts }: { facts: [name: string, value: ComponentChildren][] }): JSX.Element {
+  return (
+    <dl class="facts">
+      {facts.map(([name, value], i) => (
+        <Fragment key={i}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </Fragment>
+      ))}
+    </dl>
+  );
+}
+
+const widthOf = (part: number, whole: number): CSSProperties => ({
+  width: `${whole > 0 ? Math.min(100, (100 * Math.abs(part)) / whole) : 0}%`,
+});
+
+export function Progress({ label, done, all }: { label: string; done: number; all: number }): JSX.Element {
+  return (
+    <div class="meter" role="progressbar" aria-label={label} aria-valuenow={done} aria-valuemax={all}>
+      <div style={widthOf(done, all)} />
+    </div>
+  );
+}
+
+/** With `whole`, each row also shows its share. */
+export function Bars({ rows, whole }: { rows: { label: string; value: number }[]; whole?: number }): JSX.Element {
+  const most = Math.max(...rows.map((row) => Math.abs(row.value)));
+  return (
+    <div class="bars">
+      {rows.map(({ label, value }, i) => (
+        <Fragment key={i}>
+          <span class="bars-label" title={label}>
+            {label}
+          </span>
+          <div class="meter">
+            <div style={widthOf(value, most)} />
+          </div>
+          <span class="bars-value">
+            {format.number(value)}
+            {whole !== undefined && <span class="muted small"> · {format.percent(value, whole)}</span>}
+          </span>
+        </Fragment>
+      ))}
+    </div>
+  );
+}

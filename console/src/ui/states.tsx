@@ -1,0 +1,116 @@
+/** Loading, empty, partial and failed states, and short messages. */
+import { CircleAlert, CircleCheck, Inbox, Info, type LucideIcon, TriangleAlert } from 'lucide-preact';
+import type { ComponentChildren, JSX } from 'preact';
+import { ApiError } from '../core/api';
+import type { Load } from '../core/load';
+import { Store, useStore } from '../core/store';
+import { common, texts } from '../core/texts';
+
+const t = texts({
+  network: ['The gateway does not answer.', '网关没有响应。'],
+  invalid: ['The request was refused.', '请求未被接受。'],
+  signedOut: ['You are not signed in.', '您尚未登录。'],
+  denied: ['Your account may not do this.', '您的账号没有此权限。'],
+  missing: ['Not found.', '未找到。'],
+  conflict: ['This is not possible at present.', '当前无法执行此操作。'],
+  large: ['This is too large.', '内容过大。'],
+  often: ['Too many requests. Wait a moment.', '请求过于频繁，请稍后再试。'],
+  away: ['The cluster is busy or partly away.', '集群繁忙或部分不可用。'],
+  failed: ['Something has failed.', '出现错误。'],
+  partial: [
+    'A shard did not answer, so these figures lack its members.',
+    '有分片未响应，以下数字不包含该分片的会员。',
+  ],
+});
+
+function headingOf(error: Error): string {
+  const status = error instanceof ApiError ? error.status : error instanceof TypeError ? 0 : -1;
+  const headings: Record<number, string> = {
+    0: t.network, 400: t.invalid, 401: t.signedOut, 403: t.denied, 404: t.missing,
+    409: t.conflict, 413: t.large, 429: t.often, 503: t.away, 504: t.away,
+  };
+  return headings[status] ?? t.failed;
+}
+
+export type Tone = 'good' | 'warn' | 'bad' | 'accent' | 'plain';
+const ICONS = { good: CircleCheck, warn: TriangleAlert, bad: CircleAlert, accent: Info, plain: Info };
+
+export function Notice(props: { tone: Tone; action?: ComponentChildren; children: ComponentChildren }): JSX.Element {
+  const Icon = ICONS[props.tone];
+  return (
+    <div class={`notice ${props.tone}`} role={props.tone === 'bad' ? 'alert' : 'status'}>
+      <Icon size={16} />
+      <div class="grow">{props.children}</div>
+      {props.action}
+    </div>
+  );
+}
+
+export function Failure({ error, onRetry }: { error: Error; onRetry?: () => void }): JSX.Element {
+  const retry = onRetry && (
+    <button type="button" class="button little" onClick={onRetry}>
+      {common.retry}
+    </button>
+  );
+  return (
+    <Notice tone="bad" action={retry}>
+      <div>{headingOf(error)}</div>
+      <div class="muted small">{error.message}</div>
+    </Notice>
+  );
+}
+
+export const PartialNotice = (): JSX.Element => <Notice tone="warn">{t.partial}</Notice>;
+
+export function Loading(): JSX.Element {
+  return (
+    <div class="skeleton" role="status" aria-busy="true" aria-label={common.loading}>
+      <div />
+      <div />
+      <div />
+    </div>
+  );
+}
+
+export function Empty(props: { icon?: LucideIcon; title: string; children?: ComponentChildren }): JSX.Element {
+  const Icon = props.icon ?? Inbox;
+  return (
+    <div class="empty">
+      <Icon size={28} strokeWidth={1.5} />
+      <strong>{props.title}</strong>
+      {props.children}
+    </div>
+  );
+}
+
+/** Shows a read in any state. An answer with `partial: true` gets its warning; a failed refresh keeps the old one. */
+export function Loaded<T>({ load, children }: { load: Load<T>; children: (data: T) => ComponentChildren }): JSX.Element {
+  const { data, error } = load;
+  const isPartial = typeof data === 'object' && data !== null && 'partial' in data && data.partial === true;
+  return (
+    <>
+      {error && <Failure error={error} onRetry={load.reload} />}
+      {isPartial && <PartialNotice />}
+      {data !== undefined ? children(data) : load.isLoading && <Loading />}
+    </>
+  );
+}
+
+const message = new Store('');
+let timer = 0;
+
+/** Confirms an action for a few seconds. */
+export function toast(text: string): void {
+  message.set(text);
+  clearTimeout(timer);
+  timer = setTimeout(() => message.set(''), 4000);
+}
+
+export function Toast(): JSX.Element {
+  const text = useStore(message);
+  return (
+    <div class="toast" role="status">
+      {text && <div>{text}</div>}
+    </div>
+  );
+}

@@ -1,0 +1,22 @@
+# The console's files, bundled from console/ into a table.
+set(source ${PROJECT_SOURCE_DIR}/console)
+set(table ${CMAKE_CURRENT_BINARY_DIR}/generated/console_files.inc)
+file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/generated)
+find_program(ONEID_NODE NAMES node nodejs)
+
+if(ONEID_NODE AND EXISTS ${source}/node_modules/esbuild)
+    file(GLOB_RECURSE files CONFIGURE_DEPENDS ${source}/src/*)
+    add_custom_command(OUTPUT ${table} COMMAND ${ONEID_NODE} ${source}/build.mjs ${table}
+        DEPENDS ${files} ${source}/build.mjs ${source}/package-lock.json COMMENT "Bundling the console")
+else()
+    message(STATUS "no console: Node.js or its packages are not installed (tools/packages build)")
+    add_custom_command(OUTPUT ${table} COMMAND ${CMAKE_COMMAND} -E touch ${table})
+endif()
+add_custom_target(oneid_console_generated DEPENDS ${table})
+
+oneid_layer(gateway_console
+    HEADERS include/console/console.h
+    SOURCES files.c
+    USES oneid_gateway_http oneid_formats)
+add_dependencies(oneid_gateway_console oneid_console_generated)
+target_include_directories(oneid_gateway_console PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

@@ -1,0 +1,182 @@
+"""Real Chromium on the console of a real cluster. It finds things as a person does: by their visible words."""
+import os
+import shutil
+import tempfile
+import time
+import unittest
+
+from harness import Cluster
+
+try:
+    from selenium import webdriver
+    from selenium.common import exceptions
+    from selenium.webdriver.chrome.service import Service
+    from selenium.webdriver.support.select import Select
+except ImportError:
+    webdriver = None
+
+PASSWORD = "correct horse battery"
+WIDE, PHONE = (1360, 860), (390, 800)
+WAIT_S = 60
+needs_browser = unittest.skipUnless(webdriver and shutil.which("chromedriver"),
+                                    "Chromium and Selenium are not installed: tools/packages test")
+
+# Looks in the open dialog if there is one, and in shadow roots too. Returns the last match.
+FIND = """
+const [selector, name, within] = arguments;
+const all = (root) => [...root.querySelectorAll('*')].flatMap((e) => [e, ...(e.shadowRoot ? all(e.shadowRoot) : [])]);
+const namesOf = (e) => [e.getAttribute('aria-label'), e.placeholder, e.matches('select') ? null : e.innerText,
+    ...[...e.labels ?? []].map((label) => (label.querySelector('.field-label') ?? label).innerText)];
+return all(within ?? document.querySelector('dialog[open]') ?? document).findLast((e) => e.matches(selector) &&
+    e.checkVisibility() && !e.disabled && (name === null || namesOf(e).some((n) => n?.trim() === name))) ?? null;
+"""
+CLICKABLE = "button, a, summary, [role=option], [role=button], [type=checkbox], [type=radio]"
+FILLABLE = "input, textarea, [contenteditable=true]"
+
+
+class Browser:
+    def __init__(self, url, language="en", theme="light", size=WIDE):
+        self.url, self.folder = url, tempfile.TemporaryDirectory(prefix="oneid-browser-")
+        self.downloads = os.path.join(self.folder.name, "downloads")
+        options = webdriver.ChromeOptions()
+        options.binary_location = shutil.which("chromium")
+        for flag in ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--no-proxy-server",
+                     "--disable-background-networking", "--disable-component-update", "--disable-sync",
+                     "--disable-dev-shm-usage", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                     f"--user-data-dir={self.folder.name}/profile", *["--no-sandbox"] * (os.geteuid() == 0)]:
+            options.add_argument(flag)
+        options.add_experimental_option("prefs", {"download.default_directory": self.downloads})
+        options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
+        options.ignore_local_proxy_environment_variables()
+        self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        self.resize(size)
+        self.driver.get(f"{url}/console/")
+        self.set_look(language, theme)
+
+    def close(self):
+        self.driver.quit()
+        self.folder.cleanup()
+
+    def resize(self, size):
+        self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
+                                    {"width": size[0], "height": size[1], "deviceScaleFactor": 1, "mobile": False})
+
+    def set_look(self, language, theme):
+        self.script("localStorage['oneid.language'] = arguments[0]; localStorage['oneid.theme'] = arguments[1]",
+                    language, theme)
+        self.driver.refresh()
+
+    def script(self, text, *args):
+        return self.driver.execute_script(text, *args)
+
+    def text(self):
+        return self.script("return document.body.innerText")
+
+    def wait(self, condition, what):
+        """Returns the first true result. The page may change under a condition."""
+        end = time.monotonic() + WAIT_S
+        while time.monotonic() < end:
+            try:
+                if result := condition():
+                    return result
+            except (exceptions.StaleElementReferenceException, exceptions.ElementClickInterceptedException,
+                    exceptions.NoSuchElementException):
+                pass
+            time.sleep(0.05)
+        raise AssertionError(f"timed out: {what}\n{self.text()}\n{self.faults()}")
+
+    def peek(self, selector, name=None, within=None):
+        """The visible, enabled element with this text or label; None if there is none at present."""
+        return self.script(FIND, selector, name, within)
+
+    def find(self, selector, name=None, within=None):
+        return self.wait(lambda: self.peek(selector, name, within), f"{selector} {name} appears")
+
+    def act(self, selector, name, within, action):
+        def attempt():
+            element = self.peek(selector, name, within)
+            if element:
+                self.script("arguments[0].scrollIntoView({block: 'center'})", element)
+                action(element)
+            return element
+
+        return self.wait(attempt, f"{name} can be used")
+
+    def click(self, name, within=None):
+        self.act(CLICKABLE, name, within, lambda e: e.click())
+
+    def fill(self, name, text, within=None):
+        """Types over what is there. A line feed presses Enter."""
+        keys = webdriver.Keys
+        return self.act(FILLABLE, name, within,
+                        lambda e: e.send_keys(keys.CONTROL, "a", keys.NULL, text or keys.BACKSPACE))
+
+    def choose(self, name, option, within=None):
+        self.act("select", name, within, lambda e: Select(e).select_by_visible_text(option))
+
+    def see(self, *texts):
+        self.wait(lambda: all(text in self.text() for text in texts), f"the page shows {texts}")
+
+    def open(self, *parts):
+        self.script("location.hash = arguments[0]", "#/" + "/".join(parts))
+
+    def sign_in(self, name, password=PASSWORD):
+        self.find("[autocomplete=username]").send_keys(name)
+        self.find("[type=password]").send_keys(password + "\n")
+        self.find("nav")
+
+    def downloaded(self):
+        """Takes the one downloaded file: its name and its bytes."""
+        def names():
+            found = os.listdir(self.downloads) if os.path.isdir(self.downloads) else []
+            return [name for name in found if not name.startswith(".") and not name.endswith(".crdownload")]
+
+        name, = self.wait(names, "a file is downloaded")
+        with open(os.path.join(self.downloads, name), "rb") as f:
+            data = f.read()
+        os.remove(f.name)
+        return name, data
+
+    def settle(self):
+        self.wait(lambda: self.peek("h1") and not self.peek("[aria-busy=true]"), "the page has loaded")
+
+    def screenshot(self, path, size=WIDE):
+        """Of the whole height."""
+        self.resize(size)
+        self.settle()
+        self.resize((size[0], max(size[1], self.script("return document.documentElement.scrollHeight"))))
+        self.driver.execute_async_script("setTimeout(arguments[0], 300)")  # bars grow for 200 ms
+        self.driver.save_screenshot(path)
+        self.resize(size)
+
+    def faults(self):
+        """Errors of scripts and breaches of the content security policy, since the last call."""
+        return [line["message"] for line in self.driver.get_log("browser")
+                if line["level"] == "SEVERE" and line["source"] != "network"]
+
+
+def add_account(cluster, name, role, *options):
+    cluster.ctl("account", "add", name, "--role", role, "--password-stdin", *options, data=PASSWORD + "\n")
+
+
+@needs_browser
+class ConsoleTest(unittest.TestCase):
+    """A cluster with the console, and an account named after each role."""
+
+    options = {}
+
+    def setUp(self):
+        self.cluster = Cluster(**{"nodes": 1, "shards": 2, "gateways": 1, "gateway_options": "console: true",
+                                  "sections": "accounts: ./accounts.yml", **self.options})
+        self.addCleanup(self.cluster.stop)
+        for role in ("agent", "analyst", "admin"):
+            add_account(self.cluster, role, role)
+        self.cluster.start()
+
+    def browser(self, account, **look):
+        """Signed in. A fault on any page fails the test."""
+        browser = Browser(self.cluster.url(), **look)
+        self.addCleanup(browser.close)
+        self.addCleanup(lambda: self.assertEqual(browser.faults(), []))
+        browser.sign_in(account)
+        return browser
