@@ -56,7 +56,7 @@ class Described:
 
     def media_of(self, method, url, answer):
         """The path of the description, and its media type for this answer. None: it has no body."""
-        paths = [p for m, p in self.operations() if m == method and re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", p), url.split("?")[0])]
+        paths = [p for m, p in self.operations() if m == method and re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", p) + "/?", url.split("?")[0])]
         path = min(paths, key=lambda p: p.count("{"))
         responses = self.description["paths"][path][method.lower()]["responses"]
         response = self._resolve(responses[str(answer.status)] if answer.status < 400 else responses.get(str(answer.status), responses["default"]))

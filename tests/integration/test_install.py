@@ -104,7 +104,7 @@ class InstallTest(FolderTest):
         self.folder.chmod(0o755)
         script = self.folder / "packages"
         shutil.copy(ROOT / "tools/packages", script)
-        for name in "bash", "dirname", "dpkg", "dpkg-query", "id":
+        for name in "bash", "dirname", "dpkg", "dpkg-query", "id", "npm":
             (self.folder / name).symlink_to(shutil.which(name))
         as_user = {"env": {"PATH": self.folder}, "cwd": self.folder, "user": 65534 if os.getuid() == 0 else None}
         run(script, "build", **as_user)

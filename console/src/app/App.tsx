@@ -28,8 +28,8 @@ const t = texts({
 /** A script that fails to load belongs to an earlier release of the gateway, so only a reload helps. */
 function OpenPage({ page, parts }: { page: PageEntry; parts: string[] }): JSX.Element {
   const code = useLoad(page.load, []);
-  const [crash, reset] = useErrorBoundary() as [unknown, () => void];
-  if (crash) return <Failure error={new Error(String(crash))} onRetry={reset} />;
+  const [crash, reset] = useErrorBoundary() as [Error | undefined, () => void];
+  if (crash) return <Failure error={crash} onRetry={reset} />;
   return (
     <Loaded load={{ ...code, reload: () => location.reload() }}>{(module) => <module.default parts={parts} />}</Loaded>
   );

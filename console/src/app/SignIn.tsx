@@ -19,7 +19,9 @@ const t = texts({
 export function SignIn(): JSX.Element {
   const [name, setName] = useState('');
   const [password, setPassword] = useState('');
-  const signIn = useAction(async () => session.set(await post<Session>('/v1/session', { name: name.trim(), password })));
+  const signIn = useAction(async () =>
+    session.set(await post<Session>('/v1/session', { name: name.trim(), password })),
+  );
   const onSubmit = (event: Event): void => {
     event.preventDefault();
     signIn.run();

@@ -42,7 +42,12 @@ export function useLoad<T>(
         if (!control.signal.aborted) setState({ inputs: all, round, data });
       } catch (error) {
         if (control.signal.aborted) return;
-        setState((old) => ({ inputs: all, round, data: isOf(old.inputs) ? old.data : undefined, error: asError(error) }));
+        setState((old) => ({
+          inputs: all,
+          round,
+          data: isOf(old.inputs) ? old.data : undefined,
+          error: asError(error),
+        }));
       }
       if (!control.signal.aborted) again();
     };

@@ -30,15 +30,23 @@ const variable = (name: string): string => getComputedStyle(document.documentEle
 function dataOf({ kind, steps, series }: ChartProps): uPlot.AlignedData {
   const places = steps.map((_, i) => i);
   if (kind === 'lines') return [places, ...series.map((s) => s.values)];
-  const totals = series.map((_, n) => places.map((i) => series.slice(0, n + 1).reduce((sum, s) => sum + (s.values[i] ?? 0), 0)));
+  const totals = series.map((_, n) =>
+    places.map((i) => series.slice(0, n + 1).reduce((sum, s) => sum + (s.values[i] ?? 0), 0)),
+  );
   return [places, ...totals.reverse()];
 }
 
 function seriesOf({ kind, series }: ChartProps): uPlot.Series[] {
   const drawn = series.map((_, i): uPlot.Series => {
     const colour = variable(`--chart-${i % COLOURS}`);
-    if (kind === 'bars') return { fill: colour, width: 0, points: { show: false }, paths: uPlot.paths.bars?.({ size: [0.72, 40] }) };
-    return { stroke: colour, width: 2, fill: series.length === 1 ? `${colour}1f` : undefined, points: { fill: colour } };
+    if (kind === 'bars')
+      return { fill: colour, width: 0, points: { show: false }, paths: uPlot.paths.bars?.({ size: [0.72, 40] }) };
+    return {
+      stroke: colour,
+      width: 2,
+      fill: series.length === 1 ? `${colour}1f` : undefined,
+      points: { fill: colour },
+    };
   });
   return [{}, ...(kind === 'bars' ? drawn.reverse() : drawn)];
 }

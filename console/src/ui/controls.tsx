@@ -111,7 +111,12 @@ export function Dialog({ title, wide, confirm, onClose, children }: DialogProps)
         <footer class="row">
           <Button onClick={onClose}>{confirm ? common.cancel : common.close}</Button>
           {confirm && (
-            <Button submits kind={confirm.danger ? 'danger' : 'primary'} busy={confirm.isBusy} disabled={confirm.disabled}>
+            <Button
+              submits
+              kind={confirm.danger ? 'danger' : 'primary'}
+              busy={confirm.isBusy}
+              disabled={confirm.disabled}
+            >
               {confirm.text}
             </Button>
           )}

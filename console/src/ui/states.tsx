@@ -17,17 +17,22 @@ const t = texts({
   often: ['Too many requests. Wait a moment.', '请求过于频繁，请稍后再试。'],
   away: ['The cluster is busy or partly away.', '集群繁忙或部分不可用。'],
   failed: ['Something has failed.', '出现错误。'],
-  partial: [
-    'A shard did not answer, so these figures lack its members.',
-    '有分片未响应，以下数字不包含该分片的会员。',
-  ],
+  partial: ['A shard did not answer, so these figures lack its members.', '有分片未响应，以下数字不包含该分片的会员。'],
 });
 
 function headingOf(error: Error): string {
   const status = error instanceof ApiError ? error.status : error instanceof TypeError ? 0 : -1;
   const headings: Record<number, string> = {
-    0: t.network, 400: t.invalid, 401: t.signedOut, 403: t.denied, 404: t.missing,
-    409: t.conflict, 413: t.large, 429: t.often, 503: t.away, 504: t.away,
+    0: t.network,
+    400: t.invalid,
+    401: t.signedOut,
+    403: t.denied,
+    404: t.missing,
+    409: t.conflict,
+    413: t.large,
+    429: t.often,
+    503: t.away,
+    504: t.away,
   };
   return headings[status] ?? t.failed;
 }
@@ -84,7 +89,13 @@ export function Empty(props: { icon?: LucideIcon; title: string; children?: Comp
 }
 
 /** Shows a read in any state. An answer with `partial: true` gets its warning; a failed refresh keeps the old one. */
-export function Loaded<T>({ load, children }: { load: Load<T>; children: (data: T) => ComponentChildren }): JSX.Element {
+export function Loaded<T>({
+  load,
+  children,
+}: {
+  load: Load<T>;
+  children: (data: T) => ComponentChildren;
+}): JSX.Element {
   const { data, error } = load;
   const isPartial = typeof data === 'object' && data !== null && 'partial' in data && data.partial === true;
   return (

@@ -87,6 +87,15 @@ class LintTest(unittest.TestCase):
         self.assertRegex(output, r"src/new\.py:1: .*no-untyped-def")
         self.assertRegex(output, r"src/new\.js\(1,.*TS7006")
 
+    def test_typescript_is_linted_and_its_project_is_checked(self):
+        self.write({"web/tsconfig.json": '{"compilerOptions": {"strict": true, "noEmit": true, "types": []}}',
+                    "web/a.ts": "export const twice = (x: number): number => x * 2;\n"})
+        self.lint()
+        self.write({"web/a.ts": "export const text: string = 2;\n"})
+        self.lint(failed="tsc_projects")
+        self.write({"web/a.ts": "const unused = 2;\nexport {};\n"})
+        self.lint(failed="eslint")
+
     def test_scripts_are_known_by_their_first_line(self):
         self.write({"src/a": "#!/usr/bin/env python3\n" + BAD_PYTHON + UNTYPED_PYTHON, "src/b": BAD_SHELL,
                     "src/c": "#!/usr/bin/env node\n" + BAD_JS + UNTYPED_JS, "src/d": BAD_PYTHON})
