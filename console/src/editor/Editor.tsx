@@ -1,4 +1,16 @@
+/** An input for the segment language, with colours, completion, and the server's error at its place. */
+import { history, historyKeymap, standardKeymap } from '@codemirror/commands';
+import { Annotation, Compartment, EditorState, type Extension } from '@codemirror/state';
+import { EditorView, keymap, placeholder as placeholderOf } from '@codemirror/view';
+import { CircleAlert } from 'lucide-preact';
 import type { JSX } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { texts } from '../core/texts';
+import { Failure } from '../ui/states';
+import { completion } from './completion';
+import './editor.css';
+import { look, markMistake } from './look';
+import { placeOf } from './tokens';
 
 export interface EditorProps {
   /** Its accessible name. */
@@ -12,6 +24,82 @@ export interface EditorProps {
   placeholder?: string;
 }
 
-export function Editor({ label, value, onChange }: EditorProps): JSX.Element {
-  return <textarea aria-label={label} value={value} onInput={(event) => onChange(event.currentTarget.value)} />;
+const t = texts({
+  completions: ['Completions', '候选项'],
+  at: [(n: string) => `At character ${n}: `, (n: string) => `第 ${n} 个字符处有误：`],
+});
+
+const fromProps = Annotation.define<true>();
+const wording = new Compartment();
+
+const wordingOf = ({ label, placeholder, error }: EditorProps): Extension => [
+  EditorView.contentAttributes.of({ 'aria-label': label, 'aria-invalid': String(error !== undefined) }),
+  EditorState.phrases.of({ Completions: t.completions }),
+  placeholder ? placeholderOf(placeholder) : [],
+];
+
+/** No key map has Tab, so it moves the focus. */
+const extensionsOf = (now: { current: EditorProps }): Extension => [
+  // A carriage return stays in the text, so that the server's columns fit.
+  EditorState.lineSeparator.of('\n'),
+  EditorView.lineWrapping,
+  history(),
+  keymap.of([...standardKeymap, ...historyKeymap]),
+  look,
+  completion(() => now.current.kind === 'list'),
+  wording.of([]),
+  EditorView.updateListener.of(({ docChanged, transactions, state }) => {
+    if (docChanged && !transactions.some((change) => change.annotation(fromProps))) {
+      now.current.onChange(state.sliceDoc());
+    }
+  }),
+];
+
+function Refusal({ error }: { error: Error }): JSX.Element {
+  const [, column, reason] = /^(?:[\w ]+: )?column (\d+): (.*)/s.exec(error.message) ?? [];
+  if (!column) return <Failure error={error} />;
+  return (
+    <div class="editor-error" role="alert">
+      <CircleAlert size={14} />
+      <span>
+        {t.at(column)}
+        {reason}
+      </span>
+    </div>
+  );
+}
+
+export function Editor(props: EditorProps): JSX.Element {
+  const { label, value, error, placeholder } = props;
+  const box = useRef<HTMLDivElement>(null);
+  const view = useRef<EditorView>(null);
+  const now = useRef(props);
+  now.current = props;
+
+  // Only within a shadow root does CodeMirror add its styles in a way that the content security policy allows.
+  useLayoutEffect(() => {
+    const root = box.current?.attachShadow({ mode: 'open' });
+    const made = (view.current = new EditorView({ root, parent: root, doc: value, extensions: extensionsOf(now) }));
+    return () => made.destroy();
+  }, []);
+  useLayoutEffect(() => {
+    const old = view.current?.state.sliceDoc() ?? value;
+    if (old === value) return;
+    view.current?.dispatch({
+      changes: { from: 0, to: old.length, insert: value },
+      selection: { anchor: value.length },
+      annotations: fromProps.of(true),
+    });
+  }, [value]);
+  useLayoutEffect(() => {
+    const place = error && placeOf(value, error.message);
+    view.current?.dispatch({ effects: [wording.reconfigure(wordingOf(props)), markMistake.of(place)] });
+  }, [label, placeholder, error, error && value, t.completions]);
+
+  return (
+    <div class="editor">
+      <div ref={box} class={error ? 'editor-box refused' : 'editor-box'} />
+      {error && <Refusal error={error} />}
+    </div>
+  );
 }

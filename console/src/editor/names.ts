@@ -1,0 +1,79 @@
+/** All that an expression may name, and the type of each name. */
+import type { EventField, Schema } from '../core/schema';
+import { quoted } from './tokens';
+
+export interface Names {
+  schema: Schema;
+  computed: { name: string; type: string }[];
+  segments: string[];
+}
+
+export type ValueType = 'text' | 'set' | 'number' | 'date' | 'level' | 'boolean';
+
+/** Where the values of a name can be listed: by a breakdown, or by a report. */
+export interface Listing {
+  by: string;
+  isComputed?: boolean;
+}
+
+export interface Subject {
+  name: string;
+  type: ValueType;
+  isComputed?: boolean;
+  listing?: Listing;
+}
+
+const TYPES: Record<string, ValueType> = {
+  enum: 'text', string: 'text', text: 'text', set: 'set', date: 'date', time: 'date', boolean: 'boolean',
+};
+
+/** Traits, and then computed ones. A string has about one value for each member, so it is not listed. */
+export const traitsOf = ({ schema, computed }: Names): Subject[] => [
+  ...schema.traits.map(({ name, type }) => ({
+    name,
+    type: TYPES[type] ?? 'number',
+    listing: type === 'enum' || type === 'set' ? { by: name } : undefined,
+  })),
+  ...computed.map(({ name, type }) => ({
+    name,
+    type: TYPES[type] ?? 'number',
+    isComputed: true,
+    listing: type === 'text' ? { by: quoted(name), isComputed: true } : undefined,
+  })),
+];
+
+export const traitOf = (names: Names, name: string): Subject | undefined =>
+  traitsOf(names).find((trait) => trait.name === name);
+
+export const levelsOf = ({ schema }: Names): string[] =>
+  schema.levels.length > 0 ? ['none', ...schema.levels.map((level) => level.name)] : [];
+
+export interface Behaviour {
+  /** As it is written: `order`, or `order.line`. */
+  path: string;
+  /** Those that expressions can read. */
+  fields: EventField[];
+  keepDays: number;
+  hasHistory: boolean;
+}
+
+export const behavioursOf = ({ schema }: Names): Behaviour[] =>
+  schema.events.flatMap((event) => {
+    const of = (path: string, fields: EventField[]): Behaviour => ({
+      path,
+      fields: fields.filter((field) => field.type === 'enum' || (field.type === 'number' && field.summed)),
+      keepDays: event.keep_days,
+      hasHistory: event.history_days > 0,
+    });
+    const path = quoted(event.name);
+    return [of(path, event.fields), ...(event.lines.length > 0 ? [of(`${path}.line`, event.lines)] : [])];
+  });
+
+export function fieldOf(behaviour: Behaviour, name: string): Subject | undefined {
+  const field = behaviour.fields.find((other) => other.name === name);
+  if (field?.type === 'enum') return { name, type: 'text', listing: { by: `${behaviour.path}.${quoted(name)}` } };
+  return field && { name, type: 'number' };
+}
+
+/** The windows of the calendar, and the days that an event must be kept for each. */
+export const CALENDAR = { today: 1, yesterday: 2, this_month: 31, last_month: 62, this_year: 366, last_year: 731 };

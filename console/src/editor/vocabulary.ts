@@ -1,0 +1,72 @@
+/** Reads names and values from the cluster. */
+import { get, post } from '../core/api';
+import type { Schema } from '../core/schema';
+import { session } from '../core/session';
+import type { Listing, Names } from './names';
+
+export async function readNames(signal?: AbortSignal): Promise<Names> {
+  const [schema, { traits }, { segments }] = await Promise.all([
+    get<Schema>('/v1/schema', signal),
+    get<{ traits: { name: string; type?: string }[] }>('/v1/traits', signal),
+    get<{ segments: { name: string }[] }>('/v1/segments', signal),
+  ]);
+  return {
+    schema,
+    computed: traits.flatMap(({ name, type }) => (type ? [{ name, type }] : [])),
+    segments: segments.map(({ name }) => name),
+  };
+}
+
+export interface Groups {
+  /** The largest first. null: the members without a value. */
+  groups: { value: string | null; count: number }[];
+  partial: boolean;
+}
+
+export async function readGroups(expr: string, { by, isComputed }: Listing, signal?: AbortSignal): Promise<Groups> {
+  if (!isComputed) return post<Groups>('/v1/segments/breakdown', { expr, by: [by] }, signal);
+  const { rows, partial } = await post<{ rows: [string | number | null, number][]; partial: boolean }>(
+    '/v1/segments/report',
+    { expr, by: [by], sort: 'count', limit: 10_000 },
+    signal,
+  );
+  return { groups: rows.map(([value, count]) => ({ value: value === null ? null : String(value), count })), partial };
+}
+
+export interface Value {
+  value: string;
+  /** The members who have it. */
+  count?: number;
+}
+
+const KEPT_MS = 300_000;
+const RETRY_MS = 10_000;
+const kept = new Map<string, { until: number; values: Promise<Value[]> }>();
+
+export const forgetValues = (): void => kept.clear();
+session.subscribe(forgetValues);
+
+/** The values that members have. Any other can be typed, so a list that is refused is merely empty. */
+export function valuesOf(listing: Listing): Promise<Value[]> {
+  const old = kept.get(listing.by);
+  if (old && old.until > Date.now()) return old.values;
+  const entry = {
+    until: Date.now() + KEPT_MS,
+    values: readGroups('true', listing).then(
+      ({ groups }): Value[] => groups.flatMap(({ value, count }) => (value ? [{ value, count }] : [])),
+      (): Value[] => {
+        entry.until = Date.now() + RETRY_MS;
+        return [];
+      },
+    ),
+  };
+  kept.set(listing.by, entry);
+  return entry.values;
+}
+
+/** The first hundred that contain the typed text, in any case. Those that begin with it come first. */
+export function matching<T>(all: T[], typed: string, textOf: (item: T) => string): T[] {
+  const wanted = typed.toLowerCase();
+  const places = all.map((item) => textOf(item).toLowerCase().indexOf(wanted));
+  return [...all.filter((_, i) => places[i] === 0), ...all.filter((_, i) => (places[i] ?? 0) > 0)].slice(0, 100);
+}
