@@ -23,6 +23,7 @@ static const struct parameter {
     ROW(key, TEXT) ROW(expr, TEXT) ROW(cursor, TEXT) ROW(format, TEXT) ROW(next, TEXT)
     ROW(class, TEXT) ROW(fields, LIST) ROW(ids, LIST) ROW(by, LIST) ROW(include, LIST)
     ROW(exclude, LIST) ROW(limit, LIMIT) ROW(raw, FLAG) ROW(counts, FLAG) ROW(event, LIST)
+    ROW(job, TEXT) ROW(tag, TEXT) ROW(untag, TEXT) ROW(segments, LIST)
     ROW(excel, FLAG) ROW(bom, FLAG) ROW(encoding, TEXT) ROW(measure, LIST) ROW(sort, TEXT)
     ROW(ascending, FLAG) ROW(days, LIMIT)
     /* clang-format on */
@@ -45,11 +46,11 @@ static const struct parameter *claim(struct query *q, const char *name, struct e
     for (unsigned i = 0; i < sizeof PARAMETERS / sizeof *PARAMETERS; i++) {
         if (strcmp(PARAMETERS[i].name, name) != 0 || !is_allowed(q->allowed, name))
             continue;
-        if (q->given & 1U << i) {
+        if (q->given & UINT64_C(1) << i) {
             error_set(err, ERR_INVALID, "%s: given twice", name);
             return NULL;
         }
-        q->given |= 1U << i;
+        q->given |= UINT64_C(1) << i;
         return &PARAMETERS[i];
     }
     error_set(err, ERR_INVALID, "unknown parameter: expected %s",
@@ -75,7 +76,8 @@ static bool keep_whole(struct query *q, struct names *list, const char *text)
 static bool set_list(struct query *q, struct names *list, const char *text)
 {
     list->is_given = *text != '\0';
-    if (list == &q->measure || (list == &q->by && is_allowed(q->allowed, "measure")))
+    if (list == &q->measure || list == &q->segments ||
+        (list == &q->by && is_allowed(q->allowed, "measure")))
         return !list->is_given || keep_whole(q, list, text);
     return !list->is_given || names_split(q->arena, text, list->names, NAMES_MAX, &list->n);
 }

@@ -5,6 +5,7 @@
 #include <ingest/batch.h>
 #include <ingest/lines.h>
 #include <ingest/sdk.h>
+#include <ingest/tag.h>
 #include <push/push.h>
 #include <reads/reads.h>
 #include <shell/run.h>
@@ -43,6 +44,9 @@ static const struct route ROUTES[] = {
     {"POST", "/v1/segments/count", SOURCE_READ, reads_count, 0, NULL, NULL},
     {"POST", "/v1/segments/list", SOURCE_READ, reads_list, 0, NULL, NULL},
     {"POST", "/v1/segments/breakdown", SOURCE_READ, reads_breakdown, 0, NULL, NULL},
+    {"POST", "/v1/segments/overlap", SOURCE_READ, reads_overlap, 0, NULL, NULL},
+    {"POST", "/v1/segments/tag", SOURCE_TAG, tag_post, 0, NULL, NULL},
+    {"GET", "/v1/schema", SOURCE_SCHEMA, reads_schema, 0, NULL, NULL},
     {"POST", "/v1/segments/report", SOURCE_READ, reads_report, 0, NULL, NULL},
     {"POST", "/v1/segments/top", SOURCE_READ, reads_top, 0, NULL, NULL},
     {"GET", "/v1/segments", SOURCE_READ, reads_saved, 0, NULL, NULL},
@@ -89,7 +93,8 @@ static const struct route ROUTES[] = {
 };
 
 static const struct module *const MODULES[] = {
-    &HEALTH_MODULE, &EXPORT_MODULE, &BATCH_MODULE, &SDK_MODULE, &STREAMS_MODULE, &WEBHOOKS_MODULE,
+    &HEALTH_MODULE,  &EXPORT_MODULE,   &BATCH_MODULE, &SDK_MODULE,
+    &STREAMS_MODULE, &WEBHOOKS_MODULE, &TAG_MODULE,
 };
 
 const struct service SERVICE = {ROUTES, sizeof ROUTES / sizeof *ROUTES, MODULES,

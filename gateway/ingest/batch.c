@@ -56,6 +56,7 @@ struct batch {
     struct batch *next;
     struct exchange *x;
     batch_pull_cb pull;
+    oneid_cb judge; /* NULL: none */
     batch_done_cb done;
     void *ctx;
     struct batch_item spend;  /* waits for the events before it, which may earn its points */
@@ -131,7 +132,7 @@ static void fail(struct batch *b, enum oneid_code code, const char *text)
 static void refuse(struct batch *b, struct batch_refusal r)
 {
     b->outcome.refused++;
-    if ((b->visit ? ++b->visit->refused : b->outcome.refused) > BATCH_REFUSALS_MAX)
+    if (b->judge || (b->visit ? ++b->visit->refused : b->outcome.refused) > BATCH_REFUSALS_MAX)
         return;
     r.reason = keep(b, r.reason ? r.reason : "");
     r.counter = r.counter ? keep(b, r.counter) : NULL;
@@ -225,6 +226,8 @@ static void on_result(void *ctx, const struct oneid_result *r)
     struct batch *b = f->batch;
     struct batches *all = b->all;
     const struct oneid_outcome *o = oneid_result_outcome(r);
+    if (b->judge)
+        b->judge(b->ctx, r);
     if (oneid_result_code(r) == ONEID_OK) {
         ++*(o->duplicate ? &b->outcome.duplicates : &b->outcome.accepted);
         b->outcome.ignored += o->ignored;
@@ -381,6 +384,12 @@ static void pump(void *ctx)
 
 void batch_ingest(struct exchange *x, batch_pull_cb pull, batch_done_cb done, void *ctx)
 {
+    batch_ingest_judged(x, pull, NULL, done, ctx);
+}
+
+void batch_ingest_judged(struct exchange *x, batch_pull_cb pull, oneid_cb judge, batch_done_cb done,
+                         void *ctx)
+{
     struct batches *all = exchange_module(x, &BATCH_MODULE);
     struct lane **at = &all->lanes;
     while (*at && (*at)->source != exchange_source(x))
@@ -394,6 +403,7 @@ void batch_ingest(struct exchange *x, batch_pull_cb pull, batch_done_cb done, vo
                         .lane = *at,
                         .x = x,
                         .pull = pull,
+                        .judge = judge,
                         .done = done,
                         .ctx = ctx,
                         .deadline = now_of(all) + PATIENCE_MS};

@@ -1,6 +1,7 @@
 /* Queries in the segment language, and saved segments. */
 #include "ask.h"
 
+#include <formats/overlap.h>
 #include <formats/segments.h>
 #include <reads/reads.h>
 
@@ -69,6 +70,35 @@ void reads_breakdown(struct exchange *x)
         ask_call(
             a, oneid_breakdown(exchange_client(a->x), a->query.expr, by->names[0], by->names[1], 0),
             write_groups);
+}
+
+static void write_overlap(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    overlap_emit(e, a->query.segments.names, a->query.segments.n, r);
+}
+
+static void count_overlap(struct ask *a, const struct oneid_result *saved)
+{
+    struct overlap v = {.n = 0};
+    overlap_resolve(&v, a->query.segments.names, a->query.segments.n,
+                    oneid_result_catalogue(saved));
+    a->delay = NULL;
+    ask_call(a, oneid_overlap(exchange_client(a->x), v.exprs, v.n, 0), write_overlap);
+    overlap_close(&v);
+}
+
+void reads_overlap(struct exchange *x)
+{
+    struct ask *a = ask_begin(x, "segments");
+    if (!a)
+        return;
+    if (a->query.segments.n < 2 || a->query.segments.n > OVERLAP_MAX) {
+        exchange_fail(x, 400, "invalid",
+                      "segments: expected an array of 2 to %d names or expressions", OVERLAP_MAX);
+        return;
+    }
+    a->delay = count_overlap;
+    ask_call(a, oneid_segments(exchange_client(x), NULL, 0), NULL);
 }
 
 /* --- saved segments --- */

@@ -3,6 +3,7 @@
 #define CTL_OPTIONS_H
 
 #include <base/error.h>
+#include <formats/job.h>
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -10,7 +11,7 @@
 
 enum { EXIT_OK = 0, EXIT_PROBLEM = 1, EXIT_USAGE = 2 };
 
-enum { ARGS_MAX = 1024, ROUTERS_MAX = 64, EDITS_MAX = 64 };
+enum { ARGS_MAX = 1024, ROUTERS_MAX = 64 };
 
 /* Options that only some commands take; bits of `command.takes`. */
 enum {
@@ -62,12 +63,6 @@ struct command {
     const char *summary; /* one line */
     const char *help;    /* describes the options; may be NULL */
     int (*run)(const struct options *o);
-};
-
-/* One of the changes of an update. */
-struct edit {
-    const char *option; /* "tag", "untag", "set", "unset" or "add" */
-    const char *text;
 };
 
 /* The parsed command line; strings borrow from argv. */

@@ -16,6 +16,8 @@ export interface SchemaEvent {
   fields: EventField[];
   /** The fields of its lines, which expressions know as NAME.line. */
   lines: EventField[];
+  /** Windows can count it. */
+  counted?: boolean;
   keep_days: number;
   /** 0: it has no history. */
   history_days: number;

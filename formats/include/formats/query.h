@@ -13,9 +13,11 @@ struct query {
     struct arena *arena; /* holds the texts */
     const char *key, *expr, *cursor, *format, *next, *class, *encoding, *sort;
     struct names fields, ids, by, include, exclude, event, measure;
-    uint32_t limit, days; /* 1 to QUERY_LIMIT_MAX */
+    const char *job, *tag, *untag;
+    struct names segments; /* not split at commas */
+    uint32_t limit, days;  /* 1 to QUERY_LIMIT_MAX */
     bool raw, counts, excel, bom, ascending;
-    unsigned given; /* private */
+    uint64_t given; /* private */
 };
 
 /* Both refuse a parameter that is not allowed, has a wrong value, or comes twice. The error's text

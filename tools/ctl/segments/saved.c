@@ -5,6 +5,7 @@
 #include "show.h"
 #include "webhook.h"
 
+#include <formats/overlap.h>
 #include <formats/segments.h>
 
 #include <inttypes.h>
@@ -12,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { OVERLAP_MAX = 8, NAME_WIDTH = 24 };
+enum { NAME_WIDTH = 24 };
 
 /* --- define, drop --- */
 
@@ -120,90 +121,11 @@ static int refresh(struct session *s, const struct options *o)
 
 /* --- overlap --- */
 
-/* A saved segment's name wins over an expression with the same text. */
-struct overlap {
-    const char *given[OVERLAP_MAX];
-    struct buf texts[OVERLAP_MAX];
-    const char *exprs[OVERLAP_MAX];
-    size_t n;
-};
-
-static bool is_saved(const struct oneid_catalogue *c, const char *name)
-{
-    for (size_t i = 0; i < c->n_segments; i++) {
-        if (bytes_equal(bytes_of_str_of(c->segments[i]->name), bytes_of_str(name)))
-            return true;
-    }
-    return false;
-}
-
-static void put_named(struct buf *out, const char *name)
-{
-    buf_put(out, "segment(\"", 9);
-    for (const char *p = name; *p; p++) {
-        if (*p == '"' || *p == '\\')
-            buf_put_u8(out, '\\');
-        buf_put_u8(out, (uint8_t)*p);
-    }
-    buf_put(out, "\")", 3);
-}
-
-static void resolve(struct overlap *v, const struct options *o, const struct oneid_catalogue *saved)
-{
-    v->n = o->n_args - 1;
-    for (size_t i = 0; i < v->n; i++) {
-        v->given[i] = v->exprs[i] = o->args[i + 1];
-        if (!is_saved(saved, v->given[i]))
-            continue;
-        put_named(&v->texts[i], v->given[i]);
-        v->exprs[i] = (const char *)v->texts[i].data;
-    }
-}
-
-/* Members in all of the mask's segments, whatever else they are in. */
-static uint64_t at_least(const struct oneid_combos *c, size_t mask)
-{
-    uint64_t n = 0;
-    for (size_t m = 0; m < c->n_combos; m++)
-        n += (m & mask) == mask ? c->members[m] : 0;
-    return n;
-}
-
-static void emit_overlap(const struct overlap *v, const struct oneid_result *r,
-                         const struct oneid_combos *c)
-{
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_array(&e, "segments");
-    for (size_t i = 0; i < v->n; i++)
-        emit_string(&e, NULL, v->given[i]);
-    emit_end(&e);
-    emit_array(&e, "regions");
-    for (size_t mask = 1; mask < c->n_combos; mask++) {
-        emit_object(&e, NULL);
-        emit_array(&e, "in");
-        for (size_t i = 0; i < v->n; i++) {
-            if (mask >> i & 1)
-                emit_string(&e, NULL, v->given[i]);
-        }
-        emit_end(&e);
-        emit_unsigned(&e, "exactly", c->members[mask]);
-        emit_unsigned(&e, "at_least", at_least(c, mask));
-        emit_end(&e);
-    }
-    emit_end(&e);
-    emit_unsigned(&e, "none", c->members[0]);
-    emit_unsigned(&e, "population", result_totals(r).population);
-    emit_bool(&e, "partial", oneid_result_is_partial(r));
-    emit_unsigned(&e, "in_flight_merges", result_totals(r).in_flight_merges);
-    emit_end(&e);
-}
-
 static void show_overlap(const struct overlap *v, const struct oneid_combos *c)
 {
     for (size_t i = 0; i < v->n; i++) {
-        (void)printf("%c  %12" PRIu64 "  ", (char)('A' + (char)i), at_least(c, (size_t)1 << i));
+        (void)printf("%c  %12" PRIu64 "  ", (char)('A' + (char)i),
+                     overlap_at_least(c, (size_t)1 << i));
         show_text(stdout, oneid_str_of(v->given[i]));
         (void)printf("\n");
     }
@@ -211,7 +133,7 @@ static void show_overlap(const struct overlap *v, const struct oneid_combos *c)
     for (size_t mask = 1; mask < c->n_combos; mask++) {
         for (size_t i = 0; i < v->n; i++)
             (void)printf("%c ", mask >> i & 1 ? (char)('A' + (char)i) : '.');
-        (void)printf(" %12" PRIu64 " %12" PRIu64 "\n", c->members[mask], at_least(c, mask));
+        (void)printf(" %12" PRIu64 " %12" PRIu64 "\n", c->members[mask], overlap_at_least(c, mask));
     }
     (void)printf("%-*s %12" PRIu64 "\n", (int)(2 * v->n), "-", c->members[0]);
 }
@@ -224,17 +146,19 @@ static int overlap(struct session *s, const struct options *o)
     const struct oneid_catalogue *catalogue = oneid_result_catalogue(saved);
     const struct oneid_combos *c = NULL;
     if (catalogue) {
-        resolve(&v, o, catalogue);
+        overlap_resolve(&v, o->args + 1, o->n_args - 1, catalogue);
         r = session_wait(oneid_overlap(s->client, v.exprs, v.n, 0));
         c = oneid_result_combos(r);
         rc = result_check(r);
     }
-    if (c && o->json)
-        emit_overlap(&v, r, c);
-    else if (c)
+    if (c && o->json) {
+        struct emit e;
+        emit_init(&e, stdout);
+        overlap_emit(&e, v.given, v.n, r);
+    } else if (c) {
         show_overlap(&v, c);
-    for (size_t i = 0; i < v.n; i++)
-        buf_free(&v.texts[i]);
+    }
+    overlap_close(&v);
     oneid_result_free(saved);
     oneid_result_free(r);
     return rc;

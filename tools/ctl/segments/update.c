@@ -12,8 +12,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { PAGE = 10000, LISTINGS_MAX = 10, FAILURES_SHOWN = 10 };
-enum { NOBODY = 1 }; /* a One-ID from before the first cluster */
+enum { PAGE = 10000 };
 
 struct update {
     const struct options *o;
@@ -23,10 +22,8 @@ struct update {
     size_t open;          /* events in flight */
     enum oneid_code code; /* not OK: the job stops */
     char text[256];
-    uint64_t members;                  /* by a count before the first page */
-    uint64_t changed, failed_in_part;  /* in all listings; a repeat would not find these again */
-    uint64_t seen, done, gone, failed; /* in this listing */
-    uint64_t uncertain;
+    struct job_tally tally;
+    uint64_t seen; /* in this listing */
 };
 
 static void stop(struct update *u, enum oneid_code code, const char *text)
@@ -43,7 +40,7 @@ static void tell_failure(struct update *u, const struct oneid_result *r, const c
 {
     const struct oneid_event *e = oneid_result_event(r);
     char id[17];
-    if (u->failed + u->failed_in_part > FAILURES_SHOWN || !e)
+    if (job_failures(&u->tally) > JOB_FAILURES_SHOWN || !e)
         return;
     oneid_format(e->one_id, id);
     progress_clear(&u->progress);
@@ -53,25 +50,14 @@ static void tell_failure(struct update *u, const struct oneid_result *r, const c
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct update *u = ctx;
-    const struct oneid_outcome *outcome = oneid_result_outcome(r);
-    enum oneid_code code = oneid_result_code(r);
+    enum job_verdict verdict = job_count(&u->tally, oneid_result_code(r), oneid_result_outcome(r));
     u->open--;
-    if (code == ONEID_OK && outcome->duplicate) {
-        u->done++;
-    } else if (code == ONEID_OK && outcome->n_refused > 0) {
-        u->failed_in_part++;
+    if (verdict == JOB_NO_ROOM)
         tell_failure(u, r, "the person has no room for a tag or a value; see 'oneidctl refused'");
-    } else if (code == ONEID_OK) {
-        u->changed++;
-    } else if (code == ONEID_ERR_NOT_FOUND || code == ONEID_ERR_ERASED) {
-        u->gone++;
-    } else if (code == ONEID_ERR_SHORT || code == ONEID_ERR_DENIED) {
-        u->failed++;
+    else if (verdict == JOB_REFUSED)
         tell_failure(u, r, oneid_result_text(r));
-    } else {
-        u->failed += code != ONEID_ERR_CANCELLED;
-        stop(u, code, oneid_result_text(r));
-    }
+    else if (verdict == JOB_STOPS)
+        stop(u, oneid_result_code(r), oneid_result_text(r));
     u->seen++;
     progress_update(&u->progress, u->seen, u->seen);
 }
@@ -101,8 +87,9 @@ static void send_page(struct update *u, const struct oneid_members *page)
 static void send_listing(struct update *u)
 {
     struct oneid_result *last = NULL;
-    u->seen = u->done = u->gone = u->failed = u->uncertain = 0;
-    progress_init(&u->progress, u->members);
+    u->seen = 0;
+    job_begin_listing(&u->tally);
+    progress_init(&u->progress, u->tally.members);
     do {
         const char *cursor = last ? oneid_result_cursor(last) : NULL;
         await_room(u, u->o->in_flight - 1);
@@ -111,7 +98,7 @@ static void send_listing(struct update *u)
         const struct oneid_members *page = oneid_result_members(r);
         oneid_result_free(last);
         last = r;
-        u->uncertain += result_totals(r).in_flight_merges;
+        u->tally.uncertain += result_totals(r).in_flight_merges;
         if (!page)
             stop(u, oneid_result_code(r), oneid_result_text(r));
         else if (oneid_result_is_partial(r) && page->n_one_ids == 0)
@@ -124,11 +111,10 @@ static void send_listing(struct update *u)
     progress_clear(&u->progress);
 }
 
-/* A listing ends with its shard's leader, or when it is idle. */
 static void send_all(struct update *u)
 {
     send_listing(u);
-    for (int n = 1; u->code == ONEID_ERR_TOO_OLD && n < LISTINGS_MAX; n++) {
+    for (int n = 1; u->code == ONEID_ERR_TOO_OLD && n < JOB_LISTINGS_MAX; n++) {
         complain("the cluster has dropped the listing: going on with a new one");
         u->code = ONEID_OK;
         send_listing(u);
@@ -154,10 +140,9 @@ static void type_values(struct update *u)
     oneid_result_free(r);
 }
 
-/* The router checks names, values and permissions before it looks for the person. */
 static void try_event(struct update *u)
 {
-    u->job.event.one_id = NOBODY;
+    u->job.event.one_id = JOB_NOBODY;
     struct oneid_result *r = session_wait(oneid_ingest(u->client, &u->job.event, 0));
     if (oneid_result_code(r) != ONEID_ERR_NOT_FOUND)
         stop(u, oneid_result_code(r), oneid_result_text(r));
@@ -182,7 +167,7 @@ static void count_members(struct update *u)
     stop(u, oneid_result_code(r), oneid_result_text(r));
     if (oneid_result_is_partial(r))
         stop(u, ONEID_ERR_TIMEOUT, "not every shard answered");
-    u->members = result_totals(r).count;
+    u->tally.members = result_totals(r).count;
     oneid_result_free(r);
 }
 
@@ -193,38 +178,30 @@ static void emit_summary(const struct update *u)
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_string(&e, "message_id", u->job.message_id);
-    emit_unsigned(&e, "members", u->members);
-    emit_unsigned(&e, "changed", u->changed);
-    emit_unsigned(&e, "already_done", u->done);
-    emit_unsigned(&e, "gone", u->gone);
-    emit_unsigned(&e, "failed", u->failed + u->failed_in_part);
-    emit_unsigned(&e, "in_flight_merges", u->uncertain);
-    emit_bool(&e, "dry_run", u->o->dry_run);
-    emit_bool(&e, "complete", u->code == ONEID_OK);
+    job_emit_summary(&e, &u->job, &u->tally, u->o->dry_run, u->code == ONEID_OK);
     emit_end(&e);
 }
 
 static int conclude(const struct update *u)
 {
-    uint64_t failed = u->failed + u->failed_in_part;
+    uint64_t failed = job_failures(&u->tally);
     if (u->o->json)
         emit_summary(u);
     else if (u->o->dry_run)
         (void)printf("%" PRIu64 " members match, and the changes are valid; nobody was changed\n",
-                     u->members);
+                     u->tally.members);
     else
         (void)printf("changed %" PRIu64 ", already done %" PRIu64 ", gone %" PRIu64
                      ", failed %" PRIu64 "\n",
-                     u->changed, u->done, u->gone, failed);
+                     u->tally.changed, u->tally.done, u->tally.gone, failed);
     (void)fflush(stdout);
     if (u->code != ONEID_OK) {
         complain_code(u->code, u->text);
         complain("the job is not complete: repeat the command to go on");
-    } else if (u->uncertain) {
+    } else if (u->tally.uncertain) {
         complain("people merged while the listing began: repeat the command for at most %" PRIu64
                  " that it may have missed",
-                 u->uncertain);
+                 u->tally.uncertain);
     }
     return u->code == ONEID_OK && failed == 0 ? EXIT_OK : EXIT_PROBLEM;
 }
@@ -256,7 +233,7 @@ int run_update(const struct options *o)
     struct session s = {0};
     struct error err;
     int rc = EXIT_USAGE;
-    if (job_read(&u.job, o, &err) != ERR_OK)
+    if (job_read_options(&u.job, o, &err) != ERR_OK)
         complain("update: %s", err.msg);
     else
         rc = session_open_interruptible(&s, o);

@@ -49,6 +49,10 @@ typedef void (*batch_done_cb)(void *ctx, struct exchange *x, const struct batch_
  * pulled event is durable, refused or failed. Pulling stops at the first failure. A public source
  * needs the cluster's schema first (intake.h). */
 void batch_ingest(struct exchange *x, batch_pull_cb pull, batch_done_cb done, void *ctx);
+/* As batch_ingest, but `judge` gets each of the cluster's answers, and the outcome lists none of
+ * its refusals. */
+void batch_ingest_judged(struct exchange *x, batch_pull_cb pull, oneid_cb judge, batch_done_cb done,
+                         void *ctx);
 
 extern const struct module BATCH_MODULE;
 

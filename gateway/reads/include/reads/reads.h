@@ -19,6 +19,7 @@ void reads_links(struct exchange *x);
 void reads_count(struct exchange *x);
 void reads_list(struct exchange *x);
 void reads_breakdown(struct exchange *x);
+void reads_overlap(struct exchange *x);
 /* The saved segment {name}, or without one all. */
 void reads_saved(struct exchange *x);
 void reads_define(struct exchange *x);
@@ -34,6 +35,9 @@ void reads_computed_drop(struct exchange *x);
 void reads_report(struct exchange *x);
 void reads_top(struct exchange *x);
 void reads_sizes(struct exchange *x);
+
+/* --- schema.c --- */
+void reads_schema(struct exchange *x);
 
 /* --- export.c --- */
 void reads_export(struct exchange *x);

@@ -1,0 +1,11 @@
+/* POST /v1/segments/tag: the tags of `oneidctl update` (docs/http.md). */
+#ifndef INGEST_TAG_H
+#define INGEST_TAG_H
+
+#include <http/exchange.h>
+
+void tag_post(struct exchange *x);
+
+extern const struct module TAG_MODULE;
+
+#endif

@@ -1,0 +1,143 @@
+/* The running cluster's schema as JSON. Routers deny the schema to a restricted caller, so the
+ * gateway asks in its own name, and leaves out what the caller may not see. */
+#include "ask.h"
+
+#include <base/iso_time.h>
+#include <cluster/schema_version.h>
+#include <proto/grant.h>
+#include <reads/reads.h>
+
+static const char *const NORMALIZE_NAMES[] = {[NORMALIZE_NONE] = "none",
+                                              [NORMALIZE_LOWER] = "lower",
+                                              [NORMALIZE_PHONE] = "phone",
+                                              [NORMALIZE_EMAIL] = "email"};
+static const char *const TRAIT_TYPES[] = {
+    [TRAIT_ENUM] = "enum",     [TRAIT_STRING] = "string",   [TRAIT_DATE] = "date",
+    [TRAIT_NUMBER] = "number", [TRAIT_COUNTER] = "counter", [TRAIT_SET] = "set"};
+static const char *const FIELD_TYPES[] = {
+    [FIELD_NUMBER] = "number", [FIELD_ENUM] = "enum", [FIELD_TEXT] = "text"};
+
+static void emit_identities(struct emit *e, const struct schema *s, const struct grant *g)
+{
+    emit_array(e, "identities");
+    for (size_t i = 0; i < s->n_namespaces; i++) {
+        const struct schema_namespace *ns = &s->namespaces[i];
+        if (!grant_may_see_ids(g, ns))
+            continue;
+        emit_object(e, NULL);
+        emit_string(e, "name", ns->name);
+        emit_string(e, "normalize", NORMALIZE_NAMES[ns->normalize]);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_traits(struct emit *e, const struct schema *s, const struct grant *g)
+{
+    emit_array(e, "traits");
+    for (size_t i = 0; i < s->n_traits; i++) {
+        const struct schema_trait *t = &s->traits[i];
+        if (!grant_may_see(g, DATUM_TRAIT, bytes_of_str(t->name)))
+            continue;
+        emit_object(e, NULL);
+        emit_string(e, "name", t->name);
+        emit_string(e, "type", TRAIT_TYPES[t->type]);
+        emit_bool(e, "ledger", t->has_ledger);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+/* `event` NULL: an empty array. */
+static void emit_fields(struct emit *e, const char *key, const struct schema_event *event)
+{
+    emit_array(e, key);
+    for (size_t i = 0; event && i < event->n_fields + event->n_texts; i++) {
+        const struct schema_field *f =
+            i < event->n_fields ? &event->fields[i] : &event->texts[i - event->n_fields];
+        emit_object(e, NULL);
+        emit_string(e, "name", f->name);
+        emit_string(e, "type", FIELD_TYPES[f->type]);
+        emit_bool(e, "summed", f->summed);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_events(struct emit *e, const struct schema *s, const struct grant *g)
+{
+    emit_array(e, "events");
+    for (size_t i = 0; i < s->n_events; i++) {
+        const struct schema_event *event = &s->events[i];
+        if (event->parent || !grant_may_see(g, DATUM_EVENT, bytes_of_str(event->name)))
+            continue;
+        emit_object(e, NULL);
+        emit_string(e, "name", event->name);
+        emit_fields(e, "fields", event);
+        emit_fields(e, "lines", event->lines ? schema_event_by_id(s, event->lines) : NULL);
+        emit_bool(e, "counted", event->counted);
+        emit_unsigned(e, "keep_days", event->keep_days);
+        emit_unsigned(e, "history_days", event->history_days);
+        if (event->key)
+            emit_string(e, "key", schema_any_field_by_id(event, event->key)->name);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_levels(struct emit *e, const struct schema *s, const struct grant *g)
+{
+    size_t n = grant_may_see(g, DATUM_LEVEL, bytes_of_str("")) ? s->n_levels : 0;
+    emit_array(e, "levels");
+    for (size_t i = 0; i < n; i++) {
+        emit_object(e, NULL);
+        emit_string(e, "name", s->levels[i].name);
+        emit_integer(e, "from", s->levels[i].at_least);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void write_schema(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    const struct schema_version *v = a->ctx;
+    const struct schema *s = schema_version_schema(v);
+    const struct grant *g = exchange_limits(a->x)->grant;
+    (void)r;
+    emit_object(e, NULL);
+    emit_unsigned(e, "version", v->number);
+    emit_string(e, "timezone", v->config->timezone);
+    emit_string(e, "today", iso_time_date(clock_day_of_ms(clock_wall_ms())).text);
+    if (s->currency)
+        emit_string(e, "currency", s->currency);
+    emit_identities(e, s, g);
+    emit_traits(e, s, g);
+    emit_events(e, s, g);
+    emit_levels(e, s, g);
+    emit_end(e);
+}
+
+static void parse_schema(struct ask *a, const struct oneid_result *r)
+{
+    const struct oneid_schema *live = oneid_result_schema(r);
+    struct schema_version *v = NULL;
+    struct error err;
+    if (schema_version_open(live->version, bytes_of_str(live->text), &v, &err) != ERR_OK) {
+        exchange_fail(a->x, 503, "unavailable", "the gateway cannot read the schema: %s", err.msg);
+    } else if (grant_check(exchange_limits(a->x)->grant, schema_version_schema(v), &err)) {
+        exchange_fail(a->x, 403, "forbidden", "the key is blocked: %s", err.msg);
+    } else {
+        a->ctx = v;
+        ask_answer(a, r);
+    }
+    schema_version_drop(v);
+}
+
+void reads_schema(struct exchange *x)
+{
+    struct ask *a = ask_begin(x, "");
+    if (!a)
+        return;
+    a->delay = parse_schema;
+    ask_call(a, oneid_schema_get(exchange_gateway(x)->client, 0), write_schema);
+}
