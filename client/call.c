@@ -60,6 +60,8 @@ static bool take_step(struct oneid_call *call, const struct step *s, msec_t now)
         struct reader relayed = reader_of(buf_bytes(&call->relayed));
         r.source = reader_bytes(&relayed);
         r.permissions = reader_bytes(&relayed);
+        r.reason = reader_bytes(&relayed);
+        r.ticket = reader_bytes(&relayed);
     }
     if (r.type == REQUEST_LINK)
         r.fingerprint = rng_u64(&t->rng);
@@ -203,6 +205,8 @@ struct oneid_call *calls_start(struct calls *t, const struct step *first, uint32
     if (first->then && (first->request.source.len > 0 || first->request.permissions.len > 0)) {
         buf_put_bytes(&call->relayed, first->request.source);
         buf_put_bytes(&call->relayed, first->request.permissions);
+        buf_put_bytes(&call->relayed, first->request.reason);
+        buf_put_bytes(&call->relayed, first->request.ticket);
     }
     return call;
 }

@@ -52,7 +52,7 @@ struct oneid_call {
     void *state; /* lies in `memory` */
     struct builder memory;
     struct oneid_result *kept; /* of an earlier step */
-    struct buf relayed;        /* the first step's source and permissions, for the later ones */
+    struct buf relayed;        /* the first step's struct oneid_relay, for the later ones */
 };
 STAILQ_HEAD(call_queue, oneid_call);
 

@@ -2,6 +2,8 @@
 
 #include "client.h"
 
+#include <oneid/admin.h>
+
 static const struct oneid_metric *const *metrics_of(struct builder *b,
                                                     const struct profile_event *from, size_t n)
 {
@@ -95,6 +97,14 @@ struct oneid_call *oneid_resolve(struct oneid_client *c, const struct oneid_iden
 {
     struct input in = {0};
     struct step s = {.request = {.type = REQUEST_RESOLVE, .id = input_identity(&in, id)}};
+    return client_start(c, &in, &s, deadline_ms);
+}
+
+struct oneid_call *oneid_reveal(struct oneid_client *c, const struct oneid_identity *id,
+                                uint32_t deadline_ms)
+{
+    struct input in = {0};
+    struct step s = {.request = {.type = REQUEST_REVEAL, .id = input_identity(&in, id)}};
     return client_start(c, &in, &s, deadline_ms);
 }
 

@@ -1,4 +1,4 @@
-foreach(part begin http console ingest reads push shell)
+foreach(part begin http console ingest mask reads push shell)
     add_subdirectory(${part})
 endforeach()
 

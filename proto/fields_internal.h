@@ -304,7 +304,9 @@
     FIELD(X, 35, BOOL, with_last, ANY)                                                             \
     FIELD(X, 36, BYTES, source, SOURCE_MAX_LEN)                                                    \
     FIELD(X, 37, BYTES, permissions, GRANT_TEXT_MAX)                                               \
-    FIELD(X, 38, BYTES, exposed, SOURCES_EXPOSED_MAX)
+    FIELD(X, 38, BYTES, exposed, SOURCES_EXPOSED_MAX)                                              \
+    FIELD(X, 60, BYTES, reason, ANY)                                                               \
+    FIELD(X, 61, BYTES, ticket, ANY)
 
 #define FIELDS_profile_identity(X)                                                                 \
     FIELD(X, 1, BYTES, ns, ANY)                                                                    \

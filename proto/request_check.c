@@ -3,6 +3,7 @@
 #include <proto/ignored.h>
 #include <proto/facts.h>
 #include <proto/history.h>
+#include <proto/reason.h>
 #include <proto/request.h>
 #include <proto/watch.h>
 
@@ -300,12 +301,20 @@ static bool check_sidebar(struct checker *c, const struct request *r)
     return bytes <= SIDEBAR_FIELDS_BYTES || fail(c, ERR_TOO_LARGE, "fields: more than 128 KiB");
 }
 
+static bool check_reason(struct checker *c, const struct request *r)
+{
+    if (r->reason.len > 0 && !reason_is_known(r->reason))
+        return fail(c, ERR_INVALID, "reason: not one of the known words");
+    return r->ticket.len == 0 || reason_is_ticket(r->ticket) ||
+           fail(c, ERR_INVALID, "ticket: not a short code that begins with a letter");
+}
+
 static bool check_person(struct checker *c, const struct request *r, size_t least_ids,
                          size_t most_ids)
 {
     if (r->profile == 0)
         return fail(c, ERR_INVALID, "missing One-ID");
-    return check_id_count(c, r->n_ids, least_ids, most_ids);
+    return check_id_count(c, r->n_ids, least_ids, most_ids) && check_reason(c, r);
 }
 
 static bool check_ingest(struct checker *c, const struct request *r)
@@ -335,7 +344,7 @@ static bool check_erase(struct checker *c, const struct request *r)
 
 static bool check_link(struct checker *c, const struct request *r)
 {
-    return check_id_count(c, r->n_ids, 2, 2);
+    return check_id_count(c, r->n_ids, 2, 2) && check_reason(c, r);
 }
 
 static bool check_export(struct checker *c, const struct request *r)

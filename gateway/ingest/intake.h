@@ -5,6 +5,7 @@
 #include <cluster/schema_version.h>
 #include <formats/sdk.h>
 #include <ingest/batch.h>
+#include <ingest/schema.h>
 
 /* It lives in the exchange's arena. The protocol fills the first four fields. */
 struct intake {
@@ -30,11 +31,5 @@ struct intake {
 /* The exchange must have a source. A failure ends it with exchange_fail_call; otherwise `answer`
  * runs once all events are durable or refused. */
 void intake_start(struct exchange *x, struct intake *in);
-/* Only waits for a current schema: `ready` runs then, perhaps at once. A failure ends the exchange.
- */
-void intake_await(struct exchange *x, void (*ready)(void *ctx, struct exchange *x), void *ctx);
-/* The newest schema, which is NULL before the first wait, and the mapping. Borrowed for this turn.
- */
-struct sdk_rules intake_rules(const struct exchange *x);
 
 #endif

@@ -3,6 +3,7 @@
 #include "message.h"
 
 #include <formats/names.h>
+#include <mask/mask.h>
 #include <metrics/metrics.h>
 #include <push/push.h>
 
@@ -91,8 +92,15 @@ static void write_batch(struct stream *s, const struct oneid_result *r)
     const char *cursor = oneid_result_cursor(r);
     FILE *out = exchange_out(s->x);
     struct buf id = {0};
-    for (size_t i = 0; i < all->n_transitions; i++)
-        message_write_event(out, all->transitions[i], s->namespaces, s->n_namespaces);
+    struct arena scratch = {0}; /* the exchange's would grow for as long as the stream lasts */
+    struct mask mask = {mask_of(s->x).schema, &scratch};
+    for (size_t i = 0; i < all->n_transitions; i++) {
+        struct oneid_transition t = *all->transitions[i];
+        if (mask.schema)
+            t.ids = mask_identities(mask, t.ids, t.n_ids);
+        message_write_event(out, &t, s->namespaces, s->n_namespaces);
+    }
+    arena_close(&scratch);
     bool has_moved = strcmp(cursor, (const char *)s->cursor.data) != 0;
     if (has_moved && message_id_of_cursor(cursor, &id))
         (void)fprintf(out, "event: cursor\nid: %s\ndata: {}\n\n", (const char *)id.data);
@@ -239,14 +247,24 @@ static void open_stream(struct exchange *x, bool has_fields)
     fetch(s);
 }
 
-void push_watch(struct exchange *x)
+static void watch_segment(struct exchange *x)
 {
     open_stream(x, false);
 }
 
-void push_watch_fields(struct exchange *x)
+static void watch_fields(struct exchange *x)
 {
     open_stream(x, true);
+}
+
+void push_watch(struct exchange *x)
+{
+    mask_then(x, watch_segment);
+}
+
+void push_watch_fields(struct exchange *x)
+{
+    mask_then(x, watch_fields);
 }
 
 /* --- the module --- */

@@ -6,6 +6,7 @@
 #include <formats/profile_api.h>
 #include <formats/sdk.h>
 #include <formats/sidebar.h>
+#include <mask/mask.h>
 #include <reads/reads.h>
 
 #include <stdlib.h>
@@ -61,12 +62,16 @@ static void write_profile(struct emit *e, const struct oneid_result *r, const st
 {
     const struct names *fields = &a->query.fields;
     emit_object(e, NULL);
-    if (oneid_result_sidebar(r))
-        sidebar_emit(e, oneid_result_sidebar(r), fields);
-    else if (fields->is_given)
-        sidebar_emit_profile(e, oneid_result_profile(r), fields);
-    else
-        profile_emit(e, oneid_result_profile(r), NULL);
+    if (oneid_result_sidebar(r)) {
+        struct oneid_sidebar sidebar = mask_sidebar(mask_of(a->x), oneid_result_sidebar(r));
+        sidebar_emit(e, &sidebar, fields);
+    } else {
+        struct oneid_profile profile = mask_profile(mask_of(a->x), oneid_result_profile(r));
+        if (fields->is_given)
+            sidebar_emit_profile(e, &profile, fields);
+        else
+            profile_emit(e, &profile, NULL);
+    }
     emit_end(e);
 }
 
@@ -90,7 +95,7 @@ static struct oneid_call *start_sidebar(struct ask *a, const struct person *p)
                              fields->names, fields->n, 0);
 }
 
-void reads_profile(struct exchange *x)
+static void get_profile(struct exchange *x)
 {
     struct person person;
     if (exchange_query(x, "key")) {
@@ -101,6 +106,11 @@ void reads_profile(struct exchange *x)
     if (a && find_person(a, &person))
         ask_call(a, a->query.fields.n ? start_sidebar(a, &person) : start_get(a, &person),
                  write_profile);
+}
+
+void reads_profile(struct exchange *x)
+{
+    mask_then(x, get_profile);
 }
 
 /* --- the history --- */
@@ -194,10 +204,12 @@ static void write_resource(struct emit *e, const struct oneid_result *r, const s
     (void)snprintf(next, sizeof next, "%zu", page.skip + page.limit);
     put_next_url(&url, a->x, oneid_result_one_id(r), next);
     page.url = (const char *)url.data;
-    if (q->class)
+    if (q->class) {
         profile_api_audiences(e, oneid_result_preview(r), &page);
-    else
-        resource->write(e, oneid_result_profile(r), &page);
+    } else {
+        struct oneid_profile profile = mask_profile(mask_of(a->x), oneid_result_profile(r));
+        resource->write(e, &profile, &page);
+    }
     buf_free(&url);
 }
 
@@ -282,11 +294,16 @@ void reads_traits(struct exchange *x)
     get_resource(x, &TRAITS);
 }
 
-void reads_external_ids(struct exchange *x)
+static void get_external_ids(struct exchange *x)
 {
     static const struct resource IDS = {"include, limit, next", profile_api_external_ids,
                                         namespace_of_type};
     get_resource(x, &IDS);
+}
+
+void reads_external_ids(struct exchange *x)
+{
+    mask_then(x, get_external_ids);
 }
 
 static void write_events(struct emit *e, const struct oneid_result *r, const struct ask *a)

@@ -46,6 +46,8 @@ static const char *subject_name(enum request_type type)
 {
     if (request_changes_person(type))
         return type == REQUEST_LINK ? "message" : "person";
+    if (type == REQUEST_REVEAL)
+        return "namespace";
     if (type == REQUEST_UPGRADE)
         return "rules";
     if (type == REQUEST_TRAIT_DEFINE || type == REQUEST_TRAIT_DROP)
@@ -53,12 +55,23 @@ static const char *subject_name(enum request_type type)
     return type == REQUEST_NODE_TASK ? "task" : "segment";
 }
 
+static void emit_subject(struct emit *json, enum request_type type, const char *subject)
+{
+    const char *const names[] = {subject_name(type), "reason", "ticket"};
+    for (size_t i = 0; i < sizeof names / sizeof *names && *subject; i++) {
+        size_t len = strcspn(subject, request_changes_person(type) ? "\n" : "");
+        if (len > 0)
+            emit_text(json, names[i], bytes_of(subject, len));
+        subject += len + (subject[len] != '\0');
+    }
+}
+
 bool audit_begin(const struct turn *t, const struct router_client *who, enum request_type type,
                  const char *subject)
 {
     struct line l;
     begin_line(&l, t, who, request_name(type));
-    emit_string(&l.json, subject_name(type), subject);
+    emit_subject(&l.json, type, subject);
     return end_line(t, &l, "BEGUN", AUDIT_BEFORE_SENDING);
 }
 
@@ -68,8 +81,7 @@ bool audit_note(const struct turn *t, const struct router_client *who, enum requ
     char id[17];
     struct line l;
     begin_line(&l, t, who, request_name(type));
-    if (subject[0])
-        emit_string(&l.json, subject_name(type), subject);
+    emit_subject(&l.json, type, subject);
     one_id_format(result, id);
     if (result)
         emit_string(&l.json, "result", id);

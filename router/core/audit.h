@@ -16,7 +16,8 @@ struct tally {
     uint64_t denied;
 };
 
-/* Notes a change of a person before it is made, since the router may not live to see its end. */
+/* Notes a change of a person before it is made, since the router may not live to see its end.
+ * The `subject` of such a change may go on with its reason and its ticket, each on a line. */
 bool audit_begin(const struct turn *t, const struct router_client *who, enum request_type type,
                  const char *subject);
 bool audit_note(const struct turn *t, const struct router_client *who, enum request_type type,

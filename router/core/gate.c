@@ -4,6 +4,7 @@
 #include <cluster/webhooks.h>
 #include <watch/watch_batch.h>
 #include <permit/permit.h>
+#include <proto/reason.h>
 
 #include <assert.h>
 #include <inttypes.h>
@@ -55,11 +56,25 @@ static bool names_segment(const struct request *q)
            q->type == REQUEST_UNWATCH;
 }
 
-/* A copy of the segment's name, perhaps empty, a One-ID, or what happens to which node; NULL: no
- * memory. */
-static char *subject_of(const struct request *q)
+static char *subject_of_change(const char *what, const struct request *q)
+{
+    char text[64 + REASON_MAX + TICKET_MAX];
+    (void)snprintf(text, sizeof text, "%s\n%.*s\n%.*s", what, (int)q->reason.len,
+                   q->reason.len ? (const char *)q->reason.data : "", (int)q->ticket.len,
+                   q->ticket.len ? (const char *)q->ticket.data : "");
+    return strdup(text);
+}
+
+/* A copy of the segment's name, perhaps empty, a One-ID, a namespace, or what happens to which
+ * node; NULL: no memory. */
+static char *subject_of(const struct gate *g, const struct request *q)
 {
     char what[48];
+    if (q->type == REQUEST_REVEAL) {
+        const struct schema_namespace *ns =
+            schema_namespace_by_name(schemas_current(g->schemas), q->id.ns);
+        return strdup(ns ? ns->name : "");
+    }
     if (q->type == REQUEST_NODE_TASK) {
         describe_node_task(q, what, sizeof what);
         return strdup(what);
@@ -75,7 +90,7 @@ static char *subject_of(const struct request *q)
         (void)snprintf(what, sizeof what, "%016" PRIx64 "%s", q->profile,
                        q->forever ? " forever" : "");
     if (request_changes_person(q->type))
-        return strdup(what);
+        return subject_of_change(what, q);
     size_t len = names_segment(q) ? q->name.len : 0;
     char *s = calloc(1, len + 1);
     if (s && len)
@@ -160,7 +175,7 @@ enum error_code gate_check(struct gate *g, const struct router_client *who, stru
     struct caller *key = callers_find(&g->callers, who), *c = caller_of(g, key, q);
     enum request_type like = q->type == REQUEST_TOP && q->n_fields > 0 ? REQUEST_EXPORT : q->type;
     bool is_audited = request_is_audited(like);
-    *subject = c && is_audited ? subject_of(q) : NULL;
+    *subject = c && is_audited ? subject_of(g, q) : NULL;
     if (!c || (is_audited && !*subject))
         return error_set(err, ERR_NOMEM, "request");
     unsigned missing = (q->force ? ROLE_ADMIN : request_role(like)) & ~who->roles;
@@ -218,10 +233,14 @@ static void apply_grant(struct gate *g, const struct caller *c, enum request_typ
 static void write_line(struct gate *g, const struct caller *c, enum request_type type,
                        const char *subject, struct response *resp)
 {
-    if ((type != REQUEST_EXPORT && type != REQUEST_TOP) || resp->code != ERR_OK)
-        (void)audit_note(g->turn, &c->who, type, subject, resp->code, resp->profile);
-    else if (!audit_page(g->turn, &c->who, resp))
-        withhold(resp, ERR_IO, "the page was not exported: the router cannot write its audit log");
+    if ((type == REQUEST_EXPORT || type == REQUEST_TOP) && resp->code == ERR_OK) {
+        if (!audit_page(g->turn, &c->who, resp))
+            withhold(resp, ERR_IO,
+                     "the page was not exported: the router cannot write its audit log");
+    } else if (!audit_note(g->turn, &c->who, type, subject, resp->code, resp->profile) &&
+               type == REQUEST_REVEAL) {
+        withhold(resp, ERR_IO, "nothing was revealed: the router cannot write its audit log");
+    }
 }
 
 /* A breakdown by name and address is a list of people. */

@@ -119,17 +119,19 @@ static enum error_code start_change(struct starts *s, struct starting *w, const 
 {
     struct router_key_name key = {0};
     struct arena *arena = saga_arena(w->place->saga);
-    _Static_assert((int)KEY_NAME_MAX <= (int)SOURCE_MAX_LEN,
+    _Static_assert((int)KEY_NAME_MAX <= (int)SOURCE_MAX_LEN &&
+                       (int)SOURCE_NAME_MAX <= (int)SOURCE_MAX_LEN,
                    "an operator's name travels as a source");
     s->turn->o.ports->name_key(s->turn->o.ctx, &w->task->client->from, &key);
+    const char *by = w->task->caller->who.source ? w->task->caller->who.source : key.name;
     w->start.kind = q->type == REQUEST_LINK ? SAGA_INGEST : SAGA_CHANGE;
     const struct schema *schema = schemas_current(s->schemas);
     const struct hashers *hashers = hash_keys_get(&s->keys, s->schemas);
     if (q->type != REQUEST_LINK) {
-        enum error_code rc = prepare_change(q, schema, key.name, arena, &w->start.in.change, err);
+        enum error_code rc = prepare_change(q, schema, by, arena, &w->start.in.change, err);
         return rc == ERR_OK ? hashes_add_to_change(hashers, arena, &w->start.in.change, err) : rc;
     }
-    enum error_code rc = prepare_link(q, schema, key.name, arena, &w->start.in.ingest, err);
+    enum error_code rc = prepare_link(q, schema, by, arena, &w->start.in.ingest, err);
     w->start.in.ingest.ts = turn_cluster_ms(s->turn);
     w->start.in.ingest.schema = schemas_number(s->schemas);
     return rc == ERR_OK ? hashes_add(hashers, arena, &w->start.in.ingest, err) : rc;
@@ -153,7 +155,7 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
 {
     w->n = 0;
     arena_reset(&s->scratch);
-    if (q->type == REQUEST_RESOLVE || q->type == REQUEST_PROFILE)
+    if (q->type == REQUEST_RESOLVE || q->type == REQUEST_PROFILE || q->type == REQUEST_REVEAL)
         return start_read(s, w, q, err);
     if (q->type == REQUEST_SIDEBAR)
         return start_sidebar(s, w, q, err);

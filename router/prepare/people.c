@@ -57,7 +57,8 @@ enum error_code prepare_read(const struct request *q, const struct schema *schem
                              struct arena *arena, struct saga_read *out, struct error *err)
 {
     struct identity *leaving;
-    *out = (struct saga_read){.want_profile = q->type != REQUEST_RESOLVE};
+    *out =
+        (struct saga_read){.want_profile = q->type != REQUEST_RESOLVE && q->type != REQUEST_REVEAL};
     if (out->want_profile)
         out->aspect = q->type == REQUEST_HISTORY ? ASPECT_HISTORY : q->aspect;
     bool is_look_up = out->aspect == ASPECT_PROFILE || out->aspect == ASPECT_HISTORY;
@@ -66,7 +67,7 @@ enum error_code prepare_read(const struct request *q, const struct schema *schem
         out->profile = q->profile;
         return ERR_OK;
     }
-    if (is_look_up)
+    if (is_look_up && q->type != REQUEST_REVEAL)
         return take_usable(&q->id, schema, arena, &out->id, err);
     enum error_code rc = take_all_held(q, schema, arena, &leaving, err);
     out->leaving = leaving;

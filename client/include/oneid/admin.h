@@ -221,11 +221,16 @@ struct oneid_relay {
     const char *source;      /* that it asks for; the audit log names it */
     const char *permissions; /* of that source; each line is a list, as in "fields=city,level" */
     const char *exposed;     /* for oneid_nodes and oneid_ping, as in struct oneid_gateway */
+    const char *reason, *ticket; /* of a change of a person, for the audit log */
 };
 /* Applies to the next operation of this thread, and borrows `relay` until then. Returns `c`:
  *
  *     oneid_count(oneid_relay(c, &relay), "tag(vip)", 0) */
 ONEID_API struct oneid_client *oneid_relay(struct oneid_client *c, const struct oneid_relay *relay);
+/* Only for oneid-gateway; role writer. As oneid_resolve, and the audit log notes that the identity
+ * is shown unmasked. ONEID_ERR_INVALID: the router is of an earlier release. */
+ONEID_CALL struct oneid_call *oneid_reveal(struct oneid_client *c, const struct oneid_identity *id,
+                                           uint32_t deadline_ms);
 
 struct oneid_router {
     uint16_t router;

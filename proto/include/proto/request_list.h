@@ -67,13 +67,17 @@ enum request_flag {
     X(RESYNC, 24, "resync", ADMIN, GATHERS, COMMAND_RESYNC, check_node,                            \
       IS(AUDITED), F(shard) F(node))                                                               \
     X(UNLINK, 25, "unlink", WRITER, SAGAS, 0, check_unlink,                                        \
-      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(ids))          \
+      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(ids)           \
+      F(reason) F(ticket))                                                                         \
     X(FREE, 26, "free", WRITER, SAGAS, 0, check_free,                                              \
-      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(ids))          \
+      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(ids)           \
+      F(reason) F(ticket))                                                                         \
     X(ERASE, 27, "erase", ADMIN, SAGAS, 0, check_erase,                                            \
-      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(forever))      \
+      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(forever)       \
+      F(reason) F(ticket))                                                                         \
     X(LINK, 28, "link", WRITER, SAGAS, 0, check_link,                                              \
-      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(ids) F(fingerprint) F(force))                     \
+      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(ids) F(fingerprint) F(force)                      \
+      F(reason) F(ticket))                                                                         \
     X(PING, 29, "ping", READER, GATHERS, COMMAND_PING, check_nothing,                              \
       IS(OPEN) IS(ABOUT_CLUSTER), F(gateway) F(release) F(exposed))                                \
     X(BOOKMARKS, 30, "bookmarks", READER, GATHERS, COMMAND_BOOKMARKS, check_bookmarks,             \
@@ -109,7 +113,8 @@ enum request_flag {
     X(SIDEBAR, 46, "sidebar", READER, SAGAS, 0, check_sidebar,                                     \
       IS(OPEN) IS(POINT), F(ns) F(value) F(profile) F(fields) F(stale_ok))                         \
     X(SIZES, 47, "sizes", READER, GATHERS, COMMAND_SIZES, check_segments,                          \
-      IS(OPEN) IS(ON_CATALOGUE), F(name) F(limit))
+      IS(OPEN) IS(ON_CATALOGUE), F(name) F(limit))                                                 \
+    X(REVEAL, 53, "reveal", WRITER, SAGAS, 0, check_resolve, IS(AUDITED) IS(POINT), F(ns) F(value))
 /* clang-format on */
 
 #endif

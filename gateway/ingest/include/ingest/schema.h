@@ -1,0 +1,14 @@
+/* The schema that is in force in the cluster. The gateway asks for it at most once a second. */
+#ifndef INGEST_SCHEMA_H
+#define INGEST_SCHEMA_H
+
+#include <formats/sdk.h>
+#include <http/exchange.h>
+
+/* Waits for a current schema: `ready` runs then, perhaps at once. A failure ends the exchange. */
+void intake_await(struct exchange *x, void (*ready)(void *ctx, struct exchange *x), void *ctx);
+/* The newest schema, which is NULL before the first wait, and the mapping. Borrowed for this turn.
+ */
+struct sdk_rules intake_rules(const struct exchange *x);
+
+#endif

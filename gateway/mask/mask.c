@@ -1,0 +1,200 @@
+#include <mask/mask.h>
+
+#include <cluster/hashed.h>
+#include <ingest/schema.h>
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#define STARS "****"
+enum { N_STARS = sizeof STARS - 1, MOBILE_DIGITS = 11, LONG_PHONE = 12 };
+
+/* --- the source's mask --- */
+
+struct waiting {
+    void (*handle)(struct exchange *x);
+};
+
+static void on_schema(void *ctx, struct exchange *x)
+{
+    ((const struct waiting *)ctx)->handle(x);
+}
+
+void mask_then(struct exchange *x, void (*handle)(struct exchange *x))
+{
+    if (!exchange_source(x)->is_account) {
+        handle(x);
+        return;
+    }
+    struct waiting *w = exchange_alloc(x, sizeof *w);
+    w->handle = handle;
+    intake_await(x, on_schema, w);
+}
+
+struct mask mask_of(struct exchange *x)
+{
+    static const struct schema EMPTY = {0}; /* hides every value */
+    const struct schema *live = intake_rules(x).schema;
+    if (!exchange_source(x)->is_account)
+        return (struct mask){NULL, exchange_arena(x)};
+    return (struct mask){live ? live : &EMPTY, exchange_arena(x)};
+}
+
+/* --- values --- */
+
+/* Aborts when out of memory, as exchange_alloc does. */
+static void *room(struct mask m, size_t n, size_t size)
+{
+    void *p = arena_alloc(m.arena, n * size + 1);
+    if (!p)
+        abort();
+    return p;
+}
+
+/* Puts the stars between the first `head` bytes and the last `tail`. */
+static struct oneid_str starred(struct mask m, struct oneid_str v, size_t head, size_t tail)
+{
+    char *to = room(m, head + N_STARS + tail, 1);
+    memcpy(to, v.data, head);
+    memcpy(to + head, STARS, N_STARS);
+    memcpy(to + head + N_STARS, v.data + v.len - tail, tail);
+    to[head + N_STARS + tail] = '\0';
+    return (struct oneid_str){to, head + N_STARS + tail};
+}
+
+static struct oneid_str mask_phone(struct mask m, struct oneid_str v)
+{
+    size_t tail = v.len >= LONG_PHONE ? 4 : 2;
+    if (v.len < N_STARS + tail)
+        return oneid_str_of(STARS);
+    return starred(m, v, v.len - N_STARS - tail, tail);
+}
+
+static struct oneid_str mask_email(struct mask m, struct oneid_str v)
+{
+    const char *at = v.len ? memchr(v.data, '@', v.len) : NULL;
+    if (!at)
+        return oneid_str_of(STARS);
+    size_t local = (size_t)(at - v.data);
+    return starred(m, v, local > 2 && isalnum((unsigned char)v.data[0]), v.len - local);
+}
+
+static size_t digits_at(struct oneid_str v, size_t at)
+{
+    size_t n = 0;
+    while (at + n < v.len && isdigit((unsigned char)v.data[at + n]))
+        n++;
+    return n;
+}
+
+/* Of `n` digits, with or without the calling code. */
+static bool is_mobile(const char *digits, size_t n)
+{
+    if (n != MOBILE_DIGITS && (n != MOBILE_DIGITS + 2 || memcmp(digits, "86", 2) != 0))
+        return false;
+    const char *national = digits + n - MOBILE_DIGITS;
+    return national[0] == '1' && national[1] >= '3';
+}
+
+struct oneid_str mask_text(struct mask m, struct oneid_str text)
+{
+    for (size_t at = 0; m.schema && at < text.len; at++) {
+        size_t n = digits_at(text, at);
+        at += n;
+        if (n > 0 && is_mobile(text.data + at - n, n))
+            text = starred(m, text, at - 4 - N_STARS, text.len - at + 4);
+    }
+    return text;
+}
+
+static bool is_contact(const struct schema_namespace *ns)
+{
+    return ns->normalize == NORMALIZE_PHONE || ns->normalize == NORMALIZE_EMAIL;
+}
+
+/* Any part of a hash would single out one of the 10,000 numbers that a masked phone leaves. Shops
+ * also use phones as card numbers and user names. */
+static struct oneid_str mask_value(struct mask m, struct oneid_identity id)
+{
+    const struct schema_namespace *ns = schema_namespace_by_name(m.schema, bytes_of_str(id.ns));
+    const struct schema_namespace *origin =
+        ns && ns->hash ? schema_namespace_by_id(m.schema, ns->hash->of) : ns;
+    if (!origin || (ns->hash && is_contact(origin)))
+        return oneid_str_of(STARS);
+    if (ns->normalize == NORMALIZE_PHONE)
+        return mask_phone(m, id.value);
+    if (ns->normalize == NORMALIZE_EMAIL)
+        return mask_email(m, id.value);
+    size_t sign = id.value.len > 0 && id.value.data[0] == '+';
+    return sign + digits_at(id.value, sign) == id.value.len ? mask_text(m, id.value) : id.value;
+}
+
+struct oneid_identity mask_identity(struct mask m, struct oneid_identity id)
+{
+    if (m.schema && id.ns)
+        id.value = mask_value(m, id);
+    return id;
+}
+
+/* --- answers --- */
+
+struct oneid_identity *mask_identities(struct mask m, const struct oneid_identity *ids, size_t n)
+{
+    struct oneid_identity *to = room(m, n, sizeof *to);
+    for (size_t i = 0; i < n; i++)
+        to[i] = mask_identity(m, ids[i]);
+    return to;
+}
+
+struct oneid_profile mask_profile(struct mask m, const struct oneid_profile *p)
+{
+    struct oneid_profile to = *p;
+    if (m.schema) {
+        to.ids = mask_identities(m, p->ids, p->n_ids);
+        to.current = mask_identities(m, p->current, p->n_current);
+    }
+    return to;
+}
+
+static struct oneid_account mask_account(struct mask m, const struct oneid_account *a)
+{
+    struct oneid_account to = *a;
+    struct oneid_entry *entries = room(m, a->n_entries, sizeof *entries);
+    const struct oneid_entry **list = room(m, a->n_entries, sizeof(struct oneid_entry *));
+    for (size_t i = 0; i < a->n_entries; i++) {
+        entries[i] = *a->entries[i];
+        entries[i].message_id = mask_text(m, entries[i].message_id);
+        list[i] = &entries[i];
+    }
+    to.entries = list;
+    return to;
+}
+
+struct oneid_statement mask_statement(struct mask m, const struct oneid_statement *s)
+{
+    if (!m.schema)
+        return *s;
+    struct oneid_account *accounts = room(m, s->n_accounts, sizeof *accounts);
+    const struct oneid_account **list = room(m, s->n_accounts, sizeof(struct oneid_account *));
+    for (size_t i = 0; i < s->n_accounts; i++) {
+        accounts[i] = mask_account(m, s->accounts[i]);
+        list[i] = &accounts[i];
+    }
+    return (struct oneid_statement){list, s->n_accounts};
+}
+
+struct oneid_sidebar mask_sidebar(struct mask m, const struct oneid_sidebar *s)
+{
+    struct oneid_sidebar to = *s;
+    if (!m.schema)
+        return to;
+    struct oneid_profile *profile = room(m, 1, sizeof *profile);
+    *profile = mask_profile(m, s->profile);
+    to.profile = profile;
+    if (s->statement) {
+        struct oneid_statement *statement = room(m, 1, sizeof *statement);
+        *statement = mask_statement(m, s->statement);
+        to.statement = statement;
+    }
+    return to;
+}

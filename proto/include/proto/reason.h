@@ -1,0 +1,16 @@
+/* Why a person was changed, for the audit log. Free text could hold personal data. */
+#ifndef PROTO_REASON_H
+#define PROTO_REASON_H
+
+#include <base/bytes.h>
+
+enum { REASON_MAX = 24, TICKET_MAX = 24, TICKET_DIGITS_MAX = 10 };
+
+/* These follow "expected" in an error text. */
+extern const char REASON_WORDS[], TICKET_FORM[];
+
+bool reason_is_known(struct bytes word);
+/* A ticket is neither a phone nor an e-mail address, and has too few digits for a mobile number. */
+bool reason_is_ticket(struct bytes text);
+
+#endif
