@@ -142,6 +142,15 @@ struct oneid_call *oneid_segment_sizes(struct oneid_client *c, const char *name,
     return client_start(c, &in, &s, deadline_ms);
 }
 
+struct oneid_call *oneid_activity(struct oneid_client *c, uint32_t days, uint32_t deadline_ms)
+{
+    static const struct result_type ACTIVITY = {PART_TABLE, read_report};
+    struct step s = {.request = {.type = REQUEST_ACTIVITY, .limit = days},
+                     .type = &ACTIVITY,
+                     .then = call_tell_old_router};
+    return client_start(c, NULL, &s, deadline_ms);
+}
+
 /* --- top lists --- */
 
 static bool read_field(struct builder *b, struct reader *r, const char *name, struct arena *scratch,

@@ -55,6 +55,7 @@ static const struct route ROUTES[] = {
     {"DELETE", "/v1/segments/{name}", SOURCE_DEFINE, reads_drop, 0, NULL, NULL},
     {"GET", "/v1/segments/{name}/sizes", SOURCE_READ, reads_sizes, 0, NULL, NULL},
     {"GET", "/v1/sizes", SOURCE_READ, reads_sizes, 0, NULL, NULL},
+    {"GET", "/v1/activity", SOURCE_READ, reads_activity, 0, NULL, NULL},
     {"GET", "/v1/traits", SOURCE_READ, reads_computed, 0, NULL, NULL},
     {"GET", "/v1/traits/{name}", SOURCE_READ, reads_computed, 0, NULL, NULL},
     {"PUT", "/v1/traits/{name}", SOURCE_DEFINE, reads_computed_define, 0, NULL, NULL},

@@ -1,6 +1,7 @@
 # The messages and their codecs. No sockets: those are in net/.
 set(contract oneid/v1/envelope.proto oneid/v1/client.proto oneid/v1/status.proto oneid/v1/cluster.proto
-    oneid/v1/cross.proto oneid/v1/report.proto oneid/v1/sidebar.proto oneid/v1/sizes.proto)
+    oneid/v1/cross.proto oneid/v1/report.proto oneid/v1/sidebar.proto oneid/v1/sizes.proto
+    oneid/v1/activity.proto)
 install(FILES ${contract} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/oneid/v1 COMPONENT headers)
 
 # protobuf-c's code for the contract. It compiles without our warnings.
@@ -19,7 +20,7 @@ target_include_directories(oneid_proto_generated SYSTEM PUBLIC ${generated})
 target_link_libraries(oneid_proto_generated PRIVATE oneid_flags PUBLIC PkgConfig::PROTOBUF_C)
 
 oneid_layer(proto
-    HEADERS include/proto/batch_clock.h
+    HEADERS include/proto/activity.h include/proto/batch_clock.h
             include/proto/bookmark.h include/proto/budget.h include/proto/command.h include/proto/command_list.h
             include/proto/envelope.h include/proto/facts.h include/proto/frame.h include/proto/generated.h
             include/proto/grant.h include/proto/graph.h include/proto/points.h include/proto/records.h
@@ -27,7 +28,7 @@ oneid_layer(proto
             include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/status.h
             include/proto/history.h include/proto/ignored.h include/proto/link_sums.h include/proto/watch.h
             include/proto/sidebar.h
-    SOURCES batch_clock.c
+    SOURCES activity.c batch_clock.c
             bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c facts_set.c frame.c generated.c grant.c graph.c
             history.c ignored.c link_sums.c pb.c points.c records.c request.c request_check.c role.c rows.c status.c watch.c
             reason.c sidebar.c

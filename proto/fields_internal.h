@@ -116,7 +116,8 @@
     FIELD(X, 50, BYTES, bookings, ANY)                                                             \
     FIELD(X, 51, ENUM, spend_step, ANY, spend_step)                                                \
     FIELD(X, 60, S64, day, ANY)                                                                    \
-    FIELD(X, 61, S64, now, ANY)
+    FIELD(X, 61, S64, now, ANY)                                                                    \
+    FIELD(X, 62, BYTES, activity, ANY)
 
 #define FIELDS_missing(X)                                                                          \
     FIELD(X, 1, U32, index, EVENT_IDENTITIES_MAX - 1)                                              \
@@ -225,6 +226,8 @@
     FIELD(X, 29, U32, gate, ANY)                                                                   \
     FIELD(X, 30, BYTES, held, ANY)                                                                 \
     FIELD(X, 31, INLINE, crossings, ANY, crossings)                                                \
+    FIELD(X, 32, BOOL, opened, ANY)                                                                \
+    FIELD(X, 33, U32, merges, ANY)                                                                 \
     FIELD(X, 50, U32, counter, ANY)                                                                \
     FIELD(X, 51, S64, balance, ANY)
 

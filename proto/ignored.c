@@ -256,6 +256,21 @@ Oneid__V1__IgnoredList *ignored_unpack(struct bytes packed, struct arena *arena,
     return NULL;
 }
 
+size_t ignored_admit_sender(Oneid__V1__IgnoredSender *const *known, size_t n_known,
+                            Oneid__V1__IgnoredSender *sender,
+                            Oneid__V1__IgnoredSender *out[IGNORED_SENDERS])
+{
+    size_t n = 0;
+    out[n++] = sender;
+    for (size_t i = 0; i < n_known; i++) {
+        if (known[i]->id == sender->id && known[i]->number >= sender->number)
+            return 0;
+        if (known[i]->id != sender->id && n < IGNORED_SENDERS)
+            out[n++] = known[i];
+    }
+    return n;
+}
+
 /* --- the outbox --- */
 
 void ignored_seal(struct ignored_outbox *o)

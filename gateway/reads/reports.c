@@ -1,4 +1,4 @@
-/* Reports, top lists and the daily sizes of saved segments, as JSON or CSV. */
+/* Reports, top lists, daily sizes and daily activity, as JSON or CSV. */
 #include "ask.h"
 
 #include <formats/segments.h>
@@ -105,7 +105,7 @@ void reads_top(struct exchange *x)
         ask_call(a, oneid_top(exchange_client(x), q->expr, &query, 0), write_json);
 }
 
-static void write_sizes(struct emit *e, const struct oneid_result *r, const struct ask *a)
+static void write_rows(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
     (void)a;
     emit_object(e, NULL);
@@ -118,5 +118,12 @@ void reads_sizes(struct exchange *x)
     const char *name = exchange_param(x, "name");
     struct ask *a = ask_begin(x, "days, " FORM);
     if (a && choose_form(a))
-        ask_call(a, oneid_segment_sizes(exchange_client(x), name, a->query.days, 0), write_sizes);
+        ask_call(a, oneid_segment_sizes(exchange_client(x), name, a->query.days, 0), write_rows);
+}
+
+void reads_activity(struct exchange *x)
+{
+    struct ask *a = ask_begin(x, "days, " FORM);
+    if (a && choose_form(a))
+        ask_call(a, oneid_activity(exchange_client(x), a->query.days, 0), write_rows);
 }

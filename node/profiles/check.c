@@ -309,6 +309,7 @@ static void walk_rows(struct checking *c)
                  {"T", visit_row, true},
                  {"f", visit_row, true},
                  {"A", visit_row, true},
+                 {"a", visit_row, true},
                  {"B", visit_row, true},
                  {"b", visit_row, true},
                  {"d", visit_row, true},

@@ -66,21 +66,6 @@ static bool has_rules(struct machine *m, struct arena *arena, struct reply *out)
     return false;
 }
 
-/* The newest sender comes first. False: its report has counted before. */
-static bool admit_sender(const Oneid__V1__IgnoredList *stored, Oneid__V1__IgnoredSender *sender,
-                         Oneid__V1__IgnoredSender *out[IGNORED_SENDERS], size_t *n)
-{
-    out[(*n)++] = sender;
-    for (size_t i = 0; i < stored->n_senders; i++) {
-        Oneid__V1__IgnoredSender *known = stored->senders[i];
-        if (known->id == sender->id && known->number >= sender->number)
-            return false;
-        if (known->id != sender->id && *n < IGNORED_SENDERS)
-            out[(*n)++] = known;
-    }
-    return true;
-}
-
 /* A wrong clock must neither keep a row for ever, nor lose it at once. */
 static void correct_times(Oneid__V1__StatusIgnored *row, msec_t now_ms)
 {
@@ -94,9 +79,10 @@ static void add_report(struct machine *m, const Oneid__V1__IgnoredList *report)
 {
     Oneid__V1__IgnoredList stored = get_row(m);
     Oneid__V1__IgnoredSender *senders[IGNORED_SENDERS];
-    size_t n_senders = 0;
+    size_t n_senders =
+        ignored_admit_sender(stored.senders, stored.n_senders, report->senders[0], senders);
     struct ignored all = {0};
-    if (!admit_sender(&stored, report->senders[0], senders, &n_senders))
+    if (n_senders == 0)
         return;
     for (size_t i = 0; i < stored.n_rows; i++) {
         if (is_kept(stored.rows[i], m->clock))
@@ -123,10 +109,12 @@ void ignored_row_add(struct machine *m, const struct command *c, struct arena *a
     arena_init(&memory, REPORT_ARENA_MAX);
     const Oneid__V1__IgnoredList *report = ignored_unpack(c->content, &memory, &err);
     *out = (struct reply){.status = REPLY_OK};
-    if (report && report->n_senders == 1)
-        add_report(m, report);
-    else
+    if (!report || report->n_senders != 1)
         reply_fail(out, ERR_INVALID, "the report is not an IgnoredList with one sender");
+    else if (c->activity.len > 0 && !activity_rows_add(m, c->activity, report->senders[0]))
+        reply_fail(out, ERR_INVALID, "the report's activity cannot be counted");
+    else if (c->activity.len == 0 || report->n_rows > 0)
+        add_report(m, report);
     arena_close(&memory);
 }
 

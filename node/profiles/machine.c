@@ -313,6 +313,16 @@ static void clear_scratch(struct machine *m)
         arena_reset(&m->scratch);
 }
 
+/* For the daily activity. Only APPLY opens a profile, and each of its merges ends one. */
+static void tell_changes(const struct machine *m, const struct command *c, uint64_t profiles_before,
+                         uint64_t merges_before, struct reply *out)
+{
+    if (machine_rules(m) < RULES_ACTIVITY)
+        return;
+    out->merges = (uint32_t)(m->counters.merges - merges_before);
+    out->opened = c->type == COMMAND_APPLY && m->counters.profiles + out->merges > profiles_before;
+}
+
 void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, struct arena *arena,
                    struct reply *out)
 {
@@ -324,8 +334,10 @@ void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, st
     *out = (struct reply){0};
     if (!may_run(m, c, out))
         return;
+    uint64_t profiles = m->counters.profiles, merges = m->counters.merges;
     m->table_memo.is_on = true;
     dispatch(m, c, arena, out);
+    tell_changes(m, c, profiles, merges, out);
     m->table_memo = (struct table_memo){0};
     if (m->error.code != ERR_OK)
         fail_for_state(m, out);

@@ -454,6 +454,15 @@ void ignored_row_clear(struct machine *m, const struct command *c, struct arena 
                        struct reply *out);
 void ignored_row_read(struct machine *m, msec_t now_ms, const struct command *c,
                       struct arena *arena, struct reply *out);
+/* activity.c: the daily activity ('a' rows). */
+struct Oneid__V1__IgnoredSender;
+/* Notes the switch to rules 12: the days up to today lack counts. */
+void activity_rows_begin(struct machine *m);
+/* Counts a report, unless it has before. False: it is no ActivityList, or the rules are too old. */
+bool activity_rows_add(struct machine *m, struct bytes packed,
+                       struct Oneid__V1__IgnoredSender *sender);
+void activity_rows_read(struct machine *m, msec_t now_ms, const struct command *c,
+                        struct arena *arena, struct reply *out);
 /* map.c: the cluster map ('M' row). */
 enum error_code map_row_load(struct machine *m, struct error *err);
 void map_change(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);

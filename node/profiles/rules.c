@@ -57,6 +57,8 @@ void rules_switch(struct machine *m, const struct command *c, struct arena *aren
         reply_fail_copy(out, err.code, err.msg, arena);
         return;
     }
+    if (next && machine_rules(m) < RULES_ACTIVITY && c->rules >= RULES_ACTIVITY)
+        activity_rows_begin(m);
     if (next)
         segments_adopt(m, next);
     segments_answer(m, REPLY_OK, arena, out);

@@ -164,7 +164,8 @@ static struct caller *caller_of(struct gate *g, struct caller *key, const struct
 static void limit_page(struct request *q, uint32_t rate)
 {
     uint32_t limit = q->limit == 0 && request_reads_watch(q->type) ? WATCH_BATCH_LIMIT : q->limit;
-    bool is_table = q->type == REQUEST_REPORT || q->type == REQUEST_TOP || q->type == REQUEST_SIZES;
+    bool is_table = q->type == REQUEST_REPORT || q->type == REQUEST_TOP ||
+                    q->type == REQUEST_SIZES || q->type == REQUEST_ACTIVITY;
     if (rate > 0 && limit > rate && !is_table && q->type != REQUEST_HISTORY)
         q->limit = rate;
 }

@@ -12,6 +12,14 @@ void listing_close(struct listing *l)
 {
     ignored_outbox_free(&l->outbox);
     ignored_free(&l->reported);
+    activity_ledger_free(&l->activity);
+    buf_free(&l->reported_days);
+}
+
+static uint32_t active_rules(const struct listing *l)
+{
+    const struct catalogue *c = l->gathers->schemas->catalogue;
+    return c && c->schema ? c->rules : 0;
 }
 
 /* --- counting --- */
@@ -33,6 +41,19 @@ void listing_note_refusal(struct listing *l, struct bytes source, enum error_cod
                              turn_cluster_ms(l->gathers->turn));
 }
 
+void listing_note_activity(struct listing *l, int32_t day, struct bytes channel,
+                           struct activity_figures f)
+{
+    const struct turn *turn = l->gathers->turn;
+    if (active_rules(l) < RULES_ACTIVITY)
+        return;
+    if (l->today == 0 || l->today_ms != turn->now) {
+        l->today = clock_day_of_ms(turn_cluster_ms(turn));
+        l->today_ms = turn->now;
+    }
+    activity_note(&l->activity, l->today, day, channel, f);
+}
+
 void listing_own(const struct listing *l, struct ignored *out)
 {
     ignored_merge(out, &l->reported);
@@ -41,17 +62,13 @@ void listing_own(const struct listing *l, struct ignored *out)
 
 /* --- reports: one task sends each until shard 0 has it --- */
 
-static uint32_t active_rules(const struct listing *l)
-{
-    const struct catalogue *c = l->gathers->schemas->catalogue;
-    return c && c->schema ? c->rules : 0;
-}
-
 static void send_report(void *owner, struct task *t)
 {
     struct listing *l = owner;
     struct gathers *g = l->gathers;
-    struct command c = {.type = COMMAND_IGNORED_ADD, .content = buf_bytes(&l->outbox.report)};
+    struct command c = {.type = COMMAND_IGNORED_ADD,
+                        .content = buf_bytes(&l->outbox.report),
+                        .activity = buf_bytes(&l->reported_days)};
     shards_send(g->shards, KEEPER, LANE_WRITE, &c, task_ref(t, 0));
     tasks_wake_at(g->tasks, t, g->turn->now + RESEND_MS);
 }
@@ -64,6 +81,7 @@ static void on_reported(void *owner, struct task *t, shard_id shard, uint32_t ca
     (void)call;
     if (reply->status == REPLY_OK) {
         ignored_confirm(&l->outbox);
+        buf_free(&l->reported_days);
         tasks_release(l->gathers->tasks, t);
     } else if (error_is_retryable(reply->error)) {
         tasks_wake_at(l->gathers->tasks, t, l->gathers->turn->now + RETRY_MS);
@@ -72,9 +90,16 @@ static void on_reported(void *owner, struct task *t, shard_id shard, uint32_t ca
 
 msec_t listing_wake_ms(const struct listing *l)
 {
-    bool can_report = !ignored_is_empty(&l->outbox.open) && l->outbox.report.len == 0 &&
+    bool has_counts = !ignored_is_empty(&l->outbox.open) || l->activity.n_days > 0;
+    bool can_report = has_counts && l->outbox.report.len == 0 &&
                       l->gathers->turn->o.limits.report_ms > 0 && active_rules(l) >= RULES_IGNORED;
     return can_report ? l->report_ms : TIMERS_NEVER;
+}
+
+bool listing_hasten(struct listing *l)
+{
+    l->report_ms = l->gathers->turn->now;
+    return l->outbox.report.len > 0 || listing_wake_ms(l) != TIMERS_NEVER;
 }
 
 void listing_tick(struct listing *l)
@@ -91,6 +116,9 @@ void listing_tick(struct listing *l)
         l->outbox.sender = turn_random(turn);
     ignored_merge(&l->reported, &l->outbox.open);
     ignored_seal(&l->outbox);
+    activity_seal(&l->activity, &l->reported_days);
+    if (l->activity.n_days > 0) /* an import has more days than one report takes */
+        l->report_ms = turn->now + RETRY_MS;
     send_report(l, t);
 }
 

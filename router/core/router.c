@@ -265,6 +265,11 @@ msec_t router_end_turn(struct router *r)
     return r->intake.n_waiting > 0 && r->tasks.n_used < n_used ? r->turn.now : wake_ms(r);
 }
 
+bool router_hasten_report(struct router *r)
+{
+    return listing_hasten(&r->listing);
+}
+
 uint32_t router_later_generation(const struct router *r)
 {
     return r->map_cache.later_generation;

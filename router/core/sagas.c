@@ -94,6 +94,27 @@ static void note_ignored(struct sagas *s, struct saga_place *p, bool has_counted
     buf_free(&p->ignored);
 }
 
+/* An event may open a profile only to merge it into an older one. Within one shard that takes
+ * neither step, so across shards it counts as neither. */
+static void note_activity(struct sagas *s, struct saga_activity *a)
+{
+    struct activity_figures f = a->figures;
+    if (f.new_members > 0 && f.merges > 0) {
+        f.new_members--;
+        f.merges--;
+    }
+    if (!activity_is_zero(f))
+        listing_note_activity(s->listing, a->day, a->channel, f);
+    a->figures = (struct activity_figures){0};
+}
+
+static void count_answer(struct saga_activity *to, const struct saga_answer *a)
+{
+    to->figures.events += to->is_event && a->code == ERR_OK && !a->duplicate;
+    if (a->code == ERR_ERASED) /* the profile that it has opened is discarded */
+        to->figures.new_members = 0;
+}
+
 static void answer_saga(struct sagas *s, struct task *t, const struct saga_answer *a)
 {
     struct saga_place *p = &s->places[t->number];
@@ -144,6 +165,7 @@ static void count_sweep(struct router_figures *f, const struct saga_answer *a)
 /* Performs a saga's effects; true when it has ended. */
 static bool perform_saga(struct sagas *s, struct task *t)
 {
+    struct saga_activity *activity = &s->places[t->number].activity;
     for (size_t i = 0; i < s->effects.n; i++) {
         const struct saga_effect *e = &s->effects.items[i];
         switch (e->kind) {
@@ -155,6 +177,8 @@ static bool perform_saga(struct sagas *s, struct task *t)
                         e->command, task_ref(t, e->call));
             break;
         case SAGA_ANSWER:
+            count_answer(activity, e->answer);
+            note_activity(s, activity);
             if (t->client)
                 answer_saga(s, t, e->answer);
             else
@@ -170,6 +194,7 @@ static bool perform_saga(struct sagas *s, struct task *t)
             map_cache_refresh(s->map_cache);
             break;
         case SAGA_END:
+            note_activity(s, activity);
             return true;
         }
     }
@@ -273,6 +298,7 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     }
     saga_reset(p->saga);
     p->n_ignored = 0;
+    p->activity = (struct saga_activity){.day = INT32_MAX};
     w->task = t;
     w->place = p;
     w->start.deadline_ms = t->deadline_ms;
@@ -319,6 +345,8 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
     }
     if (t->share && reply->nanos)
         share_note_read_time(t->share, (usec_t)(reply->nanos / 1000), s->turn->now);
+    s->places[t->number].activity.figures.new_members += reply->opened;
+    s->places[t->number].activity.figures.merges += reply->merges;
     step_saga(s, t, &(struct saga_event){.kind = SAGA_REPLY, .call = call, .reply = reply});
 }
 

@@ -47,6 +47,10 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
         return error_set(err, ERR_NOMEM, "event");
     w->place->source =
         in->source.len ? in->source : arena_copy(saga_arena(w->place->saga), q->source);
+    w->place->activity = (struct saga_activity){.day = in->day,
+                                                .channel = in->source,
+                                                .is_event = !in->profile || in->behaviour.len > 0 ||
+                                                            in->record.len > 0};
     if (in->record.len > 0 && s->schemas->catalogue->rules >= RULES_BARRED &&
         !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema,
                        saga_arena(w->place->saga), &in->barred))

@@ -9,6 +9,15 @@
 
 #include <merge/saga.h>
 #include <prepare/sidebar.h>
+#include <proto/activity.h>
+
+/* A saga's part of the daily activity. */
+struct saga_activity {
+    int32_t day;                     /* of its event; INT32_MAX without one, which is today */
+    struct bytes channel;            /* in the saga's arena */
+    bool is_event;                   /* and not a mere update by One-ID */
+    struct activity_figures figures; /* that the shards have told, and the listing lacks */
+};
 
 /* The saga of a place in the task table. */
 struct saga_place {
@@ -18,6 +27,7 @@ struct saga_place {
     struct bytes source;          /* as listing_source says; in the saga's arena */
     struct starting *waiting;     /* while it waits for a first meeting; in the saga's arena */
     struct sidebar_plan *sidebar; /* of a SIDEBAR; in the saga's arena */
+    struct saga_activity activity;
 };
 
 /* A saga that only lacks its identity cache lookups. The next events are prepared during the

@@ -259,6 +259,8 @@ enum error_code fold_reply(struct gather *g, shard_id shard, const struct reply 
         return tables_take(g, r);
     case REQUEST_SIZES:
         return sizes_take(g, r);
+    case REQUEST_ACTIVITY:
+        return activity_take(g, r);
     case REQUEST_REFRESH:
         return add_refreshed(g, r);
     case REQUEST_OVERLAP:

@@ -8,7 +8,7 @@
 #include <report/top.h>
 
 enum { LIST_DEFAULT = 100, LIST_MAX = 10000, CURSOR_MAX = 80, GROUPS_MAX = 200000 };
-enum { SIZES_DEFAULT = 30, SIZES_ROWS_MAX = 50000 };
+enum { DAYS_DEFAULT = 30, SIZES_ROWS_MAX = 50000 };
 
 enum phase { PHASE_ASKING, PHASE_SETTLING, PHASE_FETCHING, PHASE_CHANGING, PHASE_CARRYING };
 
@@ -122,19 +122,24 @@ enum error_code sizes_plan(struct gather *g);
 /* Makes the answer from the reply of shard 0. */
 enum error_code sizes_take(struct gather *g, const struct reply *r);
 
+/* --- activity.c: the same for the daily activity --- */
+enum error_code activity_plan(struct gather *g);
+enum error_code activity_take(struct gather *g, const struct reply *reply);
+
 /* The request names one shard and one node. */
 static inline bool gather_is_of_replica(const struct gather *g)
 {
     return g->type == REQUEST_LEAD || g->type == REQUEST_RESYNC;
 }
 
-/* Only shard `at` is asked. Bookmarks, daily sizes and the list of ignored parts are at shard 0. */
+/* Only shard `at` is asked. Bookmarks, daily figures and the list of ignored parts are at shard 0.
+ */
 static inline bool gather_is_of_one_shard(const struct gather *g)
 {
     return gather_is_of_replica(g) || g->type == REQUEST_BOOKMARKS ||
            g->type == REQUEST_BOOKMARK_SET || g->type == REQUEST_IGNORED ||
            g->type == REQUEST_IGNORED_ADD || g->type == REQUEST_IGNORED_CLEAR ||
-           g->type == REQUEST_SIZES;
+           g->type == REQUEST_SIZES || g->type == REQUEST_ACTIVITY;
 }
 
 #endif

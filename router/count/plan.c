@@ -200,6 +200,8 @@ enum error_code plan_check(struct gather *g)
         rc = check_columns(&texts);
     if (rc == ERR_OK && g->type == REQUEST_SIZES)
         rc = sizes_plan(g);
+    if (rc == ERR_OK && g->type == REQUEST_ACTIVITY)
+        rc = activity_plan(g);
     if (rc == ERR_OK && gather_is_of_table(g))
         rc = tables_plan(&texts);
     texts_close(&texts);
@@ -259,8 +261,8 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     if (!c->type)
         return error_set(&g->err, ERR_INTERNAL, "not a query for all shards");
     g->wanted = r->limit || g->type == REQUEST_REPORT ? r->limit : LIST_DEFAULT;
-    if (g->type == REQUEST_SIZES && !r->limit)
-        g->wanted = SIZES_DEFAULT;
+    if ((g->type == REQUEST_SIZES || g->type == REQUEST_ACTIVITY) && !r->limit)
+        g->wanted = DAYS_DEFAULT;
     if (gather_is_paged(g) && g->wanted > LIST_MAX)
         return error_set(&g->err, ERR_INVALID, "limit: at most %d members a page", LIST_MAX);
     if (gather_is_of_replica(g) && r->shard >= g->n_shards)

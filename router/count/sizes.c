@@ -1,14 +1,10 @@
 /* The daily sizes of saved segments: from a count to a command, and from a reply to a table. */
-#include "gather_internal.h"
+#include "plain_table.h"
 
 #include <base/iso_time.h>
 #include <count/sizes.h>
-#include <oneid/v1/report.pb-c.h>
 #include <oneid/v1/sizes.pb-c.h>
 #include <proto/generated.h>
-
-#include <inttypes.h>
-#include <stdio.h>
 
 enum { SEGMENT, DAY, MEMBERS, REDEFINED, COLUMNS };
 
@@ -71,41 +67,9 @@ enum error_code sizes_plan(struct gather *g)
     return ERR_OK;
 }
 
-struct table {
-    struct gather *g;
-    Oneid__V1__ReportColumn columns[COLUMNS];
-    bool has_failed; /* no memory */
-};
-
-static void open_table(struct table *t, size_t n_rows)
-{
-    static const char *const NAMES[COLUMNS] = {"segment", "day", "members", "redefined"};
-    static const Oneid__V1__ReportKind KINDS[COLUMNS] = {
-        ONEID__V1__REPORT_KIND__REPORT_KIND_TEXT, ONEID__V1__REPORT_KIND__REPORT_KIND_DATE,
-        ONEID__V1__REPORT_KIND__REPORT_KIND_WHOLE, ONEID__V1__REPORT_KIND__REPORT_KIND_TRUTH};
-    for (size_t k = 0; k < COLUMNS; k++) {
-        Oneid__V1__ReportColumn *c = &t->columns[k];
-        *c = (Oneid__V1__ReportColumn){
-            GENERATED(report_column), .name = binary_of_bytes(bytes_of_str(NAMES[k])),
-            .kind = KINDS[k], .cells = arena_alloc(&t->g->arena, (n_rows + 1) * sizeof *c->cells),
-            .has_value = arena_alloc(&t->g->arena, (n_rows + 1) * sizeof *c->has_value)};
-        t->has_failed |= !c->cells || !c->has_value;
-    }
-}
-
-/* An empty text is no value. */
-static void add_cell(struct table *t, size_t column, struct bytes text)
-{
-    Oneid__V1__ReportColumn *c = &t->columns[column];
-    struct bytes copy = arena_copy(&t->g->arena, text);
-    t->has_failed |= copy.len != text.len;
-    c->cells[c->n_cells++] = binary_of_bytes(copy);
-    c->has_value[c->n_has_value++] = text.len > 0;
-}
-
 /* The rows begin with the first count. An earlier definition may have used data that a restricted
  * key does not see. */
-static void add_rows(struct table *t, const struct catalogue_entry *e,
+static void add_rows(struct plain_table *t, const struct catalogue_entry *e,
                      const Oneid__V1__SegmentSizes *s)
 {
     const struct gather *g = t->g;
@@ -115,18 +79,15 @@ static void add_rows(struct table *t, const struct catalogue_entry *e,
     uint32_t current = hides ? definition_of(g->catalogue, e) : 0;
     size_t at = 0;
     for (int32_t day = begun > first ? begun : first; day < today; day++) {
-        char members[24] = "";
         while (at < s->n_days && s->days[at] < day)
             at++;
         bool is_known =
             at < s->n_days && s->days[at] == day && (!hides || s->definitions[at] == current);
         bool is_redefined = is_known && at > 0 && s->definitions[at] != s->definitions[at - 1];
-        if (is_known)
-            (void)snprintf(members, sizeof members, "%" PRIu64, s->members[at]);
-        add_cell(t, SEGMENT, segment_name(e->segment));
-        add_cell(t, DAY, bytes_of_str(iso_time_date(day).text));
-        add_cell(t, MEMBERS, bytes_of_str(members));
-        add_cell(t, REDEFINED, bytes_of_str(is_redefined ? "1" : "0"));
+        plain_table_add(t, SEGMENT, segment_name(e->segment));
+        plain_table_add(t, DAY, bytes_of_str(iso_time_date(day).text));
+        plain_table_add_number(t, MEMBERS, is_known ? s->members[at] : 0, is_known);
+        plain_table_add(t, REDEFINED, bytes_of_str(is_redefined ? "1" : "0"));
     }
 }
 
@@ -144,29 +105,21 @@ static const Oneid__V1__SegmentSizes *find_sizes(const Oneid__V1__SizesList *lis
 
 enum error_code sizes_take(struct gather *g, const struct reply *r)
 {
+    static const struct plain_column HEAD[COLUMNS] = {{"segment", PLAIN_KIND(TEXT)},
+                                                      {"day", PLAIN_KIND(DATE)},
+                                                      {"members", PLAIN_KIND(WHOLE)},
+                                                      {"redefined", PLAIN_KIND(TRUTH)}};
     struct permit_view view = {.grant = g->grant, .catalogue = g->catalogue};
-    struct table t = {.g = g};
+    struct plain_table t;
     const Oneid__V1__SizesList *list =
         generated_unpack(&oneid__v1__sizes_list__descriptor, r->content, &g->arena, &g->err);
     if (!list)
         return g->err.code;
-    open_table(&t, count_shown(g) * g->wanted);
+    plain_table_open(&t, g, HEAD, COLUMNS, count_shown(g) * g->wanted);
     for (size_t i = 0; i < g->catalogue->n && !t.has_failed; i++) {
         const struct catalogue_entry *e = &g->catalogue->entries[i];
         if (is_shown(g, &view, segment_name(e->segment)))
             add_rows(&t, e, find_sizes(list, segment_name(e->segment)));
     }
-    Oneid__V1__ReportColumn *columns[COLUMNS];
-    for (size_t k = 0; k < COLUMNS; k++)
-        columns[k] = &t.columns[k];
-    Oneid__V1__ReportTable table = {GENERATED(report_table), .n_columns = COLUMNS,
-                                    .columns = columns, .n_keys = MEMBERS,
-                                    .groups = t.columns[DAY].n_cells};
-    uint8_t *data = t.has_failed
-                        ? NULL
-                        : arena_alloc(&g->arena, protobuf_c_message_get_packed_size(&table.base));
-    if (!data)
-        return error_set(&g->err, ERR_NOMEM, "answer");
-    g->answer.rows = bytes_of(data, protobuf_c_message_pack(&table.base, data));
-    return ERR_OK;
+    return plain_table_answer(&t, MEMBERS);
 }

@@ -252,12 +252,25 @@ static msec_t run_turn(struct serve *s, const struct waitable *waits)
     return router_end_turn(s->router);
 }
 
+/* A stop right after an import must not lose its last second of counts. */
+static void report_last_counts(struct serve *s, struct waitable *waits)
+{
+    enum { PATIENCE_MS = 500, LOOK_MS = 2 };
+    msec_t until_ms = clock_mono_ms() + PATIENCE_MS;
+    while (!router_later_generation(s->router) && router_hasten_report(s->router) &&
+           clock_mono_ms() < until_ms) {
+        (void)wait_for_events(s, waits, clock_mono_ms() + LOOK_MS);
+        (void)run_turn(s, waits);
+    }
+}
+
 uint32_t serve_run(struct serve *s)
 {
     struct waitable waits[CLUSTER_NODES_MAX + 2] = {{0}};
     msec_t due_ms = 0;
     while (!router_later_generation(s->router) && wait_for_events(s, waits, due_ms))
         due_ms = run_turn(s, waits);
+    report_last_counts(s, waits);
     return router_later_generation(s->router);
 }
 

@@ -55,7 +55,7 @@ class NewClusterTest(ClusterTest):
         c = self.cluster
         release = subprocess.check_output([f"{BIN}/oneid-node", "--version"], text=True).split()[1]
         c.events([tagged(p, "vip") for p in range(20)])
-        c.wait(lambda: active_rules(c) == {11}, "all replicas have rules 11")
+        c.wait(lambda: active_rules(c) == {12}, "all replicas have rules 12")
         status = c.json("status")
         self.assertEqual([(p["release"], p["oldest_rules"], p["newest_rules"])
                           for p in status["routers"] + status["nodes"]], [(release, 6, 11)] * 4)
@@ -64,7 +64,7 @@ class NewClusterTest(ClusterTest):
         gateways = [{"gateway": 1, "release": release}, {"gateway": 2, "release": None}]
         c.wait(lambda: c.json("status")["gateways"] == gateways, "the router misses gateway 2")
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
-        self.assertEqual(c.json("upgrade", "--yes"), {"switched": False, "from": 11, "rules": 11, "pending": []})
+        self.assertEqual(c.json("upgrade", "--yes"), {"switched": False, "from": 12, "rules": 12, "pending": []})
 
 
 class RebuildTest(ClusterTest):
@@ -163,8 +163,9 @@ class RollingLongTest(unittest.TestCase):
         c = self.cluster
         self.watcher.change()
         self.watcher.catch_up()
-        c.wait(lambda: active_rules(c) == {11}, "all replicas have rules 11")
+        c.wait(lambda: active_rules(c) == {12}, "all replicas have rules 12")
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
+        self.assertEqual(c.json("activity", "--days", "400")["rows"][0][1:], [None, None, None, None, 1])
         end = self.ledger.ask("end")
         self.assertGreater(end["persons"], 0)
         self.assertEqual([end[k] for k in ("client_errors", "stale", "lost", "double", "unread")], [0] * 5, end)
@@ -207,7 +208,7 @@ class RollingLongTest(unittest.TestCase):
         c.terminate("node-2")
         refused = c.run_old("oneid-node", "-c", c.file, "-n", "2")
         self.assertEqual(refused.returncode, 1)
-        self.assertIn("was written by rules 11", refused.stderr)
+        self.assertIn("was written by rules 12", refused.stderr)
         c.start_node(2)
         self.assert_whole()
         c.terminate("router-2")
@@ -238,7 +239,7 @@ class RollingLongTest(unittest.TestCase):
         buy(3)
         self.assertNotIn("index_rebuild", c.log("node-1"))
         c.ctl("upgrade", "--yes")
-        c.wait(lambda: active_rules(c) == {11}, "all replicas have rules 11")
+        c.wait(lambda: active_rules(c) == {12}, "all replicas have rules 12")
         self.assertIn("the rules changed", c.log("node-1"))
         buy(4)
         c.replace("node-1", is_old=False)
@@ -258,7 +259,7 @@ class RollingLongTest(unittest.TestCase):
         c.kill(victim)
         upgrade.wait()
         if "rules_recorded" in c.log(victim):
-            self.assertIn("was written by rules 11", c.run_old("oneid-node", "-c", c.file, "-n", victim[-1]).stderr)
+            self.assertIn("was written by rules 12", c.run_old("oneid-node", "-c", c.file, "-n", victim[-1]).stderr)
         c.start_key(victim)
         c.wait(lambda: c.ctl("upgrade", "--yes", check=False).returncode == 0, "the switch is finished")
         self.assert_whole()

@@ -22,7 +22,7 @@ add_library(oneid_ctl STATIC
     people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
     people/hash.c people/hash_link.c people/sidebar.c
     people/history.c people/history_table.c people/points.c people/preview.c people/shared_keys.c
-    segments/computed.c segments/definitions.c
+    segments/activity.c segments/computed.c segments/definitions.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
     segments/job.c segments/report.c segments/sizes.c segments/table.c segments/update.c
     segments/other_case.c segments/segment.c segments/watch.c segments/webhook.c segments/webhook_aside.c)

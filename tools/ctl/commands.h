@@ -26,6 +26,7 @@ int run_count(const struct options *o);
 int run_list(const struct options *o);
 int run_list_or_top(const struct options *o);
 int run_report(const struct options *o);
+int run_activity(const struct options *o);
 int run_breakdown(const struct options *o);
 int run_export(const struct options *o);
 int run_update(const struct options *o);

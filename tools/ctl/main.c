@@ -85,6 +85,9 @@ static const char SEGMENT_HELP[] =
     "  --days N           sizes: so many days up to yesterday (default: 30; at most "
     "400)\n" TABLE_HELP;
 
+static const char ACTIVITY_HELP[] =
+    "  --days N           so many days up to today (default: 30; at most 400)\n" TABLE_HELP;
+
 static const char UPDATE_HELP[] =
     "Each member gets the changes once. After an interruption, repeat the command: it goes on,\n"
     "and also finds those who have entered since. The changes may be given several times.\n\n"
@@ -281,6 +284,8 @@ static const struct command COMMANDS[] = {
     {"report", "EXPR", 1,
      TAKES_ROUTER | TAKES_REPORT | TAKES_SORT | TAKES_LIMIT | TAKES_EXPORT | TAKES_STALE,
      "Group matching members, and count, add up and rank them", REPORT_HELP, run_report},
+    {"activity", "", 0, TAKES_ROUTER | TAKES_DAYS | TAKES_EXPORT,
+     "Show events, new members and merges by day and channel", ACTIVITY_HELP, run_activity},
     {"breakdown", "EXPR", 1, TAKES_ROUTER | TAKES_BY | TAKES_STALE,
      "Count matching members per value of a trait or event field",
      "  --by TRAIT[,TRAIT] one or two traits of the cluster file, level, or enum fields of\n"

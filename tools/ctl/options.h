@@ -101,7 +101,7 @@ struct options {
     const char *to;               /* of free */
     bool keys;                    /* of refused: by identity */
     uint32_t limit;               /* 0: not given */
-    uint32_t days;                /* of segment sizes; 0: not given */
+    uint32_t days;                /* of segment sizes and activity; 0: not given */
     struct edit edits[EDITS_MAX]; /* of update */
     size_t n_edits;
     const char *job;

@@ -58,7 +58,13 @@ ONEID_CALL struct oneid_call *oneid_top(struct oneid_client *c, const char *expr
 ONEID_CALL struct oneid_call *oneid_segment_sizes(struct oneid_client *c, const char *name,
                                                   uint32_t days, uint32_t deadline_ms);
 
-/* Of these three. */
+/* Gets what happened on the last `days` days, with today (0: 30; at most 400). The columns are day,
+ * channel (ONEID_NULL: all others), events, new_members, merges (ONEID_NULL: unknown or hidden) and
+ * incomplete. ONEID_ERR_CONFLICT: the cluster lacks rules 12. */
+ONEID_CALL struct oneid_call *oneid_activity(struct oneid_client *c, uint32_t days,
+                                             uint32_t deadline_ms);
+
+/* Of these four. */
 ONEID_API const struct oneid_table *oneid_result_table(const struct oneid_result *r);
 
 #ifdef __cplusplus

@@ -12,6 +12,7 @@
  *      a key cannot change a record with counters that it may not write
  *  10  backups: times follow causes, shards wait for archives, generations, mends
  *  11  measures, computed traits, reports, watches on fields, writes by One-ID
+ *  12  replies tell of new members and merges; shard 0 keeps the daily activity
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -31,7 +32,8 @@ enum {
     RULES_IGNORED = 9,
     RULES_BACKUP = 10,
     RULES_MEASURES = 11,
-    RULES_NEWEST = 11,
+    RULES_ACTIVITY = 12,
+    RULES_NEWEST = 12,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */

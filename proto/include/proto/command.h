@@ -173,6 +173,8 @@ struct skip {
  *         → OK (rows: the bookmark, proto/bookmark.h), also for a retry; ERROR (CONFLICT, TOO_LARGE)
  * BOOKMARKS    name, empty: all. At shard 0. → OK (rows)
  * IGNORED_ADD  content: a report (proto/ignored.h). At shard 0. → OK, also for a retry; ERROR
+ *         From rules 12 with activity: an ActivityList (proto/activity.h), which counts once too.
+ * ACTIVITY today, limit: the days up to it. At shard 0. → OK (content: an ActivityList)
  * IGNORED      name of a source, "-": none, empty: all. At shard 0. → OK (rows: an IgnoredList)
  * IGNORED_CLEAR name, likewise. → OK; ERROR (CONFLICT before rules 9)
  * MAP     content: a change of the cluster map (cluster/placement.h). At shard 0.
@@ -263,6 +265,7 @@ struct command {
     struct bytes barred;    /* u32 ids of counters; a record that has had one must not change */
     enum spend_step spend_step;
     struct bytes content;
+    struct bytes activity;
     struct skip *skips;
     size_t n_skips;
     bool want_content;
@@ -430,6 +433,8 @@ struct reply {
     uint64_t in_flight; /* merges in flight on this shard */
     const struct shard_stats *stats;
     bool created;       /* APPLY: the profile was made by this command */
+    bool opened;        /* from rules 12, with any status: this command has added a person ... */
+    uint32_t merges;    /* ... and has committed so many merges of two people */
     uint64_t catalogue; /* its version here; 0: not set */
     uint64_t *combos;   /* OVERLAP */
     size_t n_combos;

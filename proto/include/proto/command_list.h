@@ -57,7 +57,7 @@ enum command_flag {
     X(TRAIT_DROP, 19, WRITE, segments_drop, IS(SLOW), 0, 0, F(name) F(catalogue), )                \
     X(REERASE, 20, WRITE, reerase_profile, IS(AT_PROFILE), 0, 0, F(profile) F(content), )          \
     X(BAR, 21, WRITE, reerase_bar, , 0, 0, F(content), )                                           \
-    X(IGNORED_ADD, 22, WRITE, ignored_row_add, , 0, 0, F(content), )                               \
+    X(IGNORED_ADD, 22, WRITE, ignored_row_add, , 0, 0, F(content), F(activity))                    \
     X(IGNORED_CLEAR, 23, WRITE, ignored_row_clear, , 0, 0, , F(name))                              \
     X(WATCH_START, 24, WRITE, watch_start, IS(SLOW), 0, 0, F(name), F(fields))                     \
     X(WATCH_STOP, 25, WRITE, watch_stop, , 0, 0, F(name), )                                        \
@@ -87,6 +87,7 @@ enum command_flag {
       F(barred) F(spend_step) F(content))                                                          \
     X(SIZES_ADD, 46, WRITE, sizes_add, IS(SLOW), 0, 0, F(content), )                               \
     X(SIZES, 47, READ, sizes_read, , 0, 0, F(limit), F(name) F(today))                             \
+    X(ACTIVITY, 48, READ, activity_rows_read, , 0, 0, F(limit), F(today))                          \
     X(ARCHIVE, 60, WRITE, archives_mark, , 0, 0, F(content), )                                     \
     X(COUNT, 64, QUERY, on_count, IS(PARSED), 0, 0,                                                \
       F(expr), F(explain) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))         \

@@ -44,6 +44,11 @@ void ignored_merge(struct ignored *g, const struct ignored *from);
 Oneid__V1__IgnoredList ignored_rows(const struct ignored *g, struct arena *arena);
 /* As generated_unpack; it also checks the numbers of rows and senders. */
 Oneid__V1__IgnoredList *ignored_unpack(struct bytes packed, struct arena *arena, struct error *err);
+/* Writes the senders to remember after a report of `sender`, the newest first, and returns their
+ * number. 0: that report has counted before. */
+size_t ignored_admit_sender(Oneid__V1__IgnoredSender *const *known, size_t n_known,
+                            Oneid__V1__IgnoredSender *sender,
+                            Oneid__V1__IgnoredSender *out[IGNORED_SENDERS]);
 
 /* A process's counts that shard 0 has not confirmed. Zero it. */
 struct ignored_outbox {

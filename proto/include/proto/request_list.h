@@ -114,6 +114,8 @@ enum request_flag {
       IS(OPEN) IS(POINT), F(ns) F(value) F(profile) F(fields) F(stale_ok))                         \
     X(SIZES, 47, "sizes", READER, GATHERS, COMMAND_SIZES, check_segments,                          \
       IS(OPEN) IS(ON_CATALOGUE), F(name) F(limit))                                                 \
+    X(ACTIVITY, 50, "activity", READER, GATHERS, COMMAND_ACTIVITY, check_nothing,                  \
+      IS(OPEN) IS(ON_CATALOGUE), F(limit))                                                         \
     X(REVEAL, 53, "reveal", WRITER, SAGAS, 0, check_resolve, IS(AUDITED) IS(POINT), F(ns) F(value))
 /* clang-format on */
 

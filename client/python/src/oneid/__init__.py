@@ -7,11 +7,12 @@ from typing import Any
 from ._changes import Change, Changes, change_of
 from ._computed import ComputedTrait, computed_traits_of
 from ._ffi import ARRAYS, CODES, STATES, ffi, lib
-from ._reports import SegmentSize, Table, joined, sizes_of, table_of
+from ._reports import Activity, SegmentSize, Table, activity_of, joined, sizes_of, table_of
 from ._sidebar import Sidebar, sidebar_of
 from ._updates import LISTINGS_MAX, NOBODY, PAGE, Summary, message_id_of, new_summary, send_page
 
-__all__ = ["Change", "Changes", "Client", "ComputedTrait", "Error", "SegmentSize", "Sidebar", "Summary", "Table"]
+__all__ = ["Activity", "Change", "Changes", "Client", "ComputedTrait", "Error", "SegmentSize", "Sidebar", "Summary",
+           "Table"]
 
 
 class Error(Exception):
@@ -400,6 +401,13 @@ class Client:
         a = _Arguments()
         with self._call(lib.oneid_segment_sizes, a.name(name), days, deadline_ms) as r:
             return sizes_of(r)
+
+    def activity(self, *, days: int = 30, deadline_ms: int = 0) -> list[Activity]:
+        """Returns the events, new members and merges of each day and channel, up to today (docs/reports.md)."""
+        if not hasattr(lib, "oneid_activity"):
+            raise Error(lib.ONEID_ERR_USAGE, "daily activity needs liboneid 0.6 or later")
+        with self._call(lib.oneid_activity, days, deadline_ms) as r:
+            return activity_of(r)
 
     def _call_on_traits(self, operation: str, *texts: str | None,
                         deadline_ms: int) -> contextlib.AbstractContextManager[Any]:

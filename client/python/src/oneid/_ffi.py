@@ -302,6 +302,7 @@ struct oneid_call *oneid_report(struct oneid_client *c, const char *expr, const 
 struct oneid_call *oneid_top(struct oneid_client *c, const char *expr, const struct oneid_top_query *query,
     uint32_t deadline_ms);
 struct oneid_call *oneid_segment_sizes(struct oneid_client *c, const char *name, uint32_t days, uint32_t deadline_ms);
+struct oneid_call *oneid_activity(struct oneid_client *c, uint32_t days, uint32_t deadline_ms);
 struct oneid_members {
     const uint64_t *one_ids;
     size_t n_one_ids;

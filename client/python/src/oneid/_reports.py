@@ -25,6 +25,15 @@ class SegmentSize(TypedDict):
     redefined: bool  # since the size before it
 
 
+class Activity(TypedDict):
+    day: str
+    channel: str | None  # None: all others
+    events: int | None  # None: unknown, or hidden from the key
+    new_members: int | None
+    merges: int | None
+    incomplete: bool  # the cluster was upgraded on that day, or later
+
+
 def joined(measures: str | Iterable[str] | None) -> str | None:
     return measures if measures is None or isinstance(measures, str) else ", ".join(measures)
 
@@ -60,3 +69,14 @@ def sizes_of(result: Any) -> list[SegmentSize]:
     return [{"segment": _text(row[0].text), "day": _text(row[1].text),
              "members": row[2].integer if row[2].type == lib.ONEID_INTEGER else None,
              "redefined": bool(row[3].integer)} for row in rows]
+
+
+def activity_of(result: Any) -> list[Activity]:
+    def whole(value: Any) -> int | None:
+        return int(value.integer) if value.type == lib.ONEID_INTEGER else None
+
+    table = lib.oneid_result_table(result)
+    rows = (table.rows[i].values for i in range(table.n_rows))
+    return [{"day": _text(row[0].text), "channel": _text(row[1].text) or None, "events": whole(row[2]),
+             "new_members": whole(row[3]), "merges": whole(row[4]), "incomplete": bool(row[5].integer)}
+            for row in rows]

@@ -35,6 +35,7 @@ void reads_computed_drop(struct exchange *x);
 void reads_report(struct exchange *x);
 void reads_top(struct exchange *x);
 void reads_sizes(struct exchange *x);
+void reads_activity(struct exchange *x);
 
 /* --- schema.c --- */
 void reads_schema(struct exchange *x);

@@ -29,6 +29,7 @@
  *   'y' be64 digest                  the newest such row that names an identity
  *   'G' name, 'C' name, 'g'          saved segments, computed traits; the catalogue's version
  *   'n' name                         the daily sizes of a saved segment; at shard 0 only
+ *   'a', 'a' be64 place              the daily activity; at shard 0 only
  *   's'                              the schema, under its number
  *   'r'                              the active rules
  *   'd'                              the day of the shard's log

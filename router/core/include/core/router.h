@@ -80,6 +80,9 @@ void router_on_dropped(struct router *r, uint64_t n);
 /* Runs due timers and sends. Links open and close only here. Returns the monotonic time at which
  * the next turn is due without an event. That is this turn's time only if requests can start. */
 msec_t router_end_turn(struct router *r);
+/* Before a stop: makes the next turn report the counts that shard 0 lacks. False: there are none.
+ */
+bool router_hasten_report(struct router *r);
 
 /* False: the router is not ready; clients' messages must wait. */
 bool router_is_listening(const struct router *r);
