@@ -26,6 +26,9 @@ static const struct parameter {
     ROW(job, TEXT) ROW(tag, TEXT) ROW(untag, TEXT) ROW(segments, LIST)
     ROW(excel, FLAG) ROW(bom, FLAG) ROW(encoding, TEXT) ROW(measure, LIST) ROW(sort, TEXT)
     ROW(ascending, FLAG) ROW(days, LIMIT)
+    ROW(text, TEXT) ROW(action, TEXT) ROW(other, TEXT) ROW(to, TEXT) ROW(ref, TEXT)
+    ROW(token, TEXT) ROW(reason, TEXT) ROW(ticket, TEXT) ROW(leaves, LIST) ROW(force, FLAG)
+    ROW(forever, FLAG)
     /* clang-format on */
 };
 
@@ -76,7 +79,7 @@ static bool keep_whole(struct query *q, struct names *list, const char *text)
 static bool set_list(struct query *q, struct names *list, const char *text)
 {
     list->is_given = *text != '\0';
-    if (list == &q->measure || list == &q->segments ||
+    if (list == &q->measure || list == &q->segments || list == &q->leaves ||
         (list == &q->by && is_allowed(q->allowed, "measure")))
         return !list->is_given || keep_whole(q, list, text);
     return !list->is_given || names_split(q->arena, text, list->names, NAMES_MAX, &list->n);

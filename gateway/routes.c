@@ -6,6 +6,7 @@
 #include <ingest/lines.h>
 #include <ingest/sdk.h>
 #include <ingest/tag.h>
+#include <people/people.h>
 #include <push/push.h>
 #include <reads/reads.h>
 #include <shell/run.h>
@@ -41,6 +42,17 @@ static const struct route ROUTES[] = {
     {"GET", PROFILE_API "events", SOURCE_READ, reads_events, 0, NULL, NULL},
     {"GET", PROFILE_API "metadata", SOURCE_READ, reads_metadata, 0, NULL, NULL},
     {"GET", PROFILE_API "links", SOURCE_READ, reads_links, 0, NULL, NULL},
+    {"POST", "/v1/people/search", SOURCE_READ, people_search, 0, NULL, NULL},
+    {"POST", "/v1/people/graph", SOURCE_GRAPH, people_graph, 0, NULL, NULL},
+    {"POST", "/v1/people/why", SOURCE_WHY, people_why, 0, NULL, NULL},
+    {"POST", "/v1/people/statement", SOURCE_STATEMENT, people_statement, 0, NULL, NULL},
+    {"POST", "/v1/people/reveal", SOURCE_REVEAL, people_reveal, 0, NULL, NULL},
+    {"POST", "/v1/people/preview", SOURCE_PREVIEW, people_preview, 0, NULL, NULL},
+    {"POST", "/v1/people/unlink", SOURCE_UNLINK, people_unlink, 0, NULL, NULL},
+    {"POST", "/v1/people/link", SOURCE_LINK, people_link, 0, NULL, NULL},
+    {"POST", "/v1/people/free", SOURCE_FREE, people_free, 0, NULL, NULL},
+    {"POST", "/v1/people/erase", SOURCE_ERASE, people_erase, 0, NULL, NULL},
+    {"POST", "/v1/people/receipt", SOURCE_ERASE, people_receipt, 0, NULL, NULL},
     {"POST", "/v1/segments/count", SOURCE_READ, reads_count, 0, NULL, NULL},
     {"POST", "/v1/segments/list", SOURCE_READ, reads_list, 0, NULL, NULL},
     {"POST", "/v1/segments/breakdown", SOURCE_READ, reads_breakdown, 0, NULL, NULL},

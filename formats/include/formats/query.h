@@ -17,6 +17,9 @@ struct query {
     struct names segments; /* not split at commas */
     uint32_t limit, days;  /* 1 to QUERY_LIMIT_MAX */
     bool raw, counts, excel, bom, ascending;
+    const char *text, *action, *other, *to, *ref, *token, *reason, *ticket;
+    struct names leaves; /* not split at commas */
+    bool force, forever;
     uint64_t given; /* private */
 };
 

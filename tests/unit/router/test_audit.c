@@ -32,6 +32,10 @@ static void test_lines_of_changes(void **state)
     assert_true(audit_note(&TURN, &WHO, REQUEST_UNLINK, "00000000000000aa", ERR_OK, 0xbb));
     assert_string_equal(line, HEAD "\"action\":\"unlink\",\"person\":\"00000000000000aa\","
                                    "\"result\":\"00000000000000bb\",\"outcome\":\"OK\"}\n");
+    assert_true(audit_begin(&TURN, &WHO, REQUEST_ERASE, "00000000000000aa\nlegal\nCS-1"));
+    assert_string_equal(line,
+                        HEAD "\"action\":\"erase\",\"person\":\"00000000000000aa\","
+                             "\"reason\":\"legal\",\"ticket\":\"CS-1\",\"outcome\":\"BEGUN\"}\n");
     assert_true(audit_note(&TURN, &WHO, REQUEST_NODE_TASK, "", ERR_DENIED, 0));
     assert_string_equal(line, HEAD "\"action\":\"node_task\",\"outcome\":\"DENIED\"}\n");
 }

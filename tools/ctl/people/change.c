@@ -22,7 +22,7 @@ static void emit_outcome(const struct oneid_preview *p, const struct oneid_graph
     if (done)
         emit_one_id(&e, "one_id", oneid_result_one_id(done));
     if (p && g)
-        preview_emit(&e, p, g);
+        people_emit_preview(&e, p, &(struct graph_view){.graph = g});
     emit_end(&e);
 }
 

@@ -5,40 +5,12 @@
 
 #include <inttypes.h>
 
-static const char *state_of(const struct oneid_receipt_node *n)
-{
-    return n->is_clean ? "clean" : n->answers ? "pending" : "unreachable";
-}
-
-static bool is_all_clean(const struct oneid_receipt *r)
-{
-    for (size_t i = 0; i < r->n_nodes; i++) {
-        if (!r->nodes[i]->is_clean)
-            return false;
-    }
-    return r->n_nodes > 0;
-}
-
 static void receipt_emit(uint64_t person, const struct oneid_receipt *r)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_one_id(&e, "one_id", person);
-    emit_integer(&e, "ts", r->at_ms);
-    emit_text(&e, "operator", bytes_of_str_of(r->by));
-    emit_bool(&e, "forever", r->forever);
-    emit_unsigned(&e, "identities", r->identities);
-    emit_unsigned(&e, "messages", r->messages);
-    emit_bool(&e, "files_clean", is_all_clean(r));
-    emit_array(&e, "nodes");
-    for (size_t i = 0; i < r->n_nodes; i++) {
-        emit_object(&e, NULL);
-        emit_unsigned(&e, "node", r->nodes[i]->node);
-        emit_string(&e, "files", state_of(r->nodes[i]));
-        emit_end(&e);
-    }
-    emit_end(&e);
+    people_emit_receipt(&e, person, r);
     emit_end(&e);
 }
 
@@ -51,7 +23,7 @@ static void receipt_show(uint64_t person, const struct oneid_receipt *r)
                  r->forever ? ", for ever" : "", "removed", r->identities, r->messages);
     for (size_t i = 0; i < r->n_nodes; i++)
         (void)printf("%-10s node %u: %s\n", i ? "" : "files", r->nodes[i]->node,
-                     state_of(r->nodes[i]));
+                     people_files_state(r->nodes[i]));
     if (r->n_nodes == 0)
         (void)printf("%-10s are being rewritten; see 'oneidctl erased %016" PRIx64 "'\n", "files",
                      person);

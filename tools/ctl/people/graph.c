@@ -5,17 +5,7 @@
 
 #include <inttypes.h>
 
-static size_t other_end(const struct oneid_edge *e, size_t node)
-{
-    return e->a == node ? e->b : e->a;
-}
-
 /* --- edges and separations --- */
-
-static bool is_hash(const struct oneid_edge *e)
-{
-    return !e->by_operator && e->message_id.len == 0;
-}
 
 void operator_show(FILE *out, struct oneid_str name)
 {
@@ -28,11 +18,11 @@ void edge_show(FILE *out, const struct oneid_graph *g, const struct oneid_edge *
     (void)fputs("  ", out);
     show_identity(out, &g->nodes[from]->id);
     (void)fputs(" - ", out);
-    show_identity(out, &g->nodes[other_end(e, from)]->id);
+    show_identity(out, &g->nodes[people_other_end(e, from)]->id);
     if (e->by_operator) {
         (void)fputs(e->message_id.len ? "  linked by hand" : "  left together in an unlink", out);
         operator_show(out, e->source);
-    } else if (is_hash(e)) {
+    } else if (people_is_hash(e)) {
         (void)fputs("  a value and its hash", out);
     } else {
         (void)fputs("  message ", out);
@@ -45,20 +35,6 @@ void edge_show(FILE *out, const struct oneid_graph *g, const struct oneid_edge *
     (void)fputc('\n', out);
 }
 
-void edge_emit(struct emit *out, const struct oneid_graph *g, const struct oneid_edge *e,
-               size_t from)
-{
-    emit_object(out, NULL);
-    emit_identity(out, "from", &g->nodes[from]->id);
-    emit_identity(out, "to", &g->nodes[other_end(e, from)]->id);
-    emit_text(out, "message_id", bytes_of_str_of(e->message_id));
-    emit_text(out, e->by_operator ? "operator" : "source", bytes_of_str_of(e->source));
-    emit_integer(out, "ts", e->ts_ms);
-    if (is_hash(e))
-        emit_bool(out, "hash", true);
-    emit_end(out);
-}
-
 static void separation_show(const struct oneid_graph *g, const struct oneid_separation *s)
 {
     (void)printf("  %s %016" PRIx64, s->is_free ? "free" : "unlink", s->number);
@@ -68,18 +44,6 @@ static void separation_show(const struct oneid_graph *g, const struct oneid_sepa
     (void)printf(": ");
     show_identity(stdout, &g->nodes[s->node]->id);
     (void)printf(" %s\n", s->has_left ? "left" : "stayed");
-}
-
-static void separation_emit(struct emit *e, const struct oneid_graph *g,
-                            const struct oneid_separation *s)
-{
-    emit_object(e, NULL);
-    emit_string(e, "action", s->is_free ? "free" : "unlink");
-    emit_one_id(e, "number", s->number);
-    emit_text(e, "operator", bytes_of_str_of(s->by));
-    emit_integer(e, "ts", s->at_ms);
-    emit_identity(e, s->has_left ? "left" : "stayed", &g->nodes[s->node]->id);
-    emit_end(e);
 }
 
 /* --- why --- */
@@ -94,7 +58,7 @@ static void why_show(uint64_t person, const struct oneid_graph *g, const struct 
                                   : ". No link joins them; 'oneidctl refused' lists refused ones.");
     for (size_t i = 0, at = g->asked; i < why->n_path; i++) {
         edge_show(stdout, g, g->edges[why->path[i]], at);
-        at = other_end(g->edges[why->path[i]], at);
+        at = people_other_end(g->edges[why->path[i]], at);
     }
     for (size_t i = 0; i < why->n_apart; i++)
         separation_show(g, g->separations[why->apart[i]]);
@@ -105,19 +69,7 @@ static void why_emit(uint64_t person, const struct oneid_graph *g, const struct 
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_bool(&e, "same_person", why->other == person);
-    emit_one_id(&e, "one_id", person);
-    emit_one_id(&e, "other", why->other);
-    emit_array(&e, "path");
-    for (size_t i = 0, at = g->asked; i < why->n_path; i++) {
-        edge_emit(&e, g, g->edges[why->path[i]], at);
-        at = other_end(g->edges[why->path[i]], at);
-    }
-    emit_end(&e);
-    emit_array(&e, "apart");
-    for (size_t i = 0; i < why->n_apart; i++)
-        separation_emit(&e, g, g->separations[why->apart[i]]);
-    emit_end(&e);
+    people_emit_why(&e, person, &(struct graph_view){.graph = g}, why);
     emit_end(&e);
 }
 
@@ -164,23 +116,7 @@ static void graph_emit(uint64_t person, const struct oneid_graph *g)
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_one_id(&e, "one_id", person);
-    emit_array(&e, "identities");
-    for (size_t i = 0; i < g->n_nodes; i++) {
-        emit_object(&e, NULL);
-        emit_identity(&e, "id", &g->nodes[i]->id);
-        emit_bool(&e, "has_data", g->nodes[i]->has_data);
-        emit_end(&e);
-    }
-    emit_end(&e);
-    emit_array(&e, "edges");
-    for (size_t i = 0; i < g->n_edges; i++)
-        edge_emit(&e, g, g->edges[i], g->edges[i]->a);
-    emit_end(&e);
-    emit_array(&e, "apart");
-    for (size_t i = 0; i < g->n_separations; i++)
-        separation_emit(&e, g, g->separations[i]);
-    emit_end(&e);
+    people_emit_graph(&e, person, &(struct graph_view){.graph = g});
     emit_end(&e);
 }
 
@@ -208,7 +144,7 @@ static void graph_dot(uint64_t person, const struct oneid_graph *g)
     for (size_t i = 0; i < g->n_edges; i++) {
         const struct oneid_edge *e = g->edges[i];
         (void)printf("  n%zu -- n%zu [label=\"", e->a, e->b);
-        dot_text(is_hash(e) ? oneid_str_of("hash") : e->message_id);
+        dot_text(people_is_hash(e) ? oneid_str_of("hash") : e->message_id);
         (void)printf("\\n");
         dot_text(e->source);
         (void)printf("\\n");

@@ -7,8 +7,8 @@
 
 #include <base/character.h>
 #include <cluster/schema.h>
+#include <formats/people.h>
 #include <formats/profile.h>
-#include <oneid/people.h>
 
 /* Points into itself and borrows the text. */
 struct person_key {
@@ -30,14 +30,11 @@ void person_show(FILE *out, const struct oneid_profile *p);
 /* --- graph.c --- */
 /* One line, with the node `from` first. */
 void edge_show(FILE *out, const struct oneid_graph *g, const struct oneid_edge *e, size_t from);
-void edge_emit(struct emit *out, const struct oneid_graph *g, const struct oneid_edge *e,
-               size_t from);
 /* " by NAME"; nothing in a cluster without keys. */
 void operator_show(FILE *out, struct oneid_str name);
 
 /* --- preview.c --- */
 void preview_show(FILE *out, const struct oneid_preview *p, const struct oneid_graph *g);
-void preview_emit(struct emit *e, const struct oneid_preview *p, const struct oneid_graph *g);
 
 /* --- points.c --- */
 void statement_show(FILE *out, const struct oneid_statement *s);

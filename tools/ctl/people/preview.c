@@ -3,39 +3,6 @@
 
 #include <stdlib.h>
 
-enum move { MOVE_NONE, MOVE_LEAVES, MOVE_ENTERS, MOVE_REMAINS, MOVES };
-static const char *const MOVE_NAMES[MOVES] = {"", "leaves", "enters", "remains"};
-
-static enum move move_of(const struct oneid_segment_change *s, bool of_leaver)
-{
-    if (of_leaver ? s->leaves : s->stays)
-        return s->now ? MOVE_REMAINS : MOVE_ENTERS;
-    return s->now ? MOVE_LEAVES : MOVE_NONE;
-}
-
-static bool is_unlink(const struct oneid_preview *p)
-{
-    return p->stays && p->leaves;
-}
-
-static bool is_cut(const struct oneid_graph *g, const struct oneid_edge *e)
-{
-    return g->nodes[e->a]->leaves != g->nodes[e->b]->leaves;
-}
-
-/* For each node: the other side's messages have named it. The caller frees it. */
-static bool *find_shared(const struct oneid_graph *g)
-{
-    bool *shared = calloc(g->n_nodes, sizeof *shared);
-    if (!shared)
-        abort();
-    for (size_t i = 0; i < g->n_edges; i++) {
-        const struct oneid_edge *e = g->edges[i];
-        shared[e->b] |= is_cut(g, e) && !e->by_operator;
-    }
-    return shared;
-}
-
 static bool side_has_data(const struct oneid_graph *g, bool leaves)
 {
     for (size_t i = 0; i < g->n_nodes; i++) {
@@ -44,13 +11,6 @@ static bool side_has_data(const struct oneid_graph *g, bool leaves)
     }
     return false;
 }
-
-static bool founder_leaves(const struct oneid_graph *g)
-{
-    return g->nodes[0]->is_founder && g->nodes[0]->leaves;
-}
-
-/* --- for people --- */
 
 static void show_side(FILE *out, const char *title, const struct oneid_preview *p, bool of_leaver)
 {
@@ -61,12 +21,12 @@ static void show_side(FILE *out, const char *title, const struct oneid_preview *
     (void)fprintf(out, "%s\n", title);
     person_show(out, side);
     for (size_t i = 0; i < p->n_segments; i++) {
-        enum move move = move_of(p->segments[i], of_leaver);
-        if (move == MOVE_NONE)
+        const char *move = people_segment_move(p->segments[i], of_leaver);
+        if (!move)
             continue;
         (void)fprintf(out, "%-10s ", n++ ? "" : "segments");
         show_text(out, p->segments[i]->name);
-        (void)fprintf(out, ": %s\n", MOVE_NAMES[move]);
+        (void)fprintf(out, ": %s\n", move);
     }
 }
 
@@ -82,11 +42,11 @@ static void show_debts(FILE *out, const struct oneid_profile *p, const char *sid
 
 static void show_doubts(FILE *out, const struct oneid_preview *p, const struct oneid_graph *g)
 {
-    bool *shared = find_shared(g);
+    bool *shared = people_find_shared(g);
     (void)fprintf(out, "\nCANNOT BE ATTRIBUTED\n  These links end. Messages that named both sides "
                        "count for their strongest identity:\n");
     for (size_t i = 0; i < g->n_edges; i++) {
-        if (is_cut(g, g->edges[i]))
+        if (people_is_cut(g, g->edges[i]))
             edge_show(out, g, g->edges[i], g->edges[i]->a);
     }
     for (size_t i = 0; i < g->n_nodes; i++) {
@@ -101,7 +61,7 @@ static void show_doubts(FILE *out, const struct oneid_preview *p, const struct o
     free(shared);
     show_debts(out, p->stays, "stays");
     show_debts(out, p->leaves, "leaves");
-    if (founder_leaves(g))
+    if (people_founder_leaves(g))
         (void)fprintf(
             out,
             "\nNote: the One-ID was first given to the person who leaves. If other systems have\n"
@@ -133,52 +93,10 @@ static void show_freed(FILE *out, const struct oneid_graph *g)
 
 void preview_show(FILE *out, const struct oneid_preview *p, const struct oneid_graph *g)
 {
-    show_side(out, is_unlink(p) ? "STAYS" : "THE OLD OWNER KEEPS", p, false);
-    show_side(out, is_unlink(p) ? "\nLEAVES" : "TO BE ERASED", p, true);
-    if (is_unlink(p))
+    show_side(out, people_is_unlink(p) ? "STAYS" : "THE OLD OWNER KEEPS", p, false);
+    show_side(out, people_is_unlink(p) ? "\nLEAVES" : "TO BE ERASED", p, true);
+    if (people_is_unlink(p))
         show_doubts(out, p, g);
     else if (p->stays)
         show_freed(out, g);
-}
-
-/* --- JSON --- */
-
-static void emit_side(struct emit *e, const struct oneid_preview *p, bool of_leaver)
-{
-    const struct oneid_profile *side = of_leaver ? p->leaves : p->stays;
-    if (!side)
-        return;
-    emit_object(e, of_leaver ? "leaves" : "stays");
-    profile_emit(e, side, NULL);
-    emit_object(e, "segments");
-    for (size_t i = 0; i < p->n_segments; i++) {
-        enum move move = move_of(p->segments[i], of_leaver);
-        if (move != MOVE_NONE)
-            emit_string(e, p->segments[i]->name.data, MOVE_NAMES[move]);
-    }
-    emit_end(e);
-    emit_end(e);
-}
-
-void preview_emit(struct emit *e, const struct oneid_preview *p, const struct oneid_graph *g)
-{
-    emit_side(e, p, false);
-    emit_side(e, p, true);
-    if (!is_unlink(p))
-        return;
-    emit_array(e, "cut");
-    for (size_t i = 0; i < g->n_edges; i++) {
-        if (is_cut(g, g->edges[i]))
-            edge_emit(e, g, g->edges[i], g->edges[i]->a);
-    }
-    emit_end(e);
-    bool *shared = find_shared(g);
-    emit_array(e, "shared");
-    for (size_t i = 0; i < g->n_nodes; i++) {
-        if (shared[i])
-            emit_identity(e, NULL, &g->nodes[i]->id);
-    }
-    emit_end(e);
-    free(shared);
-    emit_bool(e, "founder_leaves", founder_leaves(g));
 }

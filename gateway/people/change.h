@@ -1,0 +1,53 @@
+/* A change and its preview take the same way. Steps in brackets are left out where not needed:
+ *
+ *   keys ──> [visible segments] ──> [second person] ──> [the change's preview] ──> answer or change
+ *
+ * change.c has that way, preview.c the answer of a preview and its token, and link.c the rules of a
+ * link. The cluster has no preview of a link, so that of an erase gives each of its two people. */
+#ifndef PEOPLE_CHANGE_H
+#define PEOPLE_CHANGE_H
+
+#include "sight.h"
+
+enum action { ACTION_UNLINK, ACTION_LINK, ACTION_FREE, ACTION_ERASE, ACTIONS };
+
+/* The content of a token: the state that a preview has shown. */
+struct shown {
+    uint64_t request;                    /* a digest of the action and the keys */
+    uint64_t one_id, fingerprint, epoch; /* as in struct oneid_preview */
+    uint64_t second;       /* a link's digest of both people, or the One-ID of a new owner */
+    uint64_t is_forbidden; /* then only `request` is set: a fingerprint tells of hidden values */
+};
+
+struct change {
+    enum action action;
+    bool is_preview;
+    struct key key, other; /* `other`: of a link, or `to`; all zero: none */
+    struct oneid_identity ids[EVENT_IDENTITIES_MAX]; /* those of `key` and `leaves` */
+    size_t n_ids;
+    struct shown shown; /* of the request's token */
+    /* NULL: it was not asked for, or found nobody. */
+    const struct oneid_result *segments, *second, *first;
+};
+
+/* --- preview.c --- */
+
+/* May the source make the change, as far as `first` and `second` tell? */
+bool preview_is_permitted(const struct job *j, const struct change *c);
+/* False: ENDS the exchange. */
+bool preview_open_token(struct job *j, struct change *c);
+/* ENDS. */
+void preview_answer(struct job *j, const struct change *c);
+
+/* --- link.c; all need `first` --- */
+
+bool link_is_same_person(const struct change *c);
+/* The two identities that the link names. False: the source may change none of a person's. */
+bool link_pair(const struct job *j, const struct change *c, struct oneid_identity pair[2]);
+/* Changes with the identities and separations of either person. */
+uint64_t link_digest(const struct job *j, const struct change *c);
+/* Writes elements of an array that is open. */
+void link_emit_obstacles(struct emit *e, const struct job *j, const struct change *c);
+void link_emit_lifts(struct emit *e, const struct job *j, const struct change *c);
+
+#endif

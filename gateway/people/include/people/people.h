@@ -1,0 +1,21 @@
+/* The handlers of /v1/people/ (docs/http-people.md). */
+#ifndef PEOPLE_PEOPLE_H
+#define PEOPLE_PEOPLE_H
+
+#include <http/exchange.h>
+
+void people_search(struct exchange *x);
+
+void people_graph(struct exchange *x);
+void people_why(struct exchange *x);
+void people_statement(struct exchange *x);
+void people_reveal(struct exchange *x);
+void people_receipt(struct exchange *x);
+
+void people_preview(struct exchange *x);
+void people_unlink(struct exchange *x);
+void people_link(struct exchange *x);
+void people_free(struct exchange *x);
+void people_erase(struct exchange *x);
+
+#endif

@@ -1,0 +1,170 @@
+#include "job.h"
+
+#include "seal.h"
+
+#include <ingest/schema.h>
+#include <proto/grant.h>
+
+#include <assert.h>
+#include <sodium.h>
+#include <stdarg.h>
+
+/* --- ends --- */
+
+static void release(struct job *j)
+{
+    while (j->n_kept > 0)
+        oneid_result_free(j->kept[--j->n_kept]);
+}
+
+bool job_fail(struct job *j, unsigned status, const char *code, const char *fmt, ...)
+{
+    char text[512];
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    release(j);
+    exchange_fail(j->x, status, code, "%s", text);
+    return false;
+}
+
+bool job_check(struct job *j, const struct oneid_result *r)
+{
+    if (oneid_result_code(r) == ONEID_OK)
+        return true;
+    release(j);
+    exchange_fail_call(j->x, oneid_result_code(r), oneid_result_text(r));
+    return false;
+}
+
+struct emit *job_answer(struct job *j)
+{
+    emit_init(&j->json, exchange_out(j->x));
+    emit_object(&j->json, NULL);
+    return &j->json;
+}
+
+void job_send(struct job *j)
+{
+    emit_end(&j->json);
+    release(j);
+    exchange_send(j->x, 200, EXCHANGE_JSON);
+}
+
+/* --- the start --- */
+
+const struct schema *job_schema(const struct job *j)
+{
+    return intake_rules(j->x).schema;
+}
+
+/* Routers block a source with a misspelt permission, but job_client does not show them any. */
+static void on_schema(void *ctx, struct exchange *x)
+{
+    struct job *j = ctx;
+    struct error err;
+    if (grant_check(exchange_limits(x)->grant, job_schema(j), &err) == ERR_OK)
+        j->start(j);
+    else
+        job_fail(j, 403, "forbidden", "the source is blocked: %s", err.msg);
+}
+
+void job_begin(struct exchange *x, const char *allowed, void (*start)(struct job *j))
+{
+    struct error err;
+    struct job *j = exchange_alloc(x, sizeof *j);
+    *j = (struct job){
+        .x = x, .query = {.allowed = allowed, .arena = exchange_arena(x)}, .start = start};
+    enum error_code rc = query_take_json(&j->query, exchange_body(x), &err);
+    if (exchange_query_name(x, 0))
+        job_fail(j, 400, "invalid", "parameters belong in the body, not in the URL");
+    else if (rc == ERR_TOO_LARGE)
+        job_fail(j, 413, "too_large", "%s", err.msg);
+    else if (rc != ERR_OK)
+        job_fail(j, 400, "invalid", "%s", err.msg);
+    else if (sodium_init() < 0)
+        job_fail(j, 500, "internal", "libsodium cannot start");
+    else
+        intake_await(x, on_schema, j);
+}
+
+/* --- calls --- */
+
+struct oneid_client *job_client(struct job *j)
+{
+    j->relay = (struct oneid_relay){.size = sizeof j->relay,
+                                    .source = exchange_source(j->x)->name,
+                                    .reason = j->query.reason,
+                                    .ticket = j->query.ticket};
+    return oneid_relay(exchange_gateway(j->x)->client, &j->relay);
+}
+
+static void on_result(void *ctx, const struct oneid_result *r)
+{
+    struct job *j = ctx;
+    j->then(j, r);
+}
+
+void job_call(struct job *j, struct oneid_call *call, job_step_cb then)
+{
+    j->then = then;
+    enum oneid_code code = oneid_then(call, on_result, j);
+    if (code == ONEID_OK)
+        return;
+    release(j);
+    exchange_fail_call(j->x, code, oneid_error_text());
+}
+
+const struct oneid_result *job_keep(struct job *j, const struct oneid_result *r)
+{
+    assert(j->n_kept < JOB_KEPT_MAX);
+    return j->kept[j->n_kept++] = oneid_result_copy(r);
+}
+
+/* --- keys --- */
+
+static bool take_identity(struct job *j, const char *name, const char *text, const char *expected,
+                          struct key *out)
+{
+    struct bytes whole = bytes_of_str(text);
+    *out = (struct key){0};
+    if (whole.len == 0)
+        return job_fail(j, 400, "invalid", "%s: missing", name);
+    if (seal_is(SEAL_REF, text) &&
+        !seal_open(SEAL_REF, exchange_source(j->x), text, exchange_arena(j->x), &whole))
+        return job_fail(j, 400, "invalid", "%s: this ref is not yours, or is too old; ask again",
+                        name);
+    const uint8_t *colon = memchr(whole.data, ':', whole.len);
+    if (!colon || colon == whole.data)
+        return job_fail(j, 400, "invalid", "%s: expected %s", name, expected);
+    size_t len = (size_t)(colon - whole.data);
+    out->id = (struct oneid_identity){memcpy(exchange_alloc(j->x, len + 1), whole.data, len),
+                                      {(const char *)colon + 1, whole.len - len - 1}};
+    return true;
+}
+
+bool job_identity(struct job *j, const char *name, const char *text, struct key *out)
+{
+    return take_identity(j, name, text, "namespace:value, or a ref", out);
+}
+
+bool job_key(struct job *j, const char *name, const char *text, struct key *out)
+{
+    *out = (struct key){0};
+    return oneid_parse(text, &out->one_id) ||
+           take_identity(j, name, text, "namespace:value, a ref, or a One-ID of 16 hex digits",
+                         out);
+}
+
+const char *job_ref(const struct job *j, const struct oneid_identity *id)
+{
+    struct buf text = {0};
+    buf_put(&text, id->ns, strlen(id->ns));
+    buf_put_u8(&text, ':');
+    buf_put(&text, id->value.data, id->value.len);
+    const char *ref =
+        seal_make(SEAL_REF, exchange_source(j->x), buf_bytes(&text), exchange_arena(j->x));
+    buf_free(&text);
+    return ref;
+}
