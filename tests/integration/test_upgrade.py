@@ -58,7 +58,7 @@ class NewClusterTest(ClusterTest):
         c.wait(lambda: active_rules(c) == {12}, "all replicas have rules 12")
         status = c.json("status")
         self.assertEqual([(p["release"], p["oldest_rules"], p["newest_rules"])
-                          for p in status["routers"] + status["nodes"]], [(release, 6, 11)] * 4)
+                          for p in status["routers"] + status["nodes"]], [(release, 6, 12)] * 4)
         self.assertEqual(c.ctl("status").stdout.count(f"release {release}"), 6)
         c.kill("gateway-2")
         gateways = [{"gateway": 1, "release": release}, {"gateway": 2, "release": None}]
@@ -199,7 +199,7 @@ class RollingLongTest(unittest.TestCase):
         self.replace_all(is_old=True)
         self.assertEqual(active_rules(c), {6})
         self.replace_all(is_old=False)
-        self.assertIn("all processes support 11", c.ctl("status").stdout)
+        self.assertIn("all processes support 12", c.ctl("status").stdout)
         self.assertIn("oneidctl upgrade", c.ctl("history", "member:ann", check=False).stderr)
         self.assert_last_events()
         self.assertEqual(c.json("upgrade", "--yes")["switched"], True)
