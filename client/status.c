@@ -118,6 +118,8 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
                                   .is_scrub_late = r->is_scrub_late,
                                   .restorable_ms = r->restorable_ms,
                                   .is_followed = r->is_followed,
+                                  .events = r->events,
+                                  .profiles = r->profiles,
                                   .damage = builder_text(b, bytes_of_binary(r->damage))};
 }
 
@@ -198,6 +200,27 @@ static const struct oneid_gateway *const *gateways_of(struct builder *b,
     return POINTERS_TO(b, to, r->n_gateways);
 }
 
+static const struct oneid_traffic *const *
+traffic_of(struct builder *b, const Oneid__V1__StatusRouter *r, size_t *n_valid)
+{
+    struct oneid_traffic *to = builder_array(b, r->n_traffic, sizeof *to);
+    *n_valid = 0;
+    for (size_t i = 0; to && i < r->n_traffic; i++) {
+        const Oneid__V1__StatusTraffic *t = r->traffic[i];
+        if (t->n_buckets != t->n_bounds_us + 1)
+            continue;
+        to[(*n_valid)++] = (struct oneid_traffic){
+            .kind = builder_text(b, bytes_of_binary(t->kind)),
+            .requests = t->requests,
+            .errors = t->errors,
+            .sum_us = t->sum_us,
+            .buckets = builder_copy(b, t->buckets, t->n_buckets, sizeof *t->buckets),
+            .bounds_us = builder_copy(b, t->bounds_us, t->n_bounds_us, sizeof *t->bounds_us),
+            .n_buckets = t->n_buckets};
+    }
+    return POINTERS_TO(b, to, *n_valid);
+}
+
 static const struct oneid_router *router_of(struct builder *b,
                                             const Oneid__V1__StatusRouter *status)
 {
@@ -219,6 +242,7 @@ static const struct oneid_router *router_of(struct builder *b,
                               .waits = builder_text(b, bytes_of_binary(status->waits)),
                               .release = release_of(b, status->release),
                               .rules = status->release ? status->rules : RULES_OLDEST};
+    to.traffic = traffic_of(b, status, &to.n_traffic);
     return builder_copy(b, &to, 1, sizeof to);
 }
 

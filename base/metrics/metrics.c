@@ -8,6 +8,11 @@ static const usec_t BOUNDS_US[LATENCY_BUCKETS - 1] = {
     100,   250,    500,    1000,   2500,    5000,    10000,   25000,
     50000, 100000, 250000, 500000, 1000000, 2500000, 5000000, 10000000};
 
+usec_t latency_bound_us(size_t bucket)
+{
+    return BOUNDS_US[bucket];
+}
+
 void latency_add(struct latency *l, usec_t us)
 {
     size_t i = 0;

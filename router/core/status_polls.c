@@ -1,5 +1,7 @@
 #include "status_polls.h"
 
+#include "traffic.h"
+
 #include <base/hash.h>
 #include <admin/status_poll.h>
 #include <admin/upgrade.h>
@@ -74,6 +76,7 @@ static void put_self(const struct status_polls *s, struct buf *out)
     struct ignored ignored = {0};
     struct arena arena = {0};
     Oneid__V1__StatusGateway heard[CLUSTER_GATEWAYS_MAX], *gateways[CLUSTER_GATEWAYS_MAX];
+    struct traffic traffic;
     Oneid__V1__Release release = status_own_release();
     Oneid__V1__StatusRouter self = {GENERATED(status_router),
                                     .release = &release,
@@ -99,6 +102,7 @@ static void put_self(const struct status_polls *s, struct buf *out)
     set_ignored(&self, ignored_rows(&ignored, &arena));
     for (size_t i = 0; i < self.n_gateways; i++)
         gateways[i] = &heard[i];
+    traffic_report(&s->turn->figures, &traffic, &self);
     generated_pack(&self.base, out);
     arena_close(&arena);
     ignored_free(&ignored);

@@ -142,8 +142,9 @@ struct oneid_replica {
     bool
         is_scrub_late; /* its last scrub failed, or it has waited for longer than `scrub_seconds` */
     uint32_t rules;    /* the active ones; 0: it has no state */
-    int64_t restorable_ms; /* the newest time that a backup restores; 0: there is none */
-    bool is_followed;      /* that backup follows the log */
+    int64_t restorable_ms;     /* the newest time that a backup restores; 0: there is none */
+    bool is_followed;          /* that backup follows the log */
+    uint64_t events, profiles; /* in its state; 0 from an older node */
 };
 
 /* Why a process does not work with a node. Those of a later server are left out. */
@@ -232,6 +233,19 @@ ONEID_API struct oneid_client *oneid_relay(struct oneid_client *c, const struct 
 ONEID_CALL struct oneid_call *oneid_reveal(struct oneid_client *c, const struct oneid_identity *id,
                                            uint32_t deadline_ms);
 
+/* The requests of one kind that a router has answered since it started. Two reports give rates and
+ * percentiles (docs/http-cluster.md). */
+struct oneid_traffic {
+    const char *kind; /* "events", "reads" or "queries"; a later release may have more */
+    uint64_t requests;
+    uint64_t errors; /* of these, failed by the cluster; wrong requests do not count */
+    uint64_t sum_us; /* of the times in `buckets` */
+    /* A bucket counts the requests that took longer than the bound before, up to its own. The last
+     * has no bound. */
+    const uint64_t *buckets, *bounds_us;
+    size_t n_buckets;
+};
+
 struct oneid_router {
     uint16_t router;
     int64_t wall_ms, up_ms;
@@ -245,6 +259,8 @@ struct oneid_router {
     size_t n_gateways;
     const struct oneid_setup *setup; /* NULL: it is of release 0.2 */
     const char *waits;               /* why it answers only oneid_status; "": it serves */
+    const struct oneid_traffic *const *traffic; /* none from an older router */
+    size_t n_traffic;
 };
 
 struct oneid_reports {

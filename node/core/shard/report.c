@@ -57,6 +57,8 @@ static void describe_state(struct report *r, struct state *s)
     out->disk_bytes = stats->disk_bytes;
     out->index_bytes = stats->index_bytes;
     out->index_members = stats->index_members;
+    out->events = stats->events;
+    out->profiles = stats->profiles;
     metric_set(&f->events, stats->events);
     metric_set(&f->duplicates, stats->duplicates);
     metric_set(&f->merges, stats->merges);

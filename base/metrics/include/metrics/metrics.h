@@ -40,6 +40,8 @@ struct latency {
     metric buckets[LATENCY_BUCKETS]; /* not cumulative; the last one has no bound */
     metric sum_us;
 };
+/* The greatest time that a bucket counts. Not for the last bucket. */
+usec_t latency_bound_us(size_t bucket);
 /* Any number of threads. */
 void latency_add(struct latency *l, usec_t us);
 
