@@ -1,84 +1,29 @@
-#include "cluster_status.h"
-
-#include "session.h"
-
-#include <base/clock.h>
+#include <health/cluster_status.h>
 
 #include <stdio.h>
 
-enum { PROBE_MS = 3000 }; /* per router, if there are several */
-
-/* False: the router was not asked, because of a local problem that has been reported. */
-static bool probe(struct cluster_status *v, const struct options *o, struct router_state *r,
-                  bool stats)
+void router_state_read(struct router_state *r)
 {
-    struct options mine = *o;
-    struct session s = {0};
-    if (v->n_routers > 1 && mine.deadline_ms > PROBE_MS)
-        mine.deadline_ms = PROBE_MS;
-    mine.routers[0] = r->endpoint;
-    mine.n_routers = 1;
-    if (session_open(&s, &mine) != EXIT_OK) {
-        (void)snprintf(r->text, sizeof r->text, "cannot be asked");
-        session_close(&s);
-        return false;
-    }
-    r->asked_ms = clock_wall_ms();
-    r->results[0] = session_wait(oneid_status(s.client, 0));
-    r->heard_ms = clock_wall_ms();
-    r->status = oneid_result_reports(r->results[0]);
+    const struct oneid_result *status = r->results[ROUTER_STATUS], *map = r->results[ROUTER_MAP],
+                              *stats = r->results[ROUTER_STATS],
+                              *bookmarks = r->results[ROUTER_BOOKMARKS];
+    r->status = oneid_result_reports(status);
     r->answers = r->status != NULL;
-    (void)snprintf(r->text, sizeof r->text, "%s", oneid_result_text(r->results[0]));
-    r->is_denied = oneid_result_code(r->results[0]) == ONEID_ERR_DENIED;
-    v->n_answers += r->answers;
-    bool has_map = r->answers && !router_state_waits(r);
-    if (has_map) {
-        r->results[1] = session_wait(oneid_nodes(s.client, true, 0));
-        r->map = oneid_result_map(r->results[1]);
-    }
-    if (has_map && stats) {
-        r->results[2] = session_wait(oneid_stats(s.client, 0));
-        r->stats = oneid_result_figures(r->results[2]);
-        r->serves = r->stats && !oneid_result_is_partial(r->results[2]);
-    }
-    if (r->serves) {
-        r->results[3] = session_wait(oneid_bookmarks(s.client, NULL, 0));
-        r->bookmarks = oneid_result_bookmarks(r->results[3]);
-    }
-    session_close(&s);
-    return true;
-}
-
-int cluster_status_open(struct cluster_status *v, const struct options *o, bool stats)
-{
-    *v = (struct cluster_status){0};
-    for (size_t i = 0; i < o->n_routers; i++)
-        v->routers[v->n_routers++].endpoint = o->routers[i];
-    if (v->n_routers == 0) {
-        v->config = session_config(o);
-        if (!v->config)
-            return EXIT_PROBLEM;
-        if (!v->config->security.plain) /* a probe reports a failure */
-            (void)trust_read(v->config->security.allowed, &v->allowed, NULL);
-        for (size_t i = 0; i < v->config->n_routers; i++)
-            v->routers[v->n_routers++].endpoint = v->config->routers[i].listen;
-    }
-    bool has_asked = false;
-    for (size_t i = 0; i < v->n_routers; i++)
-        has_asked = probe(v, o, &v->routers[i], stats) || has_asked;
-    if (has_asked)
-        return EXIT_OK;
-    cluster_status_close(v);
-    return EXIT_PROBLEM;
+    (void)snprintf(r->text, sizeof r->text, "%s", oneid_result_text(status));
+    r->is_denied = oneid_result_code(status) == ONEID_ERR_DENIED;
+    if (!r->answers || router_state_waits(r))
+        return;
+    r->map = map ? oneid_result_map(map) : NULL;
+    r->stats = stats ? oneid_result_figures(stats) : NULL;
+    r->serves = r->stats && !oneid_result_is_partial(stats);
+    r->bookmarks = r->serves && bookmarks ? oneid_result_bookmarks(bookmarks) : NULL;
 }
 
 void cluster_status_close(struct cluster_status *v)
 {
     for (size_t i = 0; i < v->n_routers; i++) {
-        oneid_result_free(v->routers[i].results[0]);
-        oneid_result_free(v->routers[i].results[1]);
-        oneid_result_free(v->routers[i].results[2]);
-        oneid_result_free(v->routers[i].results[3]);
+        for (size_t k = 0; k < ROUTER_RESULTS; k++)
+            oneid_result_free(v->routers[i].results[k]);
     }
     cluster_config_close(v->config);
     trust_free(v->allowed);

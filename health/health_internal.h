@@ -2,8 +2,8 @@
 #ifndef HEALTH_INTERNAL_H
 #define HEALTH_INTERNAL_H
 
-#include "health.h"
-#include "reporters.h"
+#include <health/health.h>
+#include <health/reporters.h>
 
 /* The input and output of one health check. */
 struct look {
@@ -42,6 +42,9 @@ void warning_add(struct findings *f, enum warning_kind kind, struct bytes name);
 
 /* --- health_replicas.c --- */
 void health_check_replicas(struct look *l);
+
+/* --- health_agreement.c --- */
+void health_check_agreement(struct look *l);
 
 /* --- health_map.c --- */
 /* Nodes and tasks of the cluster map. */

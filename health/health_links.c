@@ -1,8 +1,8 @@
 /* Health findings about processes that run, but are kept apart. */
 #include "health_internal.h"
-#include "node_set.h"
 
 #include <cluster/listen.h>
+#include <health/node_set.h>
 
 #include <stdio.h>
 

@@ -1,7 +1,7 @@
 /* Health findings about the cluster map. */
 #include "health_internal.h"
 
-#include "admin/node.h"
+#include <health/tasks.h>
 
 #include <stdio.h>
 

@@ -1,6 +1,7 @@
 /* Health findings about routers and nodes that do not answer, or do not serve. */
 #include "health_internal.h"
-#include "majority.h"
+
+#include <health/majority.h>
 
 /* --- routers --- */
 
@@ -18,7 +19,12 @@ void health_check_routers(struct look *l)
     for (size_t i = 0; i < l->v->n_routers; i++) {
         const struct router_state *r = &l->v->routers[i];
         struct finding *f;
-        if (r->is_denied) {
+        if (r->is_denied && l->v->is_of_gateway) {
+            f = finding_add(l, FINDING_ROUTER_REFUSES);
+            finding_says(f, "router %s runs, but refuses this gateway: %s", r->endpoint, r->text);
+            finding_remedy(f, "list the gateway's key there without restrictions; run oneidctl key "
+                              "check on both machines, and give both the same list");
+        } else if (r->is_denied) {
             f = finding_add(l, FINDING_ROUTER_REFUSES);
             finding_says(f, "router %s runs, but refuses oneidctl: %s", r->endpoint, r->text);
             finding_remedy(f, "use a key of its list (--key FILE); run oneidctl key check here and "

@@ -1,6 +1,6 @@
-#include "majority.h"
+#include <health/majority.h>
 
-#include "reporters.h"
+#include <health/reporters.h>
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "node_set.h"
+#include <health/node_set.h>
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "releases.h"
+#include <health/releases.h>
 
 #include <cluster/rules.h>
 

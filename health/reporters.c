@@ -1,4 +1,4 @@
-#include "reporters.h"
+#include <health/reporters.h>
 
 #include <stdio.h>
 

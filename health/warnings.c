@@ -61,11 +61,11 @@ void warnings_emit(struct emit *e, const struct findings *f)
     emit_end(e);
 }
 
-void warnings_show(const struct findings *f)
+void warnings_show(FILE *out, const struct findings *f)
 {
     for (size_t i = 0; i < WARNING_KINDS; i++) {
         if (f->warned[i][0])
-            (void)printf("warning: %s: %s%s\n    remedy: %s\n", WARNINGS[i].name, WARNINGS[i].text,
-                         f->warned[i], WARNINGS[i].remedy);
+            (void)fprintf(out, "warning: %s: %s%s\n    remedy: %s\n", WARNINGS[i].name,
+                          WARNINGS[i].text, f->warned[i], WARNINGS[i].remedy);
     }
 }

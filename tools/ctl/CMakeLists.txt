@@ -12,10 +12,7 @@ add_library(oneid_ctl STATIC
     admin/backup.c admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
     admin/key.c admin/key_change.c admin/key_file.c admin/key_guard.c
     admin/rebalance.c admin/schema.c admin/upgrade.c
-    health/check.c health/cluster_status.c health/fix.c health/mends.c health/health.c health/health_map.c
-    health/health_keys.c health/health_links.c health/health_nodes.c health/majority.c
-    health/node_set.c health/reporters.c health/warnings.c
-    health/health_replicas.c health/health_sources.c health/health_webhooks.c health/ping.c health/releases.c health/stats.c health/status.c
+    health/check.c health/fix.c health/mends.c health/ping.c health/probe.c health/stats.c health/status.c
     import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c import/table.c
     import/input.c import/sequel.c import/table_preview.c import/tally.c
     local/here.c local/init.c local/processes.c local/up.c ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
@@ -28,7 +25,7 @@ add_library(oneid_ctl STATIC
     segments/other_case.c segments/segment.c segments/watch.c segments/webhook.c segments/webhook_aside.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_hashing oneid_segment
-    PUBLIC oneid_client oneid_gateway_begin oneid_formats oneid_unpack oneid_cluster oneid_base)
+    PUBLIC oneid_health oneid_client oneid_gateway_begin oneid_formats oneid_unpack oneid_cluster oneid_base)
 
 add_executable(oneidctl main.c)
 target_link_libraries(oneidctl PRIVATE oneid_warnings oneid_ctl)

@@ -1,26 +1,27 @@
 /* Each router's status, with the node statuses that it collected. */
-#ifndef CTL_CLUSTER_STATUS_H
-#define CTL_CLUSTER_STATUS_H
-
-#include "options.h"
+#ifndef HEALTH_CLUSTER_STATUS_H
+#define HEALTH_CLUSTER_STATUS_H
 
 #include <cluster/config.h>
 #include <net/trust.h>
 #include <oneid/admin.h>
 #include <oneid/segments.h>
 
+/* Of oneid_status, oneid_nodes, oneid_stats and oneid_bookmarks. */
+enum router_result { ROUTER_STATUS, ROUTER_MAP, ROUTER_STATS, ROUTER_BOOKMARKS, ROUTER_RESULTS };
+
 struct router_state {
     const char *endpoint;
     bool answers;
-    bool is_denied;                          /* it does not answer because of keys */
-    bool serves;                             /* `stats` has all shards */
-    char text[200];                          /* when it does not answer */
-    int64_t asked_ms, heard_ms;              /* this machine's wall clock */
-    const struct oneid_reports *status;      /* NULL: it does not answer */
-    const struct oneid_figures *stats;       /* NULL: not asked for, or no answer */
-    const struct oneid_map *map;             /* NULL: no answer */
-    const struct oneid_bookmarks *bookmarks; /* NULL: not asked for, or no answer */
-    struct oneid_result *results[4];         /* own the four above */
+    bool is_denied;                               /* it does not answer because of keys */
+    bool serves;                                  /* `stats` has all shards */
+    char text[200];                               /* when it does not answer */
+    int64_t asked_ms, heard_ms;                   /* this machine's wall clock */
+    const struct oneid_reports *status;           /* NULL: it does not answer */
+    const struct oneid_figures *stats;            /* NULL: not asked for, or no answer */
+    const struct oneid_map *map;                  /* NULL: no answer */
+    const struct oneid_bookmarks *bookmarks;      /* NULL: not asked for, or no answer */
+    struct oneid_result *results[ROUTER_RESULTS]; /* own the four above */
 };
 
 struct cluster_status {
@@ -28,11 +29,12 @@ struct cluster_status {
     struct trust_list *allowed;    /* the list of that file; NULL: none */
     struct router_state routers[CLUSTER_ROUTERS_MAX];
     size_t n_routers, n_answers;
+    bool is_of_gateway; /* a gateway has asked, not oneidctl */
 };
 
-/* Asks each router in turn; with `stats` also for each shard's stats. EXIT_PROBLEM: the cluster
- * file or the keys are unusable, and that was reported. */
-int cluster_status_open(struct cluster_status *v, const struct options *o, bool stats);
+/* Fills the rest of `r` from its results. Only that of the status must be there. */
+void router_state_read(struct router_state *r);
+/* Frees the results, the cluster file and the list of keys. */
 void cluster_status_close(struct cluster_status *v);
 
 /* The node's latest status from any router; NULL if no router reached it. */

@@ -1,10 +1,9 @@
 /* Health findings, each with its remedy. A pure function of the cluster status. */
-#ifndef CTL_HEALTH_H
-#define CTL_HEALTH_H
-
-#include "cluster_status.h"
+#ifndef HEALTH_HEALTH_H
+#define HEALTH_HEALTH_H
 
 #include <base/emit.h>
+#include <health/cluster_status.h>
 
 /* Each finding's name and automatic remedy. */
 #define FINDING_LIST(X)                                                                            \
@@ -94,7 +93,8 @@ enum warning_kind {
 struct findings {
     struct finding *list;
     size_t n, cap;
-    /* The names that each warning is about, with ", " between them. Only health_look sets them. */
+    /* The names that each warning is about, with ", " between them. Only warnings_note sets them.
+     */
     char warned[WARNING_KINDS][1024];
 };
 void findings_close(struct findings *f);
@@ -110,23 +110,13 @@ bool findings_confirm(struct findings *f, struct findings *again);
 /* Fills `f->warned`. */
 void warnings_note(const struct cluster_status *v, struct findings *f);
 void warnings_emit(struct emit *e, const struct findings *f);
-void warnings_show(const struct findings *f);
+void warnings_show(FILE *out, const struct findings *f);
 
 /* Does a gateway deliver the webhook of this bookmark, or is one about to? Fills `s` if so. */
 bool webhook_is_attended(const struct oneid_bookmark *b, struct webhook_state *s);
 
-/* Checks, and rechecks if there are findings. EXIT_PROBLEM: the cluster cannot be asked. */
-int health_look(const struct options *o, struct findings *out);
 void finding_emit(struct emit *e, const struct finding *f);
-/* Prints the findings as text. */
-void health_show(const struct findings *f);
-
-/* Runs the row check on all shards and replicas, with progress on a terminal. Damaged replicas are
- * replaced and reported. The caller frees the result. */
-struct oneid_result *data_check_run(struct oneid_client *c);
-void data_check_emit(struct emit *e, const struct oneid_result *data);
-void data_check_show(const struct oneid_result *data);
-/* True if the check is complete and found nothing. */
-bool is_consistent(const struct oneid_result *data);
+/* Adds the keys `cluster` and `warnings`. */
+void findings_emit(struct emit *e, const struct findings *f);
 
 #endif

@@ -1,10 +1,10 @@
 /* Has a shard the voters for a majority, and what is the way out if not? Pure functions of the
  * cluster status. */
-#ifndef CTL_MAJORITY_H
-#define CTL_MAJORITY_H
+#ifndef HEALTH_MAJORITY_H
+#define HEALTH_MAJORITY_H
 
-#include "cluster_status.h"
-#include "node_set.h"
+#include <health/cluster_status.h>
+#include <health/node_set.h>
 
 #define MAJORITY_SALVAGE "oneid-backup salvage (docs/recovery.md#a-lost-majority)"
 #define MAJORITY_RESTORE "oneid-backup restore (docs/recovery.md)"

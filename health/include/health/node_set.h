@@ -1,6 +1,6 @@
 /* A few nodes, to be named in a text. */
-#ifndef CTL_NODE_SET_H
-#define CTL_NODE_SET_H
+#ifndef HEALTH_NODE_SET_H
+#define HEALTH_NODE_SET_H
 
 #include <cluster/config.h>
 

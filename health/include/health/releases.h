@@ -1,11 +1,10 @@
 /* The releases that a cluster's processes run, and its active rules. Pure functions of the status.
  */
-#ifndef CTL_RELEASES_H
-#define CTL_RELEASES_H
-
-#include "cluster_status.h"
+#ifndef HEALTH_RELEASES_H
+#define HEALTH_RELEASES_H
 
 #include <base/emit.h>
+#include <health/cluster_status.h>
 
 struct releases {
     uint32_t active;   /* of the shard that is furthest behind; 0: no shard has reported */

@@ -1,8 +1,8 @@
 /* The routers and nodes that have reported their setup, as one list. */
-#ifndef CTL_REPORTERS_H
-#define CTL_REPORTERS_H
+#ifndef HEALTH_REPORTERS_H
+#define HEALTH_REPORTERS_H
 
-#include "cluster_status.h"
+#include <health/cluster_status.h>
 
 struct reporter {
     uint16_t node, router; /* one is set; router: index + 1 */

@@ -3,9 +3,9 @@
 #define TEST_HEALTH_RIG_H
 
 #include "admin/guard.h"
-#include "health/health.h"
 
 #include <base/hash.h>
+#include <health/health.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

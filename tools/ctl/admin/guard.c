@@ -1,6 +1,6 @@
 #include "guard.h"
 
-#include "health/majority.h"
+#include <health/majority.h>
 
 #include <stdarg.h>
 #include <stdio.h>

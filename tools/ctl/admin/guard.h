@@ -2,7 +2,7 @@
 #ifndef CTL_GUARD_H
 #define CTL_GUARD_H
 
-#include "health/cluster_status.h"
+#include <health/cluster_status.h>
 
 /* The node's shards that would be unavailable without it. */
 struct guard {

@@ -2,7 +2,9 @@
 #ifndef CTL_KEY_H
 #define CTL_KEY_H
 
-#include "health/cluster_status.h"
+#include "options.h"
+
+#include <health/cluster_status.h>
 
 /* --- key_change.c --- */
 int key_add(const struct options *o, const struct cluster_config *c);

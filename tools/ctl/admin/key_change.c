@@ -4,6 +4,7 @@
 #include "key_file.h"
 #include "keygen.h"
 #include "session.h"
+#include "health/probe.h"
 
 #include <base/clock.h>
 #include <base/iso_time.h>

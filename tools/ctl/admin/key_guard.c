@@ -1,9 +1,8 @@
 /* Decides whether keys may be revoked. */
 #include "key.h"
 
-#include "health/reporters.h"
-
 #include <base/alloc.h>
+#include <health/reporters.h>
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,6 +5,7 @@
 #include "guard.h"
 #include "interrupt.h"
 #include "key.h"
+#include "health/probe.h"
 
 #include <base/clock.h>
 

@@ -5,6 +5,7 @@
 #include "session.h"
 
 #include <base/emit.h>
+#include <health/tasks.h>
 
 /* --- node.c --- */
 /* Waits for a call that begins a task, prints the task, and obeys --wait. With --json the task goes
@@ -13,17 +14,10 @@ int node_submit(struct session *s, const struct options *o, struct oneid_call *c
                 struct emit *e);
 
 /* --- node_show.c --- */
-/* "replace node 3 by node 5" */
-void task_describe(const struct oneid_task *t, char *out, size_t size);
-/* "running, 3 of 12 shards done" */
-void task_state(const struct oneid_task *t, char *out, size_t size);
 /* NULL: the map has none of that id. */
 const struct oneid_task *task_find(const struct oneid_map *m, uint32_t id);
-const char *node_state_name(enum oneid_node_state state);
 
 void node_show_task(const struct oneid_task *t);
-/* Writes the fields into an open object. */
-void node_emit_task(struct emit *e, const struct oneid_task *t);
 /* Shows the task and its moving shards. */
 void node_show_moves(const struct oneid_map *m, const struct oneid_task *t);
 void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct oneid_task *t);

@@ -1,30 +1,11 @@
 #include "node.h"
 
-#include "health/reporters.h"
 #include "show.h"
+
+#include <health/reporters.h>
 
 #include <inttypes.h>
 #include <stdio.h>
-
-static const char *const KINDS[] = {[ONEID_TASK_ADD] = "add",
-                                    [ONEID_TASK_DRAIN] = "drain",
-                                    [ONEID_TASK_REMOVE] = "remove",
-                                    [ONEID_TASK_REPLACE] = "replace",
-                                    [ONEID_TASK_REBALANCE] = "rebalance"};
-static const char *const STATES[] = {[ONEID_TASK_RUNNING] = "running",
-                                     [ONEID_TASK_DONE] = "done",
-                                     [ONEID_TASK_CANCELLING] = "cancelling",
-                                     [ONEID_TASK_CANCELLED] = "cancelled"};
-
-/* A later release may have more values. */
-#define NAME_OF(names, value)                                                                      \
-    ((size_t)(value) < sizeof(names) / sizeof *(names) ? (names)[value] : "other")
-
-const char *node_state_name(enum oneid_node_state state)
-{
-    static const char *const NAMES[] = {"in", "drained", "leaving"};
-    return NAME_OF(NAMES, state);
-}
 
 const struct oneid_task *task_find(const struct oneid_map *m, uint32_t id)
 {
@@ -36,26 +17,6 @@ const struct oneid_task *task_find(const struct oneid_map *m, uint32_t id)
 }
 
 /* --- tasks --- */
-
-void task_describe(const struct oneid_task *t, char *out, size_t size)
-{
-    if (t->kind == ONEID_TASK_REPLACE)
-        (void)snprintf(out, size, "replace node %u by node %u", t->node, t->other);
-    else if (t->kind == ONEID_TASK_REBALANCE)
-        (void)snprintf(out, size, "%s", NAME_OF(KINDS, t->kind));
-    else
-        (void)snprintf(out, size, "%s node %u", NAME_OF(KINDS, t->kind), t->node);
-}
-
-void task_state(const struct oneid_task *t, char *out, size_t size)
-{
-    bool is_running = t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING;
-    if (is_running)
-        (void)snprintf(out, size, "%s, %u of %u shards left", NAME_OF(STATES, t->state), t->left,
-                       t->n_shards);
-    else
-        (void)snprintf(out, size, "%s, %u shards", NAME_OF(STATES, t->state), t->n_shards);
-}
 
 void node_show_task(const struct oneid_task *t)
 {
@@ -69,22 +30,6 @@ void node_show_task(const struct oneid_task *t)
         show_time(stdout, t->ended_ms);
     }
     (void)printf("\n");
-}
-
-void node_emit_task(struct emit *e, const struct oneid_task *t)
-{
-    emit_unsigned(e, "task", t->id);
-    emit_string(e, "kind", NAME_OF(KINDS, t->kind));
-    emit_string(e, "state", NAME_OF(STATES, t->state));
-    if (t->node)
-        emit_unsigned(e, "node", t->node);
-    if (t->other)
-        emit_unsigned(e, "other", t->other);
-    emit_unsigned(e, "shards", t->n_shards);
-    emit_unsigned(e, "left", t->left);
-    emit_integer(e, "began", t->began_ms);
-    if (t->ended_ms)
-        emit_integer(e, "ended", t->ended_ms);
 }
 
 /* --- the shards of a task --- */

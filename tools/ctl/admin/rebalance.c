@@ -1,7 +1,7 @@
 /* rebalance: runs the cluster's planner on a copy of the map, shows the plan, then begins it. */
 #include "commands.h"
-#include "health/cluster_status.h"
 #include "node.h"
+#include "health/probe.h"
 
 #include <cluster/placement.h>
 

@@ -1,7 +1,9 @@
 /* upgrade: switches the cluster to the newest rules that all its processes support. */
 #include "commands.h"
-#include "health/releases.h"
 #include "session.h"
+#include "health/probe.h"
+
+#include <health/releases.h>
 
 #include <stdio.h>
 

@@ -1,6 +1,8 @@
 /* check: reports the cluster's health and checks each shard's rows for consistency. */
+#include "check.h"
+
 #include "commands.h"
-#include "health.h"
+#include "probe.h"
 #include "session.h"
 #include "show.h"
 
@@ -48,23 +50,6 @@ int health_look(const struct options *o, struct findings *out)
 
 /* --- telling --- */
 
-void finding_emit(struct emit *e, const struct finding *f)
-{
-    emit_object(e, NULL);
-    emit_string(e, "finding", finding_name(f->kind));
-    if (f->shard)
-        emit_unsigned(e, "shard", f->shard - 1U);
-    if (f->node)
-        emit_unsigned(e, "node", f->node);
-    emit_string(e, "text", f->what);
-    emit_string(e, "remedy", f->remedy);
-    /* Release 0.1's key and name. `finding` can have only one value, and scripts of 0.2 test it. */
-    emit_string(e, "mend", f->remedy);
-    if (f->kind == FINDING_REPLICA_LOST)
-        emit_string(e, "formerly", "member_lost");
-    emit_end(e);
-}
-
 /* `data` may be NULL. */
 static const struct oneid_findings *findings_of(const struct oneid_result *data)
 {
@@ -108,11 +93,7 @@ static void emit_all(const struct findings *f, const struct oneid_result *data, 
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     emit_bool(&e, "ok", f->n == 0 && (quick || is_consistent(data)));
-    emit_array(&e, "cluster");
-    for (size_t i = 0; i < f->n; i++)
-        finding_emit(&e, &f->list[i]);
-    emit_end(&e);
-    warnings_emit(&e, f);
+    findings_emit(&e, f);
     data_check_emit(&e, data);
     emit_bool(&e, "partial", !quick && (!findings_of(data) || oneid_result_is_partial(data)));
     emit_end(&e);
@@ -130,7 +111,7 @@ static void show_all(const struct findings *f, const struct oneid_result *data)
     health_show(f);
     if (f->n == 0)
         (void)printf("ok: routers, nodes and shards are healthy\n");
-    warnings_show(f);
+    warnings_show(stdout, f);
     data_check_show(data);
     if (is_consistent(data))
         (void)printf("ok: the data of all shards is consistent\n");

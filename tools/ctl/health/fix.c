@@ -1,6 +1,6 @@
 /* fix, leader: commands that resolve findings. */
+#include "check.h"
 #include "commands.h"
-#include "health.h"
 #include "mends.h"
 #include "session.h"
 #include "show.h"

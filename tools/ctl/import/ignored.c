@@ -1,8 +1,8 @@
 /* ignored: lists why events were refused, or parts of them left out. */
 #include "commands.h"
-#include "health/cluster_status.h"
 #include "session.h"
 #include "show.h"
+#include "health/probe.h"
 
 #include <base/alloc.h>
 #include <cluster/rules.h>

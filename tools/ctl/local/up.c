@@ -1,12 +1,13 @@
 /* up, down, ps: the processes of this machine. */
 #include "admin/keygen.h"
 #include "commands.h"
-#include "health/majority.h"
 #include "here.h"
 #include "interrupt.h"
 #include "session.h"
+#include "health/probe.h"
 
 #include <base/clock.h>
+#include <health/majority.h>
 
 #include <errno.h>
 #include <fcntl.h>

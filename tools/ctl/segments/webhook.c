@@ -1,9 +1,9 @@
 /* webhook: shows and restarts the gateways' webhooks. */
 #include "commands.h"
-#include "health/health.h"
 #include "webhook.h"
 
 #include <base/hash.h>
+#include <health/health.h>
 #include <begin/begin.h>
 
 #include <inttypes.h>

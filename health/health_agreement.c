@@ -1,0 +1,164 @@
+/* Health findings about clocks, schemas and maps that differ between processes. */
+#include "health_internal.h"
+
+#include <base/hash.h>
+#include <cluster/generation.h>
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* One process's values that all processes should agree on. */
+struct process {
+    uint16_t node, router; /* one is set; router: index + 1 */
+    char name[160];
+    int64_t clock_ms; /* its wall clock minus this machine's */
+    uint64_t schema, map_epoch, map;
+};
+
+static void put_process(struct process *p, const struct oneid_node *n, const struct router_state *r)
+{
+    int64_t router_ms = r->status->router ? r->status->router->wall_ms - r->heard_ms : 0;
+    *p = (struct process){.node = n->node,
+                          .clock_ms = n->wall_ms - n->heard_ms + router_ms,
+                          .schema = n->schema_digest,
+                          .map_epoch = n->map_epoch,
+                          .map = n->map_digest};
+    (void)snprintf(p->name, sizeof p->name, "node %u", n->node);
+}
+
+static size_t list_processes(const struct look *l, struct process *list)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < l->v->n_routers; i++) {
+        const struct router_state *r = &l->v->routers[i];
+        const struct oneid_router *self = r->status ? r->status->router : NULL;
+        if (!self || router_state_waits(r))
+            continue;
+        list[n] = (struct process){.router = (uint16_t)(i + 1),
+                                   .clock_ms = self->wall_ms - r->heard_ms,
+                                   .schema = self->schema_digest,
+                                   .map_epoch = self->map_epoch,
+                                   .map = self->map_digest};
+        (void)snprintf(list[n].name, sizeof list[n].name, "router %.120s", r->endpoint);
+        n++;
+        for (size_t k = 0; k < r->status->n_nodes; k++) {
+            const struct oneid_node *node = r->status->nodes[k];
+            if (node->answers && node == cluster_status_node(l->v, node->node))
+                put_process(&list[n++], node, r);
+        }
+    }
+    return n;
+}
+
+static int by_clock(const void *a, const void *b)
+{
+    int64_t x = ((const struct process *)a)->clock_ms, y = ((const struct process *)b)->clock_ms;
+    return (x > y) - (x < y);
+}
+
+static struct finding *add_about(struct look *l, enum finding_kind kind, const struct process *p)
+{
+    struct finding *f = finding_add(l, kind);
+    f->node = p->node;
+    f->router = p->router;
+    return f;
+}
+
+/* Compares with the median, so that only the wrong clock is reported. */
+static void check_clocks(struct look *l, struct process *list, size_t n)
+{
+    qsort(list, n, sizeof *list, by_clock);
+    int64_t median = list[(n - 1) / 2].clock_ms;
+    for (size_t i = 0; i < n; i++) {
+        int64_t off = list[i].clock_ms - median;
+        if (off <= HEALTH_CLOCK_MS && off >= -HEALTH_CLOCK_MS)
+            continue;
+        struct finding *f = add_about(l, FINDING_CLOCK_OFF, &list[i]);
+        finding_says(f, "the clock of %s is %" PRId64 ".%" PRId64 " s %s of the others'",
+                     list[i].name, (off < 0 ? -off : off) / 1000,
+                     (off < 0 ? -off : off) % 1000 / 100, off < 0 ? "behind" : "ahead");
+        finding_remedy(f, "set it there (chrony or another NTP client)");
+    }
+}
+
+/* The schema in force reaches the processes one by one through the log. So the file is current if
+ * any process has its schema. 0: the process has no schema yet. */
+static void check_schema(struct look *l, const struct process *list, size_t n)
+{
+    const struct cluster_config *file = l->v->config;
+    bool is_known = false;
+    for (size_t i = 0; i < n && file; i++) {
+        if (list[i].schema == hash64(file->schema_text))
+            return;
+        is_known = is_known || list[i].schema != 0;
+    }
+    if (!is_known)
+        return;
+    struct finding *f = finding_add(l, FINDING_SCHEMA_DIFFERS);
+    finding_says(f, "%s differs from the schema in force", file->path);
+    finding_remedy(f,
+                   "'oneidctl schema diff' shows the difference, 'oneidctl schema apply' changes "
+                   "the cluster");
+}
+
+static uint64_t newest_epoch(const struct process *list, size_t n)
+{
+    uint64_t newest = 0;
+    for (size_t i = 0; i < n; i++)
+        newest = list[i].map_epoch > newest ? list[i].map_epoch : newest;
+    return newest;
+}
+
+/* The newest epoch of the previous check, which every process should have by now; 0: none. */
+static uint64_t epoch_before(const struct look *l)
+{
+    const struct oneid_map *m = l->before ? cluster_status_map(l->before) : NULL;
+    return m ? m->epoch : 0;
+}
+
+static void check_maps(struct look *l, const struct process *list, size_t n)
+{
+    uint64_t due = epoch_before(l), newest = newest_epoch(list, n);
+    uint64_t start = generation_start(generation_of_epoch(newest));
+    const struct process *first = NULL; /* with the newest map */
+    for (size_t i = 0; i < n; i++) {
+        if (list[i].map_epoch >= (due ? due : newest))
+            continue;
+        struct finding *f = add_about(l, FINDING_MAP_BEHIND, &list[i]);
+        finding_says(f, "%s has the cluster map of epoch %u%s, there is one of epoch %u",
+                     list[i].name, epoch_number(list[i].map_epoch),
+                     list[i].map_epoch && list[i].map_epoch < start ? " from before the restore"
+                                                                    : "",
+                     epoch_number(newest));
+        finding_remedy(f, "nodes and routers exchange newer maps automatically; if this persists, "
+                          "check its log and its network");
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (list[i].map_epoch != newest)
+            continue;
+        if (!first)
+            first = &list[i];
+        if (list[i].map == first->map)
+            continue;
+        struct finding *f = add_about(l, FINDING_MAP_DIFFERS, &list[i]);
+        finding_says(f, "%s has another cluster map of epoch %u than %s", list[i].name,
+                     epoch_number(newest), first->name);
+        finding_remedy(f,
+                       "the cluster files that they were founded with name other nodes or shards: "
+                       "give both the same, and restart the one that is wrong");
+    }
+}
+
+void health_check_agreement(struct look *l)
+{
+    size_t max = l->v->n_routers * (1 + (size_t)CLUSTER_NODES_MAX);
+    struct process *list = calloc(max + 1, sizeof *list);
+    size_t n = list ? list_processes(l, list) : 0;
+    if (n > 0) {
+        check_schema(l, list, n);
+        check_maps(l, list, n);
+        check_clocks(l, list, n);
+    }
+    free(list);
+}

@@ -1,0 +1,21 @@
+/* The summary of a cluster status, as `oneidctl status` and GET /v1/status give it. */
+#ifndef HEALTH_STATUS_H
+#define HEALTH_STATUS_H
+
+#include <base/emit.h>
+#include <health/cluster_status.h>
+
+/* The stats of a router that reaches all shards, or else of any; NULL: none has stats. */
+const struct oneid_figures *status_best_stats(const struct cluster_status *v);
+/* Every shard serves through every router. */
+bool status_all_serve(const struct cluster_status *v);
+/* Entries of the leader's log that the replica does not have. */
+uint64_t status_lag_of(const struct oneid_replica *leader, const struct oneid_peer *m);
+const char *status_role_name(enum oneid_role role);
+/* The replica that knows the newest backup; NULL: none knows any. */
+const struct oneid_replica *status_newest_backup(const struct cluster_status *v);
+
+/* Writes one object. */
+void status_emit(struct emit *e, const struct cluster_status *v);
+
+#endif

@@ -1,0 +1,222 @@
+#include <health/status.h>
+
+#include <cluster/generation.h>
+#include <health/releases.h>
+#include <health/reporters.h>
+#include <health/tasks.h>
+
+const struct oneid_figures *status_best_stats(const struct cluster_status *v)
+{
+    const struct oneid_figures *first = NULL;
+    for (size_t i = 0; i < v->n_routers; i++) {
+        if (v->routers[i].serves)
+            return v->routers[i].stats;
+        first = first ? first : v->routers[i].stats;
+    }
+    return first;
+}
+
+bool status_all_serve(const struct cluster_status *v)
+{
+    for (size_t i = 0; i < v->n_routers; i++) {
+        if (!v->routers[i].serves)
+            return false;
+    }
+    return true;
+}
+
+uint64_t status_lag_of(const struct oneid_replica *leader, const struct oneid_peer *m)
+{
+    return leader->last > m->match ? leader->last - m->match : 0;
+}
+
+const char *status_role_name(enum oneid_role role)
+{
+    static const char *const NAMES[] = {"standby", "voter", "spare"};
+    return NAMES[role];
+}
+
+const struct oneid_replica *status_newest_backup(const struct cluster_status *v)
+{
+    const struct oneid_reports *any = cluster_status_any(v);
+    const struct oneid_replica *newest = NULL;
+    for (size_t i = 0; any && i < any->n_nodes; i++) {
+        const struct oneid_node *n = cluster_status_node(v, any->nodes[i]->node);
+        for (size_t k = 0; n && k < n->n_replicas; k++) {
+            if (n->replicas[k]->restorable_ms > (newest ? newest->restorable_ms : 0))
+                newest = n->replicas[k];
+        }
+    }
+    return newest;
+}
+
+/* --- JSON --- */
+
+static void emit_backup(struct emit *e, const struct cluster_status *v)
+{
+    const struct oneid_replica *r = status_newest_backup(v);
+    if (!r) {
+        emit_null(e, "backup");
+        return;
+    }
+    emit_object(e, "backup");
+    emit_integer(e, "restorable_ms", r->restorable_ms);
+    emit_bool(e, "following", r->is_followed);
+    emit_end(e);
+}
+
+static void emit_routers(struct emit *e, const struct cluster_status *v)
+{
+    emit_array(e, "routers");
+    for (size_t i = 0; i < v->n_routers; i++) {
+        emit_object(e, NULL);
+        emit_string(e, "endpoint", v->routers[i].endpoint);
+        emit_bool(e, "answers", v->routers[i].answers);
+        if (router_state_waits(&v->routers[i]))
+            emit_string(e, "waits", router_state_waits(&v->routers[i]));
+        if (v->routers[i].status)
+            releases_emit(e, v->routers[i].status->router->release);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_gateways(struct emit *e, const struct cluster_status *v)
+{
+    emit_array(e, "gateways");
+    for (size_t i = 0; v->config && i < v->config->n_gateways; i++) {
+        const char *release = releases_of_gateway(v, v->config->gateways[i].id);
+        emit_object(e, NULL);
+        emit_unsigned(e, "gateway", v->config->gateways[i].id);
+        if (release)
+            emit_string(e, "release", release);
+        else
+            emit_null(e, "release");
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_nodes(struct emit *e, const struct cluster_status *v)
+{
+    const struct oneid_reports *any = cluster_status_any(v);
+    emit_array(e, "nodes");
+    for (size_t i = 0; any && i < any->n_nodes; i++) {
+        const struct oneid_node *n = cluster_status_node(v, any->nodes[i]->node);
+        emit_object(e, NULL);
+        emit_unsigned(e, "node", any->nodes[i]->node);
+        emit_bool(e, "up", n != NULL);
+        const struct oneid_map_node *place = cluster_status_place(v, any->nodes[i]->node);
+        if (place) {
+            emit_string(e, "endpoint", place->endpoint);
+            emit_string(e, "state", node_state_name(place->state));
+        }
+        if (n) {
+            emit_integer(e, "up_ms", n->up_ms);
+            emit_unsigned(e, "log_bytes", n->log_bytes);
+            emit_unsigned(e, "disk_free", n->disk_free);
+            emit_unsigned(e, "disk_total", n->disk_total);
+            emit_bool(e, "disk_full", n->disk_full);
+            emit_integer(e, "disk_hang_ms", n->disk_hang_ms);
+            emit_bool(e, "stopping", n->is_stopping);
+            emit_bool(e, "remains", n->has_remains);
+            releases_emit(e, n->release);
+            emit_unsigned(e, "rules", n->rules);
+        } else {
+            const char *why = reporters_why_silent(any, any->nodes[i]);
+            emit_string(e, "text", why ? why : any->nodes[i]->text);
+        }
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_replicas(struct emit *e, const struct cluster_status *v,
+                          const struct oneid_replica *leader)
+{
+    emit_array(e, "replicas");
+    for (size_t i = 0; leader && i < leader->n_peers; i++) {
+        const struct oneid_peer *m = leader->peers[i];
+        const struct oneid_node *n = cluster_status_node(v, m->node);
+        const struct oneid_replica *r = cluster_status_replica(n, leader->shard);
+        emit_object(e, NULL);
+        emit_unsigned(e, "node", m->node);
+        emit_string(e, "role", status_role_name(m->role));
+        emit_bool(e, "up", n != NULL);
+        emit_unsigned(e, "match", m->match);
+        emit_unsigned(e, "lag", status_lag_of(leader, m));
+        if (r) {
+            emit_unsigned(e, "applied", r->applied);
+            emit_unsigned(e, "rules", r->rules);
+            emit_unsigned(e, "erasures", r->erasures);
+            emit_unsigned(e, "scrubbed", r->scrubbed);
+            emit_bool(e, "fetching", r->is_fetching);
+            if (r->damage[0])
+                emit_string(e, "damage", r->damage);
+        }
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_shard(struct emit *e, const struct cluster_status *v, const struct oneid_shard *s)
+{
+    uint16_t node = 0;
+    const struct oneid_replica *leader = cluster_status_leader(v, s->shard, &node);
+    emit_object(e, NULL);
+    emit_unsigned(e, "shard", s->shard);
+    emit_unsigned(e, "node", leader ? node : s->node);
+    emit_bool(e, "reachable", s->reachable);
+    if (leader) {
+        emit_unsigned(e, "leader", node);
+        emit_unsigned(e, "term", leader->term);
+        emit_unsigned(e, "wanted", leader->wanted);
+    } else {
+        emit_null(e, "leader");
+    }
+    emit_replicas(e, v, leader);
+    emit_end(e);
+}
+
+/* Only running tasks. */
+static void emit_tasks(struct emit *e, const struct cluster_status *v)
+{
+    const struct oneid_map *m = cluster_status_map(v);
+    emit_array(e, "tasks");
+    for (size_t i = 0; m && i < m->n_tasks; i++) {
+        if (!task_is_running(m->tasks[i]))
+            continue;
+        emit_object(e, NULL);
+        node_emit_task(e, m->tasks[i]);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_generation(struct emit *e, uint32_t generation)
+{
+    emit_unsigned(e, "generation", generation);
+    if (generation)
+        emit_integer(e, "restored_ts", generation_time_ms(generation));
+}
+
+void status_emit(struct emit *e, const struct cluster_status *v)
+{
+    const struct oneid_figures *stats = status_best_stats(v);
+    emit_object(e, NULL);
+    emit_bool(e, "ok", status_all_serve(v));
+    emit_routers(e, v);
+    emit_gateways(e, v);
+    emit_nodes(e, v);
+    emit_array(e, "shards");
+    for (size_t i = 0; stats && i < stats->n_shards; i++)
+        emit_shard(e, v, stats->shards[i]);
+    emit_end(e);
+    emit_tasks(e, v);
+    emit_backup(e, v);
+    emit_unsigned(e, "rules", releases_of(v).active);
+    emit_unsigned(e, "map_epoch", stats ? stats->map_epoch : 0);
+    emit_generation(e, generation_of_epoch(stats ? stats->map_epoch : 0));
+    emit_unsigned(e, "in_flight_merges", stats ? stats->in_flight_merges : 0);
+    emit_end(e);
+}
