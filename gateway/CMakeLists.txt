@@ -1,8 +1,9 @@
-foreach(part begin http console ingest mask people reads push shell)
+foreach(part begin http console ingest mask people reads push status shell)
     add_subdirectory(${part})
 endforeach()
 
 add_executable(oneid-gateway main.c routes.c)
 target_link_libraries(oneid-gateway PRIVATE oneid_warnings oneid_gateway_shell
     # the layers that routes.c names
-    oneid_gateway_console oneid_gateway_ingest oneid_gateway_people oneid_gateway_reads oneid_gateway_push)
+    oneid_gateway_console oneid_gateway_ingest oneid_gateway_people oneid_gateway_reads oneid_gateway_push
+    oneid_gateway_status)

@@ -10,6 +10,7 @@
 #include <push/push.h>
 #include <reads/reads.h>
 #include <shell/run.h>
+#include <status/status.h>
 
 #define SEGMENT(method, path, handle)                                                              \
     {                                                                                              \
@@ -72,6 +73,8 @@ static const struct route ROUTES[] = {
     {"GET", "/v1/traits/{name}", SOURCE_READ, reads_computed, 0, NULL, NULL},
     {"PUT", "/v1/traits/{name}", SOURCE_DEFINE, reads_computed_define, 0, NULL, NULL},
     {"DELETE", "/v1/traits/{name}", SOURCE_DEFINE, reads_computed_drop, 0, NULL, NULL},
+    {"GET", "/v1/status", SOURCE_STATUS, status_get, 0, NULL, NULL},
+    {"GET", "/v1/check", SOURCE_STATUS, status_get_check, 0, NULL, NULL},
     {"GET", "/v1/export", SOURCE_EXPORT, reads_export, 0, NULL, NULL},
     {"POST", "/v1/export", SOURCE_EXPORT, reads_export, 0, NULL, NULL},
     {"POST", "/v1/events", SOURCE_WRITE, lines_post, ROUTE_CORS, NULL, NULL},
@@ -106,8 +109,8 @@ static const struct route ROUTES[] = {
 };
 
 static const struct module *const MODULES[] = {
-    &HEALTH_MODULE,  &EXPORT_MODULE,   &BATCH_MODULE, &SDK_MODULE,
-    &STREAMS_MODULE, &WEBHOOKS_MODULE, &TAG_MODULE,
+    &HEALTH_MODULE, &STATUS_MODULE,  &EXPORT_MODULE,   &BATCH_MODULE,
+    &SDK_MODULE,    &STREAMS_MODULE, &WEBHOOKS_MODULE, &TAG_MODULE,
 };
 
 const struct service SERVICE = {ROUTES, sizeof ROUTES / sizeof *ROUTES, MODULES,

@@ -1,6 +1,7 @@
 #include <health/status.h>
 
 #include <cluster/generation.h>
+#include <health/majority.h>
 #include <health/releases.h>
 #include <health/reporters.h>
 #include <health/tasks.h>
@@ -65,6 +66,41 @@ static void emit_backup(struct emit *e, const struct cluster_status *v)
     emit_end(e);
 }
 
+static void emit_numbers(struct emit *e, const char *key, const uint64_t *numbers, size_t n)
+{
+    emit_array(e, key);
+    for (size_t i = 0; i < n; i++)
+        emit_unsigned(e, NULL, numbers[i]);
+    emit_end(e);
+}
+
+static void emit_traffic(struct emit *e, const struct oneid_router *r)
+{
+    emit_object(e, "traffic");
+    for (size_t i = 0; i < r->n_traffic; i++) {
+        const struct oneid_traffic *t = r->traffic[i];
+        emit_object(e, t->kind);
+        emit_unsigned(e, "requests", t->requests);
+        emit_unsigned(e, "errors", t->errors);
+        emit_unsigned(e, "sum_us", t->sum_us);
+        emit_numbers(e, "bounds_us", t->bounds_us, t->n_buckets - 1);
+        emit_numbers(e, "buckets", t->buckets, t->n_buckets);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_router(struct emit *e, const struct oneid_router *r)
+{
+    releases_emit(e, r->release);
+    emit_unsigned(e, "router", r->router);
+    emit_integer(e, "up_ms", r->up_ms);
+    emit_integer(e, "wall_ms", r->wall_ms);
+    emit_unsigned(e, "in_flight", r->in_flight);
+    if (r->n_traffic > 0)
+        emit_traffic(e, r);
+}
+
 static void emit_routers(struct emit *e, const struct cluster_status *v)
 {
     emit_array(e, "routers");
@@ -75,7 +111,7 @@ static void emit_routers(struct emit *e, const struct cluster_status *v)
         if (router_state_waits(&v->routers[i]))
             emit_string(e, "waits", router_state_waits(&v->routers[i]));
         if (v->routers[i].status)
-            releases_emit(e, v->routers[i].status->router->release);
+            emit_router(e, v->routers[i].status->router);
         emit_end(e);
     }
     emit_end(e);
@@ -88,6 +124,7 @@ static void emit_gateways(struct emit *e, const struct cluster_status *v)
         const char *release = releases_of_gateway(v, v->config->gateways[i].id);
         emit_object(e, NULL);
         emit_unsigned(e, "gateway", v->config->gateways[i].id);
+        emit_string(e, "endpoint", v->config->gateways[i].listen);
         if (release)
             emit_string(e, "release", release);
         else
@@ -110,6 +147,7 @@ static void emit_nodes(struct emit *e, const struct cluster_status *v)
         if (place) {
             emit_string(e, "endpoint", place->endpoint);
             emit_string(e, "state", node_state_name(place->state));
+            emit_unsigned(e, "replicas", place->replicas);
         }
         if (n) {
             emit_integer(e, "up_ms", n->up_ms);
@@ -159,6 +197,27 @@ static void emit_replicas(struct emit *e, const struct cluster_status *v,
     emit_end(e);
 }
 
+static void emit_holders(struct emit *e, const struct oneid_map *m, uint16_t shard)
+{
+    if (!m || shard >= m->n_shards)
+        return;
+    emit_array(e, "holders");
+    for (size_t i = 0; i < m->shards[shard]->n_holders; i++)
+        emit_unsigned(e, NULL, m->shards[shard]->holders[i]->node);
+    emit_end(e);
+}
+
+/* For a shard that does not answer, a replica's report stands in. An older node's has no counts. */
+static void emit_size(struct emit *e, const struct cluster_status *v, const struct oneid_shard *s)
+{
+    const struct oneid_replica *r = s->reachable ? NULL : majority_witness(v, s->shard);
+    if (!s->reachable && (!r || r->events == 0))
+        return;
+    emit_unsigned(e, "members", r ? r->profiles : s->profiles);
+    emit_unsigned(e, "bytes", r ? r->disk_bytes : s->disk_bytes);
+    emit_unsigned(e, "events", r ? r->events : s->events);
+}
+
 static void emit_shard(struct emit *e, const struct cluster_status *v, const struct oneid_shard *s)
 {
     uint16_t node = 0;
@@ -174,20 +233,35 @@ static void emit_shard(struct emit *e, const struct cluster_status *v, const str
     } else {
         emit_null(e, "leader");
     }
+    emit_holders(e, cluster_status_map(v), s->shard);
+    emit_size(e, v, s);
     emit_replicas(e, v, leader);
     emit_end(e);
 }
 
-/* Only running tasks. */
-static void emit_tasks(struct emit *e, const struct cluster_status *v)
+/* If no shard answers, there are no stats, and the map names the shards. */
+static void emit_shards(struct emit *e, const struct cluster_status *v)
 {
-    const struct oneid_map *m = cluster_status_map(v);
-    emit_array(e, "tasks");
+    const struct oneid_figures *stats = status_best_stats(v);
+    const struct oneid_map *m = stats ? NULL : cluster_status_map(v);
+    emit_array(e, "shards");
+    for (size_t i = 0; stats && i < stats->n_shards; i++)
+        emit_shard(e, v, stats->shards[i]);
+    for (size_t i = 0; m && i < m->n_shards; i++)
+        emit_shard(e, v, &(struct oneid_shard){.shard = m->shards[i]->shard});
+    emit_end(e);
+}
+
+/* The running ones by rising id, or the others with the newest first. */
+static void emit_tasks(struct emit *e, const char *key, const struct oneid_map *m, bool running)
+{
+    emit_array(e, key);
     for (size_t i = 0; m && i < m->n_tasks; i++) {
-        if (!task_is_running(m->tasks[i]))
+        const struct oneid_task *t = m->tasks[running ? i : m->n_tasks - 1 - i];
+        if (task_is_running(t) != running)
             continue;
         emit_object(e, NULL);
-        node_emit_task(e, m->tasks[i]);
+        node_emit_task(e, t);
         emit_end(e);
     }
     emit_end(e);
@@ -208,11 +282,9 @@ void status_emit(struct emit *e, const struct cluster_status *v)
     emit_routers(e, v);
     emit_gateways(e, v);
     emit_nodes(e, v);
-    emit_array(e, "shards");
-    for (size_t i = 0; stats && i < stats->n_shards; i++)
-        emit_shard(e, v, stats->shards[i]);
-    emit_end(e);
-    emit_tasks(e, v);
+    emit_shards(e, v);
+    emit_tasks(e, "tasks", cluster_status_map(v), true);
+    emit_tasks(e, "ended_tasks", cluster_status_map(v), false);
     emit_backup(e, v);
     emit_unsigned(e, "rules", releases_of(v).active);
     emit_unsigned(e, "map_epoch", stats ? stats->map_epoch : 0);

@@ -17,8 +17,7 @@ enum {
     TICK_MS = 250,
     TICKS_PER_PAGE = 4,
     DRAIN_MS = 10000,
-    CALLS_BESIDE_CONNECTIONS = 32768, /* batches and background modules */
-    PATH_SIZE = 4096
+    CALLS_BESIDE_CONNECTIONS = 32768 /* batches and background modules */
 };
 
 struct run {
@@ -164,34 +163,19 @@ static void on_client_log(void *ctx, enum oneid_log_level level, const char *lin
     log_event(ctx, level == ONEID_LOG_INFO ? LOG_LEVEL_INFO : LOG_LEVEL_WARN, "client", "%s", line);
 }
 
-/* Gateways begin with different routers. */
 static enum error_code open_client(struct run *r, struct error *err)
 {
     const struct cluster_config *c = r->g.config;
-    const char *routers[CLUSTER_ROUTERS_MAX], *server_keys[CLUSTER_ROUTERS_MAX];
-    char names[CLUSTER_ROUTERS_MAX][16], key_file[PATH_SIZE];
-    for (size_t i = 0; i < c->n_routers; i++) {
-        const struct cluster_router *router = &c->routers[(i + r->g.self->id - 1) % c->n_routers];
-        (void)snprintf(names[i], sizeof names[i], "router-%u", router->id);
-        routers[i] = router->listen;
-        server_keys[i] = names[i];
-    }
     struct oneid_options o = {.size = sizeof o,
-                              .routers = routers,
-                              .n_routers = c->n_routers,
                               .deadline_ms = c->deadline_ms,
                               .max_in_flight = r->g.self->connections + CALLS_BESIDE_CONNECTIONS,
                               .log = on_client_log,
                               .log_ctx = r->g.log,
                               .gateway = r->g.self->id};
-    if (!c->security.plain) {
-        (void)snprintf(key_file, sizeof key_file, "%s/gateway-%u.key", c->security.keys,
-                       r->g.self->id);
-        o.key_file = key_file;
-        o.server_keys = server_keys;
-        o.trust_file = c->security.allowed;
-    }
-    if (oneid_open(&o, &r->g.client) != ONEID_OK || (r->client_fd = oneid_fd(r->g.client)) < 0)
+    enum error_code rc = gateway_open_client(&r->g, c->routers, c->n_routers, o, &r->g.client, err);
+    if (rc != ERR_OK)
+        return rc;
+    if ((r->client_fd = oneid_fd(r->g.client)) < 0)
         return error_set(err, ERR_CONFIG, "%s", oneid_error_text());
     if (!loop_watch(r->g.loop, r->client_fd, LOOP_READ, on_client_ready, r->g.client))
         return error_set_sys(err, ERR_IO, errno, "epoll");

@@ -71,6 +71,9 @@ enum {
     HEALTH_CHECKPOINT_PERIODS = 3 /* allowed age of a change, in checkpoint_seconds */
 };
 
+/* A finding that is gone at a look so much later was transient. */
+enum { HEALTH_AGAIN_MS = 700, HEALTH_LOOKS_MAX = 5 };
+
 /* The remedies that `fix` can apply. */
 enum finding_fix { FIX_NONE, FIX_LEADER, FIX_CATALOGUE, FIX_RESYNC };
 

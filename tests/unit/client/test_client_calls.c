@@ -183,6 +183,31 @@ static void test_receipt_gets_the_progress_of_the_nodes(void **state)
     buf_free(&router);
 }
 
+static void test_traffic_without_fitting_bounds_is_left_out(void **state)
+{
+    struct rig *g = *state;
+    uint64_t bound = 100, buckets[] = {3, 4};
+    Oneid__V1__StatusTraffic good = {GENERATED(status_traffic),
+                                     .kind = binary_of_bytes(bytes_of_str("reads")),
+                                     .requests = 7,
+                                     .bounds_us = &bound,
+                                     .n_bounds_us = 1,
+                                     .buckets = buckets,
+                                     .n_buckets = 2};
+    Oneid__V1__StatusTraffic empty = {GENERATED(status_traffic)}, *both[] = {&empty, &good};
+    struct buf router = {0};
+    generated_pack(
+        &(Oneid__V1__StatusRouter){GENERATED(status_router), .traffic = both, .n_traffic = 2}.base,
+        &router);
+    rig_start(g, oneid_status(g->client, 0));
+    rig_serve(g, REQUEST_STATUS, (struct response){.router = buf_bytes(&router)});
+    const struct oneid_router *r = oneid_result_reports(rig_finish(g, ONEID_OK))->router;
+    assert_int_equal(r->n_traffic, 1);
+    assert_string_equal(r->traffic[0]->kind, "reads");
+    assert_true(r->traffic[0]->bounds_us[0] == 100 && r->traffic[0]->buckets[1] == 4);
+    buf_free(&router);
+}
+
 enum { MEMBERS = 100, ERASED_MEMBER = 5 };
 
 /* All members enter, then all leave. */
@@ -389,6 +414,7 @@ int main(void)
         T(test_bad_schema_is_the_callers_mistake),
         T(test_refusals_keep_their_parts),
         T(test_receipt_gets_the_progress_of_the_nodes),
+        T(test_traffic_without_fitting_bounds_is_left_out),
         T(test_watch_reads_each_member_once),
         T(test_failed_read_fails_the_batch_without_a_cursor),
         T(test_repeated_check_pauses_without_blocking),

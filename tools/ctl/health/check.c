@@ -13,8 +13,6 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { AGAIN_MS = 700, LOOKS_MAX = 5 }; /* findings that are gone by then were transient */
-
 static void wait_ms(long ms)
 {
     struct timespec t = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
@@ -28,11 +26,12 @@ int health_look(const struct options *o, struct findings *out)
     bool is_clear = false;
     if (rc == EXIT_OK)
         health_check(&status_polls[0], NULL, out);
-    for (int look = 1; look < LOOKS_MAX && rc == EXIT_OK && out->n > 0 && !is_clear; look++) {
+    for (int look = 1; look < HEALTH_LOOKS_MAX && rc == EXIT_OK && out->n > 0 && !is_clear;
+         look++) {
         struct cluster_status *before = &status_polls[(look - 1) % 2],
                               *now = &status_polls[look % 2];
         struct findings again = {0};
-        wait_ms(AGAIN_MS);
+        wait_ms(HEALTH_AGAIN_MS);
         cluster_status_close(now); /* the one before the last */
         rc = cluster_status_open(now, o, true);
         if (rc == EXIT_OK) {

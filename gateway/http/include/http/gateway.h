@@ -16,6 +16,12 @@ struct gateway {
     char exposed[SOURCES_EXPOSED_MAX + 1]; /* server_exposed, as of the last tick */
 };
 
+/* Opens a client of these routers with the gateway's key. `o` has the other options. Gateways begin
+ * with different routers. */
+enum error_code gateway_open_client(const struct gateway *g, const struct cluster_router *routers,
+                                    size_t n, struct oneid_options o, struct oneid_client **out,
+                                    struct error *err);
+
 /* State that outlives a request, or work in the background; a row of gateway/routes.c. A module
  * that needs a tick starts a loop_timer. Any hook may be NULL. */
 struct module {

@@ -1,0 +1,12 @@
+/* GET /v1/status and GET /v1/check (docs/http-cluster.md). */
+#ifndef STATUS_STATUS_H
+#define STATUS_STATUS_H
+
+#include <http/exchange.h>
+
+extern const struct module STATUS_MODULE;
+
+void status_get(struct exchange *x);
+void status_get_check(struct exchange *x);
+
+#endif

@@ -1,0 +1,143 @@
+#include "probes.h"
+
+#include <base/alloc.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { DEADLINE_MS = 1500 }; /* a router waits a second for a silent node */
+
+struct probe;
+struct question {
+    struct probe *probe;
+    enum router_result slot;
+};
+
+struct probe {
+    struct probes *all;
+    const char *endpoint;
+    struct oneid_client *client;
+    int fd;
+    struct loop_timer timer;
+    struct question questions[ROUTER_RESULTS];
+    struct router_state *state; /* in the look under way */
+};
+
+struct probes {
+    struct loop *loop;
+    struct cluster_status *look; /* NULL: none is under way */
+    size_t n_open;               /* its calls */
+    probes_cb done;
+    void *ctx;
+    size_t n;
+    struct probe list[];
+};
+
+static void on_result(void *ctx, const struct oneid_result *r)
+{
+    const struct question *q = ctx;
+    q->probe->state->results[q->slot] = oneid_result_copy(r);
+    if (q->slot == ROUTER_STATUS)
+        q->probe->state->heard_ms = clock_wall_ms();
+    q->probe->all->n_open--;
+}
+
+static void finish(struct probes *p)
+{
+    struct cluster_status *v = p->look;
+    for (struct router_state *r = v->routers; r < v->routers + v->n_routers; r++) {
+        if (r->results[ROUTER_STATUS])
+            router_state_read(r);
+        v->n_answers += r->answers;
+    }
+    p->look = NULL;
+    p->done(p->ctx, v);
+}
+
+static void run_client(void *ctx)
+{
+    struct probe *r = ctx;
+    struct probes *p = r->all;
+    (void)oneid_poll(r->client, 0);
+    int timeout_ms = oneid_next_timeout_ms(r->client);
+    if (timeout_ms >= 0)
+        loop_timer_start(p->loop, &r->timer, timeout_ms);
+    if (p->look && p->n_open == 0)
+        finish(p);
+}
+
+static void on_ready(void *ctx, int fd, unsigned events)
+{
+    (void)fd;
+    (void)events;
+    run_client(ctx);
+}
+
+static void ask(struct probe *r, enum router_result slot, struct oneid_call *call)
+{
+    r->questions[slot] = (struct question){r, slot};
+    if (oneid_then(call, on_result, &r->questions[slot]) == ONEID_OK)
+        r->all->n_open++;
+    else
+        (void)snprintf(r->state->text, sizeof r->state->text, "%s", oneid_error_text());
+}
+
+/* All questions go out together, so a router, a node and a shard that are down cost one wait. */
+void probes_look(struct probes *p, probes_cb done, void *ctx)
+{
+    p->look = zalloc_or_abort(sizeof *p->look);
+    p->look->is_of_gateway = true;
+    p->done = done;
+    p->ctx = ctx;
+    for (struct probe *r = p->list; r < p->list + p->n; r++) {
+        r->state = &p->look->routers[p->look->n_routers++];
+        r->state->endpoint = r->endpoint;
+        r->state->asked_ms = clock_wall_ms();
+        ask(r, ROUTER_STATUS, oneid_status(r->client, DEADLINE_MS));
+        ask(r, ROUTER_MAP, oneid_nodes(r->client, true, DEADLINE_MS));
+        ask(r, ROUTER_STATS, oneid_stats(r->client, DEADLINE_MS));
+        ask(r, ROUTER_BOOKMARKS, oneid_bookmarks(r->client, NULL, DEADLINE_MS));
+        loop_timer_start(p->loop, &r->timer, 0);
+    }
+}
+
+enum error_code probes_open(const struct gateway *g, const struct cluster_config *config,
+                            struct probes **out, struct error *err)
+{
+    struct probes *p = zalloc_or_abort(sizeof *p + config->n_routers * sizeof *p->list);
+    enum error_code rc = ERR_OK;
+    p->loop = g->loop;
+    while (rc == ERR_OK && p->n < config->n_routers) {
+        const struct cluster_router *router = &config->routers[p->n];
+        struct probe *r = &p->list[p->n++];
+        struct oneid_options o = {.size = sizeof o, .max_in_flight = ROUTER_RESULTS};
+        *r = (struct probe){.all = p,
+                            .endpoint = router->listen,
+                            .fd = -1,
+                            .timer = {.fire = run_client, .ctx = r}};
+        rc = gateway_open_client(g, router, 1, o, &r->client, err);
+        if (rc == ERR_OK)
+            r->fd = oneid_fd(r->client);
+        if (rc == ERR_OK && !loop_watch(p->loop, r->fd, LOOP_READ, on_ready, r))
+            rc = error_set(err, ERR_IO, "no descriptor is left for router %u", router->id);
+    }
+    if (rc != ERR_OK)
+        probes_close(p);
+    *out = rc == ERR_OK ? p : NULL;
+    return rc;
+}
+
+void probes_close(struct probes *p)
+{
+    if (!p)
+        return;
+    for (struct probe *r = p->list; r < p->list + p->n; r++) {
+        loop_timer_stop(p->loop, &r->timer);
+        loop_unwatch(p->loop, r->fd);
+        (void)oneid_close(r->client);
+    }
+    if (p->look)
+        cluster_status_close(p->look);
+    free(p->look);
+    free(p);
+}

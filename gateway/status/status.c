@@ -1,0 +1,244 @@
+/* All requests share one look at the cluster, which is only taken while somebody asks. */
+#include "probes.h"
+
+#include <base/alloc.h>
+#include <health/health.h>
+#include <health/status.h>
+#include <status/status.h>
+
+#include <stdlib.h>
+
+enum {
+    FRESH_MS = 1000,   /* a look that ended within this time answers a request */
+    RELATED_MS = 5000, /* an older look confirms no finding */
+    IDLE_MS = 60000    /* without a look; then the connections are closed */
+};
+
+struct waiter {
+    struct exchange *x;
+    struct waiter *next;
+};
+
+struct answer {
+    struct buf json; /* of the last look; empty: that look was not enough */
+    struct waiter *waiters;
+};
+
+struct looks {
+    const struct gateway *g;
+    struct cluster_config *config;
+    struct cluster_config *reloaded; /* replaces `config` before the next look; NULL: none */
+    struct probes *probes;           /* NULL: idle */
+    struct loop_timer begin, idle;
+    bool is_looking;
+    msec_t began_ms, ended_ms;
+    struct cluster_status *last; /* NULL: none */
+    struct findings seen;        /* in `last`, confirmed or not */
+    unsigned n_unclear;          /* looks in a row whose findings the one before did not have */
+    struct answer status, check;
+};
+
+/* --- answers --- */
+
+static void send_json(struct exchange *x, const struct answer *a)
+{
+    exchange_write(x, buf_bytes(&a->json));
+    exchange_send(x, 200, EXCHANGE_JSON);
+}
+
+/* `failure` NULL: they get the JSON. */
+static void release(struct answer *a, const char *failure)
+{
+    while (a->waiters) {
+        struct exchange *x = a->waiters->x;
+        a->waiters = a->waiters->next;
+        if (failure)
+            exchange_fail(x, 503, "unavailable", "%s", failure);
+        else
+            send_json(x, a);
+    }
+}
+
+static void write_check(const struct findings *f, struct buf *out)
+{
+    struct emit e;
+    emit_init_buf(&e, out);
+    emit_object(&e, NULL);
+    emit_bool(&e, "ok", f->n == 0);
+    findings_emit(&e, f);
+    emit_end(&e);
+}
+
+/* A finding counts once two looks in a row have it, as in `oneidctl check`. */
+static void judge(struct looks *s, const struct cluster_status *v)
+{
+    struct findings confirmed = s->seen, now = {0};
+    health_check(v, s->last, &now);
+    bool is_clear = findings_confirm(&confirmed, &now);
+    s->n_unclear = is_clear ? 0 : s->n_unclear + 1;
+    buf_reset(&s->check.json);
+    if (is_clear || s->n_unclear >= HEALTH_LOOKS_MAX) {
+        warnings_note(v, &confirmed);
+        write_check(&confirmed, &s->check.json);
+    }
+    s->seen = is_clear ? now : confirmed;
+    findings_close(is_clear ? &confirmed : &now);
+}
+
+/* --- looks --- */
+
+static void drop_last(struct looks *s)
+{
+    if (s->last)
+        cluster_status_close(s->last);
+    free(s->last);
+    s->last = NULL;
+}
+
+static void forget(struct looks *s)
+{
+    drop_last(s);
+    findings_close(&s->seen);
+    s->n_unclear = 0;
+}
+
+static void want_look(struct looks *s)
+{
+    if (!s->is_looking)
+        loop_timer_start(s->g->loop, &s->begin,
+                         s->began_ms + HEALTH_AGAIN_MS - loop_now(s->g->loop));
+}
+
+static void on_look(void *ctx, struct cluster_status *v)
+{
+    struct looks *s = ctx;
+    struct emit e;
+    v->config = s->config;
+    if (!s->g->config->security.plain) /* the routers report a list that cannot be read */
+        (void)trust_read(s->g->config->security.allowed, &v->allowed, NULL);
+    buf_reset(&s->status.json);
+    emit_init_buf(&e, &s->status.json);
+    status_emit(&e, v);
+    judge(s, v);
+    v->config = NULL; /* it was only lent */
+    drop_last(s);
+    s->last = v;
+    s->is_looking = false;
+    s->ended_ms = loop_now(s->g->loop);
+    loop_timer_start(s->g->loop, &s->idle, IDLE_MS);
+    release(&s->status, NULL);
+    if (s->check.json.len > 0)
+        release(&s->check, NULL);
+    if (s->check.waiters)
+        want_look(s);
+}
+
+static void rest(void *ctx)
+{
+    struct looks *s = ctx;
+    forget(s);
+    probes_close(s->probes);
+    s->probes = NULL;
+}
+
+static void begin_look(void *ctx)
+{
+    struct looks *s = ctx;
+    struct error err;
+    if (s->reloaded) {
+        rest(s);
+        cluster_config_close(s->config);
+        s->config = s->reloaded;
+        s->reloaded = NULL;
+    }
+    s->began_ms = loop_now(s->g->loop);
+    if (s->began_ms - s->ended_ms > RELATED_MS)
+        forget(s);
+    if (!s->probes && probes_open(s->g, s->config, &s->probes, &err) != ERR_OK) {
+        release(&s->status, err.msg);
+        release(&s->check, err.msg);
+        return;
+    }
+    s->is_looking = true;
+    loop_timer_stop(s->g->loop, &s->idle);
+    probes_look(s->probes, on_look, s);
+}
+
+/* --- routes --- */
+
+static void serve(struct exchange *x, struct looks *s, struct answer *a)
+{
+    if (a->json.len > 0 && loop_now(s->g->loop) - s->ended_ms < FRESH_MS) {
+        send_json(x, a);
+        return;
+    }
+    struct waiter *w = exchange_alloc(x, sizeof *w);
+    *w = (struct waiter){x, a->waiters};
+    a->waiters = w;
+    want_look(s);
+}
+
+void status_get(struct exchange *x)
+{
+    struct looks *s = exchange_module(x, &STATUS_MODULE);
+    serve(x, s, &s->status);
+}
+
+void status_get_check(struct exchange *x)
+{
+    struct looks *s = exchange_module(x, &STATUS_MODULE);
+    serve(x, s, &s->check);
+}
+
+/* --- the module --- */
+
+static enum error_code start(const struct gateway *g, void **state, struct error *err)
+{
+    struct cluster_config *config = NULL;
+    enum error_code rc = cluster_config_open(g->config->path, &config, err);
+    if (rc != ERR_OK)
+        return rc;
+    struct looks *s = alloc_or_abort(sizeof *s);
+    *s = (struct looks){.g = g,
+                        .config = config,
+                        .begin = {.fire = begin_look, .ctx = s},
+                        .idle = {.fire = rest, .ctx = s}};
+    *state = s;
+    return ERR_OK;
+}
+
+/* Findings compare the cluster with its file, so a look needs a copy that it may keep. */
+static void reload(void *state, const struct cluster_config *config)
+{
+    struct looks *s = state;
+    struct cluster_config *copy = NULL;
+    struct error err;
+    if (cluster_config_open(config->path, &copy, &err) != ERR_OK)
+        return; /* it has changed again, and another reload follows */
+    cluster_config_close(s->reloaded);
+    s->reloaded = copy;
+}
+
+static void stop(void *state)
+{
+    static const char STOPS[] = "the gateway is stopping";
+    struct looks *s = state;
+    loop_timer_stop(s->g->loop, &s->begin);
+    loop_timer_stop(s->g->loop, &s->idle);
+    rest(s);
+    release(&s->status, STOPS);
+    release(&s->check, STOPS);
+}
+
+static void close_looks(void *state)
+{
+    struct looks *s = state;
+    cluster_config_close(s->config);
+    cluster_config_close(s->reloaded);
+    buf_free(&s->status.json);
+    buf_free(&s->check.json);
+    free(s);
+}
+
+const struct module STATUS_MODULE = {
+    .start = start, .reload = reload, .stop = stop, .close = close_looks};
