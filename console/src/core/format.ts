@@ -23,6 +23,10 @@ export function bytes(n: number): string {
 export const time = (ms: number): string =>
   new Date(ms).toLocaleString('sv', { dateStyle: 'short', timeStyle: 'short', timeZone: session.value?.timezone });
 
+/** 20:05:30 */
+export const clock = (ms: number): string =>
+  new Date(ms).toLocaleTimeString('sv', { timeStyle: 'medium', timeZone: session.value?.timezone });
+
 export const day = (ms: number): string => time(ms).slice(0, 10);
 
 const UNITS = [
