@@ -26,6 +26,7 @@ static const struct section {
     {{"nodes", true}, config_read_nodes, false},
     {{"routers", true}, config_read_routers, false},
     {{"gateways", false}, config_read_gateways, false},
+    {{"accounts", false}, config_read_accounts, false},
     {{"sources", false}, config_read_gateway_sources, false},
     {{"timezone", true}, config_read_timezone, true},
     {{"strict", false}, config_read_strict, true},
@@ -167,6 +168,8 @@ static enum error_code resolve_paths(struct loaded *l, struct error *err)
         rc = resolve(l, &c->security.allowed, err);
     if (rc == ERR_OK && c->sources_file)
         rc = resolve(l, &c->sources_file, err);
+    if (rc == ERR_OK && c->accounts_file)
+        rc = resolve(l, &c->accounts_file, err);
     for (size_t i = 0; i < c->n_gateways; i++) {
         if (rc == ERR_OK && c->gateways[i].certificate)
             rc = resolve(l, &c->gateways[i].certificate, err);
@@ -226,8 +229,7 @@ enum error_code config_parse_schema(struct bytes text, struct cluster_config **o
     return parse_new("schema", text, true, out, err);
 }
 
-/* Reads one byte more than the limit, to detect a file that is too large. */
-static enum error_code read_file(const char *path, struct buf *out, struct error *err)
+enum error_code config_read_file(const char *path, struct buf *out, struct error *err)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
@@ -253,7 +255,7 @@ enum error_code cluster_config_open(const char *path, struct cluster_config **ou
                                     struct error *err)
 {
     struct buf text = {0};
-    enum error_code rc = read_file(path, &text, err);
+    enum error_code rc = config_read_file(path, &text, err);
     if (!rc)
         rc = cluster_config_parse(path, buf_bytes(&text), out, err);
     buf_free(&text);
@@ -278,7 +280,7 @@ enum error_code cluster_config_read_sources(struct cluster_config *c, struct err
     struct config_doc *d = NULL;
     if (!c->sources_file)
         return ERR_OK;
-    enum error_code rc = read_file(c->sources_file, &text, err);
+    enum error_code rc = config_read_file(c->sources_file, &text, err);
     if (rc == ERR_OK && !has_only_comments(buf_bytes(&text)))
         rc = config_doc_open(c->sources_file, buf_bytes(&text), &((struct loaded *)c)->arena, &d,
                              err);

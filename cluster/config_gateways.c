@@ -1,5 +1,6 @@
 #include "config_internal.h"
 
+#include <cluster/accounts.h>
 #include <cluster/listen.h>
 
 #include <arpa/inet.h>
@@ -78,6 +79,31 @@ static void read_limits(struct config_node n, struct cluster_gateway *g)
     g->idle_seconds = read_limit(n, "idle_seconds", 1, 3600, 75);
 }
 
+static void read_console(struct config_node n, struct cluster_gateway *g)
+{
+    static const struct config_key KEYS[] = {{"proxies", true}, {"user_header", false}};
+    static const char SIGNS[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
+    struct bytes text;
+    bool is_plain;
+    if (config_scalar(n, &text, &is_plain)) {
+        g->has_console = config_bool(n, false);
+        return;
+    }
+    struct config_node header = config_get(n, "user_header"), proxies = config_get(n, "proxies");
+    g->has_console = config_map(n, KEYS, 2);
+    g->proxies = config_read_subnets(proxies, &g->n_proxies);
+    if (!config_exists(header))
+        return;
+    g->user_header = config_text(header, NAME_MAX_LEN);
+    if (g->user_header[strspn(g->user_header, SIGNS)] != '\0')
+        config_fail(header, "expected the name of a header, such as X-Forwarded-Email");
+    for (size_t i = 0; i < g->n_proxies && config_doc_ok(n.doc); i++) {
+        if (g->proxies[i].prefix == 0)
+            config_fail(config_item(proxies, i),
+                        "expected the proxies' own addresses: any of these can be any account");
+    }
+}
+
 void config_read_gateways(struct config_node n, struct cluster_config *c)
 {
     static const struct config_key KEYS[] = {
@@ -95,7 +121,7 @@ void config_read_gateways(struct config_node n, struct cluster_config *c)
         g->metrics = config_read_metrics(config_get(item, "metrics"));
         g->access_log = config_bool(config_get(item, "access_log"), true);
         g->identities_in_urls = config_bool(config_get(item, "identities_in_urls"), true);
-        g->has_console = config_bool(config_get(item, "console"), false);
+        read_console(config_get(item, "console"), g);
         read_listen(item, g);
         read_limits(config_get(item, "limits"), g);
         for (size_t j = 0; j < i; j++) {
@@ -124,7 +150,7 @@ static void put_list(struct config_node n, const char *key, struct buf *out)
     buf_put_u8(out, '\n');
 }
 
-static void read_permissions(struct config_node n, struct cluster_source *s)
+void config_read_permissions(struct config_node n, struct cluster_source *s)
 {
     static const char *const LISTS[] = {"fields", "mask", "write", "watch"};
     struct buf text = {0};
@@ -193,7 +219,7 @@ static void read_source(struct config_node n, struct cluster_source *s)
     }
     s->rate = read_limit(n, "rate", 1, 100000000, 0);
     read_public(n, s);
-    read_permissions(n, s);
+    config_read_permissions(n, s);
 }
 
 void config_read_source_list(struct config_node n, struct cluster_config *c)
@@ -204,6 +230,10 @@ void config_read_source_list(struct config_node n, struct cluster_config *c)
     for (size_t i = 0; i < config_count(n); i++) {
         struct cluster_source *s = &c->sources[c->n_sources++];
         read_source(config_item(n, i), s);
+        if (c->accounts_file &&
+            strncmp(s->name, ACCOUNT_SPELLED_PREFIX, strlen(ACCOUNT_SPELLED_PREFIX)) == 0)
+            config_fail(config_item(n, i), "expected another name: only those of accounts begin "
+                                           "with " ACCOUNT_SPELLED_PREFIX);
         for (size_t j = 0; j < i && config_doc_ok(n.doc); j++) {
             if (memcmp(c->sources[j].hash, s->hash, sizeof s->hash) == 0)
                 config_fail(config_item(n, i), "expected a key of its own, %s has the same",
@@ -218,4 +248,15 @@ void config_read_gateway_sources(struct config_node n, struct cluster_config *c)
         c->sources_file = config_text(n, FILE_NAME_MAX);
     else
         config_read_source_list(n, c);
+}
+
+void config_read_accounts(struct config_node n, struct cluster_config *c)
+{
+    if (config_exists(n))
+        c->accounts_file = config_text(n, FILE_NAME_MAX);
+    for (size_t i = 0; i < c->n_gateways && !c->accounts_file; i++) {
+        if (c->gateways[i].has_console)
+            config_warn(config_item(config_get(config_doc_root(n.doc), "gateways"), i),
+                        "nobody can sign in at its console: add accounts: ./keys/accounts.yml");
+    }
 }

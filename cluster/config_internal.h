@@ -29,6 +29,8 @@ void config_read_security(struct config_node n, struct cluster_config *c);
 void config_read_nodes(struct config_node n, struct cluster_config *c);
 void config_read_routers(struct config_node n, struct cluster_config *c);
 void config_read_transport(struct config_node n, struct cluster_config *c);
+/* A list of IPv4 subnets, in the document; NULL: there is none. */
+struct subnet *config_read_subnets(struct config_node n, size_t *n_out);
 void config_read_cluster_network(struct config_node n, struct cluster_config *c);
 /* An IPv4 "address:port"; a bare port means loopback. "" if absent or invalid. */
 const char *config_read_metrics(struct config_node n);
@@ -36,6 +38,10 @@ void config_read_gateways(struct config_node n, struct cluster_config *c);
 /* A list, or the name of a file that holds one. */
 void config_read_gateway_sources(struct config_node n, struct cluster_config *c);
 void config_read_source_list(struct config_node n, struct cluster_config *c);
+/* The lists `fields`, `mask`, `write` and `watch` of a source or an account. */
+void config_read_permissions(struct config_node n, struct cluster_source *s);
+/* Call after reading the gateways, and before their sources. */
+void config_read_accounts(struct config_node n, struct cluster_config *c);
 void config_read_timezone(struct config_node n, struct cluster_config *c);
 void config_read_log_level(struct config_node n, struct cluster_config *c);
 void config_read_strict(struct config_node n, struct cluster_config *c);
@@ -65,6 +71,8 @@ void config_put_limits(const struct cluster_config *c, struct buf *out);
 /* Appends a valid section; nothing if it is absent. */
 void config_put_section(const char *key, struct config_node n, struct buf *out);
 
+/* Reads one byte more than the limit, to detect a file that is too large. */
+enum error_code config_read_file(const char *path, struct buf *out, struct error *err);
 /* Parses a `schema_text`. Free with cluster_config_close. ERR_CONFIG, ERR_NOMEM. */
 enum error_code config_parse_schema(struct bytes text, struct cluster_config **out,
                                     struct error *err);

@@ -30,18 +30,24 @@ static void check_node(struct config_node n, const struct cluster_config *c,
                     node->id, host);
 }
 
-void config_read_cluster_network(struct config_node n, struct cluster_config *c)
+struct subnet *config_read_subnets(struct config_node n, size_t *n_out)
 {
     char shown[CONFIG_SHOW_MAX];
     if (!config_list(n, "subnet", 1, CLUSTER_SUBNETS_MAX))
-        return;
-    c->subnets = config_doc_alloc(n.doc, config_count(n), sizeof *c->subnets);
-    for (size_t i = 0; c->subnets && i < config_count(n); i++) {
+        return NULL;
+    struct subnet *list = config_doc_alloc(n.doc, config_count(n), sizeof *list);
+    for (size_t i = 0; list && i < config_count(n); i++) {
         struct config_node item = config_item(n, i);
-        if (!subnet_parse(config_text(item, TEXT_MAX), &c->subnets[c->n_subnets++]))
+        if (!subnet_parse(config_text(item, TEXT_MAX), &list[(*n_out)++]))
             config_fail(item, "expected an IPv4 subnet such as \"10.0.0.0/24\", found %s",
                         config_show(item, shown));
     }
-    for (size_t i = 0; i < c->n_nodes && config_doc_ok(n.doc); i++)
+    return list;
+}
+
+void config_read_cluster_network(struct config_node n, struct cluster_config *c)
+{
+    c->subnets = config_read_subnets(n, &c->n_subnets);
+    for (size_t i = 0; c->subnets && i < c->n_nodes && config_doc_ok(n.doc); i++)
         check_node(n, c, &c->nodes[i]);
 }

@@ -9,6 +9,7 @@
 #include <people/people.h>
 #include <push/push.h>
 #include <reads/reads.h>
+#include <session/session.h>
 #include <shell/run.h>
 #include <status/status.h>
 
@@ -32,6 +33,9 @@
 static const struct route ROUTES[] = {
     {"GET", "/healthz", 0, health_get, 0, NULL, NULL},
     {"GET", "/v1/openapi.json", 0, reads_openapi, 0, NULL, NULL},
+    {"POST", "/v1/session", 0, session_begin, 0, NULL, NULL},
+    {"GET", "/v1/session", 0, session_show, 0, NULL, NULL},
+    {"DELETE", "/v1/session", 0, session_end, 0, NULL, NULL},
     {"GET", "/console", 0, console_file, 0, NULL, NULL},
     {"GET", "/console/{file}", 0, console_file, 0, NULL, NULL},
     {"POST", "/v1/profiles", SOURCE_READ, reads_profile, 0, NULL, NULL},
@@ -109,8 +113,8 @@ static const struct route ROUTES[] = {
 };
 
 static const struct module *const MODULES[] = {
-    &HEALTH_MODULE, &STATUS_MODULE,  &EXPORT_MODULE,   &BATCH_MODULE,
-    &SDK_MODULE,    &STREAMS_MODULE, &WEBHOOKS_MODULE, &TAG_MODULE,
+    &HEALTH_MODULE,  &STATUS_MODULE,   &EXPORT_MODULE, &BATCH_MODULE,   &SDK_MODULE,
+    &STREAMS_MODULE, &WEBHOOKS_MODULE, &TAG_MODULE,    &SESSION_MODULE,
 };
 
 const struct service SERVICE = {ROUTES, sizeof ROUTES / sizeof *ROUTES, MODULES,

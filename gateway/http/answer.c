@@ -149,8 +149,11 @@ void exchange_fail_call(struct exchange *x, enum oneid_code code, const char *te
     struct refusal r = {500, "internal", ""};
     if ((size_t)code < sizeof BY_CODE / sizeof *BY_CODE && BY_CODE[code].status)
         r = BY_CODE[code];
-    exchange_fail(x, r.status, r.code, "%s%s", r.text,
-                  text && text[0] ? text : oneid_code_text(code));
+    bool needs_admin = x->source && x->source->config.is_account && code == ONEID_ERR_DENIED &&
+                       text && strstr(text, "role admin");
+    exchange_fail(x, r.status, r.code, "%s%s%s", r.text,
+                  text && text[0] ? text : oneid_code_text(code),
+                  needs_admin ? "; write admin on the gateway's line in keys/allowed" : "");
 }
 
 /* --- notices to the handler --- */
@@ -261,7 +264,8 @@ static void add_unless_set(struct MHD_Response *r, const char *name, const char 
         (void)MHD_add_response_header(r, name, value);
 }
 
-/* Keys are never cookies, so any origin may send credentials; beacons always do. */
+/* Keys are never cookies, so any origin may send credentials; beacons always do. The cookie of an
+ * account counts only with a header that no preflight allows. */
 static void add_cors(const struct exchange *x, struct MHD_Response *r)
 {
     const char *origin = exchange_header(x, "Origin");
@@ -285,7 +289,7 @@ static void add_headers(const struct exchange *x, struct MHD_Response *r)
         add_unless_set(r, "Content-Type", x->type);
     add_unless_set(r, "Cache-Control", "no-store");
     add_unless_set(r, "X-Content-Type-Options", "nosniff");
-    if (x->route && x->route->flags & ROUTE_CORS)
+    if (x->route && x->route->flags & ROUTE_CORS && !origin_names_console(x))
         add_cors(x, r);
     if (x->status == 401)
         add_unless_set(r, "WWW-Authenticate", "Bearer");

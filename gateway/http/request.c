@@ -29,6 +29,7 @@ static const struct refusal
     NO_KEY = {401, "unauthorized", "expected a source's key, as in Authorization: Bearer KEY"},
     BAD_KEY = {401, "unauthorized", "the key is not on the list of sources"},
     NO_RIGHT = {403, "forbidden", "the source lacks the permission for this path"},
+    NO_ROLE = {403, "forbidden", "the account's role lacks the right for this path"},
     TOO_LARGE = {413, "too_large", "the body is over the gateway's body_kb; send smaller batches"},
     TOO_LARGE_FOR_STRANGER = {413, "too_large",
                               "the body is over the gateway's anonymous_body_kb; send the key in "
@@ -119,7 +120,7 @@ static void adopt(struct exchange *x, struct source *source)
     if (x->connection)
         connection_trust(x->connection);
     if (x->route->needs & ~source->config.rights) {
-        refuse(x, &NO_RIGHT);
+        refuse(x, source->config.is_account ? &NO_ROLE : &NO_RIGHT);
         return;
     }
     x->retry_seconds = source_wait_seconds(source, loop_now(x->server->gateway->loop));
@@ -139,8 +140,13 @@ static void check_early_key(struct exchange *x)
     const char *in_query = x->route->key_query ? exchange_query(x, x->route->key_query) : NULL;
     if (!source && in_query)
         source = sources_find(all, bytes_of_str(in_query));
+    const struct refusal *no_account = NULL;
+    if (!source && origin_names_console(x))
+        source = account_identify(x, &no_account);
     if (source)
         adopt(x, source);
+    else if (no_account)
+        refuse(x, no_account);
     else if (!(x->route->flags & ROUTE_LATE_KEY))
         refuse(x, key.len || in_query ? &BAD_KEY : &NO_KEY);
 }
@@ -321,12 +327,21 @@ static void unpack(struct exchange *x)
         refuse(x, rc == ERR_NOMEM ? &FULL : &BAD_GZIP);
 }
 
+/* Without that header, a page of another origin cannot use a cookie, be it ours or a proxy's. */
+static bool may_be_allowed(const char *headers)
+{
+    for (const char *at = headers; *at; at++) {
+        if (strncasecmp(at, CONSOLE_HEADER, strlen(CONSOLE_HEADER)) == 0 || *at == '*')
+            return false;
+    }
+    return headers[0] && strlen(headers) < 1024;
+}
+
 static void answer_preflight(struct exchange *x)
 {
     const char *asked = exchange_header(x, "Access-Control-Request-Headers");
     exchange_add_header(x, "Access-Control-Allow-Headers",
-                        asked && asked[0] && strlen(asked) < 1024 ? asked
-                                                                  : "authorization, content-type");
+                        asked && may_be_allowed(asked) ? asked : "authorization, content-type");
     exchange_add_header(x, "Access-Control-Max-Age", "604800");
     exchange_send(x, 204, NULL);
 }
@@ -432,105 +447,10 @@ void request_free(struct exchange *x)
     if (x->source)
         x->source->open--;
     loop_timer_stop(x->server->gateway->loop, &x->notice);
+    loop_timer_stop(x->server->gateway->loop, &x->session_end);
     buf_free(&x->body);
     buf_free(&x->out);
     buf_free(&x->out_headers);
     arena_close(&x->arena);
     free(x);
-}
-
-/* --- for handlers --- */
-
-const struct gateway *exchange_gateway(const struct exchange *x)
-{
-    return x->server->gateway;
-}
-
-void *exchange_module(const struct exchange *x, const struct module *m)
-{
-    for (size_t i = 0; i < x->server->service->n_modules; i++) {
-        if (x->server->service->modules[i] == m)
-            return x->server->states[i];
-    }
-    abort(); /* gateway/routes.c lacks the module */
-}
-
-bool exchange_has_final_slash(const struct exchange *x)
-{
-    return x->has_final_slash;
-}
-
-const struct route *exchange_route(const struct exchange *x)
-{
-    return x->route;
-}
-
-struct arena *exchange_arena(struct exchange *x)
-{
-    return &x->arena;
-}
-
-void *exchange_alloc(struct exchange *x, size_t size)
-{
-    return target_alloc(&x->arena, size);
-}
-
-static const char *find(const struct pairs *p, const char *name,
-                        int (*compare)(const char *, const char *))
-{
-    for (size_t i = 0; i < p->n; i++) {
-        if (compare(p->items[i].name, name) == 0)
-            return p->items[i].value;
-    }
-    return NULL;
-}
-
-const char *exchange_param(const struct exchange *x, const char *name)
-{
-    return find(&x->params, name, strcmp);
-}
-
-const char *exchange_query(const struct exchange *x, const char *name)
-{
-    return find(&x->query, name, strcmp);
-}
-
-const char *exchange_query_name(const struct exchange *x, size_t i)
-{
-    return i < x->query.n ? x->query.items[i].name : NULL;
-}
-
-const char *exchange_header(const struct exchange *x, const char *name)
-{
-    return find(&x->headers, name, strcasecmp);
-}
-
-const char *exchange_raw_query(const struct exchange *x)
-{
-    return x->raw_query;
-}
-
-struct bytes exchange_body(const struct exchange *x)
-{
-    return x->body.data ? buf_bytes(&x->body) : bytes_of_str("");
-}
-
-const char *exchange_scheme(const struct exchange *x)
-{
-    return x->server->limits->certificate ? "https" : "http";
-}
-
-const struct cluster_source *exchange_source(const struct exchange *x)
-{
-    return x->source ? &x->source->config : NULL;
-}
-
-const struct source_limits *exchange_limits(const struct exchange *x)
-{
-    return &x->source->terms.limits;
-}
-
-struct oneid_client *exchange_client(const struct exchange *x)
-{
-    return oneid_relay(x->server->gateway->client, &x->source->relay);
 }

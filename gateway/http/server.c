@@ -143,12 +143,33 @@ static bool has_lost_right(const struct connection *c)
            (x->source->has_changed && x->route->needs != SOURCE_WRITE);
 }
 
+static enum error_code set_list(struct server *s, struct sources *to,
+                                const struct cluster_source *sources, size_t n, struct error *err)
+{
+    enum error_code rc = sources_set(to, sources, n, err);
+    if (rc == ERR_OK)
+        connections_cut_if(s, has_lost_right, CUT_REVOKED);
+    sources_settle(to);
+    return rc;
+}
+
 enum error_code server_set_sources(struct server *s, const struct cluster_source *sources, size_t n,
                                    struct error *err)
 {
-    enum error_code rc = sources_set(&s->sources, sources, n, err);
+    return set_list(s, &s->sources, sources, n, err);
+}
+
+enum error_code server_set_accounts(struct server *s, struct accounts *accounts, struct error *err)
+{
+    size_t n = accounts ? accounts->n : 0;
+    struct cluster_source *list = zalloc_or_abort((n + 1) * sizeof *list);
+    for (size_t i = 0; i < n; i++)
+        list[i] = account_source(accounts, &accounts->all[i]);
+    enum error_code rc = set_list(s, &s->people, list, n, err);
+    free(list);
+    accounts_close(rc == ERR_OK ? s->accounts : accounts);
     if (rc == ERR_OK)
-        connections_cut_if(s, has_lost_right, CUT_REVOKED);
+        s->accounts = accounts;
     return rc;
 }
 
@@ -211,6 +232,8 @@ void http_close(struct server *s)
         MHD_stop_daemon(s->daemon);
     listing_close(&s->listing);
     sources_close(&s->sources);
+    sources_close(&s->people);
+    accounts_close(s->accounts);
     buf_free(&s->certificate);
     buf_free(&s->tls_key);
     free(s->tallies);

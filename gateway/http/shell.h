@@ -17,6 +17,8 @@
 
 enum { HEAD_MAX = 32 * 1024 }; /* of a request: its first line and its headers */
 
+#define CONSOLE_HEADER "Oneid-Console"
+
 /* Addresses are hashed into a fixed number of groups, with a secret seed. */
 enum { ADDRESS_GROUPS = 4096 };
 
@@ -78,6 +80,8 @@ struct server {
     struct buf certificate, tls_key;
     bool has_work, is_draining;
     struct sources sources;
+    struct accounts *accounts; /* NULL: none */
+    struct sources people;     /* one for each of them */
     struct listing listing;
     uint64_t seed;
     size_t n_connections, n_cut; /* open; cut, but not closed yet */
@@ -110,6 +114,8 @@ struct exchange {
     /* the request */
     const struct route *route; /* NULL: none fits */
     struct source *source;
+    struct ticket session; /* of the source's cookie; else zero */
+    struct loop_timer session_end;
     const char *raw_query;
     struct pairs headers, params, query;
     struct buf body;
@@ -157,6 +163,20 @@ void request_account(struct exchange *x);
 /* Its connection lets go of the exchange. */
 void request_detach(struct connection *c);
 void request_free(struct exchange *x);
+
+/* --- origin.c --- */
+/* True if the gateway has a console, and the request has its header. */
+bool origin_names_console(const struct exchange *x);
+/* False: a browser says that a page of another origin has sent it. */
+bool origin_is_own(const struct exchange *x);
+/* True if the browser uses https, perhaps to a proxy. */
+bool origin_is_https(const struct exchange *x);
+/* The name that a trusted proxy gives; "" if it gives several. NULL: none. */
+const char *origin_proxy_user(const struct exchange *x);
+
+/* --- account.c --- */
+/* The caller must adopt the result. The request is cut when its session ends. NULL: see `*why`. */
+struct source *account_identify(struct exchange *x, const struct refusal **why);
 
 /* --- answer.c --- */
 /* Gives the answer to libmicrohttpd, or suspends the connection until there is one. */

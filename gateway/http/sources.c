@@ -78,9 +78,11 @@ static void update(struct source *s, const struct cluster_source *c, struct sour
     s->config.permissions = terms.permissions;
     s->config.anonymous = terms.anonymous;
     s->config.token_secret_file = NULL;
+    if (c->is_account)
+        account_name_spell(c->name + strlen(ACCOUNT_SOURCE_PREFIX), s->spelled);
     /* The gateway itself applies the list of a public source, which names no namespaces. */
     s->relay = (struct oneid_relay){.size = sizeof s->relay,
-                                    .source = s->config.name,
+                                    .source = c->is_account ? s->spelled : s->config.name,
                                     .permissions = c->is_public ? NULL : terms.permissions};
 }
 
@@ -118,6 +120,12 @@ enum error_code sources_set(struct sources *s, const struct cluster_source *list
     return rc;
 }
 
+void sources_settle(struct sources *s)
+{
+    for (size_t i = 0; i < count(s); i++)
+        all_of(s)[i]->has_changed = false;
+}
+
 void sources_close(struct sources *s)
 {
     for (size_t i = 0; i < count(s); i++) {
@@ -130,10 +138,15 @@ void sources_close(struct sources *s)
 struct source *sources_find(const struct sources *s, struct bytes key)
 {
     uint8_t hash[SOURCE_HASH_SIZE];
-    bool found;
     if (key.len == 0)
         return NULL;
     source_key_hash(key, hash);
+    return sources_find_hash(s, hash);
+}
+
+struct source *sources_find_hash(const struct sources *s, const uint8_t hash[SOURCE_HASH_SIZE])
+{
+    bool found;
     size_t at = place_of(s, hash, &found);
     return found && all_of(s)[at]->config.rights ? all_of(s)[at] : NULL;
 }

@@ -2,6 +2,8 @@
 #ifndef HTTP_SOURCES_H
 #define HTTP_SOURCES_H
 
+#include "ticket.h"
+
 #include <base/bytes.h>
 #include <base/clock.h>
 #include <http/exchange.h>
@@ -13,7 +15,7 @@ struct source_terms {
     struct source_limits limits;
 };
 
-/* One key. It lives until sources_close; a key that has left the list has no rights. */
+/* One key or account. It lives until sources_close; a key that has left the list has no rights. */
 struct source {
     struct cluster_source config; /* its texts are those of `terms` */
     struct source_terms terms;
@@ -24,6 +26,8 @@ struct source {
     msec_t credited_at;
     size_t held, open; /* bytes and exchanges */
     uint64_t requests, throttled;
+    char spelled[SOURCE_NAME_MAX + 1]; /* an account's name for routers */
+    struct returned_tickets returned;
 };
 
 /* Zero it to start. */
@@ -34,9 +38,12 @@ struct sources {
 /* Reads the files of secrets. After an error the old list stays. */
 enum error_code sources_set(struct sources *s, const struct cluster_source *list, size_t n,
                             struct error *err);
+/* Clears `has_changed`. */
+void sources_settle(struct sources *s);
 void sources_close(struct sources *s);
 /* NULL: the key is not on the list. */
 struct source *sources_find(const struct sources *s, struct bytes key);
+struct source *sources_find_hash(const struct sources *s, const uint8_t hash[SOURCE_HASH_SIZE]);
 /* As server_exposed. */
 void sources_exposed(const struct sources *s, msec_t now, char out[SOURCES_EXPOSED_MAX + 1]);
 void sources_metrics(const struct sources *s, struct buf *out);

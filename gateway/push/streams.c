@@ -291,7 +291,7 @@ static void cut_revoked(void *state, const struct cluster_config *config)
     struct streams *all = state;
     for (struct stream *s = LIST_FIRST(all), *next; s; s = next) {
         next = LIST_NEXT(s, link);
-        if (!is_allowed(s, config)) {
+        if (!s->source.is_account && !is_allowed(s, config)) { /* the server cuts accounts */
             s->is_revoked = true;
             cut(s);
         }

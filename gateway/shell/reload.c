@@ -33,8 +33,9 @@ enum error_code reload_read(struct reload *r, struct cluster_config **out, struc
     if (rc == ERR_OK) {
         reload_close(r);
         r->sources_file = c->sources_file ? strdup(c->sources_file) : NULL;
+        r->accounts_file = c->accounts_file ? strdup(c->accounts_file) : NULL;
     }
-    digest += digest_of(r->sources_file);
+    digest += digest_of(r->sources_file) + digest_of(r->accounts_file);
     if (rc == ERR_OK)
         rc = cluster_config_read_sources(c, err);
     for (size_t i = 0; rc == ERR_OK && i < c->n_sources; i++) {
@@ -52,13 +53,15 @@ enum error_code reload_read(struct reload *r, struct cluster_config **out, struc
 bool reload_is_due(struct reload *r)
 {
     uint64_t before = r->seen;
-    r->seen = digest_of(r->path) + digest_of(r->sources_file) + digest_of_secrets(r);
+    r->seen = digest_of(r->path) + digest_of(r->sources_file) + digest_of(r->accounts_file) +
+              digest_of_secrets(r);
     return r->seen != r->loaded && r->seen == before;
 }
 
 void reload_close(struct reload *r)
 {
     free(r->sources_file);
-    r->sources_file = NULL;
+    free(r->accounts_file);
+    r->sources_file = r->accounts_file = NULL;
     buf_free(&r->secret_files);
 }

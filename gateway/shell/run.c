@@ -105,11 +105,37 @@ static void reload(struct run *r)
     cluster_config_close(c);
 }
 
+/* Call it after read_files. Only a gateway with a console needs that file. */
+static enum error_code read_accounts(struct run *r, struct error *err)
+{
+    struct accounts *list = NULL;
+    const char *path = r->g.self->has_console ? r->reload.accounts_file : NULL;
+    enum error_code rc = path ? accounts_open(path, &list, err) : ERR_OK;
+    size_t n = list ? list->n : 0;
+    if (rc == ERR_OK)
+        rc = server_set_accounts(r->server, list, err);
+    if (rc == ERR_OK && path)
+        log_event(r->g.log, LOG_LEVEL_INFO, "accounts_read", "accounts=%zu", n);
+    return rc;
+}
+
+/* A broken file of one kind delays no revocation in the other. */
+static void reload_accounts(struct run *r)
+{
+    struct error err;
+    if (read_accounts(r, &err) == ERR_OK)
+        return;
+    r->is_list_stale = true;
+    log_event(r->g.log, LOG_LEVEL_ERROR, "reload_failed", "text=\"%s\"", err.msg);
+}
+
 static void on_tick(void *ctx)
 {
     struct run *r = ctx;
-    if (reload_is_due(&r->reload))
+    if (reload_is_due(&r->reload)) {
         reload(r);
+        reload_accounts(r);
+    }
     server_exposed(r->server, r->g.exposed);
     if (r->metrics && ++r->ticks % TICKS_PER_PAGE == 0)
         write_page(r);
@@ -218,6 +244,8 @@ static enum error_code open_ports(struct run *r, struct error *err)
     rc = http_open(&r->g, r->service, r->states, &r->server, err);
     if (rc == ERR_OK)
         rc = server_set_sources(r->server, c->sources, c->n_sources, err);
+    if (rc == ERR_OK)
+        rc = read_accounts(r, err);
     cluster_config_close(c);
     if (rc != ERR_OK || !r->g.self->metrics[0])
         return rc;

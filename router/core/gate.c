@@ -1,5 +1,6 @@
 #include "gate.h"
 
+#include <cluster/accounts.h>
 #include <cluster/placement.h>
 #include <cluster/webhooks.h>
 #include <watch/watch_batch.h>
@@ -155,6 +156,7 @@ static struct caller *caller_of(struct gate *g, struct caller *key, const struct
     memcpy(name, q->source.data, q->source.len);
     if (!source_name_is_valid(name) || !callers_is_gateway(&g->callers, key))
         return key;
+    account_name_restore(name);
     return callers_find_source(&g->callers, key, bytes_of_str(name), q->permissions);
 }
 

@@ -159,6 +159,14 @@ def add_account(cluster, name, role, *options):
     cluster.ctl("account", "add", name, "--role", role, "--password-stdin", *options, data=PASSWORD + "\n")
 
 
+def session_headers(cluster, name, password=PASSWORD, gateway=1):
+    """Signs in without a browser. Send the result with each request, and no key."""
+    console = {"Oneid-Console": "1"}
+    answer = cluster.http("POST", "/v1/session", {"name": name, "password": password}, None, console, gateway)
+    assert answer.status == 200, answer.body
+    return {**console, "Cookie": "; ".join(line.split(";")[0] for line in answer.headers.get_all("Set-Cookie"))}
+
+
 @needs_browser
 class ConsoleTest(unittest.TestCase):
     """A cluster with the console, and an account named after each role."""

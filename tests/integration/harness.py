@@ -166,7 +166,7 @@ class Cluster:
             self.ctl("keygen", "--all")
             if gateways:
                 with open(os.path.join(self.folder, "keys", "allowed"), "r+", encoding="ascii") as f:
-                    text = f.read().replace(" writer gateway-", f" {gateway_role} gateway-")
+                    text = re.sub(r" \w+ gateway-", f" {gateway_role} gateway-", f.read())
                     f.seek(0)
                     f.truncate()
                     f.write(text)

@@ -45,6 +45,7 @@ int run_schema(const struct options *o);
 int run_hash(const struct options *o);
 int run_upgrade(const struct options *o);
 int run_config(const struct options *o);
+int run_account(const struct options *o);
 int run_key(const struct options *o);
 int run_keygen(const struct options *o);
 int run_source_key(const struct options *o);

@@ -48,9 +48,10 @@ enum {
     TAKES_SIMULATE = 1 << 26
 };
 /* An enum has no room for more. */
-#define TAKES_SORT (UINT64_C(1) << 40)   /* --sort, --ascending */
-#define TAKES_REPORT (UINT64_C(1) << 41) /* --measure, and --by as an option */
-#define TAKES_UPDATE (UINT64_C(1) << 46) /* --job, --dry-run, and the changes */
+#define TAKES_SORT (UINT64_C(1) << 40)    /* --sort, --ascending */
+#define TAKES_REPORT (UINT64_C(1) << 41)  /* --measure, and --by as an option */
+#define TAKES_UPDATE (UINT64_C(1) << 46)  /* --job, --dry-run, and the changes */
+#define TAKES_ACCOUNT (UINT64_C(1) << 52) /* --role, permissions, and the password */
 #define TAKES_DAYS (UINT64_C(1) << 47)
 
 struct options;
@@ -88,6 +89,8 @@ struct options {
     const char *key, *server_key; /* --key FILE, --server-key KEY */
     const char *name, *roles;     /* keygen */
     const char *mask, *write, *watch, *rate;
+    const char *role; /* of account */
+    bool password_stdin, generate, no_password, unrestricted;
     bool all;
     bool raw; /* of export: CSV cells are not escaped */
     bool excel, bom;

@@ -61,7 +61,8 @@ struct cluster_config {
     size_t n_gateways;
     struct cluster_source *sources;
     size_t n_sources;
-    const char *sources_file; /* `sources: FILE`, made absolute; NULL: the list is in this file */
+    const char *sources_file;  /* `sources: FILE`, made absolute; NULL: the list is in this file */
+    const char *accounts_file; /* `accounts:`, made absolute; NULL: none */
     /* Optional section `limits:`; cluster.yml lists the defaults. Limits marked (schema) affect how
      * commands are applied, so their values come from the log, not from the file. */
     uint32_t dedup_hours;        /* (schema) 72: window of a message_id by receipt time */

@@ -3,6 +3,7 @@
 #define CLUSTER_GATEWAYS_H
 
 #include <base/bytes.h>
+#include <cluster/subnet.h>
 
 enum { CLUSTER_GATEWAYS_MAX = 256, CLUSTER_SOURCES_MAX = 1024 };
 
@@ -20,7 +21,10 @@ struct cluster_gateway {
     uint32_t request_seconds;            /* for a request's head, and again for its body */
     uint32_t idle_seconds;               /* between requests, or while a client reads nothing */
     bool access_log, has_console;
-    bool identities_in_urls; /* false: a path may name a person only by One-ID */
+    bool identities_in_urls;      /* false: a path may name a person only by One-ID */
+    const struct subnet *proxies; /* of the console: their headers count */
+    size_t n_proxies;
+    const char *user_header; /* in which they name an account; NULL: none */
 };
 
 enum source_right {

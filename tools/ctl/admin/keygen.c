@@ -375,7 +375,7 @@ static bool complete_all(const struct cluster_config *c, bool *has_bad_line, str
     }
     for (size_t i = 0; i < c->n_gateways && ok; i++) {
         (void)snprintf(name, sizeof name, "gateway-%u", c->gateways[i].id);
-        ok = complete(c, t, name, "writer", err);
+        ok = complete(c, t, name, c->gateways[i].has_console ? "admin" : "writer", err);
     }
     ok = ok && complete(c, t, "backup", "backup", err) && complete(c, t, "admin", "admin", err) &&
          complete_sources(c, err);

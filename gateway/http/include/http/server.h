@@ -3,6 +3,7 @@
 #ifndef HTTP_SERVER_H
 #define HTTP_SERVER_H
 
+#include <cluster/accounts.h>
 #include <http/exchange.h>
 
 /* All that a gateway serves. */
@@ -22,6 +23,8 @@ enum error_code http_open(const struct gateway *g, const struct service *service
  * streams of a key that has lost its right, or has other permissions, are cut. */
 enum error_code server_set_sources(struct server *s, const struct cluster_source *sources, size_t n,
                                    struct error *err);
+/* The same for accounts. It takes the list, also after an error; NULL: there are none. */
+enum error_code server_set_accounts(struct server *s, struct accounts *accounts, struct error *err);
 /* Names the sources that may write and are not public, if a browser has used them within a day. */
 void server_exposed(const struct server *s, char out[SOURCES_EXPOSED_MAX + 1]);
 /* Call it after each turn of the loop. True: there is more to do, so the loop must not sleep. */

@@ -1,0 +1,186 @@
+/* Finds the account of a request, by its cookie or by a proxy's header. */
+#include "shell.h"
+
+#include <http/account.h>
+
+#include <sodium.h>
+
+enum { COOKIE_NAME_SIZE = 32 };
+
+struct cookie {
+    const char *purpose;
+    long seconds;
+};
+
+/* The second one signs nobody in. It spares a browser the waits that strangers' guesses cause. */
+static const struct cookie SESSION = {"session", 12L * 3600}, KNOWN = {"known", 90L * 24 * 3600};
+
+static const struct refusal
+    NO_CONSOLE = {404, "not_found",
+                  "this gateway has no console: set `console: true` on it in the cluster file"},
+    NO_HEADER = {403, "forbidden", "expected the header " CONSOLE_HEADER ": 1"},
+    FOREIGN = {403, "forbidden",
+               "a page of another origin cannot use an account; a proxy must pass Host on"},
+    NO_SESSION = {401, "unauthorized", "there is no session, or it has ended: sign in"},
+    NO_ACCOUNT = {403, "no_account",
+                  "the proxy's header must name one account; see oneidctl account add"};
+
+/* --- cookies --- */
+
+/* Ports do not separate cookies, so each cluster has names of its own. */
+static void name_cookie(const struct exchange *x, const struct cookie *c,
+                        char out[COOKIE_NAME_SIZE])
+{
+    uint8_t key[ACCOUNT_KEY_SIZE];
+    account_key(x->server->accounts, NULL, "cookie", key);
+    (void)snprintf(out, COOKIE_NAME_SIZE, "oneid_%s_%08x=", c->purpose, bytes_load_u32(key));
+}
+
+/* NULL: the request has no such cookie that is valid. */
+static const struct account *read_cookie(const struct exchange *x, const struct cookie *c,
+                                         struct ticket *out)
+{
+    const struct accounts *all = x->server->accounts;
+    const char *at = exchange_header(x, "Cookie");
+    char name[COOKIE_NAME_SIZE], text[TICKET_SIZE];
+    uint8_t key[ACCOUNT_KEY_SIZE];
+    if (!all || !at)
+        return NULL;
+    name_cookie(x, c, name);
+    while (*(at += strspn(at, "; ")) && strncmp(at, name, strlen(name)) != 0)
+        at += strcspn(at, ";");
+    at += *at ? strlen(name) : 0;
+    (void)snprintf(text, sizeof text, "%.*s", (int)strcspn(at, "; "), at);
+    const struct account *a = accounts_find(all, ticket_name(text));
+    account_key(all, a, c->purpose, key);
+    return ticket_read(text, key, clock_wall_ms(), out) ? a : NULL;
+}
+
+/* Without a Path it belongs to /v1, also beneath a proxy's prefix. `a` NULL: removes it. */
+static void set_cookie(struct exchange *x, const struct cookie *c, const struct account *a)
+{
+    char name[COOKIE_NAME_SIZE], text[TICKET_SIZE] = "", line[TICKET_SIZE + 128];
+    if (a) {
+        uint8_t key[ACCOUNT_KEY_SIZE];
+        struct ticket t = {.ends_ms = clock_wall_ms() + c->seconds * 1000};
+        randombytes_buf(&t.number, sizeof t.number);
+        t.number |= 1;
+        account_key(x->server->accounts, a, c->purpose, key);
+        ticket_write(t, a->name, key, text);
+    }
+    name_cookie(x, c, name);
+    (void)snprintf(line, sizeof line, "%s%s; Max-Age=%ld; HttpOnly; SameSite=Strict%s", name, text,
+                   a ? c->seconds : 0, origin_is_https(x) ? "; Secure" : "");
+    exchange_add_header(x, "Set-Cookie", line);
+}
+
+/* --- the account of a request --- */
+
+static struct source *source_of(const struct server *s, const struct account *a)
+{
+    return sources_find_hash(&s->people, account_source(s->accounts, a).hash);
+}
+
+static const struct account *find_by_cookie(const struct exchange *x, struct ticket *session)
+{
+    const struct account *a = read_cookie(x, &SESSION, session);
+    return a && !ticket_is_returned(&source_of(x->server, a)->returned, *session) ? a : NULL;
+}
+
+/* NULL: see `*why`. */
+static const struct account *find(const struct exchange *x, struct ticket *session,
+                                  const struct refusal **why)
+{
+    char name[ACCOUNT_NAME_MAX + 1];
+    const char *user = origin_proxy_user(x);
+    *why = user ? &NO_ACCOUNT : &NO_SESSION;
+    if (!user)
+        return find_by_cookie(x, session);
+    return account_name_fold(bytes_of_str(user), name) ? exchange_find_account(x, name) : NULL;
+}
+
+static void on_session_end(void *exchange)
+{
+    const struct exchange *x = exchange;
+    if (x->connection)
+        connection_cut(x->connection, CUT_REVOKED);
+}
+
+struct source *account_identify(struct exchange *x, const struct refusal **why)
+{
+    struct ticket session = {0};
+    *why = &FOREIGN;
+    const struct account *a = origin_is_own(x) ? find(x, &session, why) : NULL;
+    if (!a)
+        return NULL;
+    x->session = session;
+    x->session_end = (struct loop_timer){.fire = on_session_end, .ctx = x};
+    if (session.number)
+        loop_timer_start(x->server->gateway->loop, &x->session_end,
+                         session.ends_ms - clock_wall_ms());
+    return source_of(x->server, a);
+}
+
+/* --- for the routes of sessions --- */
+
+bool exchange_is_of_console(struct exchange *x)
+{
+    const struct refusal *why = !x->server->limits->has_console ? &NO_CONSOLE
+                                : !origin_names_console(x)      ? &NO_HEADER
+                                : !origin_is_own(x)             ? &FOREIGN
+                                                                : NULL;
+    if (why)
+        exchange_fail(x, why->status, why->code, "%s", why->text);
+    return !why;
+}
+
+const struct account *exchange_account(struct exchange *x)
+{
+    struct ticket session;
+    const struct refusal *why;
+    const struct account *a = find(x, &session, &why);
+    if (!a)
+        exchange_fail(x, why->status, why->code, "%s", why->text);
+    return a;
+}
+
+bool exchange_is_by_proxy(const struct exchange *x)
+{
+    return origin_proxy_user(x) != NULL;
+}
+
+const struct account *exchange_find_account(const struct exchange *x, const char *name)
+{
+    return x->server->accounts ? accounts_find(x->server->accounts, name) : NULL;
+}
+
+uint64_t exchange_known_browser(const struct exchange *x, const struct account *a)
+{
+    struct ticket t = {0};
+    return read_cookie(x, &KNOWN, &t) == a && a ? t.number : 0;
+}
+
+void exchange_begin_session(struct exchange *x, const struct account *a)
+{
+    set_cookie(x, &SESSION, a);
+    set_cookie(x, &KNOWN, a);
+}
+
+static bool is_signed_out(const struct connection *c)
+{
+    const struct exchange *x = c->exchange;
+    return x && x->session.number && ticket_is_returned(&x->source->returned, x->session);
+}
+
+const struct account *exchange_end_session(struct exchange *x)
+{
+    struct ticket session;
+    const struct account *a = find_by_cookie(x, &session);
+    if (x->server->accounts)
+        set_cookie(x, &SESSION, NULL);
+    if (a) {
+        ticket_return(&source_of(x->server, a)->returned, session);
+        connections_cut_if(x->server, is_signed_out, CUT_REVOKED);
+    }
+    return a;
+}

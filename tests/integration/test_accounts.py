@@ -1,0 +1,198 @@
+"""Accounts over HTTP: sessions at two gateways, changes of the file, and a single-sign-on proxy."""
+import http.client
+import json
+import os
+import unittest
+
+from browser import PASSWORD, add_account, session_headers
+from described import Described
+from harness import ALL_RIGHTS, KEY, SECURE, Cluster
+
+CONSOLE = {"Oneid-Console": "1"}
+COUNT = ("POST", "/v1/segments/count", {"expr": "true"})
+EXPORT = ("POST", "/v1/export", {"expr": "true"})
+SESSION = ("GET", "/v1/session", None)
+WATCH = "/v1/segments/vips/watch"
+
+
+class AccountsCase(unittest.TestCase):
+    def make(self, console="true", **options):
+        self.cluster = Cluster(**{"nodes": 1, "shards": 1, "gateways": 2, "gateway_options": f"console: {console}",
+                                  "sections": "accounts: ./accounts.yml", **options})
+        self.addCleanup(self.cluster.stop)
+        self.file = os.path.join(self.cluster.folder, "accounts.yml")
+        return self.cluster
+
+    def edit_cluster_file(self, old, new):
+        """The last occurrence, which is that of the last gateway."""
+        with open(self.cluster.file, encoding="utf-8") as f:
+            text = new.join(f.read().rsplit(old, 1))
+        with open(self.cluster.file, "w", encoding="utf-8") as f:
+            f.write(text)
+
+    def ask(self, request, headers, gateway=1):
+        return self.cluster.http(*request, key=None, headers=headers, gateway=gateway)
+
+    def status(self, request, headers, gateway=1):
+        return self.ask(request, headers, gateway).status
+
+    def sign_in(self, name, password=PASSWORD, headers=CONSOLE):
+        return self.ask(("POST", "/v1/session", {"name": name, "password": password}), headers)
+
+    def change(self, *args, **options):
+        """Returns when all gateways have read the change."""
+        c = self.cluster
+        before = {key: c.log(key).count("accounts_read") for key in c.processes if key.startswith("gateway")}
+        c.ctl("account", *args, **options)
+        c.wait(lambda: all(c.log(key).count("accounts_read") > n for key, n in before.items()), "the file is read")
+
+    def open_stream(self, headers):
+        stream = Described(self.cluster.gateway_ports[0], "").open("GET", WATCH, headers=headers)
+        self.addCleanup(stream.close)
+        self.assertEqual(stream.status, 200)
+        return stream
+
+    def assert_cut(self, stream):
+        with self.assertRaises((http.client.IncompleteRead, ConnectionError)):
+            for _ in range(12):  # heartbeats would keep a plain read waiting
+                stream.read1()
+
+
+class SessionTest(AccountsCase):
+    def test_a_session_works_at_both_gateways_and_only_for_its_own_page(self):
+        c = self.make().start()  # without the file
+        self.assertEqual(self.sign_in("li.na@brand.com").status, 401)
+        self.change("add", "Li.Na@brand.com", "--role", "agent", "--password-stdin", data="床前明月光，疑是地上霜\n")
+        api = Described(c.gateway_ports[0], "")
+        answer = api.call("POST", "/v1/session", {"name": "LI.NA@brand.com", "password": "床前明月光，疑是地上霜"},
+                          headers=CONSOLE)
+        self.assertEqual({**answer.body, "rights": set(answer.body["rights"])}, {
+            "name": "li.na@brand.com", "role": "agent", "restricted": False, "by_proxy": False, "cluster": "test",
+            "timezone": "Asia/Shanghai",
+            "rights": set("read schema statement why graph preview reveal unlink link free".split())})
+        session, known = sorted(answer.headers.get_all("Set-Cookie"), reverse=True)
+        self.assertRegex(session, r"^oneid_session_\w{8}=[^;]+; Max-Age=43200; HttpOnly; SameSite=Strict$")
+        cookie = session.split(";")[0]
+        own = {**CONSOLE, "Cookie": f"other=1; {cookie}; last=2"}
+        self.assertEqual(api.get("/v1/session", headers=own), answer.body)
+        self.assertEqual([self.status(COUNT, own, gateway) for gateway in (1, 2)], [200, 200])
+        self.assertIn("role", self.ask(EXPORT, own).json["error"]["message"])
+
+        for headers, status in [({"Cookie": cookie}, 401), (CONSOLE, 401),
+                                ({**own, "Cookie": cookie.replace("=", "=0")}, 401),
+                                ({**own, "Cookie": known.split(";")[0].replace("known", "session")}, 401),
+                                ({**own, "Origin": c.url()}, 200), ({**own, "Origin": c.url(2)}, 403),
+                                ({**own, "Origin": "null"}, 403), ({**own, "Sec-Fetch-Site": "same-site"}, 403),
+                                ({**own, "Origin": "https://crm.test", "Sec-Fetch-Site": "same-origin"}, 200),
+                                ({**own, "Origin": "http://crm.test", "X-Forwarded-Host": "crm.test"}, 200)]:
+            self.assertEqual(self.status(COUNT, headers), status, headers)
+        self.assertEqual(self.ask(SESSION, CONSOLE).headers["WWW-Authenticate"], "Bearer")  # Basic opens a dialog
+        self.assertEqual(self.sign_in("a", headers={}).status, 403)
+        self.assertEqual(self.sign_in("a", headers={**CONSOLE, "Origin": c.url(2)}).status, 403)
+        self.assertEqual(self.status(("POST", "/v1/session", {"name": "a"}), CONSOLE), 400)
+        preflight = self.ask(("OPTIONS", WATCH, None),
+                             {"Origin": c.url(2), "Access-Control-Request-Headers": "last-event-id,oneid-console"})
+        self.assertNotIn("oneid", preflight.headers["Access-Control-Allow-Headers"].lower())
+        foreign = self.ask(("GET", WATCH, None), {**own, "Origin": c.url(2)})
+        self.assertEqual((foreign.status, foreign.headers["Access-Control-Allow-Origin"]), (403, None))
+
+        out = api.call("DELETE", "/v1/session", status=204, headers={**own, "X-Forwarded-Proto": "https"})
+        self.assertRegex(out.headers["Set-Cookie"], r"^oneid_session_\w{8}=; Max-Age=0; .*; Secure$")
+        self.assertEqual([self.status(request, own) for request in (SESSION, COUNT)], [401, 401])
+        self.assertEqual(api.succeeded, api.operations_of("session"))
+        self.assertEqual([line.split()[-2:] for line in c.log("gateway-1").splitlines() if " sign" in line],
+                         [["sign_in_failed", "account=-"], ["signed_in", "account=li.na@brand.com"],
+                          ["signed_out", "account=li.na@brand.com"]])
+        self.assertNotIn("brand", str(c.gateway_metrics()))
+
+    def test_changes_apply_to_open_sessions(self):
+        c = self.make(gateways=1)
+        add_account(c, "zhang_wei@brand.com", "admin")
+        c.start().events([{"ids": {"member": "m1", "phone": "13900001111"}, "traits": {"city": "上海"}}])
+        name, profile = "zhang_wei@brand.com", ("POST", "/v1/profiles", {"key": "member:m1"})
+        first, second = session_headers(c, name), session_headers(c, name)
+        self.assertEqual(self.ask(SESSION, first).json["rights"], ALL_RIGHTS.split(", "))
+        self.assertEqual(self.status(("PUT", "/v1/segments/vips", {"expr": "tag(vip)"}), first), 200)
+        with open(os.path.join(c.folder, "data", "router-1.audit.jsonl"), encoding="utf-8") as f:
+            self.assertEqual([line["source"] for line in map(json.loads, f) if line["action"] == "segment_define"],
+                             [f"account:{name}"])
+
+        ended, kept = self.open_stream(first), self.open_stream(second)
+        self.assertEqual(self.status(("DELETE", "/v1/session", None), first), 204)
+        self.assert_cut(ended)
+        self.change("set", name, "--role", "analyst")
+        c.events([{"ids": {"member": "m2"}, "tags": {"add": ["vip"]}}])
+        self.assertTrue(any(b'"enter"' in kept.readline() for _ in range(12)))
+        self.assertIn("上海", self.ask(profile, second).body.decode())
+        self.change("set", name, "--mask", "city", "--watch", "vips")
+        self.assert_cut(kept)
+        self.assertTrue(self.ask(SESSION, second).json["restricted"])
+        self.assertNotIn("city", self.ask(profile, second).json["traits"])
+
+        stream = self.open_stream(second)
+        self.change("password", name, "--password-stdin", data=PASSWORD)
+        self.assert_cut(stream)
+        self.assertEqual(self.status(COUNT, second), 401)
+
+        third = session_headers(c, name)
+        os.chmod(self.file, 0o640)
+        c.wait(lambda: c.gateway_metrics()["oneid_gateway_sources_stale"], "the open file is noticed")
+        self.assertRegex(c.log("gateway-1"), "reload_failed.*accounts.yml.*chmod 600")
+        self.assertEqual(self.status(COUNT, third), 200)
+        c.set_sources({})
+        c.wait(lambda: c.http(*COUNT).status == 401, "a source is revoked meanwhile")
+        os.chmod(self.file, 0o600)
+        c.wait(lambda: not c.gateway_metrics()["oneid_gateway_sources_stale"], "the file is read again")
+        os.remove(c.sources_file)
+        self.change("remove", name)
+        self.assertEqual(self.status(COUNT, third), 401)
+
+    def test_guessing_is_slowed_but_locks_no_known_browser_out(self):
+        c = self.make(gateways=1)
+        add_account(c, "anna", "agent")
+        known = session_headers(c.start(), "anna")
+        answers = {}
+        for name in ("anna", "nobody"):
+            seen = [self.sign_in(name, "a wrong one")]
+            while seen[-1].status == 401 and len(seen) < 12:
+                seen.append(self.sign_in(name, "a wrong one"))
+            self.assertGreaterEqual(len(seen), 6)
+            self.assertEqual(seen[-1].status, 429)
+            self.assertIn(int(seen[-1].headers["Retry-After"]), range(1, 31))
+            answers[name] = seen[0].body
+        self.assertEqual(answers["anna"], answers["nobody"])
+        answer = self.sign_in("anna", headers={**known, "Origin": c.url().replace("http", "https")})
+        self.assertEqual([line.endswith("; Secure") for line in answer.headers.get_all("Set-Cookie")], [True, True])
+        self.assertIn("sign_in_failed account=anna", c.log("gateway-1"))
+        self.assertNotIn("nobody", c.log("gateway-1"))
+        c.wait(lambda: c.gateway_metrics()['oneid_gateway_sign_ins_total{outcome="throttled"}'] == 2, "it is counted")
+
+
+class ProxyTest(AccountsCase):
+    def test_only_a_listed_proxy_names_an_account(self):
+        c = self.make("{user_header: X-Forwarded-Email, proxies: [127.0.0.1]}", gateways=3, gateway_role="writer")
+        self.edit_cluster_file(", console: {user_header: X-Forwarded-Email, proxies: [127.0.0.1]}", "")
+        self.edit_cluster_file("[127.0.0.1]", "[127.0.0.2/31]")
+        c.ctl("account", "add", "zhang.wei@brand.com", "--role", "analyst", "--no-password")
+        add_account(c, "anna", "agent")
+        c.start()
+        user = {"X-Forwarded-Email": "Zhang.Wei@brand.com"}
+        own = {**CONSOLE, **user, "Authorization": "Bearer a-token-of-the-proxy"}
+        session = self.ask(SESSION, own).json
+        self.assertEqual((session["name"], session["by_proxy"]), ("zhang.wei@brand.com", True))
+        self.assertEqual([self.status(COUNT, own, gateway) for gateway in (1, 2, 3)], [200, 401, 401])
+        self.assertEqual(self.status(COUNT, user), 401)
+        self.assertEqual(self.status(COUNT, {**own, "Sec-Fetch-Site": "cross-site"}), 403)
+        self.assertEqual(self.status(COUNT, {**own, "x-forwarded-email": "anna"}), 403)
+        self.assertEqual(self.ask(SESSION, {**own, "X-Forwarded-Email": "new@brand.com"}).json["error"]["code"],
+                         "no_account")
+        self.assertEqual(self.status(("DELETE", "/v1/session", None), own), 409)
+        self.assertEqual(self.sign_in("zhang.wei@brand.com", "").status, 401)
+
+        cookie = session_headers(c, "anna")
+        self.assertEqual([self.status(COUNT, cookie, gateway) for gateway in (1, 2, 3)], [200, 200, 401])
+        self.assertEqual({self.status((method, "/v1/session", None), cookie, 3) for method in ("GET", "POST", "DELETE")},
+                         {404})
+        self.assertEqual(c.http(*COUNT, key=KEY, headers=CONSOLE, gateway=3).status, 200)
+        if SECURE:
+            self.assertIn("write admin on the gateway's line", self.ask(EXPORT, own).json["error"]["message"])
