@@ -43,6 +43,7 @@ add_subdirectory(node)
 add_subdirectory(router)
 add_subdirectory(formats)
 add_subdirectory(health)
+add_subdirectory(importer)
 add_subdirectory(gateway)
 add_subdirectory(tools)
 # All that `cmake --install` needs.

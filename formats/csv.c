@@ -98,6 +98,11 @@ void csv_rewind(struct csv *c)
     c->is_skipping = c->awaits_long_row = false;
 }
 
+char csv_separator(const struct csv *c)
+{
+    return (char)(c->is_json ? 0 : c->separator);
+}
+
 uint64_t csv_fingerprint(const struct csv *c)
 {
     return c->fingerprint;

@@ -20,14 +20,25 @@ static bool is_named(struct bytes name, const char *wanted)
     return csv_cell_take(&name, wanted) && name.len == 0;
 }
 
+const struct column *csv_column_of(const struct column_map *map, struct bytes name)
+{
+    const struct column *found = NULL;
+    for (const struct column *c = map->columns; c < map->columns + map->n_columns; c++) {
+        if (is_named(name, c->name) && (!found || bytes_equal(name, bytes_of_str(c->name))))
+            found = c;
+    }
+    return found;
+}
+
 bool csv_is_mapped(const void *map, struct bytes name)
 {
-    const struct column_map *m = map;
-    for (size_t i = 0; i < m->n_columns; i++) {
-        if (is_named(name, m->columns[i].name))
-            return true;
-    }
-    return false;
+    return csv_column_of(map, name) != NULL;
+}
+
+/* A file of refused rows has their reasons in this column. They keep their message ids. */
+static bool tells_rows_apart(struct bytes name)
+{
+    return !is_named(name, "oneid_refused");
 }
 
 static struct place *find_place(struct csv_events *e, const char *name, struct error *err)
@@ -83,7 +94,8 @@ enum error_code csv_events_open(const struct column_map *map, const struct csv_r
     e->has_keys = column_map_has_key(map);
     e->has_lines = column_map_find(map, COLUMN_LINE) != NULL;
     for (size_t i = 0; i < head->n_cells; i++)
-        e->places[i] = (struct place){.name = head->cells[i], .is_key = map->n_key == 0};
+        e->places[i] = (struct place){
+            .name = head->cells[i], .is_key = map->n_key == 0 && tells_rows_apart(head->cells[i])};
     if (!bind_columns(e, err)) {
         free(e);
         return ERR_CONFIG;

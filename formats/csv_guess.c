@@ -377,7 +377,7 @@ bool csv_lacks_head(const struct csv_row *head, const struct schema *schema)
 }
 
 bool csv_guess(struct csv *csv, const struct csv_row *head, const struct schema *schema,
-               struct buf *out, const char **problem)
+               struct buf *out, const char **notes, const char **problem)
 {
     struct guess *g = calloc(1, sizeof *g);
     if (!g)
@@ -389,6 +389,8 @@ bool csv_guess(struct csv *csv, const struct csv_row *head, const struct schema 
         propose(g);
         guess_write(g, out);
         *problem = find_problem(g);
+        for (size_t i = 0; notes && i < g->n_columns; i++)
+            notes[i] = g->columns[i].note;
     }
     arena_close(&g->arena);
     arena_close(&g->scratch);

@@ -128,14 +128,16 @@ static enum error_code open_gzip(struct unpack *u, struct error *err)
 /* A zip file has its directory at the end. */
 static enum error_code open_workbook(struct unpack *u, struct error *err)
 {
-    enum error_code rc = read_beyond(u, WORKBOOK_FILE_MAX, err);
+    size_t max = u->plan.workbook_max ? u->plan.workbook_max : WORKBOOK_FILE_MAX;
+    enum error_code rc = read_beyond(u, max, err);
     if (rc != ERR_OK)
         return rc;
-    if (u->beginning.len > WORKBOOK_FILE_MAX)
+    if (u->beginning.len > max)
         return error_set(err, ERR_TOO_LARGE,
-                         "a workbook or zip file of more than 256 MiB; save the sheet as CSV, or "
-                         "unpack the file");
-    return workbook_open(buf_bytes(&u->beginning), u->plan.sheet, &u->workbook, err);
+                         "a workbook or zip file of more than %zu MiB; save the sheet as CSV, or "
+                         "unpack the file",
+                         max >> 20);
+    return workbook_open(buf_bytes(&u->beginning), &u->plan, &u->workbook, err);
 }
 
 static enum error_code open_stages(struct unpack *u, struct error *err)

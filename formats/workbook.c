@@ -109,7 +109,7 @@ static void start_in_styles(struct part *p, const char *name, const char **attri
         struct number_style style =
             number_style_of(strtoul(id, NULL, 10), find(&w->formats, id, NULL));
         buf_put(&w->book.styles, &style, sizeof style);
-        check_room(p, w->book.styles.len < WORKBOOK_HELD_MAX);
+        check_room(p, w->book.styles.len < w->book.held_max);
     }
 }
 
@@ -120,7 +120,7 @@ static void end_in_texts(struct part *p, const char *name)
         return;
     part_take_text(p, &b->texts);
     buf_put_u32(&b->text_ends, (uint32_t)b->texts.len);
-    check_room(p, b->texts.len + b->text_ends.len < WORKBOOK_HELD_MAX);
+    check_room(p, b->texts.len + b->text_ends.len < b->texts_max);
 }
 
 static enum error_code open_zip(struct workbook *w, struct bytes file, struct error *err)
@@ -141,7 +141,7 @@ static enum error_code read_main(struct workbook *w, struct error *err)
     char path[2 * PATH_MAX_BYTES];
     zip_t *zip = w->book.zip;
     struct part links = {.on_start = start_in_links, .ctx = w};
-    enum error_code rc = part_read(&links, zip, "_rels/.rels", err);
+    enum error_code rc = part_read(&links, &w->book, "_rels/.rels", err);
     if (rc == ERR_NOT_FOUND && zip_name_locate(zip, "mimetype", 0) >= 0)
         return error_set(err, ERR_INVALID, "an OpenDocument file; save it as .xlsx or CSV");
     if (rc == ERR_NOT_FOUND)
@@ -157,8 +157,9 @@ static enum error_code read_main(struct workbook *w, struct error *err)
     (void)snprintf(w->folder, sizeof w->folder, "%.*s", (int)(name - root), root);
     (void)snprintf(path, sizeof path, "%s_rels/%s.rels", w->folder, name);
     buf_reset(&w->links);
-    rc = part_read(&links, zip, path, err);
-    return rc ? rc : part_read(&(struct part){.on_start = start_in_main, .ctx = w}, zip, root, err);
+    rc = part_read(&links, &w->book, path, err);
+    return rc ? rc
+              : part_read(&(struct part){.on_start = start_in_main, .ctx = w}, &w->book, root, err);
 }
 
 /* Some programs link to a part that they have not written. A cell that needs it is refused. */
@@ -166,7 +167,7 @@ static enum error_code read_linked(struct workbook *w, const char *kind, struct 
                                    struct error *err)
 {
     const char *path = find(&w->links, NULL, kind);
-    enum error_code rc = path ? part_read(&p, w->book.zip, path, err) : ERR_OK;
+    enum error_code rc = path ? part_read(&p, &w->book, path, err) : ERR_OK;
     return rc == ERR_NOT_FOUND ? ERR_OK : rc;
 }
 
@@ -209,33 +210,39 @@ static enum error_code choose_sheet(const struct workbook *w, const char *name, 
                                  err);
 }
 
-static enum error_code load(struct workbook *w, struct bytes file, const char *sheet,
+static enum error_code load(struct workbook *w, struct bytes file, const struct unpack_plan *plan,
                             struct error *err)
 {
     const char *path = NULL;
     enum error_code rc = open_zip(w, file, err);
     if (rc == ERR_OK)
         rc = read_main(w, err);
+    for (size_t i = 0; rc == ERR_OK && plan->sheets && i < count(&w->sheets); i++)
+        buf_put(plan->sheets, entry_at(&w->sheets, i)->name,
+                strlen(entry_at(&w->sheets, i)->name) + 1);
     if (rc == ERR_OK)
         rc = read_linked(w, "styles", (struct part){.on_start = start_in_styles, .ctx = w}, err);
     if (rc == ERR_OK)
         rc = read_linked(w, "sharedStrings", (struct part){.on_end = end_in_texts, .ctx = w}, err);
     if (rc == ERR_OK)
-        rc = choose_sheet(w, sheet, &path, err);
+        rc = choose_sheet(w, plan->sheet, &path, err);
     if (rc == ERR_OK)
         rc = sheet_open(&w->book, path, &w->sheet, err);
     return rc == ERR_NOT_FOUND ? error_set(err, ERR_INVALID, WORKBOOK_DAMAGED) : rc;
 }
 
-enum error_code workbook_open(struct bytes file, const char *sheet, struct workbook **out,
-                              struct error *err)
+enum error_code workbook_open(struct bytes file, const struct unpack_plan *plan,
+                              struct workbook **out, struct error *err)
 {
     struct workbook *w = calloc(1, sizeof *w);
     *out = NULL;
     if (!w)
         return error_set(err, ERR_NOMEM, "out of memory");
-    arena_init(&w->arena, WORKBOOK_HELD_MAX);
-    enum error_code rc = load(w, file, sheet, err);
+    w->book.texts_max = plan->workbook_max ? plan->workbook_max : WORKBOOK_HELD_MAX;
+    w->book.held_max = plan->workbook_max ? plan->workbook_max / 8 : WORKBOOK_HELD_MAX;
+    w->book.is_cancelled = plan->is_cancelled;
+    arena_init(&w->arena, w->book.held_max);
+    enum error_code rc = load(w, file, plan, err);
     if (rc == ERR_OK)
         *out = w;
     else

@@ -3,16 +3,15 @@
 #ifndef FORMATS_WORKBOOK_H
 #define FORMATS_WORKBOOK_H
 
-#include <base/bytes.h>
-#include <base/error.h>
+#include <formats/unpack.h>
 
 enum { WORKBOOK_FILE_MAX = 256 << 20 };
 
 struct workbook;
-/* Keeps `file`. `sheet` NULL: the only visible one that has cells. Checks the whole sheet first.
- * ERR_INVALID, ERR_TOO_LARGE, ERR_NOMEM. */
-enum error_code workbook_open(struct bytes file, const char *sheet, struct workbook **out,
-                              struct error *err);
+/* Keeps `file`. Without a name, the sheet is the only visible one that has cells. Checks the whole
+ * sheet first. ERR_INVALID, ERR_TOO_LARGE, ERR_NOMEM. */
+enum error_code workbook_open(struct bytes file, const struct unpack_plan *plan,
+                              struct workbook **out, struct error *err);
 void workbook_close(struct workbook *w);
 /* Appends some rows, or none. */
 enum error_code workbook_next(struct workbook *w, struct buf *out, bool *at_end, struct error *err);

@@ -11,6 +11,8 @@
 
 enum { PART_TEXT_MAX = 128 * 1024 }; /* more than a row may have */
 
+struct book;
+
 /* Zero it, and set the first three. Names of elements and attributes come without their prefix. */
 struct part {
     void (*on_start)(struct part *p, const char *name, const char **attributes);
@@ -20,7 +22,9 @@ struct part {
     uint64_t size, taken;
     bool at_end;
 
+    const struct book *book;
     zip_file_t *file;
+    size_t allocated; /* by the parser, in all */
     struct XML_ParserStruct *parser;
     struct error failure;
     unsigned depth;
@@ -29,12 +33,14 @@ struct part {
 };
 
 /* ERR_NOT_FOUND: the zip has no such part. Call part_close in any case. */
-enum error_code part_open(struct part *p, zip_t *zip, const char *path, struct error *err);
+enum error_code part_open(struct part *p, const struct book *book, const char *path,
+                          struct error *err);
 /* Reads one piece. */
 enum error_code part_next(struct part *p, struct error *err);
 void part_close(struct part *p);
 /* Opens, reads and closes it. */
-enum error_code part_read(struct part *p, zip_t *zip, const char *path, struct error *err);
+enum error_code part_read(struct part *p, const struct book *book, const char *path,
+                          struct error *err);
 /* For the handlers: ends the reading, with `failure` if that is set. */
 void part_stop(struct part *p);
 /* "" if it is missing. */
@@ -64,6 +70,8 @@ enum { WORKBOOK_HELD_MAX = 512 << 20 }; /* bytes of shared texts, of formats, of
 /* The data that all sheets share. */
 struct book {
     zip_t *zip;
+    size_t texts_max, held_max;      /* bytes; the latter of each other list */
+    const atomic_bool *is_cancelled; /* may be NULL */
     bool is_1904;
     struct buf texts, text_ends; /* uint32_t */
     struct buf styles;           /* struct number_style */

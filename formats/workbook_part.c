@@ -1,13 +1,27 @@
 /* One XML file of a workbook's zip, piece by piece. A small zip can unpack to any size, so its
- * length, depth and single elements are bounded. */
+ * length, depth, single elements and parser are bounded. */
 #include "workbook_internal.h"
 
 #include <ctype.h>
 #include <expat.h>
 #include <stdlib.h>
 
-enum { PIECE = 16 * 1024, DEPTH_MAX = 64, ELEMENT_MAX = 4 << 20 };
+enum { PIECE = 16 * 1024, DEPTH_MAX = 64, ELEMENT_MAX = 4 << 20, PARSER_MAX = 64 << 20 };
 static const uint64_t PART_MAX = UINT64_C(4) << 30;
+
+/* Expat keeps each name that it has met, and gives its allocator no context. */
+static _Thread_local struct part *parsing;
+
+static void *reallocate(void *old, size_t size)
+{
+    parsing->allocated += size;
+    return parsing->allocated <= PARSER_MAX ? realloc(old, size) : NULL;
+}
+
+static void *allocate(size_t size)
+{
+    return reallocate(NULL, size);
+}
 
 void part_stop(struct part *p)
 {
@@ -96,9 +110,12 @@ void part_take_text(struct part *p, struct buf *out)
     buf_reset(&p->text);
 }
 
-enum error_code part_open(struct part *p, zip_t *zip, const char *path, struct error *err)
+enum error_code part_open(struct part *p, const struct book *book, const char *path,
+                          struct error *err)
 {
+    zip_t *zip = book->zip;
     zip_stat_t st;
+    p->book = book;
     if (zip_stat(zip, path, ZIP_FL_NOCASE, &st) != 0)
         return error_set(err, ERR_NOT_FOUND, WORKBOOK_DAMAGED);
     if (st.size > PART_MAX)
@@ -107,7 +124,9 @@ enum error_code part_open(struct part *p, zip_t *zip, const char *path, struct e
     p->file = zip_fopen_index(zip, st.index, 0);
     if (!p->file)
         return error_set(err, ERR_INVALID, WORKBOOK_DAMAGED);
-    p->parser = XML_ParserCreate(NULL);
+    parsing = p;
+    p->parser =
+        XML_ParserCreate_MM(NULL, &(XML_Memory_Handling_Suite){allocate, reallocate, free}, NULL);
     if (!p->parser)
         return error_set(err, ERR_NOMEM, "out of memory");
     XML_SetUserData(p->parser, p);
@@ -120,6 +139,9 @@ enum error_code part_open(struct part *p, zip_t *zip, const char *path, struct e
 enum error_code part_next(struct part *p, struct error *err)
 {
     char piece[PIECE];
+    if (p->book->is_cancelled && *p->book->is_cancelled)
+        return error_set(err, ERR_CANCELLED, "cancelled");
+    parsing = p;
     zip_int64_t n = zip_fread(p->file, piece, sizeof piece);
     p->taken += n > 0 ? (uint64_t)n : 0;
     if (n < 0 || p->taken > p->size || p->taken - p->last_element > ELEMENT_MAX ||
@@ -134,13 +156,15 @@ void part_close(struct part *p)
     if (p->file)
         (void)zip_fclose(p->file);
     XML_ParserFree(p->parser);
+    parsing = NULL;
     buf_free(&p->text);
     *p = (struct part){.on_start = p->on_start, .on_end = p->on_end, .ctx = p->ctx};
 }
 
-enum error_code part_read(struct part *p, zip_t *zip, const char *path, struct error *err)
+enum error_code part_read(struct part *p, const struct book *book, const char *path,
+                          struct error *err)
 {
-    enum error_code rc = part_open(p, zip, path, err);
+    enum error_code rc = part_open(p, book, path, err);
     while (rc == ERR_OK && !p->at_end)
         rc = part_next(p, err);
     part_close(p);

@@ -135,7 +135,7 @@ static void note_merge(struct sheet *s, const char *range)
     (void)take_place(range + (*range == ':'), &m.last_row, &last_column);
     if (m.last_row > m.row && m.column >= 1 && m.column <= COLUMNS_MAX)
         buf_put(&s->merges, &m, sizeof m);
-    if (s->merges.len > WORKBOOK_HELD_MAX)
+    if (s->merges.len > s->book->held_max)
         refuse(s, ERR_TOO_LARGE, WORKBOOK_TOO_LARGE);
 }
 
@@ -255,7 +255,7 @@ static enum error_code survey(const struct book *book, const char *path, bool on
     s->book = book;
     s->pass = only_peeks ? PASS_PEEK : PASS_SURVEY;
     s->part = (struct part){.on_start = on_start, .on_end = on_end, .ctx = s};
-    return part_read(&s->part, book->zip, path, err);
+    return part_read(&s->part, book, path, err);
 }
 
 enum error_code sheet_has_cells(const struct book *book, const char *path, bool *out,
@@ -279,7 +279,7 @@ enum error_code sheet_open(const struct book *book, const char *path, struct she
         qsort(s->merges.data, s->merges.len / sizeof(struct merge), sizeof(struct merge), by_row);
     s->pass = PASS_ROWS;
     s->row = s->column = 0;
-    return part_open(&s->part, book->zip, path, err);
+    return part_open(&s->part, book, path, err);
 }
 
 void sheet_close(struct sheet *s)

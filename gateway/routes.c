@@ -2,6 +2,7 @@
 #include "routes.h"
 
 #include <console/console.h>
+#include <imports/imports.h>
 #include <ingest/batch.h>
 #include <ingest/lines.h>
 #include <ingest/sdk.h>
@@ -82,6 +83,11 @@ static const struct route ROUTES[] = {
     {"GET", "/v1/export", SOURCE_EXPORT, reads_export, 0, NULL, NULL},
     {"POST", "/v1/export", SOURCE_EXPORT, reads_export, 0, NULL, NULL},
     {"POST", "/v1/events", SOURCE_WRITE, lines_post, ROUTE_CORS, NULL, NULL},
+    {"POST", "/v1/imports/preview", SOURCE_IMPORT, imports_preview, ROUTE_UPLOAD, NULL, NULL},
+    {"POST", "/v1/imports", SOURCE_IMPORT, imports_run, ROUTE_UPLOAD, NULL, NULL},
+    {"GET", "/v1/ignored", SOURCE_IGNORED, reads_ignored, 0, NULL, NULL},
+    {"GET", "/v1/refused", SOURCE_REFUSED, reads_refused, 0, NULL, NULL},
+    {"GET", "/v1/refused/keys", SOURCE_REFUSED, reads_shared_keys, 0, NULL, NULL},
     SEGMENT("POST", "/v1/batch", sdk_segment_batch),
     SEGMENT("POST", "/v1/import", sdk_segment_batch),
     SEGMENT("POST", "/v1/b", sdk_segment_batch),
@@ -113,8 +119,8 @@ static const struct route ROUTES[] = {
 };
 
 static const struct module *const MODULES[] = {
-    &HEALTH_MODULE,  &STATUS_MODULE,   &EXPORT_MODULE, &BATCH_MODULE,   &SDK_MODULE,
-    &STREAMS_MODULE, &WEBHOOKS_MODULE, &TAG_MODULE,    &SESSION_MODULE,
+    &HEALTH_MODULE, &STATUS_MODULE,  &EXPORT_MODULE,   &BATCH_MODULE, &IMPORTS_MODULE,
+    &SDK_MODULE,    &STREAMS_MODULE, &WEBHOOKS_MODULE, &TAG_MODULE,   &SESSION_MODULE,
 };
 
 const struct service SERVICE = {ROUTES, sizeof ROUTES / sizeof *ROUTES, MODULES,

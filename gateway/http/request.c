@@ -68,7 +68,7 @@ static void book(struct exchange *x, size_t held)
 
 void request_account(struct exchange *x)
 {
-    book(x, x->body.len + x->out.len);
+    book(x, (x->is_upload ? 0 : x->body.len) + x->out.len);
 }
 
 /* A share bounds what others hold, so one request alone always fits. */
@@ -89,6 +89,8 @@ static void check_memory(struct exchange *x)
 size_t exchange_body_max(const struct exchange *x)
 {
     const struct cluster_gateway *l = x->server->limits;
+    if (x->is_upload)
+        return UPLOAD_MAX;
     return (size_t)(x->source || l->body_kb < l->anonymous_body_kb ? l->body_kb
                                                                    : l->anonymous_body_kb)
            << 10;
@@ -96,7 +98,7 @@ size_t exchange_body_max(const struct exchange *x)
 
 static void refuse_size(struct exchange *x)
 {
-    refuse(x, x->source ? &TOO_LARGE : &TOO_LARGE_FOR_STRANGER);
+    refuse(x, x->is_upload ? &UPLOAD_TOO_LARGE : x->source ? &TOO_LARGE : &TOO_LARGE_FOR_STRANGER);
 }
 
 /* --- keys --- */
@@ -241,7 +243,7 @@ static bool has_unclear_length(const struct exchange *x)
 
 static size_t dropped_max(const struct exchange *x)
 {
-    return ((size_t)x->server->limits->body_kb << 10) * DROPPED_BODIES;
+    return x->is_upload ? UPLOAD_MAX : ((size_t)x->server->limits->body_kb << 10) * DROPPED_BODIES;
 }
 
 /* False: answer without reading the body, which closes the connection. */
@@ -271,6 +273,8 @@ static bool read_head(struct exchange *x, const char *method)
     if (MHD_get_connection_info(c->mhd, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE)->header_size >
         HEAD_MAX)
         refuse(x, &LARGE_HEAD);
+    if (x->source && !x->refusal.status && x->route->flags & ROUTE_UPLOAD && !upload_admit(x))
+        refuse(x, &UPLOADS_BUSY);
     const char *length = exchange_header(x, "Content-Length");
     unsigned long long announced = length ? strtoull(length, NULL, 10) : 0;
     if (announced > exchange_body_max(x))
@@ -352,7 +356,7 @@ static void handle(struct exchange *x)
     /* The end of a chunked body may come long after its data, and others have unpacked since. */
     if (!x->refusal.status && (x->source || x->body.len > 0))
         check_memory(x);
-    if (!x->refusal.status && x->body.len > 0)
+    if (!x->refusal.status && x->body.len > 0 && !x->is_upload)
         unpack(x);
     if (x->body.data)
         *buf_reserve(&x->body, 1) = '\0';
@@ -443,6 +447,7 @@ void request_detach(struct connection *c)
 void request_free(struct exchange *x)
 {
     tally_exchange(x);
+    x->server->uploads -= x->holds_upload;
     book(x, 0);
     if (x->source)
         x->source->open--;

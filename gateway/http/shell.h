@@ -86,6 +86,7 @@ struct server {
     uint64_t seed;
     size_t n_connections, n_cut; /* open; cut, but not closed yet */
     size_t held, held_by_strangers;
+    size_t uploads;
     uint64_t cuts[CUT_REASONS];
     struct route_tally *tallies; /* by route; the last one is for requests without a route */
     struct address addresses[ADDRESS_GROUPS];
@@ -121,6 +122,7 @@ struct exchange {
     struct buf body;
     size_t received, held;
     struct refusal refusal;
+    bool is_upload, holds_upload; /* the latter: it counts in the server's `uploads` */
     bool is_preflight, is_post, has_final_slash;
     /* the answer */
     unsigned status, retry_seconds;
@@ -177,6 +179,12 @@ const char *origin_proxy_user(const struct exchange *x);
 /* --- account.c --- */
 /* The caller must adopt the result. The request is cut when its session ends. NULL: see `*why`. */
 struct source *account_identify(struct exchange *x, const struct refusal **why);
+
+/* --- upload.c --- */
+enum { UPLOAD_MAX = 256 << 20 }; /* bytes */
+extern const struct refusal UPLOAD_TOO_LARGE, UPLOADS_BUSY;
+/* Gives the exchange the limits of an upload. False: there are too many. */
+bool upload_admit(struct exchange *x);
 
 /* --- answer.c --- */
 /* Gives the answer to libmicrohttpd, or suspends the connection until there is one. */

@@ -166,7 +166,8 @@ class BasicTest(ClusterTest):
                          [("3", "limit"), ("5", "non_bridging"), ("6", "blocked")])
         self.cluster.events([{"message_id": "7", "ids": {"openid": "ob", "device": "tablet"}}])
         keys = self.cluster.json("refused", "--keys", "--limit", "1")
-        self.assertEqual(keys["keys"], [{"id": "device:tablet", "reason": "non_bridging", "people": 1, "times": 2}])
+        self.assertEqual(keys["keys"], [{"id": "device:tablet", "reason": "non_bridging", "people": 1, "times": 2,
+                                         "one_id": self.cluster.json("get", "openid:ob")["one_id"]}])
         self.assertEqual(keys["all"], 3)
         self.assertNotEqual(self.cluster.json("get", "openid:oa")["one_id"], self.cluster.json("get", "openid:ob")["one_id"])
         self.assertEqual(self.cluster.json("get", "device:tablet")["one_id"], self.cluster.json("get", "openid:oa")["one_id"])

@@ -14,19 +14,19 @@ add_library(oneid_ctl STATIC
     admin/key.c admin/key_change.c admin/key_file.c admin/key_guard.c
     admin/rebalance.c admin/schema.c admin/upgrade.c
     health/check.c health/fix.c health/mends.c health/ping.c health/probe.c health/stats.c health/status.c
-    import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c import/table.c
-    import/input.c import/sequel.c import/table_preview.c import/tally.c
+    import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c
+    import/input.c import/table_preview.c import/table_setup.c
     local/here.c local/init.c local/processes.c local/up.c ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
     people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
     people/hash.c people/hash_link.c people/sidebar.c
-    people/history.c people/history_table.c people/points.c people/preview.c people/shared_keys.c
+    people/history.c people/history_table.c people/points.c people/preview.c
     segments/activity.c segments/computed.c segments/definitions.c
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
     segments/job.c segments/report.c segments/sizes.c segments/table.c segments/update.c
     segments/other_case.c segments/segment.c segments/watch.c segments/webhook.c segments/webhook_aside.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_hashing oneid_segment
-    PUBLIC oneid_health oneid_client oneid_gateway_begin oneid_formats oneid_unpack oneid_cluster oneid_base)
+    PUBLIC oneid_health oneid_client oneid_gateway_begin oneid_formats oneid_importer oneid_cluster oneid_base)
 
 add_executable(oneidctl main.c)
 target_link_libraries(oneidctl PRIVATE oneid_warnings oneid_ctl)

@@ -45,5 +45,7 @@ enum csv_status csv_next(struct csv *c, struct csv_row *row, struct complaint *w
 void csv_rewind(struct csv *c);
 /* A hash of the text's beginning. Valid once the head is found. */
 uint64_t csv_fingerprint(const struct csv *c);
+/* Likewise. 0: the rows are JSON. */
+char csv_separator(const struct csv *c);
 
 #endif

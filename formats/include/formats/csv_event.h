@@ -38,6 +38,8 @@ struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *ro
 /* NULL, or why the cluster will not link it: "is empty", ... `normal` is the value to show. */
 const char *csv_identity_problem(const struct schema *s, const struct oneid_identity *id,
                                  struct arena *arena, struct bytes *normal);
+/* The column of the mapping that a cell of the head stands for, or NULL. */
+const struct column *csv_column_of(const struct column_map *map, struct bytes name);
 /* A csv_name_cb: does the struct column_map name this column? */
 bool csv_is_mapped(const void *map, struct bytes name);
 
@@ -47,8 +49,9 @@ bool csv_is_familiar(const void *schema, struct bytes name);
 bool csv_lacks_head(const struct csv_row *head, const struct schema *schema);
 /* Appends the text of a mapping file to `out`. Judges the rows that `csv` holds, up to 5,000, and
  * rewinds it. The text has no values of cells. `problem`: NULL, or why the file must not be
- * imported like this, and what to do. False: out of memory. */
+ * imported like this, and what to do. `notes` may be NULL; else it gets a static text or NULL for
+ * each cell of the head. False: out of memory. */
 bool csv_guess(struct csv *csv, const struct csv_row *head, const struct schema *schema,
-               struct buf *out, const char **problem);
+               struct buf *out, const char **notes, const char **problem);
 
 #endif

@@ -11,7 +11,7 @@ enum { QUERY_LIMIT_MAX = 10000, QUERY_BODY_MAX = 128 * 1024 };
 struct query {
     const char *allowed; /* the names that the route takes, such as "expr, limit" */
     struct arena *arena; /* holds the texts */
-    const char *key, *expr, *cursor, *format, *next, *class, *encoding, *sort;
+    const char *key, *expr, *cursor, *format, *next, *class, *encoding, *sort, *source;
     struct names fields, ids, by, include, exclude, event, measure;
     const char *job, *tag, *untag;
     struct names segments; /* not split at commas */

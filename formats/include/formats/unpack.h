@@ -7,6 +7,8 @@
 #include <base/bytes.h>
 #include <base/error.h>
 
+#include <stdatomic.h>
+
 enum { UNPACK_PIECE_MAX = 64 * 1024 };
 
 /* Gives the next piece of the file, which lives until the next call. An empty one is the end. */
@@ -18,6 +20,10 @@ struct unpack_plan {
     const char
         *encoding;     /* a name that iconv knows. NULL: only UTF-16 with its mark is converted */
     const char *sheet; /* of a workbook. NULL: the only one with cells */
+    /* These are optional, and apply to a workbook. */
+    struct buf *sheets;  /* gets the sheets' names, each with a NUL, also if none can be chosen */
+    size_t workbook_max; /* bytes of the file, and of its shared texts; lower than the usual ones */
+    const atomic_bool *is_cancelled; /* another thread may set it: ERR_CANCELLED */
 };
 
 struct unpack;

@@ -29,8 +29,8 @@ static void check(struct bytes file, const char *encoding, const char *expected)
         struct error err;
         struct buf text = {0};
         struct bytes piece = {0};
-        enum error_code rc =
-            unpack_open(&(struct unpack_plan){read_step, &s, encoding, NULL}, &u, &err);
+        enum error_code rc = unpack_open(
+            &(struct unpack_plan){.read = read_step, .ctx = &s, .encoding = encoding}, &u, &err);
         while (rc == ERR_OK && (rc = unpack_next(u, &piece, &err)) == ERR_OK && piece.len > 0)
             buf_put(&text, piece.data, piece.len);
         if (rc != ERR_OK) {

@@ -1,4 +1,4 @@
-#include "people/shared_keys.h"
+#include <formats/shared_keys.h>
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -6,16 +6,11 @@
 
 #include <base/alloc.h>
 #include <cluster/rules.h>
+#include <formats/refused.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-
-struct list {
-    struct oneid_ignored *rows;
-    size_t n;
-    uint64_t others;
-};
 
 static bool is_same(struct oneid_str a, struct oneid_str b)
 {
@@ -23,7 +18,7 @@ static bool is_same(struct oneid_str a, struct oneid_str b)
 }
 
 /* Each router has its own counts. */
-static void add(struct list *l, const struct oneid_ignored *row)
+static void add(struct ignored_rows *l, const struct oneid_ignored *row)
 {
     size_t at = 0;
     while (at < l->n &&
@@ -40,13 +35,6 @@ static void add(struct list *l, const struct oneid_ignored *row)
         l->rows[at].first_ms = row->first_ms;
 }
 
-static int most_first(const void *a, const void *b)
-{
-    uint64_t x = ((const struct oneid_ignored *)a)->count;
-    uint64_t y = ((const struct oneid_ignored *)b)->count;
-    return (x < y) - (x > y);
-}
-
 static struct oneid_str shown_source(const struct oneid_ignored *row)
 {
     return row->source.len ? row->source : (struct oneid_str){"-", 1};
@@ -59,7 +47,7 @@ static const struct oneid_router *router_at(const struct cluster_status *v, size
 
 /* The routers' own counts since they started. They serve before the upgrade to rules 9, and
  * while shard 0 is down. */
-static void add_routers(const struct cluster_status *v, const char *source, struct list *l)
+static void add_routers(const struct cluster_status *v, const char *source, struct ignored_rows *l)
 {
     size_t n = 0;
     for (size_t i = 0; i < v->n_routers; i++)
@@ -73,14 +61,6 @@ static void add_routers(const struct cluster_status *v, const char *source, stru
         }
         l->others += r && !source ? r->ignored_others : 0;
     }
-}
-
-static void add_cluster(const struct oneid_ignored_list *kept, struct list *l)
-{
-    l->rows = zalloc_or_abort((kept->n_rows + 1) * sizeof *l->rows);
-    for (; l->n < kept->n_rows; l->n++)
-        l->rows[l->n] = *kept->rows[l->n];
-    l->others = kept->others;
 }
 
 /* A router reports its own counts before it answers, so the last answer has those of all. NULL: no
@@ -104,29 +84,7 @@ static struct oneid_result *ask_each(const struct cluster_status *v, const struc
     return last;
 }
 
-static void emit_list(const struct list *l, bool is_partial)
-{
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_array(&e, "ignored");
-    for (size_t i = 0; i < l->n; i++) {
-        emit_object(&e, NULL);
-        emit_text(&e, "what", bytes_of_str_of(l->rows[i].what));
-        emit_text(&e, "source", bytes_of_str_of(l->rows[i].source));
-        emit_unsigned(&e, "count", l->rows[i].count);
-        emit_integer(&e, "last", l->rows[i].last_ms);
-        if (l->rows[i].first_ms)
-            emit_integer(&e, "first", l->rows[i].first_ms);
-        emit_end(&e);
-    }
-    emit_end(&e);
-    emit_unsigned(&e, "others", l->others);
-    emit_bool(&e, "partial", is_partial);
-    emit_end(&e);
-}
-
-static void print_list(const struct list *l)
+static void print_list(const struct ignored_rows *l)
 {
     for (size_t i = 0; i < l->n; i++) {
         const struct oneid_ignored *row = &l->rows[i];
@@ -146,7 +104,7 @@ static void print_list(const struct list *l)
 
 static int list(const struct cluster_status *v, const struct options *o, const char *source)
 {
-    struct list l = {0};
+    struct ignored_rows l = {0};
     struct oneid_result *r = ask_each(v, o, source);
     const struct oneid_ignored_list *kept = oneid_result_ignored(r);
     bool is_partial = v->n_answers < v->n_routers || (r && !kept);
@@ -154,12 +112,14 @@ static int list(const struct cluster_status *v, const struct options *o, const c
         complain("%s; this is only what the routers have counted since they started",
                  oneid_result_text(r));
     if (kept)
-        add_cluster(kept, &l);
+        l = ignored_rows_of(kept);
     else
         add_routers(v, source, &l);
-    qsort(l.rows, l.n, sizeof *l.rows, most_first);
+    ignored_rows_sort(&l);
+    struct emit e;
+    emit_init(&e, stdout);
     if (o->json)
-        emit_list(&l, is_partial);
+        ignored_rows_emit(&e, &l, is_partial);
     else
         print_list(&l);
     free(l.rows);

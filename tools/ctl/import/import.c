@@ -7,10 +7,11 @@
 #include "rejects.h"
 #include "session.h"
 #include "show.h"
-#include "table.h"
+#include "table_setup.h"
 
 #include <cluster/schema.h>
 #include <formats/event_line.h>
+#include <importer/feeder.h>
 
 #include <inttypes.h>
 #include <poll.h>
@@ -18,18 +19,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-
-struct import;
-
-/* A line whose event has no answer yet. */
-struct pending {
-    struct import *import;
-    uint64_t line;
-    size_t weight;
-    struct buf text; /* kept for the rejects file until the answer arrives */
-    struct sequel sequel;
-    struct pending *next;
-};
 
 struct import {
     const struct options *options;
@@ -48,98 +37,23 @@ struct import {
     struct import_calls calls;
     struct rejects rejects;
     struct progress progress;
-    struct pending *pool, *free_pending;
-    size_t n_pending, pending_weight;
-    uint64_t sent, accepted, duplicates, refused_links, ignored;
-    uint64_t short_spends; /* among the rejected lines */
-    struct sequels sequels;
-    uint64_t unpaid, refunds_not_made, records, unsplit;
-    uint64_t open_line; /* the first failed line; 0: none */
-    bool failed;
-    char why[320]; /* room for a code and an error's message */
+    struct feeder feeder;
 };
 
-/* --- answers --- */
+/* --- refusals --- */
 
-static void refuse(struct import *m, uint64_t line, const struct complaint *c, struct bytes text)
+static void refuse(void *ctx, uint64_t line, const struct complaint *c, struct bytes text)
 {
+    struct import *m = ctx;
     progress_clear(&m->progress);
     rejects_add(&m->rejects, line, c, text);
 }
 
-/* The line's outcome is unknown. Only the first reason is reported. */
-static void fail(struct import *m, uint64_t line, enum oneid_code code, const char *text)
+static void leave_out(void *ctx, uint64_t line, const struct complaint *c)
 {
-    if (m->open_line == 0 || line < m->open_line)
-        m->open_line = line;
-    if (m->failed)
-        return;
-    m->failed = true;
-    (void)snprintf(m->why, sizeof m->why, "%s%s%s", oneid_code_text(code), text[0] ? ": " : "",
-                   text);
-}
-
-static bool is_refusal(enum oneid_code code)
-{
-    return code == ONEID_ERR_INVALID || code == ONEID_ERR_USAGE || code == ONEID_ERR_TOO_OLD ||
-           code == ONEID_ERR_NOT_FOUND;
-}
-
-static void settle(struct import *m, const struct pending *p, const struct oneid_result *r)
-{
-    const struct oneid_outcome *out = oneid_result_outcome(r);
-    enum oneid_code code = oneid_result_code(r);
-    if (out && code == ONEID_OK) {
-        m->accepted += !out->duplicate;
-        m->duplicates += out->duplicate;
-        m->ignored += out->duplicate ? 0 : out->ignored;
-        m->refused_links +=
-            out->duplicate ? 0 : out->n_refused; /* a duplicate of a refused event */
-    } else if (out && code == ONEID_ERR_SHORT) {
-        struct complaint c = {.counter = out->counter, .balance = out->balance};
-        (void)snprintf(c.reason, sizeof c.reason, "%s = %" PRId64 ": %s", out->counter,
-                       out->balance, oneid_result_text(r));
-        refuse(m, p->line, &c, buf_bytes(&p->text));
-        m->short_spends++;
-    } else if (is_refusal(code) || code == ONEID_ERR_ERASED) {
-        bool keeps_text = code != ONEID_ERR_ERASED;
-        struct complaint c = {0};
-        (void)snprintf(c.reason, sizeof c.reason, "%s", oneid_result_text(r));
-        refuse(m, p->line, &c, keeps_text ? buf_bytes(&p->text) : bytes_of(NULL, 0));
-    } else {
-        fail(m, p->line, code, oneid_result_text(r));
-    }
-}
-
-static void release(struct pending *p)
-{
-    struct import *m = p->import;
-    if (p->text.cap > EVENT_MAX_SIZE)
-        buf_free(&p->text);
-    p->next = m->free_pending;
-    m->free_pending = p;
-    m->n_pending--;
-    m->pending_weight -= p->weight;
-}
-
-static void on_end(void *ctx, const struct oneid_result *r, enum oneid_code code)
-{
-    struct pending *p = ctx;
-    if (r)
-        settle(p->import, p, r);
-    else if (code != ONEID_OK)
-        fail(p->import, p->line, code, "");
-    release(p);
-}
-
-static void on_answer(void *ctx, const struct oneid_result *r)
-{
-    struct pending *p = ctx;
-    settle(p->import, p, r);
-    if (oneid_result_code(r) == ONEID_OK)
-        sequel_run(&p->sequel, r);
-    else
-        release(p);
+    struct import *m = ctx;
+    progress_clear(&m->progress);
+    rejects_leave_out(&m->rejects, line, c);
 }
 
 /* --- lines in --- */
@@ -147,57 +61,22 @@ static void on_answer(void *ctx, const struct oneid_result *r)
 static void show_progress(struct import *m)
 {
     progress_update(&m->progress, unpack_progress(m->input.unpack),
-                    m->accepted + m->duplicates - m->came_before);
+                    m->feeder.accepted + m->feeder.duplicates - m->came_before);
 }
 
-/* Each identity may cause a merge: a thousand events with 64 each would miss their deadline. So
- * would a thousand orders with many lines. */
-static bool is_too_heavy(const struct import *m)
+/* Room for a good part of what may be in flight, so that batches stay large. False: the import has
+ * failed. */
+static bool make_room(struct import *m)
 {
-    return m->pending_weight > 4 * (size_t)m->options->in_flight;
-}
-
-/* Room for a good part of what may be in flight, so that batches stay large. */
-static void make_room(struct import *m)
-{
-    if (m->free_pending && !is_too_heavy(m))
-        return;
+    const struct feeder *s = &m->feeder;
     size_t enough = m->options->in_flight - m->options->in_flight / 4;
-    while ((m->n_pending >= enough || is_too_heavy(m)) && m->n_pending > 0 && !m->failed) {
+    bool is_full = !feeder_has_room(s);
+    while (is_full && (s->n_pending >= enough || !feeder_has_room(s)) && s->n_pending > 0 &&
+           !s->failure) {
         (void)oneid_poll(m->session.client, -1);
         show_progress(m);
     }
-}
-
-static void submit(struct import *m, const struct oneid_event *e, const struct sequel_plan *sequel,
-                   struct bytes text)
-{
-    make_room(m);
-    if (m->failed)
-        return;
-    struct pending *p = m->free_pending;
-    p->line = m->line;
-    sequel_plan(&p->sequel, &m->sequels, sequel, p);
-    buf_reset(&p->text);
-    if (m->options->rejects)
-        buf_put(&p->text, text.data, text.len);
-    enum oneid_code rc = oneid_then(oneid_ingest(m->session.client, e, 0), on_answer, p);
-    if (rc == ONEID_OK) {
-        m->free_pending = p->next;
-        m->n_pending++;
-        p->weight = e->n_ids + e->n_lines / 2;
-        m->pending_weight += p->weight;
-        m->sent++;
-        return;
-    }
-    const char *why = oneid_error_text();
-    if (!is_refusal(rc)) {
-        fail(m, p->line, rc, why);
-        return;
-    }
-    struct complaint c = {0};
-    (void)snprintf(c.reason, sizeof c.reason, "%s", why);
-    refuse(m, p->line, &c, text);
+    return !s->failure;
 }
 
 static bool is_blank(struct bytes text)
@@ -219,19 +98,19 @@ static void take_line(struct import *m, struct bytes text)
     const struct oneid_event *e = event_line_read(m->reader, text, &c);
     if (!e && segment_is_call(text))
         e = import_calls_read(&m->calls, &m->session, text, &c);
-    if (e)
-        submit(m, e, NULL, text);
-    else if (m->calls.failure != ONEID_OK)
-        fail(m, m->lines.number, m->calls.failure, c.reason);
-    else
-        refuse(m, m->lines.number, &c, text);
+    if (e && make_room(m))
+        feeder_send(&m->feeder, m->line, e, text);
+    else if (!e && m->calls.failure != ONEID_OK)
+        feeder_fail(&m->feeder, m->lines.number, m->calls.failure, c.reason);
+    else if (!e)
+        feeder_refuse(&m->feeder, m->lines.number, &c, text);
 }
 
 static void take_long_line(struct import *m)
 {
     struct complaint c = {0};
     (void)snprintf(c.reason, sizeof c.reason, "a line of more than %d bytes", EVENT_TEXT_MAX);
-    refuse(m, m->lines.number, &c, bytes_of(NULL, 0));
+    feeder_refuse(&m->feeder, m->lines.number, &c, bytes_of(NULL, 0));
 }
 
 /* While the input is idle, keeps reading answers and retrying. */
@@ -239,7 +118,7 @@ static bool wait_for_input(void *ctx, int fd)
 {
     struct import *m = ctx;
     struct oneid_client *client = m->session.client;
-    while (m->n_pending > 0 && !m->failed) {
+    while (m->feeder.n_pending > 0 && !m->feeder.failure) {
         (void)oneid_poll(client, 0);
         struct pollfd fds[2] = {{.fd = fd, .events = POLLIN},
                                 {.fd = oneid_fd(client), .events = POLLIN}};
@@ -247,12 +126,12 @@ static bool wait_for_input(void *ctx, int fd)
         if (fds[0].revents)
             break;
     }
-    return !m->failed;
+    return !m->feeder.failure;
 }
 
 static void wait_for_answers(struct import *m)
 {
-    while (m->n_pending > 0 && !m->failed) {
+    while (m->feeder.n_pending > 0 && !m->feeder.failure) {
         (void)oneid_poll(m->session.client, -1);
         show_progress(m);
     }
@@ -269,13 +148,14 @@ static void fill(struct import *m)
     if (rc == ERR_OK)
         return;
     wait_for_answers(m);
-    fail(m, m->line + 1, rc == ERR_INVALID ? ONEID_ERR_INVALID : ONEID_ERR_INTERNAL, err.msg);
+    feeder_fail(&m->feeder, m->line + 1, rc == ERR_INVALID ? ONEID_ERR_INVALID : ONEID_ERR_INTERNAL,
+                err.msg);
 }
 
 static void read_lines(struct import *m)
 {
     struct bytes text;
-    while (!m->failed) {
+    while (!m->feeder.failure) {
         switch (lines_next(&m->lines, &text)) {
         case LINES_LINE:
             take_line(m, text);
@@ -294,42 +174,28 @@ static void read_lines(struct import *m)
     }
 }
 
-static void take_row(struct import *m, const struct csv_row *row, const struct table_event *e)
-{
-    m->unpaid += e->is_unpaid && !e->is_refund;
-    m->refunds_not_made += e->is_unpaid && e->is_refund;
-    m->records += e->is_record;
-    m->unsplit += e->has_unsplit;
-    if (e->is_unpaid)
-        return;
-    for (size_t i = 0; i < e->event.n_ignored; i++) {
-        progress_clear(&m->progress);
-        rejects_leave_out(&m->rejects, row->line, &e->left_out[i]);
-    }
-    submit(m, &e->event, &e->sequel, row->text);
-}
-
 static void read_table(struct import *m)
 {
     struct csv_row row;
     struct table_event e;
     struct complaint c;
-    while (!m->failed) {
+    while (!m->feeder.failure) {
         enum csv_status status = table_next(&m->table, &row, &e, &c);
         m->line = status <= CSV_REFUSED ? row.line : row.line - 1;
         switch (status) {
         case CSV_ROW:
-            take_row(m, &row, &e);
+            if (make_room(m))
+                feeder_send_row(&m->feeder, &row, &e);
             break;
         case CSV_REFUSED:
-            refuse(m, row.line, &c, row.text);
+            feeder_refuse(&m->feeder, row.line, &c, row.text);
             break;
         case CSV_WAIT:
             fill(m);
             break;
         case CSV_FAILED:
             wait_for_answers(m);
-            fail(m, row.line, ONEID_ERR_INVALID, c.reason);
+            feeder_fail(&m->feeder, row.line, ONEID_ERR_INVALID, c.reason);
             return;
         case CSV_END:
             wait_for_answers(m);
@@ -340,45 +206,16 @@ static void read_table(struct import *m)
 
 /* --- the summary --- */
 
-static void emit_summary(const struct import *m, bool is_complete, double seconds, double rate)
-{
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_unsigned(&e, "lines", m->lines_before);
-    emit_unsigned(&e, "sent", m->sent);
-    emit_unsigned(&e, "accepted", m->accepted);
-    emit_unsigned(&e, "duplicates", m->duplicates);
-    emit_unsigned(&e, "rejected", m->rejects.n);
-    emit_unsigned(&e, "short", m->short_spends);
-    emit_unsigned(&e, "refused_links", m->refused_links + m->sequels.refused);
-    emit_unsigned(&e, "ignored", m->ignored + m->sequels.ignored);
-    if (m->is_table) {
-        emit_unsigned(&e, "balances_opened", m->sequels.balances_opened);
-        emit_unsigned(&e, "balances_kept", m->sequels.balances_kept);
-        emit_unsigned(&e, "rows_added", m->sequels.added);
-        emit_unsigned(&e, "tags_withheld", m->sequels.tags_withheld);
-        emit_unsigned(&e, "unpaid", m->unpaid);
-        emit_unsigned(&e, "refunds_not_made", m->refunds_not_made);
-        emit_unsigned(&e, "rows_unsplit", m->unsplit);
-        emit_unsigned(&e, "cells_left_out", m->rejects.left_out);
-    }
-    emit_real(&e, "seconds", seconds);
-    emit_real(&e, "rate", rate);
-    emit_bool(&e, "complete", is_complete);
-    emit_end(&e);
-}
-
 /* An answer does not tell whether a version has won, or whether somebody else has the order. */
 static void print_order_notes(const struct import *m)
 {
-    if (m->unpaid > 0)
+    if (m->feeder.unpaid > 0)
         (void)printf("unpaid: %" PRIu64 " left out, until a file says that they are paid\n",
-                     m->unpaid);
-    if (m->refunds_not_made > 0)
+                     m->feeder.unpaid);
+    if (m->feeder.refunds_not_made > 0)
         (void)printf("refunds: %" PRIu64 " left out, until their status says that they were made\n",
-                     m->refunds_not_made);
-    if (m->records + m->unpaid + m->refunds_not_made == 0)
+                     m->feeder.refunds_not_made);
+    if (m->feeder.records + m->feeder.unpaid + m->feeder.refunds_not_made == 0)
         return;
     (void)printf("orders: %s. Under another identity, an order counts again (docs/csv.md)\n",
                  m->options->correct
@@ -390,7 +227,7 @@ static void print_order_notes(const struct import *m)
 
 static void print_notes(const struct import *m)
 {
-    const struct sequels *s = &m->sequels;
+    const struct sequels *s = &m->feeder.sequels;
     if (s->balances_opened + s->balances_kept > 0)
         (void)printf("balances: %" PRIu64 " opened, %" PRIu64
                      " not applied because the person has one already\n",
@@ -400,10 +237,10 @@ static void print_notes(const struct import *m)
                      " not given again, because the person has lost them since an "
                      "earlier list; tags_again: true in the mapping gives them\n",
                      s->tags_withheld);
-    if (m->unsplit > 0)
+    if (m->feeder.unsplit > 0)
         (void)printf("lists: %" PRIu64 " rows have one of ;；，、 within an element; if it "
                      "separates elements, add it to lists: in the mapping\n",
-                     m->unsplit);
+                     m->feeder.unsplit);
     print_order_notes(m);
     if (m->rejects.left_out > 0)
         (void)printf("cells: %" PRIu64 " left out, because they cannot be read\n",
@@ -422,19 +259,21 @@ static void print_notes(const struct import *m)
 
 static void print_summary(const struct import *m, bool is_complete)
 {
-    double seconds = (double)m->busy_ms / 1000;
-    uint64_t events = m->accepted + m->duplicates;
-    double rate = (double)(uint64_t)((double)events / (seconds > 0 ? seconds : 0.001));
-    if (m->options->json)
-        emit_summary(m, is_complete, seconds, rate);
-    else
-        (void)printf(
-            "sent %" PRIu64 ", accepted %" PRIu64 ", duplicates %" PRIu64 ", rejected %" PRIu64
-            ", refused links %" PRIu64 ", ignored fields %" PRIu64 ", %.1f s, %.0f events/s\n",
-            m->sent, m->accepted, m->duplicates, m->rejects.n,
-            m->refused_links + m->sequels.refused, m->ignored + m->sequels.ignored, seconds, rate);
-    if (!m->options->json)
-        print_notes(m);
+    const struct feeder *s = &m->feeder;
+    struct emit e;
+    if (m->options->json) {
+        emit_init(&e, stdout);
+        feeder_emit_summary(
+            &e, NULL, s,
+            (struct feeder_summary){m->lines_before, m->busy_ms, m->is_table, is_complete});
+        return;
+    }
+    (void)printf("sent %" PRIu64 ", accepted %" PRIu64 ", duplicates %" PRIu64 ", rejected %" PRIu64
+                 ", refused links %" PRIu64 ", ignored fields %" PRIu64 ", %.1f s, %.0f events/s\n",
+                 s->sent, s->accepted, s->duplicates, s->rejected,
+                 s->refused_links + s->sequels.refused, s->ignored + s->sequels.ignored,
+                 (double)m->busy_ms / 1000, feeder_rate(s, m->busy_ms));
+    print_notes(m);
 }
 
 /* Cancels in-flight events first: only then is the first unsettled line known. */
@@ -450,41 +289,26 @@ static int conclude(struct import *m, int status)
         rc = EXIT_PROBLEM;
     }
     if (status == EXIT_OK && m->rejects.n > 0 &&
-        m->accepted + m->duplicates + m->short_spends == 0) {
-        bool may_be_table = !m->is_table && m->sent == 0;
+        m->feeder.accepted + m->feeder.duplicates + m->feeder.short_spends == 0) {
+        bool may_be_table = !m->is_table && m->feeder.sent == 0;
         complain("nothing came in%s",
                  may_be_table ? "; if these are the rows of a table, not events, add --guess" : "");
         return EXIT_PROBLEM;
     }
     if (status != EXIT_OK && m->options->n_args > 1)
         complain("stopped at %s; the files before it are done", m->path);
-    if (!m->failed)
+    if (!m->feeder.failure)
         return rc;
-    complain("import stopped: %s", m->why);
+    complain("import stopped: %s", m->feeder.why);
     complain("all lines up to %" PRIu64 " are settled; run it again: what counted is not counted "
              "twice",
-             m->open_line - 1);
+             m->feeder.open_line - 1);
     return EXIT_PROBLEM;
 }
 
 /* --- the command --- */
 
 static const char NEEDS_MAPPING[] = "a table needs --map FILE, or --guess to propose one";
-
-static bool open_pool(struct import *m)
-{
-    size_t n = m->options->in_flight;
-    m->pool = calloc(n, sizeof *m->pool);
-    m->reader = event_line_new();
-    if (!m->pool || !m->reader)
-        return false;
-    for (size_t i = n; i-- > 0;) {
-        m->pool[i].import = m;
-        m->pool[i].next = m->free_pending;
-        m->free_pending = &m->pool[i];
-    }
-    return true;
-}
 
 static int import_open(struct import *m)
 {
@@ -494,8 +318,6 @@ static int import_open(struct import *m)
         rc = input_check(m->options->args[i], &err);
     if (rc == ERR_OK)
         rc = rejects_open(&m->rejects, m->options->rejects, &err);
-    if (rc == ERR_OK && !open_pool(m))
-        rc = error_set(&err, ERR_NOMEM, "out of memory");
     if (rc != ERR_OK) {
         complain("%s", err.msg);
         return EXIT_PROBLEM;
@@ -503,8 +325,17 @@ static int import_open(struct import *m)
     m->input.wait = wait_for_input;
     m->input.ctx = m;
     int status = session_open(&m->session, m->options);
-    m->sequels = (struct sequels){.client = m->session.client, .on_end = on_end};
-    return status;
+    struct feeder_plan plan = {.client = m->session.client,
+                               .in_flight = m->options->in_flight,
+                               .keeps_texts = m->options->rejects != NULL,
+                               .ctx = m,
+                               .refuse = refuse,
+                               .leave_out = leave_out};
+    m->reader = event_line_new();
+    if (m->reader && feeder_open(&m->feeder, &plan))
+        return status;
+    complain("out of memory");
+    return EXIT_PROBLEM;
 }
 
 static int open_file(struct import *m)
@@ -519,7 +350,7 @@ static int open_file(struct import *m)
         complain("%s", err.msg);
         return rc == ERR_USAGE ? EXIT_USAGE : EXIT_PROBLEM;
     }
-    return m->is_table ? table_open(&m->table, m->options, &m->session, &m->input) : EXIT_OK;
+    return m->is_table ? table_set_up(&m->table, m->options, &m->session, &m->input) : EXIT_OK;
 }
 
 /* Each file is settled before the next begins, as if it were imported by itself. */
@@ -537,7 +368,7 @@ static int import_file(struct import *m, const char *path)
     if (status == EXIT_OK && !o->preview) {
         m->has_begun = true;
         m->line = 0;
-        m->came_before = m->accepted + m->duplicates;
+        m->came_before = m->feeder.accepted + m->feeder.duplicates;
         progress_init(&m->progress, m->input.size); /* after the question */
         (m->is_table ? read_table : read_lines)(m);
         progress_clear(&m->progress);
@@ -546,7 +377,7 @@ static int import_file(struct import *m, const char *path)
     } else if (status != EXIT_OK && o->n_args > 1 && !m->has_begun) {
         complain("stopped at %s", path);
     }
-    if (m->failed)
+    if (m->feeder.failure)
         return EXIT_PROBLEM;
     table_close(&m->table);
     lines_close(&m->lines);
@@ -558,12 +389,8 @@ static void import_close(struct import *m)
 {
     session_close(&m->session);
     rejects_drop(&m->rejects);
-    for (size_t i = 0; m->pool && i < m->options->in_flight; i++) {
-        buf_free(&m->pool[i].text);
-        sequel_close(&m->pool[i].sequel);
-    }
+    feeder_close(&m->feeder);
     table_close(&m->table);
-    free(m->pool);
     event_line_free(m->reader);
     import_calls_close(&m->calls);
     lines_close(&m->lines);

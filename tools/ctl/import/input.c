@@ -34,13 +34,13 @@ enum error_code input_open(struct input *in, const char *path, const struct opti
                            struct error *err)
 {
     struct stat st;
-    in->encoding = o->encoding;
     in->fd = strcmp(path, "-") == 0 ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
     if (in->fd < 0 || fstat(in->fd, &st) != 0)
         return error_set_sys(err, ERR_IO, errno, "%s", path);
     in->may_block = !S_ISREG(st.st_mode);
     in->size = in->may_block ? 0 : (uint64_t)st.st_size;
-    struct unpack_plan plan = {read_piece, in, o->encoding, o->sheet};
+    struct unpack_plan plan = {
+        .read = read_piece, .ctx = in, .encoding = o->encoding, .sheet = o->sheet};
     return unpack_open(&plan, &in->unpack, err) == ERR_OK ? ERR_OK : error_wrap(err, "%s", path);
 }
 
@@ -56,13 +56,4 @@ void input_close(struct input *in)
 enum error_code input_read(struct input *in, struct bytes *piece, struct error *err)
 {
     return unpack_next(in->unpack, piece, err);
-}
-
-enum error_code input_open_csv(const struct input *in, struct csv **out, struct error *err)
-{
-    bool is_workbook = unpack_is_workbook(in->unpack);
-    enum error_code rc = csv_open(is_workbook || in->encoding ? "utf-8" : NULL, out, err);
-    if (rc == ERR_OK && is_workbook)
-        csv_count_rows(*out);
-    return rc;
 }

@@ -4,12 +4,10 @@
 
 #include "options.h"
 
-#include <formats/csv.h>
 #include <formats/unpack.h>
 
 /* Zero it to start. */
 struct input {
-    const char *encoding; /* NULL: not named */
     int fd;
     uint64_t size; /* 0: not known */
     struct unpack *unpack;
@@ -29,7 +27,5 @@ enum error_code input_open(struct input *in, const char *path, const struct opti
 void input_close(struct input *in);
 /* Waits if there is nothing. The piece lives until the next call; an empty one is the end. */
 enum error_code input_read(struct input *in, struct bytes *piece, struct error *err);
-/* A reader for the pieces. */
-enum error_code input_open_csv(const struct input *in, struct csv **out, struct error *err);
 
 #endif

@@ -1,7 +1,7 @@
 #include "rejects.h"
 #include "show.h"
 
-#include <base/emit.h>
+#include <importer/feeder.h>
 
 #include <inttypes.h>
 #include <sys/stat.h>
@@ -48,16 +48,7 @@ void rejects_add(struct rejects *r, uint64_t line, const struct complaint *c, st
     emit_object(&e, NULL);
     if (r->input)
         emit_string(&e, "file", r->input);
-    emit_unsigned(&e, "line", line);
-    if (c->column)
-        emit_unsigned(&e, "column", c->column);
-    emit_string(&e, "reason", c->reason);
-    if (c->counter) {
-        emit_string(&e, "counter", c->counter);
-        emit_integer(&e, "balance", c->balance);
-    }
-    if (text.len && bytes_is_utf8(text))
-        emit_text(&e, "text", text);
+    feeder_emit_refusal(&e, line, c, text);
     emit_end(&e);
 }
 

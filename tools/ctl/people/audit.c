@@ -1,9 +1,9 @@
 /* refused: lists refused identities and tags, with the reasons. */
 #include "commands.h"
 #include "session.h"
-#include "shared_keys.h"
 #include "show.h"
 
+#include <formats/refused.h>
 #include <oneid/people.h>
 
 #include <inttypes.h>
@@ -12,37 +12,6 @@
 enum { REFUSED_DEFAULT = 100, REFUSED_PAGE = 10000 };
 
 /* --- a page of pairs --- */
-
-static void emit_line(struct emit *e, const struct oneid_refused_link *l)
-{
-    emit_object(e, NULL);
-    emit_unsigned(e, "number", l->number);
-    emit_unsigned(e, "shard", l->shard);
-    emit_integer(e, "at", l->at_ms);
-    emit_one_id(e, "one_id", l->one_id);
-    emit_identity(e, "id", &l->id);
-    emit_identity(e, "with", &l->with);
-    emit_string(e, "reason", l->reason);
-    emit_text(e, "message_id", bytes_of_str_of(l->message_id));
-    emit_text(e, "source", bytes_of_str_of(l->source));
-    emit_unsigned(e, "times", l->times);
-    emit_end(e);
-}
-
-static void emit_lines(const struct oneid_result *r, const struct oneid_refused_links *page)
-{
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_array(&e, "refused");
-    for (size_t i = 0; i < page->n_links; i++)
-        emit_line(&e, page->links[i]);
-    emit_end(&e);
-    emit_string(&e, "cursor", oneid_result_cursor(r));
-    if (oneid_result_is_partial(r))
-        emit_bool(&e, "partial", true);
-    emit_end(&e);
-}
 
 static void show_named(const char *before, const struct oneid_identity *id)
 {
@@ -75,7 +44,9 @@ static void print_refused(const struct options *o, const struct oneid_result *r,
                           const struct oneid_refused_links *page)
 {
     if (o->json) {
-        emit_lines(r, page);
+        struct emit e;
+        emit_init(&e, stdout);
+        refused_emit_links(&e, r, page);
         return;
     }
     for (size_t i = 0; i < page->n_links; i++)
@@ -97,41 +68,12 @@ static int add_up(const struct session *s, struct shared_keys *keys)
         struct oneid_result *r = session_wait(oneid_refused(s->client, cursor, REFUSED_PAGE, 0));
         rc = result_check(r);
         const struct oneid_refused_links *page = oneid_result_refused_links(r);
-        for (size_t i = 0; page && i < page->n_links; i++) {
-            const struct oneid_refused_link *l = page->links[i];
-            struct bytes ns = l->id.ns ? bytes_of_str(l->id.ns) : bytes_of(NULL, 0);
-            shared_keys_add(keys, ns, bytes_of_str_of(l->id.value), l->reason, l->one_id, l->times);
-        }
+        if (page)
+            shared_keys_add_page(keys, page);
         (void)snprintf(cursor, sizeof cursor, "%s", oneid_result_cursor(r));
         oneid_result_free(r);
     } while (rc == EXIT_OK && cursor[0]);
     return rc;
-}
-
-static void emit_keys(const struct shared_keys *keys, size_t n, bool partial)
-{
-    struct emit e;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_array(&e, "keys");
-    for (size_t i = 0; i < n; i++) {
-        const struct shared_key *k = &keys->list[i];
-        struct buf id = {0};
-        buf_put(&id, k->ns.data, k->ns.len);
-        buf_put_u8(&id, ':');
-        buf_put(&id, k->value.data, k->value.len);
-        emit_object(&e, NULL);
-        emit_text(&e, "id", buf_bytes(&id));
-        emit_string(&e, "reason", k->reason);
-        emit_unsigned(&e, "people", k->people);
-        emit_unsigned(&e, "times", k->times);
-        emit_end(&e);
-        buf_free(&id);
-    }
-    emit_end(&e);
-    emit_unsigned(&e, "all", keys->n);
-    emit_bool(&e, "partial", partial);
-    emit_end(&e);
 }
 
 static void show_keys(const struct shared_keys *keys, size_t n)
@@ -157,8 +99,10 @@ static int run_keys(const struct session *s, const struct options *o)
     size_t limit = o->limit ? o->limit : REFUSED_DEFAULT;
     shared_keys_sort(&keys);
     size_t n = keys.n < limit ? keys.n : limit;
+    struct emit e;
+    emit_init(&e, stdout);
     if (o->json)
-        emit_keys(&keys, n, rc != EXIT_OK);
+        refused_emit_keys(&e, &keys, n, rc != EXIT_OK);
     else
         show_keys(&keys, n);
     shared_keys_close(&keys);

@@ -21,6 +21,8 @@ enum route_flag {
     /* The key may be in the body or the path. The handler runs also without a valid key, and must
      * call exchange_authorize. */
     ROUTE_LATE_KEY = 2,
+    /* The body is a file: it has limits of its own (upload.c), and is not unpacked. */
+    ROUTE_UPLOAD = 4,
 };
 
 /* A row of gateway/routes.c. The first row that matches wins. */

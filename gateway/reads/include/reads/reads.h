@@ -40,6 +40,11 @@ void reads_activity(struct exchange *x);
 /* --- schema.c --- */
 void reads_schema(struct exchange *x);
 
+/* --- refused.c --- */
+void reads_ignored(struct exchange *x);
+void reads_refused(struct exchange *x);
+void reads_shared_keys(struct exchange *x);
+
 /* --- export.c --- */
 void reads_export(struct exchange *x);
 extern const struct module EXPORT_MODULE;

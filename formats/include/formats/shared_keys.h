@@ -1,14 +1,16 @@
 /* Adds up refused pairs by identity, so that shared keys stand out: a clerk's phone, a kiosk. */
-#ifndef CTL_SHARED_KEYS_H
-#define CTL_SHARED_KEYS_H
+#ifndef FORMATS_SHARED_KEYS_H
+#define FORMATS_SHARED_KEYS_H
 
 #include <base/arena.h>
+#include <oneid/people.h>
 
 struct shared_key {
     struct bytes ns, value;
     const char *reason;
     uint64_t people; /* that were refused the identity; by One-ID */
     uint64_t times;
+    uint64_t one_id; /* one of these people */
 };
 
 /* Zero-initialised is ready. */
@@ -25,6 +27,7 @@ struct shared_keys {
 /* Copies its arguments. Aborts when out of memory. */
 void shared_keys_add(struct shared_keys *k, struct bytes ns, struct bytes value, const char *reason,
                      uint64_t one_id, uint64_t times);
+void shared_keys_add_page(struct shared_keys *k, const struct oneid_refused_links *page);
 /* Call after the last add. Sorts `list` by people, then by count (both descending), then by
  * text. */
 void shared_keys_sort(struct shared_keys *k);

@@ -1,6 +1,7 @@
-#include "shared_keys.h"
+#include <formats/shared_keys.h>
 
 #include <base/hash.h>
+#include <formats/value.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +19,7 @@ static void *need(void *p)
 {
     if (p)
         return p;
-    (void)fputs("oneidctl: out of memory\n", stderr);
+    (void)fputs("out of memory\n", stderr);
     _exit(EXIT_FAILURE);
 }
 
@@ -80,11 +81,21 @@ void shared_keys_add(struct shared_keys *k, struct bytes ns, struct bytes value,
 {
     uint32_t key = key_of(k, ns, value, reason);
     k->list[key].times += times;
+    k->list[key].one_id = one_id;
     if (k->n_namings == k->cap_namings) {
         k->cap_namings = k->cap_namings ? k->cap_namings * 2 : TABLE_MIN;
         k->namings = need(realloc(k->namings, k->cap_namings * sizeof *k->namings));
     }
     k->namings[k->n_namings++] = (struct shared_naming){one_id, key};
+}
+
+void shared_keys_add_page(struct shared_keys *k, const struct oneid_refused_links *page)
+{
+    for (size_t i = 0; i < page->n_links; i++) {
+        const struct oneid_refused_link *l = page->links[i];
+        struct bytes ns = l->id.ns ? bytes_of_str(l->id.ns) : bytes_of(NULL, 0);
+        shared_keys_add(k, ns, bytes_of_str_of(l->id.value), l->reason, l->one_id, l->times);
+    }
 }
 
 /* --- order --- */

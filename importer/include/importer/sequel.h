@@ -1,7 +1,7 @@
 /* The messages that follow a row's own event: the parts that count once by rules of their own.
  * Each has its own message id, so an interrupted import can be run again (docs/csv.md). */
-#ifndef CTL_SEQUEL_H
-#define CTL_SEQUEL_H
+#ifndef IMPORTER_SEQUEL_H
+#define IMPORTER_SEQUEL_H
 
 #include <base/bytes.h>
 #include <oneid/oneid.h>
@@ -25,7 +25,9 @@ struct sequel_plan {
 
 /* Of one import. */
 struct sequels {
-    struct oneid_client *client;
+    struct oneid_client *client; /* for look-ups, which must see all of a person */
+    /* The client for one event. `ctx` is that of sequel_plan. */
+    struct oneid_client *(*writer)(void *ctx);
     /* Called once for each sequel_run. `r`: an answer that is not ONEID_OK, or NULL. `code` is not
      * ONEID_OK if a call could not be made. */
     void (*on_end)(void *ctx, const struct oneid_result *r, enum oneid_code code);

@@ -1,24 +1,13 @@
-#include "table.h"
-
-#include "show.h"
+#include <importer/table.h>
 
 #include <base/clock.h>
 #include <base/hash.h>
-#include <base/whole_file.h>
 #include <formats/value.h>
 
-#include <errno.h>
 #include <inttypes.h>
-#include <sys/stat.h>
-#include <unistd.h>
+#include <stdio.h>
 
-enum { SAMPLE_BYTES = 1024 * 1024, MAP_MAX = 1024 * 1024 };
-
-static int report(const struct error *err)
-{
-    complain("%s", err->msg);
-    return err->code == ERR_USAGE ? EXIT_USAGE : EXIT_PROBLEM;
-}
+enum { SAMPLE_BYTES = 1024 * 1024 };
 
 static enum csv_status fail(const struct error *err, struct complaint *why)
 {
@@ -31,11 +20,12 @@ static enum csv_status fail(const struct error *err, struct complaint *why)
 enum error_code table_fill(struct table *t, struct error *err)
 {
     struct bytes piece;
-    if (input_read(t->input, &piece, err) != ERR_OK)
+    if (unpack_next(t->input, &piece, err) != ERR_OK)
         return err->code;
     csv_feed(t->csv, piece);
     t->taken += piece.len;
     t->at_end = piece.len == 0;
+    tally_reserve(&t->tally, piece.len / 4);
     return ERR_OK;
 }
 
@@ -144,42 +134,6 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
 
 /* --- opening --- */
 
-static int fetch_schema(struct table *t, struct session *s)
-{
-    struct error err;
-    struct oneid_result *r = session_wait(oneid_schema_get(s->client, 0));
-    const struct oneid_schema *schema = oneid_result_schema(r);
-    int rc = EXIT_OK;
-    if (!schema) {
-        complain("the schema cannot be read: %s: %s", oneid_code_text(oneid_result_code(r)),
-                 oneid_result_text(r));
-        rc = EXIT_PROBLEM;
-    } else if (schema_version_open(schema->version, bytes_of_str(schema->text), &t->schema, &err)) {
-        rc = report(&err);
-    } else if (clock_set_timezone(t->schema->config->timezone) != 0) {
-        complain("this machine does not know the cluster's time zone; install tzdata");
-        rc = EXIT_PROBLEM;
-    }
-    oneid_result_free(r);
-    return rc;
-}
-
-static enum error_code load_map(struct table *t, const char *path, struct error *err)
-{
-    struct buf text = {0};
-    FILE *f = fopen(path, "re");
-    if (!f)
-        return error_set_sys(err, ERR_IO, errno, "%s", path);
-    text.len = fread(buf_reserve(&text, MAP_MAX), 1, MAP_MAX, f);
-    enum error_code rc = ferror(f) || !feof(f)
-                             ? error_set(err, ERR_IO, "%s: not a file of less than 1 MiB", path)
-                             : column_map_parse(path, buf_bytes(&text),
-                                                schema_version_schema(t->schema), &t->map, err);
-    (void)fclose(f);
-    buf_free(&text);
-    return rc;
-}
-
 /* Reads at least `ahead` bytes first. */
 static enum error_code find_head(struct table *t, uint64_t ahead, csv_name_cb is_known,
                                  const void *ctx, struct error *err)
@@ -192,89 +146,61 @@ static enum error_code find_head(struct table *t, uint64_t ahead, csv_name_cb is
         if (t->taken >= ahead || t->at_end)
             status = csv_find_head(t->csv, is_known, ctx, &t->head, &why);
     }
-    if (status != CSV_ROW)
+    if (status != CSV_ROW) {
+        t->head.cells = NULL;
         return error_set(err, ERR_INVALID, "line %" PRIu64 ": %s", t->head.line, why.reason);
+    }
     t->salt = hash_u64(csv_fingerprint(t->csv) + (uint64_t)(clock_wall_ms() / MSEC_PER_DAY));
     return ERR_OK;
 }
 
-static enum error_code save_map(const char *path, struct bytes text, struct error *err)
+enum error_code table_open(struct table *t, struct unpack *input, bool is_converted,
+                           struct schema_version *schema, struct error *err)
 {
-    struct whole_file file = {0};
-    if (access(path, F_OK) == 0)
-        return error_set(err, ERR_IO, "%s exists; use it with --map, or remove it", path);
-    enum error_code rc = whole_file_open(&file, path, S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH, err);
-    if (rc == ERR_OK) {
-        (void)fwrite(text.data, 1, text.len, file.out);
-        rc = whole_file_keep(&file, err);
-    }
-    whole_file_drop(&file);
+    bool is_workbook = unpack_is_workbook(input);
+    t->input = input;
+    t->schema = schema_version_keep(schema);
+    enum error_code rc = csv_open(is_workbook || is_converted ? "utf-8" : NULL, &t->csv, err);
+    if (rc == ERR_OK && is_workbook)
+        csv_count_rows(t->csv);
     return rc;
 }
 
-static enum error_code guess_map(struct table *t, const struct options *o, struct error *err)
+enum error_code table_guess(struct table *t, struct buf *text, const char **notes,
+                            const char **problem, struct error *err)
 {
     const struct schema *schema = schema_version_schema(t->schema);
-    struct buf text = {0};
-    const char *problem = NULL;
     enum error_code rc = find_head(t, SAMPLE_BYTES, csv_is_familiar, schema, err);
-    if (rc == ERR_OK && csv_lacks_head(&t->head, schema))
+    if (rc == ERR_OK && csv_lacks_head(&t->head, schema)) {
+        t->head.cells = NULL;
         rc = error_set(err, ERR_INVALID, "no head line; the first row must name the columns");
-    if (rc == ERR_OK && !csv_guess(t->csv, &t->head, schema, &text, &problem))
+    }
+    if (rc == ERR_OK && !csv_guess(t->csv, &t->head, schema, text, notes, problem))
         rc = error_set(err, ERR_NOMEM, "out of memory");
-    if (rc == ERR_OK && !o->json)
-        (void)fwrite(text.data, 1, text.len, stdout);
-    if (rc == ERR_OK && o->out)
-        rc = save_map(o->out, buf_bytes(&text), err);
-    if (rc == ERR_OK && problem)
-        rc = error_set(err, ERR_INVALID, "%s", problem);
-    if (rc == ERR_OK)
-        rc = column_map_parse("the guess", buf_bytes(&text), schema, &t->map, err);
-    buf_free(&text);
     return rc;
 }
 
-static enum error_code read_map(struct table *t, const struct options *o, struct error *err)
+enum error_code table_take_map(struct table *t, const char *name, struct bytes text,
+                               bool for_preview, struct error *err)
 {
-    enum error_code rc = load_map(t, o->map, err);
-    if (rc == ERR_OK && t->map.warning)
-        complain("warning: %s", t->map.warning);
-    return rc == ERR_OK ? find_head(t, o->preview ? SAMPLE_BYTES : 0, csv_is_mapped, &t->map, err)
-                        : rc;
-}
-
-static void tell_unmapped(const struct table *t)
-{
-    for (size_t i = 0; i < t->head.n_cells; i++) {
-        if (t->head.cells[i].len > 0 && !csv_is_mapped(&t->map, t->head.cells[i]))
-            complain("note: column %zu is not in the mapping, and is left out", i + 1);
-    }
-}
-
-int table_open(struct table *t, const struct options *o, struct session *s, struct input *in)
-{
-    struct error err;
-    t->input = in;
-    if (input_open_csv(in, &t->csv, &err) != ERR_OK)
-        return report(&err);
-    int rc = fetch_schema(t, s);
-    if (rc != EXIT_OK)
+    enum error_code rc =
+        column_map_parse(name, text, schema_version_schema(t->schema), &t->map, err);
+    if (rc != ERR_OK || t->head.cells)
         return rc;
-    if ((o->guess ? guess_map(t, o, &err) : read_map(t, o, &err)) != ERR_OK ||
-        csv_events_open(&t->map, &t->head, &t->events, &err) != ERR_OK)
-        return report(&err);
-    if (o->correct && column_map_find(&t->map, COLUMN_UPDATED)) {
-        complain("--correct takes the place of 'updated'; skip that column for this import, and "
-                 "give it only the newest version of each order");
-        return EXIT_USAGE;
-    }
-    t->corrected_ms = o->correct ? clock_wall_ms() : 0;
+    return find_head(t, for_preview ? SAMPLE_BYTES : 0, csv_is_mapped, &t->map, err);
+}
+
+enum error_code table_begin(struct table *t, bool corrects, struct error *err)
+{
+    if (csv_events_open(&t->map, &t->head, &t->events, err) != ERR_OK)
+        return err->code;
+    if (corrects && column_map_find(&t->map, COLUMN_UPDATED))
+        return error_set(err, ERR_USAGE,
+                         "--correct takes the place of 'updated'; skip that column for this "
+                         "import, and give it only the newest version of each order");
+    t->corrected_ms = corrects ? clock_wall_ms() : 0;
     t->map_hash = column_map_hash(&t->map) + (uint64_t)t->corrected_ms; /* a new mapping */
-    tell_unmapped(t);
-    if ((o->guess || o->preview) && !o->json)
-        table_preview(t);
-    return !o->guess || o->preview || is_agreed(o, "Import the file like this?") ? EXIT_OK
-                                                                                 : EXIT_PROBLEM;
+    return ERR_OK;
 }
 
 void table_close(struct table *t)

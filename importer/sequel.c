@@ -1,4 +1,4 @@
-#include "sequel.h"
+#include <importer/sequel.h>
 
 #include <base/hash.h>
 #include <cluster/schema.h>
@@ -100,7 +100,7 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
         part.ts_ms = row->ts_ms;
         part.order = part.order ? part.order : row->order;
     }
-    follow(s, oneid_ingest(s->all->client, &part, 0), cb);
+    follow(s, oneid_ingest(s->all->writer(s->ctx), &part, 0), cb);
 }
 
 static void go_on(struct sequel *s);

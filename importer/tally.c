@@ -1,4 +1,4 @@
-#include "tally.h"
+#include <importer/tally.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -45,10 +45,28 @@ static struct tally_slot *map_file(size_t size, struct error *err)
     return NULL;
 }
 
+static struct tally_slot *allocate(size_t size, size_t max, struct error *err)
+{
+    struct tally_slot *slots = size <= max ? calloc(1, size) : NULL;
+    if (size > max)
+        (void)error_set(err, ERR_TOO_LARGE,
+                        "too many rows; split the file, or use oneidctl import");
+    else if (!slots)
+        (void)error_set(err, ERR_NOMEM, "out of memory");
+    return slots;
+}
+
+static bool is_crowded(const struct tally *t, size_t more)
+{
+    return 4 * (t->used + more) >= 3 * t->cap;
+}
+
 static bool grow(struct tally *t, struct error *err)
 {
-    struct tally grown = {.cap = t->cap ? 2 * t->cap : FIRST_CAP, .used = t->used};
-    grown.slots = map_file(grown.cap * sizeof *grown.slots, err);
+    struct tally grown = {
+        .memory_max = t->memory_max, .cap = t->cap ? 2 * t->cap : FIRST_CAP, .used = t->used};
+    size_t size = grown.cap * sizeof *grown.slots;
+    grown.slots = t->memory_max ? allocate(size, t->memory_max, err) : map_file(size, err);
     if (!grown.slots)
         return false;
     for (size_t i = 0; i < t->cap; i++) {
@@ -62,7 +80,7 @@ static bool grow(struct tally *t, struct error *err)
 
 enum error_code tally_add(struct tally *t, uint64_t hash, uint64_t *count, struct error *err)
 {
-    if (4 * t->used >= 3 * t->cap && !grow(t, err))
+    if (is_crowded(t, 0) && !grow(t, err))
         return err->code;
     struct tally_slot *slot = find(t, hash);
     t->used += slot->count == 0;
@@ -71,9 +89,17 @@ enum error_code tally_add(struct tally *t, uint64_t hash, uint64_t *count, struc
     return ERR_OK;
 }
 
+void tally_reserve(struct tally *t, size_t n)
+{
+    while (t->memory_max && is_crowded(t, n) && grow(t, NULL))
+        continue;
+}
+
 void tally_close(struct tally *t)
 {
-    if (t->slots)
+    if (t->memory_max)
+        free(t->slots);
+    else if (t->slots)
         (void)munmap(t->slots, t->cap * sizeof *t->slots);
-    *t = (struct tally){0};
+    *t = (struct tally){.memory_max = t->memory_max};
 }

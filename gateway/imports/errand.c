@@ -1,0 +1,273 @@
+#include "errand.h"
+
+#include <base/alloc.h>
+#include <formats/multipart.h>
+#include <proto/grant.h>
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+enum { WORKBOOK_MAX = 128 << 20, TALLY_MAX = 128 << 20 };
+
+/* --- steps --- */
+
+static void *run_step(void *errand)
+{
+    struct errand *a = errand;
+    a->step(a);
+    (void)eventfd_write(a->done_fd, 1);
+    return NULL;
+}
+
+static void join(struct errand *a)
+{
+    eventfd_t n;
+    (void)pthread_join(a->thread, NULL);
+    (void)eventfd_read(a->done_fd, &n);
+    a->is_working = false;
+}
+
+static void on_step_done(void *errand, int fd, unsigned events)
+{
+    struct errand *a = errand;
+    (void)fd;
+    (void)events;
+    join(a);
+    a->then(a);
+}
+
+bool errand_work(struct errand *a, void (*step)(struct errand *a), void (*then)(struct errand *a))
+{
+    a->step = step;
+    a->then = then;
+    int sys = pthread_create(&a->thread, NULL, run_step, a);
+    a->is_working = sys == 0;
+    if (sys != 0)
+        (void)error_set_sys(&a->err, ERR_NOMEM, sys, "a thread for the file");
+    return sys == 0;
+}
+
+/* --- the form and its file; on a thread --- */
+
+static enum error_code take_text(const char *name, struct bytes value, char *to, size_t size,
+                                 struct error *err)
+{
+    if (value.len == 0)
+        return ERR_OK;
+    if (value.len >= size || memchr(value.data, 0, value.len))
+        return error_set(err, ERR_INVALID, "%s: expected a short text", name);
+    memcpy(to, value.data, value.len);
+    return ERR_OK;
+}
+
+static enum error_code read_form(struct errand *a, struct error *err)
+{
+    struct bytes sheet = {0}, encoding = {0}, correct = {0};
+    const struct multipart_field fields[] = {{"file", &a->file},
+                                             {"mapping", &a->mapping},
+                                             {"sheet", &sheet},
+                                             {"encoding", &encoding},
+                                             {"correct", &correct}};
+    if (multipart_read(a->type, a->body, fields, sizeof fields / sizeof *fields, err) ||
+        take_text("sheet", sheet, a->sheet, sizeof a->sheet, err) ||
+        take_text("encoding", encoding, a->encoding, sizeof a->encoding, err))
+        return ERR_INVALID;
+    a->corrects = bytes_equal(correct, bytes_of_str("true"));
+    if (correct.len > 0 && !a->corrects && !bytes_equal(correct, bytes_of_str("false")))
+        return error_set(err, ERR_INVALID, "correct: expected true or false");
+    if (a->mapping.len >= TABLE_MAP_MAX)
+        return error_set(err, ERR_TOO_LARGE, "mapping: expected less than 1 MiB");
+    a->unread = a->file;
+    return a->file.data ? ERR_OK : error_set(err, ERR_INVALID, "file: missing");
+}
+
+static enum error_code read_piece(void *errand, struct bytes *piece, struct error *err)
+{
+    struct errand *a = errand;
+    size_t len = a->unread.len < UNPACK_PIECE_MAX ? a->unread.len : UNPACK_PIECE_MAX;
+    *piece = bytes_of(a->unread.data, len);
+    a->unread = bytes_of(a->unread.data + len, a->unread.len - len);
+    return a->is_cancelled ? error_set(err, ERR_CANCELLED, "cancelled") : ERR_OK;
+}
+
+static enum error_code open_table(struct errand *a, struct error *err)
+{
+    const struct oneid_schema *live = oneid_result_schema(a->schema);
+    struct schema_version *schema = NULL;
+    enum error_code rc = read_form(a, err);
+    struct unpack_plan plan = {.read = read_piece,
+                               .ctx = a,
+                               .encoding = a->encoding[0] ? a->encoding : NULL,
+                               .sheet = a->sheet[0] ? a->sheet : NULL,
+                               .sheets = &a->sheets,
+                               .workbook_max = WORKBOOK_MAX,
+                               .is_cancelled = &a->is_cancelled};
+    if (rc == ERR_OK)
+        rc = unpack_open(&plan, &a->unpack, err);
+    if (rc == ERR_OK)
+        rc = schema_version_open(live->version, bytes_of_str(live->text), &schema, err);
+    a->table.tally.memory_max = TALLY_MAX;
+    if (rc == ERR_OK)
+        rc = table_open(&a->table, a->unpack, plan.encoding != NULL, schema, err);
+    schema_version_drop(schema);
+    return rc;
+}
+
+static void prepare(struct errand *a)
+{
+    a->err.code = open_table(a, &a->err);
+    a->kind->prepare(a);
+}
+
+/* --- the mapping; on a thread --- */
+
+/* The routers judge each event. A column that they would always deny stops the import before a row
+ * has come in without its balance or its tag. */
+static bool may_write(const struct grant *g, const struct column *c)
+{
+    if (c->ns)
+        return grant_may_write_ids(g, c->ns);
+    if (c->trait)
+        return grant_may_write(g, DATUM_TRAIT, bytes_of_str(c->target));
+    return c->role != COLUMN_TAG || grant_may_write(g, DATUM_TAG, bytes_of_str(c->target));
+}
+
+static enum error_code check_rights(const struct grant *g, const struct column_map *m,
+                                    struct error *err)
+{
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (!may_write(g, c))
+            return error_set(err, ERR_DENIED, "you may not write '%s'; skip its column", c->target);
+    }
+    if (m->event && !grant_may_write(g, DATUM_EVENT, bytes_of_str(m->event->name)))
+        return error_set(err, ERR_DENIED, "you may not write the event '%s'", m->event->name);
+    return grant_check(g, m->schema, err);
+}
+
+enum error_code errand_take_map(struct errand *a, struct bytes text, bool for_preview)
+{
+    enum error_code rc = table_take_map(&a->table, "mapping", text, for_preview, &a->err);
+    if (rc == ERR_OK)
+        rc = table_begin(&a->table, a->corrects, &a->err);
+    if (rc == ERR_OK)
+        rc = check_rights(a->grant, &a->table.map, &a->err);
+    return a->err.code = rc;
+}
+
+/* --- beginning and ending --- */
+
+void errand_close(struct errand *a)
+{
+    struct errand **at = a->list;
+    while (*at != a)
+        at = &(*at)->next;
+    *at = a->next;
+    a->kind->close(a);
+    if (a->done_fd >= 0) {
+        loop_unwatch(exchange_gateway(a->x)->loop, a->done_fd);
+        (void)close(a->done_fd);
+    }
+    table_close(&a->table);
+    unpack_close(a->unpack);
+    buf_free(&a->sheets);
+    oneid_result_free(a->schema);
+    grant_drop(a->grant);
+}
+
+void errand_fail(struct errand *a)
+{
+    errand_close(a);
+    if (a->err.code == ERR_TOO_LARGE)
+        exchange_fail(a->x, 413, "too_large", "%s", a->err.msg);
+    else if (a->err.code == ERR_DENIED)
+        exchange_fail(a->x, 403, "forbidden", "%s", a->err.msg);
+    else if (a->err.code == ERR_NOMEM)
+        exchange_fail(a->x, 503, "overloaded", "%s", a->err.msg);
+    else
+        exchange_fail(a->x, 400, "invalid", "%s", a->err.msg);
+}
+
+static void abandon(struct errand *a)
+{
+    errand_close(a);
+    exchange_abort(a->x);
+}
+
+static void on_prepared(struct errand *a)
+{
+    (a->is_cancelled ? abandon : a->kind->begin)(a);
+}
+
+static void on_schema(void *errand, const struct oneid_result *r)
+{
+    struct errand *a = errand;
+    if (!oneid_result_schema(r)) {
+        errand_close(a);
+        exchange_fail_call(a->x, oneid_result_code(r), oneid_result_text(r));
+        return;
+    }
+    a->schema = oneid_result_copy(r);
+    if (a->is_cancelled)
+        abandon(a);
+    else if (!errand_work(a, prepare, on_prepared))
+        errand_fail(a);
+}
+
+static void on_gone(void *errand)
+{
+    struct errand *a = errand;
+    a->is_cancelled = true;
+    if (a->kind->on_gone)
+        a->kind->on_gone(a);
+}
+
+void errand_start(struct errand *a, struct exchange *x, const struct errand_kind *kind)
+{
+    const struct gateway *g = exchange_gateway(x);
+    a->x = x;
+    a->kind = kind;
+    a->list = (struct errand **)exchange_module(x, &IMPORTS_MODULE);
+    a->next = *a->list;
+    *a->list = a;
+    a->body = exchange_body(x);
+    a->type = exchange_header(x, "Content-Type");
+    a->grant = grant_keep(exchange_limits(x)->grant);
+    a->done_fd = eventfd(0, EFD_CLOEXEC);
+    if (exchange_query_name(x, 0))
+        (void)error_set(&a->err, ERR_INVALID,
+                        "expected all parameters in the form, none in the URL");
+    else if (a->done_fd < 0 || !loop_watch(g->loop, a->done_fd, LOOP_READ, on_step_done, a))
+        (void)error_set_sys(&a->err, ERR_NOMEM, errno, "a descriptor for the file");
+    else if (oneid_then(oneid_schema_get(g->client, 0), on_schema, a) != ONEID_OK)
+        (void)error_set(&a->err, ERR_NOMEM, "%s", oneid_error_text());
+    if (a->err.code == ERR_OK)
+        exchange_on_gone(x, on_gone, a);
+    else
+        errand_fail(a);
+}
+
+/* --- the module; its state is the list of errands --- */
+
+static enum error_code start(const struct gateway *g, void **state, struct error *err)
+{
+    (void)g;
+    (void)err;
+    *state = zalloc_or_abort(sizeof(struct errand *));
+    return ERR_OK;
+}
+
+static void close_all(void *state)
+{
+    struct errand **list = (struct errand **)state;
+    while (*list) {
+        (*list)->is_cancelled = true;
+        if ((*list)->is_working)
+            join(*list);
+        abandon(*list);
+    }
+    free(state);
+}
+
+const struct module IMPORTS_MODULE = {.start = start, .close = close_all};

@@ -1,0 +1,64 @@
+/* A request with a file. All slow steps run on a thread, one at a time: they unpack and guess.
+ * While one runs, the loop leaves the fields alone that are marked as the step's. */
+#ifndef IMPORTS_ERRAND_H
+#define IMPORTS_ERRAND_H
+
+#include <importer/table.h>
+#include <imports/imports.h>
+
+#include <pthread.h>
+
+struct errand;
+
+struct errand_kind {
+    /* The first step. `err` tells whether the table is open. */
+    void (*prepare)(struct errand *a);
+    /* These run on the loop. After `prepare`, unless the errand is cancelled. */
+    void (*begin)(struct errand *a);
+    /* May be NULL. The client has gone. */
+    void (*on_gone)(struct errand *a);
+    /* Frees what the kind holds. */
+    void (*close)(struct errand *a);
+};
+
+/* It is the first member of its kind's struct, in the exchange's arena. */
+struct errand {
+    struct exchange *x;
+    atomic_bool is_cancelled;
+    bool is_working; /* a step runs */
+    struct grant *grant;
+
+    /* The step's. */
+    struct error err;
+    struct bytes file, mapping;
+    bool corrects;
+    struct buf sheets; /* as in struct unpack_plan */
+    struct table table;
+
+    /* Private. */
+    const struct errand_kind *kind;
+    struct errand **list, *next;
+    struct bytes body, unread;
+    const char *type;
+    struct oneid_result *schema;
+    char sheet[256], encoding[64];
+    struct unpack *unpack;
+    pthread_t thread;
+    int done_fd;
+    void (*step)(struct errand *a);
+    void (*then)(struct errand *a);
+};
+
+/* Takes the zeroed errand. It fetches the schema, and opens the form's file. */
+void errand_start(struct errand *a, struct exchange *x, const struct errand_kind *kind);
+/* Runs `step` on a thread, and `then` on the loop. False: neither runs, and `err` says why. */
+bool errand_work(struct errand *a, void (*step)(struct errand *a), void (*then)(struct errand *a));
+/* For a step: takes the mapping, and begins the table. ERR_DENIED: the source may not write a
+ * column. */
+enum error_code errand_take_map(struct errand *a, struct bytes text, bool for_preview);
+/* Frees the errand's memory; no step may be running. The caller then ends the exchange. */
+void errand_close(struct errand *a);
+/* Closes the errand, and ENDS the exchange with `err`. */
+void errand_fail(struct errand *a);
+
+#endif

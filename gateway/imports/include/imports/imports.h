@@ -1,0 +1,12 @@
+/* Previews and imports of tables (docs/http-import.md). Their routes need ROUTE_UPLOAD. */
+#ifndef IMPORTS_IMPORTS_H
+#define IMPORTS_IMPORTS_H
+
+#include <http/exchange.h>
+
+void imports_preview(struct exchange *x);
+void imports_run(struct exchange *x);
+
+extern const struct module IMPORTS_MODULE;
+
+#endif

@@ -1,0 +1,299 @@
+/* POST /v1/imports/preview. The whole answer is made on the errand's thread. */
+#include "errand.h"
+
+#include <formats/value.h>
+#include <importer/preview.h>
+#include <importer/feeder.h>
+
+enum { SAMPLE_ROWS = 50, SAMPLE_VALUES = 3, SAMPLE_BYTES = 80 };
+
+struct preview {
+    struct errand errand;
+    struct buf answer; /* empty: the request has failed */
+    struct emit e;
+    struct buf guess;
+    struct arena arena;
+    const char *notes[COLUMNS_MAX];
+    struct bytes values[COLUMNS_MAX][SAMPLE_VALUES];
+};
+
+/* --- the columns --- */
+
+static void keep_value(struct preview *p, struct bytes *values, struct bytes cell)
+{
+    size_t len = cell.len < SAMPLE_BYTES ? cell.len : SAMPLE_BYTES, i = 0;
+    while (len > 0 && len < cell.len && (cell.data[len] & 0xC0) == 0x80)
+        len--;
+    cell.len = len;
+    while (i < SAMPLE_VALUES && values[i].data && !bytes_equal(values[i], cell))
+        i++;
+    if (len > 0 && i < SAMPLE_VALUES && !values[i].data)
+        values[i] = arena_copy(&p->arena, cell);
+}
+
+static void take_values(struct preview *p, struct csv *csv)
+{
+    struct csv_row row;
+    struct complaint why;
+    enum csv_status status;
+    for (size_t n = 0; n < SAMPLE_ROWS && (status = csv_next(csv, &row, &why)) <= CSV_REFUSED;
+         n++) {
+        for (size_t i = 0; status == CSV_ROW && i < row.n_cells; i++)
+            keep_value(p, p->values[i], row.cells[i]);
+    }
+    csv_rewind(csv);
+}
+
+/* A mapping has each name once. */
+static bool can_be_mapped(const struct csv_row *head, size_t i)
+{
+    for (size_t k = 0; k < i; k++) {
+        if (bytes_equal(head->cells[k], head->cells[i]))
+            return false;
+    }
+    return head->cells[i].len > 0 && head->cells[i].len <= COLUMN_NAME_MAX;
+}
+
+/* A mapping that is wrong may have been read only in part. */
+static bool is_whole(const struct column_map *m)
+{
+    return m->n_columns > 0 && m->columns[m->n_columns - 1].name;
+}
+
+static void emit_columns(struct preview *p, const struct table *t)
+{
+    struct emit *e = &p->e;
+    emit_array(e, "columns");
+    if (t->head.cells)
+        take_values(p, t->csv);
+    for (size_t i = 0; t->head.cells && i < t->head.n_cells; i++) {
+        if (!can_be_mapped(&t->head, i))
+            continue;
+        const struct column *c =
+            is_whole(&t->map) ? csv_column_of(&t->map, t->head.cells[i]) : NULL;
+        emit_object(e, NULL);
+        emit_text(e, "name", t->head.cells[i]);
+        emit_string(e, "role", column_role_name(c ? c->role : COLUMN_SKIP));
+        emit_string(e, "target", c ? c->target : "");
+        if (p->notes[i])
+            emit_string(e, "note", p->notes[i]);
+        emit_array(e, "values");
+        for (size_t k = 0; k < SAMPLE_VALUES && p->values[i][k].data; k++)
+            emit_text(e, NULL, p->values[i][k]);
+        emit_end(e);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_unless_empty(struct emit *e, const char *key, struct oneid_str text)
+{
+    if (text.len > 0)
+        emit_text(e, key, bytes_of_str_of(text));
+}
+
+static void emit_options(struct emit *e, const struct column_map *m)
+{
+    static const char *const DATES[] = {
+        [DATES_UNKNOWN] = "", [DATES_DMY] = "dmy", [DATES_MDY] = "mdy"};
+    emit_object(e, "options");
+    emit_unless_empty(e, "event", oneid_str_of(m->event ? m->event->name : ""));
+    emit_unless_empty(e, "source", oneid_str_of(m->source));
+    emit_unless_empty(e, "currency", oneid_str_of(m->currency));
+    emit_unless_empty(e, "dates", oneid_str_of(DATES[m->notation.dates]));
+    emit_unless_empty(e, "decimal",
+                      (struct oneid_str){&m->notation.decimal, m->notation.decimal != 0});
+    if (m->notation.serial_dates)
+        emit_integer(e, "serial_dates", m->notation.serial_dates);
+    if (strcmp(m->lists, ";") != 0)
+        emit_string(e, "lists", m->lists);
+    if (m->n_key > 0) {
+        emit_array(e, "key");
+        for (size_t i = 0; i < m->n_key; i++)
+            emit_string(e, NULL, m->key[i]);
+        emit_end(e);
+    }
+    if (m->is_verbatim)
+        emit_bool(e, "verbatim", true);
+    if (m->tags_again)
+        emit_bool(e, "tags_again", true);
+    emit_end(e);
+}
+
+/* A guess tells in lines of comment what the values leave open. */
+static void emit_notes(struct emit *e, struct bytes guess, const char *warning)
+{
+    emit_array(e, "notes");
+    for (size_t at = 0, end = 0; end < guess.len; end++) {
+        if (guess.data[end] != '\n')
+            continue;
+        if (end - at > 2 && guess.data[at] == '#')
+            emit_text(e, NULL, bytes_of(guess.data + at + 2, end - at - 2));
+        at = end + 1;
+    }
+    if (warning)
+        emit_string(e, NULL, warning);
+    emit_end(e);
+}
+
+/* --- the rows --- */
+
+static void emit_values(struct emit *e, const char *key, const struct oneid_value *v, size_t n)
+{
+    if (n == 0)
+        return;
+    emit_object(e, key);
+    for (size_t i = 0; i < n; i++)
+        emit_value(e, v[i].name, &v[i]);
+    emit_end(e);
+}
+
+static void emit_texts(struct emit *e, const char *key, const struct oneid_str *texts, size_t n)
+{
+    if (n == 0)
+        return;
+    emit_array(e, key);
+    for (size_t i = 0; i < n; i++)
+        emit_text(e, NULL, bytes_of_str_of(texts[i]));
+    emit_end(e);
+}
+
+static void emit_ids(struct preview *p, const struct oneid_event *event)
+{
+    struct emit *e = &p->e;
+    emit_array(e, "ids");
+    for (const struct oneid_identity *id = event->ids; id < event->ids + event->n_ids; id++) {
+        struct bytes value;
+        const char *problem =
+            csv_identity_problem(p->errand.table.map.schema, id, &p->arena, &value);
+        emit_object(e, NULL);
+        emit_identity(e, "id",
+                      &(struct oneid_identity){id->ns, {(const char *)value.data, value.len}});
+        if (problem)
+            emit_string(e, "problem", problem);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_event(struct preview *p, uint64_t line, const struct csv_event *row)
+{
+    const struct oneid_event *event = &row->event;
+    struct emit *e = &p->e;
+    emit_ids(p, event);
+    emit_values(e, "traits", event->traits, event->n_traits);
+    emit_values(e, "balances", row->balances, row->n_balances);
+    emit_values(e, "counters", event->counters, event->n_counters);
+    emit_texts(e, "tags_add", event->tags_add, event->n_tags_add);
+    emit_texts(e, "tags_remove", event->tags_remove, event->n_tags_remove);
+    if (event->name)
+        emit_string(e, "event", event->name);
+    emit_values(e, "fields", event->fields, event->n_fields);
+    if (event->n_lines > 0)
+        emit_unsigned(e, "lines", event->n_lines);
+    if (row->refunded.name)
+        emit_value(e, "refunded", &row->refunded);
+    emit_unless_empty(e, "time", event->time);
+    emit_unless_empty(e, "source", event->source);
+    if (event->n_ignored == 0)
+        return;
+    emit_array(e, "left_out");
+    for (size_t i = 0; i < event->n_ignored; i++) {
+        emit_object(e, NULL);
+        feeder_emit_refusal(e, line, &row->left_out[i], bytes_of(NULL, 0));
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_row(void *preview, uint64_t line, const struct csv_event *row,
+                     const struct complaint *why)
+{
+    struct preview *p = preview;
+    emit_object(&p->e, NULL);
+    emit_unsigned(&p->e, "line", line);
+    if (!row)
+        emit_string(&p->e, "refused", why->reason);
+    else if (row->is_unpaid)
+        emit_string(&p->e, "waits", row->is_refund ? "refund_not_made" : "unpaid");
+    else
+        emit_event(p, line, row);
+    if (!row && why->column)
+        emit_unsigned(&p->e, "column", why->column);
+    emit_end(&p->e);
+}
+
+/* --- the answer --- */
+
+static void emit_answer(struct preview *p, const char *problem)
+{
+    struct errand *a = &p->errand;
+    struct emit *e = &p->e;
+    emit_init_buf(e, &p->answer);
+    emit_object(e, NULL);
+    emit_array(e, "sheets");
+    for (size_t at = 0; at < a->sheets.len; at += strlen((char *)a->sheets.data + at) + 1)
+        emit_string(e, NULL, (char *)a->sheets.data + at);
+    emit_end(e);
+    if (problem)
+        emit_string(e, "problem", problem);
+    if (p->guess.len > 0)
+        emit_text(e, "mapping", buf_bytes(&p->guess));
+    emit_columns(p, &a->table);
+    if (is_whole(&a->table.map))
+        emit_options(e, &a->table.map);
+    emit_notes(e, buf_bytes(&p->guess), a->table.map.warning);
+    emit_array(e, "rows");
+    struct preview_count n =
+        problem ? (struct preview_count){0} : table_preview(&a->table, emit_row, p);
+    emit_end(e);
+    if (!problem) {
+        emit_unsigned(e, "checked", n.checked);
+        emit_unsigned(e, "refused", n.refused);
+        emit_bool(e, "whole", a->table.at_end);
+    }
+    emit_end(e);
+}
+
+/* A problem that another mapping or sheet can mend is part of the answer. */
+static void prepare(struct errand *a)
+{
+    struct preview *p = (struct preview *)a;
+    const char *problem = NULL;
+    bool guesses = a->mapping.len == 0;
+    if (a->err.code == ERR_OK && guesses)
+        a->err.code = table_guess(&a->table, &p->guess, p->notes, &problem, &a->err);
+    bool is_readable = a->err.code == ERR_OK;
+    if (is_readable)
+        (void)errand_take_map(a, guesses ? buf_bytes(&p->guess) : a->mapping, true);
+    if (a->table.head.cells || (is_readable && a->err.code == ERR_CONFIG) ||
+        (a->sheets.len > 0 && a->err.code == ERR_INVALID))
+        emit_answer(p, problem || a->err.code == ERR_OK ? problem : a->err.msg);
+}
+
+static void answer(struct errand *a)
+{
+    const struct preview *p = (struct preview *)a;
+    if (p->answer.len == 0) {
+        errand_fail(a);
+        return;
+    }
+    exchange_write(a->x, buf_bytes(&p->answer));
+    errand_close(a);
+    exchange_send(a->x, 200, EXCHANGE_JSON);
+}
+
+static void close_preview(struct errand *a)
+{
+    struct preview *p = (struct preview *)a;
+    buf_free(&p->answer);
+    buf_free(&p->guess);
+    arena_close(&p->arena);
+}
+
+void imports_preview(struct exchange *x)
+{
+    static const struct errand_kind KIND = {
+        .prepare = prepare, .begin = answer, .close = close_preview};
+    errand_start(exchange_alloc(x, sizeof(struct preview)), x, &KIND);
+}

@@ -1,0 +1,283 @@
+/* POST /v1/imports. The errand's thread unpacks the file piece by piece; the loop sends its rows in
+ * short turns. A cancelled import reads no more rows, and settles those in flight. */
+#include "errand.h"
+
+#include <importer/feeder.h>
+
+enum {
+    IN_FLIGHT = 512, /* half of a source's events in ingest/batch.c */
+    TURN_ROWS = 128,
+    TURN_US = 2000,
+    PACE_MS = 20,
+    PROGRESS_MS = 250,
+    LEFT_OUT_TOLD = 100
+};
+
+struct run {
+    struct errand errand;
+    struct feeder feeder;
+    struct loop_timer turn;
+    msec_t began_ms, progress_ms;
+    uint64_t line, bytes, left_out; /* the last one read; of the file, so far; told */
+    bool has_begun, has_read_all;
+    bool has_written, awaits_client; /* the latter: to read what was written */
+};
+
+static struct loop *loop_of(const struct run *r)
+{
+    return exchange_gateway(r->errand.x)->loop;
+}
+
+static msec_t elapsed_ms(const struct run *r)
+{
+    return loop_now(loop_of(r)) - r->began_ms;
+}
+
+static void turn_soon(void *run)
+{
+    struct run *r = run;
+    if (r->has_begun && !r->turn.place)
+        loop_timer_start(loop_of(r), &r->turn, 0);
+}
+
+static void wake(struct errand *a)
+{
+    turn_soon(a);
+}
+
+/* --- the lines of the answer --- */
+
+/* `key` NULL: the caller writes the line's one value. */
+static struct emit begin_line(struct run *r, const char *key)
+{
+    struct emit e;
+    emit_init(&e, exchange_out(r->errand.x));
+    emit_object(&e, NULL);
+    if (key)
+        emit_object(&e, key);
+    r->has_written = true;
+    return e;
+}
+
+static void end_line(struct emit *e)
+{
+    while (e->depth > 0)
+        emit_end(e);
+}
+
+static void tell_begun(struct run *r)
+{
+    const struct table *t = &r->errand.table;
+    char separator[] = {csv_separator(t->csv), '\0'};
+    struct emit e = begin_line(r, "begun");
+    emit_array(&e, "columns");
+    for (size_t i = 0; i < t->head.n_cells; i++)
+        emit_text(&e, NULL, t->head.cells[i]);
+    emit_end(&e);
+    if (separator[0])
+        emit_string(&e, "separator", separator);
+    emit_unsigned(&e, "bytes", r->errand.file.len);
+    end_line(&e);
+}
+
+static void tell_refusal(void *run, uint64_t line, const struct complaint *c, struct bytes text)
+{
+    struct emit e = begin_line(run, "refused");
+    feeder_emit_refusal(&e, line, c, text);
+    end_line(&e);
+}
+
+static void tell_left_out(void *run, uint64_t line, const struct complaint *c)
+{
+    struct run *r = run;
+    if (r->left_out++ >= LEFT_OUT_TOLD)
+        return;
+    struct emit e = begin_line(r, "left_out");
+    feeder_emit_refusal(&e, line, c, bytes_of(NULL, 0));
+    end_line(&e);
+}
+
+static void tell_progress(struct run *r)
+{
+    struct emit e = begin_line(r, "progress");
+    emit_unsigned(&e, "bytes", r->bytes);
+    emit_unsigned(&e, "rows", r->feeder.accepted + r->feeder.duplicates);
+    emit_unsigned(&e, "rejected", r->feeder.rejected);
+    end_line(&e);
+    r->progress_ms = elapsed_ms(r);
+}
+
+static void tell_failure(struct run *r)
+{
+    const struct feeder *s = &r->feeder;
+    struct emit e = begin_line(r, "error");
+    emit_string(&e, "code",
+                s->failure == ONEID_ERR_INVALID  ? "invalid"
+                : s->failure == ONEID_ERR_DENIED ? "forbidden"
+                                                 : "unavailable");
+    emit_string(&e, "message", s->why);
+    emit_unsigned(&e, "settled", s->open_line - 1);
+    end_line(&e);
+}
+
+static void conclude(struct run *r)
+{
+    struct feeder_summary summary = {r->line, elapsed_ms(r), true,
+                                     r->has_read_all && !r->feeder.failure};
+    if (r->feeder.failure)
+        tell_failure(r);
+    struct emit e = begin_line(r, NULL);
+    feeder_emit_summary(&e, "summary", &r->feeder, summary);
+    end_line(&e);
+    errand_close(&r->errand);
+    exchange_end(r->errand.x);
+}
+
+/* --- rows --- */
+
+/* A step. A workbook's pieces are small. */
+static void fill(struct errand *a)
+{
+    uint64_t enough = a->table.taken + UNPACK_PIECE_MAX / 2;
+    do
+        a->err.code = table_fill(&a->table, &a->err);
+    while (a->err.code == ERR_OK && !a->table.at_end && a->table.taken < enough);
+}
+
+/* A damaged file gives its sound rows first. */
+static void await_rows(struct run *r)
+{
+    struct errand *a = &r->errand;
+    r->bytes = unpack_progress(a->table.input);
+    if (a->err.code != ERR_OK || !errand_work(a, fill, wake))
+        feeder_fail(&r->feeder, r->line + 1,
+                    a->err.code == ERR_NOMEM ? ONEID_ERR_NOMEM : ONEID_ERR_INVALID, a->err.msg);
+}
+
+static void take_row(struct run *r)
+{
+    struct csv_row row;
+    struct table_event e;
+    struct complaint c;
+    enum csv_status status = table_next(&r->errand.table, &row, &e, &c);
+    r->line = status <= CSV_REFUSED ? row.line : row.line - 1;
+    switch (status) {
+    case CSV_ROW:
+        exchange_charge(r->errand.x, !e.is_unpaid);
+        feeder_send_row(&r->feeder, &row, &e);
+        break;
+    case CSV_REFUSED:
+        feeder_refuse(&r->feeder, row.line, &c, row.text);
+        break;
+    case CSV_WAIT:
+        await_rows(r);
+        break;
+    case CSV_FAILED:
+        feeder_fail(&r->feeder, row.line, ONEID_ERR_INVALID, c.reason);
+        break;
+    case CSV_END:
+        r->has_read_all = true;
+        break;
+    }
+}
+
+/* --- turns --- */
+
+static bool is_over(const struct run *r)
+{
+    return r->has_read_all || r->feeder.failure || r->errand.is_cancelled;
+}
+
+/* Whatever stops it here calls turn_soon later. */
+static bool can_read(const struct run *r)
+{
+    return !is_over(r) && !r->errand.is_working && !r->awaits_client && feeder_has_room(&r->feeder);
+}
+
+static bool is_over_rate(const struct run *r)
+{
+    uint64_t rate = exchange_source(r->errand.x)->rate;
+    return rate > 0 && r->feeder.sent * 1000 > rate * (uint64_t)elapsed_ms(r);
+}
+
+static void on_drained(void *run)
+{
+    ((struct run *)run)->awaits_client = false;
+    turn_soon(run);
+}
+
+static void take_turn(void *run)
+{
+    struct run *r = run;
+    usec_t until_us = clock_mono_us() + TURN_US;
+    for (size_t n = 0;
+         n < TURN_ROWS && can_read(r) && !is_over_rate(r) && clock_mono_us() < until_us; n++)
+        take_row(r);
+    if (is_over(r) && !r->errand.is_working && r->feeder.n_pending == 0) {
+        conclude(r);
+        return;
+    }
+    if (elapsed_ms(r) - r->progress_ms >= PROGRESS_MS && !r->awaits_client)
+        tell_progress(r);
+    if (r->has_written) {
+        r->has_written = false;
+        r->awaits_client = true;
+        exchange_flush(r->errand.x, on_drained, r);
+    }
+    if (can_read(r))
+        loop_timer_start(loop_of(r), &r->turn, is_over_rate(r) ? PACE_MS : 0);
+}
+
+/* --- beginning and ending --- */
+
+static void prepare(struct errand *a)
+{
+    if (a->err.code == ERR_OK && a->mapping.len == 0)
+        (void)error_set(&a->err, ERR_INVALID, "mapping: missing; /v1/imports/preview proposes one");
+    if (a->err.code == ERR_OK)
+        (void)errand_take_map(a, a->mapping, false);
+}
+
+static struct oneid_client *writer_of(void *run)
+{
+    return exchange_client(((struct run *)run)->errand.x);
+}
+
+static void begin(struct errand *a)
+{
+    struct run *r = (struct run *)a;
+    struct feeder_plan plan = {.client = exchange_gateway(a->x)->client,
+                               .in_flight = IN_FLIGHT,
+                               .keeps_texts = true,
+                               .ctx = r,
+                               .refuse = tell_refusal,
+                               .leave_out = tell_left_out,
+                               .writer = writer_of,
+                               .on_room = turn_soon};
+    if (a->err.code == ERR_OK && !feeder_open(&r->feeder, &plan))
+        (void)error_set(&a->err, ERR_NOMEM, "out of memory");
+    if (a->err.code != ERR_OK) {
+        errand_fail(a);
+        return;
+    }
+    r->has_begun = true;
+    r->began_ms = loop_now(loop_of(r));
+    r->turn = (struct loop_timer){.fire = take_turn, .ctx = r};
+    exchange_add_header(a->x, "X-Accel-Buffering", "no");
+    exchange_stream(a->x, 200, "application/x-ndjson");
+    tell_begun(r);
+    turn_soon(r);
+}
+
+static void close_run(struct errand *a)
+{
+    struct run *r = (struct run *)a;
+    loop_timer_stop(loop_of(r), &r->turn);
+    feeder_close(&r->feeder);
+}
+
+void imports_run(struct exchange *x)
+{
+    static const struct errand_kind KIND = {prepare, begin, wake, close_run};
+    errand_start(exchange_alloc(x, sizeof(struct run)), x, &KIND);
+}

@@ -1,0 +1,234 @@
+#include <importer/feeder.h>
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* A line whose event has no answer yet. */
+struct pending {
+    struct feeder *feeder;
+    uint64_t line;
+    size_t weight;
+    struct buf text; /* kept for the rejects file until the answer arrives */
+    struct sequel sequel;
+    struct pending *next;
+};
+
+/* --- answers --- */
+
+void feeder_refuse(struct feeder *f, uint64_t line, const struct complaint *c, struct bytes text)
+{
+    f->rejected++;
+    f->plan.refuse(f->plan.ctx, line, c, text);
+}
+
+void feeder_fail(struct feeder *f, uint64_t line, enum oneid_code code, const char *text)
+{
+    if (f->open_line == 0 || line < f->open_line)
+        f->open_line = line;
+    if (f->failure != ONEID_OK)
+        return;
+    f->failure = code == ONEID_OK ? ONEID_ERR_INTERNAL : code;
+    (void)snprintf(f->why, sizeof f->why, "%s%s%s", oneid_code_text(code), text[0] ? ": " : "",
+                   text);
+}
+
+static bool is_refusal(enum oneid_code code)
+{
+    return code == ONEID_ERR_INVALID || code == ONEID_ERR_USAGE || code == ONEID_ERR_TOO_OLD ||
+           code == ONEID_ERR_NOT_FOUND;
+}
+
+static void settle(struct feeder *f, const struct pending *p, const struct oneid_result *r)
+{
+    const struct oneid_outcome *out = oneid_result_outcome(r);
+    enum oneid_code code = oneid_result_code(r);
+    if (out && code == ONEID_OK) {
+        f->accepted += !out->duplicate;
+        f->duplicates += out->duplicate;
+        f->ignored += out->duplicate ? 0 : out->ignored;
+        f->refused_links +=
+            out->duplicate ? 0 : out->n_refused; /* a duplicate of a refused event */
+    } else if (out && code == ONEID_ERR_SHORT) {
+        struct complaint c = {.counter = out->counter, .balance = out->balance};
+        (void)snprintf(c.reason, sizeof c.reason, "%s = %" PRId64 ": %s", out->counter,
+                       out->balance, oneid_result_text(r));
+        feeder_refuse(f, p->line, &c, buf_bytes(&p->text));
+        f->short_spends++;
+    } else if (is_refusal(code) || code == ONEID_ERR_ERASED) {
+        bool keeps_text = code != ONEID_ERR_ERASED;
+        struct complaint c = {0};
+        (void)snprintf(c.reason, sizeof c.reason, "%s", oneid_result_text(r));
+        feeder_refuse(f, p->line, &c, keeps_text ? buf_bytes(&p->text) : bytes_of(NULL, 0));
+    } else {
+        feeder_fail(f, p->line, code, oneid_result_text(r));
+    }
+}
+
+static void release(struct pending *p)
+{
+    struct feeder *f = p->feeder;
+    if (p->text.cap > EVENT_MAX_SIZE)
+        buf_free(&p->text);
+    p->next = f->free_pending;
+    f->free_pending = p;
+    f->n_pending--;
+    f->pending_weight -= p->weight;
+    if (f->plan.on_room)
+        f->plan.on_room(f->plan.ctx);
+}
+
+static void on_end(void *ctx, const struct oneid_result *r, enum oneid_code code)
+{
+    struct pending *p = ctx;
+    if (r)
+        settle(p->feeder, p, r);
+    else if (code != ONEID_OK)
+        feeder_fail(p->feeder, p->line, code, "");
+    release(p);
+}
+
+static void on_answer(void *ctx, const struct oneid_result *r)
+{
+    struct pending *p = ctx;
+    settle(p->feeder, p, r);
+    if (oneid_result_code(r) == ONEID_OK)
+        sequel_run(&p->sequel, r);
+    else
+        release(p);
+}
+
+/* --- lines in --- */
+
+static struct oneid_client *writer_of(void *pending)
+{
+    const struct feeder_plan *plan = &((const struct pending *)pending)->feeder->plan;
+    return plan->writer ? plan->writer(plan->ctx) : plan->client;
+}
+
+/* Each identity may cause a merge: a thousand events with 64 each would miss their deadline. So
+ * would a thousand orders with many lines. */
+bool feeder_has_room(const struct feeder *f)
+{
+    return f->free_pending && f->pending_weight <= 4 * f->plan.in_flight;
+}
+
+static void submit(struct feeder *f, uint64_t line, const struct oneid_event *e,
+                   const struct sequel_plan *sequel, struct bytes text)
+{
+    struct pending *p = f->free_pending;
+    p->line = line;
+    sequel_plan(&p->sequel, &f->sequels, sequel, p);
+    buf_reset(&p->text);
+    if (f->plan.keeps_texts)
+        buf_put(&p->text, text.data, text.len);
+    enum oneid_code rc = oneid_then(oneid_ingest(writer_of(p), e, 0), on_answer, p);
+    if (rc == ONEID_OK) {
+        f->free_pending = p->next;
+        f->n_pending++;
+        p->weight = e->n_ids + e->n_lines / 2;
+        f->pending_weight += p->weight;
+        f->sent++;
+        return;
+    }
+    const char *why = oneid_error_text();
+    if (!is_refusal(rc)) {
+        feeder_fail(f, line, rc, why);
+        return;
+    }
+    struct complaint c = {0};
+    (void)snprintf(c.reason, sizeof c.reason, "%s", why);
+    feeder_refuse(f, line, &c, text);
+}
+
+void feeder_send(struct feeder *f, uint64_t line, const struct oneid_event *e, struct bytes text)
+{
+    submit(f, line, e, NULL, text);
+}
+
+void feeder_send_row(struct feeder *f, const struct csv_row *row, const struct table_event *e)
+{
+    f->unpaid += e->is_unpaid && !e->is_refund;
+    f->refunds_not_made += e->is_unpaid && e->is_refund;
+    f->records += e->is_record;
+    f->unsplit += e->has_unsplit;
+    if (e->is_unpaid)
+        return;
+    f->left_out += e->event.n_ignored;
+    for (size_t i = 0; i < e->event.n_ignored; i++)
+        f->plan.leave_out(f->plan.ctx, row->line, &e->left_out[i]);
+    submit(f, row->line, &e->event, &e->sequel, row->text);
+}
+
+bool feeder_open(struct feeder *f, const struct feeder_plan *plan)
+{
+    f->plan = *plan;
+    f->sequels = (struct sequels){.client = plan->client, .writer = writer_of, .on_end = on_end};
+    f->pool = calloc(plan->in_flight, sizeof *f->pool);
+    for (size_t i = plan->in_flight; f->pool && i-- > 0;) {
+        f->pool[i].feeder = f;
+        f->pool[i].next = f->free_pending;
+        f->free_pending = &f->pool[i];
+    }
+    return f->pool != NULL;
+}
+
+void feeder_close(struct feeder *f)
+{
+    for (size_t i = 0; f->pool && i < f->plan.in_flight; i++) {
+        buf_free(&f->pool[i].text);
+        sequel_close(&f->pool[i].sequel);
+    }
+    free(f->pool);
+    *f = (struct feeder){0};
+}
+
+/* --- JSON --- */
+
+double feeder_rate(const struct feeder *f, msec_t busy_ms)
+{
+    uint64_t rate = (f->accepted + f->duplicates) * 1000 / (uint64_t)(busy_ms > 0 ? busy_ms : 1);
+    return (double)rate;
+}
+
+void feeder_emit_summary(struct emit *e, const char *key, const struct feeder *f,
+                         struct feeder_summary summary)
+{
+    emit_object(e, key);
+    emit_unsigned(e, "lines", summary.lines);
+    emit_unsigned(e, "sent", f->sent);
+    emit_unsigned(e, "accepted", f->accepted);
+    emit_unsigned(e, "duplicates", f->duplicates);
+    emit_unsigned(e, "rejected", f->rejected);
+    emit_unsigned(e, "short", f->short_spends);
+    emit_unsigned(e, "refused_links", f->refused_links + f->sequels.refused);
+    emit_unsigned(e, "ignored", f->ignored + f->sequels.ignored);
+    if (summary.is_table) {
+        emit_unsigned(e, "balances_opened", f->sequels.balances_opened);
+        emit_unsigned(e, "balances_kept", f->sequels.balances_kept);
+        emit_unsigned(e, "rows_added", f->sequels.added);
+        emit_unsigned(e, "tags_withheld", f->sequels.tags_withheld);
+        emit_unsigned(e, "unpaid", f->unpaid);
+        emit_unsigned(e, "refunds_not_made", f->refunds_not_made);
+        emit_unsigned(e, "rows_unsplit", f->unsplit);
+        emit_unsigned(e, "cells_left_out", f->left_out);
+    }
+    emit_real(e, "seconds", (double)summary.busy_ms / 1000);
+    emit_real(e, "rate", feeder_rate(f, summary.busy_ms));
+    emit_bool(e, "complete", summary.is_complete);
+    emit_end(e);
+}
+
+void feeder_emit_refusal(struct emit *e, uint64_t line, const struct complaint *c,
+                         struct bytes text)
+{
+    emit_unsigned(e, "line", line);
+    if (c->column)
+        emit_unsigned(e, "column", c->column);
+    emit_string(e, "reason", c->reason);
+    if (c->counter) {
+        emit_string(e, "counter", c->counter);
+        emit_integer(e, "balance", c->balance);
+    }
+    if (text.len && bytes_is_utf8(text))
+        emit_text(e, "text", text);
+}

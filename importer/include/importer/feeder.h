@@ -1,0 +1,66 @@
+/* Sends the events of an import, many in flight, and counts the answers. It never waits: its owner
+ * polls the client, and sends only while there is room. One thread. */
+#ifndef IMPORTER_FEEDER_H
+#define IMPORTER_FEEDER_H
+
+#include <base/clock.h>
+#include <base/emit.h>
+#include <importer/table.h>
+
+struct feeder_plan {
+    struct oneid_client *client; /* without restrictions */
+    size_t in_flight;
+    bool keeps_texts; /* for `refuse` */
+    void *ctx;
+    /* `text` is the line; empty if it must not be stored. */
+    void (*refuse)(void *ctx, uint64_t line, const struct complaint *c, struct bytes text);
+    /* Tells of a cell whose row comes in without it. */
+    void (*leave_out)(void *ctx, uint64_t line, const struct complaint *c);
+    /* These two may be NULL. The client for one event, in place of `client`. */
+    struct oneid_client *(*writer)(void *ctx);
+    /* A line is settled, or has failed. It must not close the feeder. */
+    void (*on_room)(void *ctx);
+};
+
+/* Zero it to start. The owner only reads it. */
+struct feeder {
+    struct feeder_plan plan;
+    struct pending *pool, *free_pending;
+    size_t n_pending, pending_weight;
+    uint64_t sent, accepted, duplicates, rejected, refused_links, ignored, left_out;
+    uint64_t short_spends; /* among the rejected lines */
+    struct sequels sequels;
+    uint64_t unpaid, refunds_not_made, records, unsplit;
+    enum oneid_code failure; /* not ONEID_OK: the import must stop */
+    uint64_t open_line;      /* the first failed line */
+    char why[320];           /* room for a code and an error's message */
+};
+
+/* False: out of memory. */
+bool feeder_open(struct feeder *f, const struct feeder_plan *plan);
+/* No line may be pending. */
+void feeder_close(struct feeder *f);
+
+bool feeder_has_room(const struct feeder *f);
+/* These two need room. */
+void feeder_send(struct feeder *f, uint64_t line, const struct oneid_event *e, struct bytes text);
+void feeder_send_row(struct feeder *f, const struct csv_row *row, const struct table_event *e);
+/* Of a line that could not be read. */
+void feeder_refuse(struct feeder *f, uint64_t line, const struct complaint *c, struct bytes text);
+/* The line's outcome is unknown. Only the first reason is kept. */
+void feeder_fail(struct feeder *f, uint64_t line, enum oneid_code code, const char *text);
+
+struct feeder_summary {
+    uint64_t lines;
+    msec_t busy_ms;
+    bool is_table, is_complete;
+};
+/* Events a second; a whole number. */
+double feeder_rate(const struct feeder *f, msec_t busy_ms);
+void feeder_emit_summary(struct emit *e, const char *key, const struct feeder *f,
+                         struct feeder_summary summary);
+/* Writes into an object that is open. */
+void feeder_emit_refusal(struct emit *e, uint64_t line, const struct complaint *c,
+                         struct bytes text);
+
+#endif

@@ -1,0 +1,68 @@
+/* A table to import, its mapping, and its rows as events. One owner, and one thread at a time.
+ *
+ * Open it, give it a mapping by table_guess or table_take_map, and call table_begin. */
+#ifndef IMPORTER_TABLE_H
+#define IMPORTER_TABLE_H
+
+#include <cluster/schema_version.h>
+#include <formats/csv_event.h>
+#include <formats/unpack.h>
+#include <importer/sequel.h>
+#include <importer/tally.h>
+
+enum { TABLE_MAP_MAX = 1024 * 1024 }; /* bytes of a mapping */
+
+/* Zero it to start. */
+struct table {
+    struct unpack *input;
+    uint64_t taken; /* bytes read */
+    bool at_end;
+    struct schema_version *schema; /* of the running cluster */
+    struct csv *csv;
+    struct csv_row head; /* `cells` NULL: not found yet */
+    struct column_map map;
+    struct csv_events *events;
+    struct tally tally;
+    uint64_t map_hash, salt; /* of the message ids of rows that only set values */
+    msec_t corrected_ms;     /* the `updated` of all records with --correct; else 0 */
+    /* Of the current row. */
+    char message_id[48];
+    struct buf traits, sets, fields; /* struct oneid_value */
+};
+
+/* A row, as it is sent. */
+struct table_event {
+    struct oneid_event event; /* with a message id */
+    struct sequel_plan sequel;
+    const struct complaint *left_out;       /* the cells that event.ignored stands for */
+    bool is_unpaid;                         /* nothing is sent */
+    bool is_record, is_refund, has_unsplit; /* as in struct csv_event */
+};
+
+/* `input` stays the caller's. `is_converted`: its plan names an encoding. Keeps `schema`. Call
+ * table_close in any case. */
+enum error_code table_open(struct table *t, struct unpack *input, bool is_converted,
+                           struct schema_version *schema, struct error *err);
+/* Finds the head, and appends the text of a mapping to `text`. The rest is as in csv_guess. The
+ * mapping is not taken yet. */
+enum error_code table_guess(struct table *t, struct buf *text, const char **notes,
+                            const char **problem, struct error *err);
+/* `name` stands for the mapping in errors. Finds the head, unless a guess has; with `for_preview`
+ * it reads as far ahead as a guess. ERR_CONFIG: the mapping is wrong. */
+enum error_code table_take_map(struct table *t, const char *name, struct bytes text,
+                               bool for_preview, struct error *err);
+/* `corrects`: the rows replace what their orders are. ERR_CONFIG: the mapping does not fit the
+ * head. ERR_USAGE: it does not go with `corrects`. */
+enum error_code table_begin(struct table *t, bool corrects, struct error *err);
+void table_close(struct table *t);
+/* Reads once, waiting if there is nothing. */
+enum error_code table_fill(struct table *t, struct error *err);
+/* With CSV_ROW, `out` borrows until the next call or table_fill. */
+enum csv_status table_next(struct table *t, struct csv_row *row, struct table_event *out,
+                           struct complaint *why);
+
+/* Only for table.c and preview.c. `may_wait`: see csv_events_next. */
+enum csv_status table_read(struct table *t, bool may_wait, struct csv_row *row,
+                           const struct csv_event **event, struct complaint *why);
+
+#endif

@@ -1,0 +1,83 @@
+#include <importer/preview.h>
+
+#include <base/clock.h>
+#include <base/iso_time.h>
+#include <formats/value.h>
+
+#include <stdlib.h>
+#include <strings.h>
+
+enum { PREVIEW_ROWS = 10 };
+
+/* --- what the router will refuse; these return NULL, or the reason --- */
+
+/* `text` is as csv_cell_time writes it. */
+static const char *check_time(const struct table *t, struct oneid_str text)
+{
+    msec_t ms;
+    if (text.len == 0)
+        return NULL;
+    if (!iso_time_parse(bytes_of_str_of(text), &ms))
+        ms = strtoll(text.data, NULL, 10);
+    if (ms < t->schema->config->earliest_ms)
+        return "a time is before the schema's `earliest`; correct the cell";
+    return ms > clock_wall_ms() + MSEC_PER_DAY
+               ? "a time is more than a day from now; correct the cell, or dates:"
+               : NULL;
+}
+
+static bool is_code(struct oneid_str text, const char *code)
+{
+    return text.len == CURRENCY_LEN && strncasecmp(text.data, code, CURRENCY_LEN) == 0;
+}
+
+static const char *check_currency(const struct schema *s, struct oneid_str text)
+{
+    if (is_code(text, "RMB") || bytes_equal(bytes_of_str_of(text), bytes_of_str("人民币")))
+        text = oneid_str_of("CNY");
+    bool is_known = !s->currency || is_code(text, s->currency);
+    for (size_t i = 0; i < s->n_rates; i++)
+        is_known |= is_code(text, s->rates[i].currency);
+    return is_known ? NULL : "the schema has no rate for its currency; add one to `rates`";
+}
+
+static const char *check_event(const struct table *t, const struct oneid_event *e)
+{
+    const struct oneid_value *updated = oneid_find_value(e->fields, e->n_fields, "updated");
+    const struct oneid_value *currency = oneid_find_value(e->fields, e->n_fields, "currency");
+    const char *why = check_time(t, e->time);
+    if (!why && updated && column_map_find(&t->map, COLUMN_UPDATED))
+        why = check_time(t, updated->text);
+    if (!why && currency && !oneid_find_value(e->fields, e->n_fields, "void"))
+        why = check_currency(t->map.schema, currency->text);
+    if (!why && e->message_id.len && schema_is_junk_message_id(bytes_of_str_of(e->message_id)))
+        why = "its message id is rounded, or stands for a missing value";
+    if (!why && e->n_ignored > 0 && t->schema->config->is_strict)
+        why = "a trait cannot be read, and the schema is strict";
+    return why;
+}
+
+/* --- the rows --- */
+
+struct preview_count table_preview(struct table *t, preview_row_cb show, void *ctx)
+{
+    struct preview_count n = {0};
+    struct csv_row row;
+    struct complaint why;
+    const struct csv_event *e = NULL;
+    enum csv_status status;
+    for (uint64_t later = 0; (status = table_read(t, false, &row, &e, &why)) <= CSV_REFUSED;) {
+        const char *reason = status == CSV_ROW && !e->is_unpaid ? check_event(t, &e->event) : NULL;
+        bool is_refused = reason || status == CSV_REFUSED;
+        if (reason) {
+            why = (struct complaint){0};
+            (void)snprintf(why.reason, sizeof why.reason, "%s", reason);
+        }
+        n.refused += is_refused;
+        if (n.checked++ < PREVIEW_ROWS || (is_refused && later++ < PREVIEW_ROWS))
+            show(ctx, row.line, is_refused ? NULL : e, &why);
+    }
+    csv_events_rewind(t->events, t->csv);
+    tally_close(&t->tally);
+    return n;
+}
