@@ -104,7 +104,8 @@ struct oneid_call *oneid_reveal(struct oneid_client *c, const struct oneid_ident
                                 uint32_t deadline_ms)
 {
     struct input in = {0};
-    struct step s = {.request = {.type = REQUEST_REVEAL, .id = input_identity(&in, id)}};
+    struct step s = {.request = {.type = REQUEST_REVEAL, .id = input_identity(&in, id)},
+                     .then = call_tell_old_router};
     return client_start(c, &in, &s, deadline_ms);
 }
 

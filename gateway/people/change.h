@@ -46,8 +46,11 @@ bool link_is_same_person(const struct change *c);
 bool link_pair(const struct job *j, const struct change *c, struct oneid_identity pair[2]);
 /* Changes with the identities and separations of either person. */
 uint64_t link_digest(const struct job *j, const struct change *c);
-/* Writes elements of an array that is open. */
+/* These two write obstacles into an array that is open: those of a link, and of the link with which
+ * a free ends if it has a new owner. */
 void link_emit_obstacles(struct emit *e, const struct job *j, const struct change *c);
+void link_emit_lack_of_room(struct emit *e, const struct job *j, const struct change *c);
+/* The key `lifts`. */
 void link_emit_lifts(struct emit *e, const struct job *j, const struct change *c);
 
 #endif

@@ -80,16 +80,12 @@ void people_statement(struct exchange *x)
 static void on_revealed(struct job *j, const struct oneid_result *r)
 {
     const struct key *k = j->ctx;
-    if (oneid_result_code(r) == ONEID_ERR_INVALID) {
-        job_fail(j, 409, "conflict",
-                 "the router cannot audit this; is it of an earlier release? %s",
-                 oneid_result_text(r));
-    } else if (job_check(j, r)) {
-        struct emit *e = job_answer(j);
-        emit_identity(e, "id", &k->id);
-        emit_one_id(e, "one_id", oneid_result_one_id(r));
-        job_send(j);
-    }
+    if (!job_check(j, r))
+        return;
+    struct emit *e = job_answer(j);
+    emit_identity(e, "id", &k->id);
+    emit_one_id(e, "one_id", oneid_result_one_id(r));
+    job_send(j);
 }
 
 static void ask_reveal(struct job *j)

@@ -145,6 +145,7 @@ static bool breaks_limit(const struct change *c, const struct schema_namespace *
 static void emit_obstacle(struct emit *e, const struct job *j, const char *reason,
                           const struct schema_namespace *ns, bool with_limit)
 {
+    const struct change *c = j->ctx;
     bool is_named = ns && sight_sees(j, ns->name);
     emit_object(e, NULL);
     emit_string(e, "reason", reason);
@@ -152,7 +153,7 @@ static void emit_obstacle(struct emit *e, const struct job *j, const char *reaso
         emit_string(e, "namespace", ns->name);
     if (is_named && with_limit)
         emit_unsigned(e, "limit", ns->limit);
-    emit_bool(e, "forceable", true);
+    emit_bool(e, "forceable", c->action == ACTION_LINK);
     emit_end(e);
 }
 
@@ -183,4 +184,11 @@ void link_emit_obstacles(struct emit *e, const struct job *j, const struct chang
     if (is_freed(c))
         emit_obstacle(e, j, "freed", NULL, false);
     emit_limits(e, j, c);
+}
+
+void link_emit_lack_of_room(struct emit *e, const struct job *j, const struct change *c)
+{
+    const struct schema_namespace *ns = namespace_of(j, &c->key.id);
+    if (ns && !ns->keeps_newest && count_of(oneid_result_graph(c->second), ns) >= ns->limit)
+        emit_obstacle(e, j, "limit", ns, true);
 }

@@ -115,6 +115,8 @@ static void emit_obstacles(struct emit *e, const struct job *j, const struct cha
     }
     if (c->action == ACTION_LINK)
         link_emit_obstacles(e, j, c);
+    else if (c->second && oneid_result_preview(c->first)->one_id)
+        link_emit_lack_of_room(e, j, c);
     emit_end(e);
 }
 

@@ -4,6 +4,7 @@ import json
 import os
 import unittest
 
+from browser import add_account, session_headers
 from described import Described
 from harness import ALL_RIGHTS, SCHEMA, Cluster
 
@@ -14,7 +15,7 @@ MORE_IDS = """  - {name: email, limit: 3, normalize: email}
   - {name: mix, hash: {of: phone, recipe: "sha256(value)"}}
 traits:
 """
-OUR_SCHEMA = SCHEMA.replace("traits:\n", MORE_IDS, 1).replace("points, type: counter", "points, type: counter, ledger: true")
+OUR_SCHEMA = SCHEMA.replace("traits:\n", MORE_IDS, 1).replace("{name: points,", "{name: points, ledger: true,")
 AGENT = "read, statement, why, graph, preview, reveal, unlink, link, free"
 SOURCES = {
     "desk": ("key-of-desk", ALL_RIGHTS),
@@ -146,7 +147,8 @@ class RoutesTest(PeopleTest):
 
     def link(self):
         def obstacles(key, other):
-            return [(o["reason"], o.get("namespace")) for o in self.preview("link", {"key": key, "other": other})["obstacles"]]
+            shown = self.preview("link", {"key": key, "other": other})
+            return [(o["reason"], o.get("namespace")) for o in shown["obstacles"]]
 
         self.assertEqual(obstacles(PHONE, "device:d1"), [("bridges", "device")])
         self.assertEqual(obstacles(PHONE, "tmall:typo"), [("unknown", None)])
@@ -167,6 +169,10 @@ class RoutesTest(PeopleTest):
         self.assertEqual(self.person("member:M9"), self.person("douyin:dora"))
 
     def free(self):
+        self.cluster.events([{"message_id": f"e{i}", "ids": {"tmall": "eve", "phone": f"1390002000{i}"}}
+                             for i in range(3)])
+        self.assertEqual(self.preview("free", {"key": PHONE, "to": "tmall:eve"})["obstacles"],
+                         [{"reason": "limit", "namespace": "phone", "limit": 3, "forceable": False}])
         body = {**self.agreed("free", {"key": PHONE, "to": "member:M9"}), "reason": "number_changed_hands"}
         self.assertEqual([self.ask("free", body)["one_id"] for _ in range(2)], [self.person("member:M9")] * 2)
         self.assertEqual(self.person(PHONE), self.person("member:M9"))
@@ -190,14 +196,16 @@ class PermissionsTest(PeopleTest):
         self.cluster.ctl("segment", "define", "vips", "tag(vip)")
         self.cluster.ctl("segment", "define", "rich", "points > 50")
         shown = self.preview("unlink", UNDO, **agent)
-        seen = json.dumps([shown, self.ask("graph", {"key": PHONE}, **agent), self.ask("statement", {"key": PHONE}, **agent),
+        seen = json.dumps([shown, self.ask("graph", {"key": PHONE}, **agent),
+                           self.ask("statement", {"key": PHONE}, **agent),
                            self.preview("link", {"key": "member:M9", "other": PHONE}, **agent)])
         for hidden in ("1990-05-06", '"vip', "till-7", "gold", '"b2"', '"sums"'):
             self.assertIn(hidden, json.dumps(self.preview("unlink", UNDO)))
             self.assertNotIn(hidden, seen)
         self.assertEqual(shown["leaves"]["segments"], {"rich": "leaves"})
         body = self.agreed("unlink", UNDO, **agent)
-        self.assertEqual([self.ask("unlink", body, **agent)["one_id"] for _ in range(2)], [self.person("order:o-1")] * 2)
+        for _ in range(2):
+            self.assertEqual(self.ask("unlink", body, **agent)["one_id"], self.person("order:o-1"))
         forced = {**self.agreed("link", {"key": "member:M9", "other": "douyin:dora"}, **agent), "force": True}
         self.refusal("link", forced, 403, **agent)
 
@@ -207,7 +215,8 @@ class PermissionsTest(PeopleTest):
         self.assertEqual(self.ask("search", {"text": "secret-openid"}, **blind)["matches"],
                          [{"one_id": graph["one_id"], "namespace": "openid"}])
         for action, keys in (("unlink", {"key": "device:d1", "leaves": ["member:M9"]}), ("erase", {"key": "member:M9"}),
-                             ("free", {"key": "openid:secret-openid"}), ("link", {"key": PHONE, "other": "openid:secret-openid"})):
+                             ("free", {"key": "openid:secret-openid"}),
+                             ("link", {"key": PHONE, "other": "openid:secret-openid"})):
             shown = self.preview(action, keys, **blind)
             self.assertEqual(shown["obstacles"], [{"reason": "not_permitted", "forceable": False}], action)
             self.assertNotIn("secret-openid", json.dumps(shown))
@@ -217,8 +226,56 @@ class PermissionsTest(PeopleTest):
 
         body = self.agreed("erase", {"key": "douyin:dora"}, **blind)
         self.cluster.set_sources({**SOURCES, "blind": ("key-of-blind", ALL_RIGHTS, None, "mask: [douyin]")})
-        self.cluster.wait(lambda: "openid" in json.dumps(self.ask("graph", {"key": "member:M9"}, **blind)), "the reload")
+        self.cluster.wait(lambda: self.ask("graph", {"key": "member:M9"}, **blind) != graph, "the reload")
         self.refusal("erase", body, 403, **blind)
+
+
+class AccountTest(PeopleTest):
+    options = {"gateway_options": "console: true", "sections": "accounts: ./accounts.yml"}
+
+    def prepare(self):
+        add_account(self.cluster, "li.na", "admin")
+
+    def test_phones_are_masked_until_revealed(self):
+        me = {"key": "", "headers": session_headers(self.cluster, "li.na")}
+        person, masked = self.person(PHONE), "phone:+86139****0001"
+        self.cluster.ctl("segment", "define", "all", "has(phone)")
+        graph = self.ask("graph", {"key": person}, **me)
+        refs = {i["id"]: i["ref"] for i in graph["identities"] if i.get("masked")}
+        self.assertEqual(set(refs), {masked, "email:a****@example.com", "mix:****"})
+        with self.api.open("GET", "/v1/segments/all/watch?from=start&ids=phone,mix,email", **me) as stream:
+            enter = next(line for line in stream if b'"ids"' in line).decode()
+        answers = [
+            graph, enter,
+            self.api.post("/v1/profiles", {"key": person}, **me),
+            self.api.post("/v1/profiles", {"key": person, "fields": ["identities", "statement"]}, **me),
+            self.api.get(f"/v1/spaces/s/collections/users/profiles/one_id:{person}/external_ids", **me),
+            self.ask("search", {"text": "13900010001"}, **me),
+            self.ask("why", {"key": "tmall:anna", "other": "order:o-1"}, **me),
+            self.ask("statement", {"key": refs[masked]}, **me),
+            self.preview("unlink", UNDO, **me),
+            self.preview("link", {"key": person, "other": "douyin:dora"}, **me),
+            self.preview("free", {"key": refs[masked], "to": "douyin:dora"}, **me),
+            self.preview("erase", {"key": person}, **me),
+        ]
+        for text in map(json.dumps, answers):
+            self.assertIn("139****0001", text)
+            for whole in ("13900010001", HASH[:8], "anna@"):
+                self.assertNotIn(whole, text)
+
+        self.assertEqual(self.second.post("/v1/people/reveal", {"ref": refs[masked]}, **me)["id"], PHONE)
+        [line] = self.audit("reveal")
+        self.assertEqual((line["source"], line["namespace"], line["result"]), ("account:li.na", "phone", person))
+        log = os.path.join(self.cluster.folder, "data", "router-1.audit.jsonl")
+        os.rename(log, log + ".1")
+        os.mkdir(log)
+        self.assertIn("audit log", self.ask("reveal", {"ref": refs[masked]}, status=500, **me)["error"]["message"])
+        os.rmdir(log)
+
+        self.ask("free", self.agreed("free", {"key": refs[masked]}, **me), **me)
+        graph = self.ask("graph", {"key": person}, **me)
+        self.assertEqual({(s["operator"], s["stayed"]) for s in graph["apart"]}, {("account:li.na", "former:****")})
+        self.refusal("reveal", {"ref": refs[masked]}, 404, **me)
 
 
 if __name__ == "__main__":

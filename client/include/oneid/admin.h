@@ -229,7 +229,7 @@ struct oneid_relay {
  *     oneid_count(oneid_relay(c, &relay), "tag(vip)", 0) */
 ONEID_API struct oneid_client *oneid_relay(struct oneid_client *c, const struct oneid_relay *relay);
 /* Only for oneid-gateway; role writer. As oneid_resolve, and the audit log notes that the identity
- * is shown unmasked. ONEID_ERR_INVALID: the router is of an earlier release. */
+ * is shown unmasked. ONEID_ERR_CONFLICT: the router is of an earlier release. */
 ONEID_CALL struct oneid_call *oneid_reveal(struct oneid_client *c, const struct oneid_identity *id,
                                            uint32_t deadline_ms);
 
