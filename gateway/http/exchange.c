@@ -93,6 +93,11 @@ const struct source_limits *exchange_limits(const struct exchange *x)
     return &x->source->terms.limits;
 }
 
+const struct oneid_relay *exchange_relay(const struct exchange *x)
+{
+    return &x->source->relay;
+}
+
 struct oneid_client *exchange_client(const struct exchange *x)
 {
     return oneid_relay(x->server->gateway->client, &x->source->relay);

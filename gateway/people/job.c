@@ -94,7 +94,7 @@ void job_begin(struct exchange *x, const char *allowed, void (*start)(struct job
 struct oneid_client *job_client(struct job *j)
 {
     j->relay = (struct oneid_relay){.size = sizeof j->relay,
-                                    .source = exchange_source(j->x)->name,
+                                    .source = exchange_relay(j->x)->source,
                                     .reason = j->query.reason,
                                     .ticket = j->query.ticket};
     return oneid_relay(exchange_gateway(j->x)->client, &j->relay);

@@ -87,6 +87,8 @@ const struct source_limits *exchange_limits(const struct exchange *x);
 /* The client for exactly one call in the source's name, within its permissions:
  * oneid_count(exchange_client(x), ...). */
 struct oneid_client *exchange_client(const struct exchange *x);
+/* The relay that exchange_client uses; its `source` is the name as routers take it. */
+const struct oneid_relay *exchange_relay(const struct exchange *x);
 /* For ROUTE_LATE_KEY. True at once if a header or `key_query` had a valid key. Otherwise checks
  * `key`, its rights and its rate. False: ENDS, with 401, 403 or 429. */
 bool exchange_authorize(struct exchange *x, struct bytes key);
