@@ -20,7 +20,10 @@ const t = texts({
       'where URL is a folder or an S3 bucket.',
     '目前没有可用于恢复的备份。运行 `oneid-backup run URL --follow` 即可开始持续备份，URL 为目录或 S3 存储桶。',
   ],
-  resume: ['See whether `oneid-backup` still runs, and read its log.', '请确认 `oneid-backup` 仍在运行，并查看其日志。'],
+  resume: [
+    'See whether `oneid-backup` still runs, and read its log.',
+    '请确认 `oneid-backup` 仍在运行，并查看其日志。',
+  ],
 });
 
 /** As the alerts of docs/monitoring.md. */

@@ -6,5 +6,17 @@ const COMMAND = /`([^`]+)`|'?\b(oneid(?:ctl|-[a-z]+)(?:(?::(?=\S)| (?!(?:on|here
 /** A sentence with its commands set as code. */
 export function Commands({ text }: { text: string }): JSX.Element {
   const parts: (string | undefined)[] = text.split(COMMAND);
-  return <>{parts.map((part, i) => (i % 3 && part ? <code key={i} class="cluster-code">{part}</code> : part))}</>;
+  return (
+    <>
+      {parts.map((part, i) =>
+        i % 3 && part ? (
+          <code key={i} class="cluster-code">
+            {part}
+          </code>
+        ) : (
+          part
+        ),
+      )}
+    </>
+  );
 }

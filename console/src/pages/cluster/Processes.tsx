@@ -48,7 +48,9 @@ function stateOf(n: ClusterNode): [Tone, string] {
 }
 
 const State = ({ state: [tone, word] }: { state: [Tone, string] }): JSX.Element => (
-  <Badge tone={tone}>{textOf(states, word)}</Badge>
+  <span class="cluster-state">
+    <Badge tone={tone}>{textOf(states, word)}</Badge>
+  </span>
 );
 
 const Name = ({ name, endpoint }: { name: string; endpoint?: string }): JSX.Element => (

@@ -70,7 +70,12 @@ function flowOf(spans: Span[], kind: Kind): Flow {
 
 /** null: `now` is no later than `before`, as when a gateway has answered twice from one look. */
 export function ratesOf(before: Status, now: Status): Rates | null {
-  const spans = now.routers.flatMap((r) => spanOf(before.routers.find((b) => b.endpoint === r.endpoint), r));
+  const spans = now.routers.flatMap((r) =>
+    spanOf(
+      before.routers.find((b) => b.endpoint === r.endpoint),
+      r,
+    ),
+  );
   if (spans.some((span) => span.ms <= 0)) return null;
   const shards = new Map<number, number>();
   const ms = spans.find((span) => span.before)?.ms;
