@@ -1,7 +1,9 @@
 """GET /v1/status and GET /v1/check, while the cluster is well and while parts of it are down."""
 import concurrent.futures
 import re
+import select
 import signal
+import socket
 import time
 import unittest
 import urllib.request
@@ -113,3 +115,11 @@ class ClusterRoutesTest(unittest.TestCase):
         c.kill("router-2")
         self.until("/v1/check", lambda k: [f["finding"] for f in k["cluster"]] == ["router_away"] * 2, "none is left")
         self.assertEqual(api.get("/v1/status")["nodes"], [])
+
+        def leaves_during_a_look():
+            with socket.create_connection(("127.0.0.1", c.gateway_ports[0])) as s:
+                s.sendall(f"GET /v1/check HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {api.key}\r\n\r\n".encode())
+                return not select.select([s], [], [], 0.3)[0]
+
+        c.wait(leaves_during_a_look, "a request waits")
+        c.terminate("gateway-1")
