@@ -20,8 +20,8 @@ class ClusterPageTest(browser.ConsoleTest):
         c, b = self.cluster, self.browser("admin")
         b.click("Cluster")
         b.see("All is well", "3 of 3 up", "3 of 3 serving", "oneid-backup run URL --follow", "No requests")
-        c.events([{"ids": {"member": f"m{i}"}} for i in range(50)])
-        b.wait(lambda: "p99" in b.find("[role=group]", "Events").text, "the events have a latency")
+        events = [{"ids": {"member": f"m{i}"}} for i in range(50)]
+        b.wait(lambda: c.events(events) and "p99" in b.find("[role=group]", "Events").text, "events have a latency")
         b.wait(lambda: "\n50\n" in b.find("[role=group]", "Members").text, "the members are counted")
 
         c.kill("node-3")
