@@ -11,6 +11,8 @@ export interface Series {
   name: string;
   /** One for each step; null: unknown. */
   values: (number | null)[];
+  /** The number of its colour; by default its place. */
+  colour?: number;
 }
 
 interface ChartProps {
@@ -37,8 +39,8 @@ function dataOf({ kind, steps, series }: ChartProps): uPlot.AlignedData {
 }
 
 function seriesOf({ kind, series }: ChartProps): uPlot.Series[] {
-  const drawn = series.map((_, i): uPlot.Series => {
-    const colour = variable(`--chart-${i % COLOURS}`);
+  const drawn = series.map((s, i): uPlot.Series => {
+    const colour = variable(`--chart-${(s.colour ?? i) % COLOURS}`);
     if (kind === 'bars')
       return { fill: colour, width: 0, points: { show: false }, paths: uPlot.paths.bars?.({ size: [0.72, 40] }) };
     return {
@@ -95,12 +97,12 @@ function Tip({ steps, series, step }: ChartProps & { step: number }): JSX.Elemen
   return (
     <div class="card tip" role="status" style={step < steps.length / 2 ? { right: 0 } : { left: '52px' }}>
       <strong>{steps[step]}</strong>
-      {series.map(({ name, values }, i) => {
+      {series.map(({ name, values, colour }, i) => {
         const value = values[step];
         return (
           <Fragment key={i}>
             <span>
-              <Swatch index={i} />
+              <Swatch index={colour ?? i} />
               {name}
             </span>
             <span class="bars-value">{typeof value === 'number' ? format.number(value) : '–'}</span>
@@ -129,7 +131,7 @@ export function Chart(props: ChartProps): JSX.Element {
       sizes.disconnect();
       made.destroy();
     };
-  }, [kind, series.length, height, theme.value, language.value]);
+  }, [kind, series.map((s, i) => s.colour ?? i).join(), height, theme.value, language.value]);
   useLayoutEffect(() => plot.current?.setData(dataOf(props)), [JSON.stringify([steps, series])]);
 
   const onKeyDown = (event: KeyboardEvent): void => {
@@ -142,9 +144,9 @@ export function Chart(props: ChartProps): JSX.Element {
       {step !== null && <Tip {...props} step={step} />}
       {series.length > 1 && (
         <figcaption class="legend">
-          {series.map(({ name }, i) => (
+          {series.map(({ name, colour }, i) => (
             <span key={i}>
-              <Swatch index={i} />
+              <Swatch index={colour ?? i} />
               {name}
             </span>
           ))}

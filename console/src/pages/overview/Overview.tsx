@@ -1,7 +1,96 @@
+/** The first page: the members, what happened on the last days, and whether all is well. */
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
+import { ApiError, post } from '../../core/api';
+import { type Load, useLoad } from '../../core/load';
+import { useSchema } from '../../core/schema';
+import { may } from '../../core/session';
+import { texts } from '../../core/texts';
+import { Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
+import { Failure, Loading, Notice, PartialNotice } from '../../ui/states';
+import { type Period, readPeriod } from './activity';
+import { Levels, Segments } from './Groups';
+import { Headlines } from './Headlines';
+import { Health } from './Health';
+import { Channels, Trend } from './Trends';
+import { Welcome } from './Welcome';
+import './overview.css';
+
+const t = texts({
+  period: ['Period', '时段'],
+  days: [(n: number) => `${n} days`, (n: number) => `近 ${n} 天`],
+  since: [(day: string) => `From ${day} until now`, (day: string) => `${day} 至今`],
+  needsUpgrade: [
+    'Daily figures begin when an administrator has finished the upgrade, with oneidctl upgrade.',
+    '管理员执行 oneidctl upgrade 完成升级后，才会开始每日统计。',
+  ],
+  incomplete: [
+    (day: string) => `Counting began on ${day}, with an upgrade. Figures up to that day are unknown or incomplete.`,
+    (day: string) => `每日统计自 ${day} 升级后开始，当天及之前的数据未知或不完整。`,
+  ],
+});
+
+const PERIODS = [7, 30, 90];
+
+interface Count {
+  count: number;
+  partial: boolean;
+}
+
+const needsUpgrade = (error?: Error): boolean => error instanceof ApiError && error.status === 409;
+
+function Figures({ members, activity }: { members: Load<Count>; activity: Load<Period> }): JSX.Element {
+  const schema = useSchema();
+  const period = activity.data;
+  const hasTrends = period !== undefined || !activity.error;
+  const failed = [members, activity, schema].filter(({ error }) => error && !needsUpgrade(error));
+  const levels = schema.data?.levels ?? [];
+  return (
+    <>
+      {failed[0]?.error && <Failure error={failed[0].error} onRetry={() => failed.forEach((load) => load.reload())} />}
+      {members.data?.partial && <PartialNotice />}
+      {needsUpgrade(activity.error) && <Notice tone="accent">{t.needsUpgrade}</Notice>}
+      {period?.incompleteUntil && <Notice tone="accent">{t.incomplete(period.incompleteUntil)}</Notice>}
+      <Headlines members={members.data?.count} period={period} />
+      <div class="overview-split" aria-busy={activity.isLoading || schema.isLoading}>
+        {hasTrends && <Trend figure="newMembers" period={period} />}
+        {levels.length > 0 && <Levels levels={levels} />}
+      </div>
+      {hasTrends && (
+        <div class="columns">
+          <Trend figure="events" period={period} />
+          <Trend figure="merges" period={period} />
+        </div>
+      )}
+      <div class="overview-split">
+        {hasTrends && <Channels period={period} />}
+        <Segments />
+      </div>
+    </>
+  );
+}
 
 export default function Overview(): JSX.Element {
-  return <Page title={titles.overview} />;
+  const [days, setDays] = useState(30);
+  const members = useLoad((signal) => post<Count>('/v1/segments/count', { expr: 'true' }, signal), [], {
+    every: 10_000,
+  });
+  const isEmpty = members.data?.count === 0 && !members.data.partial;
+  const isUndecided = members.isLoading && !members.data;
+  const activity = useLoad((signal) => readPeriod(days, signal), [days, isEmpty], { every: 60_000, keep: true });
+  const first = activity.data?.days[0];
+  const hint = first ? t.since(first) : '\u00a0';
+  const actions = (
+    <>
+      {may('status') && <Health />}
+      {!isEmpty && <Tabs label={t.period} tabs={PERIODS.map((n) => [n, t.days(n)])} value={days} onChange={setDays} />}
+    </>
+  );
+  return (
+    <Page title={titles.overview} hint={!isEmpty && hint} actions={actions}>
+      {isEmpty ? <Welcome /> : isUndecided ? <Loading /> : <Figures members={members} activity={activity} />}
+    </Page>
+  );
 }

@@ -1,0 +1,97 @@
+/** The period by channel: a figure's stacked bars, and the table of all figures. */
+import { ChartColumn, EyeOff } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import * as format from '../../core/format';
+import { common, texts } from '../../core/texts';
+import { Chart, Swatch } from '../../ui/chart';
+import { Button } from '../../ui/controls';
+import { type Column, Table } from '../../ui/data';
+import { Card } from '../../ui/layout';
+import { Empty, Loading } from '../../ui/states';
+import { type Channel, colourOf, type Figure, FIGURES, largestOf, type Period } from './activity';
+import { words } from './words';
+
+const t = texts({
+  newMembers: ['By the day and channel of their first event', '按首次出现的日期和渠道统计'],
+  events: ['Orders, visits and changes, without duplicates', '订单、访问和资料变更，已去重'],
+  merges: ['Two profiles turned out to be one person', '两份档案被识别为同一个人'],
+  nothing: ['None in this period', '该时段内没有数据'],
+  channels: ['Channels', '渠道'],
+  channel: ['Channel', '渠道'],
+  shares: ['With their shares of this period', '该时段内各渠道的数量及占比'],
+});
+
+const nameOf = (channel: Channel, among: Channel[]): string =>
+  channel.name ?? (among.length > 1 ? words.others : words.all);
+
+function Stacked({ figure, period }: { figure: Figure; period: Period }): JSX.Element {
+  const { sums } = period;
+  if (sums.newMembers === null) return <Empty icon={ChartColumn} title={words.unknown} />;
+  if (sums[figure] === null) return <Empty icon={EyeOff} title={words.hidden} />;
+  if (sums[figure] === 0) return <Empty icon={ChartColumn} title={t.nothing} />;
+  const largest = largestOf(period);
+  const series = largest.map((channel, i) => ({
+    name: nameOf(channel, largest),
+    colour: largest.length > 1 ? colourOf(channel, i) : 0,
+    values: channel.days.map((day) => day[figure]),
+  }));
+  return <Chart label={words[figure]} kind="bars" height={180} steps={period.days} series={series} />;
+}
+
+/** Without `period`, it is loading. */
+export function Trend({ figure, period }: { figure: Figure; period?: Period }): JSX.Element {
+  return (
+    <Card title={words[figure]} hint={t[figure]}>
+      <div class="overview-chart">{period ? <Stacked figure={figure} period={period} /> : <Loading />}</div>
+    </Card>
+  );
+}
+
+const FIRST_ROWS = 8;
+const MORE_ROWS = 50;
+
+function columnsOf({ channels, sums }: Period): Column<Channel>[] {
+  const name: Column<Channel> = {
+    title: t.channel,
+    cell: (channel, i) => (
+      <span class="overview-name">
+        <Swatch index={channels.length > 1 ? colourOf(channel, i) : 0} />
+        {nameOf(channel, channels)}
+      </span>
+    ),
+  };
+  const figures = FIGURES.filter((f) => sums[f] !== null).map((f): Column<Channel> => ({
+    title: words[f],
+    number: true,
+    cell: (channel) => (
+      <>
+        {format.number(channel.sums[f] ?? 0)}
+        <span class="overview-share muted small wide-only">{format.percent(channel.sums[f] ?? 0, sums[f] ?? 0)}</span>
+      </>
+    ),
+  }));
+  return [name, ...figures];
+}
+
+export function Channels({ period }: { period?: Period }): JSX.Element {
+  const [shown, setShown] = useState(FIRST_ROWS);
+  return (
+    <Card title={t.channels} hint={t.shares} flush>
+      {!period ? (
+        <Loading />
+      ) : period.channels.length ? (
+        <Table label={t.channels} columns={columnsOf(period)} rows={period.channels.slice(0, shown)} />
+      ) : (
+        <Empty title={period.sums.newMembers === null ? words.unknown : t.nothing} />
+      )}
+      {period && period.channels.length > shown && (
+        <div class="overview-more">
+          <Button kind="quiet" little onClick={() => setShown(shown + MORE_ROWS)}>
+            {common.more}
+          </Button>
+        </div>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,12 @@
+/** The words that several parts of the page share. */
+import { texts } from '../../core/texts';
+
+export const words = texts({
+  newMembers: ['New members', '新增会员'],
+  events: ['Events', '事件'],
+  merges: ['Merges', '档案合并'],
+  others: ['Others', '其他'],
+  all: ['All channels', '全部渠道'],
+  hidden: ['Hidden from your account', '您的账号无权查看'],
+  unknown: ['Not counted yet', '暂无统计'],
+});
