@@ -198,7 +198,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "gateway {{ $labels.instance }} cannot read its sources: it keeps the old list, with deleted keys"
+          summary: "gateway {{ $labels.instance }} cannot read its sources or accounts: it keeps the old list, with deleted keys"
           action: "see reload_failed in its log"
       - alert: OneidWebhookStalled
         expr: max by (webhook) (oneid_gateway_webhook_stalled) == 1

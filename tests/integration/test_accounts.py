@@ -3,6 +3,7 @@ import http.client
 import json
 import os
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from browser import PASSWORD, add_account, session_headers
 from described import Described
@@ -196,3 +197,18 @@ class ProxyTest(AccountsCase):
         self.assertEqual(c.http(*COUNT, key=KEY, headers=CONSOLE, gateway=3).status, 200)
         if SECURE:
             self.assertIn("write admin on the gateway's line", self.ask(EXPORT, own).json["error"]["message"])
+
+
+class CrowdLongTest(AccountsCase):
+    def guess_at_once(self, forwarded):
+        """The statuses of one guess from each X-Forwarded-For, all at different names."""
+        def guess(line):
+            return self.sign_in(f"u{abs(hash(line))}", headers={**CONSOLE, "X-Forwarded-For": line}).status
+
+        with ThreadPoolExecutor(len(forwarded)) as pool:
+            return set(pool.map(guess, forwarded))
+
+    def test_addresses_behind_a_proxy_are_slowed_and_the_queue_is_bounded(self):
+        self.make("{proxies: [127.0.0.1]}", gateways=1).start()
+        self.assertEqual(self.guess_at_once([f"192.0.2.{i}, 198.51.100.1, 127.0.0.1" for i in range(30)]), {401, 429})
+        self.assertEqual(self.guess_at_once([f"2001:db8:{i}::1" for i in range(100)]), {401, 503})

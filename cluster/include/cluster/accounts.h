@@ -13,7 +13,7 @@ enum { ACCOUNTS_MAX = 4096, ACCOUNT_NAME_MAX = 55, ACCOUNT_KEY_SIZE = SOURCE_HAS
 #define ACCOUNT_NAME_RULE                                                                          \
     "a letter a-z or a digit, then also - . _ @ +; at most 55 characters, where . _ @ + count "    \
     "twice"
-/* Routers of release 0.5 take only a source's name, so an account's name travels spelled as one:
+/* Older routers take only a source's name, so an account's name travels spelled as one:
  * "account--li_dna_abrand" for li.na@brand. Logs have "account:li.na@brand". */
 #define ACCOUNT_SPELLED_PREFIX "account--"
 #define ACCOUNT_SOURCE_PREFIX "account:"

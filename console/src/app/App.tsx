@@ -14,7 +14,7 @@ import { Empty, Failure, Loaded, Toast } from '../ui/states';
 import './app.css';
 import { allowedPages, type PageEntry, titles } from './pages';
 import { Brand, Switches } from './parts';
-import { SignIn } from './SignIn';
+import { SignIn, SignInFailure } from './SignIn';
 
 const t = texts({
   signOut: ['Sign out', '退出登录'],
@@ -95,13 +95,15 @@ export function App(): JSX.Element | null {
   useStore(theme);
   const account = useStore(session);
   const start = useLoad(findSession, []);
+  const previous = useRef<string | undefined>(undefined);
+  previous.current = account?.name ?? previous.current;
   if (account) return <Frame key={account.name} account={account} />;
   if (start.error) {
     return (
       <main class="sign-in">
-        <Failure error={start.error} onRetry={start.reload} />
+        <SignInFailure error={start.error} onRetry={start.reload} />
       </main>
     );
   }
-  return start.data ? <SignIn /> : null;
+  return start.data ? <SignIn previous={previous.current} /> : null;
 }

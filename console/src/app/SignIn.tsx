@@ -13,25 +13,42 @@ const t = texts({
   account: ['Account', '账号'],
   password: ['Password', '密码'],
   wrong: ['The account or the password is wrong.', '账号或密码不正确。'],
+  often: ['Too many wrong passwords. Try again in half a minute.', '密码错误次数过多，请半分钟后再试。'],
+  ended: ['Your session has ended. Sign in again.', '登录已失效，请重新登录。'],
+  noAccount: [
+    'Your company has signed you in, but you have no account here. Ask an operator for one.',
+    '您已通过企业统一登录，但尚未开通本系统的账号，请联系管理员。',
+  ],
   how: ['An operator makes accounts with', '账号由管理员创建：'],
 });
 
-export function SignIn(): JSX.Element {
+/** Why a sign-in, by password or by a proxy, has failed. */
+export function SignInFailure({ error, onRetry }: { error: Error; onRetry?: () => void }): JSX.Element {
+  const byCode: Record<string, string> = { unauthorized: t.wrong, rate_limited: t.often, no_account: t.noAccount };
+  const text = error instanceof ApiError ? byCode[error.code] : undefined;
+  return text ? <Notice tone="bad">{text}</Notice> : <Failure error={error} onRetry={onRetry} />;
+}
+
+/** `previous`: the account whose session has ended on this page. */
+export function SignIn({ previous }: { previous?: string }): JSX.Element {
   const [name, setName] = useState('');
   const [password, setPassword] = useState('');
-  const signIn = useAction(async () =>
-    session.set(await post<Session>('/v1/session', { name: name.trim(), password })),
-  );
+  const signIn = useAction(async () => {
+    const account = await post<Session>('/v1/session', { name: name.trim(), password });
+    // The reload drops all that the pages have read for somebody else.
+    if (previous && previous !== account.name) location.replace(location.pathname);
+    else session.set(account);
+  });
   const onSubmit = (event: Event): void => {
     event.preventDefault();
     signIn.run();
   };
-  const isWrong = signIn.error instanceof ApiError && signIn.error.status === 401;
   return (
     <main class="sign-in">
       <form class="card stack" onSubmit={onSubmit}>
         <Brand />
         <h1>{t.signIn}</h1>
+        {previous && !signIn.error && <Notice tone="accent">{t.ended}</Notice>}
         <Field label={t.account}>
           <input
             required
@@ -51,7 +68,7 @@ export function SignIn(): JSX.Element {
             onInput={(event) => setPassword(event.currentTarget.value)}
           />
         </Field>
-        {isWrong ? <Notice tone="bad">{t.wrong}</Notice> : signIn.error && <Failure error={signIn.error} />}
+        {signIn.error && <SignInFailure error={signIn.error} />}
         <Button submits kind="primary" busy={signIn.isBusy}>
           {t.signIn}
         </Button>

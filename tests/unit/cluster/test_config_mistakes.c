@@ -8,18 +8,18 @@ static void test_config_refuses_mistakes_in_single_values(void **state)
 {
     (void)state;
     static const struct mistake M[] = {
-        {"nodez: []\n",
-         "t.yml:15:1: unknown key 'nodez', expected one of cluster, data, shards, "
-         "replicas, security, nodes, "
-         "routers, gateways, sources, timezone, strict, earliest, identities, traits, tags, "
-         "events, ..."},
+        {"nodez: []\n", "t.yml:15:1: unknown key 'nodez', expected one of cluster, data, shards, "
+                        "replicas, security, nodes, "
+                        "routers, gateways, accounts, sources, timezone, strict, earliest, "
+                        "identities, traits, tags, "
+                        "..."},
         {"cluster: again\ncluster: x\n",
          "t.yml:2:1: key 'cluster' is there twice, expected it once"},
-        {"? [a]\n: b\n",
-         "t.yml:15:3: unknown key a list, expected one of cluster, data, shards, "
-         "replicas, security, nodes, "
-         "routers, gateways, sources, timezone, strict, earliest, identities, traits, tags, "
-         "events, ..."},
+        {"? [a]\n: b\n", "t.yml:15:3: unknown key a list, expected one of cluster, data, shards, "
+                         "replicas, security, nodes, "
+                         "routers, gateways, accounts, sources, timezone, strict, earliest, "
+                         "identities, traits, tags, "
+                         "..."},
         {"cluster: Demo\n", "t.yml:1:10: expected a cluster name of a-z, 0-9 and -"},
         {"cluster: ''\n", "t.yml:1:10: expected text of 1 to 64 bytes, found 0"},
         {"cluster:\n", "t.yml:1:9: expected text, found nothing"},
@@ -383,8 +383,9 @@ static void test_config_refuses_what_is_not_one_yaml_document(void **state)
         {TEXT("# only\n\n"), "t.yml:1:1: the file is empty, or has only comments"},
         {TEXT("- a\n"),
          "t.yml:1:1: expected a mapping, found a list; its keys are cluster, data, shards, "
-         "replicas, security, nodes, routers, gateways, sources, timezone, strict, earliest, "
-         "identities, traits, tags, events, ..."},
+         "replicas, security, nodes, routers, gateways, accounts, sources, timezone, strict, "
+         "earliest, "
+         "identities, traits, tags, ..."},
         {TEXT("cluster: a\n---\ncluster: b\n"),
          "t.yml:2:1: a second document begins, expected only one"},
         {TEXT("cluster: a\n---\n"), "t.yml:2:1: a second document begins, expected only one"},

@@ -5,3 +5,7 @@ target_include_directories(test_push PRIVATE $<TARGET_PROPERTY:oneid_gateway_pus
 
 oneid_test(NAME test_people_texts SOURCES test_people_texts.c USES oneid_gateway_people PkgConfig::SODIUM)
 target_include_directories(test_people_texts PRIVATE $<TARGET_PROPERTY:oneid_gateway_people,SOURCE_DIR>)
+
+oneid_test(NAME test_sessions SOURCES test_sessions.c USES oneid_gateway_session)
+target_include_directories(test_sessions PRIVATE
+    $<TARGET_PROPERTY:oneid_gateway_session,SOURCE_DIR> $<TARGET_PROPERTY:oneid_gateway_http,SOURCE_DIR>)

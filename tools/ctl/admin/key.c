@@ -127,6 +127,22 @@ static enum error_code check_process(const struct cluster_config *c, const struc
     return rc;
 }
 
+/* No mistake: an operator may want a console that cannot do this. */
+static void note_consoles(const struct cluster_config *c, const struct trust_list *t)
+{
+    char name[KEY_NAME_MAX + 1];
+    for (size_t i = 0; i < c->n_gateways; i++) {
+        const struct cluster_gateway *g = &c->gateways[i];
+        (void)snprintf(name, sizeof name, "gateway-%u", g->id);
+        for (const struct trusted *k = t->keys; g->has_console && k < t->keys + t->n; k++) {
+            if (strcmp(k->name, name) == 0 && !(k->roles & ROLE_ADMIN))
+                complain("note: %s has a console, which cannot export, save segments or erase "
+                         "until line %u has the role admin",
+                         name, k->line);
+        }
+    }
+}
+
 static void check_list(struct verdict *v, const struct cluster_config *c, const struct key_file *f)
 {
     char name[KEY_NAME_MAX + 1];
@@ -142,6 +158,7 @@ static void check_list(struct verdict *v, const struct cluster_config *c, const 
         if (check_process(c, f, name, &err) != ERR_OK)
             object(v, &err);
     }
+    note_consoles(c, f->list);
     if (key_list_has_operator(f->list))
         return;
     (void)error_set(&err, ERR_CONFIG, "%s: no unrestricted key has the role admin", f->path);
