@@ -75,8 +75,8 @@ class AudiencesTest(unittest.TestCase):
                         "lines": [{"name": "sku", "type": "enum", "summed": False}]}],
             "levels": [{"name": "silver", "from": 100}, {"name": "gold", "from": 200}]})
         narrow = self.api.get("/v1/schema", key=key_of("narrow"))
-        self.assertEqual([[item["name"] for item in narrow[part]] for part in ("identities", "traits", "events", "levels")],
-                         [["member"], ["city"], [], []])
+        names = [[item["name"] for item in narrow[part]] for part in ("identities", "traits", "events", "levels")]
+        self.assertEqual(names, [["member"], ["city"], [], []])
         for source in ("reader", "misspelt"):
             self.api.get("/v1/schema", key=key_of(source), status=403)
 
@@ -113,7 +113,8 @@ class AudiencesTest(unittest.TestCase):
         lines = self.api.post(TAG, {"expr": "points < 200", "job": "spring", "tag": "春季"})
         self.assertEqual(figures(lines[0]), [200, 0, 0, 0])
         self.assertEqual(lines[-1], {**first, "members": 200, "already_done": 100, "failures": []})
-        self.assertEqual(figures(self.cluster.json("update", "true", "--tag", "春季", "--job", "spring")), [300, 100, 200, 0])
+        last = self.cluster.json("update", "true", "--tag", "春季", "--job", "spring")
+        self.assertEqual(figures(last), [300, 100, 200, 0])
 
         full = self.api.post(TAG, {"expr": "tag(ok)", "job": "j", "tag": "third"})[-1]
         self.assertEqual((figures(full), "no room" in full["failures"][0]["reason"]), ([2, 0, 0, 2], True))

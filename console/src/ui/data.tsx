@@ -1,4 +1,5 @@
 /** Tables, lists of facts, badges and bars. */
+import { ArrowDown, ArrowUp } from 'lucide-preact';
 import { type ComponentChildren, type CSSProperties, Fragment, type JSX } from 'preact';
 import * as format from '../core/format';
 import type { Tone } from './states';
@@ -13,6 +14,8 @@ export interface Column<R> {
   number?: boolean;
   /** It is left out at a phone's width. */
   wideOnly?: boolean;
+  /** Makes its title a button. `order`: the rows are sorted by it. */
+  sort?: { order?: 'ascending' | 'descending'; run: () => void };
 }
 
 export function Table<R>({ label, columns, rows }: { label: string; columns: Column<R>[]; rows: R[] }): JSX.Element {
@@ -23,8 +26,15 @@ export function Table<R>({ label, columns, rows }: { label: string; columns: Col
         <thead>
           <tr>
             {columns.map((c, i) => (
-              <th key={i} scope="col" class={classOf(c)}>
-                {c.title}
+              <th key={i} scope="col" class={classOf(c)} aria-sort={c.sort?.order}>
+                {c.sort ? (
+                  <button type="button" class="table-sort" onClick={c.sort.run}>
+                    {c.title}
+                    {c.sort.order && (c.sort.order === 'ascending' ? <ArrowUp size={12} /> : <ArrowDown size={12} />)}
+                  </button>
+                ) : (
+                  c.title
+                )}
               </th>
             ))}
           </tr>

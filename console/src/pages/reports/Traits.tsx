@@ -1,0 +1,165 @@
+/** The list of computed traits, and the starters for new ones. */
+import { ChartBar, Pencil, Plus, Sigma, Trash2 } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { send } from '../../core/api';
+import { useAction } from '../../core/load';
+import { may } from '../../core/session';
+import { common, textOf, texts } from '../../core/texts';
+import { forgetValues } from '../../editor/vocabulary';
+import { Button, Dialog } from '../../ui/controls';
+import { Badge, type Column, Table } from '../../ui/data';
+import { Card } from '../../ui/layout';
+import { Empty, toast } from '../../ui/states';
+import type { Catalogue, ComputedTrait } from './catalogue';
+import { keyOf } from './choices';
+import { type Starter, startersOf } from './starters';
+import { TraitDialog, type TraitDraft, traitPath } from './TraitDialog';
+
+const t = texts({
+  title: ['Computed traits', '计算标签'],
+  hint: [
+    'A rule with a name. It is always current, and works in audiences, reports and exports.',
+    '给计算规则起个名字，即可用于圈选人群、报表和导出，结果始终是最新的。',
+  ],
+  define: ['New trait', '新建标签'],
+  search: ['Search', '搜索'],
+  empty: ['No computed traits yet', '还没有计算标签'],
+  noMatch: ['No computed trait matches.', '没有匹配的计算标签。'],
+  type: ['Type', '类型'],
+  definition: ['Definition', '计算规则'],
+  actions: ['Actions', '操作'],
+  unusable: ['Does not fit the schema', '与数据模型不符'],
+  report: [(name: string) => `Report by ${name}`, (name: string) => `按 ${name} 查看报表`],
+  edit: [(name: string) => `Edit ${name}`, (name: string) => `编辑 ${name}`],
+  delete: [(name: string) => `Delete ${name}`, (name: string) => `删除 ${name}`],
+  deleteWhy: [
+    'No member’s data is lost. Programs that ask for this trait will not get it. A trait that a saved segment or ' +
+      'another trait uses cannot be deleted.',
+    '会员数据不会丢失，但其他系统将无法再读取该标签。正在被人群或其他标签使用的标签不能删除。',
+  ],
+  deleted: [(name: string) => `Deleted ${name}.`, (name: string) => `已删除 ${name}。`],
+  starters: ['Starters', '常用模板'],
+  startersHint: ['They use your events. Adjust the numbers before you save.', '已按您的事件生成，保存前可调整阈值。'],
+});
+
+const types = texts({
+  integer: ['Whole number', '整数'],
+  number: ['Number', '数值'],
+  date: ['Date', '日期'],
+  text: ['Text', '文本'],
+  boolean: ['Yes or no', '是 / 否'],
+});
+
+const SEARCH_FROM = 10;
+
+function DeleteDialog(props: { name: string; onDeleted: () => void; onClose: () => void }): JSX.Element {
+  const drop = useAction(async () => {
+    await send('DELETE', traitPath(props.name));
+    toast(t.deleted(props.name));
+    props.onDeleted();
+  });
+  return (
+    <Dialog
+      title={t.delete(props.name)}
+      confirm={{ ...drop, text: common.delete, danger: true }}
+      onClose={props.onClose}
+    >
+      <p>{t.deleteWhy}</p>
+    </Dialog>
+  );
+}
+
+function Starters({ starters, onChoose }: { starters: Starter[]; onChoose: (s: Starter) => void }): JSX.Element {
+  return (
+    <Card title={t.starters} hint={t.startersHint}>
+      <div class="reports-starters">
+        {starters.map((starter) => (
+          <button key={starter.name} type="button" aria-label={starter.title} onClick={() => onChoose(starter)}>
+            <strong>{starter.title}</strong>
+            <span class="muted small">{starter.hint}</span>
+          </button>
+        ))}
+      </div>
+    </Card>
+  );
+}
+
+interface TraitsProps {
+  catalogue: Catalogue;
+  onChange: () => void;
+  onReport: (by: string) => void;
+}
+
+export function Traits({ catalogue, onChange, onReport }: TraitsProps): JSX.Element {
+  const [draft, setDraft] = useState<TraitDraft>();
+  const [doomed, setDoomed] = useState<string>();
+  const [search, setSearch] = useState('');
+  const starters = may('define') ? startersOf(catalogue) : [];
+  const wanted = search.trim().toLowerCase();
+  const found = catalogue.traits.filter(({ name, measure }) => `${name} ${measure}`.toLowerCase().includes(wanted));
+  const close = (): void => {
+    setDraft(undefined);
+    setDoomed(undefined);
+  };
+  const changed = (): void => {
+    close();
+    forgetValues();
+    onChange();
+  };
+
+  const actionsOf = (trait: ComputedTrait): JSX.Element => {
+    const { name, measure, type } = trait;
+    const edit = (): void => setDraft({ name, measure, isNew: false });
+    return (
+      <>
+        {type && <Button kind="quiet" icon={ChartBar} label={t.report(name)} onClick={() => onReport(keyOf(trait))} />}
+        {may('define') && <Button kind="quiet" icon={Pencil} label={t.edit(name)} onClick={edit} />}
+        {may('define') && <Button kind="quiet" icon={Trash2} label={t.delete(name)} onClick={() => setDoomed(name)} />}
+      </>
+    );
+  };
+  const columns: Column<ComputedTrait>[] = [
+    { title: common.name, cell: ({ name }) => <strong>{name}</strong> },
+    {
+      title: t.type,
+      cell: ({ type }) => (type ? <Badge>{textOf(types, type)}</Badge> : <Badge tone="warn">{t.unusable}</Badge>),
+    },
+    { title: t.definition, wideOnly: true, cell: ({ measure }) => <code class="reports-code">{measure}</code> },
+    { title: t.actions, number: true, cell: actionsOf },
+  ];
+  const actions = (
+    <>
+      {(catalogue.traits.length >= SEARCH_FROM || search) && (
+        <input
+          type="search"
+          aria-label={t.search}
+          placeholder={t.search}
+          value={search}
+          onInput={(event) => setSearch(event.currentTarget.value)}
+        />
+      )}
+      {may('define') && (
+        <Button kind="primary" icon={Plus} onClick={() => setDraft({ name: '', measure: '', isNew: true })}>
+          {t.define}
+        </Button>
+      )}
+    </>
+  );
+  return (
+    <div class="stack reports-traits">
+      {starters.length > 0 && (
+        <Starters starters={starters} onChoose={({ name, measure }) => setDraft({ name, measure, isNew: true })} />
+      )}
+      <Card flush title={t.title} hint={t.hint} actions={actions}>
+        {found.length > 0 ? (
+          <Table label={t.title} columns={columns} rows={found} />
+        ) : (
+          <Empty icon={Sigma} title={wanted ? t.noMatch : t.empty} />
+        )}
+      </Card>
+      {draft && <TraitDialog catalogue={catalogue} draft={draft} onSaved={changed} onClose={close} />}
+      {doomed !== undefined && <DeleteDialog name={doomed} onDeleted={changed} onClose={close} />}
+    </div>
+  );
+}

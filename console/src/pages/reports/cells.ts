@@ -1,0 +1,48 @@
+/** The values of a report, as people read them. */
+import * as format from '../../core/format';
+import { common, texts } from '../../core/texts';
+import type { Catalogue } from './catalogue';
+import type { Cell } from './query';
+import { isCondition, isRanges } from './syntax';
+
+const t = texts({
+  yes: ['Yes', '是'],
+  no: ['No', '否'],
+  noLevel: ['No level', '无等级'],
+});
+
+const boundOf = (text: string): string => (Number.isNaN(Number(text)) ? text : format.number(Number(text), 6));
+
+/** From `<1`, `1..<5` or `>=5`. A range of whole numbers ends with its last one. */
+function rangeOf(key: string, value: string): string {
+  if (value.startsWith('>=')) return `≥ ${boundOf(value.slice(2))}`;
+  const [from = '', to = ''] = value.split(/(?:\.\.)?</);
+  if (!from) return `< ${boundOf(to)}`;
+  if (!/^ranges\((count|days|distinct|age)\([^()]*\),/.test(key)) return `${boundOf(from)} – <${boundOf(to)}`;
+  const last = String(Number(to) - 1);
+  return last === from ? boundOf(from) : `${boundOf(from)} – ${boundOf(last)}`;
+}
+
+/** Returns the function that names the groups of this key. */
+export function groupNamer({ traits }: Catalogue, key: string): (value: Cell | undefined) => string {
+  const isTruth = isCondition(key) || traits.some(({ name, type }) => name === key && type === 'boolean');
+  return (value) => {
+    if (value === null || value === undefined) return common.none;
+    if (isTruth) return value ? t.yes : t.no;
+    if (key === 'level' && value === 'none') return t.noLevel;
+    return isRanges(key) ? rangeOf(key, String(value)) : String(value);
+  };
+}
+
+export const numberOf = (value: Cell | undefined): number | null => (typeof value === 'number' ? value : null);
+
+/** Returns the function that writes the figures of this column, all with the same decimals. */
+export function figureWriter(column: (Cell | undefined)[]): (value: Cell | undefined) => string {
+  const hasDecimals = column.some((value) => typeof value === 'number' && !Number.isInteger(value));
+  const decimals = column.every((value) => Math.abs(numberOf(value) ?? 0) < 1) ? 4 : 2;
+  return (value) => {
+    if (typeof value !== 'number') return value ?? '–';
+    const [whole = '', fraction = ''] = format.number(value, decimals).split('.');
+    return hasDecimals ? `${whole}.${fraction.padEnd(decimals, '0')}` : whole;
+  };
+}

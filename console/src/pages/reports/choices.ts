@@ -1,0 +1,182 @@
+/** The keys and measures that can be chosen by clicking, each with its words. */
+import type { SchemaEvent } from '../../core/schema';
+import { common, texts } from '../../core/texts';
+import { quoted } from '../../editor/tokens';
+import { type Catalogue, type ComputedTrait, moneyOf, purchaseOf, summedFields } from './catalogue';
+import { startersOf } from './starters';
+import { labelsOf, PERIOD } from './syntax';
+
+const t = texts({
+  members: ['Members', '会员数'],
+  traits: ['Traits', '会员属性'],
+  computed: ['Computed traits', '计算标签'],
+  starters: ['Starters', '常用模板'],
+  level: ['Level', '会员等级'],
+  event: [(e: string) => `Event ${e}`, (e: string) => `${e} 事件`],
+  month: [(x: string) => `Month of ${x}`, (x: string) => `${x} 月份`],
+  year: [(x: string) => `Year of ${x}`, (x: string) => `${x} 年份`],
+  age: ['Age', '年龄段'],
+  ranges: [(x: string) => `${x}, in ranges`, (x: string) => `${x} 分段`],
+  top: [(x: string) => `Most frequent ${x}`, (x: string) => `最常见的 ${x}`],
+  total: [(x: string) => `Total ${x}`, (x: string) => `${x} 合计`],
+  average: [(x: string) => `Average ${x}`, (x: string) => `${x} 均值`],
+  median: [(x: string) => `Median ${x}`, (x: string) => `${x} 中位数`],
+  count: [(e: string) => `Count of ${e}`, (e: string) => `${e} 次数`],
+  with: [(x: string) => `Members with ${x}`, (x: string) => `${x} 人数`],
+  ever: [(e: string) => `Members with ${e} so far`, (e: string) => `${e} 累计人数`],
+  within: [(x: string, days: number) => `${x}, ${days} days`, (x: string, days: number) => `近 ${days} 天 ${x}`],
+});
+
+export interface Choice {
+  text: string;
+  label: string;
+  /** The heading above it in a menu. */
+  group: string;
+}
+
+type Pair = [text: string, label: string];
+
+const under = (group: string, pairs: Pair[]): Choice[] => pairs.map(([text, label]) => ({ text, label, group }));
+
+/** Typed texts have no words but their own. */
+export const labelOf = (choices: Choice[], text: string): string =>
+  choices.find((choice) => choice.text === text)?.label ?? text;
+
+const isNumber = (type?: string): boolean => type === 'number' || type === 'integer' || type === 'counter';
+const pathOf = (event: SchemaEvent, field: string): string => `${quoted(event.name)}.${quoted(field)}`;
+
+/* --- keys --- */
+
+const rangesOf = (measure: string): string => `ranges(${measure}, 1, 100, 500, 1000, 5000, 10000)`;
+
+/** A string has about one value for each member, and a set several, so neither is a key. */
+function keysOfTrait({ name, type }: { name: string; type?: string }): Pair[] {
+  const x = quoted(name);
+  if (type === 'enum' || type === 'text' || type === 'boolean') return [[x, name]];
+  if (type === 'date') {
+    const age: Pair[] = /^birth(day|_date)?$/.test(name) ? [[`ranges(age(${x}), 18, 25, 35, 45, 60)`, t.age]] : [];
+    return [...age, [`month(${x})`, t.month(name)], [`year(${x})`, t.year(name)]];
+  }
+  if (!isNumber(type)) return [];
+  const isCode = type === 'integer' || /(^|_)(year|age)$/.test(name);
+  return [...(isCode ? [[x, name] as Pair] : []), [rangesOf(x), t.ranges(name)]];
+}
+
+export const keyOf = (trait: ComputedTrait): string => keysOfTrait(trait)[0]?.[0] ?? quoted(trait.name);
+
+function keysOfEvent(event: SchemaEvent): Pair[] {
+  const days = Math.min(365, event.keep_days);
+  const sums = summedFields(event).map((field): Pair => [
+    rangesOf(`sum(${pathOf(event, field)}, ${days}d)`),
+    t.total(`${event.name} ${field}`),
+  ]);
+  const tops = event.fields
+    .filter(({ type }) => type === 'enum')
+    .map(({ name }): Pair => [`top(${pathOf(event, name)}, ${days}d)`, t.top(`${event.name} ${name}`)]);
+  const count: Pair = [`ranges(count(${quoted(event.name)}, ${days}d), 1, 2, 3, 6, 11)`, t.count(event.name)];
+  return (event.counted ? [count, ...sums, ...tops] : sums).map(([text, label]) => [text, t.within(label, days)]);
+}
+
+const levelOf = ({ schema }: Catalogue): Pair[] => (schema.levels.length > 0 ? [['level', t.level]] : []);
+
+export const keysOf = (c: Catalogue): Choice[] => [
+  ...under(t.traits, [...levelOf(c), ...c.schema.traits.flatMap(keysOfTrait)]),
+  ...under(t.computed, c.traits.flatMap(keysOfTrait)),
+  ...c.schema.events.flatMap((event) => under(t.event(event.name), keysOfEvent(event))),
+];
+
+export function usualKey(c: Catalogue): string {
+  const trait = c.schema.traits.find(({ type }) => type === 'enum');
+  return trait ? quoted(trait.name) : (keysOf(c)[0]?.text ?? '');
+}
+
+/* --- measures --- */
+
+function totalsOfTrait({ name, type }: { name: string; type?: string }): Pair[] {
+  const x = quoted(name);
+  if (type === 'boolean') return [[`count(${x})`, t.with(name)]];
+  if (!isNumber(type)) return [];
+  return [
+    [`sum(${x})`, t.total(name)],
+    [`avg(${x})`, t.average(name)],
+    [`median(${x})`, t.median(name)],
+  ];
+}
+
+function totalsOfEvent(event: SchemaEvent, window: string): Pair[] {
+  const count = `count(${quoted(event.name)}, ${window})`;
+  const sums = summedFields(event).flatMap((field): Pair[] => {
+    const of = `(${pathOf(event, field)}, ${window})`;
+    const words = `${event.name} ${field}`;
+    return [[`sum${of}`, t.total(words)], ...(event.counted ? [[`avg${of}`, t.average(words)] as Pair] : [])];
+  });
+  return event.counted ? [[`count(${count} >= 1)`, t.with(event.name)], [count, t.count(event.name)], ...sums] : sums;
+}
+
+function recentTotals(event: SchemaEvent): Pair[] {
+  const windows = new Set([30, 90, 365].map((days) => Math.min(days, event.keep_days)));
+  return [...windows].flatMap((days) =>
+    totalsOfEvent(event, `${days}d`).map(([text, label]): Pair => [text, t.within(label, days)]),
+  );
+}
+
+export const measuresOf = (c: Catalogue): Choice[] => [
+  ...under(common.members, [['count', t.members]]),
+  ...c.schema.events.flatMap((event) => under(t.event(event.name), recentTotals(event))),
+  ...under(t.traits, c.schema.traits.flatMap(totalsOfTrait)),
+  ...under(t.computed, c.traits.flatMap(totalsOfTrait)),
+];
+
+export function usualMeasures({ schema }: Catalogue): string {
+  const event = purchaseOf(schema);
+  if (!event) return 'count';
+  const window = `${Math.min(90, event.keep_days)}d`;
+  const money = moneyOf(event);
+  const spend = money ? ['sum', 'avg'].map((fold) => `${fold}(${pathOf(event, money)}, ${window})`) : [];
+  return ['count', `count(count(${quoted(event.name)}, ${window}) >= 1)`, ...spend].join(', ');
+}
+
+/* --- trends and flows --- */
+
+function trendsOfEvent(event: SchemaEvent): Pair[] {
+  const ever: Pair = [`count(count(${quoted(event.name)}, ever) >= 1)`, t.ever(event.name)];
+  return [...totalsOfEvent(event, PERIOD), ...(event.counted ? [ever] : [])];
+}
+
+function trendsOfTrait(trait: ComputedTrait): Pair[] {
+  if (trait.type !== 'text') return totalsOfTrait(trait);
+  return labelsOf(trait.measure).map((label) => [
+    `count(${quoted(trait.name)} = ${quoted(label)})`,
+    t.with(`${trait.name} = ${label}`),
+  ]);
+}
+
+export const trendsOf = (c: Catalogue): Choice[] => [
+  ...c.schema.events.flatMap((event) => under(t.event(event.name), trendsOfEvent(event))),
+  ...under(t.computed, c.traits.flatMap(trendsOfTrait)),
+];
+
+export function usualTrend(c: Catalogue): string {
+  const event = purchaseOf(c.schema);
+  const money = event && moneyOf(event);
+  return money ? `sum(${pathOf(event, money)}, ${PERIOD})` : (trendsOf(c)[0]?.text ?? '');
+}
+
+/** The level has no past. It is here because people look for it, and so learn why. */
+export function stagesOf(c: Catalogue): Choice[] {
+  const starters = startersOf(c).filter(({ name }) => name !== 'net');
+  const defined = c.traits.filter(({ type }) => type !== 'date').flatMap((trait) => keysOfTrait(trait).slice(0, 1));
+  return [
+    ...under(t.computed, defined),
+    ...under(
+      t.starters,
+      starters.map(({ measure, title }) => [measure, title]),
+    ),
+    ...under(t.traits, levelOf(c)),
+  ];
+}
+
+export function usualStage(c: Catalogue): string {
+  const trait = c.traits.find(({ name, type }) => type === 'text' && /stage|lifecycle|阶段|生命周期/.test(name));
+  return trait ? quoted(trait.name) : (startersOf(c)[0]?.measure ?? '');
+}

@@ -1,0 +1,78 @@
+/** The computed traits that most member programmes have, in the names of this schema. */
+import type { SchemaEvent } from '../../core/schema';
+import { texts } from '../../core/texts';
+import { quoted } from '../../editor/tokens';
+import { type Catalogue, moneyOf, purchaseOf, refundOf } from './catalogue';
+
+const t = texts({
+  stage: ['Lifecycle stage', '生命周期'],
+  stageHint: [
+    'New for 30 days after the first purchase, asleep after 90 days without one, lost after 180.',
+    '首购 30 天内为新客，90 天未购为沉睡，180 天未购为流失。',
+  ],
+  net: ['Net spend', '净消费额'],
+  netHint: [
+    (days: number) => `The spend of the last ${days} days, after refunds.`,
+    (days: number) => `近 ${days} 天扣除退款后的消费金额。`,
+  ],
+  tier: ['Tier by spend', '消费层级'],
+  tierHint: ['Gold from a net spend of 5,000, silver from 1,000.', '净消费满 5,000 为金卡，满 1,000 为银卡。'],
+  rfm: ['RFM', 'RFM'],
+  rfmHint: [
+    'One digit each for recent, frequent and big spender: 111 is the best, and 1 a big spender who has left.',
+    '三位数字依次表示最近购买、购买频次和消费金额是否达标：111 为重要价值客户，1 为重要挽留客户。',
+  ],
+  new: ['new', '新客'],
+  active: ['active', '活跃'],
+  asleep: ['asleep', '沉睡'],
+  lost: ['lost', '流失'],
+  prospect: ['prospect', '潜客'],
+  gold: ['gold', '金卡'],
+  silver: ['silver', '银卡'],
+  regular: ['regular', '普通'],
+});
+
+export interface Starter {
+  name: string;
+  title: string;
+  hint: string;
+  measure: string;
+}
+
+/** Labels are quoted, because a bare one may be the name of a trait. */
+const caseOf = (arms: [condition: string, label: string][], otherwise: string): string =>
+  `case ${arms.map(([condition, label]) => `${condition}: "${label}"`).join(', ')}, else "${otherwise}"`;
+
+function stageOf(event: string): Starter {
+  const arms: [string, string][] = [
+    [`first(${event}) > 30d ago`, t.new],
+    [`last(${event}) > 90d ago`, t.active],
+    [`last(${event}) > 180d ago`, t.asleep],
+    [`count(${event}, ever) >= 1`, t.lost],
+  ];
+  return { name: 'stage', title: t.stage, hint: t.stageHint, measure: caseOf(arms, t.prospect) };
+}
+
+export function startersOf({ schema, traits }: Catalogue): Starter[] {
+  const purchase = purchaseOf(schema);
+  if (!purchase) return [];
+  const event = quoted(purchase.name);
+  if (!moneyOf(purchase)) return [stageOf(event)];
+
+  const refund = refundOf(schema.events);
+  const days = Math.min(365, purchase.keep_days, refund?.keep_days ?? Infinity);
+  const sumOf = (e: SchemaEvent): string => `sum(${quoted(e.name)}.${quoted(moneyOf(e) ?? '')}, ${days}d)`;
+  const net = refund ? `${sumOf(purchase)} - ${sumOf(refund)}` : sumOf(purchase);
+  const spend = traits.some(({ name, type }) => name === 'net' && type === 'number') ? 'net' : net;
+  const tiers: [string, string][] = [
+    [`${spend} >= 5000`, t.gold],
+    [`${spend} >= 1000`, t.silver],
+  ];
+  const rfm = `100 * (last(${event}) > 30d ago) + 10 * (count(${event}, ${days}d) >= 2) + (${spend} >= 1000)`;
+  return [
+    stageOf(event),
+    { name: 'net', title: t.net, hint: t.netHint(days), measure: net },
+    { name: 'tier', title: t.tier, hint: t.tierHint, measure: caseOf(tiers, t.regular) },
+    { name: 'rfm', title: t.rfm, hint: t.rfmHint, measure: rfm },
+  ];
+}

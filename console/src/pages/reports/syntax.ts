@@ -1,0 +1,57 @@
+/** The little that this page must know of an expression's form. The server judges the rest. */
+import { is, isName, tokensOf } from '../../editor/tokens';
+
+/** The measures of a list. The commas of a case belong to it, up to its `else`. */
+export function partsOf(list: string): string[] {
+  const parts: string[] = [];
+  let depth = 0;
+  let from = 0;
+  let isInCase = false;
+  for (const token of tokensOf(list)) {
+    depth += Number(is(token, '(')) - Number(is(token, ')'));
+    if (depth > 0) continue;
+    if (is(token, 'case', 'else')) isInCase = is(token, 'case');
+    if (is(token, ',') && !isInCase) {
+      parts.push(list.slice(from, token.from));
+      from = token.to;
+    }
+  }
+  return [...parts, list.slice(from)].map((part) => part.trim()).filter(Boolean);
+}
+
+/** The results of a case, in their order. */
+export function labelsOf(measure: string): string[] {
+  const tokens = tokensOf(measure);
+  const isLabel = (i: number): boolean => is(tokens[i - 1], ':', 'else') && (!tokens[i + 1] || is(tokens[i + 1], ','));
+  return [...new Set(tokens.filter((token, i) => isName(token) && isLabel(i)).map((token) => token.value))];
+}
+
+export const isRanges = (key: string): boolean => /^\s*ranges\s*\(/i.test(key);
+
+export function isCondition(measure: string): boolean {
+  const tokens = tokensOf(measure);
+  let depth = 0;
+  const outer = tokens.filter((token) => (depth += Number(is(token, '(')) - Number(is(token, ')'))) === 0);
+  if (is(outer[0], 'case')) return false;
+  if (outer.length === 2 && is(outer[0], 'tag', 'segment', 'has', 'exists', 'channel')) return true;
+  return outer.some((token) => is(token, '=', '!=', '<', '<=', '>', '>=', 'in', 'between', 'and', 'or', 'not'));
+}
+
+/** A key or a column as it was so many days ago. Ranges are no measure, so `at` goes inside. */
+export function earlier(measure: string, days: number): string {
+  if (!isRanges(measure)) return `(${measure}) at ${days}d ago`;
+  const [inner = '', ...bounds] = partsOf(measure.slice(measure.indexOf('(') + 1, measure.lastIndexOf(')')));
+  return `ranges(${[earlier(inner, days), ...bounds].join(', ')})`;
+}
+
+/** In a trend, `count(order, period)` counts each step's own days. */
+export const PERIOD = 'period';
+
+export function withPeriod(measure: string, window: string): string {
+  const tokens = tokensOf(measure);
+  return tokens
+    .filter((token, i) => is(token, PERIOD) && is(tokens[i - 1], ',') && is(tokens[i + 1], ')'))
+    .reduceRight((text, token) => text.slice(0, token.from) + window + text.slice(token.to), measure);
+}
+
+export const hasPeriod = (measure: string): boolean => withPeriod(measure, '') !== measure;
