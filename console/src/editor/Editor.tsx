@@ -38,6 +38,15 @@ const wordingOf = ({ label, placeholder, error }: EditorProps): Extension => [
   placeholder ? placeholderOf(placeholder) : [],
 ];
 
+/** Chromium carries the colour of replaced text over in an inline style, which the content security policy refuses. */
+const typingOver = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    if (inputType !== 'insertText' || !data || view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
+    return true;
+  },
+});
+
 /** No key map has Tab, so it moves the focus. */
 const extensionsOf = (now: { current: EditorProps }): Extension => [
   // A carriage return stays in the text, so that the server's columns fit.
@@ -46,6 +55,7 @@ const extensionsOf = (now: { current: EditorProps }): Extension => [
   history(),
   keymap.of([...standardKeymap, ...historyKeymap]),
   look,
+  typingOver,
   completion(() => now.current.kind === 'list'),
   wording.of([]),
   EditorView.updateListener.of(({ docChanged, transactions, state }) => {
