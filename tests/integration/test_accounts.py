@@ -192,8 +192,8 @@ class ProxyTest(AccountsCase):
 
         cookie = session_headers(c, "anna")
         self.assertEqual([self.status(COUNT, cookie, gateway) for gateway in (1, 2, 3)], [200, 200, 401])
-        self.assertEqual({self.status((method, "/v1/session", None), cookie, 3) for method in ("GET", "POST", "DELETE")},
-                         {404})
+        for method in ("GET", "POST", "DELETE"):
+            self.assertEqual(self.status((method, "/v1/session", None), cookie, 3), 404)
         self.assertEqual(c.http(*COUNT, key=KEY, headers=CONSOLE, gateway=3).status, 200)
         if SECURE:
             self.assertIn("write admin on the gateway's line", self.ask(EXPORT, own).json["error"]["message"])
