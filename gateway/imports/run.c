@@ -18,7 +18,9 @@ struct run {
     struct feeder feeder;
     struct loop_timer turn;
     msec_t began_ms, progress_ms;
-    uint64_t line, bytes, left_out; /* the last one read; of the file, so far; told */
+    uint64_t line, left_out; /* the last one read; told */
+    /* The part of the file whose rows are being read, and the bytes of its text. */
+    uint64_t from, to, text_from, text_to, text_read;
     bool has_begun, has_read_all;
     bool has_written, awaits_client; /* the latter: to read what was written */
 };
@@ -99,8 +101,9 @@ static void tell_left_out(void *run, uint64_t line, const struct complaint *c)
 
 static void tell_progress(struct run *r)
 {
+    uint64_t text = r->text_to - r->text_from, part = r->to - r->from;
     struct emit e = begin_line(r, "progress");
-    emit_unsigned(&e, "bytes", r->bytes);
+    emit_unsigned(&e, "bytes", r->from + (r->text_read < text ? part * r->text_read / text : part));
     emit_unsigned(&e, "rows", r->feeder.accepted + r->feeder.duplicates);
     emit_unsigned(&e, "rejected", r->feeder.rejected);
     end_line(&e);
@@ -144,12 +147,22 @@ static void fill(struct errand *a)
     while (a->err.code == ERR_OK && !a->table.at_end && a->table.taken < enough);
 }
 
+static void on_filled(struct errand *a)
+{
+    struct run *r = (struct run *)a;
+    r->from = r->to;
+    r->to = unpack_progress(a->table.input);
+    r->text_from = r->text_to;
+    r->text_to = a->table.taken;
+    r->text_read = 0;
+    turn_soon(r);
+}
+
 /* A damaged file gives its sound rows first. */
 static void await_rows(struct run *r)
 {
     struct errand *a = &r->errand;
-    r->bytes = unpack_progress(a->table.input);
-    if (a->err.code != ERR_OK || !errand_work(a, fill, wake))
+    if (a->err.code != ERR_OK || !errand_work(a, fill, on_filled))
         feeder_fail(&r->feeder, r->line + 1,
                     a->err.code == ERR_NOMEM ? ONEID_ERR_NOMEM : ONEID_ERR_INVALID, a->err.msg);
 }
@@ -161,6 +174,7 @@ static void take_row(struct run *r)
     struct complaint c;
     enum csv_status status = table_next(&r->errand.table, &row, &e, &c);
     r->line = status <= CSV_REFUSED ? row.line : row.line - 1;
+    r->text_read += status <= CSV_REFUSED ? row.text.len : 0;
     switch (status) {
     case CSV_ROW:
         exchange_charge(r->errand.x, !e.is_unpaid);
@@ -266,7 +280,7 @@ static void begin(struct errand *a)
     exchange_add_header(a->x, "X-Accel-Buffering", "no");
     exchange_stream(a->x, 200, "application/x-ndjson");
     tell_begun(r);
-    turn_soon(r);
+    on_filled(a);
 }
 
 static void close_run(struct errand *a)

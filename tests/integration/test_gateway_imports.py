@@ -97,7 +97,8 @@ class ImportTest(ClusterTest):
                 self.assertEqual(mine[part], theirs[part])
         self.assertEqual(self.cluster.count("points = 130 and tag(vip) and sum(order.amount) = 30"), 1)
         # The column of reasons in a file of refused rows does not make them other rows.
-        lines = self.send(file="oneid_refused,no,gain\nwhy,m1,5\n", mapping="columns: {no: id member, gain: add points}")
+        lines = self.send(file="oneid_refused,no,gain\nwhy,m1,5\n",
+                          mapping="columns: {no: id member, gain: add points}")
         self.assertEqual(lines[-1]["summary"]["duplicates"], 1)
 
     def test_previews_and_refused_requests(self):
@@ -111,9 +112,11 @@ class ImportTest(ClusterTest):
         self.assertEqual([row["line"] for row in guess["rows"] if "refused" in row], [4, 5, 6])
         self.assertEqual((guess["checked"], guess["refused"], guess["whole"]), (5, 3, True))
         self.assertEqual(self.preview(file=MEMBERS, mapping=MEMBERS_MAP)["options"], {"source": "crm"})
-        for mapping, problem in (("columns: {会员号: id card}", "mapping:1:"), ("columns: {会员号: what, 城市: skip}", "role"),
-                                 ("columns: {卡号: id member}", "no column '卡号'"), ("[", "not YAML")):
-            self.assertRegex(self.preview(file=MEMBERS, mapping=mapping)["problem"], f"{problem}|expected id")
+        for mapping, problem in (("columns: {会员号: id card}", "mapping:1:"),
+                                 ("columns: {会员号: what, 城市: skip}", "expected id"),
+                                 ("columns: {卡号: id member}", "no column '卡号'"),
+                                 ("[", "not YAML")):
+            self.assertIn(problem, self.preview(file=MEMBERS, mapping=mapping)["problem"])
             self.send(400, file=MEMBERS, mapping=mapping)
         nobody = self.preview(file="城市,备注\n上海,无\n")
         self.assertIn("no column is an identity", nobody["problem"])
@@ -191,8 +194,8 @@ class ImportTest(ClusterTest):
         self.assertLessEqual(self.api.operations_of("data"), self.api.succeeded)
 
         # The gateway ends cleanly in the middle of an import.
-        with self.api.open("POST", "/v1/imports", form(file=data, mapping=mapping), "till", TYPE) as answer:
-            answer.readline()
+        with self.api.open("POST", "/v1/imports", form(file=data, mapping=mapping), "slow", TYPE) as answer:
+            self.assertIn(b"begun", answer.readline())
             self.cluster.terminate("gateway-1")
 
 

@@ -19,7 +19,7 @@ async function errorOf(response: Response): Promise<ApiError> {
   return new ApiError(response.status, body?.error?.code ?? 'http', body?.error?.message ?? `HTTP ${response.status}`);
 }
 
-/** A Blob is sent as it is, and any other body as JSON. Throws unless the status is 2xx. */
+/** A form is sent as it is, and any other body as JSON. Throws unless the status is 2xx. */
 export async function send(method: Method, path: string, body?: object, signal?: AbortSignal): Promise<Response> {
   let response: Response;
   try {
@@ -28,7 +28,7 @@ export async function send(method: Method, path: string, body?: object, signal?:
       method,
       signal,
       headers: { 'Oneid-Console': '1' },
-      body: body === undefined || body instanceof Blob ? body : JSON.stringify(body),
+      body: body === undefined || body instanceof FormData ? body : JSON.stringify(body),
     });
   } catch (error) {
     throw signal?.aborted ? error : new ApiError(0, 'network', '');

@@ -1,7 +1,40 @@
 import type { JSX } from 'preact';
 import { titles } from '../../app/pages';
+import { go, type PageProps } from '../../core/route';
+import { may, type Right } from '../../core/session';
+import { texts } from '../../core/texts';
+import { Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
+import './data.css';
+import { Import } from './Import';
+import { Links } from './Links';
+import { Sources } from './Sources';
 
-export default function Data(): JSX.Element {
-  return <Page title={titles.data} />;
+const t = texts({
+  hint: ['Bring files in, and see what did not come in.', '导入文件，并查看哪些数据没有被接收。'],
+  import: ['Import', '导入'],
+  sources: ['By source', '按来源'],
+  links: ['Refused links', '未关联的身份'],
+});
+
+const TABS = [
+  { name: 'import', needs: 'import', Panel: Import },
+  { name: 'sources', needs: 'ignored', Panel: Sources },
+  { name: 'links', needs: 'refused', Panel: Links },
+] as const satisfies { name: string; needs: Right; Panel: unknown }[];
+
+export default function Data({ parts }: PageProps): JSX.Element {
+  const tabs = TABS.filter(({ needs }) => may(needs));
+  const tab = tabs.find(({ name }) => name === parts[0]) ?? tabs[0] ?? TABS[1];
+  return (
+    <Page title={titles.data} hint={t.hint}>
+      <Tabs<string>
+        label={titles.data}
+        tabs={tabs.map(({ name }) => [name, t[name]])}
+        value={tab.name}
+        onChange={(name) => go('data', name)}
+      />
+      <tab.Panel />
+    </Page>
+  );
 }

@@ -1,0 +1,160 @@
+/** The file's columns, each with its first values and a choice of what it means. */
+import type { JSX } from 'preact';
+import type { Schema } from '../../core/schema';
+import { textOf, texts } from '../../core/texts';
+import { type Mapping, meaningOf, withEvent, withMeaning } from './mapping';
+import type { Column } from './routes';
+import { Choice } from './Settings';
+import { plain } from './wording';
+
+const t = texts({
+  rows: ['Each row is', '每行数据是'],
+  person: ['A person', '一位客户'],
+  event: [(name: string) => `An event: ${name}`, (name: string) => `一条事件：${name}`],
+  people: ['The person', '客户'],
+  counters: ['Points and other counters', '积分等累计值'],
+  order: ['The order or event', '订单或事件'],
+  others: ['Others', '其他'],
+  empty: ['No values in the first rows', '前几行没有值'],
+  tagName: ['Name of the tag', '标签名称'],
+  words: ['Own statuses that cancel, such as 4;5', '表示取消的自定义状态，如 4;5'],
+});
+
+export const roles = texts({
+  skip: ['Skip', '跳过'],
+  id: ['Identity', '身份标识'],
+  trait: ['Trait', '属性'],
+  balance: ['Opening balance', '期初余额'],
+  add: ['Change', '变动值'],
+  tags: ['List of tags', '标签列表'],
+  tag: ['One tag (yes or no)', '单个标签（是/否）'],
+  field: ['Field', '字段'],
+  line: ['Item', '商品明细'],
+  time: ['Time', '时间'],
+  updated: ['Time of change', '更新时间'],
+  void: ['Status', '订单状态'],
+  refund: ['Refund number', '退款单号'],
+  refunded: ['Refunded amount', '已退款金额'],
+  currency: ['Currency', '币种'],
+  event: ['Name of the event', '事件名称'],
+  message_id: ['Unique number of the row', '消息编号'],
+  source: ['Source', '来源'],
+});
+
+/** The roles whose target is typed. */
+const isTyped = (role: string): boolean => role === 'tag' || role === 'void';
+const named = (role: string, things: { name: string }[]): string[] => things.map(({ name }) => `${role} ${name}`);
+
+function groupsOf({ identities, traits, events, currency }: Schema, mapping: Mapping): [string, string[]][] {
+  const counters = traits.filter(({ type }) => type === 'counter');
+  const isOpen = mapping.columns.some(({ role }) => role === 'event');
+  const ofEvents = events
+    .filter(({ name }) => isOpen || name === mapping.options.event)
+    .flatMap(({ key, fields, lines }) => [
+      ...named('field', key ? [{ name: key }, ...fields] : fields),
+      ...named('line', lines),
+      ...(lines.some(({ name }) => name === 'amount') ? ['line qty', 'line price'] : []),
+      ...(key ? ['void', 'updated', 'refund', 'refunded'] : []),
+      ...(currency ? ['currency'] : []),
+    ]);
+  const plainTraits = traits.filter(({ type }) => type !== 'counter');
+  return [
+    [t.people, [...named('id', identities), ...named('trait', plainTraits), 'tags', 'tag']],
+    [t.counters, [...named('balance', counters), ...named('add', counters)]],
+    [t.order, [...new Set(ofEvents)]],
+    [t.others, ['time', 'event', 'message_id', 'source']],
+  ];
+}
+
+function option(meaning: string): JSX.Element {
+  const [role = '', ...target] = meaning.split(' ');
+  return (
+    <option key={meaning} value={meaning}>
+      {[textOf(roles, role), ...target].join(' · ')}
+    </option>
+  );
+}
+
+interface RowProps {
+  column: Column;
+  groups: [string, string[]][];
+  isWrong: boolean;
+  onChange: (column: Column) => void;
+}
+
+function ColumnRow({ column, groups, isWrong, onChange }: RowProps): JSX.Element {
+  const value = isTyped(column.role) ? column.role : meaningOf(column);
+  const isListed = value === 'skip' || groups.some(([, meanings]) => meanings.includes(value));
+  const choose = (meaning: string): void =>
+    onChange(withMeaning(column, meaning === 'tag' ? `tag ${column.name}` : meaning));
+  const typed = column.role === 'tag' ? t.tagName : t.words;
+  return (
+    <li class={column.role === 'skip' ? 'skipped' : undefined}>
+      <div class="data-column">
+        <strong>{column.name}</strong>
+        <div class="muted small">{column.values.join(' · ') || t.empty}</div>
+      </div>
+      <div class="field">
+        <select
+          aria-label={column.name}
+          aria-invalid={isWrong}
+          value={value}
+          onChange={(event) => choose(event.currentTarget.value)}
+        >
+          {option('skip')}
+          {!isListed && option(value)}
+          {groups
+            .filter(([, meanings]) => meanings.length)
+            .map(([label, meanings]) => (
+              <optgroup key={label} label={label}>
+                {meanings.map(option)}
+              </optgroup>
+            ))}
+        </select>
+        {isTyped(column.role) && (
+          <input
+            aria-label={`${column.name}: ${typed}`}
+            placeholder={typed}
+            value={column.target}
+            onInput={(event) => onChange({ ...column, target: event.currentTarget.value })}
+          />
+        )}
+        {column.note && <span class="muted small">{plain(column.note)}</span>}
+      </div>
+    </li>
+  );
+}
+
+interface ColumnsProps {
+  schema: Schema;
+  mapping: Mapping;
+  wrong?: Column;
+  onChange: (mapping: Mapping) => void;
+}
+
+export function Columns({ schema, mapping, wrong, onChange }: ColumnsProps): JSX.Element {
+  const groups = groupsOf(schema, mapping);
+  const replace = (old: Column, column: Column): void =>
+    onChange({ ...mapping, columns: mapping.columns.map((one) => (one === old ? column : one)) });
+  return (
+    <>
+      <Choice
+        label={t.rows}
+        value={mapping.options.event ?? ''}
+        choices={[['', t.person], ...schema.events.map(({ name }): [string, string] => [name, t.event(name)])]}
+        onChange={(event) => onChange(withEvent(mapping, event))}
+      />
+      <ul class="data-columns">
+        {mapping.columns.map((column) => (
+          <ColumnRow
+            key={column.name}
+            column={column}
+            groups={groups}
+            isWrong={column === wrong}
+            onChange={(changed) => replace(column, changed)}
+          />
+        ))}
+      </ul>
+    </>
+  );
+}

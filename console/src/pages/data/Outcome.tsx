@@ -1,0 +1,205 @@
+/** An import's progress, and then its summary and its refused rows. */
+import { ArrowLeft, Download, FileUp, LoaderCircle, Play } from 'lucide-preact';
+import type { ComponentChildren, JSX } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+import { ApiError, download } from '../../core/api';
+import * as format from '../../core/format';
+import { textOf, texts } from '../../core/texts';
+import { Button } from '../../ui/controls';
+import { Progress, Table } from '../../ui/data';
+import { Card, Stat } from '../../ui/layout';
+import { Failure, Notice } from '../../ui/states';
+import { refusedFile } from './refusedFile';
+import type { Count, Refusal, Summary } from './routes';
+import { plain } from './wording';
+import { cancel, isRunning, putAway, type Run, run, start, type Work } from './work';
+
+const t = texts({
+  sending: ['Sending and checking the file…', '正在上传并检查文件…'],
+  importing: ['Importing…', '正在导入…'],
+  done: ['The import is complete', '导入完成'],
+  nothing: ['Nothing came in', '没有导入任何数据'],
+  cancelled: ['The import is cancelled', '导入已取消'],
+  failed: ['The import has stopped', '导入已中断'],
+  stay: ['Keep this tab open. You may use the other pages.', '请不要关闭此标签页，可以继续使用其他页面。'],
+  resume: [
+    'The rows so far have come in. If you continue, none counts twice.',
+    '已处理的行已经导入。继续导入不会重复计算。',
+  ],
+  cancel: ['Cancel the import', '取消导入'],
+  again: ['Continue', '继续导入'],
+  back: ['Back to the columns', '返回字段对应'],
+  next: ['Import another file', '导入其他文件'],
+  rows: ['Rows so far', '已处理'],
+  rate: ['Rows a second', '每秒行数'],
+  left: ['Time left', '剩余时间'],
+  accepted: ['Imported', '已导入'],
+  duplicates: ['Imported before', '此前已导入'],
+  once: ['Not counted again', '未重复计算'],
+  rejected: ['Refused', '被拒绝'],
+  time: ['Time', '用时'],
+  refused: ['Refused rows', '被拒绝的行'],
+  refusedHint: ['Download them, correct them, and import that file.', '下载后修改，再导入修改后的文件即可。'],
+  download: ['Download the refused rows', '下载被拒绝的行'],
+  cells: ['Cells that were left out', '未导入的单元格'],
+  cellsHint: ['Their rows came in without them.', '所在行的其他内容已导入。'],
+  line: ['Row', '行号'],
+  reason: ['Reason', '原因'],
+  more: [(n: string) => `and ${n} more`, (n: string) => `另有 ${n} 条`],
+  explain: [(n: number, why: string) => `Row ${n}: ${why}`, (n: number, why: string) => `第 ${n} 行：${why}`],
+});
+
+const notes = texts({
+  balances_opened: ['Opening balances that were set', '已设置期初余额'],
+  balances_kept: ['Balances left alone, because the person has one', '客户已有余额，未做改动'],
+  rows_added: ['Rows that added to points or other counters', '变动了积分等累计值的行'],
+  refused_links: ['Identities that were not linked: see “Refused links”', '未能关联的身份标识，详见“未关联的身份”'],
+  tags_withheld: ['Tags not given again to people who have lost them', '客户已移除、未重新添加的标签'],
+  unpaid: ['Unpaid orders, left out until a file says they are paid', '未付款订单，付款后再次导入即可计入'],
+  refunds_not_made: ['Refunds left out until they are made', '尚未完成的退款，暂不计入'],
+  rows_unsplit: ['Rows whose list may have another separator', '列表中可能含有其他分隔符的行'],
+  cells_left_out: ['Cells that could not be read', '无法读取的单元格'],
+});
+
+const SHOWN = 20;
+
+function Running({ now: { stage, progress, begunAt }, size }: { now: Run; size: number }): JSX.Element {
+  const ms = performance.now() - begunAt;
+  const isKnown = stage === 'importing' && progress.bytes > 0 && progress.rows > 0;
+  const left = Math.max(1000, (ms * (size - progress.bytes)) / progress.bytes);
+  return (
+    <div class="stats">
+      <Stat label={t.rows}>{format.number(progress.rows)}</Stat>
+      <Stat label={t.rejected}>{format.number(progress.rejected)}</Stat>
+      <Stat label={t.rate}>{isKnown ? format.number((1000 * progress.rows) / ms, 0) : '–'}</Stat>
+      <Stat label={t.left}>{isKnown ? format.duration(left) : '–'}</Stat>
+    </div>
+  );
+}
+
+function Counts({ summary }: { summary: Summary }): JSX.Element {
+  const others = (Object.keys(notes) as Count[]).filter((name) => summary[name] > 0);
+  return (
+    <>
+      <div class="stats">
+        <Stat label={t.accepted}>{format.number(summary.accepted)}</Stat>
+        <Stat label={t.duplicates} hint={summary.duplicates > 0 && t.once}>
+          {format.number(summary.duplicates)}
+        </Stat>
+        <Stat label={t.rejected}>{format.number(summary.rejected)}</Stat>
+        <Stat label={t.time}>{format.duration(Math.max(1, summary.seconds) * 1000)}</Stat>
+      </div>
+      {others.length > 0 && (
+        <Card>
+          <dl class="data-counts">
+            {others.map((name) => (
+              <div key={name}>
+                <dt>{textOf(notes, name)}</dt>
+                <dd>{format.number(summary[name])}</dd>
+              </div>
+            ))}
+          </dl>
+        </Card>
+      )}
+    </>
+  );
+}
+
+interface RefusalsProps {
+  title: string;
+  hint: string;
+  actions?: ComponentChildren;
+  list: Refusal[];
+  all: number;
+}
+
+function Refusals({ list, all, ...frame }: RefusalsProps): JSX.Element {
+  return (
+    <Card flush {...frame}>
+      <div class="data-reasons">
+        <Table
+          label={frame.title}
+          rows={list.slice(0, SHOWN).sort((a, b) => a.line - b.line)}
+          columns={[
+            { title: t.line, cell: ({ line }) => line },
+            { title: t.reason, cell: ({ reason }) => plain(reason) },
+          ]}
+        />
+      </div>
+      {all > SHOWN && <p class="data-foot muted small">{t.more(format.number(all - SHOWN))}</p>}
+    </Card>
+  );
+}
+
+function Actions({ work, now }: { work: Work; now: Run }): JSX.Element {
+  if (isRunning(now)) return <Button onClick={cancel}>{t.cancel}</Button>;
+  const isDone = now.stage === 'done';
+  return (
+    <>
+      <Button icon={ArrowLeft} onClick={() => run.set(null)}>
+        {t.back}
+      </Button>
+      <Button
+        kind="primary"
+        icon={isDone ? FileUp : Play}
+        onClick={() => (isDone ? putAway() : void start(work, now.mapping))}
+      >
+        {isDone ? t.next : t.again}
+      </Button>
+    </>
+  );
+}
+
+export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
+  const { stage, head, summary, refused, leftOut, error } = now;
+  const { file } = work.upload;
+  const status = useRef<HTMLSpanElement>(null);
+  const isEmpty = stage === 'done' && summary?.accepted === 0 && summary.duplicates === 0;
+  const title = (
+    <span ref={status} class="row data-stage" role="status" tabIndex={-1}>
+      {isRunning(now) && <LoaderCircle size={16} class="spin" />}
+      {isEmpty ? t.nothing : t[stage]}
+    </span>
+  );
+  const save = (): void => {
+    if (!head) return;
+    const made = refusedFile(head, refused, ({ line, reason }) => t.explain(line, plain(reason)));
+    download(made.file, `${file.name.replace(/\.\w+(\.gz)?$/, '')}-refused.${made.ending}`);
+  };
+  useEffect(() => status.current?.focus(), []);
+  return (
+    <>
+      <Card
+        title={title}
+        hint={`${file.name} · ${format.bytes(file.size)}`}
+        actions={<Actions work={work} now={now} />}
+      >
+        <div class="stack tight">
+          <Progress label={t.importing} done={stage === 'done' ? file.size : now.progress.bytes} all={file.size} />
+          {isRunning(now) && <p class="muted small">{t.stay}</p>}
+          {error && <Failure error={new ApiError(error.status, error.code, plain(error.message))} />}
+          {head && (stage === 'cancelled' || stage === 'failed') && <Notice tone="plain">{t.resume}</Notice>}
+        </div>
+      </Card>
+      {isRunning(now) ? <Running now={now} size={file.size} /> : summary && <Counts summary={summary} />}
+      {refused.length > 0 && (
+        <Refusals
+          title={t.refused}
+          hint={t.refusedHint}
+          actions={
+            !isRunning(now) && (
+              <Button icon={Download} onClick={save}>
+                {t.download}
+              </Button>
+            )
+          }
+          list={refused}
+          all={refused.length}
+        />
+      )}
+      {leftOut.length > 0 && (
+        <Refusals title={t.cells} hint={t.cellsHint} list={leftOut} all={summary?.cells_left_out ?? leftOut.length} />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,132 @@
+/** The preview: the first rows, as they would come in. */
+import { LoaderCircle } from 'lucide-preact';
+import type { JSX } from 'preact';
+import * as format from '../../core/format';
+import type { Load } from '../../core/load';
+import { common, textOf, texts } from '../../core/texts';
+import { Badge } from '../../ui/data';
+import { Card } from '../../ui/layout';
+import { Empty, Loaded, Notice } from '../../ui/states';
+import { roles } from './Columns';
+import type { Column, Preview, Row, Values } from './routes';
+import { plain } from './wording';
+
+const t = texts({
+  preview: ['Preview', '预览'],
+  unsent: ['Nothing is imported yet.', '尚未导入任何数据。'],
+  all: [(n: string) => `All ${n} rows were checked.`, (n: string) => `已检查全部 ${n} 行。`],
+  first: [(n: string) => `The first ${n} rows were checked.`, (n: string) => `已检查前 ${n} 行。`],
+  someRefused: [(n: string) => `${n} would be refused`, (n: string) => `${n} 行将被拒绝`],
+  noneRefused: ['No problems', '未发现问题'],
+  empty: ['The file has no rows.', '文件中没有数据行。'],
+  line: [(n: number) => `Row ${n}`, (n: number) => `第 ${n} 行`],
+  refused: ['Refused', '拒绝'],
+  leftOut: ['Left out', '暂不导入'],
+  notLinked: ['Not linked', '不关联'],
+  tag: ['Tag', '标签'],
+  items: ['Items', '商品数'],
+  unpaid: ['The order is not paid.', '订单尚未付款。'],
+  refund_not_made: ['The refund was not made.', '退款尚未完成。'],
+});
+
+function partsOf(row: Row): [name: string, value: string][] {
+  const listed = (values: Values = {}, sign = ''): [string, string][] =>
+    Object.entries(values).map(([name, value]) => {
+      const text = [value].flat().join(', ');
+      return [name, text.startsWith('-') ? text : sign + text];
+    });
+  const others = { [roles.time]: row.time, [t.items]: row.lines, [roles.refunded]: row.refunded };
+  return [
+    ...listed(row.traits),
+    ...listed(row.balances),
+    ...listed(row.counters, '+'),
+    ...(row.tags_add ?? []).map((tag): [string, string] => [t.tag, `+${tag}`]),
+    ...(row.tags_remove ?? []).map((tag): [string, string] => [t.tag, `−${tag}`]),
+    ...listed(row.fields),
+    ...Object.entries(others).flatMap(([name, value]) => (value === undefined ? [] : listed({ [name]: value }))),
+  ];
+}
+
+const Remark = (props: { tone: 'bad' | 'warn'; label: string; text: string }): JSX.Element => (
+  <div class="data-remark">
+    <Badge tone={props.tone}>{props.label}</Badge> {props.text}
+  </div>
+);
+
+function RowParts({ row }: { row: Row }): JSX.Element {
+  if (row.refused) return <Remark tone="bad" label={t.refused} text={plain(row.refused)} />;
+  if (row.waits) return <Remark tone="warn" label={t.leftOut} text={textOf(t, row.waits)} />;
+  return (
+    <>
+      {row.ids?.map(
+        ({ id, problem }, i) =>
+          !problem && (
+            <Badge key={i} tone="accent">
+              {id}
+            </Badge>
+          ),
+      )}
+      {row.event && <Badge tone="good">{row.event}</Badge>}
+      {partsOf(row).map(([name, value], i) => (
+        <span key={i}>
+          <span class="muted">{name}</span> {value}
+        </span>
+      ))}
+      {row.ids?.map(
+        ({ id, problem }, i) =>
+          problem && <Remark key={i} tone="warn" label={t.notLinked} text={`${id} · ${plain(problem)}`} />,
+      )}
+      {row.left_out?.map(({ reason }, i) => (
+        <Remark key={i} tone="warn" label={t.leftOut} text={plain(reason)} />
+      ))}
+    </>
+  );
+}
+
+function Verdict({ load: { data, isLoading } }: { load: Load<Preview> }): JSX.Element | null {
+  if (isLoading) return <LoaderCircle size={16} class="spin" aria-busy="true" aria-label={common.loading} />;
+  if (!data?.checked) return null;
+  if (data.refused) return <Badge tone="bad">{t.someRefused(format.number(data.refused))}</Badge>;
+  return <Badge tone="good">{t.noneRefused}</Badge>;
+}
+
+export function Rows(props: { load: Load<Preview>; problem?: { column?: Column; text: string } }): JSX.Element {
+  const { load, problem } = props;
+  const checked = load.data?.checked ? (load.data.whole ? t.all : t.first)(format.number(load.data.checked)) : '';
+  return (
+    <Card title={t.preview} hint={`${checked} ${t.unsent}`} actions={<Verdict load={load} />}>
+      <div class="stack tight">
+        <Loaded load={load}>
+          {({ notes, rows }) => (
+            <>
+              {problem && (
+                <Notice tone="bad">
+                  {problem.column && <strong>{problem.column.name}: </strong>}
+                  {plain(problem.text)}
+                </Notice>
+              )}
+              {notes.map((note) => (
+                <Notice key={note} tone="warn">
+                  {plain(note)}
+                </Notice>
+              ))}
+              {!problem && !rows.length && <Empty title={t.empty} />}
+              {rows.length > 0 && (
+                <ul class="data-rows" aria-label={t.preview} tabIndex={0}>
+                  {rows.map((row) => (
+                    <li key={row.line}>
+                      <span class="muted small">{t.line(row.line)}</span>
+                      <div>
+                        <RowParts row={row} />
+                      </div>
+                    </li>
+                  ))}
+                </ul>
+              )}
+            </>
+          )}
+        </Loaded>
+      </div>
+    </Card>
+  );
+}

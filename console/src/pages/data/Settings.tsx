@@ -1,0 +1,112 @@
+/** The keys of a mapping beside its columns. Most files need none. */
+import type { JSX } from 'preact';
+import { texts } from '../../core/texts';
+import { Field } from '../../ui/controls';
+import type { Mapping } from './mapping';
+import type { Options } from './routes';
+import { type Work, work } from './work';
+
+const t = texts({
+  more: ['More settings', '更多设置'],
+  unset: ['Not set', '未指定'],
+  dates: ['Order of dates', '日期顺序'],
+  dmy: ['Day first: 31/01/2024', '日在前：31/01/2024'],
+  mdy: ['Month first: 01/31/2024', '月在前：01/31/2024'],
+  decimal: ['Decimal mark', '小数点'],
+  serial: ['Day numbers, such as 45293', '日期序号，如 45293'],
+  excel: ['From 1900 (Excel, WPS)', '从 1900 年起（Excel、WPS）'],
+  mac: ['From 1904 (old Macs)', '从 1904 年起（旧版 Mac）'],
+  lists: ['Separators within lists', '列表分隔符'],
+  currency: ['Currency of all rows', '所有行的币种'],
+  again: ['Give tags again to people who have lost them', '对已移除标签的客户重新打标签'],
+  correct: [
+    'Correct an earlier import: these rows replace their orders, also newer changes',
+    '更正之前的导入：用这些行覆盖对应订单，包括之后的变更',
+  ],
+});
+
+interface ChoiceProps {
+  label: string;
+  value: string;
+  choices: [value: string, text: string][];
+  onChange: (value: string) => void;
+}
+
+export function Choice({ label, value, choices, onChange }: ChoiceProps): JSX.Element {
+  return (
+    <Field label={label}>
+      <select value={value} onChange={(event) => onChange(event.currentTarget.value)}>
+        {choices.map(([choice, text]) => (
+          <option key={choice} value={choice}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </Field>
+  );
+}
+
+function Check(props: { label: string; checked: boolean; onChange: (checked: boolean) => void }): JSX.Element {
+  return (
+    <label class="data-check">
+      <input type="checkbox" checked={props.checked} onChange={(e) => props.onChange(e.currentTarget.checked)} />
+      {props.label}
+    </label>
+  );
+}
+
+export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping: Mapping) => void }): JSX.Element {
+  const { at, mapping, onChange } = props;
+  const { options } = mapping;
+  const set = (part: Options): void => onChange({ ...mapping, options: { ...options, ...part } });
+  const text = (name: 'lists' | 'currency', usual: string): JSX.Element => (
+    <Field label={t[name]}>
+      <input
+        placeholder={usual}
+        value={options[name] ?? ''}
+        onInput={(event) => set({ [name]: event.currentTarget.value || undefined })}
+      />
+    </Field>
+  );
+  return (
+    <details class="data-settings">
+      <summary>{t.more}</summary>
+      <div>
+        <Choice
+          label={t.dates}
+          value={options.dates ?? ''}
+          choices={[
+            ['', t.unset],
+            ['dmy', t.dmy],
+            ['mdy', t.mdy],
+          ]}
+          onChange={(value) => set({ dates: value || undefined })}
+        />
+        <Choice
+          label={t.serial}
+          value={String(options.serial_dates ?? '')}
+          choices={[
+            ['', t.unset],
+            ['1900', t.excel],
+            ['1904', t.mac],
+          ]}
+          onChange={(value) => set({ serial_dates: Number(value) || undefined })}
+        />
+        <Choice
+          label={t.decimal}
+          value={options.decimal ?? ''}
+          choices={[
+            ['', t.unset],
+            ['.', '1,234.5'],
+            [',', '1.234,5'],
+          ]}
+          onChange={(value) => set({ decimal: value || undefined })}
+        />
+        {text('lists', ';')}
+        {text('currency', '')}
+        <Check label={t.again} checked={options.tags_again ?? false} onChange={(on) => set({ tags_again: on })} />
+        <Check label={t.correct} checked={at.corrects} onChange={(corrects) => work.set({ ...at, corrects })} />
+      </div>
+    </details>
+  );
+}

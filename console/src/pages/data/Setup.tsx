@@ -1,0 +1,186 @@
+/** A chosen file: its mapping beside the preview, and the button that imports it. */
+import { Download, FileSpreadsheet, FolderOpen, Play, X } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useRef } from 'preact/hooks';
+import { ApiError, download } from '../../core/api';
+import * as format from '../../core/format';
+import { type Load, useAction, useLoad } from '../../core/load';
+import { useSchema } from '../../core/schema';
+import { texts } from '../../core/texts';
+import { Button, Field } from '../../ui/controls';
+import { Card } from '../../ui/layout';
+import { Failure, Loaded, Loading, Notice, toast } from '../../ui/states';
+import { Columns } from './Columns';
+import { fileOf, type Mapping, mappingOf, placeOf } from './mapping';
+import { Choice, Settings } from './Settings';
+import { type Preview, preview, type Upload } from './routes';
+import { Rows } from './Rows';
+import { plain } from './wording';
+import { putAway, start, type Work, work } from './work';
+
+const t = texts({
+  sheet: ['Sheet', '工作表'],
+  encoding: ['Encoding', '编码'],
+  auto: ['Automatic', '自动识别'],
+  other: ['Another file', '更换文件'],
+  columns: ['Columns', '字段对应'],
+  columnsHint: ['Guessed from names and values. Correct what is wrong.', '已根据列名和取值自动匹配，请核对并修改。'],
+  load: ['Load a mapping', '载入对应关系'],
+  save: ['Save the mapping', '保存对应关系'],
+  loaded: ['The mapping is loaded.', '已载入对应关系。'],
+  unfit: ['That mapping does not fit this file.', '该对应关系不适用于此文件。'],
+  source: ['Source', '来源'],
+  sourceHint: ['The channel of these rows, such as crm or tmall.', '这些数据所属的渠道，例如 crm 或 tmall。'],
+  start: ['Start the import', '开始导入'],
+});
+
+const ENCODINGS = ['UTF-8', 'GB18030', 'Big5', 'UTF-16LE', 'Shift_JIS', 'EUC-KR', 'Windows-1252'];
+const TYPING_MS = 250;
+
+/** The source changes no row, so it needs no new preview. */
+const judgedOf = ({ columns, options }: Mapping): string =>
+  fileOf({ columns, options: { ...options, source: undefined } });
+
+function usePreview(upload: Upload, guess: Load<Preview>, mapping?: Mapping): Load<Preview> {
+  const text = mapping ? judgedOf(mapping) : '';
+  const isGuess = !text || (guess.data !== undefined && text === judgedOf(mappingOf(guess.data)));
+  const read = async (signal: AbortSignal): Promise<Preview> => {
+    await new Promise((resolve) => setTimeout(resolve, TYPING_MS));
+    return preview(upload, text, signal);
+  };
+  const live = useLoad(isGuess ? null : read, [upload, text], { keep: true });
+  return isGuess ? guess : { ...live, data: live.data ?? guess.data };
+}
+
+function FileBar({ at, sheets }: { at: Work; sheets: string[] }): JSX.Element {
+  const { upload } = at;
+  const change = (part: Partial<Upload>): void => work.set({ upload: { ...upload, ...part }, corrects: false });
+  const [name, names] = sheets.length ? (['sheet', sheets] as const) : (['encoding', ENCODINGS] as const);
+  return (
+    <div class="card data-file">
+      <FileSpreadsheet size={28} strokeWidth={1.5} />
+      <div class="grow">
+        <strong>{upload.file.name}</strong>
+        <div class="muted small">{format.bytes(upload.file.size)}</div>
+      </div>
+      <Choice
+        label={t[name]}
+        value={upload[name]}
+        choices={[['', t.auto], ...names.map((one): [string, string] => [one, one])]}
+        onChange={(value) => change({ [name]: value })}
+      />
+      <Button icon={X} onClick={putAway}>
+        {t.other}
+      </Button>
+    </div>
+  );
+}
+
+function MappingFile({ at, mapping }: { at: Work; mapping: Mapping }): JSX.Element {
+  const input = useRef<HTMLInputElement>(null);
+  const load = useAction(async (file: File) => {
+    const answer = await preview(at.upload, (await file.slice(0, 1 << 20).text()) || ' ');
+    if (answer.problem) throw new Error(plain(answer.problem.replace(/^mapping/, () => file.name)));
+    if (work.value?.upload !== at.upload) return;
+    work.set({ ...work.value, mapping: mappingOf(answer) });
+    toast(t.loaded);
+  });
+  const onChange = (): void => {
+    const file = input.current?.files?.[0];
+    if (file) load.run(file);
+    if (input.current) input.current.value = '';
+  };
+  return (
+    <>
+      <div class="row">
+        <Button little icon={FolderOpen} busy={load.isBusy} onClick={() => input.current?.click()}>
+          {t.load}
+        </Button>
+        <Button little icon={Download} onClick={() => download(new Blob([fileOf(mapping)]), 'mapping.yml')}>
+          {t.save}
+        </Button>
+        <input ref={input} type="file" hidden accept=".yml,.yaml" onChange={onChange} />
+      </div>
+      {load.error && (
+        <Notice tone="bad">
+          <div>{t.unfit}</div>
+          <div class="muted small">{load.error.message}</div>
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function Editor({ at, mapping, shown }: { at: Work; mapping: Mapping; shown: Load<Preview> }): JSX.Element {
+  const schema = useSchema();
+  const problem = shown.data?.problem ? placeOf(shown.data.problem, mapping) : undefined;
+  const isReady = !shown.isLoading && !shown.error && !problem;
+  const set = (changed: Mapping): void => work.set({ ...at, mapping: changed });
+  const setSource = (source: string): void =>
+    set({ ...mapping, options: { ...mapping.options, source: source || undefined } });
+  const begin = (): void => {
+    const source = mapping.options.source?.trim() || undefined;
+    void start(at, { ...mapping, options: { ...mapping.options, source } });
+  };
+  return (
+    <div class="data-setup">
+      <Card title={t.columns} hint={t.columnsHint}>
+        <div class="stack">
+          <Loaded load={schema}>
+            {(known) => (
+              <>
+                <Columns schema={known} mapping={mapping} wrong={problem?.column} onChange={set} />
+                <Settings at={at} mapping={mapping} onChange={set} />
+              </>
+            )}
+          </Loaded>
+          <MappingFile at={at} mapping={mapping} />
+        </div>
+      </Card>
+      <div class="stack data-beside">
+        <Rows load={shown} problem={problem} />
+        <div class="card data-start">
+          <Field label={t.source} hint={t.sourceHint}>
+            <input
+              maxLength={64}
+              autocapitalize="none"
+              value={mapping.options.source ?? ''}
+              onInput={(event) => setSource(event.currentTarget.value)}
+            />
+          </Field>
+          <Button kind="primary" icon={Play} disabled={!isReady} onClick={begin}>
+            {t.start}
+          </Button>
+        </div>
+      </div>
+    </div>
+  );
+}
+
+function Unreadable({ guess: { data, error, isLoading, reload } }: { guess: Load<Preview> }): JSX.Element {
+  if (isLoading)
+    return (
+      <Card>
+        <Loading />
+      </Card>
+    );
+  if (error && !(error instanceof ApiError && [400, 413].includes(error.status))) {
+    return <Failure error={error} onRetry={reload} />;
+  }
+  const text = plain((error?.message ?? data?.problem ?? '').replace(/^line 1: /, ''));
+  return <Notice tone={error ? 'bad' : 'accent'}>{text}</Notice>;
+}
+
+export function Setup({ at }: { at: Work }): JSX.Element {
+  const guess = useLoad((signal) => preview(at.upload, '', signal), [at.upload]);
+  const sheets = useRef<string[]>([]);
+  const mapping = at.mapping ?? (guess.data?.columns.length ? mappingOf(guess.data) : undefined);
+  const shown = usePreview(at.upload, guess, mapping);
+  sheets.current = guess.data?.sheets ?? sheets.current;
+  return (
+    <>
+      <FileBar at={at} sheets={sheets.current} />
+      {mapping ? <Editor at={at} mapping={mapping} shown={shown} /> : <Unreadable guess={guess} />}
+    </>
+  );
+}

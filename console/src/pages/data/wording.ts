@@ -1,0 +1,195 @@
+/** The gateway's notes and reasons speak of the mapping file. These speak of the page, in both languages. */
+import { language } from '../../core/settings';
+
+/** The beginning of a text, and what replaces it with all that follows. */
+type Wording = [beginning: RegExp | string, en: string, zh: string];
+
+const NOTES: Wording[] = [
+  ['two columns have this name', 'Two columns have this name. Rename one.', '有两列同名，请重命名其中一列。'],
+  ['in cents;', 'It is in cents. Divide it by 100 first.', '单位是分，请先除以 100。'],
+  ['a consent?', 'If this is a consent, choose “One tag”.', '如果这是订阅授权，请选择“单个标签”。'],
+  ['a hash?', 'It looks encrypted. Use it only if it is the person’s own.', '疑似加密值，确属本人时才可用作身份标识。'],
+  [
+    'an earlier column goes',
+    'An earlier column already means this. Skip one.',
+    '前面已有一列对应此项，请跳过其中一列。',
+  ],
+  ['not a message id', 'Its values repeat, so it is no row number.', '取值有重复，不能作为消息编号。'],
+  [
+    'write time if',
+    'Choose “Time” only if it says when the values were true.',
+    '仅当它表示数据的生效时间时，才选择“时间”。',
+  ],
+  ["the order's; write tags", 'These seem to be the order’s tags.', '这些似乎是订单的标签，而不是客户的。'],
+  ['write add NAME', 'Choose whether it is a balance or a change.', '请选择它是余额还是变动值。'],
+  ['a total: it counts', 'It counts only for people who have no balance yet.', '仅对尚无余额的客户生效。'],
+  ['the key: rows with', 'Rows with the same number are one order.', '订单号相同的行属于同一订单。'],
+  [
+    'cancelled, refunded and',
+    'Cancelled, refunded and unpaid orders do not count.',
+    '已取消、已退款和未付款的订单不计入。',
+  ],
+  ["the recipient's, who", 'The recipient need not be the buyer.', '收货人不一定是买家本人。'],
+  ['it may be somebody', 'It may be somebody else’s.', '可能不属于客户本人。'],
+  ["of this order's bill", 'It belongs to this order’s bill.', '这是订单的账单信息，不一定属于客户本人。'],
+  ['by its values;', 'Guessed from its values. Is it the person’s own?', '根据取值推测，请确认它属于客户本人。'],
+  [
+    'not an identity: its values are masked',
+    'Its values are masked, or name nobody.',
+    '取值已脱敏，或不指向具体的人。',
+  ],
+  ['its values are masked', 'Its values are masked.', '取值已脱敏。'],
+  ['not an identity: its values are names', 'Its values are names, which repeat.', '取值是姓名，可能重名。'],
+  ['not an identity: several', 'Several people share its values.', '多人使用相同的值，不能作为身份标识。'],
+  [
+    'a person has only one',
+    'A person has only one, and an earlier column gives it.',
+    '每人只能有一个，前面的列已提供。',
+  ],
+  ['an account; if several', 'An account. Each shop needs its own kind.', '平台账号。不同店铺应使用不同的身份类型。'],
+  ["the sum of the order's", 'The order’s amount is the sum of its items.', '订单金额为各商品之和。'],
+  ['each row is a refund', 'Each row is a refund, and lowers its order.', '每行是一笔退款，会冲减对应订单。'],
+  ["it is the order's, not", 'It is the order’s, not the refund’s.', '这是订单的信息，不是退款的。'],
+  ['only refunds that were', 'Only refunds that were made count.', '仅计入已完成的退款。'],
+  ['name the codes', 'Name the codes that cancel, such as 4;5.', '请填写表示取消的状态码，例如 4;5。'],
+  [
+    'most orders are closed',
+    '“Closed” does not cancel here: most orders are.',
+    '多数订单都是“已关闭”，因此不视为取消。',
+  ],
+  [
+    'it is subtracted;',
+    'It is subtracted. Skip it if refunds come separately.',
+    '会从金额中扣除；若另行导入退款，请跳过。',
+  ],
+  ['not subtracted;', 'Not subtracted: the amount may be net of it.', '未扣除：订单金额可能已不含退款。'],
+  [
+    'without a key, cancelled',
+    'Without an order number, cancelled orders count.',
+    '没有订单号时，已取消的订单也会计入。',
+  ],
+  ['it repeats: each', 'It repeats, and each row counts by itself.', '取值有重复，每行将单独计为一次事件。'],
+  [
+    'dates: dmy or mdy',
+    'Is the day or the month first? Say so under “More settings”.',
+    '日期是日在前还是月在前？请在“更多设置”中选择。',
+  ],
+  [
+    'decimal: "." or',
+    'Which is the decimal mark? Say so under “More settings”.',
+    '小数点是哪个符号？请在“更多设置”中选择。',
+  ],
+];
+
+const FILES: Wording[] = [
+  [
+    'no column is an identity',
+    'Choose a column that identifies the person.',
+    '请至少选择一列作为身份标识，如手机号或会员号。',
+  ],
+  [
+    'the file names no buyer',
+    'The file names no buyer. Export it with the buyer’s account or phone.',
+    '文件中没有买家信息，请在导出时包含买家账号或手机号。',
+  ],
+  ['these are orders, but no', 'These are orders, but no column has their time.', '这些是订单，但缺少下单时间。'],
+  [
+    'these are orders, but the',
+    'These are orders, but this cluster keeps none.',
+    '这些是订单，但集群尚未定义订单事件。',
+  ],
+  ['the states of these refunds', 'Export only the refunds that were made.', '退款状态是代码，请只导出已完成的退款。'],
+  ['several sheets have cells', 'The workbook has several sheets. Choose one.', '工作簿中有多个工作表，请选择一个。'],
+  ['no head line', 'The first row must name the columns.', '第一行必须是列名。'],
+  ['the file is empty', 'The file is empty.', '文件是空的。'],
+  [
+    /the encoding is not clear|bytes that are not text|a NUL byte|NUL bytes/,
+    'Choose the file’s encoding.',
+    '无法识别文字，请选择文件的编码。',
+  ],
+  ['this is an old Excel', 'Save it as .xlsx without a password, or as CSV.', '请另存为不带密码的 .xlsx 或 CSV。'],
+  [/this is an archive|a zip archive/, 'This is an archive. Unpack it first.', '这是压缩包，请先解压。'],
+  [
+    'this is a web page',
+    'Open it in a spreadsheet, and save it as .xlsx.',
+    '这其实是网页文件，请用表格软件另存为 .xlsx。',
+  ],
+  [
+    /the workbook is damaged|a workbook or zip file that/,
+    'The workbook is damaged.',
+    '工作簿已损坏，请重新下载或保存。',
+  ],
+  ['the workbook is too large', 'The workbook is too large. Save it as CSV.', '工作簿过大，请另存为 CSV。'],
+  [/the head line has no column '(.*)';/, 'The file has no column “$1”.', '文件中没有“$1”列。'],
+  [/you may not write (?:the event )?'(.*)'/, 'Your account may not write “$1”.', '您的账号无权写入“$1”。'],
+  [/'\w+' needs the event's key/, 'It needs a column with the order’s number.', '需要先指定订单号所在的列。'],
+  ['expected id, trait, balance', 'It needs a name.', '请填写名称。'],
+  ['--correct takes the place', 'To correct an import, skip the time of change.', '更正导入时，请跳过“更新时间”列。'],
+];
+
+const ROWS: Wording[] = [
+  ['no identity: its id columns are', 'Nothing in the row identifies a person.', '该行没有任何身份标识。'],
+  [
+    'no identity: its id columns name',
+    'A walk-in customer, or a masked or invalid value.',
+    '散客，或身份标识已脱敏、无效。',
+  ],
+  ['a row of totals', 'This is a row of totals.', '这是合计行。'],
+  [/(\d+) cells, but the head has (\d+)/, 'The row has $1 cells instead of $2.', '该行有 $1 个单元格，应为 $2 个。'],
+  ['not a number such as', 'This is not a number.', '不是有效的数字。'],
+  ['not a date such as', 'This is not a date such as 2024-01-31.', '不是有效的日期，例如 2024-01-31。'],
+  ['a counter takes whole', 'It must be a whole number.', '必须是整数。'],
+  [
+    /a spreadsheet has rounded|is a rounded number/,
+    'A spreadsheet has rounded it. Export it as text.',
+    '数字被表格软件截断，请以文本格式重新导出。',
+  ],
+  [
+    /the mark may be decimal|its decimal mark is not/,
+    'Check the decimal mark under “More settings”.',
+    '请在“更多设置”中确认小数点。',
+  ],
+  [
+    /the day or the month may|its order is not the mapping/,
+    'Check the order of dates under “More settings”.',
+    '请在“更多设置”中确认日期顺序。',
+  ],
+  ["it may be a spreadsheet's day", 'Allow day numbers under “More settings”.', '请在“更多设置”中启用日期序号。'],
+  ['the year has two digits', 'The year needs four digits.', '年份必须是四位数。'],
+  ['expected yes or no', 'It must be yes or no.', '必须为“是”或“否”。'],
+  ['the time is missing', 'The time is missing.', '缺少时间。'],
+  [/(?:ts: )?(?:a|the) time is more than a day/, 'The time is in the future.', '时间晚于当前时间一天以上。'],
+  ['a time is before', 'The time is too long ago.', '时间过早。'],
+  [
+    'this order is in earlier rows',
+    'This order is further up too. Sort by order number.',
+    '该订单已在前面出现，请按订单号排序。',
+  ],
+  ['a refused row lies among', 'Another row of this order cannot be read.', '该订单的另一行无法读取。'],
+  [
+    'the order has several rows',
+    'The order has several rows. Choose the columns of its items.',
+    '该订单有多行，请指定商品明细列。',
+  ],
+  ['the rows of one order differ', 'The rows of one order differ here.', '同一订单各行的此项不一致。'],
+  ['is blocked: it stands', 'It stands for nobody.', '这是占位值，不指向具体的人。'],
+  [/(?:traits: )?unknown trait '(.*?)'/, 'The trait “$1” is not defined.', '属性“$1”未定义。'],
+  [/traits: '(.*?)' expects a date/, '“$1” must be a date such as 2024-01-31.', '“$1”必须是日期，例如 2024-01-31。'],
+  [/traits: '(.*?)' has a cell that cannot/, 'A cell of “$1” cannot be read.', '“$1”的单元格无法读取。'],
+  ['the key is not on the list', 'The key is not that of any source.', '密钥不属于任何来源。'],
+  ['the source is over its rate', 'The source sends faster than it may.', '该来源的发送速率超出限制。'],
+  ['not JSON', 'This is not JSON.', '不是有效的 JSON。'],
+];
+
+const escaped = (text: string): string => text.replace(/[.?]/g, '\\$&');
+const ALL = [...NOTES, ...FILES, ...ROWS].map(([beginning, en, zh]) => ({
+  pattern: new RegExp(`(?:${typeof beginning === 'string' ? escaped(beginning) : beginning.source}).*`, 's'),
+  en,
+  zh,
+}));
+
+/** A text that is not listed stays as it is. So does all before a listed one, such as the name of a column. */
+export function plain(text: string): string {
+  const found = ALL.find(({ pattern }) => pattern.test(text));
+  return found ? text.replace(found.pattern, found[language.value]) : text;
+}

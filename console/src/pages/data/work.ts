@@ -1,0 +1,85 @@
+/** The file at hand, and its import. They outlive the page, so an import goes on while other pages are open. */
+import { ApiError } from '../../core/api';
+import { session } from '../../core/session';
+import { Store } from '../../core/store';
+import { fileOf, type Mapping } from './mapping';
+import { type Head, importFile, type Line, type Progress, type Refusal, type Summary, type Upload } from './routes';
+
+export interface Work {
+  upload: Upload;
+  /** Until it is set, the guess holds. */
+  mapping?: Mapping;
+  corrects: boolean;
+}
+
+export interface Run {
+  stage: 'sending' | 'importing' | 'done' | 'cancelled' | 'failed';
+  mapping: Mapping;
+  head?: Head;
+  /** By performance.now(). */
+  begunAt: number;
+  progress: Progress;
+  /** These two grow in place. */
+  refused: Refusal[];
+  leftOut: Refusal[];
+  summary?: Summary;
+  error?: ApiError;
+}
+
+export const work = new Store<Work | null>(null);
+export const run = new Store<Run | null>(null);
+let control = new AbortController();
+
+export const isRunning = (now: Run | null): boolean => now?.stage === 'sending' || now?.stage === 'importing';
+
+function change(part: Partial<Run>): void {
+  if (run.value) run.set({ ...run.value, ...part });
+}
+
+function take({ begun, progress, refused, left_out, error, summary }: Line): void {
+  if (begun) change({ stage: 'importing', head: begun, begunAt: performance.now() });
+  if (progress) change({ progress });
+  if (refused) run.value?.refused.push(refused);
+  if (left_out) run.value?.leftOut.push(left_out);
+  if (error) change({ error: new ApiError(error.code === 'unavailable' ? 503 : 400, error.code, error.message) });
+  if (summary) change({ summary, stage: run.value?.error ? 'failed' : 'done' });
+}
+
+export async function start({ upload, corrects }: Work, mapping: Mapping): Promise<void> {
+  if (isRunning(run.value)) return;
+  const { signal } = (control = new AbortController());
+  const progress = { bytes: 0, rows: 0, rejected: 0 };
+  let error = new ApiError(0, 'network', '');
+  run.set({ stage: 'sending', mapping, begunAt: 0, progress, refused: [], leftOut: [] });
+  try {
+    for await (const line of importFile(upload, fileOf(mapping), corrects, signal)) {
+      if (!signal.aborted) take(line);
+    }
+  } catch (thrown) {
+    if (thrown instanceof ApiError) error = thrown;
+  }
+  if (!signal.aborted && isRunning(run.value)) change({ stage: 'failed', error });
+}
+
+export function cancel(): void {
+  control.abort();
+  change({ stage: 'cancelled' });
+}
+
+export function putAway(): void {
+  control.abort();
+  run.set(null);
+  work.set(null);
+}
+
+// The next account must not see this one's file.
+let owner = session.value?.name;
+session.subscribe(() => {
+  if (!session.value || session.value.name === owner) return;
+  owner = session.value.name;
+  putAway();
+});
+
+addEventListener('beforeunload', (event) => {
+  if (isRunning(run.value)) event.preventDefault();
+});
