@@ -31,8 +31,12 @@ routers:
 
 # HTTP for applications (docs/gateway.md); any number. Beyond this machine, give each one TLS:
 # listen: "https://0.0.0.0:443", tls: {certificate: FILE, key: FILE}
+# `console` serves pages for people at /console/ (docs/console.md); leave it off towards the internet.
 gateways:
-  - {id: 1, listen: "http://127.0.0.1:7080"}
+  - {id: 1, listen: "http://127.0.0.1:7080", console: true}
+
+# The people who may sign in to the console; `oneidctl account add` edits this file (docs/accounts.md).
+accounts: ./keys/accounts.yml
 
 # The applications that may use the gateways: a list, or a file with that list. It holds only hashes
 # of keys; `oneidctl source-key` makes a line. `oneidctl keygen --all` creates a missing file.

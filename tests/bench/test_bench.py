@@ -286,6 +286,10 @@ class RunTest(unittest.TestCase):
                     "sidebar, p99, to a profile", "ingest with definitions, to without")
 
     @long_only
+    def test_console_gives_rows(self):
+        self.expect(self.run_bench("--only", "console"), "keystroke to count, p95", "first load")
+
+    @long_only
     def test_single_gives_rows(self):
         names = self.run_bench("--only", "single", "--parts", "events", "floor")
         self.expect(names, "100 events/s one by one")

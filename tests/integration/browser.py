@@ -18,8 +18,8 @@ except ImportError:
 PASSWORD = "correct horse battery"
 WIDE, PHONE = (1360, 860), (390, 800)
 WAIT_S = 60
-needs_browser = unittest.skipUnless(webdriver and shutil.which("chromedriver"),
-                                    "Chromium and Selenium are not installed: tools/packages test")
+IS_INSTALLED = bool(webdriver and shutil.which("chromedriver"))
+needs_browser = unittest.skipUnless(IS_INSTALLED, "Chromium and Selenium are not installed: tools/packages test")
 
 # Looks in the open dialog if there is one, and in shadow roots too. Returns the last match.
 FIND = """
@@ -140,11 +140,11 @@ class Browser:
     def settle(self):
         self.wait(lambda: self.peek("h1") and not self.peek("[aria-busy=true]"), "the page has loaded")
 
-    def screenshot(self, path, size=WIDE):
-        """Of the whole height."""
+    def screenshot(self, path, size=WIDE, is_whole=True):
         self.resize(size)
         self.settle()
-        self.resize((size[0], max(size[1], self.script("return document.documentElement.scrollHeight"))))
+        if is_whole:
+            self.resize((size[0], max(size[1], self.script("return document.documentElement.scrollHeight"))))
         self.driver.execute_async_script("setTimeout(arguments[0], 300)")  # bars grow for 200 ms
         self.driver.save_screenshot(path)
         self.resize(size)

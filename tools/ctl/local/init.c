@@ -50,7 +50,7 @@ static void put_processes(FILE *out, const char *section, const struct layout *l
     if (starts_with(section, "routers:"))
         (void)fprintf(out, ITEM, 1U, "tcp", l->router_port, "");
     if (starts_with(section, "gateways:"))
-        (void)fprintf(out, ITEM, 1U, "http", l->gateway_port, "");
+        (void)fprintf(out, ITEM, 1U, "http", l->gateway_port, ", console: true");
     for (unsigned i = 0; starts_with(section, "nodes:") && i < l->nodes; i++)
         (void)fprintf(out, ITEM, i + 1, "tcp", l->first_node_port + i, ", memory_mb: 256");
 }
@@ -155,6 +155,8 @@ static void print_next(const char *file, const struct layout *l)
     print_word(file, folder_length(file));
     (void)printf("keys/source-local.key)\" http://127.0.0.1:%u/v1/profiles/phone:13900010001\n",
                  l->gateway_port);
+    print_command("oneidctl account add admin --role admin --generate", file);
+    (void)printf("  # sign in at http://127.0.0.1:%u/console/\n", l->gateway_port);
     print_command("oneidctl down", file);
 }
 
