@@ -1,8 +1,9 @@
 /* Counts members by the values of one or two dimensions.
  *
- * A set trait is split by value, using one register per dimension. Each member then has one value
- * per remaining dimension. Few distinct values are counted in an array of cells, many in the tally.
- * An event's field is counted member by member, once for each of its values. */
+ * A set trait, the tags or the channels are split by value, using one register per dimension. Each
+ * member then has one value per remaining dimension. Few distinct values are counted in an array of
+ * cells, many in the tally. An event's field is counted member by member, once for each of its
+ * values. */
 #include "field_values.h"
 #include "session.h"
 #include "tally.h"
@@ -16,10 +17,11 @@
 enum { CELLS_MAX = 1 << 20, ADDS_PER_CHECK = 1 << 16 };
 
 struct dimension {
-    const struct trait_index *trait; /* NULL: `field` is used */
+    const struct trait_index *trait; /* NULL: `field` is used, or only `texts` */
     struct field_values field;
     const struct dict *texts; /* of its values; NULL: they are numbers or levels */
     bool is_level;
+    bool is_set;      /* a member is in the sets of any number of `texts` */
     uint32_t n_codes; /* of a text trait or the level: values are numbers below it; else 0 */
     const struct column_chunk *column; /* of the chunk that is being counted */
 };
@@ -29,7 +31,7 @@ struct breakdown {
     struct dimension dims[INDEX_BREAKDOWN_MAX];
     size_t n_dims;
     uint32_t chunk;  /* being counted */
-    bool has_single; /* some dimension is not a set trait */
+    bool has_single; /* some dimension is no set */
     struct tally tally;
     uint64_t *cells;   /* by code (n_codes: none); NULL: the tally is used */
     struct reg *split; /* per dimension */
@@ -43,11 +45,6 @@ static enum error_code fail(struct breakdown *b, enum error_code code)
     if (code == ERR_TOO_LARGE)
         return error_set(b->err, code, "the breakdown has more than %zu groups", b->max_groups);
     return code == ERR_NOMEM ? error_set(b->err, code, "no memory left for the query") : code;
-}
-
-static bool is_set(const struct dimension *d)
-{
-    return d->trait && !d->is_level && d->trait->schema->type == TRAIT_SET;
 }
 
 /* False: the member has none. */
@@ -97,10 +94,12 @@ static enum error_code count_member(struct breakdown *b, uint32_t low, struct ta
 {
     size_t n_values[INDEX_BREAKDOWN_MAX] = {0};
     for (size_t d = 0; d < b->n_dims; d++) {
+        if (b->dims[d].is_set)
+            continue;
         if (!b->dims[d].trait) {
             n_values[d] = field_values_of(&b->dims[d].field, low);
             key.none[d] = n_values[d] == 0;
-        } else if (!is_set(&b->dims[d])) {
+        } else {
             set_key(b, d, low, &key);
         }
     }
@@ -118,6 +117,23 @@ static enum error_code count_singles(struct breakdown *b, const struct reg *reg,
     return ERR_OK;
 }
 
+/* Keeps the members without a value; false: there is none. Tags and channels have no column. */
+static bool keep_valueless(const struct breakdown *b, const struct dimension *d, struct reg *reg)
+{
+    const struct kernels *k = b->s.run.kernels;
+    if (d->column)
+        return reg_and_not_words(reg, d->column->exists, k);
+    bool any = true;
+    for (uint32_t id = 0; !d->trait && id < d->texts->n && any; id++) {
+        struct set_view v;
+        if (!d->texts->values[id].text)
+            continue;
+        set_view_chunk(&d->texts->values[id].set, b->chunk, &v);
+        any = v.kind == VIEW_EMPTY || reg_and_not_view(reg, &v, k);
+    }
+    return any;
+}
+
 /* Counts `reg` by the values of dimension `dim` and later ones. */
 static enum error_code split(struct breakdown *b, size_t dim, const struct reg *reg,
                              struct tally_key key)
@@ -126,31 +142,32 @@ static enum error_code split(struct breakdown *b, size_t dim, const struct reg *
         return b->has_single ? count_singles(b, reg, key)
                              : tally_add(&b->tally, &key, reg_count(reg, b->s.run.kernels));
     const struct dimension *d = &b->dims[dim];
-    if (!is_set(d))
+    if (!d->is_set)
         return split(b, dim + 1, reg, key);
     const struct kernels *k = b->s.run.kernels;
     struct reg *part = &b->split[dim];
     enum error_code code = ERR_OK;
     key.none[dim] = false;
-    for (uint32_t id = 0; id < d->trait->dict.n && code == ERR_OK; id++) {
+    for (uint32_t id = 0; id < d->texts->n && code == ERR_OK; id++) {
         struct set_view v;
-        if (!d->trait->dict.values[id].text)
+        if (!d->texts->values[id].text)
             continue;
-        set_view_chunk(&d->trait->dict.values[id].set, b->chunk, &v);
+        set_view_chunk(&d->texts->values[id].set, b->chunk, &v);
         if (v.kind == VIEW_EMPTY)
             continue;
         reg_copy(part, reg);
         key.values[dim] = id;
         if (reg_and_view(part, &v, k))
             code = split(b, dim + 1, part, key);
+        if (code == ERR_OK && dim + 1 < b->n_dims)
+            code = run_check(&b->s.run, b->err);
     }
     if (code != ERR_OK)
         return code;
     key.values[dim] = 0;
     key.none[dim] = true;
     reg_copy(part, reg);
-    bool any = d->column ? reg_and_not_words(part, d->column->exists, k) : true;
-    return any ? split(b, dim + 1, part, key) : ERR_OK;
+    return keep_valueless(b, d, part) ? split(b, dim + 1, part, key) : ERR_OK;
 }
 
 /* --- few codes: an array of cells --- */
@@ -208,7 +225,7 @@ static size_t cells_of(const struct breakdown *b)
 {
     size_t n = 1;
     for (size_t d = 0; d < b->n_dims; d++) {
-        if (b->dims[d].n_codes == 0 || is_set(&b->dims[d]))
+        if (b->dims[d].n_codes == 0 || b->dims[d].is_set)
             return 0;
         n *= (size_t)b->dims[d].n_codes + 1;
         if (n > CELLS_MAX)
@@ -243,7 +260,7 @@ static enum error_code count_chunk(struct breakdown *b, uint32_t chunk)
     for (size_t d = 0; d < b->n_dims && code == ERR_OK; d++) {
         if (b->dims[d].trait)
             b->dims[d].column = column_chunk_at(&b->dims[d].trait->column, chunk);
-        else
+        else if (!b->dims[d].is_set)
             code = field_values_load(&b->dims[d].field, &b->s.run, chunk, b->err);
     }
     if (code != ERR_OK)
@@ -411,7 +428,20 @@ static enum error_code prepare_trait(struct breakdown *b, const struct schema_tr
         d->texts = &d->trait->dict;
         d->n_codes = d->texts->n;
     }
-    b->has_single = b->has_single || !is_set(d);
+    d->is_set = !d->is_level && d->trait->schema->type == TRAIT_SET;
+    b->has_single = b->has_single || !d->is_set;
+    return ERR_OK;
+}
+
+static enum error_code prepare_dimension(struct breakdown *b, const struct index_by *by,
+                                         int32_t today, struct dimension *d)
+{
+    if (by->field.event)
+        return prepare_field(b, &by->field, today, d);
+    if (!by->is_tags && !by->is_channels)
+        return prepare_trait(b, by->trait, d);
+    d->texts = by->is_tags ? &b->s.ix->core.tags : &b->s.ix->core.channels;
+    d->is_set = true;
     return ERR_OK;
 }
 
@@ -419,9 +449,7 @@ static enum error_code prepare(struct breakdown *b, const struct index_by *by, i
 {
     b->tally.max = b->max_groups;
     for (size_t d = 0; d < b->n_dims; d++) {
-        enum error_code code = by[d].field.event
-                                   ? prepare_field(b, &by[d].field, today, &b->dims[d])
-                                   : prepare_trait(b, by[d].trait, &b->dims[d]);
+        enum error_code code = prepare_dimension(b, &by[d], today, &b->dims[d]);
         if (code != ERR_OK)
             return code;
     }

@@ -96,6 +96,11 @@ static enum error_code check_exprs(struct texts *t)
     return rc;
 }
 
+static bool is_tags_or_channels(struct bytes name)
+{
+    return bytes_equal(name, bytes_of_str("tags")) || bytes_equal(name, bytes_of_str("channels"));
+}
+
 static enum error_code check_by(struct texts *t, struct bytes by)
 {
     struct gather *g = t->g;
@@ -106,6 +111,10 @@ static enum error_code check_by(struct texts *t, struct bytes by)
         (bytes_equal(by, bytes_of_str("level")) && g->schema->level_by) ||
         expr_parse_field(by, g->schema, &t->scratch, &field, &why) == ERR_OK)
         return permit_column(g->grant, g->schema, by, &g->err);
+    if (is_tags_or_channels(by)) /* shards of a release with older rules would not know them */
+        return texts_require(t, RULES_ACTIVITY, "a breakdown by tags or channels") == ERR_OK
+                   ? permit_column(g->grant, g->schema, by, &g->err)
+                   : g->err.code;
     bool is_misspelt_field = expr_is_field(by) && why.code != ERR_SYNTAX;
     enum error_code rc = is_misspelt_field ? why.code : texts_parse_measure(t, by, &m);
     if (rc == ERR_DENIED)
@@ -117,19 +126,15 @@ static enum error_code check_by(struct texts *t, struct bytes by)
                          "a report");
     if (expr_is_field(by))
         return error_set(&g->err, why.code, "breakdown: %s", why.msg);
-    return error_set(&g->err, ERR_UNKNOWN_NAME,
-                     "breakdown: unknown trait, expected one of the cluster file's, level, or "
-                     "an event's field such as order.category(30d)");
+    return error_set(
+        &g->err, ERR_UNKNOWN_NAME,
+        "breakdown: unknown trait, expected one of the cluster file's, level, tags, channels, or "
+        "an event's field such as order.category(30d)");
 }
 
 static bool is_field(const struct schema *s, struct bytes name)
 {
-    static const char *const OTHERS[] = {"tags", "channels"};
-    for (size_t i = 0; i < sizeof OTHERS / sizeof *OTHERS; i++) {
-        if (bytes_equal(name, bytes_of_str(OTHERS[i])))
-            return true;
-    }
-    return schema_trait_by_name(s, name) ||
+    return is_tags_or_channels(name) || schema_trait_by_name(s, name) ||
            (s->level_by && bytes_equal(name, bytes_of_str("level")));
 }
 

@@ -33,13 +33,18 @@ void texts_close(struct texts *t)
     arena_close(&t->scratch);
 }
 
-enum error_code texts_require_rules(struct texts *t, const char *feature)
+enum error_code texts_require(struct texts *t, uint32_t rules, const char *feature)
 {
     const struct catalogue *c = t->g->catalogue;
-    if (c && c->rules >= RULES_MEASURES)
+    if (c && c->rules >= rules)
         return ERR_OK;
     t->g->names_segments = true;
-    return c ? rules_require(c->rules, RULES_MEASURES, feature, &t->g->err) : ERR_OK;
+    return c ? rules_require(c->rules, rules, feature, &t->g->err) : ERR_OK;
+}
+
+enum error_code texts_require_rules(struct texts *t, const char *feature)
+{
+    return texts_require(t, RULES_MEASURES, feature);
 }
 
 enum error_code texts_parsed(struct texts *t, enum error_code code)

@@ -25,7 +25,9 @@ enum error_code texts_parsed(struct texts *t, enum error_code code);
 enum error_code texts_parse_measure(struct texts *t, struct bytes text, struct measure **out);
 /* Of a measure that was parsed in `scope`. */
 enum error_code texts_take_measure(struct texts *t, const struct measure *m);
-/* ERR_CONFLICT before RULES_MEASURES; the gather then looks at the newest catalogue. */
+/* ERR_CONFLICT before these rules; the gather then looks at the newest catalogue. */
+enum error_code texts_require(struct texts *t, uint32_t rules, const char *feature);
+/* The same for RULES_MEASURES. */
 enum error_code texts_require_rules(struct texts *t, const char *feature);
 
 #endif

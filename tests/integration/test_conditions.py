@@ -98,6 +98,21 @@ class ConditionTest(unittest.TestCase):
             groups = self.cluster.json("breakdown", "true", "--by", by)["groups"]
             self.assertEqual({(g["value"], g["value2"]): g["count"] for g in groups}, expected)
 
+    def test_breakdown_by_channels_and_tags(self):
+        def groups(expr, by):
+            return {(g["value"], g.get("value2")): g["count"]
+                    for g in self.cluster.json("breakdown", expr, "--by", by)["groups"]}
+
+        tags = [[f"t{n}" for n in (2, 3) if i % n == 0] for i in range(PEOPLE)]
+        self.cluster.events([{"ids": {"member": f"p{i}"}, "source": "crm", "tags": t} for i, t in enumerate(tags)])
+        channels = [{"crm"} | {o.source for o in orders} for orders in self.orders]
+        self.assertEqual(groups("true", "tags"), Counter((tag, None) for own in tags for tag in own or [None]))
+        self.assertEqual(groups("true", "city,channels"),
+                         Counter((f"c{i % 2}", channel) for i, own in enumerate(channels) for channel in own))
+        self.assertEqual(groups("city = c1", "channels,tags"),
+                         Counter((channel, tag) for i in range(1, PEOPLE, 2) for channel in channels[i]
+                                 for tag in tags[i] or [None]))
+
     def test_export_has_measures(self):
         fields = ["count(order, 30d)", "sum(order.amount, 90d)", "first(order)", "last(order)",
                   r'count(order where category in ("a,\"b)", "no such category at all"), 400d)']

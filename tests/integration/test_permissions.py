@@ -64,6 +64,7 @@ class PermissionsTest(KeyedTest):
         self.refused(self.as_key("tablet", "get", "member:nobody"), "not found")
         for args in (("count", "has(phone)"), ("count", "birth < 2000-01-01", "--explain"), ("list", "tag(pregnant)", "--stale"),
                      ("count", "segment(nested)"), ("breakdown", "true", "--by", "country"),
+                     ("breakdown", "true", "--by", "tags"), ("breakdown", "true", "--by", "channels"),
                      ("breakdown", "true", "--by", "city,order.category"), ("segment", "overlap", "local", "tag(pregnant)"),
                      ("watch", "mothers", "--once"), ("graph", ann), ("why", "member:ann", "member:bob"), ("erased", ann),
                      ("erase", ann, "--preview"), ("free", "member:ann", "--preview"), ("refused",), ("refused", "--keys"),

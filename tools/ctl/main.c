@@ -305,8 +305,8 @@ static const struct command COMMANDS[] = {
      "Show events, new members and merges by day and channel", ACTIVITY_HELP, run_activity},
     {"breakdown", "EXPR", 1, TAKES_ROUTER | TAKES_BY | TAKES_STALE,
      "Count matching members per value of a trait or event field",
-     "  --by TRAIT[,TRAIT] one or two traits of the cluster file, level, or enum fields of\n"
-     "                     events: order.category, or with a window 'order.category(30d)'\n",
+     "  --by TRAIT[,TRAIT] one or two traits of the cluster file, level, tags, channels, or\n"
+     "                     enum fields of events: order.category, or 'order.category(30d)'\n",
      run_breakdown},
     {"export", "EXPR", 1,
      TAKES_ROUTER | TAKES_CURSOR | TAKES_FIELDS | TAKES_EXPORT | TAKES_IDS | TAKES_OUT |

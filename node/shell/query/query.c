@@ -249,7 +249,10 @@ static enum error_code find_by(struct query_run *r, struct bytes name, struct in
     *out = (struct index_by){.trait = schema_trait_by_name(r->schema, name)};
     if (expr_is_field(name))
         return expr_parse_field(name, r->schema, r->arena, &out->field, &r->err);
-    if (out->trait || (bytes_equal(name, bytes_of_str(LEVEL)) && r->schema->level_by))
+    out->is_tags = !out->trait && bytes_equal(name, bytes_of_str("tags"));
+    out->is_channels = !out->trait && bytes_equal(name, bytes_of_str("channels"));
+    if (out->trait || out->is_tags || out->is_channels ||
+        (bytes_equal(name, bytes_of_str(LEVEL)) && r->schema->level_by))
         return ERR_OK;
     return error_set(&r->err, ERR_UNKNOWN_NAME, "breakdown: there is no such trait");
 }

@@ -305,11 +305,12 @@ enum error_code index_list_rows(struct index *ix, const struct index_query *q, o
  * likewise within the first. Empty groups are omitted. Also ERR_TOO_LARGE: more than
  * `max_groups`. */
 enum { INDEX_BREAKDOWN_MAX = 2 };
-/* A trait of any type, or a field of an event; with neither, the level. A member has the value v
- * of a field if `count(event where field = v, window) >= 1`. */
+/* A trait of any type, a field of an event, the tags or the channels; with none of them, the level.
+ * A member has the value v of a field if `count(event where field = v, window) >= 1`. */
 struct index_by {
     const struct schema_trait *trait;
     struct expr_field field;
+    bool is_tags, is_channels;
 };
 struct index_group {
     struct index_key {
