@@ -4,7 +4,7 @@ import { Annotation, Compartment, EditorState, type Extension } from '@codemirro
 import { EditorView, keymap, placeholder as placeholderOf } from '@codemirror/view';
 import { CircleAlert } from 'lucide-preact';
 import type { JSX } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { texts } from '../core/texts';
 import { Failure } from '../ui/states';
 import { completion } from './completion';
@@ -38,26 +38,30 @@ const wordingOf = ({ label, placeholder, error }: EditorProps): Extension => [
   placeholder ? placeholderOf(placeholder) : [],
 ];
 
-/** Chromium carries the colour of replaced text over in an inline style, which the content security policy refuses. */
-const typingOver = EditorView.domEventHandlers({
+/** Typing over coloured text, Chrome would copy the colour into a style attribute, which the policy forbids. */
+const plainTyping = EditorView.domEventHandlers({
   beforeinput({ inputType, data }, view) {
-    if (inputType !== 'insertText' || !data || view.state.selection.main.empty) return false;
+    if (inputType !== 'insertText' || !data || view.compositionStarted || view.state.selection.main.empty) return false;
     view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
     return true;
   },
 });
 
 /** No key map has Tab, so it moves the focus. */
-const extensionsOf = (now: { current: EditorProps }): Extension => [
+const extensionsOf = (now: { current: EditorProps }, onComposing: (is: boolean) => void): Extension => [
   // A carriage return stays in the text, so that the server's columns fit.
   EditorState.lineSeparator.of('\n'),
   EditorView.lineWrapping,
   history(),
   keymap.of([...standardKeymap, ...historyKeymap]),
   look,
-  typingOver,
+  plainTyping,
   completion(() => now.current.kind === 'list'),
   wording.of([]),
+  EditorView.domEventObservers({
+    compositionstart: () => onComposing(true),
+    compositionend: (_, view) => void setTimeout(() => onComposing(view.compositionStarted), 60),
+  }),
   EditorView.updateListener.of(({ docChanged, transactions, state }) => {
     if (docChanged && !transactions.some((change) => change.annotation(fromProps))) {
       now.current.onChange(state.sliceDoc());
@@ -80,7 +84,10 @@ function Refusal({ error }: { error: Error }): JSX.Element {
 }
 
 export function Editor(props: EditorProps): JSX.Element {
-  const { label, value, error, placeholder } = props;
+  const { label, value, placeholder } = props;
+  // Pinyin in the making is no mistake, and a change of the editor's elements would end its composition.
+  const [isComposing, setIsComposing] = useState(false);
+  const error = isComposing ? undefined : props.error;
   const box = useRef<HTMLDivElement>(null);
   const view = useRef<EditorView>(null);
   const now = useRef(props);
@@ -89,7 +96,8 @@ export function Editor(props: EditorProps): JSX.Element {
   // Only within a shadow root does CodeMirror add its styles in a way that the content security policy allows.
   useLayoutEffect(() => {
     const root = box.current?.attachShadow({ mode: 'open' });
-    const made = (view.current = new EditorView({ root, parent: root, doc: value, extensions: extensionsOf(now) }));
+    const extensions = extensionsOf(now, setIsComposing);
+    const made = (view.current = new EditorView({ root, parent: root, doc: value, extensions }));
     return () => made.destroy();
   }, []);
   useLayoutEffect(() => {
@@ -102,9 +110,10 @@ export function Editor(props: EditorProps): JSX.Element {
     });
   }, [value]);
   useLayoutEffect(() => {
+    if (isComposing) return;
     const place = error && placeOf(value, error.message);
     view.current?.dispatch({ effects: [wording.reconfigure(wordingOf(props)), markMistake.of(place)] });
-  }, [label, placeholder, error, error && value, t.completions]);
+  }, [label, placeholder, error, error && value, t.completions, isComposing]);
 
   return (
     <div class="editor">

@@ -1,6 +1,9 @@
 /** The editor's list of completions. */
 import {
-  autocompletion, type Completion, type CompletionContext, type CompletionResult,
+  autocompletion,
+  type Completion,
+  type CompletionContext,
+  type CompletionResult,
 } from '@codemirror/autocomplete';
 import type { Extension } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';

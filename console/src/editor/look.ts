@@ -1,6 +1,6 @@
 /** The editor's colours, and the mark of an error. Style sheets of the page do not reach into its shadow root. */
 import { type EditorState, type Extension, StateEffect, StateField } from '@codemirror/state';
-import { Decoration, type DecorationSet, EditorView, WidgetType } from '@codemirror/view';
+import { Decoration, type DecorationSet, EditorView } from '@codemirror/view';
 import { is, type Token, tokensOf } from './tokens';
 
 function classOf(token: Token, next: Token | undefined): string | undefined {
@@ -19,24 +19,18 @@ function coloursOf(state: EditorState): DecorationSet {
   return Decoration.set(marks);
 }
 
-/** Stands where something is missing. */
-class Gap extends WidgetType {
-  toDOM(): HTMLElement {
-    return Object.assign(document.createElement('span'), { className: 'mistake gap' });
-  }
-}
-
 export const markMistake = StateEffect.define<{ from: number; to: number } | undefined>();
 
 const mistake = StateField.define<DecorationSet>({
   create: () => Decoration.none,
-  update(old, { effects, docChanged }) {
+  update(old, { effects, changes, newDoc }) {
     const effect = effects.find((other) => other.is(markMistake));
-    if (!effect) return docChanged ? Decoration.none : old;
+    if (!effect) return old.map(changes);
     if (!effect.is(markMistake) || !effect.value) return Decoration.none;
     const { from, to } = effect.value;
-    const mark = from < to ? Decoration.mark({ class: 'mistake' }) : Decoration.widget({ widget: new Gap(), side: 1 });
-    return Decoration.set(mark.range(from, to));
+    if (from < to) return Decoration.set(Decoration.mark({ class: 'mistake' }).range(from, to));
+    // Something is missing at the end. An element beside the cursor would break an input method's composition.
+    return Decoration.set(Decoration.line({ class: 'cut-short' }).range(newDoc.lineAt(from).from));
   },
   provide: (field) => EditorView.decorations.from(field),
 });
@@ -52,8 +46,8 @@ const theme = EditorView.theme({
   '.token-text': { color: 'var(--good)' },
   '.token-number': { color: 'var(--warn)' },
   '.token-sign': { color: 'var(--muted)' },
-  '.mistake': { borderBottom: '2px solid var(--bad)', backgroundColor: 'var(--bad-soft)' },
-  '.gap': { paddingLeft: '1ch' },
+  '.mistake, .cut-short::after': { borderBottom: '2px solid var(--bad)', backgroundColor: 'var(--bad-soft)' },
+  '.cut-short::after': { content: '""', paddingLeft: '1ch' },
   '.cm-tooltip.cm-tooltip-autocomplete': {
     padding: '4px',
     border: '1px solid var(--line)',

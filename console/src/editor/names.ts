@@ -24,7 +24,13 @@ export interface Subject {
 }
 
 const TYPES: Record<string, ValueType> = {
-  enum: 'text', string: 'text', text: 'text', set: 'set', date: 'date', time: 'date', boolean: 'boolean',
+  enum: 'text',
+  string: 'text',
+  text: 'text',
+  set: 'set',
+  date: 'date',
+  time: 'date',
+  boolean: 'boolean',
 };
 
 /** Traits, and then computed ones. A string has about one value for each member, so it is not listed. */

@@ -1,6 +1,15 @@
 /** The words that may stand at the cursor, judged by the text before it. */
 import {
-  type Behaviour, behavioursOf, CALENDAR, fieldOf, levelsOf, type Listing, type Names, type Subject, traitOf, traitsOf,
+  type Behaviour,
+  behavioursOf,
+  CALENDAR,
+  fieldOf,
+  levelsOf,
+  type Listing,
+  type Names,
+  type Subject,
+  traitOf,
+  traitsOf,
 } from './names';
 import { is, isName, quoted, type Token, tokensOf } from './tokens';
 
@@ -25,8 +34,9 @@ export interface Suggestion {
 
 const FOLDS = 'count sum avg min max days distinct top first last'.split(' ');
 const TESTS = 'tag channel has exists segment'.split(' ');
-const FUNCTIONS = 'anniversary age year month day expiring distance bucket coalesce least greatest abs floor'
-  .split(' ');
+const FUNCTIONS = 'anniversary age year month day expiring distance bucket coalesce least greatest abs floor'.split(
+  ' ',
+);
 const TOTALS = ['median', 'percentile', 'ranges'];
 const SIGNS = ['=', '!=', '<', '<=', '>', '>='];
 
@@ -103,7 +113,11 @@ function eventsFor(names: Names, fold: Token | undefined): Word[] {
 
 function withinFold(behaviour: Behaviour, fold: Token | undefined, last: Token | undefined): Choice {
   const fields = behaviour.fields.filter((field) => !is(last, 'by') || field.type === 'number');
-  if (is(last, 'where', 'and', 'by')) return named('field', fields.map((field) => field.name));
+  if (is(last, 'where', 'and', 'by'))
+    return named(
+      'field',
+      fields.map((field) => field.name),
+    );
   if (is(last, ',', '..')) return windowsOf(behaviour.keepDays);
   return plain('keyword', ['where', 'and', 'in', 'not', 'between', 'ago', ...(is(fold, 'top') ? ['by'] : [])], ' ');
 }
@@ -113,12 +127,19 @@ function argumentFor(names: Names, call: Token | undefined, isFirst: boolean): C
   if (is(call, 'tag')) return { by: 'tags' };
   if (is(call, 'channel')) return isFirst ? { by: 'channels' } : plain('window', spans(Infinity));
   if (is(call, 'segment')) return named('segment', names.segments);
-  if (is(call, 'has')) return named('identity', schema.identities.map(({ name }) => name));
+  if (is(call, 'has'))
+    return named(
+      'identity',
+      schema.identities.map(({ name }) => name),
+    );
   if (is(call, 'exists', 'trait')) return traitWords(traitsOf(names));
   if (is(call, 'anniversary', 'age')) return traitWords(traitsOf(names).filter(({ type }) => type === 'date'));
   if (!is(call, 'expiring')) return undefined;
   if (!isFirst) return plain('window', ['this_month', 'next_month', ...spans(90)]);
-  return named('trait', schema.traits.filter(({ type }) => type === 'counter').map(({ name }) => name));
+  return named(
+    'trait',
+    schema.traits.filter(({ type }) => type === 'counter').map(({ name }) => name),
+  );
 }
 
 /** undefined: any operand or operator may follow. */

@@ -14,9 +14,10 @@ const KEYWORDS = new Set(
 );
 
 /** All beyond ASCII is a letter, except spaces, punctuation and symbols. */
-const LETTER = String.raw`[^\0-/:-@\[-^\x60{-\xa9\xab-\xb4\xb6-\xb9\xbb-\xbf\xd7\xf7\u2000-\u206f\u2190-\u2bff${
-  String.raw`\u3000-\u3004\u3008-\u3020\u3030\ue000-\uf8ff\ufe10-\ufe6f\ufeff-\uff0f\uff1a-\uff20\uff3b-\uff40`
-}\uff5b-\uff65\uffe0-\uffff]`;
+const LETTER =
+  String.raw`[^\0-/:-@\[-^\x60{-\xa9\xab-\xb4\xb6-\xb9\xbb-\xbf\xd7\xf7\u2000-\u206f\u2190-\u2bff\u3000-\u3004` +
+  String.raw`\u3008-\u3020\u3030\ue000-\uf8ff\ufe10-\ufe6f\ufeff-\uff0f\uff1a-\uff20\uff3b-\uff40\uff5b-\uff65` +
+  String.raw`\uffe0-\uffff]`;
 
 const PATTERNS: [Token['kind'] | 'space', RegExp][] = [
   ['space', /[ \t\r\n]+/y],
@@ -51,7 +52,7 @@ function tokenAt(text: string, from: number): Token | number {
 /** A minus is always a token of its own. */
 export function tokensOf(text: string): Token[] {
   const tokens: Token[] = [];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const token = tokenAt(text, at);
     if (typeof token !== 'number') tokens.push(token);
     at = typeof token === 'number' ? token : token.to;

@@ -1,0 +1,133 @@
+/** Exports the members into a file. Only a whole file is handed to the browser. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { download, send } from '../../core/api';
+import * as format from '../../core/format';
+import { useAction } from '../../core/load';
+import { texts } from '../../core/texts';
+import { levelsOf, type Names, traitsOf } from '../../editor/names';
+import { Dialog, Field } from '../../ui/controls';
+import { Progress } from '../../ui/data';
+import { toast } from '../../ui/states';
+import { Select } from './inputs';
+import { useLeaving } from './leaving';
+
+const t = texts({
+  title: [(n: string) => `Export ${n} members`, (n: string) => `导出 ${n} 位会员`],
+  hint: [
+    'Each row begins with the One-ID. The audit log records the export.',
+    '每行以 One-ID 开头。导出操作会记入审计日志。',
+  ],
+  identities: ['Identities', '身份标识'],
+  fields: ['Fields', '字段'],
+  level: ['Level', '等级'],
+  tags: ['Tags', '标签'],
+  channels: ['Channels', '渠道'],
+  format: ['Format', '文件格式'],
+  excel: ['CSV for Excel', 'CSV（用 Excel 打开）'],
+  csv: ['CSV for other programs', 'CSV（供其他系统导入）'],
+  jsonl: ['JSON lines', 'JSON Lines'],
+  download: ['Download', '下载'],
+  progress: ['Progress', '进度'],
+  cut: ['The export was cut off, so no file was saved. Try again.', '导出中断，未保存文件，请重试。'],
+  done: ['The export is complete', '导出完成'],
+});
+
+const FORMATS = { excel: { format: 'csv', excel: true }, csv: { format: 'csv' }, jsonl: { format: 'jsonl' } };
+const LINE_FEED = 10;
+
+/** Some proxies hide a cut. Then the file ends within a row, or with the gateway's error line. */
+async function isWhole(file: Blob): Promise<boolean> {
+  const tail = await file.slice(-1024).text();
+  return tail === '' || (tail.endsWith('\n') && !/(^|\n)\{"error":[^\n]*\n$/.test(tail));
+}
+
+async function fileOf(response: Response, onLines: (n: number) => void): Promise<Blob> {
+  let lines = 0;
+  const counter = new TransformStream<Uint8Array, Uint8Array>({
+    transform(part, out) {
+      for (let at = part.indexOf(LINE_FEED); at >= 0; at = part.indexOf(LINE_FEED, at + 1)) lines++;
+      onLines(lines);
+      out.enqueue(part);
+    },
+  });
+  const file = await new Response(response.body?.pipeThrough(counter)).blob().catch(() => undefined);
+  if (!file || !(await isWhole(file))) throw new Error(t.cut);
+  return file;
+}
+
+interface ChecksProps {
+  title: string;
+  options: [value: string, text: string][];
+  values: string[];
+  onChange: (values: string[]) => void;
+}
+
+function Checks({ title, options, values, onChange }: ChecksProps): JSX.Element {
+  const toggle = (value: string): void =>
+    onChange(options.map(([other]) => other).filter((other) => values.includes(other) !== (other === value)));
+  return (
+    <fieldset class="audiences-checks">
+      <legend class="field-label">{title}</legend>
+      {options.map(([value, text]) => (
+        <label key={value}>
+          <input type="checkbox" checked={values.includes(value)} onChange={() => toggle(value)} />
+          {text}
+        </label>
+      ))}
+    </fieldset>
+  );
+}
+
+interface Props {
+  expr: string;
+  members: number;
+  name?: string;
+  names: Names;
+  onClose: () => void;
+}
+
+export function ExportDialog({ expr, members, name = 'members', names, onClose }: Props): JSX.Element {
+  const [ids, setIds] = useState<string[]>([]);
+  const [fields, setFields] = useState<string[]>([]);
+  const [form, setForm] = useState<keyof typeof FORMATS>('excel');
+  const [lines, setLines] = useState(0);
+  const signal = useLeaving();
+  const run = useAction(async () => {
+    setLines(0);
+    const lists = { ...(fields.length > 0 && { fields }), ...(ids.length > 0 && { ids }) };
+    const file = await fileOf(await send('POST', '/v1/export', { expr, ...lists, ...FORMATS[form] }, signal), setLines);
+    download(file, `${name}-${format.day(Date.now())}.${FORMATS[form].format}`);
+    toast(t.done);
+    onClose();
+  });
+  const own = traitsOf(names).map((trait) => trait.name);
+  const others = (['level', 'tags', 'channels'] as const).filter(
+    (field) => !own.includes(field) && (field !== 'level' || levelsOf(names).length > 0),
+  );
+  return (
+    <Dialog title={t.title(format.number(members))} onClose={onClose} confirm={{ ...run, text: t.download }}>
+      <Checks
+        title={t.identities}
+        options={names.schema.identities.map((ns) => [ns.name, ns.name])}
+        values={ids}
+        onChange={setIds}
+      />
+      <Checks
+        title={t.fields}
+        options={[...others, ...own].map((field, i) => [field, others[i] ? t[others[i]] : field])}
+        values={fields}
+        onChange={setFields}
+      />
+      <Field label={t.format} hint={t.hint}>
+        <Select
+          label={t.format}
+          value={form}
+          options={(['excel', 'csv', 'jsonl'] as const).map((other) => [other, t[other]])}
+          onChange={setForm}
+        />
+      </Field>
+      {run.isBusy && <Progress label={t.progress} done={Math.min(lines, members)} all={members} />}
+    </Dialog>
+  );
+}

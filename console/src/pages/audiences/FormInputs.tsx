@@ -1,0 +1,181 @@
+/** The inputs of one row, by the kind of its form. */
+import { ListFilter, X } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { texts } from '../../core/texts';
+import { type Behaviour, behavioursOf, fieldOf, levelsOf, type Names, traitOf } from '../../editor/names';
+import { Button } from '../../ui/controls';
+import { type EventForm, type Filter, type Fold, type Form, OPERATORS, typeOfFold } from './form';
+import { ComparisonInput, NumberInput, optionsOf, Select, WindowInput } from './inputs';
+import { Picker } from './Picker';
+import { firstComparison } from './subjects';
+
+const t = texts({
+  value: ['Value', '值'],
+  when: ['When', '时间'],
+  today: ['is today', '在今天'],
+  week: ['is this week (7 days from today)', '在本周（今天起 7 天）'],
+  month: ['is this month', '在本月'],
+  days: ['is within', '在未来'],
+  daysLabel: ['Days', '天数'],
+  daysUnit: ['days from today', '天内（含今天）'],
+  figure: ['Figure', '指标'],
+  count: ['how often', '次数'],
+  first: ['first time', '首次时间'],
+  last: ['last time', '最近一次'],
+  sum: [(field: string) => `total ${field}`, (field: string) => `${field} 合计`],
+  avg: [(field: string) => `average ${field}`, (field: string) => `${field} 平均值`],
+  addFilter: ['Add a filter', '添加筛选'],
+  removeFilter: ['Remove the filter', '移除筛选'],
+  field: ['Field', '字段'],
+  where: ['where', '其中'],
+  and: ['and', '并且'],
+});
+
+interface Props<F> {
+  form: F;
+  names: Names;
+  onChange: (form: Form) => void;
+}
+
+/** A condition on a number needs the single events. */
+const filterable = ({ fields, hasHistory }: Behaviour): string[] =>
+  fields.filter(({ type }) => type === 'enum' || hasHistory).map(({ name }) => name);
+
+const firstFilter = (behaviour: Behaviour, field: string): Filter => ({
+  field,
+  ...firstComparison(fieldOf(behaviour, field)?.type ?? 'text'),
+});
+
+function Filters({ form, behaviour, onChange }: Props<EventForm> & { behaviour: Behaviour }): JSX.Element {
+  const replace = (i: number, ...by: Filter[]): void =>
+    onChange({ ...form, filters: form.filters.flatMap((filter, n) => (n === i ? by : [filter])) });
+  const rows = form.filters.map((filter, i) => {
+    const { type = 'text', listing } = fieldOf(behaviour, filter.field) ?? {};
+    return (
+      <div key={i} class="audiences-filter">
+        <span class="muted">{i === 0 ? t.where : t.and}</span>
+        <Select
+          label={t.field}
+          value={filter.field}
+          options={optionsOf(filterable(behaviour))}
+          onChange={(field) => replace(i, firstFilter(behaviour, field))}
+        />
+        <ComparisonInput
+          type={type}
+          operators={OPERATORS[type]}
+          choices={listing}
+          value={filter}
+          onChange={(comparison) => replace(i, { ...filter, ...comparison })}
+        />
+        <Button kind="quiet" little icon={X} label={t.removeFilter} onClick={() => replace(i)} />
+      </div>
+    );
+  });
+  return <>{rows}</>;
+}
+
+function EventInputs(props: Props<EventForm> & { behaviour: Behaviour }): JSX.Element {
+  const { form, behaviour, onChange } = props;
+  const type = typeOfFold(form.fold);
+  const numbers = behaviour.fields.filter((field) => field.type === 'number').map(({ name }) => name);
+  const figures: [string, string][] = [
+    ['count.', t.count],
+    ...numbers.flatMap((name): [string, string][] => [
+      [`sum.${name}`, t.sum(name)],
+      [`avg.${name}`, t.avg(name)],
+    ]),
+    ['last.', t.last],
+    ['first.', t.first],
+  ];
+  const setFigure = (figure: string): void => {
+    const [fold, field = ''] = figure.split('.') as [Fold, string];
+    const reset = typeOfFold(fold) === type ? {} : { window: '', ...firstComparison(typeOfFold(fold)) };
+    onChange({ ...form, fold, field, ...reset });
+  };
+  const field = behaviour.fields.find((other) => other.type === 'enum')?.name ?? filterable(behaviour)[0];
+  const addFilter = (name: string): void =>
+    onChange({ ...form, filters: [...form.filters, firstFilter(behaviour, name)] });
+  return (
+    <>
+      <Select label={t.figure} value={`${form.fold}.${form.field}`} options={figures} onChange={setFigure} />
+      {(type === 'number' || form.window) && (
+        <WindowInput
+          keepDays={behaviour.keepDays}
+          isEndless={false}
+          value={form.window}
+          onChange={(window) => onChange({ ...form, window })}
+        />
+      )}
+      <ComparisonInput
+        type={type}
+        operators={OPERATORS[type]}
+        value={form}
+        onChange={(comparison) => onChange({ ...form, ...comparison })}
+      />
+      <Filters {...props} />
+      {field && (
+        <Button kind="quiet" little icon={ListFilter} onClick={() => addFilter(field)}>
+          {t.addFilter}
+        </Button>
+      )}
+    </>
+  );
+}
+
+export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element | null {
+  const name = { label: t.value, value: form.name };
+  const rename = (value: string): void => onChange({ ...form, name: value });
+  switch (form.kind) {
+    case 'tag':
+      return <Picker {...name} choices={{ by: 'tags' }} onInput={rename} />;
+    case 'segment':
+      return <Picker {...name} choices={names.segments} onInput={rename} />;
+    case 'has':
+      return <Select {...name} options={optionsOf(names.schema.identities.map((ns) => ns.name))} onChange={rename} />;
+    case 'channel':
+      return (
+        <>
+          <Picker {...name} choices={{ by: 'channels' }} onInput={rename} />
+          <WindowInput isEndless value={form.window} onChange={(window) => onChange({ ...form, window })} />
+        </>
+      );
+    case 'birthday':
+      return (
+        <>
+          <Select
+            label={t.when}
+            value={form.when}
+            options={(['today', 'week', 'month', 'days'] as const).map((when) => [when, t[when]])}
+            onChange={(when) => onChange({ ...form, when })}
+          />
+          {form.when === 'days' && (
+            <>
+              <NumberInput
+                short
+                label={t.daysLabel}
+                value={form.days}
+                onChange={(days) => onChange({ ...form, days })}
+              />
+              <span class="muted">{t.daysUnit}</span>
+            </>
+          )}
+        </>
+      );
+    case 'event': {
+      const behaviour = behavioursOf(names).find(({ path }) => path === form.name);
+      return behaviour ? <EventInputs form={form} names={names} behaviour={behaviour} onChange={onChange} /> : null;
+    }
+    default: {
+      const trait = form.kind === 'trait' ? traitOf(names, form.name) : undefined;
+      return (
+        <ComparisonInput
+          type={trait?.type ?? 'level'}
+          operators={trait ? [...OPERATORS[trait.type], 'exists'] : OPERATORS.level}
+          choices={trait ? trait.listing : levelsOf(names)}
+          value={form}
+          onChange={(comparison) => onChange({ ...form, ...comparison })}
+        />
+      );
+    }
+  }
+}

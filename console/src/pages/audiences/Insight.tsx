@@ -1,0 +1,184 @@
+/** Who the members are: their number, a breakdown, and a few of them. */
+import { UserX } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { ApiError, post } from '../../core/api';
+import * as format from '../../core/format';
+import { useLoad } from '../../core/load';
+import { href } from '../../core/route';
+import { common, texts } from '../../core/texts';
+import { behavioursOf, fieldOf, levelsOf, type Listing, type Names, traitsOf } from '../../editor/names';
+import { quoted } from '../../editor/tokens';
+import { readGroups } from '../../editor/vocabulary';
+import { Button } from '../../ui/controls';
+import { Badge, Bars, Progress } from '../../ui/data';
+import { Card } from '../../ui/layout';
+import { Empty, Failure, Loaded, PartialNotice } from '../../ui/states';
+import { isRefusal, type LiveCount } from './count';
+import { Select } from './inputs';
+
+const t = texts({
+  size: ['Members in this audience', '人群规模'],
+  share: [
+    (part: string, all: string) => `${part} of all ${all}`,
+    (part: string, all: string) => `占全部 ${all} 位会员的 ${part}`,
+  ],
+  old: ['The last complete condition gave this number.', '这是上一个完整条件的人数。'],
+  breakdown: ['Breakdown', '人群分布'],
+  by: ['Break down by', '分布维度'],
+  level: ['Level', '等级'],
+  tags: ['Tags', '标签'],
+  channels: ['Channels', '渠道'],
+  rest: [(n: string) => `${n} more`, (n: string) => `另有 ${n} 项`],
+  sample: ['Sample members', '会员样本'],
+  nobody: ['No member matches.', '没有符合条件的会员。'],
+  waits: ['This follows once the condition is complete.', '条件完整后即可显示。'],
+});
+
+export function CountCard({ text, count }: { text: string; count: LiveCount }): JSX.Element {
+  const { answer, error } = count;
+  const share = answer && t.share(format.percent(answer.count, answer.population), format.number(answer.population));
+  return (
+    <section class="card audiences-count stack tight" aria-label={t.size} aria-busy={!error && answer?.text !== text}>
+      <div class="muted">{t.size}</div>
+      <div class={`stack tight ${answer?.text === text && !error ? '' : 'audiences-old'}`}>
+        <output data-count={answer?.count} data-for={answer?.text}>
+          {answer ? format.number(answer.count) : '–'}
+        </output>
+        <Progress label={t.size} done={answer?.count ?? 0} all={answer?.population ?? 0} />
+      </div>
+      <div class="muted small">{answer ? (isRefusal(error) ? t.old : share) : error ? t.waits : common.loading}</div>
+      {answer?.partial && <PartialNotice />}
+      {error && !isRefusal(error) && <Failure error={error} onRetry={count.reload} />}
+    </section>
+  );
+}
+
+export interface InsightProps {
+  /** The last condition that was complete during a pause, and its count. */
+  expr?: string;
+  members: number;
+  isOld: boolean;
+  /** Changes when the members' data has changed. */
+  round: number;
+  names: Names;
+}
+
+function dimensionsOf(names: Names): [text: string, listing: Listing][] {
+  const traits = traitsOf(names).map(({ name, type, listing }) => ({
+    name,
+    listing: type === 'boolean' ? { by: quoted(name), isComputed: true } : listing,
+  }));
+  const fields = behavioursOf(names).flatMap((behaviour) =>
+    behaviour.fields.map(({ name }) => ({ ...fieldOf(behaviour, name), name: `${behaviour.path}.${name}` })),
+  );
+  const all = [
+    { name: t.level, listing: levelsOf(names).length > 0 ? { by: 'level' } : undefined },
+    ...traits,
+    { name: t.channels, listing: { by: 'channels' } },
+    { name: t.tags, listing: { by: 'tags' } },
+    ...fields,
+  ];
+  return all.flatMap(({ name, listing }): [string, Listing][] => (listing ? [[name, listing]] : []));
+}
+
+const BARS = 6;
+
+export function Breakdown({ expr, members, isOld, round, names }: InsightProps): JSX.Element {
+  const dimensions = dimensionsOf(names);
+  const [by, setBy] = useState(dimensions[0]?.[1].by ?? '');
+  const [most, setMost] = useState(BARS);
+  const listing = dimensions.find(([, other]) => other.by === by)?.[1];
+  const load = useLoad(
+    expr && listing ? async (signal) => ({ ...(await readGroups(expr, listing, signal)), members }) : null,
+    [expr, by, round],
+    { keep: true },
+  );
+  const options = dimensions.map(([text, other]): [string, string] => [other.by, text]);
+  return (
+    <Card title={t.breakdown} actions={<Select label={t.by} value={by} options={options} onChange={setBy} />}>
+      <div class={`stack tight ${isOld || load.isLoading ? 'audiences-old' : ''}`} aria-busy={load.isLoading}>
+        {!expr && <p class="muted">{t.waits}</p>}
+        <Loaded load={load}>
+          {({ groups, members: whole }) => (
+            <>
+              {groups.length === 0 && <p class="muted">{t.nobody}</p>}
+              <Bars
+                whole={whole}
+                rows={groups.slice(0, most).map(({ value, count }) => ({ label: value ?? common.none, value: count }))}
+              />
+              {groups.length > most && (
+                <Button kind="quiet" little onClick={() => setMost(most + 20)}>
+                  {t.rest(format.number(groups.length - most))}
+                </Button>
+              )}
+            </>
+          )}
+        </Loaded>
+      </div>
+    </Card>
+  );
+}
+
+interface Member {
+  one_id: string;
+  level?: string;
+  traits?: Record<string, unknown>;
+}
+
+const NAME = /^(name|full_name|real_name|member_name|nickname|nick|姓名|昵称)$/i;
+const SAMPLES = 6;
+
+/** A top list holds no listing at the shards. Profiles are read in turn, so the count finds a free connection. */
+async function readSample(expr: string, fields: string[], signal: AbortSignal) {
+  const { rows, partial } = await post<{ rows: [string][]; partial: boolean }>(
+    '/v1/segments/top',
+    { expr, sort: 'bucket("sample")', limit: SAMPLES },
+    signal,
+  );
+  const members: Member[] = [];
+  for (const [key] of rows) {
+    try {
+      members.push(fields.length > 0 ? await post<Member>('/v1/profiles', { key, fields }, signal) : { one_id: key });
+    } catch (error) {
+      if (!(error instanceof ApiError && error.status === 404)) throw error;
+    }
+  }
+  return { members, partial };
+}
+
+export function Sample({ expr, isOld, round, names }: InsightProps): JSX.Element {
+  const { traits, levels } = names.schema;
+  const naming = traits.filter(({ name }) => NAME.test(name)).map(({ name }) => name);
+  const detail = traits.find(({ name, type }) => type === 'enum' && !NAME.test(name))?.name;
+  const fields = [...naming, ...(detail ? [detail] : []), ...(levels.length > 0 ? ['level'] : [])];
+  const load = useLoad(expr ? (signal) => readSample(expr, fields, signal) : null, [expr, round], { keep: true });
+  const textOf = (member: Member, ...wanted: string[]): string | undefined =>
+    wanted.map((name) => member.traits?.[name]).find((value) => typeof value === 'string');
+  return (
+    <Card title={t.sample}>
+      <div class={`stack tight ${isOld || load.isLoading ? 'audiences-old' : ''}`} aria-busy={load.isLoading}>
+        {!expr && <p class="muted">{t.waits}</p>}
+        <Loaded load={load}>
+          {({ members }) =>
+            members.length === 0 ? (
+              <Empty icon={UserX} title={t.nobody} />
+            ) : (
+              <ul class="audiences-list">
+                {members.map((member) => (
+                  <li key={member.one_id}>
+                    <a class="grow" href={href('person', member.one_id)}>
+                      {textOf(member, ...naming) ?? <span class="mono">{member.one_id}</span>}
+                    </a>
+                    <span class="muted">{textOf(member, detail ?? '')}</span>
+                    {member.level && <Badge>{member.level}</Badge>}
+                  </li>
+                ))}
+              </ul>
+            )
+          }
+        </Loaded>
+      </div>
+    </Card>
+  );
+}

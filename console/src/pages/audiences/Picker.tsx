@@ -1,0 +1,146 @@
+/** Inputs for one value or several, with a list of the known ones. Any other value can be typed. */
+import { X } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import * as format from '../../core/format';
+import { useLoad } from '../../core/load';
+import { common, texts } from '../../core/texts';
+import type { Listing } from '../../editor/names';
+import { matching, type Value, valuesOf } from '../../editor/vocabulary';
+
+const t = texts({
+  choose: ['Choose or type', '选择或输入'],
+  add: ['Add…', '添加…'],
+  remove: [(value: string) => `Remove ${value}`, (value: string) => `移除 ${value}`],
+});
+
+export type Choices = string[] | Listing | undefined;
+
+interface PickerProps {
+  label: string;
+  choices: Choices;
+  value: string;
+  onInput: (value: string) => void;
+  /** A value was chosen, or typed and left. */
+  onPick?: (value: string) => void;
+  without?: string[];
+  placeholder?: string;
+}
+
+export function Picker({ label, choices, value, onInput, onPick, without, placeholder }: PickerProps): JSX.Element {
+  const id = useId();
+  const list = useRef<HTMLUListElement>(null);
+  /** null: the list is closed. It opens with all values, and narrows with typing. */
+  const [typed, setTyped] = useState<string | null>(null);
+  const [active, setActive] = useState(-1);
+  const listing = typed !== null && !Array.isArray(choices) ? choices : undefined;
+  const listed = useLoad(listing ? () => valuesOf(listing) : null, [listing?.by]);
+  const all: Value[] = Array.isArray(choices) ? choices.map((choice) => ({ value: choice })) : (listed.data ?? []);
+  const shown =
+    typed === null
+      ? []
+      : matching(
+          all.filter((v) => !without?.includes(v.value)),
+          typed,
+          (v) => v.value,
+        );
+  useLayoutEffect(() => list.current?.children[active]?.scrollIntoView({ block: 'nearest' }), [active]);
+
+  const open = (text: string | null): void => {
+    setTyped(text);
+    setActive(-1);
+  };
+  const pick = (picked: string): void => {
+    open(null);
+    if (picked) (onPick ?? onInput)(picked);
+  };
+  const onKeyDown = (event: KeyboardEvent): void => {
+    const step = event.key === 'ArrowDown' ? 1 : event.key === 'ArrowUp' ? -1 : 0;
+    if (event.isComposing) return;
+    if (step && typed === null) open('');
+    else if (step) setActive(Math.max(0, Math.min(shown.length - 1, active + step)));
+    else if (event.key === 'Enter' && typed !== null) pick(shown[active]?.value ?? value);
+    else if (event.key === 'Escape' && shown.length > 0) open(null);
+    else return;
+    event.preventDefault();
+  };
+  return (
+    <span class="audiences-picker">
+      <input
+        role="combobox"
+        aria-label={label}
+        aria-autocomplete="list"
+        aria-expanded={shown.length > 0}
+        aria-controls={id}
+        aria-activedescendant={shown[active] && `${id}-${active}`}
+        autocomplete="off"
+        placeholder={placeholder ?? (choices && t.choose)}
+        value={value}
+        onClick={() => open(typed ?? '')}
+        onBlur={() => (onPick ? pick(value) : open(null))}
+        onKeyDown={onKeyDown}
+        onInput={({ currentTarget }) => {
+          open(currentTarget.value);
+          onInput(currentTarget.value);
+        }}
+      />
+      {(shown.length > 0 || listed.isLoading) && (
+        <ul ref={list} id={id} role="listbox" aria-label={label} tabIndex={-1} onMouseDown={(e) => e.preventDefault()}>
+          {listed.isLoading && <li class="muted">{common.loading}</li>}
+          {shown.map(({ value: choice, count }, i) => (
+            <li
+              key={choice}
+              id={`${id}-${i}`}
+              role="option"
+              aria-label={choice}
+              aria-selected={i === active}
+              onClick={() => pick(choice)}
+            >
+              <span>{choice}</span>
+              {count !== undefined && <span class="muted small">{format.number(count)}</span>}
+            </li>
+          ))}
+        </ul>
+      )}
+    </span>
+  );
+}
+
+interface ManyProps {
+  label: string;
+  choices: Choices;
+  values: string[];
+  onChange: (values: string[]) => void;
+  most?: number;
+}
+
+export function ManyPicker({ label, choices, values, onChange, most = Infinity }: ManyProps): JSX.Element {
+  const [typed, setTyped] = useState('');
+  const add = (value: string): void => {
+    setTyped('');
+    if (!values.includes(value)) onChange([...values, value]);
+  };
+  return (
+    <>
+      {values.map((value, i) => (
+        <span key={i} class="audiences-chip">
+          {value}
+          <button type="button" aria-label={t.remove(value)} onClick={() => onChange(values.filter((_, n) => n !== i))}>
+            <X size={12} />
+          </button>
+        </span>
+      ))}
+      {values.length < most && (
+        <Picker
+          label={label}
+          choices={choices}
+          without={values}
+          value={typed}
+          placeholder={values.length > 0 ? t.add : undefined}
+          onInput={setTyped}
+          onPick={add}
+        />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,113 @@
+/** The templates' cards, and the text that a chosen one begins with. */
+import { Cake, ChevronRight, Gem, Sprout, Undo2 } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { post } from '../../core/api';
+import { href } from '../../core/route';
+import type { Schema } from '../../core/schema';
+import { texts } from '../../core/texts';
+import { isRefusal } from './count';
+import { conditionOf, FAMILIES, type Template, valueOf } from './templates';
+
+const families = texts({
+  rfm: ['RFM', 'RFM'],
+  rfmHint: ['The upper half by spend', '消费金额排名前一半的会员'],
+  lifecycle: ['Lifecycle', '生命周期'],
+  lifecycleHint: ['Each member is in one stage', '每位会员处于一个阶段'],
+  birthday: ['Birthday', '生日关怀'],
+  birthdayHint: ['For greetings and gifts', '发送祝福与生日礼'],
+  winBack: ['Win-back', '流失召回'],
+  winBackHint: ['A reason to come again', '给顾客一个回来的理由'],
+});
+
+export const templateNames = texts({
+  champions: ['Recent and frequent', '重要价值客户'],
+  promising: ['Recent, one order', '重要发展客户'],
+  slipping: ['Frequent, but not lately', '重要保持客户'],
+  leaving: ['One order, long ago', '重要挽留客户'],
+  prospects: ['No order yet', '潜客'],
+  newcomers: ['New customers', '新客'],
+  active: ['Active customers', '活跃客户'],
+  asleep: ['Sleeping customers', '沉睡客户'],
+  today: ['Birthday today', '今天生日'],
+  week: ['Birthday this week', '本周生日'],
+  month: ['Birthday this month', '本月生日'],
+  best: ['High levels, this week', '本周生日的高等级会员'],
+  lapsed: ['Lapsed regulars', '流失的老客'],
+  once: ['No second order', '首购后未复购'],
+  browsing: ['Looked, did not buy', '浏览未购买'],
+  expiring: ['Points about to expire', '积分即将过期'],
+});
+
+const lacks = texts({
+  order: ['Needs an event “order”', '需要“order”事件'],
+  amount: ['Needs the orders’ summed amount', '需要订单金额的合计指标'],
+  birth: ['Needs a date trait “birth”', '需要日期属性“birth”'],
+  levels: ['Needs levels', '需要会员等级'],
+  view: ['Needs an event “view”', '需要“view”事件'],
+  ledger: ['Needs points that expire', '需要有有效期的积分'],
+});
+
+const ICONS = { rfm: Gem, lifecycle: Sprout, birthday: Cake, winBack: Undo2 };
+
+export const templateOf = (name?: string): Template | undefined =>
+  Object.values(FAMILIES)
+    .flat()
+    .find((template) => template === name);
+
+/** The buyers' median spend, to two digits. */
+async function bigSpendOf(schema: Schema, signal: AbortSignal): Promise<number> {
+  const spend = valueOf(schema)?.spend;
+  if (!spend) return 1;
+  try {
+    const body = { expr: `${spend} > 0`, measure: [`median(${spend})`] };
+    const { rows } = await post<{ rows: (number | null)[][] }>('/v1/segments/report', body, signal);
+    return Math.max(1, Number((rows[0]?.[0] ?? 1).toPrecision(2)));
+  } catch (error) {
+    // The editor shows the reason with the condition.
+    if (isRefusal(error)) return 1;
+    throw error;
+  }
+}
+
+export async function startOf(template: Template, schema: Schema, signal: AbortSignal): Promise<string> {
+  const needsSpend = FAMILIES.rfm.some((other) => other === template);
+  const condition = conditionOf(template, schema, needsSpend ? await bigSpendOf(schema, signal) : 1);
+  if (typeof condition !== 'string') throw new Error(lacks[condition.lacks]);
+  return condition;
+}
+
+function Entry({ template, schema }: { template: Template; schema: Schema }): JSX.Element {
+  const condition = conditionOf(template, schema, 1);
+  return typeof condition === 'string' ? (
+    <a href={href('audiences', 'new', template)}>
+      {templateNames[template]}
+      <ChevronRight size={14} />
+    </a>
+  ) : (
+    <div class="muted">
+      {templateNames[template]}
+      <div class="small">{lacks[condition.lacks]}</div>
+    </div>
+  );
+}
+
+export function TemplateCards({ schema }: { schema: Schema }): JSX.Element {
+  const cards = (Object.keys(FAMILIES) as (keyof typeof FAMILIES)[]).map((family) => {
+    const Icon = ICONS[family];
+    return (
+      <section key={family} class="card audiences-family" aria-label={families[family]}>
+        <header>
+          <Icon size={34} />
+          <div>
+            <h3>{families[family]}</h3>
+            <p class="muted small">{families[`${family}Hint`]}</p>
+          </div>
+        </header>
+        {FAMILIES[family].map((template) => (
+          <Entry key={template} template={template} schema={schema} />
+        ))}
+      </section>
+    );
+  });
+  return <div class="audiences-families">{cards}</div>;
+}

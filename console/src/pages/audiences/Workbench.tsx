@@ -1,0 +1,149 @@
+/** One audience, new or saved: its condition as rows and as text, who its members are, and what to do with them. */
+import { ChevronLeft, Download, Save, Tag, Trash2 } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useRef, useState } from 'preact/hooks';
+import { titles } from '../../app/pages';
+import { go, href } from '../../core/route';
+import { may } from '../../core/session';
+import { common, texts } from '../../core/texts';
+import { Editor } from '../../editor/Editor';
+import type { Names } from '../../editor/names';
+import { forgetValues } from '../../editor/vocabulary';
+import { Button } from '../../ui/controls';
+import { Badge } from '../../ui/data';
+import { Card, Page } from '../../ui/layout';
+import { Builder } from './Builder';
+import { exprOf, isRefusal, useCount, useSettled } from './count';
+import { useDraft } from './draft';
+import { ExportDialog } from './ExportDialog';
+import { Breakdown, CountCard, Sample } from './Insight';
+import { Live } from './Live';
+import { Overlaps } from './Overlaps';
+import { DeleteDialog, SaveDialog } from './saving';
+import { TagDialog } from './TagDialog';
+import { hasBlank } from './tree';
+import { Trend } from './Trend';
+
+const t = texts({
+  new: ['New audience', '新建人群'],
+  changed: ['Unsaved changes', '有未保存的修改'],
+  export: ['Export', '导出'],
+  tag: ['Tag members', '批量打标'],
+  rules: ['Rules', '圈选规则'],
+  rulesHint: ['Click or type: the rows and the text follow each other.', '点选或输入均可，规则与文本实时同步。'],
+  condition: ['Condition', '圈选条件'],
+  example: ['tag(vip) and count(order, 30d) >= 2', 'tag(vip) and count(order, 30d) >= 2'],
+  blank: ['Fill in each place that has a question mark.', '请补全带问号的位置。'],
+});
+
+const PAUSE_MS = 350;
+
+interface Props {
+  names: Names;
+  /** The text to begin with; of a saved audience, its definition. */
+  start: string;
+  name?: string;
+  /** Proposed for a new one. */
+  proposal?: string;
+  onSaved?: () => void;
+}
+
+export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX.Element {
+  const [text, setText] = useDraft(start);
+  const [dialog, setDialog] = useState<'save' | 'delete' | 'export' | 'tag'>();
+  const [round, setRound] = useState(0);
+  const count = useCount(text);
+  const isSettled = useSettled(text, PAUSE_MS) === text;
+  const answer = count.answer?.text === text && !count.error ? count.answer : undefined;
+  const shown = useRef(answer);
+  if (answer && isSettled) shown.current = answer;
+
+  const expr = exprOf(text);
+  const isUnfinished = hasBlank(text);
+  const close = (): void => setDialog(undefined);
+  const afterSave = (saved: string): void => {
+    close();
+    if (saved !== name) return go('audiences', 'saved', saved);
+    setText(expr);
+    return onSaved?.();
+  };
+  const afterTagging = (): void => {
+    close();
+    forgetValues();
+    count.reload();
+    setRound((n) => n + 1);
+  };
+  const insight = {
+    expr: shown.current && exprOf(shown.current.text),
+    members: shown.current?.count ?? 0,
+    isOld: shown.current?.text !== text,
+    round,
+    names,
+  };
+  const button = (kind: 'save' | 'export' | 'tag') => ({ disabled: !answer, onClick: () => setDialog(kind) });
+  const actions = (
+    <>
+      {name !== undefined && text !== start && <Badge tone="warn">{t.changed}</Badge>}
+      {name !== undefined && may('define') && (
+        <Button kind="quiet" icon={Trash2} label={common.delete} onClick={() => setDialog('delete')} />
+      )}
+      {may('tag') && (
+        <Button icon={Tag} {...button('tag')}>
+          {t.tag}
+        </Button>
+      )}
+      {may('export') && (
+        <Button icon={Download} {...button('export')}>
+          {t.export}
+        </Button>
+      )}
+      {may('define') && (
+        <Button kind="primary" icon={Save} {...button('save')}>
+          {common.save}
+        </Button>
+      )}
+    </>
+  );
+  const back = (
+    <a class="audiences-back" href={href('audiences')}>
+      <ChevronLeft size={14} />
+      {titles.audiences}
+    </a>
+  );
+  const members = count.answer?.count ?? 0;
+  return (
+    <Page title={name ?? proposal ?? t.new} hint={back} actions={actions}>
+      <div class="audiences-bench">
+        <CountCard text={text} count={count} />
+        <div class="audiences-main stack">
+          <Card title={t.rules} hint={t.rulesHint}>
+            <div class="audiences-editor stack tight">
+              <span class="field-label">{t.condition}</span>
+              <Editor
+                label={t.condition}
+                kind="condition"
+                value={text}
+                onChange={setText}
+                error={isSettled && !isUnfinished && isRefusal(count.error) ? count.error : undefined}
+                placeholder={t.example}
+              />
+              {isUnfinished && <span class="muted small">{t.blank}</span>}
+            </div>
+            <Builder text={text} names={names} onChange={setText} />
+          </Card>
+          {name !== undefined && <Trend name={name} expr={start} />}
+          {name !== undefined && <Overlaps name={name} expr={start} names={names} />}
+        </div>
+        <div class="audiences-side stack">
+          <Breakdown {...insight} />
+          <Sample {...insight} />
+          {name !== undefined && may('watch') && <Live name={name} onChange={count.reload} />}
+        </div>
+      </div>
+      {dialog === 'save' && <SaveDialog expr={expr} proposal={name ?? proposal} onClose={close} onSaved={afterSave} />}
+      {dialog === 'delete' && <DeleteDialog name={name ?? ''} onClose={close} />}
+      {dialog === 'export' && <ExportDialog expr={expr} members={members} name={name} names={names} onClose={close} />}
+      {dialog === 'tag' && <TagDialog expr={expr} members={members} onClose={afterTagging} />}
+    </Page>
+  );
+}

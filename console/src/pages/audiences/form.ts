@@ -1,0 +1,101 @@
+/** The terms that the builder has a form for, and their texts. Values are kept as they were typed. */
+import { behavioursOf, fieldOf, type Names, traitOf, type ValueType } from '../../editor/names';
+import { quoted } from '../../editor/tokens';
+import { BLANK } from './tree';
+
+/** `holds`: a computed condition that stands alone. */
+export type Operator =
+  '=' | '!=' | '<' | '<=' | '>' | '>=' | 'in' | 'not in' | 'between' | 'not between' | 'exists' | 'holds';
+
+export interface Comparison {
+  op: Operator;
+  /** A day is a date, `today`, `yesterday` or `30d ago`. */
+  values: string[];
+}
+
+export interface Filter extends Comparison {
+  field: string;
+}
+
+export type Fold = 'count' | 'sum' | 'avg' | 'first' | 'last';
+
+export interface EventForm extends Comparison {
+  kind: 'event';
+  /** The path of a behaviour. */
+  name: string;
+  fold: Fold;
+  /** Of `sum` and `avg`. */
+  field: string;
+  filters: Filter[];
+  /** As it is written; empty: all that is kept. */
+  window: string;
+}
+
+export type Form =
+  | { kind: 'tag' | 'segment' | 'has'; name: string }
+  | { kind: 'channel'; name: string; window: string }
+  | ({ kind: 'trait' | 'level'; name: string } & Comparison)
+  | { kind: 'birthday'; name: string; when: 'today' | 'week' | 'month' | 'days'; days: string }
+  | EventForm;
+
+const TEXT_OPERATORS: Operator[] = ['=', '!=', 'in', 'not in'];
+
+export const OPERATORS: Record<ValueType, Operator[]> = {
+  text: TEXT_OPERATORS,
+  set: TEXT_OPERATORS,
+  level: [...TEXT_OPERATORS, '>=', '>', '<=', '<'],
+  number: ['>=', '>', '<=', '<', '=', '!=', 'between', 'not between'],
+  date: ['>', '>=', '<', '<=', '=', '!=', 'between', 'not between'],
+  boolean: ['holds'],
+};
+
+export const typeOfFold = (fold: Fold): ValueType => (fold === 'first' || fold === 'last' ? 'date' : 'number');
+export const isList = (op: Operator): boolean => op === 'in' || op === 'not in';
+export const isRange = (op: Operator): boolean => op === 'between' || op === 'not between';
+
+const NUMBER = /^-?\d+(\.\d+)?$/;
+const DAY = /^(\d{4}-\d\d-\d\d|\d+d ago|today|yesterday)$/;
+export const WINDOW = /^(\d+d|\d{4}-\d\d-\d\d\.\.\d{4}-\d\d-\d\d|today|yesterday|(this|last)_(month|year)|ever)$/;
+
+const checked = (value: string, pattern: RegExp): string => (pattern.test(value) ? value : BLANK);
+const nameText = (name: string): string => (name ? quoted(name) : BLANK);
+const windowText = (window: string): string => window && `, ${checked(window, WINDOW)}`;
+
+function comparisonText(left: string, type: ValueType | undefined, { op, values }: Comparison): string {
+  const text = (value = ''): string =>
+    type === 'number' ? checked(value.trim(), NUMBER) : type === 'date' ? checked(value, DAY) : nameText(value);
+  if (op === 'exists') return `exists(${left})`;
+  if (op === 'holds') return left;
+  if (isList(op)) return `${left} ${op} (${values.map((value) => text(value)).join(', ') || BLANK})`;
+  return `${left} ${op} ${text(values[0])}${isRange(op) ? ` and ${text(values[1])}` : ''}`;
+}
+
+function eventText(form: EventForm, names: Names): string {
+  const behaviour = behavioursOf(names).find(({ path }) => path === form.name);
+  const filters = form.filters.map((filter) =>
+    comparisonText(quoted(filter.field), behaviour && fieldOf(behaviour, filter.field)?.type, filter),
+  );
+  const path = form.field ? `${form.name}.${quoted(form.field)}` : form.name;
+  const where = filters.length > 0 ? ` where ${filters.join(' and ')}` : '';
+  return comparisonText(`${form.fold}(${path}${where}${windowText(form.window)})`, typeOfFold(form.fold), form);
+}
+
+export function textOfForm(form: Form, names: Names): string {
+  switch (form.kind) {
+    case 'channel':
+      return `channel(${nameText(form.name)}${windowText(form.window)})`;
+    case 'level':
+      return comparisonText('level', 'level', form);
+    case 'trait':
+      return comparisonText(quoted(form.name), traitOf(names, form.name)?.type, form);
+    case 'birthday': {
+      if (form.when === 'month') return `month(${quoted(form.name)}) = month(today)`;
+      const ends = { today: '= 0', week: '< 7', days: `< ${checked(form.days.trim(), /^\d+$/)}` };
+      return `anniversary(${quoted(form.name)}) ${ends[form.when]}`;
+    }
+    case 'event':
+      return eventText(form, names);
+    default:
+      return `${form.kind}(${nameText(form.name)})`;
+  }
+}

@@ -1,0 +1,203 @@
+/** The inputs that the builder's rows are made of. */
+import type { JSX } from 'preact';
+import { textOf, texts } from '../../core/texts';
+import { CALENDAR, type ValueType } from '../../editor/names';
+import { type Comparison, isList, isRange, type Operator } from './form';
+import { type Choices, ManyPicker, Picker } from './Picker';
+
+const t = texts({
+  comparison: ['Comparison', '比较方式'],
+  value: ['Value', '值'],
+  upper: ['Upper value', '上限'],
+  and: ['and', '至'],
+  choose: ['Choose…', '请选择…'],
+  kindOfDay: ['Kind of day', '日期类型'],
+  ago: ['days ago', '天前'],
+  date: ['a date', '指定日期'],
+  window: ['Period', '时间范围'],
+  days: ['Days', '天数'],
+  daysUnit: ['days', '天'],
+  from: ['First day', '开始日期'],
+  to: ['Last day', '结束日期'],
+  recent: ['in the last', '最近'],
+  dates: ['between dates', '指定日期范围'],
+  any: ['at any time', '不限时间'],
+  kept: [(n: number) => `in all ${n} kept days`, (n: number) => `保留的 ${n} 天内`],
+  today: ['today', '今天'],
+  yesterday: ['yesterday', '昨天'],
+  this_month: ['this month', '本月'],
+  last_month: ['last month', '上月'],
+  this_year: ['this year', '今年'],
+  last_year: ['last year', '去年'],
+  ever: ['ever', '历史累计'],
+});
+
+const plain = texts({
+  '=': ['is', '等于'],
+  '!=': ['is not', '不等于'],
+  '>=': ['is at least', '不低于'],
+  '>': ['is above', '高于'],
+  '<=': ['is at most', '不高于'],
+  '<': ['is below', '低于'],
+  in: ['is one of', '是其中之一'],
+  'not in': ['is none of', '不是其中任一'],
+  between: ['is between', '介于'],
+  'not between': ['is not between', '不介于'],
+  exists: ['has a value', '有值'],
+  holds: ['is true', '成立'],
+});
+
+const WORDINGS: Partial<Record<ValueType, Partial<Record<Operator, string>>>> = {
+  set: texts({
+    '=': ['contains', '包含'],
+    '!=': ['lacks', '不包含'],
+    in: ['contains any of', '包含任一'],
+    'not in': ['contains none of', '均不包含'],
+  }),
+  date: texts({
+    '>': ['is after', '晚于'],
+    '>=': ['is on or after', '不早于'],
+    '<': ['is before', '早于'],
+    '<=': ['is on or before', '不晚于'],
+  }),
+};
+
+interface Input<T> {
+  label: string;
+  value: T;
+  onChange: (value: T) => void;
+}
+
+/** A value that is not among the options is shown as it is, and an empty one asks for a choice. */
+export function Select<T extends string>(props: Input<T> & { options: [value: T, text: string][] }): JSX.Element {
+  const { label, value, options, onChange } = props;
+  return (
+    <select aria-label={label} value={value} onChange={(event) => onChange(event.currentTarget.value as T)}>
+      {!options.some(([option]) => option === value) && <option value={value}>{value || t.choose}</option>}
+      {options.map(([option, text]) => (
+        <option key={option} value={option}>
+          {text}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+export const optionsOf = (values: string[]): [string, string][] => values.map((value) => [value, value]);
+
+export function NumberInput({ label, value, onChange, short }: Input<string> & { short?: boolean }): JSX.Element {
+  return (
+    <input
+      class={short ? 'audiences-number short' : 'audiences-number'}
+      aria-label={label}
+      inputMode="decimal"
+      value={value}
+      onInput={(event) => onChange(event.currentTarget.value)}
+    />
+  );
+}
+
+const DateInput = ({ label, value, onChange }: Input<string>): JSX.Element => (
+  <input type="date" aria-label={label} value={value} onInput={(event) => onChange(event.currentTarget.value)} />
+);
+
+function DayInput({ label, value, onChange }: Input<string>): JSX.Element {
+  const kind = value.endsWith('d ago') ? 'ago' : value === 'today' || value === 'yesterday' ? value : 'date';
+  const starts = { ago: '30d ago', date: '', today: 'today', yesterday: 'yesterday' };
+  return (
+    <>
+      {kind === 'ago' && (
+        <NumberInput short label={label} value={value.slice(0, -5)} onChange={(n) => onChange(`${n}d ago`)} />
+      )}
+      {kind === 'date' && <DateInput label={label} value={value} onChange={onChange} />}
+      <Select
+        label={t.kindOfDay}
+        value={kind}
+        options={(['ago', 'date', 'today', 'yesterday'] as const).map((other) => [other, t[other]])}
+        onChange={(other) => onChange(starts[other])}
+      />
+    </>
+  );
+}
+
+interface ComparisonProps {
+  type: ValueType;
+  operators: Operator[];
+  choices?: Choices;
+  value: Comparison;
+  onChange: (value: Comparison) => void;
+}
+
+export function ComparisonInput({ type, operators, choices, value, onChange }: ComparisonProps): JSX.Element {
+  const { op, values } = value;
+  const setValues = (all: string[]): void => onChange({ op, values: all });
+  const one = (i: number): JSX.Element => {
+    const input: Input<string> = {
+      label: i === 0 ? t.value : t.upper,
+      value: values[i] ?? '',
+      onChange: (text) => setValues(i === 0 ? [text, ...values.slice(1)] : [values[0] ?? '', text]),
+    };
+    if (type === 'number') return <NumberInput {...input} />;
+    if (type === 'date') return <DayInput {...input} />;
+    if (Array.isArray(choices)) return <Select {...input} options={optionsOf(choices)} />;
+    return <Picker label={input.label} value={input.value} choices={choices} onInput={input.onChange} />;
+  };
+  return (
+    <>
+      <Select
+        label={t.comparison}
+        value={op}
+        options={operators.map((other) => [other, WORDINGS[type]?.[other] ?? plain[other]])}
+        onChange={(other) => onChange({ op: other, values: values.filter(Boolean) })}
+      />
+      {isList(op) ? (
+        <ManyPicker label={t.value} choices={choices} values={values} onChange={setValues} />
+      ) : (
+        op !== 'exists' && op !== 'holds' && one(0)
+      )}
+      {isRange(op) && <span class="muted">{t.and}</span>}
+      {isRange(op) && one(1)}
+    </>
+  );
+}
+
+interface WindowProps {
+  /** Of an event. Without it, the window can only be days. */
+  keepDays?: number;
+  /** No window means all time. */
+  isEndless: boolean;
+  value: string;
+  onChange: (value: string) => void;
+}
+
+export function WindowInput({ keepDays = 0, isEndless, value, onChange }: WindowProps): JSX.Element {
+  const kind = value.includes('..') ? 'dates' : value.endsWith('d') ? 'recent' : value;
+  const [from = '', to = ''] = value.split('..');
+  const calendar = Object.entries(CALENDAR).flatMap(([word, days]) => (days <= keepDays ? [word] : []));
+  const kinds = ['recent', ...calendar, ...(keepDays ? ['dates'] : []), ...(isEndless ? [] : ['ever'])];
+  const options = kinds.map((other): [string, string] => [other, textOf(t, other)]);
+  const starts: Record<string, string> = { recent: `${Math.min(30, keepDays || 30)}d`, dates: '..' };
+  return (
+    <>
+      <Select
+        label={t.window}
+        value={kind}
+        options={[...options, ['', isEndless ? t.any : t.kept(keepDays)]]}
+        onChange={(other) => onChange(starts[other] ?? other)}
+      />
+      {kind === 'recent' && (
+        <>
+          <NumberInput short label={t.days} value={value.slice(0, -1)} onChange={(n) => onChange(`${n}d`)} />
+          <span class="muted">{t.daysUnit}</span>
+        </>
+      )}
+      {kind === 'dates' && (
+        <>
+          <DateInput label={t.from} value={from} onChange={(day) => onChange(`${day}..${to}`)} />
+          <span class="muted">{t.and}</span>
+          <DateInput label={t.to} value={to} onChange={(day) => onChange(`${from}..${day}`)} />
+        </>
+      )}
+    </>
+  );
+}

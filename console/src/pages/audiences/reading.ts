@@ -1,0 +1,163 @@
+/** Finds the form of a term. It takes only what `textOfForm` writes with the same meaning. */
+import { type Behaviour, behavioursOf, fieldOf, type Names, traitOf, type ValueType } from '../../editor/names';
+import { is, isName, quoted, type Token, tokensOf } from '../../editor/tokens';
+import {
+  type Comparison,
+  type Filter,
+  type Fold,
+  type Form,
+  isList,
+  isRange,
+  OPERATORS,
+  typeOfFold,
+  WINDOW,
+} from './form';
+import { BLANK } from './tree';
+
+const NO_FORM = new Error('the term has no form');
+
+function need<T>(value: T | undefined | false): T {
+  if (value === undefined || value === false) throw NO_FORM;
+  return value;
+}
+
+class Reader {
+  private at = 0;
+
+  constructor(private readonly tokens: Token[]) {}
+
+  peek(ahead = 0): Token | undefined {
+    return this.tokens[this.at + ahead];
+  }
+
+  next(): Token {
+    return need(this.tokens[this.at++]);
+  }
+
+  /** Moves over these signs and words, if all of them follow. */
+  takes(...words: string[]): boolean {
+    const follow = words.every((word, i) => is(this.peek(i), word));
+    if (follow) this.at += words.length;
+    return follow;
+  }
+
+  name(): string {
+    if (this.takes(BLANK)) return '';
+    const token = this.next();
+    return need(isName(token) && token.value !== '' && token.value);
+  }
+
+  number(): string {
+    if (this.takes(BLANK)) return '';
+    const sign = this.takes('-') ? '-' : '';
+    const token = this.next();
+    return sign + need(token.kind === 'number' && token.value);
+  }
+
+  day(): string {
+    if (this.takes(BLANK)) return '';
+    const token = this.next();
+    if (token.kind === 'date' || (token.kind === 'word' && /^(today|yesterday)$/.test(token.value))) return token.value;
+    return need(token.kind === 'span' && token.value.endsWith('d') && this.takes('ago') && `${token.value} ago`);
+  }
+
+  /** The window of a call, if it has one, and its closing parenthesis. */
+  window(): string {
+    if (this.takes(')')) return '';
+    need(this.takes(','));
+    if (this.takes(BLANK, ')')) return 'd';
+    const parts = [this.next(), ...(is(this.peek(), '..') ? [this.next(), this.next()] : [])];
+    const window = parts.map((token) => need(token.kind !== 'text' && token.value)).join('');
+    return need(WINDOW.test(window) && this.takes(')') && window);
+  }
+}
+
+function comparisonOf(r: Reader, type: ValueType): Comparison {
+  const value = (): string => (type === 'number' ? r.number() : type === 'date' ? r.day() : r.name());
+  const op = need(OPERATORS[type].find((other) => other !== 'holds' && r.takes(...other.split(' '))));
+  if (isList(op)) need(r.takes('('));
+  if (isList(op) && r.takes(BLANK, ')')) return { op, values: [] };
+  const values = [value()];
+  if (isRange(op)) values.push(need(r.takes('and') && value()));
+  while (isList(op) && !r.takes(')')) values.push(need(r.takes(',') && value()));
+  return { op, values };
+}
+
+function filtersOf(r: Reader, behaviour: Behaviour): Filter[] {
+  const filters: Filter[] = [];
+  while (r.takes(filters.length > 0 ? 'and' : 'where')) {
+    const field = need(fieldOf(behaviour, r.name()));
+    filters.push({ field: field.name, ...comparisonOf(r, field.type) });
+  }
+  return filters;
+}
+
+function eventOf(r: Reader, fold: Fold, names: Names): Form {
+  const parts = [r.name()];
+  while (r.takes('.')) parts.push(r.name());
+  const field = fold === 'sum' || fold === 'avg' ? need(parts.pop()) : '';
+  const name = parts.map(quoted).join('.');
+  const behaviour = need(behavioursOf(names).find(({ path }) => path === name));
+  need(!field || fieldOf(behaviour, field)?.type === 'number');
+  const [filters, window] = [filtersOf(r, behaviour), r.window()];
+  return { kind: 'event', name, fold, field, filters, window, ...comparisonOf(r, typeOfFold(fold)) };
+}
+
+function birthdayOf(r: Reader, isMonth: boolean, names: Names): Form {
+  const name = r.name();
+  need(traitOf(names, name)?.type === 'date' && r.takes(')'));
+  const form = { kind: 'birthday', name, days: '7' } as const;
+  if (isMonth) return need(r.takes('=', 'month', '(', 'today', ')') && { ...form, when: 'month' });
+  if (r.takes('=', '0')) return { ...form, when: 'today' };
+  const {
+    op,
+    values: [limit = ''],
+  } = comparisonOf(r, 'number');
+  need((op === '<' || op === '<=') && /^\d{0,3}$/.test(limit));
+  const days = limit && String(Number(limit) + Number(op === '<='));
+  return { ...form, when: days === '7' ? 'week' : 'days', days };
+}
+
+function callOf(r: Reader, call: string, names: Names): Form {
+  switch (call) {
+    case 'tag':
+    case 'segment':
+    case 'has': {
+      const name = r.name();
+      return need(r.takes(')') && { kind: call, name });
+    }
+    case 'channel': {
+      const [name, window] = [r.name(), r.window()];
+      return need(/^(\d*d)?$/.test(window) && { kind: call, name, window });
+    }
+    case 'exists': {
+      const { name } = need(traitOf(names, r.name()));
+      return need(r.takes(')') && { kind: 'trait', name, op: 'exists', values: [] });
+    }
+    case 'anniversary':
+    case 'month':
+      return birthdayOf(r, call === 'month', names);
+    default:
+      return eventOf(r, need((['count', 'sum', 'avg', 'first', 'last'] as const).find((fold) => fold === call)), names);
+  }
+}
+
+function termOf(r: Reader, names: Names): Form {
+  if (r.takes('level')) return { kind: 'level', name: '', ...comparisonOf(r, 'level') };
+  const first = r.next();
+  if (first.kind !== 'text' && r.takes('(')) return callOf(r, first.value.toLowerCase(), names);
+  const { name, type } = need(isName(first) && traitOf(names, first.value));
+  return { kind: 'trait', name, ...(type === 'boolean' ? { op: 'holds', values: [] } : comparisonOf(r, type)) };
+}
+
+/** undefined: the term stays a text. */
+export function formOf(text: string, names: Names): Form | undefined {
+  const r = new Reader(tokensOf(text));
+  try {
+    const form = termOf(r, names);
+    return r.peek() ? undefined : form;
+  } catch (error) {
+    if (error !== NO_FORM) throw error;
+    return undefined;
+  }
+}

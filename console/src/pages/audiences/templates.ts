@@ -1,0 +1,74 @@
+/** Conditions to start from, written for the schema at hand. */
+import type { Schema, SchemaEvent } from '../../core/schema';
+import { quoted } from '../../editor/tokens';
+
+export const FAMILIES = {
+  rfm: ['champions', 'promising', 'slipping', 'leaving'],
+  lifecycle: ['prospects', 'newcomers', 'active', 'asleep'],
+  birthday: ['today', 'week', 'month', 'best'],
+  winBack: ['lapsed', 'once', 'browsing', 'expiring'],
+} as const;
+
+export type Template = (typeof FAMILIES)[keyof typeof FAMILIES][number];
+export type Lack = 'order' | 'amount' | 'birth' | 'levels' | 'view' | 'ledger';
+
+export const isBirthday = (name: string): boolean =>
+  /^(birth_?(day|date)?|date_of_birth|dob|生日|出生日期)$/i.test(name);
+
+const VIEW = /^(view|browse|page_?view|view_product|product_viewed|浏览)$/i;
+
+const eventOf = (schema: Schema, pattern: RegExp): SchemaEvent | undefined =>
+  schema.events.find(({ name }) => pattern.test(name));
+
+const orderOf = (schema: Schema): SchemaEvent | undefined =>
+  eventOf(schema, /^(order|订单)$/i) ??
+  eventOf(schema, /^(orders|purchases?|order_(completed|paid)|pay_?order|trade|sale)$/i);
+
+const yearOf = (event: SchemaEvent): string => `${Math.min(365, event.keep_days)}d`;
+
+/** The number of orders and the spend within a year, or within the kept days. */
+export function valueOf(schema: Schema): { orders: string; spend: string } | undefined {
+  const order = orderOf(schema);
+  const sums = order?.fields.filter((field) => field.summed) ?? [];
+  const amount = sums.find(({ name }) => /amount|revenue|total|金额/i.test(name)) ?? sums[0];
+  if (!order || !amount) return undefined;
+  const [event, year] = [quoted(order.name), yearOf(order)];
+  return { orders: `count(${event}, ${year})`, spend: `sum(${event}.${quoted(amount.name)}, ${year})` };
+}
+
+/** The condition, or the part of a schema that it lacks. `bigSpend` is the least spend of a valuable member. */
+export function conditionOf(template: Template, schema: Schema, bigSpend: number): string | { lacks: Lack } {
+  const order = orderOf(schema);
+  const value = valueOf(schema);
+  const view = eventOf(schema, VIEW) ?? eventOf(schema, /cart/i);
+  const birth = schema.traits.find(({ name, type }) => type === 'date' && isBirthday(name));
+  const ledger = schema.traits.find((trait) => trait.ledger);
+  const level = schema.levels[Math.floor(schema.levels.length / 2)];
+  const [o, b] = [quoted(order?.name ?? ''), quoted(birth?.name ?? '')];
+  const ordering = (text: string): string | { lacks: Lack } => (order ? text : { lacks: 'order' });
+  const born = (text: string): string | { lacks: Lack } => (birth ? text : { lacks: 'birth' });
+  const rfm = (recency: string, frequency: string): string | { lacks: Lack } =>
+    value
+      ? `last(${o}) ${recency} 90d ago and ${value.orders} ${frequency} and ${value.spend} >= ${bigSpend}`
+      : { lacks: order ? 'amount' : 'order' };
+  return {
+    champions: rfm('>', '>= 2'),
+    promising: rfm('>', '= 1'),
+    slipping: rfm('<=', '>= 2'),
+    leaving: rfm('<=', '= 1'),
+    prospects: ordering(`count(${o}, ever) = 0`),
+    newcomers: ordering(`first(${o}) > 30d ago`),
+    active: ordering(`last(${o}) > 90d ago and first(${o}) <= 30d ago`),
+    asleep: ordering(`last(${o}) <= 90d ago`),
+    today: born(`anniversary(${b}) = 0`),
+    week: born(`anniversary(${b}) < 7`),
+    month: born(`month(${b}) = month(today)`),
+    best: level ? born(`anniversary(${b}) < 7 and level >= ${quoted(level.name)}`) : { lacks: 'levels' as const },
+    lapsed: ordering(`count(${o}, ever) >= 2 and last(${o}) between 365d ago and 90d ago`),
+    once: ordering(`count(${o}, ever) = 1 and last(${o}) between 180d ago and 30d ago`),
+    browsing: view
+      ? ordering(`last(${quoted(view.name)}) > 7d ago and not last(${o}) > 7d ago`)
+      : { lacks: 'view' as const },
+    expiring: ledger ? `expiring(${quoted(ledger.name)}, 30d) > 0` : { lacks: 'ledger' as const },
+  }[template];
+}

@@ -1,0 +1,159 @@
+"""The console's Audiences page, and its editor."""
+import csv
+import datetime
+import io
+
+import browser
+from harness import SCHEMA
+from test_conditions import zone_near_noon
+
+PEOPLE = 60
+HOSTILE = "<img src=x onerror=alert(1)>"
+CITIES = ["上海", "杭州", HOSTILE]
+GOLD_BIRTHDAYS = "anniversary(birth) < 7 and level = gold"
+ZONE_NAME, ZONE = zone_near_noon()
+
+
+def member(i):
+    """Its birthday is in i % 20 days. Every third is gold, and every fifth has two orders."""
+    birthday = datetime.datetime.now(ZONE).date() + datetime.timedelta(days=i % 20)
+    birth = birthday.replace(year=birthday.year - 28)
+    person = {"ids": {"member": f"m{i}"}, "source": "pos"}
+    return [{**person, "tags": ["618 大促"] * (i % 2), "counters": {"growth": 6000 if i % 3 == 0 else 10},
+             "traits": {"name": f"顾客{i}", "birth": birth.isoformat(), "city": CITIES[i // 20 % 3]}},
+            *[{**person, "event": {"name": "order", "amount": 100 + i, "category": "奶粉"}}] * 2 * (i % 5 == 0)]
+
+
+class AudiencesTest(browser.ConsoleTest):
+    options = {"timezone": ZONE_NAME,
+               "schema": SCHEMA.replace("traits:\n", "traits:\n  - {name: name, type: string}\n")}
+
+    def editor(self):
+        return self.b.find("[contenteditable]", "Condition")
+
+    def counts(self, text, n):
+        script = "return {...document.querySelector('[data-for]')?.dataset}"
+        self.b.wait(lambda: self.b.script(script) == {"for": text, "count": str(n)}, f"{text} counts {n}")
+        self.assertEqual(self.editor().text, text)
+
+    def rows(self):
+        return self.b.script("""return [...document.querySelectorAll('.audiences-row')].map((row) =>
+            [...row.querySelectorAll('select, input')].map((e) => e.selectedOptions?.[0].text ?? e.value))""")
+
+    def test_an_analyst_builds_saves_exports_and_tags_an_audience(self):
+        self.cluster.events([event for i in range(PEOPLE) for event in member(i)])
+        self.cluster.ctl("segment", "define", "沪上", "city = 上海")
+        self.chosen = [i for i in range(PEOPLE) if i % 20 < 7 and i % 3 == 0]
+        self.b = self.browser("analyst")
+        self.b.click("Audiences")
+        self.b.see("沪上", "33.3%", "Needs an event “view”")
+        self.b.click("New audience")
+        self.build_by_clicking()
+        self.edit_the_text()
+        self.complete_values()
+        self.save_and_export()
+        self.tag_and_watch()
+        self.start_from_a_template()
+
+    def build_by_clicking(self):
+        b = self.b
+        b.choose("Add a rule", "Birthday")
+        self.counts("anniversary(birth) < 7", 21)
+        b.choose("Add a rule", "Level")
+        b.see("Fill in each place")
+        self.assertIsNone(b.peek("button", "Export"))
+        b.choose("Value", "gold")
+        self.counts(GOLD_BIRTHDAYS, len(self.chosen))
+        b.choose("Add a rule", "Tag")
+        b.find("[role=combobox]", "Value").click()
+        b.click("618 大促")
+        b.click("Invert the rule")
+        even = [i for i in self.chosen if i % 2 == 0]
+        self.counts(GOLD_BIRTHDAYS + ' and not tag("618 大促")', len(even))
+        b.wait(lambda: {a.text for a in b.driver.find_elements("css selector", "a[href^='#/person/']")} ==
+               {f"顾客{i}" for i in even}, "the sample has these members")
+
+    def edit_the_text(self):
+        b = self.b
+        text = "count(order, 30d) >= 2 or growth / 2 > 9999"
+        b.fill("Condition", text)
+        self.counts(text, 12)
+        self.assertEqual(self.rows(), [["order", "how often", "in the last", "30", "is at least", "2"],
+                                       ["As text", "growth / 2 > 9999"]])
+        b.fill("Days", "7")
+        self.counts(text.replace("30d", "7d"), 12)
+        b.fill("Condition", "city = 上海 and citi = 1")
+        b.see("At character 15", "did you mean 'city'?")
+        self.assertEqual(b.find(".mistake").text, "citi")
+        b.fill("Condition", "city = ")
+        b.find(".cut-short")
+        for pinyin in ("h", "hang'zhou"):
+            b.driver.execute_cdp_cmd("Input.imeSetComposition",
+                                     {"text": pinyin, "selectionStart": len(pinyin), "selectionEnd": len(pinyin)})
+            b.wait(lambda: pinyin in self.editor().text, "the input method shows its letters")
+        b.driver.execute_cdp_cmd("Input.insertText", {"text": "杭州"})
+        self.counts("city = 杭州", 20)
+
+    def complete_values(self):
+        b = self.b
+        b.fill("Condition", "city = im")
+        b.act(".cm-completionLabel", HOSTILE, None, lambda option: option.click())
+        self.counts(f'city = "{HOSTILE}"', 20)
+        self.editor().send_keys(browser.webdriver.Keys.TAB)
+        self.assertFalse(b.script("return document.activeElement.matches('.editor-box')"))
+        b.choose("Break down by", "city")
+        b.find(".bars-label", HOSTILE)
+        self.assertIsNone(b.peek("img[src=x]"))
+
+    def save_and_export(self):
+        b = self.b
+        b.fill("Condition", GOLD_BIRTHDAYS)
+        self.counts(GOLD_BIRTHDAYS, len(self.chosen))
+        b.click("Save")
+        b.fill("Name", "沪上\n")
+        b.see("An audience of this name exists", "city = 上海")
+        b.fill("Name", "生日/gold\n")
+        b.see("The trend begins tomorrow")
+        self.assertEqual({s["name"]: s["expr"] for s in self.cluster.json("segment", "list")["segments"]},
+                         {"沪上": "city = 上海", "生日/gold": GOLD_BIRTHDAYS})
+        b.fill("Compare with", "沪上\n")
+        b.see(f"{sum(i >= 20 for i in self.chosen)} members are in none of the others")
+        for name in ("Export", "member", "name", "Download"):
+            b.click(name)
+        name, data = b.downloaded()
+        self.assertTrue(name.endswith(".csv") and data.startswith("\ufeff".encode()))
+        self.assertCountEqual([(row["member"], row["name"]) for row in csv.DictReader(io.StringIO(data.decode()))],
+                              [(f"m{i}", f"顾客{i}") for i in self.chosen])
+
+    def tag_and_watch(self):
+        b, n = self.b, len(self.chosen)
+        for change, outcome, tagged in (("Add a tag", "have", n), ("Remove a tag", "are without", 0),
+                                        ("Add a tag", "have", n)):
+            b.click("Tag members")
+            b.click(change)
+            b.fill("Tag", "生日礼")
+            b.click("Start")
+            b.see(f"{n} members {outcome} the tag")
+            b.click("Close")
+            self.assertEqual([self.cluster.count(f"tag(生日礼) and {expr}") for expr in ("true", GOLD_BIRTHDAYS)],
+                             [tagged, tagged])
+        b.click("Watch")
+        b.see("0 entered, 0 left")
+        self.cluster.events([{"message_id": "upgrade", "ids": {"member": "m1"}, "counters": {"growth": 6000}}])
+        b.see("1 entered, 0 left", self.cluster.json("get", "member:m1")["one_id"])
+        self.counts(GOLD_BIRTHDAYS, n + 1)
+        b.click("Delete")
+        b.click("Delete")
+        b.see("Start from a template")
+        self.assertEqual([s["name"] for s in self.cluster.json("segment", "list")["segments"]], ["沪上"])
+
+    def start_from_a_template(self):
+        b = self.b
+        b.click("Recent and frequent")
+        text = "last(order) > 90d ago and count(order, 365d) >= 2 and sum(order.amount, 365d) >= 250"
+        self.counts(text, 7)
+        b.click("Save")
+        b.click("Save")
+        b.see("Computed from the members’ behaviour")
+        b.resize(browser.PHONE)
+        b.wait(lambda: b.script("return document.documentElement.scrollWidth <= innerWidth"), "it fits a phone")

@@ -1,0 +1,183 @@
+// The builder's trees and forms, the editor's tokens and suggestions, and the templates.
+import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+const SOURCE = new URL('../../../console/src/', import.meta.url);
+const MODULES = ['editor/tokens', 'editor/suggest',
+  ...['tree', 'form', 'reading', 'templates'].map((name) => `pages/audiences/${name}`)];
+const { outputFiles } = createRequire(SOURCE)('esbuild').buildSync({
+  stdin: { contents: MODULES.map((name) => `export * from './${name}';`).join(''), resolveDir: fileURLToPath(SOURCE) },
+  bundle: true,
+  write: false,
+  format: 'esm',
+});
+const { conditionOf, FAMILIES, formOf, OPERATORS, placeOf, quoted, suggest, textOfForm, treeOf, written } =
+  await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
+
+const FIELDS = [{ name: 'amount', type: 'number', summed: true }, { name: 'shop', type: 'enum', summed: false }];
+const TRAITS = { city: 'enum', 爱好: 'set', count: 'number', points: 'counter', birth: 'date' };
+const schema = {
+  identities: [{ name: 'phone' }],
+  traits: Object.entries(TRAITS).map(([name, type]) => ({ name, type, ledger: name === 'points' })),
+  events: ['order', 'view'].map((name) => ({ name, fields: FIELDS, lines: FIELDS, keep_days: 100, history_days: 0 })),
+  levels: [{ name: 'silver' }, { name: 'gold' }],
+};
+const computed = [{ name: 'tier', type: 'text' }, { name: 'loyal', type: 'boolean' }];
+const names = { schema, computed, segments: ['a b'] };
+
+const AWKWARD = ['vip', '上海', '618 大促', '010', 'and', 'OR', 'not', 'last', 'case', 'a"b', 'a\\', '") or ("', '（a）',
+  '?', 'a,b', ' a', 'a\nb', '😀', '30d', '2026-01-01', '-5', '<img src=x>'];
+/** Terms without a form, or with words that look like joints. */
+const TERMS = ['tag(a)', 'tag("x and y")', 'points between 1 and 2', 'city not in (a, "or")',
+  'points not between -1 and 2', 'count(order where shop = a and amount between 1 and 2) > 0',
+  '(points + 1) * 2 > (3)', '(loyal or tag(b)) at 3d ago',
+  '(case tag(a) or loyal: 1, else 2) = 1', 'city = "\\") or (\\\\"'];
+
+let state = 33;
+/** @type {(n: number) => number} */
+const below = (n) => (state = (state * 48271) % 2147483647) % n;
+/** @type {<T>(items: T[]) => T} */
+const any = (items) => items[below(items.length)];
+/** @type {<T>(least: number, most: number, make: () => T) => T[]} */
+const some = (least, most, make) => Array.from({ length: least + below(most - least + 1) }, make);
+
+/** @typedef {{ not: boolean, text?: string, join?: string, items?: Node[] }} Node */
+
+/** @type {(depth: number) => Node} */
+const randomGroup = (depth) => ({
+  not: below(3) === 0,
+  join: any(['and', 'or']),
+  items: some(2, 3, () =>
+    depth > 0 && below(3) === 0 ? randomGroup(depth - 1) : { not: below(3) === 0, text: any(TERMS) }),
+});
+
+/**
+ * As a person might type it: in any case, and with only the parentheses that it needs, or with more.
+ * @type {(node: Node, within?: string) => string}
+ */
+function typed(node, within) {
+  const joint = any([` ${node.join} `, `\n${node.join?.toUpperCase()}  `]);
+  const inner = node.items?.map((item) => typed(item, node.join)).join(joint) ?? node.text;
+  const needsParentheses = node.items && (node.not || (node.join === 'or' && within === 'and'));
+  return (node.not ? any(['not ', 'NOT ']) : '') + (needsParentheses || below(8) === 0 ? `( ${inner})` : inner);
+}
+
+/** @type {(node: Node, truths: number) => boolean} */
+function holds({ not, text = '', join, items }, truths) {
+  if (items) return not !== items[join === 'or' ? 'some' : 'every']((item) => holds(item, truths));
+  assert.ok(TERMS.includes(text), text);
+  return not !== ((truths >> TERMS.indexOf(text)) % 2 === 1);
+}
+
+test('a tree survives its text', () => {
+  for (let i = 0; i < 200; i++) {
+    const tree = randomGroup(3);
+    assert.deepEqual(treeOf(written(tree)), tree);
+  }
+});
+
+test('a typed text keeps its meaning in the rows, and when they write it again', () => {
+  for (let i = 0; i < 200; i++) {
+    const meant = randomGroup(2);
+    const text = typed(meant);
+    const trees = [treeOf(text), treeOf(written(treeOf(text)))];
+    for (const truths of some(16, 16, () => below(2 ** TERMS.length))) {
+      for (const tree of trees) assert.equal(holds(tree, truths), holds(meant, truths), text);
+    }
+  }
+});
+
+test('a row of text stays one term beside others', () => {
+  for (const text of ['a or b', 'a and b', 'case a: b, else c', 'not a and city = case or b']) {
+    const items = [{ not: true, text }, { not: false, text }];
+    assert.equal(written({ not: false, join: 'and', items }), `not (${text}) and (${text})`);
+  }
+  const deep = `${'('.repeat(150)}a${')'.repeat(150)}`;
+  for (const text of ['not a and case b: c, else d or e', 'a and count(order', 'a) or b', deep]) {
+    assert.equal(written(treeOf(text)), text);
+  }
+  assert.equal(written(treeOf('a and ')), 'a and ?');
+});
+
+/** @type {(type: string) => { op: string, values: string[] }} */
+function randomComparison(type) {
+  const op = any(/** @type {string[]} */ (OPERATORS[type]));
+  const all = { number: ['0', '-3.5', '1000', ''], date: ['2026-01-31', '30d ago', 'today', ''] }[type] ?? AWKWARD;
+  const [least, most] = op.endsWith('in') ? [0, 3] : op.endsWith('between') ? [2, 2] : [1, 1];
+  return { op, values: some(least, most, () => any(all)) };
+}
+
+function randomForm() {
+  const [name, type] = any([['city', 'text'], ['爱好', 'set'], ['count', 'number'], ['birth', 'date'], ['tier', 'text']]);
+  const [fold, field, result] = any([['count', '', 'number'], ['sum', 'amount', 'number'], ['last', '', 'date']]);
+  const filters = some(0, 2, () =>
+    below(2) ? { field: 'shop', ...randomComparison('text') } : { field: 'amount', ...randomComparison('number') });
+  const window = any(['', '30d', 'last_month', 'ever', '2026-11-01..2026-11-11']);
+  return any([
+    { kind: any(['tag', 'segment', 'has']), name: any([...AWKWARD, '']) },
+    { kind: 'channel', name: any(AWKWARD), window: any(['', '7d']) },
+    { kind: 'level', name: '', ...randomComparison('level') },
+    { kind: 'trait', name, ...randomComparison(type) },
+    { kind: 'trait', name: 'loyal', op: any(['holds', 'exists']), values: [] },
+    { kind: 'birthday', name: 'birth', when: any(['today', 'week', 'month']), days: '7' },
+    { kind: 'birthday', name: 'birth', when: 'days', days: any(['30', '']) },
+    { kind: 'event', name: any(['order', 'order.line']), fold, field, filters, window, ...randomComparison(result) },
+  ]);
+}
+
+test('a form survives its text, as one term', () => {
+  for (let i = 0; i < 1500; i++) {
+    const form = randomForm();
+    const text = textOfForm(form, names);
+    assert.deepEqual(formOf(text, names), form, text);
+    assert.deepEqual(treeOf(text).items, [{ not: false, text }]);
+  }
+});
+
+test('a term that means more than a form stays a text', () => {
+  for (const text of ['city = (tier)', 'points > count', 'points > 5 - 1', 'citty = a', 'city = ""',
+    'city < a', 'tag(a) = true', 'count(order, 3h) > 0', 'count(order, 9d..3d) > 0', 'count(order) at 3d ago > 0',
+    'last(order) > 3h ago', '"tag"(a)', 'last(view) > last(order)', 'anniversary(birth) > 7',
+    'anniversary(birth) = 0.5', 'month(birth) = 3', 'tag(last)']) {
+    assert.equal(formOf(text, names), undefined, text);
+  }
+  assert.equal(textOfForm(formOf('ANNIVERSARY(birth)<=6', names), names), 'anniversary(birth) < 7');
+});
+
+test('values are quoted as the lexer needs them', () => {
+  assert.deepEqual(['上海', 'a_1', '618 大促', '010', 'Last', 'a"\\', '甲，乙', ''].map(quoted),
+    ['上海', 'a_1', '"618 大促"', '"010"', '"Last"', '"a\\"\\\\"', '"甲，乙"', '""']);
+});
+
+test('the column of an error counts characters', () => {
+  assert.deepEqual(placeOf('tag(𠮷😀) and citi = a', "column 13: unknown trait 'citi'"), { from: 14, to: 18 });
+  assert.deepEqual(placeOf('a, 上海 =', 'measure: column 8: expected a value'), { from: 7, to: 7 });
+  assert.equal(placeOf('a', "segment 'x y': column 1: unknown trait"), undefined);
+});
+
+test('suggestions fit their place', () => {
+  const expected = {
+    'tag("618 ': 'tags', 'channel(': 'channels', 'city not in (a, ': 'city', 'tier = g': 'tier', 'level >= ': 'gold',
+    'count(order.line where shop = ': 'order.line.shop', 'top(order.shop) = ': 'order.shop',
+    'sum(order.li': 'order.line.amount', 'count(order, ': '90d', 'last(order) > ': '30d ago', 'segment(': '"a b"',
+    'has(': 'phone', 'tag(a) a': 'and ', 'tag(a) and not c': '"count"', 'lo': 'loyal', 'count(order where ': 'shop',
+  };
+  for (const [before, wanted] of Object.entries(expected)) {
+    const { choice } = suggest(before, names, false);
+    assert.ok(Array.isArray(choice) ? choice.some(({ text }) => text === wanted) : choice.by === wanted, before);
+  }
+  assert.deepEqual([suggest('sum(order.li', names, false).from, suggest('tag("618 ', names, false).typed], [4, '618 ']);
+  assert.ok(!JSON.stringify(suggest('count(order, ', names, false)).includes('180d'));
+});
+
+test('templates follow the schema, or name what it lacks', () => {
+  assert.equal(conditionOf('champions', schema, 800),
+    'last(order) > 90d ago and count(order, 100d) >= 2 and sum(order.amount, 100d) >= 800');
+  for (const template of Object.values(FAMILIES).flat()) {
+    assert.equal(typeof conditionOf(template, schema, 1), 'string');
+    assert.ok(conditionOf(template, { traits: [], events: [], levels: [] }, 1).lacks);
+  }
+  assert.deepEqual(conditionOf('best', { ...schema, levels: [] }, 1), { lacks: 'levels' });
+});
