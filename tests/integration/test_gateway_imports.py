@@ -129,7 +129,8 @@ class ImportTest(ClusterTest):
 
         names = "".join(f"<n{i}/>" for i in range(1200000))
         for fields, text in (({"file": "%PDF-1.4 ..."}, "a PDF"), ({"file": ""}, "empty"), ({}, "file: missing"),
-                             ({"file": "a", "map": "b"}, "unknown field"), ({"file": "a", "encoding": "x"}, "encoding")):
+                             ({"file": "a", "map": "b"}, "unknown field"),
+                             ({"file": "a", "encoding": "x"}, "encoding")):
             self.assertIn(text, self.preview(400, **fields)["error"]["message"])
         self.assertIn("damaged", self.send(400, file=workbook(f"<w>{names}</w>"), mapping="a")["error"]["message"])
         self.assertIn("mapping: missing", self.send(400, file=MEMBERS)["error"]["message"])
