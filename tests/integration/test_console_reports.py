@@ -46,6 +46,9 @@ class ReportsTest(ConsoleTest):
         self.draw_report()
         self.draw_trends()
         self.draw_flow()
+        self.b.click("Report")
+        self.b.set_look("zh", "dark")
+        self.b.see("会员数（按城市）", "近 90 天订单金额合计")
         self.b.resize(PHONE)
         self.b.wait(lambda: self.b.script("return document.documentElement.scrollWidth <= innerWidth"), "it fits")
 

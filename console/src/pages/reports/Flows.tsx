@@ -21,7 +21,10 @@ const t = texts({
   stage: ['Stages', '阶段划分'],
   typing: ['A measure with few values, such as a case or ranges.', '请使用取值较少的指标，例如 case 或 ranges。'],
   since: ['Compare today with', '对比日期'],
-  sinceHint: ['It counts today’s members, also those who have joined since.', '统计的是当前的会员，包括此后才加入的会员。'],
+  sinceHint: [
+    'It counts today’s members, also those who have joined since.',
+    '统计的是当前的会员，包括此后才加入的会员。',
+  ],
   ago: [(days: number) => `${days} days ago`, (days: number) => `${days} 天前`],
   today: ['Today', '今天'],
   changed: [
@@ -114,10 +117,13 @@ export function Flows({ draft, onDraft, ...shared }: QuestionProps<FlowDraft>): 
   const { catalogue } = shared;
   const { measure = usualStage(catalogue), days } = draft;
   const expr = exprOf(shared.audience);
-  const load = useAnswer(
-    partsOf(measure).length === 1 ? (signal) => readFlow(expr, measure, days, signal) : null,
-    [expr, measure, days, catalogue.version, catalogue.schema.today],
-  );
+  const load = useAnswer(partsOf(measure).length === 1 ? (signal) => readFlow(expr, measure, days, signal) : null, [
+    expr,
+    measure,
+    days,
+    catalogue.version,
+    catalogue.schema.today,
+  ]);
   const inputs = (
     <>
       <OneInput

@@ -16,7 +16,7 @@ import { Question, type QuestionProps, TableCard } from './Question';
 const t = texts({
   by: ['Group by', '分组维度'],
   measures: ['Measures', '指标'],
-  title: [(what: string, by: string) => `${what} by ${by}`, (what: string, by: string) => `${what}（按 ${by}）`],
+  title: [(what: string, by: string) => `${what} by ${by}`, (what: string, by: string) => `${what}（按${by}）`],
   drawn: ['Measure to draw', '图表指标'],
   table: ['Table', '明细'],
   size: [

@@ -17,7 +17,10 @@ import { errorIn, type Figures, useAnswer } from './query';
 const t = texts({
   define: ['New computed trait', '新建计算标签'],
   edit: [(name: string) => `Edit ${name}`, (name: string) => `编辑 ${name}`],
-  nameHint: ['Letters of any script, digits and _, with no digit first.', '可使用中英文、数字和下划线，不能以数字开头。'],
+  nameHint: [
+    'Letters of any script, digits and _, with no digit first.',
+    '可使用中英文、数字和下划线，不能以数字开头。',
+  ],
   taken: ['A computed trait has this name already. Choose another.', '已有同名的计算标签，请换一个名称。'],
   definition: ['Definition', '计算规则'],
   effect: [

@@ -1,6 +1,8 @@
 /** The keys and measures that can be chosen by clicking, each with its words. */
 import type { SchemaEvent } from '../../core/schema';
+import { language } from '../../core/settings';
 import { common, texts } from '../../core/texts';
+import { fieldName } from '../../core/words';
 import { quoted } from '../../editor/tokens';
 import { type Catalogue, type ComputedTrait, moneyOf, purchaseOf, summedFields } from './catalogue';
 import { startersOf } from './starters';
@@ -21,7 +23,7 @@ const t = texts({
   total: [(x: string) => `Total ${x}`, (x: string) => `${x} 合计`],
   average: [(x: string) => `Average ${x}`, (x: string) => `${x} 均值`],
   median: [(x: string) => `Median ${x}`, (x: string) => `${x} 中位数`],
-  count: [(e: string) => `Count of ${e}`, (e: string) => `${e} 次数`],
+  count: [(e: string) => `Count of ${e}`, (e: string) => `${e} 数量`],
   with: [(x: string) => `Members with ${x}`, (x: string) => `${x} 人数`],
   ever: [(e: string) => `Members with ${e} so far`, (e: string) => `${e} 累计人数`],
   within: [(x: string, days: number) => `${x}, ${days} days`, (x: string, days: number) => `近 ${days} 天 ${x}`],
@@ -36,7 +38,14 @@ export interface Choice {
 
 type Pair = [text: string, label: string];
 
-const under = (group: string, pairs: Pair[]): Choice[] => pairs.map(([text, label]) => ({ text, label, group }));
+/** A schema's names fit into an English phrase as they are. Chinese takes their words, with no spaces between. */
+function worded(phrase: string): string {
+  if (language.value !== 'zh') return phrase;
+  return phrase.replace(/\w+/g, (name) => fieldName(name)).replace(/(\p{sc=Han}) (?=\p{sc=Han})/gu, '$1');
+}
+
+const under = (group: string, pairs: Pair[]): Choice[] =>
+  pairs.map(([text, label]) => ({ text, label: worded(label), group: worded(group) }));
 
 /** Typed texts have no words but their own. */
 export const labelOf = (choices: Choice[], text: string): string =>
