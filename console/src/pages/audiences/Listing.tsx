@@ -17,7 +17,7 @@ import type { Saved } from './saving';
 import { TemplateCards } from './TemplateCards';
 
 const t = texts({
-  hint: ['Groups of members that follow the data as it changes.', '按条件圈选会员，人群随数据实时更新。'],
+  hint: ['Groups of members that follow the data as it changes.', '圈选会员，随数据实时更新。'],
   new: ['New audience', '新建人群'],
   templates: ['Start from a template', '从模板开始'],
   saved: ['Saved audiences', '已保存的人群'],

@@ -44,7 +44,7 @@ const lacks = texts({
   birth: ['Needs a date trait “birth”', '需要日期属性“birth”'],
   levels: ['Needs levels', '需要会员等级'],
   view: ['Needs an event “view”', '需要“view”事件'],
-  ledger: ['Needs points that expire', '需要有有效期的积分'],
+  ledger: ['Needs points that expire', '需要设置积分有效期'],
 });
 
 const ICONS = { rfm: Gem, lifecycle: Sprout, birthday: Cake, winBack: Undo2 };
