@@ -1,7 +1,80 @@
+/** The page: #/person is the search, and #/person/ONE-ID one person. */
 import type { JSX } from 'preact';
-import { titles } from '../../app/pages';
-import { Page } from '../../ui/layout';
+import { useEffect, useState } from 'preact/hooks';
+import { useLoad } from '../../core/load';
+import { go, href, type PageProps } from '../../core/route';
+import { type Schema, useSchema } from '../../core/schema';
+import { texts } from '../../core/texts';
+import { Loaded, Loading, toast } from '../../ui/states';
+import type { Done } from './changes/ChangeDialog';
+import { Result } from './changes/Result';
+import { Gone } from './Gone';
+import { Known } from './Known';
+import './person.css';
+import { isOneId, readProfile } from './reads';
+import { Search } from './Search';
+import { Start } from './Start';
 
-export default function Person(): JSX.Element {
-  return <Page title={titles.person} />;
+const FIELDS = ['traits', 'tags', 'counters', 'channels', 'metrics', 'level', 'current', 'segments()'];
+
+const t = texts({
+  find: ['Find a person', '查找客户'],
+  merged: ['That One-ID was merged into this person.', '该 One-ID 已合并到这位客户。'],
+});
+
+function Opened({
+  oneId,
+  schema,
+  onDone,
+}: {
+  oneId: string;
+  schema?: Schema;
+  onDone: (done: Done) => void;
+}): JSX.Element {
+  const profile = useLoad((signal) => readProfile(oneId, FIELDS, signal), []);
+  const survivor = profile.data && profile.data.one_id !== oneId ? profile.data.one_id : undefined;
+  useEffect(() => {
+    if (!survivor) return;
+    toast(t.merged);
+    location.replace(href('person', survivor));
+  }, [survivor]);
+  if (survivor) return <Loading />;
+  return (
+    <Loaded load={profile}>
+      {(person) => (person ? <Known person={person} schema={schema} onDone={onDone} /> : <Gone oneId={oneId} />)}
+    </Loaded>
+  );
+}
+
+export default function Person({ parts }: PageProps): JSX.Element {
+  const oneId = parts[0]?.toLowerCase();
+  const schema = useSchema();
+  const [round, setRound] = useState(0);
+  const [result, setResult] = useState<{ done: Done; on?: string }>();
+  // After a link, the result follows the person to the One-ID that has survived.
+  const hasResult = result && (result.on === oneId || (result.done.action === 'link' && result.done.oneId === oneId));
+  useEffect(() => {
+    scrollTo(0, 0);
+    if (!hasResult) setResult(undefined);
+  }, [oneId, round]);
+  const onDone = (done: Done): void => {
+    setResult({ done, on: oneId });
+    setRound((n) => n + 1);
+  };
+  const open = (other: string): void => (other === oneId ? setRound((n) => n + 1) : go('person', other));
+  const search = (
+    <Search key={oneId} label={t.find} takesFocus={!oneId} withErased onPick={(match) => open(match.one_id)} />
+  );
+  if (!oneId) return <Start schema={schema} search={search} />;
+  return (
+    <div class="page person-page">
+      {search}
+      {hasResult && <Result key={result} done={result.done} here={oneId} onClose={() => setResult(undefined)} />}
+      {isOneId(oneId) ? (
+        <Opened key={`${oneId} ${round}`} oneId={oneId} schema={schema.data} onDone={onDone} />
+      ) : (
+        <Gone />
+      )}
+    </div>
+  );
 }

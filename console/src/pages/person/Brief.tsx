@@ -1,0 +1,52 @@
+/** A person in one line, to be opened or chosen. */
+import { ChevronRight } from 'lucide-preact';
+import type { ComponentChildren, JSX } from 'preact';
+import * as format from '../../core/format';
+import { useLoad } from '../../core/load';
+import { href } from '../../core/route';
+import { texts } from '../../core/texts';
+import type { Parts } from './answers';
+import { Avatar, Level } from './parts';
+import { readProfile } from './reads';
+import { nameOf, ordersOf } from './words';
+
+const t = texts({
+  orders: [
+    (n: number) => `${format.number(n)} ${n === 1 ? 'order' : 'orders'}`,
+    (n: number) => `${format.number(n)} 笔订单`,
+  ],
+});
+
+function factsOf(person: Parts): string[] {
+  const [city, orders] = [person.traits?.city, ordersOf(person)];
+  return [...(typeof city === 'string' ? [city] : []), ...(orders ? [t.orders(orders.count)] : [])];
+}
+
+/** A link to the person, or with `onPick` a button. If the read fails, the One-ID stands for the name. */
+export function Brief(props: { oneId: string; onPick?: () => void; children?: ComponentChildren }): JSX.Element {
+  const { oneId, onPick } = props;
+  const { data, isLoading } = useLoad((signal) => readProfile(oneId, ['traits', 'level', 'metrics'], signal), [oneId]);
+  const content = (
+    <>
+      <Avatar person={data ?? {}} />
+      <span class="grow">
+        <span class="row">
+          <strong>{data ? nameOf(data) : isLoading ? '…' : oneId}</strong>
+          {data && <Level person={data} />}
+        </span>
+        <span class="muted small">{[...factsOf(data ?? {}), oneId].join(' · ')}</span>
+        {props.children}
+      </span>
+      <ChevronRight size={16} class="muted" />
+    </>
+  );
+  return onPick ? (
+    <button type="button" class="person-brief" aria-busy={isLoading} onClick={onPick}>
+      {content}
+    </button>
+  ) : (
+    <a class="person-brief" aria-busy={isLoading} href={href('person', oneId)}>
+      {content}
+    </a>
+  );
+}

@@ -1,0 +1,104 @@
+/** A person's cards. At a phone's width, tabs show one part at a time. */
+import { Link2, Split, Trash2 } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { useLoad } from '../../core/load';
+import type { Schema } from '../../core/schema';
+import { may } from '../../core/session';
+import { texts } from '../../core/texts';
+import { Button, Tabs } from '../../ui/controls';
+import { Card } from '../../ui/layout';
+import { Loaded } from '../../ui/states';
+import { About } from './About';
+import type { Profile } from './answers';
+import type { Done } from './changes/ChangeDialog';
+import { EraseDialog } from './changes/EraseDialog';
+import { FreeDialog } from './changes/FreeDialog';
+import { LinkDialog } from './changes/LinkDialog';
+import { UnlinkDialog } from './changes/UnlinkDialog';
+import { Head } from './Head';
+import { type Change, Identities } from './identities/Identities';
+import { Revealed } from './identity';
+import { Points } from './Points';
+import { readGraph } from './reads';
+import { Timeline } from './Timeline';
+
+const t = texts({
+  parts: ['Parts of the profile', '档案栏目'],
+  about: ['Profile', '画像'],
+  orders: ['Orders', '订单'],
+  points: ['Points', '积分'],
+  identities: ['Identities', '身份标识'],
+  identitiesHint: [
+    'Choose an identity to see its links, or two to see why they are one person.',
+    '选择一个身份标识查看其关联，选择两个查看它们为何属于同一个人。',
+  ],
+  link: ['Link…', '合并…'],
+  unlink: ['Unlink…', '拆分…'],
+  erase: ['Erase…', '删除…'],
+});
+
+type Part = 'about' | 'orders' | 'points' | 'identities';
+
+export function Known(props: { person: Profile; schema?: Schema; onDone: (done: Done) => void }): JSX.Element {
+  const { person, schema, onDone } = props;
+  const oneId = person.one_id;
+  const graph = useLoad(may('graph') ? (signal) => readGraph(oneId, signal) : null, []);
+  const [part, setPart] = useState<Part>('about');
+  const [change, setChange] = useState<Change | { action: 'link' | 'erase' }>();
+  const [ids, setIds] = useState<Record<string, string | undefined>>({});
+  const classOf = (name: Part): string => `stack person-part person-${name} ${name === part ? 'open' : ''}`;
+  const parts: Part[] = ['about', 'orders', 'points', 'identities'];
+  const canUnlink = may('unlink') && (graph.data?.identities.filter(({ hidden }) => !hidden).length ?? 0) > 1;
+  const dialog = { schema, onDone, onClose: () => setChange(undefined) };
+  return (
+    <Revealed.Provider value={{ ids, set: (ref, id) => setIds((old) => ({ ...old, [ref]: id })) }}>
+      <Head person={person} graph={graph.data} currency={schema?.currency}>
+        {may('link') && (
+          <Button icon={Link2} onClick={() => setChange({ action: 'link' })}>
+            {t.link}
+          </Button>
+        )}
+        {canUnlink && (
+          <Button icon={Split} onClick={() => setChange({ action: 'unlink' })}>
+            {t.unlink}
+          </Button>
+        )}
+        {may('erase') && (
+          <Button icon={Trash2} onClick={() => setChange({ action: 'erase' })}>
+            {t.erase}
+          </Button>
+        )}
+      </Head>
+      <div class="person-tabs">
+        <Tabs label={t.parts} tabs={parts.map((name) => [name, t[name]])} value={part} onChange={setPart} />
+      </div>
+      <div class="person-parts">
+        <div class={classOf('identities')}>
+          <Card title={t.identities} hint={t.identitiesHint}>
+            <Loaded load={graph}>
+              {(data) => <Identities graph={data} current={person.current} schema={schema} onChange={setChange} />}
+            </Loaded>
+          </Card>
+        </div>
+        <div class="person-main">
+          <div class={classOf('orders')}>
+            <Timeline oneId={oneId} schema={schema} />
+          </div>
+          <div class={classOf('points')}>{may('statement') && <Points oneId={oneId} />}</div>
+        </div>
+        <div class={classOf('about')}>
+          <About person={person} currency={schema?.currency} />
+        </div>
+      </div>
+      {change?.action === 'link' && <LinkDialog {...dialog} oneId={oneId} />}
+      {change?.action === 'erase' && <EraseDialog {...dialog} oneId={oneId} />}
+      {change?.action === 'free' && graph.data && (
+        <FreeDialog {...dialog} graph={graph.data} identity={change.identity} />
+      )}
+      {change?.action === 'unlink' && graph.data && (
+        <UnlinkDialog {...dialog} graph={graph.data} start={change.parting} />
+      )}
+    </Revealed.Provider>
+  );
+}

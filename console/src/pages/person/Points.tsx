@@ -1,0 +1,143 @@
+/** The balance of a counter, its lots by their last day, and its statement. */
+import { Coins } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { post } from '../../core/api';
+import * as format from '../../core/format';
+import { useLoad } from '../../core/load';
+import { textOf, texts } from '../../core/texts';
+import { Tabs } from '../../ui/controls';
+import { Table } from '../../ui/data';
+import { Card } from '../../ui/layout';
+import { Empty, Loaded } from '../../ui/states';
+import type { Account, Entry } from './answers';
+import { Some } from './parts';
+import { fieldName, signed } from './words';
+
+const SOON_MS = 31 * 86_400_000;
+
+const t = texts({
+  points: ['Points', '积分'],
+  counters: ['Counters', '计数器'],
+  none: ['No points yet', '暂无积分'],
+  balance: ['Balance', '余额'],
+  until: [(day: string) => `until ${day}`, (day: string) => `${day} 到期`],
+  debt: [(day: string) => `owed until ${day}`, (day: string) => `欠额，至 ${day}`],
+  lasting: ['never expire', '永久有效'],
+  owed: ['owed', '欠额'],
+  statement: ['Statement', '积分流水'],
+  day: ['Day', '日期'],
+  cause: ['For', '事由'],
+  change: ['Change', '变动'],
+  expired: ['Expired', '过期'],
+  earned: ['Earned', '获得'],
+  used: ['Deducted', '扣减'],
+  carried: ['Carried forward', '期初结转'],
+});
+
+const versions = texts({ corrected: ['corrected', '改单'], refund: ['refund', '退款'], void: ['cancelled', '取消'] });
+
+interface Row {
+  entry?: Entry;
+  amount: number;
+  balance: number;
+}
+
+/** The newest first. */
+function rowsOf({ carried, entries }: Account): Row[] {
+  let balance = carried;
+  const rows = entries.map((entry) => ({ entry, amount: entry.amount, balance: (balance += entry.amount) }));
+  return [...rows.reverse(), ...(carried ? [{ amount: carried, balance: carried }] : [])];
+}
+
+function causeOf({ entry }: Row): string {
+  if (!entry) return t.carried;
+  if (entry.expired) return t.expired;
+  const [, key, version] = /^(.*) \((corrected|refund|void)\)$/.exec(entry.message_id ?? '') ?? [];
+  return version ? `${key} · ${textOf(versions, version)}` : entry.message_id || (entry.amount > 0 ? t.earned : t.used);
+}
+
+function Lots({ account: { balance, lots } }: { account: Account }): JSX.Element {
+  const lasting = lots.reduce((rest, lot) => rest - lot.amount, balance);
+  const soon = format.day(Date.now() + SOON_MS);
+  const lot = (amount: number, text: string, tone: string): JSX.Element => (
+    <div key={text} class={`person-lot ${tone}`}>
+      <strong>{format.number(amount)}</strong>
+      <span class="small">{text}</span>
+    </div>
+  );
+  return (
+    <div class="person-lots">
+      {lot(balance, t.balance, 'accent')}
+      <Some items={lots} first={3}>
+        {(some) =>
+          some.map(({ amount, last_day: day }) =>
+            amount < 0 ? lot(amount, t.debt(day), 'bad') : lot(amount, t.until(day), day <= soon ? 'warn' : 'plain'),
+          )
+        }
+      </Some>
+      {lasting !== 0 && (lasting > 0 ? lot(lasting, t.lasting, 'plain') : lot(lasting, t.owed, 'bad'))}
+    </div>
+  );
+}
+
+function Statement({ account }: { account: Account }): JSX.Element {
+  return (
+    <Some items={rowsOf(account)} first={6}>
+      {(rows) => (
+        <Table
+          label={t.statement}
+          rows={rows}
+          columns={[
+            { title: t.day, cell: ({ entry }) => <span class="person-day">{entry?.day}</span> },
+            {
+              title: t.cause,
+              cell: (row) => (
+                <>
+                  {causeOf(row)} <span class="muted small">{row.entry?.source}</span>
+                </>
+              ),
+            },
+            {
+              title: t.change,
+              number: true,
+              cell: ({ amount }) => <span class={amount > 0 ? 'person-gain' : ''}>{signed(amount)}</span>,
+            },
+            { title: t.balance, number: true, cell: ({ balance }) => format.number(balance) },
+          ]}
+        />
+      )}
+    </Some>
+  );
+}
+
+export function Points({ oneId }: { oneId: string }): JSX.Element {
+  const statement = useLoad(
+    (signal) => post<{ counters: Record<string, Account> }>('/v1/people/statement', { key: oneId }, signal),
+    [oneId],
+  );
+  const [chosen, setChosen] = useState<string>();
+  const accounts = Object.entries(statement.data?.counters ?? {}).filter(([, a]) => a.balance || a.entries.length);
+  const [name, account] = accounts.find(([counter]) => counter === chosen) ?? accounts[0] ?? [];
+  const tabs = accounts.map(([counter]): [string, string] => [counter, fieldName(counter)]);
+  return (
+    <Card
+      flush
+      title={name && tabs.length === 1 ? fieldName(name) : t.points}
+      actions={name && tabs.length > 1 && <Tabs label={t.counters} tabs={tabs} value={name} onChange={setChosen} />}
+    >
+      <Loaded load={statement}>
+        {() =>
+          account ? (
+            <div key={name}>
+              <Lots account={account} />
+              {account.entries.length > 0 && <Statement account={account} />}
+            </div>
+          ) : (
+            <Empty icon={Coins} title={t.none} />
+          )
+        }
+      </Loaded>
+    </Card>
+  );
+}

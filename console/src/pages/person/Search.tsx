@@ -1,0 +1,137 @@
+/** One field for any key, and a choice if it names several people. The text never enters a URL. */
+import { Search as SearchIcon, SearchX } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { post } from '../../core/api';
+import { useLoad } from '../../core/load';
+import { may } from '../../core/session';
+import { texts } from '../../core/texts';
+import { Button } from '../../ui/controls';
+import { Empty, Failure, Notice } from '../../ui/states';
+import type { Match, Matches } from './answers';
+import { Brief } from './Brief';
+import { IdentityName } from './identity';
+import { isOneId, readReceipt } from './reads';
+import { listed, namespaceName } from './words';
+
+const t = texts({
+  search: ['Search', '搜索'],
+  keys: ['Phone, member card, order no., One-ID…', '手机号、会员卡号、订单号、One-ID…'],
+  several: [(n: number) => `${n} people match. Choose one.`, (n: number) => `找到 ${n} 位客户，请选择。`],
+  nobody: ['Nobody has this key', '没有找到这位客户'],
+  whole: [
+    'Type the whole key. Names and parts of a number are not searched.',
+    '请输入完整的号码或账号，不支持按姓名或部分号码搜索。',
+  ],
+  tried: [(kinds: string) => `Tried as: ${kinds}`, (kinds: string) => `已查找：${kinds}`],
+  partial: ['Part of the cluster did not answer, so somebody may be missing.', '集群有部分未响应，结果可能不全。'],
+  erased: ['Was this person erased?', '查询是否已被删除'],
+  notErased: ['No erased person had this key.', '没有与之对应的删除记录。'],
+});
+
+async function findErased(text: string, namespaces: string[], signal: AbortSignal): Promise<string | null> {
+  const keys = namespaces.map((namespace) => (text.startsWith(`${namespace}:`) ? text : `${namespace}:${text}`));
+  for (const key of isOneId(text) ? [text, ...keys] : keys) {
+    const receipt = await readReceipt(key, signal);
+    if (receipt) return receipt.one_id;
+  }
+  return null;
+}
+
+function Erased(props: { text: string; tried: string[]; onPick: (match: Match) => void }): JSX.Element {
+  const [isAsked, setAsked] = useState(false);
+  const found = useLoad(isAsked ? (signal) => findErased(props.text, props.tried, signal) : null, []);
+  useEffect(() => {
+    if (found.data) props.onPick({ one_id: found.data, namespace: null });
+  }, [found.data]);
+  if (found.error) return <Failure error={found.error} onRetry={found.reload} />;
+  if (found.data === null) return <p role="status">{t.notErased}</p>;
+  return (
+    <Button little busy={found.isLoading} onClick={() => setAsked(true)}>
+      {t.erased}
+    </Button>
+  );
+}
+
+interface SearchProps {
+  label: string;
+  takesFocus?: boolean;
+  /** An erased person can be picked too. */
+  withErased?: boolean;
+  onPick: (match: Match) => void;
+}
+
+/** It is no form, because it also stands within a dialog's. */
+export function Search({ label, takesFocus, withErased, onPick }: SearchProps): JSX.Element {
+  const field = useRef<HTMLInputElement>(null);
+  const [text, setText] = useState('');
+  const [asked, setAsked] = useState<{ text: string }>();
+  const found = useLoad(asked ? (signal) => post<Matches>('/v1/people/search', asked, signal) : null, [asked]);
+  const { matches = [], tried = [], partial } = found.data ?? {};
+  const people = matches.filter((match, i) => matches.findIndex((m) => m.one_id === match.one_id) === i);
+  const only = people.length === 1 && !partial ? people[0] : undefined;
+  const type = (typed: string): void => {
+    setText(typed);
+    setAsked(undefined);
+  };
+  const pick = (match: Match): void => {
+    type('');
+    onPick(match);
+  };
+  const ask = (): void => setAsked(text.trim() ? { text: text.trim() } : undefined);
+  const onKeyDown = (event: KeyboardEvent): void => {
+    if (event.key !== 'Enter' || event.isComposing) return;
+    event.preventDefault();
+    ask();
+  };
+  useEffect(() => only && pick(only), [only]);
+  useEffect(() => void (takesFocus && field.current?.focus()), []);
+  return (
+    <div class="stack tight" role="search">
+      <div class="person-search">
+        <SearchIcon size={16} />
+        <input
+          ref={field}
+          aria-label={label}
+          placeholder={t.keys}
+          autocomplete="off"
+          autocapitalize="none"
+          spellcheck={false}
+          enterkeyhint="search"
+          maxLength={256}
+          value={text}
+          onInput={(event) => type(event.currentTarget.value)}
+          onKeyDown={onKeyDown}
+        />
+        <Button busy={found.isLoading} onClick={ask}>
+          {t.search}
+        </Button>
+      </div>
+      {found.error && <Failure error={found.error} onRetry={found.reload} />}
+      {partial && <Notice tone="warn">{t.partial}</Notice>}
+      {people.length > 1 && (
+        <p class="muted" role="status">
+          {t.several(people.length)}
+        </p>
+      )}
+      {people.length > 0 && !only && (
+        <div class="person-briefs">
+          {people.map((match) => (
+            <Brief key={match.one_id} oneId={match.one_id} onPick={() => pick(match)}>
+              {match.id && <IdentityName identity={{ id: match.id }} />}
+            </Brief>
+          ))}
+        </div>
+      )}
+      {asked && found.data && people.length === 0 && !partial && (
+        <div class="card" role="status">
+          <Empty icon={SearchX} title={t.nobody}>
+            <p>{t.whole}</p>
+            {tried.length > 0 && <p class="small">{t.tried(listed(tried.map(namespaceName)))}</p>}
+            {withErased && may('erase') && <Erased text={asked.text} tried={tried} onPick={pick} />}
+          </Empty>
+        </div>
+      )}
+    </div>
+  );
+}

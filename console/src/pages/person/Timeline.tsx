@@ -1,0 +1,161 @@
+/** The history of orders and other events, newest first, a page at a time. */
+import { ChevronRight, ShoppingBag } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { get } from '../../core/api';
+import * as format from '../../core/format';
+import { useLoad } from '../../core/load';
+import type { Schema } from '../../core/schema';
+import { common, textOf, texts } from '../../core/texts';
+import { Button } from '../../ui/controls';
+import { Badge, Facts, Table } from '../../ui/data';
+import { Card } from '../../ui/layout';
+import { Empty, Loaded } from '../../ui/states';
+import type { History, HistoryItem, Value } from './answers';
+import { Some } from './parts';
+import { fieldName, money, signed, valueText } from './words';
+
+const FIRST_PAGE = 6;
+const LATER_PAGE = 30;
+
+const t = texts({
+  title: ['Orders and events', '订单与事件'],
+  kind: ['Kind of event', '事件类型'],
+  all: ['All events', '全部事件'],
+  none: ['No orders yet', '暂无订单'],
+  lines: ['Lines', '商品明细'],
+  corrected: ['Corrected', '已改单'],
+  partly: ['Partly refunded', '部分退款'],
+  refund: ['Refund', '退款'],
+  updated: ['Last changed', '最后变更'],
+  converted: ['Paid in', '原币种'],
+  rate: [(rate: string) => `at a rate of ${rate}`, (rate: string) => `汇率 ${rate}`],
+  spent: [(counter: string) => `${counter} spent`, (counter: string) => `使用${counter}`],
+  net: ['The amounts are what is left after the refunds.', '以上金额已扣除退款。'],
+  noDetails: ['No details.', '没有更多信息。'],
+});
+
+const states = texts({
+  void: ['Cancelled', '已取消'],
+  refunded: ['Refunded', '已全额退款'],
+  awaited: ['Only its refund has arrived', '仅收到退款，订单未到'],
+});
+
+interface ItemProps {
+  item: HistoryItem;
+  currency?: string;
+}
+
+function Details({ item, currency }: ItemProps): JSX.Element {
+  const shown = (name: string, value?: Value): string =>
+    name === 'amount' && typeof value === 'number' ? money(value, currency) : valueText(value, name);
+  const facts: [string, string][] = [];
+  for (const [name, value] of Object.entries(item.fields)) {
+    if (name !== 'amount' && value !== item.key) facts.push([fieldName(name), valueText(value, name)]);
+  }
+  for (const [name, amount] of Object.entries(item.counters)) facts.push([fieldName(name), signed(amount)]);
+  for (const [name, amount] of Object.entries(item.spend))
+    facts.push([t.spent(fieldName(name)), format.number(amount)]);
+  if (item.converted)
+    facts.push([t.converted, `${item.converted.from} · ${t.rate(format.number(item.converted.rate, 6))}`]);
+  if (item.updated && (item.corrected || item.state === 'void')) facts.push([t.updated, format.time(item.updated)]);
+  for (const { amount, ts, id } of item.refunds) {
+    facts.push([t.refund, [amount ? money(amount, currency) : '', format.time(ts), id].filter(Boolean).join(' · ')]);
+  }
+  const columns = [...new Set(item.lines.flatMap((line) => Object.keys(line)))].map((name) => ({
+    title: fieldName(name),
+    number: item.lines.some((line) => typeof line[name] === 'number'),
+    cell: (line: HistoryItem['lines'][number]) => shown(name, line[name]),
+  }));
+  const rankOf = ({ title, number }: (typeof columns)[number]): number =>
+    title === fieldName('amount') ? 2 : Number(number);
+  columns.sort((a, b) => rankOf(a) - rankOf(b));
+  return (
+    <div class="stack tight person-details">
+      {item.lines.length > 0 && (
+        <Some items={item.lines} first={10}>
+          {(lines) => <Table label={t.lines} rows={lines} columns={columns} />}
+        </Some>
+      )}
+      {facts.length > 0 && <Facts facts={facts} />}
+      {item.state === 'stands' && item.refunds.length > 0 && <p class="muted small">{t.net}</p>}
+      {facts.length + item.lines.length === 0 && <p class="muted">{t.noDetails}</p>}
+    </div>
+  );
+}
+
+function Item({ item, currency, isFirst }: ItemProps & { isFirst: boolean }): JSX.Element {
+  const [isOpen, setOpen] = useState(isFirst);
+  const { amount, category } = item.fields;
+  const stands = item.state === 'stands';
+  const facts = [format.time(item.ts), item.source, category && valueText(category)];
+  return (
+    <details class="person-item" open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>
+        <ChevronRight size={16} class="muted" />
+        <span class="grow">
+          <span class="row">
+            <strong>
+              {fieldName(item.event)} {item.key}
+            </strong>
+            {!stands && <Badge tone={item.state === 'awaited' ? 'warn' : 'bad'}>{textOf(states, item.state)}</Badge>}
+            {stands && item.refunds.length > 0 && <Badge tone="warn">{t.partly}</Badge>}
+            {stands && item.corrected && <Badge>{t.corrected}</Badge>}
+          </span>
+          <span class="muted small">{facts.filter(Boolean).join(' · ')}</span>
+        </span>
+        {typeof amount === 'number' && (stands ? <b>{money(amount, currency)}</b> : <s>{money(amount, currency)}</s>)}
+      </summary>
+      {isOpen && <Details item={item} currency={currency} />}
+    </details>
+  );
+}
+
+/** The page at `cursor`, followed by the later ones that were asked for. */
+function Pages({ oneId, event, cursor }: { oneId: string; event: string; cursor?: string }): JSX.Element {
+  const query = new URLSearchParams({ limit: `${cursor ? LATER_PAGE : FIRST_PAGE}` });
+  if (event) query.set('event', event);
+  if (cursor) query.set('cursor', cursor);
+  const page = useLoad((signal) => get<History>(`/v1/profiles/${oneId}/history?${query}`, signal), []);
+  const [goesOn, setGoesOn] = useState(false);
+  return (
+    <Loaded load={page}>
+      {({ items, currency, cursor: next }) => (
+        <>
+          {items.map((item, i) => (
+            <Item key={i} item={item} currency={currency} isFirst={!cursor && i === 0} />
+          ))}
+          {!cursor && !next && items.length === 0 && <Empty icon={ShoppingBag} title={t.none} />}
+          {next && goesOn && <Pages oneId={oneId} event={event} cursor={next} />}
+          {next && !goesOn && (
+            <div class="person-more">
+              <Button little kind="quiet" onClick={() => setGoesOn(true)}>
+                {common.more}
+              </Button>
+            </div>
+          )}
+        </>
+      )}
+    </Loaded>
+  );
+}
+
+export function Timeline({ oneId, schema }: { oneId: string; schema?: Schema }): JSX.Element {
+  const [event, setEvent] = useState('');
+  const events = schema?.events.filter(({ history_days }) => history_days > 0) ?? [];
+  const filter = events.length > 1 && (
+    <select aria-label={t.kind} value={event} onChange={(change) => setEvent(change.currentTarget.value)}>
+      <option value="">{t.all}</option>
+      {events.map(({ name }) => (
+        <option key={name} value={name}>
+          {fieldName(name)}
+        </option>
+      ))}
+    </select>
+  );
+  return (
+    <Card title={t.title} actions={filter} flush>
+      <Pages key={event} oneId={oneId} event={event} />
+    </Card>
+  );
+}

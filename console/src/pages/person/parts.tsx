@@ -1,0 +1,80 @@
+/** Small parts of several cards. */
+import { UserRound } from 'lucide-preact';
+import type { ComponentChildren, JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import * as format from '../../core/format';
+import { texts } from '../../core/texts';
+import { Button } from '../../ui/controls';
+import { Badge } from '../../ui/data';
+import type { Tone } from '../../ui/states';
+import type { Parts } from './answers';
+import { ownName } from './words';
+
+const STEP = 50;
+
+const t = texts({
+  more: [(n: string) => `${n} more`, (n: string) => `还有 ${n} 项`],
+});
+
+/** Shows the first items of a long list, and a button for further ones. */
+export function Some<T>(props: {
+  items: T[];
+  first: number;
+  children: (shown: T[]) => ComponentChildren;
+}): JSX.Element {
+  const [count, setCount] = useState(props.first);
+  const rest = props.items.length - count;
+  return (
+    <>
+      {props.children(rest > 1 ? props.items.slice(0, count) : props.items)}
+      {rest > 1 && (
+        <div class="person-more">
+          <Button little kind="quiet" onClick={() => setCount(count + STEP)}>
+            {t.more(format.number(rest))}
+          </Button>
+        </div>
+      )}
+    </>
+  );
+}
+
+export function Badges({ names, tone }: { names: string[]; tone?: Tone }): JSX.Element {
+  return (
+    <div class="person-badges">
+      <Some items={names} first={16}>
+        {(shown) =>
+          shown.map((name) => (
+            <Badge key={name} tone={tone}>
+              {name}
+            </Badge>
+          ))
+        }
+      </Some>
+    </div>
+  );
+}
+
+export function Avatar({ person }: { person: Parts }): JSX.Element {
+  const [initial] = ownName(person)?.trim() ?? '';
+  return (
+    <span class="person-avatar" aria-hidden="true">
+      {initial ?? <UserRound size={18} />}
+    </span>
+  );
+}
+
+export const Level = ({ person }: { person: Parts }): JSX.Element | null =>
+  person.level ? <Badge tone="accent">{person.level}</Badge> : null;
+
+export function Check(props: { checked: boolean; onChange: (is: boolean) => void; children: string }): JSX.Element {
+  return (
+    <label class="person-check">
+      <input
+        type="checkbox"
+        checked={props.checked}
+        onChange={(event) => props.onChange(event.currentTarget.checked)}
+      />
+      {props.children}
+    </label>
+  );
+}

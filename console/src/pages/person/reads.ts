@@ -1,0 +1,25 @@
+/** The reads that several parts of the page share. */
+import { ApiError, post } from '../../core/api';
+import type { Graph, Profile, Receipt } from './answers';
+
+export const isOneId = (text: string): boolean => /^[0-9a-f]{16}$/i.test(text);
+
+async function unlessMissing<T>(read: Promise<T>): Promise<T | null> {
+  try {
+    return await read;
+  } catch (error) {
+    if (error instanceof ApiError && (error.status === 404 || error.status === 410)) return null;
+    throw error;
+  }
+}
+
+/** null: there is no such person. */
+export const readProfile = (oneId: string, fields: string[], signal: AbortSignal): Promise<Profile | null> =>
+  unlessMissing(post<Profile>('/v1/profiles', { key: oneId, fields }, signal));
+
+/** null: no such person was erased. */
+export const readReceipt = (key: string, signal?: AbortSignal): Promise<Receipt | null> =>
+  unlessMissing(post<Receipt>('/v1/people/receipt', { key }, signal));
+
+export const readGraph = (oneId: string, signal: AbortSignal): Promise<Graph> =>
+  post<Graph>('/v1/people/graph', { key: oneId }, signal);
