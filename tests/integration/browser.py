@@ -138,7 +138,7 @@ class Browser:
         return name, data
 
     def settle(self):
-        self.wait(lambda: self.peek("h1") and not self.peek("[aria-busy=true]"), "the page has loaded")
+        self.wait(lambda: self.peek("h1, h2") and not self.peek("[aria-busy=true]"), "the page has loaded")
 
     def screenshot(self, path, size=WIDE, is_whole=True):
         self.resize(size)
