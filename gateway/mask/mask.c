@@ -1,5 +1,6 @@
 #include <mask/mask.h>
 
+#include <base/character.h>
 #include <cluster/hashed.h>
 #include <ingest/schema.h>
 
@@ -7,7 +8,8 @@
 #include <stdlib.h>
 
 #define STARS "****"
-enum { N_STARS = sizeof STARS - 1, MOBILE_DIGITS = 11, LONG_PHONE = 12 };
+enum { N_STARS = sizeof STARS - 1, MOBILE_DIGITS = 11, LONG_PHONE = 12, PHONE_MAX = 16 };
+enum { GARBLED_DIGITS_SHOWN = 3 };
 
 /* --- the source's mask --- */
 
@@ -62,23 +64,6 @@ static struct oneid_str starred(struct mask m, struct oneid_str v, size_t head, 
     return (struct oneid_str){to, head + N_STARS + tail};
 }
 
-static struct oneid_str mask_phone(struct mask m, struct oneid_str v)
-{
-    size_t tail = v.len >= LONG_PHONE ? 4 : 2;
-    if (v.len < N_STARS + tail)
-        return oneid_str_of(STARS);
-    return starred(m, v, v.len - N_STARS - tail, tail);
-}
-
-static struct oneid_str mask_email(struct mask m, struct oneid_str v)
-{
-    const char *at = v.len ? memchr(v.data, '@', v.len) : NULL;
-    if (!at)
-        return oneid_str_of(STARS);
-    size_t local = (size_t)(at - v.data);
-    return starred(m, v, local > 2 && isalnum((unsigned char)v.data[0]), v.len - local);
-}
-
 static size_t digits_at(struct oneid_str v, size_t at)
 {
     size_t n = 0;
@@ -107,13 +92,54 @@ struct oneid_str mask_text(struct mask m, struct oneid_str text)
     return text;
 }
 
+/* A refused value may be any text, such as two numbers, or one with a remark. */
+static struct oneid_str mask_garbled_phone(struct mask m, struct oneid_str v)
+{
+    char *to = room(m, v.len, 1);
+    size_t n = 0, digits = 0;
+    for (size_t at = 0; at < v.len;) {
+        struct character c = character_at(bytes_of(v.data, v.len), at);
+        const char *meant = character_meant(c.code);
+        bool is_hidden = isdigit((unsigned char)*(meant ? meant : v.data + at)) &&
+                         ++digits > GARBLED_DIGITS_SHOWN;
+        size_t len = is_hidden ? 1 : c.len;
+        memcpy(to + n, is_hidden ? STARS : v.data + at, len);
+        n += len;
+        at += c.len;
+    }
+    to[n] = '\0';
+    return (struct oneid_str){to, n};
+}
+
+static struct oneid_str mask_phone(struct mask m, struct oneid_str v)
+{
+    size_t tail = v.len >= LONG_PHONE ? 4 : 2;
+    if (v.len < N_STARS + tail)
+        return oneid_str_of(STARS);
+    if (v.len > PHONE_MAX || v.data[0] != '+' || digits_at(v, 1) != v.len - 1)
+        return mask_garbled_phone(m, v);
+    return starred(m, v, v.len - N_STARS - tail, tail);
+}
+
+/* A refused value may have several addresses. */
+static struct oneid_str mask_email(struct mask m, struct oneid_str v)
+{
+    size_t end = v.len;
+    while (end > 0 && v.data[end - 1] != '@')
+        end--;
+    if (end == 0)
+        return oneid_str_of(STARS);
+    size_t local = end - 1, head = local > 2 && isalnum((unsigned char)v.data[0]);
+    return mask_text(m, starred(m, v, head, v.len - local));
+}
+
 static bool is_contact(const struct schema_namespace *ns)
 {
     return ns->normalize == NORMALIZE_PHONE || ns->normalize == NORMALIZE_EMAIL;
 }
 
 /* Any part of a hash would single out one of the 10,000 numbers that a masked phone leaves. Shops
- * also use phones as card numbers and user names. */
+ * also build card numbers and user names from phones. */
 static struct oneid_str mask_value(struct mask m, struct oneid_identity id)
 {
     const struct schema_namespace *ns = schema_namespace_by_name(m.schema, bytes_of_str(id.ns));
@@ -125,8 +151,7 @@ static struct oneid_str mask_value(struct mask m, struct oneid_identity id)
         return mask_phone(m, id.value);
     if (ns->normalize == NORMALIZE_EMAIL)
         return mask_email(m, id.value);
-    size_t sign = id.value.len > 0 && id.value.data[0] == '+';
-    return sign + digits_at(id.value, sign) == id.value.len ? mask_text(m, id.value) : id.value;
+    return mask_text(m, id.value);
 }
 
 struct oneid_identity mask_identity(struct mask m, struct oneid_identity id)
@@ -183,6 +208,53 @@ struct oneid_statement mask_statement(struct mask m, const struct oneid_statemen
     return (struct oneid_statement){list, s->n_accounts};
 }
 
+/* A refund's id may be its message id. */
+static struct oneid_history_item mask_item(struct mask m, const struct oneid_history_item *item)
+{
+    struct oneid_history_item to = *item;
+    struct oneid_history_refund *refunds = room(m, item->n_refunds, sizeof *refunds);
+    const struct oneid_history_refund **list =
+        room(m, item->n_refunds, sizeof(struct oneid_history_refund *));
+    for (size_t i = 0; i < item->n_refunds; i++) {
+        refunds[i] = *item->refunds[i];
+        refunds[i].id = mask_text(m, refunds[i].id);
+        list[i] = &refunds[i];
+    }
+    to.refunds = list;
+    return to;
+}
+
+const struct oneid_history_page *mask_history(struct mask m, const struct oneid_history_page *page)
+{
+    if (!m.schema)
+        return page;
+    struct oneid_history_page *to = room(m, 1, sizeof *to);
+    struct oneid_history_item *items = room(m, page->n_items, sizeof *items);
+    const struct oneid_history_item **list =
+        room(m, page->n_items, sizeof(struct oneid_history_item *));
+    for (size_t i = 0; i < page->n_items; i++) {
+        items[i] = mask_item(m, page->items[i]);
+        list[i] = &items[i];
+    }
+    *to = *page;
+    to->items = list;
+    return to;
+}
+
+static const struct oneid_sidebar_history *const *mask_histories(struct mask m,
+                                                                 const struct oneid_sidebar *s)
+{
+    struct oneid_sidebar_history *histories = room(m, s->n_histories, sizeof *histories);
+    const struct oneid_sidebar_history **list =
+        room(m, s->n_histories, sizeof(struct oneid_sidebar_history *));
+    for (size_t i = 0; i < s->n_histories; i++) {
+        histories[i] = *s->histories[i];
+        histories[i].page = mask_history(m, histories[i].page);
+        list[i] = &histories[i];
+    }
+    return list;
+}
+
 struct oneid_sidebar mask_sidebar(struct mask m, const struct oneid_sidebar *s)
 {
     struct oneid_sidebar to = *s;
@@ -191,6 +263,7 @@ struct oneid_sidebar mask_sidebar(struct mask m, const struct oneid_sidebar *s)
     struct oneid_profile *profile = room(m, 1, sizeof *profile);
     *profile = mask_profile(m, s->profile);
     to.profile = profile;
+    to.histories = mask_histories(m, s);
     if (s->statement) {
         struct oneid_statement *statement = room(m, 1, sizeof *statement);
         *statement = mask_statement(m, s->statement);

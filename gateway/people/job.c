@@ -152,7 +152,7 @@ bool job_identity(struct job *j, const char *name, const char *text, struct key 
 bool job_key(struct job *j, const char *name, const char *text, struct key *out)
 {
     *out = (struct key){0};
-    return oneid_parse(text, &out->one_id) ||
+    return (oneid_parse(text, &out->one_id) && out->one_id != 0) ||
            take_identity(j, name, text, "namespace:value, a ref, or a One-ID of 16 hex digits",
                          out);
 }

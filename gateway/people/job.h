@@ -66,7 +66,7 @@ static inline const struct oneid_identity *key_id(const struct key *k)
 /* These read the parameter `name`, whose `text` may be NULL. False: ENDS the exchange. */
 /* ns:value, or a ref. */
 bool job_identity(struct job *j, const char *name, const char *text, struct key *out);
-/* The same, or a One-ID. */
+/* The same, or a One-ID, which is never 0. */
 bool job_key(struct job *j, const char *name, const char *text, struct key *out);
 /* The ref of an identity that is not masked yet. */
 const char *job_ref(const struct job *j, const struct oneid_identity *id);

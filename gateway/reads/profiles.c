@@ -117,9 +117,9 @@ void reads_profile(struct exchange *x)
 
 static void write_history(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
-    (void)a;
-    history_emit_begin(e, oneid_result_one_id(r), oneid_result_history(r));
-    history_emit_items(e, oneid_result_history(r));
+    const struct oneid_history_page *page = mask_history(mask_of(a->x), oneid_result_history(r));
+    history_emit_begin(e, oneid_result_one_id(r), page);
+    history_emit_items(e, page);
     history_emit_end(e, oneid_result_cursor(r));
 }
 

@@ -16,7 +16,7 @@ enum { LIMIT_DEFAULT = 100, KEYS_PAGE = 5000, KEYS_LINKS_MAX = 200000 };
 static struct oneid_client *client_of(struct exchange *x)
 {
     struct oneid_relay *relay = exchange_alloc(x, sizeof *relay);
-    *relay = (struct oneid_relay){.size = sizeof *relay, .source = exchange_source(x)->name};
+    *relay = (struct oneid_relay){.size = sizeof *relay, .source = exchange_relay(x)->source};
     return oneid_relay(exchange_gateway(x)->client, relay);
 }
 

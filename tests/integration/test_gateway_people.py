@@ -15,7 +15,9 @@ MORE_IDS = """  - {name: email, limit: 3, normalize: email}
   - {name: mix, hash: {of: phone, recipe: "sha256(value)"}}
 traits:
 """
-OUR_SCHEMA = SCHEMA.replace("traits:\n", MORE_IDS, 1).replace("{name: points,", "{name: points, ledger: true,")
+SALE = "  sale: {key: no, fields: {no: text, amount: number}, metrics: [count], keep_days: 9, history_days: 9}\n"
+OUR_SCHEMA = SCHEMA.replace("traits:\n", MORE_IDS, 1).replace("{name: points,", "{name: points, ledger: true,") \
+    .replace("events:\n", "events:\n" + SALE)
 AGENT = "read, statement, why, graph, preview, reveal, unlink, link, free"
 SOURCES = {
     "desk": ("key-of-desk", ALL_RIGHTS),
@@ -206,6 +208,7 @@ class PermissionsTest(PeopleTest):
         body = self.agreed("unlink", UNDO, **agent)
         for _ in range(2):
             self.assertEqual(self.ask("unlink", body, **agent)["one_id"], self.person("order:o-1"))
+        self.refusal("preview", {"action": "link", "key": PHONE, "other": "0" * 16}, 400, **agent)
         forced = {**self.agreed("link", {"key": "member:M9", "other": "douyin:dora"}, **agent), "force": True}
         self.refusal("link", forced, 403, **agent)
 
@@ -240,6 +243,11 @@ class AccountTest(PeopleTest):
         me = {"key": "", "headers": session_headers(self.cluster, "li.na")}
         person, masked = self.person(PHONE), "phone:+86139****0001"
         self.cluster.ctl("segment", "define", "all", "has(phone)")
+        sale = {"name": "sale", "no": "A1", "amount": 5}
+        self.cluster.events([
+            {"ids": {"tmall": "anna"}, "event": sale},
+            {"message_id": "back-13900010001", "ids": {"tmall": "anna"}, "event": {**sale, "refund": True}},
+            {"message_id": "typo-13900010001", "ids": {"tmall": "anna", "phone": "13900010001/13900010002"}}])
         graph = self.ask("graph", {"key": person}, **me)
         refs = {i["id"]: i["ref"] for i in graph["identities"] if i.get("masked")}
         self.assertEqual(set(refs), {masked, "email:a****@example.com", "mix:****"})
@@ -250,6 +258,9 @@ class AccountTest(PeopleTest):
             self.api.post("/v1/profiles", {"key": person}, **me),
             self.api.post("/v1/profiles", {"key": person, "fields": ["identities", "statement"]}, **me),
             self.api.get(f"/v1/spaces/s/collections/users/profiles/one_id:{person}/external_ids", **me),
+            self.api.post("/v1/profiles", {"key": person, "fields": ["history(sale)"]}, **me),
+            self.api.get(f"/v1/profiles/{person}/history", **me),
+            self.api.get("/v1/refused", **me),
             self.ask("search", {"text": "13900010001"}, **me),
             self.ask("why", {"key": "tmall:anna", "other": "order:o-1"}, **me),
             self.ask("statement", {"key": refs[masked]}, **me),
@@ -262,6 +273,7 @@ class AccountTest(PeopleTest):
             self.assertIn("139****0001", text)
             for whole in ("13900010001", HASH[:8], "anna@"):
                 self.assertNotIn(whole, text)
+        self.assertNotIn("13900010001", json.dumps(self.api.get("/v1/refused/keys", **me)))
 
         self.assertEqual(self.second.post("/v1/people/reveal", {"ref": refs[masked]}, **me)["id"], PHONE)
         [line] = self.audit("reveal")
@@ -276,6 +288,11 @@ class AccountTest(PeopleTest):
         graph = self.ask("graph", {"key": person}, **me)
         self.assertEqual({(s["operator"], s["stayed"]) for s in graph["apart"]}, {("account:li.na", "former:****")})
         self.refusal("reveal", {"ref": refs[masked]}, 404, **me)
+
+        self.api.get("/v1/refused", **me)
+        self.cluster.terminate("router-1")
+        self.assertEqual({line.get("source") for line in self.audit("reads") if "refused" in line["requests"]},
+                         {"account:li.na"})
 
 
 if __name__ == "__main__":

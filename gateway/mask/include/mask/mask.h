@@ -29,6 +29,7 @@ struct oneid_str mask_text(struct mask m, struct oneid_str text);
 struct oneid_identity *mask_identities(struct mask m, const struct oneid_identity *ids, size_t n);
 struct oneid_profile mask_profile(struct mask m, const struct oneid_profile *p);
 struct oneid_statement mask_statement(struct mask m, const struct oneid_statement *s);
+const struct oneid_history_page *mask_history(struct mask m, const struct oneid_history_page *page);
 struct oneid_sidebar mask_sidebar(struct mask m, const struct oneid_sidebar *s);
 
 #endif
