@@ -1,5 +1,6 @@
 #include "listing.h"
 
+#include <cluster/accounts.h>
 #include <cluster/rules.h>
 #include <prepare/prepare.h>
 
@@ -24,19 +25,31 @@ static uint32_t active_rules(const struct listing *l)
 
 /* --- counting --- */
 
+/* An account is listed as in the audit log, and as its gateway lists it. */
+static struct bytes restored(struct bytes source, char name[SOURCE_NAME_MAX + 1])
+{
+    if (source.len == 0 || source.len > SOURCE_NAME_MAX || memchr(source.data, 0, source.len))
+        return source;
+    memcpy(name, source.data, source.len);
+    name[source.len] = '\0';
+    account_name_restore(name);
+    return bytes_of_str(name);
+}
+
 void listing_note(struct listing *l, struct bytes source, struct bytes what, uint64_t count)
 {
-    char room[IGNORED_WHAT_MAX + 1];
-    ignored_note(&l->outbox.open, source, prepare_without_values(what, room, sizeof room), count,
+    char room[IGNORED_WHAT_MAX + 1], name[SOURCE_NAME_MAX + 1];
+    ignored_note(&l->outbox.open, restored(source, name),
+                 prepare_without_values(what, room, sizeof room), count,
                  turn_cluster_ms(l->gathers->turn));
 }
 
 void listing_note_refusal(struct listing *l, struct bytes source, enum error_code code,
                           struct bytes text)
 {
-    char room[IGNORED_WHAT_MAX + 1];
+    char room[IGNORED_WHAT_MAX + 1], name[SOURCE_NAME_MAX + 1];
     if (!error_is_retryable(code))
-        ignored_note_refusal(&l->outbox.open, source,
+        ignored_note_refusal(&l->outbox.open, restored(source, name),
                              prepare_without_values(text, room, sizeof room),
                              turn_cluster_ms(l->gathers->turn));
 }
