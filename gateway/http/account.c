@@ -23,7 +23,9 @@ static const struct refusal
                "a page of another origin cannot use an account; a proxy must pass Host on"},
     NO_SESSION = {401, "unauthorized", "there is no session, or it has ended: sign in"},
     NO_ACCOUNT = {403, "no_account",
-                  "the proxy's header must name one account; see oneidctl account add"};
+                  "the proxy's header must name one account; see oneidctl account add"},
+    OTHER_ACCOUNT = {403, "other_account",
+                     "the account that is signed in is not that of Oneid-Account: reload the page"};
 
 /* --- cookies --- */
 
@@ -88,8 +90,8 @@ static const struct account *find_by_cookie(const struct exchange *x, struct tic
 }
 
 /* NULL: see `*why`. */
-static const struct account *find(const struct exchange *x, struct ticket *session,
-                                  const struct refusal **why)
+static const struct account *find_any(const struct exchange *x, struct ticket *session,
+                                      const struct refusal **why)
 {
     char name[ACCOUNT_NAME_MAX + 1];
     const char *user = origin_proxy_user(x);
@@ -97,6 +99,18 @@ static const struct account *find(const struct exchange *x, struct ticket *sessi
     if (!user)
         return find_by_cookie(x, session);
     return account_name_fold(bytes_of_str(user), name) ? exchange_find_account(x, name) : NULL;
+}
+
+/* A browser's tabs share the cookie, so a page says whom it shows. NULL: see `*why`. */
+static const struct account *find(const struct exchange *x, struct ticket *session,
+                                  const struct refusal **why)
+{
+    const char *expected = exchange_header(x, "Oneid-Account");
+    const struct account *a = find_any(x, session, why);
+    if (!a || !expected || strcmp(expected, a->name) == 0)
+        return a;
+    *why = &OTHER_ACCOUNT;
+    return NULL;
 }
 
 static void on_session_end(void *exchange)

@@ -1,13 +1,21 @@
 """Accounts over HTTP: sessions at two gateways, changes of the file, and a single-sign-on proxy."""
+import hashlib
+import hmac
 import http.client
 import json
 import os
+import re
+import ssl
+import struct
+import subprocess
+import tempfile
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from browser import PASSWORD, add_account, session_headers
 from described import Described
-from harness import ALL_RIGHTS, KEY, SECURE, Cluster
+from harness import ALL_RIGHTS, KEY, SECURE, WAIT_S, Cluster
 
 CONSOLE = {"Oneid-Console": "1"}
 COUNT = ("POST", "/v1/segments/count", {"expr": "true"})
@@ -82,6 +90,8 @@ class SessionTest(AccountsCase):
         for headers, status in [({"Cookie": cookie}, 401), (CONSOLE, 401),
                                 ({**own, "Cookie": cookie.replace("=", "=0")}, 401),
                                 ({**own, "Cookie": known.split(";")[0].replace("known", "session")}, 401),
+                                ({**own, "Oneid-Account": "li.na@brand.com"}, 200),
+                                ({**own, "Oneid-Account": "ben"}, 403),
                                 ({**own, "Origin": c.url()}, 200), ({**own, "Origin": c.url(2)}, 403),
                                 ({**own, "Origin": "null"}, 403), ({**own, "Sec-Fetch-Site": "same-site"}, 403),
                                 ({**own, "Origin": "https://crm.test", "Sec-Fetch-Site": "same-origin"}, 200),
@@ -148,6 +158,59 @@ class SessionTest(AccountsCase):
         self.change("remove", name)
         self.assertEqual(self.status(COUNT, third), 401)
 
+    def ending_in(self, seconds, name, headers):
+        """The session as it is shortly before its end, signed with the secret of the test's own file."""
+        with open(self.file, encoding="utf-8") as f:
+            secret, password = re.findall(r"(?:secret|password): '(.*?)'", f.read())
+        key = hashlib.blake2b(f"session\0{name}\0{password}\0".encode(), key=bytes.fromhex(secret), digest_size=32)
+        facts = struct.pack("<Qq", 1, int((time.time() + seconds) * 1000))
+        ticket = (facts + hmac.digest(key.digest(), facts, "sha512")[:32]).hex()
+        return {**headers, "Cookie": re.sub(r"(oneid_session_\w+=)\w{96}", rf"\g<1>{ticket}", headers["Cookie"])}
+
+    def test_the_end_of_a_session_cuts_its_stream(self):
+        c = self.make(gateways=1)
+        add_account(c, "anna", "analyst")
+        fresh = session_headers(c.start(), "anna")
+        c.ctl("segment", "define", "vips", "tag(vip)")
+        self.open_stream(fresh)
+        old = self.ending_in(3, "anna", fresh)
+        self.assert_cut(self.open_stream(old))
+        c.wait(lambda: self.status(COUNT, old) == 401, "the cookie is refused")
+        self.assertEqual(self.status(COUNT, fresh), 200)
+
+    def test_an_account_has_one_name_in_all_lists(self):
+        c = self.make(gateways=1)
+        add_account(c, "li.na@brand.com", "admin")
+        own, name = session_headers(c.start(), "li.na@brand.com"), "account:li.na@brand.com"
+        lines = ('no JSON\n{"message_id": "1", "ids": {"phone": "none"}}\n'
+                 '{"message_id": "2", "ids": {"member": "m1"}, "traits": {"birth": "soon"}}\n')
+        self.assertEqual(self.ask(("POST", "/v1/events", lines), own).json["refused"], 2)
+
+        def sources():
+            return [row["source"] for row in self.ask(("GET", "/v1/ignored", None), own).json["ignored"]]
+
+        c.wait(lambda: len(sources()) == 3, "the gateway and the router have listed their rows")
+        self.assertEqual(sources(), [name] * 3)
+        self.assertEqual(self.status(("GET", "/v1/refused", None), own), 200)
+        c.terminate("router-1")  # it writes its summaries
+        with open(os.path.join(c.folder, "data", "router-1.audit.jsonl"), encoding="utf-8") as f:
+            self.assertEqual([line.get("source") for line in map(json.loads, f)
+                              if line["action"] == "reads" and "refused" in str(line["requests"])], [name])
+
+    def test_cookies_over_tls_are_secure(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=x -keyout k "
+                       "-out c -addext subjectAltName=IP:127.0.0.1".split(), cwd=folder, check=True,
+                       capture_output=True)
+        c = self.make(f"true, tls: {{certificate: {folder}/c, key: {folder}/k}}", gateways=1)
+        add_account(c, "anna", "agent")
+        tls = http.client.HTTPSConnection("127.0.0.1", c.start().gateway_ports[0], timeout=WAIT_S,
+                                          context=ssl.create_default_context(cafile=f"{folder}/c"))
+        self.addCleanup(tls.close)
+        tls.request("POST", "/v1/session", json.dumps({"name": "anna", "password": PASSWORD}), CONSOLE)
+        cookies = tls.getresponse().headers.get_all("Set-Cookie")
+        self.assertEqual([line.endswith("; HttpOnly; SameSite=Strict; Secure") for line in cookies], [True, True])
+
     def test_guessing_is_slowed_but_locks_no_known_browser_out(self):
         c = self.make(gateways=1)
         add_account(c, "anna", "agent")
@@ -183,6 +246,7 @@ class ProxyTest(AccountsCase):
         self.assertEqual((session["name"], session["by_proxy"]), ("zhang.wei@brand.com", True))
         self.assertEqual([self.status(COUNT, own, gateway) for gateway in (1, 2, 3)], [200, 401, 401])
         self.assertEqual(self.status(COUNT, user), 401)
+        self.assertEqual(self.ask(COUNT, {**own, "Oneid-Account": "anna"}).json["error"]["code"], "other_account")
         self.assertEqual(self.status(COUNT, {**own, "Sec-Fetch-Site": "cross-site"}), 403)
         self.assertEqual(self.status(COUNT, {**own, "x-forwarded-email": "anna"}), 403)
         self.assertEqual(self.ask(SESSION, {**own, "X-Forwarded-Email": "new@brand.com"}).json["error"]["code"],

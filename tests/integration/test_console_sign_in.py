@@ -6,6 +6,11 @@ FETCH = """
 const [url, headers, done] = arguments;
 fetch(url, {headers, credentials: 'include'}).then((answer) => done(answer.status), () => done('blocked'));
 """
+SIGN_IN = """
+const [name, password, done] = arguments;
+fetch('/v1/session', {method: 'POST', headers: {'Oneid-Console': '1'}, body: JSON.stringify({name, password})})
+    .then((answer) => done(answer.status));
+"""
 
 
 class SignInTest(browser.ConsoleTest):
@@ -39,3 +44,16 @@ class SignInTest(browser.ConsoleTest):
         b.see("Your session has ended.")
         b.sign_in("agent")
         b.see("Agent")
+
+        # All tabs share the cookie, so none may go on under the name of the account that has left.
+        first = b.driver.current_window_handle
+        b.driver.switch_to.new_window("tab")
+        b.driver.get(f"{c.url()}/console/")
+        b.click("Sign out")
+        b.find("[type=password]")
+        b.driver.switch_to.window(first)
+        b.see("Your session has ended.")
+        b.sign_in("agent")
+        self.assertEqual(b.driver.execute_async_script(SIGN_IN, "analyst", PASSWORD), 200)
+        b.open("overview")
+        b.see("Analyst")

@@ -5,7 +5,7 @@ import { useEffect, useErrorBoundary, useRef } from 'preact/hooks';
 import { ApiError, get, send } from '../core/api';
 import { useAction, useLoad } from '../core/load';
 import { href, place } from '../core/route';
-import { type Session, session } from '../core/session';
+import { restart, type Session, session } from '../core/session';
 import { language, theme } from '../core/settings';
 import { useStore } from '../core/store';
 import { texts } from '../core/texts';
@@ -15,6 +15,7 @@ import './app.css';
 import { allowedPages, type PageEntry, titles } from './pages';
 import { Brand, Switches } from './parts';
 import { SignIn, SignInFailure } from './SignIn';
+import { tellTabs } from './tabs';
 
 const t = texts({
   signOut: ['Sign out', '退出登录'],
@@ -39,10 +40,10 @@ function Frame({ account }: { account: Session }): JSX.Element {
   const [name = account.role === 'agent' ? 'person' : 'overview', ...parts] = useStore(place);
   const page = allowedPages().find((entry) => entry.name === name);
   const main = useRef<HTMLElement>(null);
-  // The reload drops all that the pages have read.
   const signOut = useAction(async () => {
     await send('DELETE', '/v1/session');
-    location.replace(location.pathname);
+    tellTabs(null);
+    restart();
   });
   const title = page ? `${titles[page.name]} · oneid` : 'oneid';
   useEffect(() => void (document.title = title), [title]);

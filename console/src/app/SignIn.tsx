@@ -2,11 +2,12 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ApiError, post } from '../core/api';
 import { useAction } from '../core/load';
-import { type Session, session } from '../core/session';
+import { restart, type Session, session } from '../core/session';
 import { texts } from '../core/texts';
 import { Button, Field } from '../ui/controls';
 import { Failure, Notice } from '../ui/states';
 import { Brand, Switches } from './parts';
+import { tellTabs } from './tabs';
 
 const t = texts({
   signIn: ['Sign in', '登录'],
@@ -35,8 +36,8 @@ export function SignIn({ previous }: { previous?: string }): JSX.Element {
   const [password, setPassword] = useState('');
   const signIn = useAction(async () => {
     const account = await post<Session>('/v1/session', { name: name.trim(), password });
-    // The reload drops all that the pages have read for somebody else.
-    if (previous && previous !== account.name) location.replace(location.pathname);
+    tellTabs(account.name);
+    if (previous && previous !== account.name) restart();
     else session.set(account);
   });
   const onSubmit = (event: Event): void => {

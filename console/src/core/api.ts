@@ -1,5 +1,5 @@
 /** Calls of the public HTTP API. Identities and expressions go into bodies, never into paths. */
-import { session } from './session';
+import { restart, session } from './session';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE';
 
@@ -21,21 +21,24 @@ async function errorOf(response: Response): Promise<ApiError> {
 
 /** A form is sent as it is, and any other body as JSON. Throws unless the status is 2xx. */
 export async function send(method: Method, path: string, body?: object, signal?: AbortSignal): Promise<Response> {
+  const account = session.value;
   let response: Response;
   try {
     // The path is relative, so that a proxy may serve the gateway beneath a prefix.
     response = await fetch(`..${path}`, {
       method,
       signal,
-      headers: { 'Oneid-Console': '1' },
+      headers: { 'Oneid-Console': '1', ...(account && { 'Oneid-Account': account.name }) },
       body: body === undefined || body instanceof FormData ? body : JSON.stringify(body),
     });
   } catch (error) {
     throw signal?.aborted ? error : new ApiError(0, 'network', '');
   }
   if (response.ok) return response;
-  if (response.status === 401) session.set(null);
-  throw await errorOf(response);
+  const error = await errorOf(response);
+  if (error.status === 401 && session.value === account) session.set(null);
+  if (error.code === 'other_account') restart();
+  throw error;
 }
 
 export async function call<T>(method: Method, path: string, body?: object, signal?: AbortSignal): Promise<T> {

@@ -22,3 +22,6 @@ export interface Session {
 export const session = new Store<Session | null>(null);
 
 export const may = (right: Right): boolean => session.value?.rights.includes(right) ?? false;
+
+/** Loads the console anew, which drops all that the pages have read. */
+export const restart = (): void => location.replace(location.pathname);
