@@ -39,10 +39,10 @@ static const struct refusal
     OVER_SHARE = {429, "rate_limited", "the source has too many requests or bytes in progress"},
     FULL = {503, "overloaded", "the gateway's buffers are full"};
 
-/* The first refusal stays. */
+/* The first refusal stays. `r` may be NULL. */
 static void refuse(struct exchange *x, const struct refusal *r)
 {
-    if (!x->refusal.status)
+    if (r && !x->refusal.status)
         x->refusal = *r;
 }
 
@@ -176,6 +176,11 @@ void exchange_charge(struct exchange *x, size_t n)
         source_charge(x->source, n);
 }
 
+bool exchange_is_over_rate(const struct exchange *x)
+{
+    return source_wait_seconds(x->source, loop_now(x->server->gateway->loop)) > 0;
+}
+
 /* --- the head --- */
 
 /* Lists the methods of the path's routes that have `flags`. Returns the first such route. */
@@ -273,8 +278,8 @@ static bool read_head(struct exchange *x, const char *method)
     if (MHD_get_connection_info(c->mhd, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE)->header_size >
         HEAD_MAX)
         refuse(x, &LARGE_HEAD);
-    if (x->source && !x->refusal.status && x->route->flags & ROUTE_UPLOAD && !upload_admit(x))
-        refuse(x, &UPLOADS_BUSY);
+    if (x->source && !x->refusal.status && x->route->flags & ROUTE_UPLOAD)
+        refuse(x, upload_admit(x));
     const char *length = exchange_header(x, "Content-Length");
     unsigned long long announced = length ? strtoull(length, NULL, 10) : 0;
     if (announced > exchange_body_max(x))
@@ -290,6 +295,8 @@ static bool read_head(struct exchange *x, const char *method)
 static bool read_body(struct exchange *x, const char *data, size_t len)
 {
     x->received += len;
+    if (x->is_upload)
+        upload_touch(x);
     if (x->received > exchange_body_max(x))
         refuse_size(x);
     if (!x->refusal.status)
@@ -447,7 +454,7 @@ void request_detach(struct connection *c)
 void request_free(struct exchange *x)
 {
     tally_exchange(x);
-    x->server->uploads -= x->holds_upload;
+    upload_release(x);
     book(x, 0);
     if (x->source)
         x->source->open--;

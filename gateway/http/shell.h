@@ -122,7 +122,7 @@ struct exchange {
     struct buf body;
     size_t received, held;
     struct refusal refusal;
-    bool is_upload, holds_upload; /* the latter: it counts in the server's `uploads` */
+    bool is_upload, holds_upload; /* the latter: it counts in both `uploads` */
     bool is_preflight, is_post, has_final_slash;
     /* the answer */
     unsigned status, retry_seconds;
@@ -182,9 +182,12 @@ struct source *account_identify(struct exchange *x, const struct refusal **why);
 
 /* --- upload.c --- */
 enum { UPLOAD_MAX = 256 << 20 }; /* bytes */
-extern const struct refusal UPLOAD_TOO_LARGE, UPLOADS_BUSY;
-/* Gives the exchange the limits of an upload. False: there are too many. */
-bool upload_admit(struct exchange *x);
+extern const struct refusal UPLOAD_TOO_LARGE;
+/* Gives the exchange the limits of an upload. NULL, or the refusal if there are too many. */
+const struct refusal *upload_admit(struct exchange *x);
+/* A piece of the body has come: sets the deadline for the next. */
+void upload_touch(struct exchange *x);
+void upload_release(struct exchange *x);
 
 /* --- answer.c --- */
 /* Gives the answer to libmicrohttpd, or suspends the connection until there is one. */

@@ -25,6 +25,7 @@ struct source {
     int64_t credit;    /* thousandths of a unit of its rate; a batch may overdraw it */
     msec_t credited_at;
     size_t held, open; /* bytes and exchanges */
+    size_t uploads;
     uint64_t requests, throttled;
     char spelled[SOURCE_NAME_MAX + 1]; /* an account's name for routers */
     struct returned_tickets returned;

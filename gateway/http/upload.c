@@ -1,18 +1,43 @@
 /* The bodies of ROUTE_UPLOAD. Their number bounds them, so they take nothing of `buffer_mb`. */
 #include "shell.h"
 
-enum { UPLOADS_MAX = 4, UPLOAD_SECONDS = 600 };
+enum { UPLOADS_MAX = 4, SOURCE_UPLOADS_MAX = 3, UPLOAD_SECONDS = 600 };
 
 const struct refusal UPLOAD_TOO_LARGE = {
     413, "too_large", "the file has more than 256 MiB; pack it with gzip, or split it"};
-const struct refusal UPLOADS_BUSY = {503, "overloaded",
-                                     "the gateway works on four files already; try again later"};
+static const struct refusal
+    BUSY = {503, "overloaded", "the gateway works on four files already; try again later"},
+    OVER_SHARE = {429, "rate_limited",
+                  "the gateway works on three of your files already; try again later"};
 
-bool upload_admit(struct exchange *x)
+void upload_touch(struct exchange *x)
+{
+    int64_t left = UPLOAD_SECONDS - (clock_mono_us() - x->began_us) / 1000000;
+    uint32_t idle = x->server->limits->idle_seconds;
+    if (left > 0)
+        connection_touch(x->connection, left < idle ? (uint32_t)left : idle);
+}
+
+const struct refusal *upload_admit(struct exchange *x)
 {
     x->is_upload = true;
-    x->holds_upload = x->server->uploads < UPLOADS_MAX;
-    x->server->uploads += x->holds_upload;
-    connection_touch(x->connection, UPLOAD_SECONDS);
-    return x->holds_upload;
+    upload_touch(x);
+    if (x->source->uploads >= SOURCE_UPLOADS_MAX) {
+        x->source->throttled++;
+        return &OVER_SHARE;
+    }
+    if (x->server->uploads >= UPLOADS_MAX)
+        return &BUSY;
+    x->holds_upload = true;
+    x->server->uploads++;
+    x->source->uploads++;
+    return NULL;
+}
+
+void upload_release(struct exchange *x)
+{
+    if (!x->holds_upload)
+        return;
+    x->server->uploads--;
+    x->source->uploads--;
 }

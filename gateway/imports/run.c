@@ -208,12 +208,6 @@ static bool can_read(const struct run *r)
     return !is_over(r) && !r->errand.is_working && !r->awaits_client && feeder_has_room(&r->feeder);
 }
 
-static bool is_over_rate(const struct run *r)
-{
-    uint64_t rate = exchange_source(r->errand.x)->rate;
-    return rate > 0 && r->feeder.sent * 1000 > rate * (uint64_t)elapsed_ms(r);
-}
-
 static void on_drained(void *run)
 {
     ((struct run *)run)->awaits_client = false;
@@ -223,9 +217,11 @@ static void on_drained(void *run)
 static void take_turn(void *run)
 {
     struct run *r = run;
+    struct exchange *x = r->errand.x;
     usec_t until_us = clock_mono_us() + TURN_US;
     for (size_t n = 0;
-         n < TURN_ROWS && can_read(r) && !is_over_rate(r) && clock_mono_us() < until_us; n++)
+         n < TURN_ROWS && can_read(r) && !exchange_is_over_rate(x) && clock_mono_us() < until_us;
+         n++)
         take_row(r);
     if (is_over(r) && !r->errand.is_working && r->feeder.n_pending == 0) {
         conclude(r);
@@ -236,10 +232,10 @@ static void take_turn(void *run)
     if (r->has_written) {
         r->has_written = false;
         r->awaits_client = true;
-        exchange_flush(r->errand.x, on_drained, r);
+        exchange_flush(x, on_drained, r);
     }
     if (can_read(r))
-        loop_timer_start(loop_of(r), &r->turn, is_over_rate(r) ? PACE_MS : 0);
+        loop_timer_start(loop_of(r), &r->turn, exchange_is_over_rate(x) ? PACE_MS : 0);
 }
 
 /* --- beginning and ending --- */

@@ -2,6 +2,7 @@
 import gzip
 import json
 import os
+import select
 import socket
 import time
 import unittest
@@ -22,6 +23,7 @@ events:
           metrics: [count, sum(amount)], keep_days: 3660}
 """
 SOURCES = {"test": (KEY, ALL_RIGHTS), "writer": ("writer", "write, read"), "slow": ("slow", "import", 20),
+           "shared": ("shared", "import", 20),
            "till": ("till", ALL_RIGHTS, None, 'fields: [city], write: [member, points, "tag:vip"]')}
 OPTIONS = {"nodes": 1, "shards": 1, "schema": SCHEMA, "gateways": 1, "sources": SOURCES,
            "gateway_options": "limits: {body_kb: 16}"}
@@ -43,6 +45,15 @@ def form(**fields):
     parts = [f'--cut here\r\nContent-Disposition: form-data; filename="a; name=b"; name="{name}"\r\n\r\n'.encode() +
              (value if isinstance(value, bytes) else value.encode()) + b"\r\n" for name, value in fields.items()]
     return b"".join(parts) + b"--cut here--\r\n"
+
+
+def begin_upload(port, key):
+    """The gateway has admitted it, and waits for the body."""
+    upload = socket.create_connection(("127.0.0.1", port), WAIT_S)
+    upload.sendall(f"POST /v1/imports HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {key}\r\n"
+                   "Expect: 100-continue\r\nContent-Length: 99\r\n\r\n".encode())
+    assert b" 100 " in upload.recv(100)
+    return upload
 
 
 def of_kind(lines, kind):
@@ -141,12 +152,10 @@ class ImportTest(ClusterTest):
         self.send(403, key="writer", file=MEMBERS, mapping=MEMBERS_MAP)
         self.assertEqual(self.cluster.stats()["profiles"], 0)
 
-        uploads = [socket.create_connection(("127.0.0.1", self.api.port), WAIT_S) for _ in range(4)]
-        for upload in uploads:
-            upload.sendall(f"POST /v1/imports HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {KEY}\r\n"
-                           "Expect: 100-continue\r\nContent-Length: 9\r\n\r\n".encode())
-            self.assertIn(b" 100 ", upload.recv(100))
-        self.preview(503, file=MEMBERS)
+        uploads = [begin_upload(self.api.port, KEY) for _ in range(3)]
+        self.preview(429, file=MEMBERS)
+        uploads.append(begin_upload(self.api.port, "till"))
+        self.preview(503, key="slow", file=MEMBERS)
         for upload in uploads:
             upload.close()
         self.cluster.wait(lambda: self.cluster.http("POST", "/v1/imports/preview", form(file=MEMBERS),
@@ -166,6 +175,19 @@ class ImportTest(ClusterTest):
         summary = self.send(file=data, mapping=mapping)[-1]["summary"]
         self.assertEqual((summary["duplicates"], summary["complete"]), (part, True))
         self.assertEqual(self.cluster.count("points = 1"), 300)
+
+        # Imports share their source's rate, of which it saves a second at most.
+        began, few = time.monotonic(), form(file=data[:data.index("m20,")], mapping=mapping)
+        answers = []
+        while len(answers) < 3:
+            answers.append(self.api.open("POST", "/v1/imports", few, "shared", TYPE))
+            if answers[-1].status == 429 and time.monotonic() < began + WAIT_S:
+                answers.pop().close()
+                time.sleep(0.01)
+        for answer in answers:
+            with answer:
+                self.assertEqual(json.loads(answer.readlines()[-1])["summary"]["duplicates"], 20)
+        self.assertLessEqual(60, 20 * (1 + time.monotonic() - began))
 
         padded = "no,note\n" + "".join(f"m{i},{os.urandom(1000).hex()}\n" for i in range(200))
         *_, error, last = self.send(file=gzip.compress(padded.encode())[:-20000], mapping="columns: {no: id member}")
@@ -198,6 +220,16 @@ class ImportTest(ClusterTest):
         with self.api.open("POST", "/v1/imports", form(file=data, mapping=mapping), "slow", TYPE) as answer:
             self.assertIn(b"begun", answer.readline())
             self.cluster.terminate("gateway-1")
+
+
+class StalledUploadTest(ClusterTest):
+    options = {**OPTIONS, "gateway_options": "limits: {idle_seconds: 1}"}
+
+    def test_it_is_cut(self):
+        with begin_upload(self.cluster.gateway_ports[0], KEY) as upload:
+            upload.sendall(b"--")
+            self.assertTrue(select.select([upload], [], [], WAIT_S)[0])
+        self.cluster.wait(lambda: "source=test" in self.cluster.log("gateway-1"), "the request has ended")
 
 
 if __name__ == "__main__":

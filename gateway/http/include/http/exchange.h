@@ -94,6 +94,8 @@ const struct oneid_relay *exchange_relay(const struct exchange *x);
 bool exchange_authorize(struct exchange *x, struct bytes key);
 /* Counts `n` more units against the source's rate; the request itself was one. */
 void exchange_charge(struct exchange *x, size_t n);
+/* True if the source's rate allows no further unit at present. It needs a source. */
+bool exchange_is_over_rate(const struct exchange *x);
 
 /* These count, under the exchange's source, in the list of `oneidctl ignored`. Texts have names,
  * never values. The cluster lists what it refuses, and an event's `ignored`; exchange_fail lists a
