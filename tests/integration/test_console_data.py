@@ -2,9 +2,11 @@
 import csv
 import io
 import os
+import signal
 import unittest
 
 from browser import ConsoleTest
+from test_files import sheet, workbook
 
 HOSTILE = "<img src=x onerror=alert(1)>"
 MEMBERS = f"""会员号;手机号;门店所在;积分;标签;备注
@@ -15,11 +17,51 @@ m2;13900170002;北京;30;;
 
 
 class DataTest(ConsoleTest):
-    def give(self, browser, name, data):
+    def write(self, name, data):
         path = os.path.join(self.cluster.folder, name)
         with open(path, "wb") as f:
             f.write(data)
+        return path
+
+    def give(self, browser, name, data):
+        path = self.write(name, data)
         browser.wait(lambda: browser.driver.find_element("css selector", "[type=file]"), "a file").send_keys(path)
+
+    def drop(self, browser, path):
+        zone = browser.find(".data-drop").rect
+        place = {"x": zone["x"] + 20, "y": zone["y"] + 20}
+        for kind in ("dragEnter", "dragOver", "drop"):
+            browser.driver.execute_cdp_cmd("Input.dispatchDragEvent", {
+                "type": kind, **place, "data": {"items": [], "files": [path], "dragOperationsMask": 1}})
+
+    def import_a_sheet_with_interruptions(self, browser):
+        rows = [[f"w{i}", "苏州"] for i in range(30)]
+        path = self.write("book.xlsx", workbook(sheet(["说明"], ["无"]), sheet(["会员号", "城市"], *rows)))
+        self.drop(browser, path)
+        browser.see("The workbook has several sheets.")
+        browser.choose("Sheet", "表1")
+        browser.see("member:w0")
+        os.utime(path, (1e9, 1e9))
+        browser.click("Start the import")
+        browser.see("The file was changed or moved")
+        browser.click("Back to the columns")
+        browser.click("Another file")
+
+        self.drop(browser, path)
+        browser.choose("Sheet", "表1")
+        browser.see("All 30 rows were checked.")
+        node = self.cluster.processes["node-1"]
+        node.send_signal(signal.SIGSTOP)
+        try:
+            browser.click("Start the import")
+            browser.click("Cancel the import")
+            browser.see("The import is cancelled")
+        finally:
+            node.send_signal(signal.SIGCONT)
+        browser.wait(lambda: browser.driver.switch_to.active_element.text == "The import is cancelled", "the focus")
+        browser.click("Continue")
+        browser.see("The import is complete")
+        self.assertEqual(self.cluster.count('city = "苏州"'), 30)
 
     def test_an_admin_imports_members_and_sees_what_was_refused(self):
         browser = self.browser("admin")
@@ -57,6 +99,8 @@ class DataTest(ConsoleTest):
         browser.click("Start the import")
         browser.see("The import is complete")
         self.assertEqual(self.cluster.json("get", "member:007")["counters"], {"points": 45})
+        browser.click("Import another file")
+        self.import_a_sheet_with_interruptions(browser)
 
         self.cluster.events([{"source": "till", "ids": {"member": "m2", "phone": "13900170001"},
                               "traits": {"shoe": 42}}])

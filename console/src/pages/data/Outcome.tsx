@@ -166,7 +166,8 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
     const made = refusedFile(head, refused, ({ line, reason }) => t.explain(line, plain(reason)));
     download(made.file, `${file.name.replace(/\.\w+(\.gz)?$/, '')}-refused.${made.ending}`);
   };
-  useEffect(() => status.current?.focus(), []);
+  // The buttons change with this, and one of them may have had the focus.
+  useEffect(() => status.current?.focus(), [isRunning(now)]);
   return (
     <>
       <Card

@@ -1,5 +1,13 @@
 /** The routes of an import (docs/http-import.md). */
-import { linesOf, post, send } from '../../core/api';
+import { ApiError, linesOf, post, send } from '../../core/api';
+import { texts } from '../../core/texts';
+
+const t = texts({
+  changed: [
+    'The file was changed or moved after you chose it. Choose it again.',
+    '文件在选择后已被修改或移动，请重新选择。',
+  ],
+});
 
 export const FILE_MAX = 255 << 20;
 /** A preview reads 1 MiB of text, which is twice as much in UTF-16. */
@@ -119,9 +127,18 @@ function formOf({ sheet, encoding }: Upload, file: Blob, mapping: string, correc
   return form;
 }
 
+/** A browser reads no file that has changed since it was chosen, and `fetch` would blame the network. */
+async function magicOf(file: File): Promise<string> {
+  try {
+    return await file.slice(0, 2).text();
+  } catch {
+    throw new ApiError(400, 'invalid', t.changed);
+  }
+}
+
 /** A workbook has its directory at the end. */
 async function beginningOf(file: File): Promise<Blob> {
-  const isWorkbook = (await file.slice(0, 2).text()) === 'PK' || /\.xls[xm]\.gz$/i.test(file.name);
+  const isWorkbook = (await magicOf(file)) === 'PK' || /\.xls[xm]\.gz$/i.test(file.name);
   return isWorkbook ? file : file.slice(0, BEGINNING);
 }
 
@@ -136,6 +153,7 @@ export async function* importFile(
   corrects: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<Line> {
+  await magicOf(upload.file);
   const response = await send('POST', '/v1/imports', formOf(upload, upload.file, mapping, corrects), signal);
   for await (const line of linesOf(response)) yield JSON.parse(line) as Line;
 }
