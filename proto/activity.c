@@ -1,14 +1,15 @@
 #include <proto/activity.h>
 
-#include <cluster/schema.h>
+#include <base/hash.h>
 
 #include <string.h>
 
-/* A day has them in the order of their names. */
+enum { DAY_CHANNELS_MAX = ACTIVITY_CHANNELS + 1 }; /* with the one for all others */
+
+/* A day has them in the order of their hashes. */
 struct channel {
+    uint64_t hash;
     struct activity_figures figures;
-    uint8_t len;
-    char name[SOURCE_MAX_LEN];
 };
 
 static size_t n_channels(const struct activity_day *d)
@@ -21,9 +22,9 @@ static struct channel *channel_at(const struct activity_day *d, size_t i)
     return (struct channel *)(void *)d->channels.data + i;
 }
 
-static struct bytes name_of(const struct channel *c)
+uint64_t activity_channel_hash(struct bytes name)
 {
-    return bytes_of(c->name, c->len);
+    return name.len > 0 ? hash64(name) : 0;
 }
 
 /* --- a day --- */
@@ -36,15 +37,14 @@ void activity_sum(struct activity_figures *to, struct activity_figures f)
 }
 
 /* If the day lacks the channel, `at` is where it belongs. */
-static bool find(const struct activity_day *d, struct bytes name, size_t *at)
+static bool find(const struct activity_day *d, uint64_t hash, size_t *at)
 {
     size_t low = 0, high = n_channels(d);
     while (low < high) {
         *at = low + (high - low) / 2;
-        int order = bytes_compare(name, name_of(channel_at(d, *at)));
-        if (order == 0)
+        if (hash == channel_at(d, *at)->hash)
             return true;
-        if (order < 0)
+        if (hash < channel_at(d, *at)->hash)
             high = *at;
         else
             low = *at + 1;
@@ -53,25 +53,23 @@ static bool find(const struct activity_day *d, struct bytes name, size_t *at)
     return false;
 }
 
-static void insert(struct activity_day *d, size_t at, struct bytes name)
+static void insert(struct activity_day *d, size_t at, uint64_t hash)
 {
-    struct channel fresh = {.len = (uint8_t)name.len};
+    struct channel fresh = {.hash = hash};
     size_t behind = n_channels(d) - at;
-    if (name.len > 0)
-        memcpy(fresh.name, name.data, name.len);
     buf_put(&d->channels, &fresh, sizeof fresh);
     memmove(channel_at(d, at + 1), channel_at(d, at), behind * sizeof fresh);
     *channel_at(d, at) = fresh;
 }
 
-static void add(struct activity_day *d, struct bytes name, struct activity_figures f)
+static void add(struct activity_day *d, uint64_t hash, struct activity_figures f)
 {
     size_t at = 0;
     if (n_channels(d) == 0)
-        insert(d, 0, bytes_of_str(""));
-    if (!find(d, name, &at)) {
-        if (n_channels(d) <= ACTIVITY_CHANNELS && name.len <= SOURCE_MAX_LEN)
-            insert(d, at, name);
+        insert(d, 0, 0);
+    if (!find(d, hash, &at)) {
+        if (n_channels(d) < DAY_CHANNELS_MAX)
+            insert(d, at, hash);
         else
             at = 0;
     }
@@ -87,24 +85,23 @@ struct activity_figures activity_figures_at(const Oneid__V1__ActivityDay *d, siz
 void activity_day_merge(struct activity_day *d, const Oneid__V1__ActivityDay *from)
 {
     for (size_t i = 0; i < from->n_channels; i++)
-        add(d, bytes_of_binary(from->channels[i]), activity_figures_at(from, i));
+        add(d, from->channels[i], activity_figures_at(from, i));
 }
 
 void activity_day_take(struct activity_day *d, struct buf *out)
 {
-    enum { MOST = ACTIVITY_CHANNELS + 1 };
-    ProtobufCBinaryData names[MOST];
-    uint64_t events[MOST], new_members[MOST], merges[MOST];
+    uint64_t hashes[DAY_CHANNELS_MAX], events[DAY_CHANNELS_MAX];
+    uint64_t new_members[DAY_CHANNELS_MAX], merges[DAY_CHANNELS_MAX];
     size_t n = n_channels(d);
     for (size_t i = 0; i < n; i++) {
         const struct channel *c = channel_at(d, i);
-        names[i] = binary_of_bytes(name_of(c));
+        hashes[i] = c->hash;
         events[i] = c->figures.events;
         new_members[i] = c->figures.new_members;
         merges[i] = c->figures.merges;
     }
     Oneid__V1__ActivityDay day = {GENERATED(activity_day), .day = d->day,
-                                  .channels = names,       .events = events,
+                                  .channels = hashes,      .events = events,
                                   .merges = merges,        .new_members = new_members};
     day.n_channels = day.n_events = day.n_new_members = day.n_merges = n;
     Oneid__V1__ActivityDay *one = &day;
@@ -121,8 +118,8 @@ Oneid__V1__ActivityList *activity_unpack(struct bytes packed, struct arena *aren
     for (size_t i = 0; list && i < list->n_days; i++) {
         const Oneid__V1__ActivityDay *d = list->days[i];
         size_t n = d->n_channels;
-        if (d->n_events != n || d->n_new_members != n || d->n_merges != n) {
-            (void)error_set(err, ERR_MALFORMED, "the lists of a day differ in length");
+        if (n > DAY_CHANNELS_MAX || d->n_events != n || d->n_new_members != n || d->n_merges != n) {
+            (void)error_set(err, ERR_MALFORMED, "the lists of a day have wrong lengths");
             return NULL;
         }
     }
@@ -143,7 +140,7 @@ void activity_note(struct activity_ledger *l, int32_t today, int32_t day, struct
     if (d->day != day)
         buf_reset(&d->channels);
     d->day = day;
-    add(d, channel, f);
+    add(d, activity_channel_hash(channel), f);
 }
 
 void activity_seal(struct activity_ledger *l, struct buf *out)

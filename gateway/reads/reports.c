@@ -109,6 +109,8 @@ static void write_rows(struct emit *e, const struct oneid_result *r, const struc
 {
     (void)a;
     emit_object(e, NULL);
+    if (oneid_result_is_partial(r))
+        emit_bool(e, "partial", true);
     table_emit_rows(e, oneid_result_table(r));
     emit_end(e);
 }

@@ -3,14 +3,14 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
     set(index_x86 kernels_avx2.c kernels_avx512.c formula_kernels_avx2.c formula_kernels_avx512.c)
 endif()
 oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_index/watch.h
-            include/segment_index/report.h
+            include/segment_index/report.h include/segment_index/channels.h
     SOURCES apply.c breakdown.c column.c compile.c core.c dict.c digest.c estimate.c eval.c explain.c
             expiry.c facets.c gate.c hold.c ids.c index.c journal.c kernels.c load.c many.c match.c mem.c memory.c metric.c
             page.c query.c reg.c rows.c save.c session.c set.c tally.c watch.c watch_compare.c
             field_values.c filter.c recency.c recency_file.c changes.c changes_file.c checkpoint.c fileio.c
             formula.c formula_chunk.c formula_compare.c formula_compile.c formula_kernels.c
             formula_lanes.c formula_member.c formula_piece.c formula_scratch.c
-            grouping.c remembered.c report.c report_columns.c report_folds.c top.c
+            channels.c grouping.c remembered.c report.c report_columns.c report_folds.c top.c
             draft.c metric_saved.c metric_totals.c metric_unused.c refill.c row_files.c spill.c
             aggregate.c fold.c fold_compile.c fold_keys.c kept.c kept_chunk.c kept_list.c scan.c
             journals_file.c watch_causes.c watch_fields.c watch_file.c watch_keep.c watch_read.c ${index_x86}

@@ -239,6 +239,25 @@ static void end_round(struct gather *g, msec_t now, struct gather_effects *fx)
     }
 }
 
+/* --- daily activity --- */
+
+static void end_activity(struct gather *g, struct gather_effects *fx)
+{
+    if (activity_answer(g) == ERR_OK)
+        finish(g, fx);
+    else
+        fail(g, g->err.code, fx);
+}
+
+/* Most shards know most channels, so the answer seldom waits for one that is down. */
+static void name_channels(struct gather *g, bool begins, msec_t now, struct gather_effects *fx)
+{
+    if (!activity_lacks_names(g) || (!begins && g->n_answered == g->n_shards))
+        end_activity(g, fx);
+    else if (begins)
+        ask_shards(g, now, fx);
+}
+
 /* --- listings --- */
 
 static void take_held(struct gather *g, const struct reply *r, msec_t now,
@@ -504,9 +523,12 @@ static void take_answer(struct gather *g, shard_id shard, const struct reply *r,
     }
     if (g->listing && shard != g->at) /* it keeps the listing */
         return;
+    bool had_figures = g->activity != NULL;
     enum error_code rc = fold_reply(g, shard, r);
     if (rc != ERR_OK)
         fail(g, rc, fx);
+    else if (g->activity)
+        name_channels(g, !had_figures, now, fx);
     else if (gather_is_paged(g))
         next_page(g, shard, r, now, fx);
     else if (g->n_answered == g->n_shards && gather_is_of_table(g))
@@ -658,6 +680,10 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
         return;
     }
     g->answer.partial = true;
+    if (g->activity) {
+        end_activity(g, fx);
+        return;
+    }
     if (gather_is_of_table(g)) {
         end_round(g, now, fx);
         return;

@@ -73,6 +73,7 @@ struct gather {
     struct catalogue *catalogue;
     const uint64_t *versions;
     struct gather_table table;
+    struct activity_reading *activity; /* in the arena; NULL until shard 0 has answered */
     struct response answer;
     size_t groups_cap, findings_cap;
     char cursor[CURSOR_MAX];
@@ -122,9 +123,13 @@ enum error_code sizes_plan(struct gather *g);
 /* Makes the answer from the reply of shard 0. */
 enum error_code sizes_take(struct gather *g, const struct reply *r);
 
-/* --- activity.c: the same for the daily activity --- */
+/* --- activity.c: the daily activity. Shard 0 has the figures, and all shards have names --- */
 enum error_code activity_plan(struct gather *g);
+/* Takes the figures, which turns the gather into a query for the names; then a shard's names. */
 enum error_code activity_take(struct gather *g, const struct reply *reply);
+bool activity_lacks_names(const struct gather *g);
+/* A channel without a name counts among the others. */
+enum error_code activity_answer(struct gather *g);
 
 /* The request names one shard and one node. */
 static inline bool gather_is_of_replica(const struct gather *g)
@@ -139,7 +144,7 @@ static inline bool gather_is_of_one_shard(const struct gather *g)
     return gather_is_of_replica(g) || g->type == REQUEST_BOOKMARKS ||
            g->type == REQUEST_BOOKMARK_SET || g->type == REQUEST_IGNORED ||
            g->type == REQUEST_IGNORED_ADD || g->type == REQUEST_IGNORED_CLEAR ||
-           g->type == REQUEST_SIZES || g->type == REQUEST_ACTIVITY;
+           g->type == REQUEST_SIZES || (g->type == REQUEST_ACTIVITY && !g->activity);
 }
 
 #endif

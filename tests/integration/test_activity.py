@@ -3,7 +3,9 @@ import collections
 import concurrent.futures
 import datetime
 import json
+import os
 import random
+import shutil
 import subprocess
 import time
 import unittest
@@ -11,6 +13,7 @@ import unittest
 from described import Described
 from harness import WAIT_S, Cluster
 from outsider import PYTHON, python_environment
+from test_restore import ArchiveCase
 
 PROGRAM = "import json, sys, oneid; print(json.dumps(oneid.Client(sys.argv[1]).activity(days=400)))"
 NAMESPACES = ("member", "unionid", "openid", "tmall", "douyin")
@@ -134,3 +137,43 @@ class ActivityTest(unittest.TestCase):
         out = subprocess.run([PYTHON, "-c", PROGRAM, c.router_ends[0]], env=python_environment(), capture_output=True,
                              text=True, timeout=WAIT_S, check=True)
         self.assertEqual([list(row.values()) for row in json.loads(out.stdout)], rows)
+
+
+class ErasedChannelTest(ArchiveCase):
+    def expect(self, c, figures, what):
+        c.wait(lambda: {row[1]: row[2:5] for row in c.json("activity", "--days", "1")["rows"]} == figures, what)
+
+    def test_an_erase_takes_the_name_and_a_restore_keeps_the_figures(self):
+        c = self.new_cluster(nodes=1, shards=2, secure=False, folder=self.top, timezone=zone_at_noon()[0]).start()
+        c.events([{"ids": {"member": f"m{i}"}, "source": "app"} for i in range(5)] +
+                 [{"ids": {"member": name}, "source": f"guide-{name}"} for name in ("li", "wu")])
+        self.expect(c, {"app": [5, 5, 0], "guide-li": [1, 1, 0], "guide-wu": [1, 1, 0]}, "all have counted")
+        c.ctl("erase", "member:li", "--yes")
+        self.assertEqual([row[1:3] for row in c.json("activity", "--days", "1")["rows"]],
+                         [["app", 5], ["guide-wu", 1], [None, 1]])
+
+        self.backup(c, "run")
+        self.wipe(c)
+        shutil.rmtree(os.path.join(c.folder, "data"))
+        self.restore(c)
+        c.start()
+        c.events([{"ids": {"member": "late"}, "source": "app"}])
+        self.expect(c, {"app": [6, 6, 0], "guide-wu": [1, 1, 0], None: [1, 1, 0]}, "the figures go on")
+        self.assert_clean(c)
+
+
+class ShardAwayTest(unittest.TestCase):
+    def test_only_a_missing_name_waits_for_the_shard(self):
+        c = Cluster(nodes=2, shards=2, secure=False, timezone=zone_at_noon()[0])
+        self.addCleanup(c.stop)
+        c.start()
+        c.events([{"ts": int(time.time() - 86400) * 1000, "ids": {"member": f"m{i}"}, "source": f"till{i}"}
+                  for i in range(30)] + [{"ids": {"member": f"m{i}"}, "source": "app"} for i in range(30)])
+        c.wait(lambda: sum(row[2] for row in c.json("activity", "--days", "2")["rows"]) == 60, "all have counted")
+        c.kill(f"node-{c.json('status')['shards'][1]['leader']}")
+        self.assertEqual([row[1:3] for row in c.json("activity", "--days", "1")["rows"]], [["app", 30]])
+        out = c.ctl("activity", "--days", "2", "--json", "--deadline", "2000", check=False)
+        rows = json.loads(out.stdout)["rows"]
+        self.assertEqual((out.returncode, sum(row[2] for row in rows)), (1, 60))
+        self.assertIn("partial", out.stderr)
+        self.assertIn(None, [row[1] for row in rows])

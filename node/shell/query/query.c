@@ -4,6 +4,7 @@
 
 #include <base/iso_time.h>
 #include <proto/rows.h>
+#include <segment_index/channels.h>
 
 #include <stdio.h>
 
@@ -346,6 +347,26 @@ static enum error_code run_overlap(struct query_run *r, struct reply *out)
         return nomem(r);
     enum error_code rc = index_overlap(r->state->index, queries, n, out->combos, &all, &r->err);
     out->population = all.population;
+    return rc;
+}
+
+static enum error_code run_channels(struct query_run *r, struct reply *out)
+{
+    struct reader wanted = reader_of(r->command->content);
+    size_t n = reader_left(&wanted) / sizeof(uint64_t);
+    uint64_t *hashes = arena_alloc(r->arena, (n + 1) * sizeof *hashes);
+    struct bytes *names = arena_zalloc(r->arena, (n + 1) * sizeof *names);
+    out->counts = rows_new(r, n);
+    if (!hashes || !names || !out->counts)
+        return nomem(r);
+    for (size_t i = 0; i < n; i++)
+        hashes[i] = reader_u64(&wanted);
+    enum error_code rc =
+        index_name_channels(r->state->index, &r->query, hashes, n, r->arena, names, &r->err);
+    for (size_t i = 0; i < n; i++) {
+        if (names[i].len > 0)
+            out->counts[out->n_counts++].value = names[i];
+    }
     return rc;
 }
 

@@ -3,6 +3,9 @@
  * A router counts in a ledger, and adds its days to the reports of proto/ignored.h. Shard 0 keeps
  * the sums. Replicas must agree on a day's channels: a change of the bounds needs new rules.
  *
+ * A channel's name may be personal data, and an erase does not reach these figures. So they have
+ * only its hash, and a reader gets the name from the members who have that channel.
+ *
  * No I/O; one thread. Aborts when memory runs out. */
 #ifndef PROTO_ACTIVITY_H
 #define PROTO_ACTIVITY_H
@@ -27,6 +30,8 @@ static inline bool activity_is_zero(struct activity_figures f)
 {
     return (f.events | f.new_members | f.merges) == 0;
 }
+/* 0 for the empty name. */
+uint64_t activity_channel_hash(struct bytes name);
 void activity_sum(struct activity_figures *to, struct activity_figures f);
 
 static inline uint16_t activity_place(int32_t day)

@@ -233,6 +233,8 @@ struct skip {
  * REPORT  expr, content: a ReportRound (report.proto), from rules 11. → OK (content: a ReportShare)
  * TOP     expr, content: a ReportQuery, fields, limit, from rules 11. → OK (rows as of ROWS, without
  *         fields with the measure's value; content: a TopShare; counts)
+ * CHANNELS content: rising u64 hashes of channels (proto/activity.h), from rules 12.
+ *         → OK (counts: the name of each that a member has)
  * WATCH_READ name, limit, and the place to read on from: version = enum index_watch_from, cursor =
  *         log index, profile = One-ID; age_ms = how long to wait for a transition, other = the
  *         asker's number: a read that waits under the same number is answered at once.

@@ -108,6 +108,8 @@ enum command_flag {
       F(expr) F(content), F(version) F(today) F(now) F(deadline_ms) F(catalogue))                  \
     X(TOP, 72, QUERY, reports_run_top, IS(PARSED), 0, 0, F(expr) F(content) F(limit),              \
       F(fields) F(version) F(today) F(now) F(deadline_ms) F(catalogue))                            \
+    X(CHANNELS, 73, QUERY, run_channels, , 0, 0, F(content),                                       \
+      F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))                             \
     X(WATCH_READ, 96, WATCH, none, , 0, 0,                                                         \
       F(name), F(profile) F(other) F(version) F(cursor) F(limit) F(age_ms) F(catalogue))
 /* clang-format on */

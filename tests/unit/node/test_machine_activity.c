@@ -128,7 +128,7 @@ static void test_channels_beyond_the_bound_count_without_a_name(void **state)
     }
     const Oneid__V1__ActivityDay *d = read_days(w, TODAY, 1)->days[0];
     assert_int_equal(d->n_channels, ACTIVITY_CHANNELS + 1);
-    assert_int_equal(d->channels[0].len, 0);
+    assert_int_equal(d->channels[0], 0);
     assert_int_equal(d->events[0], 10 + 10 + 100);
     assert_int_equal(events_of(w, TODAY), 2 * (ACTIVITY_CHANNELS + 10));
 }

@@ -12,9 +12,15 @@
 
 #include <cmocka.h>
 
-enum { TODAY = 20454 /* 2026-01-01 */, CHANNEL = 1, EVENTS = 2 };
+enum { TODAY = 20454 /* 2026-01-01 */, CHANNEL = 1, EVENTS = 2, SHOPS = 500 };
 
-/* Takes the ledger's days. The table lives in the gather's arena. */
+static void tell_name(struct gather *g, const char *name)
+{
+    struct count_row row = {.value = bytes_of_str(name)};
+    assert_int_equal(activity_take(g, &(struct reply){.counts = &row, .n_counts = 1}), ERR_OK);
+}
+
+/* Takes the ledger's days. No member has the channel "gone". The table is in the gather's arena. */
 static const Oneid__V1__ReportTable *table_of(struct gather *g, struct activity_ledger *l,
                                               int32_t first_whole_day, uint32_t days)
 {
@@ -26,6 +32,14 @@ static const Oneid__V1__ReportTable *table_of(struct gather *g, struct activity_
     *g = (struct gather){.wanted = days, .command.today = TODAY};
     assert_int_equal(activity_take(g, &(struct reply){.content = buf_bytes(&packed)}), ERR_OK);
     buf_free(&packed);
+    for (unsigned shop = 1; shop <= SHOPS; shop++) {
+        char name[16];
+        (void)snprintf(name, sizeof name, "shop%03u", shop);
+        tell_name(g, name);
+    }
+    tell_name(g, "pos");
+    tell_name(g, "app");
+    assert_int_equal(activity_answer(g), ERR_OK);
     const Oneid__V1__ReportTable *t =
         generated_unpack(&oneid__v1__report_table__descriptor, g->answer.rows, &g->arena, &g->err);
     assert_non_null(t);
@@ -42,6 +56,7 @@ static void test_days_before_the_switch_are_unknown_and_later_ones_are_zero(void
     activity_note(&l, TODAY, TODAY - 2, bytes_of_str("app"), (struct activity_figures){3, 2, 1});
     activity_note(&l, TODAY, TODAY, bytes_of_str(""), (struct activity_figures){0, 0, 1});
     activity_note(&l, TODAY, TODAY, bytes_of_str("pos"), (struct activity_figures){5, 0, 0});
+    activity_note(&l, TODAY, TODAY, bytes_of_str("gone"), (struct activity_figures){2, 1, 0});
     const Oneid__V1__ReportTable *t = table_of(&g, &l, TODAY - 1, 4);
     for (size_t row = 0; row < t->groups; row++) {
         for (size_t k = 0; k < t->n_columns; k++) {
@@ -57,14 +72,14 @@ static void test_days_before_the_switch_are_unknown_and_later_ones_are_zero(void
                                                  "2025-12-30 app 3 2 1 1\n"
                                                  "2025-12-31 - 0 0 0 0\n"
                                                  "2026-01-01 pos 5 0 0 0\n"
-                                                 "2026-01-01 - 0 0 1 0\n");
+                                                 "2026-01-01 - 2 1 1 0\n");
     buf_free(&text);
     arena_close(&g.arena);
 }
 
 static void test_the_smallest_channels_are_summed_when_the_table_is_full(void **state)
 {
-    enum { DAYS = 50, SHOPS = 500, SHOWN = (20000 - DAYS) / DAYS };
+    enum { DAYS = 50, SHOWN = (20000 - DAYS) / DAYS };
     (void)state;
     struct gather g;
     struct activity_ledger l = {0};

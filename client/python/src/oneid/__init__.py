@@ -407,6 +407,8 @@ class Client:
         if not hasattr(lib, "oneid_activity"):
             raise Error(lib.ONEID_ERR_USAGE, "daily activity needs liboneid 0.6 or later")
         with self._call(lib.oneid_activity, days, deadline_ms) as r:
+            if lib.oneid_result_is_partial(r):
+                raise Error(lib.ONEID_ERR_UNAVAILABLE, "a shard did not answer")
             return activity_of(r)
 
     def _call_on_traits(self, operation: str, *texts: str | None,

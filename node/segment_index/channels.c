@@ -1,0 +1,63 @@
+#include "session.h"
+
+#include <base/hash.h>
+#include <segment_index/channels.h>
+
+#include <stdlib.h>
+
+static bool is_any_alive(const struct set_view *v, const uint64_t *dead)
+{
+    if (!dead)
+        return v->n > 0;
+    for (uint32_t w = 0; v->kind == VIEW_BITMAP && w < CHUNK_WORDS; w++) {
+        if (v->bitmap[w] & ~dead[w])
+            return true;
+    }
+    for (uint32_t i = 0; v->kind != VIEW_BITMAP && i < v->n; i++) {
+        if (!bit_get(dead, set_view_at(v, i)))
+            return true;
+    }
+    return false;
+}
+
+/* A set keeps an erased member until its chunk is cleaned. */
+static bool has_live_member(const struct core *c, const struct set *s)
+{
+    for (uint32_t chunk = 0; chunk < c->ids.n_chunks; chunk++) {
+        struct set_view v;
+        set_view_chunk(s, chunk, &v);
+        if (v.kind != VIEW_EMPTY && is_any_alive(&v, c->ids.chunks[chunk].dead))
+            return true;
+    }
+    return false;
+}
+
+static int by_number(const void *left, const void *right)
+{
+    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
+    return (a > b) - (a < b);
+}
+
+enum error_code index_name_channels(struct index *ix, const struct index_query *q,
+                                    const uint64_t *hashes, size_t n, struct arena *arena,
+                                    struct bytes *names, struct error *err)
+{
+    struct session s;
+    enum error_code rc = session_enter(&s, ix, q, err);
+    if (rc != ERR_OK)
+        return rc;
+    const struct dict *d = &ix->core.channels;
+    for (uint32_t id = 0; id < d->n && rc == ERR_OK; id++) {
+        if (!d->values[id].text)
+            continue;
+        uint64_t hash = hash64(dict_text(d, id));
+        const uint64_t *wanted = bsearch(&hash, hashes, n, sizeof hash, by_number);
+        if (!wanted || !has_live_member(&ix->core, &d->values[id].set))
+            continue;
+        names[wanted - hashes] = arena_copy(arena, dict_text(d, id));
+        if (names[wanted - hashes].len != d->values[id].len)
+            rc = error_set(err, ERR_NOMEM, "no memory left for the answer");
+    }
+    session_close(&s);
+    return rc;
+}
