@@ -214,7 +214,8 @@ static void emit_size(struct emit *e, const struct cluster_status *v, const stru
     if (!s->reachable && (!r || r->events == 0))
         return;
     emit_unsigned(e, "members", r ? r->profiles : s->profiles);
-    emit_unsigned(e, "bytes", r ? r->disk_bytes : s->disk_bytes);
+    emit_unsigned(e, "bytes",
+                  r ? r->disk_bytes + r->memtable_bytes : s->disk_bytes + s->memtable_bytes);
     emit_unsigned(e, "events", r ? r->events : s->events);
 }
 

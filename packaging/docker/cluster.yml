@@ -5,6 +5,7 @@ shards: 6
 replicas: 3
 security: {keys: ./keys}
 sources: ./keys/sources.yml
+accounts: ./keys/accounts.yml
 nodes:
   - {id: 1, listen: "tcp://node-1:7101"}
   - {id: 2, listen: "tcp://node-2:7101"}
@@ -12,7 +13,7 @@ nodes:
 routers:
   - {id: 1, listen: "tcp://router-1:7001"}
 gateways:
-  - {id: 1, listen: "http://0.0.0.0:7080", allow_plain_http: true}   # published on loopback only
+  - {id: 1, listen: "http://0.0.0.0:7080", allow_plain_http: true, console: true}   # published on loopback only
 
 timezone: Asia/Shanghai
 strict: false

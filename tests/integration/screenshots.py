@@ -24,7 +24,7 @@ STAGE = ("case first(order) > 30d ago: new, last(order) > 90d ago: active, count
 SEGMENTS = {
     "loyal": "count(order, 30d) >= 2 and sum(order.amount, 90d) >= 1000",
     "birthday_week": "anniversary(birth) <= 6",
-    "win_back": 'city in ("上海", "杭州", "南京") and sum(order.amount, 365d) >= 500 and last(order) < 60d ago',
+    "win_back": 'sum(order.amount, 180d) >= 500 and last(order) < 30d ago and count(view, 30d) >= 1',
 }
 
 

@@ -11,8 +11,11 @@ export const number = (n: number, decimals = 2): string =>
 export const compact = (n: number): string =>
   n.toLocaleString(language.value === 'zh' ? 'zh-CN' : 'en', { notation: 'compact', maximumFractionDigits: 1 });
 
-export const percent = (part: number, whole: number): string =>
-  (whole ? part / whole : 0).toLocaleString(locale(), { style: 'percent', maximumFractionDigits: 1 });
+export function percent(part: number, whole: number): string {
+  const share = whole ? part / whole : 0;
+  if (share > 0 && share < 0.0005) return '<0.1%';
+  return share.toLocaleString(locale(), { style: 'percent', maximumFractionDigits: 1 });
+}
 
 export function bytes(n: number): string {
   const step = Math.min(4, Math.floor(Math.log2(Math.max(n, 1)) / 10));
@@ -40,7 +43,7 @@ const unitOf = (ms: number): (typeof UNITS)[number] => UNITS.find(([, size]) => 
 
 export function duration(ms: number): string {
   const [unit, size] = unitOf(ms);
-  return Math.floor(ms / size).toLocaleString(locale(), { style: 'unit', unit, unitDisplay: 'long' });
+  return Math.floor(ms / size).toLocaleString(locale(), { style: 'unit', unit, unitDisplay: 'long' }).replace('秒钟', '秒');
 }
 
 export function ago(ms: number): string {

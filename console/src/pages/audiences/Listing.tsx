@@ -21,7 +21,7 @@ const t = texts({
   new: ['New audience', '新建人群'],
   templates: ['Start from a template', '从模板开始'],
   saved: ['Saved audiences', '已保存的人群'],
-  filter: ['Filter by name or condition', '按名称或条件筛选'],
+  filter: ['Name or condition', '按名称或条件筛选'],
   condition: ['Condition', '圈选条件'],
   size: ['Members', '人数'],
   share: ['Share of all', '占全部会员'],

@@ -18,7 +18,7 @@ const FIELDS_PER_READ = 64;
 const t = texts({
   traits: ['Traits', '属性'],
   noTraits: ['No traits.', '暂无属性。'],
-  computed: ['Computed traits', '计算属性'],
+  computed: ['Computed traits', '计算标签'],
   failed: ['Cannot be computed', '无法计算'],
   tags: ['Tags', '标签'],
   noTags: ['No tags.', '暂无标签。'],
