@@ -43,7 +43,9 @@ const unitOf = (ms: number): (typeof UNITS)[number] => UNITS.find(([, size]) => 
 
 export function duration(ms: number): string {
   const [unit, size] = unitOf(ms);
-  return Math.floor(ms / size).toLocaleString(locale(), { style: 'unit', unit, unitDisplay: 'long' }).replace('秒钟', '秒');
+  return Math.floor(ms / size)
+    .toLocaleString(locale(), { style: 'unit', unit, unitDisplay: 'long' })
+    .replace('秒钟', '秒');
 }
 
 export function ago(ms: number): string {

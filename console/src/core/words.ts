@@ -1,4 +1,5 @@
 /** Words for the usual names of traits, events and their fields. Any other name is shown as it is. */
+import { language } from './settings';
 import { textOf, texts } from './texts';
 
 const fields = texts({
@@ -14,6 +15,7 @@ const fields = texts({
   points: ['Points', '积分'],
   growth: ['Growth', '成长值'],
   order: ['Order', '订单'],
+  line: ['Line', '明细'],
   refund: ['Refund', '退款'],
   view: ['View', '浏览'],
   amount: ['Amount', '金额'],
@@ -24,3 +26,7 @@ const fields = texts({
 });
 
 export const fieldName = (name: string): string => textOf(fields, name);
+
+/** For a menu beside an expression. English keeps the schema's names, such as order.line, to match its text. */
+export const menuName = (path: string): string =>
+  language.value === 'zh' ? path.split('.').map(fieldName).join('') : path;

@@ -5,6 +5,7 @@ import { download, send } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction } from '../../core/load';
 import { texts } from '../../core/texts';
+import { menuName } from '../../core/words';
 import { levelsOf, type Names, traitsOf } from '../../editor/names';
 import { Dialog, Field } from '../../ui/controls';
 import { Progress } from '../../ui/data';
@@ -115,7 +116,7 @@ export function ExportDialog({ expr, members, name = 'members', names, onClose }
       />
       <Checks
         title={t.fields}
-        options={[...others, ...own].map((field, i) => [field, others[i] ? t[others[i]] : field])}
+        options={[...others, ...own].map((field, i) => [field, others[i] ? t[others[i]] : menuName(field)])}
         values={fields}
         onChange={setFields}
       />

@@ -2,6 +2,7 @@
 import { ListFilter, X } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { texts } from '../../core/texts';
+import { menuName } from '../../core/words';
 import { type Behaviour, behavioursOf, fieldOf, levelsOf, type Names, traitOf } from '../../editor/names';
 import { Button } from '../../ui/controls';
 import { type EventForm, type Filter, type Fold, type Form, OPERATORS, typeOfFold } from './form';
@@ -22,8 +23,8 @@ const t = texts({
   count: ['how often', '次数'],
   first: ['first time', '首次时间'],
   last: ['last time', '最近一次'],
-  sum: [(field: string) => `total ${field}`, (field: string) => `${field} 合计`],
-  avg: [(field: string) => `average ${field}`, (field: string) => `${field} 平均值`],
+  sum: [(field: string) => `total ${field}`, (field: string) => `${field}合计`],
+  avg: [(field: string) => `average ${field}`, (field: string) => `${field}平均值`],
   addFilter: ['Add a filter', '添加筛选'],
   removeFilter: ['Remove the filter', '移除筛选'],
   field: ['Field', '字段'],
@@ -57,7 +58,7 @@ function Filters({ form, behaviour, onChange }: Props<EventForm> & { behaviour: 
         <Select
           label={t.field}
           value={filter.field}
-          options={optionsOf(filterable(behaviour))}
+          options={filterable(behaviour).map((name) => [name, menuName(name)])}
           onChange={(field) => replace(i, firstFilter(behaviour, field))}
         />
         <ComparisonInput
@@ -81,8 +82,8 @@ function EventInputs(props: Props<EventForm> & { behaviour: Behaviour }): JSX.El
   const figures: [string, string][] = [
     ['count.', t.count],
     ...numbers.flatMap((name): [string, string][] => [
-      [`sum.${name}`, t.sum(name)],
-      [`avg.${name}`, t.avg(name)],
+      [`sum.${name}`, t.sum(menuName(name))],
+      [`avg.${name}`, t.avg(menuName(name))],
     ]),
     ['last.', t.last],
     ['first.', t.first],

@@ -7,6 +7,7 @@ import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
 import { common, texts } from '../../core/texts';
+import { menuName } from '../../core/words';
 import { behavioursOf, fieldOf, levelsOf, type Listing, type Names, traitsOf } from '../../editor/names';
 import { quoted } from '../../editor/tokens';
 import { readGroups } from '../../editor/vocabulary';
@@ -94,7 +95,7 @@ export function Breakdown({ expr, members, isOld, round, names }: InsightProps):
     [expr, by, round],
     { keep: true },
   );
-  const options = dimensions.map(([text, other]): [string, string] => [other.by, text]);
+  const options = dimensions.map(([text, other]): [string, string] => [other.by, menuName(text)]);
   return (
     <Card title={t.breakdown} actions={<Select label={t.by} value={by} options={options} onChange={setBy} />}>
       <div class={`stack tight ${isOld || load.isLoading ? 'audiences-old' : ''}`} aria-busy={load.isLoading}>

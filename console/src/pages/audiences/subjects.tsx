@@ -1,6 +1,7 @@
 /** The menu of all that a row can be about, and the form that each entry begins with. */
 import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { texts } from '../../core/texts';
+import { menuName } from '../../core/words';
 import { behavioursOf, levelsOf, type Names, type Subject, traitsOf, type ValueType } from '../../editor/names';
 import { type Comparison, type Form, OPERATORS } from './form';
 import { isBirthday } from './templates';
@@ -12,7 +13,7 @@ export const subjects = texts({
   channel: ['Channel', '渠道'],
   has: ['Has an identity', '有身份标识'],
   segment: ['In an audience', '属于人群'],
-  birthday: ['Birthday', '生日'],
+  birthday: ['Birthday', '过生日'],
   anniversary: [(name: string) => `Anniversary of ${name}`, (name: string) => `${name} 的周年日`],
   behaviour: ['Behaviour', '行为'],
   traits: ['Traits', '属性'],
@@ -34,13 +35,16 @@ function menuOf(names: Names): [title: string, entries: Entry[]][] {
   const traits = traitsOf(names);
   const dates = traits.filter(({ type }) => type === 'date').map(({ name }) => name);
   const birthday = dates.find(isBirthday);
-  const ofTrait = ({ name, type }: Subject): Entry => [name, { kind: 'trait', name, ...firstComparison(type) }];
+  const ofTrait = ({ name, type }: Subject): Entry => [
+    menuName(name),
+    { kind: 'trait', name, ...firstComparison(type) },
+  ];
   const ofDate = (name: string): Entry => [
     name === birthday ? t.birthday : t.anniversary(name),
     { kind: 'birthday', name, when: 'week', days: '14' },
   ];
   const ofEvent = (name: string, keepDays: number): Entry => [
-    name,
+    menuName(name),
     {
       kind: 'event',
       name,
