@@ -137,6 +137,11 @@ class AudiencesTest(browser.ConsoleTest):
             b.click("Close")
             self.assertEqual([self.cluster.count(f"tag(生日礼) and {expr}") for expr in ("true", GOLD_BIRTHDAYS)],
                              [tagged, tagged])
+        self.cluster.events([{"message_id": "late", "ids": {"member": "m2"}, "counters": {"growth": 6000}}])
+        n += 1
+        b.click("Tag members")
+        b.see(f"Tag {n} members")
+        b.click("Cancel")
         b.click("Watch")
         b.see("0 entered, 0 left")
         self.cluster.events([{"message_id": "upgrade", "ids": {"member": "m1"}, "counters": {"growth": 6000}}])

@@ -15,6 +15,7 @@ SCHEMA = """identities:
 traits:
   - {name: name, type: string}
   - {name: city, type: enum}
+  - {name: lat, type: number}
   - {name: points, type: counter, expires: {months: 12, at: month_end}, ledger: true}
 events:
   order:
@@ -24,6 +25,10 @@ events:
     lines: {sku: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 400
+  cart:
+    fields: {amount: number}
+    metrics: [count, sum(amount)]
+    keep_days: 30
 currency: CNY
 """
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -52,6 +57,7 @@ def events():
     yield {"source": "till-7", "ts": start - 1000, "ids": {"tmall": "ben", "phone": NUMBER},
            "counters": {"points": 7}, "event": {"name": "order", "order_no": "B2", "amount": 70}}
     yield {"ids": {"tmall": "ben"}, "ts": start, "traits": {"name": "Ben"}}
+    yield {"ids": {"tmall": "M1"}, "traits": {"lat": 31.230416}, "event": {"name": "cart", "amount": 99}}
     yield {"ids": {"tmall": "M1"}, "traits": {"name": "Cara"}}
 
 
@@ -87,7 +93,11 @@ class PersonTest(ConsoleTest):
         b.see("Nobody has this key")
         b.fill("Find a person", "M1\n")
         b.see("2 people match", "Cara")
+        b.fill("Find a person", "tmall:M1\n")
+        b.see("31.230416", "¥99")
+        self.assertNotIn("Total spent", b.text(), "a cart is no order")
         b.fill("Find a person", "１３９ 0001-0001\n")
+        b.see("¥98 an order")
         b.see(MASKED, "regulars", "yearly", "3,920", "Partly refunded", "Cancelled", "milk-39", "N38 · cancelled")
         self.assertEqual(b.script("return location.hash"), f"#/person/{self.anna}")
         b.click("Show more")
@@ -127,6 +137,13 @@ class PersonTest(ConsoleTest):
         b.wait(lambda: "Message a1 from crm" in why.text and "Message B2 from till-7" in why.text, "the chain is shown")
         b.click("They are two people…")
         b.find("section", "Leaves")
+        b.choose("Keeps the One-ID", "Tmall ben")
+        b.click("Member card M1")
+        b.wait(lambda: "Anna" in b.find("section", "Leaves").text, "Anna would leave")
+        self.assertIn(MASKED, b.find("section", "Stays").text)
+        b.click("Swap")
+        b.wait(lambda: "Ben" in b.find("section", "Leaves").text, "Ben would leave")
+        self.assertIn(MASKED, b.find("section", "Leaves").text, "a swap moves no identity to the other person")
         b.click("Cancel")
         b.click("Unlink here…", within=why)  # the last link, from the phone to Ben
         self.assertRegex(b.find("section", "Leaves").text, r"(?s)Ben.*Tmall ben.*1 · ¥70.*Drops out of\s+regulars")
@@ -189,6 +206,7 @@ class PersonTest(ConsoleTest):
     def check_urls(self, b):
         urls = b.script("return [...performance.getEntries().map((entry) => entry.name), ...places]")
         self.assertTrue(any("/history?" in url for url in urls), urls)
+        self.assertFalse(any("/segments/list" in url for url in urls), "a listing could push out an export's")
         for url in urls:
             if not url.endswith(".js"):
                 self.assertNotRegex(unquote(url), rf"{NUMBER}|\*|M1|\bben\b|nobody|onerror|ref_")

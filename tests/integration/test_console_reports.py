@@ -88,6 +88,11 @@ class ReportsTest(ConsoleTest):
         b.see("At character 11", "did you mean 'amount'")
         b.fill("Definition", "sum(order.amount, 365d)")
         b.see("0 – <1\n40")
+        self.cluster.ctl("trait", "define", "年消费", "growth")
+        b.click("Save")
+        b.see("has this name already")
+        self.assertEqual(self.traits()["年消费"], "growth")
+        self.cluster.ctl("trait", "drop", "年消费")
         b.click("Save")
         b.click("Edit 年消费")
         b.fill("Definition", "last(order)")
@@ -143,6 +148,8 @@ class ReportsTest(ConsoleTest):
         cities = self.report("true", "city", f"count, {days}")
         self.see_rows([[str(today - datetime.timedelta(back)), *(city[2 + back] for city in cities)]
                        for back in range(14)])
+        b.click("Download CSV")
+        self.assertIn(f"at {today - datetime.timedelta(13)}", b.downloaded()[1].decode(), "midnight shifts no column")
 
         b.click("Type: Measure")
         b.fill("Measure", "sum(order.amount, 395d)")

@@ -32,6 +32,10 @@ export const clock = (ms: number): string =>
 
 export const day = (ms: number): string => time(ms).slice(0, 10);
 
+/** Both are dates such as 2026-11-11. */
+export const dateBefore = (date: string, days: number): string =>
+  new Date(Date.parse(date) - days * 86_400_000).toISOString().slice(0, 10);
+
 const UNITS = [
   ['day', 86_400_000],
   ['hour', 3_600_000],

@@ -90,3 +90,13 @@ export function useAction<A extends unknown[]>(act: (...args: A) => Promise<void
   };
   return { run, ...state };
 }
+
+/** The value, once it has not changed for a while. */
+export function useSettled<T>(value: T, ms: number): T {
+  const [settled, setSettled] = useState(value);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(value), ms);
+    return () => clearTimeout(timer);
+  }, [value, ms]);
+  return settled;
+}

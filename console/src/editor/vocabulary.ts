@@ -1,20 +1,12 @@
 /** Reads names and values from the cluster. */
-import { get, post } from '../core/api';
-import type { Schema } from '../core/schema';
+import { post } from '../core/api';
+import { readCatalogue } from '../core/catalogue';
 import { session } from '../core/session';
 import type { Listing, Names } from './names';
 
 export async function readNames(signal?: AbortSignal): Promise<Names> {
-  const [schema, { traits }, { segments }] = await Promise.all([
-    get<Schema>('/v1/schema', signal),
-    get<{ traits: { name: string; type?: string }[] }>('/v1/traits', signal),
-    get<{ segments: { name: string }[] }>('/v1/segments', signal),
-  ]);
-  return {
-    schema,
-    computed: traits.flatMap(({ name, type }) => (type ? [{ name, type }] : [])),
-    segments: segments.map(({ name }) => name),
-  };
+  const { schema, traits, segments } = await readCatalogue(signal);
+  return { schema, segments, computed: traits.flatMap(({ name, type }) => (type ? [{ name, type }] : [])) };
 }
 
 export interface Groups {

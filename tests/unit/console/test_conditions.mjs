@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 const SOURCE = new URL('../../../console/src/', import.meta.url);
-const MODULES = ['editor/tokens', 'editor/suggest',
+const MODULES = ['editor/tokens', 'editor/suggest', 'pages/reports/syntax',
   ...['tree', 'form', 'reading', 'templates'].map((name) => `pages/audiences/${name}`)];
 const { outputFiles } = createRequire(SOURCE)('esbuild').buildSync({
   stdin: { contents: MODULES.map((name) => `export * from './${name}';`).join(''), resolveDir: fileURLToPath(SOURCE) },
@@ -13,8 +13,8 @@ const { outputFiles } = createRequire(SOURCE)('esbuild').buildSync({
   write: false,
   format: 'esm',
 });
-const { conditionOf, FAMILIES, formOf, OPERATORS, placeOf, quoted, suggest, textOfForm, treeOf, written } =
-  await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
+const { conditionOf, FAMILIES, formOf, isCondition, OPERATORS, placeOf, quoted, suggest, textOfForm, treeOf,
+  written } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
 
 const FIELDS = [{ name: 'amount', type: 'number', summed: true }, { name: 'shop', type: 'enum', summed: false }];
 const TRAITS = { city: 'enum', 爱好: 'set', count: 'number', points: 'counter', birth: 'date' };
@@ -180,4 +180,9 @@ test('templates follow the schema, or name what it lacks', () => {
     assert.ok(conditionOf(template, { traits: [], events: [], levels: [] }, 1).lacks);
   }
   assert.deepEqual(conditionOf('best', { ...schema, levels: [] }, 1), { lacks: 'levels' });
+});
+
+test('a report takes no case for a condition', () => {
+  const keys = ['tag(a)', 'points > 1', '2 * case points > 1: 5, else 0', '(case a: 1, else 2) = 1'];
+  assert.deepEqual(keys.map(isCondition), [true, true, false, true]);
 });

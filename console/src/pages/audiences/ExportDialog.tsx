@@ -9,7 +9,8 @@ import { menuName } from '../../core/words';
 import { levelsOf, type Names, traitsOf } from '../../editor/names';
 import { Dialog, Field } from '../../ui/controls';
 import { Progress } from '../../ui/data';
-import { toast } from '../../ui/states';
+import { PartialNotice, toast } from '../../ui/states';
+import type { Target } from './count';
 import { Select } from './inputs';
 import { useLeaving } from './leaving';
 
@@ -80,15 +81,13 @@ function Checks({ title, options, values, onChange }: ChecksProps): JSX.Element 
   );
 }
 
-interface Props {
-  expr: string;
-  members: number;
+interface Props extends Target {
   name?: string;
   names: Names;
   onClose: () => void;
 }
 
-export function ExportDialog({ expr, members, name = 'members', names, onClose }: Props): JSX.Element {
+export function ExportDialog({ expr, members, isPartial, name = 'members', names, onClose }: Props): JSX.Element {
   const [ids, setIds] = useState<string[]>([]);
   const [fields, setFields] = useState<string[]>([]);
   const [form, setForm] = useState<keyof typeof FORMATS>('excel');
@@ -108,6 +107,7 @@ export function ExportDialog({ expr, members, name = 'members', names, onClose }
   );
   return (
     <Dialog title={t.title(format.number(members))} onClose={onClose} confirm={{ ...run, text: t.download }}>
+      {isPartial && <PartialNotice />}
       <Checks
         title={t.identities}
         options={names.schema.identities.map((ns) => [ns.name, ns.name])}

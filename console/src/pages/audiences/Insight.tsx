@@ -6,6 +6,7 @@ import { ApiError, post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
+import { readSample } from '../../core/sample';
 import { common, texts } from '../../core/texts';
 import { menuName } from '../../core/words';
 import { behavioursOf, fieldOf, levelsOf, type Listing, type Names, traitsOf } from '../../editor/names';
@@ -92,7 +93,7 @@ export function Breakdown({ expr, members, isOld, round, names }: InsightProps):
   const listing = dimensions.find(([, other]) => other.by === by)?.[1];
   const load = useLoad(
     expr && listing ? async (signal) => ({ ...(await readGroups(expr, listing, signal)), members }) : null,
-    [expr, by, round],
+    [expr, members, by, round],
     { keep: true },
   );
   const options = dimensions.map(([text, other]): [string, string] => [other.by, menuName(text)]);
@@ -128,17 +129,12 @@ interface Member {
 }
 
 const NAME = /^(name|full_name|real_name|member_name|nickname|nick|姓名|昵称)$/i;
-const SAMPLES = 6;
 
-/** A top list holds no listing at the shards. Profiles are read in turn, so the count finds a free connection. */
-async function readSample(expr: string, fields: string[], signal: AbortSignal) {
-  const { rows, partial } = await post<{ rows: [string][]; partial: boolean }>(
-    '/v1/segments/top',
-    { expr, sort: 'bucket("sample")', limit: SAMPLES },
-    signal,
-  );
+/** Profiles are read in turn, so the count finds a free connection. */
+async function readMembers(expr: string, fields: string[], signal: AbortSignal) {
+  const { oneIds, partial } = await readSample(expr, signal);
   const members: Member[] = [];
-  for (const [key] of rows) {
+  for (const key of oneIds) {
     try {
       members.push(fields.length > 0 ? await post<Member>('/v1/profiles', { key, fields }, signal) : { one_id: key });
     } catch (error) {
@@ -153,7 +149,7 @@ export function Sample({ expr, isOld, round, names }: InsightProps): JSX.Element
   const naming = traits.filter(({ name }) => NAME.test(name)).map(({ name }) => name);
   const detail = traits.find(({ name, type }) => type === 'enum' && !NAME.test(name))?.name;
   const fields = [...naming, ...(detail ? [detail] : []), ...(levels.length > 0 ? ['level'] : [])];
-  const load = useLoad(expr ? (signal) => readSample(expr, fields, signal) : null, [expr, round], { keep: true });
+  const load = useLoad(expr ? (signal) => readMembers(expr, fields, signal) : null, [expr, round], { keep: true });
   const textOf = (member: Member, ...wanted: string[]): string | undefined =>
     wanted.map((name) => member.traits?.[name]).find((value) => typeof value === 'string');
   return (

@@ -6,7 +6,6 @@ import { linesOf, send } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
-import { session } from '../../core/session';
 import { textOf, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Badge } from '../../ui/data';
@@ -76,9 +75,6 @@ async function watch(name: string, signal: AbortSignal, onBatch: (seen: Seen) =>
   throw new Error(t.ended);
 }
 
-const clockOf = (time: string): string =>
-  new Date(time).toLocaleTimeString('sv', { timeZone: session.value?.timezone });
-
 export function Live({ name, onChange }: { name: string; onChange: () => void }): JSX.Element {
   const [isWanted, setIsWanted] = useState(false);
   const [seen, setSeen] = useState(NOTHING);
@@ -127,7 +123,7 @@ export function Live({ name, onChange }: { name: string; onChange: () => void })
                   {item.one_id}
                 </a>
                 {item.cause && <span class="muted small">{textOf(causes, item.cause)}</span>}
-                {item.time && <span class="muted small">{clockOf(item.time)}</span>}
+                {item.time && <span class="muted small">{format.clock(Date.parse(item.time))}</span>}
               </li>
             ))}
           </ul>

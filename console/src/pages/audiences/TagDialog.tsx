@@ -8,7 +8,8 @@ import { href } from '../../core/route';
 import { texts } from '../../core/texts';
 import { Dialog, Tabs } from '../../ui/controls';
 import { Progress } from '../../ui/data';
-import { Notice } from '../../ui/states';
+import { Notice, PartialNotice } from '../../ui/states';
+import type { Target } from './count';
 import { useLeaving } from './leaving';
 import { Picker } from './Picker';
 
@@ -68,7 +69,7 @@ function Summary({ job, isTag }: { job: JobLine; isTag: boolean }): JSX.Element 
 /** Members remember a job. So each dialog has a new one, or a tag could not be given again after its removal. */
 const newJob = (): string => `console-${crypto.getRandomValues(new BigUint64Array(1)).join()}`;
 
-export function TagDialog(props: { expr: string; members: number; onClose: () => void }): JSX.Element {
+export function TagDialog(props: Target & { onClose: () => void }): JSX.Element {
   const [name] = useState(newJob);
   const [change, setChange] = useState<'tag' | 'untag'>('tag');
   const [tag, setTag] = useState('');
@@ -90,6 +91,7 @@ export function TagDialog(props: { expr: string; members: number; onClose: () =>
   const confirm = { ...run, text: job && !run.isBusy ? t.resume : t.start, disabled: !tag.trim() };
   return (
     <Dialog title={t.title(format.number(all))} onClose={props.onClose} confirm={job?.complete ? undefined : confirm}>
+      {props.isPartial && !job && <PartialNotice />}
       <fieldset class="audiences-tagging stack" disabled={run.isBusy || job !== undefined}>
         <Tabs
           label={t.change}

@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 import { get, post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
+import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { Chart } from '../../ui/chart';
 import { Tabs } from '../../ui/controls';
@@ -43,17 +44,20 @@ interface Sizes {
 const ENOUGH_DAYS = 7;
 const STEPS = 6;
 
-const dayBefore = (days: number): string =>
-  new Date(Date.parse(format.day(Date.now())) - days * 86_400_000).toISOString().slice(0, 10);
-
 /** undefined: the condition has no such past. */
-async function computedSizes(expr: string, days: number, signal: AbortSignal): Promise<Sizes | undefined> {
+async function computedSizes(
+  expr: string,
+  today: string,
+  days: number,
+  signal: AbortSignal,
+): Promise<Sizes | undefined> {
   const backs = Array.from({ length: STEPS + 1 }, (_, i) => Math.floor(days / STEPS) * (STEPS - i));
-  const measure = backs.map((back) => `count((${expr}) at ${back}d ago)`);
+  const dates = backs.map((back) => format.dateBefore(today, back));
+  const measure = dates.map((date) => `count((${expr}) at ${date})`);
   try {
     const report = await post<Count & { rows: number[][] }>('/v1/segments/report', { expr: 'true', measure }, signal);
     const sizes = report.rows[0] ?? [];
-    return { isComputed: true, days: backs.map(dayBefore), sizes, redefined: [], partial: report.partial };
+    return { isComputed: true, days: dates, sizes, redefined: [], partial: report.partial };
   } catch (error) {
     if (isRefusal(error)) return undefined;
     throw error;
@@ -62,18 +66,21 @@ async function computedSizes(expr: string, days: number, signal: AbortSignal): P
 
 async function readSizes(name: string, expr: string, days: number, signal: AbortSignal): Promise<Sizes> {
   type Row = [segment: string, day: string, members: number | null, redefined: number];
-  const { rows } = await get<{ rows: Row[] }>(`${pathOf(name)}/sizes?days=${days}`, signal);
+  const [{ rows }, { today }] = await Promise.all([
+    get<{ rows: Row[] }>(`${pathOf(name)}/sizes?days=${days}`, signal),
+    get<Schema>('/v1/schema', signal),
+  ]);
   // A long window may leave room for only a short look back.
   for (const back of rows.filter((row) => row[2] !== null).length < ENOUGH_DAYS ? new Set([days, 30]) : []) {
-    const computed = await computedSizes(expr, back, signal);
+    const computed = await computedSizes(expr, today, back, signal);
     if (computed) return computed;
   }
-  const today = rows.length > 0 ? await post<Count>('/v1/segments/count', { expr }, signal) : undefined;
+  const now = rows.length > 0 ? await post<Count>('/v1/segments/count', { expr }, signal) : undefined;
   return {
-    days: [...rows.map((row) => row[1]), dayBefore(0)],
-    sizes: [...rows.map((row) => row[2]), today?.count ?? null],
+    days: [...rows.map((row) => row[1]), today],
+    sizes: [...rows.map((row) => row[2]), now?.count ?? null],
     redefined: rows.filter((row) => row[3]).map((row) => row[1]),
-    partial: today?.partial ?? false,
+    partial: now?.partial ?? false,
   };
 }
 

@@ -3,6 +3,7 @@ import { ChevronLeft, Download, Save, Tag, Trash2 } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
+import { useSettled } from '../../core/load';
 import { go, href } from '../../core/route';
 import { may } from '../../core/session';
 import { common, texts } from '../../core/texts';
@@ -13,7 +14,7 @@ import { Button } from '../../ui/controls';
 import { Badge } from '../../ui/data';
 import { Card, Page } from '../../ui/layout';
 import { Builder } from './Builder';
-import { exprOf, isRefusal, useCount, useSettled } from './count';
+import { exprOf, isRefusal, useCount } from './count';
 import { useDraft } from './draft';
 import { ExportDialog } from './ExportDialog';
 import { Breakdown, CountCard, Sample } from './Insight';
@@ -80,7 +81,14 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
     round,
     names,
   };
-  const button = (kind: 'save' | 'export' | 'tag') => ({ disabled: !answer, onClick: () => setDialog(kind) });
+  // The count may be hours old, and a dialog says how many members it acts on.
+  const button = (kind: 'save' | 'export' | 'tag') => ({
+    disabled: !answer,
+    onClick: () => {
+      count.reload();
+      setDialog(kind);
+    },
+  });
   const actions = (
     <>
       {name !== undefined && text !== start && <Badge tone="warn">{t.changed}</Badge>}
@@ -110,7 +118,7 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
       {titles.audiences}
     </a>
   );
-  const members = count.answer?.count ?? 0;
+  const target = { expr, members: count.answer?.count ?? 0, isPartial: count.answer?.partial ?? false };
   return (
     <Page title={name ?? proposal ?? t.new} hint={back} actions={actions}>
       <div class="audiences-bench">
@@ -142,8 +150,10 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
       </div>
       {dialog === 'save' && <SaveDialog expr={expr} proposal={name ?? proposal} onClose={close} onSaved={afterSave} />}
       {dialog === 'delete' && <DeleteDialog name={name ?? ''} onClose={close} />}
-      {dialog === 'export' && <ExportDialog expr={expr} members={members} name={name} names={names} onClose={close} />}
-      {dialog === 'tag' && <TagDialog expr={expr} members={members} onClose={afterTagging} />}
+      {dialog === 'export' && (
+        <ExportDialog {...target} name={text === start ? name : undefined} names={names} onClose={close} />
+      )}
+      {dialog === 'tag' && <TagDialog {...target} onClose={afterTagging} />}
     </Page>
   );
 }

@@ -1,4 +1,4 @@
-/** The count that follows the text, and the pause that slower reads wait for. */
+/** The count that follows the text. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, post } from '../../core/api';
 
@@ -14,6 +14,14 @@ export interface LiveCount {
   /** Of the present text. */
   error?: Error;
   reload: () => void;
+}
+
+/** The members that an export or a tag acts on. */
+export interface Target {
+  expr: string;
+  members: number;
+  /** `members` lacks those of a shard, but the action would reach them. */
+  isPartial: boolean;
 }
 
 /** An empty condition selects all members. */
@@ -62,14 +70,4 @@ export function useCount(text: string): LiveCount {
 
   const error = state.failure?.text === text ? state.failure.error : undefined;
   return { answer: state.answer, error, reload: () => setRound((n) => n + 1) };
-}
-
-/** The value, once it has not changed for a while. */
-export function useSettled<T>(value: T, ms: number): T {
-  const [settled, setSettled] = useState(value);
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(value), ms);
-    return () => clearTimeout(timer);
-  }, [value, ms]);
-  return settled;
 }

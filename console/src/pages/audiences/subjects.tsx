@@ -1,10 +1,10 @@
 /** The menu of all that a row can be about, and the form that each entry begins with. */
 import type { JSX, TargetedKeyboardEvent } from 'preact';
+import { isBirthday } from '../../core/guesses';
 import { texts } from '../../core/texts';
 import { menuName } from '../../core/words';
 import { behavioursOf, levelsOf, type Names, type Subject, traitsOf, type ValueType } from '../../editor/names';
 import { type Comparison, type Form, OPERATORS } from './form';
-import { isBirthday } from './templates';
 
 export const subjects = texts({
   member: ['Member', '会员'],

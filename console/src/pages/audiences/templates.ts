@@ -1,4 +1,5 @@
 /** Conditions to start from, written for the schema at hand. */
+import { isBirthday, moneyOf, orderOf } from '../../core/guesses';
 import type { Schema, SchemaEvent } from '../../core/schema';
 import { quoted } from '../../editor/tokens';
 
@@ -12,33 +13,25 @@ export const FAMILIES = {
 export type Template = (typeof FAMILIES)[keyof typeof FAMILIES][number];
 export type Lack = 'order' | 'amount' | 'birth' | 'levels' | 'view' | 'ledger';
 
-export const isBirthday = (name: string): boolean =>
-  /^(birth_?(day|date)?|date_of_birth|dob|生日|出生日期)$/i.test(name);
-
 const VIEW = /^(view|browse|page_?view|view_product|product_viewed|浏览)$/i;
 
 const eventOf = (schema: Schema, pattern: RegExp): SchemaEvent | undefined =>
   schema.events.find(({ name }) => pattern.test(name));
 
-const orderOf = (schema: Schema): SchemaEvent | undefined =>
-  eventOf(schema, /^(order|订单)$/i) ??
-  eventOf(schema, /^(orders|purchases?|order_(completed|paid)|pay_?order|trade|sale)$/i);
-
 const yearOf = (event: SchemaEvent): string => `${Math.min(365, event.keep_days)}d`;
 
 /** The number of orders and the spend within a year, or within the kept days. */
 export function valueOf(schema: Schema): { orders: string; spend: string } | undefined {
-  const order = orderOf(schema);
-  const sums = order?.fields.filter((field) => field.summed) ?? [];
-  const amount = sums.find(({ name }) => /amount|revenue|total|金额/i.test(name)) ?? sums[0];
+  const order = orderOf(schema.events);
+  const amount = order && moneyOf(order);
   if (!order || !amount) return undefined;
   const [event, year] = [quoted(order.name), yearOf(order)];
-  return { orders: `count(${event}, ${year})`, spend: `sum(${event}.${quoted(amount.name)}, ${year})` };
+  return { orders: `count(${event}, ${year})`, spend: `sum(${event}.${quoted(amount)}, ${year})` };
 }
 
 /** The condition, or the part of a schema that it lacks. `bigSpend` is the least spend of a valuable member. */
 export function conditionOf(template: Template, schema: Schema, bigSpend: number): string | { lacks: Lack } {
-  const order = orderOf(schema);
+  const order = orderOf(schema.events);
   const value = valueOf(schema);
   const view = eventOf(schema, VIEW) ?? eventOf(schema, /cart/i);
   const birth = schema.traits.find(({ name, type }) => type === 'date' && isBirthday(name));

@@ -1,17 +1,18 @@
 /** Traits, computed traits, tags, segments, behaviour and channels. */
 import type { JSX } from 'preact';
-import { get } from '../../core/api';
+import { readTraits } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { session } from '../../core/session';
 import { texts } from '../../core/texts';
+import { fieldName } from '../../core/words';
 import { Badge, Facts, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Loaded, Notice } from '../../ui/states';
 import type { Profile, Value } from './answers';
 import { Badges, Some } from './parts';
 import { readProfile } from './reads';
-import { fieldName, listed, money, valueText } from './words';
+import { listed, money, valueText } from './words';
 
 const FIELDS_PER_READ = 64;
 
@@ -43,7 +44,7 @@ interface Computed {
 }
 
 async function readComputed(oneId: string, signal: AbortSignal): Promise<Computed[]> {
-  const names = (await get<{ traits: { name: string }[] }>('/v1/traits', signal)).traits.map(({ name }) => name);
+  const names = (await readTraits(signal)).traits.map(({ name }) => name);
   const all: Computed[] = [];
   while (names.length > 0) {
     const some = names.splice(0, FIELDS_PER_READ);

@@ -3,13 +3,14 @@ import { Copy } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
 import * as format from '../../core/format';
 import { texts } from '../../core/texts';
+import { fieldName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Stat } from '../../ui/layout';
 import { toast } from '../../ui/states';
 import type { Graph, Profile } from './answers';
 import { IdentityName, namespaceOf, Reveal, valueOf } from './identity';
 import { Avatar, Level } from './parts';
-import { fieldName, money, nameOf, ordersOf } from './words';
+import { money, nameOf, ordersOf } from './words';
 
 const t = texts({
   copy: ['Copy the One-ID', '复制 One-ID'],
@@ -41,7 +42,7 @@ function Figures({ person, currency }: { person: Profile; currency?: string }): 
         </Stat>
       )}
       {orders && orders.count > 0 && spent !== undefined && (
-        <Stat label={t.spent} hint={t.average(money(Math.round(spent / orders.count), currency))}>
+        <Stat label={t.spent} hint={t.average(money(spent / orders.count, currency))}>
           {money(spent, currency)}
         </Stat>
       )}

@@ -6,13 +6,14 @@ import { post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { textOf, texts } from '../../core/texts';
+import { fieldName } from '../../core/words';
 import { Tabs } from '../../ui/controls';
 import { Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Empty, Loaded } from '../../ui/states';
 import type { Account, Entry } from './answers';
 import { Some } from './parts';
-import { fieldName, signed } from './words';
+import { signed } from './words';
 
 const SOON_MS = 31 * 86_400_000;
 

@@ -2,15 +2,14 @@
 import { Users } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { titles } from '../../app/pages';
-import { post } from '../../core/api';
 import { type Load, useLoad } from '../../core/load';
+import { readSample, type Sample } from '../../core/sample';
 import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
+import { quoted } from '../../editor/tokens';
 import { Card, Page } from '../../ui/layout';
 import { Empty, Loaded } from '../../ui/states';
 import { Brief } from './Brief';
-
-const SAMPLES = 6;
 
 const t = texts({
   hint: [
@@ -30,12 +29,10 @@ const t = texts({
 });
 
 /** Prefers people with a history, because most others are visitors with an empty page. */
-async function readSamples(schema: Schema | undefined, signal: AbortSignal): Promise<string[]> {
-  const list = async (expr: string): Promise<string[]> =>
-    (await post<{ members: string[] }>('/v1/segments/list', { expr, limit: SAMPLES }, signal)).members;
+async function readSamples(schema: Schema | undefined, signal: AbortSignal): Promise<Sample> {
   const event = schema?.events.find((candidate) => candidate.history_days > 0);
-  const regulars = event ? await list(`count(${event.name}) >= 2`).catch(() => []) : [];
-  return regulars.length > 0 ? regulars : list('true');
+  const regulars = event && (await readSample(`count(${quoted(event.name)}) >= 2`, signal).catch(() => undefined));
+  return regulars?.oneIds.length ? regulars : readSample('true', signal);
 }
 
 export function Start({ schema, search }: { schema: Load<Schema>; search: JSX.Element }): JSX.Element {
@@ -48,10 +45,10 @@ export function Start({ schema, search }: { schema: Load<Schema>; search: JSX.El
       </div>
       <Card title={t.samples}>
         <Loaded load={{ ...samples, isLoading: schema.isLoading || samples.isLoading }}>
-          {(members) =>
-            members.length > 0 ? (
+          {({ oneIds }) =>
+            oneIds.length > 0 ? (
               <div class="person-briefs">
-                {members.map((oneId) => (
+                {oneIds.map((oneId) => (
                   <Brief key={oneId} oneId={oneId} />
                 ))}
               </div>

@@ -7,13 +7,14 @@ import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import type { Schema } from '../../core/schema';
 import { common, textOf, texts } from '../../core/texts';
+import { fieldName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Badge, Facts, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Empty, Loaded } from '../../ui/states';
 import type { History, HistoryItem, Value } from './answers';
 import { Some } from './parts';
-import { fieldName, money, signed, valueText } from './words';
+import { money, signed, valueText } from './words';
 
 const FIRST_PAGE = 6;
 const LATER_PAGE = 30;

@@ -1,5 +1,6 @@
-/** Readable forms of a schema's names and of values. A name that is not listed here is shown as it is. */
+/** Readable forms of namespaces and of values. A name that is not listed here is shown as it is. */
 import * as format from '../../core/format';
+import { orderAmong } from '../../core/guesses';
 import { language } from '../../core/settings';
 import { textOf, texts } from '../../core/texts';
 import type { Metric, Parts, Value } from './answers';
@@ -23,27 +24,6 @@ const namespaces = texts({
   '': ['Hidden', '无权查看'],
 });
 
-const fields = texts({
-  name: ['Name', '姓名'],
-  nickname: ['Nickname', '昵称'],
-  city: ['City', '城市'],
-  province: ['Province', '省份'],
-  country: ['Country', '国家'],
-  gender: ['Gender', '性别'],
-  birth: ['Birthday', '生日'],
-  birth_year: ['Year of birth', '出生年份'],
-  interests: ['Interests', '兴趣'],
-  points: ['Points', '积分'],
-  growth: ['Growth', '成长值'],
-  order: ['Order', '订单'],
-  view: ['View', '浏览'],
-  amount: ['Amount', '金额'],
-  category: ['Category', '品类'],
-  sku: ['SKU', '商品编码'],
-  qty: ['Quantity', '数量'],
-  store: ['Store', '门店'],
-});
-
 const t = texts({
   unnamed: ['Member without a name', '未留姓名的会员'],
   yes: ['Yes', '是'],
@@ -52,7 +32,6 @@ const t = texts({
 });
 
 export const namespaceName = (name: string): string => textOf(namespaces, name);
-export const fieldName = (name: string): string => textOf(fields, name);
 export const operatorName = (operator: string): string => operator.replace(/^account:/, '');
 export const listed = (items: string[]): string => items.join(t.comma);
 export const signed = (n: number): string => `${n > 0 ? '+' : ''}${format.number(n)}`;
@@ -61,7 +40,7 @@ export function valueText(value: Value | undefined, name = ''): string {
   if (value === null || value === undefined || value === '') return '–';
   if (typeof value === 'boolean') return value ? t.yes : t.no;
   // A year has no separator of thousands.
-  if (typeof value === 'number') return /(^|_)year$/.test(name) ? `${value}` : format.number(value);
+  if (typeof value === 'number') return /(^|_)year$/.test(name) ? `${value}` : format.number(value, 6);
   return Array.isArray(value) ? listed(value) : value;
 }
 
@@ -83,6 +62,5 @@ export function ownName(person: Parts): string | undefined {
 
 export const nameOf = (person: Parts): string => ownName(person) ?? t.unnamed;
 
-/** The event `order`, or else the first one with amounts. */
 export const ordersOf = ({ metrics = {} }: Parts): Metric | undefined =>
-  metrics.order ?? Object.values(metrics).find((metric) => 'amount' in metric.sums);
+  metrics[orderAmong(Object.keys(metrics)) ?? ''];

@@ -1,6 +1,7 @@
 /** The flows between stages: where the members were so many days ago, and where they are today. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { texts } from '../../core/texts';
 import { Swatch } from '../../ui/chart';
@@ -8,7 +9,6 @@ import { Field } from '../../ui/controls';
 import { type Column, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Empty } from '../../ui/states';
-import type { Catalogue } from './catalogue';
 import { labelOf, stagesOf, usualStage } from './choices';
 import { exprOf, OneInput } from './inputs';
 import { type Flow, type FlowFigures, flowOf, membersOf, readFlow } from './moves';

@@ -1,12 +1,12 @@
 /** The frame of a report, a trend and a flow: the inputs on one side, and the answer on the other. */
 import { Download, History, PencilLine } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
+import type { Catalogue } from '../../core/catalogue';
 import { type Load, useAction } from '../../core/load';
 import { texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Card } from '../../ui/layout';
 import { Empty, Failure, Loading, PartialNotice } from '../../ui/states';
-import type { Catalogue } from './catalogue';
 import { type Audience, AudienceInput } from './inputs';
 import { downloadCsv, errorIn, type Figures, NoPast, partOf } from './query';
 

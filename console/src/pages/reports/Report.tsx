@@ -1,12 +1,12 @@
 /** A report: groups and their figures, as bars and as a table. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { common, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Bars, type Column, Table } from '../../ui/data';
 import { Card, Stat } from '../../ui/layout';
-import type { Catalogue } from './catalogue';
 import { figureWriter, groupNamer, numberOf } from './cells';
 import { keysOf, labelOf, measuresOf, usualKey, usualMeasures } from './choices';
 import { exprOf, ListInput } from './inputs';

@@ -2,13 +2,13 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
+import { type Catalogue, readCatalogue } from '../../core/catalogue';
 import { useLoad } from '../../core/load';
 import { go, type PageProps } from '../../core/route';
 import { texts } from '../../core/texts';
 import { Tabs } from '../../ui/controls';
 import { Page } from '../../ui/layout';
 import { Loaded } from '../../ui/states';
-import { type Catalogue, readCatalogue } from './catalogue';
 import { type FlowDraft, Flows } from './Flows';
 import type { Audience } from './inputs';
 import { Report, type ReportDraft } from './Report';

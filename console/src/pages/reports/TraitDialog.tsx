@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { send } from '../../core/api';
+import { type Catalogue, readTraits } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { useAction } from '../../core/load';
 import { common, texts } from '../../core/texts';
@@ -9,7 +10,6 @@ import { Editor } from '../../editor/Editor';
 import { Dialog, Field } from '../../ui/controls';
 import { Bars } from '../../ui/data';
 import { Loaded, Notice, toast } from '../../ui/states';
-import type { Catalogue } from './catalogue';
 import { groupNamer } from './cells';
 import { readDistribution } from './distribution';
 import { errorIn, type Figures, useAnswer } from './query';
@@ -73,6 +73,8 @@ export function TraitDialog({ catalogue, draft, onSaved, onClose }: TraitDialogP
   const mistake = errorIn(preview, 'by');
   const isTaken = draft.isNew && catalogue.traits.some((trait) => trait.name === name);
   const save = useAction(async () => {
+    // The page's list may be minutes old, and a PUT would replace a colleague's trait.
+    if (draft.isNew && (await readTraits()).traits.some((trait) => trait.name === name)) throw new Error(t.taken);
     await send('PUT', traitPath(name), { measure });
     toast(t.saved(name));
     onSaved();

@@ -1,5 +1,6 @@
 /** One measure over days, weeks or months, for all or for each group. */
 import type { JSX } from 'preact';
+import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { texts } from '../../core/texts';
 import { Chart } from '../../ui/chart';
@@ -7,7 +8,6 @@ import { Tabs } from '../../ui/controls';
 import { type Column, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import { Notice } from '../../ui/states';
-import type { Catalogue } from './catalogue';
 import { figureWriter, groupNamer, numberOf } from './cells';
 import { keysOf, labelOf, trendsOf, usualTrend } from './choices';
 import { exprOf, OneInput } from './inputs';

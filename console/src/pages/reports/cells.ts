@@ -1,7 +1,7 @@
 /** The values of a report, as people read them. */
+import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { common, texts } from '../../core/texts';
-import type { Catalogue } from './catalogue';
 import type { Cell } from './query';
 import { isCondition, isRanges } from './syntax';
 

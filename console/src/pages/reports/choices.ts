@@ -1,10 +1,11 @@
 /** The keys and measures that can be chosen by clicking, each with its words. */
+import type { Catalogue, ComputedTrait } from '../../core/catalogue';
+import { isBirthday, moneyOf, purchaseOf, summedFields } from '../../core/guesses';
 import type { SchemaEvent } from '../../core/schema';
 import { language } from '../../core/settings';
 import { common, texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { quoted } from '../../editor/tokens';
-import { type Catalogue, type ComputedTrait, moneyOf, purchaseOf, summedFields } from './catalogue';
 import { startersOf } from './starters';
 import { labelsOf, PERIOD } from './syntax';
 
@@ -63,7 +64,7 @@ function keysOfTrait({ name, type }: { name: string; type?: string }): Pair[] {
   const x = quoted(name);
   if (type === 'enum' || type === 'text' || type === 'boolean') return [[x, name]];
   if (type === 'date') {
-    const age: Pair[] = /^birth(day|_date)?$/.test(name) ? [[`ranges(age(${x}), 18, 25, 35, 45, 60)`, t.age]] : [];
+    const age: Pair[] = isBirthday(name) ? [[`ranges(age(${x}), 18, 25, 35, 45, 60)`, t.age]] : [];
     return [...age, [`month(${x})`, t.month(name)], [`year(${x})`, t.year(name)]];
   }
   if (!isNumber(type)) return [];
@@ -137,7 +138,7 @@ export const measuresOf = (c: Catalogue): Choice[] => [
 ];
 
 export function usualMeasures({ schema }: Catalogue): string {
-  const event = purchaseOf(schema);
+  const event = purchaseOf(schema.events);
   if (!event) return 'count';
   const window = `${Math.min(90, event.keep_days)}d`;
   const money = moneyOf(event);
@@ -166,7 +167,7 @@ export const trendsOf = (c: Catalogue): Choice[] => [
 ];
 
 export function usualTrend(c: Catalogue): string {
-  const event = purchaseOf(c.schema);
+  const event = purchaseOf(c.schema.events);
   const money = event && moneyOf(event);
   return money ? `sum(${pathOf(event, money)}, ${PERIOD})` : (trendsOf(c)[0]?.text ?? '');
 }

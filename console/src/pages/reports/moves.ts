@@ -1,6 +1,6 @@
 /** The moves of members between stages, from a report by the stage then and now. */
+import type { Catalogue } from '../../core/catalogue';
 import { texts } from '../../core/texts';
-import type { Catalogue } from './catalogue';
 import { groupNamer } from './cells';
 import { type Cell, explain, type Figures, readFigures } from './query';
 import { earlier, isRanges, labelsOf } from './syntax';
@@ -17,7 +17,7 @@ export interface FlowFigures extends Figures {
 }
 
 export async function readFlow(expr: string, measure: string, days: number, signal: AbortSignal): Promise<FlowFigures> {
-  const by = `${earlier(measure, days)}, ${isRanges(measure) ? measure : `(${measure})`}`;
+  const by = `${earlier(measure, `${days}d ago`)}, ${isRanges(measure) ? measure : `(${measure})`}`;
   const figures = await readFigures({ expr, by }, PAIRS_MAX, signal).catch((error: unknown) =>
     explain(error, { expr, by: measure }, signal),
   );

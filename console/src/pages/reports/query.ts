@@ -1,7 +1,7 @@
 /** Asks for reports, and tells whose fault a refusal is. */
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
 import { ApiError, download, post, send } from '../../core/api';
-import { type Load, useLoad } from '../../core/load';
+import { type Load, useLoad, useSettled } from '../../core/load';
 
 export type Cell = string | number | null;
 
@@ -85,11 +85,7 @@ const TYPING_MS = 250;
 /** Reads once the inputs have stopped changing. The last answer stays while they are wrong, as they are in mid-word. */
 export function useAnswer<T>(read: ((signal: AbortSignal) => Promise<T>) | null, inputs: unknown[]): Load<T> {
   const now = JSON.stringify(inputs);
-  const [settled, setSettled] = useState(now);
-  useEffect(() => {
-    const timer = setTimeout(() => setSettled(now), TYPING_MS);
-    return () => clearTimeout(timer);
-  }, [now]);
+  const settled = useSettled(now, TYPING_MS);
   const load = useLoad(settled === now ? read : null, [settled]);
   const isLoading = read !== null && (load.isLoading || settled !== now);
   const last = useRef<T | undefined>(undefined);

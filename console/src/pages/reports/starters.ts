@@ -1,8 +1,9 @@
 /** The computed traits that most member programmes have, in the names of this schema. */
+import type { Catalogue } from '../../core/catalogue';
+import { moneyOf, purchaseOf, refundOf } from '../../core/guesses';
 import type { SchemaEvent } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
-import { type Catalogue, moneyOf, purchaseOf, refundOf } from './catalogue';
 
 const t = texts({
   stage: ['Lifecycle stage', '生命周期'],
@@ -54,7 +55,7 @@ function stageOf(event: string): Starter {
 }
 
 export function startersOf({ schema, traits }: Catalogue): Starter[] {
-  const purchase = purchaseOf(schema);
+  const purchase = purchaseOf(schema.events);
   if (!purchase) return [];
   const event = quoted(purchase.name);
   if (!moneyOf(purchase)) return [stageOf(event)];

@@ -1,4 +1,5 @@
 /** The days, weeks or months of a trend, and its report, which has one column for each. */
+import { dateBefore } from '../../core/format';
 import type { Schema } from '../../core/schema';
 import { tokensOf } from '../../editor/tokens';
 import { explain, type Figures, isExpired, type Query, readFigures } from './query';
@@ -19,9 +20,6 @@ export interface Step {
   to: number;
 }
 
-export const dateBefore = (today: string, days: number): string =>
-  new Date(Date.parse(today) - days * DAY_MS).toISOString().slice(0, 10);
-
 /** The oldest first. A week begins on Monday, and the last step ends today. */
 function stepsOf(today: string, unit: Unit): Step[] {
   const now = new Date(today);
@@ -37,8 +35,9 @@ function stepsOf(today: string, unit: Unit): Step[] {
   })).reverse();
 }
 
+/** It names dates, because the cluster's day may have ended since `today` was read. */
 function columnOf(measure: string, today: string, { from, to }: Step): string {
-  if (!hasPeriod(measure)) return earlier(measure, to);
+  if (!hasPeriod(measure)) return earlier(measure, dateBefore(today, to));
   return withPeriod(measure, `${dateBefore(today, from)}..${dateBefore(today, to)}`);
 }
 

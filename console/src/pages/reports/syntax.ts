@@ -32,16 +32,16 @@ export function isCondition(measure: string): boolean {
   const tokens = tokensOf(measure);
   let depth = 0;
   const outer = tokens.filter((token) => (depth += Number(is(token, '(')) - Number(is(token, ')'))) === 0);
-  if (is(outer[0], 'case')) return false;
+  if (outer.some((token) => is(token, 'case'))) return false;
   if (outer.length === 2 && is(outer[0], 'tag', 'segment', 'has', 'exists', 'channel')) return true;
   return outer.some((token) => is(token, '=', '!=', '<', '<=', '>', '>=', 'in', 'between', 'and', 'or', 'not'));
 }
 
-/** A key or a column as it was so many days ago. Ranges are no measure, so `at` goes inside. */
-export function earlier(measure: string, days: number): string {
-  if (!isRanges(measure)) return `(${measure}) at ${days}d ago`;
+/** A key or a column as it was on a day, such as `30d ago`. Ranges are no measure, so `at` goes inside. */
+export function earlier(measure: string, day: string): string {
+  if (!isRanges(measure)) return `(${measure}) at ${day}`;
   const [inner = '', ...bounds] = partsOf(measure.slice(measure.indexOf('(') + 1, measure.lastIndexOf(')')));
-  return `ranges(${[earlier(inner, days), ...bounds].join(', ')})`;
+  return `ranges(${[earlier(inner, day), ...bounds].join(', ')})`;
 }
 
 /** In a trend, `count(order, period)` counts each step's own days. */

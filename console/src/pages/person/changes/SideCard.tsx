@@ -3,12 +3,13 @@ import type { ComponentChildren, JSX } from 'preact';
 import * as format from '../../../core/format';
 import type { Schema } from '../../../core/schema';
 import { texts } from '../../../core/texts';
+import { fieldName } from '../../../core/words';
 import { Facts } from '../../../ui/data';
 import type { Tone } from '../../../ui/states';
 import type { Side } from '../answers';
 import { IdentityName, strengthOf } from '../identity';
 import { Badges, Level, Some } from '../parts';
-import { fieldName, money, nameOf, ordersOf, valueText } from '../words';
+import { money, nameOf, ordersOf, valueText } from '../words';
 
 const t = texts({
   newId: ['gets a new One-ID', '将获得新的 One-ID'],

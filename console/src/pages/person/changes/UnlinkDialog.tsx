@@ -3,6 +3,7 @@ import { ArrowLeftRight } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { texts } from '../../../core/texts';
+import { fieldName } from '../../../core/words';
 import { Button, Field } from '../../../ui/controls';
 import { Badge } from '../../../ui/data';
 import { Notice } from '../../../ui/states';
@@ -10,7 +11,7 @@ import type { Graph, Preview } from '../answers';
 import { Links } from '../identities/Evidence';
 import { List } from '../identities/List';
 import { labelOf, useShown } from '../identity';
-import { fieldName, listed } from '../words';
+import { listed } from '../words';
 import { ChangeDialog, type DialogProps, usePlan } from './ChangeDialog';
 import { SideCard } from './SideCard';
 
@@ -127,9 +128,11 @@ export function UnlinkDialog(props: DialogProps & { graph: Graph; start?: Partin
     setStays(ref);
     setLeaves(without(ref));
   };
-  const swap = (): void => {
+  // An identity that is not ticked stays if it can. So the ends of the cut must be ticked, or they would change sides.
+  const swap = ({ cut = [] }: Preview): void => {
+    const ends = new Set([stays, ...cut.flatMap((link) => [link.from_ref, link.to_ref])]);
     setStays(leaves[0]);
-    setLeaves(stays ? [stays] : []);
+    setLeaves(visible.map(({ ref }) => ref).filter((ref) => ends.has(ref) && !leaving.has(ref) && ref !== leaves[0]));
   };
   const show = (preview: Preview): JSX.Element => (
     <>
@@ -137,7 +140,7 @@ export function UnlinkDialog(props: DialogProps & { graph: Graph; start?: Partin
         {preview.stays && <SideCard title={t.stays} tone="accent" side={preview.stays} schema={schema} />}
         {preview.leaves && <SideCard title={t.leaves} tone="good" side={preview.leaves} schema={schema} />}
       </div>
-      <Warnings graph={graph} preview={preview} onSwap={swap} />
+      <Warnings graph={graph} preview={preview} onSwap={() => swap(preview)} />
       <section class="person-evidence" aria-label={t.cut}>
         <h3>{t.cut}</h3>
         <p class="muted small">{t.cutHint}</p>

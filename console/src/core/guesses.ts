@@ -1,0 +1,35 @@
+/** A schema does not say which event is a purchase or which date a birthday, so their names must tell. */
+import type { SchemaEvent } from './schema';
+
+export const orderAmong = (events: string[]): string | undefined =>
+  events.find((name) => /^(order|订单)$/i.test(name)) ??
+  events.find((name) => /^(orders|purchases?|order_(completed|paid)|pay_?order|trade|sale)$/i.test(name));
+
+export function orderOf(events: SchemaEvent[]): SchemaEvent | undefined {
+  const order = orderAmong(events.map(({ name }) => name));
+  return events.find(({ name }) => name === order);
+}
+
+export const summedFields = (event: SchemaEvent): string[] =>
+  event.fields.filter((field) => field.summed).map((field) => field.name);
+
+export function moneyOf(event: SchemaEvent): string | undefined {
+  const fields = summedFields(event);
+  return (
+    fields.find((name) => name === 'amount') ??
+    fields.find((name) => /amount|total|paid|revenue|金额/i.test(name)) ??
+    fields[0]
+  );
+}
+
+export const refundOf = (events: SchemaEvent[]): SchemaEvent | undefined =>
+  events.find((event) => /refund|^returns?$/.test(event.name) && moneyOf(event));
+
+/** The order, or else the counted event that is most like one. */
+export function purchaseOf(events: SchemaEvent[]): SchemaEvent | undefined {
+  const counted = events.filter((event) => event.counted && event !== refundOf(events));
+  return orderOf(counted) ?? counted.find(moneyOf) ?? counted[0];
+}
+
+export const isBirthday = (name: string): boolean =>
+  /^(birth_?(day|date)?|date_of_birth|dob|生日|出生日期)$/i.test(name);
