@@ -13,7 +13,7 @@
 
 const char *const ACCOUNT_ROLE_NAMES[ACCOUNT_ROLES] = {"agent", "analyst", "admin"};
 
-unsigned account_rights(enum account_role role)
+unsigned account_rights(const struct account *a)
 {
     enum { BOTH = SOURCE_READ | SOURCE_SCHEMA | SOURCE_STATEMENT | SOURCE_WHY | SOURCE_GRAPH };
     static const unsigned RIGHTS[ACCOUNT_ROLES] = {
@@ -22,7 +22,7 @@ unsigned account_rights(enum account_role role)
         [ACCOUNT_ANALYST] = BOTH | SOURCE_EXPORT | SOURCE_WATCH | SOURCE_DEFINE | SOURCE_TAG |
                             SOURCE_REFUSED | SOURCE_IGNORED | SOURCE_STATUS,
         [ACCOUNT_ADMIN] = (1U << SOURCE_RIGHTS) - 1};
-    return RIGHTS[role];
+    return RIGHTS[a->role] & ~(a->permissions ? (unsigned)SOURCE_DEFINE : 0);
 }
 
 /* --- reading; errors never quote the secret or a password --- */
@@ -212,7 +212,7 @@ void account_key(const struct accounts *list, const struct account *a, const cha
 struct cluster_source account_source(const struct accounts *list, const struct account *a)
 {
     struct cluster_source s = {
-        .rights = account_rights(a->role), .permissions = a->permissions, .is_account = true};
+        .rights = account_rights(a), .permissions = a->permissions, .is_account = true};
     (void)snprintf(s.name, sizeof s.name, ACCOUNT_SOURCE_PREFIX "%s", a->name);
     account_key(list, a, "source", s.hash);
     return s;

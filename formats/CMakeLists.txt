@@ -17,7 +17,7 @@ oneid_layer(formats
     USES oneid_client oneid_cluster oneid_segment
     OWNS PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::ZLIB)
 
-# What files to import are wrapped in. Only oneidctl and the gateway link it, so that no node or router
+# The containers of files to import. Only oneidctl and the gateway link it, so that no node or router
 # loads libzip and expat.
 oneid_layer(unpack
     HEADERS include/formats/unpack.h

@@ -1,4 +1,4 @@
-# What an import sends, and how it counts the answers. oneidctl and the gateway drive it.
+# The messages of an import, and the counting of their answers. oneidctl and the gateway drive it.
 oneid_layer(importer
     HEADERS include/importer/feeder.h include/importer/preview.h include/importer/sequel.h include/importer/table.h
             include/importer/tally.h

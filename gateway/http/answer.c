@@ -142,7 +142,8 @@ void exchange_fail_call(struct exchange *x, enum oneid_code code, const char *te
         [ONEID_ERR_BUSY] = {503, "overloaded", ""},
         [ONEID_ERR_CANCELLED] = {503, "unavailable", ""},
         [ONEID_ERR_TOO_OLD] = {410, "too_old", ""},
-        [ONEID_ERR_DENIED] = {403, "forbidden", "the cluster denies this to the gateway's key: "},
+        [ONEID_ERR_DENIED] = {403, "forbidden",
+                              "the cluster denies this to the source, or to the gateway's key: "},
         [ONEID_ERR_CONFLICT] = {409, "conflict", ""},
         [ONEID_ERR_ERASED] = {410, "erased", ""},
         [ONEID_ERR_SHORT] = {409, "short", ""}};

@@ -44,7 +44,7 @@ static void send_session(struct exchange *x, const struct account *a, bool is_by
     emit_string(&e, "role", ACCOUNT_ROLE_NAMES[a->role]);
     emit_array(&e, "rights");
     for (unsigned i = 0; i < SOURCE_RIGHTS; i++) {
-        if (account_rights(a->role) & 1U << i)
+        if (account_rights(a) & 1U << i)
             emit_string(&e, NULL, SOURCE_RIGHT_NAMES[i]);
     }
     emit_end(&e);

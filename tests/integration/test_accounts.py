@@ -138,6 +138,7 @@ class SessionTest(AccountsCase):
         self.change("set", name, "--mask", "city", "--watch", "vips")
         self.assert_cut(kept)
         self.assertTrue(self.ask(SESSION, second).json["restricted"])
+        self.assertEqual({"export", "define"} & set(self.ask(SESSION, second).json["rights"]), {"export"})
         self.assertNotIn("city", self.ask(profile, second).json["traits"])
 
         stream = self.open_stream(second)

@@ -30,8 +30,6 @@ void account_name_restore(char source[SOURCE_NAME_MAX + 1]);
 
 enum account_role { ACCOUNT_AGENT, ACCOUNT_ANALYST, ACCOUNT_ADMIN, ACCOUNT_ROLES };
 extern const char *const ACCOUNT_ROLE_NAMES[ACCOUNT_ROLES];
-/* Of enum source_right. */
-unsigned account_rights(enum account_role role);
 
 struct account {
     const char *name;
@@ -67,5 +65,7 @@ void account_key(const struct accounts *list, const struct account *a, const cha
                  uint8_t out[ACCOUNT_KEY_SIZE]);
 /* The result borrows the permissions. */
 struct cluster_source account_source(const struct accounts *list, const struct account *a);
+/* Of enum source_right. Routers let no restricted caller define, so such an account lacks that. */
+unsigned account_rights(const struct account *a);
 
 #endif

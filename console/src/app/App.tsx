@@ -1,5 +1,5 @@
 /** The root: the sign-in form, or the navigation around a page. */
-import { LogOut } from 'lucide-preact';
+import { EyeOff, LogOut } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useEffect, useErrorBoundary, useRef } from 'preact/hooks';
 import { ApiError, get, send } from '../core/api';
@@ -21,6 +21,10 @@ const t = texts({
   signOut: ['Sign out', '退出登录'],
   skip: ['Skip to the content', '跳到正文'],
   noPage: ['There is no such page for your account.', '页面不存在，或您的账号无权查看。'],
+  restricted: [
+    'Some fields are hidden from your account. They, and the audiences that use them, look absent.',
+    '您的账号无权查看部分字段。这些字段及用到它们的人群不会显示，并不代表没有数据。',
+  ],
   agent: ['Agent', '客服'],
   analyst: ['Analyst', '分析师'],
   admin: ['Admin', '管理员'],
@@ -75,6 +79,12 @@ function Frame({ account }: { account: Session }): JSX.Element {
       </aside>
       <main ref={main} tabIndex={-1}>
         {signOut.error && <Failure error={signOut.error} />}
+        {account.restricted && (
+          <p class="restricted muted small">
+            <EyeOff size={14} />
+            {t.restricted}
+          </p>
+        )}
         {page ? <OpenPage key={page.name} page={page} parts={parts} /> : <Empty title={t.noPage} />}
       </main>
       <Toast />

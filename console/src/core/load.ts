@@ -1,5 +1,6 @@
 /** Hooks that give a component the state of a read or of an action. */
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
+import { ApiError } from './api';
 
 export interface Load<T> {
   /** The last answer. With `keep`, it may be that of earlier inputs while `isLoading`. */
@@ -18,6 +19,11 @@ export interface LoadOptions {
 
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)));
 
+/** A read is repeated so often while the gateway or the cluster is away. */
+const RETRIES = 6;
+const RETRY_MS = 4000;
+const isOutage = (error: unknown): boolean => error instanceof ApiError && [0, 502, 503].includes(error.status);
+
 /** Reads whenever `inputs` change, and cancels the read before. `read` null: there is nothing to read. */
 export function useLoad<T>(
   read: ((signal: AbortSignal) => Promise<T>) | null,
@@ -33,15 +39,18 @@ export function useLoad<T>(
     if (!read) return undefined;
     const control = new AbortController();
     let timer = 0;
-    const again = (): void => {
-      if (options.every) timer = setTimeout(() => (document.hidden ? again() : void run()), options.every);
+    let retries = RETRIES;
+    const again = (ms?: number): void => {
+      if (ms) timer = setTimeout(() => (document.hidden ? again(ms) : void run()), ms);
     };
     const run = async (): Promise<void> => {
+      let pause = options.every;
       try {
         const data = await read(control.signal);
         if (!control.signal.aborted) setState({ inputs: all, round, data });
       } catch (error) {
         if (control.signal.aborted) return;
+        if (isOutage(error) && retries-- > 0) pause ??= RETRY_MS;
         setState((old) => ({
           inputs: all,
           round,
@@ -49,7 +58,7 @@ export function useLoad<T>(
           error: asError(error),
         }));
       }
-      if (!control.signal.aborted) again();
+      if (!control.signal.aborted) again(pause);
     };
     void run();
     return () => {

@@ -1,4 +1,4 @@
-/** Words for the usual names of traits, events and their fields. Any other name is shown as it is. */
+/** Words for the usual names of namespaces, traits, events and fields. Any other name is shown as it is. */
 import { language } from './settings';
 import { textOf, texts } from './texts';
 
@@ -25,8 +25,30 @@ const fields = texts({
   store: ['Store', '门店'],
 });
 
+const namespaces = texts({
+  member: ['Member card', '会员卡号'],
+  user: ['Login', '登录账号'],
+  unionid: ['WeChat UnionID', '微信 UnionID'],
+  openid: ['WeChat OpenID', '微信 OpenID'],
+  tmall: ['Tmall', '天猫账号'],
+  douyin: ['Douyin', '抖音账号'],
+  jd: ['JD', '京东账号'],
+  customer: ['Customer no.', '客户编号'],
+  order: ['Order no.', '订单号'],
+  phone: ['Phone', '手机号'],
+  mix_mobile: ['Hashed phone', '加密手机号'],
+  email: ['E-mail', '邮箱'],
+  anon: ['Visitor', '匿名访客'],
+  device: ['Device', '设备'],
+  former: ['Freed', '已解绑'],
+  '': ['Hidden', '无权查看'],
+});
+
+export const namespaceName = (name: string): string => textOf(namespaces, name);
 export const fieldName = (name: string): string => textOf(fields, name);
 
 /** For a menu beside an expression. English keeps the schema's names, such as order.line, to match its text. */
 export const menuName = (path: string): string =>
   language.value === 'zh' ? path.split('.').map(fieldName).join('') : path;
+
+export const menuNamespace = (name: string): string => (language.value === 'zh' ? namespaceName(name) : name);

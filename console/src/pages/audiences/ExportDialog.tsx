@@ -5,7 +5,7 @@ import { download, send } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction } from '../../core/load';
 import { texts } from '../../core/texts';
-import { menuName } from '../../core/words';
+import { menuName, menuNamespace } from '../../core/words';
 import { levelsOf, type Names, traitsOf } from '../../editor/names';
 import { Dialog, Field } from '../../ui/controls';
 import { Progress } from '../../ui/data';
@@ -17,8 +17,8 @@ import { useLeaving } from './leaving';
 const t = texts({
   title: [(n: string) => `Export ${n} members`, (n: string) => `导出 ${n} 位会员`],
   hint: [
-    'Each row begins with the One-ID. The audit log records the export.',
-    '每行以 One-ID 开头。导出操作会记入审计日志。',
+    'Each row has the One-ID, and only what you tick. The audit log records the export.',
+    '每行只包含 One-ID 和勾选的内容。导出操作会记入审计日志。',
   ],
   identities: ['Identities', '身份标识'],
   fields: ['Fields', '字段'],
@@ -110,7 +110,7 @@ export function ExportDialog({ expr, members, isPartial, name = 'members', names
       {isPartial && <PartialNotice />}
       <Checks
         title={t.identities}
-        options={names.schema.identities.map((ns) => [ns.name, ns.name])}
+        options={names.schema.identities.map((ns) => [ns.name, menuNamespace(ns.name)])}
         values={ids}
         onChange={setIds}
       />

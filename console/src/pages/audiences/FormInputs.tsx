@@ -2,11 +2,11 @@
 import { ListFilter, X } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { texts } from '../../core/texts';
-import { menuName } from '../../core/words';
+import { menuName, menuNamespace } from '../../core/words';
 import { type Behaviour, behavioursOf, fieldOf, levelsOf, type Names, traitOf } from '../../editor/names';
 import { Button } from '../../ui/controls';
 import { type EventForm, type Filter, type Fold, type Form, OPERATORS, typeOfFold } from './form';
-import { ComparisonInput, NumberInput, optionsOf, Select, WindowInput } from './inputs';
+import { ComparisonInput, NumberInput, Select, WindowInput } from './inputs';
 import { Picker } from './Picker';
 import { firstComparison } from './subjects';
 
@@ -132,7 +132,13 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
     case 'segment':
       return <Picker {...name} choices={names.segments} onInput={rename} />;
     case 'has':
-      return <Select {...name} options={optionsOf(names.schema.identities.map((ns) => ns.name))} onChange={rename} />;
+      return (
+        <Select
+          {...name}
+          options={names.schema.identities.map((ns) => [ns.name, menuNamespace(ns.name)])}
+          onChange={rename}
+        />
+      );
     case 'channel':
       return (
         <>

@@ -28,6 +28,7 @@ export const templateNames = texts({
   newcomers: ['New customers', '新客'],
   active: ['Active customers', '活跃客户'],
   asleep: ['Sleeping customers', '沉睡客户'],
+  lost: ['Lost customers', '流失客户'],
   today: ['Birthday today', '今天生日'],
   week: ['Birthday this week', '本周生日'],
   month: ['Birthday this month', '本月生日'],

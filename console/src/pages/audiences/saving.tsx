@@ -74,7 +74,12 @@ export function SaveDialog({ expr, proposal = '', onSaved, onClose }: SaveProps)
   return (
     <Dialog title={t.title} onClose={onClose} confirm={confirm}>
       <Field label={common.name} hint={isLong ? t.long : t.follows}>
-        <input value={typed} aria-invalid={isLong} onInput={(event) => setTyped(event.currentTarget.value)} />
+        <input
+          value={typed}
+          onFocus={(event) => event.currentTarget.select()}
+          aria-invalid={isLong}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
       </Field>
       {old && (
         <Notice tone="warn">

@@ -5,7 +5,7 @@ import { quoted } from '../../editor/tokens';
 
 export const FAMILIES = {
   rfm: ['champions', 'promising', 'slipping', 'leaving'],
-  lifecycle: ['prospects', 'newcomers', 'active', 'asleep'],
+  lifecycle: ['prospects', 'newcomers', 'active', 'asleep', 'lost'],
   birthday: ['today', 'week', 'month', 'best'],
   winBack: ['lapsed', 'once', 'browsing', 'expiring'],
 } as const;
@@ -52,7 +52,8 @@ export function conditionOf(template: Template, schema: Schema, bigSpend: number
     prospects: ordering(`count(${o}, ever) = 0`),
     newcomers: ordering(`first(${o}) > 30d ago`),
     active: ordering(`last(${o}) > 90d ago and first(${o}) <= 30d ago`),
-    asleep: ordering(`last(${o}) <= 90d ago`),
+    asleep: ordering(`last(${o}) <= 90d ago and last(${o}) > 180d ago`),
+    lost: ordering(`last(${o}) <= 180d ago`),
     today: born(`anniversary(${b}) = 0`),
     week: born(`anniversary(${b}) < 7`),
     month: born(`month(${b}) = month(today)`),

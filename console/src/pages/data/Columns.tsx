@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import type { Schema } from '../../core/schema';
 import { textOf, texts } from '../../core/texts';
+import { menuName, menuNamespace } from '../../core/words';
 import { type Mapping, meaningOf, withEvent, withMeaning } from './mapping';
 import type { Column } from './routes';
 import { Choice } from './Settings';
@@ -70,7 +71,7 @@ function option(meaning: string): JSX.Element {
   const [role = '', ...target] = meaning.split(' ');
   return (
     <option key={meaning} value={meaning}>
-      {[textOf(roles, role), ...target].join(' · ')}
+      {[textOf(roles, role), ...target.map(role === 'id' ? menuNamespace : menuName)].join(' · ')}
     </option>
   );
 }
@@ -141,7 +142,10 @@ export function Columns({ schema, mapping, wrong, onChange }: ColumnsProps): JSX
       <Choice
         label={t.rows}
         value={mapping.options.event ?? ''}
-        choices={[['', t.person], ...schema.events.map(({ name }): [string, string] => [name, t.event(name)])]}
+        choices={[
+          ['', t.person],
+          ...schema.events.map(({ name }): [string, string] => [name, t.event(menuName(name))]),
+        ]}
         onChange={(event) => onChange(withEvent(mapping, event))}
       />
       <ul class="data-columns">

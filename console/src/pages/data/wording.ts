@@ -178,6 +178,11 @@ const ROWS: Wording[] = [
   [/traits: '(.*?)' has a cell that cannot/, 'A cell of “$1” cannot be read.', '“$1”的单元格无法读取。'],
   ['the key is not on the list', 'The key is not that of any source.', '密钥不属于任何来源。'],
   ['the source is over its rate', 'The source sends faster than it may.', '该来源的发送速率超出限制。'],
+  [
+    'the balance did not cover',
+    'The balance is too small for this change. The row’s other cells may have come in.',
+    '余额不足，未做此项变动；该行的其他内容可能已导入。',
+  ],
   ['not JSON', 'This is not JSON.', '不是有效的 JSON。'],
 ];
 

@@ -6,17 +6,18 @@ import { post } from '../../core/api';
 import { useLoad } from '../../core/load';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
+import { namespaceName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Empty, Failure, Notice } from '../../ui/states';
 import type { Match, Matches } from './answers';
 import { Brief } from './Brief';
 import { IdentityName } from './identity';
 import { isOneId, readReceipt } from './reads';
-import { listed, namespaceName } from './words';
+import { listed } from './words';
 
 const t = texts({
   search: ['Search', '搜索'],
-  keys: ['Phone, member card, order no., One-ID…', '手机号、会员卡号、订单号、One-ID…'],
+  keys: ['Phone, member card, account, One-ID…', '手机号、会员卡号、平台账号、One-ID…'],
   several: [(n: number) => `${n} people match. Choose one.`, (n: number) => `找到 ${n} 位客户，请选择。`],
   nobody: ['Nobody has this key', '没有找到这位客户'],
   whole: [

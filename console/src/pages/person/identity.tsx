@@ -23,10 +23,10 @@ import { useAction } from '../../core/load';
 import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
+import { namespaceName } from '../../core/words';
 import { Button } from '../../ui/controls';
 import { Failure } from '../../ui/states';
 import type { Identity } from './answers';
-import { namespaceName } from './words';
 
 const t = texts({
   reveal: [(id: string) => `Reveal ${id}`, (id: string) => `查看完整的${id}`],

@@ -1,28 +1,9 @@
-/** Readable forms of namespaces and of values. A name that is not listed here is shown as it is. */
+/** Readable forms of a person's values. */
 import * as format from '../../core/format';
 import { orderAmong } from '../../core/guesses';
 import { language } from '../../core/settings';
-import { textOf, texts } from '../../core/texts';
+import { texts } from '../../core/texts';
 import type { Metric, Parts, Value } from './answers';
-
-const namespaces = texts({
-  member: ['Member card', '会员卡号'],
-  user: ['Login', '登录账号'],
-  unionid: ['WeChat UnionID', '微信 UnionID'],
-  openid: ['WeChat OpenID', '微信 OpenID'],
-  tmall: ['Tmall', '天猫账号'],
-  douyin: ['Douyin', '抖音账号'],
-  jd: ['JD', '京东账号'],
-  customer: ['Customer no.', '客户编号'],
-  order: ['Order no.', '订单号'],
-  phone: ['Phone', '手机号'],
-  mix_mobile: ['Hashed phone', '加密手机号'],
-  email: ['E-mail', '邮箱'],
-  anon: ['Visitor', '匿名访客'],
-  device: ['Device', '设备'],
-  former: ['Freed', '已解绑'],
-  '': ['Hidden', '无权查看'],
-});
 
 const t = texts({
   unnamed: ['Member without a name', '未留姓名的会员'],
@@ -31,7 +12,6 @@ const t = texts({
   comma: [', ', '、'],
 });
 
-export const namespaceName = (name: string): string => textOf(namespaces, name);
 export const operatorName = (operator: string): string => operator.replace(/^account:/, '');
 export const listed = (items: string[]): string => items.join(t.comma);
 export const signed = (n: number): string => `${n > 0 ? '+' : ''}${format.number(n)}`;

@@ -21,7 +21,7 @@ const t = texts({
   rfm: ['RFM', 'RFM'],
   rfmHint: [
     'One digit each for recent, frequent and big spender: 111 is the best, and 1 a big spender who has left.',
-    '三位数字依次表示最近购买、购买频次和消费金额是否达标：111 为重要价值客户，1 为重要挽留客户。',
+    '三位数字依次表示最近购买、购买频次和消费金额是否达标：111 为三项都达标，1 为只有金额达标。',
   ],
   new: ['new', '新客'],
   active: ['active', '活跃'],

@@ -5,10 +5,10 @@ import { ApiError, post } from '../../../core/api';
 import { type Load, useAction, useLoad } from '../../../core/load';
 import type { Schema } from '../../../core/schema';
 import { textOf, texts } from '../../../core/texts';
+import { namespaceName } from '../../../core/words';
 import { Dialog, Field } from '../../../ui/controls';
 import { Loaded, Notice } from '../../../ui/states';
 import type { Obstacle, Preview } from '../answers';
-import { namespaceName } from '../words';
 
 export type Action = 'unlink' | 'link' | 'free' | 'erase';
 
