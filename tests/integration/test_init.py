@@ -209,6 +209,7 @@ class FailedStartTest(FolderTest):
     def test_a_damaged_shard_does_not_stop_the_others(self):
         self.init()
         self.ctl("up")
+        self.ctl("segment", "define", "all", "true")  # so that each shard has something to write
         self.ctl("down")
         (runs,) = self.folder.glob("data/node-1/shard-1/runs-*.mdb")
         runs.unlink()

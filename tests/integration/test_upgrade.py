@@ -61,7 +61,8 @@ class NewClusterTest(ClusterTest):
                           for p in status["routers"] + status["nodes"]], [(release, 6, 12)] * 4)
         self.assertEqual(c.ctl("status").stdout.count(f"release {release}"), 6)
         c.kill("gateway-2")
-        gateways = [{"gateway": 1, "release": release}, {"gateway": 2, "release": None}]
+        gateways = [{"gateway": 1, "endpoint": c.url(1), "release": release},
+                    {"gateway": 2, "endpoint": c.url(2), "release": None}]
         c.wait(lambda: c.json("status")["gateways"] == gateways, "the router misses gateway 2")
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
         self.assertEqual(c.json("upgrade", "--yes"), {"switched": False, "from": 12, "rules": 12, "pending": []})

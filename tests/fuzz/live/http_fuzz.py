@@ -15,7 +15,7 @@ import time
 import urllib.parse
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../integration"))
-from harness import BIN, KEY, SCHEMA, Cluster  # noqa: E402
+from harness import ALL_RIGHTS, BIN, KEY, SCHEMA, Cluster  # noqa: E402
 
 BOMB = gzip.compress(bytes(20 << 20))
 TOKENS = [b"\0", b"\r\n", b"%00", b"%", b"%2F", b"\xff", b'"', b"\\ud800", b"[" * 3000, b"-1", b"9" * 30, b"1e999", b"null",
@@ -26,6 +26,9 @@ NAMES = ["", "$x", "k" * 300, "birth", "city", "phone", "points", "tags", "spend
 SENSORS_TYPES = ["track", "track_signup", "track_id_bind", "track_id_unbind", "profile_set", "profile_set_once",
                  "profile_increment", "profile_append", "profile_unset", "profile_delete"]
 GROWTH_KB = 64 << 10
+# A success needs a session, or a token or ref of an earlier answer.
+NEEDS_MORE = re.compile(r"/v1/session|/v1/people/(unlink|link|free|erase|receipt|reveal)")
+FORM = b'--b\r\nContent-Disposition: form-data; name="%s"\r\n\r\n%s\r\n'
 
 
 def mutate(r, data):
@@ -68,8 +71,27 @@ def parameters_for(r, method, pattern):
               "traits": r.choice([{"include": "city", "limit": 1, "next": "1"}, {"class": "audience"}]),
               "external_ids": {"limit": 1}, "events": {"exclude": "purchase"}, "links": {"limit": 1},
               "export": {"expr": expr, "fields": "city,birth", "ids": "member,phone", "format": r.choice(["csv", "jsonl"])},
+              "overlap": {"segments": ["all", expr]}, "tag": {"expr": expr, "job": "j", "tag": "t"},
               "watch": {"from": r.choice(["now", "start"]), "ids": "member"}, "{name}": {"expr": expr} if method == "PUT" else {}}
+    by_end.update(report={"expr": expr, "by": "city", "measure": "count, avg(points)"}, top={"expr": expr, "sort": "points"})
+    if pattern.startswith("/v1/traits"):
+        return {"measure": "points * 2"} if method == "PUT" else {}
+    if pattern == "/v1/watch":
+        return {"fields": "city", **by_end["watch"]}
     return by_end.get(pattern.rsplit("/", 1)[1], {})
+
+
+def person_for(r, route):
+    key, other = (f"{r.choice(['member', 'device'])}:p{r.randrange(50)}" for _ in range(2))
+    changes = {"unlink": {"key": key, "leaves": [other]}, "link": {"key": key, "other": other}, "free": {"key": key},
+               "erase": {"key": key}}
+    if route == "preview":
+        return {"action": (action := r.choice(list(changes))), **changes[action]}
+    if route in changes:
+        return {**changes[route], "token": "tok_" + r.randbytes(40).hex(), "reason": "other"}
+    return {"search": {"text": r.choice([key, "１３９ ０００５-0001"])}, "why": changes["link"],
+            "reveal": {"ref": "ref_" + r.randbytes(40).hex()},
+            "session": {"name": "anna", "password": "x" * 10}}.get(route, {"key": key})
 
 
 def content_for(r, method, pattern):
@@ -86,7 +108,14 @@ def content_for(r, method, pattern):
         return (f"{key}&{form}", b"") if method == "GET" else (key, mutate(r, form.encode()))
     if re.fullmatch("(/beacon)?/v1/(b|batch|import)", pattern):
         return "", text({"batch": events, "context": events[0]["context"], "writeKey": KEY, "sentAt": "2020-01-01T00:00:00Z"})
-    if method == "POST" and not re.search("segments|export|profiles", pattern):
+    if pattern.startswith("/v1/imports"):
+        file = "member,city,birth\np1,上海,1990-01-02\np2,b,\n".encode(r.choice(["utf-8", "gbk", "utf-16"]))
+        parts = [(b"file", r.choice([file, gzip.compress(file)])),
+                 (b"mapping", b"columns: {member: id member, city: trait city, birth: trait birth}")]
+        return "", b"".join(FORM % (name, mutate(r, part)) for name, part in parts) + b"--b--\r\n"
+    if pattern.startswith(("/v1/people", "/v1/session")):
+        return "", text(person_for(r, pattern.rsplit("/", 1)[1]))
+    if method == "POST" and not re.search("segments|export|profiles|watch", pattern):
         return "", text(events[0])
     parameters = parameters_for(r, method, pattern)
     if method in ("POST", "PUT") and not pattern.endswith("watch"):
@@ -95,13 +124,18 @@ def content_for(r, method, pattern):
 
 
 def request_for(r, method, pattern):
-    names = {"key": KEY if "projects" in pattern else f"member:p{r.randrange(50)}", "space": "s",
+    names = {"key": KEY if "projects" in pattern else f"member:p{r.randrange(50)}", "space": "s", "file": "icon.svg",
              "name": "other" if method in ("PUT", "DELETE") else r.choice(["all", "all", "other"])}
+    if pattern.startswith("/v1/traits"):
+        names["name"] = "twice"
     query, body = content_for(r, method, pattern)
-    path = f"{pattern.format(**names)}?{query}"
+    path = f"{pattern.format(**names)}{'/' * (pattern == '/console')}?{query}"
     body = r.choices([body, mutate(r, gzip.compress(body)), BOMB], [30, 8, 1])[0]
     head = f"{r.choice([method] * 18 + ['HEAD', 'OPTIONS'])} {path} HTTP/1.1\r\nHost: x\r\nOrigin: http://a\r\nConnection: close\r\n"
     head += f"Authorization: Bearer {KEY}\r\n" if r.random() < 0.85 else ""
+    head += "Content-Type: multipart/form-data; boundary=b\r\n" if pattern.startswith("/v1/imports") else ""
+    if r.random() < (0.9 if pattern == "/v1/session" else 0.1):
+        head += "Oneid-Console: 1\r\nSec-Fetch-Site: same-origin\r\nCookie: a=b; oneid_session_0=c\r\n"
     head += r.choice([""] * 8 + ["X-Strict-Mode: 1\r\n", "Last-Event-ID: AAAA\r\n", "Content-Type: text/plain\r\n"])
     if r.random() < 0.2:
         head, body = head + "Transfer-Encoding: chunked\r\n\r\n", mutate(r, b"%x\r\n%s\r\n0\r\n\r\n" % (len(body), body))
@@ -139,17 +173,20 @@ def run(seconds, seed):
     os.environ["ASAN_OPTIONS"] = os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=16"
     r, statuses = random.Random(seed), collections.Counter()
     routes = [line.split()[:2] for line in subprocess.check_output([f"{BIN}/oneid-gateway", "-R"], text=True).splitlines()]
-    c = Cluster(nodes=1, shards=2, gateways=1, sources={"test": (KEY, "write, read, export, watch, define")},
+    c = Cluster(nodes=1, shards=2, gateways=1, sources={"test": (KEY, ALL_RIGHTS)},
                 schema=SCHEMA.replace("points, type: counter", "points, type: counter, min: 0"),
-                gateway_options="access_log: false, limits: {request_seconds: 2, idle_seconds: 2}").start()
+                sections="accounts: ./accounts.yml",
+                gateway_options="console: true, access_log: false, limits: {request_seconds: 2, idle_seconds: 2}").start()
     try:
         c.ctl("segment", "define", "all", "true")
+        # A password's check takes 64 MiB, which must not count as growth.
+        assert c.http("POST", "/v1/session", person_for(r, "session"), None, {"Oneid-Console": "1"}).status == 401
         peaks = [attack(r, c, routes, seconds / 2, statuses) for _ in range(2)]
         print(f"answers {dict(statuses)}, peak KiB after each half {peaks}")
         metrics = c.gateway_metrics()
         unserved = [route for route in map(" ".join, routes) if not metrics.get(f'oneid_gateway_requests_total{{route="{route}",status="2xx"}}')]
         print({k: v for k, v in metrics.items() if "events_total" in k}, f"routes without a success: {unserved}")
-        assert seconds < 60 or not unserved
+        assert seconds < 60 or all(map(NEEDS_MORE.search, unserved))
         assert statuses["200"] and not statuses["500"] and peaks[1] - peaks[0] < GROWTH_KB
     finally:
         c.stop()
