@@ -45,6 +45,13 @@ class AccountsCase(unittest.TestCase):
     def status(self, request, headers, gateway=1):
         return self.ask(request, headers, gateway).status
 
+    def is_refused(self, headers):
+        """The reload that revokes a caller cuts its request in flight."""
+        try:
+            return self.status(COUNT, headers) == 401
+        except ConnectionError:
+            return False
+
     def sign_in(self, name, password=PASSWORD, headers=CONSOLE):
         return self.ask(("POST", "/v1/session", {"name": name, "password": password}), headers)
 
@@ -152,7 +159,7 @@ class SessionTest(AccountsCase):
         self.assertRegex(c.log("gateway-1"), "reload_failed.*accounts.yml.*chmod 600")
         self.assertEqual(self.status(COUNT, third), 200)
         c.set_sources({})
-        c.wait(lambda: c.http(*COUNT).status == 401, "a source is revoked meanwhile")
+        c.wait(lambda: self.is_refused({"Authorization": f"Bearer {KEY}"}), "a source is revoked meanwhile")
         os.chmod(self.file, 0o600)
         c.wait(lambda: not c.gateway_metrics()["oneid_gateway_sources_stale"], "the file is read again")
         os.remove(c.sources_file)
@@ -176,7 +183,7 @@ class SessionTest(AccountsCase):
         self.open_stream(fresh)
         old = self.ending_in(3, "anna", fresh)
         self.assert_cut(self.open_stream(old))
-        c.wait(lambda: self.status(COUNT, old) == 401, "the cookie is refused")
+        c.wait(lambda: self.is_refused(old), "the cookie is refused")
         self.assertEqual(self.status(COUNT, fresh), 200)
 
     def test_an_account_has_one_name_in_all_lists(self):
