@@ -202,7 +202,7 @@ static bool is_over(const struct run *r)
     return r->has_read_all || r->feeder.failure || r->errand.is_cancelled;
 }
 
-/* Whatever stops it here calls turn_soon later. */
+/* The worker, the client and the feeder each call turn_soon when the wait for them ends. */
 static bool can_read(const struct run *r)
 {
     return !is_over(r) && !r->errand.is_working && !r->awaits_client && feeder_has_room(&r->feeder);
