@@ -4,17 +4,13 @@
 
 #include <stdio.h>
 
-/* The epochs that running tasks may still need: each moving shard settles, each task is cancelled.
- */
-enum { EPOCHS_RESERVED = CLUSTER_SHARDS_MAX + NODE_TASKS_MAX };
-
 /* One more epoch would belong to the next generation. */
 static bool is_last_epoch(const struct cluster_map *m)
 {
     return epoch_number(m->epoch) == GENERATION_EPOCHS;
 }
 
-static enum error_code refuse_worn_map(struct error *err)
+enum error_code refuse_worn_map(struct error *err)
 {
     return error_set(err, ERR_CONFLICT,
                      "the cluster map was changed too often: a cluster has %d epochs. Back it up "
@@ -55,7 +51,7 @@ static enum error_code check_form(const struct cluster_map *m, const struct node
 {
     if (q->kind < NODE_TASK_ADD || q->kind >= NODE_TASK_KINDS)
         return error_set(err, ERR_INVALID, "no such kind of task");
-    if (q->kind == NODE_TASK_REBALANCE)
+    if (q->kind >= NODE_TASK_REBALANCE)
         return q->node || q->other || q->listen.len
                    ? error_set(err, ERR_INVALID, "a rebalance takes no node and no endpoint")
                    : ERR_OK;
@@ -99,19 +95,31 @@ static bool is_in_effect(const struct cluster_map *m, const struct node_task *t)
     case NODE_TASK_REPLACE:
         return is_gone(m, t->node) && is_in_state(m, t->other, MAP_NODE_IN);
     case NODE_TASK_REBALANCE:
+    case NODE_TASK_RESHAPE:
     case NODE_TASK_KINDS:
         break;
     }
     return false;
 }
 
+/* Two operators may have planned with the same map. */
+static bool has_same_aim(const struct node_task *t, const struct node_task_spec *q)
+{
+    struct reader r = reader_of(q->steps);
+    struct map_step step;
+    size_t n_shards = t->shards_before;
+    while (reader_left(&r) > 0 && map_step_decode(&r, &step))
+        n_shards += step.border != 0;
+    return t->kind == q->kind && t->replicas_after == q->n_replicas && t->shards_after == n_shards;
+}
+
 /* The id of an earlier task for the same request. 0 if there is none, its effect is gone, or a
  * later task concerned one of its nodes. */
 static uint32_t find_same_task(const struct cluster_map *m, const struct node_task_spec *q)
 {
-    if (q->kind == NODE_TASK_REBALANCE) {
+    if (q->kind >= NODE_TASK_REBALANCE) {
         const struct node_task *t = cluster_map_task(m, q->last_task + 1);
-        return t && t->kind == q->kind ? t->id : 0;
+        return t && has_same_aim(t, q) ? t->id : 0;
     }
     for (size_t i = m->n_tasks; i-- > 0;) {
         const struct node_task *t = &m->tasks[i];
@@ -153,8 +161,12 @@ static enum error_code check_states(const struct cluster_map *m, const struct no
     const struct map_node *node = cluster_map_node(m, q->node);
     if (epoch_number(m->epoch) >= GENERATION_EPOCHS - EPOCHS_RESERVED || m->last_task == UINT32_MAX)
         return refuse_worn_map(err);
-    if (q->kind == NODE_TASK_REBALANCE)
+    if (q->kind >= NODE_TASK_REBALANCE)
         return check_rebalance(m, q, err);
+    if (m->splits.n > 0)
+        return error_set(err, ERR_CONFLICT,
+                         "task %u is splitting shards: wait until it ends, or cancel it",
+                         m->splits.task);
     if (!node && q->kind != NODE_TASK_ADD)
         return error_set(err, ERR_NOT_FOUND, "the cluster has no node %u", q->node);
     if (is_in_state(m, q->node, MAP_NODE_LEAVING))
@@ -188,22 +200,33 @@ static enum error_code make_room(struct cluster_map *m, struct error *err)
 static enum error_code record_task(struct plan *p, const struct node_task_spec *q, msec_t now_ms,
                                    struct error *err)
 {
-    bool is_done = p->n_changed == 0;
+    size_t n_shards = cluster_map_task_left(p->m, p->task);
+    bool is_done = n_shards == 0;
     plan_end_tasks(p->m, now_ms);
     enum error_code rc = make_room(p->m, err);
     if (rc != ERR_OK)
         return rc;
     p->m->last_task = p->task;
-    p->m->tasks[p->m->n_tasks++] =
-        (struct node_task){.id = p->task,
-                           .kind = q->kind,
-                           .state = is_done ? NODE_TASK_DONE : NODE_TASK_RUNNING,
-                           .node = q->node,
-                           .other = q->other,
-                           .n_shards = p->n_changed,
-                           .began_ms = now_ms,
-                           .ended_ms = is_done ? now_ms : 0};
+    p->m->tasks[p->m->n_tasks++] = (struct node_task){
+        .id = p->task,
+        .kind = q->kind,
+        .state = is_done ? NODE_TASK_DONE : NODE_TASK_RUNNING,
+        .node = q->node,
+        .other = q->other,
+        .n_shards = (uint16_t)(n_shards < CLUSTER_SHARDS_MAX ? n_shards : CLUSTER_SHARDS_MAX),
+        .began_ms = now_ms,
+        .ended_ms = is_done ? now_ms : 0};
     return ERR_OK;
+}
+
+static void record_aim(struct cluster_map *m, const struct cluster_map *before, uint32_t rate_kb)
+{
+    struct node_task *t = &m->tasks[m->n_tasks - 1];
+    t->shards_before = before->n_shards;
+    t->shards_after = (uint16_t)(m->n_shards + m->splits.n);
+    t->replicas_before = before->n_replicas;
+    t->replicas_after = m->n_replicas;
+    t->rate_kb = rate_kb;
 }
 
 static enum error_code make_changes(struct plan *p, const struct node_task_spec *q,
@@ -220,6 +243,8 @@ static enum error_code make_changes(struct plan *p, const struct node_task_spec 
         return plan_replace(p, q, err);
     case NODE_TASK_REBALANCE:
         return plan_rebalance(p, err);
+    case NODE_TASK_RESHAPE:
+        return plan_reshape(p, q, err);
     case NODE_TASK_KINDS:
         break;
     }
@@ -252,6 +277,8 @@ enum error_code node_task_begin(struct cluster_map *m, const struct node_task_sp
     if ((rc = make_changes(&p, q, err)) != ERR_OK ||
         (rc = record_task(&p, q, time_of(now_ms), err)) != ERR_OK)
         return rc;
+    if (q->kind == NODE_TASK_RESHAPE)
+        record_aim(&next, m, q->rate_kb);
     plan_remove_departed(&next);
     *m = next;
     *task = p.task;
@@ -327,6 +354,17 @@ static void set_state(struct plan *p, node_id id, enum map_node_state state)
         p->m->nodes[at].state = state;
 }
 
+/* Settled shards keep what they got, so the new number stays only if no shard has the old one. */
+static void undo_aim(struct cluster_map *m, const struct node_task *t)
+{
+    if (m->splits.task == t->id)
+        split_keep_first(&m->splits, m->splits.id != 0);
+    for (size_t i = 0; i < m->n_shards; i++) {
+        if (m->shards[i].n_replicas != t->replicas_after)
+            m->n_replicas = t->replicas_before;
+    }
+}
+
 static enum error_code undo(struct cluster_map *m, const struct node_task *t, struct error *err)
 {
     struct plan p;
@@ -337,6 +375,8 @@ static enum error_code undo(struct cluster_map *m, const struct node_task *t, st
     enum error_code rc = restore_shards(&p, new_node, err);
     if (rc != ERR_OK)
         return rc;
+    if (t->kind == NODE_TASK_RESHAPE)
+        undo_aim(m, t);
     int at = plan_node(&p, new_node);
     if (at >= 0 && m->nodes[at].state == MAP_NODE_IN && p.load[at] == 0)
         m->nodes[at].state = MAP_NODE_DRAINED;
@@ -371,7 +411,7 @@ enum error_code node_task_cancel(struct cluster_map *m, uint32_t task, msec_t no
 
 bool placement_settle(struct cluster_map *m, shard_id shard, uint64_t changed, msec_t now_ms)
 {
-    if (shard >= m->n_shards || !m->shards[shard].is_moving ||
+    if (shard >= cluster_map_groups(m) || !m->shards[shard].is_moving ||
         m->shards[shard].changed != changed || is_last_epoch(m))
         return false;
     struct map_shard *s = &m->shards[shard];
@@ -417,6 +457,12 @@ enum error_code map_change_apply(struct cluster_map *m, const struct map_change 
         return node_task_cancel(m, c->task, now_ms, err);
     case MAP_CHANGE_SETTLE:
         (void)placement_settle(m, c->shard, c->changed, now_ms);
+        return ERR_OK;
+    case MAP_CHANGE_SPLIT:
+        (void)split_begin(m, c->changed, c->founder);
+        return ERR_OK;
+    case MAP_CHANGE_SPLIT_END:
+        (void)split_finish(m, c->end, now_ms);
         return ERR_OK;
     case MAP_CHANGE_RESTORE:
         return begin_generation(m, c->map, err);

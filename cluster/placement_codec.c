@@ -1,14 +1,17 @@
-#include <cluster/placement.h>
+#include "placement_internal.h"
 
 /* Form, little-endian:
  *   u8 version | u8 op, then
  *   SEED    varint length, an encoded map
  *   BEGIN   u8 kind | varint node | varint other | varint length, endpoint
- *           | varint last task (REBALANCE only)
+ *           | varint last task (REBALANCE and RESHAPE)
+ *           | varint replicas | varint rate | varint length, steps (RESHAPE)
  *   CANCEL  varint task
  *   SETTLE  varint shard | varint changed
  *   READ    nothing
- *   RESTORE as SEED */
+ *   RESTORE as SEED
+ *   SPLIT   varint changed | varint founder
+ *   SPLIT_END varint id | varint index */
 enum { CHANGE_VERSION = 1 };
 
 static void put_request(const struct node_task_spec *q, struct buf *out)
@@ -17,8 +20,13 @@ static void put_request(const struct node_task_spec *q, struct buf *out)
     buf_put_varint(out, q->node);
     buf_put_varint(out, q->other);
     buf_put_bytes(out, q->listen);
-    if (q->kind == NODE_TASK_REBALANCE)
+    if (q->kind >= NODE_TASK_REBALANCE)
         buf_put_varint(out, q->last_task);
+    if (q->kind != NODE_TASK_RESHAPE)
+        return;
+    buf_put_varint(out, q->n_replicas);
+    buf_put_varint(out, q->rate_kb);
+    buf_put_bytes(out, q->steps);
 }
 
 void map_change_encode(const struct map_change *c, struct buf *out)
@@ -40,13 +48,20 @@ void map_change_encode(const struct map_change *c, struct buf *out)
         buf_put_varint(out, c->shard);
         buf_put_varint(out, c->changed);
         return;
+    case MAP_CHANGE_SPLIT:
+        buf_put_varint(out, c->changed);
+        buf_put_varint(out, c->founder);
+        return;
+    case MAP_CHANGE_SPLIT_END:
+        buf_put_varint(out, c->end.id);
+        buf_put_varint(out, c->end.index);
+        return;
     case MAP_CHANGE_READ:
         return;
     }
 }
 
-/* Reads a number; one above `max` fails the reader. */
-static uint64_t number_up_to(struct reader *r, uint64_t max)
+uint64_t number_up_to(struct reader *r, uint64_t max)
 {
     uint64_t v = reader_varint(r);
     r->ok = r->ok && v <= max;
@@ -61,8 +76,13 @@ static void read_request(struct reader *r, struct node_task_spec *q)
     q->node = (node_id)number_up_to(r, UINT16_MAX);
     q->other = (node_id)number_up_to(r, UINT16_MAX);
     q->listen = reader_bytes(r);
-    if (q->kind == NODE_TASK_REBALANCE)
+    if (q->kind >= NODE_TASK_REBALANCE)
         q->last_task = (uint32_t)number_up_to(r, UINT32_MAX);
+    if (q->kind != NODE_TASK_RESHAPE)
+        return;
+    q->n_replicas = (uint8_t)number_up_to(r, UINT8_MAX);
+    q->rate_kb = (uint32_t)number_up_to(r, UINT32_MAX);
+    q->steps = reader_bytes(r);
 }
 
 static void read_body(struct reader *r, struct map_change *out)
@@ -81,6 +101,14 @@ static void read_body(struct reader *r, struct map_change *out)
     case MAP_CHANGE_SETTLE:
         out->shard = (shard_id)number_up_to(r, CLUSTER_SHARDS_MAX - 1);
         out->changed = reader_varint(r);
+        return;
+    case MAP_CHANGE_SPLIT:
+        out->changed = reader_varint(r);
+        out->founder = reader_varint(r);
+        return;
+    case MAP_CHANGE_SPLIT_END:
+        out->end.id = reader_varint(r);
+        out->end.index = reader_varint(r);
         return;
     case MAP_CHANGE_READ:
         return;

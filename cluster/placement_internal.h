@@ -5,10 +5,13 @@
 #include <cluster/generation.h>
 #include <cluster/placement.h>
 
+/* The epochs that running tasks may still need: each moving shard settles, each task is cancelled.
+ */
+enum { EPOCHS_RESERVED = CLUSTER_SHARDS_MAX + NODE_TASKS_MAX };
+
 struct plan {
     struct cluster_map *m; /* the copy, already with the new epoch */
     uint32_t task;         /* owns the changed shards */
-    uint16_t n_changed;    /* shards changed so far */
     uint16_t load[CLUSTER_NODES_MAX], first[CLUSTER_NODES_MAX]; /* per node: replicas, leaders */
 };
 
@@ -40,5 +43,14 @@ enum error_code plan_drain(struct plan *p, const struct node_task_spec *q, struc
 enum error_code plan_remove(struct plan *p, const struct node_task_spec *q, struct error *err);
 enum error_code plan_replace(struct plan *p, const struct node_task_spec *q, struct error *err);
 enum error_code plan_rebalance(struct plan *p, struct error *err);
+enum error_code plan_reshape(struct plan *p, const struct node_task_spec *q, struct error *err);
+
+enum error_code refuse_worn_map(struct error *err);
+/* Reads a number; one above `max` fails the reader. */
+uint64_t number_up_to(struct reader *r, uint64_t max);
+/* Can the listed splits be made, in their order? ERR_INVALID, ERR_NOT_FOUND. */
+enum error_code split_check_list(const struct cluster_map *m, struct error *err);
+/* Drops the later splits of the list. */
+void split_keep_first(struct map_splits *s, uint16_t n);
 
 #endif

@@ -26,7 +26,6 @@ void plan_open(struct plan *p, struct cluster_map *m, uint32_t task)
 {
     p->m = m;
     p->task = task;
-    p->n_changed = 0;
     m->epoch++;
     count_all(p);
 }
@@ -155,10 +154,10 @@ enum error_code plan_want(struct plan *p, shard_id shard, const node_id *nodes, 
     enum error_code rc = list_holders(p, shard, nodes, n, &next, err);
     if (rc != ERR_OK)
         return rc;
+    next.origin = s->origin;
     next.is_moving = true;
     next.task = p->task;
     next.changed = p->m->epoch;
-    p->n_changed = (uint16_t)(p->n_changed + (s->changed != next.changed));
     count_shard(p, s, -1);
     *s = next;
     count_shard(p, s, 1);

@@ -62,3 +62,16 @@ struct identity identity_of_digest(uint64_t digest, uint8_t room[IDENTITY_DIGEST
     bytes_store_u64(room, digest);
     return (struct identity){NAMESPACE_DIGEST, bytes_of(room, IDENTITY_DIGEST_SIZE)};
 }
+
+static slot_id first_slot_of(uint32_t shard, uint32_t n_shards)
+{
+    return (slot_id)((shard * SLOT_COUNT + n_shards - 1) / n_shards);
+}
+
+struct slot_range slot_range_at_founding(shard_id shard, uint16_t n_shards)
+{
+    if (shard >= n_shards)
+        return (struct slot_range){0};
+    slot_id first = first_slot_of(shard, n_shards);
+    return (struct slot_range){first, (uint16_t)(first_slot_of(shard + 1U, n_shards) - first)};
+}

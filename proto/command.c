@@ -33,7 +33,7 @@ static const struct row {
               fewest,                                                                              \
               most,                                                                                \
               0 required,                                                                          \
-              0 F(type) F(ids) required others},
+              ((0 flags) & COMMAND_IS_WHOLE ? 0 F(slots) : 0) F(type) F(ids) required others},
     COMMAND_TYPE_LIST(X)
 #undef X
     /* NOLINTEND(bugprone-macro-parentheses) */

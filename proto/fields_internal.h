@@ -111,6 +111,7 @@
     FIELD(X, 34, BOOL, forever, ANY)                                                               \
     FIELD(X, 35, U32, rules, ANY) \
     FIELD(X, 36, BYTES, record, ANY)                                                               \
+    FIELD(X, 37, U32, slots, ANY)                                                                  \
     FIELD(X, 40, BYTES, barred, ANY)                                                               \
     FIELD(X, 45, BYTES, origins, EVENT_IDENTITIES_MAX)                                             \
     FIELD(X, 50, BYTES, bookings, ANY)                                                             \

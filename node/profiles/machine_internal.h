@@ -418,6 +418,10 @@ void archives_mark(struct machine *m, const struct command *c, struct arena *are
 /* rules.c: the active rules ('r' row). */
 enum error_code rules_row_load(struct machine *m, uint32_t *out, struct error *err);
 void rules_row_put(struct machine *m);
+void split_step(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
+void prune_step(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
+void mirror_ignore(struct machine *m, const struct command *c, struct arena *arena,
+                   struct reply *out);
 void rules_switch(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out);
 /* For a row that begins with its version. False: that is above `newest`; the machine remembers

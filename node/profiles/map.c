@@ -14,13 +14,19 @@ static bool is_authority(const struct machine *m)
     return m->o.shard == MAP_AUTHORITY;
 }
 
-/* Every node trusts this map, so it must have this cluster's id and slot assignment. */
+/* Every node trusts this map, so it must have this cluster's id and founding slots. A node that has
+ * joined a grown cluster knows only the number of those. */
 static enum error_code check_cluster(const struct machine *m, const struct cluster_map *map,
                                      struct error *err)
 {
     const struct cluster_map *of = m->o.map;
-    if (map->cluster_id != of->cluster_id || map->n_shards != of->n_shards ||
-        memcmp(map->shard_of_slot, of->shard_of_slot, sizeof map->shard_of_slot) != 0)
+    uint16_t founded = m->o.founding_shards ? m->o.founding_shards : of->n_shards;
+    bool is_same =
+        map->founding_shards || m->o.founding_shards
+            ? (map->founding_shards ? map->founding_shards : map->n_shards) == founded
+            : map->n_shards == of->n_shards &&
+                  !memcmp(map->shard_of_slot, of->shard_of_slot, sizeof map->shard_of_slot);
+    if (map->cluster_id != of->cluster_id || !is_same)
         return error_set(err, ERR_MISMATCH, "the cluster map belongs to another cluster");
     return ERR_OK;
 }
@@ -110,6 +116,8 @@ static enum error_code change(struct machine *m, const struct map_change *c, uin
         rc = check_restore(m, c->map, err);
     else if (!machine_map(m))
         rc = error_set(err, ERR_BUSY, "the cluster has no map yet: retry");
+    else if (c->op == MAP_CHANGE_BEGIN && c->request.kind == NODE_TASK_RESHAPE)
+        rc = rules_require(machine_rules(m), RULES_GROWTH, "a change of shards or replicas", err);
     if (rc != ERR_OK)
         return rc;
     uint64_t epoch = m->map->epoch;

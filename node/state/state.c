@@ -218,8 +218,12 @@ enum error_code state_open(const struct state_options *o, struct store *store,
                            const char *index_path, struct state **out, struct error *err)
 {
     struct state *s = zalloc_or_abort(sizeof *s);
-    struct machine_options machine = {
-        .store = store, .map = o->slots, .shard = o->shard, .emit = on_change, .emit_ctx = s};
+    struct machine_options machine = {.store = store,
+                                      .map = o->slots,
+                                      .shard = o->shard,
+                                      .founding_shards = o->founding_shards,
+                                      .emit = on_change,
+                                      .emit_ctx = s};
     s->options = *o;
     s->store = store;
     s->applied = s->erased_at = store_durable_index(store);

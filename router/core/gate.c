@@ -45,6 +45,8 @@ static void describe_node_task(const struct request *q, char *out, size_t size)
         (void)snprintf(out, size, "replace %u %u", c.request.node, c.request.other);
     else if (c.op == MAP_CHANGE_BEGIN && c.request.kind == NODE_TASK_REBALANCE)
         (void)snprintf(out, size, "rebalance");
+    else if (c.op == MAP_CHANGE_BEGIN && c.request.kind == NODE_TASK_RESHAPE)
+        (void)snprintf(out, size, "reshape");
     else if (c.op == MAP_CHANGE_BEGIN)
         (void)snprintf(out, size, "%s %u", NAMES[c.request.kind], c.request.node);
 }

@@ -15,6 +15,8 @@
  *   wins a tie. If there is no such node, REMOVE leaves the shard with fewer replicas.
  * - REBALANCE: restores missing replicas, then moves replicas and leaders until the nodes that are
  *   IN differ by at most one in each.
+ * - RESHAPE: sets `n_replicas` and follows the caller's steps: all moves at once, then one split
+ *   after the other (split.h). No other task begins while it has splits left.
  * - A newer task takes over a shard that is still moving; the older task is done when it has no
  *   shards left. DRAIN, REMOVE and REPLACE take over every shard that their node holds, so the node
  *   is empty when they are done.
@@ -26,7 +28,7 @@
 #ifndef CLUSTER_PLACEMENT_H
 #define CLUSTER_PLACEMENT_H
 
-#include <cluster/map.h>
+#include <cluster/split.h>
 
 /* A request for a node task. `listen` is the endpoint of the joining node (ADD: `node`; REPLACE:
  * `other`). It may be empty if the map has that node, and must be empty for other kinds. */
@@ -34,7 +36,12 @@ struct node_task_spec {
     enum node_task_kind kind;
     node_id node, other;
     struct bytes listen;
-    uint32_t last_task; /* REBALANCE: `last_task` of the map that the caller planned with */
+    uint32_t
+        last_task; /* REBALANCE, RESHAPE: `last_task` of the map that the caller planned with */
+    /* RESHAPE: */
+    uint8_t n_replicas;
+    uint32_t rate_kb;   /* as in struct node_task */
+    struct bytes steps; /* map_step_encode */
 };
 
 /* Begins a task and sets its id. Repeating a request returns the same task unless a later change
@@ -59,13 +66,14 @@ bool placement_settle(struct cluster_map *m, shard_id shard, uint64_t changed, m
 
 /* A map change. Commands (COMMAND_MAP) and client requests use the same form. */
 enum map_change_op {
-    MAP_CHANGE_SEED = 1,   /* the map of the first start: shard 0 takes it if it has none */
-    MAP_CHANGE_BEGIN = 2,  /* a task */
-    MAP_CHANGE_CANCEL = 3, /* `task` */
-    MAP_CHANGE_SETTLE = 4, /* `shard`, as of `changed` */
-    MAP_CHANGE_READ = 5,   /* changes nothing: the answer is the map */
-    MAP_CHANGE_RESTORE =
-        6 /* the first map of a later generation replaces shard 0's; RULES_BACKUP */
+    MAP_CHANGE_SEED = 1,     /* the map of the first start: shard 0 takes it if it has none */
+    MAP_CHANGE_BEGIN = 2,    /* a task */
+    MAP_CHANGE_CANCEL = 3,   /* `task` */
+    MAP_CHANGE_SETTLE = 4,   /* `shard`, as of `changed` */
+    MAP_CHANGE_READ = 5,     /* changes nothing: the answer is the map */
+    MAP_CHANGE_RESTORE = 6,  /* the first map of a later generation replaces shard 0's; rules 10 */
+    MAP_CHANGE_SPLIT = 7,    /* split_begin, as of `changed` */
+    MAP_CHANGE_SPLIT_END = 8 /* split_finish */
 };
 struct map_change {
     enum map_change_op op;
@@ -74,6 +82,8 @@ struct map_change {
     uint32_t task;                 /* CANCEL */
     shard_id shard;                /* SETTLE */
     uint64_t changed;
+    uint64_t founder;     /* SPLIT */
+    struct split_end end; /* SPLIT_END */
 };
 /* Applies the change. `task` is set for BEGIN and CANCEL, else 0. Errors as above. The epoch shows
  * whether the map changed. SEED and READ change nothing, because `m` already exists. RESTORE

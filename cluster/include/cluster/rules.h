@@ -13,6 +13,7 @@
  *  10  backups: times follow causes, shards wait for archives, generations, mends
  *  11  measures, computed traits, reports, watches on fields, writes by One-ID
  *  12  replies tell of new members and merges; shard 0 keeps the daily activity
+ *  13  shards split; the number of replicas changes
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -33,7 +34,8 @@ enum {
     RULES_BACKUP = 10,
     RULES_MEASURES = 11,
     RULES_ACTIVITY = 12,
-    RULES_NEWEST = 12,
+    RULES_GROWTH = 13,
+    RULES_NEWEST = 13,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */

@@ -13,6 +13,19 @@ typedef uint16_t slot_id;
 typedef uint16_t shard_id; /* from 0 */
 typedef uint16_t node_id;  /* from 1 */
 
+/* The slots of a shard. */
+struct slot_range {
+    slot_id first;
+    uint16_t n;
+};
+
+static inline bool slot_range_has(struct slot_range r, slot_id slot)
+{
+    return slot >= r.first && slot - r.first < r.n;
+}
+/* In a cluster that was founded with `n_shards`. Empty for a later shard. */
+struct slot_range slot_range_at_founding(shard_id shard, uint16_t n_shards);
+
 /* An identity inside the system: the namespace's name_id and the normalised value. */
 struct identity {
     name_id ns;

@@ -31,14 +31,15 @@ bool command_is_query(enum command_type t);
 bool command_is_watch(enum command_type t);
 
 enum {
-    COMMAND_LIMIT_MAX = 1000000,     /* greatest `limit` */
-    COMMAND_TEXT_MAX = 64 * 1024,    /* bytes of `expr` and of `by` */
-    COMMAND_EXPRS_MAX = 8,           /* of an OVERLAP */
-    COMMAND_FIELDS_MAX = 64,         /* of ROWS */
-    COMMAND_SIZES_DAYS = 400,        /* for which the size of a saved segment is kept */
-    COMMAND_CATALOGUE_MAX = 6 << 20, /* bytes of `content` of a SEGMENT_SYNC */
-    COMMAND_SCHEMA_MAX = 1 << 20,    /* of a SCHEMA */
-    COMMAND_MAP_MAX = 1 << 20        /* of a MAP */
+    COMMAND_LIMIT_MAX = 1000000,       /* greatest `limit` */
+    COMMAND_TEXT_MAX = 64 * 1024,      /* bytes of `expr` and of `by` */
+    COMMAND_EXPRS_MAX = 8,             /* of an OVERLAP */
+    COMMAND_FIELDS_MAX = 64,           /* of ROWS */
+    COMMAND_SIZES_DAYS = 400,          /* for which the size of a saved segment is kept */
+    COMMAND_CATALOGUE_MAX = 6 << 20,   /* bytes of `content` of a SEGMENT_SYNC */
+    COMMAND_SCHEMA_MAX = 1 << 20,      /* of a SCHEMA */
+    COMMAND_MAP_MAX = 1 << 20,         /* of a MAP */
+    COMMAND_SLOTS_ANY = SLOT_COUNT + 1 /* as `slots`: for an asker at the shard itself */
 };
 
 /* Why an identity of an event was not linked, or a part of it was refused. Recorded, counted,
@@ -184,6 +185,12 @@ struct skip {
  *         each new minute while a watch reads the minute. → OK
  * EXPIRE  limit: the most handles to visit. One step of the round that deletes old behaviour;
  *         nothing if none is due. Proposed by the shard itself, from rules 7. → OK
+ * SPLIT   content: a SplitStep. Proposed by the parent itself, from rules 13, as the last command of
+ *         its entry. A step that is out of turn changes nothing. → OK
+ * PRUNE   content: rows that the shard no longer owns, from machine_find_foreign; forever: they are
+ *         the last. Proposed by the shard itself. → OK
+ * MIRROR  cursor: a log index of the parent; content: its entries from there on, each as a text.
+ *         Proposed by the child of a split, and applied by node/state. Nothing after the fork.
  * ARCHIVE content: an ArchiveMark. Made by the leader of a PULL, from rules 10. → OK (content: a
  *         Marked), also if the mark is not taken
  * LOCATE  profile, ids[0] (optional: is it here?), want_content, held (optional: of a profile that
@@ -275,8 +282,11 @@ struct command {
     uint8_t aspect;  /* enum aspect */
     uint8_t mandate; /* enum mandate */
     uint32_t rules;  /* cluster/rules.h */
-    uint64_t scope;  /* within which message_id is unique; 0: within the person */
-    uint32_t gate;   /* of the profile that will absorb the other */
+    /* COMMAND_IS_WHOLE, from rules 13: how many slots the asker takes the shard to have. 0: those
+     * of its founding. If it has others, the reply is WRONG_SHARD. */
+    uint32_t slots;
+    uint64_t scope; /* within which message_id is unique; 0: within the person */
+    uint32_t gate;  /* of the profile that will absorb the other */
     /* How many identities of each namespace a profile holds: n times u32 namespace, u32 number, u32
      * how many more an event brings. Shards write and read it; routers forward it. Empty: unknown.
      */
@@ -307,7 +317,8 @@ static inline bool held_has_tags(struct bytes held)
     return held.len >= HELD_SIZE && bytes_load_u32(held.data + held.len - HELD_SIZE) == 0;
 }
 
-/* WRONG_SHARD: the slot is not served here, so refresh the map. ERROR: see `error` and `text`. */
+/* WRONG_SHARD: the slot is not served here, so refresh the map; `cursor` is the id of the last
+ * split at which this shard has forked, or 0. ERROR: see `error` and `text`. */
 #define REPLY_STATUS_LIST(X)                                                                       \
     X(OK, 1)                                                                                       \
     X(DUP, 2)                                                                                      \

@@ -20,7 +20,8 @@ enum command_flag {
     COMMAND_IS_LINKING = 1 << 2,     /* links its ids, so they must not be digests */
     COMMAND_IS_SLOW = 1 << 3,        /* can take long to apply (node/state/batch.c) */
     COMMAND_IS_PARSED = 1 << 4,      /* `expr` is parsed before the handler runs */
-    COMMAND_IS_LISTING = 1 << 5      /* `other` is the number of a listing */
+    COMMAND_IS_LISTING = 1 << 5,     /* `other` is the number of a listing */
+    COMMAND_IS_WHOLE = 1 << 6        /* stands for all slots of the shard, so it has `slots` */
 };
 
 /* clang-format off */
@@ -51,7 +52,7 @@ enum command_flag {
       F(profile), F(epoch) F(cursor) F(source))                                                    \
     X(ERASE, 15, WRITE, part_change, IS(AT_PROFILE), 0, 0,                                         \
       F(profile), F(epoch) F(cursor) F(source) F(forever))                                         \
-    X(FORGET, 16, WRITE, erase_forget, , 0, 0, , F(content))                                       \
+    X(FORGET, 16, WRITE, erase_forget, IS(WHOLE), 0, 0, , F(content))                              \
     X(MEND, 17, WRITE, mend_apply, , 0, 0, F(content), )                                           \
     X(TRAIT_DEFINE, 18, WRITE, segments_define, IS(SLOW), 0, 0, F(name) F(expr) F(catalogue), )    \
     X(TRAIT_DROP, 19, WRITE, segments_drop, IS(SLOW), 0, 0, F(name) F(catalogue), )                \
@@ -59,8 +60,8 @@ enum command_flag {
     X(BAR, 21, WRITE, reerase_bar, , 0, 0, F(content), )                                           \
     X(IGNORED_ADD, 22, WRITE, ignored_row_add, , 0, 0, F(content), F(activity))                    \
     X(IGNORED_CLEAR, 23, WRITE, ignored_row_clear, , 0, 0, , F(name))                              \
-    X(WATCH_START, 24, WRITE, watch_start, IS(SLOW), 0, 0, F(name), F(fields))                     \
-    X(WATCH_STOP, 25, WRITE, watch_stop, , 0, 0, F(name), )                                        \
+    X(WATCH_START, 24, WRITE, watch_start, IS(SLOW) IS(WHOLE), 0, 0, F(name), F(fields))           \
+    X(WATCH_STOP, 25, WRITE, watch_stop, IS(WHOLE), 0, 0, F(name), )                               \
     X(MAP, 26, WRITE, map_change, , 0, 0, F(content), )                                            \
     X(SCHEMA, 27, WRITE, schema_set, IS(SLOW), 0, 0,                                               \
       F(content), F(catalogue) F(version) F(convert) F(rules))                                     \
@@ -71,8 +72,8 @@ enum command_flag {
       , F(profile) F(version) F(mandate) F(want_content) F(held))                                  \
     X(GET, 33, READ, on_get, IS(AT_PROFILE) IS(AT_IDENTITY), 0, EVENT_IDENTITIES_MAX,              \
       , F(profile) F(version) F(mandate) F(want_content) F(held) F(aspect) F(limit) F(content))    \
-    X(SWEEP, 34, READ, on_sweep, , 0, 0, , F(limit) F(age_ms))                                     \
-    X(STATS, 35, READ, on_stats, , 0, 0, , )                                                       \
+    X(SWEEP, 34, READ, on_sweep, IS(WHOLE), 0, 0, , F(limit) F(age_ms))                            \
+    X(STATS, 35, READ, on_stats, IS(WHOLE), 0, 0, , )                                              \
     X(REFUSED, 36, READ, on_refused, , 0, 0, , F(cursor) F(limit))                                 \
     X(CHECK, 37, SHELL, on_check, , 0, 0, , F(age_ms) F(want_content))                             \
     X(SEGMENTS, 38, READ, on_segments, , 0, 0, , F(catalogue))                                     \
@@ -88,29 +89,32 @@ enum command_flag {
     X(SIZES_ADD, 46, WRITE, sizes_add, IS(SLOW), 0, 0, F(content), )                               \
     X(SIZES, 47, READ, sizes_read, , 0, 0, F(limit), F(name) F(today))                             \
     X(ACTIVITY, 48, READ, activity_rows_read, , 0, 0, F(limit), F(today))                          \
+    X(SPLIT, 49, WRITE, split_step, IS(SLOW), 0, 0, F(content), )                                  \
+    X(PRUNE, 50, WRITE, prune_step, IS(SLOW) IS(WHOLE), 0, 0, , F(content) F(forever))             \
+    X(MIRROR, 51, WRITE, mirror_ignore, , 0, 0, F(cursor), F(content))                             \
     X(ARCHIVE, 60, WRITE, archives_mark, , 0, 0, F(content), )                                     \
-    X(COUNT, 64, QUERY, on_count, IS(PARSED), 0, 0,                                                \
+    X(COUNT, 64, QUERY, on_count, IS(PARSED) IS(WHOLE), 0, 0,                                      \
       F(expr), F(explain) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))         \
-    X(LIST, 65, QUERY, run_list, IS(PARSED) IS(LISTING), 0, 0,                                     \
+    X(LIST, 65, QUERY, run_list, IS(PARSED) IS(LISTING) IS(WHOLE), 0, 0,                           \
       F(expr), F(other) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue)) \
-    X(BREAKDOWN, 66, QUERY, run_breakdown, IS(PARSED), 0, 0,                                       \
+    X(BREAKDOWN, 66, QUERY, run_breakdown, IS(PARSED) IS(WHOLE), 0, 0,                             \
       F(expr) F(by), F(by2) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))       \
-    X(REFRESH, 67, QUERY, run_refresh, , 0, 0,                                                     \
+    X(REFRESH, 67, QUERY, run_refresh, IS(WHOLE), 0, 0,                                            \
       F(catalogue), F(version) F(today) F(now) F(limit) F(deadline_ms))                            \
-    X(OVERLAP, 68, QUERY, run_overlap, , 0, 0,                                                     \
+    X(OVERLAP, 68, QUERY, run_overlap, IS(WHOLE), 0, 0,                                            \
       F(exprs), F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))                   \
-    X(ROWS, 69, QUERY, run_rows, IS(PARSED) IS(LISTING), 0, 0,                                     \
+    X(ROWS, 69, QUERY, run_rows, IS(PARSED) IS(LISTING) IS(WHOLE), 0, 0,                           \
       F(expr), F(fields) F(other) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms)     \
       F(catalogue))                                                                                \
-    X(HOLD, 70, QUERY, run_hold, IS(LISTING), 0, 0,                                                \
+    X(HOLD, 70, QUERY, run_hold, IS(LISTING) IS(WHOLE), 0, 0,                                      \
       F(other), F(expr) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue)) \
-    X(REPORT, 71, QUERY, reports_run_round, IS(PARSED), 0, 0,                                      \
+    X(REPORT, 71, QUERY, reports_run_round, IS(PARSED) IS(WHOLE), 0, 0,                            \
       F(expr) F(content), F(version) F(today) F(now) F(deadline_ms) F(catalogue))                  \
-    X(TOP, 72, QUERY, reports_run_top, IS(PARSED), 0, 0, F(expr) F(content) F(limit),              \
+    X(TOP, 72, QUERY, reports_run_top, IS(PARSED) IS(WHOLE), 0, 0, F(expr) F(content) F(limit),    \
       F(fields) F(version) F(today) F(now) F(deadline_ms) F(catalogue))                            \
-    X(CHANNELS, 73, QUERY, run_channels, , 0, 0, F(content),                                       \
+    X(CHANNELS, 73, QUERY, run_channels, IS(WHOLE), 0, 0, F(content),                              \
       F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))                             \
-    X(WATCH_READ, 96, WATCH, none, , 0, 0,                                                         \
+    X(WATCH_READ, 96, WATCH, none, IS(WHOLE), 0, 0,                                                \
       F(name), F(profile) F(other) F(version) F(cursor) F(limit) F(age_ms) F(catalogue))
 /* clang-format on */
 

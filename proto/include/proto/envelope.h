@@ -60,6 +60,7 @@ enum message_type {
     MESSAGE_RECORD_RULES, /* router → node: a RecordRules; answered like STATUS, when durable */
     MESSAGE_PULL,         /* archiver → node: a Pull (oneid/v1/cluster.proto) */
     MESSAGE_PULL_REPLY,   /* the answer: a Pulled. A Pull with a mark gets a SHARD_REPLY */
+    MESSAGE_RELAY,        /* node → node: u16 sender, a Relay. No answer */
     MESSAGE_TYPE_END
 };
 

@@ -178,8 +178,13 @@ static void fill_map(struct cluster_map *m)
     m->shards[1].is_moving = true;
     m->shards[1].task = m->last_task = 3;
     m->shards[1].changed = 9;
-    m->tasks[m->n_tasks++] =
-        (struct node_task){3, NODE_TASK_REPLACE, NODE_TASK_RUNNING, 2, 4, 1, 1700000000123, 0};
+    m->tasks[m->n_tasks++] = (struct node_task){.id = 3,
+                                                .kind = NODE_TASK_REPLACE,
+                                                .state = NODE_TASK_RUNNING,
+                                                .node = 2,
+                                                .other = 4,
+                                                .n_shards = 1,
+                                                .began_ms = 1700000000123};
 }
 
 /* Says that node 5 is not possible, and that task 8 has a map that cannot be read. */

@@ -41,7 +41,8 @@ static void test_check_of_a_change_of_the_map(void **state)
     struct map_change c = {.op = MAP_CHANGE_BEGIN,
                            .request = {NODE_TASK_ADD, 4, 0, B("tcp://10.0.0.4:7001")}};
     expect_change(&c, ERR_OK);
-    c.request = (struct node_task_spec){NODE_TASK_REPLACE, 4, 5, B("tcp://10.0.0.4:7001"), 0};
+    c.request = (struct node_task_spec){
+        .kind = NODE_TASK_REPLACE, .node = 4, .other = 5, .listen = B("tcp://10.0.0.4:7001")};
     expect_change(&c, ERR_OK);
     c.request.listen = bytes_of("\xFF", 1);
     expect_change(&c, ERR_INVALID);

@@ -235,7 +235,7 @@ static void test_each_measure_needs_its_field(void **state)
         {"tags", "case today > 2026-01-01: tag(a)"},
         {"points", "5 between 1 and points"},
     };
-    char terms[40];
+    static char terms[40];
     (void)state;
     switch_rules(RULES_MEASURES);
     key = terms;

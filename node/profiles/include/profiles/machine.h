@@ -39,6 +39,7 @@
  *   'T'                              the ends of the queues of tombstones
  *   'f'                              how far the round of expiry has come
  *   'A'                              the last mark of each archive
+ *   'O', 'o'                         its slots and splits; what it mirrors (profiles/split.h)
  *   'S'                              counters, allocators, machine clock
  *
  * A handle is a number of this shard, given to a fragment when it arrives and never reused: a merge
@@ -67,6 +68,7 @@ struct machine_options {
     const struct schema *schema;
     const struct cluster_map *map; /* keeps: which slots are this shard's */
     shard_id shard;
+    uint16_t founding_shards; /* if not 0, it tells those slots in place of `map` */
     uint32_t dedup_hours, dedup_min, dedup_max; /* cluster/config.h */
     uint32_t redirect_days;
     uint32_t watch_idle_days;
@@ -91,7 +93,7 @@ void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, st
 /* Hints that the command will run soon (store_prefetch). Changes nothing. */
 void machine_prefetch(struct machine *m, const struct command *c, enum store_hint hint);
 /* Reads the rows that the commands will probably need. Any thread; `o` has only `store`, which is a
- * view, `map` and `shard`. */
+ * view, `map`, `shard` and `founding_shards`. */
 void machine_read_ahead(const struct machine_options *o, const struct command *commands, size_t n);
 /* After the last command of an entry: writes counters and clock to the store. */
 void machine_end_entry(struct machine *m);

@@ -21,6 +21,7 @@ struct schema_version;
 struct state_options {
     const struct cluster_map *slots; /* kept */
     shard_id shard;
+    uint16_t founding_shards;   /* as in machine_options */
     uint32_t watch_transitions; /* cluster/config.h */
     const char *journals_path;  /* of the watches, read for a rebuild in state_open; may be NULL */
     struct log *log;            /* kept; may be NULL */
