@@ -3,6 +3,7 @@
 #include "files/damage.h"
 #include "files/install.h"
 #include "files/opening.h"
+#include "transfer/copy_files.h"
 
 static void open_replica(const struct shard_folder *f, struct shared_log *log, struct mail *m)
 {
@@ -33,6 +34,7 @@ static void remove_replica(const struct shard_folder *f)
 {
     struct error err;
     state_slot_empty(&f->process->states[f->shard]);
+    (void)copy_files_has_old(f->process, f->shard, UINT64_MAX, true);
     if (shard_folder_remove(f, &err) != ERR_OK)
         log_event(f->process->log, LOG_LEVEL_ERROR, "shard_delete_failed",
                   "shard=%u text=\"%s; the next start deletes them\"", f->shard, err.msg);

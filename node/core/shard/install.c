@@ -36,6 +36,7 @@ void install_step(struct install *i)
     if (!source)
         return;
     struct mail *m = turn_job(t, MAIL_FETCH, i->group->shard);
+    m->source = i->group->shard;
     m->node = source;
     m->number = i->at_least;
     i->phase = INSTALL_FETCHING;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 enum { TURN_FRAMES = 64 };
@@ -86,6 +87,7 @@ static void check(struct receiving *r, const struct transfer_copy *copy)
     if (j) {
         j->kind = TRANSFER_JOB_CHECK;
         j->shard = r->folder.shard;
+        j->source = r->source;
         j->asker = r->asker;
         incoming_path(r, j->file, sizeof j->file);
         (void)snprintf(j->kept, sizeof j->kept, "%s/install.mdb", r->folder.path);
@@ -129,7 +131,7 @@ static void send_ask(struct receiving *r, const struct transfer_ask *ask)
 {
     struct buf out = {0};
     struct envelope e = {.type = MESSAGE_FETCH,
-                         .shard = r->folder.shard,
+                         .shard = r->source,
                          .epoch = atomic_load(&r->folder.process->board->epoch),
                          .request_id = r->asker};
     size_t at = envelope_begin(&out);
@@ -249,11 +251,15 @@ static enum error_code open_all(struct receiving *r, struct error *err)
 {
     struct process *p = r->folder.process;
     char path[TRANSFER_PATH_MAX];
-    struct fetch_options o = {
-        .at_least = r->at_least, .node = p->node, .size_max = (uint64_t)p->config->map_gb << 30};
+    /* A fetch that names its node replaces that node's other fetch of the source. */
+    struct fetch_options o = {.at_least = r->at_least,
+                              .node = r->source == r->folder.shard ? p->node : 0,
+                              .size_max = (uint64_t)p->config->map_gb << 30};
     r->fetch = fetch_new(&o);
     if (!r->fetch)
         return error_set(err, ERR_NOMEM, "no memory to fetch a state");
+    if (mkdir(r->folder.path, 0700) != 0 && errno != EEXIST)
+        return error_set_sys(err, ERR_IO, errno, "%s: cannot be created", r->folder.path);
     incoming_path(r, path, sizeof path);
     r->file = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (r->file < 0)
@@ -270,6 +276,7 @@ void receiving_begin(struct receiving *r, struct mail *m, uint64_t asker)
     r->asker = asker;
     r->at_least = m->number;
     r->from = m->node;
+    r->source = m->source;
     r->began_ms = clock_mono_ms();
     if (open_all(r, &err) != ERR_OK) {
         fail(r, &err);
@@ -304,7 +311,7 @@ static void take_frame(struct receiving *r, struct bytes frame)
         return;
     if (e.type == MESSAGE_ERROR) {
         take_error(r, &e);
-    } else if (e.type == MESSAGE_FETCH_REPLY && e.shard == r->folder.shard) {
+    } else if (e.type == MESSAGE_FETCH_REPLY && e.shard == r->source) {
         struct fetch_effects effects;
         fetch_receive(r->fetch, clock_mono_ms(), e.body, &effects);
         perform(r, &effects);

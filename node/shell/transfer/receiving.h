@@ -1,4 +1,4 @@
-/* Receives one shard's state: the shell around fetch.h, on the transfer thread.
+/* Receives a state for one replica: the shell around fetch.h, on the transfer thread.
  * <shard>/incoming.mdb becomes install.mdb once it is checked and durable. */
 #ifndef COPIES_RECEIVING_H
 #define COPIES_RECEIVING_H
@@ -20,6 +20,7 @@ struct receiving {
     bool full;     /* the full disk was logged */
     uint64_t asker, at_least;
     node_id from;
+    shard_id source;
     msec_t began_ms;
     struct transfer_copy copy;
 };

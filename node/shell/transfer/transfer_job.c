@@ -117,6 +117,7 @@ static enum error_code check_received(struct transfer_job *j, struct error *err)
 {
     struct shard_folder f = shard_folder_of(j->jobs->process, j->shard);
     struct store_options o = shard_folder_store(&f);
+    o.shard = j->source;
     int sys = sync_path(j->file, 0);
     if (sys != 0)
         return error_set_sys(err, ERR_IO, sys, "%s: cannot sync", j->file);
@@ -126,6 +127,8 @@ static enum error_code check_received(struct transfer_job *j, struct error *err)
     if (rename(j->file, j->kept) != 0)
         return error_set_sys(err, ERR_IO, errno, "%s: cannot be renamed", j->file);
     sys = sync_path(j->folder, O_DIRECTORY);
+    if (sys == 0) /* the fetch may have made the folder */
+        sys = sync_path(f.process->folder, O_DIRECTORY);
     return sys ? error_set_sys(err, ERR_IO, sys, "%s: cannot sync the folder", j->folder) : ERR_OK;
 }
 

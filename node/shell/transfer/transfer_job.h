@@ -22,7 +22,7 @@ struct transfer_job {
     enum transfer_job_kind kind;
     struct transfer_jobs *jobs;
     struct thread thread;
-    shard_id shard;
+    shard_id shard, source; /* CHECK: the file is a state of `source` */
     char file[TRANSFER_PATH_MAX], kept[TRANSFER_PATH_MAX];
     char folder[TRANSFER_PATH_MAX]; /* of both */
     struct transfer_copy copy;      /* COPY: the id, later all fields. CHECK: later `applied` */

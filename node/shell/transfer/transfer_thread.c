@@ -2,6 +2,7 @@
 
 #include "receiving.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,8 +19,9 @@ struct transfer_thread {
     struct mailbox mailbox;
     struct transfer_jobs jobs;
     struct serve *serve;
-    struct receiving *receiving; /* by shard */
-    struct waitable *waits;
+    struct receiving *receiving[CLUSTER_SHARDS_MAX]; /* each has a FETCH */
+    size_t n_receiving;
+    struct waitable waits[CLUSTER_SHARDS_MAX + 2];
     char folder[TRANSFER_PATH_MAX]; /* of the copies that are served */
     bool stopping;
 };
@@ -100,6 +102,10 @@ static void end_copy(struct transfer_thread *t, const struct transfer_job *j)
                   (long long)j->took_ms);
     serve_copied(t->serve, clock_mono_ms(), &j->copy, failed ? &j->error : NULL, &effects);
     perform(t, NULL, &effects);
+    if (!process_has_shard(p, j->shard)) { /* its removal may have missed this copy */
+        serve_lost(t->serve, clock_mono_ms(), j->copy.id, &effects);
+        perform(t, NULL, &effects);
+    }
 }
 
 static void begin_copy(struct transfer_thread *t, const struct serve_effect *e)
@@ -171,7 +177,7 @@ static void on_request(struct transfer_thread *t, const struct mail *m)
 static bool is_placed_here(struct process *p, shard_id shard)
 {
     const struct cluster_map *map = board_hold_map(p->board);
-    bool is = map && shard < map->n_shards && cluster_map_holder(map, shard, p->node);
+    bool is = map && shard < cluster_map_groups(map) && cluster_map_holder(map, shard, p->node);
     board_release_map(map);
     return is;
 }
@@ -202,6 +208,45 @@ static void adopt_all(struct transfer_thread *t)
     (void)closedir(dir);
 }
 
+/* --- fetching --- */
+
+/* NULL: the shard has no FETCH. */
+static struct receiving *receiving_of(const struct transfer_thread *t, shard_id shard)
+{
+    for (size_t i = 0; i < t->n_receiving; i++)
+        if (t->receiving[i]->job && t->receiving[i]->folder.shard == shard)
+            return t->receiving[i];
+    return NULL;
+}
+
+static void forget_ended(struct transfer_thread *t)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < t->n_receiving; i++) {
+        if (t->receiving[i]->job)
+            t->receiving[n++] = t->receiving[i];
+        else
+            free(t->receiving[i]);
+    }
+    t->n_receiving = n;
+}
+
+static void begin_fetch(struct transfer_thread *t, struct mail *m)
+{
+    forget_ended(t);
+    assert(!receiving_of(t, m->shard));
+    struct receiving *r = malloc(sizeof *r);
+    if (!r) {
+        m->code = ERR_NOMEM;
+        process_post(t->process, m);
+        return;
+    }
+    *r = (struct receiving){
+        .jobs = &t->jobs, .folder = shard_folder_of(t->process, m->shard), .file = -1};
+    t->receiving[t->n_receiving++] = r;
+    receiving_begin(r, m, random_u64());
+}
+
 /* --- the loop --- */
 
 static void on_job_done(struct transfer_thread *t, struct transfer_job *j)
@@ -209,20 +254,20 @@ static void on_job_done(struct transfer_thread *t, struct transfer_job *j)
     if (j->kind == TRANSFER_JOB_COPY)
         end_copy(t, j);
     else
-        receiving_checked(&t->receiving[j->shard], j);
+        receiving_checked(receiving_of(t, j->shard), j); /* its FETCH waits for the check */
     free(j);
 }
 
 static void take_message(struct transfer_thread *t, struct mail *m)
 {
     if (m->kind == MAIL_FETCH) {
-        receiving_begin(&t->receiving[m->shard], m, random_u64());
+        begin_fetch(t, m);
         return;
     }
     if (m->kind == MAIL_SERVE_COPY)
         on_request(t, m);
-    else if (m->kind == MAIL_CANCEL_FETCH)
-        receiving_cancel(&t->receiving[m->shard]);
+    else if (m->kind == MAIL_CANCEL_FETCH && receiving_of(t, m->shard))
+        receiving_cancel(receiving_of(t, m->shard));
     else if (m->kind == MAIL_STOP)
         t->stopping = true;
     mail_free(m);
@@ -234,8 +279,8 @@ static long wait_ms(const struct transfer_thread *t)
     msec_t now = clock_mono_ms(), next = now + 1000;
     if (serve_next_timeout(t->serve) < next)
         next = serve_next_timeout(t->serve);
-    for (size_t i = 0; i < t->process->slots->n_shards; i++) {
-        const struct receiving *r = &t->receiving[i];
+    for (size_t i = 0; i < t->n_receiving; i++) {
+        const struct receiving *r = t->receiving[i];
         if (r->fetch && fetch_next_timeout(r->fetch) < next)
             next = fetch_next_timeout(r->fetch);
     }
@@ -251,10 +296,11 @@ static void turn(struct transfer_thread *t)
     mailbox_take(&t->mailbox, &mails);
     for (struct mail *m; (m = mails_pop(&mails));)
         take_message(t, m);
-    for (size_t i = 0; i < t->process->slots->n_shards; i++) {
-        receiving_take(&t->receiving[i]);
-        receiving_tick(&t->receiving[i], clock_mono_ms());
+    for (size_t i = 0; i < t->n_receiving; i++) {
+        receiving_take(t->receiving[i]);
+        receiving_tick(t->receiving[i], clock_mono_ms());
     }
+    forget_ended(t);
     serve_tick(t->serve, clock_mono_ms(), &effects);
     perform(t, NULL, &effects);
 }
@@ -264,9 +310,9 @@ static void wait_for_more(struct transfer_thread *t)
     size_t n = 0;
     t->waits[n++] = (struct waitable){.inbox = t->mailbox.inbox};
     t->waits[n++] = (struct waitable){.inbox = t->jobs.done};
-    for (size_t i = 0; i < t->process->slots->n_shards; i++)
-        if (t->receiving[i].fetch)
-            t->waits[n++] = (struct waitable){.link = t->receiving[i].link};
+    for (size_t i = 0; i < t->n_receiving; i++)
+        if (t->receiving[i]->fetch)
+            t->waits[n++] = (struct waitable){.link = t->receiving[i]->link};
     (void)endpoint_wait(t->waits, n, wait_ms(t));
 }
 
@@ -277,8 +323,9 @@ static void *run(void *transfer_thread)
         wait_for_more(t);
         turn(t);
     }
-    for (size_t i = 0; i < t->process->slots->n_shards; i++)
-        receiving_close(&t->receiving[i]);
+    for (size_t i = 0; i < t->n_receiving; i++)
+        receiving_close(t->receiving[i]);
+    forget_ended(t);
     return NULL;
 }
 
@@ -294,19 +341,13 @@ static void open_folder(struct transfer_thread *t)
 enum error_code transfer_thread_open(struct process *p, struct transfer_thread **out,
                                      struct error *err)
 {
-    size_t n = p->slots->n_shards;
     struct transfer_thread *t = *out = calloc(1, sizeof *t);
     if (!t)
         return error_set(err, ERR_NOMEM, "transfer thread");
     t->process = t->jobs.process = p;
     t->serve = serve_new(&(struct serve_options){.seed = random_u64()});
-    t->receiving = calloc(n, sizeof *t->receiving);
-    t->waits = calloc(n + 2, sizeof *t->waits);
-    if (!t->serve || !t->receiving || !t->waits)
+    if (!t->serve)
         return error_set(err, ERR_NOMEM, "transfer thread");
-    for (size_t i = 0; i < n; i++)
-        t->receiving[i] = (struct receiving){
-            .jobs = &t->jobs, .folder = shard_folder_of(p, (shard_id)i), .file = -1};
     open_folder(t);
     enum error_code rc = mailbox_open(&t->mailbox, p->net, "transfer", err);
     if (rc == ERR_OK)
@@ -333,8 +374,6 @@ void transfer_thread_close(struct transfer_thread *t)
     inbox_close(t->jobs.done);
     mailbox_close(&t->mailbox);
     serve_free(t->serve);
-    free(t->receiving);
-    free(t->waits);
     free(t);
 }
 

@@ -218,13 +218,19 @@ static void unmake_pair(struct pair *p)
     free(p);
 }
 
-static void ask(struct node *n, node_id from, uint64_t at_least)
+static void ask_for(struct node *n, shard_id shard, node_id from, uint64_t at_least)
 {
     struct mail *m = mail_new(MAIL_FETCH);
-    m->shard = SHARD;
+    m->shard = shard;
+    m->source = SHARD;
     m->node = from;
     m->number = at_least;
     transfer_thread_put(n->transfer, m);
+}
+
+static void ask(struct node *n, node_id from, uint64_t at_least)
+{
+    ask_for(n, SHARD, from, at_least);
 }
 
 /* The shard's answer; NULL after `seconds`. */
@@ -331,6 +337,29 @@ static void test_a_state_moves_from_node_to_node(void **state)
     assert_int_equal(size_of(p->b.folder.path, "incoming.mdb"), 0);
     check_state(p, 50);
     wait_for_copies(&p->a, 0); /* closed: gone */
+    unmake_pair(p);
+}
+
+static void test_a_shard_is_fetched_for_itself_and_for_children_at_once(void **state)
+{
+    (void)state;
+    enum { CHILD = CLUSTER_SHARDS_MAX - 1 };
+    struct pair *p = make_pair(3);
+    uint64_t applied;
+    ask(&p->b, 1, 50);
+    ask_for(&p->b, CHILD, 1, 50);
+    ask_for(&p->a, CHILD, 1, 50); /* from itself */
+    struct node *askers[] = {&p->b, &p->b, &p->a};
+    for (size_t i = 0; i < 3; i++) {
+        assert_int_equal(answer(askers[i], &applied), ERR_OK);
+        assert_int_equal(applied, 50);
+    }
+    uint64_t size = size_of(p->b.folder.path, "install.mdb");
+    assert_true(size > 3000000);
+    assert_int_equal(size_of(p->a.dir, "shard-1023/install.mdb"), size);
+    assert_int_equal(size_of(p->b.dir, "shard-1023/install.mdb"), size);
+    assert_int_equal(size_of(p->a.folder.path, "install.mdb"), 0);
+    check_state(p, 50);
     unmake_pair(p);
 }
 
@@ -484,6 +513,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_names_of_copies_say_all),
         cmocka_unit_test(test_a_state_moves_from_node_to_node),
+        cmocka_unit_test(test_a_shard_is_fetched_for_itself_and_for_children_at_once),
         cmocka_unit_test(test_a_state_moves_over_damaged_messages),
         cmocka_unit_test(test_a_sender_that_restarts_goes_on_with_its_copy),
         cmocka_unit_test(test_a_receiver_that_restarts_begins_again),

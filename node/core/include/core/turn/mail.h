@@ -60,7 +60,8 @@ enum mail_kind {
                         data too, not the file alone; code: DISK_FULL if the last checkpoint is not the
                         newest state → bytes: an encoded reply, empty if the walk was ended */
     MAIL_READ_AHEAD, /* a request, which comes back unchanged when its rows are in memory */
-    MAIL_FETCH, /* a state that holds index `number`, from `node` → code, number: its index */
+    MAIL_FETCH,      /* a state of shard `source` that holds index `number`, from `node`, which may
+                        be this one, into the folder of `shard`; rate_kb → code, number: its index */
 
     /* effects.work that does not come back. The last five have peer, bytes and envelope of a
      * request, which the shell answers. */
@@ -103,11 +104,12 @@ struct mail {
     struct mail *next;
     enum mail_kind kind;
     uint16_t loop;
-    shard_id shard;
+    shard_id shard, source;
     node_id node;
     uint16_t age_ms; /* of the state that a query sees; 0: the leader's */
     bool flag;
     enum error_code code;
+    uint32_t rate_kb; /* KiB a second, for all of the node's fetches that have a rate; 0: any */
     uint64_t number;
     size_t n;
     msec_t received_ms; /* monotonic */
