@@ -13,7 +13,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             channels.c grouping.c remembered.c report.c report_columns.c report_folds.c top.c
             draft.c metric_saved.c metric_totals.c metric_unused.c refill.c row_files.c spill.c
             aggregate.c fold.c fold_compile.c fold_keys.c kept.c kept_chunk.c kept_list.c scan.c
-            journals_file.c watch_causes.c watch_fields.c watch_file.c watch_keep.c watch_read.c ${index_x86}
+            journals_file.c narrow.c watch_causes.c watch_fields.c watch_file.c watch_keep.c watch_read.c ${index_x86}
     USES oneid_base oneid_cluster oneid_segment Threads::Threads)
 target_include_directories(oneid_segment_index PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 

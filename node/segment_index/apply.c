@@ -2,6 +2,7 @@
 #include "expiry.h"
 #include "hold.h"
 #include "metric_saved.h"
+#include "narrow.h"
 #include "refill.h"
 
 /* Removes the positions in `gone` from every value of a dictionary. */
@@ -318,7 +319,7 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
             ids_hide(&c->mem, &c->ids, ordinal);
         return;
     case INDEX_BACK:
-        if (ids_is_away(&c->ids, ordinal))
+        if (ids_is_away(&c->ids, ordinal) && !narrow_excludes(c, op->member))
             ids_show(&c->ids, ordinal);
         return;
     case INDEX_ADD:
@@ -328,6 +329,7 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
     case INDEX_LAPSE:
     case INDEX_CAUSE:
     case INDEX_LEAVING:
+    case INDEX_NARROW:
         return;
     }
 }
@@ -357,6 +359,10 @@ void core_apply(struct core *c, const struct index_op *op)
     }
     if (op->kind == INDEX_LAPSE) {
         expiry_lapse(c, (int32_t)op->number);
+        return;
+    }
+    if (op->kind == INDEX_NARROW) {
+        narrow_begin(c, op);
         return;
     }
     c->watches.is_changed = true;

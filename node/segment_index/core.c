@@ -1,5 +1,6 @@
 #include "core.h"
 #include "expiry.h"
+#include "narrow.h"
 #include "refill.h"
 
 static void open_columns(struct core *c, const struct schema *schema)
@@ -171,6 +172,8 @@ void core_end_entry(struct core *c, uint64_t log_index, msec_t time_ms)
     if (c->watches.n > 0 || c->watches.n_dirty > 0)
         watches_end_entry(c, log_index, time_ms);
     kept_serve_watches(c, false);
+    if (c->next_range.slots.n > 0)
+        narrow_end(c);
 }
 
 void core_set_today(struct core *c, int32_t day)

@@ -67,6 +67,9 @@ struct core {
     uint32_t refilled;      /* the ordinals below it are done */
     struct remembered *remembered;
     struct crossings crossings;
+    struct index_range range;
+    struct index_range next_range; /* from INDEX_NARROW until its entry ends */
+    bool is_forking_child;
     struct holds *holds; /* owned by the index; may be NULL */
     int32_t today;       /* reference day of kept aggregates and watches; 0: not set */
     struct watches watches;

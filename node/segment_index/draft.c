@@ -63,6 +63,11 @@ static void save_meta(struct saver *s)
     buf_put_u64(&s->part, s->core->crossings.begun);
     buf_put_u64(&s->part, (uint64_t)s->core->crossings.open);
     buf_put_u64(&s->part, s->core->crossings.sum);
+    if (s->core->range.slots.n > 0) {
+        buf_put_u16(&s->part, s->core->range.slots.first);
+        buf_put_u16(&s->part, s->core->range.slots.n);
+        buf_put_u64(&s->part, s->core->range.split);
+    }
     end_part(s, PART_META);
 }
 

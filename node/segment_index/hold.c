@@ -110,7 +110,7 @@ static struct hold **make_room(struct holds *h)
 
 void holds_init(struct holds *h)
 {
-    memset(h->list, 0, sizeof h->list);
+    memset(h, 0, sizeof *h);
     must(pthread_mutex_init(&h->lock, NULL));
 }
 
@@ -119,6 +119,7 @@ void holds_clear(struct holds *h)
     must(pthread_mutex_lock(&h->lock));
     for (size_t i = 0; i < INDEX_LISTINGS_MAX; i++)
         drop(&h->list[i]);
+    memset(h->notes, 0, sizeof h->notes);
     must(pthread_mutex_unlock(&h->lock));
 }
 
@@ -158,6 +159,19 @@ void holds_unpin(struct holds *h, struct hold *hold)
 {
     must(pthread_mutex_lock(&h->lock));
     hold->pins--;
+    must(pthread_mutex_unlock(&h->lock));
+}
+
+void holds_note(struct holds *h, uint64_t listing, bool is_last)
+{
+    must(pthread_mutex_lock(&h->lock));
+    struct hold_note *note = h->notes;
+    for (size_t i = 1; i < INDEX_LISTINGS_MAX && note->listing != listing; i++) {
+        if (h->notes[i].listing == listing || h->notes[i].used_ms < note->used_ms)
+            note = &h->notes[i];
+    }
+    if (!is_last || note->listing == listing)
+        *note = (struct hold_note){listing, is_last ? 0 : clock_mono_ms()};
     must(pthread_mutex_unlock(&h->lock));
 }
 
@@ -293,4 +307,19 @@ void index_end_listing(struct index *ix, uint64_t listing)
     if (slot && (*slot)->pins == 0)
         drop(slot);
     must(pthread_mutex_unlock(&ix->holds.lock));
+}
+
+bool index_is_listing(struct index *ix)
+{
+    struct holds *h = &ix->holds;
+    msec_t last = 0;
+    must(pthread_mutex_lock(&h->lock));
+    for (size_t i = 0; i < INDEX_LISTINGS_MAX; i++) {
+        if (h->list[i] && h->list[i]->used_ms > last)
+            last = h->list[i]->used_ms;
+        if (h->notes[i].used_ms > last)
+            last = h->notes[i].used_ms;
+    }
+    must(pthread_mutex_unlock(&h->lock));
+    return last > 0 && clock_mono_ms() - last < INDEX_LISTING_BUSY_MS;
 }

@@ -21,9 +21,16 @@ struct hold {
     uint32_t pins; /* queries reading it now */
 };
 
+/* A watch's listing needs no bitmap. This only tells that it is being read. */
+struct hold_note {
+    uint64_t listing;
+    msec_t used_ms; /* 0: free */
+};
+
 struct holds {
     pthread_mutex_t lock;
     struct hold *list[INDEX_LISTINGS_MAX]; /* NULL: free */
+    struct hold_note notes[INDEX_LISTINGS_MAX];
 };
 
 void holds_init(struct holds *h);
@@ -36,6 +43,8 @@ bool holds_put(struct holds *h, struct hold *hold);
 /* The caller must unpin it. NULL: the listing is unknown or has expired. */
 struct hold *holds_pin(struct holds *h, uint64_t listing);
 void holds_unpin(struct holds *h, struct hold *hold);
+/* A page of a watch's listing has been read. */
+void holds_note(struct holds *h, uint64_t listing, bool is_last);
 /* The writer: is one of these members in a listing? */
 bool holds_need(struct holds *h, uint32_t chunk, const uint64_t *members);
 /* The writer, inside the gate: ends the listings that have one of them. */

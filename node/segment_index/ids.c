@@ -233,6 +233,38 @@ void ids_show(struct ids *ids, uint32_t ordinal)
     ids->n_live++;
 }
 
+/* One bit for each of 64 members. The first loop vectorises, and a product gathers eight bytes. */
+static uint64_t find_outside(const one_id *members, struct slot_range range)
+{
+    uint8_t is[64];
+    uint64_t word = 0;
+    for (size_t i = 0; i < 64; i++)
+        is[i] = (uint16_t)(slot_of_one_id(members[i]) - range.first) >= range.n;
+    for (size_t i = 0; i < 64; i += 8)
+        word |= (bytes_load_u64(is + i) * UINT64_C(0x0102040810204080)) >> 56 << i;
+    return word;
+}
+
+void ids_hide_outside(struct mem *m, struct ids *ids, uint32_t chunk, struct slot_range range,
+                      uint64_t *outside)
+{
+    struct ids_chunk *c = &ids->chunks[chunk];
+    uint32_t n = 0;
+    for (uint32_t w = 0; w < CHUNK_WORDS; w++) {
+        outside[w] = ids_held(c, w) ? find_outside(c->members + (size_t)w * 64, range) : 0;
+        uint64_t hidden = c->live[w] & outside[w];
+        if (!hidden)
+            continue;
+        if (!c->away)
+            c->away = mem_bitmap_new(m);
+        c->live[w] &= ~hidden;
+        c->away[w] |= hidden;
+        n += (uint32_t)__builtin_popcountll(hidden);
+    }
+    c->n_live -= n;
+    ids->n_live -= n;
+}
+
 uint32_t ids_kill(struct mem *m, struct ids *ids, uint32_t ordinal)
 {
     struct ids_chunk *c = &ids->chunks[chunk_of(ordinal)];

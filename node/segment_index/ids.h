@@ -1,6 +1,6 @@
 /* Maps One-IDs to ordinals and back.
  *
- * An ordinal is free, live, away or dead. A member that is away is temporarily hidden from queries.
+ * An ordinal is free, live, away or dead. A member that is away is hidden from queries.
  * A dead ordinal belonged to a removed member and may still occur in sets and columns; it becomes
  * free when its chunk is cleaned. New members take the lowest free ordinal. */
 #ifndef SEGMENT_INDEX_IDS_H
@@ -53,6 +53,10 @@ uint32_t ids_add(struct mem *m, struct ids *ids, one_id member);
 /* Live to away, and back. */
 void ids_hide(struct mem *m, struct ids *ids, uint32_t ordinal);
 void ids_show(struct ids *ids, uint32_t ordinal);
+/* Hides the chunk's members of other slots, and marks them in `outside`, as well as any such
+ * ordinals that are not live. */
+void ids_hide_outside(struct mem *m, struct ids *ids, uint32_t chunk, struct slot_range range,
+                      uint64_t *outside);
 /* Marks a live or away ordinal dead; returns the number of dead ordinals in its chunk. */
 uint32_t ids_kill(struct mem *m, struct ids *ids, uint32_t ordinal);
 /* Frees the chunk's dead ordinals. Nothing may refer to them any more. */

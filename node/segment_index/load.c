@@ -77,6 +77,11 @@ static bool load_meta(struct loader *l, struct reader *r)
     l->core->crossings.begun = reader_u64(r);
     l->core->crossings.open = (int64_t)reader_u64(r);
     l->core->crossings.sum = reader_u64(r);
+    if (reader_left(r) > 0) {
+        l->core->range.slots.first = reader_u16(r);
+        l->core->range.slots.n = reader_u16(r);
+        l->core->range.split = reader_u64(r);
+    }
     return l->place == 0;
 }
 

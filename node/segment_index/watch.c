@@ -1,4 +1,5 @@
 #include "core.h"
+#include "kernels.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,6 +56,15 @@ static void forget_members(struct core *c, struct watch *w)
     (void)mem_resize(&c->mem, w->chunks, w->n_chunks * sizeof *w->chunks, 0);
     w->chunks = NULL;
     w->n_chunks = 0;
+}
+
+void watches_forget(struct core *c, uint32_t chunk, const uint64_t *gone)
+{
+    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
+        const struct watch *w = c->watches.slots[i];
+        if (w && chunk < w->n_chunks && w->chunks[chunk])
+            (void)kernels_get()->and_not(w->chunks[chunk], gone);
+    }
 }
 
 /* --- the list of watches --- */
@@ -268,6 +278,19 @@ void watch_push(struct core *c, struct watch *w, const struct journal_transition
     trim(c);
 }
 
+void watches_begin_journals(struct core *c, uint64_t log_index)
+{
+    for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
+        struct watch *w = c->watches.slots[i];
+        if (!w)
+            continue;
+        journal_begin(&c->mem, &w->journal, log_index);
+        w->known_until = 0;
+        w->unseen_ms = 0;
+    }
+    c->watches.n_transitions = 0;
+}
+
 /* --- members that an entry touches --- */
 
 static struct watch_dirty *dirty_of(struct core *c, one_id member)
@@ -316,6 +339,13 @@ void watches_note(struct core *c, const struct index_op *op)
 void watches_note_member(struct core *c, one_id member, uint32_t slot)
 {
     dirty_of(c, member)->was |= UINT64_C(1) << slot;
+}
+
+void watches_note_away(struct core *c, one_id member)
+{
+    struct watch_dirty *d = dirty_of(c, member);
+    d->facets = UINT64_MAX;
+    d->is_leaving = true;
 }
 
 void watches_note_removal(struct core *c, one_id member, uint32_t ordinal)

@@ -101,6 +101,12 @@ void watches_note(struct core *c, const struct index_op *op);
 void watches_note_removal(struct core *c, one_id member, uint32_t ordinal);
 /* Records that a member was in a watch before the index was refilled. */
 void watches_note_member(struct core *c, one_id member, uint32_t slot);
+/* Has a member that is away judged by its data when the entry ends. */
+void watches_note_away(struct core *c, one_id member);
+/* Takes the positions in `gone` out of all watches, without transitions. */
+void watches_forget(struct core *c, uint32_t chunk, const uint64_t *gone);
+/* Empties all journals, and has them be complete after the entry `log_index`. */
+void watches_begin_journals(struct core *c, uint64_t log_index);
 /* Evaluates, compares, and puts the differences into the journals. */
 void watches_end_entry(struct core *c, uint64_t log_index, msec_t time_ms);
 /* True: a journal is known beyond the applied entry, which the index file cannot say. */

@@ -2,6 +2,8 @@
 #include "index_internal.h"
 #include "watch_fields.h"
 
+#include <base/hash.h>
+
 #include <stdlib.h>
 
 struct reading {
@@ -329,6 +331,9 @@ enum error_code index_watch_read(struct index *ix, struct bytes name,
     if (code != ERR_OK)
         return error_set(err, code, "while waiting for pending index changes");
     code = read_inside(&r, name);
+    if (code == ERR_OK && r.from.from == INDEX_WATCH_LISTING)
+        holds_note(&ix->holds, hash64_seed(name, r.from.log_index),
+                   r.next.from == INDEX_WATCH_AFTER);
     gate_read_end(&ix->gate);
     if (code != ERR_OK)
         return code;

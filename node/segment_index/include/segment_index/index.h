@@ -84,6 +84,12 @@ enum index_op_kind {
     INDEX_GUEST,   /* the member is another shard's loser of a merge, added only for the watches to
                       judge it: hidden, and removed when the entry ends */
     INDEX_TOTAL,   /* name: event; field; number: its count or sum over all time */
+    /* A fork, from rules 13. member: the split's id; number: first slot << 16 | number of slots;
+     * on: this is the child. When the entry ends, the members of other slots are hidden for good,
+     * and leave the watches without a transition. Listings end. The child's journals are emptied,
+     * and begin at split_first_index, so its entry must have no changes of its own. The rebuild of
+     * a shard that has ever forked reports the last fork too, without `on`. */
+    INDEX_NARROW,
 };
 
 enum index_cause {
@@ -188,6 +194,18 @@ struct index_query {
 /* True: queries wait for a change, which waits for the running queries. Any thread. */
 bool index_has_waiting_queries(struct index *ix);
 
+/* As the last INDEX_NARROW said; zero without one. */
+struct index_range {
+    struct slot_range slots;
+    uint64_t split;
+};
+/* `slots.n`, without waiting. It never returns to an earlier value, so a query has seen the range
+ * that this gives both before and after it. */
+uint16_t index_slots(const struct index *ix);
+/* Waits for pending changes, like a query. ERR_TIMEOUT. */
+enum error_code index_get_range(struct index *ix, msec_t deadline_mono_ms, struct index_range *out,
+                                struct error *err);
+
 struct index_count {
     uint64_t members;    /* that satisfy the query */
     uint64_t population; /* live members of the shard */
@@ -257,6 +275,10 @@ enum error_code index_begin_listing(struct index *ix, const struct index_query *
 enum error_code index_keep_listing(struct index *ix, uint64_t listing, struct error *err);
 /* Frees the listing early, unless it is unknown or being read. */
 void index_end_listing(struct index *ix, uint64_t listing);
+/* True: a listing has been used within INDEX_LISTING_BUSY_MS, or a watch's unfinished listing of
+ * its members has. INDEX_NARROW would end them. Any thread; it does not wait for the writer. */
+enum { INDEX_LISTING_BUSY_MS = 60 * 1000 };
+bool index_is_listing(struct index *ix);
 
 /* Lists members in ascending One-ID order after `cursor`, the last One-ID returned (0 at first).
  * The cursor stays valid across updates, restarts, rebuilds and replicas: a member that matches
