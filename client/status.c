@@ -120,7 +120,25 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
                                   .is_followed = r->is_followed,
                                   .events = r->events,
                                   .profiles = r->profiles,
+                                  .reads = r->reads,
+                                  .first_slot = r->first_slot,
+                                  .n_slots = r->n_slots,
+                                  .mirrored = r->mirrored,
+                                  .is_pruning = r->is_pruning,
+                                  .has_foreign_bytes = r->has_foreign_bytes,
                                   .damage = builder_text(b, bytes_of_binary(r->damage))};
+}
+
+static const struct oneid_fetch *const *fetches_of(struct builder *b,
+                                                   const Oneid__V1__StatusNode *n)
+{
+    struct oneid_fetch *to = builder_array(b, n->n_fetches, sizeof *to);
+    for (size_t i = 0; to && i < n->n_fetches; i++) {
+        const Oneid__V1__StatusFetch *f = n->fetches[i];
+        to[i] =
+            (struct oneid_fetch){(uint16_t)f->shard, (uint16_t)f->node, f->done, f->total, f->rate};
+    }
+    return POINTERS_TO(b, to, n->n_fetches);
 }
 
 static void fill_node(struct builder *b, const Oneid__V1__StatusNode *n, struct oneid_node *to)
@@ -149,6 +167,10 @@ static void fill_node(struct builder *b, const Oneid__V1__StatusNode *n, struct 
     to->checkpoint_seconds = n->checkpoint_seconds;
     to->replicas = POINTERS_TO(b, replicas, n->n_replicas);
     to->n_replicas = n->n_replicas;
+    to->fetches = fetches_of(b, n);
+    to->n_fetches = n->n_fetches;
+    to->memory_bytes = n->memory_bytes;
+    to->state_bytes_max = n->state_bytes_max;
 }
 
 static struct oneid_node node_of(struct builder *b, const struct node_answer *from,

@@ -41,6 +41,8 @@ Oneid__V1__StatusNode *status_node_decode(struct bytes in, struct arena *arena, 
     bool is_valid = n->node > 0 && n->node <= UINT16_MAX;
     for (size_t i = 0; is_valid && i < n->n_replicas; i++)
         is_valid = has_valid_ids(n->replicas[i]);
+    for (size_t i = 0; is_valid && i < n->n_fetches; i++)
+        is_valid = n->fetches[i]->shard <= UINT16_MAX && n->fetches[i]->node <= UINT16_MAX;
     if (is_valid)
         return n;
     (void)error_set(err, ERR_MALFORMED, "StatusNode: a node or shard is out of range");

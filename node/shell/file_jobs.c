@@ -3,7 +3,7 @@
 #include "files/damage.h"
 #include "files/install.h"
 #include "files/opening.h"
-#include "transfer/copy_files.h"
+#include "transfer/transfer_job.h"
 
 static void open_replica(const struct shard_folder *f, struct shared_log *log, struct mail *m)
 {
@@ -40,14 +40,38 @@ static void remove_replica(const struct shard_folder *f)
                   "shard=%u text=\"%s; the next start deletes them\"", f->shard, err.msg);
 }
 
+struct file_job {
+    struct shard_folder folder;
+    struct shared_log *log;
+    struct mail *mail;
+};
+
+static void run(const struct file_job *j)
+{
+    if (j->mail->kind == MAIL_OPEN)
+        open_replica(&j->folder, j->log, j->mail);
+    else if (j->mail->kind == MAIL_INSTALL)
+        install_state(&j->folder, j->mail);
+    else
+        remove_replica(&j->folder);
+}
+
+static void *run_nicely(void *job)
+{
+    thread_be_nice(TRANSFER_NICE);
+    run(job);
+    return NULL;
+}
+
+/* Building an index fills a core, which the serving shards need more. A thread cannot get its
+ * priority back, so such a job has its own. */
 void file_jobs_run(struct process *p, struct shared_log *log, struct mail *m)
 {
-    struct shard_folder f = shard_folder_of(p, m->shard);
-    if (m->kind == MAIL_OPEN)
-        open_replica(&f, log, m);
-    else if (m->kind == MAIL_INSTALL)
-        install_state(&f, m);
-    else
-        remove_replica(&f);
+    struct file_job j = {shard_folder_of(p, m->shard), log, m};
+    struct thread nice = {0};
+    if (!atomic_load(&p->is_ready) ||
+        thread_start(&nice, "install", run_nicely, &j, NULL) != ERR_OK)
+        run(&j);
+    thread_join(&nice);
     process_post(p, m);
 }

@@ -38,6 +38,23 @@ static void describe_forming(struct board *b, struct arena *arena, Oneid__V1__St
     }
 }
 
+static void describe_fetches(const struct process *p, size_t n, struct arena *arena,
+                             Oneid__V1__StatusNode *node)
+{
+    node->fetches = arena_zalloc(arena, (n + 1) * sizeof *node->fetches);
+    for (size_t i = 0; node->fetches && i < n; i++) {
+        const struct fetch_report *r = &p->states[i].fetch;
+        unsigned from = r->from;
+        Oneid__V1__StatusFetch *f = from ? arena_zalloc(arena, sizeof *f) : NULL;
+        if (!f)
+            continue;
+        *f = (Oneid__V1__StatusFetch){
+            GENERATED(status_fetch), .shard = (uint32_t)i, .node = from,
+            .done = r->done,         .total = r->total,    .rate = r->rate};
+        node->fetches[node->n_fetches++] = f;
+    }
+}
+
 static void encode(struct process *p, struct shared_log *log, struct buf *out)
 {
     size_t n = p->slots->n_shards;
@@ -63,14 +80,19 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
                                   .log_bytes = atomic_load(&p->metrics.log_bytes),
                                   .refused = atomic_load(&p->board->refused),
                                   .checkpoint_seconds = p->config->checkpoint_seconds,
+                                  .memory_bytes = p->memory_bytes,
+                                  .state_bytes_max = (uint64_t)p->config->map_gb << 30,
                                   .setup = net_setup(p->net, p->config, &arena),
                                   .replicas = replicas};
     describe_forming(p->board, &arena, &node);
     node_status_disk(p, &node.disk_free, &node.disk_total);
     for (size_t i = 0; replicas && reports && i < n; i++) {
-        if (board_read_report(p->board, (shard_id)i, now, &reports[i]))
-            replicas[node.n_replicas++] = &reports[i].status;
+        if (!board_read_report(p->board, (shard_id)i, now, &reports[i]))
+            continue;
+        reports[i].status.reads = metric_read(&p->board->shards[i].metrics.reads);
+        replicas[node.n_replicas++] = &reports[i].status;
     }
+    describe_fetches(p, n, &arena, &node);
     node.has_remains = node.disk_hang_ms || remains_exist(p, log, &node);
     generated_pack(&node.base, out);
     board_release_map(map);

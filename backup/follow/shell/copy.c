@@ -14,7 +14,7 @@
 enum {
     POLL_MS = 50,
     CONNECT_MS = 5000, /* without a connection: then another replica is better */
-    WINDOW = 2,        /* chunks: more would queue before the node's other answers */
+    WINDOW = 8,        /* chunks: more would queue before the node's other answers */
     PATH_SIZE = PATH_MAX + 64
 };
 

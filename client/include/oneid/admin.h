@@ -142,9 +142,21 @@ struct oneid_replica {
     bool
         is_scrub_late; /* its last scrub failed, or it has waited for longer than `scrub_seconds` */
     uint32_t rules;    /* the active ones; 0: it has no state */
-    int64_t restorable_ms;     /* the newest time that a backup restores; 0: there is none */
-    bool is_followed;          /* that backup follows the log */
-    uint64_t events, profiles; /* in its state; 0 from an older node */
+    int64_t restorable_ms;        /* the newest time that a backup restores; 0: there is none */
+    bool is_followed;             /* that backup follows the log */
+    uint64_t events, profiles;    /* in its state; 0 from an older node */
+    uint64_t reads;               /* answered since its node started */
+    uint32_t first_slot, n_slots; /* that its state owns; 0 slots before rules 13 */
+    uint64_t mirrored;            /* the child of a split, until it forks: the parent's log index */
+    bool is_pruning;              /* it still has rows of the other side of a split */
+    bool has_foreign_bytes;       /* its files may have such rows */
+};
+
+/* A copy of a state that is on its way to a replica. */
+struct oneid_fetch {
+    uint16_t shard, node; /* of that replica; the sender */
+    uint64_t done, total; /* bytes. 0 in all: the copy is being made. Equal: it is being verified */
+    uint64_t rate;        /* bytes a second, lately */
 };
 
 /* Why a process does not work with a node. Those of a later server are left out. */
@@ -198,6 +210,10 @@ struct oneid_node {
     bool is_forming; /* it runs, but has neither founded nor joined a cluster; `answers` is false */
     const struct oneid_link *const *awaited; /* that it then waits for, or finds foreign */
     size_t n_awaited;
+    /* None and 0 from an older node. */
+    const struct oneid_fetch *const *fetches;
+    size_t n_fetches;
+    uint64_t memory_bytes, state_bytes_max; /* its memory budget; its `map_gb` */
 };
 
 /* Events that were refused, or parts that were left out; names, never values. */

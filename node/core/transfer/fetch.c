@@ -16,6 +16,8 @@ enum {
     ASK_MOST_MS = 15000,
     ASK_TIMES = 4, /* round-trip time of a chunk */
     FULL_MS = 1000,
+    TURN_LATE_MS = 10,    /* a timer that is so late costs no rate */
+    TURN_MOST_MS = 30000, /* the sender deletes a copy that nobody reads for a minute */
     EFFECTS_MAX = FETCH_WINDOW_MAX + 4
 };
 
@@ -41,6 +43,8 @@ struct fetch {
     msec_t ask_wait_ms, slowed_ms; /* when the wait was last doubled */
     msec_t heard_ms;               /* time of the last progress */
     msec_t full_ms;                /* the disk is full: no request before this time; 0: not full */
+    bool has_turn;                 /* for its next request, at `turn_ms` */
+    msec_t turn_ms;
     unsigned starts;
     uint64_t again, damaged, written;
     struct error error; /* FAILED; before: the sender's last refusal */
@@ -113,6 +117,7 @@ static void forget_chunks(struct fetch *f)
     f->chunks = NULL;
     f->sums = NULL;
     f->n_asked = 0;
+    f->has_turn = false;
     f->n_chunks = f->n_held = f->lowest_missing = f->written = 0;
 }
 
@@ -167,13 +172,33 @@ static void send_read(struct fetch *f, msec_t now, struct asked *a)
         .type = TRANSFER_READ, .copy = f->copy.id, .offset = a->chunk * f->copy.chunk_bytes};
 }
 
+static void reserve_turn(struct fetch *f, msec_t now)
+{
+    struct fetch_pace *pace = f->options.pace;
+    usec_t earliest = (now - TURN_LATE_MS) * 1000, latest = (now + TURN_MOST_MS) * 1000;
+    usec_t at = pace->next_us < earliest ? earliest : pace->next_us;
+    at = at < latest ? at : latest;
+    pace->next_us = at + (usec_t)f->copy.chunk_bytes * 1000000 / 1024 / f->options.rate_kb;
+    f->turn_ms = at / 1000;
+}
+
+/* False: the next request has to wait. A full disk has its own pace. */
+static bool take_turn(struct fetch *f, msec_t now)
+{
+    bool is_paced = f->options.rate_kb != 0 && f->full_ms == 0;
+    if (is_paced && !f->has_turn)
+        reserve_turn(f, now);
+    f->has_turn = is_paced && f->turn_ms > now;
+    return !f->has_turn;
+}
+
 static void ask_more(struct fetch *f, msec_t now)
 {
     uint64_t chunk;
     size_t credit = f->full_ms == 0 ? f->options.window : 1;
     if (f->full_ms > now)
         return;
-    while (f->n_asked < credit && next_missing(f, &chunk)) {
+    while (f->n_asked < credit && next_missing(f, &chunk) && take_turn(f, now)) {
         struct asked *a = &f->asked[f->n_asked++];
         *a = (struct asked){.chunk = chunk};
         f->chunks[chunk] = CHUNK_ASKED;
@@ -362,6 +387,7 @@ void fetch_written(struct fetch *f, msec_t now, uint64_t offset, bool ok, struct
             if (chunk < f->lowest_missing)
                 f->lowest_missing = chunk;
             f->full_ms = now + FULL_MS;
+            f->has_turn = false;
         }
         if (f->n_held == f->n_chunks)
             finish(f, now);
@@ -417,6 +443,8 @@ msec_t fetch_next_timeout(const struct fetch *f)
         next = f->asked[i].again_ms < next ? f->asked[i].again_ms : next;
     if (f->full_ms != 0 && f->n_asked == 0 && f->full_ms < next)
         next = f->full_ms;
+    if (f->has_turn && f->turn_ms < next)
+        next = f->turn_ms;
     return next;
 }
 

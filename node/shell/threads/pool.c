@@ -3,7 +3,6 @@
 #include "thread.h"
 
 #include <stdlib.h>
-#include <sys/resource.h>
 
 struct pool {
     struct pool_options options;
@@ -28,8 +27,7 @@ static struct mail *wait_for_job(struct pool *p)
 static void *run(void *pool)
 {
     struct pool *p = pool;
-    if (p->options.nice != 0) /* Linux keeps the value for each thread */
-        (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + p->options.nice);
+    thread_be_nice(p->options.nice);
     for (struct mail *job; (job = wait_for_job(p));)
         p->options.run(p->options.ctx, job);
     return NULL;

@@ -11,7 +11,7 @@ struct process_metrics {
     struct latency query, log_write, checkpoint;
     metric queries_failed, checkpoints_failed, log_bytes, loop_commits, stand_ins;
     metric disk_free, disk_total; /* as last read */
-    metric folds, folds_failed, read_ahead;
+    metric folds, folds_failed, read_ahead, fetched_bytes;
 };
 
 struct process {

@@ -5,10 +5,17 @@
 
 #include <state/state.h>
 
+/* The transfer thread writes it. */
+struct fetch_report {
+    _Atomic unsigned from; /* the node; 0: the replica has no FETCH */
+    _Atomic uint64_t done, total, rate;
+};
+
 struct state_slot {
     pthread_rwlock_t readers;
     struct state *_Atomic state; /* NULL: none, or it is being closed */
     _Atomic unsigned n_copying;  /* jobs that write a copy of the state */
+    struct fetch_report fetch;
 };
 
 void state_slot_init(struct state_slot *s);

@@ -2,6 +2,7 @@
 
 #include <sched.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 
 /* A thread inherits the name of its maker. */
 enum error_code thread_start(struct thread *t, const char *name, void *(*run)(void *), void *arg,
@@ -23,6 +24,12 @@ void thread_join(struct thread *t)
     if (t->is_started)
         (void)pthread_join(t->id, NULL);
     t->is_started = false;
+}
+
+/* Linux keeps the value for each thread. */
+void thread_be_nice(int by)
+{
+    (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + by);
 }
 
 size_t thread_cores(void)

@@ -19,6 +19,8 @@ enum error_code thread_start(struct thread *t, const char *name, void *(*run)(vo
                              struct error *err);
 /* Does nothing unless the thread was started. */
 void thread_join(struct thread *t);
+/* Lowers the calling thread's priority, for good. */
+void thread_be_nice(int by);
 /* The number of cores that the process may run on; at least 1. */
 size_t thread_cores(void);
 

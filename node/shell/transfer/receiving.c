@@ -1,5 +1,7 @@
 #include "receiving.h"
 
+#include <base/trickle.h>
+
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -8,7 +10,28 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { TURN_FRAMES = 64 };
+enum { TURN_FRAMES = 64, SAMPLE_MS = 1000 };
+
+/* --- progress --- */
+
+static struct fetch_report *report_of(const struct receiving *r)
+{
+    return &r->folder.process->states[r->folder.shard].fetch;
+}
+
+static void report(struct receiving *r, msec_t now)
+{
+    struct fetch_report *to = report_of(r);
+    struct fetch_status s;
+    fetch_get_status(r->fetch, &s);
+    atomic_store(&to->total, s.size);
+    atomic_store(&to->done, s.written);
+    if (now - r->sampled_ms < SAMPLE_MS)
+        return;
+    atomic_store(&to->rate, r->sampled * 1000 / (uint64_t)(now - r->sampled_ms));
+    r->sampled_ms = now;
+    r->sampled = 0;
+}
 
 /* --- ending --- */
 
@@ -35,6 +58,9 @@ static void incoming_path(const struct receiving *r, char *path, size_t size)
 
 static void tell_shard(struct receiving *r, enum error_code code, uint64_t applied)
 {
+    struct fetch_report *to = report_of(r);
+    to->from = 0;
+    to->done = to->total = to->rate = 0;
     r->job->code = code;
     r->job->number = applied;
     process_post(r->folder.process, r->job);
@@ -82,6 +108,8 @@ static void check(struct receiving *r, const struct transfer_copy *copy)
 {
     struct transfer_job *j = calloc(1, sizeof *j);
     r->copy = *copy;
+    report(r, clock_mono_ms());
+    report_of(r)->rate = 0;
     stop_fetch(r); /* keeps the link, to send the CLOSE */
     r->checking = true;
     if (j) {
@@ -188,6 +216,9 @@ static void write_chunk(struct receiving *r, const struct fetch_effect *e)
         log_disk_full(r, true, why.msg);
     } else {
         log_disk_full(r, false, NULL);
+        trickle_start_all(r->file); /* else all of it would reach the disk at once */
+        metric_add(&r->folder.process->metrics.fetched_bytes, e->data.len);
+        r->sampled += e->data.len;
     }
     struct fetch_effects more;
     fetch_written(r->fetch, clock_mono_ms(), e->offset, ok, &more);
@@ -254,7 +285,9 @@ static enum error_code open_all(struct receiving *r, struct error *err)
     /* A fetch that names its node replaces that node's other fetch of the source. */
     struct fetch_options o = {.at_least = r->at_least,
                               .node = r->source == r->folder.shard ? p->node : 0,
-                              .size_max = (uint64_t)p->config->map_gb << 30};
+                              .size_max = (uint64_t)p->config->map_gb << 30,
+                              .rate_kb = r->job->rate_kb,
+                              .pace = r->pace};
     r->fetch = fetch_new(&o);
     if (!r->fetch)
         return error_set(err, ERR_NOMEM, "no memory to fetch a state");
@@ -277,7 +310,8 @@ void receiving_begin(struct receiving *r, struct mail *m, uint64_t asker)
     r->at_least = m->number;
     r->from = m->node;
     r->source = m->source;
-    r->began_ms = clock_mono_ms();
+    r->began_ms = r->sampled_ms = clock_mono_ms();
+    report_of(r)->from = r->from;
     if (open_all(r, &err) != ERR_OK) {
         fail(r, &err);
         return;
@@ -338,8 +372,9 @@ void receiving_take(struct receiving *r)
 void receiving_tick(struct receiving *r, msec_t now)
 {
     struct fetch_effects effects;
-    if (!r->fetch || now < fetch_next_timeout(r->fetch))
+    if (!r->fetch)
         return;
+    report(r, now);
     fetch_tick(r->fetch, now, &effects);
     perform(r, &effects);
 }

@@ -11,6 +11,7 @@
 
 struct receiving {
     struct transfer_jobs *jobs;
+    struct fetch_pace *pace;
     struct shard_folder folder;
     struct mail *job;    /* the FETCH; NULL: none */
     struct fetch *fetch; /* NULL: none */
@@ -23,6 +24,8 @@ struct receiving {
     shard_id source;
     msec_t began_ms;
     struct transfer_copy copy;
+    msec_t sampled_ms; /* the start of the time over which the next rate is taken */
+    uint64_t sampled;  /* bytes written since then */
 };
 
 /* Takes a FETCH, and gives it back to its loop at the end. */

@@ -2,6 +2,8 @@
 
 #include "files/damage.h"
 
+#include <base/trickle.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -141,8 +143,10 @@ static void *run(void *job)
         (void)atomic_fetch_add(&slot->n_copying, 1);
         j->error.code = make_copy(j, slot, &j->error);
         (void)atomic_fetch_sub(&slot->n_copying, 1);
-    } else {
+    } else if (j->kind == TRANSFER_JOB_CHECK) {
         j->error.code = check_received(j, &j->error);
+    } else {
+        trickle_close(j->deleted);
     }
     j->took_ms = clock_mono_ms() - began;
     (void)outbox_put(j->jobs->to_done, j); /* the inbox outlives all jobs */
@@ -156,6 +160,21 @@ bool transfer_job_start(struct transfer_jobs *jobs, struct transfer_job *j)
         return false;
     jobs->n++;
     return true;
+}
+
+void transfer_job_delete(struct transfer_jobs *jobs, const char *path)
+{
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    (void)unlink(path);
+    if (fd < 0)
+        return;
+    struct transfer_job *j = malloc(sizeof *j);
+    if (j)
+        *j = (struct transfer_job){.kind = TRANSFER_JOB_FREE, .deleted = fd};
+    if (j && transfer_job_start(jobs, j))
+        return;
+    free(j);
+    (void)close(fd);
 }
 
 struct transfer_job *transfer_job_take(struct transfer_jobs *jobs)

@@ -5,6 +5,9 @@
 #include "copy_files.h"
 #include "threads/thread.h"
 
+/* Copies get a tenth of a loop's CPU share. */
+enum { TRANSFER_NICE = 10 };
+
 /* The running jobs. They belong to the transfer thread. */
 struct transfer_jobs {
     struct process *process;
@@ -14,8 +17,9 @@ struct transfer_jobs {
 };
 
 enum transfer_job_kind {
-    TRANSFER_JOB_COPY, /* copies the shard's state into `file`, then gives it its final name */
-    TRANSFER_JOB_CHECK /* reads all of `file`, makes it durable, renames it to `kept` */
+    TRANSFER_JOB_COPY,  /* copies the shard's state into `file`, then gives it its final name */
+    TRANSFER_JOB_CHECK, /* reads all of `file`, makes it durable, renames it to `kept` */
+    TRANSFER_JOB_FREE   /* frees the blocks of `deleted` in small steps, and closes it */
 };
 
 struct transfer_job {
@@ -27,12 +31,15 @@ struct transfer_job {
     char folder[TRANSFER_PATH_MAX]; /* of both */
     struct transfer_copy copy;      /* COPY: the id, later all fields. CHECK: later `applied` */
     uint64_t asker;                 /* CHECK: which fetch */
+    int deleted;
     msec_t took_ms;
     struct error error; /* ERR_OK: success */
 };
 
 /* Takes the job. False: no thread could be made, and the caller keeps it. */
 bool transfer_job_start(struct transfer_jobs *jobs, struct transfer_job *j);
+/* Deletes a large file without a stall of the disk. */
+void transfer_job_delete(struct transfer_jobs *jobs, const char *path);
 /* A finished job, which the caller frees; NULL: none. */
 struct transfer_job *transfer_job_take(struct transfer_jobs *jobs);
 

@@ -21,6 +21,7 @@ struct transfer_thread {
     struct serve *serve;
     struct receiving *receiving[CLUSTER_SHARDS_MAX]; /* each has a FETCH */
     size_t n_receiving;
+    struct fetch_pace pace;
     struct waitable waits[CLUSTER_SHARDS_MAX + 2];
     char folder[TRANSFER_PATH_MAX]; /* of the copies that are served */
     bool stopping;
@@ -132,7 +133,7 @@ static void drop_copy(struct transfer_thread *t, const struct serve_effect *e)
 {
     char path[TRANSFER_PATH_MAX];
     copy_files_name(path, sizeof path, t->folder, e->shard, &e->copy);
-    (void)unlink(path);
+    transfer_job_delete(&t->jobs, path);
 }
 
 /* `m`: the request to answer, or NULL. READ comes alone; COPY precedes its answer. */
@@ -241,8 +242,10 @@ static void begin_fetch(struct transfer_thread *t, struct mail *m)
         process_post(t->process, m);
         return;
     }
-    *r = (struct receiving){
-        .jobs = &t->jobs, .folder = shard_folder_of(t->process, m->shard), .file = -1};
+    *r = (struct receiving){.jobs = &t->jobs,
+                            .pace = &t->pace,
+                            .folder = shard_folder_of(t->process, m->shard),
+                            .file = -1};
     t->receiving[t->n_receiving++] = r;
     receiving_begin(r, m, random_u64());
 }
@@ -253,7 +256,7 @@ static void on_job_done(struct transfer_thread *t, struct transfer_job *j)
 {
     if (j->kind == TRANSFER_JOB_COPY)
         end_copy(t, j);
-    else
+    else if (j->kind == TRANSFER_JOB_CHECK)
         receiving_checked(receiving_of(t, j->shard), j); /* its FETCH waits for the check */
     free(j);
 }
@@ -319,6 +322,7 @@ static void wait_for_more(struct transfer_thread *t)
 static void *run(void *transfer_thread)
 {
     struct transfer_thread *t = transfer_thread;
+    thread_be_nice(TRANSFER_NICE); /* its jobs inherit that */
     while (!t->stopping || t->jobs.n > 0) {
         wait_for_more(t);
         turn(t);

@@ -46,6 +46,33 @@ static void test_a_copy_of_one_byte_arrives(void **state)
     rig_close(&r);
 }
 
+static msec_t time_of_fetches(size_t n, uint32_t rate_kb, size_t bytes)
+{
+    struct rig r;
+    struct fetch_pace pace = {0};
+    rig_open(&r, 3, bytes);
+    r.fetch_options.rate_kb = rate_kb;
+    r.fetch_options.pace = &pace;
+    msec_t began = r.now;
+    for (size_t i = 0; i < n; i++)
+        rig_start_fetch(&r, i, 1, 100);
+    assert_true(rig_run(&r, began + 60 * MINUTE_MS));
+    for (size_t i = 0; i < n; i++)
+        rig_check_done(&r, i);
+    assert_int_equal(r.copies_made, 1);
+    msec_t took = r.now - began;
+    rig_close(&r);
+    return took;
+}
+
+static void test_fetches_together_keep_to_their_rate(void **state)
+{
+    (void)state;
+    assert_in_range(time_of_fetches(1, 0, 400 << 10), 0, 9000);
+    assert_in_range(time_of_fetches(1, 10, 400 << 10), 39000, 49000);
+    assert_in_range(time_of_fetches(3, 10, 400 << 10), 119000, 129000);
+}
+
 static void test_no_more_is_under_way_than_the_window(void **state)
 {
     (void)state;
@@ -506,6 +533,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_copy_arrives_whole),
         cmocka_unit_test(test_a_copy_of_one_byte_arrives),
+        cmocka_unit_test(test_fetches_together_keep_to_their_rate),
         cmocka_unit_test(test_no_more_is_under_way_than_the_window),
         cmocka_unit_test(test_fetchers_of_one_shard_share_a_copy),
         cmocka_unit_test(test_a_shared_copy_stays_until_all_have_closed_it),

@@ -437,6 +437,32 @@ static void test_a_cancelled_fetch_comes_back_once(void **state)
     unmake_pair(p);
 }
 
+static void test_a_throttled_fetch_tells_its_progress(void **state)
+{
+    (void)state;
+    struct pair *p = make_pair(2);
+    const struct fetch_report *report = &p->b.rig.process.states[SHARD].fetch;
+    struct mail *m = mail_new(MAIL_FETCH);
+    uint64_t applied;
+    m->shard = m->source = SHARD;
+    m->node = 1;
+    m->rate_kb = 1;
+    transfer_thread_put(p->b.transfer, m);
+    for (msec_t end = clock_mono_ms() + WAIT_S * 1000; report->done == 0;) {
+        assert_true(clock_mono_ms() < end);
+        (void)endpoint_wait(NULL, 0, 5);
+    }
+    assert_int_equal(report->from, 1);
+    assert_int_equal(report->done, TRANSFER_CHUNK);
+    assert_true(report->total > 2000000);
+    m = mail_new(MAIL_CANCEL_FETCH);
+    m->shard = SHARD;
+    transfer_thread_put(p->b.transfer, m);
+    assert_int_equal(answer(&p->b, &applied), ERR_CANCELLED);
+    assert_int_equal(report->from, 0);
+    unmake_pair(p);
+}
+
 static void limit_file_size(rlim_t bytes)
 {
     struct rlimit r;
@@ -518,6 +544,7 @@ int main(void)
         cmocka_unit_test(test_a_sender_that_restarts_goes_on_with_its_copy),
         cmocka_unit_test(test_a_receiver_that_restarts_begins_again),
         cmocka_unit_test(test_a_cancelled_fetch_comes_back_once),
+        cmocka_unit_test(test_a_throttled_fetch_tells_its_progress),
         cmocka_unit_test(test_a_full_disk_is_waited_out),
         cmocka_unit_test(test_impossible_fetch_is_answered_with_a_reason),
     };

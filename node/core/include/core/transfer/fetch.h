@@ -24,14 +24,21 @@
 
 enum { FETCH_WINDOW_MAX = 64 };
 
+/* The fetches that share it take turns, and together keep to their rate. Begins zeroed. */
+struct fetch_pace {
+    usec_t next_us; /* of the next free turn */
+};
+
 struct fetch_options {
-    uint64_t at_least;   /* the copy must hold this log index */
-    uint16_t node;       /* this one */
-    uint64_t size_max;   /* bytes; a larger copy is refused */
-    unsigned window;     /* chunks; 0 = 16 */
-    msec_t patience_ms;  /* without progress; 0 = 60000. WAIT counts as progress until the first
-                            refusal */
-    unsigned starts_max; /* attempts before it fails; 0 = 5 */
+    uint64_t at_least;       /* the copy must hold this log index */
+    uint16_t node;           /* this one */
+    uint64_t size_max;       /* bytes; a larger copy is refused */
+    unsigned window;         /* chunks; 0 = 16 */
+    msec_t patience_ms;      /* without progress; 0 = 60000. WAIT counts as progress until the first
+                                refusal */
+    unsigned starts_max;     /* attempts before it fails; 0 = 5 */
+    uint32_t rate_kb;        /* KiB a second; 0: any. No chunk waits for more than half a minute */
+    struct fetch_pace *pace; /* borrowed; needed with a rate */
 };
 
 enum fetch_state { FETCH_STATE_OPENING, FETCH_STATE_READING, FETCH_STATE_DONE, FETCH_STATE_FAILED };

@@ -14,7 +14,9 @@
 
 enum {
     TRANSFER_FORM = 1,
-    TRANSFER_CHUNK = 1 << 20, /* the size served; any size in range is accepted */
+    /* The size served, small because other answers wait behind it. Any size in range is accepted.
+     */
+    TRANSFER_CHUNK = 1 << 18,
     TRANSFER_CHUNK_MIN = 1 << 12,
     TRANSFER_CHUNK_MAX = 1 << 23,
     TRANSFER_TEXT_MAX = 200
