@@ -6,6 +6,6 @@ oneid_layer(profiles
             ledger.c lots.c spend.c statement.c forgetting.c tombstones.c
             book.c filing.c records_apply.c records_move.c records_statement.c records_upkeep.c refunds.c sheet.c
             standing.c history.c history_item.c aliases.c lineage.c reerase.c archives.c inspect.c mend.c
-            person.c person_data.c person_events.c sidebar.c sizes.c update.c activity.c split.c
+            person.c person_data.c person_events.c sidebar.c sizes.c update.c activity.c split.c prune.c
     USES oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)
 target_include_directories(oneid_profiles PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -92,6 +92,7 @@ void machine_read_ahead(const struct machine_options *o, const struct command *c
 {
     struct machine m = {.o = *o};
     arena_init(&m.scratch, 0);
+    split_load(&m);
     for (size_t i = 0; i < n; i++) {
         read_command(&m, &commands[i]);
         arena_reset(&m.scratch);

@@ -81,6 +81,11 @@ static bool has_row(struct machine *m, char kind, uint64_t number)
     return store_get(m->o.store, key_of_number(m, kind, number), &value);
 }
 
+static bool is_left_over(const struct machine *m, slot_id slot)
+{
+    return m->split.forked && !m->split.has_foreign && !machine_owns(m, slot);
+}
+
 static void check_entry(struct checking *c, const struct profile *p, const struct record_id *id)
 {
     struct entry e;
@@ -160,7 +165,7 @@ static void check_content(struct checking *c, struct profile *p)
     check_view(c, p);
     c->table_entries += table_entries_of(c, p);
     c->identities += p->rec.n_ids;
-    for (size_t i = 0; i < p->rec.n_ids; i++) {
+    for (size_t i = 0; i < p->rec.n_ids && !profile_is_foreign(c->m, p->id); i++) {
         check_entry(c, p, &p->rec.ids[i]);
         sum_link(c, p->rec.ids[i].id, (struct entry){p->id, p->rec.ids[i].version}, false);
     }
@@ -180,7 +185,7 @@ static bool check_profile(void *ctx, struct bytes key, struct bytes value)
         return !c->is_cancelled;
     arena_reset(&c->m->scratch);
     reader_u8(&k);
-    if (!profile_load(c->m, reader_be64(&k), &p)) {
+    if (!profile_load_any(c->m, reader_be64(&k), &p)) {
         found(c, p.id, "its record is damaged");
         return true;
     }
@@ -191,9 +196,12 @@ static bool check_profile(void *ctx, struct bytes key, struct bytes value)
     c->live += p.rec.state == PROFILE_LIVE;
     bool merging = p.rec.state == PROFILE_MERGING || p.rec.state == PROFILE_ERASING;
     bool redirect = p.rec.state == PROFILE_REDIRECT;
-    c->merging += merging;
+    bool is_in_flight = merging && !profile_is_foreign(c->m, p.id);
+    if (is_left_over(c->m, slot_of_one_id(p.id)))
+        found(c, p.id, "belongs to another shard, but was not pruned");
+    c->merging += is_in_flight;
     c->redirect += redirect;
-    if (has_row(c->m, 'm', p.id) != merging || flight_has(&c->m->flight, p.id) != merging)
+    if (has_row(c->m, 'm', p.id) != merging || flight_has(&c->m->flight, p.id) != is_in_flight)
         found(c, p.id, "its state disagrees with the list of merges in flight");
     if (has_row(c->m, 't', p.id) != redirect)
         found(c, p.id, "its state disagrees with the list of tombstones");
@@ -215,7 +223,12 @@ static bool check_index(void *ctx, struct bytes key, struct bytes value)
         c->has_sums = false;
         return true;
     }
-    sum_link(c, inspect_identity_of(key), e, true);
+    struct identity id = inspect_identity_of(key);
+    if (entry_is_foreign(c->m, id))
+        return true;
+    if (is_left_over(c->m, slot_of_identity(id)))
+        found(c, e.profile, "an index entry belongs to another shard, but was not pruned");
+    sum_link(c, id, e, true);
     if (machine_owns(c->m, slot_of_one_id(e.profile)) && !has_row(c->m, 'P', e.profile))
         found(c, e.profile, "is missing, but an index entry points to it");
     return true;
@@ -305,6 +318,8 @@ static void walk_rows(struct checking *c)
                  {"G", visit_row, true},
                  {"C", visit_row, true},
                  {"M", visit_row, true},
+                 {"O", visit_row, true},
+                 {"o", visit_row, true},
                  {"S", visit_row, true},
                  {"T", visit_row, true},
                  {"f", visit_row, true},

@@ -44,6 +44,16 @@ void emit_crossings(struct machine *m)
         emit(m, &(struct index_op){.kind = INDEX_CROSSED, .crossings = m->counters.crossings});
 }
 
+void emit_narrow(struct machine *m, bool is_child)
+{
+    struct slot_range r = m->split.range;
+    if (m->o.emit && m->split.forked)
+        emit(m, &(struct index_op){.kind = INDEX_NARROW,
+                                   .member = m->split.forked,
+                                   .number = (int64_t)r.first << 16 | r.n,
+                                   .on = is_child});
+}
+
 void emit_lapse(struct machine *m)
 {
     if (m->o.emit)

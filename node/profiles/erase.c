@@ -299,12 +299,13 @@ static bool sign_receipt(struct machine *m, one_id id, struct bytes marks)
         machine_damaged(m, "receipt");
         return false;
     }
-    r->n_marks = m->o.map->n_shards;
-    r->marks = arena_must(&m->scratch, r->n_marks * sizeof *r->marks);
-    for (size_t i = 0; i < r->n_marks; i++)
-        r->marks[i] = reader_varint(&in);
-    if (!in.ok)
+    r->marks = arena_must(&m->scratch, CLUSTER_SHARDS_MAX * sizeof *r->marks);
+    for (r->n_marks = 0; reader_left(&in) > 0 && r->n_marks < CLUSTER_SHARDS_MAX;)
+        r->marks[r->n_marks++] = reader_varint(&in);
+    if (!in.ok || r->n_marks < split_founding_shards(m))
         return false;
+    while (r->n_marks <= m->o.shard) /* it has forked since the FORGETs */
+        r->marks[r->n_marks++] = 0;
     r->marks[m->o.shard] = m->erasures; /* the notice is deleted only now */
     put_receipt(m, id, r);
     return true;

@@ -183,8 +183,9 @@ static bool on_receipt(void *ctx, struct bytes key, struct bytes value)
     const struct scan *s = ctx;
     struct reader k = reader_of(key);
     (void)value;
-    if (row_kind(key) == 'E')
-        s->cb.receipt(s->ctx, take_number(&k));
+    one_id id = take_number(&k);
+    if (row_kind(key) == 'E' && !profile_is_foreign(s->m, id))
+        s->cb.receipt(s->ctx, id);
     return true;
 }
 
@@ -203,6 +204,8 @@ static bool on_record(void *ctx, struct bytes key, struct bytes value)
     if (row_kind(key) != 'P')
         return true;
     one_id id = take_number(&k);
+    if (profile_is_foreign(s->m, id))
+        return true;
     arena_reset(&s->m->scratch);
     if (!machine_knows_row(s->m, value, RECORD_VERSION, "profile") ||
         !record_decode(value, &s->m->scratch, &r)) {
@@ -258,10 +261,10 @@ static bool on_entry(void *ctx, struct bytes key, struct bytes value)
     (void)reader_u8(&k);
     struct identity id = {.ns = reader_u32(&k)};
     id.value = reader_take(&k, reader_left(&k));
-    if (k.ok && entry_decode(value, &e))
-        s->cb.entry(s->ctx, key_of(s->m, id), e.profile, e.version);
-    else
+    if (!k.ok || !entry_decode(value, &e))
         machine_damaged(s->m, "index entry");
+    else if (!entry_is_foreign(s->m, id))
+        s->cb.entry(s->ctx, key_of(s->m, id), e.profile, e.version);
     return true;
 }
 

@@ -88,10 +88,10 @@ static bool load_flight(void *ctx, struct bytes key, struct bytes value)
     reader_u8(&k);
     one_id id = reader_be64(&k);
     msec_t began = reader_zigzag(&v);
-    if (k.ok && v.ok && id)
-        flight_add(&m->flight, id, began);
-    else
+    if (!k.ok || !v.ok || !id)
         machine_damaged(m, "merge in flight");
+    else if (!profile_is_foreign(m, id))
+        flight_add(&m->flight, id, began);
     return true;
 }
 
@@ -102,6 +102,7 @@ static enum error_code load(struct machine *m, struct error *err)
     enum error_code rc = rules_row_load(m, &rules, err); /* first: they decide all other formats */
     if (rc != ERR_OK)
         return rc;
+    split_load(m);
     m->next_handle = m->next_refused = 1;
     if (store_get(m->o.store, bytes_of_str("S"), &value) && !take_state(m, value))
         return error_set(err, ERR_CORRUPT, "the machine's counters are damaged");
@@ -178,7 +179,7 @@ enum error_code machine_error(const struct machine *m, struct error *err)
 
 bool machine_owns(const struct machine *m, slot_id slot)
 {
-    return m->o.map->shard_of_slot[slot] == m->o.shard;
+    return slot_range_has(m->split.range, slot);
 }
 
 one_id machine_new_one_id(struct machine *m, slot_id slot, one_id above)
@@ -266,9 +267,11 @@ static bool may_run(struct machine *m, const struct command *c, struct reply *ou
     }
     int slot = slot_of_command(c);
     if (slot >= 0 && !machine_owns(m, (slot_id)slot)) {
-        *out = (struct reply){.status = REPLY_WRONG_SHARD};
+        *out = (struct reply){.status = REPLY_WRONG_SHARD, .cursor = m->split.forked};
         return false;
     }
+    if (!machine_split_admits(&m->split, c, out))
+        return false;
     return (c->type != COMMAND_APPLY && c->type != COMMAND_UPDATE) || schema_is_same(m, c, out);
 }
 
@@ -317,7 +320,7 @@ static void clear_scratch(struct machine *m)
 static void tell_changes(const struct machine *m, const struct command *c, uint64_t profiles_before,
                          uint64_t merges_before, struct reply *out)
 {
-    if (machine_rules(m) < RULES_ACTIVITY)
+    if (machine_rules(m) < RULES_ACTIVITY || c->type == COMMAND_SPLIT)
         return;
     out->merges = (uint32_t)(m->counters.merges - merges_before);
     out->opened = c->type == COMMAND_APPLY && m->counters.profiles + out->merges > profiles_before;
@@ -327,7 +330,7 @@ void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, st
                    struct reply *out)
 {
     clear_scratch(m);
-    if (now_ms > m->clock) {
+    if (now_ms > m->clock && c->type != COMMAND_MIRROR) {
         m->clock = now_ms;
         m->dirty = true;
     }
@@ -339,6 +342,8 @@ void machine_apply(struct machine *m, msec_t now_ms, const struct command *c, st
     dispatch(m, c, arena, out);
     tell_changes(m, c, profiles, merges, out);
     m->table_memo = (struct table_memo){0};
+    if (out->status == REPLY_WRONG_SHARD)
+        out->cursor = m->split.forked;
     if (m->error.code != ERR_OK)
         fail_for_state(m, out);
 }
@@ -378,6 +383,9 @@ static void on_stats(struct machine *m, msec_t now_ms, const struct command *c, 
         return;
     }
     *s = m->counters;
+    s->profiles = split_own_share(s->profiles, m->foreign.profiles);
+    s->identities = split_own_share(s->identities, m->foreign.identities);
+    s->tombstones = split_own_share(s->tombstones, m->foreign.tombstones);
     s->merging = m->flight.n;
     s->catalogue = m->catalogue->version;
     s->today = m->today;

@@ -9,7 +9,7 @@
 #include "record.h"
 #include "tombstones.h"
 
-#include <profiles/machine.h>
+#include <profiles/split.h>
 #include <proto/facts.h>
 #include <segment/catalogue.h>
 
@@ -26,9 +26,15 @@ struct machine_watches {
     uint64_t generation; /* increases whenever the watches change; not stored */
 };
 
+/* An estimate of the part of the counters that PRUNE has yet to take away. It may fall below 0. */
+struct foreign_share {
+    int64_t profiles, identities, tombstones;
+};
+
 struct machine {
-    struct machine_options o;
-    struct arena scratch; /* of one command; reset before the next */
+    struct machine_options o; /* a mirror has its parent's `shard` */
+    shard_id number;          /* its own */
+    struct arena scratch;     /* of one command; reset before the next */
     struct buf key, row, join;
     struct book_pads pads;
     msec_t clock; /* never goes back */
@@ -52,6 +58,11 @@ struct machine {
     struct tombstones tombstones;
     struct forgetting forgetting;
     struct machine_archives archives;
+    struct machine_split split;
+    struct machine_mirror mirror;
+    bool is_forking;       /* this entry has ended the mirror */
+    uint64_t refused_from; /* refused pairs with lower numbers are its parent's */
+    struct foreign_share foreign;
     struct error error; /* sticky: a row that does not decode */
 };
 
@@ -96,6 +107,8 @@ struct entry {
     uint32_t version;
 };
 bool entry_decode(struct bytes value, struct entry *out);
+bool entry_is_foreign(const struct machine *m, struct identity id);
+/* False also for a foreign one. */
 bool entry_get(struct machine *m, struct identity id, struct entry *out);
 void entry_put(struct machine *m, struct identity id, struct entry e);
 /* REPAIR: moves an existing entry forward; never makes one. */
@@ -147,9 +160,14 @@ struct profile {
     uint64_t shared_book; /* one side of a preview: it has a part of this book */
 };
 
-/* False if there is no such profile. Copies the record, so it outlives writes. Loads neither the
- * view nor the identities in the overflow table (overflow.c). */
+/* False if there is no such profile, or it is foreign. Copies the record, so it outlives writes.
+ * Loads neither the view nor the identities in the overflow table (overflow.c). */
 bool profile_load(struct machine *m, one_id id, struct profile *out);
+bool profile_is_foreign(const struct machine *m, one_id id);
+/* Also loads a foreign one. */
+bool profile_load_any(struct machine *m, one_id id, struct profile *out);
+/* Deletes a record in any state, with all that belongs to it but its notice and receipt. */
+void profile_delete(struct machine *m, struct profile *p);
 /* Also fetches those of `ids` that the profile holds, and the edges from ids[0] to the others. */
 bool profile_load_with(struct machine *m, one_id id, const struct identity *ids, size_t n,
                        struct profile *out);
@@ -296,6 +314,8 @@ void emit_away(struct machine *m, one_id member);
 void emit_back(struct machine *m, one_id member);
 /* After the counters' crossings have changed. */
 void emit_crossings(struct machine *m);
+/* Of the last fork. */
+void emit_narrow(struct machine *m, bool is_child);
 /* After the day has changed: lots expire. */
 void emit_lapse(struct machine *m);
 /* Emits the difference between p->shown and p->view, then updates p->shown. */
@@ -418,15 +438,22 @@ void archives_mark(struct machine *m, const struct command *c, struct arena *are
 /* rules.c: the active rules ('r' row). */
 enum error_code rules_row_load(struct machine *m, uint32_t *out, struct error *err);
 void rules_row_put(struct machine *m);
-void split_step(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
-void prune_step(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
-void mirror_ignore(struct machine *m, const struct command *c, struct arena *arena,
-                   struct reply *out);
 void rules_switch(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out);
 /* For a row that begins with its version. False: that is above `newest`; the machine remembers
  * ERR_MISMATCH, and a machine_damaged that follows changes nothing. */
 bool machine_knows_row(struct machine *m, struct bytes row, uint8_t newest, const char *what);
+/* split.c, prune.c: the shard's slots ('O' row) and its mirror ('o' row). */
+void split_load(struct machine *m);
+void split_row_put(struct machine *m);
+/* The cluster's number of shards before any split. */
+uint16_t split_founding_shards(const struct machine *m);
+/* A counter without its part of struct foreign_share. */
+uint64_t split_own_share(uint64_t counted, int64_t foreign);
+void split_step(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
+void prune_step(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
+void mirror_ignore(struct machine *m, const struct command *c, struct arena *arena,
+                   struct reply *out);
 /* schema.c: the schema of the log ('s' row). */
 enum error_code schema_row_load(struct machine *m, struct schema_version **out, struct error *err);
 /* Switches the machine to the catalogue's schema. */
@@ -470,6 +497,8 @@ void activity_rows_read(struct machine *m, msec_t now_ms, const struct command *
 /* map.c: the cluster map ('M' row). */
 enum error_code map_row_load(struct machine *m, struct error *err);
 void map_change(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);
+/* For a child of shard 0. */
+void map_row_drop(struct machine *m);
 /* Describes a problem with the row; NULL: none. */
 const char *map_row_finding(struct machine *m);
 void day_set(struct machine *m, const struct command *c, struct arena *arena, struct reply *out);

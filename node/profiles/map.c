@@ -20,9 +20,9 @@ static enum error_code check_cluster(const struct machine *m, const struct clust
                                      struct error *err)
 {
     const struct cluster_map *of = m->o.map;
-    uint16_t founded = m->o.founding_shards ? m->o.founding_shards : of->n_shards;
+    uint16_t founded = split_founding_shards(m);
     bool is_same =
-        map->founding_shards || m->o.founding_shards
+        map->founding_shards || of->founding_shards || m->o.founding_shards
             ? (map->founding_shards ? map->founding_shards : map->n_shards) == founded
             : map->n_shards == of->n_shards &&
                   !memcmp(map->shard_of_slot, of->shard_of_slot, sizeof map->shard_of_slot);
@@ -58,6 +58,14 @@ enum error_code map_row_load(struct machine *m, struct error *err)
     if (decode(m, value, m->map, err) != ERR_OK)
         return error_wrap(err, "row of the cluster map");
     return ERR_OK;
+}
+
+void map_row_drop(struct machine *m)
+{
+    if (m->map)
+        store_del(m->o.store, bytes_of_str(ROW_KEY));
+    free(m->map);
+    m->map = NULL;
 }
 
 const struct cluster_map *machine_map(const struct machine *m)

@@ -176,6 +176,16 @@ void profile_move(struct machine *m, struct profile *p, uint8_t to)
     assert(is_consistent(p));
 }
 
+void profile_delete(struct machine *m, struct profile *p)
+{
+    if (has_content(p->rec.state))
+        drop_content(m, p);
+    leave(m, p);
+    p->rec.state = PROFILE_ABSENT;
+    m->dirty = true;
+    profile_save(m, p);
+}
+
 /* --- rows --- */
 
 struct bytes view_key(struct machine *m, one_id p)
@@ -183,7 +193,20 @@ struct bytes view_key(struct machine *m, one_id p)
     return key_of_part(m, 'P', p, 'V', 0, 0);
 }
 
+bool profile_is_foreign(const struct machine *m, one_id id)
+{
+    return m->split.has_foreign && !machine_owns(m, slot_of_one_id(id));
+}
+
 bool profile_load(struct machine *m, one_id id, struct profile *out)
+{
+    if (!profile_is_foreign(m, id))
+        return profile_load_any(m, id, out);
+    *out = (struct profile){.id = id};
+    return false;
+}
+
+bool profile_load_any(struct machine *m, one_id id, struct profile *out)
 {
     struct bytes value;
     *out = (struct profile){.id = id};

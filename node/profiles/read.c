@@ -376,6 +376,8 @@ void read_refused(struct machine *m, const struct command *c, struct arena *aren
                   struct reply *out)
 {
     uint64_t oldest = m->next_refused > REFUSED_KEPT ? m->next_refused - REFUSED_KEPT : 1;
+    if (oldest < m->refused_from)
+        oldest = m->refused_from;
     uint64_t number = c->cursor + 1 > oldest ? c->cursor + 1 : oldest;
     uint64_t left = number < m->next_refused ? m->next_refused - number : 0;
     size_t n = (size_t)(left < c->limit ? left : c->limit);

@@ -94,7 +94,8 @@ static void put_pair(struct machine *m, const struct stored_pair *pair)
 static bool get_pair(struct machine *m, uint64_t number, struct stored_pair *out)
 {
     struct bytes value;
-    if (number == 0 || !store_get(m->o.store, key_of_number(m, 'X', number), &value))
+    if (number == 0 || number < m->refused_from ||
+        !store_get(m->o.store, key_of_number(m, 'X', number), &value))
         return false;
     struct reader r = reader_of(value);
     *out = (struct stored_pair){.row.number = number};

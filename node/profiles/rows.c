@@ -49,10 +49,15 @@ bool entry_decode(struct bytes value, struct entry *out)
     return r.ok && reader_left(&r) == 0 && out->profile != 0;
 }
 
+bool entry_is_foreign(const struct machine *m, struct identity id)
+{
+    return m->split.has_foreign && !machine_owns(m, slot_of_identity(id));
+}
+
 bool entry_get(struct machine *m, struct identity id, struct entry *out)
 {
     struct bytes value;
-    if (!store_get(m->o.store, key_of_identity(m, id), &value))
+    if (entry_is_foreign(m, id) || !store_get(m->o.store, key_of_identity(m, id), &value))
         return false;
     if (entry_decode(value, out))
         return true;

@@ -10,6 +10,8 @@
 #include <stdlib.h>
 
 enum { QUEUE_RULES = 7, BORN_TOMBSTONE_MS = 10 * 60 * 1000 };
+/* A sweep passes so many foreign tombstones that are due. Those behind them wait for PRUNE. */
+enum { PASSED_MAX = 4096 };
 
 static const char ENDS_KEY[] = "T";
 
@@ -216,20 +218,23 @@ void tombstones_adopt_rules(struct machine *m, uint32_t was)
 struct listing {
     struct machine *m;
     msec_t now;
-    size_t limit, n;
+    size_t limit, n, passed;
     one_id *out;
     msec_t earliest; /* of the due times that were seen */
 };
 
-/* False: it is not due. */
+/* False: those behind it need no look. */
 static bool offer(struct listing *l, const struct tombstone *t)
 {
     msec_t due = due_of(l->m, t);
     if (due < l->earliest)
         l->earliest = due;
-    if (due <= l->now)
-        l->out[l->n++] = t->id;
-    return due <= l->now;
+    if (due > l->now)
+        return false;
+    if (profile_is_foreign(l->m, t->id))
+        return ++l->passed < PASSED_MAX;
+    l->out[l->n++] = t->id;
+    return true;
 }
 
 static bool offer_scanned(void *ctx, struct bytes key, struct bytes value)

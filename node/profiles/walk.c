@@ -36,6 +36,7 @@ void machine_rebuild(struct machine *m, machine_emit_cb emit, void *ctx)
     void *was_ctx = m->o.emit_ctx;
     m->o.emit = emit;
     m->o.emit_ctx = ctx;
+    emit_narrow(m, false);
     store_scan(m->o.store, bytes_of_str("P"), rebuild_one, m);
     emit_crossings(m);
     m->o.emit = was;

@@ -33,6 +33,10 @@ struct machine_mirror {
 const struct machine_split *machine_split(const struct machine *m);
 const struct machine_mirror *machine_mirror(const struct machine *m);
 
+/* False: the command is for a whole shard with other slots, and `out` is its WRONG_SHARD. */
+bool machine_split_admits(const struct machine_split *s, const struct command *c,
+                          struct reply *out);
+
 /* Makes a mirror of a parent's state that is at its log index `applied`. No machine is open on the
  * store; the next one has the child's number in its options. */
 void machine_mirror_begin(struct store *s, uint64_t split, shard_id parent, uint64_t applied);
