@@ -309,17 +309,27 @@ void index_end_listing(struct index *ix, uint64_t listing)
     must(pthread_mutex_unlock(&ix->holds.lock));
 }
 
+void index_finish_listing(struct index *ix, uint64_t listing)
+{
+    must(pthread_mutex_lock(&ix->holds.lock));
+    struct hold **slot = find(&ix->holds, listing);
+    if (slot)
+        (*slot)->is_finished = true;
+    must(pthread_mutex_unlock(&ix->holds.lock));
+}
+
 bool index_is_listing(struct index *ix)
 {
     struct holds *h = &ix->holds;
-    msec_t last = 0;
+    msec_t now = clock_mono_ms();
+    bool is_listing = false;
     must(pthread_mutex_lock(&h->lock));
-    for (size_t i = 0; i < INDEX_LISTINGS_MAX; i++) {
-        if (h->list[i] && h->list[i]->used_ms > last)
-            last = h->list[i]->used_ms;
-        if (h->notes[i].used_ms > last)
-            last = h->notes[i].used_ms;
+    for (size_t i = 0; i < INDEX_LISTINGS_MAX && !is_listing; i++) {
+        const struct hold *hold = h->list[i];
+        msec_t noted_ms = h->notes[i].used_ms;
+        is_listing = (hold && !hold->is_finished && now - hold->used_ms < INDEX_LISTING_BUSY_MS) ||
+                     (noted_ms > 0 && now - noted_ms < INDEX_LISTING_IDLE_MS);
     }
     must(pthread_mutex_unlock(&h->lock));
-    return last > 0 && clock_mono_ms() - last < INDEX_LISTING_BUSY_MS;
+    return is_listing;
 }

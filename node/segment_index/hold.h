@@ -18,6 +18,7 @@ struct hold {
     uint64_t n;                 /* members */
     struct crossings crossings; /* when the listing began */
     msec_t used_ms;
+    bool is_finished;
     uint32_t pins; /* queries reading it now */
 };
 

@@ -386,5 +386,9 @@ enum error_code query_run(struct query_run *r, struct reply *out)
     r->query.listing = command_is(c->type, COMMAND_IS_LISTING) ? c->other : 0;
     enum error_code rc =
         command_is(c->type, COMMAND_IS_PARSED) ? parse(r, c->expr, &r->query.expr) : ERR_OK;
-    return rc == ERR_OK ? HANDLERS[c->type](r, out) : rc;
+    if (rc == ERR_OK)
+        rc = HANDLERS[c->type](r, out);
+    if (rc == ERR_OK && r->query.listing && c->type != COMMAND_HOLD && out->cursor == 0)
+        index_finish_listing(r->state->index, r->query.listing);
+    return rc;
 }

@@ -169,6 +169,8 @@ bool query_pool_put(struct query_pool *p, struct mail *m)
     struct query_asker *a = find_or_add(p, query_asker_of(m));
     bool ok = !p->stopping && a->n_waiting < QUERY_QUEUE_MAX - p->n_waiting;
     if (ok) {
+        if (m->envelope.shard >= p->n_shards)
+            p->n_shards = m->envelope.shard + 1U;
         mails_push(&a->waiting, m);
         a->n_waiting++;
         p->n_waiting++;

@@ -36,7 +36,7 @@ struct query_pool {
     size_t n_waiting;
     struct query_work *work; /* by thread */
     size_t n_threads;        /* with the spare one */
-    size_t n_shards;
+    size_t n_shards;         /* grows with the shards that messages name */
     bool stopping;
 };
 

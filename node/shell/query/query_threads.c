@@ -2,6 +2,7 @@
 
 #include "query.h"
 #include "query_pool.h"
+#include "range.h"
 
 #include "threads/thread.h"
 
@@ -76,7 +77,11 @@ static void answer_one(struct query_thread *t, const struct mail *m, struct quer
     struct process *p = t->all->process;
     struct reply reply = {0};
     usec_t began = clock_mono_us();
-    enum error_code rc = is_other_version(r, &reply) ? ERR_OK : run_query(t, m, r, &reply);
+    enum error_code rc = ERR_OK;
+    if (range_fits(r->state, r->command, &reply) && !is_other_version(r, &reply)) {
+        rc = run_query(t, m, r, &reply);
+        rc = range_fits(r->state, r->command, &reply) ? rc : ERR_OK;
+    }
     bool stopping = atomic_load_explicit(&p->is_stopping, memory_order_relaxed);
     if (rc == ERR_CANCELLED && stopping) /* the router should ask another node */
         rc = error_set(&r->err, ERR_SHUTDOWN, "the node is shutting down");

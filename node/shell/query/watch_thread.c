@@ -1,35 +1,21 @@
 #include "watch_thread.h"
 
+#include "range.h"
+#include "watch_rows.h"
+
 #include "threads/thread.h"
 
 #include <base/clock.h>
-#include <base/iso_time.h>
-#include <oneid/v1/client.pb-c.h>
-#include <proto/generated.h>
-#include <proto/rows.h>
 #include <proto/watch.h>
 #include <segment/catalogue.h>
-#include <segment_index/watch.h>
 
 #include <stdlib.h>
 
 enum {
     PARKED_MAX = 1024, /* waiting messages; further ones are answered at once */
     WAIT_MAX_MS = 60000,
-    EVENTS_MAX = 10000, /* of one read */
-    GATE_MS = 2000,     /* for changes to go into the index */
     ARENA_MAX = 64 << 20,
 };
-
-_Static_assert((int)WATCH_NOW == (int)INDEX_WATCH_NOW && (int)WATCH_ALL == (int)INDEX_WATCH_ALL &&
-                   (int)WATCH_LISTING == (int)INDEX_WATCH_LISTING &&
-                   (int)WATCH_AFTER == (int)INDEX_WATCH_AFTER,
-               "a place means the same on the wire and in the index");
-_Static_assert((int)ONEID__V1__CAUSE__CAUSE_MERGE == (int)INDEX_CAUSE_MERGE &&
-                   (int)ONEID__V1__CAUSE__CAUSE_UNLINK == (int)INDEX_CAUSE_UNLINK &&
-                   (int)ONEID__V1__CAUSE__CAUSE_FREE == (int)INDEX_CAUSE_FREE &&
-                   (int)ONEID__V1__CAUSE__CAUSE_ERASE == (int)INDEX_CAUSE_ERASE,
-               "so does a cause");
 
 struct parked {
     struct mail *message;
@@ -59,139 +45,42 @@ struct look {
 
 /* --- reading --- */
 
-static bool has_from(const struct command *c)
-{
-    return c->version <= INDEX_WATCH_AFTER;
-}
-
-/* Packed lists of causes join into one, here and at the router. */
-static void put_cause(struct buf *out, const struct index_watch_transition *t)
-{
-    Oneid__V1__TransitionCause cause = {GENERATED(transition_cause),
-                                        .one_id = t->member,
-                                        .log_index = t->log_index,
-                                        .cause = (Oneid__V1__Cause)t->cause,
-                                        .from = t->from,
-                                        .to = t->to,
-                                        .handover = t->handover},
-                               *list = &cause;
-    Oneid__V1__TransitionCauses one = {GENERATED(transition_causes), .n_causes = 1,
-                                       .causes = &list};
-    generated_pack(&one.base, out);
-}
-
-static void put_value(struct buf *out, const struct index_watch_value *v)
-{
-    if (!v->is_present)
-        rows_put_none(out);
-    else if (v->type == AS_TEXT)
-        rows_put_text(out, v->text);
-    else if (v->type == AS_DATE)
-        rows_put_text(out, bytes_of_str(iso_time_date((int32_t)v->number).text));
-    else if (v->type == AS_DECIMAL)
-        rows_put_decimal(out, v->number);
-    else
-        rows_put_integer(out, v->number);
-}
-
-struct details {
-    struct buf packed; /* a TransitionCauses */
-    struct buf row;    /* scratch */
-};
-
-static void put_values(void *details, const struct index_watch_value *values, size_t n)
-{
-    struct details *d = details;
-    buf_reset(&d->row);
-    for (size_t i = 0; i < n; i++)
-        put_value(&d->row, &values[i]);
-    ProtobufCBinaryData row = {.len = d->row.len, .data = d->row.data};
-    Oneid__V1__TransitionCauses one = {GENERATED(transition_causes), .n_values = 1, .values = &row};
-    generated_pack(&one.base, &d->packed);
-}
-
-/* Leaves the place to the caller. */
-static enum error_code pack(struct look *l, const struct command *c,
-                            struct index_watch_transition *events, size_t n, struct reply *out,
-                            struct error *err)
-{
-    struct arena *arena = &l->thread->arena;
-    struct details details = {0};
-    struct buf rows = {0};
-    enum error_code code = ERR_OK;
-    if (n > 0 && index_watch_is_of_fields(c->name))
-        code = index_watch_values(l->state->index, c->name, events, n, clock_mono_ms() + GATE_MS,
-                                  put_values, &details, err);
-    for (size_t i = 0; i < n; i++) {
-        watch_row_put(&rows,
-                      &(struct watch_row){l->message->envelope.shard, events[i].log_index,
-                                          events[i].member, events[i].time_ms, events[i].enter});
-        if (events[i].cause != INDEX_CAUSE_NONE)
-            put_cause(&details.packed, &events[i]);
-    }
-    *out = (struct reply){.status = REPLY_OK,
-                          .rows = arena_copy(arena, buf_bytes(&rows)),
-                          .n_rows = (uint32_t)n,
-                          .content = arena_copy(arena, buf_bytes(&details.packed))};
-    if (out->rows.len != rows.len || out->content.len != details.packed.len)
-        code = error_set(err, ERR_NOMEM, "no memory left for transitions");
-    buf_free(&rows);
-    buf_free(&details.packed);
-    buf_free(&details.row);
-    return code;
-}
-
-static enum error_code read_one(struct look *l, const struct command *c, struct reply *out,
-                                struct error *err)
-{
-    struct arena *arena = &l->thread->arena;
-    struct index_watch_place place = {(enum index_watch_from)c->version, c->cursor, c->profile};
-    size_t n = 0;
-    if (!has_from(c) || c->limit == 0 || c->limit > EVENTS_MAX)
-        return error_set(err, ERR_INVALID, "expected a place, and a limit of 1 to %d", EVENTS_MAX);
-    struct index_watch_transition *events = arena_alloc(arena, c->limit * sizeof *events);
-    if (!events)
-        return error_set(err, ERR_NOMEM, "no memory left for transitions");
-    enum error_code code = index_watch_read(l->state->index, c->name, &place, c->limit,
-                                            clock_mono_ms() + GATE_MS, events, &n, &place, err);
-    if (code == ERR_OK)
-        code = pack(l, c, events, n, out, err);
-    out->version = (uint32_t)place.from;
-    out->cursor = place.log_index;
-    out->profile = place.member;
-    l->news = l->news || n > 0 || c->version != INDEX_WATCH_AFTER;
-    return code;
-}
-
 /* The watch had at least the version `before` when the read began, and has at most the state's. */
 static void check_catalogue(struct look *l, const struct command *c, uint64_t before,
                             struct reply *out)
 {
     struct catalogue *after = state_catalogue(l->state);
-    if (before != c->catalogue || after->version != c->catalogue) {
+    if (before != c->catalogue || after->version != c->catalogue)
         *out = (struct reply){.status = REPLY_STALE, .catalogue = after->version};
-        l->news = true;
-    }
     catalogue_drop(after);
+}
+
+static void read_one(struct look *l, const struct command *c, struct reply *out)
+{
+    struct error err;
+    struct arena *arena = &l->thread->arena;
+    uint64_t catalogue = atomic_load(&l->state->watches_catalogue);
+    enum error_code code = command_is_watch(c->type)
+                               ? watch_rows_read(l->state, c, arena, out, &err)
+                               : error_set(&err, ERR_MALFORMED, "not a read of a watch");
+    if (code != ERR_OK) {
+        struct bytes text = arena_copy(arena, bytes_of_str(err.msg));
+        *out = (struct reply){.status = REPLY_ERROR, .error = code, .text = text};
+    }
+    if (c->catalogue != 0 && code != ERR_NOT_FOUND)
+        check_catalogue(l, c, catalogue, out);
 }
 
 static void read_all(struct look *l)
 {
-    for (size_t i = 0; i < l->n; i++) {
+    for (const struct command *c = l->commands; c < l->commands + l->n; c++) {
         struct reply reply = {0};
-        struct error err;
-        const struct command *c = &l->commands[i];
-        uint64_t catalogue = atomic_load(&l->state->watches_catalogue);
-        enum error_code code = command_is_watch(c->type)
-                                   ? read_one(l, c, &reply, &err)
-                                   : error_set(&err, ERR_MALFORMED, "not a read of a watch");
-        if (code != ERR_OK) {
-            struct bytes text = arena_copy(&l->thread->arena, bytes_of_str(err.msg));
-            reply = (struct reply){.status = REPLY_ERROR, .error = code, .text = text};
-            l->news = true;
+        if (range_fits(l->state, c, &reply)) {
+            read_one(l, c, &reply);
+            (void)range_fits(l->state, c, &reply);
         }
-        if (c->catalogue != 0 && code != ERR_NOT_FOUND)
-            check_catalogue(l, c, catalogue, &reply);
+        l->news = l->news || reply.status != REPLY_OK || reply.n_rows > 0 || reply.held.len > 0 ||
+                  c->version != WATCH_AFTER;
         reply_encode(&reply, &l->out);
     }
 }

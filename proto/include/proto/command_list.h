@@ -115,7 +115,7 @@ enum command_flag {
     X(CHANNELS, 73, QUERY, run_channels, IS(WHOLE), 0, 0, F(content),                              \
       F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))                             \
     X(WATCH_READ, 96, WATCH, none, IS(WHOLE), 0, 0,                                                \
-      F(name), F(profile) F(other) F(version) F(cursor) F(limit) F(age_ms) F(catalogue))
+      F(name), F(profile) F(other) F(version) F(cursor) F(limit) F(age_ms) F(catalogue) F(content))
 /* clang-format on */
 
 /* Initializes an array, indexed by type, with the handlers of one place. */

@@ -275,8 +275,11 @@ enum error_code index_begin_listing(struct index *ix, const struct index_query *
 enum error_code index_keep_listing(struct index *ix, uint64_t listing, struct error *err);
 /* Frees the listing early, unless it is unknown or being read. */
 void index_end_listing(struct index *ix, uint64_t listing);
-/* True: a listing has been used within INDEX_LISTING_BUSY_MS, or a watch's unfinished listing of
- * its members has. INDEX_NARROW would end them. Any thread; it does not wait for the writer. */
+/* Its last page has been read. It stays, because that page may be asked for again. */
+void index_finish_listing(struct index *ix, uint64_t listing);
+/* True: an unfinished listing has been used within INDEX_LISTING_BUSY_MS, or a watch's unfinished
+ * listing within INDEX_LISTING_IDLE_MS. A fork ends both. Any thread; it does not wait for the
+ * writer. */
 enum { INDEX_LISTING_BUSY_MS = 60 * 1000 };
 bool index_is_listing(struct index *ix);
 
