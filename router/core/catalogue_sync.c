@@ -1,27 +1,10 @@
 #include "catalogue_sync.h"
 
-#include <stdlib.h>
-
 enum {
     CARRY_DEADLINE_MS = 5000,
     BEHIND_REPORTS = 2, /* after one report, the change's author may still be syncing it */
     EMPTY_VERSION = 1   /* of a new shard, which has no schema */
 };
-
-bool catalogue_sync_init(struct catalogue_sync *c, struct gathers *gathers)
-{
-    size_t n = gathers->turn->o.config->n_shards;
-    *c = (struct catalogue_sync){.gathers = gathers,
-                                 .versions = calloc(n, sizeof *c->versions),
-                                 .behind = calloc(n, sizeof *c->behind)};
-    return c->versions && c->behind;
-}
-
-void catalogue_sync_close(struct catalogue_sync *c)
-{
-    free(c->versions);
-    free(c->behind);
-}
 
 void catalogue_sync_note(struct catalogue_sync *c, shard_id shard, uint64_t version)
 {

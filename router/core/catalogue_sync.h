@@ -5,16 +5,14 @@
 
 #include "gathers.h"
 
+/* Set the pointer and zero the rest to start. */
 struct catalogue_sync {
     struct gathers *gathers;
-    uint64_t *versions; /* by shard; 0: unknown */
-    unsigned *behind;   /* by shard: reports in a row that were behind */
-    struct ref task;    /* the last fetch or sync; one runs at a time */
+    uint64_t versions[CLUSTER_SHARDS_MAX]; /* 0: unknown */
+    unsigned behind[CLUSTER_SHARDS_MAX];   /* reports in a row that were behind */
+    struct ref task;                       /* the last fetch or sync; one runs at a time */
 };
 
-/* False: no memory. */
-bool catalogue_sync_init(struct catalogue_sync *c, struct gathers *gathers);
-void catalogue_sync_close(struct catalogue_sync *c);
 /* A sweep or a refused event has shown the shard's version. */
 void catalogue_sync_note(struct catalogue_sync *c, shard_id shard, uint64_t version);
 /* Was the shard behind in its last report? */

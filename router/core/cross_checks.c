@@ -292,4 +292,5 @@ static void on_mend_start(void *owner, struct task *t, const struct request *q)
         tasks_fail(c->gathers->tasks, t, err.code, err.msg);
 }
 
-const struct task_kind CROSS_CHECKS_KIND = {on_mend_start, NULL, on_mend_tick, NULL, on_free};
+const struct task_kind CROSS_CHECKS_KIND = {
+    .start = on_mend_start, .tick = on_mend_tick, .free = on_free};

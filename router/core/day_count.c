@@ -96,6 +96,17 @@ static void on_tick(void *owner, struct task *t)
     }
 }
 
+static void on_layout(void *owner, struct task *t)
+{
+    struct day_count *c = owner;
+    const struct gathers *g = c->gathers;
+    if (c->sums.len > 0)
+        return;
+    c->effects.n = 0;
+    gather_follow_layout(t->state, g->map_cache->map.n_shards, g->turn->now, &c->effects);
+    perform(c, t);
+}
+
 static void on_free(void *state)
 {
     gather_free(state);
@@ -103,7 +114,8 @@ static void on_free(void *state)
 
 static void begin(struct day_count *c, struct bytes name)
 {
-    static const struct task_kind KIND = {.reply = on_reply, .tick = on_tick, .free = on_free};
+    static const struct task_kind KIND = {
+        .reply = on_reply, .tick = on_tick, .free = on_free, .follow_layout = on_layout};
     struct gathers *g = c->gathers;
     struct task *t = tasks_take(g->tasks, &KIND, c, DEADLINE_MS);
     if (!t)

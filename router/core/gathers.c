@@ -145,6 +145,14 @@ static void on_tick(void *owner, struct task *t)
     perform(g, t);
 }
 
+static void on_layout(void *owner, struct task *t)
+{
+    struct gathers *g = owner;
+    g->effects.n = 0;
+    gather_follow_layout(t->state, g->map_cache->map.n_shards, g->turn->now, &g->effects);
+    perform(g, t);
+}
+
 static void on_cancel(void *owner, struct task *t)
 {
     struct gathers *g = owner;
@@ -159,4 +167,9 @@ static void on_free(void *state)
     gather_free(state);
 }
 
-const struct task_kind GATHERS_KIND = {on_start, on_reply, on_tick, on_cancel, on_free};
+const struct task_kind GATHERS_KIND = {.start = on_start,
+                                       .reply = on_reply,
+                                       .tick = on_tick,
+                                       .cancel = on_cancel,
+                                       .free = on_free,
+                                       .follow_layout = on_layout};

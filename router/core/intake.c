@@ -307,7 +307,7 @@ static enum error_code start_or_defer(struct intake *in, struct flow *f, const s
 {
     if (f->share.budget.is_reader)
         bound_for_reader(q);
-    struct demand demand = demand_of(q, item.len, (shard_id)in->turn->o.config->n_shards);
+    struct demand demand = demand_of(q, item.len, in->map->n_shards);
     bool is_next = demand.kind != DEMAND_QUERY || f->n_aside == 0 || w == TAILQ_FIRST(&f->aside);
     if (is_next && share_fits(&f->share, demand))
         return start(in, f, w, q, demand, err);
@@ -482,10 +482,12 @@ void intake_serve(struct intake *in)
 
 /* --- life --- */
 
-void intake_init(struct intake *in, struct tasks *tasks, struct intake_hooks hooks)
+void intake_init(struct intake *in, struct tasks *tasks, const struct cluster_map *map,
+                 struct intake_hooks hooks)
 {
     in->turn = tasks->turn;
     in->tasks = tasks;
+    in->map = map;
     in->answers = tasks->answers;
     in->hooks = hooks;
     in->wake_ms = TIMERS_NEVER;

@@ -21,6 +21,7 @@ struct intake_hooks {
 struct intake {
     struct turn *turn;
     struct tasks *tasks;
+    const struct cluster_map *map;
     struct answers *answers;
     struct intake_hooks hooks;
     LIST_HEAD(flow_bucket, flow) flows[INTAKE_BUCKETS]; /* a hash table */
@@ -33,7 +34,8 @@ struct intake {
 };
 
 /* `in` is zeroed. */
-void intake_init(struct intake *in, struct tasks *tasks, struct intake_hooks hooks);
+void intake_init(struct intake *in, struct tasks *tasks, const struct cluster_map *map,
+                 struct intake_hooks hooks);
 /* After tasks_close. Answers waiting requests with ERR_SHUTDOWN. Accepts a zeroed intake. */
 void intake_close(struct intake *in);
 

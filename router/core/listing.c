@@ -198,4 +198,5 @@ static void on_cancel(void *owner, struct task *t)
     tasks_end_cancelled(l->gathers->tasks, t);
 }
 
-const struct task_kind LISTING_KIND = {on_start, NULL, on_tick, on_cancel, free};
+const struct task_kind LISTING_KIND = {
+    .start = on_start, .tick = on_tick, .cancel = on_cancel, .free = free};

@@ -3,6 +3,7 @@
 #include <base/hash.h>
 #include <cluster/generation.h>
 #include <cluster/rules.h>
+#include <cluster/split.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -58,11 +59,12 @@ void map_cache_tick(struct map_cache *a)
 static enum error_code check_map(const struct map_cache *a, const struct cluster_map *map,
                                  struct error *err)
 {
+    bool is_as_founded = !map->founding_shards && !a->map.founding_shards;
     if (map->cluster_id != hash64(bytes_of_str(a->turn->o.config->name)) ||
-        map->n_shards != a->turn->o.config->n_shards)
+        (is_as_founded && map->n_shards != a->turn->o.config->n_shards))
         return error_set(err, ERR_MISMATCH, "the node serves another cluster than %s describes",
                          a->turn->o.config->path);
-    if (map->epoch == a->map.epoch && cluster_map_digest(map) != cluster_map_digest(&a->map))
+    if (map->epoch == a->map.epoch && cluster_map_digest(map) != a->digest)
         return error_set(err, ERR_MISMATCH,
                          "nodes have different maps of one epoch: they were started with different "
                          "cluster files; nothing is served until all agree");
@@ -80,15 +82,48 @@ static void refuse(struct map_cache *a, node_id node, const char *text)
     a->has_map = false;
 }
 
+/* `a->map` has changed, and had `n_before` shards. */
+static void follow(struct map_cache *a, shard_id n_before)
+{
+    if (a->forked && a->forked == a->map.splits.id)
+        split_assume_forked(&a->map);
+    shards_follow_map(a->shards, &a->map);
+    if (n_before && n_before != a->map.n_shards)
+        a->on_layout(a->layout_ctx);
+}
+
+void map_cache_doubt(struct map_cache *a, uint64_t forked)
+{
+    const struct map_step *step = split_under_way(&a->map);
+    if (!step || forked != a->map.splits.id) {
+        map_cache_refresh(a);
+        return;
+    }
+    log_event(a->turn->o.log, LOG_LEVEL_INFO, "shard_forked", "shard=%u child=%u", step->parent,
+              step->shard);
+    a->forked = forked;
+    follow(a, a->map.n_shards);
+}
+
+/* After a refusal an earlier map will do, but not one that undoes a split. */
+static bool is_wanted(const struct map_cache *a, const struct cluster_map *map)
+{
+    bool has_forked = a->forked && a->forked == map->splits.id;
+    return a->turn->now >= a->refused_until && (!a->has_map || map->epoch > a->map.epoch) &&
+           map->n_shards + has_forked >= a->map.n_shards;
+}
+
 static void adopt(struct map_cache *a, const struct cluster_map *map, struct bytes encoded)
 {
+    shard_id n_before = a->map.n_shards;
     a->map = *map;
+    a->digest = cluster_map_digest(map);
     buf_reset(&a->encoded);
     buf_put(&a->encoded, encoded.data, encoded.len);
     if (!a->has_map)
         a->since_ms = a->turn->now;
     a->has_map = a->are_links_old = true;
-    shards_follow_map(a->shards, &a->map);
+    follow(a, n_before);
     log_event(a->turn->o.log, LOG_LEVEL_INFO, "map", "epoch=%llu shards=%u nodes=%u",
               (unsigned long long)map->epoch, map->n_shards, map->n_nodes);
 }
@@ -139,7 +174,7 @@ void map_cache_take(struct map_cache *a, node_id node, struct bytes body)
         refuse(a, node, err.msg);
     else if (map_cache_is_foreign(a, map->epoch))
         note_foreign(a, map);
-    else if (a->turn->now >= a->refused_until && (!a->has_map || map->epoch > a->map.epoch))
+    else if (is_wanted(a, map))
         adopt(a, map, body);
     free(map);
 }

@@ -15,8 +15,6 @@
 enum {
     ARENA_MAX = 256 << 20,
     PATIENCE_MS = 1000, /* for the cluster's time and schema, after the first map */
-    QUIET_SHARDS = 16,  /* in a round of sweeps, at least */
-    QUIET_ROUNDS = 32   /* between two sweeps of a shard, at most */
 };
 
 /* Each module uses only those above it. */
@@ -169,10 +167,16 @@ static void on_replies(void *ctx, shard_id shard, const struct ref *refs,
     }
 }
 
-static void on_old_map(void *ctx)
+static void on_old_map(void *ctx, uint64_t forked)
 {
     struct router *r = ctx;
-    map_cache_refresh(&r->map_cache);
+    map_cache_doubt(&r->map_cache, forked);
+}
+
+static void on_layout(void *ctx)
+{
+    struct router *r = ctx;
+    tasks_follow_layout(&r->tasks);
 }
 
 void router_on_node(struct router *r, node_id from, struct bytes message)
@@ -227,6 +231,7 @@ static void publish_figures(struct router *r)
     metric_set(&f->in_flight, r->tasks.n_used);
     metric_set(&f->waiting, r->intake.n_waiting);
     metric_set(&f->map_epoch, r->map_cache.map.epoch);
+    metric_set(&f->shards, r->map_cache.map.n_shards);
     metric_set(&f->turned_ms, (uint64_t)r->turn.now);
     if (refused <= 2 * r->refused_logged)
         return;
@@ -284,14 +289,13 @@ const struct router_figures *router_figures(const struct router *r)
 
 struct router_limits router_limits_of(const struct cluster_config *config)
 {
-    uint32_t share = (config->n_shards + QUIET_ROUNDS - 1) / QUIET_ROUNDS;
     return (struct router_limits){.tasks = 8192,
                                   .queue_ms = 1500, /* clients resend after 2 s */
                                   .batches = 16384,
                                   .first_sets = 4096,
                                   .cache_bytes = (size_t)config->router_cache_mb << 20,
                                   .sweep_ms = 1000,
-                                  .sweep_quiet = share > QUIET_SHARDS ? share : QUIET_SHARDS,
+                                  .sweep_quiet = 16,
                                   .sweep_rows = 64,
                                   .sweep_age_ms = 1000,
                                   .report_ms = IGNORED_REPORT_MS};
@@ -340,15 +344,18 @@ static bool init_modules(struct router *r)
     r->map_cache.turn = &r->turn;
     r->map_cache.nodes = &r->nodes;
     r->map_cache.shards = r->shards;
+    r->map_cache.on_layout = on_layout;
+    r->map_cache.layout_ctx = r;
     r->schemas.turn = &r->turn;
     r->answers = (struct answers){.turn = &r->turn, .map_epoch = &r->map_cache.map.epoch};
     gate_start(&r->gate, &r->turn, &r->schemas);
     wire_kinds(r);
     if (!r->shards || !tasks_init(&r->tasks, &r->turn, &r->gate, &r->answers))
         return false;
-    intake_init(&r->intake, &r->tasks, (struct intake_hooks){admit, r});
-    return catalogue_sync_init(&r->catalogue_sync, &r->gathers) && sagas_init(&r->sagas) &&
-           sweeps_init(&r->sweeps, &r->sagas);
+    intake_init(&r->intake, &r->tasks, &r->map_cache.map, (struct intake_hooks){admit, r});
+    r->catalogue_sync.gathers = &r->gathers;
+    r->sweeps.sagas = &r->sagas;
+    return sagas_init(&r->sagas);
 }
 
 enum error_code router_open(const struct router_options *o, struct router_time now,
@@ -376,9 +383,7 @@ void router_close(struct router *r)
     tasks_close(&r->tasks);
     intake_close(&r->intake);
     answers_flush(&r->answers);
-    sweeps_close(&r->sweeps);
     sagas_close(&r->sagas);
-    catalogue_sync_close(&r->catalogue_sync);
     watch_batches_close(&r->watch_batches);
     cross_checks_close(&r->cross_checks);
     listing_close(&r->listing);

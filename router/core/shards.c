@@ -29,12 +29,13 @@ struct outgoing {
 struct sent {
     uint64_t request_id; /* 0: none */
     shard_id shard;
-    node_id node; /* that was asked */
+    shard_id layout; /* the number of shards when it was sent */
+    node_id node;    /* that was asked; 0: none was */
     enum lane lane;
     uint64_t sent_bytes; /* of the lane, with this batch */
     struct ref *refs;    /* owned */
     size_t n;
-    struct sent_list *list; /* its shard's, or that of the lost ones */
+    struct sent_list *list; /* its shard's, or that of the lost or the recalled ones */
     TAILQ_ENTRY(sent) entry;
 };
 TAILQ_HEAD(sent_list, sent);
@@ -42,6 +43,7 @@ TAILQ_HEAD(sent_list, sent);
 struct place {
     uint8_t at;            /* the presumed leader among the map's holders of the shard */
     uint8_t any;           /* the holder that got the last stale read */
+    uint16_t slots;        /* how many the shard has */
     msec_t moved_ms;       /* when `at` changed */
     msec_t question_until; /* see shards_has_question */
     struct sent_list sent;
@@ -54,11 +56,12 @@ struct shards {
     struct shards_hooks hooks;
     const struct cluster_map *map;
     shard_id n;
-    struct place *places;  /* by shard */
+    struct place *places;  /* by shard; memory beyond `n` is never touched */
     node_id *leaders;      /* by shard: the node at its place */
     struct timers timers;  /* by shard * LANES + lane */
     struct sent *sent;     /* a ring, by request id */
     struct sent_list lost; /* they fail when the turn ends: askers may be within a step before */
+    struct sent_list recalled; /* likewise; they were filled for a shard that has split since */
     uint64_t last_request;
     msec_t clock_ms; /* the greatest that a shard has told; 0: none has, and nodes may be older */
 };
@@ -75,18 +78,16 @@ struct shards *shards_open(struct turn *turn, struct nodes *nodes, struct shards
     struct shards *s = malloc(sizeof *s);
     if (!s)
         return NULL;
-    *s = (struct shards){
-        .turn = turn, .nodes = nodes, .hooks = hooks, .n = (shard_id)turn->o.config->n_shards};
-    s->places = calloc(s->n, sizeof *s->places);
-    s->leaders = calloc(s->n, sizeof *s->leaders);
+    *s = (struct shards){.turn = turn, .nodes = nodes, .hooks = hooks};
+    s->places = calloc(CLUSTER_SHARDS_MAX, sizeof *s->places);
+    s->leaders = calloc(CLUSTER_SHARDS_MAX, sizeof *s->leaders);
     s->sent = calloc(turn->o.limits.batches, sizeof *s->sent);
-    if (!s->places || !s->leaders || !s->sent || !timers_init(&s->timers, (size_t)s->n * LANES)) {
+    if (!s->places || !s->leaders || !s->sent || !timers_init(&s->timers, LANES)) {
         shards_close(s);
         return NULL;
     }
     TAILQ_INIT(&s->lost);
-    for (shard_id i = 0; i < s->n; i++)
-        TAILQ_INIT(&s->places[i].sent);
+    TAILQ_INIT(&s->recalled);
     return s;
 }
 
@@ -165,10 +166,10 @@ static void unlist(struct sent *b)
     TAILQ_REMOVE(b->list, b, entry);
 }
 
-static void lose(struct shards *s, struct sent *b)
+static void relist(struct sent *b, struct sent_list *list)
 {
     unlist(b);
-    enlist(b, &s->lost);
+    enlist(b, list);
 }
 
 /* False: the node owed nothing for this shard. */
@@ -178,7 +179,7 @@ static bool lose_all(struct shards *s, shard_id shard, node_id node)
     for (struct sent *b = TAILQ_FIRST(&s->places[shard].sent), *next; b; b = next) {
         next = TAILQ_NEXT(b, entry);
         if (b->node == node) {
-            lose(s, b);
+            relist(b, &s->lost);
             has_any = true;
         }
     }
@@ -200,6 +201,7 @@ static struct sent *remember(struct shards *s, shard_id shard, enum lane lane, n
     free(b->refs);
     *b = (struct sent){.request_id = s->last_request,
                        .shard = shard,
+                       .layout = s->n,
                        .node = node,
                        .lane = lane,
                        .sent_bytes = o->sent_bytes,
@@ -255,10 +257,43 @@ static void set_place(struct shards *s, shard_id shard, uint8_t at)
     s->leaders[shard] = s->map->shards[shard].holders[at].node;
 }
 
+static void recall(struct shards *s, shard_id shard)
+{
+    for (enum lane lane = 0; lane < LANES; lane++) {
+        struct outgoing *o = &s->places[shard].lanes[lane];
+        if (o->n == 0)
+            continue;
+        relist(remember(s, shard, lane, 0), &s->recalled);
+        o->n = 0;
+        buf_free(&o->buf);
+    }
+}
+
+static void grow(struct shards *s)
+{
+    uint16_t slots[CLUSTER_SHARDS_MAX] = {0};
+    for (size_t slot = 0; slot < SLOT_COUNT; slot++)
+        slots[s->map->shard_of_slot[slot]]++;
+    for (; s->n < s->map->n_shards; s->n++)
+        TAILQ_INIT(&s->places[s->n].sent);
+    timers_close(&s->timers);
+    if (!timers_init(&s->timers, (size_t)s->n * LANES))
+        abort(); /* see must */
+    for (shard_id i = 0; i < s->n; i++) {
+        if (s->places[i].slots != slots[i])
+            recall(s, i);
+        s->places[i].slots = slots[i];
+        for (enum lane lane = 0; lane < LANES; lane++)
+            set_timer(s, i, lane);
+    }
+}
+
 /* The presumed leader stays unless it no longer holds the shard. */
 void shards_follow_map(struct shards *s, const struct cluster_map *map)
 {
     s->map = map;
+    if (s->n < map->n_shards)
+        grow(s);
     for (shard_id i = 0; i < s->n; i++) {
         int at = known_holder(&map->shards[i], s->leaders[i]);
         if (at >= 0)
@@ -298,7 +333,7 @@ static void move_on(struct shards *s, shard_id shard, node_id node, node_id lead
 {
     int known = leader ? known_holder(&s->map->shards[shard], leader) : -1;
     if (leader && known < 0)
-        s->hooks.on_old_map(s->hooks.ctx);
+        s->hooks.on_old_map(s->hooks.ctx, 0);
     if (is_avoided(s, leader))
         known = -1;
     if (s->leaders[shard] != node || leader == node ||
@@ -409,7 +444,7 @@ static void send_batch(struct shards *s, shard_id shard, enum lane lane)
         await_answer(s, b);
     } else {
         metric_bump(&s->turn->figures.batches_lost, 1);
-        lose(s, b);
+        relist(b, &s->lost);
         if (!is_stale(lane))
             leave(s, shard);
     }
@@ -433,6 +468,18 @@ static bool is_clogged(struct outgoing *o, msec_t now)
     return o->sent_bytes - o->answered_bytes + o->buf.len >= UNANSWERED_BYTES;
 }
 
+/* Nodes of a cluster that has never been reshaped may not know `slots`. */
+static void encode(const struct shards *s, shard_id shard, const struct command *c, struct buf *out)
+{
+    if (!s->map->founding_shards || !command_is(c->type, COMMAND_IS_WHOLE)) {
+        command_encode(c, out);
+        return;
+    }
+    struct command whole = *c;
+    whole.slots = s->places[shard].slots;
+    command_encode(&whole, out);
+}
+
 void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct command *c,
                  struct ref ref)
 {
@@ -450,7 +497,7 @@ void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct 
         o->cap = o->cap ? o->cap * 2 : 16;
         o->refs = must(realloc(o->refs, o->cap * sizeof *o->refs));
     }
-    command_encode(c, &o->buf);
+    encode(s, shard, c, &o->buf);
     o->refs[o->n++] = ref;
     if (is_full(o, lane)) /* a node cuts off senders of more than MESSAGE_SIZE_MAX */
         send_batch(s, shard, lane);
@@ -487,7 +534,10 @@ static void serve_lane(struct shards *s, shard_id shard, enum lane lane)
 void shards_flush(struct shards *s)
 {
     static const struct reply AWAY = {.status = REPLY_ERROR, .error = ERR_UNAVAILABLE};
+    static const struct reply MOVED = {.status = REPLY_WRONG_SHARD, .is_rerouted = true};
     size_t due;
+    while (!TAILQ_EMPTY(&s->recalled))
+        fail(s, TAILQ_FIRST(&s->recalled), &MOVED);
     while (timers_find_due(&s->timers, s->turn->now, &due))
         serve_lane(s, (shard_id)(due / LANES), (enum lane)(due % LANES));
     while (!TAILQ_EMPTY(&s->lost))
@@ -533,8 +583,8 @@ static void take_error(struct shards *s, struct sent *b, const struct envelope *
     if (is_elsewhere && !is_stale(b->lane))
         move_on(s, b->shard, b->node, code == ERR_NOT_LEADER ? (node_id)e->items : 0);
     if (is_map_old) {
-        s->hooks.on_old_map(s->hooks.ctx);
-        reply = (struct reply){.status = REPLY_WRONG_SHARD};
+        s->hooks.on_old_map(s->hooks.ctx, 0);
+        reply = (struct reply){.status = REPLY_WRONG_SHARD, .is_rerouted = b->layout != s->n};
     }
     fail(s, b, &reply);
 }
@@ -563,8 +613,14 @@ static void take_replies(struct shards *s, struct sent *b, const struct envelope
     }
     n = b->n; /* surplus replies answer nothing */
     struct sent batch = settle(s, b);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         replies[i].age_ms = e->flags;
+        if (replies[i].status != REPLY_WRONG_SHARD)
+            continue;
+        if (batch.layout == s->n)
+            s->hooks.on_old_map(s->hooks.ctx, replies[i].cursor);
+        replies[i].is_rerouted = batch.layout != s->n;
+    }
     s->hooks.on_replies(s->hooks.ctx, batch.shard, batch.refs, replies, n);
     free(batch.refs);
 }

@@ -2,6 +2,9 @@
  * when a node is left. It never sends a command twice: askers do, after an error or on their own
  * timers.
  *
+ * A command for a whole shard gets its `slots` from the present map. So an asker of all shards must
+ * begin again when the layout changes (follow_layout in tasks.h).
+ *
  * Only lanes with work or a due timer are looked at, so a quiet shard costs nothing. */
 #ifndef ROUTE_SHARDS_H
 #define ROUTE_SHARDS_H
@@ -32,7 +35,8 @@ struct ref {
 struct shards_hooks {
     void (*on_replies)(void *ctx, shard_id shard, const struct ref *refs,
                        const struct reply *replies, size_t n);
-    void (*on_old_map)(void *ctx);
+    /* `forked`: the split at which the shard says that it has last forked; 0: it names none. */
+    void (*on_old_map)(void *ctx, uint64_t forked);
     void *ctx;
 };
 
@@ -41,7 +45,9 @@ struct shards;
 /* NULL: no memory. */
 struct shards *shards_open(struct turn *turn, struct nodes *nodes, struct shards_hooks hooks);
 void shards_close(struct shards *s);
-/* Before the first send, and after each change of the map, which is kept. */
+/* Before the first send, and after each change of the map, which is kept. No map has fewer shards
+ * than an earlier one. Unsent commands for a shard that has split return to their askers when the
+ * turn ends, as WRONG_SHARD with `is_rerouted`. */
 void shards_follow_map(struct shards *s, const struct cluster_map *map);
 
 /* Adds a command to the lane's batch. Aborts when memory runs out. */

@@ -236,4 +236,5 @@ static void on_free(void *state)
     free(p);
 }
 
-const struct task_kind STATUS_POLLS_KIND = {on_start, NULL, on_tick, on_cancel, on_free};
+const struct task_kind STATUS_POLLS_KIND = {
+    .start = on_start, .tick = on_tick, .cancel = on_cancel, .free = on_free};

@@ -1,26 +1,10 @@
 #include "sweeps.h"
 
-#include <stdlib.h>
-
 enum {
     SWEEP_DEADLINE_MS = 3000, /* sweeps of a thousand absent shards must not fill the task table */
+    QUIET_ROUNDS = 32,        /* between two sweeps of a shard, at most */
     NO_SCHEMA_MS = 200        /* between two rounds while the router has no schema */
 };
-
-bool sweeps_init(struct sweeps *s, struct sagas *sagas)
-{
-    size_t n = sagas->turn->o.config->n_shards;
-    *s = (struct sweeps){.sagas = sagas,
-                         .is_due = calloc(n, sizeof *s->is_due),
-                         .slots = calloc(n, sizeof *s->slots)};
-    return s->is_due && s->slots;
-}
-
-void sweeps_close(struct sweeps *s)
-{
-    free(s->is_due);
-    free(s->slots);
-}
 
 static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
                      const struct reply *reply)
@@ -54,16 +38,17 @@ static void sweep(struct sweeps *s, shard_id shard)
 
 static void find_slots(struct sweeps *s, const struct cluster_map *map)
 {
-    for (size_t slot = 0; slot < SLOT_COUNT; slot++)
+    for (size_t slot = SLOT_COUNT; slot-- > 0;) /* the first one stays in a split */
         s->slots[map->shard_of_slot[slot]] = (slot_id)slot;
-    s->epoch = map->epoch;
+    s->layout = map->n_shards;
 }
 
 static void run_round(struct sweeps *s, const struct cluster_map *map)
 {
-    if (s->epoch != map->epoch)
+    uint32_t least = s->sagas->turn->o.limits.sweep_quiet;
+    if (s->layout != map->n_shards)
         find_slots(s, map);
-    for (uint32_t i = 0; i < s->sagas->turn->o.limits.sweep_quiet; i++) {
+    for (uint32_t i = 0; i < least || i * QUIET_ROUNDS < map->n_shards; i++) {
         s->is_due[s->next] = true;
         s->next = (shard_id)((s->next + 1U) % map->n_shards);
     }

@@ -4,7 +4,7 @@
  * - shard 0, which has the newest catalogue;
  * - shards whose last sweep found rows or an old catalogue;
  * - shards with a recent query or watch, so that a silent leader is noticed;
- * - the next `sweep_quiet` shards in rotation.
+ * - the next `sweep_quiet` shards in rotation, or more in a large cluster.
  *
  * A new catalogue or an abandoned merge makes the next round visit all shards. */
 #ifndef ROUTE_SWEEPS_H
@@ -12,20 +12,18 @@
 
 #include "sagas.h"
 
+/* Set the pointer and zero the rest to start. */
 struct sweeps {
     struct sagas *sagas;
-    bool *is_due;   /* by shard */
-    slot_id *slots; /* by shard: one that it serves ... */
-    uint64_t epoch; /* ... in the map of this epoch */
+    bool is_due[CLUSTER_SHARDS_MAX];
+    slot_id slots[CLUSTER_SHARDS_MAX]; /* by shard: one that it serves ... */
+    shard_id layout;                   /* ... while there are so many shards */
     bool are_all_due;
     shard_id next;    /* of the rotation */
     uint64_t version; /* of the catalogue, at the last round */
     msec_t round_ms;  /* when the next round is due */
 };
 
-/* False: no memory. */
-bool sweeps_init(struct sweeps *s, struct sagas *sagas);
-void sweeps_close(struct sweeps *s);
 void sweeps_tick(struct sweeps *s);
 msec_t sweeps_wake_ms(const struct sweeps *s);
 

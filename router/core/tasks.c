@@ -161,6 +161,14 @@ void tasks_abandon(struct tasks *ts, uint64_t connection)
     }
 }
 
+void tasks_follow_layout(struct tasks *ts)
+{
+    for (struct task *t = ts->all; t < ts->all + ts->turn->o.limits.tasks; t++) {
+        if (t->kind && t->kind->follow_layout)
+            t->kind->follow_layout(t->owner, t);
+    }
+}
+
 void tasks_tick(struct tasks *ts)
 {
     size_t due;

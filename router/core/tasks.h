@@ -25,6 +25,10 @@ struct task_kind {
     void (*cancel)(void *owner, struct task *t);
     /* Frees `state`. NULL: the kind has none there. */
     void (*free)(void *state);
+    /* A shard has split: the map has a greater `n_shards`. This step comes before any other of the
+     * task. Replies to earlier commands may still follow, and later commands for a whole shard name
+     * its smaller range. NULL: the kind asks only at slots, or at shard 0. */
+    void (*follow_layout)(void *owner, struct task *t);
 };
 
 struct task {
@@ -86,6 +90,7 @@ void tasks_end_cancelled(struct tasks *ts, struct task *t);
 size_t tasks_cancel(struct tasks *ts, const struct cancellation *c);
 /* Likewise for all requests of a connection that has closed. */
 void tasks_abandon(struct tasks *ts, uint64_t connection);
+void tasks_follow_layout(struct tasks *ts);
 void tasks_tick(struct tasks *ts);
 msec_t tasks_wake_ms(const struct tasks *ts);
 

@@ -119,4 +119,5 @@ static void on_free(void *state)
     watch_batch_free(state);
 }
 
-const struct task_kind WATCH_BATCHES_KIND = {on_start, on_reply, on_tick, on_cancel, on_free};
+const struct task_kind WATCH_BATCHES_KIND = {
+    .start = on_start, .reply = on_reply, .tick = on_tick, .cancel = on_cancel, .free = on_free};

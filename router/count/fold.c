@@ -53,6 +53,7 @@ void fold_reset(struct gather *g)
     a->age_ms = 0;
     a->partial = false;
     a->n_groups = a->n_members = a->n_explain = a->n_combos = a->n_rows = 0;
+    a->n_lines = a->n_findings = a->n_pending = 0;
     for (size_t i = 0; a->combos && i < (size_t)1 << g->command.n_exprs; i++)
         a->combos[i] = 0;
 }

@@ -484,6 +484,48 @@ void gather_free(struct gather *g)
     free(g);
 }
 
+/* --- splits --- */
+
+/* The parts keep their numbers of calls, so that no earlier reply fits a later command. */
+static bool widen(struct gather *g, shard_id n_shards)
+{
+    struct part *parts = arena_zalloc(&g->arena, n_shards * sizeof *parts);
+    if (!parts)
+        return false;
+    memcpy(parts, g->parts, g->n_shards * sizeof *parts);
+    g->parts = parts;
+    g->n_shards = n_shards;
+    return fold_prepare(g);
+}
+
+void gather_follow_layout(struct gather *g, shard_id n_shards, msec_t now,
+                          struct gather_effects *fx)
+{
+    if (g->done || n_shards <= g->n_shards)
+        return;
+    if (!widen(g, n_shards)) {
+        fail_with(g, ERR_NOMEM, "answer", fx);
+        return;
+    }
+    bool is_of_all =
+        (g->phase == PHASE_ASKING || g->phase == PHASE_SETTLING) && !gather_is_of_one_shard(g);
+    if (is_of_all && (g->query || gather_is_paged(g)) && plan_check(g) != ERR_OK) {
+        fail(g, g->err.code, fx);
+        return;
+    }
+    if (g->listing && g->given_cursor.len == 0) { /* no client has seen a page of it */
+        g->is_new = true;
+        g->again_ms = 0;
+        plan_new_listing(g);
+    }
+    if (is_of_all && g->query) /* it gets its time for rounds and holds again */
+        g->began_ms = now;
+    if (is_of_all)
+        ask_shards(g, now, fx);
+    else if (g->phase == PHASE_CARRYING)
+        carry(g, now, fx);
+}
+
 /* --- replies --- */
 
 /* Continues the page in this shard or the next, or ends it. */
@@ -611,6 +653,10 @@ void gather_reply(struct gather *g, shard_id shard, uint32_t call, const struct 
     struct part *p = &g->parts[shard];
     if ((p->state != PART_ASKED && p->state != PART_BEHIND) || p->call != call)
         return;
+    if (reply->is_rerouted) {
+        send_part(g, shard, now, fx);
+        return;
+    }
     bool later = reply->status == REPLY_WRONG_SHARD ||
                  (reply->status == REPLY_ERROR && error_is_retryable(reply->error));
     if (later) {

@@ -402,7 +402,9 @@ static void on_reply(struct saga *s, uint32_t number, const struct reply *r)
     }
     if (!c)
         return;
-    if (r->status == REPLY_WRONG_SHARD || r->status == REPLY_ERROR) {
+    if (r->is_rerouted) {
+        call_emit(s, c);
+    } else if (r->status == REPLY_WRONG_SHARD || r->status == REPLY_ERROR) {
         on_call_error(s, c, r->status == REPLY_ERROR ? r->error : ERR_WRONG_SHARD);
     } else {
         copy = *c;

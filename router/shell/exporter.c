@@ -108,7 +108,7 @@ static void show_all(void *ctx, struct buf *out)
                metric_read(&f->is_serving));
     show_gauge(out, "oneid_router_map_epoch", "Epoch of its cluster map",
                metric_read(&f->map_epoch));
-    show_gauge(out, "oneid_router_shards", "Shards of the whole cluster", e->n_shards);
+    show_gauge(out, "oneid_router_shards", "Shards of the whole cluster", metric_read(&f->shards));
     show_gauge(out, "oneid_router_requests_in_flight", "Requests in flight, including sweeps",
                metric_read(&f->in_flight));
     show_gauge(out, "oneid_router_requests_in_flight_limit",

@@ -10,7 +10,7 @@
 struct exporter {
     const struct router_figures *figures;
     const struct net *net;
-    uint32_t tasks_max, n_shards;
+    uint32_t tasks_max;
     msec_t opened_ms; /* monotonic */
 };
 

@@ -315,8 +315,8 @@ static enum error_code open_core(struct serve *s, const char *metrics, struct lo
     enum error_code rc = router_open(&o, now, &s->router, err);
     if (rc != ERR_OK || !metrics[0])
         return rc;
-    s->exporter = (struct exporter){router_figures(s->router), s->net, o.limits.tasks,
-                                    o.config->n_shards, now.mono_us / 1000};
+    s->exporter =
+        (struct exporter){router_figures(s->router), s->net, o.limits.tasks, now.mono_us / 1000};
     struct http_pages pages = exporter_pages(&s->exporter);
     return http_start(metrics, &pages, &s->http, err);
 }

@@ -457,6 +457,8 @@ struct reply {
     size_t n_explain;
     uint32_t age_ms;            /* of a stale read: the maximum age. Travels in the
                                    envelope, for all replies of a batch */
+    bool is_rerouted;           /* WRONG_SHARD, set by the router: it has learned of a split since
+                                   the command was made, so the asker may send it again at once */
     struct crossings crossings; /* queries: as of the moment of the read */
     uint64_t nanos;             /* queries: time it took */
 };

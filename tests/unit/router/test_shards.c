@@ -44,9 +44,10 @@ static bool send_node(void *ctx, node_id node, struct bytes message)
     return true;
 }
 
-static void on_old_map(void *ctx)
+static void on_old_map(void *ctx, uint64_t forked)
 {
     (void)ctx;
+    (void)forked;
     rig.n_map_requests++;
 }
 

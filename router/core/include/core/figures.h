@@ -26,7 +26,7 @@ struct router_figures {
     metric sends, resends, held_back; /* commands to shards */
     metric batches[LANES], batches_lost;
     metric helped, dropped; /* by sweeps: merges finished, tombstones dropped */
-    metric is_serving, in_flight, map_epoch, refused, maps_refused;
+    metric is_serving, in_flight, map_epoch, shards, refused, maps_refused;
     metric waiting;   /* requests that have not started */
     metric turned_ms; /* monotonic: the last turn of its loop */
 };

@@ -36,7 +36,7 @@ struct router_limits {
     uint32_t first_sets;   /* of the table of first meetings; a power of two */
     size_t cache_bytes;    /* of the identity cache */
     uint32_t sweep_ms;     /* between two rounds of sweeps */
-    uint32_t sweep_quiet;  /* quiet shards in a round */
+    uint32_t sweep_quiet;  /* quiet shards in a round, at least */
     uint32_t sweep_rows;   /* of one sweep */
     uint32_t sweep_age_ms; /* sweeps finish merges that are older */
     uint32_t report_ms;    /* between two reports of listing.c; 0: it sends none */

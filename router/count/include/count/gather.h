@@ -97,6 +97,10 @@ void gather_free(struct gather *g);
 void gather_reply(struct gather *g, shard_id shard, uint32_t call, const struct reply *reply,
                   msec_t now, struct gather_effects *fx);
 void gather_tick(struct gather *g, msec_t now, struct gather_effects *fx);
+/* A shard has split. A round over all shards begins again, and drops the replies so far. Call it
+ * before any other step; `node_of_shard` has all the shards. */
+void gather_follow_layout(struct gather *g, shard_id n_shards, msec_t now,
+                          struct gather_effects *fx);
 /* The latest time for the next tick. */
 msec_t gather_wake_ms(const struct gather *g);
 /* The router's estimated time for a report's groups, also for those that are not shown; else 0. */
