@@ -107,7 +107,8 @@ static enum error_code read_map(struct oneid_result *out, const struct response 
     struct cluster_map *m = malloc(sizeof *m);
     if (!m)
         return ERR_NOMEM;
-    enum error_code rc = cluster_map_decode_to_show(r->map, m, NULL);
+    enum error_code rc =
+        cluster_map_decode_to_show(r->whole_map.len ? r->whole_map : r->map, m, NULL);
     if (rc == ERR_OK)
         out->nodes.map = map_of(&out->memory, m);
     out->nodes.task = r->task;

@@ -457,7 +457,8 @@
     FIELD(X, 48, U32, schema_number, ANY)                                                          \
     FIELD(X, 49, U32, rules, ANY)                                                                  \
     FIELD(X, 50, BYTES, counter, ANY)                                                              \
-    FIELD(X, 51, S64, balance, ANY)
+    FIELD(X, 51, S64, balance, ANY)                                                                \
+    FIELD(X, 52, BYTES, whole_map, ANY)
 /* clang-format on */
 
 #endif

@@ -12,6 +12,7 @@
 enum {
     WATCH_CURSOR_MAX = 2 << 20, /* enough for the largest number of shards */
     CHANGE_MAX = 1024,
+    RESHAPE_MAX = 64 * 1024, /* a step for each shard, and one for each split */
     CURSOR_TEXT_MAX = 1024,
     IGNORED_TEXT_MAX = 1024
 };
@@ -223,10 +224,10 @@ static bool check_change(struct checker *c, const struct request *r)
 {
     struct bytes change = r->change;
     struct map_change p;
-    if (change.len > CHANGE_MAX)
+    bool is_read = map_change_decode(change, &p, NULL) == ERR_OK;
+    if (change.len > (p.request.kind == NODE_TASK_RESHAPE ? RESHAPE_MAX : CHANGE_MAX))
         return fail(c, ERR_TOO_LARGE, "the map change is too large");
-    if (map_change_decode(change, &p, NULL) != ERR_OK ||
-        (p.op != MAP_CHANGE_BEGIN && p.op != MAP_CHANGE_CANCEL))
+    if (!is_read || (p.op != MAP_CHANGE_BEGIN && p.op != MAP_CHANGE_CANCEL))
         return fail(c, ERR_INVALID, "expected a map change that begins or cancels a node task");
     if (p.op == MAP_CHANGE_BEGIN && !bytes_is_utf8(p.request.listen))
         return fail(c, ERR_INVALID, "not UTF-8");

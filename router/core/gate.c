@@ -29,6 +29,20 @@ void gate_stop(struct gate *g)
 
 /* --- requests --- */
 
+/* The last split makes the shard with the highest number. */
+static void describe_reshape(const struct node_task_spec *q, char *out, size_t size)
+{
+    struct reader steps = reader_of(q->steps);
+    struct map_step step;
+    unsigned n_shards = 0;
+    while (reader_left(&steps) > 0 && map_step_decode(&steps, &step))
+        n_shards = step.border ? step.shard + 1U : n_shards;
+    if (n_shards)
+        (void)snprintf(out, size, "reshape shards %u replicas %u", n_shards, q->n_replicas);
+    else
+        (void)snprintf(out, size, "reshape replicas %u", q->n_replicas);
+}
+
 static void describe_node_task(const struct request *q, char *out, size_t size)
 {
     static const char *const NAMES[NODE_TASK_KINDS] = {[NODE_TASK_ADD] = "add",
@@ -46,7 +60,7 @@ static void describe_node_task(const struct request *q, char *out, size_t size)
     else if (c.op == MAP_CHANGE_BEGIN && c.request.kind == NODE_TASK_REBALANCE)
         (void)snprintf(out, size, "rebalance");
     else if (c.op == MAP_CHANGE_BEGIN && c.request.kind == NODE_TASK_RESHAPE)
-        (void)snprintf(out, size, "reshape");
+        describe_reshape(&c.request, out, size);
     else if (c.op == MAP_CHANGE_BEGIN)
         (void)snprintf(out, size, "%s %u", NAMES[c.request.kind], c.request.node);
 }

@@ -1,10 +1,28 @@
 #include "map_requests.h"
 
+#include <base/alloc.h>
 #include <cluster/listen.h>
 #include <cluster/placement.h>
 #include <admin/map_request.h>
 
+#include <stdlib.h>
 #include <string.h>
+
+/* Libraries of earlier releases read only the plain form. */
+static void answer(struct map_requests *e, struct task *t, struct response resp)
+{
+    struct cluster_map *map = alloc_or_abort(sizeof *map);
+    struct buf plain = {0};
+    if (resp.map.len && cluster_map_decode(resp.map, map, NULL) == ERR_OK && map->founding_shards) {
+        cluster_map_encode_plain(map, &plain);
+        resp.whole_map = resp.map;
+        resp.map = buf_bytes(&plain);
+    }
+    free(map);
+    resp.map_epoch = e->map_cache->map.epoch;
+    tasks_end(e->tasks, t, &resp);
+    buf_free(&plain);
+}
 
 static void perform(struct map_requests *e, struct task *t, enum map_request_step step)
 {
@@ -18,8 +36,7 @@ static void perform(struct map_requests *e, struct task *t, enum map_request_ste
     struct response resp = *map_request_answer(t->state);
     if (resp.map.len)
         map_cache_take(e->map_cache, 0, resp.map); /* the client may go on by it at once */
-    resp.map_epoch = e->map_cache->map.epoch;
-    tasks_end(e->tasks, t, &resp);
+    answer(e, t, resp);
 }
 
 /* As the cluster file's own rule: plain text stays on this machine. */
@@ -51,14 +68,12 @@ static void ask_shard(struct map_requests *e, struct task *t, const struct reque
 static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct map_requests *e = owner;
-    struct response own = {.map = buf_bytes(&e->map_cache->encoded),
-                           .map_epoch = e->map_cache->map.epoch};
     if (is_exposed(e, q))
         tasks_fail(e->tasks, t, ERR_INVALID,
                    "security: none is for this machine only: expected an endpoint "
                    "\"tcp://127.0.0.1:port\"; or give the cluster keys");
     else if (q->type == REQUEST_NODES && q->stale_ok)
-        tasks_end(e->tasks, t, &own);
+        answer(e, t, (struct response){.map = buf_bytes(&e->map_cache->encoded)});
     else
         ask_shard(e, t, q);
 }

@@ -57,6 +57,7 @@ static void adapt(Oneid__V1__Response *r, struct buf *room)
     }
     if (r->map.len > 0)
         drop_later_tasks(&r->map, room);
+    r->whole_map.len = 0;
 }
 
 /* The tuned codec writes all counts of reasons, so protobuf-c writes the answer again. */

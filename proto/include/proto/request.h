@@ -282,7 +282,8 @@ struct response {
     struct node_answer *nodes; /* STATUS */
     size_t n_nodes;
     struct bytes router;    /* STATUS: packed; status_router_decode */
-    struct bytes map;       /* NODES, NODE_TASK: encoded; cluster_map_decode */
+    struct bytes map;       /* NODES, NODE_TASK: cluster_map_encode_plain */
+    struct bytes whole_map; /* the same map with its splits; empty: `map` has all of it */
     uint32_t task;          /* NODE_TASK: its id */
     uint32_t age_ms;        /* stale_ok: how old the answer may be at most; 0: as of now */
     struct bytes schema;    /* SCHEMA, SCHEMA_APPLY: the text that is in force */
