@@ -253,10 +253,9 @@ enum { N_LIMITS = sizeof LIMITS / sizeof *LIMITS };
  * and rewrites need the rest. */
 static void fit_maps(struct config_node map_gb, struct cluster_config *c)
 {
-    enum { ALL_MAPS_GB = 64 << 10 };
-    if ((uint64_t)c->map_gb * c->n_shards <= ALL_MAPS_GB)
+    if ((uint64_t)c->map_gb * c->n_shards <= CLUSTER_MAPS_GB)
         return;
-    c->map_gb = (uint32_t)(ALL_MAPS_GB / c->n_shards);
+    c->map_gb = (uint32_t)(CLUSTER_MAPS_GB / c->n_shards);
     if (config_exists(map_gb))
         config_warn(map_gb,
                     "map_gb is lowered to %u, because %u shards share 64 TiB of address space",

@@ -98,6 +98,22 @@ static void adopt_map(struct front *f, const struct cluster_map *map)
     }
 }
 
+static uint16_t founding_shards(const struct cluster_map *map)
+{
+    return map->founding_shards ? map->founding_shards : map->n_shards;
+}
+
+/* The file of a node that joins a grown cluster may have any number of shards. */
+static bool is_of_cluster(const struct front *f, const struct cluster_map *map)
+{
+    const struct cluster_map *slots = f->turn->board->slots;
+    if (map->cluster_id != slots->cluster_id)
+        return false;
+    if (f->turn->map)
+        return founding_shards(map) == founding_shards(f->turn->map);
+    return map->founding_shards || map->n_shards == slots->n_shards;
+}
+
 /* Only committed maps leave shard 0, so a later epoch is always right. A founder first writes the
  * first entries of its shards, which it does only by the first map. */
 static void take_map(struct front *f, struct bytes encoded)
@@ -108,8 +124,7 @@ static void take_map(struct front *f, struct bytes encoded)
         return;
     struct cluster_map *map = alloc_or_abort(sizeof *map);
     enum error_code rc = cluster_map_decode(encoded, map, &err);
-    if (rc == ERR_OK &&
-        (map->cluster_id != b->slots->cluster_id || map->n_shards != b->slots->n_shards))
+    if (rc == ERR_OK && !is_of_cluster(f, map))
         rc = error_set(&err, ERR_MISMATCH, "it is of another cluster");
     if (rc == ERR_OK && is_foreign(f, map->epoch))
         rc = error_set(&err, ERR_MISMATCH, "a restore lies between it and this node's folder");
@@ -143,7 +158,7 @@ static void give_to_shard(struct front *f, enum mail_kind kind, struct mail *m)
     give_to_loop(f, m->shard % f->loop->n_loops, kind, m);
 }
 
-static void split_bundle(struct front *f, node_id from, struct reader *r)
+static void split_bundle(struct front *f, node_id from, uint64_t epoch, struct reader *r)
 {
     uint16_t n = f->loop->n_loops;
     struct buf *parts = zalloc_or_abort(n * sizeof *parts);
@@ -156,6 +171,7 @@ static void split_bundle(struct front *f, node_id from, struct reader *r)
         struct mail *m = mail_new(MAIL_BUNDLE);
         m->node = from;
         m->bytes = parts[i];
+        m->envelope.epoch = epoch;
         m->envelope.body = buf_bytes(&m->bytes);
         give_to_loop(f, i, MAIL_BUNDLE, m);
     }
@@ -174,7 +190,7 @@ static void take_bundle(struct front *f, struct mail *m)
         return;
     }
     if (r.ok)
-        split_bundle(f, from, &r);
+        split_bundle(f, from, m->envelope.epoch, &r);
     if (!r.ok)
         f->turn->board->refused++;
     mail_free(m);
@@ -182,7 +198,7 @@ static void take_bundle(struct front *f, struct mail *m)
 
 static bool has_shard(const struct front *f, const struct mail *m)
 {
-    return m->envelope.shard < f->turn->board->slots->n_shards;
+    return m->envelope.shard < f->turn->board->n_groups;
 }
 
 /* False: it has taken the request, and refused it. */
@@ -208,6 +224,17 @@ static void take_shard_request(struct front *f, struct mail *m)
         give_to_shard(f, MAIL_SHARD_REQUEST, m);
 }
 
+static void take_relay(struct front *f, struct mail *m)
+{
+    struct reader r = reader_of(m->envelope.body);
+    bool is_proven = m->node != 0 && reader_u16(&r) == m->node && !is_foreign(f, m->envelope.epoch);
+    f->turn->board->refused += !is_proven;
+    if (is_proven && has_shard(f, m))
+        give_to_shard(f, MAIL_RELAY, m);
+    else
+        mail_free(m);
+}
+
 static void take_request(struct front *f, struct mail *m)
 {
     struct turn *t = f->turn;
@@ -219,6 +246,8 @@ static void take_request(struct front *f, struct mail *m)
         turn_refuse(t, m, rc, err.msg);
     } else if (type == MESSAGE_PEER) {
         take_bundle(f, m);
+    } else if (type == MESSAGE_RELAY) {
+        take_relay(f, m);
     } else if (type == MESSAGE_HELLO && m->node) {
         peers_hear(&f->peers, m);
         mail_free(m);

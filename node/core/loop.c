@@ -4,16 +4,26 @@
 
 #include <stdlib.h>
 
+static size_t share_of(const struct loop *l, size_t n_shards)
+{
+    return (n_shards + l->n_loops - 1 - l->turn.loop) / l->n_loops;
+}
+
+/* Another loop may know of more shards than this turn's map has. */
+static void add_shards(struct loop *l)
+{
+    for (size_t n = share_of(l, l->turn.board->n_groups); l->n < n; l->n++)
+        l->shards[l->n] = shard_open(&l->turn, (shard_id)(l->n * l->n_loops + l->turn.loop));
+}
+
 void loop_init(struct loop *l, struct board *board, uint16_t number, uint16_t n_loops,
                struct node_limits limits)
 {
-    size_t n = ((size_t)board->slots->n_shards + n_loops - 1 - number) / n_loops;
-    *l = (struct loop){.n_loops = n_loops, .n = n};
+    *l = (struct loop){.n_loops = n_loops};
     turn_init(&l->turn, board, number, limits);
-    l->shards = alloc_or_abort(n * sizeof(struct shard *));
-    l->due = zalloc_or_abort(n * sizeof *l->due);
-    for (size_t i = 0; i < n; i++)
-        l->shards[i] = shard_open(&l->turn, (shard_id)(i * n_loops + number));
+    l->shards = alloc_or_abort(share_of(l, CLUSTER_SHARDS_MAX) * sizeof(struct shard *));
+    l->due = zalloc_or_abort(share_of(l, CLUSTER_SHARDS_MAX) * sizeof *l->due);
+    add_shards(l);
 }
 
 void loop_close(struct loop *l)
@@ -38,8 +48,10 @@ static void take_bundle(struct loop *l, const struct mail *m)
     struct bundle_item item;
     while (r.ok && bundle_next_item(&r, &item)) {
         size_t i = item.shard / l->n_loops;
-        r.ok = i < l->n && (item.type == BUNDLE_BEAT || node_of_replica(item.from) == m->node);
-        if (r.ok && shard_hear(l->shards[i], m->node, &item))
+        /* The sender may have a newer map, with one more shard. */
+        r.ok = (i < l->n || m->envelope.epoch > l->turn.epoch) &&
+               (item.type == BUNDLE_BEAT || node_of_replica(item.from) == m->node);
+        if (r.ok && i < l->n && shard_hear(l->shards[i], m->node, &item))
             l->due[i] = 0;
     }
     if (!r.ok)
@@ -58,6 +70,8 @@ static void cancel(struct loop *l, struct mail *m)
 
 void loop_take(struct loop *l, struct mail *m)
 {
+    if (m->shard / l->n_loops >= l->n || m->kind == MAIL_BUNDLE)
+        add_shards(l);
     if (m->kind == MAIL_CANCEL) {
         cancel(l, m);
         return;
@@ -101,6 +115,7 @@ msec_t loop_step(struct loop *l)
     if (l->epoch != t->epoch || l->saved_epoch != saved_epoch) {
         l->epoch = t->epoch;
         l->saved_epoch = saved_epoch;
+        add_shards(l);
         make_all_due(l);
     }
     if (t->now >= l->beat_ms)

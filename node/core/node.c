@@ -38,7 +38,6 @@ static uint64_t bytes_or(uint32_t mb, uint64_t fallback_bytes)
 
 struct node_limits node_limits_of(const struct cluster_config *c, uint64_t memory_bytes)
 {
-    uint64_t entry_caches = least(ENTRY_CACHES_BYTES, memory_bytes / ENTRY_CACHES_SHARE);
     return (struct node_limits){
         .memtable = bytes_or(c->memtable_mb, MEMTABLE_BYTES),
         .ration = c->memtable_mb ? 0 : memory_bytes / MEMTABLES_SHARE / MEMORY_RATIONS,
@@ -46,7 +45,8 @@ struct node_limits node_limits_of(const struct cluster_config *c, uint64_t memor
         .log_rest = bytes_or(c->log_keep_mb, LOG_REST_BYTES),
         .log_join = (uint64_t)c->log_join_mb << 20,
         .queue = QUEUE_BYTES,
-        .entry_cache = least(ENTRY_CACHE_BYTES, entry_caches / c->n_shards),
+        .entry_cache = ENTRY_CACHE_BYTES,
+        .entry_caches = least(ENTRY_CACHES_BYTES, memory_bytes / ENTRY_CACHES_SHARE),
         .turn = TURN_BYTES};
 }
 
@@ -58,6 +58,7 @@ struct node *node_open(const struct node_options *o)
     b->slots = o->slots;
     b->node = o->members->self;
     b->log = o->log;
+    b->n_loops = o->n_loops;
     b->budget.ration = o->limits.ration;
     b->queue_bytes = o->limits.queue;
     board_init(b);
@@ -114,12 +115,12 @@ bool node_claim(struct bytes message, node_id *node)
     if (envelope_decode(message, &e, NULL) != ERR_OK)
         return false;
     struct reader body = reader_of(e.body);
-    if (e.type == MESSAGE_PEER)
+    if (e.type == MESSAGE_PEER || e.type == MESSAGE_RELAY)
         *node = reader_u16(&body);
     else if (e.type == MESSAGE_HELLO)
         *node = hello_sender(e.body);
     return e.type == MESSAGE_PEER || e.type == MESSAGE_HELLO || e.type == MESSAGE_FETCH ||
-           e.type == MESSAGE_PULL;
+           e.type == MESSAGE_PULL || e.type == MESSAGE_RELAY;
 }
 
 struct board *node_board(struct node *n)

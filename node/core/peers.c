@@ -87,7 +87,7 @@ static void agree_on_time(struct peers *p)
 static void list_settled(const struct turn *t, struct hello *g)
 {
     g->n_settled = 0;
-    for (shard_id i = 0; t->map && i < t->map->n_shards; i++) {
+    for (shard_id i = 0; t->map && i < cluster_map_groups(t->map); i++) {
         const struct map_shard *place = &t->map->shards[i];
         const struct board_shard *own = &t->board->shards[i];
         if (place->is_moving && own->is_leader && own->settled == place->changed)
@@ -105,6 +105,9 @@ static struct buf hello_message(const struct peers *p)
     g.epoch = p->turn->epoch;
     g.wall_ms = p->wall_ms;
     list_settled(p->turn, &g);
+    g.split = board_split_end(p->turn->board);
+    if (!p->turn->map || g.split.id != p->turn->map->splits.id)
+        g.split = (struct split_end){0};
     (void)envelope_begin(&message);
     hello_encode(&g, &message);
     buf_free(&hello);
@@ -142,6 +145,7 @@ static void send_hellos(struct peers *p)
             send_to(p, p->members.list[i].node, MESSAGE_HELLO, hello_message(p));
     }
     p->epoch = t->epoch;
+    p->ended_split = t->board->ended_split;
     p->hello_ms =
         turn_tick_at(t, t->now + (t->map && p->clocks.is_agreed ? HELLO_MS : HELLO_AT_START_MS));
 }
@@ -190,9 +194,11 @@ static void learn(struct peers *p, const struct mail *m, const struct hello *g)
     if (!p->clocks.is_agreed)
         agree_on_time(p);
     for (const struct hello_settled *s = g->settled; s < g->settled + g->n_settled; s++) {
-        if (s->shard < t->board->slots->n_shards && s->changed > t->board->shards[s->shard].settled)
+        if (s->shard < t->board->n_groups && s->changed > t->board->shards[s->shard].settled)
             t->board->shards[s->shard].settled = s->changed;
     }
+    if (t->map && g->split.id == t->map->splits.id)
+        board_put_split_end(t->board, g->split);
     if (g->epoch > t->epoch && peers_are_formed(p)) {
         (void)envelope_begin(&request);
         send_to(p, from, MESSAGE_MAP_REQUEST, request);
@@ -364,7 +370,7 @@ msec_t peers_step(struct peers *p)
     }
     for (struct mail *m; may_speak(p) && (m = mails_pop(&p->recording));)
         turn_forward(t, MAIL_STATUS, m);
-    if (t->now >= p->hello_ms || p->epoch != t->epoch)
+    if (t->now >= p->hello_ms || p->epoch != t->epoch || p->ended_split != t->board->ended_split)
         send_hellos(p);
     return p->hello_ms;
 }

@@ -15,6 +15,7 @@ struct peers {
     msec_t hello_ms;        /* the next hello */
     msec_t complain_ms;     /* the next line about nodes that a new cluster waits for */
     uint64_t epoch;         /* of the map that the others were told of */
+    uint64_t ended_split;   /* likewise */
     unsigned n_saving;      /* SAVE_MEMBERS that have not come back */
     bool is_forming;        /* until the step after the node has founded or joined */
     struct mails recording; /* RECORD_RULES that wait for those */

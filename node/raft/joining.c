@@ -67,6 +67,12 @@ void replica_keep_from(struct replica *r, uint64_t index)
     r->kept_from = index;
 }
 
+void replica_keep_for_child(struct replica *r, bool has_child, uint64_t pinned)
+{
+    r->has_child = has_child;
+    r->pinned = pinned;
+}
+
 /* A reader that lags beyond the limits gets nothing, like a follower. */
 static uint64_t reader_trim(const struct replica *r, uint64_t upto)
 {
@@ -89,5 +95,17 @@ uint64_t joining_trim(struct replica *r, uint64_t upto)
             j->list[kept++] = j->list[i];
     }
     j->n = kept;
-    return lowest_trim(r, j, reader_trim(r, upto));
+    uint64_t kept_upto = lowest_trim(r, j, reader_trim(r, upto));
+    if (!r->has_child)
+        return kept_upto;
+    uint64_t window = replica_walk_back(r, upto, r->entries.first - 1, JOINING_ENTRIES_MAX,
+                                        r->options.joining_bytes);
+    return window < kept_upto ? window : kept_upto;
+}
+
+uint64_t joining_unpinned(const struct replica *r, uint64_t upto)
+{
+    if (r->pinned == 0 || r->pinned > upto)
+        return upto;
+    return (r->pinned > r->entries.first ? r->pinned : r->entries.first) - 1;
 }

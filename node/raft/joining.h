@@ -30,5 +30,7 @@ void joining_note(struct replica *r, uint64_t id, uint64_t index);
 void joining_cut(struct replica *r, struct raft_append_entries *a, uint64_t id);
 /* The index up to which the log may be trimmed; at most `upto`. */
 uint64_t joining_trim(struct replica *r, uint64_t upto);
+/* The same, for any trim, as far as replica_keep_for_child allows. */
+uint64_t joining_unpinned(const struct replica *r, uint64_t upto);
 
 #endif

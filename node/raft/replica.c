@@ -641,7 +641,7 @@ enum error_code replica_checkpointed(struct replica *r, msec_t now, uint64_t ind
         replica_die(r, "no term or configuration known at a checkpoint", 0);
         return finish(r, ERR_INTERNAL, out);
     }
-    replica_write_trim(r, trim_point(r, index), &s);
+    replica_write_trim(r, joining_unpinned(r, trim_point(r, index)), &s);
     return finish(r, ERR_OK, out);
 }
 
@@ -654,6 +654,7 @@ enum error_code replica_trim(struct replica *r, msec_t now, uint64_t upto,
         return code;
     if (upto > r->snapshot.index || upto > r->applied)
         return finish(r, ERR_INVALID, out);
+    upto = joining_unpinned(r, upto);
     if (upto >= r->entries.first && !r->trimming && !r->installing)
         replica_write_trim(r, upto, &r->snapshot);
     return finish(r, ERR_OK, out);

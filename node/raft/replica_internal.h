@@ -71,6 +71,8 @@ struct replica {
     struct holds holds;
     struct joinings joinings;
     uint64_t kept_from; /* replica_keep_from */
+    uint64_t pinned;    /* replica_keep_for_child */
+    bool has_child;
     uint64_t promoting; /* catches up to become a voter; 0 = nobody */
 
     struct entry_block *step_block; /* handed to the engine in this step */

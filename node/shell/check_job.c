@@ -46,7 +46,10 @@ static bool walk_view(struct walking *w, struct store *view, struct arena *arena
     struct error err;
     struct machine *machine;
     struct machine_walk walk = {go_on, w};
-    struct machine_options o = {.store = view, .map = w->process->slots, .shard = w->shard};
+    struct machine_options o = {.store = view,
+                                .map = w->process->slots,
+                                .shard = w->shard,
+                                .founding_shards = w->state->options.founding_shards};
     if (machine_open(&o, &machine, &err) != ERR_OK) {
         tell_unopened(out, &err, arena);
         return true;

@@ -10,7 +10,12 @@ static void open_replica(const struct shard_folder *f, struct shared_log *log, s
     struct process *p = f->process;
     struct error err;
     state_slot_empty(&p->states[f->shard]);
-    if (opening_run(f, log, m->opening, &m->state, &err) == ERR_OK) {
+    enum error_code rc = opening_run(f, log, m->opening, &m->state, &err);
+    if (rc == ERR_NOT_FOUND && m->opening->origin.split) {
+        m->code = rc;
+        return;
+    }
+    if (rc == ERR_OK) {
         m->code = m->state ? ERR_OK : ERR_CORRUPT;
         return;
     }

@@ -71,8 +71,7 @@ static uint64_t memory_budget(const struct cluster_config *c, const struct clust
 static uint16_t count_loops(const struct cluster_config *c, const struct cluster_node *self)
 {
     size_t n = c->loops ? c->loops : thread_cores() / count_nodes_here(c, self);
-    size_t most = c->n_shards < CLUSTER_LOOPS_MAX ? c->n_shards : CLUSTER_LOOPS_MAX;
-    return (uint16_t)(n < 1 ? 1 : n > most ? most : n);
+    return (uint16_t)(n < 1 ? 1 : n > CLUSTER_LOOPS_MAX ? CLUSTER_LOOPS_MAX : n);
 }
 
 static void warn_if_exposed(const struct process *p, const char *listen)

@@ -93,7 +93,8 @@ static void add_commands(struct task *t, struct bytes body, uint32_t items)
 static void read_commands(struct process *p, struct task *t, struct store *store)
 {
     const struct command *commands = (const void *)t->commands.data;
-    struct machine_options o = {.map = p->slots, .shard = t->shard};
+    struct machine_options o = {
+        .map = p->slots, .shard = t->shard, .founding_shards = p->board->founding_shards};
     struct error err;
     if (store_view_open(store, &o.store, &err) != ERR_OK)
         return;

@@ -7,6 +7,7 @@
 #include "transfer/copy_files.h"
 
 #include <cluster/rules.h>
+#include <profiles/split.h>
 
 /* Entry by entry, because the state may turn out to be cold meanwhile. */
 void state_jobs_apply(struct process *p, struct readers *readers, struct mail *m)
@@ -83,9 +84,35 @@ void state_jobs_find_copies(struct process *p, struct mail *m)
     process_post(p, m);
 }
 
+static enum error_code find_foreign(struct process *p, const struct state *s, struct mail *m,
+                                    struct error *err)
+{
+    struct machine_options o = {
+        .map = p->slots, .shard = m->shard, .founding_shards = s->options.founding_shards};
+    enum error_code rc = store_view_open(s->store, &o.store, err);
+    if (rc != ERR_OK)
+        return rc;
+    m->flag = machine_find_foreign(&o, &m->place, &m->bytes);
+    rc = store_error(o.store, err);
+    store_close(o.store);
+    return rc;
+}
+
+void state_jobs_find_foreign(struct process *p, struct mail *m)
+{
+    struct error err;
+    const struct state *s = state_slot_hold(&p->states[m->shard]);
+    m->code = s ? find_foreign(p, s, m, &err) : ERR_UNAVAILABLE;
+    if (m->code == ERR_CORRUPT)
+        damage_found(p, "prune_failed", m->shard, &err);
+    if (s)
+        state_slot_release(&p->states[m->shard]);
+    process_post(p, m);
+}
+
 void state_jobs_leave(struct process *p)
 {
-    for (shard_id i = 0; p->states && i < p->slots->n_shards; i++) {
+    for (shard_id i = 0; p->states && i < CLUSTER_SHARDS_MAX; i++) {
         const struct state *s = p->states[i].state;
         struct error err;
         if (s && machine_rules(s->machine) == RULES_OLDEST &&

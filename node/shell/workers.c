@@ -38,6 +38,8 @@ static void run(void *workers, struct mail *m)
         state_jobs_retire(w->process, m);
     else if (m->kind == MAIL_FIND_COPIES)
         state_jobs_find_copies(w->process, m);
+    else if (m->kind == MAIL_FIND_FOREIGN)
+        state_jobs_find_foreign(w->process, m);
     else if (m->kind == MAIL_CHECK)
         check_job_run(w->process, m);
     else if (m->kind == MAIL_STATUS)
@@ -52,7 +54,7 @@ static struct pool *pool_of(const struct workers *w, enum mail_kind kind)
         return w->apply;
     if (kind == MAIL_CHECKPOINT || kind == MAIL_FIND_COPIES)
         return w->checkpoint;
-    if (kind == MAIL_FOLD || kind == MAIL_RETIRE)
+    if (kind == MAIL_FOLD || kind == MAIL_RETIRE || kind == MAIL_FIND_FOREIGN)
         return w->fold;
     assert(kind == MAIL_CHECK || kind == MAIL_STATUS);
     return kind == MAIL_CHECK ? w->check : w->status;

@@ -132,6 +132,22 @@ void batch_add_own(struct batch *b, const struct command *c)
     buf_free(&body);
 }
 
+void batch_begin_mirror(struct batch *b, msec_t time_ms, uint64_t first, struct bytes entries)
+{
+    struct entry_reader inner;
+    bool is_slow = false;
+    for (struct reader r = reader_of(entries); r.ok && reader_left(&r) > 0;) {
+        if (!entry_open(reader_bytes(&r), &inner))
+            continue;
+        time_ms = inner.time_ms > time_ms ? inner.time_ms : time_ms;
+        is_slow = is_slow || inner.is_slow;
+    }
+    batch_begin_entry(b, time_ms);
+    batch_add_own(b,
+                  &(struct command){.type = COMMAND_MIRROR, .cursor = first, .content = entries});
+    b->entry.data[SLOW_AT] = is_slow;
+}
+
 /* A reply that would make the message too long becomes BUSY: every command may be repeated. */
 void batch_put_reply(struct batch_request *q, const struct reply *r)
 {

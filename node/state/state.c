@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 #include <cluster/rules.h>
+#include <profiles/split.h>
 #include <segment_index/watch.h>
 #include <segment/catalogue.h>
 
@@ -308,6 +309,47 @@ static bool apply_requests(struct state *s, struct entry_reader *r, struct batch
     return r->r.ok;
 }
 
+/* Entries that a former leader has logged too are skipped, and so are those after the fork. */
+static bool apply_mirrored(struct state *s, const struct command *c, struct arena *scratch)
+{
+    const struct machine_mirror *mirror = machine_mirror(s->machine);
+    struct reader list = reader_of(c->content);
+    for (uint64_t index = c->cursor; list.ok && reader_left(&list) > 0 && mirror->is_on; index++) {
+        struct bytes entry = reader_bytes(&list);
+        struct entry_reader r;
+        if (index != mirror->applied + 1)
+            continue;
+        if (entry.len > 0 && (!entry_open(entry, &r) || !apply_requests(s, &r, NULL, scratch)))
+            return false;
+        machine_end_entry(s->machine);
+        machine_mirror_applied(s->machine, index);
+    }
+    return list.ok;
+}
+
+/* Before the fork, a leader logs nothing but MIRROR. */
+static bool apply_to_mirror(struct state *s, struct entry_reader *r, struct arena *scratch)
+{
+    struct command *c;
+    struct bytes body;
+    uint32_t items;
+    size_t n;
+    return entry_next(r, &items, &body) &&
+           command_decode(body, items, scratch, &c, &n, NULL) == ERR_OK && n == 1 &&
+           c->type == COMMAND_MIRROR && apply_mirrored(s, c, scratch);
+}
+
+static bool apply_entry(struct state *s, struct entry_reader *r, struct batch *decoded,
+                        struct arena *scratch)
+{
+    if (machine_mirror(s->machine)->is_on)
+        return apply_to_mirror(s, r, scratch);
+    if (!apply_requests(s, r, decoded, scratch))
+        return false;
+    machine_end_entry(s->machine);
+    return true;
+}
+
 static void mark(struct state *s)
 {
     static const unsigned BITS[STATUS_MARKS] = {0, 6, 10, 14};
@@ -324,10 +366,9 @@ enum error_code state_apply(struct state *s, struct committed *e, struct arena *
     uint64_t erasures = machine_erasures(s->machine);
     if (e->len > 0) {
         arena_reset(scratch);
-        if (!entry_open(bytes_of(e->data, e->len), &r) || !apply_requests(s, &r, e->batch, scratch))
+        if (!entry_open(bytes_of(e->data, e->len), &r) || !apply_entry(s, &r, e->batch, scratch))
             return error_set(err, ERR_MALFORMED, "log entry %llu does not decode",
                              (unsigned long long)e->index);
-        machine_end_entry(s->machine);
     }
     s->applied = e->index;
     mark(s);

@@ -583,6 +583,32 @@ enum error_code store_check_copy(const struct store_options *o, const char *path
     return check_copy(o, path, DISK_CHECKS_ALL, applied, err);
 }
 
+enum error_code store_restamp_copy(const struct store_options *o, const char *path, uint16_t from,
+                                   uint64_t index, uint64_t *applied, struct error *err)
+{
+    struct store_options old = *o;
+    struct disk d;
+    MDB_txn *txn;
+    old.shard = from;
+    struct disk_options options = fileset_base_options(&old);
+    enum error_code code = check_copy(&old, path, 0, applied, err);
+    if (code != ERR_OK || (code = disk_open(&d, &options, path, 0, err)) != ERR_OK)
+        return code;
+    d.options.owner = o->shard;
+    code = disk_begin(&d, 0, &txn, err);
+    if (code == ERR_OK)
+        code = disk_commit(&d, txn, index, err);
+    if (code == ERR_OK)
+        code = disk_finish(&d, err);
+    disk_close(&d);
+    return code;
+}
+
+enum error_code store_make_folder(const struct store_options *o, struct error *err)
+{
+    return disk_make_folder(o->path, err);
+}
+
 enum error_code store_install(const struct store_options *o, const char *path, struct error *err)
 {
     uint64_t applied;

@@ -1,7 +1,7 @@
 #include <core/membership/hello.h>
 
 /* varint rules | varint length, members | varint epoch | zigzag wall_ms | varint n | n × (varint
- * shard, varint changed) | what a later release adds */
+ * shard, varint changed) | perhaps varint split, varint index | what a later release adds */
 
 void hello_encode(const struct hello *g, struct buf *out)
 {
@@ -14,6 +14,10 @@ void hello_encode(const struct hello *g, struct buf *out)
     for (size_t i = 0; i < g->n_settled; i++) {
         buf_put_varint(out, g->settled[i].shard);
         buf_put_varint(out, g->settled[i].changed);
+    }
+    if (g->split.id) {
+        buf_put_varint(out, g->split.id);
+        buf_put_varint(out, g->split.index);
     }
 }
 
@@ -34,5 +38,9 @@ enum error_code hello_decode(struct bytes b, struct hello *out, struct error *er
         out->settled[out->n_settled++] = (struct hello_settled){(shard_id)shard, changed};
     }
     bool ok = r.ok && n <= CLUSTER_SHARDS_MAX;
+    out->split.id = reader_varint(&r);
+    out->split.index = reader_varint(&r);
+    if (!r.ok)
+        out->split = (struct split_end){0};
     return ok ? ERR_OK : error_set(err, ERR_MALFORMED, "not a hello of a node");
 }

@@ -15,15 +15,19 @@ enum error_code meta_check_map(const struct cluster_map *m, const struct cluster
     if (m->cluster_id != hash64(bytes_of_str(c->name)))
         return error_set(err, ERR_MISMATCH, "the data folder belongs to another cluster than '%s'",
                          c->name);
+    if (m->founding_shards) /* the map has its own numbers */
+        return ERR_OK;
     if (m->n_shards != c->n_shards)
         return error_set(
             err, ERR_MISMATCH,
-            "%s says shards: %u, but the data folder was made with %u; restore the old value",
+            "%s says shards: %u, but the data folder was made with %u; restore the old value, "
+            "then use 'oneidctl rebalance --shards'",
             c->path, (unsigned)c->n_shards, (unsigned)m->n_shards);
     if (m->n_replicas != c->n_replicas)
         return error_set(
             err, ERR_MISMATCH,
-            "%s says replicas: %u, but the data folder was made with %u; restore the old value",
+            "%s says replicas: %u, but the data folder was made with %u; restore the old value, "
+            "then use 'oneidctl rebalance --replicas'",
             c->path, (unsigned)c->n_replicas, (unsigned)m->n_replicas);
     return ERR_OK;
 }

@@ -25,6 +25,8 @@ static void note_state(struct applier *a)
     if (machine_rules(s->machine) >= RULES_BACKUP)
         raise_clock(a, a->time_ms > 0 ? a->time_ms : 1);
     a->today = machine_today(s->machine);
+    a->split = *machine_split(s->machine);
+    a->mirror = *machine_mirror(s->machine);
     a->has_schema = s->catalogue->schema != NULL;
     a->memtable_bytes = store_active_bytes(s->store);
 }

@@ -8,6 +8,8 @@
 
 #include "group.h"
 
+#include <profiles/split.h>
+
 /* Zero it, and set `group`. */
 struct applier {
     struct group *group;
@@ -28,6 +30,8 @@ struct applier {
     int32_t today;
     bool reads_minute; /* a watch does, as of the last publish */
     bool has_schema;
+    struct machine_split split;
+    struct machine_mirror mirror;
     uint64_t memtable_bytes;
 };
 

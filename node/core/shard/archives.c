@@ -32,7 +32,7 @@ void archives_step(struct archives *a, const struct state *s)
         if (!mark->is_holding || g->turn->now - a->marks[i].seen_ms >= PACE_AWAY_MS)
             continue;
         uint64_t from = first_needed(g, mark);
-        if (from != 0 && !group_keeps(g, from))
+        if (from != 0 && (g->kept_from == 0 || from < g->kept_from))
             g->kept_from = from;
     }
     replica_keep_from(g->replica, g->kept_from);

@@ -2,7 +2,7 @@
 
 #include <cluster/placement.h>
 
-enum { AGAIN_MS = 200, PROPOSALS_MAX = 32 };
+enum { AGAIN_MS = 200, SPLIT_AGAIN_MS = 1000, PROPOSALS_MAX = 32 };
 /* Of one EXPIRE. The shard waits while they are read, perhaps from the disk. */
 enum { EXPIRY_HANDLES = 128 };
 
@@ -31,7 +31,7 @@ static void add_first_map(struct proposals *p)
 
 static void add_settled(struct proposals *p, const struct cluster_map *map)
 {
-    for (shard_id i = 0; i < map->n_shards && p->n < PROPOSALS_MAX; i++) {
+    for (shard_id i = 0; i < cluster_map_groups(map) && p->n < PROPOSALS_MAX; i++) {
         uint64_t changed = map->shards[i].changed;
         if (map->shards[i].is_moving && p->turn->board->shards[i].settled == changed)
             add_change(
@@ -39,8 +39,26 @@ static void add_settled(struct proposals *p, const struct cluster_map *map)
     }
 }
 
-static void propose_for_cluster(struct writes *w, const struct cluster_map *map)
+/* Each void attempt delays the next one more. */
+static void add_split(struct duties *d, struct proposals *p, const struct cluster_map *map)
 {
+    struct turn *t = p->turn;
+    if (map->splits.id && map->splits.id == t->board->ended_split)
+        add_change(
+            p, &(struct map_change){.op = MAP_CHANGE_SPLIT_END, .end = board_split_end(t->board)});
+    if (!split_is_due(map)) {
+        d->split_ms = t->now;
+        return;
+    }
+    folder_id founder = board_folder_of(t->board, map->splits.list[0].nodes[0]);
+    if (founder && t->now >= d->split_ms + map->splits.n_failed * (msec_t)SPLIT_AGAIN_MS)
+        add_change(p, &(struct map_change){
+                          .op = MAP_CHANGE_SPLIT, .changed = map->epoch, .founder = founder});
+}
+
+static void propose_for_cluster(struct duties *d, const struct cluster_map *map)
+{
+    struct writes *w = d->writes;
     struct proposals p;
     p.turn = w->group->turn;
     p.n = 0;
@@ -49,10 +67,12 @@ static void propose_for_cluster(struct writes *w, const struct cluster_map *map)
         p.list[p.n++] = (struct command){.type = COMMAND_SCHEMA,
                                          .content = p.turn->board->config->schema_text,
                                          .rules = rules > RULES_OLDEST ? rules : 0};
-    if (map)
+    if (map) {
+        add_split(d, &p, map);
         add_settled(&p, map);
-    else
+    } else {
         add_first_map(&p);
+    }
     if (p.n > 0)
         (void)writes_propose(w, p.list, p.n);
 }
@@ -101,7 +121,7 @@ void duties_step(struct duties *d, const struct state *s)
         return;
     if (t->now >= d->again_ms) {
         d->again_ms = t->now + AGAIN_MS;
-        propose_for_cluster(w, map);
+        propose_for_cluster(d, map);
     }
     turn_due_at_tick(t, d->again_ms);
 }

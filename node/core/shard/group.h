@@ -21,6 +21,8 @@ struct group {
     shard_id shard;
     bool is_quiet;
     bool is_at_rest; /* set by lead.c: replicas and leader match the map */
+    bool is_parent;  /* set by parent.c: the child of a split needs the log */
+    bool is_pruning; /* set by prune.c: the shard must not settle yet */
     uint64_t id;
     uint64_t token; /* while quiet: stands for term, leader and commit index */
     size_t n_peers;
@@ -88,10 +90,10 @@ static inline bool group_is_alone(const struct group *g)
 {
     return group_place(g)->n_holders <= 1;
 }
-/* True: a trim up to this index would take entries from an archive. */
+/* True: a trim up to this index would take entries from an archive or a child. */
 static inline bool group_keeps(const struct group *g, uint64_t upto)
 {
-    return g->kept_from != 0 && g->kept_from <= upto;
+    return g->is_parent || (g->kept_from != 0 && g->kept_from <= upto);
 }
 /* 0: not known. */
 static inline node_id group_leader(const struct group *g)

@@ -23,6 +23,14 @@ static node_id next_source(struct install *i)
     return 0;
 }
 
+/* The repair of a settled shard is not throttled. */
+static uint32_t rate_of(const struct group *g)
+{
+    const struct map_shard *p = group_place(g);
+    const struct node_task *task = p->is_moving ? cluster_map_task(g->turn->map, p->task) : NULL;
+    return task ? task->rate_kb : 0;
+}
+
 void install_step(struct install *i)
 {
     struct turn *t = i->group->turn;
@@ -32,13 +40,14 @@ void install_step(struct install *i)
         turn_due_at_tick(t, i->again_ms);
         return;
     }
-    node_id source = next_source(i);
+    node_id source = i->parent_node ? i->parent_node : next_source(i);
     if (!source)
         return;
     struct mail *m = turn_job(t, MAIL_FETCH, i->group->shard);
-    m->source = i->group->shard;
     m->node = source;
     m->number = i->at_least;
+    m->source = i->parent_node ? group_place(i->group)->origin.parent : i->group->shard;
+    m->rate_kb = rate_of(i->group);
     i->phase = INSTALL_FETCHING;
 }
 

@@ -15,11 +15,12 @@ enum install_phase { INSTALL_NONE, INSTALL_FETCHING, INSTALL_WAITING, INSTALL_FE
 struct install {
     struct group *group;
     enum install_phase phase;
-    uint64_t at_least; /* log index */
-    uint64_t applied;  /* of the fetched state */
-    msec_t again_ms;   /* monotonic; WAITING */
-    bool has_failed;   /* the last fetch */
-    size_t asked;      /* holders of the shard, in turn */
+    uint64_t at_least;   /* log index */
+    uint64_t applied;    /* of the fetched state */
+    msec_t again_ms;     /* monotonic; WAITING */
+    bool has_failed;     /* the last fetch */
+    node_id parent_node; /* not 0: the state is that of the shard's parent, on this node */
+    size_t asked;        /* holders of the shard, in turn */
 };
 
 /* Begins with the next step. */

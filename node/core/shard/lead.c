@@ -235,7 +235,7 @@ static void decide(struct lead *l, const struct sight *v)
         begin_transfer(l, successor);
     if (successor || g->turn->stopping_ms || !reconcile_replicas(l, v))
         return;
-    if (p->is_moving) /* for the leader of shard 0, which ends the move */
+    if (p->is_moving && !g->is_pruning) /* for the leader of shard 0, which ends the move */
         group_board(g)->settled = p->changed;
     g->is_at_rest = p->holders[0].node == g->turn->board->node;
 }

@@ -56,13 +56,13 @@ static msec_t time_of_mark(struct pulls *p)
     const struct turn *t = p->writes->group->turn;
     const struct board *b = t->board;
     msec_t latest = 0;
-    for (size_t i = 0; i < b->slots->n_shards; i++) {
+    for (size_t i = 0; i < b->n_groups; i++) {
         msec_t clock_ms = b->shards[i].clock_ms;
         latest = clock_ms > latest ? clock_ms : latest;
     }
     if (t->now < p->next_move_ms)
         return latest;
-    p->next_move_ms = t->now + 2 * (msec_t)b->slots->n_shards;
+    p->next_move_ms = t->now + 2 * (msec_t)b->n_groups;
     return latest + 1;
 }
 

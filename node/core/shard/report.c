@@ -19,8 +19,10 @@ static struct reply read_own(struct turn *t, struct state *s, const struct comma
 /* Routers finish merges within seconds: older ones are stuck. */
 static void count_stuck(struct report *r, struct state *s)
 {
-    static const struct command sweep = {
-        .type = COMMAND_SWEEP, .limit = STUCK_ROWS, .age_ms = STATUS_STUCK_MS};
+    static const struct command sweep = {.type = COMMAND_SWEEP,
+                                         .slots = COMMAND_SLOTS_ANY,
+                                         .limit = STUCK_ROWS,
+                                         .age_ms = STATUS_STUCK_MS};
     struct turn *t = r->group->turn;
     if (!r->group->role.leader || r->status.merging == 0) {
         r->status.stuck = 0;
@@ -35,9 +37,22 @@ static void count_stuck(struct report *r, struct state *s)
         r->status.stuck += reply.sweeps[i].kind == SWEEP_MERGING;
 }
 
+static void describe_split(struct report *r, const struct state *s)
+{
+    const struct machine_split *split = machine_split(s->machine);
+    const struct machine_mirror *mirror = machine_mirror(s->machine);
+    Oneid__V1__StatusReplica *out = &r->status;
+    out->first_slot = split->range.first;
+    out->n_slots = mirror->is_on ? 0 : split->range.n;
+    out->mirrored = mirror->is_on ? mirror->applied : 0;
+    out->is_pruning = split->has_foreign && !mirror->is_on;
+    out->has_foreign_bytes =
+        mirror->is_on || split->has_foreign || r->scrub->scrubbed < split->pruned_erasures;
+}
+
 static void describe_state(struct report *r, struct state *s)
 {
-    static const struct command ask = {.type = COMMAND_STATS};
+    static const struct command ask = {.type = COMMAND_STATS, .slots = COMMAND_SLOTS_ANY};
     struct shard_metrics *f = &group_board(r->group)->metrics;
     Oneid__V1__StatusReplica *out = &r->status;
     out->applied = s->applied;
@@ -49,6 +64,7 @@ static void describe_state(struct report *r, struct state *s)
     out->restorable_ms = newest.restorable_ms;
     out->is_followed = newest.is_following;
     memcpy(r->marks, s->marks, sizeof r->marks);
+    describe_split(r, s);
     count_stuck(r, s);
     const struct shard_stats *stats = read_own(r->group->turn, s, &ask).stats;
     if (!stats)
@@ -59,6 +75,8 @@ static void describe_state(struct report *r, struct state *s)
     out->index_members = stats->index_members;
     out->events = stats->events;
     out->profiles = stats->profiles;
+    if (out->mirrored) /* sums over shards would count the parent twice */
+        return;
     metric_set(&f->events, stats->events);
     metric_set(&f->duplicates, stats->duplicates);
     metric_set(&f->merges, stats->merges);
@@ -149,6 +167,8 @@ static bool has_news(const struct report *r, const struct state *s)
 {
     return r->reported_ms == 0 || r->status.leader != group_leader(r->group) ||
            (s && (r->status.erasures != machine_erasures(s->machine) ||
+                  (r->status.n_slots != machine_split(s->machine)->range.n &&
+                   !r->applier->mirror.is_on) ||
                   r->status.restorable_ms != archives_newest(r->group, s).restorable_ms ||
                   r->status.rules != machine_rules(s->machine)));
 }

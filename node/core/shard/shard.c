@@ -3,10 +3,13 @@
 #include "ahead.h"
 #include "archives.h"
 #include "check.h"
+#include "child.h"
 #include "duties.h"
-#include "install.h"
+#include "parent.h"
+#include "prune.h"
 #include "pulls.h"
 #include "reads.h"
+#include "relay.h"
 #include "report.h"
 
 #include <base/alloc.h>
@@ -42,6 +45,9 @@ struct shard {
     struct checkpoint checkpoint;
     struct fold fold;
     struct install install;
+    struct parent parent;
+    struct child child;
+    struct prune prune;
     struct scrub scrub;
     struct report report;
     struct check check;
@@ -75,6 +81,9 @@ static void init(struct shard *s, struct turn *t, shard_id id)
         .checkpoint = {.applier = a},
         .fold = {.checkpoint = c},
         .install = {.group = g},
+        .parent = {.writes = w, .checkpoint = c},
+        .child = {.writes = w, .install = &s->install},
+        .prune = {.writes = w, .checkpoint = c},
         .scrub = {.group = g, .applier = a, .checkpoint = c, .fold = &s->fold, .writes = w},
         .report = {.group = g, .applier = a, .writes = w, .checkpoint = c, .scrub = &s->scrub},
         /* An earlier replica's walk may still come back. */
@@ -88,6 +97,7 @@ static void close_parts(struct shard *s)
     reads_close(&s->reads);
     mails_free(&s->pulls.waiting);
     check_close(&s->check);
+    prune_close(&s->prune);
     committed_free(s->applier.backlog);
     group_close(&s->group);
 }
@@ -118,7 +128,8 @@ static void move(struct shard *s, enum shard_phase to)
 {
     static const unsigned MOVES[] = {[SHARD_ABSENT] = 1U << SHARD_OPENING | 1U << SHARD_DROPPING,
                                      [SHARD_OPENING] = 1U << SHARD_RUNNING | 1U << SHARD_LOST |
-                                                       1U << SHARD_ABSENT,
+                                                       1U << SHARD_ABSENT | 1U << SHARD_SEEDING,
+                                     [SHARD_SEEDING] = 1U << SHARD_OPENING | 1U << SHARD_DROPPING,
                                      [SHARD_RUNNING] = 1U << SHARD_DROPPING,
                                      [SHARD_LOST] = 1U << SHARD_OPENING | 1U << SHARD_DROPPING,
                                      [SHARD_DROPPING] = 1U << SHARD_REMOVING | 1U << SHARD_ABSENT,
@@ -137,20 +148,31 @@ static bool is_running(const struct shard *s)
 
 /* --- coming --- */
 
-/* The first entry of a new cluster's shard names the founders as voters. */
+/* The first entry of a new cluster's shard names the founders as voters. A split's child has one
+ * founder. */
 static void put_first_entry(const struct shard *s, struct buf *out)
 {
     struct board *b = s->turn->board;
     const struct map_shard *p = group_place(&s->group);
+    bool is_founding = epoch_number(s->turn->epoch) == 1 && board_founder_of(b, b->node);
     uint64_t voters[CLUSTER_REPLICAS_MAX];
-    if (epoch_number(s->turn->epoch) != 1 || !board_founder_of(b, b->node))
+    size_t n = 0;
+    if (child_to_found(&s->group).split)
+        voters[n++] = s->group.id;
+    for (; is_founding && n < p->n_replicas; n++)
+        voters[n] = replica_id_of(board_founder_of(b, p->holders[n].node), p->holders[n].node, 0);
+    if (n == 0)
         return;
-    for (size_t i = 0; i < p->n_replicas; i++)
-        voters[i] = replica_id_of(board_founder_of(b, p->holders[i].node), p->holders[i].node, 0);
-    struct error err = {.code = replica_bootstrap(voters, p->n_replicas, out),
+    struct error err = {.code = replica_bootstrap(voters, n, out),
                         .msg = "the first configuration"};
     if (err.code != ERR_OK)
         turn_fatal(s->turn, s->id, "shard_open_failed", &err, false);
+}
+
+static size_t entry_cache_bytes(const struct turn *t)
+{
+    size_t share = t->limits.entry_caches / t->map->n_shards;
+    return share && share < t->limits.entry_cache ? share : t->limits.entry_cache;
 }
 
 static void begin_open(struct shard *s)
@@ -161,6 +183,7 @@ static void begin_open(struct shard *s)
     o->since = s->since;
     o->restored_at = restored_at(t->board);
     o->is_joiner = !board_founder_of(t->board, t->board->node);
+    o->origin = child_to_found(&s->group);
     o->is_alone = group_is_alone(&s->group);
     o->options = (struct replica_options){
         .id = s->group.id,
@@ -169,7 +192,7 @@ static void begin_open(struct shard *s)
         .heartbeat_ms = t->heartbeat_ms - t->tick_ms / 2, /* heartbeats then wait for a tick */
         .trailing_bytes = t->limits.log_keep,
         .joining_bytes = t->limits.log_join,
-        .cache_bytes = t->limits.entry_cache};
+        .cache_bytes = entry_cache_bytes(t)};
     put_first_entry(s, &o->first_entry);
     s->is_unfounded = o->is_alone && epoch_number(t->epoch) == 1 && o->first_entry.len == 0;
     turn_job(t, MAIL_OPEN, s->id)->opening = o;
@@ -195,8 +218,12 @@ static void on_opened(struct shard *s, struct mail *job)
 {
     struct opening *o = job->opening;
     s->install.phase = INSTALL_NONE;
+    s->install.parent_node = 0;
     if (job->code == ERR_CORRUPT) {
         lose_state(s, o);
+    } else if (job->code == ERR_NOT_FOUND) {
+        s->child.ask_ms = s->child.source ? s->turn->now + OPEN_AGAIN_MS : 0;
+        move(s, SHARD_SEEDING);
     } else if (job->code != ERR_OK) {
         s->open_again_ms = s->turn->now + OPEN_AGAIN_MS;
         move(s, SHARD_ABSENT);
@@ -210,6 +237,16 @@ static void on_opened(struct shard *s, struct mail *job)
         group_start(&s->group, o->replica);
         o->replica = NULL;
     }
+}
+
+/* A map that is not yet durable may have ended the attempt; the shard is dropped then. */
+static void step_seeding(struct shard *s)
+{
+    struct turn *t = s->turn;
+    if (group_place(&s->group)->origin.split == 0 || t->epoch > t->board->saved_epoch)
+        return;
+    if (child_seed(&s->child) && !t->stopping_ms)
+        begin_open(s);
 }
 
 static void step_lost(struct shard *s)
@@ -277,7 +314,7 @@ static void follow_map(struct shard *s)
     if (!t->map || t->epoch > t->board->saved_epoch || t->stopping_ms)
         return;
     const struct map_replica *here = cluster_map_holder(t->map, s->id, t->board->node);
-    if (s->phase == SHARD_RUNNING || s->phase == SHARD_LOST) {
+    if (s->phase == SHARD_RUNNING || s->phase == SHARD_LOST || s->phase == SHARD_SEEDING) {
         if (!here || here->since != s->since)
             begin_drop(s);
     } else if (s->phase == SHARD_ABSENT && !here && s->may_have_files) {
@@ -469,6 +506,8 @@ static void take_request(struct shard *s, struct mail *m)
         refuse(s, m);
     else if (m->envelope.type == MESSAGE_SHARD_WRITE)
         writes_add(&s->writes, m);
+    else if (m->envelope.type == MESSAGE_SHARD_WATCH && s->applier.mirror.is_on)
+        turn_refuse(s->turn, m, ERR_BUSY, "the shard has not forked yet");
     else if (m->envelope.type == MESSAGE_SHARD_WATCH)
         turn_forward(s->turn, MAIL_WATCH, m);
     else if (m->envelope.type == MESSAGE_FETCH)
@@ -496,6 +535,8 @@ static void finish_replica_job(struct shard *s, const struct mail *job)
         group_written(&s->group, job->write.seq);
     else if (job->kind == MAIL_LOAD && job->envelope.type == MESSAGE_PULL)
         pulls_loaded(&s->pulls, job);
+    else if (job->kind == MAIL_LOAD && job->envelope.type == MESSAGE_RELAY)
+        parent_loaded(&s->parent, job);
     else if (job->kind == MAIL_LOAD)
         group_loaded(&s->group, job);
     else
@@ -516,12 +557,23 @@ static void finish_job(struct shard *s, struct mail *job)
         fold_job_done(&s->fold, job);
     else if (job->kind == MAIL_FETCH)
         install_fetched(&s->install, job);
+    else if (job->kind == MAIL_FIND_FOREIGN)
+        prune_found(&s->prune, job);
     else if (job->kind == MAIL_OPEN)
         on_opened(s, job);
     else if (job->kind == MAIL_REMOVE)
         on_removed(s);
     else
         scrub_job_done(&s->scrub, job);
+}
+
+static void take_relay(struct shard *s, const struct mail *m)
+{
+    const struct map_step *split = relay_split(&s->group);
+    if (split && split->parent == s->id && is_running(s))
+        parent_hear(&s->parent, m);
+    else if (split && split->shard == s->id && (is_running(s) || s->phase == SHARD_SEEDING))
+        child_hear(&s->child, m, s->phase == SHARD_SEEDING);
 }
 
 void shard_take(struct shard *s, struct mail *m)
@@ -537,6 +589,8 @@ void shard_take(struct shard *s, struct mail *m)
     }
     if (m->kind == MAIL_SHARD_REPLY)
         check_peers_answered(&s->check.peers, m);
+    else if (m->kind == MAIL_RELAY)
+        take_relay(s, m);
     else if (m->kind == MAIL_CHECK)
         check_walked(&s->check, m);
     else if (!s->is_drained)
@@ -585,10 +639,13 @@ static void step_with_state(struct shard *s)
 {
     bool is_installing = s->group.state_from != 0;
     archives_step(&s->archives, s->applier.state);
+    parent_step(&s->parent, s->applier.state);
     checkpoint_step(&s->checkpoint);
     tell_budget(s);
     check_step(&s->check);
-    answer_reads(s);
+    if (!s->applier.mirror.is_on) /* reads wait for the fork */
+        answer_reads(s);
+    prune_advance(&s->prune);
     pulls_step(&s->pulls, s->applier.state);
     duties_step(&s->duties, s->applier.state);
     scrub_step(&s->scrub, is_installing || s->turn->stopping_ms);
@@ -605,9 +662,11 @@ static void step_running(struct shard *s)
     lead_step(&s->lead);
     reads_step(&s->reads);
     writes_step(&s->writes);
+    parent_feed(&s->parent);
     applier_step(&s->applier, s->reads.confirmed.first != NULL);
     if (applier_state(&s->applier))
         step_with_state(s);
+    child_step(&s->child);
     if (s->group.state_from)
         step_install(s);
     report_step(&s->report);
@@ -655,6 +714,8 @@ msec_t shard_step(struct shard *s)
         step_running(s);
     else if (s->phase == SHARD_LOST)
         step_lost(s);
+    else if (s->phase == SHARD_SEEDING)
+        step_seeding(s);
     else if (s->phase == SHARD_DROPPING)
         step_dropping(s);
     if (t->stopping_ms)

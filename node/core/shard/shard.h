@@ -2,7 +2,8 @@
  * removes it again (enum shard_phase). All calls come from its loop, during a turn.
  *
  * A write goes through writes.c, group.c and applier.c; a read through reads.c. lead.c decides on
- * replicas and leaders. checkpoint.c, install.c, check.c and scrub.c look after the files. */
+ * replicas and leaders. checkpoint.c, install.c, check.c and scrub.c look after the files.
+ * parent.c, child.c and prune.c split the shard. */
 #ifndef SHARD_SHARD_H
 #define SHARD_SHARD_H
 

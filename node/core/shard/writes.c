@@ -100,11 +100,17 @@ static struct batch *begin_entry(struct writes *w)
     return b;
 }
 
-static bool can_submit(const struct writes *w)
+bool writes_have_room(const struct writes *w)
 {
     return w->group->role.leader && w->n_flying < FLYING_MAX && !lead_is_transferring(w->lead) &&
            w->applier->backlog_bytes < BACKLOG_BYTES &&
            queues_have_room(w->group->turn->board->queues, QUEUE_LOG, w->group->shard);
+}
+
+/* A mirror's log has only its parent's entries. Requests wait for the fork. */
+static bool can_submit_own(const struct writes *w)
+{
+    return writes_have_room(w) && !w->applier->mirror.is_on;
 }
 
 static void push_flying(struct writes *w, struct batch *b)
@@ -126,30 +132,40 @@ static struct batch *pop_flying(struct writes *w)
 }
 
 /* Takes the batch. */
-static void submit(struct writes *w, struct batch *b)
+static bool submit(struct writes *w, struct batch *b)
 {
     struct group *g = w->group;
     struct replica_effects effects = {0};
     struct bytes entry = buf_bytes(&b->entry);
     b->term = g->role.term;
     b->submitted_us = g->turn->now_us;
-    if (b->first &&
-        replica_submit(g->replica, group_wake(g), &entry, 1, &b->index, &effects) == ERR_OK)
+    bool is_taken = b->first && replica_submit(g->replica, group_wake(g), &entry, 1, &b->index,
+                                               &effects) == ERR_OK;
+    if (is_taken)
         push_flying(w, b);
     else
         turn_redirect_batch(g->turn, b, 0);
     group_perform(g, &effects);
+    return is_taken;
 }
 
 bool writes_propose(struct writes *w, const struct command *commands, size_t n)
 {
-    if (!can_submit(w))
+    if (!can_submit_own(w))
         return false;
     struct batch *b = begin_entry(w);
     for (size_t i = 0; i < n; i++)
         batch_add_own(b, &commands[i]);
-    submit(w, b);
-    return true;
+    return submit(w, b);
+}
+
+bool writes_mirror(struct writes *w, uint64_t first, struct bytes entries)
+{
+    if (!writes_have_room(w))
+        return false;
+    struct batch *b = batch_take(&w->group->turn->spare);
+    batch_begin_mirror(b, w->applier->time_ms, first, entries);
+    return submit(w, b);
 }
 
 static void submit_waiting(struct writes *w)
@@ -163,7 +179,7 @@ static void submit_waiting(struct writes *w)
         else
             turn_refuse(w->group->turn, m, rc, err.msg);
     }
-    submit(w, b);
+    (void)submit(w, b);
 }
 
 static node_id other_leader(const struct group *g)
@@ -195,7 +211,7 @@ void writes_step(struct writes *w)
         writes_abandon(w);
     else if (w->flying && w->flying->term != g->role.term)
         abandon_flying(w);
-    while (w->waiting.first && can_submit(w))
+    while (w->waiting.first && can_submit_own(w))
         submit_waiting(w);
     if (w->flying && g->durable_seq == g->written_seq) /* only the followers are missing */
         group_hedge(g, g->progress_ms);

@@ -24,6 +24,10 @@ void writes_add(struct writes *w, struct mail *request);
 void writes_step(struct writes *w);
 /* Submits commands of the shard's own. False: not now. */
 bool writes_propose(struct writes *w, const struct command *commands, size_t n);
+/* The same for entries of a mirror's parent, as in a MIRROR command. */
+bool writes_mirror(struct writes *w, uint64_t first, struct bytes entries);
+/* True: it leads, and may submit one more entry now. */
+bool writes_have_room(const struct writes *w);
 /* The time of the next entry: the cluster's, but never before that of an applied entry, or before
  * the clock of a request. */
 msec_t writes_time_ms(const struct writes *w);

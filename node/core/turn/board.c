@@ -25,7 +25,8 @@ static void unlock(struct board *b)
 void board_init(struct board *b)
 {
     (void)pthread_mutex_init(&b->lock, NULL);
-    b->shards = zalloc_or_abort(b->slots->n_shards * sizeof *b->shards);
+    b->shards = zalloc_or_abort(CLUSTER_SHARDS_MAX * sizeof *b->shards);
+    b->n_groups = b->slots->n_shards;
     b->queues = queues_open(b->queue_bytes);
     b->time_ahead = TIME_UNKNOWN;
     b->pace.deadline_ms = (msec_t)b->config->scrub_seconds * 1000;
@@ -53,6 +54,9 @@ void board_put_map(struct board *b, const struct cluster_map *map)
     lock(b);
     struct board_map *was = b->map;
     b->map = next;
+    if (cluster_map_groups(map) > b->n_groups)
+        b->n_groups = cluster_map_groups(map);
+    b->founding_shards = map->founding_shards;
     b->epoch = map->epoch;
     unlock(b);
     release(was);
@@ -108,6 +112,26 @@ folder_id board_founder_of(struct board *b, node_id node)
     folder_id folder = m && b->members.state == MEMBERS_FOUNDER ? m->founder : 0;
     unlock(b);
     return folder;
+}
+
+void board_put_split_end(struct board *b, struct split_end end)
+{
+    if (end.id <= b->ended_split)
+        return;
+    lock(b);
+    if (end.id > b->split_end.id) {
+        b->split_end = end;
+        b->ended_split = end.id;
+    }
+    unlock(b);
+}
+
+struct split_end board_split_end(struct board *b)
+{
+    lock(b);
+    struct split_end end = b->split_end;
+    unlock(b);
+    return end;
 }
 
 msec_t board_time_ms(struct board *b, msec_t now)

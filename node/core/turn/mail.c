@@ -23,6 +23,7 @@ void mail_free(struct mail *m)
     }
     queues_release(&m->charge);
     buf_free(&m->bytes);
+    buf_free(&m->place);
     committed_free(m->committed);
     free(m->entries);
     free(m->error);

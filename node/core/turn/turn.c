@@ -16,7 +16,7 @@ void turn_init(struct turn *t, struct board *board, uint16_t loop, struct node_l
     t->heartbeat_ms = 2 * t->tick_ms;
     /* Nodes on one machine should not all wake at once. */
     t->next_tick = (msec_t)(hash_u64(board->node) % (uint64_t)t->tick_ms);
-    t->jobs = zalloc_or_abort(board->slots->n_shards * sizeof *t->jobs);
+    t->jobs = zalloc_or_abort(CLUSTER_SHARDS_MAX * sizeof *t->jobs);
     arena_init(&t->scratch, 0);
     turn_follow_map(t);
 }

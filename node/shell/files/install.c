@@ -3,6 +3,8 @@
 #include "damage.h"
 #include "record.h"
 
+#include <profiles/split.h>
+
 #include <unistd.h>
 
 static const char FETCHED[] = "install.mdb";
@@ -110,4 +112,39 @@ enum error_code install_resume(const struct shard_folder *f, struct shared_log *
     if (rc == ERR_OK || rc == ERR_CORRUPT)
         (void)unlink(file.text);
     return rc;
+}
+
+static enum error_code make_mirror(const struct shard_folder *f, struct map_origin origin,
+                                   struct error *err)
+{
+    struct store_options o = shard_folder_store(f);
+    struct store *store;
+    uint64_t first = split_first_index(origin.split), applied;
+    enum error_code rc = store_restamp_copy(&o, shard_folder_file(f, FETCHED).text, origin.parent,
+                                            first - 1, &applied, err);
+    o.is_checked = true;
+    if (rc != ERR_OK || (rc = replace_file(f, err)) != ERR_OK ||
+        (rc = store_open(&o, &store, err)) != ERR_OK)
+        return rc;
+    machine_mirror_begin(store, origin.split, origin.parent, applied);
+    store_freeze(store, first);
+    rc = store_write_frozen(store, err);
+    store_close(store);
+    return rc;
+}
+
+enum error_code install_parent(const struct shard_folder *f, struct map_origin origin,
+                               struct error *err)
+{
+    if (access(shard_folder_file(f, FETCHED).text, F_OK) == 0) {
+        if (make_mirror(f, origin, err) == ERR_OK)
+            return ERR_OK;
+        log_event(f->process->log, LOG_LEVEL_WARN, "split_copy_dropped",
+                  "shard=%u action=\"another one is fetched\" text=\"%s\"", f->shard, err->msg);
+    }
+    struct store_options o = shard_folder_store(f);
+    enum error_code rc = shard_folder_remove(f, err);
+    if (rc == ERR_OK)
+        rc = store_make_folder(&o, err);
+    return rc == ERR_OK ? error_set(err, ERR_NOT_FOUND, "no state of the parent") : rc;
 }

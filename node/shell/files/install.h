@@ -22,4 +22,9 @@ enum error_code install_replace(const struct shard_folder *f, struct state **out
 enum error_code install_resume(const struct shard_folder *f, struct shared_log *log,
                                uint64_t begins_after, bool *is_replaced, struct error *err);
 
+/* Makes a mirror of the parent's fetched state, at split_first_index. ERR_NOT_FOUND: there is no
+ * usable one, and the folder is empty. */
+enum error_code install_parent(const struct shard_folder *f, struct map_origin origin,
+                               struct error *err);
+
 #endif

@@ -78,10 +78,9 @@ static enum error_code bootstrap(struct shared_log *log, shard_id shard, struct 
 
 /* The caller holds the log. The entry stays in it, so a founder that starts late still finds its
  * last entry at the leader, and needs no copy. */
-static enum error_code begin_restored_log(struct shared_log *log, shard_id shard,
-                                          const struct opening *o, struct error *err)
+static enum error_code begin_log_at(struct shared_log *log, shard_id shard, uint64_t at,
+                                    const struct opening *o, struct error *err)
 {
-    uint64_t at = o->restored_at;
     struct wal_entry e = {.term = 1, .type = REPLICA_CHANGE, .data = buf_bytes(&o->first_entry)};
     struct wal_snapshot before = {at - 1, 1, at - 1, e.data}, state = {at, 1, at, e.data};
     enum error_code rc = wal_begin(log->wal, err);
@@ -105,9 +104,27 @@ static enum error_code take_up_restored(const struct shard_folder *f, struct sha
     enum error_code rc = wal_load(shared_log_hold(log), f->shard, &w, err);
     bool is_new = rc == ERR_OK && w.term == 0;
     if (is_new && o->first_entry.len > 0)
-        rc = begin_restored_log(log, f->shard, o, err);
+        rc = begin_log_at(log, f->shard, o->restored_at, o, err);
     shared_log_release(log);
     return is_new && o->is_joiner ? shard_folder_remove(f, err) : rc;
+}
+
+/* The log comes last, so a crash before it begins the founding again. */
+static enum error_code found_child(const struct shard_folder *f, struct shared_log *log,
+                                   const struct opening *o, struct error *err)
+{
+    struct wal_shard w;
+    enum error_code rc = wal_load(shared_log_hold(log), f->shard, &w, err);
+    shared_log_release(log);
+    if (rc != ERR_OK || w.term > 0)
+        return rc;
+    rc = install_parent(f, o->origin, err);
+    if (rc != ERR_OK)
+        return rc;
+    (void)shared_log_hold(log);
+    rc = begin_log_at(log, f->shard, split_first_index(o->origin.split), o, err);
+    shared_log_release(log);
+    return rc;
 }
 
 static enum error_code make_replica(struct wal *wal, shard_id shard, uint64_t durable,
@@ -180,7 +197,9 @@ enum error_code opening_run(const struct shard_folder *f, struct shared_log *log
     struct state *opened = NULL;
     *state = NULL;
     enum error_code rc = remains_renew(f, log, o->since, err);
-    if (rc == ERR_OK && o->restored_at)
+    if (rc == ERR_OK && o->origin.split)
+        rc = found_child(f, log, o, err);
+    else if (rc == ERR_OK && o->restored_at)
         rc = take_up_restored(f, log, o, err);
     if (rc == ERR_OK)
         rc = find_log_start(log, f->shard, &o->at_least, err);

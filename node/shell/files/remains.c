@@ -80,7 +80,7 @@ enum error_code remains_clean(struct process *p, struct shared_log *log,
                               const struct cluster_map *map, struct error *err)
 {
     enum error_code rc = ERR_OK;
-    for (shard_id i = 0; i < map->n_shards && rc == ERR_OK; i++) {
+    for (shard_id i = 0; map->epoch && i < CLUSTER_SHARDS_MAX && rc == ERR_OK; i++) {
         struct shard_folder f = shard_folder_of(p, i);
         if (cluster_map_holder(map, i, p->node) || access(f.path, F_OK) != 0)
             continue;
@@ -124,9 +124,13 @@ static bool has_unreported_files(const Oneid__V1__StatusNode *status, const char
 bool remains_exist(struct process *p, struct shared_log *log, const Oneid__V1__StatusNode *status)
 {
     char copies[PATH_BYTES];
-    for (size_t i = 0; i < p->slots->n_shards; i++) {
+    for (size_t i = 0; i < p->board->n_groups; i++) {
         if (!is_reported(status, i) && (atomic_load(&p->board->shards[i].phase) != SHARD_ABSENT ||
                                         atomic_load(&p->states[i].n_copying) > 0))
+            return true;
+    }
+    for (size_t i = 0; i < status->n_replicas; i++) {
+        if (status->replicas[i]->has_foreign_bytes)
             return true;
     }
     (void)snprintf(copies, sizeof copies, "%s/copies", p->folder);

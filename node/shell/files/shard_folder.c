@@ -23,10 +23,17 @@ struct shard_path shard_folder_file(const struct shard_folder *f, const char *na
     return path;
 }
 
+/* The files of all shards must fit the address space, also after splits. */
+static uint64_t map_bytes_of(const struct process *p)
+{
+    uint64_t share = CLUSTER_MAPS_GB / p->board->n_groups;
+    return (p->config->map_gb < share ? p->config->map_gb : share) << 30;
+}
+
 struct store_options shard_folder_store(const struct shard_folder *f)
 {
     return (struct store_options){.path = f->path,
-                                  .map_bytes = (uint64_t)f->process->config->map_gb << 30,
+                                  .map_bytes = map_bytes_of(f->process),
                                   .cluster_id = f->process->slots->cluster_id,
                                   .shard = f->shard,
                                   .unchecked_from = f->process->is_restarted ? 0 : UNCHECKED_FROM};
@@ -46,6 +53,7 @@ enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_ch
     struct state_options o = {.slots = p->slots,
                               .journals_path = journals.text,
                               .shard = f->shard,
+                              .founding_shards = p->board->founding_shards,
                               .watch_transitions = p->config->watch_transitions,
                               .log = p->log,
                               .on_schema = process_note_schema,

@@ -12,11 +12,11 @@
 enum error_code process_open(struct process *p, struct error *err)
 {
     p->started_ms = clock_mono_ms();
-    p->states = calloc(p->slots->n_shards, sizeof *p->states);
+    p->states = calloc(CLUSTER_SHARDS_MAX, sizeof *p->states);
     if (!p->states)
         return error_set(err, ERR_NOMEM, "shards");
     (void)pthread_mutex_init(&p->schema_lock, NULL);
-    for (size_t i = 0; i < p->slots->n_shards; i++)
+    for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++)
         state_slot_init(&p->states[i]);
     enum error_code rc = net_open(&p->net, err);
     for (unsigned i = 0; i < p->n_loops && rc == ERR_OK; i++) {
@@ -33,7 +33,7 @@ void process_close(struct process *p)
         return;
     for (size_t i = 0; i < p->n_loops; i++)
         mailbox_close(&p->loops[i]);
-    for (size_t i = 0; i < p->slots->n_shards; i++)
+    for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++)
         state_slot_close(&p->states[i]);
     free(p->states);
     net_close(p->net);
@@ -108,7 +108,7 @@ void process_refuse(struct process *p, const struct mail *request, enum error_co
 
 bool process_has_shard(const struct process *p, shard_id shard)
 {
-    if (shard >= p->slots->n_shards)
+    if (shard >= CLUSTER_SHARDS_MAX)
         return false;
     int phase = atomic_load(&p->board->shards[shard].phase);
     return phase == SHARD_RUNNING || phase == SHARD_LOST;

@@ -223,6 +223,9 @@ void replica_drop_cache(struct replica *r);
 void replica_set_trailing(struct replica *r, uint64_t trailing);
 /* Checkpoints keep the entries from `index` on, within `joining_bytes`. 0: none. */
 void replica_keep_from(struct replica *r, uint64_t index);
+/* For the child of a split. `has_child`: checkpoints keep `joining_bytes` of entries. `pinned`: no
+ * trim at all takes this entry or a later one; 0: none. */
+void replica_keep_for_child(struct replica *r, bool has_child, uint64_t pinned);
 /* A linearizable read: READ_READY or READ_FAILED with this token, now or later, exactly once
  * (replica_close drops silently). */
 enum error_code replica_read(struct replica *r, msec_t now, uint64_t token,

@@ -40,6 +40,9 @@ void batch_free(struct batch *b);
 
 /* Before the first request of a batch of writes. */
 void batch_begin_entry(struct batch *b, msec_t time_ms);
+/* In its place: makes a whole entry of one MIRROR command. It has the time of the last entry
+ * inside, at least `time_ms`, and is slow if one of these is. */
+void batch_begin_mirror(struct batch *b, msec_t time_ms, uint64_t first, struct bytes entries);
 /* Decodes a copy of a SHARD_WRITE or SHARD_READ. After an error the batch is as before. */
 enum error_code batch_add(struct batch *b, const struct peer *from, const struct envelope *e,
                           struct error *err);

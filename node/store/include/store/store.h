@@ -161,6 +161,12 @@ enum error_code store_copy_to(struct store *s, const char *path, uint64_t *appli
  * truncated, damaged, or not a copy. `o->path` is unused. Any thread. */
 enum error_code store_check_copy(const struct store_options *o, const char *path, uint64_t *applied,
                                  struct error *err);
+/* Makes a checked copy of shard `from` one of o->shard at the log index `index`, durably, and gives
+ * the index that it had. Errors as for store_check_copy, and ERR_DISK_FULL. */
+enum error_code store_restamp_copy(const struct store_options *o, const char *path, uint16_t from,
+                                   uint64_t index, uint64_t *applied, struct error *err);
+/* Makes the folder o->path, durably, if it is absent. */
+enum error_code store_make_folder(const struct store_options *o, struct error *err);
 /* Moves a copy that passed store_check_copy into the folder o->path, durably. No store may have the
  * folder open (ERR_BUSY: another process has). The file must be on the same file system. A crash
  * leaves the old state or the new one. Checks the copy's stamp and length again, but not its

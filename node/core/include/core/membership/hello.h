@@ -4,7 +4,7 @@
 #define MEMBERSHIP_HELLO_H
 
 #include <base/clock.h>
-#include <cluster/map.h>
+#include <cluster/split.h>
 
 struct hello_settled {
     shard_id shard;
@@ -17,6 +17,7 @@ struct hello {
     msec_t wall_ms;       /* its clock */
     size_t n_settled;
     struct hello_settled settled[CLUSTER_SHARDS_MAX];
+    struct split_end split; /* if the sender's map lacks it */
 };
 
 /* Appended. */

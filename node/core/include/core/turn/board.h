@@ -4,7 +4,7 @@
 #define TURN_BOARD_H
 
 #include <base/logger.h>
-#include <cluster/generation.h>
+#include <cluster/split.h>
 #include <core/membership/members.h>
 #include <core/turn/memory.h>
 #include <core/turn/mail.h>
@@ -17,6 +17,7 @@
 /*   ABSENT ─▶ OPENING ─▶ RUNNING ─▶ DROPPING ─▶ REMOVING ─▶ ABSENT
  *              ▲   ▼                   ▲
  *              LOST ───────────────────┘       A full disk leads from OPENING back to ABSENT.
+ * The founder of a split's child goes through SEEDING like through LOST.
  * An absent shard is dropped too, if it may have files that the map no longer wants. A replica
  * that gives up a snapshot keeps its files: it goes from DROPPING to ABSENT, and opens again. */
 enum shard_phase {
@@ -25,7 +26,8 @@ enum shard_phase {
     SHARD_RUNNING,
     SHARD_LOST,     /* its state is damaged: it fetches another replica's */
     SHARD_DROPPING, /* it closes, and waits for its jobs */
-    SHARD_REMOVING
+    SHARD_REMOVING,
+    SHARD_SEEDING /* it fetches the state of its parent */
 };
 
 enum { GROUP_MEMBERS_MAX = 64 };
@@ -80,29 +82,34 @@ struct board {
         *slots; /* the map that the folder would found from: cluster id, slots */
     node_id node;
     struct log *log;
-    uint64_t queue_bytes;       /* the limit of `queues` */
-    struct board_shard *shards; /* by id, slots->n_shards of them */
+    uint64_t queue_bytes; /* the limit of `queues` */
+    uint16_t n_loops;
+    struct board_shard *shards; /* by id, CLUSTER_SHARDS_MAX of them */
     struct queues *queues;
 
     struct memory_budget budget;
     /* Set by the shell: the log has waited for the disk for so long. 0: it does not hang. */
     _Atomic msec_t disk_hang_ms;
 
-    _Atomic folder_id folder; /* may change until the node has founded or joined */
-    _Atomic bool disk_full;   /* set by the shell: the log cannot be written */
-    _Atomic bool is_cold;     /* set by the shell: reading rows has lately waited for the disk */
-    _Atomic bool is_starved;  /* the same, and more than once for each command */
-    _Atomic bool is_folding;  /* a shard is; a fold needs as much free disk as its shard has */
-    _Atomic uint64_t refused; /* malformed or foreign messages */
-    _Atomic uint64_t epoch;   /* of `map` */
-    _Atomic uint64_t saved_epoch; /* of the map in the log */
-    _Atomic uint32_t rules;       /* that the folder has recorded, durably */
-    _Atomic msec_t time_ahead;    /* the cluster's time minus the monotonic clock */
+    _Atomic folder_id folder;  /* may change until the node has founded or joined */
+    _Atomic bool disk_full;    /* set by the shell: the log cannot be written */
+    _Atomic bool is_cold;      /* set by the shell: reading rows has lately waited for the disk */
+    _Atomic bool is_starved;   /* the same, and more than once for each command */
+    _Atomic bool is_folding;   /* a shard is; a fold needs as much free disk as its shard has */
+    _Atomic uint64_t refused;  /* malformed or foreign messages */
+    _Atomic uint64_t epoch;    /* of `map` */
+    _Atomic uint16_t n_groups; /* the most that `slots` or a map has had */
+    _Atomic uint16_t founding_shards; /* of `map` */
+    _Atomic uint64_t ended_split;     /* of `split_end` */
+    _Atomic uint64_t saved_epoch;     /* of the map in the log */
+    _Atomic uint32_t rules;           /* that the folder has recorded, durably */
+    _Atomic msec_t time_ahead;        /* the cluster's time minus the monotonic clock */
 
     pthread_mutex_t lock; /* of the rest */
     struct board_map *map;
     struct members members;
     struct pace pace;
+    struct split_end split_end;
 };
 
 /* The caller sets the constant fields but `shards` and `queues`, and zeroes the rest. */
@@ -122,6 +129,10 @@ void board_read_members(struct board *b, struct members *out);
 folder_id board_folder_of(struct board *b, node_id node);
 /* The folder with which a node founded the cluster; 0: this node is no founder. */
 folder_id board_founder_of(struct board *b, node_id node);
+
+/* The outcome of the latest split that the node knows of. */
+void board_put_split_end(struct board *b, struct split_end end);
+struct split_end board_split_end(struct board *b);
 
 /* The cluster's time at the monotonic time `now`; 0: not known yet. */
 msec_t board_time_ms(struct board *b, msec_t now);

@@ -25,6 +25,7 @@ enum mail_kind {
     MAIL_SHARD_REQUEST, /* peer, bytes, envelope */
     MAIL_SHARD_REPLY,   /* of another replica: node, bytes, envelope */
     MAIL_BUNDLE,        /* node, bytes, envelope.body: items for the loop's shards (bundle.h) */
+    MAIL_RELAY,         /* node, bytes, envelope: a MESSAGE_RELAY, also of this node */
     MAIL_CANCEL,        /* peer, and envelope or flag: see mail_cancels */
     MAIL_NODE_LOST,     /* the process of `node` has probably ended */
     MAIL_MAP,           /* bytes: a cluster map that shard 0 has committed */
@@ -41,7 +42,7 @@ enum mail_kind {
     MAIL_SAVE_MAP,     /* bytes: cluster_map_encode; number: its epoch */
     MAIL_SAVE_MEMBERS, /* bytes: members_encode; number: the rules to record */
     MAIL_LOAD,         /* at most `n` entries from index `number` on → entries, n. It may
-                          be a PULL, whose other fields stay */
+                          be a PULL or a RELAY, whose other fields stay */
     MAIL_SCRUB_LOG,    /* replaces all segments, then records `number` erasures → code */
     MAIL_OPEN,         /* opening → code, state, opening */
     MAIL_INSTALL, /* The log drops all entries and begins after write.snapshot. Then the fetched
@@ -56,12 +57,15 @@ enum mail_kind {
     MAIL_RETIRE, /* state: store_retire → code: BUSY */
     MAIL_FIND_COPIES, /* of the state from before index `number`; flag: delete them → code: BUSY
                          while one may be on the disk */
-    MAIL_CHECK,      /* walk `number` of the shard's state, which may be closed meanwhile; flag: the
-                        data too, not the file alone; code: DISK_FULL if the last checkpoint is not the
-                        newest state → bytes: an encoded reply, empty if the walk was ended */
-    MAIL_READ_AHEAD, /* a request, which comes back unchanged when its rows are in memory */
-    MAIL_FETCH,      /* a state of shard `source` that holds index `number`, from `node`, which may
-                        be this one, into the folder of `shard`; rate_kb → code, number: its index */
+    MAIL_CHECK, /* walk `number` of the shard's state, which may be closed meanwhile; flag: the
+                   data too, not the file alone; code: DISK_FULL if the last checkpoint is not the
+                   newest state → bytes: an encoded reply, empty if the walk was ended */
+    MAIL_FIND_FOREIGN, /* machine_find_foreign on the files of the shard's state, which may be
+                          closed meanwhile; place → code: any but CORRUPT; place, bytes, flag: its
+                          result */
+    MAIL_READ_AHEAD,   /* a request, which comes back unchanged when its rows are in memory */
+    MAIL_FETCH, /* a state of shard `source` that holds index `number`, from `node`, which may
+                   be this one, into the folder of `shard`; rate_kb → code, number: its index */
 
     /* effects.work that does not come back. The last five have peer, bytes and envelope of a
      * request, which the shell answers. */
@@ -84,7 +88,7 @@ enum { DAMAGE_BYTES = 200 };
  * fetched state takes the place of one that is damaged, or older than the log. A state of the
  * shard that is still open is closed before.
  * code OK: `state` and `replica` are open. CORRUPT: the state is lost, see `damage` and `at_least`.
- * DISK_FULL: nothing is open. */
+ * DISK_FULL: nothing is open. NOT_FOUND: nor is it, because a founder lacks its parent's state. */
 struct opening {
     uint32_t since; /* as in the map */
     bool is_alone;  /* no other node has the shard: a state that was noted as damaged is tried */
@@ -93,6 +97,9 @@ struct opening {
                                REPLICA_CHANGE, term 1, no vote; at index 1, or at `restored_at` */
     uint64_t restored_at; /* the index of the states that a restore put into the folder; 0: none */
     bool is_joiner;       /* such a state is deleted: the group has gone on without this folder */
+    /* Only for the founder of a split's child. If the log has never seen the shard, a fetched state
+     * of the parent becomes a mirror at split_first_index, and the log begins there. */
+    struct map_origin origin;
     /* → */
     struct replica *replica; /* restored, and not started */
     uint64_t scrubbed;       /* erasures that the last SCRUB_LOG recorded */
@@ -114,7 +121,7 @@ struct mail {
     size_t n;
     msec_t received_ms; /* monotonic */
     struct peer peer;
-    struct buf bytes;
+    struct buf bytes, place;
     struct envelope envelope; /* its body borrows from `bytes` */
     struct replica_write write;
     struct state *state; /* borrowed */

@@ -13,14 +13,15 @@
 
 /* In bytes. */
 struct node_limits {
-    uint64_t memtable;  /* of a shard, or of its log since the last checkpoint: starts one */
-    uint64_t ration;    /* of all memtables: memory.h */
-    uint64_t log_keep;  /* log that a replica keeps below its checkpoint */
-    uint64_t log_rest;  /* the same, once all replicas have all entries */
-    uint64_t log_join;  /* further log while a state is copied */
-    uint64_t queue;     /* of each kind of waiting mail: queues.h */
-    size_t entry_cache; /* applied entries that a replica keeps in memory */
-    size_t turn;        /* entries that a turn applies itself; workers apply more */
+    uint64_t memtable;   /* of a shard, or of its log since the last checkpoint: starts one */
+    uint64_t ration;     /* of all memtables: memory.h */
+    uint64_t log_keep;   /* log that a replica keeps below its checkpoint */
+    uint64_t log_rest;   /* the same, once all replicas have all entries */
+    uint64_t log_join;   /* further log while a state is copied */
+    uint64_t queue;      /* of each kind of waiting mail: queues.h */
+    size_t entry_cache;  /* applied entries that a replica keeps in memory */
+    size_t entry_caches; /* the same for all shards of the cluster; 0: any */
+    size_t turn;         /* entries that a turn applies itself; workers apply more */
 };
 
 /* All times are monotonic. */

@@ -1,0 +1,114 @@
+#include "prune.h"
+
+enum { RETRY_MS = 1000, REST_MS_MAX = 50 };
+
+void prune_close(struct prune *p)
+{
+    buf_free(&p->place);
+    buf_free(&p->list);
+}
+
+static void swap(struct buf *a, struct buf *b)
+{
+    struct buf was = *a;
+    *a = *b;
+    *b = was;
+}
+
+void prune_found(struct prune *p, struct mail *job)
+{
+    p->phase = job->code == ERR_OK ? PRUNE_FOUND : PRUNE_WAITING;
+    p->again_ms = p->writes->group->turn->now + RETRY_MS;
+    if (job->code != ERR_OK)
+        return;
+    swap(&p->place, &job->place);
+    swap(&p->list, &job->bytes);
+    p->is_last = job->flag;
+}
+
+static void find(struct prune *p)
+{
+    struct group *g = p->writes->group;
+    struct mail *m = turn_job(g->turn, MAIL_FIND_FOREIGN, g->shard);
+    buf_put(&m->place, p->place.data, p->place.len);
+    p->phase = PRUNE_FINDING;
+}
+
+/* One term's entries are applied in order or not at all, so the last list follows all others. */
+static void log_list(struct prune *p)
+{
+    struct group *g = p->writes->group;
+    struct replica_status st;
+    struct command c = {.type = COMMAND_PRUNE,
+                        .slots = p->writes->applier->split.range.n,
+                        .content = buf_bytes(&p->list),
+                        .forever = p->is_last};
+    if (!writes_propose(p->writes, &c, 1)) {
+        turn_due_at_tick(g->turn, g->turn->now);
+        return;
+    }
+    replica_get_status(g->replica, &st);
+    p->awaited = st.last;
+    p->logged_ms = g->turn->now;
+    p->phase = p->is_last ? PRUNE_DONE : PRUNE_LOGGED;
+}
+
+/* The shard rests for as long as the list took, so clients get most of its time. */
+static void rest(struct prune *p)
+{
+    msec_t now = p->writes->group->turn->now, took_ms = now - p->logged_ms;
+    p->again_ms = now + (took_ms < REST_MS_MAX ? took_ms + 1 : REST_MS_MAX);
+    p->phase = PRUNE_WAITING;
+}
+
+static void advance(struct prune *p)
+{
+    struct turn *t = p->writes->group->turn;
+    if (p->phase == PRUNE_IDLE) {
+        buf_reset(&p->place);
+        p->awaited = checkpoint_ask(p->checkpoint);
+        p->phase = PRUNE_CHECKPOINT;
+    }
+    if (p->phase == PRUNE_CHECKPOINT && p->checkpoint->done >= p->awaited)
+        p->phase = PRUNE_WAITING;
+    if (p->phase == PRUNE_LOGGED && p->writes->applier->state->applied >= p->awaited)
+        rest(p);
+    if (p->phase == PRUNE_WAITING && t->now >= p->again_ms)
+        find(p);
+    if (p->phase == PRUNE_WAITING)
+        turn_due(t, p->again_ms);
+    if (p->phase == PRUNE_FOUND)
+        log_list(p);
+}
+
+static bool has_ended(const struct turn *t, uint64_t split)
+{
+    return t->epoch >= split && t->map->splits.id != split;
+}
+
+/* The map has recorded the end of a split that the state has yet to reach. */
+static bool is_behind_map(const struct applier *a)
+{
+    if (a->mirror.is_on)
+        return has_ended(a->group->turn, a->mirror.split);
+    return a->split.step == ONEID__V1__SPLIT_STEP_KIND__SPLIT_READY &&
+           has_ended(a->group->turn, a->split.id);
+}
+
+void prune_advance(struct prune *p)
+{
+    struct group *g = p->writes->group;
+    const struct applier *a = p->writes->applier;
+    bool has_foreign = a->split.has_foreign && !a->mirror.is_on;
+    g->is_pruning = has_foreign || is_behind_map(a);
+    if (p->phase == PRUNE_FINDING)
+        return;
+    if (p->term != g->role.term || p->forked != a->split.forked)
+        p->phase = PRUNE_IDLE;
+    p->term = g->role.term;
+    p->forked = a->split.forked;
+    if (has_foreign && g->role.leader && has_ended(g->turn, p->forked) && !g->turn->stopping_ms)
+        advance(p);
+    else if (p->phase == PRUNE_DONE)
+        prune_close(p);
+}
