@@ -15,6 +15,7 @@ enum {
     DATA_MAX = 1024,
     TIMEZONE_MAX = 64,
     CLUSTER_NAME_MAX = 64,
+    WEIGHT_MAX = 10000,
     MEMORY_MB_MIN = 64,
     MEMORY_MB_MAX = 1 << 24
 };
@@ -162,9 +163,20 @@ const char *config_read_metrics(struct config_node n)
     return s;
 }
 
-static const struct config_key MEMBER_KEYS[] = {
-    {"id", true}, {"listen", true}, {"metrics", false}, {"memory_mb", false}};
-enum { N_NODE_KEYS = sizeof MEMBER_KEYS / sizeof *MEMBER_KEYS, N_ROUTER_KEYS = N_NODE_KEYS - 1 };
+static const struct config_key MEMBER_KEYS[] = {{"id", true},       {"listen", true},
+                                                {"metrics", false}, {"memory_mb", false},
+                                                {"weight", false},  {"zone", false}};
+enum { N_NODE_KEYS = sizeof MEMBER_KEYS / sizeof *MEMBER_KEYS, N_ROUTER_KEYS = 3 };
+
+static const char *read_zone(struct config_node n)
+{
+    char shown[CONFIG_SHOW_MAX];
+    const char *zone = config_exists(n) ? config_text(n, CLUSTER_ZONE_MAX - 1) : "";
+    if (zone[strspn(zone, "abcdefghijklmnopqrstuvwxyz0123456789-_.")] != '\0')
+        config_fail(n, "expected a zone of a-z, 0-9, -, _ and dots, found %s",
+                    config_show(n, shown));
+    return zone;
+}
 
 void config_read_nodes(struct config_node n, struct cluster_config *c)
 {
@@ -179,6 +191,9 @@ void config_read_nodes(struct config_node n, struct cluster_config *c)
                                     .metrics = config_read_metrics(config_get(item, "metrics"))};
         node.memory_mb =
             (uint32_t)config_int(config_get(item, "memory_mb"), MEMORY_MB_MIN, MEMORY_MB_MAX, 0);
+        node.weight =
+            (uint32_t)config_int(config_get(item, "weight"), 1, WEIGHT_MAX, CLUSTER_WEIGHT_DEFAULT);
+        node.zone = read_zone(config_get(item, "zone"));
         for (size_t j = 0; j < c->n_nodes; j++) {
             if (node.id != 0 && c->nodes[j].id == node.id)
                 config_fail(id, "expected another id, node %u is there already", node.id);

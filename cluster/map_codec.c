@@ -16,7 +16,8 @@
  *   | version 4: varint founding shards | varint task, splits, failures, id and founder
  *                | splits × step | the child under way, as a shard
  *                | each later group: varint split, parent, index
- *                | each RESHAPE: varint shards before, after, replicas before, after, rate
+ *                | each task: varint rate; RESHAPE: varint shards before, after, replicas before,
+ *                  after
  *   | u32 checksum of all before it */
 enum { MAP_VERSION_PLAIN = 3, MAP_VERSION = 4 };
 #define MAP_MAGIC UINT32_C(0x504D494F) /* "OIMP" */
@@ -83,6 +84,11 @@ static void put_tasks(const struct cluster_map *m, struct buf *out)
     }
 }
 
+static size_t first_child(const struct cluster_map *m)
+{
+    return m->founding_shards ? m->founding_shards : m->n_shards;
+}
+
 static void put_growth(const struct cluster_map *m, struct buf *out)
 {
     const struct map_splits *s = &m->splits;
@@ -96,19 +102,19 @@ static void put_growth(const struct cluster_map *m, struct buf *out)
         map_step_encode(&s->list[i], out);
     if (s->id)
         put_shard(&m->shards[m->n_shards], out);
-    for (size_t i = m->founding_shards; i < cluster_map_groups(m); i++) {
+    for (size_t i = first_child(m); i < cluster_map_groups(m); i++) {
         buf_put_varint(out, m->shards[i].origin.split);
         buf_put_varint(out, m->shards[i].origin.parent);
         buf_put_varint(out, m->shards[i].origin.index);
     }
     for (const struct node_task *t = m->tasks; t < m->tasks + m->n_tasks; t++) {
+        buf_put_varint(out, t->rate_kb);
         if (t->kind != NODE_TASK_RESHAPE)
             continue;
         buf_put_varint(out, t->shards_before);
         buf_put_varint(out, t->shards_after);
         buf_put_varint(out, t->replicas_before);
         buf_put_varint(out, t->replicas_after);
-        buf_put_varint(out, t->rate_kb);
     }
 }
 
@@ -129,9 +135,18 @@ static void encode(const struct cluster_map *m, uint8_t version, struct buf *out
     buf_put_u32(out, hash_checksum(bytes_of(out->data + start, out->len - start)));
 }
 
+bool cluster_map_is_plain(const struct cluster_map *m)
+{
+    for (size_t i = 0; i < m->n_tasks; i++) {
+        if (m->tasks[i].rate_kb)
+            return false;
+    }
+    return m->founding_shards == 0;
+}
+
 void cluster_map_encode(const struct cluster_map *m, struct buf *out)
 {
-    encode(m, m->founding_shards ? MAP_VERSION : MAP_VERSION_PLAIN, out);
+    encode(m, cluster_map_is_plain(m) ? MAP_VERSION_PLAIN : MAP_VERSION, out);
 }
 
 void cluster_map_encode_plain(const struct cluster_map *m, struct buf *out)
@@ -278,7 +293,7 @@ static enum error_code read_tasks(struct reader *r, struct cluster_map *out, str
 
 static void read_origins(struct reader *r, struct cluster_map *out)
 {
-    for (size_t i = out->founding_shards; r->ok && i < cluster_map_groups(out); i++) {
+    for (size_t i = first_child(out); r->ok && i < cluster_map_groups(out); i++) {
         struct map_origin *o = &out->shards[i].origin;
         o->split = number_up_to(r, out->epoch);
         o->parent = (shard_id)number_up_to(r, i - 1);
@@ -289,13 +304,13 @@ static void read_origins(struct reader *r, struct cluster_map *out)
 static void read_aims(struct reader *r, struct cluster_map *out)
 {
     for (struct node_task *t = out->tasks; t < out->tasks + out->n_tasks; t++) {
+        t->rate_kb = (uint32_t)number_up_to(r, UINT32_MAX);
         if (t->kind != NODE_TASK_RESHAPE)
             continue;
         t->shards_before = (uint16_t)number_up_to(r, CLUSTER_SHARDS_MAX);
         t->shards_after = (uint16_t)number_up_to(r, CLUSTER_SHARDS_MAX);
         t->replicas_before = (uint8_t)number_up_to(r, CLUSTER_REPLICAS_MAX);
         t->replicas_after = (uint8_t)number_up_to(r, CLUSTER_REPLICAS_MAX);
-        t->rate_kb = (uint32_t)number_up_to(r, UINT32_MAX);
         r->ok = r->ok && t->replicas_before > 0;
     }
 }
@@ -309,7 +324,7 @@ static enum error_code read_growth(struct reader *r, struct cluster_map *out, st
     s->n_failed = (uint8_t)number_up_to(r, SPLIT_ATTEMPTS - 1);
     s->id = number_up_to(r, s->n ? out->epoch : 0);
     s->founder = reader_varint(r);
-    r->ok = r->ok && out->founding_shards > 0;
+    r->ok = r->ok && (out->founding_shards > 0 || s->n == 0);
     for (size_t i = 0; r->ok && i < s->n; i++)
         (void)map_step_decode(r, &s->list[i]);
     if (r->ok && s->id && read_shard(r, &out->shards[out->n_shards], out->n_shards, err) != ERR_OK)

@@ -110,6 +110,8 @@ static bool has_same_aim(const struct node_task *t, const struct node_task_spec 
     size_t n_shards = t->shards_before;
     while (reader_left(&r) > 0 && map_step_decode(&r, &step))
         n_shards += step.border != 0;
+    if (q->kind != NODE_TASK_RESHAPE)
+        return t->kind == q->kind;
     return t->kind == q->kind && t->replicas_after == q->n_replicas && t->shards_after == n_shards;
 }
 
@@ -131,6 +133,12 @@ static uint32_t find_same_task(const struct cluster_map *m, const struct node_ta
     return 0;
 }
 
+bool node_task_outgrows_plain(const struct cluster_map *m, const struct node_task_spec *q)
+{
+    node_id joiner = q->kind == NODE_TASK_ADD ? q->node : q->other;
+    return m->n_nodes >= MAP_NODES_PLAIN_MAX && joiner && !cluster_map_node(m, joiner);
+}
+
 static enum error_code refuse_leaving(node_id id, struct error *err)
 {
     return error_set(err, ERR_CONFLICT,
@@ -138,13 +146,9 @@ static enum error_code refuse_leaving(node_id id, struct error *err)
 }
 
 /* Once all tasks have ended, only a new task changes the map. So `last_task` identifies the map
- * that the caller planned with, and the planner gives the same plan here. */
-static enum error_code check_rebalance(const struct cluster_map *m, const struct node_task_spec *q,
-                                       struct error *err)
+ * that the caller planned with. */
+static enum error_code check_rebalance(const struct cluster_map *m, struct error *err)
 {
-    if (q->last_task != m->last_task)
-        return error_set(err, ERR_CONFLICT,
-                         "the cluster map has changed since the rebalance was planned: plan again");
     for (size_t i = 0; i < m->n_tasks; i++) {
         if (node_task_is_running(&m->tasks[i]))
             return error_set(err, ERR_CONFLICT,
@@ -161,12 +165,17 @@ static enum error_code check_states(const struct cluster_map *m, const struct no
     const struct map_node *node = cluster_map_node(m, q->node);
     if (epoch_number(m->epoch) >= GENERATION_EPOCHS - EPOCHS_RESERVED || m->last_task == UINT32_MAX)
         return refuse_worn_map(err);
+    if ((q->kind >= NODE_TASK_REBALANCE || q->is_planned) && q->last_task != m->last_task)
+        return error_set(err, ERR_CONFLICT,
+                         "the cluster map has changed since the %s was planned: plan again",
+                         q->kind >= NODE_TASK_REBALANCE ? "rebalance" : "task");
     if (q->kind >= NODE_TASK_REBALANCE)
-        return check_rebalance(m, q, err);
+        return check_rebalance(m, err);
     if (m->splits.n > 0)
         return error_set(err, ERR_CONFLICT,
-                         "task %u is splitting shards: wait until it ends, or cancel it",
-                         m->splits.task);
+                         "task %u is splitting shards: wait until it ends, or cancel it first: "
+                         "oneidctl node cancel %u",
+                         m->splits.task, m->splits.task);
     if (!node && q->kind != NODE_TASK_ADD)
         return error_set(err, ERR_NOT_FOUND, "the cluster has no node %u", q->node);
     if (is_in_state(m, q->node, MAP_NODE_LEAVING))
@@ -215,18 +224,18 @@ static enum error_code record_task(struct plan *p, const struct node_task_spec *
         .other = q->other,
         .n_shards = (uint16_t)(n_shards < CLUSTER_SHARDS_MAX ? n_shards : CLUSTER_SHARDS_MAX),
         .began_ms = now_ms,
-        .ended_ms = is_done ? now_ms : 0};
+        .ended_ms = is_done ? now_ms : 0,
+        .rate_kb = node_task_has_steps(q) ? q->rate_kb : 0};
     return ERR_OK;
 }
 
-static void record_aim(struct cluster_map *m, const struct cluster_map *before, uint32_t rate_kb)
+static void record_aim(struct cluster_map *m, const struct cluster_map *before)
 {
     struct node_task *t = &m->tasks[m->n_tasks - 1];
     t->shards_before = before->n_shards;
     t->shards_after = (uint16_t)(m->n_shards + m->splits.n);
     t->replicas_before = before->n_replicas;
     t->replicas_after = m->n_replicas;
-    t->rate_kb = rate_kb;
 }
 
 static enum error_code make_changes(struct plan *p, const struct node_task_spec *q,
@@ -242,7 +251,7 @@ static enum error_code make_changes(struct plan *p, const struct node_task_spec 
     case NODE_TASK_REPLACE:
         return plan_replace(p, q, err);
     case NODE_TASK_REBALANCE:
-        return plan_rebalance(p, err);
+        return q->is_planned ? plan_steps(p, q, err) : plan_rebalance(p, err);
     case NODE_TASK_RESHAPE:
         return plan_reshape(p, q, err);
     case NODE_TASK_KINDS:
@@ -278,7 +287,7 @@ enum error_code node_task_begin(struct cluster_map *m, const struct node_task_sp
         (rc = record_task(&p, q, time_of(now_ms), err)) != ERR_OK)
         return rc;
     if (q->kind == NODE_TASK_RESHAPE)
-        record_aim(&next, m, q->rate_kb);
+        record_aim(&next, m);
     plan_remove_departed(&next);
     *m = next;
     *task = p.task;

@@ -3,28 +3,29 @@
 /* Form, little-endian:
  *   u8 version | u8 op, then
  *   SEED    varint length, an encoded map
- *   BEGIN   u8 kind | varint node | varint other | varint length, endpoint
- *           | varint last task (REBALANCE and RESHAPE)
- *           | varint replicas | varint rate | varint length, steps (RESHAPE)
+ *   BEGIN   u8 kind, + 128 if planned | varint node | varint other | varint length, endpoint
+ *           | varint last task (REBALANCE, and with steps) | varint replicas (RESHAPE)
+ *           | varint rate | varint length, steps (with steps)
  *   CANCEL  varint task
  *   SETTLE  varint shard | varint changed
  *   READ    nothing
  *   RESTORE as SEED
  *   SPLIT   varint changed | varint founder
  *   SPLIT_END varint id | varint index */
-enum { CHANGE_VERSION = 1 };
+enum { CHANGE_VERSION = 1, KIND_PLANNED = 128 };
 
 static void put_request(const struct node_task_spec *q, struct buf *out)
 {
-    buf_put_u8(out, (uint8_t)q->kind);
+    buf_put_u8(out, (uint8_t)(q->kind + (q->is_planned ? KIND_PLANNED : 0)));
     buf_put_varint(out, q->node);
     buf_put_varint(out, q->other);
     buf_put_bytes(out, q->listen);
-    if (q->kind >= NODE_TASK_REBALANCE)
+    if (q->kind == NODE_TASK_REBALANCE || node_task_has_steps(q))
         buf_put_varint(out, q->last_task);
-    if (q->kind != NODE_TASK_RESHAPE)
+    if (q->kind == NODE_TASK_RESHAPE)
+        buf_put_varint(out, q->n_replicas);
+    if (!node_task_has_steps(q))
         return;
-    buf_put_varint(out, q->n_replicas);
     buf_put_varint(out, q->rate_kb);
     buf_put_bytes(out, q->steps);
 }
@@ -70,17 +71,19 @@ uint64_t number_up_to(struct reader *r, uint64_t max)
 
 static void read_request(struct reader *r, struct node_task_spec *q)
 {
-    uint8_t kind = reader_u8(r);
+    uint8_t marked = reader_u8(r), kind = marked % KIND_PLANNED;
+    q->is_planned = marked >= KIND_PLANNED;
     r->ok = r->ok && kind >= NODE_TASK_ADD && kind < NODE_TASK_KINDS;
     q->kind = (enum node_task_kind)kind;
     q->node = (node_id)number_up_to(r, UINT16_MAX);
     q->other = (node_id)number_up_to(r, UINT16_MAX);
     q->listen = reader_bytes(r);
-    if (q->kind >= NODE_TASK_REBALANCE)
+    if (q->kind == NODE_TASK_REBALANCE || node_task_has_steps(q))
         q->last_task = (uint32_t)number_up_to(r, UINT32_MAX);
-    if (q->kind != NODE_TASK_RESHAPE)
+    if (q->kind == NODE_TASK_RESHAPE)
+        q->n_replicas = (uint8_t)number_up_to(r, UINT8_MAX);
+    if (!node_task_has_steps(q))
         return;
-    q->n_replicas = (uint8_t)number_up_to(r, UINT8_MAX);
     q->rate_kb = (uint32_t)number_up_to(r, UINT32_MAX);
     q->steps = reader_bytes(r);
 }

@@ -44,6 +44,8 @@ enum error_code plan_remove(struct plan *p, const struct node_task_spec *q, stru
 enum error_code plan_replace(struct plan *p, const struct node_task_spec *q, struct error *err);
 enum error_code plan_rebalance(struct plan *p, struct error *err);
 enum error_code plan_reshape(struct plan *p, const struct node_task_spec *q, struct error *err);
+/* Follows the request's steps, if it has any (placement_steps.c). */
+enum error_code plan_steps(struct plan *p, const struct node_task_spec *q, struct error *err);
 
 enum error_code refuse_worn_map(struct error *err);
 /* Reads a number; one above `max` fails the reader. */

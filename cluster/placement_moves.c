@@ -142,6 +142,8 @@ enum error_code plan_add(struct plan *p, const struct node_task_spec *q, struct 
     enum error_code rc = plan_node_in(p, q->node, q->listen, err);
     if (rc != ERR_OK)
         return rc;
+    if (q->is_planned)
+        return plan_steps(p, q, err);
     int at = plan_node(p, q->node);
     size_t share = p->m->n_shards / plan_nodes_in(p);
     if ((rc = fill(p, q->node, err)) != ERR_OK || (rc = level(p, at, share, err)) != ERR_OK)
@@ -209,13 +211,15 @@ static enum error_code leave(struct plan *p, node_id node, bool may_shrink, stru
 enum error_code plan_drain(struct plan *p, const struct node_task_spec *q, struct error *err)
 {
     p->m->nodes[plan_node(p, q->node)].state = MAP_NODE_DRAINED;
-    return leave(p, q->node, false, err);
+    enum error_code rc = plan_steps(p, q, err);
+    return rc == ERR_OK ? leave(p, q->node, false, err) : rc;
 }
 
 enum error_code plan_remove(struct plan *p, const struct node_task_spec *q, struct error *err)
 {
     p->m->nodes[plan_node(p, q->node)].state = MAP_NODE_LEAVING;
-    return leave(p, q->node, true, err);
+    enum error_code rc = plan_steps(p, q, err);
+    return rc == ERR_OK ? leave(p, q->node, true, err) : rc;
 }
 
 /* --- replace --- */
@@ -242,6 +246,8 @@ enum error_code plan_replace(struct plan *p, const struct node_task_spec *q, str
     if (rc != ERR_OK)
         return rc;
     p->m->nodes[plan_node(p, q->node)].state = MAP_NODE_LEAVING;
+    if ((rc = plan_steps(p, q, err)) != ERR_OK)
+        return rc;
     for (shard_id i = 0; i < p->m->n_shards; i++) {
         if (!cluster_map_holder(p->m, i, q->node))
             continue;

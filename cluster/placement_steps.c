@@ -31,6 +31,10 @@ static enum error_code take_step(struct plan *p, const struct map_step *s, struc
         return rc;
     if (s->border == 0 && s->shard >= p->m->n_shards)
         return error_set(err, ERR_NOT_FOUND, "the cluster has no shard %u", s->shard);
+    if (s->border == 0 && s->n_nodes < p->m->n_replicas &&
+        s->n_nodes < p->m->shards[s->shard].n_replicas)
+        return error_set(err, ERR_INVALID, "the plan leaves shard %u only %u of %u replicas",
+                         s->shard, s->n_nodes, p->m->n_replicas);
     if (s->border == 0)
         return plan_want(p, s->shard, s->nodes, s->n_nodes, err);
     if (p->m->n_shards + splits->n == CLUSTER_SHARDS_MAX)
@@ -53,10 +57,24 @@ static enum error_code check_result(const struct cluster_map *m, struct error *e
     return split_check_list(m, err);
 }
 
+enum error_code plan_steps(struct plan *p, const struct node_task_spec *q, struct error *err)
+{
+    struct map_step step;
+    for (struct reader r = reader_of(q->steps); node_task_has_steps(q) && reader_left(&r) > 0;) {
+        if (!map_step_decode(&r, &step))
+            return error_set(err, ERR_INVALID, "the plan has a malformed step");
+        if (step.border != 0 && q->kind != NODE_TASK_RESHAPE)
+            return error_set(err, ERR_INVALID, "only a reshape splits shards");
+        enum error_code rc = take_step(p, &step, err);
+        if (rc != ERR_OK)
+            return rc;
+    }
+    return ERR_OK;
+}
+
 enum error_code plan_reshape(struct plan *p, const struct node_task_spec *q, struct error *err)
 {
     struct cluster_map *m = p->m;
-    struct map_step step;
     if (q->n_replicas != 1 && q->n_replicas != 3 && q->n_replicas != 5)
         return error_set(err, ERR_INVALID, "expected 1, 3 or 5 replicas, found %u", q->n_replicas);
     if (q->n_replicas > m->n_replicas && q->n_replicas > plan_nodes_in(p))
@@ -66,12 +84,6 @@ enum error_code plan_reshape(struct plan *p, const struct node_task_spec *q, str
     m->n_replicas = q->n_replicas;
     if (m->founding_shards == 0)
         m->founding_shards = m->n_shards;
-    for (struct reader r = reader_of(q->steps); reader_left(&r) > 0;) {
-        if (!map_step_decode(&r, &step))
-            return error_set(err, ERR_INVALID, "the plan has a malformed step");
-        enum error_code rc = take_step(p, &step, err);
-        if (rc != ERR_OK)
-            return rc;
-    }
-    return check_result(m, err);
+    enum error_code rc = plan_steps(p, q, err);
+    return rc == ERR_OK ? check_result(m, err) : rc;
 }

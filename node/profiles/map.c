@@ -124,8 +124,10 @@ static enum error_code change(struct machine *m, const struct map_change *c, uin
         rc = check_restore(m, c->map, err);
     else if (!machine_map(m))
         rc = error_set(err, ERR_BUSY, "the cluster has no map yet: retry");
-    else if (c->op == MAP_CHANGE_BEGIN && c->request.kind == NODE_TASK_RESHAPE)
+    else if (c->op == MAP_CHANGE_BEGIN && node_task_has_steps(&c->request))
         rc = rules_require(machine_rules(m), RULES_GROWTH, "a change of shards or replicas", err);
+    else if (c->op == MAP_CHANGE_BEGIN && node_task_outgrows_plain(m->map, &c->request))
+        rc = rules_require(machine_rules(m), RULES_GROWTH, "more than 256 nodes", err);
     if (rc != ERR_OK)
         return rc;
     uint64_t epoch = m->map->epoch;

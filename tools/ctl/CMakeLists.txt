@@ -12,7 +12,7 @@ add_library(oneid_ctl STATIC
     admin/account.c admin/account_file.c admin/account_password.c
     admin/backup.c admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
     admin/key.c admin/key_change.c admin/key_file.c admin/key_guard.c
-    admin/rebalance.c admin/schema.c admin/upgrade.c
+    admin/plan.c admin/plan_show.c admin/rebalance.c admin/schema.c admin/survey.c admin/upgrade.c
     health/check.c health/fix.c health/mends.c health/ping.c health/probe.c health/stats.c health/status.c
     import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c
     import/input.c import/table_preview.c import/table_setup.c
@@ -26,7 +26,7 @@ add_library(oneid_ctl STATIC
     segments/other_case.c segments/segment.c segments/watch.c segments/webhook.c segments/webhook_aside.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_hashing oneid_segment
-    PUBLIC oneid_health oneid_client oneid_gateway_begin oneid_formats oneid_importer oneid_cluster oneid_base)
+    PUBLIC oneid_health oneid_planner oneid_client oneid_gateway_begin oneid_formats oneid_importer oneid_cluster oneid_base)
 
 add_executable(oneidctl main.c)
 target_link_libraries(oneidctl PRIVATE oneid_warnings oneid_ctl)

@@ -118,6 +118,12 @@ static const char IGNORED_HELP[] =
     "  ignored clear [SOURCE]   starts the counts anew\n"
     "  The source - stands for events and requests without one.\n\n";
 
+#define PLAN_HELP                                                                                  \
+    "  --rate N           MiB a second that a node may fetch, or unlimited (default: 50)\n"        \
+    "  --simulate         only show the plan\n"                                                    \
+    "  --force            begin although the plan does not fit the nodes' disks or memory\n"
+#define TAKES_PLAN (TAKES_RATE | TAKES_SIMULATE | TAKES_FORCE | TAKES_WAIT)
+
 static const char NODE_HELP[] =
     "  node list                        lists the nodes and their replicas\n"
     "  node add ID [ENDPOINT]           adds a node and gives it its share of replicas\n"
@@ -138,8 +144,10 @@ static const char UPGRADE_HELP[] =
     "  --yes              do not ask for confirmation\n";
 
 static const char REBALANCE_HELP[] =
-    "Also restores missing replicas. Shows the plan, asks, then begins a node task.\n\n"
-    "  --simulate         only show the plan\n"
+    "Weighs the shards' bytes and load, and the nodes' weight and zone in the cluster file. Also\n"
+    "restores missing replicas. Shows the plan, asks, then begins a node task.\n\n"
+    "  --replicas N       give each shard 1, 3 or 5 replicas\n"
+    "  --shards N         halve the largest shard until there are N\n" PLAN_HELP
     "  --yes              do not ask for confirmation\n"
     "  --wait             wait until the task ends\n";
 
@@ -338,8 +346,9 @@ static const struct command COMMANDS[] = {
      run_leader},
     {"node", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_WAIT,
      "Nodes: list, add, drain, remove, replace, tasks, task, cancel", NODE_HELP, run_node},
-    {"rebalance", "", 0, TAKES_ROUTER | TAKES_SIMULATE | TAKES_YES | TAKES_WAIT,
-     "Even out replicas and leaders across the nodes", REBALANCE_HELP, run_rebalance},
+    {"rebalance", "", 0, TAKES_ROUTER | TAKES_PLAN | TAKES_SHAPE | TAKES_YES,
+     "Even out the nodes, or change the number of replicas or shards", REBALANCE_HELP,
+     run_rebalance},
     {"schema", "VERB", 1, TAKES_ROUTER | TAKES_YES | TAKES_CONVERT,
      "The running cluster's schema: show, diff, apply", SCHEMA_HELP, run_schema},
     {"hash", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_CURSOR,

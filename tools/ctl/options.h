@@ -52,6 +52,8 @@ enum {
 #define TAKES_REPORT (UINT64_C(1) << 41)  /* --measure, and --by as an option */
 #define TAKES_UPDATE (UINT64_C(1) << 46)  /* --job, --dry-run, and the changes */
 #define TAKES_ACCOUNT (UINT64_C(1) << 52) /* --role, permissions, and the password */
+#define TAKES_RATE (UINT64_C(1) << 56)
+#define TAKES_SHAPE (UINT64_C(1) << 57) /* --replicas, --shards */
 #define TAKES_DAYS (UINT64_C(1) << 47)
 
 struct options;
@@ -110,7 +112,8 @@ struct options {
     const char *job;
     bool dry_run;
     uint32_t in_flight;
-    uint32_t port, nodes; /* of init; 0: not given */
+    uint32_t replicas, shards; /* of rebalance; 0: not given */
+    uint32_t port, nodes;      /* of init; 0: not given */
 };
 
 /* ERR_USAGE says what is wrong. After --help or --version nothing else is checked. `commands` ends

@@ -354,14 +354,27 @@ struct oneid_placement {
     uint32_t task; /* that changed it last; 0: none did */
     const struct oneid_holder *const *holders;
     size_t n_holders;
+    uint32_t first_slot, n_slots; /* of 16384 */
+    bool is_child;                /* a split has made it */
+    uint16_t parent;              /* of a child */
+};
+
+/* A shard's place in a plan (docs/growing.md). */
+struct oneid_step {
+    uint16_t shard;
+    uint16_t parent;       /* with a border: the shard that is split */
+    uint32_t border;       /* the first slot that `shard` takes from it; 0: `shard` exists */
+    const uint16_t *nodes; /* leader first */
+    size_t n_nodes;
 };
 
 enum oneid_task_kind {
-    ONEID_TASK_ADD = 1,  /* `node` comes in and gets its share of replicas */
-    ONEID_TASK_DRAIN,    /* the replicas of `node` go to others; it stays, empty */
-    ONEID_TASK_REMOVE,   /* likewise, and it is removed from the map */
-    ONEID_TASK_REPLACE,  /* `other` replaces `node`, which is removed from the map */
-    ONEID_TASK_REBALANCE /* evens out replicas and leaders; `node` is 0 */
+    ONEID_TASK_ADD = 1,   /* `node` comes in and gets its share of replicas */
+    ONEID_TASK_DRAIN,     /* the replicas of `node` go to others; it stays, empty */
+    ONEID_TASK_REMOVE,    /* likewise, and it is removed from the map */
+    ONEID_TASK_REPLACE,   /* `other` replaces `node`, which is removed from the map */
+    ONEID_TASK_REBALANCE, /* evens out replicas and leaders; `node` is 0 */
+    ONEID_TASK_RESHAPE    /* changes the number of replicas, or splits shards; `node` is 0 */
 };
 
 enum oneid_task_state {
@@ -378,6 +391,9 @@ struct oneid_task {
     uint16_t node, other;       /* other: of REPLACE, else 0 */
     uint32_t n_shards, left;    /* that it changes; that are still moving */
     int64_t began_ms, ended_ms; /* 0: it has not ended */
+    uint32_t rate_kb;           /* KiB a second that a node may fetch for it; 0: any */
+    /* RESHAPE: the cluster's numbers before it, and those that it aims at. Else 0. */
+    uint32_t shards_before, shards_after, replicas_before, replicas_after;
 };
 
 struct oneid_map {
@@ -389,6 +405,11 @@ struct oneid_map {
     size_t n_tasks;
     const struct oneid_placement *const *shards;
     size_t n_shards;
+    const struct oneid_step *const *splits; /* that are still to come, in their order */
+    size_t n_splits;
+    /* The new shard of the first split, while that is under way; else NULL. It has no slots yet. */
+    const struct oneid_placement *child;
+    uint32_t failed_attempts; /* at the first split */
 };
 
 /* Gets the map. `known`: the router's copy, which is available even while shard 0 is down. */
@@ -418,6 +439,25 @@ ONEID_API uint32_t oneid_result_task(const struct oneid_result *r);
  * names the same task. ONEID_ERR_CONFLICT: a task is running, or another one has begun since. */
 ONEID_CALL struct oneid_call *oneid_rebalance(struct oneid_client *c, uint32_t last_task,
                                               uint32_t deadline_ms);
+
+/* A node task with the caller's own placement, as oneidctl makes it. */
+struct oneid_task_plan {
+    size_t size; /* sizeof(struct oneid_task_plan) */
+    enum oneid_task_kind kind;
+    uint16_t node, other; /* as in struct oneid_task */
+    const char *endpoint; /* as for oneid_node_add */
+    uint32_t last_task;   /* as for oneid_rebalance */
+    uint32_t n_replicas;  /* RESHAPE: 1, 3 or 5 */
+    uint32_t rate_kb;     /* as in struct oneid_task */
+    /* Moves run at once. Then the splits of a RESHAPE run in their order; each new shard has the
+     * next number. */
+    const struct oneid_step *const *steps;
+    size_t n_steps;
+};
+/* Begins the task. ONEID_ERR_INVALID: a step does not fit the map. ONEID_ERR_CONFLICT: as above, or
+ * the cluster does not have rules 13. */
+ONEID_CALL struct oneid_call *
+oneid_task_begin(struct oneid_client *c, const struct oneid_task_plan *plan, uint32_t deadline_ms);
 
 #ifdef __cplusplus
 }

@@ -12,13 +12,15 @@
 #include <cluster/webhooks.h>
 
 enum {
-    CLUSTER_NODES_MAX = 256,
+    CLUSTER_NODES_MAX = 1024,
     CLUSTER_SHARDS_MAX = 1024,
     CLUSTER_LOOPS_MAX = 16,
     CLUSTER_MAPS_GB = 65536, /* map_gb times the shards */
     CLUSTER_ROUTERS_MAX = 256,
     CLUSTER_SUBNETS_MAX = 512,
-    CLUSTER_REPLICAS_MAX = 7
+    CLUSTER_REPLICAS_MAX = 7,
+    CLUSTER_ZONE_MAX = 33, /* with the NUL */
+    CLUSTER_WEIGHT_DEFAULT = 100
 };
 
 struct cluster_node {
@@ -26,6 +28,8 @@ struct cluster_node {
     const char *listen;  /* ZeroMQ endpoint "tcp://host:port" */
     const char *metrics; /* "address:port" of its HTTP port; "": none */
     uint32_t memory_mb;  /* 0: that of `limits` */
+    uint32_t weight;     /* its share of the replicas, beside the others' */
+    const char *zone;    /* nodes that fail together have the same; "": none */
 };
 
 struct cluster_router {

@@ -4,7 +4,7 @@
  * The first start creates an even map. Later map changes (placement.h) are commands in the log of
  * shard 0, whose state stores the map. Nodes tell each other about newer epochs, and routers ask
  * nodes. Only a map with a later epoch replaces another. A value type: copy freely, but it is large
- * (200 KB). */
+ * (400 KB). */
 #ifndef CLUSTER_MAP_H
 #define CLUSTER_MAP_H
 
@@ -14,9 +14,10 @@
 #include <cluster/config.h>
 
 enum {
-    MAP_HOLDERS_MAX = 16,  /* per shard, including joining and leaving replicas */
-    NODE_TASKS_MAX = 32,   /* the newest ones are remembered */
-    MAP_ENDPOINT_MAX = 128 /* with the NUL */
+    MAP_HOLDERS_MAX = 16,      /* per shard, including joining and leaving replicas */
+    MAP_NODES_PLAIN_MAX = 256, /* before RULES_GROWTH */
+    NODE_TASKS_MAX = 32,       /* the newest ones are remembered */
+    MAP_ENDPOINT_MAX = 128     /* with the NUL */
 };
 
 /* A node's part in the map. */
@@ -100,17 +101,16 @@ struct node_task {
     /* RESHAPE: the cluster's numbers before it, and those that it aims at. */
     uint16_t shards_before, shards_after;
     uint8_t replicas_before, replicas_after;
-    uint32_t rate_kb; /* KiB a second that a node may fetch for it; 0: any */
+    uint32_t rate_kb; /* of any kind: KiB a second that a node may fetch for it; 0: any */
 };
 
 struct cluster_map {
-    uint64_t epoch;      /* rises with every change (cluster/generation.h). 0: no map yet */
-    uint64_t cluster_id; /* XXH3-64 of the cluster's name */
-    uint16_t n_shards;   /* that have slots */
-    /* n_shards before any split. 0: there has been no RESHAPE, so older releases read the map. */
-    uint16_t founding_shards;
-    uint8_t n_replicas; /* wanted per shard */
-    uint32_t last_task; /* the newest task id; 0: none */
+    uint64_t epoch;           /* rises with every change (cluster/generation.h). 0: no map yet */
+    uint64_t cluster_id;      /* XXH3-64 of the cluster's name */
+    uint16_t n_shards;        /* that have slots */
+    uint16_t founding_shards; /* n_shards before any split. 0: there has been no RESHAPE */
+    uint8_t n_replicas;       /* wanted per shard */
+    uint32_t last_task;       /* the newest task id; 0: none */
     uint16_t n_nodes, n_tasks;
     shard_id shard_of_slot[SLOT_COUNT]; /* each shard has one range */
     struct map_splits splits;
@@ -147,6 +147,8 @@ uint64_t cluster_map_digest(const struct cluster_map *m);
 /* Appends the portable form (run-length coded, versioned, with a checksum) to `out`, or decodes it.
  * Decoding fails with ERR_CORRUPT, or ERR_MISMATCH for another version; `out` is then undefined. */
 void cluster_map_encode(const struct cluster_map *m, struct buf *out);
+/* True if cluster_map_encode writes the form that older releases read. */
+bool cluster_map_is_plain(const struct cluster_map *m);
 /* The form that every release's clients read. It lacks all about splits. */
 void cluster_map_encode_plain(const struct cluster_map *m, struct buf *out);
 enum error_code cluster_map_decode(struct bytes b, struct cluster_map *out, struct error *err);

@@ -17,6 +17,8 @@
  *   IN differ by at most one in each.
  * - RESHAPE: sets `n_replicas` and follows the caller's steps: all moves at once, then one split
  *   after the other (split.h). No other task begins while it has splits left.
+ * - A request of another kind may have steps too, but no splits. They replace the choices above.
+ *   Only replicas that they leave on a departing node still go by those rules.
  * - A newer task takes over a shard that is still moving; the older task is done when it has no
  *   shards left. DRAIN, REMOVE and REPLACE take over every shard that their node holds, so the node
  *   is empty when they are done.
@@ -36,20 +38,28 @@ struct node_task_spec {
     enum node_task_kind kind;
     node_id node, other;
     struct bytes listen;
-    uint32_t
-        last_task; /* REBALANCE, RESHAPE: `last_task` of the map that the caller planned with */
-    /* RESHAPE: */
-    uint8_t n_replicas;
+    uint32_t last_task; /* REBALANCE, and with steps: that of the map that the caller saw */
+    bool is_planned;    /* it has the next two; RESHAPE always has */
     uint32_t rate_kb;   /* as in struct node_task */
     struct bytes steps; /* map_step_encode */
+    uint8_t n_replicas; /* RESHAPE */
 };
+
+/* Such a request needs RULES_GROWTH. */
+static inline bool node_task_has_steps(const struct node_task_spec *q)
+{
+    return q->is_planned || q->kind == NODE_TASK_RESHAPE;
+}
+
+/* So does one that adds a node beyond MAP_NODES_PLAIN_MAX. */
+bool node_task_outgrows_plain(const struct cluster_map *m, const struct node_task_spec *q);
 
 /* Begins a task and sets its id. Repeating a request returns the same task unless a later change
  * undid it, so retries are safe. ERR_INVALID: bad ids or endpoint. ERR_NOT_FOUND: no such node.
  * ERR_CONFLICT, with a text that says why and what to do: the id or the endpoint is taken; too few
  * nodes remain (DRAIN, or REMOVE of a shard's last replica); `other` already holds a shard that it
  * should take; a node is LEAVING; REPLACE of a DRAINED node; too many holders or running tasks;
- * REBALANCE while a task runs, or with an outdated `last_task`. */
+ * REBALANCE or RESHAPE while a task runs; an outdated `last_task`. */
 enum error_code node_task_begin(struct cluster_map *m, const struct node_task_spec *q,
                                 msec_t now_ms, uint32_t *task, struct error *err);
 /* Restores the earlier placement of the task's unsettled shards; settled shards stay. A departing

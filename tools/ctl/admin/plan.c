@@ -1,0 +1,119 @@
+#include "plan.h"
+
+#include <cluster/rules.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    RATE_DEFAULT_MB = 50, /* leaves more than half of a gigabit link */
+    RATE_MAX_MB = 100000,
+    EVENTS_MEASURED = 100000 /* a cluster with fewer has no load worth a second's wait */
+};
+
+bool plan_read_rate(struct task_plan *t, const struct options *o)
+{
+    char *end = NULL;
+    if (!o->rate || strcmp(o->rate, "unlimited") == 0) {
+        t->aim.rate_kb = o->rate ? 0 : RATE_DEFAULT_MB * 1024;
+        return true;
+    }
+    double mb = o->rate[strspn(o->rate, "0123456789.")] ? 0 : strtod(o->rate, &end);
+    if (mb < 0.01 || mb > RATE_MAX_MB || *end) {
+        complain("--rate: expected MiB a second, from 0.01 to %d, or unlimited; found %.40s",
+                 RATE_MAX_MB, o->rate);
+        return false;
+    }
+    t->aim.rate_kb = (uint32_t)(mb * 1024);
+    return true;
+}
+
+bool plan_has_steps(const struct task_plan *t)
+{
+    return survey_rules(&t->survey) >= RULES_GROWTH;
+}
+
+static bool is_busy(const struct survey *v)
+{
+    uint64_t events = 0;
+    for (uint16_t i = 0; i < v->cluster.n_shards; i++) {
+        const struct oneid_replica *r = survey_replica(v, i);
+        events += r ? r->events : 0;
+    }
+    return events >= EVENTS_MEASURED;
+}
+
+/* Runs the rules of shard 0 on a copy of the map. */
+static enum error_code plan_by_number(struct task_plan *t, struct error *err)
+{
+    static struct cluster_map after;
+    struct node_task_spec q = {.kind = t->aim.kind,
+                               .node = t->aim.node,
+                               .other = t->aim.other,
+                               .listen = bytes_of_str(t->endpoint),
+                               .last_task = t->survey.wanted.last_task};
+    uint32_t task;
+    after = t->survey.wanted;
+    t->aim.rate_kb = 0;
+    enum error_code rc = node_task_begin(&after, &q, 0, &task, err);
+    if (rc == ERR_OK)
+        planner_follow(&t->survey.cluster, &after, &t->plan);
+    return rc;
+}
+
+int plan_make(struct task_plan *t, struct session *s)
+{
+    struct survey *v = &t->survey;
+    struct error err;
+    enum error_code rc;
+    uint16_t joiner = t->aim.kind == NODE_TASK_ADD ? t->aim.node : t->aim.other;
+    if (joiner && !survey_add_node(v, joiner)) {
+        rc = error_set(&err, ERR_CONFLICT, "the cluster has %d nodes, which is the most",
+                       CLUSTER_NODES_MAX);
+    } else if (plan_has_steps(t)) {
+        if (is_busy(v))
+            survey_measure(v, s);
+        rc = planner_make(&v->cluster, &t->aim, &t->plan, &err);
+    } else if (t->aim.kind == NODE_TASK_RESHAPE) {
+        rc = rules_require(survey_rules(v), RULES_GROWTH, "a change of shards or replicas", &err);
+    } else {
+        rc = plan_by_number(t, &err);
+    }
+    if (rc != ERR_OK)
+        complain("%s", err.msg);
+    return rc == ERR_OK ? EXIT_OK : EXIT_PROBLEM;
+}
+
+bool plan_may_begin(const struct task_plan *t, const struct options *o)
+{
+    if (t->plan.fits || !plan_has_steps(t))
+        return true;
+    plan_show_lacks(t);
+    if (!o->force)
+        complain("the plan does not fit: nothing was done");
+    return o->force;
+}
+
+struct oneid_call *plan_begin(const struct task_plan *t, struct session *s)
+{
+    struct oneid_step steps[CLUSTER_SHARDS_MAX];
+    const struct oneid_step *pointers[CLUSTER_SHARDS_MAX];
+    struct oneid_task_plan p = {.size = sizeof p,
+                                .kind = (enum oneid_task_kind)t->aim.kind,
+                                .node = t->aim.node,
+                                .other = t->aim.other,
+                                .endpoint = t->endpoint,
+                                .last_task = t->survey.wanted.last_task,
+                                .n_replicas = t->plan.n_replicas,
+                                .rate_kb = t->aim.rate_kb,
+                                .steps = pointers};
+    for (size_t i = 0; i < t->plan.n_shards; i++) {
+        const struct map_step *from = &t->plan.shards[i].step;
+        if (!t->plan.shards[i].changes)
+            continue;
+        steps[i] = (struct oneid_step){from->shard, from->parent, from->border, from->nodes,
+                                       from->n_nodes};
+        pointers[p.n_steps++] = &steps[i];
+    }
+    return oneid_task_begin(s->client, &p, 0);
+}

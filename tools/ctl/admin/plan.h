@@ -1,0 +1,45 @@
+/* Makes, shows and begins the plan of a node task. */
+#ifndef CTL_PLAN_H
+#define CTL_PLAN_H
+
+#include "survey.h"
+
+#include <base/emit.h>
+
+/* Large. Zero-initialised is ready. */
+struct task_plan {
+    struct survey survey;
+    struct planner_aim aim;
+    const char *endpoint; /* of a joining node; may be NULL */
+    struct planner_plan plan;
+};
+
+/* --- plan.c --- */
+/* Reads --rate into the aim. False: it is invalid, and that was reported. */
+bool plan_read_rate(struct task_plan *t, const struct options *o);
+/* False: the cluster's rules are too old, so shard 0 places replicas by their number. */
+bool plan_has_steps(const struct task_plan *t);
+/* Plans with the map that the survey has read. EXIT_PROBLEM: the reason was reported. */
+int plan_make(struct task_plan *t, struct session *s);
+/* False: it does not fit, and what would was reported. --force only warns. */
+bool plan_may_begin(const struct task_plan *t, const struct options *o);
+struct oneid_call *plan_begin(const struct task_plan *t, struct session *s);
+
+/* --- plan_show.c --- */
+/* As text, or into the open object `e` if that is not NULL. */
+void plan_show(const struct task_plan *t, struct emit *e);
+/* Notes on standard error if replicas share a zone. */
+void plan_note_zones(const struct task_plan *t);
+/* Reports what each node lacks, and what would fit. */
+void plan_show_lacks(const struct task_plan *t);
+/* "1.5 GiB" */
+struct size_text {
+    char text[24];
+};
+struct size_text size_text(uint64_t bytes);
+
+/* --- rebalance.c --- */
+/* Plans `t->aim`, shows the plan, asks, and begins it. */
+int rebalance_run(struct task_plan *t, const struct options *o);
+
+#endif
