@@ -12,7 +12,10 @@ bool resend_outdate(struct webhook_state *s, const struct oneid_transitions *bat
     for (struct webhook_aside *a = s->aside; a < s->aside + s->n_aside; a++) {
         for (size_t i = 0; i < batch->n_transitions && a->state != ASIDE_OUTDATED; i++) {
             const struct oneid_transition *t = batch->transitions[i];
-            if (t->one_id == a->one_id && t->log_index > a->log_index) {
+            /* A member moves only to a shard with a greater number. */
+            bool is_later =
+                t->shard == a->shard ? t->log_index > a->log_index : t->shard > a->shard;
+            if (t->one_id == a->one_id && is_later) {
                 a->state = ASIDE_OUTDATED;
                 is_changed = true;
             }

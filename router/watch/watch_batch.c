@@ -1,6 +1,6 @@
 #include <watch/watch_batch.h>
 
-#include <watch/watch_cursor.h>
+#include "watch_splits.h"
 
 #include <base/hash.h>
 #include <cluster/generation.h>
@@ -9,19 +9,32 @@
 #include <stdlib.h>
 
 enum { RESEND_DOUBLINGS = 4, UNWATCHED_MAX = 12, NEVER_SAYS_MS = 500, LATE_MS = 250 };
+enum { CALL_PART_SHIFT = 16 }; /* a call names its part, because another shard may answer it */
 
 enum part_state {
     PART_STARTING, /* WATCH_START (or WATCH_STOP) is in flight */
+    PART_EARLY,    /* it waits for its parent */
     PART_READING,  /* a read without waiting */
+    PART_FILLING,  /* it has answered, and another shard is asked for values */
     PART_READ,     /* it has answered; in WAITING: with nothing, and is read again */
     PART_WAITING   /* a read that waits */
+};
+
+/* A shard's answer, until it is complete. */
+struct yield {
+    struct watch_position next;
+    struct buf rows, causes;
+    uint32_t n_rows;
+    struct buf moved; /* transitions without values, as the shards have packed them */
 };
 
 struct part {
     enum part_state state;
     bool started;       /* the watch, in this batch */
     unsigned unwatched; /* reads that found no watch although it was started */
-    uint32_t call;      /* of the newest request */
+    uint16_t call;      /* of the newest request */
+    bool is_drained;    /* it has given all that it had, so also all from before its forks */
+    struct yield yield;
     unsigned sends;
     msec_t asked_ms, resend_ms;
     struct command command;
@@ -31,11 +44,14 @@ struct watch_batch {
     struct arena arena;
     struct part *parts;
     shard_id n_parts;
+    const struct cluster_map *map;
+    struct watch_cursor given;  /* by the request */
     struct watch_cursor cursor; /* the places move as replies come */
     struct bytes name;
     struct bytes fields[WATCH_FIELDS_MAX]; /* sorted */
     size_t n_fields;
     uint64_t catalogue;
+    uint32_t most;  /* transitions of the batch */
     uint32_t limit; /* of one shard's read */
     int32_t today;
     msec_t began_ms, silent_ms, wait_until_ms, deadline_ms;
@@ -69,6 +85,16 @@ static struct watch_batch_effect *add_effect(struct watch_batch_effects *fx)
     return e;
 }
 
+static bool is_silent(const struct part *p)
+{
+    return p->state == PART_STARTING || p->state == PART_READING || p->state == PART_FILLING;
+}
+
+static bool is_asked(const struct part *p)
+{
+    return p->state != PART_READ && p->state != PART_EARLY;
+}
+
 /* --- ending --- */
 
 static void end(struct watch_batch *f, struct watch_batch_effects *fx)
@@ -100,12 +126,12 @@ static void date_open_places(struct watch_batch *f, msec_t now)
 
 static void finish(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx)
 {
-    size_t silent = 0;
+    size_t silent = 0, early = 0;
     for (size_t i = 0; i < f->n_parts; i++) {
-        const struct part *p = &f->parts[i];
-        silent += p->state == PART_STARTING || p->state == PART_READING;
+        silent += is_silent(&f->parts[i]);
+        early += f->parts[i].state == PART_EARLY;
     }
-    if (silent == f->n_parts) {
+    if (silent + early == f->n_parts) {
         fail(f, error_set(&f->err, ERR_TIMEOUT, "no shard answered within the deadline"), fx);
         return;
     }
@@ -143,12 +169,27 @@ static void fill_read(const struct watch_batch *f, shard_id shard, msec_t now, m
         c->cursor = (uint64_t)f->time_ms;
 }
 
+/* Returns the shard that has the first of the members. */
+static shard_id fill_moved(const struct watch_batch *f, const struct yield *y, struct command *c)
+{
+    struct reader moved = reader_of(buf_bytes(&y->moved));
+    struct watch_row first = {0};
+    (void)watch_row_next(&moved, &first);
+    *c = (struct command){.type = COMMAND_WATCH_READ,
+                          .name = f->name,
+                          .limit = f->limit,
+                          .content = buf_bytes(&y->moved),
+                          .catalogue = f->catalogue};
+    return f->map->shard_of_slot[slot_of_one_id(first.member)];
+}
+
 static void send_part(struct watch_batch *f, shard_id shard, msec_t now,
                       struct watch_batch_effects *fx)
 {
     struct part *p = &f->parts[shard];
     msec_t wait_ms = p->state == PART_WAITING ? f->wait_until_ms - now : 0;
     wait_ms = wait_ms < 0 ? 0 : wait_ms < WATCH_BATCH_SLICE_MS ? wait_ms : WATCH_BATCH_SLICE_MS;
+    shard_id to = shard;
     p->asked_ms = now;
     if (p->state == PART_STARTING && f->stops)
         p->command = (struct command){.type = COMMAND_WATCH_STOP, .name = f->name};
@@ -157,6 +198,8 @@ static void send_part(struct watch_batch *f, shard_id shard, msec_t now,
                                       .name = f->name,
                                       .fields = f->fields,
                                       .n_fields = f->n_fields};
+    else if (p->state == PART_FILLING)
+        to = fill_moved(f, &p->yield, &p->command);
     else
         fill_read(f, shard, now, wait_ms, &p->command);
     p->resend_ms = now + wait_ms +
@@ -167,8 +210,8 @@ static void send_part(struct watch_batch *f, shard_id shard, msec_t now,
     f->is_costly |= p->state == PART_STARTING || from == WATCH_ALL || from == WATCH_LISTING;
     struct watch_batch_effect *e = add_effect(fx);
     e->kind = p->state == PART_STARTING ? WATCH_BATCH_START : WATCH_BATCH_READ;
-    e->shard = shard;
-    e->call = p->call;
+    e->shard = to;
+    e->call = (uint32_t)shard << CALL_PART_SHIFT | p->call;
     e->command = &p->command;
 }
 
@@ -180,6 +223,16 @@ static void ask(struct watch_batch *f, shard_id shard, enum part_state state, ms
     p->call++;
     p->sends = 0;
     send_part(f, shard, now, fx);
+}
+
+static void begin_reading(struct watch_batch *f, shard_id shard, enum part_state state, msec_t now,
+                          struct watch_batch_effects *fx)
+{
+    if (watch_splits_is_early(&f->cursor, f->map, shard) &&
+        !f->parts[f->map->shards[shard].origin.parent].is_drained)
+        f->parts[shard].state = PART_EARLY;
+    else
+        ask(f, shard, state, now, fx);
 }
 
 bool watch_batch_is_costly(const struct watch_batch *f)
@@ -223,35 +276,29 @@ static bool take_subject(struct watch_batch *f, const struct request *r)
     return f->name.data != NULL;
 }
 
-static enum error_code new_places(struct watch_batch *f, enum watch_from from)
+static enum error_code new_places(struct watch_batch *f, shard_id n, enum watch_from from)
 {
-    f->cursor.n_shards = f->n_parts;
-    f->cursor.places = arena_zalloc(&f->arena, f->n_parts * sizeof *f->cursor.places);
-    if (!f->cursor.places)
+    f->given.n_shards = n;
+    f->given.places = arena_zalloc(&f->arena, n * sizeof *f->given.places);
+    if (!f->given.places)
         return error_set(&f->err, ERR_NOMEM, "no memory for the request");
-    for (size_t i = 0; i < f->n_parts; i++)
-        f->cursor.places[i].from = from;
+    for (size_t i = 0; i < n; i++)
+        f->given.places[i].from = from;
     return ERR_OK;
 }
 
 static enum error_code old_places(struct watch_batch *f, struct bytes text,
                                   const struct watch_cursor *mine)
 {
-    enum error_code code = watch_cursor_parse(text, &f->arena, &f->cursor, &f->err);
+    enum error_code code = watch_cursor_parse(text, &f->arena, &f->given, &f->err);
     if (code != ERR_OK)
         return code;
-    if (f->cursor.cluster_id != mine->cluster_id)
+    if (f->given.cluster_id != mine->cluster_id)
         return error_set(&f->err, ERR_INVALID, "cursor: of another cluster");
-    if (f->cursor.segment != mine->segment)
+    if (f->given.segment != mine->segment)
         return error_set(&f->err, ERR_INVALID, "cursor: of %s",
                          f->n_fields ? "a watch on other fields" : "another segment");
-    code = generation_check_cursor(f->cursor.generation, mine->generation, &f->err);
-    if (code != ERR_OK)
-        return code;
-    if (f->cursor.n_shards != f->n_parts)
-        return error_set(&f->err, ERR_TOO_OLD,
-                         "the cluster's shards have changed since the cursor was issued");
-    return ERR_OK;
+    return generation_check_cursor(f->given.generation, mine->generation, &f->err);
 }
 
 static enum error_code take_request(struct watch_batch *f, const struct watch_batch_begin *b,
@@ -266,8 +313,8 @@ static enum error_code take_request(struct watch_batch *f, const struct watch_ba
     uint32_t limit = r->limit ? r->limit : WATCH_BATCH_LIMIT;
     msec_t last = b->deadline_ms - WATCH_BATCH_MARGIN_MS - NEVER_SAYS_MS;
     uint32_t most = f->n_fields ? WATCH_BATCH_VALUES_MAX / (uint32_t)f->n_fields : limit;
-    most = most < limit ? most : limit;
-    f->limit = most / b->n_shards ? most / b->n_shards : 1;
+    f->most = most < limit ? most : limit;
+    f->map = b->map;
     f->catalogue = b->catalogue;
     f->today = b->today;
     f->began_ms = now;
@@ -285,38 +332,84 @@ static enum error_code take_request(struct watch_batch *f, const struct watch_ba
     f->marks = bytes_equal(r->cursor, bytes_of_str("mark"));
     if (!now_on && !all && !f->marks)
         return old_places(f, r->cursor, &mine);
-    f->cursor = mine;
-    return new_places(f, all || f->marks ? WATCH_ALL : WATCH_NOW);
+    f->given = mine;
+    return new_places(f, b->n_shards, all || f->marks ? WATCH_ALL : WATCH_NOW);
+}
+
+static void drop_yield(struct yield *y)
+{
+    buf_free(&y->rows);
+    buf_free(&y->causes);
+    buf_free(&y->moved);
+    y->n_rows = 0;
+}
+
+/* The parts keep their numbers of calls, so that no earlier reply fits a later command. */
+static enum error_code renew_parts(struct watch_batch *f, shard_id n)
+{
+    struct part *parts = arena_zalloc(&f->arena, n * sizeof *parts);
+    if (!parts)
+        return error_set(&f->err, ERR_NOMEM, "no memory for the request");
+    for (size_t i = 0; i < f->n_parts; i++) {
+        parts[i].call = f->parts[i].call;
+        drop_yield(&f->parts[i].yield);
+    }
+    f->parts = parts;
+    f->n_parts = n;
+    return ERR_OK;
+}
+
+static void begin_round(struct watch_batch *f, shard_id n, msec_t now,
+                        struct watch_batch_effects *fx)
+{
+    if (renew_parts(f, n) != ERR_OK ||
+        watch_splits_grow(&f->given, f->map, n, &f->arena, &f->cursor, &f->err) != ERR_OK) {
+        fail(f, f->err.code, fx);
+        return;
+    }
+    bool starts = f->cursor.day != f->today;
+    f->limit = f->most / n ? f->most / n : 1;
+    f->silent_ms = now + (starts ? WATCH_BATCH_STARTING_MS : WATCH_BATCH_SILENT_MS);
+    f->waiting = f->news = false;
+    f->answer.n_events = 0;
+    buf_reset(&f->rows);
+    buf_reset(&f->causes);
+    for (shard_id i = 0; i < n; i++) {
+        if (starts)
+            ask(f, i, PART_STARTING, now, fx);
+        else
+            begin_reading(f, i, PART_READING, now, fx);
+    }
 }
 
 struct watch_batch *watch_batch_new(const struct watch_batch_begin *b, msec_t now,
                                     struct watch_batch_effects *fx)
 {
     struct watch_batch *f = calloc(1, sizeof *f);
-    if (!f)
-        return NULL;
-    f->n_parts = b->n_shards;
-    f->parts = arena_zalloc(&f->arena, f->n_parts * sizeof *f->parts);
-    if (!f->parts || !take_subject(f, b->request)) {
+    if (!f || !take_subject(f, b->request)) {
         watch_batch_free(f);
         return NULL;
     }
     enum error_code code = take_request(f, b, now);
-    if (code != ERR_OK) {
+    if (code == ERR_OK)
+        begin_round(f, b->n_shards, now, fx);
+    else
         fail(f, code, fx);
-        return f;
-    }
-    bool starts = f->cursor.day != b->today;
-    f->silent_ms = now + (starts ? WATCH_BATCH_STARTING_MS : WATCH_BATCH_SILENT_MS);
-    for (shard_id i = 0; i < f->n_parts; i++)
-        ask(f, i, starts ? PART_STARTING : PART_READING, now, fx);
     return f;
+}
+
+void watch_batch_follow_layout(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx)
+{
+    if (!f->done && f->map->n_shards > f->n_parts)
+        begin_round(f, f->map->n_shards, now, fx);
 }
 
 void watch_batch_free(struct watch_batch *f)
 {
     if (!f)
         return;
+    for (size_t i = 0; i < f->n_parts; i++)
+        drop_yield(&f->parts[i].yield);
     arena_close(&f->arena);
     buf_free(&f->rows);
     buf_free(&f->causes);
@@ -329,7 +422,7 @@ void watch_batch_free(struct watch_batch *f)
 static bool all_have_answered(const struct watch_batch *f)
 {
     for (size_t i = 0; i < f->n_parts; i++)
-        if (f->parts[i].state == PART_STARTING || f->parts[i].state == PART_READING)
+        if (is_silent(&f->parts[i]))
             return false;
     return true;
 }
@@ -370,29 +463,57 @@ static bool any_read_waits(const struct watch_batch *f)
     return false;
 }
 
-static void take_transitions(struct watch_batch *f, shard_id shard, const struct reply *r,
-                             msec_t now, struct watch_batch_effects *fx)
+static void read_children(struct watch_batch *f, shard_id parent, msec_t now,
+                          struct watch_batch_effects *fx)
 {
+    for (shard_id i = (shard_id)(parent + 1); f->cursor.is_split && i < f->n_parts; i++)
+        if (f->parts[i].state == PART_EARLY && f->map->shards[i].origin.parent == parent)
+            begin_reading(f, i, f->waiting ? PART_WAITING : PART_READING, now, fx);
+}
+
+static void take_yield(struct watch_batch *f, shard_id shard, msec_t now,
+                       struct watch_batch_effects *fx)
+{
+    struct part *p = &f->parts[shard];
+    struct yield *y = &p->yield;
     struct watch_position *place = &f->cursor.places[shard];
-    f->news = f->news || r->n_rows > 0 || place->from != WATCH_AFTER;
-    *place = (struct watch_position){(enum watch_from)r->version, r->cursor, r->profile};
-    if (f->marks) {
-        *place = (struct watch_position){WATCH_LISTING, r->cursor, 0};
-    } else if (r->n_rows == 0 &&
-               place->from == WATCH_LISTING) { /* a page of members that had left */
-        ask(f, shard, PART_READING, now, fx);
+    f->news = f->news || y->n_rows > 0 || place->from != WATCH_AFTER;
+    *place = f->marks ? (struct watch_position){WATCH_LISTING, y->next.log_index, 0} : y->next;
+    if (!f->marks && y->n_rows == 0 && place->from == WATCH_LISTING) {
+        ask(f, shard, PART_READING, now, fx); /* a page of members that had left */
         return;
     }
-    buf_put(&f->rows, r->rows.data, r->rows.len);
-    buf_put(&f->causes, r->content.data, r->content.len);
-    f->answer.n_events += r->n_rows;
-    f->parts[shard].state = PART_READ;
+    buf_put(&f->rows, y->rows.data, y->rows.len);
+    buf_put(&f->causes, y->causes.data, y->causes.len);
+    f->answer.n_events += y->n_rows;
+    p->is_drained = y->n_rows < f->limit;
+    p->state = PART_READ;
+    drop_yield(y);
+    read_children(f, shard, now, fx);
     if (f->waiting && !f->news && now < f->wait_until_ms)
         wait_on(f, shard, now, fx);
     else if (f->waiting && (f->news || !any_read_waits(f)))
         finish(f, now, fx);
     else if (!f->waiting && all_have_answered(f))
         collected(f, now, fx);
+}
+
+static void take_transitions(struct watch_batch *f, shard_id shard, const struct reply *r,
+                             msec_t now, struct watch_batch_effects *fx)
+{
+    struct part *p = &f->parts[shard];
+    struct yield *y = &p->yield;
+    if (p->state != PART_FILLING)
+        y->next = (struct watch_position){(enum watch_from)r->version, r->cursor, r->profile};
+    buf_put(&y->rows, r->rows.data, r->rows.len);
+    buf_put(&y->causes, r->content.data, r->content.len);
+    y->n_rows += r->n_rows;
+    buf_reset(&y->moved);
+    buf_put(&y->moved, r->held.data, r->held.len);
+    if (y->moved.len > 0)
+        ask(f, shard, PART_FILLING, now, fx);
+    else
+        take_yield(f, shard, now, fx);
 }
 
 static void fail_as_reply(struct watch_batch *f, shard_id shard, const struct reply *r,
@@ -410,45 +531,61 @@ static void not_watched(struct watch_batch *f, shard_id shard, const struct repl
                         struct watch_batch_effects *fx)
 {
     struct part *p = &f->parts[shard];
-    if (!p->started)
+    if (p->state == PART_FILLING) /* so the child's journal has ended too */
+        fail(f,
+             error_set(&f->err, ERR_TOO_OLD,
+                       "shard %u has split, and its child has ended the watch", shard),
+             fx);
+    else if (!p->started)
         ask(f, shard, PART_STARTING, now, fx);
     else if (++p->unwatched > UNWATCHED_MAX)
         fail_as_reply(f, shard, r, fx);
 }
 
-static bool is_place(const struct reply *r)
+/* The owner of a moved member must answer for it. */
+static bool is_place(const struct watch_batch *f, const struct part *p, const struct reply *r)
 {
-    return r->version <= WATCH_AFTER && (r->n_rows > 0) == (r->rows.len > 0);
+    return r->version <= WATCH_AFTER && (r->n_rows > 0) == (r->rows.len > 0) &&
+           (r->held.len == 0 || f->cursor.is_split) && (p->state != PART_FILLING || r->n_rows > 0);
 }
 
-void watch_batch_reply(struct watch_batch *f, shard_id shard, uint32_t call, const struct reply *r,
+static void take_start(struct watch_batch *f, shard_id shard, msec_t now,
+                       struct watch_batch_effects *fx)
+{
+    struct part *p = &f->parts[shard];
+    p->started = true;
+    if (f->stops)
+        p->state = PART_READ;
+    else
+        begin_reading(f, shard, f->waiting ? PART_WAITING : PART_READING, now, fx);
+    if (!f->waiting && all_have_answered(f))
+        collected(f, now, fx);
+}
+
+void watch_batch_reply(struct watch_batch *f, shard_id from, uint32_t call, const struct reply *r,
                        msec_t now, struct watch_batch_effects *fx)
 {
+    shard_id shard = (shard_id)(call >> CALL_PART_SHIFT);
     if (f->done || shard >= f->n_parts)
         return;
     struct part *p = &f->parts[shard];
-    bool asked = p->state != PART_READ && p->call == call;
+    bool asked = is_asked(p) && p->call == (uint16_t)call;
     bool later = r->status == REPLY_WRONG_SHARD || r->status == REPLY_STALE ||
                  (r->status == REPLY_ERROR && error_is_retryable(r->error));
-    if (asked && r->status == REPLY_STALE) /* it may have cut a wait short */
+    if (asked && (r->status == REPLY_STALE ||
+                  r->status == REPLY_WRONG_SHARD)) /* it may have cut a wait short */
         p->resend_ms = now + WATCH_BATCH_RESEND_MS;
     if (!asked || later)
         return; /* the timer retries */
     bool starting = p->state == PART_STARTING;
-    if (r->status == REPLY_ERROR && r->error == ERR_NOT_FOUND && !starting) {
+    if (r->status == REPLY_ERROR && r->error == ERR_NOT_FOUND && !starting)
         not_watched(f, shard, r, now, fx);
-    } else if (r->status != REPLY_OK || (!starting && !is_place(r))) {
-        fail_as_reply(f, shard, r, fx);
-    } else if (starting && f->stops) {
-        p->state = PART_READ;
-        if (all_have_answered(f))
-            finish(f, now, fx);
-    } else if (starting) {
-        p->started = true;
-        ask(f, shard, f->waiting ? PART_WAITING : PART_READING, now, fx);
-    } else {
+    else if (r->status != REPLY_OK || (!starting && !is_place(f, p, r)))
+        fail_as_reply(f, from, r, fx);
+    else if (starting)
+        take_start(f, shard, now, fx);
+    else
         take_transitions(f, shard, r, now, fx);
-    }
 }
 
 /* --- time --- */
@@ -472,7 +609,7 @@ void watch_batch_tick(struct watch_batch *f, msec_t now, struct watch_batch_effe
         return;
     }
     for (shard_id i = 0; i < f->n_parts; i++)
-        if (f->parts[i].state != PART_READ && now >= f->parts[i].resend_ms)
+        if (is_asked(&f->parts[i]) && now >= f->parts[i].resend_ms)
             send_part(f, i, now, fx);
 }
 
@@ -482,7 +619,7 @@ msec_t watch_batch_wake_ms(const struct watch_batch *f)
         return INT64_MAX;
     msec_t wake = end_ms(f);
     for (size_t i = 0; i < f->n_parts; i++)
-        if (f->parts[i].state != PART_READ && f->parts[i].resend_ms < wake)
+        if (is_asked(&f->parts[i]) && f->parts[i].resend_ms < wake)
             wake = f->parts[i].resend_ms;
     return wake;
 }

@@ -14,12 +14,17 @@
  *
  * UNWATCH tells all shards that the segment is no longer watched, and reads nothing.
  *
- * A watch on fields works alike, under the name that its fields give it.
+ * A watch on fields works alike, under the name that its fields give it. Values of members that a
+ * split has moved are fetched from their present shards before the parent's place moves on.
+ *
+ * A cursor from before a split gets a place for the child. That is read only once the parent's has
+ * passed the fork, or the parent has answered with all that it has.
  */
 #ifndef WATCH_WATCH_BATCH_H
 #define WATCH_WATCH_BATCH_H
 
 #include <base/clock.h>
+#include <cluster/map.h>
 #include <proto/command.h>
 #include <proto/request.h>
 
@@ -57,6 +62,7 @@ struct watch_batch_begin {
     uint32_t generation;
     uint64_t number; /* for a watcher without a cursor; not 0 */
     shard_id n_shards;
+    const struct cluster_map *map; /* kept; may be NULL if no shard has split */
     int32_t today;
     msec_t time_ms;     /* the cluster's */
     msec_t deadline_ms; /* monotonic */
@@ -69,6 +75,9 @@ void watch_batch_free(struct watch_batch *f);
 void watch_batch_reply(struct watch_batch *f, shard_id shard, uint32_t call,
                        const struct reply *reply, msec_t now, struct watch_batch_effects *fx);
 void watch_batch_tick(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx);
+/* The map has more shards. The batch begins again, and drops the replies so far. Call it before any
+ * other step. */
+void watch_batch_follow_layout(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx);
 /* The latest time for the next tick. */
 msec_t watch_batch_wake_ms(const struct watch_batch *f);
 uint64_t watch_batch_catalogue(const struct watch_batch *f);

@@ -23,6 +23,7 @@ struct watch_cursor {
     int32_t day;         /* when the shards were last told that the segment is watched */
     size_t n_shards;
     struct watch_position *places;
+    bool is_split; /* a split has made one of the shards; releases without splits refuse it */
 };
 
 /* Appends the text. */
