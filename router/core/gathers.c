@@ -77,6 +77,7 @@ void gathers_complete(struct gathers *g, const struct task *t, msec_t time_ms,
     start->catalogue = g->schemas->catalogue;
     start->map_epoch = g->map_cache->map.epoch;
     start->n_shards = g->map_cache->map.n_shards;
+    start->map = &g->map_cache->map;
     start->today = clock_day_of_ms(time_ms);
     start->now = moment_now_of_ms(time_ms);
     start->listing = turn_random(g->turn) | 1;

@@ -59,6 +59,7 @@ static void on_start(void *owner, struct task *t, const struct request *q)
                                       .generation = map_cache_generation(f->map_cache),
                                       .number = turn_random(f->turn) | 1,
                                       .n_shards = f->map_cache->map.n_shards,
+                                      .map = &f->map_cache->map,
                                       .today = clock_day_of_ms(turn_cluster_ms(f->turn)),
                                       .time_ms = turn_cluster_ms(f->turn),
                                       .deadline_ms = t->deadline_ms};
@@ -107,6 +108,14 @@ static void on_tick(void *owner, struct task *t)
     perform(f, t);
 }
 
+static void on_layout(void *owner, struct task *t)
+{
+    struct watch_batches *f = owner;
+    f->effects.n = 0;
+    watch_batch_follow_layout(t->state, f->turn->now, &f->effects);
+    perform(f, t);
+}
+
 static void on_cancel(void *owner, struct task *t)
 {
     struct watch_batches *f = owner;
@@ -119,5 +128,9 @@ static void on_free(void *state)
     watch_batch_free(state);
 }
 
-const struct task_kind WATCH_BATCHES_KIND = {
-    .start = on_start, .reply = on_reply, .tick = on_tick, .cancel = on_cancel, .free = on_free};
+const struct task_kind WATCH_BATCHES_KIND = {.start = on_start,
+                                             .reply = on_reply,
+                                             .tick = on_tick,
+                                             .cancel = on_cancel,
+                                             .free = on_free,
+                                             .follow_layout = on_layout};

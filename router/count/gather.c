@@ -151,10 +151,12 @@ static void ask_shards(struct gather *g, msec_t now, struct gather_effects *fx)
     g->phase = PHASE_ASKING;
     /* All shards begin a listing. While one serves a page, the later ones keep the listing
      * alive. */
-    bool is_alone = gather_is_of_one_shard(g) || (gather_is_paged(g) && !g->listing);
-    shard_id end = is_alone ? (shard_id)(g->at + 1) : g->n_shards;
-    for (shard_id i = g->at; i < end; i++)
-        ask(g, i, PART_ASKED, now, fx);
+    for (uint32_t slot = g->pages.slot; g->listing && slot < SLOT_COUNT;)
+        ask(g, pages_next_shard(g, &slot), PART_ASKED, now, fx);
+    if (gather_is_of_one_shard(g) || (gather_is_paged(g) && !g->listing))
+        ask(g, g->at, PART_ASKED, now, fx);
+    else if (!g->listing)
+        ask_all(g, now, fx);
 }
 
 /* --- merges between the shards' reads --- */
@@ -435,10 +437,10 @@ static struct gather *gather_open(const struct gather_start *s)
     g->node_of_shard = s->node_of_shard;
     g->stale_ok = s->request && s->request->stale_ok;
     g->type = s->request ? s->request->type : REQUEST_TYPE_END;
-    bool lists = g->type == REQUEST_LIST || g->type == REQUEST_EXPORT;
-    g->listing = lists && !g->stale_ok ? s->listing : 0;
+    g->listing = gather_has_listings(g) && !g->stale_ok ? s->listing : 0;
     g->is_new = g->listing != 0;
     g->n_shards = s->n_shards;
+    g->map = s->map;
     g->deadline_ms = s->deadline_ms;
     g->fetch_from = s->fetch_from;
     g->versions = s->versions;
@@ -529,29 +531,22 @@ void gather_follow_layout(struct gather *g, shard_id n_shards, msec_t now,
 /* --- replies --- */
 
 /* Continues the page in this shard or the next, or ends it. */
-static void next_page(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
+static void next_page(struct gather *g, const struct reply *r, msec_t now,
                       struct gather_effects *fx)
 {
     struct response *a = &g->answer;
     size_t have = a->n_members + a->n_lines + a->n_rows;
-    uint64_t position = r->cursor;
-    shard_id next = shard;
-    if (position == 0)
-        next++;
-    if (next >= g->n_shards) {
+    if (pages_advance(g, r->cursor) != ERR_OK) {
+        fail(g, g->err.code, fx);
+    } else if (pages_are_done(&g->pages)) {
         finish(g, fx);
-        return;
-    }
-    bool is_page = have >= g->wanted || (g->type == REQUEST_EXPORT && have > 0);
-    if (is_page) {
-        a->cursor = plan_cursor(g, next, position);
+    } else if (have >= g->wanted || (g->type == REQUEST_EXPORT && have > 0)) {
+        a->cursor = pages_cursor(g);
         finish(g, fx);
-        return;
+    } else {
+        g->command.limit = g->wanted - (uint32_t)have;
+        ask(g, g->at, PART_ASKED, now, fx);
     }
-    g->at = next;
-    g->command.cursor = position;
-    g->command.limit = g->wanted - (uint32_t)have;
-    ask(g, next, PART_ASKED, now, fx);
 }
 
 static void take_answer(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
@@ -572,7 +567,7 @@ static void take_answer(struct gather *g, shard_id shard, const struct reply *r,
     else if (g->activity)
         name_channels(g, !had_figures, now, fx);
     else if (gather_is_paged(g))
-        next_page(g, shard, r, now, fx);
+        next_page(g, r, now, fx);
     else if (g->n_answered == g->n_shards && gather_is_of_table(g))
         end_round(g, now, fx);
     else if (g->n_answered == g->n_shards || gather_is_of_one_shard(g))
@@ -735,7 +730,7 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
         return;
     }
     if (gather_is_paged(g)) /* the next page starts with the shard that is missing */
-        g->answer.cursor = plan_cursor(g, g->at, g->command.cursor);
+        g->answer.cursor = pages_cursor(g);
     finish(g, fx);
 }
 

@@ -2,12 +2,14 @@
 #ifndef GATHER_INTERNAL_H
 #define GATHER_INTERNAL_H
 
+#include "pages.h"
+
 #include <count/gather.h>
 #include <permit/permit.h>
 #include <report/join.h>
 #include <report/top.h>
 
-enum { LIST_DEFAULT = 100, LIST_MAX = 10000, CURSOR_MAX = 80, GROUPS_MAX = 200000 };
+enum { LIST_DEFAULT = 100, LIST_MAX = 10000, GROUPS_MAX = 200000 };
 enum { DAYS_DEFAULT = 30, SIZES_ROWS_MAX = 50000 };
 
 enum phase { PHASE_ASKING, PHASE_SETTLING, PHASE_FETCHING, PHASE_CHANGING, PHASE_CARRYING };
@@ -43,6 +45,7 @@ struct gather {
     enum request_type type; /* REQUEST_TYPE_END: there is no client */
     shard_id fetch_from;
     shard_id n_shards;
+    const struct cluster_map *map;
     uint32_t generation; /* of the cluster */
     struct part *parts;
     size_t n_answered;
@@ -76,13 +79,18 @@ struct gather {
     struct activity_reading *activity; /* in the arena; NULL until shard 0 has answered */
     struct response answer;
     size_t groups_cap, findings_cap;
-    char cursor[CURSOR_MAX];
+    struct pages pages;
     struct error err;
 };
 
+static inline bool gather_has_listings(const struct gather *g)
+{
+    return g->type == REQUEST_LIST || g->type == REQUEST_EXPORT;
+}
+
 static inline bool gather_is_paged(const struct gather *g)
 {
-    return g->type == REQUEST_LIST || g->type == REQUEST_EXPORT || g->type == REQUEST_REFUSED;
+    return gather_has_listings(g) || g->type == REQUEST_REFUSED;
 }
 
 static inline bool gather_is_of_traits(const struct gather *g)
@@ -103,8 +111,6 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s);
 enum error_code plan_check(struct gather *g);
 /* Picks a new number for the next listing. */
 void plan_new_listing(struct gather *g);
-/* Writes the cursor for `position` of `shard` into g->cursor. */
-struct bytes plan_cursor(struct gather *g, shard_id shard, uint64_t position);
 
 /* --- fold.c: adding up --- */
 bool fold_prepare(struct gather *g);

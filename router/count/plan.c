@@ -2,85 +2,6 @@
 #include "tables.h"
 
 #include <base/hash.h>
-#include <cluster/generation.h>
-
-#include <errno.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-
-enum { CURSOR_VERSION = 2 };
-
-/* --- the cursor of a page: "2-<shard>-<position>-<listing>-<check>" in hex; a restored cluster
- * appends "-<generation>" --- */
-
-static bool has_listings(const struct gather *g)
-{
-    return g->type == REQUEST_LIST || g->type == REQUEST_EXPORT;
-}
-
-/* Binds a cursor to its query and its own numbers. There is no secret: clients can forge it. */
-static uint32_t cursor_check(const struct gather *g, uint64_t shard, uint64_t position)
-{
-    uint64_t h = hash_u64(g->digest ^ hash_u64((uint64_t)g->type << 32 | shard));
-    return (uint32_t)hash_u64(hash_u64(h ^ position) ^ g->listing);
-}
-
-struct bytes plan_cursor(struct gather *g, shard_id shard, uint64_t position)
-{
-    int n = snprintf(g->cursor, sizeof g->cursor, "%d-%x-%" PRIx64 "-%" PRIx64 "-%08x",
-                     CURSOR_VERSION, shard, position, g->listing, cursor_check(g, shard, position));
-    if (g->generation)
-        (void)snprintf(g->cursor + n, sizeof g->cursor - (size_t)n, "-%x", g->generation);
-    return bytes_of_str(g->cursor);
-}
-
-/* Parses hex digits at *p. Advances *p past them, and past the `-` if one must follow. */
-static bool take_hex(const char **p, bool last, uint64_t *out)
-{
-    char *end;
-    if (!((**p >= '0' && **p <= '9') || (**p >= 'a' && **p <= 'f')))
-        return false;
-    errno = 0;
-    *out = strtoull(*p, &end, 16);
-    if (errno || (last ? *end != '\0' : *end != '-'))
-        return false;
-    *p = last ? end : end + 1;
-    return true;
-}
-
-static enum error_code take_cursor(struct gather *g)
-{
-    char text[CURSOR_MAX];
-    uint64_t version, shard, position, check, generation = 0;
-    const char *p = text;
-    if (g->given_cursor.len == 0)
-        return ERR_OK;
-    bool ok = g->given_cursor.len < sizeof text &&
-              !memchr(g->given_cursor.data, 'x', g->given_cursor.len);
-    if (ok) {
-        memcpy(text, g->given_cursor.data, g->given_cursor.len);
-        text[g->given_cursor.len] = '\0';
-        ok = take_hex(&p, false, &version) && version == CURSOR_VERSION &&
-             take_hex(&p, false, &shard) && take_hex(&p, false, &position) &&
-             take_hex(&p, false, &g->listing) && shard < g->n_shards;
-        bool is_restored = ok && strchr(p, '-');
-        ok = ok && take_hex(&p, !is_restored, &check) &&
-             (!is_restored || (take_hex(&p, true, &generation) && generation <= UINT32_MAX));
-        g->is_new = false;
-    }
-    if (!ok || (g->listing && !has_listings(g)))
-        return error_set(&g->err, ERR_INVALID, "cursor: not from an earlier page");
-    if (generation_check_cursor((uint32_t)generation, g->generation, &g->err) != ERR_OK)
-        return g->err.code;
-    if (check != cursor_check(g, shard, position))
-        return error_set(
-            &g->err, ERR_INVALID,
-            "cursor: of another query, or a definition that it uses has changed since");
-    g->at = (shard_id)shard;
-    g->command.cursor = position;
-    return ERR_OK;
-}
 
 /* --- expressions --- */
 
@@ -169,7 +90,7 @@ static enum error_code check_columns(struct texts *t)
 
 static void plan_listing(struct gather *g)
 {
-    if (!has_listings(g))
+    if (!gather_has_listings(g))
         return;
     g->listing = permit_listing(g->grant, g->listing);
     g->command.other = g->listing;
@@ -210,12 +131,11 @@ enum error_code plan_check(struct gather *g)
     if (rc == ERR_OK && gather_is_of_table(g))
         rc = tables_plan(&texts);
     texts_close(&texts);
-    g->at = 0;
-    g->command.cursor = 0;
+    pages_rewind(g);
     g->command.limit = g->wanted;
     bool is_final = !g->names_segments || g->catalogue;
-    if (rc == ERR_OK && gather_is_paged(g) && is_final)
-        rc = take_cursor(g);
+    if (rc == ERR_OK && gather_is_paged(g) && is_final && g->given_cursor.len > 0)
+        rc = pages_resume(g, g->given_cursor);
     g->command.catalogue = g->names_segments && g->catalogue ? g->catalogue->version : 0;
     if (g->query)
         g->command.version =

@@ -4,6 +4,7 @@
 
 #include <cluster/config.h>
 #include <proto/bookmark.h>
+#include <cluster/split.h>
 #include <watch/watch_cursor.h>
 
 #include <setjmp.h>
@@ -72,20 +73,26 @@ static void test_an_identity_cannot_end_an_event(void **state)
     free(text);
 }
 
-static void put_cursor(enum watch_from from, uint64_t log_index, one_id member, struct buf *out)
+enum { GENERATION = 500000000 };
+
+/* `is_split`: of a restored cluster that has grown from one shard, with a few epochs a split. */
+static void put_cursor(enum watch_from from, uint64_t entries, one_id member, bool is_split,
+                       struct buf *out)
 {
     static struct watch_position places[CLUSTER_SHARDS_MAX];
-    for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++)
-        places[i] = (struct watch_position){from, log_index, member};
-    watch_cursor_put(&(struct watch_cursor){1, UINT32_MAX, 2, 3, 20000, CLUSTER_SHARDS_MAX, places},
-                     out);
+    for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++) {
+        uint64_t first = is_split ? split_first_index(generation_start(GENERATION) + 6 * i) : 0;
+        places[i] = (struct watch_position){from, first + entries, member};
+    }
+    watch_cursor_put(
+        &(struct watch_cursor){1, GENERATION, 2, 3, 20000, CLUSTER_SHARDS_MAX, places, is_split},
+        out);
 }
 
-static void test_id_of_the_most_shards_fits_a_header_of_8_kib(void **state)
+static void check_id_of_the_most_shards(bool is_split)
 {
-    (void)state;
     struct buf cursor = {0}, id = {0}, back = {0};
-    put_cursor(WATCH_AFTER, 200000000, UINT64_MAX, &cursor);
+    put_cursor(WATCH_AFTER, 200000000, UINT64_MAX, is_split, &cursor);
     buf_put_u8(&cursor, 0);
     assert_true(message_id_of_cursor((const char *)cursor.data, &id));
     assert_in_range(id.len, 1, 8000);
@@ -97,12 +104,19 @@ static void test_id_of_the_most_shards_fits_a_header_of_8_kib(void **state)
     buf_free(&back);
 }
 
+static void test_id_of_the_most_shards_fits_a_header_of_8_kib(void **state)
+{
+    (void)state;
+    check_id_of_the_most_shards(false);
+    check_id_of_the_most_shards(true);
+}
+
 static void test_the_largest_state_fits_a_bookmark(void **state)
 {
     (void)state;
     struct buf cursor = {0}, value = {0};
     struct webhook_state s = {.run = 1, .holder = 2, .gateway = 3, .trouble_ms = INT64_MAX}, got;
-    put_cursor(WATCH_LISTING, UINT64_MAX, 5, &cursor);
+    put_cursor(WATCH_LISTING, UINT64_MAX, 5, false, &cursor);
     s.cursor = buf_bytes(&cursor);
     memset(s.reason, '\033', sizeof s.reason - 1);
     webhook_state_put(&s, &value);
@@ -116,18 +130,17 @@ static void test_the_largest_state_fits_a_bookmark(void **state)
     buf_free(&value);
 }
 
-static void test_a_full_list_fits_a_bookmark_too(void **state)
+static void check_full_list(bool is_split)
 {
-    (void)state;
     const uint64_t late = (UINT64_C(1) << 42) - 1; /* as a log index and as a time */
     struct buf cursor = {0}, value = {0};
     struct webhook_state s = {.n_aside = WEBHOOK_ASIDE_MAX}, got;
-    put_cursor(WATCH_LISTING, late, 5, &cursor);
+    put_cursor(WATCH_LISTING, late, 5, is_split, &cursor);
     s.cursor = buf_bytes(&cursor);
     memset(s.reason, 'x', sizeof s.reason - 1);
     for (uint64_t i = 0; i < WEBHOOK_ASIDE_MAX; i++)
         s.aside[i] = (struct webhook_aside){.one_id = 7 + i % 2,
-                                            .log_index = late - i,
+                                            .log_index = (is_split ? late << 11 : late) - i,
                                             .from_one_id = 8,
                                             .to_one_id = 7,
                                             .at_ms = (msec_t)late,
@@ -150,6 +163,13 @@ static void test_a_full_list_fits_a_bookmark_too(void **state)
     assert_false(webhook_state_take(bytes_of(value.data, value.len - 1), &got));
     buf_free(&cursor);
     buf_free(&value);
+}
+
+static void test_a_full_list_fits_a_bookmark_too(void **state)
+{
+    (void)state;
+    check_full_list(false);
+    check_full_list(true);
 }
 
 /* Refusals `gap_ms` apart, with an accepted post after each of the first `witnesses`. Returns how

@@ -2,9 +2,9 @@
  * catalogue from shard 0 to the others.
  *
  * A core: events in, effects out, no clock, no socket. COUNT, BREAKDOWN, REFRESH, OVERLAP, STATS
- * and CHECK ask all shards at once; LIST, EXPORT and REFUSED go through the shards in turn, as many
- * as a page needs. A shard that has not answered by the deadline makes the answer partial. If no
- * shard has answered, the answer is an error.
+ * and CHECK ask all shards at once; LIST, EXPORT and REFUSED go through the shards by their slots,
+ * as many as a page needs. A shard that has not answered by the deadline makes the answer partial.
+ * If no shard has answered, the answer is an error.
  *
  * REPORT and TOP also ask all shards at once. A report with percentiles goes on in further rounds
  * (report/join.h), so its first round waits for only half of the time.
@@ -34,6 +34,7 @@
 
 #include <base/arena.h>
 #include <base/clock.h>
+#include <cluster/map.h>
 #include <proto/command.h>
 #include <proto/grant.h>
 #include <proto/request.h>
@@ -85,6 +86,7 @@ struct gather_start {
     uint64_t map_epoch;
     shard_id fetch_from; /* the shard to fetch the catalogue from; 0 if there is a request */
     shard_id n_shards;
+    const struct cluster_map *map; /* kept; may be NULL if no shard has split */
     int32_t today;
     int64_t now;      /* as in struct moment */
     uint64_t listing; /* LIST, EXPORT: its random number; 0: each page shows the current members */
