@@ -29,11 +29,13 @@ static enum error_code read_receipt(struct oneid_result *out, const struct respo
 
 const struct result_type RECEIPT_RESULT = {PART_RECEIPT, read_receipt};
 
+/* A shard without a mark has split off since the erase. A node has remains from then until its
+ * scrub after the pruning, and that scrub covers the erase. */
 static bool is_clean(const struct oneid_node *n, const struct oneid_receipt *receipt)
 {
     for (size_t i = 0; i < n->n_replicas; i++) {
         const struct oneid_replica *r = n->replicas[i];
-        if (r->shard >= receipt->n_marks || r->scrubbed < receipt->marks[r->shard])
+        if (r->shard < receipt->n_marks && r->scrubbed < receipt->marks[r->shard])
             return false;
     }
     return n->answers && !n->has_remains && receipt->n_marks > 0;

@@ -96,7 +96,7 @@ static void help(struct settling *s, struct sweep_row *row)
     saga_reset(s->saga);
     arena_reset(&s->arena);
     s->first = NULL;
-    step(s, (struct saga_event){.kind = SAGA_START, .start = &start}, row);
+    step(s, (struct saga_event){.kind = SAGA_START, .start = &start, .map = s->o->map}, row);
     for (size_t n = 0; s->first && n < SAGA_REPLIES_MAX; n++) {
         struct letter *l = s->first;
         s->first = l->next;

@@ -330,24 +330,33 @@ void erase_finish(struct machine *m, struct profile *p, struct bytes marks, stru
 
 /* --- reads --- */
 
-/* Lists one slot of each shard that needs the notice, in shard order. Any shard may have refused
- * rows, unfinished merges or log entries of an erased person. Freed identities concern only their
- * own shards. */
-static void list_slots(struct machine *m, const struct notice *n, struct reply *out)
+/* Any shard may have refused rows, unfinished merges or log entries of an erased person. Routers of
+ * earlier releases go by the list alone, which has the founding shards in their order. False: no
+ * memory. */
+static bool list_all_shards(const struct machine *m, struct arena *arena, struct reply *out)
 {
-    const struct cluster_map *map = m->o.map;
-    for (size_t i = 0; i < map->n_shards; i++)
-        out->members[i] = SLOT_COUNT;
-    for (size_t slot = 0; slot < SLOT_COUNT && n->cause != CAUSE_FREED; slot++)
-        out->members[map->shard_of_slot[slot]] = slot;
-    for (size_t i = 0; i < n->rec.n_ids; i++) {
-        slot_id slot = slot_of_identity(n->rec.ids[i].id);
-        out->members[map->shard_of_slot[slot]] = slot;
+    uint16_t n = split_founding_shards(m);
+    out->reason = REFUSAL_ERASED;
+    out->members = arena_alloc(arena, n * sizeof *out->members);
+    for (shard_id i = 0; out->members && i < n; i++)
+        out->members[out->n_members++] = slot_range_at_founding(i, n).first;
+    return out->members != NULL;
+}
+
+/* Freed identities concern only their own shards. */
+static bool list_slots(struct machine *m, const struct notice *n, struct arena *arena,
+                       struct reply *out)
+{
+    struct number_set slots = number_set_new(&m->scratch, n->rec.n_ids);
+    for (size_t i = 0; i < n->rec.n_ids; i++)
+        slots.items[slots.n++] = slot_of_identity(n->rec.ids[i].id);
+    number_set_seal(&slots);
+    out->members = arena_alloc(arena, (slots.n + 1) * sizeof *out->members);
+    for (size_t i = 0; out->members && i < slots.n; i++) {
+        if (i == 0 || slots.items[i] != slots.items[i - 1])
+            out->members[out->n_members++] = slots.items[i];
     }
-    for (size_t i = 0; i < map->n_shards; i++) {
-        if (out->members[i] != SLOT_COUNT)
-            out->members[out->n_members++] = out->members[i];
-    }
+    return out->members != NULL;
 }
 
 void erase_reply(struct machine *m, const struct profile *p, bool want_notice, struct arena *arena,
@@ -361,10 +370,8 @@ void erase_reply(struct machine *m, const struct profile *p, bool want_notice, s
     if (out->status == REPLY_ERASED || !want_notice || !notice_get(m, p->id, &row, &n))
         return;
     out->content = arena_copy(arena, row);
-    out->members = arena_alloc(arena, m->o.map->n_shards * sizeof *out->members);
-    if (out->content.data && out->members)
-        list_slots(m, &n, out);
-    else
+    if (!out->content.data ||
+        !(n.cause == CAUSE_FREED ? list_slots(m, &n, arena, out) : list_all_shards(m, arena, out)))
         reply_fail(out, ERR_NOMEM, "no memory for the notice");
 }
 

@@ -180,11 +180,10 @@ static void list_erased(struct inspecting *s, const struct profile *p)
         item->until = until_of(receipt);
         item->identities = receipt->repeated_for ? receipt->repeated_for - 1 : receipt->identities;
     }
-    if (!a->marks) {
-        a->n_marks = s->m->o.map->n_shards;
-        a->marks = arena_must(&s->arena, a->n_marks * sizeof *a->marks);
-        memset(a->marks, 0, a->n_marks * sizeof *a->marks);
-    }
+    if (!a->marks)
+        a->marks = arena_must(&s->arena, CLUSTER_SHARDS_MAX * sizeof *a->marks);
+    while (a->n_marks < receipt->n_marks && a->n_marks < CLUSTER_SHARDS_MAX)
+        a->marks[a->n_marks++] = 0;
     for (size_t i = 0; i < receipt->n_marks && i < a->n_marks; i++)
         a->marks[i] = receipt->marks[i] > a->marks[i] ? receipt->marks[i] : a->marks[i];
 }

@@ -417,6 +417,8 @@ void state_read(struct state *s, msec_t time_ms, const struct command *c, struct
     stats->applied = s->applied;
     stats->index_bytes = index.bytes;
     stats->index_members = index.members;
+    if (machine_split(s->machine)->has_foreign) /* the machine has only an estimate */
+        stats->profiles = index.members;
     stats->kernels = bytes_of_str(index_kernels());
     out->stats = stats;
 }

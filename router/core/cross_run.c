@@ -51,6 +51,19 @@ static void end_run(struct cross_run *r)
         tasks_release(r->gathers->tasks, r->task);
 }
 
+/* A pass holds for one layout. A check lists its findings once, so it forgets those of that pass.
+ */
+static void drop_outdated_pass(struct cross_run *r)
+{
+    if (!r->pass || r->n_shards == r->gathers->map_cache->map.n_shards)
+        return;
+    end_pass(r);
+    if (!r->mends) {
+        buf_reset(&r->findings);
+        r->n_findings = 0;
+    }
+}
+
 static void send_call(struct cross_run *r, struct cross_flight *f)
 {
     struct command *c = &f->call->command;
@@ -106,11 +119,12 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t numbe
     struct cross_run *r = owner;
     struct cross_flight *f = &r->flights[number % CROSS_CALLS];
     (void)shard;
+    drop_outdated_pass(r);
     if (!f->call || f->serial != number / CROSS_CALLS)
         return;
     if (reply->status == REPLY_BUSY) /* a new leader walks its rows again */
         f->give_up_ms = now_of(r) + SILENCE_MS;
-    if (reply->status == REPLY_BUSY ||
+    if (reply->status == REPLY_BUSY || reply->status == REPLY_WRONG_SHARD ||
         (reply->status == REPLY_ERROR && error_is_retryable(reply->error))) {
         f->resend_ms = now_of(r) + RETRY_MS;
         return;
@@ -135,6 +149,7 @@ static void resend(struct cross_run *r)
 static void on_tick(void *owner, struct task *t)
 {
     struct cross_run *r = owner;
+    drop_outdated_pass(r);
     resend(r);
     if (now_of(r) - r->asked_ms >= UNASKED_MS)
         (void)error_set(&r->error, ERR_CANCELLED, "nobody has asked for it for a minute");
@@ -142,6 +157,7 @@ static void on_tick(void *owner, struct task *t)
         end_run(r);
         return;
     }
+    r->n_shards = r->gathers->map_cache->map.n_shards;
     if (!r->pass && now_of(r) >= r->pass_ms)
         r->pass = cross_new(&(struct cross_options){.map = &r->gathers->map_cache->map,
                                                     .schema = catalogue_schema(r->catalogue),

@@ -26,6 +26,7 @@ struct cross_run {
     struct task *task; /* NULL: it has ended */
     struct catalogue *catalogue;
     struct cross *pass; /* NULL: the next one begins at pass_ms */
+    uint16_t n_shards;  /* when it began */
     enum cross_mode mode;
     unsigned passes;
     msec_t began_ms, pass_ms, ended_ms;

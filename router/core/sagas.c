@@ -223,7 +223,7 @@ static void step_saga(struct sagas *s, struct task *t, const struct saga_event *
 
 static void start_now(struct sagas *s, const struct starting *w)
 {
-    struct saga_event e = {.kind = SAGA_START, .start = &w->start};
+    struct saga_event e = {.kind = SAGA_START, .start = &w->start, .map = &s->map_cache->map};
     step_saga(s, w->task, &e);
 }
 

@@ -82,15 +82,17 @@ void erases_regroup(struct cross *x)
         qsort(x->erased.data, count_of(x), sizeof(struct erased), by_profile);
 }
 
-/* A digest's slot depends on its namespace, which is unknown. */
+/* A digest's slot depends on its namespace, which is unknown. An older barrier tells the shard,
+ * unless a split has copied it. */
 static void bar(struct inquiry *q, const struct erased *e)
 {
     const struct schema *schema = q->x->o.schema;
     const Mend *mend = MEND(BAR, .digest = e->digest, .check = e->check, .version = e->version + 1,
                             .erased = e->profile, .until = e->until);
-    if (e->check)
+    bool is_placed = e->check && q->x->o.map->founding_shards == 0;
+    if (is_placed)
         inquiry_mend(q, e->shard, mend);
-    for (size_t i = 0; i < schema->n_namespaces && !e->check; i++) {
+    for (size_t i = 0; i < schema->n_namespaces && !is_placed; i++) {
         uint64_t hash = e->digest - hash_u64(schema->namespaces[i].id); /* see identity_digest */
         inquiry_mend(q, q->x->o.map->shard_of_slot[hash % SLOT_COUNT], mend);
     }

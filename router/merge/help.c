@@ -141,6 +141,39 @@ static void pump_forgets(struct saga *s)
                   f->command);
 }
 
+static void choose_slots(struct saga *s, struct forgetting *f)
+{
+    const struct cluster_map *map = s->map;
+    one_id *slots = saga_alloc(s, map->n_shards * sizeof *slots);
+
+    f->n_shards = map->n_shards;
+    for (size_t i = 0; i < f->n_shards; i++)
+        slots[i] = SLOT_COUNT;
+    for (size_t i = 0; i < (f->is_for_all ? SLOT_COUNT : f->n_named); i++) {
+        one_id slot = f->is_for_all ? i : f->named[i] % SLOT_COUNT;
+        slots[map->shard_of_slot[slot]] = slot;
+    }
+    f->slots = slots;
+    f->n = 0;
+    for (size_t i = 0; i < f->n_shards; i++) {
+        if (slots[i] != SLOT_COUNT)
+            slots[f->n++] = slots[i];
+    }
+}
+
+static void begin_forgets(struct saga *s)
+{
+    struct forgetting *f = &s->help.forgetting;
+
+    f->slots = f->named;
+    f->n = f->n_named;
+    if (s->map)
+        choose_slots(s, f);
+    f->marks = saga_alloc(s, f->n * sizeof *f->marks);
+    f->sent = 0;
+    pump_forgets(s);
+}
+
 static void forget(struct saga *s, const struct reply *r)
 {
     struct command *c = saga_command(s, COMMAND_FORGET, 0);
@@ -150,10 +183,10 @@ static void forget(struct saga *s, const struct reply *r)
     s->help.epoch = r->epoch;
     s->help.phase = HELP_FORGET;
     s->help.forgetting = (struct forgetting){.command = c,
-                                             .slots = memcpy(saga_alloc(s, size), r->members, size),
-                                             .marks = saga_alloc(s, size),
-                                             .n = r->n_members};
-    pump_forgets(s);
+                                             .named = memcpy(saga_alloc(s, size), r->members, size),
+                                             .n_named = r->n_members,
+                                             .is_for_all = r->reason == REFUSAL_ERASED};
+    begin_forgets(s);
 }
 
 static void on_forgotten(struct saga *s, uint32_t at, const struct reply *r)
@@ -178,6 +211,10 @@ static void after_forgets(struct saga *s)
     }
     if (f->leftover) {
         locate(s, f->leftover);
+        return;
+    }
+    if (s->map && s->map->n_shards != f->n_shards) { /* a FORGET may have missed one side */
+        begin_forgets(s);
         return;
     }
     struct command *c = saga_command(s, COMMAND_DONE, s->help.at);

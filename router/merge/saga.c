@@ -456,6 +456,7 @@ void saga_step(struct saga *s, msec_t now_mono_ms, const struct saga_event *e,
         return;
     switch (e->kind) {
     case SAGA_START:
+        s->map = e->map;
         on_start(s, e->start);
         break;
     case SAGA_REPLY:

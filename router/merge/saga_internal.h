@@ -87,7 +87,11 @@ enum help_result { HELP_NOT_MERGING, HELP_ABSORBED, HELP_ABORTED, HELP_GAVE_UP }
 /* Progress of sending an ERASING record's notice to the shards. */
 struct forgetting {
     const struct command *command;
-    const one_id *slots;
+    const one_id *named; /* the slots that the record lists */
+    size_t n_named;
+    bool is_for_all;
+    uint16_t n_shards;   /* of the map, when this round began */
+    const one_id *slots; /* of this round: one of each shard, in their order */
     uint64_t *marks;
     size_t n, sent;
     one_id leftover; /* a merge that must end first; 0: none */
@@ -248,6 +252,7 @@ struct saga {
     } u;
     struct saga_answer answer;
     struct rng rng;
+    const struct cluster_map *map;
     struct closing *closings;
     size_t n_closings, cap_closings, closing, closing_holder;
     struct help help;

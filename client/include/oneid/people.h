@@ -144,8 +144,9 @@ struct oneid_receipt {
     struct oneid_str by; /* the name of the operator's key */
     bool forever;
     uint64_t identities, messages; /* removed; messages as far as their ids were remembered */
-    const uint64_t *marks; /* by shard, to compare with oneid_replica.scrubbed; none while shards
-                              still delete their rows */
+    /* By shard, to compare with oneid_replica.scrubbed. None while shards still delete their rows.
+     * A shard that has split off since has none, or 0. */
+    const uint64_t *marks;
     size_t n_marks;
     const struct oneid_receipt_node *const *nodes; /* oneid_erased only */
     size_t n_nodes;

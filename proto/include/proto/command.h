@@ -200,7 +200,7 @@ struct skip {
  *           GOTO (profile), MERGING (other = target, epoch, gate, ids:
  *           evidence b, a; content if wanted; created: it was born merging), ABSENT, ELSE (the profile does not hold it)
  *           ERASING (epoch; if wanted, content: its notice, members: a slot of each shard that must
- *           get it), ERASED.
+ *           get it; reason ERASED: all must, and `members` has only the founding ones), ERASED.
  *         version: the identity had at least this one; earlier stays of it here do not count.
  *         ids[0] may be a digest; HERE then has the identity in holders. Without ids, GOTO and MERGING
  *         name in holders the digest to go on with. GOTO with reason FREED: `other` has freed it.

@@ -53,7 +53,7 @@ enum command_flag {
     X(ERASE, 15, WRITE, part_change, IS(AT_PROFILE), 0, 0,                                         \
       F(profile), F(epoch) F(cursor) F(source) F(forever))                                         \
     X(FORGET, 16, WRITE, erase_forget, IS(WHOLE), 0, 0, , F(content))                              \
-    X(MEND, 17, WRITE, mend_apply, , 0, 0, F(content), )                                           \
+    X(MEND, 17, WRITE, mend_apply, IS(WHOLE), 0, 0, F(content), )                                  \
     X(TRAIT_DEFINE, 18, WRITE, segments_define, IS(SLOW), 0, 0, F(name) F(expr) F(catalogue), )    \
     X(TRAIT_DROP, 19, WRITE, segments_drop, IS(SLOW), 0, 0, F(name) F(catalogue), )                \
     X(REERASE, 20, WRITE, reerase_profile, IS(AT_PROFILE), 0, 0, F(profile) F(content), )          \
@@ -82,7 +82,7 @@ enum command_flag {
     X(PING, 41, READ, on_ping, , 0, 0, , )                                                         \
     X(BOOKMARKS, 42, READ, bookmarks_read, , 0, 0, , F(name))                                      \
     X(IGNORED, 43, READ, ignored_row_read, , 0, 0, , F(name))                                      \
-    X(INSPECT, 44, READ, inspect_read, , 0, 0, F(content), )                                       \
+    X(INSPECT, 44, READ, inspect_read, IS(WHOLE), 0, 0, F(content), )                              \
     X(UPDATE, 45, WRITE, update_profile, IS(AT_PROFILE), 0, 1, F(profile) F(message_id),           \
       F(version) F(scope) F(ts) F(day) F(source) F(facts) F(behaviour) F(bookings) F(record)       \
       F(barred) F(spend_step) F(content))                                                          \

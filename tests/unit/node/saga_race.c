@@ -107,7 +107,8 @@ static void start(struct race *r, size_t runner)
     one->is_running = true;
     one->start.deadline_ms = INT32_MAX;
     one->start.seed = rng_u64(&r->rng);
-    step(r, runner, (struct saga_event){.kind = SAGA_START, .start = &one->start});
+    step(r, runner,
+         (struct saga_event){.kind = SAGA_START, .start = &one->start, .map = r->w->map});
 }
 
 static void deliver(struct race *r, size_t at)

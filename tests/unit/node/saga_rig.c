@@ -34,7 +34,7 @@ struct saga_answer run_saga(struct world *w, const struct saga_start *start)
 {
     enum { CALLS_MAX = 128 };
     static struct reply replies[CALLS_MAX];
-    struct saga_event events[CALLS_MAX] = {{.kind = SAGA_START, .start = start}};
+    struct saga_event events[CALLS_MAX] = {{.kind = SAGA_START, .start = start, .map = w->map}};
     struct saga_answer answer = {.code = ERR_TIMEOUT};
     struct saga_effects fx = {0};
     struct saga *saga = saga_new();

@@ -17,7 +17,7 @@ enum cross_mode {
 };
 
 struct cross_options {
-    const struct cluster_map *map; /* kept, like the schema */
+    const struct cluster_map *map; /* kept, like the schema. If it grows, free the pass at once */
     const struct schema *schema;
     enum cross_mode mode;
     uint32_t page_rows;

@@ -25,6 +25,7 @@
 #include <base/arena.h>
 #include <base/clock.h>
 #include <base/error.h>
+#include <cluster/map.h>
 #include <proto/command.h>
 
 struct saga;
@@ -103,7 +104,10 @@ enum saga_event_kind { SAGA_START = 1, SAGA_REPLY, SAGA_TICK };
 struct saga_event {
     enum saga_event_kind kind;
     const struct saga_start
-        *start;                /* START; borrowed for the call (what it points to: see above) */
+        *start; /* START; borrowed for the call (what it points to: see above) */
+    /* START; kept. The shell routes by it, and names its ranges in commands for a whole shard. It
+     * may grow between steps. NULL: the cluster has never split. */
+    const struct cluster_map *map;
     uint32_t call;             /* REPLY */
     const struct reply *reply; /* REPLY; borrowed for the call with all it points to */
 };
