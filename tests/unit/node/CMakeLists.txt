@@ -119,7 +119,7 @@ foreach(name roster lead)
 endforeach()
 target_link_options(test_lead PRIVATE -Wl,--wrap=replica_get_status -Wl,--wrap=replica_members
     -Wl,--wrap=replica_transfer)
-foreach(name node node_ahead node_check node_cut node_generation node_memory node_minutes node_pull node_rules node_scrub)
+foreach(name node node_ahead node_check node_cut node_generation node_memory node_minutes node_pull node_rules node_scrub node_split)
     oneid_test(NAME test_${name} SOURCES test_${name}.c node_rig.c USES oneid_node_core)
 endforeach()
 target_link_options(test_node_memory PRIVATE -Wl,--wrap=store_active_bytes)

@@ -1,8 +1,10 @@
 #include "node_rig.h"
 
+#include <profiles/split.h>
 #include <proto/batch_clock.h>
 
 #include <stdio.h>
+#include <stdlib.h>
 
 static const msec_t NOON_MS = INT64_C(1798200000000);
 
@@ -28,6 +30,80 @@ static void open_replica(struct rig_node *n, struct mail *m)
     n->states[m->shard] = m->state;
 }
 
+static bool copy_row(void *store, struct bytes key, struct bytes value)
+{
+    store_put(store, key, value);
+    return true;
+}
+
+static void found_child(struct rig_node *n, struct mail *m)
+{
+    struct opening *o = m->opening;
+    uint64_t at = split_first_index(o->origin.split);
+    struct state_options options = {.slots = &rig.slots, .shard = m->shard};
+    struct replica_persisted disk = {
+        .term = 1, .snapshot = {at, 1, at, buf_bytes(&o->first_entry)}, .applied = at};
+    struct store *store;
+    struct error err;
+    m->code = n->fetched ? ERR_OK : ERR_NOT_FOUND;
+    if (!n->fetched)
+        return;
+    assert_int_equal(store_open(&(struct store_options){.shard = m->shard}, &store, &err), ERR_OK);
+    store_scan(n->fetched->store, bytes_of(NULL, 0), copy_row, store);
+    machine_mirror_begin(store, o->origin.split, o->origin.parent, n->fetched->applied);
+    store_freeze(store, at);
+    assert_int_equal(store_write_frozen(store, &err), ERR_OK);
+    store_release_frozen(store);
+    assert_int_equal(state_open(&options, store, NULL, &m->state, &err), ERR_OK);
+    assert_int_equal(replica_open(&o->options, &disk, &o->replica, &err), ERR_OK);
+    state_close(n->states[m->shard]);
+    n->states[m->shard] = m->state;
+    n->fetched = NULL;
+}
+
+static void keep_entries(struct rig_node *n, const struct replica_write *w)
+{
+    for (const struct replica_entry *e = w->entries; e < w->entries + w->n_entries; e++) {
+        buf_put_u64(&n->log, e->index);
+        buf_put_bytes(&n->log, e->type == REPLICA_COMMAND ? e->data : bytes_of(NULL, 0));
+    }
+}
+
+static void load_entry(const struct rig_node *n, struct mail *m)
+{
+    m->entries = calloc(1, sizeof *m->entries);
+    m->n = 1;
+    for (struct reader r = reader_of(buf_bytes(&n->log)); reader_left(&r) > 0;) {
+        uint64_t index = reader_u64(&r);
+        struct bytes data = reader_bytes(&r);
+        if (index == m->number)
+            *m->entries =
+                (struct replica_entry){index, 1, REPLICA_COMMAND, arena_copy(&rig.arena, data)};
+    }
+}
+
+/* Only shard 0 can be a parent, and a child has one replica. False: it is no job of a split. */
+static bool do_split_job(struct rig_node *n, struct mail *m)
+{
+    if (m->kind == MAIL_WRITE && m->shard == 0 && m->write.n_entries > 0)
+        keep_entries(n, &m->write);
+    if (m->kind == MAIL_OPEN && m->opening->origin.split) {
+        found_child(n, m);
+    } else if (m->kind == MAIL_LOAD && m->envelope.type == MESSAGE_RELAY) {
+        load_entry(n, m);
+    } else if (m->kind == MAIL_FETCH && m->source != m->shard) {
+        n->fetched = rig.nodes[m->node].states[m->source];
+        m->number = n->fetched->applied;
+    } else if (m->kind == MAIL_FIND_FOREIGN) {
+        struct machine_options o = {
+            .store = n->states[m->shard]->store, .map = &rig.slots, .shard = m->shard};
+        m->flag = machine_find_foreign(&o, &m->place, &m->bytes);
+    } else {
+        return false;
+    }
+    return true;
+}
+
 static void do_job(struct rig_node *n, struct mail *m)
 {
     if (m->kind == MAIL_CHECK) {
@@ -35,6 +111,8 @@ static void do_job(struct rig_node *n, struct mail *m)
         reply_encode(&r, &m->bytes);
         return;
     }
+    if (do_split_job(n, m))
+        return;
     m->code = n->results[m->kind];
     m->flag = true;
     if (m->kind == MAIL_OPEN && m->code == ERR_OK)
@@ -200,6 +278,7 @@ int rig_close(void **state)
     for (struct rig_node *n = &rig.nodes[1]; n <= &rig.nodes[RIG_NODES]; n++) {
         node_close(n->core);
         mails_free(&n->held);
+        buf_free(&n->log);
         for (size_t i = 0; i < RIG_LOOPS_MAX; i++)
             mails_free(&n->events[i]);
         for (size_t i = 0; i < RIG_SHARDS_MAX; i++)

@@ -39,6 +39,20 @@ static void test_a_hello_comes_back_as_it_was(void **state)
     buf_free(&b);
 }
 
+static void test_the_end_of_a_split_is_optional(void **state)
+{
+    (void)state;
+    for (uint64_t id = 0; id < 2; id++) {
+        struct buf b = {0};
+        g = (struct hello){.split = {id, id * 77}};
+        back.split.id = 9;
+        hello_encode(&g, &b);
+        assert_int_equal(hello_decode(buf_bytes(&b), &back, NULL), ERR_OK);
+        assert_true(back.split.id == id && back.split.index == id * 77);
+        buf_free(&b);
+    }
+}
+
 static void test_a_hello_of_too_much_is_refused(void **state)
 {
     (void)state;
@@ -66,6 +80,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_hello_comes_back_as_it_was),
+        cmocka_unit_test(test_the_end_of_a_split_is_optional),
         cmocka_unit_test(test_a_hello_of_too_much_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,200 @@
+/* A split of shard 0, step by step. Its replicas are on all nodes, and node 1 leads. */
+#include "node_rig.h"
+
+#include <cluster/placement.h>
+#include <profiles/split.h>
+
+enum { BORDER = SLOT_COUNT / 2, CHILD_NODE = 2 };
+
+static struct cluster_map map;
+
+static const struct cluster_map *read_map(void)
+{
+    const struct cluster_map *held = board_hold_map(node_board(rig.nodes[1].core));
+    map = *held;
+    board_release_map(held);
+    return &map;
+}
+
+static void change_map(const struct map_change *c)
+{
+    struct buf content = {0};
+    map_change_encode(c, &content);
+    rig_send(1, 0, 0, (struct command){.type = COMMAND_MAP, .content = buf_bytes(&content)});
+    buf_free(&content);
+    rig_run(0);
+    assert_int_equal(rig_answer().reply.status, REPLY_OK);
+}
+
+static void begin_split(void)
+{
+    struct buf steps = {0};
+    map_step_encode(
+        &(struct map_step){.shard = 1, .border = BORDER, .n_nodes = 1, .nodes = {CHILD_NODE}},
+        &steps);
+    change_map(&(struct map_change){
+        .op = MAP_CHANGE_BEGIN,
+        .request = {.kind = NODE_TASK_RESHAPE, .n_replicas = 3, .steps = buf_bytes(&steps)}});
+    buf_free(&steps);
+}
+
+static const struct machine_split *split_of(node_id node, shard_id shard)
+{
+    return machine_split(rig.nodes[node].states[shard]->machine);
+}
+
+/* The parent's leader has logged READY, and the child's loop stands still before it has applied
+ * that. */
+static void stall_child_at_ready(void)
+{
+    for (int ms = 0; ms < 5000 && (!read_map()->splits.id || map.shards[1].is_moving); ms++) {
+        rig.nodes[CHILD_NODE].holds[MAIL_APPLY] = rig.nodes[CHILD_NODE].states[1] != NULL;
+        rig_run(1);
+    }
+    rig_run(300);
+    rig.nodes[CHILD_NODE].is_stalled[1] = true;
+    rig_release(CHILD_NODE);
+    assert_int_equal(split_of(1, 0)->step, ONEID__V1__SPLIT_STEP_KIND__SPLIT_READY);
+}
+
+static void release_child(void)
+{
+    rig.nodes[CHILD_NODE].is_stalled[1] = false;
+}
+
+static void write_entries(int n)
+{
+    for (int i = 0; i < n; i++) {
+        rig_write(1, 0);
+        rig_run(0);
+        assert_int_equal(rig_answer().code, ERR_OK);
+    }
+}
+
+static void expect_done(void)
+{
+    assert_int_equal(read_map()->n_shards, 2);
+    assert_int_equal(map.tasks[0].state, NODE_TASK_DONE);
+    assert_int_equal(split_of(1, 0)->range.n, BORDER);
+    assert_int_equal(split_of(CHILD_NODE, 1)->range.first, BORDER);
+    assert_false(split_of(1, 0)->has_foreign || split_of(CHILD_NODE, 1)->has_foreign);
+}
+
+static void test_a_shard_forks_and_both_sides_prune(void **state)
+{
+    (void)state;
+    rig_open(1, 3, 2);
+    begin_split();
+    rig_run(10000);
+    expect_done();
+    const struct machine_mirror *mirror = machine_mirror(rig.nodes[CHILD_NODE].states[1]->machine);
+    assert_true(mirror->applied > 0 && map.shards[1].origin.index == mirror->applied);
+    rig_write(1, 0);
+    rig_run(0);
+    struct reply r = rig_answer().reply;
+    assert_true(r.status == REPLY_WRONG_SHARD && r.cursor == map.shards[1].origin.split);
+}
+
+static void test_a_task_ends_only_after_pruning(void **state)
+{
+    (void)state;
+    rig_open(1, 3, 2);
+    rig.nodes[CHILD_NODE].holds[MAIL_FIND_FOREIGN] = true;
+    begin_split();
+    rig_run(10000);
+    assert_int_equal(read_map()->tasks[0].state, NODE_TASK_RUNNING);
+    assert_true(map.shards[1].is_moving && !map.shards[0].is_moving);
+    assert_true(rig_status(CHILD_NODE, 1).is_pruning);
+    rig_release(CHILD_NODE);
+    rig_run(3000);
+    expect_done();
+}
+
+static void test_requests_wait_at_the_child_for_the_fork(void **state)
+{
+    (void)state;
+    rig_open(1, 3, 2);
+    begin_split();
+    stall_child_at_ready();
+    rig_send(CHILD_NODE, 1, 0, (struct command){.type = COMMAND_STATS, .slots = BORDER});
+    rig_send(CHILD_NODE, 1, 0,
+             (struct command){
+                 .type = COMMAND_WATCH_STOP, .slots = BORDER, .name = bytes_of_str("nobody")});
+    rig.nodes[1].is_stalled[0] = true;
+    release_child();
+    rig_run(100);
+    assert_int_equal(rig_answer().code, ERR_NOT_FOUND);
+    rig.nodes[1].is_stalled[0] = false;
+    rig_run(1000);
+    assert_int_equal(rig_answer().reply.status, REPLY_OK);
+    assert_int_equal(rig_answer().reply.status, REPLY_OK);
+}
+
+static void test_no_replica_trims_its_log_after_ready(void **state)
+{
+    (void)state;
+    rig_open_with_limits(1, 3,
+                         (struct node_limits){.memtable = 100,
+                                              .log_keep = 1,
+                                              .log_rest = 1,
+                                              .log_join = 400,
+                                              .entry_cache = 1 << 20,
+                                              .turn = 1 << 20});
+    begin_split();
+    stall_child_at_ready();
+    write_entries(100);
+    rig_run(1000);
+    for (node_id node = 1; node <= RIG_NODES; node++) {
+        Oneid__V1__StatusReplica s = rig_status(node, 0);
+        assert_true(s.snapshot > s.last - 50 && s.first <= split_of(1, 0)->kept_from);
+    }
+    release_child();
+    rig_run(10000);
+    expect_done();
+    assert_true(rig_status(1, 0).first > split_of(1, 0)->kept_from);
+}
+
+static void test_a_child_that_stands_still_is_given_up_and_made_again(void **state)
+{
+    (void)state;
+    rig_open(1, 3, 2);
+    begin_split();
+    stall_child_at_ready();
+    uint64_t first = read_map()->splits.id;
+    rig_run(61000);
+    assert_int_equal(split_of(1, 0)->step, ONEID__V1__SPLIT_STEP_KIND__SPLIT_VOID);
+    release_child();
+    rig_run(10000);
+    expect_done();
+    assert_true(map.shards[1].origin.split > first);
+}
+
+static void test_a_cancel_before_the_fork_removes_the_child(void **state)
+{
+    (void)state;
+    rig_open(1, 3, 2);
+    begin_split();
+    stall_child_at_ready();
+    change_map(&(struct map_change){.op = MAP_CHANGE_CANCEL, .task = 1});
+    rig_run(1000);
+    release_child();
+    rig_run(3000);
+    assert_int_equal(read_map()->tasks[0].state, NODE_TASK_CANCELLED);
+    assert_int_equal(cluster_map_groups(&map), 1);
+    assert_int_equal(split_of(1, 0)->range.n, SLOT_COUNT);
+    assert_int_equal(rig.nodes[CHILD_NODE].counts.made[MAIL_REMOVE], 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(test_a_shard_forks_and_both_sides_prune, rig_close),
+        cmocka_unit_test_teardown(test_a_task_ends_only_after_pruning, rig_close),
+        cmocka_unit_test_teardown(test_requests_wait_at_the_child_for_the_fork, rig_close),
+        cmocka_unit_test_teardown(test_no_replica_trims_its_log_after_ready, rig_close),
+        cmocka_unit_test_teardown(test_a_child_that_stands_still_is_given_up_and_made_again,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_a_cancel_before_the_fork_removes_the_child, rig_close),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
