@@ -62,6 +62,8 @@ oneid_test(NAME test_index_watch SOURCES test_index_watch.c index_model.c index_
 target_include_directories(test_index_watch PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
 oneid_test(NAME test_index_journal SOURCES test_index_journal.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
 target_include_directories(test_index_journal PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+oneid_test(NAME test_index_narrow SOURCES test_index_narrow.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_index_narrow PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
 oneid_test(NAME test_index_rebuild SOURCES test_index_rebuild.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
 target_include_directories(test_index_rebuild PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
 oneid_test(NAME test_index_answers SOURCES test_index_answers.c index_rig.c

@@ -20,6 +20,8 @@ oneid_test(NAME test_gather_segments SOURCES test_gather_segments.c USES oneid_c
 oneid_test(NAME test_status_poll SOURCES test_status_poll.c USES oneid_admin)
 oneid_test(NAME test_upgrade SOURCES test_upgrade.c USES oneid_admin)
 oneid_test(NAME test_watch_batch SOURCES test_watch_batch.c USES oneid_watch)
+oneid_test(NAME test_watch_splits SOURCES test_watch_splits.c USES oneid_watch)
+oneid_test(NAME test_gather_pages SOURCES test_gather_pages.c USES oneid_count)
 oneid_test(NAME test_map_request SOURCES test_map_request.c USES oneid_admin)
 foreach(module audit timers firsts gate idcache known old_library router shards share)
     oneid_test(NAME test_${module} SOURCES test_${module}.c USES oneid_router_core)
