@@ -183,6 +183,43 @@ static void test_receipt_gets_the_progress_of_the_nodes(void **state)
     buf_free(&router);
 }
 
+/* The receipt has the mark 5 for shard 0 alone. */
+static bool is_clean_with(struct rig *g, uint32_t shard, uint64_t scrubbed, bool has_remains)
+{
+    uint64_t mark = 5;
+    struct buf view = {0}, router = {0}, status = {0};
+    Oneid__V1__StatusReplica replica = {GENERATED(status_replica), .shard = shard,
+                                        .scrubbed = scrubbed},
+                             *list = &replica;
+    generated_pack(&(Oneid__V1__StatusNode){GENERATED(status_node), .node = 2, .replicas = &list,
+                                            .n_replicas = 1, .has_remains = has_remains}
+                        .base,
+                   &status);
+    generated_pack(
+        &(Oneid__V1__Receipt){GENERATED(receipt), .at = 1, .marks = &mark, .n_marks = 1}.base,
+        &view);
+    generated_pack(&(Oneid__V1__StatusRouter){GENERATED(status_router), .router = 1}.base, &router);
+    struct node_answer node = {.node = 2, .answers = true, .status = buf_bytes(&status)};
+    rig_start(g, oneid_erased(g->client, NULL, 7, 0));
+    rig_serve(g, REQUEST_PROFILE,
+              (struct response){.aspect = ASPECT_RECEIPT, .view = buf_bytes(&view)});
+    rig_serve(g, REQUEST_STATUS,
+              (struct response){.nodes = &node, .n_nodes = 1, .router = buf_bytes(&router)});
+    bool is_clean = oneid_result_receipt(rig_finish(g, ONEID_OK))->nodes[0]->is_clean;
+    buf_free(&view);
+    buf_free(&router);
+    buf_free(&status);
+    return is_clean;
+}
+
+static void test_a_shard_that_is_younger_than_a_receipt_is_clean_without_remains(void **state)
+{
+    assert_false(is_clean_with(*state, 0, 4, false));
+    assert_true(is_clean_with(*state, 0, 5, false));
+    assert_false(is_clean_with(*state, 1, 9, true));
+    assert_true(is_clean_with(*state, 1, 1, false));
+}
+
 static void test_traffic_without_fitting_bounds_is_left_out(void **state)
 {
     struct rig *g = *state;
@@ -414,6 +451,7 @@ int main(void)
         T(test_bad_schema_is_the_callers_mistake),
         T(test_refusals_keep_their_parts),
         T(test_receipt_gets_the_progress_of_the_nodes),
+        T(test_a_shard_that_is_younger_than_a_receipt_is_clean_without_remains),
         T(test_traffic_without_fitting_bounds_is_left_out),
         T(test_watch_reads_each_member_once),
         T(test_failed_read_fails_the_batch_without_a_cursor),

@@ -97,6 +97,10 @@ foreach(name test_changing_values test_history test_records test_records_corners
         test_single_events test_watch_causes test_watch_fields)
     oneid_test(NAME ${name} SOURCES ${name}.c machine_rig.c records_rig.c saga_rig.c USES oneid_profiles oneid_prepare)
 endforeach()
+foreach(name test_machine_split test_split_random)
+    oneid_test(NAME ${name} SOURCES ${name}.c machine_rig.c records_rig.c saga_rig.c saga_race.c split_rig.c
+        USES oneid_profiles oneid_prepare oneid_cross)
+endforeach()
 target_include_directories(test_single_events PRIVATE ${PROJECT_SOURCE_DIR}/node/segment_index)
 
 oneid_test(NAME test_engine_check SOURCES test_engine_check.c USES oneid_raft PkgConfig::RAFT)

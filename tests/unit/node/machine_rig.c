@@ -3,6 +3,7 @@
 #include <retail_yaml.h>
 #include <base/hash.h>
 #include <cluster/rules.h>
+#include <profiles/split.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -101,7 +102,8 @@ struct identity world_id(struct world *w, const char *ns, unsigned shard, unsign
         char text[64];
         int len = snprintf(text, sizeof text, "%s-%u-%u", ns, k, n);
         id.value = bytes_of(text, (size_t)len);
-        if (shard_of_id(w, id) == shard) {
+        if (slot_range_has(slot_range_at_founding((shard_id)shard, WORLD_SHARDS),
+                           slot_of_identity(id))) {
             id.value = arena_copy(&w->arena, id.value);
             return id;
         }
@@ -156,6 +158,14 @@ static void follow_rules(struct world *w, unsigned shard, uint32_t was)
                     (w->steps_refill || index_refill(ix, UINT32_MAX, emit_member, m)));
 }
 
+struct command world_stamp(const struct world *w, unsigned shard, const struct command *c)
+{
+    struct command stamped = *c;
+    if (w->map->founding_shards && command_is(c->type, COMMAND_IS_WHOLE) && c->slots == 0)
+        stamped.slots = cluster_map_range(w->map, (shard_id)shard).n;
+    return stamped;
+}
+
 struct reply world_run_at(struct world *w, unsigned shard, const struct command *c)
 {
     struct buf wire = {0}, back = {0};
@@ -164,7 +174,8 @@ struct reply world_run_at(struct world *w, unsigned shard, const struct command 
     size_t n;
     struct error err;
     bool read = command_is_read(c->type);
-    command_encode(c, &wire);
+    struct command stamped = world_stamp(w, shard, c);
+    command_encode(&stamped, &wire);
     struct bytes data = arena_copy(&w->arena, buf_bytes(&wire));
     assert_int_equal(command_decode(data, 1, &w->arena, &got, &n, &err), ERR_OK);
     if (read) {
@@ -395,7 +406,8 @@ static void check_shard(struct world *w, unsigned shard)
     assert_true(index_digest(fresh) == index_digest(w->indexes[shard]));
     struct index_stats stats;
     index_get_stats(fresh, &stats);
-    assert_int_equal(stats.members, world_stats(w, shard)->profiles);
+    if (!machine_split(w->machines[shard])->has_foreign)
+        assert_int_equal(stats.members, world_stats(w, shard)->profiles);
     index_free(fresh);
 }
 

@@ -43,11 +43,15 @@ int world_teardown(void **state);
 /* Closes the machines and opens them again on the same stores, with w->options. */
 void world_reopen(struct world *w);
 
-/* An identity of the namespace whose slot is in the shard; the same `k` gives the same one. */
+/* An identity of the namespace whose slot is in the shard, one of WORLD_SHARDS even ones; the same
+ * `k` gives the same one. */
 struct identity world_id(struct world *w, const char *ns, unsigned shard, unsigned k);
 unsigned shard_of_id(const struct world *w, struct identity id);
 unsigned shard_of_profile(const struct world *w, one_id p);
 
+/* As a router does once the map has founding_shards: a command for a whole shard gets the slots of
+ * the map, unless it has some. */
+struct command world_stamp(const struct world *w, unsigned shard, const struct command *c);
 /* Runs the command where it acts; the reply lives as long as the world. */
 struct reply world_run(struct world *w, const struct command *c);
 struct reply world_run_at(struct world *w, unsigned shard, const struct command *c);

@@ -177,20 +177,40 @@ static struct event_message read_event(struct world *w, char *text)
     return e;
 }
 
-struct saga_answer send_event(struct world *w, const char *fmt, ...)
+__attribute__((format(printf, 4, 0))) static enum error_code
+prepare(struct world *w, struct saga_start *out, struct error *err, const char *fmt, va_list args)
 {
     static char text[TEXT_MAX];
-    va_list args;
-    va_start(args, fmt);
     int n = vsnprintf(text, sizeof text, fmt, args);
-    va_end(args);
     assert_true(n < TEXT_MAX);
     struct event_message e = read_event(w, memcpy(room(w, (size_t)n + 1), text, (size_t)n));
     struct prepare_rules rules = {
         .schema = w->schema, .active_rules = records_rules, .now_ms = ++w->now};
-    struct saga_start start = {.kind = SAGA_INGEST, .deadline_ms = 1000};
+    *out = (struct saga_start){.kind = SAGA_INGEST, .deadline_ms = 1000};
+    return prepare_event(&e, &rules, &w->arena, &out->in.ingest, &records_ignored, err);
+}
+
+struct saga_start event_start(struct world *w, const char *fmt, ...)
+{
+    struct saga_start start;
     struct error err;
-    if (prepare_event(&e, &rules, &w->arena, &start.in.ingest, &records_ignored, &err) == ERR_OK)
+    va_list args;
+    va_start(args, fmt);
+    enum error_code rc = prepare(w, &start, &err, fmt, args);
+    va_end(args);
+    assert_int_equal(rc, ERR_OK);
+    return start;
+}
+
+struct saga_answer send_event(struct world *w, const char *fmt, ...)
+{
+    struct saga_start start;
+    struct error err;
+    va_list args;
+    va_start(args, fmt);
+    enum error_code rc = prepare(w, &start, &err, fmt, args);
+    va_end(args);
+    if (rc == ERR_OK)
         return run_saga(w, &start);
     struct bytes why = arena_copy(&w->arena, bytes_of(err.msg, strlen(err.msg) + 1));
     return (struct saga_answer){.code = err.code, .text = bytes_of(why.data, why.len - 1)};

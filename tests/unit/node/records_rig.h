@@ -14,6 +14,9 @@ int records_setup_with(void **state, uint32_t rules);
  * 2026 began. Digits are an integer, and a~b is a list. A refusal by the router has its text. */
 struct saga_answer send_event(struct world *w, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
+/* The same event, for race_sagas. */
+struct saga_start event_start(struct world *w, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
 #define SEND(...) assert_int_equal(send_event(w, __VA_ARGS__).code, ERR_OK)
 #define assert_summary(person, text) assert_string_equal(summary(w, person), text)
 /* The parts that the last event had left out. */

@@ -75,7 +75,8 @@ static void post(struct race *r, size_t runner, size_t first, const struct saga_
     struct packet *p = &r->packets[first];
     assert_true(p->n < BATCH_MAX);
     p->calls[p->n] = e->call;
-    p->commands[p->n++] = copy_command(r->w, e->command);
+    struct command stamped = world_stamp(r->w, shard, e->command);
+    p->commands[p->n++] = copy_command(r->w, &stamped);
 }
 
 static void step(struct race *r, size_t runner, struct saga_event event)
@@ -170,7 +171,7 @@ static void sweep_all(struct world *w)
         assert_true(rounds < 10);
         helped = 0;
         w->now += 1000;
-        for (unsigned i = 0; i < WORLD_SHARDS; i++) {
+        for (unsigned i = 0; i < w->map->n_shards; i++) {
             struct saga_start sweep = sweep_of(w, i);
             helped += run_saga(w, &sweep).helped;
         }
@@ -196,7 +197,7 @@ void race_sagas(struct world *w, uint64_t seed, const struct saga_start *starts,
         for (size_t i = 0; i <= n; i++)
             is_busy = drive(r, i) || is_busy;
         if (is_busy && !r->runners[n].is_running && below(r, 40) == 0) {
-            r->runners[n].start = sweep_of(w, below(r, WORLD_SHARDS));
+            r->runners[n].start = sweep_of(w, below(r, w->map->n_shards));
             start(r, n);
         }
         for (unsigned k = below(r, 5); k > 0 && r->n_packets > 0; k--)
