@@ -137,10 +137,11 @@ void prune_step(struct machine *m, const struct command *c, struct arena *arena,
         return;
     }
     *out = (struct reply){.status = REPLY_OK};
-    if (!m->split.has_foreign)
+    if (!m->split.forked || (!m->split.has_foreign && c->content.len == 0))
         return;
     prune_rows(m, c->content);
-    if (c->forever) {
+    /* A late copy has brought the other side's identities into the log again. */
+    if (c->forever || !m->split.has_foreign) {
         erase_mark_files(m);
         m->split.has_foreign = false;
         m->split.pruned_erasures = m->erasures;

@@ -275,9 +275,11 @@ static void test_a_prune_deletes_only_what_is_foreign_at_its_range(void **state)
     assert_int_equal(world_run_at(w, 0, &of_parent).status, REPLY_WRONG_SHARD);
     assert_true(split_of(w, 0)->has_foreign && machine_erasures(w->machines[0]) == 0);
     split_prune(w, 0);
-    of_parent.slots = COMMAND_SLOTS_ANY;
-    assert_int_equal(world_run_at(w, 0, &of_parent).status, REPLY_OK);
+    (void)world_run_at(w, 0, &(struct command){.type = COMMAND_PRUNE, .forever = true});
     assert_true(split_of(w, 0)->pruned_erasures == 1 && machine_erasures(w->machines[0]) == 1);
+    of_parent.slots = COMMAND_SLOTS_ANY; /* its keys call for another scrub */
+    assert_int_equal(world_run_at(w, 0, &of_parent).status, REPLY_OK);
+    assert_true(split_of(w, 0)->pruned_erasures == 2 && machine_erasures(w->machines[0]) == 2);
     assert_int_equal(count(w, WATCHED), 30);
     world_check(w);
     buf_free(&places[0]);

@@ -36,7 +36,9 @@ static struct {
     struct buf replies; /* of the node, for the next turn */
     bool has_merge;     /* the next sweep finds one */
     bool is_busy;       /* the node refuses reads of people */
-    size_t sweeps[SHARDS], n_sweeps, n_answers, n_sums;
+    size_t sweeps[SHARDS + 1], n_sweeps, n_answers, n_sums;
+    bool has_sums; /* all shards but 0 have walked their rows */
+    size_t sums[SHARDS + 1];
     size_t n_queries, n_cancels; /* messages to the node */
     uint16_t query_flags;
     struct key_limits limits;
@@ -64,7 +66,9 @@ static void put_reply(shard_id shard, const struct command *c, struct buf *out)
     } else if (c->type == COMMAND_CHECK) {
         rig.check_age_ms = c->age_ms;
         rig.n_sums += c->want_content;
-        r.status = c->want_content ? REPLY_BUSY : REPLY_OK;
+        rig.sums[shard] += c->want_content;
+        r.version = rig.has_sums && shard > 0;
+        r.status = c->want_content && !r.version ? REPLY_BUSY : REPLY_OK;
     } else if (rig.is_busy) {
         r = (struct reply){.status = REPLY_ERROR, .error = ERR_BUSY};
     } else {
@@ -717,6 +721,32 @@ static void test_a_reader_cannot_keep_cross_checks_running(void **state)
     assert_true(rig.n_sums > before);
 }
 
+static void split_last_shard(void)
+{
+    struct buf out = {0};
+    rig.map.founding_shards = SHARDS;
+    rig.map.shards[SHARDS] = rig.map.shards[SHARDS - 1];
+    rig.map.shards[SHARDS].origin = (struct map_origin){++rig.map.epoch, SHARDS - 1, 9};
+    rig.map.shard_of_slot[SLOT_COUNT - 1] = rig.map.n_shards++;
+    (void)envelope_begin(&out);
+    cluster_map_encode(&rig.map, &out);
+    envelope_finish(&out, 0, &(struct envelope){.type = MESSAGE_MAP_REPLY});
+    buf_put_bytes(&rig.replies, buf_bytes(&out));
+    buf_free(&out);
+}
+
+static void test_a_cross_check_begins_again_after_a_split(void **state)
+{
+    (void)state;
+    rig.has_sums = true;
+    assert_int_equal(ask((struct request){.type = REQUEST_CHECK}), ERR_OK);
+    assert_int_equal(rig.sums[SHARDS - 1], 1);
+    split_last_shard();
+    for (msec_t end = rig.now + 1000; rig.now < end;)
+        run_timer();
+    assert_true(rig.sums[SHARDS - 1] == 2 && rig.sums[SHARDS] == 1);
+}
+
 static void test_a_cancel_does_not_falsify_the_audit_log(void **state)
 {
     (void)state;
@@ -787,6 +817,8 @@ int main(void)
         IN_RIG(test_broken_framing_stops_a_batch_and_a_broken_item_only_itself),
         IN_RIG(test_a_readers_check_accepts_recent_findings),
         cmocka_unit_test_prestate_setup_teardown(test_a_reader_cannot_keep_cross_checks_running,
+                                                 setup, teardown, &(uint32_t){RULES_BACKUP}),
+        cmocka_unit_test_prestate_setup_teardown(test_a_cross_check_begins_again_after_a_split,
                                                  setup, teardown, &(uint32_t){RULES_BACKUP}),
         IN_RIG(test_a_cancel_does_not_falsify_the_audit_log),
         IN_RIG(test_queries_of_a_restricted_writer_give_way),
