@@ -47,7 +47,7 @@ static bool is_foreign(struct machine *m, struct bytes key)
 
 static bool is_record(struct bytes key)
 {
-    return key.data[0] == 'P' && key.len == 9;
+    return key.len == 9 && key.data[0] == 'P';
 }
 
 /* --- finding --- */

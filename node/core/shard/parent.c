@@ -194,10 +194,14 @@ static bool keeps_up(const struct parent_attempt *a, msec_t now, msec_t most_ms)
            (a->applied >= a->probe || now - a->probe_ms <= most_ms);
 }
 
-static bool waits_for_listings(struct parent_attempt *a, struct state *s, msec_t now)
+static bool waits_for_listings(struct parent *p, struct state *s, msec_t now)
 {
+    struct parent_attempt *a = &p->attempt;
     if (!index_is_listing(s->index))
         return false;
+    if (!a->listed_ms)
+        log_event(group_of(p)->turn->board->log, LOG_LEVEL_INFO, "split_step",
+                  "shard=%u text=\"waits for listings\"", group_of(p)->shard);
     a->listed_ms = a->listed_ms ? a->listed_ms : now;
     return now - a->listed_ms < LISTINGS_MS;
 }
@@ -217,7 +221,7 @@ static void decide(struct parent *p, struct state *s)
             keeps_up(a, now, FORK_LAG_MS + (now - a->ready_ms) / FORK_PATIENCE))
             propose(p, STEP(FORK), "fork");
     } else if (!g->turn->map->shards[relay_split(g)->shard].is_moving &&
-               keeps_up(a, now, READY_LAG_MS) && !waits_for_listings(a, s, now)) {
+               keeps_up(a, now, READY_LAG_MS) && !waits_for_listings(p, s, now)) {
         propose(p, STEP(READY), "ready");
     }
 }
