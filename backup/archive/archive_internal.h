@@ -68,17 +68,22 @@ static inline struct stem series_of(const struct archive_base *b)
 /* 0: the series has no round. */
 enum error_code rounds_find_last(struct archive *a, struct stem series, uint64_t *last,
                                  struct error *err);
-/* Reads a round without its entries. It must have `n_shards`, unless that is 0. ERR_NOT_FOUND. */
-enum error_code rounds_peek(struct archive *a, struct stem series, uint64_t number, size_t n_shards,
+/* Reads a round without its entries. ERR_NOT_FOUND. */
+enum error_code rounds_peek(struct archive *a, struct stem series, uint64_t number,
                             struct round *out, struct error *err);
-/* Decodes a round that must have `n_shards`, unless that is 0. */
 enum error_code rounds_parse(struct bytes content, struct stem series, uint64_t number,
-                             size_t n_shards, struct round *out, struct error *err);
+                             struct round *out, struct error *err);
 /* Finds the `first_round` of a new base. */
 enum error_code rounds_find_start(struct archive *a, const struct archive_base *b, uint64_t *first,
                                   struct error *err);
-/* Is an entry missing between `ends` and the round? */
-bool round_has_gap(const struct round *r, const struct archive_point *ends);
+/* Begins a reach at the copies. */
+void reach_begin(struct archive_reach *reach, const struct archive_base *b);
+/* Adds the round's further shards, at their forks. */
+void reach_widen(struct archive_reach *reach, const struct round *r);
+/* Is an entry missing between the reach and the round? */
+bool round_has_gap(const struct round *r, const struct archive_reach *reach);
+/* The same, between the reach and the start of the round's chain. */
+bool chain_has_gap(const struct round *r, const struct archive_reach *reach);
 /* ERR_CORRUPT unless `r` may come directly after `before`. */
 enum error_code round_check_order(struct stem series, const struct round *before,
                                   const struct round *r, struct error *err);

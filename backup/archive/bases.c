@@ -72,7 +72,7 @@ enum error_code archive_put_copy(struct archive *a, struct archive_base *b, shar
     if (!f)
         return error_set_sys(err, ERR_IO, errno, "%s", path);
     /* Each attempt has its own names, because objects are never replaced. */
-    struct archive_copy c = {.at = b->copies[shard].at};
+    struct archive_copy c = {.at = b->copies[shard].at, .n_slots = b->copies[shard].n_slots};
     while (c.token == 0)
         randombytes_buf(&c.token, sizeof c.token);
     set_begun(a, stem_of(b));

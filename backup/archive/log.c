@@ -7,12 +7,11 @@
 
 struct archive_log {
     struct stem series;
-    size_t n_shards;
     uint64_t next, last;
     struct ahead *ahead;
     struct error ended; /* every later call repeats it */
     struct round before, round;
-    struct archive_point ends[CLUSTER_SHARDS_MAX];
+    struct archive_reach reach;
 };
 
 enum error_code archive_log_open(struct archive *a, const struct archive_base *b,
@@ -33,11 +32,9 @@ enum error_code archive_log_open(struct archive *a, const struct archive_base *b
         return round_missing(series_of(b), first - 1, err);
     struct archive_log *l = *out = zalloc_or_abort(sizeof *l);
     l->series = series_of(b);
-    l->n_shards = b->n_shards;
     l->next = first;
     l->last = last;
-    for (size_t s = 0; s < b->n_shards; s++)
-        l->ends[s] = b->copies[s].at;
+    reach_begin(&l->reach, b);
     l->ahead =
         ahead_start(a, (struct ahead_range){.stem = l->series, .first = first, .end = last + 1});
     return ERR_OK;
@@ -50,18 +47,19 @@ static enum error_code read_round(struct archive_log *l, struct error *err)
     struct bytes content;
     enum error_code rc = ahead_wait(l->ahead, &content, err);
     if (!rc)
-        rc = rounds_parse(content, l->series, l->next++, l->n_shards, &l->round, err);
+        rc = rounds_parse(content, l->series, l->next++, &l->round, err);
     if (!rc && l->before.number)
         rc = round_check_order(l->series, &l->before, &l->round, err);
     if (rc)
         return rc;
-    if (round_has_gap(&l->round, l->ends))
+    if (round_has_gap(&l->round, &l->reach))
         return error_set(err, ERR_NOT_FOUND, "the archived log has a gap before %s",
                          name_of_round(l->series, l->round.number).text);
     l->before = l->round;
-    for (size_t s = 0; s < l->n_shards; s++) {
-        part_skip_to(&l->round.parts[s], l->ends[s]);
-        l->ends[s] = l->round.parts[s].last;
+    reach_widen(&l->reach, &l->round);
+    for (size_t s = 0; s < l->round.n_shards; s++) {
+        part_skip_to(&l->round.parts[s], l->reach.ends[s]);
+        l->reach.ends[s] = l->round.parts[s].last;
     }
     return ERR_OK;
 }
@@ -74,8 +72,8 @@ enum error_code archive_log_next(struct archive_log *l, struct archive_round *ou
     if (l->ended.code && err)
         *err = l->ended;
     if (!l->ended.code)
-        *out =
-            (struct archive_round){l->series.generation, l->series.id, l->n_shards, l->round.parts};
+        *out = (struct archive_round){l->series.generation, l->series.id, l->round.n_shards,
+                                      l->round.parts};
     return l->ended.code;
 }
 

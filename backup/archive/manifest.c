@@ -85,6 +85,7 @@ void base_encode(const struct archive_base *b, const char *cluster, struct buf *
         m->hash = (ProtobufCBinaryData){sizeof c->hash, unconst(c->hash)};
         m->token = c->token;
         m->pieces = c->n_pieces;
+        m->slots = c->n_slots;
     }
     Stored__Base m;
     stored__base__init(&m);
@@ -101,13 +102,14 @@ void base_encode(const struct archive_base *b, const char *cluster, struct buf *
 static bool copy_decode(const Stored__Copy *m, struct archive_copy *out)
 {
     if (!point_decode(m->at, &out->at) || m->hash.len != sizeof out->hash ||
-        m->pieces > COPY_PIECES_MAX)
+        m->pieces > COPY_PIECES_MAX || m->slots > SLOT_COUNT)
         return false;
     memcpy(out->hash, m->hash.data, sizeof out->hash);
     out->bytes = m->bytes;
     out->stored_bytes = m->stored_bytes;
     out->token = m->token;
     out->n_pieces = m->pieces;
+    out->n_slots = (uint16_t)m->slots;
     return true;
 }
 
@@ -152,8 +154,37 @@ void archive_base_free(struct archive_base *b)
     *b = (struct archive_base){0};
 }
 
+static Stored__Fork fork_encode(const struct archive_fork *f)
+{
+    Stored__Fork m = STORED__FORK__INIT;
+    m.split = f->split;
+    m.parent = f->parent;
+    m.border = f->border;
+    m.parent_index = f->parent_index;
+    m.index = f->index;
+    m.clock_ms = f->clock_ms;
+    return m;
+}
+
+/* `m` may be NULL. */
+static bool fork_decode(const Stored__Fork *m, size_t shard, struct archive_fork *out)
+{
+    *out = (struct archive_fork){0};
+    if (!m)
+        return true;
+    *out = (struct archive_fork){.split = m->split,
+                                 .parent_index = m->parent_index,
+                                 .index = m->index,
+                                 .clock_ms = m->clock_ms,
+                                 .parent = (shard_id)m->parent,
+                                 .border = (slot_id)m->border};
+    return m->split != 0 && m->parent < shard && m->border < SLOT_COUNT && m->index <= INT64_MAX &&
+           m->clock_ms >= 0;
+}
+
 void round_encode(const struct round *r, struct buf *out)
 {
+    Stored__Fork forks[CLUSTER_SHARDS_MAX];
     Stored__Point points[CLUSTER_SHARDS_MAX];
     Stored__Part parts[CLUSTER_SHARDS_MAX], *list[CLUSTER_SHARDS_MAX];
     size_t total = 0;
@@ -165,6 +196,8 @@ void round_encode(const struct round *r, struct buf *out)
         m->last = &points[s];
         m->since = r->since[s];
         m->bytes = r->parts[s].entries.len;
+        forks[s] = fork_encode(&r->parts[s].fork);
+        m->fork = forks[s].split ? &forks[s] : NULL;
         total += r->parts[s].entries.len;
     }
     Stored__Round m = STORED__ROUND__INIT;
@@ -197,7 +230,7 @@ bool round_decode(struct bytes in, uint64_t number, struct round *out)
         p->entries = reader_take(&r, (size_t)m->parts[s]->bytes);
         out->since[s] = m->parts[s]->since;
         ok = r.ok && point_decode(m->parts[s]->last, &p->last) && out->since[s] <= p->first &&
-             part_is_whole(p);
+             fork_decode(m->parts[s]->fork, s, &p->fork) && part_is_whole(p);
     }
     stored__round__free_unpacked(m, NULL);
     return ok && reader_left(&r) == 0;
@@ -215,7 +248,7 @@ bool part_is_whole(const struct archive_part *p)
 void part_skip_to(struct archive_part *p, struct archive_point end)
 {
     if (p->last.index < end.index) {
-        *p = (struct archive_part){.first = end.index + 1, .last = end};
+        *p = (struct archive_part){.first = end.index + 1, .last = end, .fork = p->fork};
         return;
     }
     struct reader r = reader_of(p->entries);

@@ -31,14 +31,11 @@ enum error_code rounds_find_last(struct archive *a, struct stem series, uint64_t
 }
 
 enum error_code rounds_parse(struct bytes content, struct stem series, uint64_t number,
-                             size_t n_shards, struct round *out, struct error *err)
+                             struct round *out, struct error *err)
 {
     if (!round_decode(content, number, out))
         return error_set(err, ERR_CORRUPT, "%s is damaged: it is no round",
                          name_of_round(series, number).text);
-    if (n_shards && out->n_shards != n_shards)
-        return error_set(err, ERR_MISMATCH, "%s is of a cluster with %zu shards, not %zu",
-                         name_of_round(series, number).text, out->n_shards, n_shards);
     return ERR_OK;
 }
 
@@ -48,20 +45,20 @@ static void drop_entries(struct round *r)
         r->parts[s].entries = bytes_of(NULL, 0);
 }
 
-enum error_code rounds_peek(struct archive *a, struct stem series, uint64_t number, size_t n_shards,
+enum error_code rounds_peek(struct archive *a, struct stem series, uint64_t number,
                             struct round *out, struct error *err)
 {
     struct fetched f = {0};
     enum error_code rc = archive_fetch(a, name_of_round(series, number).text, &f, err);
     if (!rc)
-        rc = rounds_parse(buf_bytes(&f.content), series, number, n_shards, out, err);
+        rc = rounds_parse(buf_bytes(&f.content), series, number, out, err);
     if (!rc)
         drop_entries(out);
     fetched_free(&f);
     return rc;
 }
 
-/* An empty series gives a round with the number 0, in which no shard has begun. */
+/* An empty series gives the number 0. Parts beyond the round's are zeros: they have not begun. */
 static enum error_code peek_last(struct archive *a, struct stem series, size_t n_shards,
                                  struct round *out, struct error *err)
 {
@@ -69,9 +66,12 @@ static enum error_code peek_last(struct archive *a, struct stem series, size_t n
         return error_set(err, ERR_USAGE, "a round cannot have %zu shards", n_shards);
     uint64_t last;
     enum error_code rc = rounds_find_last(a, series, &last, err);
-    *out = (struct round){.n_shards = n_shards};
+    *out = (struct round){0};
     if (!rc && last)
-        rc = rounds_peek(a, series, last, n_shards, out, err);
+        rc = rounds_peek(a, series, last, out, err);
+    if (!rc && out->n_shards > n_shards)
+        return error_set(err, ERR_MISMATCH, "%s is of a cluster with %zu shards, not %zu",
+                         name_of_round(series, last).text, out->n_shards, n_shards);
     return rc == ERR_NOT_FOUND ? round_missing(series, last, err) : rc;
 }
 
@@ -85,10 +85,46 @@ enum error_code archive_get_ends(struct archive *a, uint32_t generation, size_t 
     return rc;
 }
 
-bool round_has_gap(const struct round *r, const struct archive_point *ends)
+void reach_begin(struct archive_reach *reach, const struct archive_base *b)
+{
+    reach->n_shards = b->n_shards;
+    for (size_t s = 0; s < b->n_shards; s++) {
+        reach->ends[s] = b->copies[s].at;
+        reach->forks[s] = (struct archive_fork){0};
+    }
+}
+
+void reach_widen(struct archive_reach *reach, const struct round *r)
+{
+    for (size_t s = reach->n_shards; s < r->n_shards; s = ++reach->n_shards) {
+        const struct archive_fork *fork = &r->parts[s].fork;
+        reach->ends[s] = (struct archive_point){.index = fork->index, .clock_ms = fork->clock_ms};
+        reach->forks[s] = *fork;
+    }
+}
+
+/* Does the shard's log go on at `first`, or before it? */
+static bool is_reached(const struct round *r, const struct archive_reach *reach, size_t s,
+                       uint64_t first)
+{
+    const struct archive_fork *fork = &r->parts[s].fork;
+    if (s < reach->n_shards)
+        return first <= reach->ends[s].index + 1;
+    return fork->split != 0 && first <= fork->index + 1;
+}
+
+bool round_has_gap(const struct round *r, const struct archive_reach *reach)
 {
     for (size_t s = 0; s < r->n_shards; s++)
-        if (r->parts[s].first > ends[s].index + 1)
+        if (!is_reached(r, reach, s, r->parts[s].first))
+            return true;
+    return false;
+}
+
+bool chain_has_gap(const struct round *r, const struct archive_reach *reach)
+{
+    for (size_t s = 0; s < r->n_shards; s++)
+        if (!is_reached(r, reach, s, r->since[s]))
             return true;
     return false;
 }
@@ -96,8 +132,8 @@ bool round_has_gap(const struct round *r, const struct archive_point *ends)
 enum error_code round_check_order(struct stem series, const struct round *before,
                                   const struct round *r, struct error *err)
 {
-    bool ok =
-        r->n_shards == before->n_shards && (r->chain == r->number || r->chain == before->chain);
+    bool ok = r->chain == r->number ? r->n_shards >= before->n_shards
+                                    : r->chain == before->chain && r->n_shards == before->n_shards;
     for (size_t s = 0; ok && r->chain != r->number && s < r->n_shards; s++)
         ok = r->parts[s].first == before->parts[s].last.index + 1;
     return ok ? ERR_OK
@@ -125,14 +161,17 @@ static enum error_code follow_tail(const struct round *tail, const struct archiv
 {
     *out = *tail;
     out->number = tail->number + 1;
-    if (tail->number == 0)
+    out->n_shards = r->n_shards;
+    if (tail->n_shards < r->n_shards)
         out->chain = out->number;
     for (size_t s = 0; s < r->n_shards; s++) {
         struct archive_point end = tail->parts[s].last;
         struct archive_part *p = &out->parts[s];
         *p = r->parts[s];
+        if (end.index != 0)
+            p->fork = tail->parts[s].fork;
         if (p->last.index == 0 && p->entries.len == 0) {
-            *p = (struct archive_part){.first = end.index + 1, .last = end};
+            *p = (struct archive_part){.first = end.index + 1, .last = end, .fork = p->fork};
             continue;
         }
         if (!part_is_whole(p) || p->last.clock_ms < 0)
@@ -205,7 +244,7 @@ enum error_code archive_put_round(struct archive *a, const struct archive_round 
 
 static bool passes_a_copy(const struct round *r, const struct archive_base *b)
 {
-    for (size_t s = 0; s < r->n_shards; s++)
+    for (size_t s = 0; s < r->n_shards && s < b->n_shards; s++)
         if (r->parts[s].last.index > b->copies[s].at.index)
             return true;
     return false;
@@ -215,12 +254,11 @@ enum error_code rounds_find_start(struct archive *a, const struct archive_base *
                                   struct error *err)
 {
     struct round needed = {0}, probe;
-    struct archive_point copies[CLUSTER_SHARDS_MAX] = {0};
-    enum error_code rc = peek_last(a, series_of(b), b->n_shards, &needed, err);
-    for (size_t s = 0; !rc && s < b->n_shards; s++) {
-        copies[s] = b->copies[s].at;
-        rc = check_history(s, needed.parts[s].last, copies[s], err);
-    }
+    struct archive_reach copies;
+    enum error_code rc = peek_last(a, series_of(b), CLUSTER_SHARDS_MAX, &needed, err);
+    reach_begin(&copies, b);
+    for (size_t s = 0; !rc && s < b->n_shards; s++)
+        rc = check_history(s, needed.parts[s].last, copies.ends[s], err);
     *first = needed.number + 1;
     if (rc || !passes_a_copy(&needed, b))
         return rc;
@@ -229,7 +267,7 @@ enum error_code rounds_find_start(struct archive *a, const struct archive_base *
         uint64_t half = (needed.number - low) / 2;
         step = step < half ? step : half;
         uint64_t number = needed.number - step;
-        rc = rounds_peek(a, series_of(b), number, b->n_shards, &probe, err);
+        rc = rounds_peek(a, series_of(b), number, &probe, err);
         if (rc && rc != ERR_NOT_FOUND)
             return rc;
         if (!rc && passes_a_copy(&probe, b))
@@ -239,7 +277,7 @@ enum error_code rounds_find_start(struct archive *a, const struct archive_base *
         step *= 2;
     }
     /* If these rounds do not reach back to the copies, later ones still may. */
-    if (!round_has_gap(&needed, copies))
+    if (!round_has_gap(&needed, &copies))
         *first = needed.number;
     return ERR_OK;
 }

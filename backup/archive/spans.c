@@ -27,7 +27,7 @@ static const struct round *chain_end(const struct chains *c, size_t i)
 static enum error_code need_round(struct archive *a, const struct archive_base *b, uint64_t number,
                                   struct round *out, struct error *err)
 {
-    enum error_code rc = rounds_peek(a, series_of(b), number, b->n_shards, out, err);
+    enum error_code rc = rounds_peek(a, series_of(b), number, out, err);
     return rc == ERR_NOT_FOUND ? round_missing(series_of(b), number, err) : rc;
 }
 
@@ -55,25 +55,27 @@ static enum error_code load_chains(struct archive *a, const struct archive_base 
     return rc;
 }
 
-/* Moves `ends` as archive_log_next would. */
+/* Moves the reach as archive_log_next would. */
 static enum error_code follow(struct archive *a, const struct archive_base *b, struct chains *c,
-                              struct archive_point *ends, struct error *err)
+                              struct archive_reach *reach, struct error *err)
 {
+    struct archive_point *ends = reach->ends;
+    reach_begin(reach, b);
     enum error_code rc = load_chains(a, b, c, err);
     if (rc || c->last < b->first_round)
         return rc;
     struct round first = {0};
     rc = need_round(a, b, b->first_round, &first, err);
-    if (rc || round_has_gap(&first, ends))
+    if (rc || round_has_gap(&first, reach))
         return rc;
     for (size_t i = n_chains(c); i-- > 0;) {
         const struct round *end = chain_end(c, i);
         if (end->number < b->first_round)
             continue;
-        for (size_t s = 0; s < b->n_shards; s++)
-            if (end->since[s] > ends[s].index + 1)
-                return ERR_OK;
-        for (size_t s = 0; s < b->n_shards; s++) {
+        if (chain_has_gap(end, reach))
+            return ERR_OK;
+        reach_widen(reach, end);
+        for (size_t s = 0; s < end->n_shards; s++) {
             struct archive_point p = end->parts[s].last;
             if (p.index > ends[s].index ||
                 (p.index == ends[s].index && p.clock_ms > ends[s].clock_ms))
@@ -81,6 +83,15 @@ static enum error_code follow(struct archive *a, const struct archive_base *b, s
         }
     }
     return ERR_OK;
+}
+
+enum error_code archive_get_reach(struct archive *a, const struct archive_base *b,
+                                  struct archive_reach *out, struct error *err)
+{
+    struct chains chains = {0};
+    enum error_code rc = follow(a, b, &chains, out, err);
+    buf_free(&chains.ends);
+    return rc;
 }
 
 static enum error_code span_of(struct archive *a, const struct archive_base *b, struct chains *c,
@@ -91,23 +102,22 @@ static enum error_code span_of(struct archive *a, const struct archive_base *b, 
                                  .is_salvage = b->is_salvage,
                                  .first_round = b->first_round,
                                  .to_ms = -1};
-    struct archive_point ends[CLUSTER_SHARDS_MAX] = {0};
+    struct archive_reach reach;
     for (size_t s = 0; s < b->n_shards; s++) {
-        ends[s] = b->copies[s].at;
         out->bytes += b->copies[s].bytes;
         out->stored_bytes += b->copies[s].stored_bytes;
-        if (ends[s].clock_ms > out->from_ms)
-            out->from_ms = ends[s].clock_ms;
+        if (b->copies[s].at.clock_ms > out->from_ms)
+            out->from_ms = b->copies[s].at.clock_ms;
     }
     if (b->is_salvage)
         return ERR_OK;
-    enum error_code rc = follow(a, b, c, ends, err);
+    enum error_code rc = follow(a, b, c, &reach, err);
     if (rc)
         return rc;
     out->to_ms = INT64_MAX;
-    for (size_t s = 0; s < b->n_shards; s++)
-        if (ends[s].clock_ms - 1 < out->to_ms)
-            out->to_ms = ends[s].clock_ms - 1;
+    for (size_t s = 0; s < reach.n_shards; s++)
+        if (reach.ends[s].clock_ms - 1 < out->to_ms)
+            out->to_ms = reach.ends[s].clock_ms - 1;
     return ERR_OK;
 }
 

@@ -19,7 +19,6 @@ struct verifying {
 /* The rounds of a series that its bases need. */
 struct stretch {
     struct stem series;
-    size_t n_shards;
     uint64_t first, last;
     uint64_t witnessed; /* a base was written after this round */
 };
@@ -103,7 +102,7 @@ static enum error_code find_stretches(struct verifying *v, struct stretch *all, 
         while (s < all + *n && !stem_equal(s->series, series_of(b)))
             s++;
         if (s == all + *n) {
-            *s = (struct stretch){series_of(b), b->n_shards, b->first_round, 0, 0};
+            *s = (struct stretch){series_of(b), b->first_round, 0, 0};
             (*n)++;
             enum error_code rc = rounds_find_last(v->archive, s->series, &s->last, v->err);
             if (rc)
@@ -143,10 +142,16 @@ static void report_gaps(struct verifying *v, struct stem series, const struct ro
                         const struct round *r)
 {
     for (size_t s = 0; s < r->n_shards; s++) {
-        uint64_t end = before->parts[s].last.index;
+        struct error text;
+        if (s >= before->n_shards && r->parts[s].fork.split == 0) {
+            (void)error_set(&text, ERR_OK,
+                            "the backup missed the split that made shard %zu, before %s", s,
+                            name_of_round(series, r->number).text);
+            report(v, false, text.msg);
+        }
+        uint64_t end = s < before->n_shards ? before->parts[s].last.index : 0;
         if (end == 0 || r->parts[s].first <= end + 1)
             continue;
-        struct error text;
         (void)error_set(&text, ERR_OK,
                         "the backup missed the entries %" PRIu64 " to %" PRIu64
                         " of shard %zu, before %s",
@@ -169,7 +174,7 @@ static enum error_code check_rounds(struct verifying *v, const struct stretch *s
         struct bytes content;
         rc = ahead_wait(h, &content, &why);
         if (!rc)
-            rc = rounds_parse(content, s->series, number, s->n_shards, r, &why);
+            rc = rounds_parse(content, s->series, number, r, &why);
         if (rc) {
             r->number = 0;
         } else {

@@ -15,7 +15,7 @@ static inline void copying_show(const struct cluster_map *map, shard_id shard,
     uint64_t size = p->size, fetched = p->fetched;
     bool is_fetched = size > 0 && fetched >= size;
     (void)snprintf(what, sizeof what, "%s copy %u of %u", is_fetched ? "storing" : "fetching",
-                   shard + 1, map->n_shards);
+                   shard + 1, shard < map->n_shards ? map->n_shards : shard + 1);
     progress_show(what, is_fetched ? p->stored : fetched, size);
 }
 

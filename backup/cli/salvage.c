@@ -9,12 +9,21 @@
 
 #include <stdlib.h>
 
+/* Only the restore finds out whether such a child exists. */
+static bool is_unforked(const struct survivors *s, shard_id shard)
+{
+    return shard == s->map.n_shards && !s->shards[shard].has_forked;
+}
+
 static void print_shard(const struct survivors *s, shard_id shard)
 {
     const struct survivor *best = &s->shards[shard];
     (void)printf("shard %u: %u of %u replicas survive; ", shard, best->n_replicas,
                  s->map.shards[shard].n_holders);
-    if (best->node == 0)
+    if (is_unforked(s, shard))
+        (void)printf("if shard %u has split it off already, its last writes may be lost\n",
+                     s->map.shards[shard].origin.parent);
+    else if (best->node == 0)
         (void)printf("all that no backup has is lost\n");
     else if (best->is_complete)
         (void)printf("no acknowledged write is lost\n");
@@ -31,13 +40,13 @@ static void print_json(const struct survivors *s)
     emit_init(&e, stdout);
     emit_object(&e, NULL);
     emit_array(&e, "shards");
-    for (shard_id i = 0; i < s->map.n_shards; i++) {
+    for (shard_id i = 0; i < cluster_map_groups(&s->map); i++) {
         const struct survivor *best = &s->shards[i];
         emit_object(&e, NULL);
         emit_unsigned(&e, "shard", i);
         emit_unsigned(&e, "replicas", s->map.shards[i].n_holders);
         emit_unsigned(&e, "survivors", best->n_replicas);
-        emit_bool(&e, "may_lose", !best->is_complete);
+        emit_bool(&e, "may_lose", !best->is_complete || is_unforked(s, i));
         if (best->node != 0) {
             emit_unsigned(&e, "node", best->node);
             emit_unsigned(&e, "last_index", best->last);
@@ -61,7 +70,7 @@ static enum error_code salvage(const struct options *o, struct survivors *s, str
     enum error_code rc = survivors_find(s, err);
     if (rc != ERR_OK)
         return rc;
-    for (shard_id i = 0; i < s->map.n_shards && !o->is_json; i++)
+    for (shard_id i = 0; i < cluster_map_groups(&s->map) && !o->is_json; i++)
         print_shard(s, i);
     (void)fflush(stdout);
     rc = options_open_archive(o, true, &order.archive, err);

@@ -4,6 +4,7 @@
 
 #include <base/alloc.h>
 #include <base/iso_time.h>
+#include <proto/command.h>
 
 #include <stdlib.h>
 
@@ -57,6 +58,9 @@ static void begin_shard(struct follow *f, shard_id shard)
     struct bases *b = &f->bases;
     b->phase = BASES_PROBING;
     b->shard = shard;
+    b->base.n_shards = f->n_tails;
+    buf_reset(&b->base.map);
+    cluster_map_encode(&f->map, &b->base.map);
     b->at_least = f->tails[shard].pulled.index;
     b->n_sources = 0;
     b->probing_ms = f->now;
@@ -74,11 +78,10 @@ static void begin_base(struct follow *f)
         return;
     }
     bases_close(b);
-    b->base = (struct archive_base){.generation = f->generation,
-                                    .id = ++f->newest_ms,
-                                    .n_shards = f->n_tails,
-                                    .copies = zalloc_or_abort(f->n_tails * sizeof *b->base.copies)};
-    cluster_map_encode(&f->map, &b->base.map);
+    b->base = (struct archive_base){
+        .generation = f->generation,
+        .id = ++f->newest_ms,
+        .copies = zalloc_or_abort(CLUSTER_SHARDS_MAX * sizeof *b->base.copies)};
     begin_shard(f, 0);
 }
 
@@ -133,7 +136,8 @@ static void probe(struct follow *f)
         bases_refused(f, &err);
     if (b->ask.id == 0 && follow_is_due(f, b->ask.due_ms))
         ask_send(f, &b->ask, source_of(f), b->shard,
-                 &(Oneid__V1__Pull){GENERATED(pull), .durable = b->at_least});
+                 &(Oneid__V1__Pull){GENERATED(pull), .durable = b->at_least,
+                                    .slots = COMMAND_SLOTS_ANY});
 }
 
 static void queue_copy(struct follow *f)
@@ -146,11 +150,15 @@ static void queue_copy(struct follow *f)
     job->at_least = b->at_least;
 }
 
-static void on_copied(struct follow *f)
+/* A copy may be from after a fork. The rounds pass it only when the child has a tail, and the base
+ * then gets a copy of that too. */
+static void copy_next(struct follow *f)
 {
     struct bases *b = &f->bases;
     if (b->shard + 1U < f->n_tails) {
-        begin_shard(f, b->shard + 1);
+        b->phase = BASES_COPIED;
+        if (f->tails[b->shard + 1].phase == TAIL_FOLLOWING)
+            begin_shard(f, b->shard + 1);
         return;
     }
     b->phase = BASES_CUTTING;
@@ -280,6 +288,8 @@ void bases_step(struct follow *f)
         return;
     if (b->phase == BASES_IDLE)
         choose_work(f);
+    if (b->phase == BASES_COPIED || (b->phase == BASES_CUTTING && b->shard + 1U < f->n_tails))
+        copy_next(f);
     if (b->phase == BASES_UNKNOWN)
         look_for_base(f);
     else if (b->phase == BASES_PROBING)
@@ -317,7 +327,7 @@ void bases_job_done(struct follow *f, struct follow_job *job)
     if (job->kind == FOLLOW_LIST)
         on_listed(f, job);
     else if (job->kind == FOLLOW_COPY)
-        on_copied(f);
+        f->bases.phase = BASES_COPIED;
     else if (job->kind == FOLLOW_PUT_BASE)
         on_base_stored(f);
     else

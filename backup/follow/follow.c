@@ -33,18 +33,27 @@ static void free_tails(struct follow *f)
     bases_close(&f->bases);
 }
 
+/* A shard refuses pulls after a fork until its tail has the smaller range. So no FORK is pulled
+ * before the child has a tail. */
+static void fit_tails(struct follow *f)
+{
+    for (size_t i = f->n_tails; i < f->map.n_shards; i++)
+        f->tails[f->n_tails++] =
+            (struct tail){.shard = (shard_id)i, .leader = f->map.shards[i].holders[0].node};
+    for (struct tail *t = f->tails; t < f->tails + f->n_tails; t++)
+        t->range = cluster_map_range(&f->map, t->shard);
+}
+
 static void begin(struct follow *f)
 {
     struct follow_job *job = &f->jobs[LANE_LOG];
-    size_t n = f->map.n_shards;
+    size_t n = CLUSTER_SHARDS_MAX;
     free_tails(f);
     f->phase = FOLLOW_CLAIMING;
     f->generation = generation_of_epoch(f->map.epoch);
-    f->n_tails = n;
+    f->n_tails = 0;
     f->tails = zalloc_or_abort(n * sizeof *f->tails);
-    for (size_t i = 0; i < n; i++)
-        f->tails[i] =
-            (struct tail){.shard = (shard_id)i, .leader = f->map.shards[i].holders[0].node};
+    fit_tails(f);
     job->ends = zalloc_or_abort(n * sizeof *job->ends);
     job->round = (struct archive_round){.generation = f->generation,
                                         .n_shards = n,
@@ -129,6 +138,12 @@ void follow_want_map(struct follow *f)
     }
 }
 
+static void grow(struct follow *f)
+{
+    log_event(f->o.log, LOG_LEVEL_INFO, "shards_added", "shards=%u", f->map.n_shards);
+    fit_tails(f);
+}
+
 static void take_map(struct follow *f, struct bytes encoded)
 {
     struct cluster_map *map = alloc_or_abort(sizeof *map);
@@ -136,8 +151,10 @@ static void take_map(struct follow *f, struct bytes encoded)
     if (cluster_map_decode(encoded, map, &err) == ERR_OK && map->cluster_id == f->map.cluster_id &&
         map->epoch > f->map.epoch) {
         f->map = *map;
-        if (generation_of_epoch(map->epoch) != f->generation || map->n_shards != f->n_tails)
+        if (generation_of_epoch(map->epoch) != f->generation || map->n_shards < f->n_tails)
             follow_restart(f, "the cluster was restored or founded anew");
+        else if (map->n_shards > f->n_tails && f->phase <= FOLLOW_ENDING)
+            grow(f);
     }
     free(map);
 }
@@ -181,11 +198,8 @@ static void on_ends(struct follow *f, const struct follow_job *job)
     f->phase = FOLLOW_FOLLOWING;
     f->claimed_ms = f->newest_ms;
     f->round_ms = f->now;
-    for (size_t i = 0; i < f->n_tails && f->phase == FOLLOW_FOLLOWING; i++) {
-        tail_continue(f, &f->tails[i], job->ends[i]);
-        if (job->ends[i].index == 0)
-            bases_cut_off(f);
-    }
+    for (size_t i = 0; i < f->n_tails && f->phase == FOLLOW_FOLLOWING; i++)
+        tail_continue(f, &f->tails[i]);
     rounds_begin_cycle(f);
 }
 

@@ -28,6 +28,7 @@ struct ask {
 enum tail_phase {
     TAIL_CLAIMING,
     TAIL_CLAIMED,
+    TAIL_FORKING,   /* asks where a split has begun its log, to begin there */
     TAIL_BEGINNING, /* asks where the log is, to begin there: at first, or after a gap */
     TAIL_FOLLOWING,
     TAIL_RELEASED
@@ -35,6 +36,7 @@ enum tail_phase {
 
 struct tail {
     shard_id shard;
+    struct slot_range range; /* in the map */
     enum tail_phase phase;
     struct ask ask;
     bool is_marking; /* the ask is a mark */
@@ -58,7 +60,8 @@ struct tail {
 
     /* archive ─ stored ─ `storing` ─ a gap? ─ `entries` from `first` ─ pulled */
     struct archive_point stored, pulled;
-    uint64_t begun_at; /* the index behind which it last began */
+    uint64_t begun_at;        /* the index behind which it last began */
+    struct archive_fork fork; /* if it began there */
     uint64_t first;
     struct buf storing, entries;
 };
@@ -68,6 +71,7 @@ enum bases_phase {
     BASES_IDLE,
     BASES_PROBING, /* until a replica has the state in its files */
     BASES_COPYING,
+    BASES_COPIED,  /* until the next shard's log is followed */
     BASES_CUTTING, /* until the rounds have passed the copies */
     BASES_PRUNING
 };
@@ -115,7 +119,7 @@ struct follow {
     msec_t lease_end_ms; /* no other writer can have the archive before then */
 
     size_t n_tails, next_tail;
-    struct tail *tails;
+    struct tail *tails;    /* room for CLUSTER_SHARDS_MAX, like the arrays of jobs */
     size_t n_pulls;        /* in flight */
     size_t buffered_bytes; /* of all `entries` */
     size_t cycle_bytes;    /* pulled since the cycle began */
@@ -174,8 +178,8 @@ void tail_step(struct follow *f, struct tail *t);
 void tail_receive(struct follow *f, struct tail *t, const struct envelope *e);
 /* Its ask has failed. `leader` 0: not known. */
 void tail_refused(struct follow *f, struct tail *t, const struct error *why, node_id leader);
-/* `end`: of its log in the archive. */
-void tail_continue(struct follow *f, struct tail *t, struct archive_point end);
+/* Goes on at the end of its log in the archive, which has been read. */
+void tail_continue(struct follow *f, struct tail *t);
 
 /* bases.c */
 void bases_step(struct follow *f);

@@ -29,8 +29,11 @@ msec_t follow_lease_ms(const struct follow *f)
 msec_t rounds_cut_ms(const struct follow *f)
 {
     msec_t ms = INT64_MAX;
-    for (size_t i = 0; i < f->n_tails; i++)
-        ms = least(ms, f->tails[i].stored.clock_ms);
+    for (const struct tail *t = f->tails; t < f->tails + f->n_tails; t++) {
+        const struct map_origin *origin = &f->map.shards[t->shard].origin;
+        if (t->stored.index != 0 || f->tails[origin->parent].stored.index >= origin->index)
+            ms = least(ms, t->stored.clock_ms); /* else its parent's log still stands for it */
+    }
     return ms - 1;
 }
 
@@ -43,7 +46,9 @@ struct survey {
 
 static struct survey survey(const struct follow *f)
 {
-    struct survey s = {.is_proven = true, .pulled_ms = INT64_MAX};
+    bool has_old_map = f->phase > FOLLOW_LOOKING && f->n_tails < CLUSTER_SHARDS_MAX &&
+                       f->jobs[LANE_LOG].ends[f->n_tails].index != 0;
+    struct survey s = {.is_proven = !has_old_map, .pulled_ms = INT64_MAX};
     for (const struct tail *t = f->tails; t < f->tails + f->n_tails; t++) {
         s.is_pulling |= t->wants_pull;
         s.is_proven &= t->is_proven;
@@ -88,16 +93,19 @@ static msec_t next_cycle_ms(const struct follow *f, const struct survey *s)
 static void close_round(struct follow *f)
 {
     struct archive_round *r = &f->jobs[LANE_LOG].round;
+    r->n_shards = f->n_tails;
     for (struct tail *t = f->tails; t < f->tails + f->n_tails; t++) {
         struct archive_part *part = &r->parts[t->shard];
         t->storing = t->entries;
         t->entries = (struct buf){0};
         if (t->storing.len > 0)
-            *part = (struct archive_part){t->first, t->pulled, buf_bytes(&t->storing)};
+            *part = (struct archive_part){
+                .first = t->first, .last = t->pulled, .entries = buf_bytes(&t->storing)};
         else if (t->stored.index != 0)
             *part = (struct archive_part){.first = t->stored.index + 1, .last = t->stored};
         else
             *part = (struct archive_part){.first = t->pulled.index + 1, .last = t->pulled};
+        part->fork = t->fork;
     }
     f->buffered_bytes = 0;
     f->has_round = true;
@@ -139,7 +147,7 @@ void rounds_stored(struct follow *f, const struct follow_job *job)
         return;
     }
     f->has_round = false;
-    for (struct tail *t = f->tails; t < f->tails + f->n_tails; t++) {
+    for (struct tail *t = f->tails; t < f->tails + job->round.n_shards; t++) {
         t->stored = job->round.parts[t->shard].last;
         t->wants_mark = true;
         buf_free(&t->storing);

@@ -2,6 +2,7 @@
  * clock. The pulls behind it take the entries up to there. */
 #include "follow_internal.h"
 
+#include <cluster/generation.h>
 #include <state/batch.h>
 
 enum {
@@ -84,6 +85,11 @@ static void try_next_replica(struct follow *f, struct tail *t)
 
 void tail_refused(struct follow *f, struct tail *t, const struct error *why, node_id leader)
 {
+    if (why->code == ERR_WRONG_SHARD && !t->is_marking) { /* the map will name its child */
+        end_ask(f, t, FOLLOW_AGAIN_MS);
+        note_failure(f, t, why);
+        return;
+    }
     if (!t->is_marking && (why->code == ERR_TOO_OLD || t->n_trimmed > 0)) {
         end_ask(f, t, 0);
         if (t->is_checked)
@@ -167,6 +173,8 @@ static void on_marked(struct follow *f, struct tail *t, const Oneid__V1__Marked 
         t->marked_index = m->mark->index;
         t->forgets_from_ms = m->forgets_from_ms;
         t->phase = t->phase == TAIL_CLAIMING ? TAIL_CLAIMED : t->phase;
+        if (t->phase == TAIL_CLAIMED && f->phase > FOLLOW_LOOKING)
+            tail_continue(f, t);
         if (t->ask.sent_ms + follow_lease_ms(f) > f->lease_end_ms)
             f->lease_end_ms = t->ask.sent_ms + follow_lease_ms(f);
     } else if (t->phase != TAIL_CLAIMING) {
@@ -176,17 +184,39 @@ static void on_marked(struct follow *f, struct tail *t, const Oneid__V1__Marked 
     }
 }
 
+/* Is the shard the child of one whose log is followed from before the fork? */
+static bool follows_parent(const struct follow *f, const struct tail *t)
+{
+    const struct map_origin *origin = &place_of(f, t)->origin;
+    const struct tail *parent = &f->tails[origin->parent];
+    if (origin->split == 0 || generation_of_epoch(origin->split) != f->generation)
+        return false;
+    return parent->phase <= TAIL_FORKING ||
+           (parent->pulled.index != 0 && parent->stored.index < origin->index);
+}
+
 /* No round is stored before each shard has a mark with an index. So a shard without one has
  * another history, unless it has forgotten the archive. */
-void tail_continue(struct follow *f, struct tail *t, struct archive_point end)
+void tail_continue(struct follow *f, struct tail *t)
 {
+    struct archive_point end = f->jobs[LANE_LOG].ends[t->shard];
+    if (t->phase != TAIL_CLAIMED)
+        return;
     bool may_be_forgotten = t->forgets_from_ms != 0 && t->forgets_from_ms <= end.clock_ms;
     if (end.index != 0 && t->marked_index == 0 && !may_be_forgotten) {
         fail_as_foreign(f, t);
         return;
     }
     t->stored = t->pulled = end;
-    t->phase = end.index != 0 ? TAIL_FOLLOWING : TAIL_BEGINNING;
+    t->wants_pull = true;
+    if (end.index != 0) {
+        t->phase = TAIL_FOLLOWING;
+    } else if (follows_parent(f, t)) {
+        t->phase = TAIL_FORKING;
+    } else {
+        t->phase = TAIL_BEGINNING;
+        bases_cut_off(f);
+    }
 }
 
 /* --- entries --- */
@@ -196,10 +226,12 @@ static void send_pull(struct follow *f, struct tail *t)
     const struct map_shard *place = place_of(f, t);
     node_id node =
         t->n_trimmed > 0 ? place->holders[(t->n_trimmed - 1) % place->n_holders].node : t->leader;
-    uint64_t from = t->phase == TAIL_BEGINNING ? 0 : t->pulled.index + t->is_checked;
+    Oneid__V1__Pull pull = {GENERATED(pull), .slots = t->range.n,
+                            .from =
+                                t->phase == TAIL_FOLLOWING ? t->pulled.index + t->is_checked : 0};
     t->is_marking = t->owes_pull = false;
     f->n_pulls++;
-    ask_send(f, &t->ask, node, t->shard, &(Oneid__V1__Pull){GENERATED(pull), .from = from});
+    ask_send(f, &t->ask, node, t->shard, &pull);
 }
 
 static struct archive_point point_of(const Oneid__V1__Pulled *p)
@@ -215,6 +247,30 @@ static void begin(struct tail *t, const Oneid__V1__Pulled *p)
     t->is_checked = t->wants_mark = t->wants_pull = true;
 }
 
+/* The parent's log stands for the entries so far. */
+static void begin_at_fork(const struct follow *f, struct tail *t, const Oneid__V1__Pulled *p)
+{
+    const struct map_origin *origin = &place_of(f, t)->origin;
+    t->fork = (struct archive_fork){.split = origin->split,
+                                    .parent_index = origin->index,
+                                    .index = p->forked_at,
+                                    .clock_ms = p->forked_ms,
+                                    .parent = origin->parent,
+                                    .border = t->range.first};
+    t->pulled = (struct archive_point){.index = p->forked_at, .clock_ms = p->forked_ms};
+    t->begun_at = p->forked_at;
+    t->phase = TAIL_FOLLOWING;
+    t->is_checked = t->wants_mark = t->wants_pull = true;
+}
+
+/* A MIRROR after the fork does nothing, and its time is not the shard's. So it counts as Raft's. */
+static struct bytes next_entry(struct follow *f, const struct tail *t, struct reader *r)
+{
+    struct bytes entry = reader_bytes(r);
+    bool is_mirror = place_of(f, t)->origin.split != 0 && entry_mirror(entry, &f->arena);
+    return is_mirror ? bytes_of(NULL, 0) : entry;
+}
+
 /* 0: an entry of Raft. */
 static msec_t time_of(struct bytes entry)
 {
@@ -224,20 +280,29 @@ static msec_t time_of(struct bytes entry)
 
 /* Takes the entry at `pulled` from `r`. A cluster whose folders were put back has a later one
  * there, or a leader without any. */
-static bool is_same_log(struct tail *t, const Oneid__V1__Pulled *p, struct reader *r)
+static bool is_same_log(struct follow *f, struct tail *t, const Oneid__V1__Pulled *p,
+                        struct reader *r)
 {
     if (reader_left(r) == 0)
         return p->last >= t->pulled.index || t->marked_ms == 0 ||
                t->ask.sent_ms - t->marked_ms > JUST_MARKED_MS || t->ask.node != t->leader;
     t->is_checked = true;
-    return time_of(reader_bytes(r)) <= t->pulled.clock_ms;
+    return time_of(next_entry(f, t, r)) <= t->pulled.clock_ms;
+}
+
+/* A restore reads the rounds once, so a child's entries must not precede its parent's FORK. */
+static bool has_room(const struct follow *f, const struct tail *t)
+{
+    const struct map_origin *origin = &place_of(f, t)->origin;
+    return f->buffered_bytes < ARCHIVE_ROUND_BYTES &&
+           f->tails[origin->parent].pulled.index >= origin->index;
 }
 
 static void take_entries(struct follow *f, struct tail *t, const Oneid__V1__Pulled *p,
                          struct reader *r)
 {
-    while (reader_left(r) > 0 && f->buffered_bytes < ARCHIVE_ROUND_BYTES) {
-        struct bytes entry = reader_bytes(r);
+    while (reader_left(r) > 0 && has_room(f, t)) {
+        struct bytes entry = next_entry(f, t, r);
         size_t before = t->entries.len;
         if (!r->ok)
             return;
@@ -258,6 +323,13 @@ static void take_entries(struct follow *f, struct tail *t, const Oneid__V1__Pull
 static void on_pulled(struct follow *f, struct tail *t, const Oneid__V1__Pulled *p)
 {
     struct reader r = reader_of(bytes_of_binary(p->entries));
+    if (t->phase == TAIL_FORKING) {
+        if (p->forked_at != 0)
+            begin_at_fork(f, t, p);
+        else
+            t->wants_mark = true; /* this replica is behind */
+        return;
+    }
     if (t->phase == TAIL_BEGINNING) {
         if (p->applied > t->pulled.index && p->clock_ms >= t->clock_ms)
             begin(t, p);
@@ -265,7 +337,7 @@ static void on_pulled(struct follow *f, struct tail *t, const Oneid__V1__Pulled 
             t->wants_mark = true; /* this replica is behind */
         return;
     }
-    if (!t->is_checked && !is_same_log(t, p, &r)) {
+    if (!t->is_checked && !is_same_log(f, t, p, &r)) {
         fail_as_foreign(f, t);
     } else if (p->entries.len == 0 && t->n_trimmed > 0) {
         try_next_replica(f, t);
@@ -317,9 +389,10 @@ static bool may_pull(const struct follow *f, const struct tail *t)
         return false;
     if (t->phase == TAIL_BEGINNING) /* the entries before the gap go first */
         return t->entries.len == 0 && t->storing.len == 0;
+    if (t->phase == TAIL_FORKING)
+        return true;
     /* No round makes room until all tails are proven, and the proof needs none. */
-    return t->phase == TAIL_FOLLOWING && t->wants_pull &&
-           (f->buffered_bytes < ARCHIVE_ROUND_BYTES || !t->is_proven);
+    return t->phase == TAIL_FOLLOWING && t->wants_pull && (has_room(f, t) || !t->is_proven);
 }
 
 void tail_step(struct follow *f, struct tail *t)

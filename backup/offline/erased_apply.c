@@ -3,6 +3,7 @@
 
 #include <cluster/rules.h>
 #include <offline/settle.h>
+#include <profiles/split.h>
 #include <oneid/v1/cluster.pb-c.h>
 
 #include <stdlib.h>
@@ -297,6 +298,13 @@ static void on_entry(void *ctx, struct lineage_key key, one_id profile, uint32_t
         *t = (struct trail){.at = profile, .digest = key.digest, .version = version};
 }
 
+/* A later state may have other shards than the cut. A barrier too many does no harm. */
+static bool may_be_at(const struct applying *a, shard_id shard, struct lineage_key key)
+{
+    struct slot_range own = machine_split(a->cut->shards[shard].machine)->range;
+    return slot_range_has(own, key.slots.first) || slot_range_has(key.slots, own.first);
+}
+
 /* The index is by value, and a bar has only hashes. So it is scanned, unless the erases have just
  * released all of the identities. */
 static void find_holders(struct applying *a, struct bar *const *bars, size_t n)
@@ -311,7 +319,8 @@ static void find_holders(struct applying *a, struct bar *const *bars, size_t n)
     for (size_t i = 0; i < n; i++) {
         struct lineage_key key = bars[i]->key;
         (void)lookup_take(&a->trails, &a->arena, key.digest, sizeof(struct trail));
-        is_due[key.shard] = is_due[key.shard] || !lookup_find(&released, key.digest);
+        for (shard_id k = 0; k < a->cut->n_shards && !lookup_find(&released, key.digest); k++)
+            is_due[k] = is_due[k] || may_be_at(a, k, key);
     }
     for (size_t i = 0; i < a->cut->n_shards; i++) {
         if (is_due[i])
@@ -377,9 +386,10 @@ static enum error_code bar_alike(struct applying *a, struct bar *const *bars, si
     for (shard_id shard = 0; shard < a->cut->n_shards && rc == ERR_OK; shard++) {
         in.n_identities = in.messages = 0;
         for (size_t i = 0; i < n; i++) {
-            if (bars[i]->key.shard == shard)
-                in.identities[in.n_identities++] = &ids[i];
-            if (bars[i]->key.shard == shard && !ids[i].is_held)
+            if (!may_be_at(a, shard, bars[i]->key))
+                continue;
+            in.identities[in.n_identities++] = &ids[i];
+            if (!ids[i].is_held)
                 in.messages = bars[0]->messages;
         }
         if (in.messages)
@@ -447,12 +457,8 @@ static enum error_code bar_all(struct applying *a)
 
 /* --- the whole --- */
 
-static enum error_code check_cut(const struct erased *e, const struct offline *cut,
-                                 struct error *err)
+static enum error_code check_cut(const struct offline *cut, struct error *err)
 {
-    if (e->first && e->n_shards != cut->n_shards)
-        return error_set(err, ERR_CONFLICT, "a later state has %zu shards, and the cut has %zu",
-                         e->n_shards, cut->n_shards);
     for (shard_id i = 0; i < cut->n_shards; i++) {
         const struct machine *m = cut->shards[i].machine;
         if (!m || machine_in_flight(m) > 0 || machine_rules(m) < RULES_BACKUP)
@@ -468,7 +474,7 @@ enum error_code erased_apply(struct erased *e, struct offline *cut, erased_repor
                              struct error *err)
 {
     struct applying a = {.e = e, .cut = cut, .cb = cb, .ctx = ctx, .err = err};
-    enum error_code rc = check_cut(e, cut, err);
+    enum error_code rc = check_cut(cut, err);
     if (rc != ERR_OK)
         return rc;
     list_duties(&a);

@@ -6,7 +6,7 @@
 /* An identity that an erased person had, as far as the state knows it. */
 struct sought {
     struct lineage_barrier barrier; /* may have only its key */
-    bool has_key;
+    bool has_key, has_barrier;
 };
 
 struct collecting {
@@ -182,11 +182,32 @@ static struct forebear *erased_by(const struct collecting *c, const struct linea
     return f && f->person && b->until > c->after_ms ? f : NULL;
 }
 
+static struct slot_range hull(struct slot_range a, struct slot_range b)
+{
+    int first = a.first < b.first ? a.first : b.first;
+    int end = a.first + a.n > b.first + b.n ? a.first + a.n : b.first + b.n;
+    return (struct slot_range){(slot_id)first, (uint16_t)(end - first)};
+}
+
+/* A fork leaves a barrier on both sides, and only the identity's side changes it afterwards. */
 static void on_barrier(void *ctx, const struct lineage_barrier *b)
 {
     struct collecting *c = ctx;
-    if (erased_by(c, b) || lookup_find(&c->sought, b->key.digest))
-        *seek(c, b->key.digest) = (struct sought){*b, true};
+    if (!lookup_find(&c->sought, b->key.digest))
+        return;
+    struct sought *s = seek(c, b->key.digest);
+    const struct lineage_barrier *was = &s->barrier;
+    struct slot_range slots = s->has_key ? hull(was->key.slots, b->key.slots) : b->key.slots;
+    if (!s->has_barrier || b->next_version > was->next_version ||
+        (b->next_version == was->next_version && b->until < was->until))
+        *s = (struct sought){.barrier = *b, .has_key = true, .has_barrier = true};
+    s->barrier.key.slots = slots;
+}
+
+static void on_erased_barrier(void *ctx, const struct lineage_barrier *b)
+{
+    if (erased_by(ctx, b))
+        (void)seek(ctx, b->key.digest);
 }
 
 static void on_entry(void *ctx, struct lineage_key key, one_id profile, uint32_t version)
@@ -219,6 +240,8 @@ static void find_keys(struct collecting *c)
     bool is_any_missing = false;
     for (size_t i = 0; i < c->g->forebears.n; i++)
         seek_identities(c, forebear_at(c, i));
+    for (size_t i = 0; next_shard(c, &i);)
+        lineage_each_barrier(c->m, on_erased_barrier, c);
     for (size_t i = 0; next_shard(c, &i);)
         lineage_each_barrier(c->m, on_barrier, c);
     for (size_t i = 0; i < c->g->forebears.n && !is_any_missing; i++)
@@ -342,8 +365,6 @@ enum error_code erased_collect(struct erased *e, struct offline *later, msec_t a
     c.g = erased_alloc(&e->arena, sizeof *c.g);
     *(e->first ? &e->last->next : &e->first) = c.g;
     e->last = c.g;
-    if (later->n_shards > e->n_shards)
-        e->n_shards = later->n_shards;
     find_people(&c);
     if (c.g->forebears.n > 0) {
         find_forebears(&c);

@@ -73,7 +73,6 @@ struct erased {
     struct lookup people;   /* by One-ID */
     struct lookup messages; /* by number: the head of a list of struct messages */
     struct generation *first, *last;
-    size_t n_shards; /* the most that a generation had */
 };
 
 /* The data of one identity on its way. */

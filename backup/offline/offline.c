@@ -1,6 +1,7 @@
 #include <offline/offline.h>
 
 #include <base/alloc.h>
+#include <profiles/split.h>
 #include <state/batch.h>
 
 #include <stdlib.h>
@@ -28,8 +29,14 @@ void offline_free(struct offline *o)
 enum error_code offline_open(struct offline *o, shard_id shard, struct store *store,
                              struct error *err)
 {
+    return offline_open_as(o, shard, shard, store, err);
+}
+
+enum error_code offline_open_as(struct offline *o, shard_id shard, shard_id number,
+                                struct store *store, struct error *err)
+{
     struct machine_options options = {
-        .store = store, .map = o->map, .shard = shard, .is_offline = true};
+        .store = store, .map = o->map, .shard = number, .is_offline = true};
     o->shards[shard].store = store;
     return machine_open(&options, &o->shards[shard].machine, err);
 }
@@ -75,12 +82,52 @@ static bool apply_requests(struct offline_shard *s, struct bytes entry, struct b
     return r.r.ok;
 }
 
+static bool apply_mirrored(struct offline_shard *s, struct bytes entry)
+{
+    bool ok = entry.len == 0 || apply_requests(s, entry, NULL);
+    machine_mirror_applied(s->machine, machine_mirror(s->machine)->applied + 1);
+    return ok;
+}
+
+/* As in state_apply. Only a salvage has the log of a mirror. */
+static bool apply_to_mirror(struct offline_shard *s, struct bytes entry)
+{
+    const struct machine_mirror *mirror = machine_mirror(s->machine);
+    struct arena arena = {0};
+    const struct command *c = entry_mirror(entry, &arena);
+    struct reader list = reader_of(c ? c->content : bytes_of(NULL, 0));
+    bool ok = c != NULL;
+    for (uint64_t i = 0; ok && list.ok && reader_left(&list) > 0 && mirror->is_on; i++) {
+        struct bytes inner = reader_bytes(&list);
+        if (c->cursor + i == mirror->applied + 1)
+            ok = apply_mirrored(s, inner);
+    }
+    arena_close(&arena);
+    return ok && list.ok;
+}
+
+static enum error_code result_of(const struct offline *o, shard_id shard, bool has_decoded,
+                                 struct error *err)
+{
+    if (!has_decoded)
+        return error_set(err, ERR_MALFORMED, "a log entry of shard %u does not decode", shard);
+    return shard_error(&o->shards[shard], err);
+}
+
 enum error_code offline_apply(struct offline *o, shard_id shard, struct bytes entry,
                               struct error *err)
 {
-    if (entry.len > 0 && !apply_requests(&o->shards[shard], entry, NULL))
-        return error_set(err, ERR_MALFORMED, "a log entry of shard %u does not decode", shard);
-    return shard_error(&o->shards[shard], err);
+    struct offline_shard *s = &o->shards[shard];
+    bool ok =
+        entry.len == 0 || (machine_mirror(s->machine)->is_on ? apply_to_mirror(s, entry)
+                                                             : apply_requests(s, entry, NULL));
+    return result_of(o, shard, ok, err);
+}
+
+enum error_code offline_apply_mirrored(struct offline *o, shard_id shard, struct bytes entry,
+                                       struct error *err)
+{
+    return result_of(o, shard, apply_mirrored(&o->shards[shard], entry), err);
 }
 
 bool offline_is_past(struct bytes entry, msec_t at_ms)
@@ -105,9 +152,13 @@ void offline_ask(struct offline *o, shard_id shard, const struct command *c, str
                  struct reply *out)
 {
     struct offline_shard *s = &o->shards[shard];
+    struct command named = *c;
     struct buf answer = {0};
     struct reply *replies;
     size_t n;
+    if (command_is(c->type, COMMAND_IS_WHOLE) && machine_split(s->machine)->forked != 0)
+        named.slots = COMMAND_SLOTS_ANY;
+    c = &named;
     if (command_is_write(c->type)) {
         ask_write(o, s, c, &answer);
     } else {

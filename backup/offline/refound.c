@@ -3,6 +3,8 @@
 #include <cluster/placement.h>
 #include <cluster/rules.h>
 #include <offline/settle.h>
+#include <profiles/split.h>
+#include <proto/generated.h>
 #include <segment/catalogue.h>
 
 static enum error_code demand(struct offline *o, shard_id shard, const struct command *c,
@@ -49,15 +51,31 @@ static enum error_code spread_catalogue(struct offline *o, struct error *err)
     return rc;
 }
 
-static enum error_code align_catalogues(struct offline *o, struct error *err)
+static enum error_code align_catalogues(struct offline *o, uint32_t least_rules, struct error *err)
 {
     enum error_code rc = spread_catalogue(o, err);
-    if (rc != ERR_OK || catalogue_at(o, 0)->rules >= RULES_BACKUP)
+    if (rc != ERR_OK || catalogue_at(o, 0)->rules >= least_rules)
         return rc;
     struct command rules = {
-        .type = COMMAND_RULES, .rules = RULES_BACKUP, .catalogue = catalogue_at(o, 0)->version};
+        .type = COMMAND_RULES, .rules = least_rules, .catalogue = catalogue_at(o, 0)->version};
     rc = demand(o, 0, &rules, err);
     return rc == ERR_OK ? spread_catalogue(o, err) : rc;
+}
+
+/* The new map has no split under way. */
+static enum error_code void_split(struct offline *o, shard_id shard, struct error *err)
+{
+    const struct machine_split *s = machine_split(o->shards[shard].machine);
+    Oneid__V1__SplitStep step = {GENERATED(split_step), .split = s->id,
+                                 .kind = ONEID__V1__SPLIT_STEP_KIND__SPLIT_VOID};
+    struct buf packed = {0};
+    if (s->step != ONEID__V1__SPLIT_STEP_KIND__SPLIT_READY)
+        return ERR_OK;
+    generated_pack(&step.base, &packed);
+    enum error_code rc = demand(
+        o, shard, &(struct command){.type = COMMAND_SPLIT, .content = buf_bytes(&packed)}, err);
+    buf_free(&packed);
+    return rc;
 }
 
 static enum error_code put_map(struct offline *o, const struct cluster_map *map, struct error *err)
@@ -75,7 +93,10 @@ static enum error_code put_map(struct offline *o, const struct cluster_map *map,
 
 enum error_code offline_refound(struct offline *o, const struct refounding *r, struct error *err)
 {
-    enum error_code rc = align_catalogues(o, err);
+    enum error_code rc =
+        align_catalogues(o, r->map->founding_shards ? RULES_GROWTH : RULES_BACKUP, err);
+    for (shard_id i = 0; i < o->n_shards && rc == ERR_OK; i++)
+        rc = void_split(o, i, err);
     if (rc == ERR_OK && r->is_salvage)
         rc = offline_cross_check(o, true, r->on_finding, r->ctx, err);
     if (rc == ERR_OK)

@@ -2,8 +2,7 @@
 
 #include <base/alloc.h>
 #include <offline/cross_check.h>
-#include <restore/choice.h>
-#include <restore/replay.h>
+#include <restore/order.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -92,16 +91,12 @@ static enum error_code replay_newest(struct work *w, struct spans s, struct repl
     const struct archive_span *before = base_before(s, newest);
     struct replay_order *order = zalloc_or_abort(sizeof *order);
     struct archive_base later = {0};
-    enum error_code rc = ERR_OK;
+    enum error_code rc = order_base(w, before ? before : newest, order, err);
     order->name = "verify";
-    order->generation = newest->generation;
     order->at_ms = out->at_ms = newest->to_ms;
-    for (size_t i = 0; i < w->config->n_shards; i++)
-        order->sources[i] =
-            (struct replay_source){true, (before ? before : newest)->base, REPLAY_TO_THE_END};
-    if (before) {
+    if (rc == ERR_OK && before) {
         rc = archive_get_base(w->archive, newest->generation, newest->base, &later, err);
-        order->later = later.n_shards == w->config->n_shards ? &later : NULL;
+        order->later = &later;
     }
     out->has_compared_copies = order->later != NULL;
     if (rc == ERR_OK)

@@ -3,6 +3,8 @@
 #include <base/alloc.h>
 #include <base/hash.h>
 #include <proto/generated.h>
+#include <restore/layout.h>
+#include <restore/order.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -25,44 +27,6 @@ static void *take(struct plan *p, size_t size)
 
 /* --- which entries --- */
 
-static void order_base(struct replay_order *order, const struct archive_span *span, size_t n_shards)
-{
-    order->generation = span->generation;
-    for (size_t i = 0; i < n_shards; i++)
-        order->sources[i] = (struct replay_source){true, span->base, REPLAY_TO_THE_END};
-}
-
-/* Takes each shard from the base that has more of its log. A backup may be ahead of a survivor, and
- * has the shards that nothing survives of. */
-static enum error_code order_further(struct work *w, const struct archive_span *span,
-                                     struct replay_order *order, struct error *err)
-{
-    uint64_t ends[CLUSTER_SHARDS_MAX];
-    enum error_code rc = replay_find_ends(w, span->generation, span->base, ends, err);
-    for (size_t i = 0; rc == ERR_OK && i < w->config->n_shards; i++) {
-        if (ends[i] > order->sources[i].until)
-            order->sources[i] = (struct replay_source){true, span->base, ends[i]};
-    }
-    return rc;
-}
-
-/* All that the archive has of a generation, with ragged ends. */
-static enum error_code order_everything(struct work *w, struct spans spans, uint32_t generation,
-                                        struct replay_order *order, struct error *err)
-{
-    const struct archive_span *salvage = choice_newest(spans, generation, true),
-                              *backup = choice_newest(spans, generation, false);
-    if (!salvage) {
-        order_base(order, backup, w->config->n_shards);
-        return ERR_OK;
-    }
-    order->generation = generation;
-    for (size_t i = 0; i < w->config->n_shards; i++)
-        order->sources[i] = (struct replay_source){.is_wanted = true};
-    enum error_code rc = order_further(w, salvage, order, err);
-    return rc == ERR_OK && backup ? order_further(w, backup, order, err) : rc;
-}
-
 static void begin_message(struct plan *p, const struct work *w, const struct replay_order *order)
 {
     Oneid__Restore__Plan *m = p->message = take(p, sizeof *m);
@@ -71,7 +35,7 @@ static void begin_message(struct plan *p, const struct work *w, const struct rep
     m->generation = order->generation;
     m->at = order->at_ms;
     m->whole_until = m->at ? m->at : INT64_MAX;
-    m->n_shards = w->config->n_shards;
+    m->n_shards = p->replay->slots.n_shards;
     m->shards = take(p, m->n_shards * sizeof(Oneid__Restore__Shard *));
     for (size_t i = 0; i < m->n_shards; i++) {
         m->shards[i] = take(p, sizeof *m->shards[i]);
@@ -101,9 +65,11 @@ enum error_code plan_cut(struct plan *p, struct work *w, msec_t at_ms, bool is_r
         p->salvage = span->base;
         rc = order_everything(w, p->spans, span->generation, order, err);
     } else {
-        order_base(order, span, w->config->n_shards);
+        rc = order_base(w, span, order, err);
         order->at_ms = at_ms ? at_ms : span->to_ms;
     }
+    if (rc == ERR_OK)
+        rc = layout_check(&order->layout, w->config, err);
     if (rc == ERR_OK)
         rc = replay_run(w, order, &p->replay, err);
     if (rc == ERR_OK)
@@ -118,7 +84,7 @@ enum error_code plan_cut(struct plan *p, struct work *w, msec_t at_ms, bool is_r
 static enum error_code count_erasures(struct work *w, struct spans spans, uint32_t generation,
                                       uint64_t *counts, struct error *err)
 {
-    size_t n = w->config->n_shards;
+    size_t n = CLUSTER_SHARDS_MAX;
     struct archive_base base = {0};
     struct archive_point *ends = zalloc_or_abort(n * sizeof *ends);
     enum error_code rc = archive_get_ends(w->archive, generation, n, ends, err);
@@ -149,7 +115,7 @@ static enum error_code find_edge(struct work *w, struct spans spans, Oneid__Rest
         return ERR_OK;
     }
     rc = count_erasures(w, spans, newest->generation, counts, err);
-    for (size_t i = 0; i < w->config->n_shards; i++)
+    for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++)
         out->erasures += counts[i];
     return rc;
 }
@@ -162,8 +128,11 @@ static enum error_code find_later_erasures(const struct plan *p, struct work *w,
     uint64_t counts[CLUSTER_SHARDS_MAX];
     enum error_code rc = count_erasures(w, p->spans, generation, counts, err);
     *is_found = choice_newest(p->spans, generation, true) != NULL;
-    for (size_t i = 0; i < p->message->n_shards; i++)
-        *is_found |= counts[i] > machine_erasures(p->replay->offline->shards[i].machine);
+    for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++) {
+        bool is_in_cut = i < p->message->n_shards;
+        *is_found |=
+            counts[i] > (is_in_cut ? machine_erasures(p->replay->offline->shards[i].machine) : 0);
+    }
     return rc;
 }
 
@@ -261,7 +230,7 @@ static msec_t latest_log_time_ms(const struct plan *p)
 enum error_code plan_finish(struct plan *p, struct work *w, struct refounding *r, msec_t now_ms,
                             struct error *err)
 {
-    cluster_map_restored(&p->map, w->config, choice_of_generation(p->spans, now_ms));
+    layout_place(&p->replay->slots, w->config, choice_of_generation(p->spans, now_ms), &p->map);
     r->map = &p->map;
     r->is_salvage = p->salvage != 0;
     p->replay->offline->now_ms = latest_log_time_ms(p);
@@ -340,6 +309,8 @@ enum error_code plan_repeat(struct plan *p, struct work *w, const node_id *nodes
     struct replay_order *order = zalloc_or_abort(sizeof *order);
     order->name = "cut";
     order->generation = p->message->generation;
+    order->layout = p->map;
+    order->n_sure = p->map.n_shards;
     for (shard_id i = 0; i < p->map.n_shards; i++) {
         struct replay_source *source = &order->sources[i];
         source->base = p->message->shards[i]->base_id;

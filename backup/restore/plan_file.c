@@ -7,6 +7,7 @@
 #include <cluster/generation.h>
 #include <cluster/rules.h>
 #include <proto/generated.h>
+#include <restore/layout.h>
 
 #include <errno.h>
 #include <stdlib.h>
@@ -78,9 +79,9 @@ static enum error_code check(struct plan *p, const struct work *w, struct error 
     if (rc != ERR_OK)
         return rc;
     struct cluster_map *own = alloc_or_abort(sizeof *own);
-    cluster_map_restored(own, w->config, generation_of_epoch(p->map.epoch));
+    layout_place(&p->map, w->config, generation_of_epoch(p->map.epoch), own);
     if (cluster_map_digest(own) != cluster_map_digest(&p->map) ||
-        p->message->n_shards != p->map.n_shards)
+        layout_check(&p->map, w->config, NULL) != ERR_OK || p->message->n_shards != p->map.n_shards)
         rc = error_set(err, ERR_MISMATCH,
                        "it was made for other nodes, addresses or replicas than %s has; use the "
                        "same cluster file on all machines",

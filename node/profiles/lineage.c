@@ -13,11 +13,10 @@ static void clear_scratch(struct machine *m)
     arena_reset(&m->scratch);
 }
 
-static struct lineage_key key_of(const struct machine *m, struct identity id)
+static struct lineage_key key_of(struct identity id)
 {
     struct barrier_key key = barrier_key_of(id);
-    return (struct lineage_key){key.digest, key.check,
-                                m->o.map->shard_of_slot[slot_of_identity(id)]};
+    return (struct lineage_key){key.digest, key.check, {slot_of_identity(id), 1}};
 }
 
 /* --- records --- */
@@ -72,15 +71,14 @@ static void note_former(struct lineage_record *r, struct identity former)
         move->former = identity_digest(former);
 }
 
-static void copy_ids(const struct machine *m, const struct record *r, struct arena *arena,
-                     struct lineage_record *out)
+static void copy_ids(const struct record *r, struct arena *arena, struct lineage_record *out)
 {
     out->ids = arena_must(arena, r->n_ids * sizeof *out->ids);
     for (size_t i = 0; i < r->n_ids; i++) {
         struct identity id = r->ids[i].id;
         bool has_key = id.ns != NAMESPACE_FORMER && id.ns != NAMESPACE_DIGEST;
         out->ids[out->n_ids++] = (struct lineage_id){
-            has_key ? key_of(m, id) : (struct lineage_key){.digest = identity_digest(id)}, has_key,
+            has_key ? key_of(id) : (struct lineage_key){.digest = identity_digest(id)}, has_key,
             r->ids[i].version};
         if (id.ns == NAMESPACE_FORMER)
             note_former(out, id);
@@ -103,7 +101,7 @@ void lineage_load(struct machine *m, one_id id, struct arena *arena, struct line
     copy_pointers(&p.rec, arena, out);
     if (p.rec.state == PROFILE_ERASING) /* only its notice still has the values */
         (void)erase_read_notice(m, id, &p.rec, &messages);
-    copy_ids(m, &p.rec, arena, out);
+    copy_ids(&p.rec, arena, out);
 }
 
 uint64_t lineage_former(struct machine *m, const struct lineage_record *r,
@@ -238,7 +236,7 @@ static bool on_barrier(void *ctx, struct bytes key, struct bytes value)
     at.check = reader_u64(&k);
     arena_reset(&s->m->scratch);
     if (barrier_get_by_key(s->m, at, &b))
-        s->cb.barrier(s->ctx, &(struct lineage_barrier){{at.digest, at.check, s->m->o.shard},
+        s->cb.barrier(s->ctx, &(struct lineage_barrier){{at.digest, at.check, s->m->split.range},
                                                         b.next_version,
                                                         b.erased,
                                                         b.messages,
@@ -264,7 +262,7 @@ static bool on_entry(void *ctx, struct bytes key, struct bytes value)
     if (!k.ok || !entry_decode(value, &e))
         machine_damaged(s->m, "index entry");
     else if (!entry_is_foreign(s->m, id))
-        s->cb.entry(s->ctx, key_of(s->m, id), e.profile, e.version);
+        s->cb.entry(s->ctx, key_of(id), e.profile, e.version);
     return true;
 }
 

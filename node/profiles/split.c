@@ -2,7 +2,7 @@
  *
  * Row 'O': u8 version, varints first slot, slots, id, step, kept_from, forked, has_foreign,
  * pruned_erasures, refused_from, then zigzag foreign profiles, identities, tombstones.
- * Row 'o': u8 version, varints split, parent, applied, is_on. */
+ * Row 'o': u8 version, varints split, parent, applied, is_on, forked_at, forked_ms. */
 #include "machine_internal.h"
 
 #include <proto/generated.h>
@@ -92,6 +92,8 @@ static void put_mirror(struct store *s, const struct machine_mirror *mirror, str
     buf_put_varint(row, mirror->parent);
     buf_put_varint(row, mirror->applied);
     buf_put_varint(row, mirror->is_on);
+    buf_put_varint(row, mirror->forked_at);
+    buf_put_varint(row, (uint64_t)mirror->forked_ms);
     store_put(s, bytes_of_str(MIRROR_KEY), buf_bytes(row));
     (void)store_take_written(s);
 }
@@ -104,6 +106,8 @@ static bool take_mirror(struct machine_mirror *mirror, struct bytes row)
     mirror->parent = (shard_id)reader_varint(&r);
     mirror->applied = reader_varint(&r);
     mirror->is_on = reader_varint(&r) != 0;
+    mirror->forked_at = reader_varint(&r);
+    mirror->forked_ms = (msec_t)reader_varint(&r);
     return r.ok && reader_left(&r) == 0 && version == ROW_VERSION;
 }
 
@@ -127,7 +131,10 @@ void split_load(struct machine *m)
 void machine_mirror_begin(struct store *s, uint64_t split, shard_id parent, uint64_t applied)
 {
     struct buf row = {0};
-    put_mirror(s, &(struct machine_mirror){split, parent, applied, true}, &row);
+    put_mirror(s,
+               &(struct machine_mirror){
+                   .split = split, .parent = parent, .applied = applied, .is_on = true},
+               &row);
     buf_free(&row);
 }
 
@@ -137,6 +144,13 @@ void machine_mirror_applied(struct machine *m, uint64_t index)
         return;
     m->is_forking = false;
     m->mirror.applied = index;
+    put_mirror(m->o.store, &m->mirror, &m->row);
+}
+
+void machine_mirror_forked(struct machine *m, uint64_t index)
+{
+    m->mirror.forked_at = index;
+    m->mirror.forked_ms = m->clock;
     put_mirror(m->o.store, &m->mirror, &m->row);
 }
 
@@ -207,6 +221,24 @@ static void fork_at(struct machine *m, slot_id border)
         become_child(m);
     emit_narrow(m, is_child);
     emit_crossings(m);
+}
+
+void machine_assume_fork(struct machine *m, uint64_t split, struct slot_range child)
+{
+    struct machine_split *s = &m->split;
+    slot_id border = child.first;
+    if (m->mirror.is_on && s->forked == split && s->has_foreign) {
+        s->range.n += child.n;
+        m->foreign = (struct foreign_share){0};
+    }
+    if (border == s->range.first || !slot_range_has(s->range, border))
+        return;
+    s->id = split;
+    s->step = ONEID__V1__SPLIT_STEP_KIND__SPLIT_FORK;
+    fork_at(m, border);
+    split_row_put(m);
+    machine_end_entry(m);
+    machine_mirror_applied(m, m->mirror.applied);
 }
 
 /* --- the steps --- */

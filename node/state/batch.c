@@ -176,3 +176,16 @@ bool entry_next(struct entry_reader *r, uint32_t *items, struct bytes *body)
     *body = reader_bytes(&r->r);
     return r->r.ok;
 }
+
+const struct command *entry_mirror(struct bytes entry, struct arena *arena)
+{
+    struct entry_reader r;
+    struct command *c;
+    struct bytes body;
+    uint32_t items;
+    size_t n;
+    if (!entry_open(entry, &r) || !entry_next(&r, &items, &body) || items != 1 ||
+        reader_left(&r.r) > 0 || command_decode(body, items, arena, &c, &n, NULL) != ERR_OK)
+        return NULL;
+    return n == 1 && c->type == COMMAND_MIRROR ? c : NULL;
+}

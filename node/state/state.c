@@ -328,23 +328,22 @@ static bool apply_mirrored(struct state *s, const struct command *c, struct aren
 }
 
 /* Before the fork, a leader logs nothing but MIRROR. */
-static bool apply_to_mirror(struct state *s, struct entry_reader *r, struct arena *scratch)
+static bool apply_to_mirror(struct state *s, const struct committed *e, struct arena *scratch)
 {
-    struct command *c;
-    struct bytes body;
-    uint32_t items;
-    size_t n;
-    return entry_next(r, &items, &body) &&
-           command_decode(body, items, scratch, &c, &n, NULL) == ERR_OK && n == 1 &&
-           c->type == COMMAND_MIRROR && apply_mirrored(s, c, scratch);
+    const struct command *c = entry_mirror(bytes_of(e->data, e->len), scratch);
+    if (!c || !apply_mirrored(s, c, scratch))
+        return false;
+    if (!machine_mirror(s->machine)->is_on)
+        machine_mirror_forked(s->machine, e->index);
+    return true;
 }
 
-static bool apply_entry(struct state *s, struct entry_reader *r, struct batch *decoded,
+static bool apply_entry(struct state *s, struct entry_reader *r, const struct committed *e,
                         struct arena *scratch)
 {
     if (machine_mirror(s->machine)->is_on)
-        return apply_to_mirror(s, r, scratch);
-    if (!apply_requests(s, r, decoded, scratch))
+        return apply_to_mirror(s, e, scratch);
+    if (!apply_requests(s, r, e->batch, scratch))
         return false;
     machine_end_entry(s->machine);
     return true;
@@ -366,7 +365,7 @@ enum error_code state_apply(struct state *s, struct committed *e, struct arena *
     uint64_t erasures = machine_erasures(s->machine);
     if (e->len > 0) {
         arena_reset(scratch);
-        if (!entry_open(bytes_of(e->data, e->len), &r) || !apply_entry(s, &r, e->batch, scratch))
+        if (!entry_open(bytes_of(e->data, e->len), &r) || !apply_entry(s, &r, e, scratch))
             return error_set(err, ERR_MALFORMED, "log entry %llu does not decode",
                              (unsigned long long)e->index);
     }

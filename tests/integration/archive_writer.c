@@ -37,7 +37,8 @@ static enum error_code put_log(struct archive *a, uint64_t first, uint64_t last,
 {
     enum error_code rc = ERR_OK;
     for (uint64_t i = first; !rc && i <= last; i++) {
-        struct archive_part part = {i, point_at(i), bytes_of_str("\5entry")};
+        struct archive_part part = {
+            .first = i, .last = point_at(i), .entries = bytes_of_str("\5entry")};
         rc = archive_put_round(a, &(struct archive_round){generation, 0, 1, &part}, err);
     }
     return rc;

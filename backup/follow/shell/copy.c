@@ -2,7 +2,7 @@
 
 #include <base/alloc.h>
 #include <core/transfer/fetch.h>
-#include <profiles/machine.h>
+#include <profiles/split.h>
 
 #include <errno.h>
 #include <limits.h>
@@ -209,6 +209,7 @@ static enum error_code read_machine(const struct copy_order *o, const char *fold
     if (rc == ERR_OK) {
         o->base->copies[o->shard].at = (struct archive_point){
             store_durable_index(store), machine_clock(m), machine_digest(m), machine_erasures(m)};
+        o->base->copies[o->shard].n_slots = machine_split(m)->range.n;
         o->base->rules = machine_rules(m) > o->base->rules ? machine_rules(m) : o->base->rules;
         machine_close(m);
     }

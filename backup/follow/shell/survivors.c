@@ -1,8 +1,9 @@
 #include <follow/survivors.h>
 
 #include <base/alloc.h>
-#include <cluster/generation.h>
+#include <cluster/split.h>
 #include <oneid/v1/cluster.pb-c.h>
+#include <proto/command.h>
 #include <proto/status.h>
 #include <state/batch.h>
 
@@ -13,7 +14,8 @@ enum {
     CONNECT_MS = 300, /* the search for the map has connected those that live */
     ANSWER_MS = 10000,
     OPENING_MS = 600000, /* for a node that is still opening its replicas */
-    QUIET_MS = 1000,     /* without a write */
+    CHILD_MS = 5000,
+    QUIET_MS = 1000, /* without a write */
     CHECKPOINT_MS = 30000,
     POLL_MS = 20
 };
@@ -30,6 +32,12 @@ static void pulling_close(struct pulling *p)
 {
     frame_close(&p->question.frame);
     arena_close(&p->arena);
+}
+
+static void pack_pull(Oneid__V1__Pull request, struct buf *out)
+{
+    request.slots = COMMAND_SLOTS_ANY;
+    generated_pack(&request.base, out);
 }
 
 static struct nodes_question question_of(const struct survivors *s, node_id node, shard_id shard,
@@ -55,7 +63,7 @@ static enum error_code pull(struct survivors *s, shard_id shard, const Oneid__V1
                             struct pulling *out, struct error *err)
 {
     struct buf body = {0};
-    generated_pack(&request->base, &body);
+    pack_pull(*request, &body);
     *out = (struct pulling){.question =
                                 question_of(s, s->shards[shard].node, shard, buf_bytes(&body))};
     nodes_ask(s->nodes, &out->question, 1, ANSWER_MS, ANSWER_MS);
@@ -68,6 +76,7 @@ static enum error_code pull(struct survivors *s, shard_id shard, const Oneid__V1
 
 struct survey {
     struct survivor *shards; /* NULL: only the writes are wanted */
+    size_t n_awaited;        /* shards whose replicas are waited for */
     uint64_t writes;
     node_id opening; /* it runs, but a replica does not answer; 0: none */
     struct error error;
@@ -95,7 +104,8 @@ static void note_replica(struct survey *v, const struct nodes_question *q,
                               .applied = p->applied,
                               .erasures = p->erasures,
                               .rules = p->rules,
-                              .last_ms = p->clock_ms};
+                              .last_ms = p->clock_ms,
+                              .has_forked = p->forked_at != 0};
 }
 
 /* A damaged replica refuses as one does that is being opened. Only the status tells them apart. */
@@ -120,7 +130,8 @@ static void note_refusal(struct survivors *s, struct survey *v, const struct nod
 {
     enum error_code code = q->error.code;
     bool is_unready = code == ERR_NOT_LEADER || code == ERR_BUSY || (q->is_sent && !q->frame.full);
-    if (is_unready && v->shards && v->opening == 0 && !is_damaged(s, q->node, q->request.shard))
+    if (is_unready && q->request.shard < v->n_awaited && v->opening == 0 &&
+        !is_damaged(s, q->node, q->request.shard))
         v->opening = q->node;
     if (code == ERR_MALFORMED)
         (void)error_set(&v->error, ERR_MISMATCH,
@@ -132,12 +143,15 @@ static void note_refusal(struct survivors *s, struct survey *v, const struct nod
 static void take_survey(struct survivors *s, struct survey *v)
 {
     size_t n = 0, n_nodes = s->nodes->n;
-    struct nodes_question *list = alloc_or_abort(n_nodes * s->map.n_shards * sizeof *list);
+    uint16_t n_groups = cluster_map_groups(&s->map);
+    struct nodes_question *list = alloc_or_abort(n_nodes * n_groups * sizeof *list);
+    struct buf body = {0};
     struct arena arena = {0};
     struct error err;
+    pack_pull((Oneid__V1__Pull){GENERATED(pull)}, &body);
     for (size_t i = 0; i < n_nodes; i++) {
-        for (shard_id shard = 0; shard < s->map.n_shards; shard++)
-            list[n++] = question_of(s, s->nodes->links[i].node, shard, bytes_of(NULL, 0));
+        for (shard_id shard = 0; shard < n_groups; shard++)
+            list[n++] = question_of(s, s->nodes->links[i].node, shard, buf_bytes(&body));
     }
     nodes_ask(s->nodes, list, n, CONNECT_MS, ANSWER_MS);
     for (struct nodes_question *q = list; q < list + n; q++) {
@@ -149,6 +163,7 @@ static void take_survey(struct survivors *s, struct survey *v)
         frame_close(&q->frame);
     }
     arena_close(&arena);
+    buf_free(&body);
     free(list);
 }
 
@@ -178,7 +193,11 @@ static enum error_code find_replicas(struct survivors *s, struct error *err)
 {
     bool has_told = false;
     for (msec_t began = clock_mono_ms();; has_told = true, wait_a_while(s, CONNECT_MS)) {
-        struct survey v = {.shards = s->shards};
+        /* The child of a split may never get a state. */
+        bool awaits_child = clock_mono_ms() - began < CHILD_MS;
+        struct survey v = {.shards = s->shards,
+                           .n_awaited =
+                               awaits_child ? cluster_map_groups(&s->map) : s->map.n_shards};
         memset(s->shards, 0, sizeof s->shards);
         take_survey(s, &v);
         s->writes = v.writes;
@@ -239,7 +258,7 @@ enum error_code survivors_find(struct survivors *s, struct error *err)
         rc = find_replicas(s, err);
     if (rc != ERR_OK)
         return rc;
-    for (shard_id i = 0; i < s->map.n_shards; i++) {
+    for (shard_id i = 0; i < cluster_map_groups(&s->map); i++) {
         const struct map_shard *place = &s->map.shards[i];
         unsigned survive = s->shards[i].n_replicas;
         s->shards[i].is_complete = survive + place->n_replicas / 2 >= place->n_holders;
@@ -324,6 +343,21 @@ static enum error_code copy(struct survivors *s, const struct survivors_order *o
     return err->code == ERR_OK ? ERR_OK : error_wrap(err, "cannot copy shard %u", shard);
 }
 
+/* Shards that have their majorities may go on splitting. */
+static enum error_code check_slots(const struct survivors *s, const struct archive_base *base,
+                                   struct error *err)
+{
+    const struct map_step *step = split_under_way(&s->map);
+    for (shard_id i = 0; i < s->map.n_shards; i++) {
+        struct slot_range least = cluster_map_range(&s->map, i);
+        if (step && step->parent == i)
+            least.n = (uint16_t)(step->border - least.first);
+        if (base->copies[i].token != 0 && base->copies[i].n_slots < least.n)
+            return error_set(err, ERR_BUSY, "shard %u has split meanwhile: salvage again", i);
+    }
+    return ERR_OK;
+}
+
 /* --- rounds --- */
 
 /* Appends entries up to the last one of the survey, while the round has room. */
@@ -381,7 +415,7 @@ static enum error_code store_rounds(struct survivors *s, struct archive *archive
 enum error_code survivors_store(struct survivors *s, const struct survivors_order *o,
                                 struct error *err)
 {
-    size_t n = s->map.n_shards;
+    size_t n = cluster_map_groups(&s->map);
     struct archive_base base = {.generation = generation_of_epoch(s->map.epoch),
                                 .id = clock_wall_ms(),
                                 .is_salvage = true,
@@ -393,6 +427,8 @@ enum error_code survivors_store(struct survivors *s, const struct survivors_orde
         if (s->shards[i].node != 0)
             rc = copy(s, o, &base, i, err);
     }
+    if (rc == ERR_OK)
+        rc = check_slots(s, &base, err);
     if (rc == ERR_OK)
         rc = store_rounds(s, o->archive, &base, err);
     if (rc == ERR_OK)

@@ -1,6 +1,7 @@
 #include "archives.h"
 
 #include <cluster/generation.h>
+#include <profiles/split.h>
 
 /* A restored state has the marks of the cluster that it came from. */
 static size_t count_valid(const struct group *g, const struct machine_archives *all)
@@ -8,14 +9,25 @@ static size_t count_valid(const struct group *g, const struct machine_archives *
     return all->generation == generation_of_epoch(g->turn->epoch) ? all->n : 0;
 }
 
-/* The archive's last entry stays too: the archiver recognises its log by that. 0: nothing. */
-static uint64_t first_needed(const struct group *g, const struct machine_archive *mark)
+uint64_t archives_forked_at(const struct group *g, const struct state *s)
 {
+    const struct machine_mirror *mirror = machine_mirror(s->machine);
+    bool is_current = generation_of_epoch(mirror->split) == generation_of_epoch(g->turn->epoch);
+    return is_current ? mirror->forked_at : 0;
+}
+
+/* The archive's last entry stays too: the archiver recognises its log by that. A child has its
+ * parent's marks at first, and is needed from its fork on. 0: nothing. */
+static uint64_t first_needed(const struct group *g, const struct state *s,
+                             const struct machine_archive *mark)
+{
+    uint64_t forked_at = archives_forked_at(g, s);
+    uint64_t index = mark->index > forked_at ? mark->index : forked_at;
     struct replica_status st;
     replica_get_status(g->replica, &st);
-    if (mark->index + 1 < st.first)
+    if (index + 1 < st.first)
         return 0;
-    return mark->index > st.first ? mark->index : st.first;
+    return index > st.first ? index : st.first;
 }
 
 void archives_step(struct archives *a, const struct state *s)
@@ -31,7 +43,7 @@ void archives_step(struct archives *a, const struct state *s)
         }
         if (!mark->is_holding || g->turn->now - a->marks[i].seen_ms >= PACE_AWAY_MS)
             continue;
-        uint64_t from = first_needed(g, mark);
+        uint64_t from = first_needed(g, s, mark);
         if (from != 0 && (g->kept_from == 0 || from < g->kept_from))
             g->kept_from = from;
     }

@@ -21,6 +21,8 @@ struct archives {
 
 /* Sets the group's `kept_from`. Before anything that trims. */
 void archives_step(struct archives *a, const struct state *s);
+/* The index at which a split of this generation has made the shard; 0: none has. */
+uint64_t archives_forked_at(const struct group *g, const struct state *s);
 /* The archive that restores the newest time; zeros if there is none. */
 struct machine_archive archives_newest(const struct group *g, const struct state *s);
 

@@ -1,7 +1,10 @@
 #include "pulls.h"
 
+#include "archives.h"
+
 #include <cluster/generation.h>
 #include <cluster/rules.h>
+#include <profiles/split.h>
 #include <proto/batch_clock.h>
 
 enum {
@@ -161,7 +164,16 @@ static void describe(struct pulls *p, const struct state *s, const struct replic
                             .commit = st->commit,
                             .last = st->last,
                             .last_term = replica_term_at(p->writes->group->replica, st->last),
-                            .writes = p->n_writes};
+                            .writes = p->n_writes,
+                            .forked_at = archives_forked_at(p->writes->group, s),
+                            .forked_ms = machine_mirror(s->machine)->forked_ms};
+}
+
+/* A replica that is behind may have more. */
+static bool has_fewer_slots(const struct state *s, uint32_t slots)
+{
+    const struct machine_split *split = machine_split(s->machine);
+    return slots != COMMAND_SLOTS_ANY && (slots ? split->range.n < slots : split->forked != 0);
 }
 
 static void serve(struct pulls *p, const struct state *s, struct mail *request,
@@ -170,6 +182,12 @@ static void serve(struct pulls *p, const struct state *s, struct mail *request,
     struct group *g = p->writes->group;
     struct replica_status st;
     replica_get_status(g->replica, &st);
+    if (has_fewer_slots(s, pull->slots)) {
+        turn_refuse(g->turn, request, ERR_WRONG_SHARD,
+                    "the shard has split; a backup goes on when the map has its child, and "
+                    "needs the nodes' release");
+        return;
+    }
     if (pull->from != 0 && pull->from < st.first) {
         turn_refuse(g->turn, request, ERR_TOO_OLD, "the log is trimmed there");
         return;

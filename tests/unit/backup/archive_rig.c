@@ -85,8 +85,9 @@ enum error_code rig_round(struct rig *r, uint64_t first0, uint64_t last0, uint64
     struct buf entries[RIG_SHARDS] = {0};
     rig_entries(0, first0, last0, &entries[0]);
     rig_entries(1, first1, last1, &entries[1]);
-    struct archive_part parts[] = {{first0, rig_point(last0), buf_bytes(&entries[0])},
-                                   {first1, rig_point(last1), buf_bytes(&entries[1])}};
+    struct archive_part parts[] = {
+        {.first = first0, .last = rig_point(last0), .entries = buf_bytes(&entries[0])},
+        {.first = first1, .last = rig_point(last1), .entries = buf_bytes(&entries[1])}};
     struct archive_round round = {r->generation, r->salvage, RIG_SHARDS, parts};
     enum error_code rc = archive_put_round(r->archive, &round, &r->err);
     buf_free(&entries[0]);

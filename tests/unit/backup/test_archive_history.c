@@ -39,7 +39,8 @@ static bool pretend(struct memory *m, const char *name, struct buf *out)
     static struct round r = {.chain = 1, .n_shards = RIG_SHARDS, .since = {1, 1}};
     struct buf entry = {0}, content = {0};
     rig_entries(0, i, i, &entry);
-    r.parts[0] = r.parts[1] = (struct archive_part){i, rig_point(i), buf_bytes(&entry)};
+    r.parts[0] = r.parts[1] =
+        (struct archive_part){.first = i, .last = rig_point(i), .entries = buf_bytes(&entry)};
     round_encode(&r, &content);
     archive_seal(m->archive, name, buf_bytes(&content), out);
     buf_free(&entry);

@@ -15,6 +15,7 @@
 #include <base/clock.h>
 #include <base/error.h>
 #include <base/logger.h>
+#include <cluster/config.h>
 #include <cluster/slot.h>
 
 #include <stdatomic.h>
@@ -59,6 +60,7 @@ struct archive_copy {
     uint8_t hash[32]; /* of the file */
     uint64_t token;   /* names its pieces; 0: the base lacks this shard */
     uint32_t n_pieces;
+    uint16_t n_slots; /* 0: as founded */
 };
 
 struct archive_base {
@@ -74,8 +76,8 @@ struct archive_base {
 };
 void archive_base_free(struct archive_base *b);
 
-/* Stores a file of store_copy_to, and fills b->copies[shard] but for `at`. `done` counts the file's
- * bytes, and may be NULL. */
+/* Stores a file of store_copy_to, and fills b->copies[shard] but for `at` and `n_slots`. `done`
+ * counts the file's bytes, and may be NULL. */
 enum error_code archive_put_copy(struct archive *a, struct archive_base *b, shard_id shard,
                                  const char *path, _Atomic uint64_t *done, struct error *err);
 /* Writes the manifest. Until then no reader sees the base. */
@@ -89,11 +91,21 @@ enum error_code archive_get_copy(struct archive *a, const struct archive_base *b
 
 /* --- rounds --- */
 
+/* Where a split has made a shard; archive.proto describes the fields. */
+struct archive_fork {
+    uint64_t split; /* 0: the archive does not have the shard's log from its fork on */
+    uint64_t parent_index, index;
+    msec_t clock_ms;
+    shard_id parent;
+    slot_id border;
+};
+
 /* The entries of one shard from `first` to last.index; none if that is first - 1. */
 struct archive_part {
     uint64_t first;
     struct archive_point last;
-    struct bytes entries; /* for each: varint length, its data. Empty data: an entry of Raft */
+    struct bytes entries;     /* for each: varint length, its data. Empty data: an entry of Raft */
+    struct archive_fork fork; /* a writer gives it with the shard's first part */
 };
 
 struct archive_round {
@@ -109,15 +121,20 @@ enum { ARCHIVE_ROUND_BYTES = 16 << 20 };
 /* One writer at a time; a second one gets ERR_CONFLICT. A part that does not continue its shard's
  * last one begins after a gap. Entries that are archived already are left out, so a round may be
  * repeated. A zeroed part leaves its shard as it is. ERR_MISMATCH: the archive has the log of an
- * earlier cluster with this name. */
+ * earlier cluster with this name, or of more shards.
+ *
+ * A round that has a FORK must have a part for the child, and no earlier round has an entry of the
+ * child. */
 enum error_code archive_put_round(struct archive *a, const struct archive_round *r,
                                   struct error *err);
-/* Fills the last archived point of each shard; zeros if the generation has no round. */
+/* Fills the last archived point of each shard; zeros for one that no round has. ERR_MISMATCH: the
+ * archive has more shards. */
 enum error_code archive_get_ends(struct archive *a, uint32_t generation, size_t n_shards,
                                  struct archive_point *ends, struct error *err);
 
 /* Reads the rounds that follow a base. The parts of each shard begin behind its copy, and have no
- * gap or overlap. */
+ * gap or overlap. Those of a shard that the base lacks begin behind its fork. A round may have
+ * fewer shards than the base, or more. */
 struct archive_log;
 enum error_code archive_log_open(struct archive *a, const struct archive_base *b,
                                  struct archive_log **out, struct error *err);
@@ -125,6 +142,16 @@ enum error_code archive_log_open(struct archive *a, const struct archive_base *b
 enum error_code archive_log_next(struct archive_log *l, struct archive_round *out,
                                  struct error *err);
 void archive_log_close(struct archive_log *l);
+
+/* How far a base and the logs that follow it go. */
+struct archive_reach {
+    size_t n_shards;
+    struct archive_point ends[CLUSTER_SHARDS_MAX];
+    struct archive_fork forks[CLUSTER_SHARDS_MAX]; /* of the shards beyond the base's */
+};
+/* It reads few objects, however many rounds exist. */
+enum error_code archive_get_reach(struct archive *a, const struct archive_base *b,
+                                  struct archive_reach *out, struct error *err);
 
 /* --- the whole --- */
 

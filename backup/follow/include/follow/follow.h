@@ -4,8 +4,9 @@
  *       ▲                      │
  *       └───── RESTARTING ◀────┘ another generation, or another writer had the archive
  *
- * After any events, the shell calls follow_step, sends the messages and starts the jobs. Times are
- * monotonic, but for restorable ones. One owner, one thread. */
+ * A split adds a shard in any phase. After any events, the shell calls follow_step, sends the
+ * messages and starts the jobs. Times are monotonic, but for restorable ones. One owner, one
+ * thread. */
 #ifndef FOLLOW_FOLLOW_H
 #define FOLLOW_FOLLOW_H
 

@@ -16,7 +16,7 @@ struct offline_shard {
 };
 
 struct offline {
-    const struct cluster_map *map; /* kept; only its slots count */
+    const struct cluster_map *map; /* kept; only its slots and origins count */
     msec_t now_ms;                 /* of the entries that offline_ask writes */
     size_t n_shards;
     struct offline_shard shards[];
@@ -28,15 +28,22 @@ void offline_free(struct offline *o);
 /* Takes the store, also on failure. Errors as machine_open. */
 enum error_code offline_open(struct offline *o, shard_id shard, struct store *store,
                              struct error *err);
+/* The same for a state that is still that of the shard `number`; see offline_fit. */
+enum error_code offline_open_as(struct offline *o, shard_id shard, shard_id number,
+                                struct store *store, struct error *err);
 void offline_close(struct offline *o, shard_id shard);
 
 /* Applies the data of a log entry, as a replica does. ERR_MALFORMED, ERR_CORRUPT, ERR_MISMATCH. */
 enum error_code offline_apply(struct offline *o, shard_id shard, struct bytes entry,
                               struct error *err);
+/* The same for the parent's next entry, at a mirror. */
+enum error_code offline_apply_mirrored(struct offline *o, shard_id shard, struct bytes entry,
+                                       struct error *err);
 /* True: the entry would take the shard's clock past `at_ms`, so the cut there ends before it. */
 bool offline_is_past(struct bytes entry, msec_t at_ms);
 
-/* Runs a read, or a write as an entry of its own. The reply lives in `arena`. */
+/* Runs a read, or a write as an entry of its own, whatever slots the shard has. The reply lives in
+ * `arena`. */
 void offline_ask(struct offline *o, shard_id shard, const struct command *c, struct arena *arena,
                  struct reply *out);
 /* The first sticky error of a store or a machine. */

@@ -9,8 +9,9 @@
 
 struct replay_source {
     bool is_wanted;
-    msec_t base;    /* 0: the shard begins empty */
-    uint64_t until; /* the last entry, or REPLAY_TO_THE_END */
+    msec_t base; /* 0: the shard begins empty */
+    /* The last entry, or REPLAY_TO_THE_END. It may be an ancestor's, whose indexes are lower. */
+    uint64_t until;
 };
 
 struct replay_order {
@@ -19,25 +20,30 @@ struct replay_order {
     msec_t at_ms; /* the cut, which every log must pass; 0: none */
     /* The replay must pass each of its copies, with the same digest. May be NULL. */
     const struct archive_base *later;
+    /* restore/layout.h. Shards beyond `n_sure` are left out unless the replay passes their forks.
+     */
+    struct cluster_map layout;
+    size_t n_sure;
     struct replay_source sources[CLUSTER_SHARDS_MAX];
 };
 
 struct replay {
     struct offline *offline; /* has the wanted shards */
     struct work_path folder;
-    struct cluster_map slots;
+    struct cluster_map slots;           /* the layout */
     uint64_t index[CLUSTER_SHARDS_MAX]; /* the last entry that each shard has applied */
 };
 
-/* ERR_MISMATCH: the cluster file has other shards, or a replayed digest is not the archived one.
+/* ERR_MISMATCH: the cluster file has another zone, or a replayed digest is not the archived one.
  * Other errors are those of the archive, the disk and the machines. */
 enum error_code replay_run(struct work *w, const struct replay_order *order, struct replay **out,
                            struct error *err);
 /* Deletes what is left of its folder. Accepts NULL. */
 void replay_free(struct replay *r);
 
-/* Fills the last entry that the base and its logs have of each shard; 0: it lacks the shard. */
-enum error_code replay_find_ends(struct work *w, uint32_t generation, msec_t base, uint64_t *ends,
+/* Free `base` in any case. ERR_MISMATCH: it needs a later release. */
+enum error_code replay_read_base(struct work *w, uint32_t generation, msec_t id,
+                                 struct archive_base *base, struct archive_reach *reach,
                                  struct error *err);
 /* Makes a shard's files durable as the state at log index `index`, and closes them. One thread for
  * each shard. */

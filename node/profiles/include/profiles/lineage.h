@@ -8,10 +8,10 @@
 #include <profiles/machine.h>
 #include <proto/graph.h>
 
-/* The key of an identity's barrier, and the shard that has it. */
+/* The key of an identity's barrier, and the slots among which the identity is. */
 struct lineage_key {
     uint64_t digest, check;
-    shard_id shard;
+    struct slot_range slots;
 };
 
 struct lineage_id {

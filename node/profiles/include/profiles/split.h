@@ -27,6 +27,9 @@ struct machine_mirror {
     shard_id parent;
     uint64_t applied; /* the parent's log index; after the fork, that of the fork */
     bool is_on;       /* until the fork */
+    /* Its own log index and its clock at the fork; 0 until machine_mirror_forked. */
+    uint64_t forked_at;
+    msec_t forked_ms;
 };
 
 /* Borrowed; they change with machine_apply. */
@@ -42,6 +45,12 @@ bool machine_split_admits(const struct machine_split *s, const struct command *c
 void machine_mirror_begin(struct store *s, uint64_t split, shard_id parent, uint64_t applied);
 /* After machine_end_entry of each entry of the parent, also of an empty one and of the fork. */
 void machine_mirror_applied(struct machine *m, uint64_t index);
+/* After the child's own entry that has ended the mirror. */
+void machine_mirror_forked(struct machine *m, uint64_t index);
+/* For a restore whose log lacks a FORK: does the same, between entries, unless the border is not
+ * inside the shard's range. A mirror of a parent that has forked, but not pruned, takes the
+ * `child`'s slots back. */
+void machine_assume_fork(struct machine *m, uint64_t split, struct slot_range child);
 
 /* Appends the content of a PRUNE: the next foreign rows, as many as a shard deletes in a
  * millisecond or two. `place` is empty at first, and is moved on. True: there are no more. Any

@@ -59,5 +59,7 @@ struct entry_reader {
 bool entry_open(struct bytes entry, struct entry_reader *out);
 /* False at the end, and on damage (!r->r.ok). */
 bool entry_next(struct entry_reader *r, uint32_t *items, struct bytes *body);
+/* The command of a MIRROR entry, in the arena; NULL: it is another entry. */
+const struct command *entry_mirror(struct bytes entry, struct arena *arena);
 
 #endif

@@ -13,14 +13,15 @@ struct survivor {
     uint64_t last_term, last, applied;
     uint64_t erasures;
     uint32_t rules;
-    msec_t last_ms; /* the time of its last entry */
+    msec_t last_ms;  /* the time of its last entry */
+    bool has_forked; /* the child of a split */
 };
 
 struct survivors {
     struct nodes *nodes;
     struct cluster_map map;
     uint64_t writes; /* a sum that changes when a shard's leader gets one */
-    struct survivor shards[CLUSTER_SHARDS_MAX];
+    struct survivor shards[CLUSTER_SHARDS_MAX]; /* cluster_map_groups of them */
 };
 
 /* The caller sets `nodes`. ERR_BUSY: writes go on. ERR_UNAVAILABLE: nothing survives. */
