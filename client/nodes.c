@@ -78,6 +78,16 @@ static const struct oneid_holder *const *holders_of(struct builder *b, const str
     return POINTERS_TO(b, to, s->n_holders);
 }
 
+/* A RESHAPE may change a shard again, when it splits it. */
+static uint32_t count_new(const struct cluster_map *m, const struct map_shard *s)
+{
+    const struct node_task *t = cluster_map_task(m, s->task);
+    uint32_t since = t && t->since ? t->since : epoch_number(s->changed), n = 0;
+    for (size_t i = 0; s->task && i < s->n_replicas; i++)
+        n += s->holders[i].since >= since;
+    return n;
+}
+
 static struct oneid_placement placement_of(struct builder *b, const struct cluster_map *m,
                                            shard_id shard)
 {
@@ -88,7 +98,8 @@ static struct oneid_placement placement_of(struct builder *b, const struct clust
                                     .holders = holders_of(b, from),
                                     .n_holders = from->n_holders,
                                     .is_child = from->origin.split != 0,
-                                    .parent = from->origin.parent};
+                                    .parent = from->origin.parent,
+                                    .n_new = count_new(m, from)};
 }
 
 static const struct oneid_placement *const *shards_of(struct builder *b,

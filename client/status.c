@@ -126,6 +126,7 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
                                   .mirrored = r->mirrored,
                                   .is_pruning = r->is_pruning,
                                   .has_foreign_bytes = r->has_foreign_bytes,
+                                  .awaits_listings = r->awaits_listings,
                                   .damage = builder_text(b, bytes_of_binary(r->damage))};
 }
 

@@ -17,7 +17,7 @@
  *                | splits × step | the child under way, as a shard
  *                | each later group: varint split, parent, index
  *                | each task: varint rate; RESHAPE: varint shards before, after, replicas before,
- *                  after
+ *                  after, since
  *   | u32 checksum of all before it */
 enum { MAP_VERSION_PLAIN = 3, MAP_VERSION = 4 };
 #define MAP_MAGIC UINT32_C(0x504D494F) /* "OIMP" */
@@ -115,6 +115,7 @@ static void put_growth(const struct cluster_map *m, struct buf *out)
         buf_put_varint(out, t->shards_after);
         buf_put_varint(out, t->replicas_before);
         buf_put_varint(out, t->replicas_after);
+        buf_put_varint(out, t->since);
     }
 }
 
@@ -311,6 +312,7 @@ static void read_aims(struct reader *r, struct cluster_map *out)
         t->shards_after = (uint16_t)number_up_to(r, CLUSTER_SHARDS_MAX);
         t->replicas_before = (uint8_t)number_up_to(r, CLUSTER_REPLICAS_MAX);
         t->replicas_after = (uint8_t)number_up_to(r, CLUSTER_REPLICAS_MAX);
+        t->since = (uint32_t)number_up_to(r, UINT32_MAX);
         r->ok = r->ok && t->replicas_before > 0;
     }
 }

@@ -236,6 +236,7 @@ static void record_aim(struct cluster_map *m, const struct cluster_map *before)
     t->shards_after = (uint16_t)(m->n_shards + m->splits.n);
     t->replicas_before = before->n_replicas;
     t->replicas_after = m->n_replicas;
+    t->since = epoch_number(before->epoch) + 1;
 }
 
 static enum error_code make_changes(struct plan *p, const struct node_task_spec *q,

@@ -30,16 +30,33 @@ void cluster_status_close(struct cluster_status *v)
     *v = (struct cluster_status){0};
 }
 
+/* The list is sorted, unless it is that of a cluster file. */
+static const struct oneid_node *find_node(const struct oneid_reports *r, uint16_t node)
+{
+    for (size_t low = 0, high = r->n_nodes; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (r->nodes[middle]->node == node)
+            return r->nodes[middle];
+        if (r->nodes[middle]->node < node)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (size_t i = 0; i < r->n_nodes; i++) {
+        if (r->nodes[i]->node == node)
+            return r->nodes[i];
+    }
+    return NULL;
+}
+
 const struct oneid_node *cluster_status_node(const struct cluster_status *v, uint16_t node)
 {
     const struct oneid_node *best = NULL;
     for (size_t i = 0; i < v->n_routers; i++) {
         const struct oneid_reports *r = v->routers[i].status;
-        for (size_t k = 0; r && k < r->n_nodes; k++) {
-            const struct oneid_node *n = r->nodes[k];
-            if (n->node == node && n->answers && (!best || n->wall_ms > best->wall_ms))
-                best = n;
-        }
+        const struct oneid_node *n = r ? find_node(r, node) : NULL;
+        if (n && n->answers && (!best || n->wall_ms > best->wall_ms))
+            best = n;
     }
     return best;
 }
@@ -97,6 +114,39 @@ const struct oneid_replica *cluster_status_replica(const struct oneid_node *n, u
             return n->replicas[i];
     }
     return NULL;
+}
+
+const struct oneid_fetch *cluster_status_fetch(const struct oneid_node *n, uint16_t shard)
+{
+    for (size_t i = 0; n && i < n->n_fetches; i++) {
+        if (n->fetches[i]->shard == shard)
+            return n->fetches[i];
+    }
+    return NULL;
+}
+
+size_t cluster_status_shards(const struct cluster_status *v)
+{
+    const struct oneid_map *m = cluster_status_map(v);
+    const struct oneid_reports *any = cluster_status_any(v);
+    if (m)
+        return m->n_shards;
+    size_t n = v->config ? v->config->n_shards : 0;
+    for (size_t i = 0; any && i < any->n_nodes; i++) {
+        const struct oneid_node *node = cluster_status_node(v, any->nodes[i]->node);
+        for (size_t k = 0; node && k < node->n_replicas; k++) {
+            const struct oneid_replica *r = node->replicas[k];
+            if (r->shard >= n && r->shard < CLUSTER_SHARDS_MAX && !r->mirrored)
+                n = (size_t)r->shard + 1;
+        }
+    }
+    return n;
+}
+
+bool cluster_status_is_child(const struct cluster_status *v, uint16_t shard)
+{
+    const struct oneid_map *m = cluster_status_map(v);
+    return m && shard >= m->n_shards;
 }
 
 const struct oneid_reports *cluster_status_any(const struct cluster_status *v)

@@ -208,21 +208,6 @@ static void check_shard(struct look *l, uint16_t shard)
     check_catalogue(l, leader);
 }
 
-/* Covers every shard that any process knows. */
-static void check_shards(struct look *l)
-{
-    uint32_t n = l->v->config ? l->v->config->n_shards : l->map ? (uint32_t)l->map->n_shards : 0;
-    for (size_t i = 0; i < l->any->n_nodes; i++) {
-        const struct oneid_node *node = cluster_status_node(l->v, l->any->nodes[i]->node);
-        for (size_t k = 0; node && k < node->n_replicas; k++) {
-            if (node->replicas[k]->shard >= n)
-                n = (uint32_t)node->replicas[k]->shard + 1;
-        }
-    }
-    for (uint32_t shard = 0; shard < n; shard++)
-        check_shard(l, (uint16_t)shard);
-}
-
 /* --- disks and threads --- */
 
 static void check_replica(struct look *l, const struct oneid_node *n, const struct oneid_replica *r)
@@ -239,7 +224,12 @@ static void check_replica(struct look *l, const struct oneid_node *n, const stru
         f = finding_add(l, FINDING_REPLICA_DAMAGED);
         finding_says(f, "shard %u on node %u serves nothing, its state is damaged: %.150s",
                      r->shard, n->node, r->damage);
-        if (r->wanted_voters > 1)
+        if (cluster_status_is_child(l->v, r->shard))
+            finding_remedy(f,
+                           "it belongs to an unfinished split, so no data is lost; if this "
+                           "persists, cancel that task, and check the disk of node %u",
+                           n->node);
+        else if (r->wanted_voters > 1)
             finding_remedy(
                 f,
                 "it fetches another replica's state automatically: check again; if this persists, "
@@ -324,9 +314,11 @@ static void check_cluster(struct look *l)
     health_check_links(l);
     if (health_is_forming(l))
         return; /* it has no shards yet */
-    check_shards(l);
+    for (size_t shard = 0, n = cluster_status_shards(l->v); shard < n; shard++)
+        check_shard(l, (uint16_t)shard);
     check_insides(l);
     health_check_map(l);
+    health_check_splits(l);
     health_check_webhooks(l);
     health_check_replicas(l);
     health_check_agreement(l);

@@ -50,6 +50,12 @@ void health_check_agreement(struct look *l);
 /* Nodes and tasks of the cluster map. */
 void health_check_map(struct look *l);
 
+/* --- health_splits.c --- */
+void health_check_splits(struct look *l);
+
+/* --- health_layout.c --- */
+void health_warn_of_layout(const struct cluster_status *v, struct findings *f);
+
 /* --- health_webhooks.c --- */
 void health_check_webhooks(struct look *l);
 

@@ -27,7 +27,7 @@ static void task_waits(struct look *l, const struct oneid_task *t, uint16_t node
         finding_remedy(f, "see the finding on node %u", node);
 }
 
-/* Shards that the task still moves and that want this node. */
+/* Shards that the task still moves or has yet to make, and that want this node. */
 static size_t shards_for(const struct oneid_map *m, const struct oneid_task *t, uint16_t node)
 {
     size_t n = 0;
@@ -35,6 +35,10 @@ static size_t shards_for(const struct oneid_map *m, const struct oneid_task *t, 
         const struct oneid_placement *p = m->shards[s];
         for (size_t i = 0; i < p->n_holders && p->moving && p->task == t->id; i++)
             n += p->holders[i]->node == node && p->holders[i]->wanted;
+    }
+    for (size_t s = 0; s < m->n_splits && t->shards_after > t->shards_before; s++) {
+        for (size_t i = 0; i < m->splits[s]->n_nodes; i++)
+            n += m->splits[s]->nodes[i] == node;
     }
     return n;
 }
@@ -59,6 +63,14 @@ static size_t count_wanted(const struct oneid_placement *p)
     return n;
 }
 
+static size_t count_nodes_in(const struct oneid_map *m)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < m->n_nodes; i++)
+        n += m->nodes[i]->state == ONEID_NODE_IN;
+    return n;
+}
+
 static void check_replicas(struct look *l)
 {
     size_t n = 0, first = 0;
@@ -71,11 +83,10 @@ static void check_replicas(struct look *l)
     if (n == 0)
         return;
     struct finding *f = finding_add(l, FINDING_FEW_REPLICAS);
-    finding_says(f,
-                 "%zu shards (shard %zu is the first) have fewer than %u replicas: there are too "
-                 "few nodes",
-                 n, first, l->map->n_replicas);
-    finding_remedy(f, "oneidctl node add ID ENDPOINT");
+    bool lacks_nodes = count_nodes_in(l->map) < l->map->n_replicas;
+    finding_says(f, "%zu shards (shard %zu is the first) have fewer than %u replicas%s", n, first,
+                 l->map->n_replicas, lacks_nodes ? ": there are too few nodes" : "");
+    finding_remedy(f, lacks_nodes ? "oneidctl node add ID ENDPOINT" : "oneidctl rebalance");
 }
 
 /* --- the cluster file --- */

@@ -2,6 +2,7 @@
 
 #include <cluster/generation.h>
 #include <health/majority.h>
+#include <health/task_progress.h>
 #include <health/releases.h>
 #include <health/reporters.h>
 #include <health/tasks.h>
@@ -205,6 +206,7 @@ static void emit_holders(struct emit *e, const struct oneid_map *m, uint16_t sha
     for (size_t i = 0; i < m->shards[shard]->n_holders; i++)
         emit_unsigned(e, NULL, m->shards[shard]->holders[i]->node);
     emit_end(e);
+    emit_unsigned(e, "slots", m->shards[shard]->n_slots);
 }
 
 /* For a shard that does not answer, a replica's report stands in. An older node's has no counts. */
@@ -231,6 +233,7 @@ static void emit_shard(struct emit *e, const struct cluster_status *v, const str
         emit_unsigned(e, "leader", node);
         emit_unsigned(e, "term", leader->term);
         emit_unsigned(e, "wanted", leader->wanted);
+        emit_bool(e, "pruning", leader->is_pruning);
     } else {
         emit_null(e, "leader");
     }
@@ -253,9 +256,26 @@ static void emit_shards(struct emit *e, const struct cluster_status *v)
     emit_end(e);
 }
 
-/* The running ones by rising id, or the others with the newest first. */
-static void emit_tasks(struct emit *e, const char *key, const struct oneid_map *m, bool running)
+static void emit_split(struct emit *e, const struct cluster_status *v)
 {
+    const struct oneid_map *m = cluster_status_map(v);
+    uint16_t node = 0;
+    if (!m || !m->child) {
+        emit_null(e, "split");
+        return;
+    }
+    emit_object(e, "split");
+    emit_unsigned(e, "shard", m->child->parent);
+    emit_unsigned(e, "child", m->child->shard);
+    emit_replicas(e, v, cluster_status_leader(v, m->child->shard, &node));
+    emit_end(e);
+}
+
+/* The running ones by rising id, or the others with the newest first. */
+static void emit_tasks(struct emit *e, const char *key, const struct cluster_status *v,
+                       bool running)
+{
+    const struct oneid_map *m = cluster_status_map(v);
     emit_array(e, key);
     for (size_t i = 0; m && i < m->n_tasks; i++) {
         const struct oneid_task *t = m->tasks[running ? i : m->n_tasks - 1 - i];
@@ -263,6 +283,8 @@ static void emit_tasks(struct emit *e, const char *key, const struct oneid_map *
             continue;
         emit_object(e, NULL);
         node_emit_task(e, t);
+        struct task_progress p = task_progress_of(v, t);
+        task_progress_emit(e, t, &p);
         emit_end(e);
     }
     emit_end(e);
@@ -284,8 +306,9 @@ void status_emit(struct emit *e, const struct cluster_status *v)
     emit_gateways(e, v);
     emit_nodes(e, v);
     emit_shards(e, v);
-    emit_tasks(e, "tasks", cluster_status_map(v), true);
-    emit_tasks(e, "ended_tasks", cluster_status_map(v), false);
+    emit_split(e, v);
+    emit_tasks(e, "tasks", v, true);
+    emit_tasks(e, "ended_tasks", v, false);
     emit_backup(e, v);
     emit_unsigned(e, "rules", releases_of(v).active);
     emit_unsigned(e, "map_epoch", stats ? stats->map_epoch : 0);

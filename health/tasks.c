@@ -6,7 +6,8 @@ static const char *const KINDS[] = {[ONEID_TASK_ADD] = "add",
                                     [ONEID_TASK_DRAIN] = "drain",
                                     [ONEID_TASK_REMOVE] = "remove",
                                     [ONEID_TASK_REPLACE] = "replace",
-                                    [ONEID_TASK_REBALANCE] = "rebalance"};
+                                    [ONEID_TASK_REBALANCE] = "rebalance",
+                                    [ONEID_TASK_RESHAPE] = "reshape"};
 static const char *const STATES[] = {[ONEID_TASK_RUNNING] = "running",
                                      [ONEID_TASK_DONE] = "done",
                                      [ONEID_TASK_CANCELLING] = "cancelling",
@@ -27,10 +28,24 @@ bool task_is_running(const struct oneid_task *t)
     return t->state == ONEID_TASK_RUNNING || t->state == ONEID_TASK_CANCELLING;
 }
 
+static void describe_reshape(const struct oneid_task *t, char *out, size_t size)
+{
+    char shards[32] = "", replicas[32] = "";
+    if (t->shards_after != t->shards_before)
+        (void)snprintf(shards, sizeof shards, "%u to %u shards", t->shards_before, t->shards_after);
+    if (t->replicas_after != t->replicas_before)
+        (void)snprintf(replicas, sizeof replicas, "%u to %u replicas", t->replicas_before,
+                       t->replicas_after);
+    (void)snprintf(out, size, "%s%s%s", shards[0] || replicas[0] ? shards : "rebalance",
+                   shards[0] && replicas[0] ? ", " : "", replicas);
+}
+
 void task_describe(const struct oneid_task *t, char *out, size_t size)
 {
     if (t->kind == ONEID_TASK_REPLACE)
         (void)snprintf(out, size, "replace node %u by node %u", t->node, t->other);
+    else if (t->kind == ONEID_TASK_RESHAPE)
+        describe_reshape(t, out, size);
     else if (t->kind == ONEID_TASK_REBALANCE)
         (void)snprintf(out, size, "%s", NAME_OF(KINDS, t->kind));
     else
@@ -55,6 +70,12 @@ void node_emit_task(struct emit *e, const struct oneid_task *t)
         emit_unsigned(e, "node", t->node);
     if (t->other)
         emit_unsigned(e, "other", t->other);
+    if (t->kind == ONEID_TASK_RESHAPE) {
+        emit_unsigned(e, "shards_before", t->shards_before);
+        emit_unsigned(e, "shards_after", t->shards_after);
+        emit_unsigned(e, "replicas_before", t->replicas_before);
+        emit_unsigned(e, "replicas_after", t->replicas_after);
+    }
     emit_unsigned(e, "shards", t->n_shards);
     emit_unsigned(e, "left", t->left);
     emit_integer(e, "began", t->began_ms);

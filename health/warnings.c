@@ -17,7 +17,17 @@ static const struct {
                              "to all of them"},
     [WARNING_KEY_UNUSED] = {"key_unused",
                             "these keys reach all data, but are of no process of the cluster: ",
-                            "oneidctl key revoke NAME, and copy the list to all machines"}};
+                            "oneidctl key revoke NAME, and copy the list to all machines"},
+    [WARNING_SHARD_LARGE] = {"shard_large", "these shards have grown large enough to split: ", ""},
+    [WARNING_ZONE_SHARED] = {
+        "zone_shared",
+        "these shards have replicas in one zone, although another zone has none of them: ",
+        "oneidctl rebalance"}};
+
+static const char *remedy_of(const struct findings *f, size_t kind)
+{
+    return f->advised[kind][0] ? f->advised[kind] : WARNINGS[kind].remedy;
+}
 
 static bool has_name(const char *list, struct bytes name)
 {
@@ -42,6 +52,7 @@ void warnings_note(const struct cluster_status *v, struct findings *f)
 {
     health_warn_of_sources(v, f);
     health_warn_of_keys(v, f);
+    health_warn_of_layout(v, f);
 }
 
 void warnings_emit(struct emit *e, const struct findings *f)
@@ -55,7 +66,7 @@ void warnings_emit(struct emit *e, const struct findings *f)
         emit_object(e, NULL);
         emit_string(e, "warning", WARNINGS[i].name);
         emit_string(e, "text", text);
-        emit_string(e, "remedy", WARNINGS[i].remedy);
+        emit_string(e, "remedy", remedy_of(f, i));
         emit_end(e);
     }
     emit_end(e);
@@ -66,6 +77,6 @@ void warnings_show(FILE *out, const struct findings *f)
     for (size_t i = 0; i < WARNING_KINDS; i++) {
         if (f->warned[i][0])
             (void)fprintf(out, "warning: %s: %s%s\n    remedy: %s\n", WARNINGS[i].name,
-                          WARNINGS[i].text, f->warned[i], WARNINGS[i].remedy);
+                          WARNINGS[i].text, f->warned[i], remedy_of(f, i));
     }
 }

@@ -55,6 +55,9 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
       x->st.catalogue)                                                                             \
     X("oneid_shard_fetches_state", GAUGE, "1: the replica is fetching another replica's state",    \
       x->st.is_fetching)                                                                           \
+    X("oneid_shard_slots", GAUGE, "Slots that it owns, of 16384", x->st.n_slots)                   \
+    X("oneid_shard_is_pruning", GAUGE, "1: it still has rows of the other side of a split",        \
+      x->st.is_pruning)                                                                            \
     X("oneid_shard_is_damaged", GAUGE, "1: the state is unusable and must be fetched",             \
       x->st.damage.len > 0)                                                                        \
     X("oneid_shard_checkpoint_fails", GAUGE, "1: the disk is full, the checkpoint is retried",     \
@@ -194,6 +197,21 @@ static void show_queues(const struct queues *q, struct buf *out)
         metrics_value(out, REFUSED, LABELS[k], queues_refused(q, k));
 }
 
+static void show_map(struct process *p, struct buf *out)
+{
+    const struct cluster_map *held = board_hold_map(p->board), *map = held ? held : p->slots;
+    size_t left = 0;
+    for (size_t i = 0; i < map->n_tasks; i++)
+        left += cluster_map_task_left(map, map->tasks[i].id);
+    show_gauge(out, "oneid_node_shards", "Shards of the whole cluster", map->n_shards);
+    show_gauge(out, "oneid_node_task_shards_left", "Shards that node tasks have yet to change",
+               left);
+    show_gauge(out, "oneid_node_splits_left", "Splits that have not forked yet", map->splits.n);
+    show_gauge(out, "oneid_node_split_failures", "Failed attempts at the next split",
+               map->splits.n_failed);
+    board_release_map(held);
+}
+
 static void show_node(struct process *p, msec_t now, struct buf *out)
 {
     const struct process_metrics *f = &p->metrics;
@@ -203,7 +221,11 @@ static void show_node(struct process *p, msec_t now, struct buf *out)
                (uint64_t)(now - p->started_ms) / 1000);
     show_gauge(out, "oneid_node_map_epoch", "Epoch of its cluster map",
                atomic_load(&p->board->epoch));
-    show_gauge(out, "oneid_node_shards", "Shards of the whole cluster", p->slots->n_shards);
+    show_map(p, out);
+    show_counter(out, "oneid_node_fetched_bytes_total", "Bytes of other replicas' states received",
+                 metric_read(&f->fetched_bytes));
+    show_gauge(out, "oneid_node_state_limit_bytes", "Largest state of a shard: map_gb",
+               (uint64_t)p->config->map_gb << 30);
     show_gauge(out, "oneid_node_disk_full", "1: the log cannot be written, writes are refused",
                atomic_load(&p->board->disk_full));
     show_gauge(out, "oneid_node_disk_hang_seconds",
@@ -255,13 +277,23 @@ static void show_security(const struct net *net, struct buf *out)
 #undef X
 }
 
+/* Without the child of a split under way. It has no series and does not count for /healthz, because
+ * clients do not depend on it. */
+static size_t count_shards(struct process *p)
+{
+    const struct cluster_map *map = board_hold_map(p->board);
+    size_t n = map ? map->n_shards : p->slots->n_shards;
+    board_release_map(map);
+    return n;
+}
+
 void exporter_show(void *process, struct buf *out)
 {
     struct process *p = process;
     msec_t now = clock_mono_ms();
-    struct sample *shots = calloc(p->slots->n_shards, sizeof *shots);
-    size_t n = 0;
-    for (size_t i = 0; shots && i < p->slots->n_shards; i++)
+    size_t n_shards = count_shards(p), n = 0;
+    struct sample *shots = calloc(n_shards, sizeof *shots);
+    for (size_t i = 0; shots && i < n_shards; i++)
         n += take(p->board, (shard_id)i, now, &shots[n]);
     show_node(p, now, out);
     show_queues(p->board->queues, out);
@@ -303,7 +335,7 @@ bool exporter_is_serving(void *process, struct buf *out)
         say(out, "the disk does not answer");
         return false;
     }
-    for (size_t i = 0; i < p->slots->n_shards; i++) {
+    for (size_t i = 0, n = count_shards(p); i < n; i++) {
         if (!process_has_shard(p, (shard_id)i))
             continue;
         if (!take(p->board, (shard_id)i, now, &x) || x.st.said_ms > SAID_MS) {

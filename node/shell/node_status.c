@@ -57,7 +57,7 @@ static void describe_fetches(const struct process *p, size_t n, struct arena *ar
 
 static void encode(struct process *p, struct shared_log *log, struct buf *out)
 {
-    size_t n = p->slots->n_shards;
+    size_t n = atomic_load(&p->board->n_groups);
     const struct cluster_map *map = board_hold_map(p->board);
     Oneid__V1__StatusReplica **replicas = calloc(n + 1, sizeof *replicas);
     struct shard_report *reports = calloc(n + 1, sizeof *reports);

@@ -150,13 +150,15 @@ struct oneid_replica {
     uint64_t mirrored;            /* the child of a split, until it forks: the parent's log index */
     bool is_pruning;              /* it still has rows of the other side of a split */
     bool has_foreign_bytes;       /* its files may have such rows */
+    bool awaits_listings;         /* at the leader: a split of the shard waits for open listings */
 };
 
 /* A copy of a state that is on its way to a replica. */
 struct oneid_fetch {
     uint16_t shard, node; /* of that replica; the sender */
-    uint64_t done, total; /* bytes. 0 in all: the copy is being made. Equal: it is being verified */
-    uint64_t rate;        /* bytes a second, lately */
+    uint64_t done,
+        total;     /* bytes. 0 in all: the copy is being made. Equal: it is being installed */
+    uint64_t rate; /* bytes a second, lately */
 };
 
 /* Why a process does not work with a node. Those of a later server are left out. */
@@ -357,6 +359,7 @@ struct oneid_placement {
     uint32_t first_slot, n_slots; /* of 16384 */
     bool is_child;                /* a split has made it */
     uint16_t parent;              /* of a child */
+    uint32_t n_new;               /* wanted holders that have come with `task` */
 };
 
 /* A shard's place in a plan (docs/growing.md). */

@@ -101,6 +101,7 @@ struct node_task {
     /* RESHAPE: the cluster's numbers before it, and those that it aims at. */
     uint16_t shards_before, shards_after;
     uint8_t replicas_before, replicas_after;
+    uint32_t since;   /* RESHAPE: epoch_number of the map that began it */
     uint32_t rate_kb; /* of any kind: KiB a second that a node may fetch for it; 0: any */
 };
 

@@ -57,5 +57,11 @@ const struct oneid_map *cluster_status_map(const struct cluster_status *v);
 /* One router's list of nodes, if possible that of a map; NULL if no router answers. */
 const struct oneid_reports *cluster_status_any(const struct cluster_status *v);
 const struct oneid_replica *cluster_status_replica(const struct oneid_node *n, uint16_t shard);
+/* The copy that is on its way to the node's replica. `n` may be NULL, as above. */
+const struct oneid_fetch *cluster_status_fetch(const struct oneid_node *n, uint16_t shard);
+/* The number of shards that have slots: by the map, else by the nodes and the cluster file. */
+size_t cluster_status_shards(const struct cluster_status *v);
+/* True if the map has not given this group slots: it is the child of a split, or was. */
+bool cluster_status_is_child(const struct cluster_status *v, uint16_t shard);
 
 #endif

@@ -33,6 +33,8 @@
     X(MAP_DIFFERS, "map_differs")                                                                  \
     X(MAP_BEHIND, "map_behind")                                                                    \
     X(TASK_WAITS, "task_waits")                                                                    \
+    X(SPLIT_STUCK, "split_stuck")                                                                  \
+    X(SPLIT_FAILS, "split_fails")                                                                  \
     X(FEW_REPLICAS, "few_replicas")                                                                \
     X(NODE_NOT_NAMED, "node_not_named")                                                            \
     X(WEBHOOK_FAILS, "webhook_fails")                                                              \
@@ -90,6 +92,8 @@ enum warning_kind {
     WARNING_SOURCE_NOT_PUBLIC,
     WARNING_KEYS_DIFFER,
     WARNING_KEY_UNUSED,
+    WARNING_SHARD_LARGE,
+    WARNING_ZONE_SHARED,
     WARNING_KINDS
 };
 
@@ -99,6 +103,7 @@ struct findings {
     /* The names that each warning is about, with ", " between them. Only warnings_note sets them.
      */
     char warned[WARNING_KINDS][1024];
+    char advised[WARNING_KINDS][64]; /* a command in place of the usual remedy; "": none */
 };
 void findings_close(struct findings *f);
 

@@ -1,4 +1,4 @@
-/* The names of node tasks and node states, and a task's JSON. */
+/* The names of node tasks and node states, and a task's JSON. task_progress.h has its progress. */
 #ifndef HEALTH_TASKS_H
 #define HEALTH_TASKS_H
 
@@ -8,7 +8,7 @@
 const char *node_state_name(enum oneid_node_state state);
 /* Also while it is being cancelled. */
 bool task_is_running(const struct oneid_task *t);
-/* "replace node 3 by node 5" */
+/* "replace node 3 by node 5", "2 to 8 shards, 1 to 3 replicas" */
 void task_describe(const struct oneid_task *t, char *out, size_t size);
 /* "running, 3 of 12 shards done" */
 void task_state(const struct oneid_task *t, char *out, size_t size);

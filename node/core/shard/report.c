@@ -45,6 +45,7 @@ static void describe_split(struct report *r, const struct state *s)
     out->first_slot = split->range.first;
     out->n_slots = mirror->is_on ? 0 : split->range.n;
     out->mirrored = mirror->is_on ? mirror->applied : 0;
+    out->awaits_listings = r->parent->attempt.listed_ms && !r->parent->attempt.ready_ms;
     out->is_pruning = split->has_foreign && !mirror->is_on;
     out->has_foreign_bytes =
         mirror->is_on || split->has_foreign || r->scrub->scrubbed < split->pruned_erasures;

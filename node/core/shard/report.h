@@ -3,15 +3,17 @@
 #ifndef SHARD_REPORT_H
 #define SHARD_REPORT_H
 
+#include "parent.h"
 #include "scrub.h"
 
-/* Zero it, and set the first five. Times are monotonic. */
+/* Zero it, and set the first six. Times are monotonic. */
 struct report {
     const struct group *group;
     const struct applier *applier;
     const struct writes *writes;
     const struct checkpoint *checkpoint;
     const struct scrub *scrub;
+    const struct parent *parent;
     msec_t reported_ms;
     msec_t swept_ms; /* for stuck merges */
     /* Of the last report: the values stay while the state is lent. */

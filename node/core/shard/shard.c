@@ -85,7 +85,12 @@ static void init(struct shard *s, struct turn *t, shard_id id)
         .child = {.writes = w, .install = &s->install},
         .prune = {.writes = w, .checkpoint = c},
         .scrub = {.group = g, .applier = a, .checkpoint = c, .fold = &s->fold, .writes = w},
-        .report = {.group = g, .applier = a, .writes = w, .checkpoint = c, .scrub = &s->scrub},
+        .report = {.group = g,
+                   .applier = a,
+                   .writes = w,
+                   .checkpoint = c,
+                   .scrub = &s->scrub,
+                   .parent = &s->parent},
         /* An earlier replica's walk may still come back. */
         .check = {.checkpoint = c, .fold = &s->fold, .peers.group = g, .walk = s->check.walk}};
 }

@@ -5,11 +5,17 @@
 
 #include <state/state.h>
 
-/* The transfer thread writes it. */
+/* Lasts from a FETCH's start until it fails, or its state is installed. */
 struct fetch_report {
-    _Atomic unsigned from; /* the node; 0: the replica has no FETCH */
+    _Atomic unsigned from; /* the node; 0: there is none */
     _Atomic uint64_t done, total, rate;
 };
+
+static inline void fetch_report_clear(struct fetch_report *r)
+{
+    r->from = 0;
+    r->done = r->total = r->rate = 0;
+}
 
 struct state_slot {
     pthread_rwlock_t readers;

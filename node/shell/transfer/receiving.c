@@ -58,9 +58,8 @@ static void incoming_path(const struct receiving *r, char *path, size_t size)
 
 static void tell_shard(struct receiving *r, enum error_code code, uint64_t applied)
 {
-    struct fetch_report *to = report_of(r);
-    to->from = 0;
-    to->done = to->total = to->rate = 0;
+    if (code != ERR_OK)
+        fetch_report_clear(report_of(r));
     r->job->code = code;
     r->job->number = applied;
     process_post(r->folder.process, r->job);

@@ -125,7 +125,8 @@ static void fill_map(struct world *w)
     for (uint16_t i = 0; i <= (uint16_t)NODES; i++) {
         w->map_nodes[i] =
             (struct oneid_map_node){.node = (uint16_t)(i + 1), .endpoint = ENDPOINTS[i]};
-        w->named[i] = (struct cluster_node){(node_id)(i + 1), ENDPOINTS[i], "", 0};
+        w->named[i] = (struct cluster_node){
+            .id = (node_id)(i + 1), .listen = ENDPOINTS[i], .metrics = "", .zone = ""};
     }
     for (uint16_t s = 0; s < (uint16_t)SHARDS; s++) {
         for (uint16_t i = 0; i < (uint16_t)NODES; i++)

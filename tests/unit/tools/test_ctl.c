@@ -194,14 +194,26 @@ static const struct oneid_placement PLACES[] = {
     {.shard = 0, .task = 7, .holders = MOVING, .n_holders = 2},
     {.shard = 1, .moving = true, .task = 7, .holders = MOVING, .n_holders = 3},
     {.shard = 2, .moving = true, .task = 8, .holders = MOVING, .n_holders = 3}};
-static const struct oneid_task TASKS[] = {
-    {7, ONEID_TASK_DRAIN, ONEID_TASK_RUNNING, 3, 0, 2, 1, 5, 0}};
+static const struct oneid_task TASKS[] = {{.id = 7,
+                                           .kind = ONEID_TASK_DRAIN,
+                                           .state = ONEID_TASK_RUNNING,
+                                           .node = 3,
+                                           .n_shards = 2,
+                                           .left = 1,
+                                           .began_ms = 5}};
 static const struct oneid_map_node MAP_NODES[] = {{3, ONEID_NODE_DRAINED, "tcp://c:1", 0, 0, 1},
                                                   {5, ONEID_NODE_IN, "tcp://e:1", 2, 1, 0}};
 static const struct oneid_map_node *const NODE_LIST[] = {&MAP_NODES[0], &MAP_NODES[1]};
 static const struct oneid_task *const TASK_LIST[] = {&TASKS[0]};
 static const struct oneid_placement *const PLACE_LIST[] = {&PLACES[0], &PLACES[1], &PLACES[2]};
-static const struct oneid_map MAP = {9, 3, NODE_LIST, 2, TASK_LIST, 1, PLACE_LIST, 3};
+static const struct oneid_map MAP = {.epoch = 9,
+                                     .n_replicas = 3,
+                                     .nodes = NODE_LIST,
+                                     .n_nodes = 2,
+                                     .tasks = TASK_LIST,
+                                     .n_tasks = 1,
+                                     .shards = PLACE_LIST,
+                                     .n_shards = 3};
 
 static void emit_map(struct emit *e)
 {

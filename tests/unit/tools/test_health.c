@@ -319,6 +319,9 @@ static void test_shards_with_fewer_replicas_than_the_cluster_wants(void **state)
     w->placements[2].n_holders = 2;
     struct finding f = found(w, NULL, 1, FINDING_FEW_REPLICAS);
     assert_non_null(strstr(f.what, "2 shards (shard 1 is the first) have fewer than 3"));
+    assert_string_equal(f.remedy, "oneidctl rebalance");
+    w->map_nodes[2].state = ONEID_NODE_DRAINED;
+    f = found(w, NULL, 1, FINDING_FEW_REPLICAS);
     assert_non_null(strstr(f.remedy, "node add"));
 }
 

@@ -5,6 +5,7 @@
 #include "session.h"
 
 #include <base/emit.h>
+#include <health/task_progress.h>
 #include <health/tasks.h>
 
 /* --- node.c --- */
@@ -18,6 +19,8 @@ int node_submit(struct session *s, const struct options *o, struct oneid_call *c
 const struct oneid_task *task_find(const struct oneid_map *m, uint32_t id);
 
 void node_show_task(const struct oneid_task *t);
+/* A line below the task's; none once it has ended. */
+void node_show_progress(const struct oneid_task *t, const struct task_progress *p);
 /* Shows the task and its moving shards. */
 void node_show_moves(const struct oneid_map *m, const struct oneid_task *t);
 void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct oneid_task *t);

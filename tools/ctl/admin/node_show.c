@@ -32,6 +32,12 @@ void node_show_task(const struct oneid_task *t)
     (void)printf("\n");
 }
 
+void node_show_progress(const struct oneid_task *t, const struct task_progress *p)
+{
+    if (t->state == ONEID_TASK_RUNNING)
+        (void)printf("          %s; %s\n", task_progress_figures(p).text, task_step_text(p).text);
+}
+
 /* --- the shards of a task --- */
 
 static bool is_moving_for(const struct oneid_placement *p, const struct oneid_task *t)

@@ -83,6 +83,8 @@ static void show_shard(const struct cluster_status *v, const struct oneid_shard 
     if (s->reachable)
         (void)printf(", %" PRIu64 " profiles, %" PRIu64 " applied", s->profiles,
                      s->applied - start);
+    if (leader && leader->is_pruning)
+        (void)printf(", pruning");
     if (leader) {
         (void)printf("; leader node %u, term %" PRIu64, node, leader->term);
         show_replicas(v, leader);
@@ -92,12 +94,30 @@ static void show_shard(const struct cluster_status *v, const struct oneid_shard 
     (void)printf("\n");
 }
 
+static void show_child(const struct cluster_status *v)
+{
+    const struct oneid_map *m = cluster_status_map(v);
+    uint16_t node = 0;
+    if (!m || !m->child)
+        return;
+    const struct oneid_replica *leader = cluster_status_leader(v, m->child->shard, &node);
+    (void)printf("child   %-4u of shard %u, without slots yet", m->child->shard, m->child->parent);
+    if (leader) {
+        (void)printf("; leader node %u", node);
+        show_replicas(v, leader);
+    }
+    (void)printf("\n");
+}
+
 static void show_tasks(const struct cluster_status *v)
 {
     const struct oneid_map *m = cluster_status_map(v);
     for (size_t i = 0; m && i < m->n_tasks; i++) {
-        if (task_is_running(m->tasks[i]))
-            node_show_task(m->tasks[i]);
+        if (!task_is_running(m->tasks[i]))
+            continue;
+        struct task_progress p = task_progress_of(v, m->tasks[i]);
+        node_show_task(m->tasks[i]);
+        node_show_progress(m->tasks[i], &p);
     }
 }
 
@@ -160,6 +180,7 @@ static void show_status(const struct cluster_status *v)
     uint32_t generation = generation_of_epoch(stats->map_epoch);
     for (size_t i = 0; i < stats->n_shards; i++)
         show_shard(v, stats->shards[i], generation_start(generation));
+    show_child(v);
     (void)printf("map     epoch %u, %" PRIu64 " merges in flight\n", epoch_number(stats->map_epoch),
                  stats->in_flight_merges);
     show_generation(generation);

@@ -1,0 +1,131 @@
+/* Warnings about shards that have grown large, and replicas that share a zone. */
+#include "health_internal.h"
+
+#include <health/amounts.h>
+
+#include <stdio.h>
+
+/* --- sizes --- */
+
+/* A lost replica of this size is rebuilt in a quarter of an hour under load (docs/benchmarks.md). */
+static const uint64_t REBUILD_BYTES = UINT64_C(16) << 30;
+static const uint64_t SMALL_BYTES = 256 << 20; /* a disk that is short of this needs no split */
+/* A state needs room for a fold, a copy and a child besides itself, each of its own size. */
+enum { DISK_SHARE = 5 };
+
+/* NULL: it is small enough for its node. */
+static const char *why_large(const struct oneid_node *n, const struct oneid_replica *r)
+{
+    if (n->state_bytes_max && r->disk_bytes > n->state_bytes_max / 2)
+        return "over half of map_gb";
+    if (n->disk_total && r->disk_bytes > n->disk_total / DISK_SHARE && r->disk_bytes > SMALL_BYTES)
+        return "over a fifth of a disk";
+    if (n->memory_bytes && r->index_bytes > n->memory_bytes / 2)
+        return "its index takes over half of a node's memory";
+    return r->disk_bytes > REBUILD_BYTES ? "slow to rebuild or move" : NULL;
+}
+
+static bool is_to_split(const struct oneid_map *m, uint16_t shard)
+{
+    for (size_t i = 0; i < m->n_splits; i++) {
+        if (m->splits[i]->parent == shard)
+            return true;
+    }
+    return false;
+}
+
+/* True if it has warned. */
+static bool warn_of_size(const struct cluster_status *v, const struct oneid_placement *p,
+                         struct findings *f)
+{
+    char name[128];
+    for (size_t i = 0; i < p->n_holders; i++) {
+        const struct oneid_node *n = cluster_status_node(v, p->holders[i]->node);
+        const struct oneid_replica *r = cluster_status_replica(n, p->shard);
+        const char *why = r && !r->has_foreign_bytes ? why_large(n, r) : NULL;
+        if (!why)
+            continue;
+        (void)snprintf(name, sizeof name, "%u (%s: %s)", p->shard, amount_bytes(r->disk_bytes).text,
+                       why);
+        warning_add(f, WARNING_SHARD_LARGE, bytes_of_str(name));
+        return true;
+    }
+    return false;
+}
+
+static void warn_of_sizes(const struct cluster_status *v, const struct oneid_map *m,
+                          struct findings *f)
+{
+    char *advice = f->advised[WARNING_SHARD_LARGE];
+    size_t n = 0, last = 0;
+    for (size_t s = 0; s < m->n_shards && m->n_shards < CLUSTER_SHARDS_MAX; s++) {
+        if (!is_to_split(m, m->shards[s]->shard) && warn_of_size(v, m->shards[s], f)) {
+            n++;
+            last = s;
+        }
+    }
+    size_t all = m->n_shards + m->n_splits + n;
+    if (n == 1)
+        (void)snprintf(advice, sizeof f->advised[0], "oneidctl shard split %zu", last);
+    else if (n > 1)
+        (void)snprintf(advice, sizeof f->advised[0], "oneidctl rebalance --shards %zu",
+                       all < CLUSTER_SHARDS_MAX ? all : CLUSTER_SHARDS_MAX);
+}
+
+/* --- zones --- */
+
+/* "": it shares one with no other node. */
+static const char *zone_of(const struct cluster_config *c, uint16_t node)
+{
+    for (size_t i = 0; i < c->n_nodes; i++) {
+        if (c->nodes[i].id == node && c->nodes[i].zone)
+            return c->nodes[i].zone;
+    }
+    return "";
+}
+
+/* Counts no further than a shard has replicas. Zeroed: none. */
+struct zones {
+    const char *names[CLUSTER_REPLICAS_MAX];
+    size_t n;
+};
+
+static void zones_add(struct zones *z, const char *name)
+{
+    for (size_t i = 0; name[0] && i < z->n; i++) {
+        if (strcmp(z->names[i], name) == 0)
+            return;
+    }
+    if (z->n < CLUSTER_REPLICAS_MAX)
+        z->names[z->n++] = name;
+}
+
+static void warn_of_zones(const struct cluster_config *c, const struct oneid_map *m,
+                          struct findings *f)
+{
+    struct zones all = {0};
+    char name[8];
+    for (size_t i = 0; i < m->n_nodes; i++) {
+        if (m->nodes[i]->state == ONEID_NODE_IN)
+            zones_add(&all, zone_of(c, m->nodes[i]->node));
+    }
+    for (size_t s = 0; s < m->n_shards; s++) {
+        const struct oneid_placement *p = m->shards[s];
+        struct zones used = {0};
+        for (size_t i = 0; i < p->n_holders; i++)
+            zones_add(&used, zone_of(c, p->holders[i]->node));
+        if (p->moving || used.n >= p->n_holders || used.n >= all.n)
+            continue;
+        (void)snprintf(name, sizeof name, "%u", p->shard);
+        warning_add(f, WARNING_ZONE_SHARED, bytes_of_str(name));
+    }
+}
+
+void health_warn_of_layout(const struct cluster_status *v, struct findings *f)
+{
+    const struct oneid_map *m = cluster_status_map(v);
+    if (m)
+        warn_of_sizes(v, m, f);
+    if (m && v->config)
+        warn_of_zones(v->config, m, f);
+}

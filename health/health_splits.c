@@ -1,0 +1,62 @@
+/* Health findings about the split that is under way. */
+#include "health_internal.h"
+
+#include <cluster/split.h>
+#include <health/majority.h>
+
+static struct finding *add_about(struct look *l, enum finding_kind kind, const struct oneid_step *s)
+{
+    struct finding *f = finding_add(l, kind);
+    f->shard = (uint16_t)(s->parent + 1);
+    return f;
+}
+
+static void check_attempts(struct look *l, const struct oneid_step *s)
+{
+    if (l->map->failed_attempts == 0)
+        return;
+    struct finding *f = add_about(l, FINDING_SPLIT_FAILS, s);
+    finding_says(f, "%u of %d attempts to split shard %u have failed", l->map->failed_attempts,
+                 SPLIT_ATTEMPTS, s->parent);
+    finding_remedy(f,
+                   "the next one begins automatically; split_step in the log of the shard's leader "
+                   "says why they failed");
+}
+
+/* True if the child lacks entries, and has got none since the look before. */
+static bool stands_still(const struct look *l, const struct oneid_step *s,
+                         const struct oneid_replica *child)
+{
+    uint16_t node;
+    const struct cluster_status *then = l->before ? l->before : l->v;
+    const struct oneid_replica *parent = cluster_status_leader(then, s->parent, &node);
+    const struct oneid_replica *was = cluster_status_leader(then, s->shard, &node);
+    return parent && was && child->mirrored && child->mirrored == was->mirrored &&
+           child->mirrored < parent->commit;
+}
+
+static void check_child(struct look *l, const struct oneid_step *s)
+{
+    uint16_t node = 0;
+    const struct oneid_replica *child = cluster_status_leader(l->v, s->shard, &node);
+    uint32_t task = l->map->shards[s->parent]->task;
+    if (child ? !stands_still(l, s, child) : !majority_witness(l->v, s->shard))
+        return;
+    struct finding *f = add_about(l, FINDING_SPLIT_STUCK, s);
+    f->node = node;
+    finding_says(f, "the split of shard %u stands still: the new shard %u %s", s->parent, s->shard,
+                 child ? "gets no entries of its log" : "has no leader");
+    finding_remedy(f,
+                   "check the nodes of both shards, their disks and the network between them; or "
+                   "cancel the task: oneidctl node cancel %u",
+                   task);
+}
+
+void health_check_splits(struct look *l)
+{
+    if (!l->map || l->map->n_splits == 0)
+        return;
+    check_attempts(l, l->map->splits[0]);
+    if (l->map->child)
+        check_child(l, l->map->splits[0]);
+}
