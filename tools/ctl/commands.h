@@ -10,6 +10,7 @@ int run_down(const struct options *o);
 int run_ps(const struct options *o);
 int run_ping(const struct options *o);
 int run_status(const struct options *o);
+int run_live_top(const struct options *o);
 int run_stats(const struct options *o);
 int run_import(const struct options *o);
 int run_points(const struct options *o);

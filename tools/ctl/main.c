@@ -247,6 +247,13 @@ static const char LINK_HELP[] =
     "  --force            override limits, bridges: false, frees and erasures, and accept\n"
     "                     an unknown B\n" CHANGE_HELP;
 
+static const char TOP_HELP[] =
+    "Troubled nodes and shards come first, then the busiest. q or Ctrl-C quits. Without a\n"
+    "terminal, or with --json, it prints one frame after another.\n\n"
+    "  --interval N       seconds between frames (default: 2)\n"
+    "  --once             print one frame, after one interval\n"
+    "  --limit N          at most N nodes and N shards\n";
+
 static const struct command COMMANDS[] = {
     {"init", "", 0, TAKES_INIT, "Write a cluster file and its keys into this folder", INIT_HELP,
      run_init},
@@ -257,6 +264,8 @@ static const struct command COMMANDS[] = {
      NULL, run_ping},
     {"status", "", 0, TAKES_ROUTER, "Show the status of routers, nodes and shards", NULL,
      run_status},
+    {"top", "", 0, TAKES_ROUTER | TAKES_FRAMES | TAKES_LIMIT,
+     "Show nodes, shards, rates, latencies and tasks, live", TOP_HELP, run_live_top},
     {"stats", "", 0, TAKES_ROUTER, "Show counts for the cluster and each shard", NULL, run_stats},
     {"import", "FILE...", 1,
      TAKES_ROUTER | TAKES_REJECTS | TAKES_IN_FLIGHT | TAKES_TABLE | TAKES_PREVIEW | TAKES_YES |

@@ -12,6 +12,7 @@ enum {
     DEADLINE_MAX_MS = 3600000,
     LIMIT_MAX = 100000000,
     DAYS_MAX = 400,
+    INTERVAL_MAX_S = 3600,
     IN_FLIGHT = 1024,
     IN_FLIGHT_MAX = 65536
 };
@@ -67,7 +68,8 @@ static const struct option OPTIONS[] = {
     {"from", OPTION_TEXT, AT(from), TAKES_WATCH, 0},
     {"cursor-file", OPTION_TEXT, AT(cursor_file), TAKES_WATCH, 0},
     {"token-file", OPTION_TEXT, AT(cursor_file), TAKES_WATCH, 0}, /* release 0.1's name */
-    {"once", OPTION_FLAG, AT(once), TAKES_WATCH, 0},
+    {"once", OPTION_FLAG, AT(once), TAKES_WATCH | TAKES_FRAMES, 0},
+    {"interval", OPTION_NUMBER, AT(interval), TAKES_FRAMES, INTERVAL_MAX_S},
     {"stop", OPTION_FLAG, AT(stop), TAKES_WATCH, 0},
     {"key", OPTION_TEXT, AT(key), TAKES_ROUTER, 0},
     {"server-key", OPTION_TEXT, AT(server_key), TAKES_ROUTER, 0},

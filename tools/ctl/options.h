@@ -53,7 +53,8 @@ enum {
 #define TAKES_UPDATE (UINT64_C(1) << 46)  /* --job, --dry-run, and the changes */
 #define TAKES_ACCOUNT (UINT64_C(1) << 52) /* --role, permissions, and the password */
 #define TAKES_RATE (UINT64_C(1) << 56)
-#define TAKES_SHAPE (UINT64_C(1) << 57) /* --replicas, --shards */
+#define TAKES_SHAPE (UINT64_C(1) << 57)  /* --replicas, --shards */
+#define TAKES_FRAMES (UINT64_C(1) << 50) /* --interval, --once */
 #define TAKES_DAYS (UINT64_C(1) << 47)
 
 struct options;
@@ -112,6 +113,7 @@ struct options {
     const char *job;
     bool dry_run;
     uint32_t in_flight;
+    uint32_t interval;         /* of top, in seconds; 0: not given */
     uint32_t replicas, shards; /* of rebalance; 0: not given */
     uint32_t port, nodes;      /* of init; 0: not given */
 };
