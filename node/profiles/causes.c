@@ -39,8 +39,6 @@ void causes_freeze(struct machine *m, one_id loser)
  * cannot read. So this shard judges the same data again. */
 static void emit_guest(struct machine *m, struct profile *loser, struct bytes book)
 {
-    if (profile_is_foreign(m, loser->id)) /* the index may still hide it as it was at the fork */
-        emit_remove(m, loser->id);
     emit_content(m, loser, records_sheets_of(book));
     if (book.len > 0) {
         struct reader r = reader_of(book);

@@ -6,6 +6,7 @@
 #include <cluster/rules.h>
 #include <proto/generated.h>
 #include <proto/graph.h>
+#include <segment/catalogue.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -333,6 +334,32 @@ static void test_a_sweep_passes_foreign_tombstones(void **state)
     }
 }
 
+static void test_a_loser_that_the_index_still_hides_is_judged_once(void **state)
+{
+    struct world *w = *state;
+    struct index_watch_place place = {.from = INDEX_WATCH_NOW};
+    struct index_watch_transition t[2];
+    size_t n;
+    struct command c = {.type = COMMAND_SEGMENT_DEFINE,
+                        .name = bytes_of_str("once"),
+                        .expr = bytes_of_str("count(order, 30d) = 1"),
+                        .catalogue = machine_catalogue(w->machines[0])->version};
+    (void)world_run_at(w, 0, &c);
+    (void)world_run_at(w, 0, &(struct command){.type = COMMAND_WATCH_START, .name = c.name});
+    SEND("%u id=a growth=1", 3 + LOW);
+    SEND("%u id=b | order_no=x amount=5", 3 + HIGH);
+    split_now(w, 0, 1);
+    assert_int_equal(index_watch_read(w->indexes[0], c.name, &place, 2, 0, t, &n, &place, NULL),
+                     ERR_OK);
+    SEND("%u %u id=c", 3 + LOW, 3 + HIGH);
+    split_end_entries(w);
+    assert_int_equal(index_watch_read(w->indexes[0], c.name, &place, 2, 0, t, &n, &place, NULL),
+                     ERR_OK);
+    assert_true(n == 1 && t[0].enter && t[0].handover);
+    split_prune(w, 0);
+    world_check(w);
+}
+
 /* --- receipts --- */
 
 static void test_a_record_that_forks_before_its_done_gets_the_mark_of_its_shard(void **state)
@@ -384,6 +411,7 @@ int main(void)
         TEST(test_check_finds_what_a_prune_has_missed),
         TEST(test_refused_pairs_stay_with_the_parent),
         TEST(test_a_sweep_passes_foreign_tombstones),
+        TEST(test_a_loser_that_the_index_still_hides_is_judged_once),
         TEST(test_a_record_that_forks_before_its_done_gets_the_mark_of_its_shard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

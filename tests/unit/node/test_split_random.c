@@ -159,7 +159,7 @@ static void before_write(struct world *w, unsigned shard, const struct command *
     if (!g.is_stirring)
         return;
     g.is_stirring = false;
-    if (below(c->type == COMMAND_FORGET ? 8 : 60) == 0)
+    if (below(c->type == COMMAND_FORGET ? 4 : 60) == 0)
         step_split();
     if (below(90) == 0)
         step_prune(below(w->map->n_shards));
