@@ -27,7 +27,8 @@ static struct oneid_shard shard_of(struct builder *b, const struct shard_status 
                                 .index_bytes = s->stats.index_bytes,
                                 .index_members = s->stats.index_members,
                                 .catalogue = s->stats.catalogue,
-                                .kernels = builder_text(b, s->stats.kernels)};
+                                .kernels = builder_text(b, s->stats.kernels),
+                                .is_pruning = s->stats.is_pruning};
 }
 
 static const struct oneid_shard *const *shards_of(struct builder *b, const struct response *r)

@@ -193,7 +193,8 @@
     FIELD(X, 17, U64, catalogue, ANY)                                                              \
     FIELD(X, 18, S32, today, ANY)                                                                  \
     FIELD(X, 19, U64, counted_apart, ANY)                                                          \
-    FIELD(X, 20, INLINE, crossings, ANY, crossings)
+    FIELD(X, 20, INLINE, crossings, ANY, crossings)                                                \
+    FIELD(X, 21, BOOL, is_pruning, ANY)
 
 #define FIELDS_reply(X)                                                                            \
     FIELD(X, 1, ENUM, status, ANY, reply_status)                                                   \

@@ -386,6 +386,7 @@ static void on_stats(struct machine *m, msec_t now_ms, const struct command *c, 
     s->profiles = split_own_share(s->profiles, m->foreign.profiles);
     s->identities = split_own_share(s->identities, m->foreign.identities);
     s->tombstones = split_own_share(s->tombstones, m->foreign.tombstones);
+    s->is_pruning = m->split.has_foreign;
     s->merging = m->flight.n;
     s->catalogue = m->catalogue->version;
     s->today = m->today;

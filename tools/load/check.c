@@ -10,6 +10,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 #include <string.h>
 
 enum { IN_FLIGHT = 512, PAGE = 10000 };
@@ -58,12 +59,36 @@ static const char *note_of(struct check *c, const struct oneid_result *r)
     return has_merges_in_flight(r) ? "merges are in flight" : "";
 }
 
+static bool is_pruning(const struct oneid_result *r)
+{
+    const struct oneid_figures *figures = oneid_result_figures(r);
+    for (size_t i = 0; figures && i < figures->n_shards; i++) {
+        if (figures->shards[i]->is_pruning)
+            return true;
+    }
+    return false;
+}
+
+/* After a split the totals are estimates until both shards have pruned. */
+static struct oneid_result *exact_stats(struct check *c)
+{
+    enum { PATIENCE_MS = 10 * 60 * 1000, PAUSE_NS = 100 * 1000 * 1000 };
+    msec_t until_ms = clock_mono_ms() + PATIENCE_MS;
+    struct oneid_result *r = oneid_wait(oneid_stats(c->client, 0));
+    while (is_pruning(r) && clock_mono_ms() < until_ms) {
+        oneid_result_free(r);
+        (void)nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
+        r = oneid_wait(oneid_stats(c->client, 0));
+    }
+    return r;
+}
+
 static void check_stats(struct check *c, const struct expected *e)
 {
-    struct oneid_result *r = oneid_wait(oneid_stats(c->client, 0));
+    struct oneid_result *r = exact_stats(c);
     const struct oneid_figures *figures = oneid_result_figures(r);
     uint64_t profiles = 0, identities = 0, events = 0;
-    const char *note = note_of(c, r);
+    const char *note = is_pruning(r) ? "shards are pruning after a split" : note_of(c, r);
     for (size_t i = 0; figures && i < figures->n_shards; i++) {
         profiles += figures->shards[i]->profiles;
         identities += figures->shards[i]->identities;

@@ -38,6 +38,7 @@ struct oneid_shard {
     uint64_t applied, disk_bytes, memtable_bytes, index_bytes, index_members;
     uint64_t catalogue;  /* version of the saved segments */
     const char *kernels; /* instruction set of its queries */
+    bool is_pruning;     /* after a split: profiles, identities and tombstones are estimates */
 };
 
 struct oneid_figures {

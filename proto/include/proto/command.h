@@ -410,6 +410,7 @@ struct shard_stats {
     uint64_t catalogue;
     int32_t today; /* the day of its log; 0: none yet */
     struct crossings crossings;
+    bool is_pruning; /* after a split: profiles, identities and tombstones are estimates */
 };
 
 struct reply {

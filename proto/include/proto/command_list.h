@@ -74,7 +74,7 @@ enum command_flag {
       , F(profile) F(version) F(mandate) F(want_content) F(held) F(aspect) F(limit) F(content))    \
     X(SWEEP, 34, READ, on_sweep, IS(WHOLE), 0, 0, , F(limit) F(age_ms))                            \
     X(STATS, 35, READ, on_stats, IS(WHOLE), 0, 0, , )                                              \
-    X(REFUSED, 36, READ, on_refused, , 0, 0, , F(cursor) F(limit))                                 \
+    X(REFUSED, 36, READ, on_refused, IS(WHOLE), 0, 0, , F(cursor) F(limit))                        \
     X(CHECK, 37, SHELL, on_check, , 0, 0, , F(age_ms) F(want_content))                             \
     X(SEGMENTS, 38, READ, on_segments, , 0, 0, , F(catalogue))                                     \
     X(LEAD, 39, SHELL, on_lead, , 0, 0, F(other), )                                                \

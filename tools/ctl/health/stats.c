@@ -25,6 +25,7 @@ static struct oneid_shard sum_of(const struct oneid_figures *f)
         t.memtable_bytes += s->memtable_bytes;
         t.index_bytes += s->index_bytes;
         t.index_members += s->index_members;
+        t.is_pruning |= s->is_pruning;
     }
     return t;
 }
@@ -51,6 +52,7 @@ static void emit_counts(struct emit *e, const struct oneid_shard *s)
     emit_unsigned(e, "index_bytes", s->index_bytes);
     emit_unsigned(e, "index_members", s->index_members);
     emit_real(e, "index_bytes_a_member", (double)(uint64_t)(bytes_a_member(s) * 10) / 10);
+    emit_bool(e, "pruning", s->is_pruning);
 }
 
 static void emit_stats(const struct oneid_figures *f, bool partial)
@@ -82,9 +84,9 @@ static void emit_stats(const struct oneid_figures *f, bool partial)
 static void show_counts(const char *name, const struct oneid_shard *s)
 {
     (void)printf("%-8s %12" PRIu64 " %12" PRIu64 " %12" PRIu64 " %10" PRIu64 " %9" PRIu64
-                 " %10" PRIu64 " %8" PRIu64 " %9.1f\n",
+                 " %10" PRIu64 " %8" PRIu64 " %9.1f%s\n",
                  name, s->profiles, s->identities, s->events, s->merges, s->refused, s->duplicates,
-                 s->merging, (double)s->disk_bytes / (1 << 20));
+                 s->merging, (double)s->disk_bytes / (1 << 20), s->is_pruning ? "  pruning" : "");
 }
 
 /* The segment index: its memory, and the instruction sets that nodes count with. */
@@ -116,6 +118,8 @@ static void show_stats(const struct oneid_figures *f)
             (void)printf("%-8s node %u does not answer\n", name, f->shards[i]->node);
     }
     show_counts("all", &sum);
+    if (sum.is_pruning)
+        (void)printf("profiles and identities are estimates while shards prune after a split\n");
     show_index(f, &sum);
     if (sum.dedup_cut)
         (void)printf("message ids dropped inside their window: %" PRIu64 "\n", sum.dedup_cut);

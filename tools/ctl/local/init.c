@@ -143,7 +143,7 @@ static void print_command(const char *command, const char *file)
 
 static void print_next(const char *file, const struct layout *l)
 {
-    (void)printf("\nRead %s first: its shards, replicas and timezone are fixed at the first start. "
+    (void)printf("\nRead %s first: its timezone is fixed at the first start. "
                  "Then:\n\n",
                  file);
     print_command("oneidctl up", file);

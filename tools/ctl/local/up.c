@@ -173,7 +173,9 @@ static bool find_damage(const struct start *s, const struct options *o)
     struct majority m;
     bool found = false;
     (void)cluster_status_open(&v, o, false);
-    for (uint16_t shard = 0; shard < s->config->n_shards; shard++) {
+    const struct oneid_map *map = cluster_status_map(&v);
+    size_t n_shards = map ? map->n_shards : s->config->n_shards;
+    for (uint16_t shard = 0; shard < n_shards; shard++) {
         majority_of(&v, shard, &m);
         if (m.damaged.n + m.emptied.n == 0 || !majority_is_lost(&m))
             continue;
