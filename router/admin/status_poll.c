@@ -38,16 +38,19 @@ void status_poll_free(struct status_poll *s)
     free(s);
 }
 
+static int by_node(const void *node, const void *answer)
+{
+    return *(const node_id *)node - ((const struct node_answer *)answer)->node;
+}
+
 static struct node_answer *first_word(struct status_poll *s, node_id node)
 {
-    size_t at = 0;
-    while (at < s->n && s->nodes[at].node != node)
-        at++;
-    if (at == s->n || s->has_said[at])
+    struct node_answer *a = bsearch(&node, s->nodes, s->n, sizeof *s->nodes, by_node);
+    if (!a || s->has_said[a - s->nodes])
         return NULL;
-    s->has_said[at] = true;
+    s->has_said[a - s->nodes] = true;
     s->n_said++;
-    return &s->nodes[at];
+    return a;
 }
 
 void status_poll_take(struct status_poll *s, node_id node, struct bytes status, msec_t wall_ms)

@@ -1,14 +1,5 @@
 #include "known.h"
 
-static const struct cluster_node *find_in_file(const struct cluster_config *c, node_id id)
-{
-    for (size_t i = 0; i < c->n_nodes; i++) {
-        if (c->nodes[i].id == id)
-            return &c->nodes[i];
-    }
-    return NULL;
-}
-
 static void add(struct known_nodes *k, node_id id, const char *listen)
 {
     if (k->n == CLUSTER_NODES_MAX)
@@ -21,12 +12,13 @@ void known_nodes_list(const struct cluster_config *c, const struct cluster_map *
                       struct known_nodes *out)
 {
     out->n = out->n_left_out = 0;
-    for (size_t i = 0; m && i < m->n_nodes; i++) {
-        const struct cluster_node *named = find_in_file(c, m->nodes[i].id);
-        add(out, m->nodes[i].id, named ? named->listen : m->nodes[i].listen);
-    }
+    for (size_t i = 0; m && i < m->n_nodes; i++)
+        add(out, m->nodes[i].id, m->nodes[i].listen);
     for (size_t i = 0; i < c->n_nodes; i++) {
-        if (!m || !cluster_map_node(m, c->nodes[i].id))
+        const struct map_node *mapped = m ? cluster_map_node(m, c->nodes[i].id) : NULL;
+        if (mapped)
+            out->nodes[mapped - m->nodes].listen = c->nodes[i].listen;
+        else
             add(out, c->nodes[i].id, c->nodes[i].listen);
     }
 }

@@ -22,7 +22,7 @@ void map_cache_close(struct map_cache *a)
     buf_free(&a->encoded);
 }
 
-void map_cache_subscribe(struct map_cache *a, node_id node)
+static void subscribe(struct map_cache *a, node_id node)
 {
     struct envelope e = {.type = MESSAGE_MAP_REQUEST,
                          .flags = ENVELOPE_MAP_SUBSCRIBE,
@@ -31,13 +31,44 @@ void map_cache_subscribe(struct map_cache *a, node_id node)
     (void)nodes_send_empty(a->nodes, node, &e);
 }
 
-void map_cache_refresh(struct map_cache *a)
+void map_cache_on_link_up(struct map_cache *a, node_id node)
 {
+    size_t n_up = 0;
+    for (size_t i = 0; i < a->nodes->n && n_up <= MAP_SOURCES; i++)
+        n_up += a->nodes->all[i].is_up;
+    if (n_up <= MAP_SOURCES)
+        subscribe(a, node);
+}
+
+/* `knower`: a node that has a later map; 0: none is known. */
+static void refresh(struct map_cache *a, node_id knower)
+{
+    struct nodes *ns = a->nodes;
+    size_t left = MAP_SOURCES;
     if (a->asked_ms && a->turn->now - a->asked_ms < MAP_RETRY_MS)
         return;
     a->asked_ms = a->turn->now;
-    for (size_t i = 0; i < a->nodes->n; i++)
-        map_cache_subscribe(a, a->nodes->all[i].id);
+    if (ns->n <= MAP_SOURCES) {
+        for (size_t i = 0; i < ns->n; i++)
+            subscribe(a, ns->all[i].id);
+        return;
+    }
+    if (knower)
+        subscribe(a, knower);
+    if (!a->has_map) /* the last ones had none to give */
+        a->first_source += MAP_SOURCES;
+    for (size_t i = 0; i < ns->n && left > 0; i++) {
+        node_id node = ns->all[(a->turn->o.seed % ns->n + a->first_source + i) % ns->n].id;
+        if (node != knower && !nodes_is_away(ns, node)) {
+            subscribe(a, node);
+            left--;
+        }
+    }
+}
+
+void map_cache_refresh(struct map_cache *a)
+{
+    refresh(a, 0);
 }
 
 msec_t map_cache_wake_ms(const struct map_cache *a)
@@ -153,7 +184,7 @@ void map_cache_hear(struct map_cache *a, struct linked_node *node, uint64_t epoc
                   node->id);
     node->is_outdated = is_outdated(a, epoch);
     if (epoch > a->map.epoch)
-        map_cache_refresh(a);
+        refresh(a, node->id);
 }
 
 static void note_foreign(struct map_cache *a, const struct cluster_map *map)

@@ -7,6 +7,9 @@
 
 #include "shards.h"
 
+/* Every node sends each new map to its subscribers, so a large cluster has only so many asked. */
+enum { MAP_SOURCES = 16 };
+
 /* Set the pointers and zero the rest to start. */
 struct map_cache {
     struct turn *turn;
@@ -17,7 +20,8 @@ struct map_cache {
     bool has_map;              /* false also while nodes disagree; `map` stays usable then */
     bool are_links_old;        /* they follow the map at the next tick */
     msec_t since_ms;           /* when has_map became true */
-    msec_t asked_ms;           /* the last request to all nodes; 0: none */
+    msec_t asked_ms;           /* the last refresh; 0: none */
+    size_t first_source;       /* among the nodes, counted from one that the router's seed picks */
     msec_t refused_until;      /* no map is taken before */
     uint32_t later_generation; /* see router_later_generation */
     char refusal[256];         /* of the last refused map, with its node */
@@ -28,9 +32,8 @@ struct map_cache {
 };
 
 void map_cache_close(struct map_cache *a);
-/* Asks a node for its map and for all later ones. */
-void map_cache_subscribe(struct map_cache *a, node_id node);
-/* The same for all nodes, at a limited rate. */
+void map_cache_on_link_up(struct map_cache *a, node_id node);
+/* Asks nodes for their map and for all later ones, at a limited rate. */
 void map_cache_refresh(struct map_cache *a);
 /* An encoded map that a node sent; `node` 0: the leader of shard 0. */
 void map_cache_take(struct map_cache *a, node_id node, struct bytes body);

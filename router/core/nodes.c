@@ -5,6 +5,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Of the first node whose id is not lower. */
+static size_t place_of(const struct nodes *ns, node_id id)
+{
+    size_t low = 0, high = ns->n;
+    while (low < high) {
+        size_t mid = (low + high) / 2;
+        if (ns->all[mid].id < id)
+            low = mid + 1;
+        else
+            high = mid;
+    }
+    return low;
+}
+
 static enum error_code add_node(struct nodes *ns, const struct known_node *k, struct error *err)
 {
     const struct router_options *o = &ns->turn->o;
@@ -15,7 +29,9 @@ static enum error_code add_node(struct nodes *ns, const struct known_node *k, st
         free(listen);
         return error_wrap(err, "node %u", k->id);
     }
-    ns->all[ns->n++] = (struct linked_node){.id = k->id, .listen = listen};
+    size_t at = place_of(ns, k->id);
+    memmove(&ns->all[at + 1], &ns->all[at], (ns->n++ - at) * sizeof ns->all[0]);
+    ns->all[at] = (struct linked_node){.id = k->id, .listen = listen};
     return ERR_OK;
 }
 
@@ -43,20 +59,17 @@ void nodes_close(struct nodes *ns)
         close_node(ns, &ns->all[i]);
 }
 
-static bool is_listed(const struct known_nodes *known, const struct linked_node *n)
-{
-    for (size_t i = 0; i < known->n; i++) {
-        if (known->nodes[i].id == n->id)
-            return strcmp(known->nodes[i].listen, n->listen) == 0;
-    }
-    return false;
-}
-
 static void close_unlisted(struct nodes *ns, const struct known_nodes *known)
 {
+    bool is_listed[CLUSTER_NODES_MAX] = {0};
     size_t kept = 0;
+    for (const struct known_node *k = known->nodes; k < known->nodes + known->n; k++) {
+        const struct linked_node *n = nodes_find(ns, k->id);
+        if (n)
+            is_listed[n - ns->all] = strcmp(k->listen, n->listen) == 0;
+    }
     for (size_t i = 0; i < ns->n; i++) {
-        if (is_listed(known, &ns->all[i])) {
+        if (is_listed[i]) {
             ns->all[kept++] = ns->all[i];
             continue;
         }
@@ -90,11 +103,8 @@ void nodes_follow(struct nodes *ns, const struct cluster_map *map)
 
 struct linked_node *nodes_find(struct nodes *ns, node_id id)
 {
-    for (size_t i = 0; i < ns->n; i++) {
-        if (ns->all[i].id == id)
-            return &ns->all[i];
-    }
-    return NULL;
+    size_t at = place_of(ns, id);
+    return at < ns->n && ns->all[at].id == id ? &ns->all[at] : NULL;
 }
 
 bool nodes_send(struct nodes *ns, node_id id, struct bytes message)

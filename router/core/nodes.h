@@ -20,7 +20,7 @@ struct linked_node {
 
 struct nodes {
     struct turn *turn;
-    struct linked_node all[CLUSTER_NODES_MAX];
+    struct linked_node all[CLUSTER_NODES_MAX]; /* by rising id */
     size_t n;
 };
 

@@ -205,7 +205,7 @@ void router_on_link_up(struct router *r, node_id node)
     struct linked_node *n = nodes_find(&r->nodes, node);
     if (n)
         n->is_up = true;
-    map_cache_subscribe(&r->map_cache, node);
+    map_cache_on_link_up(&r->map_cache, node);
 }
 
 void router_on_link_ended(struct router *r, node_id node)

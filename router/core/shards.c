@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/queue.h>
 
+enum { RING_SHARDS = 64 }; /* the limit `batches` is for so many */
+
 /* A lane of a shard. */
 struct outgoing {
     struct buf buf;   /* the batch that is being filled */
@@ -60,6 +62,7 @@ struct shards {
     node_id *leaders;      /* by shard: the node at its place */
     struct timers timers;  /* by shard * LANES + lane */
     struct sent *sent;     /* a ring, by request id */
+    size_t n_sent;         /* its size */
     struct sent_list lost; /* they fail when the turn ends: askers may be within a step before */
     struct sent_list recalled; /* likewise; they were filled for a shard that has split since */
     uint64_t last_request;
@@ -81,7 +84,8 @@ struct shards *shards_open(struct turn *turn, struct nodes *nodes, struct shards
     *s = (struct shards){.turn = turn, .nodes = nodes, .hooks = hooks};
     s->places = calloc(CLUSTER_SHARDS_MAX, sizeof *s->places);
     s->leaders = calloc(CLUSTER_SHARDS_MAX, sizeof *s->leaders);
-    s->sent = calloc(turn->o.limits.batches, sizeof *s->sent);
+    s->n_sent = turn->o.limits.batches;
+    s->sent = calloc(s->n_sent, sizeof *s->sent);
     if (!s->places || !s->leaders || !s->sent || !timers_init(&s->timers, LANES)) {
         shards_close(s);
         return NULL;
@@ -101,7 +105,7 @@ void shards_close(struct shards *s)
             free(s->places[i].lanes[lane].refs);
         }
     }
-    for (size_t i = 0; s->sent && i < s->turn->o.limits.batches; i++)
+    for (size_t i = 0; s->sent && i < s->n_sent; i++)
         free(s->sent[i].refs);
     timers_close(&s->timers);
     free(s->sent);
@@ -188,7 +192,23 @@ static bool lose_all(struct shards *s, shard_id shard, node_id node)
 
 static struct sent *sent_of(const struct shards *s, uint64_t request_id)
 {
-    return &s->sent[request_id % s->turn->o.limits.batches];
+    return &s->sent[request_id % s->n_sent];
+}
+
+static void double_ring(struct shards *s)
+{
+    struct sent *old = s->sent;
+    s->n_sent *= 2;
+    s->sent = must(calloc(s->n_sent, sizeof *s->sent));
+    for (struct sent *b = old; b < old + s->n_sent / 2; b++) {
+        if (!b->request_id)
+            continue;
+        struct sent *moved = sent_of(s, b->request_id);
+        *moved = *b;
+        TAILQ_INSERT_BEFORE(b, moved, entry);
+        unlist(b);
+    }
+    free(old);
 }
 
 /* Takes the place of the oldest batch, whose askers ask again by themselves. */
@@ -276,6 +296,8 @@ static void grow(struct shards *s)
         slots[s->map->shard_of_slot[slot]]++;
     for (; s->n < s->map->n_shards; s->n++)
         TAILQ_INIT(&s->places[s->n].sent);
+    while (s->n_sent / s->turn->o.limits.batches * RING_SHARDS < s->n)
+        double_ring(s);
     timers_close(&s->timers);
     if (!timers_init(&s->timers, (size_t)s->n * LANES))
         abort(); /* see must */

@@ -77,11 +77,18 @@ static struct command *command_of(struct gather *g, shard_id shard, enum gather_
     return g->is_new ? &g->hold : shard == g->at ? &g->command : &g->keep;
 }
 
+static void resend_at(struct gather *g, struct part *p, msec_t at_ms)
+{
+    p->resend_ms = at_ms;
+    if (at_ms < g->resend_ms)
+        g->resend_ms = at_ms;
+}
+
 static void send_part(struct gather *g, shard_id shard, msec_t now, struct gather_effects *fx)
 {
     struct part *p = &g->parts[shard];
-    p->resend_ms = now + ((msec_t)GATHER_RESEND_MS
-                          << (p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS));
+    unsigned doublings = p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS;
+    resend_at(g, p, now + ((msec_t)GATHER_RESEND_MS << doublings));
     struct gather_effect *e = add_effect(fx);
     e->kind = GATHER_SEND;
     /* Alternates between any replica and the leader: either may be down. */
@@ -114,6 +121,7 @@ static void rest_all(struct gather *g)
     for (shard_id i = 0; i < g->n_shards; i++)
         g->parts[i].state = PART_IDLE;
     g->n_answered = 0;
+    g->resend_ms = INT64_MAX;
 }
 
 static void fetch(struct gather *g, msec_t now, struct gather_effects *fx)
@@ -657,7 +665,7 @@ void gather_reply(struct gather *g, shard_id shard, uint32_t call, const struct 
     if (later) {
         msec_t soon =
             now + ((msec_t)LATER_MS << (p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS));
-        p->resend_ms = soon < p->resend_ms ? soon : p->resend_ms;
+        resend_at(g, p, soon < p->resend_ms ? soon : p->resend_ms);
         return;
     }
     bool stale = reply->status == REPLY_STALE && reply->catalogue != 0;
@@ -760,10 +768,15 @@ void gather_tick(struct gather *g, msec_t now, struct gather_effects *fx)
         ask_shards(g, now, fx);
         return;
     }
+    g->resend_ms = INT64_MAX;
     for (shard_id i = 0; i < g->n_shards; i++) {
-        const struct part *p = &g->parts[i];
-        if ((p->state == PART_ASKED || p->state == PART_BEHIND) && now >= p->resend_ms)
+        struct part *p = &g->parts[i];
+        if (p->state != PART_ASKED && p->state != PART_BEHIND)
+            continue;
+        if (now >= p->resend_ms)
             send_part(g, i, now, fx);
+        else
+            resend_at(g, p, p->resend_ms);
     }
 }
 
@@ -774,10 +787,5 @@ msec_t gather_wake_ms(const struct gather *g)
     msec_t wake = end_ms(g);
     if (g->again_ms && g->again_ms < wake)
         wake = g->again_ms;
-    for (shard_id i = 0; i < g->n_shards; i++) {
-        const struct part *p = &g->parts[i];
-        if ((p->state == PART_ASKED || p->state == PART_BEHIND) && p->resend_ms < wake)
-            wake = p->resend_ms;
-    }
-    return wake;
+    return g->resend_ms < wake ? g->resend_ms : wake;
 }

@@ -50,6 +50,7 @@ struct gather {
     struct part *parts;
     size_t n_answered;
     msec_t began_ms;
+    msec_t resend_ms;  /* no part is due before */
     uint32_t asked_ms; /* CHECK: as the request says */
     msec_t deadline_ms, carry_until_ms, settle_until_ms;
     struct crossings crossings; /* of all shards, as they were read */

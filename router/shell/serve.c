@@ -33,6 +33,7 @@ struct serve {
     uint64_t dropped; /* by the server, as the core was last told */
     struct node_link links[CLUSTER_NODES_MAX];
     size_t n_links;
+    uint16_t place_of[UINT16_MAX + 1]; /* in `links`, by node */
     struct inbox *stop_inbox;
     struct outbox *stop_outbox;
     struct audit_file *audit;
@@ -51,10 +52,8 @@ static void send_client(void *ctx, uint64_t connection, struct bytes message)
 
 static struct node_link *link_of(struct serve *s, node_id node)
 {
-    size_t i = 0;
-    while (i < s->n_links && s->links[i].node != node)
-        i++;
-    assert(i < s->n_links);
+    size_t i = s->place_of[node];
+    assert(i < s->n_links && s->links[i].node == node);
     return &s->links[i];
 }
 
@@ -73,9 +72,11 @@ static enum error_code open_link(void *ctx, node_id node, const char *listen, st
     enum error_code rc = net_know_node(s->net, listen, node, err);
     if (rc == ERR_OK)
         rc = link_open_unqueued(s->net, listen, &link, err);
-    if (rc == ERR_OK)
-        s->links[s->n_links++] = (struct node_link){.node = node, .link = link};
-    return rc;
+    if (rc != ERR_OK)
+        return rc;
+    s->place_of[node] = (uint16_t)s->n_links;
+    s->links[s->n_links++] = (struct node_link){.node = node, .link = link};
+    return ERR_OK;
 }
 
 static void close_link(void *ctx, node_id node)
@@ -84,6 +85,7 @@ static void close_link(void *ctx, node_id node)
     struct node_link *l = link_of(s, node);
     link_close(l->link);
     *l = s->links[--s->n_links];
+    s->place_of[l->node] = (uint16_t)(l - s->links);
 }
 
 static struct budget budget_of_client(void *ctx, const struct router_client *c)

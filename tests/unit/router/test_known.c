@@ -8,8 +8,9 @@
 
 #include <cmocka.h>
 
-static struct cluster_node named[] = {
-    {1, "tcp://new:1", "", 0}, {2, "tcp://b:1", "", 0}, {9, "tcp://z:1", "", 0}};
+static struct cluster_node named[] = {{.id = 1, .listen = "tcp://new:1"},
+                                      {.id = 2, .listen = "tcp://b:1"},
+                                      {.id = 9, .listen = "tcp://z:1"}};
 
 static struct cluster_config config_of(struct cluster_node *nodes, size_t n)
 {

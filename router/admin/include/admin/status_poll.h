@@ -10,7 +10,7 @@ struct status_poll;
 
 enum { STATUS_POLL_PATIENCE_MS = 1200 };
 
-/* `nodes` is copied. NULL when memory runs out. */
+/* `nodes` rise, and are copied. NULL when memory runs out. */
 struct status_poll *status_poll_new(const node_id *nodes, size_t n, msec_t now, msec_t deadline_ms);
 void status_poll_free(struct status_poll *s);
 /* Copies a node's status, received at `wall_ms` of this process's wall clock. */

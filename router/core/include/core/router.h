@@ -32,7 +32,7 @@ struct router;
 struct router_limits {
     uint32_t tasks;        /* requests in flight, 2 to 65535; one key gets at most half */
     uint32_t queue_ms;     /* a request that could not start for this long is answered BUSY */
-    uint32_t batches;      /* sent batches that a reply may still come for */
+    uint32_t batches;      /* sent batches that a reply may still come for; of 64 shards */
     uint32_t first_sets;   /* of the table of first meetings; a power of two */
     size_t cache_bytes;    /* of the identity cache */
     uint32_t sweep_ms;     /* between two rounds of sweeps */
