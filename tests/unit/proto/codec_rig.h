@@ -148,7 +148,8 @@ static const struct shard_stats stats = {1,
                                          B("avx2"),
                                          15,
                                          -16,
-                                         {17, -18, 19}};
+                                         {17, -18, 19},
+                                         true};
 
 static inline struct reply full_reply(enum reply_status s)
 {

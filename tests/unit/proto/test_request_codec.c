@@ -21,7 +21,8 @@ static struct response full_response(void)
                                              B("avx2"),
                                              15,
                                              16,
-                                             {17, -18, 19}};
+                                             {17, -18, 19},
+                                             true};
     static struct segment_row segments[] = {{B("s"), B("tag(a)"), ERR_OK, B("text")},
                                             {B("t"), B("tag(b)"), ERR_UNKNOWN_NAME, {0}}};
     static struct explain_row terms[] = {{B("tag(a)"), 1, B("set"), 2, 3, 4, 5, 6, 7, 8}};

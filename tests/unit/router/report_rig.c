@@ -176,6 +176,11 @@ static void run(struct world *w, struct gather_effects *fx)
             w->answer = e->kind == GATHER_ANSWER ? e->answer : NULL;
         }
         struct reply reply;
+        if (!w->answer && w->split_at && w->split_at == next) {
+            w->split_at = 0;
+            gather_follow_layout(w->gather, SHARDS, w->now, fx);
+            continue;
+        }
         const struct packet *p = next < n ? &packets[next++] : NULL;
         if (w->answer)
             return;
@@ -208,7 +213,7 @@ const struct response *world_ask(struct world *w, enum request_type type, struct
                                                   .schema = w->shards[0]->schema,
                                                   .node_of_shard = NODES,
                                                   .catalogue = w->known,
-                                                  .n_shards = SHARDS,
+                                                  .n_shards = w->split_at ? SHARDS - 1 : SHARDS,
                                                   .today = RIG_TODAY,
                                                   .deadline_ms = DEADLINE_MS},
                            w->now, &fx);

@@ -339,6 +339,24 @@ static void test_open_merges_count_once_in_all_rounds(void **state)
     assert_int_equal(world_ask(w, REQUEST_TOP, ASK(.sort = "points"))->in_flight, 2);
 }
 
+static void test_a_split_in_any_round_begins_all_again(void **state)
+{
+    struct world *w = *state;
+    struct question q = {.by = "city", .measures = "points, median(points)"};
+    for (int64_t i = 0; i < 3000; i++)
+        world_add(w, (shard_id)(i % SHARDS), (struct member){.points = i});
+    expect_text(w, q, "c0,4498500,1499");
+    assert_true(w->n_queries[0] > 1);
+    for (size_t at = 1; at < 4; at++) {
+        w->split_at = at;
+        expect_text(w, q, "c0,4498500,1499");
+        assert_int_equal(w->answer->population, 3000);
+    }
+    w->split_at = 1;
+    assert_int_equal(world_ask(w, REQUEST_TOP, ASK(.sort = "points", .limit = 2))->count, 3000);
+    assert_int_equal(bytes_load_u64(w->answer->rows.data), w->members[2999].id);
+}
+
 static void test_groups_beyond_the_limit_have_a_cost(void **state)
 {
     struct world *w = *state;
@@ -443,6 +461,7 @@ int main(void)
         TEST(test_a_percentile_ends_under_writes),
         TEST(test_a_silent_shard),
         TEST(test_open_merges_count_once_in_all_rounds),
+        TEST(test_a_split_in_any_round_begins_all_again),
         TEST(test_groups_beyond_the_limit_have_a_cost),
         TEST(test_an_answer_has_one_catalogue),
         TEST(test_older_rules_refuse_both),
