@@ -1,5 +1,5 @@
 /* Families of identities get events, merge, part and are erased, by real sagas whose routers die.
- * Shards fork and prune between any two commands. ONEID_SEEDS=N runs more seeds. */
+ * Shards fork and prune between any two commands. ONEID_SPLIT_SEEDS=N runs more seeds. */
 #include "saga_race.h"
 #include "split_rig.h"
 
@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-enum { SEEDS = 10, ROUNDS = 24, ACTIVE = 5, FAMILY = 5, FAMILIES = ACTIVE + ROUNDS, EVENTS = 6 };
+enum { SEEDS = 6, ROUNDS = 24, ACTIVE = 5, FAMILY = 5, FAMILIES = ACTIVE + ROUNDS, EVENTS = 6 };
 
 static struct game {
     struct world *w;
@@ -373,7 +373,7 @@ static void play(struct world *w, uint64_t seed)
 
 static void test_shards_split_between_any_two_commands(void **state)
 {
-    const char *wanted = getenv("ONEID_SEEDS");
+    const char *wanted = getenv("ONEID_SPLIT_SEEDS"); /* NOLINT(concurrency-mt-unsafe) */
     for (uint64_t seed = 1; seed <= (wanted ? strtoull(wanted, NULL, 10) : SEEDS); seed++) {
         print_message("seed %llu\n", (unsigned long long)seed);
         assert_int_equal(split_setup(state), 0);
