@@ -164,8 +164,9 @@ static void fill_read(const struct watch_batch *f, shard_id shard, msec_t now, m
                           .age_ms = (uint32_t)wait_ms,
                           .other = f->cursor.number,
                           .catalogue = f->catalogue};
-    /* A prompt read needs no clocks to agree. */
-    if (place->from == WATCH_NOW && place->log_index == 0 && now - f->began_ms >= LATE_MS)
+    /* A prompt read needs no clocks to agree. Across a fork, both sides must begin at one time. */
+    bool is_late = now - f->began_ms >= LATE_MS || f->n_parts > f->given.n_shards;
+    if (place->from == WATCH_NOW && place->log_index == 0 && is_late)
         c->cursor = (uint64_t)f->time_ms;
 }
 

@@ -1,23 +1,29 @@
 """Watches, webhooks, listings and exports through splits, under writes."""
 import concurrent.futures
+import copy
 import json
 import os
+import random
+import shutil
 import threading
 import unittest
 
 from harness import KEY, PATIENT
 from test_push import Members, PushTest, Receiver, Stream
-from test_watch import Consumer, listed, tagged, watch_once
+from test_watch import Consumer, event, listed, tagged, watch_once
+from test_watch_fields import replay
 
 STEADY, FLIPPING = range(1000, 1600), range(60)
 
 
-class SplitWatchTest(PushTest):
+class SplitWatchCase(PushTest):
+    options = {"nodes": 2, "shards": 1}
+
     def setUp(self):
         self.receiver = Receiver()
         self.addCleanup(self.receiver.close)
         hook = {"name": "crm", "segment": "vips", "url": self.receiver.url, "secret_file": "secret", "from": "start"}
-        c = self.start([hook], gateways=1, role="admin", nodes=2, shards=1, routers=2)
+        c = self.start([hook], gateways=1, role="admin", routers=2, **self.options)
         c.events([tagged(p, "steady") for p in STEADY] + [tagged(p, "vip") for p in FLIPPING])
         self.steady = sorted(listed(c, "tag(steady)"))
         self.rounds = 0
@@ -46,6 +52,8 @@ class SplitWatchTest(PushTest):
         out = self.cluster.ctl("watch", "--fields", "points", "--once", "--json", "--cursor-file", self.path("points"), *args)
         return [e for e in map(json.loads, out.stdout.splitlines()) if "event" in e]
 
+
+class SplitWatchTest(SplitWatchCase):
     def write_until(self, stop):
         """Each round is one transition and one point for each of FLIPPING."""
         while not stop.is_set():
@@ -104,6 +112,53 @@ class SplitWatchTest(PushTest):
         late = c.ctl("list", "tag(steady)", "--cursor", first["cursor"], check=False)
         self.assertEqual((late.returncode, late.stdout), (1, ""))
         self.assertIn("begin again", late.stderr)
+
+
+class SplitWatchLongTest(SplitWatchCase):
+    options = {"nodes": 3, "shards": 2, "replicas": 3}
+
+    def merge_until(self, stop):
+        """Visitors enter or not, log in as other people, and may leave."""
+        rng = random.Random(1)
+        while not stop.is_set():
+            self.rounds += 1
+            people = range(10000 + 100 * self.rounds, 10100 + 100 * self.rounds)
+            self.cluster.events([event(ids={"openid": f"o{p}"}, tags={"add": [rng.choice(["vip", "other"])]}, add={"points": 1})
+                                 for p in people] + [{**tagged(p, rng.choice(["vip", "other"])), "add": {"points": 2}} for p in people])
+            self.cluster.events([{**tagged(p, "vip", rng.random() < 0.7), "ids": {"openid": f"o{p}", "phone": f"138{p:08d}"}}
+                                 for p in people])
+
+    def test_merges_and_dying_nodes_lose_no_transition(self):
+        c, early, stop, rng = self.cluster, Consumer(), threading.Event(), random.Random(2)
+        watch_once(c, early, "vips", self.path("early"), "--from", "start")
+        live = copy.deepcopy(early)
+        shutil.copy(self.path("early"), self.path("live"))
+        self.watch_points("--from", "now")
+        c.wait(lambda: len(self.receiver.told.seen) == len(FLIPPING), "the webhook has the members")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            writer = pool.submit(self.merge_until, stop)
+            try:
+                self.grow(6)
+                while self.n_shards() < 6 and not writer.done():
+                    node = rng.randint(1, 3)
+                    stop.wait(rng.uniform(3, 7))
+                    c.kill(f"node-{node}")
+                    c.start_node(node)
+                    c.wait_serving()
+                    watch_once(c, live, "vips", self.path("live"))
+            finally:
+                stop.set()
+            writer.result()
+        c.wait(lambda: c.ctl("rebalance", "--simulate", check=False).returncode == 0, "the task ends")
+        vips = self.vips()
+        for consumer, name in (early, "early"), (live, "live"):
+            watch_once(c, consumer, "vips", self.path(name))
+            self.assertEqual((consumer.members, consumer.repeated), (vips, 0))
+        self.assertEqual(early.positions, live.positions)
+        c.wait(lambda: len(self.receiver.told.seen) >= early.events, "the webhook has all")
+        self.assertEqual((self.receiver.told.members, self.receiver.told.mistakes), (vips, []))
+        held = replay((e["one_id"], e.get("values")) for e in self.watch_points())
+        self.assertEqual(held, dict.fromkeys(listed(c, "points > 0"), {"points": 3}))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 /* The pure parts of gateway/push, and a webhook's settings and state. */
 #include "message.h"
+#include "resend.h"
 #include "trial.h"
 
 #include <cluster/config.h>
@@ -109,6 +110,19 @@ static void test_id_of_the_most_shards_fits_a_header_of_8_kib(void **state)
     (void)state;
     check_id_of_the_most_shards(false);
     check_id_of_the_most_shards(true);
+}
+
+/* A long log of the parent has greater indexes than a young child's. */
+static void test_a_childs_transition_outdates_the_parents(void **state)
+{
+    (void)state;
+    struct webhook_state s = {.n_aside = 1, .aside = {{.one_id = 7, .shard = 1, .log_index = 50}}};
+    struct oneid_transition t = {.one_id = 7, .shard = 0, .log_index = 60};
+    const struct oneid_transition *list = &t;
+    assert_false(resend_outdate(&s, &(struct oneid_transitions){&list, 1}));
+    t = (struct oneid_transition){.one_id = 7, .shard = 2, .log_index = 40};
+    assert_true(resend_outdate(&s, &(struct oneid_transitions){&list, 1}));
+    assert_int_equal(s.aside[0].state, ASIDE_OUTDATED);
 }
 
 static void test_the_largest_state_fits_a_bookmark(void **state)
@@ -245,6 +259,7 @@ int main(void)
         cmocka_unit_test(test_retries_double_up_to_the_cap),
         cmocka_unit_test(test_an_identity_cannot_end_an_event),
         cmocka_unit_test(test_id_of_the_most_shards_fits_a_header_of_8_kib),
+        cmocka_unit_test(test_a_childs_transition_outdates_the_parents),
         cmocka_unit_test(test_the_largest_state_fits_a_bookmark),
         cmocka_unit_test(test_a_full_list_fits_a_bookmark_too),
         cmocka_unit_test(test_only_a_receiver_that_accepts_others_refuses_one),
