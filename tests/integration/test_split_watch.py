@@ -49,7 +49,8 @@ class SplitWatchCase(PushTest):
         return members
 
     def watch_points(self, *args):
-        out = self.cluster.ctl("watch", "--fields", "points", "--once", "--json", "--cursor-file", self.path("points"), *args)
+        out = self.cluster.ctl("watch", "--fields", "points", "--once", "--json",
+                               "--cursor-file", self.path("points"), *args)
         return [e for e in map(json.loads, out.stdout.splitlines()) if "event" in e]
 
 
@@ -88,7 +89,8 @@ class SplitWatchTest(SplitWatchCase):
             writer.result()
 
         self.assertEqual(self.n_shards(), 4)
-        self.assertEqual(sorted(first["members"] + second["members"] + self.list_the_rest(second, "--stale")), self.steady)
+        rest = self.list_the_rest(second, "--stale")
+        self.assertEqual(sorted(first["members"] + second["members"] + rest), self.steady)
         vips, total = self.vips(), len(FLIPPING) * (1 + self.rounds)
         watch_once(c, early, "vips", self.path("vips"))
         self.assertEqual((early.members, early.events, early.repeated), (vips, total, 0))
@@ -123,10 +125,15 @@ class SplitWatchLongTest(SplitWatchCase):
         while not stop.is_set():
             self.rounds += 1
             people = range(10000 + 100 * self.rounds, 10100 + 100 * self.rounds)
-            self.cluster.events([event(ids={"openid": f"o{p}"}, tags={"add": [rng.choice(["vip", "other"])]}, add={"points": 1})
-                                 for p in people] + [{**tagged(p, rng.choice(["vip", "other"])), "add": {"points": 2}} for p in people])
-            self.cluster.events([{**tagged(p, "vip", rng.random() < 0.7), "ids": {"openid": f"o{p}", "phone": f"138{p:08d}"}}
-                                 for p in people])
+            apart, logins = [], []
+            for p in people:
+                ids = {"openid": f"o{p}"}
+                apart += [event(ids=ids, tags={"add": [rng.choice(["vip", "other"])]}, add={"points": 1}),
+                          {**tagged(p, rng.choice(["vip", "other"])), "add": {"points": 2}}]
+                logins.append(tagged(p, "vip", rng.random() < 0.7))
+                logins[-1]["ids"].update(ids)
+            self.cluster.events(apart)
+            self.cluster.events(logins)
 
     def test_merges_and_dying_nodes_lose_no_transition(self):
         c, early, stop, rng = self.cluster, Consumer(), threading.Event(), random.Random(2)
