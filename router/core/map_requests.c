@@ -8,13 +8,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Libraries of earlier releases read only the plain form. */
+/* Libraries of earlier releases read only the plain form, and that of 0.2 no unknown task. */
+static void put_plain(struct cluster_map *map, struct buf *out)
+{
+    for (struct node_task *t = map->tasks; t < map->tasks + map->n_tasks; t++)
+        t->kind = t->kind == NODE_TASK_RESHAPE ? NODE_TASK_REBALANCE : t->kind;
+    cluster_map_encode_plain(map, out);
+}
+
 static void answer(struct map_requests *e, struct task *t, struct response resp)
 {
     struct cluster_map *map = alloc_or_abort(sizeof *map);
     struct buf plain = {0};
-    if (resp.map.len && cluster_map_decode(resp.map, map, NULL) == ERR_OK && map->founding_shards) {
-        cluster_map_encode_plain(map, &plain);
+    if (resp.map.len && cluster_map_decode(resp.map, map, NULL) == ERR_OK &&
+        !cluster_map_is_plain(map)) {
+        put_plain(map, &plain);
         resp.whole_map = resp.map;
         resp.map = buf_bytes(&plain);
     }

@@ -277,7 +277,8 @@ static void test_clients_get_the_map_in_both_forms(void **state)
         const struct response *r =
             fake_ask((struct request){.type = REQUEST_NODES, .stale_ok = is_own});
         assert_int_equal(r->map.data[VERSION_AT], 3);
-        assert_int_equal(cluster_map_decode_to_show(r->map, &map, NULL), ERR_OK);
+        assert_int_equal(cluster_map_decode(r->map, &map, NULL), ERR_OK); /* as release 0.2 does */
+        assert_int_equal(map.tasks[0].kind, NODE_TASK_REBALANCE);
         assert_int_equal(map.epoch, fake.map.epoch);
         assert_int_equal(cluster_map_decode(r->whole_map, &map, NULL), ERR_OK);
         assert_int_equal(cluster_map_digest(&map), cluster_map_digest(&fake.map));
