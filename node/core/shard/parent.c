@@ -212,12 +212,15 @@ static void decide(struct parent *p, struct state *s)
     struct parent_attempt *a = &p->attempt;
     msec_t now = g->turn->now;
     if (step_of(p) == STEP(READY) && !a->ready_ms)
-        a->ready_ms = now;
+        a->ready_ms = a->again_ms = now;
+    if (now < a->again_ms)
+        return;
     const char *why = why_void(p);
     if (why) {
         propose(p, STEP(VOID), why);
     } else if (step_of(p) == STEP(READY)) {
-        if (a->applied >= machine_split(s->machine)->kept_from &&
+        bool is_listed = now - a->ready_ms < READY_MS / 2 && waits_for_listings(p, s, now);
+        if (!is_listed && a->applied >= machine_split(s->machine)->kept_from &&
             keeps_up(a, now, FORK_LAG_MS + (now - a->ready_ms) / FORK_PATIENCE))
             propose(p, STEP(FORK), "fork");
     } else if (!g->turn->map->shards[relay_split(g)->shard].is_moving &&
@@ -251,8 +254,7 @@ void parent_step(struct parent *p, struct state *s)
         p->attempt.is_trimmed = false;
         p->attempt.ready_ms = 0;
     } else if (step_of(p) <= STEP(READY) && !t->stopping_ms) {
-        if (t->now >= p->attempt.again_ms)
-            decide(p, s);
+        decide(p, s);
         turn_due_at_tick(t, t->now + AGAIN_MS);
     }
 }
