@@ -172,6 +172,8 @@ static void fill_node(struct builder *b, const Oneid__V1__StatusNode *n, struct 
     to->n_fetches = n->n_fetches;
     to->memory_bytes = n->memory_bytes;
     to->state_bytes_max = n->state_bytes_max;
+    to->zone = builder_text(b, bytes_of_binary(n->zone));
+    to->weight = n->weight;
 }
 
 static struct oneid_node node_of(struct builder *b, const struct node_answer *from,

@@ -225,7 +225,7 @@ static bool check_change(struct checker *c, const struct request *r)
     struct bytes change = r->change;
     struct map_change p;
     bool is_read = map_change_decode(change, &p, NULL) == ERR_OK;
-    if (change.len > (p.request.kind == NODE_TASK_RESHAPE ? RESHAPE_MAX : CHANGE_MAX))
+    if (change.len > (node_task_has_steps(&p.request) ? RESHAPE_MAX : CHANGE_MAX))
         return fail(c, ERR_TOO_LARGE, "the map change is too large");
     if (!is_read || (p.op != MAP_CHANGE_BEGIN && p.op != MAP_CHANGE_CANCEL))
         return fail(c, ERR_INVALID, "expected a map change that begins or cancels a node task");

@@ -55,6 +55,17 @@ static void describe_fetches(const struct process *p, size_t n, struct arena *ar
     }
 }
 
+static void describe_place(const struct process *p, Oneid__V1__StatusNode *out)
+{
+    for (const struct cluster_node *n = p->config->nodes; n < p->config->nodes + p->config->n_nodes;
+         n++) {
+        if (n->id != p->node)
+            continue;
+        out->zone = binary_of_bytes(bytes_of_str(n->zone));
+        out->weight = n->weight;
+    }
+}
+
 static void encode(struct process *p, struct shared_log *log, struct buf *out)
 {
     size_t n = atomic_load(&p->board->n_groups);
@@ -85,6 +96,7 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
                                   .setup = net_setup(p->net, p->config, &arena),
                                   .replicas = replicas};
     describe_forming(p->board, &arena, &node);
+    describe_place(p, &node);
     node_status_disk(p, &node.disk_free, &node.disk_total);
     for (size_t i = 0; replicas && reports && i < n; i++) {
         if (!board_read_report(p->board, (shard_id)i, now, &reports[i]))

@@ -42,6 +42,7 @@ int run_fix(const struct options *o);
 int run_leader(const struct options *o);
 int run_node(const struct options *o);
 int run_rebalance(const struct options *o);
+int run_shard(const struct options *o);
 int run_schema(const struct options *o);
 int run_hash(const struct options *o);
 int run_upgrade(const struct options *o);

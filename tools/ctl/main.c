@@ -134,7 +134,8 @@ static const char NODE_HELP[] =
     "  node task ID                     shows one task and its moving shards\n"
     "  node cancel ID                   reverts the unfinished moves of a task\n"
     "ENDPOINT is \"tcp://host:port\"; the default comes from the cluster file.\n"
-    "A change begins a node task and returns at once. Repeating it names the same task.\n\n"
+    "A change begins a node task and returns at once. Repeating it names the same "
+    "task.\n\n" PLAN_HELP
     "  --wait             wait until the task ends, with progress on standard error; the exit\n"
     "                     status says whether it succeeded\n";
 
@@ -149,6 +150,12 @@ static const char REBALANCE_HELP[] =
     "  --replicas N       give each shard 1, 3 or 5 replicas\n"
     "  --shards N         halve the largest shard until there are N\n" PLAN_HELP
     "  --yes              do not ask for confirmation\n"
+    "  --wait             wait until the task ends\n";
+
+static const char SHARD_HELP[] =
+    "  shard list       shows each shard's slots, members, bytes, rate, state and nodes\n"
+    "  shard split ID   halves one shard: shows the plan, asks, then begins a node "
+    "task\n\n" PLAN_HELP "  --yes              do not ask for confirmation\n"
     "  --wait             wait until the task ends\n";
 
 static const char SCHEMA_HELP[] =
@@ -353,11 +360,13 @@ static const struct command COMMANDS[] = {
      "Apply the automatic fixes for the findings of check", NULL, run_fix},
     {"leader", "SHARD NODE", 2, TAKES_ROUTER, "Transfer the leadership of a shard to a node", NULL,
      run_leader},
-    {"node", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_WAIT,
+    {"node", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_PLAN,
      "Nodes: list, add, drain, remove, replace, tasks, task, cancel", NODE_HELP, run_node},
     {"rebalance", "", 0, TAKES_ROUTER | TAKES_PLAN | TAKES_SHAPE | TAKES_YES,
      "Even out the nodes, or change the number of replicas or shards", REBALANCE_HELP,
      run_rebalance},
+    {"shard", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_PLAN | TAKES_YES, "Shards: list, split",
+     SHARD_HELP, run_shard},
     {"schema", "VERB", 1, TAKES_ROUTER | TAKES_YES | TAKES_CONVERT,
      "The running cluster's schema: show, diff, apply", SCHEMA_HELP, run_schema},
     {"hash", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_CURSOR,

@@ -217,6 +217,8 @@ struct oneid_node {
     const struct oneid_fetch *const *fetches;
     size_t n_fetches;
     uint64_t memory_bytes, state_bytes_max; /* its memory budget; its `map_gb` */
+    const char *zone;                       /* in its own cluster file; "": none */
+    uint32_t weight;                        /* likewise; 0 from an older node */
 };
 
 /* Events that were refused, or parts that were left out; names, never values. */

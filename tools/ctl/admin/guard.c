@@ -105,7 +105,8 @@ bool guard_task(const struct cluster_status *v, uint16_t node, struct guard *out
     struct majority worst = {0}, of_shard;
     *out = (struct guard){.n_shards = 0};
     for (size_t i = 0; m && i < m->n_shards; i++) {
-        if (!majority_is_needed(m->shards[i], node))
+        bool is_splitting = m->child && m->child->parent == m->shards[i]->shard;
+        if (!is_splitting && !majority_is_needed(m->shards[i], node))
             continue;
         majority_of(v, m->shards[i]->shard, &of_shard);
         if (!majority_is_lost(&of_shard))

@@ -14,7 +14,7 @@ struct guard {
 };
 
 /* A task that moves this node's replicas can end only while its shards and shard 0 have their
- * majorities. True: they have. */
+ * majorities. A shard that is splitting needs its own, to end the split first. True: they have. */
 bool guard_task(const struct cluster_status *v, uint16_t node, struct guard *out);
 /* A shard stays available if a majority of the remaining voters answers. If no voter remains, the
  * node must be up until its data has moved. True: no shard is at risk. */

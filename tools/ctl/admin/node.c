@@ -5,6 +5,7 @@
 #include "guard.h"
 #include "interrupt.h"
 #include "key.h"
+#include "plan.h"
 #include "health/probe.h"
 
 #include <base/clock.h>
@@ -23,6 +24,7 @@ enum caution { CAUTION_NONE, CAUTION_WARN, CAUTION_REFUSE };
 /* The arguments of a verb. */
 struct node_args {
     const struct options *o;
+    struct task_plan *plan;
     uint16_t node, other;
     const char *endpoint; /* NULL: neither given nor known */
     bool is_lost;         /* `node` did not answer before the task began */
@@ -125,23 +127,23 @@ static bool look(struct cluster_status *v, const struct node_args *w)
     return false;
 }
 
-/* True if the node may leave. A task that keeps the data until it has moved only gets a warning. */
+/* Asks for the status. True if the node may leave. A task that keeps the data until it has moved
+ * only gets a warning. */
 static bool may_leave(struct node_args *w, enum caution caution)
 {
-    static struct cluster_status v; /* large */
+    struct cluster_status *v = &w->plan->survey.status;
     struct guard g;
     if (caution == CAUTION_NONE)
-        return true;
-    bool ok = look(&v, w), warns = caution == CAUTION_WARN;
-    w->is_lost = cluster_status_place(&v, w->node) && !cluster_status_heard(&v, w->node);
-    if (ok && !guard_removal(&v, w->node, &g)) {
+        return cluster_status_open(v, w->o, false) == EXIT_OK;
+    bool ok = look(v, w), warns = caution == CAUTION_WARN;
+    w->is_lost = cluster_status_place(v, w->node) && !cluster_status_heard(v, w->node);
+    if (ok && !guard_removal(v, w->node, &g)) {
         complain("%s%s", warns ? "note: " : "", g.what);
         complain(
             "%s%s",
             warns ? "the task waits until they have a majority: " : "nothing was done: ", g.help);
         ok = warns;
     }
-    cluster_status_close(&v);
     return ok;
 }
 
@@ -187,11 +189,10 @@ static void print_task(const struct options *o, const struct oneid_map *m, uint3
     emit_end(e);
 }
 
-/* Prints the task that the call began or cancelled, and obeys --wait. */
-static int submit(struct session *s, const struct options *o, struct oneid_call *call,
+/* Prints the task that was begun or cancelled, and obeys --wait. Frees `r`. */
+static int submit(struct session *s, const struct options *o, struct oneid_result *r,
                   uint16_t new_node, bool cancelled, struct emit *outer)
 {
-    struct oneid_result *r = session_wait(call);
     const struct oneid_map *m = oneid_result_map(r);
     uint32_t task = oneid_result_task(r);
     int rc = result_check(r);
@@ -221,26 +222,39 @@ static int submit(struct session *s, const struct options *o, struct oneid_call 
 int node_submit(struct session *s, const struct options *o, struct oneid_call *call, struct emit *e)
 {
     interrupt_watch(s->client);
-    return submit(s, o, call, 0, false, e);
+    return submit(s, o, session_wait(call), 0, false, e);
+}
+
+static int run_change(struct session *s, struct node_args *w, enum node_task_kind kind)
+{
+    struct task_plan *t = w->plan;
+    struct oneid_result *r = NULL;
+    t->aim.kind = kind;
+    t->aim.node = w->node;
+    t->aim.other = w->other;
+    t->endpoint = w->endpoint;
+    if (w->o->simulate)
+        return node_simulate(t, s, w->o);
+    int rc = node_begin(t, s, w->o, &r);
+    return rc == EXIT_OK ? submit(s, w->o, r, plan_joiner(t), false, NULL) : rc;
 }
 
 static int run_add(struct session *s, struct node_args *w)
 {
     if (!find_endpoint(s, w, w->node))
         return endpoint_is_missing(w, w->node);
-    return submit(s, w->o, oneid_node_add(s->client, w->node, w->endpoint, 0), w->node, false,
-                  NULL);
+    return run_change(s, w, NODE_TASK_ADD);
 }
 
 static int run_drain(struct session *s, struct node_args *w)
 {
-    return submit(s, w->o, oneid_node_drain(s->client, w->node, 0), 0, false, NULL);
+    return run_change(s, w, NODE_TASK_DRAIN);
 }
 
 static int run_remove(struct session *s, struct node_args *w)
 {
-    int rc = submit(s, w->o, oneid_node_remove(s->client, w->node, 0), 0, false, NULL);
-    if (rc == EXIT_OK)
+    int rc = run_change(s, w, NODE_TASK_REMOVE);
+    if (rc == EXIT_OK && !w->o->simulate)
         key_advise_revoking(s->config, w->node, w->o->wait);
     return rc;
 }
@@ -249,19 +263,20 @@ static int run_replace(struct session *s, struct node_args *w)
 {
     if (!find_endpoint(s, w, w->other))
         return endpoint_is_missing(w, w->other);
-    int rc = submit(s, w->o, oneid_node_replace(s->client, w->node, w->other, w->endpoint, 0),
-                    w->other, false, NULL);
+    int rc = run_change(s, w, NODE_TASK_REPLACE);
+    if (rc != EXIT_OK || w->o->simulate)
+        return rc;
     /* A node that runs needs its key to hear the last map, and then deletes its shards. */
-    if (rc == EXIT_OK && w->o->wait && w->is_lost)
+    if (w->o->wait && w->is_lost)
         key_revoke_lost(s->config, w->node);
-    else if (rc == EXIT_OK)
+    else
         key_advise_revoking(s->config, w->node, w->o->wait);
     return rc;
 }
 
 static int run_cancel(struct session *s, const struct options *o, uint32_t task)
 {
-    return submit(s, o, oneid_node_cancel(s->client, task, 0), 0, true, NULL);
+    return submit(s, o, session_wait(oneid_node_cancel(s->client, task, 0)), 0, true, NULL);
 }
 
 /* --- listings --- */
@@ -416,17 +431,21 @@ static bool take_words(const struct options *o, const struct verb *v, struct nod
 
 static int run_verb(const struct options *o, const struct verb *v)
 {
+    static struct task_plan plan;
     struct session s;
-    struct node_args w = {.o = o};
+    struct node_args w = {.o = o, .plan = &plan};
     uint32_t task = 0;
-    if (!take_words(o, v, &w, &task))
+    if (!take_words(o, v, &w, &task) || !plan_read_rate(&plan, o))
         return EXIT_USAGE;
-    if (!may_leave(&w, v->caution))
+    if (v->node && !may_leave(&w, v->caution)) {
+        survey_close(&plan.survey);
         return EXIT_PROBLEM;
+    }
     int rc = session_open_interruptible(&s, o);
     if (rc == EXIT_OK)
         rc = v->show ? v->show(&s, o) : v->task ? v->task(&s, o, task) : v->node(&s, &w);
     session_close(&s);
+    survey_close(&plan.survey);
     return rc;
 }
 
@@ -444,6 +463,10 @@ int run_node(const struct options *o)
     }
     if (o->wait && v->show) {
         complain("node %s takes no --wait", v->name);
+        return EXIT_USAGE;
+    }
+    if (plan_option_given(o) && !v->node) {
+        complain("node %s takes no --rate, --simulate or --force", v->name);
         return EXIT_USAGE;
     }
     return run_verb(o, v);

@@ -11,6 +11,11 @@ enum {
     EVENTS_MEASURED = 100000 /* a cluster with fewer has no load worth a second's wait */
 };
 
+bool plan_option_given(const struct options *o)
+{
+    return o->rate || o->simulate || o->force;
+}
+
 bool plan_read_rate(struct task_plan *t, const struct options *o)
 {
     char *end = NULL;
@@ -31,6 +36,11 @@ bool plan_read_rate(struct task_plan *t, const struct options *o)
 bool plan_has_steps(const struct task_plan *t)
 {
     return survey_rules(&t->survey) >= RULES_GROWTH;
+}
+
+uint16_t plan_joiner(const struct task_plan *t)
+{
+    return t->aim.kind == NODE_TASK_ADD ? t->aim.node : t->aim.other;
 }
 
 static bool is_busy(const struct survey *v)
@@ -66,7 +76,7 @@ int plan_make(struct task_plan *t, struct session *s)
     struct survey *v = &t->survey;
     struct error err;
     enum error_code rc;
-    uint16_t joiner = t->aim.kind == NODE_TASK_ADD ? t->aim.node : t->aim.other;
+    uint16_t joiner = plan_joiner(t);
     if (joiner && !survey_add_node(v, joiner)) {
         rc = error_set(&err, ERR_CONFLICT, "the cluster has %d nodes, which is the most",
                        CLUSTER_NODES_MAX);
@@ -86,6 +96,8 @@ int plan_make(struct task_plan *t, struct session *s)
 
 bool plan_may_begin(const struct task_plan *t, const struct options *o)
 {
+    if (o->rate && !plan_has_steps(t))
+        complain("note: --rate counts only after oneidctl upgrade");
     if (t->plan.fits || !plan_has_steps(t))
         return true;
     plan_show_lacks(t);
@@ -94,8 +106,30 @@ bool plan_may_begin(const struct task_plan *t, const struct options *o)
     return o->force;
 }
 
+static struct oneid_call *begin_by_number(const struct task_plan *t, struct oneid_client *c)
+{
+    const struct planner_aim *a = &t->aim;
+    switch (a->kind) {
+    case NODE_TASK_ADD:
+        return oneid_node_add(c, a->node, t->endpoint, 0);
+    case NODE_TASK_DRAIN:
+        return oneid_node_drain(c, a->node, 0);
+    case NODE_TASK_REMOVE:
+        return oneid_node_remove(c, a->node, 0);
+    case NODE_TASK_REPLACE:
+        return oneid_node_replace(c, a->node, a->other, t->endpoint, 0);
+    case NODE_TASK_REBALANCE:
+    case NODE_TASK_RESHAPE:
+    case NODE_TASK_KINDS:
+        break;
+    }
+    return oneid_rebalance(c, t->survey.wanted.last_task, 0);
+}
+
 struct oneid_call *plan_begin(const struct task_plan *t, struct session *s)
 {
+    if (!plan_has_steps(t))
+        return begin_by_number(t, s->client);
     struct oneid_step steps[CLUSTER_SHARDS_MAX];
     const struct oneid_step *pointers[CLUSTER_SHARDS_MAX];
     struct oneid_task_plan p = {.size = sizeof p,

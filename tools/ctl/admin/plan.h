@@ -15,10 +15,14 @@ struct task_plan {
 };
 
 /* --- plan.c --- */
+/* --rate, --simulate or --force */
+bool plan_option_given(const struct options *o);
 /* Reads --rate into the aim. False: it is invalid, and that was reported. */
 bool plan_read_rate(struct task_plan *t, const struct options *o);
 /* False: the cluster's rules are too old, so shard 0 places replicas by their number. */
 bool plan_has_steps(const struct task_plan *t);
+/* The node that comes in; 0: none. */
+uint16_t plan_joiner(const struct task_plan *t);
 /* Plans with the map that the survey has read. EXIT_PROBLEM: the reason was reported. */
 int plan_make(struct task_plan *t, struct session *s);
 /* False: it does not fit, and what would was reported. --force only warns. */
@@ -37,6 +41,13 @@ struct size_text {
     char text[24];
 };
 struct size_text size_text(uint64_t bytes);
+
+/* --- node_plan.c --- */
+/* Shows the plan of a node's task. */
+int node_simulate(struct task_plan *t, struct session *s, const struct options *o);
+/* Plans and sends a node's task. With EXIT_OK, `*out` is the answer, which may be a refusal. */
+int node_begin(struct task_plan *t, struct session *s, const struct options *o,
+               struct oneid_result **out);
 
 /* --- rebalance.c --- */
 /* Plans `t->aim`, shows the plan, asks, and begins it. */

@@ -240,12 +240,24 @@ void plan_show(const struct task_plan *t, struct emit *e)
 
 /* --- notes --- */
 
+static void note_missing_zones(const struct task_plan *t)
+{
+    const struct planner_cluster *c = &t->survey.cluster;
+    bool has_zones = false;
+    for (size_t i = 0; i < c->n_nodes; i++)
+        has_zones |= c->nodes[i].zone[0] != '\0';
+    for (size_t i = 0; has_zones && i < c->n_nodes; i++) {
+        if (!c->nodes[i].zone[0] && t->plan.nodes[i].replicas_after > 0)
+            complain("note: the cluster file gives node %u no zone, so it counts as one of its own",
+                     c->nodes[i].id);
+    }
+}
+
 void plan_note_zones(const struct task_plan *t)
 {
     const struct planner_plan *p = &t->plan;
-    if (!t->survey.status.config && plan_has_steps(t))
-        complain(
-            "note: zones and weights come from the cluster file, which --router does not read");
+    if (p->n_zones > 0)
+        note_missing_zones(t);
     if (p->n_crowded == 0)
         return;
     if (!plan_has_steps(t))

@@ -43,11 +43,7 @@ static int begin(struct session *s, const struct options *o, struct task_plan *t
         return EXIT_PROBLEM;
     if (!changes_numbers(t))
         t->aim.kind = NODE_TASK_REBALANCE;
-    return node_submit(s, o,
-                       plan_has_steps(t)
-                           ? plan_begin(t, s)
-                           : oneid_rebalance(s->client, t->survey.wanted.last_task, 0),
-                       e);
+    return node_submit(s, o, plan_begin(t, s), e);
 }
 
 static int plan_and_begin(struct session *s, const struct options *o, struct task_plan *t)

@@ -19,7 +19,7 @@ uint32_t survey_rules(const struct survey *v)
 const struct oneid_replica *survey_replica(const struct survey *v, uint16_t shard)
 {
     const struct oneid_map *m = v->map ? v->map : cluster_status_map(&v->status);
-    const struct oneid_placement *p = m && shard < m->n_shards ? m->shards[shard] : NULL;
+    const struct oneid_placement *p = !m ? NULL : shard < m->n_shards ? m->shards[shard] : m->child;
     const struct oneid_replica *best = NULL;
     for (size_t i = 0; p && i < p->n_holders; i++) {
         const struct oneid_node *n = cluster_status_node(&v->status, p->holders[i]->node);
@@ -49,6 +49,7 @@ static void copy_map(const struct oneid_map *from, struct cluster_map *to)
         const struct oneid_map_node *n = from->nodes[to->n_nodes];
         to->nodes[to->n_nodes] =
             (struct map_node){.id = n->node, .state = (enum map_node_state)n->state};
+        (void)snprintf(to->nodes[to->n_nodes].listen, MAP_ENDPOINT_MAX, "%s", n->endpoint);
     }
     for (; to->n_shards < from->n_shards; to->n_shards++)
         copy_shard(from->shards[to->n_shards], to);
@@ -69,11 +70,18 @@ static void read_file(const struct cluster_config *c, struct planner_node *to)
     }
 }
 
+/* The cluster file's zone and weight win over the node's own, so a change needs no restart. */
 static void read_node(const struct survey *v, struct planner_node *to)
 {
     const struct oneid_node *n = cluster_status_node(&v->status, to->id);
-    read_file(v->status.config, to);
     to->is_silent = !n;
+    if (n && n->weight) {
+        to->weight = n->weight;
+        (void)snprintf(to->zone, sizeof to->zone, "%s", n->zone);
+    }
+    read_file(v->status.config, to);
+    if (n && n->memory_bytes)
+        to->memory = n->memory_bytes;
     if (n && n->disk_total)
         to->disk_free = n->disk_free;
 }
@@ -106,6 +114,8 @@ int survey_read(struct survey *v, struct oneid_result *map)
         read_node(v, &v->cluster.nodes[i]);
     for (size_t i = 0; i < v->map->n_shards; i++)
         read_shard(v, v->map->shards[i]);
+    if (v->map->child)
+        read_shard(v, v->map->child);
     return EXIT_OK;
 }
 

@@ -1,0 +1,155 @@
+/* shard: lists the shards, and splits one. */
+#include "commands.h"
+#include "plan.h"
+#include "health/probe.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static bool is_pruning(const struct survey *v, const struct oneid_placement *p)
+{
+    for (size_t i = 0; i < p->n_holders; i++) {
+        const struct oneid_node *n = cluster_status_node(&v->status, p->holders[i]->node);
+        const struct oneid_replica *r = cluster_status_replica(n, p->shard);
+        if (r && (r->is_pruning || r->has_foreign_bytes))
+            return true;
+    }
+    return false;
+}
+
+static const char *state_of(const struct survey *v, const struct oneid_placement *p)
+{
+    const struct oneid_placement *child = v->map->child;
+    uint16_t leader;
+    if (p == child)
+        return "mirroring";
+    if (!cluster_status_leader(&v->status, p->shard, &leader))
+        return "leaderless";
+    if (child && child->parent == p->shard)
+        return "splitting";
+    if (is_pruning(v, p))
+        return "pruning";
+    return p->moving ? "moving" : "serving";
+}
+
+static void show_shard(const struct survey *v, const struct oneid_placement *p)
+{
+    const struct oneid_replica *r = survey_replica(v, p->shard);
+    char slots[24] = "-", members[24] = "-", rate[24] = "-", parent[8] = "-";
+    if (p->n_slots)
+        (void)snprintf(slots, sizeof slots, "%u-%u", p->first_slot, p->first_slot + p->n_slots - 1);
+    if (r) {
+        (void)snprintf(members, sizeof members, "%" PRIu64, r->profiles);
+        (void)snprintf(rate, sizeof rate, "%.0f", v->cluster.shards[p->shard].rate);
+    }
+    if (p->is_child)
+        (void)snprintf(parent, sizeof parent, "%u", p->parent);
+    (void)printf("%-5u %-11s %10s %10s %8s  %-10s %-6s", p->shard, slots, members,
+                 r ? size_text(v->cluster.shards[p->shard].disk_bytes).text : "-", rate,
+                 state_of(v, p), parent);
+    for (size_t i = 0; i < p->n_holders && p->holders[i]->wanted; i++)
+        (void)printf(" %u%s", p->holders[i]->node, i ? "" : "*");
+    (void)printf("\n");
+}
+
+static void emit_shard(struct emit *e, const struct survey *v, const struct oneid_placement *p)
+{
+    const struct oneid_replica *r = survey_replica(v, p->shard);
+    const struct planner_shard *s = &v->cluster.shards[p->shard];
+    emit_object(e, NULL);
+    emit_unsigned(e, "shard", p->shard);
+    emit_string(e, "state", state_of(v, p));
+    emit_unsigned(e, "first_slot", p->first_slot);
+    emit_unsigned(e, "slots", p->n_slots);
+    if (p->is_child)
+        emit_unsigned(e, "parent", p->parent);
+    if (r) {
+        emit_unsigned(e, "members", r->profiles);
+        emit_unsigned(e, "bytes", s->disk_bytes);
+        emit_unsigned(e, "index_bytes", s->index_bytes);
+        emit_unsigned(e, "events_per_second", (uint64_t)(s->rate + 0.5));
+    }
+    emit_array(e, "nodes");
+    for (size_t i = 0; i < p->n_holders && p->holders[i]->wanted; i++)
+        emit_unsigned(e, NULL, p->holders[i]->node);
+    emit_end(e);
+    emit_end(e);
+}
+
+static void print_shards(const struct survey *v, bool json)
+{
+    const struct oneid_map *m = v->map;
+    struct emit e;
+    if (json) {
+        emit_init(&e, stdout);
+        emit_object(&e, NULL);
+        emit_unsigned(&e, "map_epoch", m->epoch);
+        emit_unsigned(&e, "replicas", m->n_replicas);
+        emit_array(&e, "shards");
+    } else {
+        (void)printf("shard slots          members      bytes events/s  state      parent nodes\n");
+    }
+    for (size_t i = 0; i < m->n_shards + (m->child != NULL); i++) {
+        const struct oneid_placement *p = i < m->n_shards ? m->shards[i] : m->child;
+        if (json)
+            emit_shard(&e, v, p);
+        else
+            show_shard(v, p);
+    }
+    if (json) {
+        emit_end(&e);
+        emit_end(&e);
+    }
+}
+
+static int list_shards(struct survey *v, const struct options *o)
+{
+    struct session s;
+    int rc = cluster_status_open(&v->status, o, false);
+    if (rc != EXIT_OK)
+        return rc;
+    rc = session_open(&s, o);
+    if (rc == EXIT_OK)
+        rc = survey_read(v, session_wait(oneid_nodes(s.client, true, 0)));
+    if (rc == EXIT_OK) {
+        survey_measure(v, &s);
+        print_shards(v, o->json);
+    }
+    session_close(&s);
+    survey_close(v);
+    return rc;
+}
+
+static int split_shard(struct task_plan *t, const struct options *o)
+{
+    const char *text = o->args[1];
+    unsigned long shard = strtoul(text, NULL, 10);
+    if (!*text || text[strspn(text, "0123456789")] || shard >= CLUSTER_SHARDS_MAX) {
+        complain("shard split: expected the number of a shard, found %.40s", text);
+        return EXIT_USAGE;
+    }
+    t->aim = (struct planner_aim){
+        .kind = NODE_TASK_RESHAPE, .splits_one = true, .shard = (shard_id)shard};
+    return rebalance_run(t, o);
+}
+
+int run_shard(const struct options *o)
+{
+    static struct task_plan t;
+    bool is_list = strcmp(o->args[0], "list") == 0;
+    if (!is_list && strcmp(o->args[0], "split") != 0) {
+        complain("shard: unknown verb %.40s (try: oneidctl shard --help)", o->args[0]);
+        return EXIT_USAGE;
+    }
+    if (o->n_args != (is_list ? 1U : 2U)) {
+        complain("usage: oneidctl shard %s", is_list ? "list" : "split ID");
+        return EXIT_USAGE;
+    }
+    if (is_list && (plan_option_given(o) || o->wait || o->yes)) {
+        complain("shard list takes none of the options of shard split");
+        return EXIT_USAGE;
+    }
+    return is_list ? list_shards(&t.survey, o) : split_shard(&t, o);
+}
