@@ -21,8 +21,22 @@ static void must_come_back(const struct cluster_map *m)
     must(cluster_map_decode(buf_bytes(&one), &back, NULL) == ERR_OK);
     cluster_map_encode(&back, &two);
     must(bytes_equal(buf_bytes(&one), buf_bytes(&two)));
+    buf_reset(&one);
+    cluster_map_encode_plain(m, &one);
+    must(cluster_map_decode_to_show(buf_bytes(&one), &back, NULL) == ERR_OK);
     buf_free(&one);
     buf_free(&two);
+}
+
+/* One void attempt, and one that forks. */
+static void try_split(struct cluster_map *m)
+{
+    for (uint64_t index = 0; index < 2; index++) {
+        (void)split_begin(m, m->epoch, 7);
+        must_come_back(m);
+        (void)split_finish(m, (struct split_end){m->splits.id, index}, 1);
+        must_come_back(m);
+    }
 }
 
 /* On any map, each change gives a new map, or an error and the unchanged map. */
@@ -31,14 +45,16 @@ static void try_on(struct cluster_map *m)
     uint32_t task;
     for (int kind = NODE_TASK_ADD; kind < NODE_TASK_KINDS && m->n_nodes > 0; kind++) {
         const struct node_task_spec q = {.kind = (enum node_task_kind)kind,
-                                         .node = kind == NODE_TASK_REBALANCE ? 0 : m->nodes[0].id,
+                                         .node = kind >= NODE_TASK_REBALANCE ? 0 : m->nodes[0].id,
+                                         .n_replicas = m->n_replicas,
                                          .last_task = m->last_task,
                                          .other = kind == NODE_TASK_REPLACE ? 9 : 0};
         (void)node_task_begin(m, &q, 1, &task, NULL);
         must_come_back(m);
     }
+    try_split(m);
     if (m->n_tasks > 0) {
-        (void)node_task_cancel(m, m->tasks[0].id, 1, NULL);
+        (void)node_task_cancel(m, m->tasks[m->n_tasks - 1].id, 1, NULL);
         must_come_back(m);
     }
     for (shard_id i = 0; i < m->n_shards && i < 4; i++) {

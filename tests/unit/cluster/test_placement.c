@@ -133,7 +133,7 @@ static void test_add_needs_room_for_nodes(void **state)
 {
     (void)state;
     first_map(4, CLUSTER_NODES_MAX, 1);
-    refuse(NODE_TASK_ADD, 999, 0, "tcp://10.0.0.2:1", ERR_CONFLICT, "256 nodes");
+    refuse(NODE_TASK_ADD, 9999, 0, "tcp://10.0.0.2:1", ERR_CONFLICT, "1024 nodes");
 }
 
 /* --- drain --- */

@@ -12,7 +12,7 @@
 #include <base/rng.h>
 #include <cluster/placement.h>
 
-enum { STEPS = 80, NODES = 12, KINDS = NODE_TASK_KINDS };
+enum { STEPS = 80, NODES = 12, KINDS = NODE_TASK_RESHAPE };
 #define SEEDS effort(300)
 
 struct trial {

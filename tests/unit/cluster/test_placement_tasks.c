@@ -396,7 +396,7 @@ static void test_rebalance_restores_replicas_in_the_largest_map(void **state)
 {
     (void)state;
     uint32_t task;
-    first_map(CLUSTER_SHARDS_MAX, CLUSTER_NODES_MAX, 3);
+    first_map(CLUSTER_SHARDS_MAX, MAP_NODES_PLAIN_MAX, 3);
     for (shard_id i = 0; i < m.n_shards; i++)
         put_shard(i, 1, 2);
     assert_int_equal(rebalance(0, &task), ERR_OK);

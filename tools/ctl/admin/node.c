@@ -303,23 +303,49 @@ static int run_nodes(struct session *s, const struct options *o)
     return rc;
 }
 
-static void print_tasks(const struct options *o, const struct oneid_map *m)
+/* The nodes' reports, if a task runs; else NULL. */
+static struct oneid_result *ask_progress(struct session *s, const struct oneid_map *m)
 {
+    for (size_t i = 0; i < m->n_tasks && !interrupted(); i++) {
+        if (task_is_running(m->tasks[i]))
+            return session_wait(oneid_status(s->client, 0));
+    }
+    return NULL;
+}
+
+/* As text, or into the open object `e`. */
+static void print_progress(struct emit *e, const struct oneid_map *m, const struct oneid_task *t,
+                           const struct oneid_result *status)
+{
+    struct task_progress p = task_progress_from(m, oneid_result_reports(status), t);
+    if (e) {
+        node_emit_task(e, t);
+        task_progress_emit(e, t, &p);
+    } else {
+        node_show_task(t);
+        node_show_progress(t, &p);
+    }
+}
+
+static void print_tasks(struct session *s, const struct options *o, const struct oneid_map *m)
+{
+    struct oneid_result *status = ask_progress(s, m);
     struct emit e;
     for (size_t i = 0; i < m->n_tasks && !o->json; i++)
-        node_show_task(m->tasks[i]);
-    if (!o->json)
-        return;
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    emit_array(&e, "tasks");
-    for (size_t i = 0; i < m->n_tasks; i++) {
+        print_progress(NULL, m, m->tasks[i], status);
+    if (o->json) {
+        emit_init(&e, stdout);
         emit_object(&e, NULL);
-        node_emit_task(&e, m->tasks[i]);
+        emit_array(&e, "tasks");
+        for (size_t i = 0; i < m->n_tasks; i++) {
+            emit_object(&e, NULL);
+            print_progress(&e, m, m->tasks[i], status);
+            emit_end(&e);
+        }
+        emit_end(&e);
         emit_end(&e);
     }
-    emit_end(&e);
-    emit_end(&e);
+    oneid_result_free(status);
 }
 
 static int run_tasks(struct session *s, const struct options *o)
@@ -328,23 +354,27 @@ static int run_tasks(struct session *s, const struct options *o)
     const struct oneid_map *m = oneid_result_map(r);
     int rc = result_check(r);
     if (m)
-        print_tasks(o, m);
+        print_tasks(s, o, m);
     oneid_result_free(r);
     return rc;
 }
 
-static void print_moves(const struct options *o, const struct oneid_map *m,
+static void print_moves(struct session *s, const struct options *o, const struct oneid_map *m,
                         const struct oneid_task *t)
 {
+    struct oneid_result *status = ask_progress(s, m);
     struct emit e;
-    if (!o->json) {
+    if (o->json) {
+        emit_init(&e, stdout);
+        emit_object(&e, NULL);
+        print_progress(&e, m, t, status);
+        node_emit_moves(&e, m, t);
+        emit_end(&e);
+    } else {
+        print_progress(NULL, m, t, status);
         node_show_moves(m, t);
-        return;
     }
-    emit_init(&e, stdout);
-    emit_object(&e, NULL);
-    node_emit_moves(&e, m, t);
-    emit_end(&e);
+    oneid_result_free(status);
 }
 
 static int show_and_wait(struct session *s, const struct options *o, const struct oneid_map *m,
@@ -352,14 +382,14 @@ static int show_and_wait(struct session *s, const struct options *o, const struc
 {
     struct oneid_result *newest = NULL;
     if (!o->json || !o->wait)
-        print_moves(o, m, t);
+        print_moves(s, o, m, t);
     (void)fflush(stdout);
     if (!o->wait)
         return EXIT_OK;
     int rc = node_wait(s, m, t->id, false, &newest);
     m = newest ? oneid_result_map(newest) : m;
     if (o->json || newest)
-        print_moves(o, m, task_find(m, t->id));
+        print_moves(s, o, m, task_find(m, t->id));
     oneid_result_free(newest);
     return rc;
 }

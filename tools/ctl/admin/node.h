@@ -21,7 +21,7 @@ const struct oneid_task *task_find(const struct oneid_map *m, uint32_t id);
 void node_show_task(const struct oneid_task *t);
 /* A line below the task's; none once it has ended. */
 void node_show_progress(const struct oneid_task *t, const struct task_progress *p);
-/* Shows the task and its moving shards. */
+/* Shows the moving shards of a task, and its splits. */
 void node_show_moves(const struct oneid_map *m, const struct oneid_task *t);
 void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct oneid_task *t);
 /* `status` says which nodes answer; it may be NULL. */

@@ -45,6 +45,12 @@ static bool is_moving_for(const struct oneid_placement *p, const struct oneid_ta
     return p->moving && p->task == t->id;
 }
 
+/* No task begins while another has splits left. */
+static size_t splits_of(const struct oneid_map *m, const struct oneid_task *t)
+{
+    return t == m->tasks[m->n_tasks - 1] ? m->n_splits : 0;
+}
+
 static void show_holders(const struct oneid_placement *p)
 {
     for (size_t i = 0; i < p->n_holders; i++) {
@@ -58,12 +64,19 @@ static void show_holders(const struct oneid_placement *p)
 
 void node_show_moves(const struct oneid_map *m, const struct oneid_task *t)
 {
-    node_show_task(t);
     for (size_t i = 0; i < m->n_shards; i++) {
         if (!is_moving_for(m->shards[i], t))
             continue;
         (void)printf("shard %u", m->shards[i]->shard);
         show_holders(m->shards[i]);
+        (void)printf("\n");
+    }
+    for (size_t i = 0; i < splits_of(m, t); i++) {
+        const struct oneid_step *s = m->splits[i];
+        (void)printf("shard %u: %s from shard %u at slot %u", s->shard,
+                     i == 0 && m->child ? "is splitting" : "will split", s->parent, s->border);
+        for (size_t k = 0; k < s->n_nodes; k++)
+            (void)printf("%s node %u", k ? "," : ", to", s->nodes[k]);
         (void)printf("\n");
     }
 }
@@ -81,9 +94,28 @@ static void emit_holders(struct emit *e, const struct oneid_placement *p)
     emit_end(e);
 }
 
+static void emit_splits(struct emit *e, const struct oneid_map *m, const struct oneid_task *t)
+{
+    emit_array(e, "splits");
+    for (size_t i = 0; i < splits_of(m, t); i++) {
+        const struct oneid_step *s = m->splits[i];
+        emit_object(e, NULL);
+        emit_unsigned(e, "shard", s->shard);
+        emit_unsigned(e, "parent", s->parent);
+        emit_unsigned(e, "first_slot", s->border);
+        emit_bool(e, "under_way", i == 0 && m->child);
+        emit_array(e, "nodes");
+        for (size_t k = 0; k < s->n_nodes; k++)
+            emit_unsigned(e, NULL, s->nodes[k]);
+        emit_end(e);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
 void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct oneid_task *t)
 {
-    node_emit_task(e, t);
+    emit_splits(e, m, t);
     emit_array(e, "moving");
     for (size_t i = 0; i < m->n_shards; i++) {
         if (!is_moving_for(m->shards[i], t))

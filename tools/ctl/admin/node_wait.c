@@ -2,9 +2,10 @@
 #include "node.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
-enum { POLL_MS = 500 };
+enum { POLL_MS = 500, LOOK_POLLS = 4, REPEAT_LOOKS = 5 };
 
 static void rest(void)
 {
@@ -19,6 +20,8 @@ struct wait_state {
     enum oneid_task_state state;
     uint32_t left;
     bool any, silent;
+    unsigned polls, looks; /* looks: since the last line of figures */
+    struct task_progress_text step;
 };
 
 static void print_progress(struct wait_state *t, const struct oneid_task *task)
@@ -32,6 +35,23 @@ static void print_progress(struct wait_state *t, const struct oneid_task *task)
     task_describe(task, what, sizeof what);
     task_state(task, state, sizeof state);
     (void)fprintf(stderr, "task %u: %s: %s\n", task->id, what, state);
+}
+
+/* Asks the nodes now and then. Prints a line for each step, and again while one lasts. */
+static void print_figures(struct session *s, struct wait_state *t, const struct oneid_map *m)
+{
+    const struct oneid_task *task = task_find(m, t->task);
+    if (!task || task->state != ONEID_TASK_RUNNING || ++t->polls % LOOK_POLLS != 0)
+        return;
+    struct oneid_result *r = session_wait(oneid_status(s->client, 0));
+    struct task_progress p = task_progress_from(m, oneid_result_reports(r), task);
+    struct task_progress_text step = task_step_text(&p);
+    oneid_result_free(r);
+    if (!step.text[0] || (strcmp(step.text, t->step.text) == 0 && ++t->looks < REPEAT_LOOKS))
+        return;
+    t->step = step;
+    t->looks = 0;
+    (void)fprintf(stderr, "task %u: %s; %s\n", task->id, task_progress_figures(&p).text, step.text);
 }
 
 static bool has_ended(const struct oneid_task *t)
@@ -84,6 +104,7 @@ int node_wait(struct session *s, const struct oneid_map *m, uint32_t task, bool 
         if (now) {
             t.silent = false;
             over = is_over(&t, now, cancelled, &rc);
+            print_figures(s, &t, now);
         } else if (!interrupted() && !may_retry(&t, r)) {
             over = true;
         }

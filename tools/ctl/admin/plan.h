@@ -36,11 +36,6 @@ void plan_show(const struct task_plan *t, struct emit *e);
 void plan_note_zones(const struct task_plan *t);
 /* Reports what each node lacks, and what would fit. */
 void plan_show_lacks(const struct task_plan *t);
-/* "1.5 GiB" */
-struct size_text {
-    char text[24];
-};
-struct size_text size_text(uint64_t bytes);
 
 /* --- node_plan.c --- */
 /* Shows the plan of a node's task. */

@@ -1,20 +1,14 @@
 /* Prints a plan: as text, or as JSON where `e` is not NULL. */
 #include "plan.h"
 
+#include <health/amounts.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 
-struct size_text size_text(uint64_t bytes)
+static struct amount size_of(uint64_t bytes)
 {
-    static const char *const UNITS[] = {"KiB", "MiB", "GiB", "TiB"};
-    struct size_text out = {"unknown"};
-    double value = (double)bytes / 1024;
-    size_t unit = 0;
-    for (; value >= 1000 && unit + 1 < sizeof UNITS / sizeof *UNITS; unit++)
-        value /= 1024;
-    if (bytes != PLANNER_UNKNOWN)
-        (void)snprintf(out.text, sizeof out.text, "%.1f %s", value, UNITS[unit]);
-    return out;
+    return bytes == PLANNER_UNKNOWN ? (struct amount){"unknown"} : amount_bytes(bytes);
 }
 
 static const char *plural(uint64_t n)
@@ -69,7 +63,7 @@ static void print_splits(const struct task_plan *t, struct emit *e)
         if (!e) {
             (void)printf("shard %-4u splits from shard %u, slots %u-%u, %s, nodes", i,
                          p->step.parent, p->slots.first, p->slots.first + p->slots.n - 1U,
-                         size_text(p->disk_bytes).text);
+                         size_of(p->disk_bytes).text);
             print_nodes(NULL, NULL, p->step.nodes, p->step.n_nodes);
             (void)printf("\n");
             continue;
@@ -178,25 +172,19 @@ static void show_head(const struct task_plan *t)
 static void show_needs(const struct task_plan *t)
 {
     const struct planner_plan *p = &t->plan;
-    uint64_t minutes = (p->seconds + 30) / 60;
     for (size_t i = 0; i < t->survey.cluster.n_nodes; i++) {
         const struct planner_node *n = &t->survey.cluster.nodes[i];
         const struct planner_use *u = &p->nodes[i];
         if (u->disk_needed > 0)
             (void)printf("peak: node %-4u disk %s of %s free, memory %s of %s\n", n->id,
-                         size_text(u->disk_needed).text, size_text(n->disk_free).text,
-                         size_text(u->memory_needed).text, size_text(n->memory).text);
+                         size_of(u->disk_needed).text, size_of(n->disk_free).text,
+                         size_of(u->memory_needed).text, size_of(n->memory).text);
     }
-    (void)printf("copy: %s", size_text(p->copy_bytes).text);
+    (void)printf("copy: %s", size_of(p->copy_bytes).text);
     if (t->aim.rate_kb)
         (void)printf(", at most %s a second to each node",
-                     size_text((uint64_t)t->aim.rate_kb << 10).text);
-    if (minutes < 2)
-        (void)printf("; about %" PRIu64 " s\n", p->seconds);
-    else if (minutes < 120)
-        (void)printf("; about %" PRIu64 " min\n", minutes);
-    else
-        (void)printf("; about %.1f h\n", (double)minutes / 60);
+                     size_of((uint64_t)t->aim.rate_kb << 10).text);
+    (void)printf("; about %s\n", amount_time((int64_t)p->seconds * 1000).text);
 }
 
 static void emit_totals(const struct task_plan *t, struct emit *e)
@@ -291,11 +279,11 @@ void plan_show_lacks(const struct task_plan *t)
         const struct planner_use *u = &t->plan.nodes[i];
         if (u->lacks_disk)
             complain("node %u needs %s more disk: %s at the peak, and %s are free", n->id,
-                     size_text(u->disk_needed - n->disk_free).text, size_text(u->disk_needed).text,
-                     size_text(n->disk_free).text);
+                     size_of(u->disk_needed - n->disk_free).text, size_of(u->disk_needed).text,
+                     size_of(n->disk_free).text);
         if (u->lacks_memory)
             complain("node %u needs %s more memory: memory_mb: %" PRIu64 ", and it has %" PRIu64,
-                     n->id, size_text(u->memory_needed - n->memory).text,
+                     n->id, size_of(u->memory_needed - n->memory).text,
                      (u->memory_needed >> 20) + 1, n->memory >> 20);
     }
     show_advice(t);

@@ -3,6 +3,8 @@
 #include "plan.h"
 #include "health/probe.h"
 
+#include <health/amounts.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,7 +49,7 @@ static void show_shard(const struct survey *v, const struct oneid_placement *p)
     if (p->is_child)
         (void)snprintf(parent, sizeof parent, "%u", p->parent);
     (void)printf("%-5u %-11s %10s %10s %8s  %-10s %-6s", p->shard, slots, members,
-                 r ? size_text(v->cluster.shards[p->shard].disk_bytes).text : "-", rate,
+                 r ? amount_bytes(v->cluster.shards[p->shard].disk_bytes).text : "-", rate,
                  state_of(v, p), parent);
     for (size_t i = 0; i < p->n_holders && p->holders[i]->wanted; i++)
         (void)printf(" %u%s", p->holders[i]->node, i ? "" : "*");
