@@ -3,14 +3,15 @@
 
 cluster: retail-demo       # a-z 0-9 -; data from a cluster of another name is refused
 data: ./data               # one folder per node beneath it; relative to the folder of this file
-shards: 6                  # 1 to 1024; fixed at the first start, so allow several per future node
-replicas: 3                # copies of each shard, on as many nodes: 1, 3 or 5; fixed at the first start
+shards: 6                  # 1 to 1024, at the first start; later: oneidctl rebalance --shards
+replicas: 3                # copies of each shard at the first start: 1, 3 or 5; later: oneidctl rebalance --replicas
 
 # Processes that hold data. `id` is 1 to 65535 and stays with the data; `listen` is where routers
 # reach the node, so it must be an address that they can connect to. `metrics` is optional
 # (for routers, too): a port for Prometheus (/metrics) and health checks (/healthz); on loopback, or
 # "address:port" to be reached from elsewhere. It is not encrypted, and serves only metrics.
 # `memory_mb` keeps these nodes small. Remove it for heavy load: each then plans with its share of the machine.
+# Optional, for oneidctl rebalance: `zone` (nodes that fail together) and `weight` (default 100).
 nodes:
   - {id: 1, listen: "tcp://127.0.0.1:7101", memory_mb: 256}   # , metrics: 9101
   - {id: 2, listen: "tcp://127.0.0.1:7102", memory_mb: 256}

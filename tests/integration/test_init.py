@@ -108,7 +108,7 @@ class InitTest(FolderTest):
 
     def test_bad_arguments_write_nothing(self):
         for args, status, says in ((["--port", "0"], 2, "--port"), (["--port", "65534"], 2, "at most 65533"),
-                                   (["--nodes", "257"], 2, "1 to 256"), (["--router", "x"], 2, "takes no --router"),
+                                   (["--nodes", "1025"], 2, "1 to 1024"), (["--router", "x"], 2, "takes no --router"),
                                    (["-c", "nowhere/c.yml"], 1, "nowhere/c.yml")):
             self.assertIn(says, self.ctl("init", *args, status=status).stderr)
         self.assertEqual(list(self.folder.iterdir()), [])

@@ -103,7 +103,7 @@ class ShardTest(Case):
     def test_a_replacement_cancels_a_split_that_waits(self):
         self.open(nodes=3, shards=1)
         c = self.cluster
-        c.events([{"identities": {"email": f"{i}@example.com"}} for i in range(50)])
+        c.events([{"ids": {"openid": f"p{i}"}} for i in range(50)])
         self.describe_nodes("weight: 1", "weight: 500", "weight: 1")
         first = json.loads(c.ctl("shard", "split", "0", "--simulate", "--json").stdout)
         self.assertEqual([(s["parent"], s["first_slot"], s["nodes"]) for s in first["splits"]], [(0, 8192, [2])])

@@ -613,6 +613,16 @@ static void test_node_tasks_are_begun_and_cancelled(void **state)
     expect_task(oneid_wait(oneid_node_replace(w->client, 4, 7, NULL, 0)), ONEID_OK, 407);
     expect_task(oneid_wait(oneid_node_replace(w->client, 4, 7, "tcp", 0)), ONEID_OK, 410);
     expect_task(oneid_wait(oneid_node_cancel(w->client, 3, 0)), ONEID_OK, 3);
+    struct oneid_step step = {.nodes = (uint16_t[]){1}, .n_nodes = 1};
+    struct oneid_task_plan plan = {.size = sizeof plan,
+                                   .kind = ONEID_TASK_DRAIN,
+                                   .node = 4,
+                                   .steps = (const struct oneid_step *[]){&step},
+                                   .n_steps = 1};
+    expect_task(oneid_wait(oneid_task_begin(w->client, &plan, 0)), ONEID_OK, 200);
+    step.n_nodes = 8;
+    expect_task(oneid_wait(oneid_task_begin(w->client, &plan, 0)), ONEID_ERR_USAGE, 0);
+    expect_task(oneid_wait(oneid_task_begin(w->client, NULL, 0)), ONEID_ERR_USAGE, 0);
     struct oneid_result *r = oneid_wait(oneid_node_drain(w->client, 5, 0));
     assert_string_equal(oneid_result_text(r), "no room");
     expect_task(r, ONEID_ERR_CONFLICT, 0);

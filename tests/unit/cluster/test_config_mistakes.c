@@ -84,17 +84,22 @@ static void test_config_refuses_mistakes_in_nodes_and_routers(void **state)
 {
     (void)state;
     static const struct mistake M[] = {
-        {"nodes: []\n", "t.yml:5:8: expected 1 to 256 entries, one for each node; found 0"},
+        {"nodes: []\n", "t.yml:5:8: expected 1 to 1024 entries, one for each node; found 0"},
         {"nodes: 3\n", "t.yml:5:8: expected a list, one item for each node; found '3'"},
         {"nodes:\n  - {id: 1}\n", "t.yml:6:5: expected the key 'listen', which is missing"},
         {"nodes:\n  - {idd: 1, listen: \"tcp://h:1\"}\n",
-         "t.yml:6:6: unknown key 'idd', expected one of id, listen, metrics, memory_mb"},
+         "t.yml:6:6: unknown key 'idd', expected one of id, listen, metrics, memory_mb, weight, "
+         "zone"},
         {"nodes: [{id: 1, listen: \"tcp://h:1\", metrics: 70000}]\n",
          "t.yml:5:47: expected a port, or \"address:port\" with an IPv4 address, found '70000'"},
         {"nodes: [{id: 1, listen: \"tcp://h:1\", metrics: \"h:9101\"}]\n",
          "t.yml:5:47: expected a port, or \"address:port\" with an IPv4 address, found 'h:9101'"},
         {"nodes: [{id: 1, listen: \"tcp://h:1\", metrics: [9101]}]\n",
          "t.yml:5:47: expected text, found a list"},
+        {"nodes: [{id: 1, listen: \"tcp://h:1\", weight: 0}]\n",
+         "t.yml:5:46: expected a whole number from 1 to 10000, found '0'"},
+        {"nodes: [{id: 1, listen: \"tcp://h:1\", zone: Rack A}]\n",
+         "t.yml:5:44: expected a zone of a-z, 0-9, -, _ and dots, found 'Rack A'"},
         {"nodes: [{id: 1, listen: \"tcp://h:1\", memory_mb: 63}]\n",
          "t.yml:5:49: expected a whole number from 64 to 16777216, found '63'"},
         {"nodes:\n  - {id: 0, listen: \"tcp://h:1\"}\n",
@@ -124,8 +129,8 @@ static void test_config_refuses_mistakes_in_nodes_and_routers(void **state)
          "'tcp://h:80/x'"},
         {"nodes: [{id: 1, listen: \"tcp://0.0.0.0:80\"}]\n",
          "t.yml:5:25: expected an address that others can connect to, found 'tcp://0.0.0.0:80'"},
-        {"nodes: [7]\n",
-         "t.yml:5:9: expected a mapping, found '7'; its keys are id, listen, metrics, memory_mb"},
+        {"nodes: [7]\n", "t.yml:5:9: expected a mapping, found '7'; its keys are id, listen, "
+                         "metrics, memory_mb, weight, zone"},
         {"routers: []\n", "t.yml:6:10: expected 1 to 256 entries, one for each router; found 0"},
         {"routers: [{id: 1, listen: \"tcp://127.0.0.1:7101\"}]\n",
          "t.yml:6:27: expected an endpoint of its own, 'tcp://127.0.0.1:7101' is used twice"},
@@ -457,9 +462,9 @@ static void test_config_reports_the_first_mistake_in_file_order(void **state)
                    "found '1'");
     /* A missing key is detected at the end of its mapping, so errors inside the mapping come
      * first. */
-    expect_mistake(
-        bytes_of_str(file_with("nodes: [{id: 1, lisen: \"tcp://h:1\"}]\n")),
-        "t.yml:5:17: unknown key 'lisen', expected one of id, listen, metrics, memory_mb");
+    expect_mistake(bytes_of_str(file_with("nodes: [{id: 1, lisen: \"tcp://h:1\"}]\n")),
+                   "t.yml:5:17: unknown key 'lisen', expected one of id, listen, metrics, "
+                   "memory_mb, weight, zone");
     /* The consequence of a later error is not reported: there is no trait to level by. */
     expect_mistake(bytes_of_str("levels: {by: growth, steps: {a: 1}}\ntraits: [7]\n"),
                    "t.yml:2:10: expected a mapping, found '7'; its keys are name, type, merge, "

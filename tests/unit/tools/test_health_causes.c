@@ -277,6 +277,10 @@ static void test_a_lost_majority_leads_to_salvage(void **state)
     assert_has(g.help, "oneid-backup salvage");
     assert_false(guard_task(&w->cluster_status, 9, &g)); /* shard 0 keeps the map */
     assert_int_equal(g.n_shards, 1);
+    w->map.child = &(struct oneid_placement){.shard = SHARDS, .is_child = true, .parent = 1};
+    assert_false(guard_task(&w->cluster_status, 9, &g)); /* shard 1 must end its split first */
+    assert_int_equal(g.n_shards, 2);
+    w->map.child = NULL;
     trouble(NODES, 2, ONEID_KEY_REFUSED);
     assert_has(first_of(w, FINDING_NO_LEADER).remedy, "keep out node 2");
     setups.of[NODES].n_links = 0;

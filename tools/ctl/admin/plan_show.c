@@ -284,7 +284,7 @@ void plan_show_lacks(const struct task_plan *t)
         if (u->lacks_memory)
             complain("node %u needs %s more memory: memory_mb: %" PRIu64 ", and it has %" PRIu64,
                      n->id, size_of(u->memory_needed - n->memory).text,
-                     (u->memory_needed >> 20) + 1, n->memory >> 20);
+                     (u->memory_needed + (1 << 20) - 1) >> 20, n->memory >> 20);
     }
     show_advice(t);
 }

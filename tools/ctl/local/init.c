@@ -58,6 +58,7 @@ static void put_processes(FILE *out, const char *section, const struct layout *l
 static void put_line(FILE *out, const char *line, const struct layout *l)
 {
     unsigned shards = SHARDS_A_NODE * l->nodes;
+    shards = shards < CLUSTER_SHARDS_MAX ? shards : CLUSTER_SHARDS_MAX;
     if (starts_with(line, "  - {id: "))
         return;
     if (starts_with(line, "cluster: ")) {
