@@ -165,7 +165,8 @@ static struct response status_answer(void)
 /* Node 4 takes shard 1 over from node 2: task 3, of which nothing is done yet. */
 static void fill_map(struct cluster_map *m)
 {
-    static struct cluster_node nodes[] = {{1, "tcp://a:1", "", 0}, {2, "tcp://b:1", "", 0}};
+    static struct cluster_node nodes[] = {{.id = 1, .listen = "tcp://a:1"},
+                                          {.id = 2, .listen = "tcp://b:1"}};
     struct cluster_config c = {
         .name = "t", .n_shards = 2, .n_replicas = 1, .nodes = nodes, .n_nodes = 2};
     cluster_map_init(m, &c);

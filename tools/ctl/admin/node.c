@@ -313,13 +313,12 @@ static struct oneid_result *ask_progress(struct session *s, const struct oneid_m
     return NULL;
 }
 
-/* As text, or into the open object `e`. */
+/* Shows the task with its progress, or adds that to the open object `e`. */
 static void print_progress(struct emit *e, const struct oneid_map *m, const struct oneid_task *t,
                            const struct oneid_result *status)
 {
     struct task_progress p = task_progress_from(m, oneid_result_reports(status), t);
     if (e) {
-        node_emit_task(e, t);
         task_progress_emit(e, t, &p);
     } else {
         node_show_task(t);
@@ -339,6 +338,7 @@ static void print_tasks(struct session *s, const struct options *o, const struct
         emit_array(&e, "tasks");
         for (size_t i = 0; i < m->n_tasks; i++) {
             emit_object(&e, NULL);
+            node_emit_task(&e, m->tasks[i]);
             print_progress(&e, m, m->tasks[i], status);
             emit_end(&e);
         }
@@ -367,8 +367,8 @@ static void print_moves(struct session *s, const struct options *o, const struct
     if (o->json) {
         emit_init(&e, stdout);
         emit_object(&e, NULL);
-        print_progress(&e, m, t, status);
         node_emit_moves(&e, m, t);
+        print_progress(&e, m, t, status);
         emit_end(&e);
     } else {
         print_progress(NULL, m, t, status);

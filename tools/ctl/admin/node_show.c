@@ -115,7 +115,9 @@ static void emit_splits(struct emit *e, const struct oneid_map *m, const struct 
 
 void node_emit_moves(struct emit *e, const struct oneid_map *m, const struct oneid_task *t)
 {
-    emit_splits(e, m, t);
+    node_emit_task(e, t);
+    if (splits_of(m, t) > 0)
+        emit_splits(e, m, t);
     emit_array(e, "moving");
     for (size_t i = 0; i < m->n_shards; i++) {
         if (!is_moving_for(m->shards[i], t))
