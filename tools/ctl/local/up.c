@@ -174,7 +174,7 @@ static bool find_damage(const struct start *s, const struct options *o)
     bool found = false;
     (void)cluster_status_open(&v, o, false);
     const struct oneid_map *map = cluster_status_map(&v);
-    size_t n_shards = map ? map->n_shards : s->config->n_shards;
+    uint16_t n_shards = (uint16_t)(map ? map->n_shards : s->config->n_shards);
     for (uint16_t shard = 0; shard < n_shards; shard++) {
         majority_of(&v, shard, &m);
         if (m.damaged.n + m.emptied.n == 0 || !majority_is_lost(&m))
