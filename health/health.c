@@ -152,7 +152,7 @@ static void check_place(struct look *l, const struct oneid_replica *leader, uint
 {
     const struct oneid_node *wanted = cluster_status_node(l->v, leader->wanted);
     if (node == leader->wanted || leader->led_ms < HEALTH_ELSEWHERE_MS || !wanted ||
-        wanted->disk_hang_ms)
+        wanted->disk_hang_ms || is_moving(l, leader->shard))
         return;
     struct finding *f = finding_add(l, FINDING_LEADER_ELSEWHERE);
     f->shard = mark_of_shard(leader->shard);

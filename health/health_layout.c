@@ -7,7 +7,8 @@
 
 /* --- sizes --- */
 
-/* A lost replica of this size is rebuilt in a quarter of an hour under load (docs/benchmarks.md). */
+/* A lost replica of this size is rebuilt in a quarter of an hour under load (docs/benchmarks.md).
+ */
 static const uint64_t REBUILD_BYTES = UINT64_C(16) << 30;
 static const uint64_t SMALL_BYTES = 256 << 20; /* a disk that is short of this needs no split */
 /* A state needs room for a fold, a copy and a child besides itself, each of its own size. */
@@ -74,14 +75,15 @@ static void warn_of_sizes(const struct cluster_status *v, const struct oneid_map
 
 /* --- zones --- */
 
-/* "": it shares one with no other node. */
-static const char *zone_of(const struct cluster_config *c, uint16_t node)
+/* The cluster file wins over the node's report, as in a plan. "": it shares one with no other. */
+static const char *zone_of(const struct cluster_status *v, uint16_t node)
 {
-    for (size_t i = 0; i < c->n_nodes; i++) {
-        if (c->nodes[i].id == node && c->nodes[i].zone)
-            return c->nodes[i].zone;
+    for (size_t i = 0; v->config && i < v->config->n_nodes; i++) {
+        if (v->config->nodes[i].id == node)
+            return v->config->nodes[i].zone;
     }
-    return "";
+    const struct oneid_node *n = cluster_status_node(v, node);
+    return n && n->zone ? n->zone : "";
 }
 
 /* Counts no further than a shard has replicas. Zeroed: none. */
@@ -100,20 +102,20 @@ static void zones_add(struct zones *z, const char *name)
         z->names[z->n++] = name;
 }
 
-static void warn_of_zones(const struct cluster_config *c, const struct oneid_map *m,
+static void warn_of_zones(const struct cluster_status *v, const struct oneid_map *m,
                           struct findings *f)
 {
     struct zones all = {0};
     char name[8];
     for (size_t i = 0; i < m->n_nodes; i++) {
         if (m->nodes[i]->state == ONEID_NODE_IN)
-            zones_add(&all, zone_of(c, m->nodes[i]->node));
+            zones_add(&all, zone_of(v, m->nodes[i]->node));
     }
     for (size_t s = 0; s < m->n_shards; s++) {
         const struct oneid_placement *p = m->shards[s];
         struct zones used = {0};
         for (size_t i = 0; i < p->n_holders; i++)
-            zones_add(&used, zone_of(c, p->holders[i]->node));
+            zones_add(&used, zone_of(v, p->holders[i]->node));
         if (p->moving || used.n >= p->n_holders || used.n >= all.n)
             continue;
         (void)snprintf(name, sizeof name, "%u", p->shard);
@@ -124,8 +126,8 @@ static void warn_of_zones(const struct cluster_config *c, const struct oneid_map
 void health_warn_of_layout(const struct cluster_status *v, struct findings *f)
 {
     const struct oneid_map *m = cluster_status_map(v);
-    if (m)
-        warn_of_sizes(v, m, f);
-    if (m && v->config)
-        warn_of_zones(v->config, m, f);
+    if (!m)
+        return;
+    warn_of_sizes(v, m, f);
+    warn_of_zones(v, m, f);
 }

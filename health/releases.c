@@ -35,7 +35,8 @@ struct releases releases_of(const struct cluster_status *v)
         add_replicas(n, of_shard);
         all.recorded = n->rules > all.recorded ? n->rules : all.recorded;
     }
-    for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++) {
+    /* A child's replica is empty until it gets its copy. */
+    for (size_t i = 0; i < CLUSTER_SHARDS_MAX && !cluster_status_is_child(v, (uint16_t)i); i++) {
         if (of_shard[i] && (!all.active || of_shard[i] < all.active))
             all.active = of_shard[i];
     }

@@ -71,26 +71,52 @@ groups:
           summary: "node {{ $labels.instance }} has less than a tenth of its disk left"
           action: "free space"
       - alert: OneidTooFewVoters
-        expr: ((oneid_shard_live_voters or oneid_shard_voters) < oneid_shard_wanted_voters) and oneid_shard_is_leader == 1
+        expr: >-
+          ((oneid_shard_live_voters or oneid_shard_voters) < oneid_shard_wanted_voters) and oneid_shard_is_leader == 1
+          unless (oneid_shard_is_moving == 1 and oneid_shard_live_voters == oneid_shard_voters)
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "shard {{ $labels.shard }} has fewer live voters than wanted"
           action: "oneidctl check names the missing node: start or replace it"
       - alert: OneidReplicaLags
-        expr: oneid_shard_peer_lag_entries > 10000
+        expr: oneid_shard_peer_lag_entries > 10000 unless ignoring (peer) oneid_shard_is_moving == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "shard {{ $labels.shard }} on node {{ $labels.peer }} is far behind its leader"
           action: "start that node, or see its disk and network"
       - alert: OneidLeaderElsewhere
-        expr: oneid_shard_is_away == 1
+        expr: oneid_shard_is_away == 1 unless oneid_shard_is_moving == 1
         for: 5m
         labels: {severity: info}
         annotations:
           summary: "shard {{ $labels.shard }} is not led where the map wants it"
           action: "oneidctl fix"
+      - alert: OneidTaskStuck
+        expr: >-
+          min(oneid_node_task_shards_left) > 0 and max(changes(oneid_node_task_shards_left[30m])) == 0
+          and sum(increase(oneid_node_fetched_bytes_total[30m])) == 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "a node task has {{ $value }} shards left, and has long changed and copied nothing"
+          action: "oneidctl node tasks shows its step, and oneidctl check what it waits for"
+      - alert: OneidSplitFails
+        expr: max(oneid_node_split_failures) > 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} attempts at a split have failed; the eighth cancels its task"
+          action: "see split_step in the log of the shard's leader"
+      - alert: OneidShardLarge
+        expr: >-
+          max by (shard) (oneid_shard_state_bytes > 16 * 2^30
+          or oneid_shard_state_bytes > ignoring (shard) group_left oneid_node_state_limit_bytes / 2)
+        for: 6h
+        labels: {severity: info}
+        annotations:
+          summary: "shard {{ $labels.shard }} has grown large enough to split"
+          action: "oneidctl shard split {{ $labels.shard }}"
       - alert: OneidManyElections
         expr: sum by (shard) (increase(oneid_shard_elections_total[15m])) > 5
         labels: {severity: warning}

@@ -55,6 +55,7 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
       x->st.catalogue)                                                                             \
     X("oneid_shard_fetches_state", GAUGE, "1: the replica is fetching another replica's state",    \
       x->st.is_fetching)                                                                           \
+    X("oneid_shard_is_moving", GAUGE, "1: a node task changes its replicas, or splits it", x->is_moving) \
     X("oneid_shard_slots", GAUGE, "Slots that it owns, of 16384", x->st.n_slots)                   \
     X("oneid_shard_is_pruning", GAUGE, "1: it still has rows of the other side of a split",        \
       x->st.is_pruning)                                                                            \
@@ -80,6 +81,7 @@ struct sample {
     struct shard_report report; /* `st` points into it */
     const struct shard_metrics *f;
     uint64_t voters;
+    bool is_moving;
     char labels[24];
 };
 
@@ -154,6 +156,9 @@ static bool take(struct board *b, shard_id shard, msec_t now, struct sample *x)
         return false;
     x->st = x->report.status;
     x->f = &b->shards[shard].metrics;
+    const struct cluster_map *map = board_hold_map(b);
+    x->is_moving = map && map->shards[shard].is_moving;
+    board_release_map(map);
     x->voters = 0;
     for (size_t i = 0; x->st.is_leader && i < x->st.n_members; i++)
         x->voters += x->report.members[i].role == ONEID__V1__STATUS_ROLE__STATUS_VOTER;

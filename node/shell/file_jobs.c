@@ -78,6 +78,6 @@ void file_jobs_run(struct process *p, struct shared_log *log, struct mail *m)
         thread_start(&nice, "install", run_nicely, &j, NULL) != ERR_OK)
         run(&j);
     thread_join(&nice);
-    fetch_report_clear(&p->states[m->shard].fetch); /* a fetched state is installed or gone */
+    p->states[m->shard].fetch.installed_ms = clock_mono_ms(); /* or it is gone */
     process_post(p, m);
 }

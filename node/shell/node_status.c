@@ -38,13 +38,21 @@ static void describe_forming(struct board *b, struct arena *arena, Oneid__V1__St
     }
 }
 
+/* 0: none. An installed copy counts until the replica's own report shows it. */
+static unsigned sender_of(const struct fetch_report *r)
+{
+    enum { REPORT_MS = 500 };
+    msec_t installed_ms = r->installed_ms;
+    return installed_ms && clock_mono_ms() - installed_ms > REPORT_MS ? 0 : r->from;
+}
+
 static void describe_fetches(const struct process *p, size_t n, struct arena *arena,
                              Oneid__V1__StatusNode *node)
 {
     node->fetches = arena_zalloc(arena, (n + 1) * sizeof *node->fetches);
     for (size_t i = 0; node->fetches && i < n; i++) {
         const struct fetch_report *r = &p->states[i].fetch;
-        unsigned from = r->from;
+        unsigned from = sender_of(r);
         Oneid__V1__StatusFetch *f = from ? arena_zalloc(arena, sizeof *f) : NULL;
         if (!f)
             continue;

@@ -9,7 +9,7 @@ set(heavy "${never_sanitized}|^test_(join|nodes|check|ops|model)\\.|UnderLoad|th
 set(heavy_sanitized "shards_without_replicas_move|leadership_goes_elsewhere|briefly_away_needs_no_copy")
 # Small clusters that run optimised too, at under half the cost: unit tests and other clusters show their code to the
 # sanitizer.
-set(optimised "^test_(csv|csv_shops|order_inputs|sdk_updates|load_run|init|live_schema|later_server|split_watch|split_counts)\\.|^test_console_")
+set(optimised "^test_(csv|csv_shops|order_inputs|sdk_updates|load_run|init|top|live_schema|later_server|split_watch|split_counts)\\.|^test_console_")
 # Also under the thread sanitizer.
 set(threaded "^test_crash\\.CrashTest|^test_questions|comes_and_goes_are_told|a_conversion_keeps|drained_node_keeps_nothing|a_sole_node_answers")
 # In `tools/test all` only.

@@ -101,3 +101,33 @@ tests:
       - {expr: *firing, eval_time: 35h, exp_samples: []}
       - {expr: *firing, eval_time: 61h, exp_samples: []}
       - {expr: *firing, eval_time: 63h, exp_samples: [{labels: '{alertname="OneidBackupOld"}', value: 1}]}
+
+  - name: a shard gets more replicas, slowly; then the copy stands still
+    interval: 1m
+    input_series:
+      - {series: 'oneid_shard_is_leader{instance="a",shard="0"}', values: 1x150}
+      - {series: 'oneid_shard_is_moving{instance="a",shard="0"}', values: 1x150}
+      - {series: 'oneid_shard_is_away{instance="a",shard="0"}', values: 1x150}
+      - {series: 'oneid_shard_wanted_voters{instance="a",shard="0"}', values: 3x150}
+      - {series: 'oneid_shard_voters{instance="a",shard="0"}', values: 1x150}
+      - {series: 'oneid_shard_live_voters{instance="a",shard="0"}', values: 1x150}
+      - {series: 'oneid_shard_peer_lag_entries{instance="a",shard="0",peer="2"}', values: 50000x150}
+      - {series: 'oneid_node_task_shards_left{instance="b"}', values: 1x150}
+      - {series: 'oneid_node_fetched_bytes_total{instance="b"}', values: 0+1000x70 70000x80}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 100m, exp_samples: []}
+      - {expr: *firing, eval_time: 140m, exp_samples: [{labels: '{alertname="OneidTaskStuck"}', value: 1}]}
+
+  - name: one shard is over 16 GiB, another over half of map_gb, a third is small; a split fails twice
+    interval: 4m
+    input_series:
+      - {series: 'oneid_node_state_limit_bytes{instance="a"}', values: 256e9x120}
+      - {series: 'oneid_shard_state_bytes{instance="a",shard="0"}', values: 20e9x120}
+      - {series: 'oneid_node_state_limit_bytes{instance="b"}', values: 4e9x120}
+      - {series: 'oneid_shard_state_bytes{instance="b",shard="1"}', values: 3e9x120}
+      - {series: 'oneid_shard_state_bytes{instance="b",shard="2"}', values: 1e9x120}
+      - {series: 'oneid_node_split_failures{instance="a"}', values: 1x29 2x29 0x60}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1h, exp_samples: []}
+      - {expr: *firing, eval_time: 3h, exp_samples: [{labels: '{alertname="OneidSplitFails"}', value: 1}]}
+      - {expr: *firing, eval_time: 7h, exp_samples: [{labels: '{alertname="OneidShardLarge"}', value: 2}]}

@@ -5,17 +5,12 @@
 
 #include <state/state.h>
 
-/* Lasts from a FETCH's start until it fails, or its state is installed. */
+/* Of the last FETCH. */
 struct fetch_report {
-    _Atomic unsigned from; /* the node; 0: there is none */
+    _Atomic unsigned from; /* the node; 0: there was none, or it has failed */
     _Atomic uint64_t done, total, rate;
+    _Atomic msec_t installed_ms; /* monotonic; 0: not yet */
 };
-
-static inline void fetch_report_clear(struct fetch_report *r)
-{
-    r->from = 0;
-    r->done = r->total = r->rate = 0;
-}
 
 struct state_slot {
     pthread_rwlock_t readers;

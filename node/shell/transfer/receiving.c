@@ -59,7 +59,7 @@ static void incoming_path(const struct receiving *r, char *path, size_t size)
 static void tell_shard(struct receiving *r, enum error_code code, uint64_t applied)
 {
     if (code != ERR_OK)
-        fetch_report_clear(report_of(r));
+        report_of(r)->from = 0;
     r->job->code = code;
     r->job->number = applied;
     process_post(r->folder.process, r->job);
@@ -310,7 +310,10 @@ void receiving_begin(struct receiving *r, struct mail *m, uint64_t asker)
     r->from = m->node;
     r->source = m->source;
     r->began_ms = r->sampled_ms = clock_mono_ms();
-    report_of(r)->from = r->from;
+    struct fetch_report *to = report_of(r);
+    to->done = to->total = to->rate = 0;
+    to->installed_ms = 0;
+    to->from = r->from;
     if (open_all(r, &err) != ERR_OK) {
         fail(r, &err);
         return;

@@ -255,10 +255,11 @@ void top_frame_of(const struct cluster_status *now, const struct cluster_status 
     const struct oneid_map *m = cluster_status_map(now);
     memset(out, 0, sizeof *out);
     add_routers(now, before, out);
-    out->n_shards = any ? cluster_status_shards(now) + (m && m->child) : 0;
+    out->shards_all = cluster_status_shards(now);
+    out->n_shards = out->shards_all + (m && m->child);
     for (size_t i = 0; i < out->n_shards; i++) {
         out->shards[i] = shard_of(now, (uint16_t)i);
-        out->shards_led += out->shards[i].leader != 0;
+        out->shards_led += i < out->shards_all && out->shards[i].leader != 0;
     }
     for (size_t i = 0; any && i < any->n_nodes && i < CLUSTER_NODES_MAX; i++) {
         out->nodes[out->n_nodes++] = node_of(now, before, any->nodes[i]->node, out);

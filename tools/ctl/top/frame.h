@@ -40,8 +40,9 @@ enum { TOP_KINDS_MAX = 8, TOP_TASKS_MAX = 32 };
 /* Borrows from the later look. Nodes and shards are sorted: troubled first, then the busiest. */
 struct top_frame {
     int64_t time_ms;
-    size_t n_routers, routers_up, nodes_up, shards_led;
-    const char *silence; /* why no router answers; NULL: one does */
+    size_t n_routers, routers_up, nodes_up;
+    size_t shards_all, shards_led; /* without a child */
+    const char *silence;           /* why no router answers; NULL: one does */
     struct top_traffic traffic[TOP_KINDS_MAX];
     struct top_task tasks[TOP_TASKS_MAX];
     struct top_node nodes[CLUSTER_NODES_MAX];

@@ -45,7 +45,8 @@ static struct amount figure(double x)
 {
     struct amount a = {"-"};
     if (x >= 1e5)
-        (void)snprintf(a.text, sizeof a.text, x >= 1e7 ? "%.0fM" : "%.0fk", x / (x >= 1e7 ? 1e6 : 1e3));
+        (void)snprintf(a.text, sizeof a.text, x >= 1e7 ? "%.0fM" : "%.0fk",
+                       x / (x >= 1e7 ? 1e6 : 1e3));
     else if (!isnan(x))
         (void)snprintf(a.text, sizeof a.text, "%.*f", x > 0 && x < 10, x);
     return a;
@@ -70,7 +71,7 @@ static void show_head(struct page *p, const struct top_frame *f)
 {
     line(p, "%s   routers %zu/%zu   nodes %zu/%zu   shards %zu/%zu",
          iso_time_stamp(f->time_ms, ISO_SECONDS).text, f->routers_up, f->n_routers, f->nodes_up,
-         f->n_nodes, f->shards_led, f->n_shards);
+         f->n_nodes, f->shards_led, f->shards_all);
     if (f->silence)
         line(p, "no router answers: %s", f->silence);
     if (f->n_traffic > 0) {
@@ -156,7 +157,8 @@ static void show_shards(struct page *p, const struct top_frame *f, size_t n)
 /* Each table gets half of the lines, and those that the other does not need. */
 void top_frame_show(const struct top_frame *f, struct top_size size, struct buf *out)
 {
-    struct page p = {out, size.columns ? size.columns : SIZE_MAX, size.lines ? size.lines : SIZE_MAX};
+    struct page p = {out, size.columns ? size.columns : SIZE_MAX,
+                     size.lines ? size.lines : SIZE_MAX};
     show_head(&p, f);
     for (size_t i = 0; i < f->n_tasks; i++)
         show_task(&p, &f->tasks[i]);

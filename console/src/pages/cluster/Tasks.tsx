@@ -4,16 +4,29 @@ import * as format from '../../core/format';
 import { textOf, texts } from '../../core/texts';
 import { Badge, Progress } from '../../ui/data';
 import { Card } from '../../ui/layout';
-import type { Status, Task } from './answers';
+import type { Status, Task, TaskProgress } from './answers';
 import { nodeName } from './Processes';
 
 const t = texts({
   tasks: ['Tasks', '任务'],
   none: [
-    'None so far. Adding, removing or rebalancing nodes shows its progress here.',
-    '暂无任务。添加、移除节点或均衡负载时，进度会显示在这里。',
+    'None so far. Changes of nodes, replicas or shards show their progress here.',
+    '暂无任务。增减节点、调整副本或拆分分片时，进度会显示在这里。',
   ],
   done: [(n: number, all: number) => `${n} of ${all} shards`, (n: number, all: number) => `${n} / ${all} 个分片`],
+  shards: [(from: number, to: number) => `${from} → ${to} shards`, (from: number, to: number) => `分片 ${from} → ${to}`],
+  replicas: [
+    (from: number, to: number) => `${from} → ${to} replicas`,
+    (from: number, to: number) => `副本 ${from} → ${to}`,
+  ],
+  copied: [(n: string, all: string) => `${n} of ${all}`, (n: string, all: string) => `${n} / ${all}`],
+  left: [(time: string) => `about ${time} left`, (time: string) => `约剩 ${time}`],
+  shard: [(n: number) => `Shard ${n}`, (n: number) => `分片 ${n}`],
+  split: [
+    (n: number, child: number) => `Splitting shard ${n} into ${n} and ${child}`,
+    (n: number, child: number) => `将分片 ${n} 拆分为 ${n} 和 ${child}`,
+  ],
+  attempt: [(n: number) => `attempt ${n}`, (n: number) => `第 ${n} 次尝试`],
   began: [(time: string) => `began ${time}`, (time: string) => `开始于 ${time}`],
   ended: [(time: string) => `ended ${time}`, (time: string) => `结束于 ${time}`],
 });
@@ -24,6 +37,19 @@ const kinds = texts({
   remove: ['Remove', '移除'],
   replace: ['Replace', '替换'],
   rebalance: ['Rebalance', '均衡负载'],
+  reshape: ['Rebalance', '均衡负载'],
+});
+
+const steps = texts({
+  waiting: ['waiting', '等待中'],
+  preparing: ['preparing a copy', '正在生成数据副本'],
+  copying: ['copying', '正在复制'],
+  installing: ['installing', '正在校验并加载'],
+  catching_up: ['catching up', '正在追赶日志'],
+  settling: ['handing over', '正在交接'],
+  awaiting_listings: ['waiting for listings', '等待名单导出结束'],
+  forking: ['forking', '正在切换'],
+  pruning: ['pruning', '正在清理多余数据'],
 });
 
 const states = texts({
@@ -35,10 +61,38 @@ const states = texts({
 
 const ENDED_SHOWN = 5;
 
-function Item({ task }: { task: Task }): JSX.Element {
+const joined = (parts: unknown[]): string => parts.filter(Boolean).join(' · ');
+
+function nameOf(task: Task): string {
+  const { shards_before = 0, shards_after = 0, replicas_before = 0, replicas_after = 0 } = task;
   const nodes = [task.node, task.other].flatMap((node) => (node ? [nodeName(node)] : []));
-  const name = [textOf(kinds, task.kind), nodes.join(' → ')].filter(Boolean).join(' · ');
-  const done = task.shards - task.left;
+  const changes = joined([
+    shards_before !== shards_after && t.shards(shards_before, shards_after),
+    replicas_before !== replicas_after && t.replicas(replicas_before, replicas_after),
+  ]);
+  return changes || joined([textOf(kinds, task.kind), nodes.join(' → ')]);
+}
+
+const figuresOf = (p: TaskProgress): string =>
+  joined([
+    format.percent(p.percent, 100),
+    p.bytes_total > 0 && t.copied(format.bytes(p.bytes_done), format.bytes(p.bytes_total)),
+    p.bytes_per_s > 0 && `${format.bytes(p.bytes_per_s)}/s`,
+    p.left_ms !== null && t.left(format.duration(Math.max(p.left_ms, 1000))),
+  ]);
+
+const stepOf = ({ step, shard = 0, node, child, attempt = 1 }: TaskProgress): string =>
+  joined([
+    child ? t.split(shard, child) : t.shard(shard),
+    attempt > 1 && t.attempt(attempt),
+    textOf(steps, step),
+    node && nodeName(node),
+  ]);
+
+function Item({ task }: { task: Task }): JSX.Element {
+  const name = nameOf(task);
+  const done = Math.max(0, task.shards - task.left);
+  const progress = task.state === 'running' ? task.progress : undefined;
   const when = task.ended ? t.ended(format.time(task.ended)) : t.began(format.time(task.began));
   const tone = task.state === 'done' ? 'good' : task.ended ? 'plain' : 'accent';
   return (
@@ -47,9 +101,17 @@ function Item({ task }: { task: Task }): JSX.Element {
         <strong class="grow">{name}</strong>
         <Badge tone={tone}>{textOf(states, task.state)}</Badge>
       </div>
-      {!task.ended && <Progress label={name} done={done} all={task.shards} />}
+      {progress ? (
+        <>
+          <Progress label={name} done={progress.percent} all={100} />
+          <div>{figuresOf(progress)}</div>
+          {progress.shard !== undefined && <div class="small">{stepOf(progress)}</div>}
+        </>
+      ) : (
+        !task.ended && <Progress label={name} done={done} all={task.shards} />
+      )}
       <div class="muted small">
-        {[`#${task.task}`, task.state !== 'cancelled' && t.done(done, task.shards), when].filter(Boolean).join(' · ')}
+        {joined([`#${task.task}`, task.state !== 'cancelled' && task.kind !== 'reshape' && t.done(done, task.shards), when])}
       </div>
     </li>
   );

@@ -60,6 +60,19 @@ export interface Shard {
   replicas: Replica[];
 }
 
+export interface TaskProgress {
+  percent: number;
+  bytes_done: number;
+  bytes_total: number;
+  bytes_per_s: number;
+  left_ms: number | null;
+  step: string;
+  shard?: number;
+  node?: number;
+  child?: number;
+  attempt?: number;
+}
+
 export interface Task {
   task: number;
   kind: string;
@@ -70,6 +83,11 @@ export interface Task {
   left: number;
   began: number;
   ended?: number;
+  shards_before?: number;
+  shards_after?: number;
+  replicas_before?: number;
+  replicas_after?: number;
+  progress?: TaskProgress;
 }
 
 export interface Status {

@@ -34,6 +34,8 @@ export const kinds = texts({
   map_differs: ['Processes have different cluster maps', '各进程的集群拓扑不一致'],
   map_behind: ['A process has an old cluster map', '进程的集群拓扑已过期'],
   task_waits: ['A task waits for a node', '任务正在等待节点'],
+  split_stuck: ['A split stands still', '分片拆分停滞'],
+  split_fails: ['Attempts at a split have failed', '分片拆分尝试失败'],
   webhook_fails: ['A webhook’s receiver fails', 'Webhook 接收方出错'],
   webhook_unattended: ['No gateway delivers a webhook', 'Webhook 没有网关负责推送'],
   webhook_too_old: ['A webhook has fallen too far behind', 'Webhook 落后过多，已停止推送'],
@@ -49,6 +51,8 @@ export const kinds = texts({
   address_refused: ['A node refuses an address', '节点拒绝了来源地址'],
   keys_damaged: ['A list of allowed keys has mistakes', '密钥许可名单有误'],
   source_not_public: ['Browsers use a key that is not public', '浏览器正在使用非公开数据源的密钥'],
+  shard_large: ['A shard is large enough to split', '分片过大，建议拆分'],
+  zone_shared: ['Replicas share a zone', '多个副本位于同一可用区'],
   keys_differ: ['Lists of allowed keys differ', '各机器的密钥许可名单不一致'],
   key_unused: ['A node key is unused', '存在未使用的节点密钥'],
 });
