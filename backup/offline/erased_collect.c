@@ -189,6 +189,14 @@ static struct slot_range hull(struct slot_range a, struct slot_range b)
     return (struct slot_range){(slot_id)first, (uint16_t)(end - first)};
 }
 
+static bool is_newer(const struct collecting *c, const struct lineage_barrier *a,
+                     const struct lineage_barrier *b)
+{
+    if (a->next_version != b->next_version)
+        return a->next_version > b->next_version;
+    return a->until != b->until ? a->until > b->until : !erased_by(c, b);
+}
+
 /* A fork leaves a barrier on both sides, and only the identity's side changes it afterwards. */
 static void on_barrier(void *ctx, const struct lineage_barrier *b)
 {
@@ -198,8 +206,7 @@ static void on_barrier(void *ctx, const struct lineage_barrier *b)
     struct sought *s = seek(c, b->key.digest);
     const struct lineage_barrier *was = &s->barrier;
     struct slot_range slots = s->has_key ? hull(was->key.slots, b->key.slots) : b->key.slots;
-    if (!s->has_barrier || b->next_version > was->next_version ||
-        (b->next_version == was->next_version && b->until < was->until))
+    if (!s->has_barrier || is_newer(c, b, was))
         *s = (struct sought){.barrier = *b, .has_key = true, .has_barrier = true};
     s->barrier.key.slots = slots;
 }

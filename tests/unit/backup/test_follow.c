@@ -1,11 +1,13 @@
 /* The archiver's core with three node cores, and an archive that only checks what it is given. */
 #include "node_rig.h"
 
+#include <cluster/placement.h>
 #include <follow/follow.h>
+#include <profiles/split.h>
 
 #include <stdlib.h>
 
-enum { SHARDS = 3, ARCHIVERS = 2, ASKS = 256, EVERY_MS = 500, STEP_MS = 5 };
+enum { SHARDS = 3, ARCHIVERS = 2, ASKS = 256, EVERY_MS = 500, STEP_MS = 5, CHILD_NODE = 2 };
 
 static struct archiver {
     struct follow *core;
@@ -13,7 +15,9 @@ static struct archiver {
 } archivers[ARCHIVERS];
 
 static struct world {
-    struct archive_point ends[SHARDS];
+    struct archive_point ends[SHARDS + 1]; /* shard 0 may split */
+    size_t n_shards, n_copies;
+    struct archive_fork fork;
     struct archive_span span; /* of the newest base; `base` 0: there is none */
     bool has_gap;             /* behind it */
     unsigned n_rounds, n_gaps, n_bases, n_prunes, n_from_leaders;
@@ -46,12 +50,20 @@ static msec_t cluster_ms(void)
     return board_time_ms(node_board(rig.nodes[1].core), rig.now);
 }
 
+/* In the log of shard 0; 0: it has not forked. */
+static uint64_t fork_index(void)
+{
+    const struct state *child = rig.nodes[CHILD_NODE].states[SHARDS];
+    const struct machine_mirror *mirror = child ? machine_mirror(child->machine) : NULL;
+    return mirror && !mirror->is_on ? mirror->applied : 0;
+}
+
 /* --- the archive --- */
 
 static msec_t archived_ms(void)
 {
     msec_t ms = INT64_MAX;
-    for (size_t i = 0; i < SHARDS; i++)
+    for (size_t i = 0; i < w.n_shards; i++)
         ms = w.ends[i].clock_ms < ms ? w.ends[i].clock_ms : ms;
     return ms - 1;
 }
@@ -59,7 +71,12 @@ static msec_t archived_ms(void)
 static void put_round(const struct archive_round *round)
 {
     size_t bytes = 0;
-    for (size_t i = 0; i < SHARDS; i++) {
+    if (round->n_shards > w.n_shards) {
+        w.fork = round->parts[SHARDS].fork;
+        w.ends[SHARDS] = (struct archive_point){.index = w.fork.split ? w.fork.index : 1};
+    }
+    w.n_shards = round->n_shards;
+    for (size_t i = 0; i < w.n_shards; i++) {
         const struct archive_part *p = &round->parts[i];
         uint64_t next = p->first;
         for (struct reader r = reader_of(p->entries); reader_left(&r) > 0; next++)
@@ -73,6 +90,7 @@ static void put_round(const struct archive_round *round)
         w.ends[i] = p->last;
         bytes += p->entries.len;
     }
+    assert_true(w.n_shards > SHARDS || fork_index() == 0 || w.ends[0].index < fork_index());
     w.n_rounds++;
     w.largest_round = bytes > w.largest_round ? bytes : w.largest_round;
     if (!w.has_gap)
@@ -83,7 +101,8 @@ static void put_base(const struct archive_base *b)
 {
     assert_true(b->id > w.span.base);
     w.span = (struct archive_span){.base = b->id, .to_ms = archived_ms()};
-    for (size_t i = 0; i < SHARDS; i++) {
+    w.n_copies = b->n_shards;
+    for (size_t i = 0; i < b->n_shards; i++) {
         assert_in_range(b->copies[i].at.index, 1, w.ends[i].index);
         if (b->copies[i].at.clock_ms > w.span.from_ms)
             w.span.from_ms = b->copies[i].at.clock_ms;
@@ -225,6 +244,22 @@ static void write_entries(unsigned n, size_t bytes)
     free(content);
 }
 
+static void begin_split(void)
+{
+    struct buf steps = {0}, change = {0};
+    map_step_encode(
+        &(struct map_step){.shard = SHARDS, .border = 100, .n_nodes = 1, .nodes = {CHILD_NODE}},
+        &steps);
+    map_change_encode(
+        &(struct map_change){
+            .op = MAP_CHANGE_BEGIN,
+            .request = {.kind = NODE_TASK_RESHAPE, .n_replicas = 3, .steps = buf_bytes(&steps)}},
+        &change);
+    rig_send(1, 0, 0, (struct command){.type = COMMAND_MAP, .content = buf_bytes(&change)});
+    buf_free(&steps);
+    buf_free(&change);
+}
+
 static void open_nodes(uint64_t log_join)
 {
     rig_open_with_limits(SHARDS, 3,
@@ -253,7 +288,7 @@ static void open_world(uint64_t log_join)
 static int set_up(void **state)
 {
     (void)state;
-    w = (struct world){.copy_every_ms = MSEC_PER_DAY};
+    w = (struct world){.n_shards = SHARDS, .copy_every_ms = MSEC_PER_DAY};
     return 0;
 }
 
@@ -477,6 +512,56 @@ static void test_folders_that_were_put_back_are_refused(void **state)
     assert_int_equal(run_to_end(start(0, false)), ERR_MISMATCH);
 }
 
+static void test_following_goes_on_through_a_split(void **state)
+{
+    (void)state;
+    open_world(1 << 30);
+    struct follow *f = start(0, true);
+    run(1000);
+    begin_split();
+    run(10000);
+    assert_keeps_up(f);
+    assert_true(w.n_shards == SHARDS + 1 && w.n_bases == 1 && w.n_gaps == 0);
+    assert_true(w.fork.parent_index == fork_index() && w.fork.border == 100);
+}
+
+/* Its scrub after the last PRUNE would trim it. */
+static void test_a_child_keeps_its_log_for_an_archiver_that_is_away(void **state)
+{
+    (void)state;
+    open_world(1 << 30);
+    struct follow *f = start(0, true);
+    run(1000);
+    follow_stop(f, rig.now);
+    assert_int_equal(run_to_end(f), ERR_OK);
+    begin_split();
+    run(30000);
+    assert_true(fork_index() != 0 && w.n_shards == SHARDS);
+    f = start(0, true);
+    run(5000);
+    assert_keeps_up(f);
+    assert_true(w.n_shards == SHARDS + 1 && w.n_bases == 1 && w.n_gaps == 0);
+}
+
+static void test_a_run_copies_a_child_that_forks_meanwhile(void **state)
+{
+    (void)state;
+    open_world(1 << 30);
+    for (node_id node = 1; node <= RIG_NODES; node++)
+        rig.nodes[node].holds[MAIL_CHECKPOINT] = true;
+    struct follow *f = start(0, false);
+    run(500);
+    archivers[0].is_paused = true;
+    for (node_id node = 1; node <= RIG_NODES; node++)
+        rig_release(node);
+    begin_split();
+    run(10000);
+    assert_true(fork_index() != 0 && w.n_rounds > 0 && w.n_bases == 0);
+    archivers[0].is_paused = false;
+    assert_int_equal(run_to_end(f), ERR_OK);
+    assert_true(w.n_bases == 1 && w.n_copies == SHARDS + 1 && w.n_gaps == 0);
+}
+
 int main(void)
 {
 #define IN_WORLD(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -495,6 +580,9 @@ int main(void)
         IN_WORLD(test_a_second_writer_is_refused_and_a_replaced_one_gives_up),
         IN_WORLD(test_another_history_is_refused),
         IN_WORLD(test_folders_that_were_put_back_are_refused),
+        IN_WORLD(test_following_goes_on_through_a_split),
+        IN_WORLD(test_a_child_keeps_its_log_for_an_archiver_that_is_away),
+        IN_WORLD(test_a_run_copies_a_child_that_forks_meanwhile),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -85,11 +85,12 @@ static void load_entry(const struct rig_node *n, struct mail *m)
 /* Only shard 0 can be a parent, and a child has one replica. False: it is no job of a split. */
 static bool do_split_job(struct rig_node *n, struct mail *m)
 {
-    if (m->kind == MAIL_WRITE && m->shard == 0 && m->write.n_entries > 0)
+    bool is_child = m->shard >= rig.slots.n_shards; /* its indexes are beyond its parent's */
+    if (m->kind == MAIL_WRITE && (m->shard == 0 || is_child) && m->write.n_entries > 0)
         keep_entries(n, &m->write);
     if (m->kind == MAIL_OPEN && m->opening->origin.split) {
         found_child(n, m);
-    } else if (m->kind == MAIL_LOAD && m->envelope.type == MESSAGE_RELAY) {
+    } else if (m->kind == MAIL_LOAD && (m->envelope.type == MESSAGE_RELAY || is_child)) {
         load_entry(n, m);
     } else if (m->kind == MAIL_FETCH && m->source != m->shard) {
         n->fetched = rig.nodes[m->node].states[m->source];

@@ -23,7 +23,7 @@ struct rig_node {
     bool holds[MAIL_FATAL];              /* jobs of these kinds wait in `held` */
     enum error_code results[MAIL_FATAL]; /* of checkpoints and scrub jobs */
     struct mails held;
-    struct buf log;        /* of shard 0: each entry as u64 index and a text, for relays */
+    struct buf log;        /* of shard 0 and its child: each entry as u64 index and a text */
     struct state *fetched; /* the last FETCH of a parent names it */
     struct rig_counts {
         unsigned made[MAIL_FATAL];    /* effects by kind */
