@@ -14,8 +14,8 @@ static const char USAGE[] =
     "usage: oneid-backup run URL [--follow] [--keep TIME] [--rate MB]\n"
     "       oneid-backup list URL\n"
     "       oneid-backup verify URL [--deep]\n"
-    "       oneid-backup restore URL [--at TIME] [--yes]\n"
-    "       oneid-backup plan URL [--at TIME] --out FILE\n"
+    "       oneid-backup restore URL [--at TIME] [--shards N] [--yes]\n"
+    "       oneid-backup plan URL [--at TIME] [--shards N] --out FILE\n"
     "       oneid-backup restore FILE -n ID [--yes]\n"
     "       oneid-backup salvage URL [--yes]\n"
     "URL is a folder, or s3://BUCKET/PREFIX with the usual AWS_ variables.\n"
@@ -41,6 +41,7 @@ static const char USAGE[] =
     "  --deep              also replay the logs, and check the data across shards\n"
     "  --at TIME           such as '2026-12-01 09:30', in the cluster's zone; default the newest\n"
     "  --rewind            after a salvage: take the backup's newest time instead\n"
+    "  --shards N          deal the data out to N even shards, as the cluster file says\n"
     "  --audit-log FILE    also repeat the erases in this audit log, or in those of this folder\n"
     "  --out FILE          where the plan goes\n"
     "  -n ID               only this node\n"
@@ -56,8 +57,8 @@ static const struct command_row COMMANDS[] = {
     {"list", list_command, ""},
     {"salvage", rescue_command, "key rate yes audit-log"},
     {"verify", verify_command, "deep"},
-    {"plan", plan_command, "at rewind audit-log out"},
-    {"restore", restore_command, "at rewind audit-log out n yes"},
+    {"plan", plan_command, "at rewind shards audit-log out"},
+    {"restore", restore_command, "at rewind shards audit-log out n yes"},
     {NULL, NULL, NULL},
 };
 

@@ -31,6 +31,7 @@ static const struct option LONG[] = {{"archive-key", required_argument, NULL, FI
                                      {"out", required_argument, NULL, FIRST_LONG + 12},
                                      {"yes", no_argument, NULL, FIRST_LONG + 13},
                                      {"json", no_argument, NULL, FIRST_LONG + 14},
+                                     {"shards", required_argument, NULL, FIRST_LONG + 15},
                                      {0}};
 enum { N_LONG = sizeof LONG / sizeof *LONG - 1 };
 
@@ -192,6 +193,21 @@ static enum error_code open_config(struct options *o, const char *path, struct e
     return ERR_OK;
 }
 
+/* The nodes would refuse a file with another number. */
+static enum error_code read_shards(struct options *o, const char *text, struct error *err)
+{
+    uint64_t n;
+    const char *rest = read_number(text, &n);
+    if (!rest || *rest || n == 0 || n > CLUSTER_SHARDS_MAX)
+        return error_set(err, ERR_USAGE, "--shards takes a number from 1 to %d",
+                         CLUSTER_SHARDS_MAX);
+    if (n != o->config->n_shards)
+        return error_set(err, ERR_USAGE, "%s says shards: %u; write shards: %s there too",
+                         o->config->path, o->config->n_shards, text);
+    o->is_resharded = true;
+    return ERR_OK;
+}
+
 enum error_code options_open(struct options *o, int argc, char **argv,
                              const struct command_row *commands, const struct command_row **command,
                              struct error *err)
@@ -214,6 +230,8 @@ enum error_code options_open(struct options *o, int argc, char **argv,
     rc = read_values(o, &g, err);
     if (rc == ERR_OK)
         rc = open_config(o, g.config, err);
+    if (rc == ERR_OK && value_of(&g, "shards"))
+        rc = read_shards(o, value_of(&g, "shards"), err);
     const char *at = value_of(&g, "at"); /* needs the cluster's zone */
     if (rc == ERR_OK && at && (!iso_time_parse(bytes_of_str(at), &o->at_ms) || o->at_ms <= 0))
         rc = error_set(err, ERR_USAGE,

@@ -23,6 +23,7 @@ struct options {
     uint64_t rate;         /* bytes a second; 0: any */
     node_id node;          /* 0: all of this machine */
     bool is_following, is_plain, is_deep, is_json, is_confirmed, is_rewind;
+    bool is_resharded;       /* --shards, which agrees with the cluster file */
     atomic_bool *is_stopped; /* set by SIGINT and SIGTERM */
     struct log *log;
     struct cluster_config *owned_config;

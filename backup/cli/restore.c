@@ -105,6 +105,7 @@ static enum error_code make_plan(struct restoring *r, struct error *err)
     const struct options *o = r->o;
     if (o->at_ms && o->is_rewind)
         return error_set(err, ERR_USAGE, "give --at or --rewind, not both");
+    r->plan.is_resharded = o->is_resharded;
     enum error_code rc = open_work(r, o->target, err);
     if (rc == ERR_OK)
         rc = plan_cut(&r->plan, &r->work, o->at_ms, o->is_rewind, err);
@@ -214,7 +215,7 @@ static enum error_code check_age(struct restoring *r, struct error *err)
 static enum error_code restore_from_plan(struct restoring *r, const char *url, struct error *err)
 {
     const struct options *o = r->o;
-    if (o->at_ms || o->is_rewind || o->audit_log || o->out)
+    if (o->at_ms || o->is_rewind || o->is_resharded || o->audit_log || o->out)
         return error_set(err, ERR_USAGE, "%s is a plan, which has fixed all but -n", o->target);
     enum error_code rc = open_work(r, url, err);
     if (rc == ERR_OK)

@@ -78,7 +78,7 @@ static enum error_code void_split(struct offline *o, shard_id shard, struct erro
     return rc;
 }
 
-static enum error_code put_map(struct offline *o, const struct cluster_map *map, struct error *err)
+enum error_code offline_put_map(struct offline *o, const struct cluster_map *map, struct error *err)
 {
     struct buf encoded = {0}, change = {0};
     cluster_map_encode(map, &encoded);
@@ -104,6 +104,6 @@ enum error_code offline_refound(struct offline *o, const struct refounding *r, s
     if (rc == ERR_OK)
         rc = erased_apply(r->erased, o, r->on_erased, r->ctx, err);
     if (rc == ERR_OK)
-        rc = put_map(o, r->map, err);
+        rc = offline_put_map(o, r->map, err);
     return rc == ERR_OK ? offline_error(o, err) : rc;
 }

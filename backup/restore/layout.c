@@ -63,9 +63,9 @@ enum error_code layout_check(const struct cluster_map *layout, const struct clus
     if (layout->founding_shards != 0 || layout->n_shards == c->n_shards)
         return ERR_OK;
     return error_set(err, ERR_MISMATCH,
-                     "the backup has %u shards and %s has %u; a restore keeps their number, so "
-                     "write shards: %u",
-                     layout->n_shards, c->path, c->n_shards, layout->n_shards);
+                     "the backup has %u shards and %s has %u; write shards: %u, or add "
+                     "--shards %u to change their number",
+                     layout->n_shards, c->path, c->n_shards, layout->n_shards, c->n_shards);
 }
 
 /* The map keeps the form that older releases read, if it can. */

@@ -63,6 +63,12 @@ static enum error_code fold(struct store *store, struct error *err)
     return rc;
 }
 
+enum error_code pass_spill(struct store *store, struct error *err)
+{
+    enum error_code rc = save(store, err);
+    return rc == ERR_OK && store_wants_fold(store) ? fold(store, err) : rc;
+}
+
 /* The folder has a copy of shard `source`, or nothing. The archive has authenticated a copy, and
  * the node has checked its rows while making it. A child's log may lie beyond the start of the
  * next generation, and a store's index cannot go back, so its copy gets the index 1. */
@@ -70,12 +76,9 @@ static enum error_code open_store(const struct pass *p, shard_id shard, shard_id
                                   struct store **out, struct error *err)
 {
     struct work_path folder = folder_of(p, shard);
-    uint64_t map_gb = p->work->config->map_gb, share = CLUSTER_MAPS_GB / p->offline->n_shards, had;
-    struct store_options o = {.path = folder.text,
-                              .map_bytes = (map_gb < share ? map_gb : share) << 30,
-                              .cluster_id = p->replay->slots.cluster_id,
-                              .shard = shard,
-                              .is_checked = p->base.id != 0};
+    struct store_options o = replay_store_options(p->work, p->replay, shard, folder.text);
+    uint64_t had;
+    o.is_checked = p->base.id != 0;
     enum error_code rc = ERR_OK;
     if (p->base.id && origin_of(p, shard)->split)
         rc = store_restamp_copy(&o, file_of(p, shard).text, source, 1, &had, err);
@@ -272,10 +275,8 @@ static enum error_code replay_part(void *ctx, size_t i, struct error *err)
         rc = replay_entry(p, shard, entry, err);
     }
     p->work->done += part->entries.len;
-    if (rc != ERR_OK || store_active_bytes(store) < p->memtable_max)
-        return rc;
-    rc = save(store, err);
-    return rc == ERR_OK && store_wants_fold(store) ? fold(store, err) : rc;
+    return rc == ERR_OK && store_active_bytes(store) >= p->memtable_max ? pass_spill(store, err)
+                                                                        : rc;
 }
 
 /* A child gets its part of the round in which it is born. */

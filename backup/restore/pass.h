@@ -35,5 +35,7 @@ void pass_free(struct pass *p);
 
 /* Writes the store's changes to its files. */
 enum error_code pass_checkpoint(struct store *store, uint64_t index, struct error *err);
+/* The same at its next index, with a fold if one is due. */
+enum error_code pass_spill(struct store *store, struct error *err);
 
 #endif

@@ -2,9 +2,11 @@
 
 #include <base/alloc.h>
 #include <base/hash.h>
+#include <cluster/generation.h>
 #include <proto/generated.h>
 #include <restore/layout.h>
 #include <restore/order.h>
+#include <restore/reshard.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -68,7 +70,7 @@ enum error_code plan_cut(struct plan *p, struct work *w, msec_t at_ms, bool is_r
         rc = order_base(w, span, order, err);
         order->at_ms = at_ms ? at_ms : span->to_ms;
     }
-    if (rc == ERR_OK)
+    if (rc == ERR_OK && !p->is_resharded)
         rc = layout_check(&order->layout, w->config, err);
     if (rc == ERR_OK)
         rc = replay_run(w, order, &p->replay, err);
@@ -197,25 +199,64 @@ static ProtobufCBinaryData keep(struct plan *p, const struct buf *b)
     return copy;
 }
 
-static void end_message(struct plan *p, const struct erased *erased)
+static ProtobufCBinaryData keep_map(struct plan *p)
 {
-    const struct offline *o = p->replay->offline;
     struct buf b = {0};
     cluster_map_encode(&p->map, &b);
-    p->message->map = keep(p, &b);
+    ProtobufCBinaryData kept = keep(p, &b);
+    buf_free(&b);
+    return kept;
+}
+
+static void note_entries(struct plan *p)
+{
+    const struct offline *o = p->replay->offline;
     p->message->rules = machine_rules(o->shards[0].machine);
     for (size_t i = 0; i < o->n_shards; i++) {
         p->message->shards[i]->entries = keep(p, &o->shards[i].written);
         p->message->shards[i]->digest = machine_digest(o->shards[i].machine);
     }
+}
+
+static void end_message(struct plan *p, const struct erased *erased)
+{
+    struct buf b = {0};
+    p->message->map = keep_map(p);
     p->message->n_erased = erased_count(erased);
     p->message->erased = take(p, (p->message->n_erased + 1) * sizeof *p->message->erased);
     for (size_t i = 0; i < p->message->n_erased; i++)
         p->message->erased[i] = erased_person(erased, i);
-    buf_reset(&b);
     generated_pack(&p->message->base, &b);
     p->digest = hash64(buf_bytes(&b));
     buf_free(&b);
+}
+
+/* Replaces the replay. */
+static enum error_code reshard(struct plan *p, struct work *w, const bool *is_wanted,
+                               struct error *err)
+{
+    struct replay *from = p->replay;
+    enum error_code rc =
+        reshard_run(w, from, &p->map, is_wanted, p->message->resharding->now, &p->replay, err);
+    replay_free(from);
+    return rc;
+}
+
+static enum error_code plan_resharding(struct plan *p, struct work *w, struct error *err)
+{
+    Oneid__Restore__Resharding *m = p->message->resharding = take(p, sizeof *m);
+    bool all[CLUSTER_SHARDS_MAX];
+    memset(all, true, sizeof all);
+    oneid__restore__resharding__init(m);
+    m->layout = keep_map(p);
+    m->now = p->replay->offline->now_ms;
+    cluster_map_restored(&p->map, w->config, generation_of_epoch(p->map.epoch));
+    enum error_code rc = reshard(p, w, all, err);
+    m->n_digests = p->map.n_shards;
+    m->digests = take(p, m->n_digests * sizeof *m->digests);
+    for (size_t i = 0; i < m->n_digests && rc == ERR_OK; i++)
+        m->digests[i] = machine_digest(p->replay->offline->shards[i].machine);
+    return rc;
 }
 
 /* A log's time never goes back, so this one machine's clock must not reach it. */
@@ -240,6 +281,10 @@ enum error_code plan_finish(struct plan *p, struct work *w, struct refounding *r
         rc = collect_erases(p, w, r->erased, err);
     if (rc == ERR_OK)
         rc = offline_refound(p->replay->offline, r, err);
+    if (rc == ERR_OK)
+        note_entries(p);
+    if (rc == ERR_OK && p->is_resharded)
+        rc = plan_resharding(p, w, err);
     if (rc == ERR_OK)
         end_message(p, r->erased);
     return rc;
@@ -285,6 +330,17 @@ enum error_code plan_check_age(const struct plan *p, struct work *w, const struc
     return ERR_OK;
 }
 
+static enum error_code check_digest(const struct plan *p, size_t shard, uint64_t planned,
+                                    struct error *err)
+{
+    const struct machine *m = p->replay->offline->shards[shard].machine;
+    if (!m || machine_digest(m) == planned)
+        return ERR_OK;
+    return error_set(err, ERR_MISMATCH,
+                     "shard %zu does not come out as planned; use one release on all machines",
+                     shard);
+}
+
 static enum error_code repeat_entries(void *ctx, size_t shard, struct error *err)
 {
     struct plan *p = ctx;
@@ -296,29 +352,48 @@ static enum error_code repeat_entries(void *ctx, size_t shard, struct error *err
     struct reader r = reader_of(bytes_of_binary(planned->entries));
     while (rc == ERR_OK && r.ok && reader_left(&r) > 0)
         rc = offline_apply(o, (shard_id)shard, reader_bytes(&r), err);
-    if (rc == ERR_OK && machine_digest(o->shards[shard].machine) != planned->digest)
-        return error_set(err, ERR_MISMATCH,
-                         "shard %zu does not come out as planned; use one release on all machines",
-                         shard);
-    return rc;
+    return rc == ERR_OK ? check_digest(p, shard, planned->digest, err) : rc;
+}
+
+/* Of the archive's shards that share slots with a wanted one. */
+static enum error_code repeat_replay(struct plan *p, struct work *w, const bool *is_wanted,
+                                     struct error *err)
+{
+    const Oneid__Restore__Plan *m = p->message;
+    struct replay_order *order = zalloc_or_abort(sizeof *order);
+    enum error_code rc = cluster_map_decode(
+        bytes_of_binary(m->resharding ? m->resharding->layout : m->map), &order->layout, err);
+    if (rc == ERR_OK && order->layout.n_shards != m->n_shards)
+        rc = error_set(err, ERR_CORRUPT, "the plan's shards do not fit its map");
+    order->name = "cut";
+    order->generation = m->generation;
+    order->n_sure = m->n_shards;
+    for (size_t slot = 0; slot < SLOT_COUNT && rc == ERR_OK; slot++) {
+        shard_id i = order->layout.shard_of_slot[slot];
+        order->sources[i].base = m->shards[i]->base_id;
+        order->sources[i].until = m->shards[i]->index;
+        order->sources[i].is_wanted |= is_wanted[p->map.shard_of_slot[slot]];
+    }
+    if (rc == ERR_OK)
+        rc = replay_run(w, order, &p->replay, err);
+    free(order);
+    return rc == ERR_OK ? work_for_each(w, m->n_shards, repeat_entries, p, err) : rc;
 }
 
 enum error_code plan_repeat(struct plan *p, struct work *w, const node_id *nodes, size_t n,
                             struct error *err)
 {
-    struct replay_order *order = zalloc_or_abort(sizeof *order);
-    order->name = "cut";
-    order->generation = p->message->generation;
-    order->layout = p->map;
-    order->n_sure = p->map.n_shards;
+    const Oneid__Restore__Resharding *resharding = p->message->resharding;
+    bool is_wanted[CLUSTER_SHARDS_MAX] = {false};
     for (shard_id i = 0; i < p->map.n_shards; i++) {
-        struct replay_source *source = &order->sources[i];
-        source->base = p->message->shards[i]->base_id;
-        source->until = p->message->shards[i]->index;
         for (size_t k = 0; k < n; k++)
-            source->is_wanted |= cluster_map_holder(&p->map, i, nodes[k]) != NULL;
+            is_wanted[i] |= cluster_map_holder(&p->map, i, nodes[k]) != NULL;
     }
-    enum error_code rc = replay_run(w, order, &p->replay, err);
-    free(order);
-    return rc == ERR_OK ? work_for_each(w, p->map.n_shards, repeat_entries, p, err) : rc;
+    enum error_code rc = repeat_replay(p, w, is_wanted, err);
+    if (rc != ERR_OK || !resharding)
+        return rc;
+    rc = reshard(p, w, is_wanted, err);
+    for (size_t i = 0; i < p->map.n_shards && rc == ERR_OK; i++)
+        rc = check_digest(p, i, resharding->digests[i], err);
+    return rc;
 }

@@ -81,11 +81,13 @@ static enum error_code check(struct plan *p, const struct work *w, struct error 
     struct cluster_map *own = alloc_or_abort(sizeof *own);
     layout_place(&p->map, w->config, generation_of_epoch(p->map.epoch), own);
     if (cluster_map_digest(own) != cluster_map_digest(&p->map) ||
-        layout_check(&p->map, w->config, NULL) != ERR_OK || p->message->n_shards != p->map.n_shards)
-        rc = error_set(err, ERR_MISMATCH,
-                       "it was made for other nodes, addresses or replicas than %s has; use the "
-                       "same cluster file on all machines",
-                       w->config->path);
+        layout_check(&p->map, w->config, NULL) != ERR_OK ||
+        (p->message->resharding && p->message->resharding->n_digests != p->map.n_shards))
+        rc = error_set(
+            err, ERR_MISMATCH,
+            "it was made for other nodes, addresses, shards or replicas than %s has; use the "
+            "same cluster file on all machines",
+            w->config->path);
     free(own);
     return rc;
 }

@@ -21,6 +21,17 @@ struct work_path replay_shard_folder(const struct replay *r, shard_id shard)
     return work_path("%s/shard-%u", r->folder.text, shard);
 }
 
+/* The files of all shards must fit the address space. */
+struct store_options replay_store_options(const struct work *w, const struct replay *r,
+                                          shard_id shard, const char *folder)
+{
+    uint64_t map_gb = w->config->map_gb, share = CLUSTER_MAPS_GB / r->slots.n_shards;
+    return (struct store_options){.path = folder,
+                                  .map_bytes = (map_gb < share ? map_gb : share) << 30,
+                                  .cluster_id = r->slots.cluster_id,
+                                  .shard = shard};
+}
+
 enum error_code replay_finish(struct replay *r, shard_id shard, uint64_t index, struct error *err)
 {
     enum error_code rc = pass_checkpoint(r->offline->shards[shard].store, index, err);

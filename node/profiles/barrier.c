@@ -87,6 +87,16 @@ bool barrier_get_by_key(struct machine *m, struct barrier_key key, struct barrie
     return true;
 }
 
+/* Within one version, only erases change a barrier. */
+bool barrier_is_newer(const struct barrier *a, const struct barrier *b)
+{
+    if (a->next_version != b->next_version)
+        return a->next_version > b->next_version;
+    if (a->until != b->until)
+        return a->until > b->until;
+    return a->erased != 0 && a->owner == a->erased && b->owner != b->erased;
+}
+
 void barrier_put(struct machine *m, struct barrier_key key, const struct barrier *b)
 {
     buf_reset(&m->row);

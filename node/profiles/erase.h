@@ -47,6 +47,8 @@ void barrier_load(struct machine *m);
 uint64_t barrier_count_messages(struct machine *m, const struct barrier *b);
 /* Did an earlier owner have the message of this APPLY or CLAIM? */
 bool barrier_has_message(struct machine *m, const struct barrier *b, const struct command *c);
+/* Of two copies that a fork has left, of which only one has changed since. */
+bool barrier_is_newer(const struct barrier *a, const struct barrier *b);
 void barrier_put(struct machine *m, struct barrier_key key, const struct barrier *b);
 /* `entries` as memory_import takes them. */
 void barrier_put_messages(struct machine *m, one_id number, struct bytes entries);

@@ -142,6 +142,8 @@ struct bytes facts_folded(struct machine *m, const struct bytes *parts, size_t n
 
 /* refused.c. Counts a refusal in the row of its pair; ignores the given `number` and `times`. */
 void refused_note(struct machine *m, const struct refused_row *event);
+/* Keeps a pair of another shard, and counts nothing. */
+void refused_adopt(struct machine *m, const struct refused_row *row);
 /* False: it is not kept, or was forgotten. */
 bool refused_get(struct machine *m, uint64_t number, struct refused_row *out);
 /* Empties the rows that name the identity. */
@@ -213,6 +215,8 @@ bool overflow_find_moved(struct machine *m, const struct record *r, struct ident
 struct record overflow_whole(struct machine *m, struct record *r);
 /* Deletes the table of a fully fetched record. Any entry may then be changed or removed. */
 void overflow_dissolve(struct machine *m, struct record *r);
+/* Appends the value of a table's entry, with its handle raised by `shift` if it has one. */
+void overflow_shift_handle(struct bytes value, uint64_t shift, struct buf *out);
 /* Writes the new entries; the caller writes the record's row. */
 void overflow_store(struct machine *m, struct record *r);
 

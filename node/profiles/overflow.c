@@ -343,3 +343,18 @@ void overflow_store(struct machine *m, struct record *r)
         table_add(m, &r->more, list, n, NULL, NULL);
     mark_stored(r);
 }
+
+void overflow_shift_handle(struct bytes value, uint64_t shift, struct buf *out)
+{
+    struct reader r = reader_of(value);
+    struct identity id;
+    if (reader_u8(&r) != 'i' || !identity_take(&r, &id)) {
+        buf_put(out, value.data, value.len);
+        return;
+    }
+    (void)reader_varint(&r);
+    buf_put(out, value.data, value.len - reader_left(&r));
+    uint64_t handle = reader_varint(&r);
+    buf_put_varint(out, handle ? handle + shift : 0);
+    buf_put(out, r.p, reader_left(&r));
+}

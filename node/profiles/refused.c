@@ -152,23 +152,29 @@ static void begin_pair(struct machine *m, const struct refused_row *row, struct 
         drop_pair(m, number - REFUSED_KEPT);
 }
 
-void refused_note(struct machine *m, const struct refused_row *event)
+void refused_adopt(struct machine *m, const struct refused_row *event)
 {
     struct stored_pair pair;
+    struct refused_row row = *event;
+    if (!find_pair(m, event, &pair))
+        begin_pair(m, event, &pair);
+    row.number = pair.row.number;
+    row.times += pair.row.times;
+    pair.row = row;
+    put_pair(m, &pair);
+}
+
+void refused_note(struct machine *m, const struct refused_row *event)
+{
     struct refused_row row = *event;
     size_t slots = sizeof m->counters.refused_by / sizeof m->counters.refused_by[0];
     m->counters.refused++;
     if ((size_t)row.reason < slots)
         m->counters.refused_by[row.reason]++;
     m->dirty = true;
-    if (row.reason == REFUSAL_ERASED) /* an erased value must not be stored again */
-        return;
-    if (!find_pair(m, event, &pair))
-        begin_pair(m, event, &pair);
-    row.number = pair.row.number;
-    row.times = pair.row.times + 1;
-    pair.row = row;
-    put_pair(m, &pair);
+    row.times = 1;
+    if (row.reason != REFUSAL_ERASED) /* an erased value must not be stored again */
+        refused_adopt(m, &row);
 }
 
 bool refused_get(struct machine *m, uint64_t number, struct refused_row *out)

@@ -135,6 +135,37 @@ class FollowingTest(GrownCase):
         self.assert_clean(c)
 
 
+class ReshardingTest(GrownCase):
+    def test_a_restore_gives_fewer_shards(self):
+        old, gone = self.new_cluster(nodes=1, shards=4).start(), leavers()
+        old.events(people(PEOPLE) + links(PEOPLE) + gone)
+        self.settled(old).ctl("segment", "define", "linked", "growth = 20")
+        self.grow(old, "--shards", "5")
+        one_id = old.json("get", "member:leaver0")["one_id"]
+        old.ctl("erase", "member:leaver0", "--yes")
+        self.backup(old, "run")
+        for i in range(1, LEAVERS):  # only the audit log has these
+            old.ctl("erase", f"member:leaver{i}", "--yes")
+        rows = self.rows(old)
+
+        c, plan = self.new_cluster(nodes=2, shards=3), f"{self.top}/restore.plan"
+        self.assertIn("write shards: 2", self.backup(c, "plan", "--shards", "2", status=2).stderr)
+        self.assertIn("from 1 to", self.backup(c, "plan", "--shards", "0", status=2).stderr)
+        shown = self.backup(c, "plan", "--shards", "3", "--out", plan, "--audit-log", f"{old.folder}/data").stdout
+        self.assertIn("shards: 3", shown)
+        for node in ("1", "2"):
+            self.restore(c, "-n", node, target=plan)
+        self.assertEqual((self.n_shards(c.start()), self.rows(c)), (3, rows))
+        c.events(people(PEOPLE) + links(PEOPLE) + gone, check=False)
+        self.assertEqual((self.settled(c).count("segment(linked)"), self.rows(c)), (PEOPLE, rows))
+        c.wait(lambda: c.ctl("erased", one_id, check=False).returncode == 0, "the receipt is clean")
+        self.grow(c, "--shards", "4")
+        self.assert_clean(c)
+
+    def rows(self, c):
+        return sorted(c.ctl("export", "true", "--fields", "growth", "--ids", "member,openid").stdout.splitlines())
+
+
 class SalvageTest(GrownCase):
     def lose(self, shard, with_backup):
         """Each of two nodes has one side of a split. The backup is from before it."""

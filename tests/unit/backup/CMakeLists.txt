@@ -22,6 +22,7 @@ target_link_options(test_follow PRIVATE -Wl,--wrap=replica_drop_cache)
 oneid_test(NAME test_choice SOURCES test_choice.c USES oneid_restore)
 oneid_test(NAME test_replay_forks SOURCES test_replay_forks.c archive_rig.c ${node_tests}/split_rig.c
     USES oneid_restore oneid_archive_inside oneid_erased_rig)
+oneid_test(NAME test_reshard SOURCES test_reshard.c ${node_tests}/split_rig.c USES oneid_erased_rig)
 
 set(race_rigs machine_rig.c saga_rig.c saga_race.c)
 list(TRANSFORM race_rigs PREPEND ${PROJECT_SOURCE_DIR}/tests/unit/node/)

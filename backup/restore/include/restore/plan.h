@@ -9,7 +9,7 @@
 
 #include <plan.pb-c.h>
 
-/* Zero it. */
+/* Zero it, and perhaps set `is_resharded`. */
 struct plan {
     Oneid__Restore__Plan *message;
     struct cluster_map map; /* of the new cluster */
@@ -17,6 +17,7 @@ struct plan {
     struct replay *replay;  /* the states, once they are built */
     struct arena arena;
     /* Only where it is made: */
+    bool is_resharded; /* into the even shards of the cluster file */
     struct spans spans;
     msec_t salvage;                       /* the id of the salvage base; 0: it is a cut */
     msec_t newest_ms;                     /* the archive's newest restorable time; 0: none */

@@ -49,5 +49,7 @@ enum error_code replay_read_base(struct work *w, uint32_t generation, msec_t id,
  * each shard. */
 enum error_code replay_finish(struct replay *r, shard_id shard, uint64_t index, struct error *err);
 struct work_path replay_shard_folder(const struct replay *r, shard_id shard);
+struct store_options replay_store_options(const struct work *w, const struct replay *r,
+                                          shard_id shard, const char *folder);
 
 #endif

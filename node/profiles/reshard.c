@@ -1,0 +1,449 @@
+/* Rows are copied by kind. The handles of each source are shifted behind those of the one before,
+ * so the order of a scan does not matter. Rows under a handle are taken if a taken row names it. */
+#include <profiles/reshard.h>
+
+#include "cross.h"
+#include "erase.h"
+
+#include <base/alloc.h>
+#include <proto/generated.h>
+
+#include <stdlib.h>
+
+enum { PAGE_KEYS = 1 << 16, RULES_WITHOUT_QUEUES = 6 };
+/* The new files have no erased byte, so one scrub makes every receipt clean. */
+enum { ERASURES = 1 };
+
+enum use { UNUSED, TAKEN, TAKEN_WITH_MESSAGE_IDS, TAKEN_AS_OVERFLOW };
+
+struct resharding {
+    struct machine *to, *from;
+    const struct machine_walk *walk;
+    uint64_t rows;
+    bool is_cancelled;
+    uint64_t shift;
+    uint8_t *uses; /* enum use, by the source's handle */
+    struct buf key, row, value;
+};
+
+/* Before each row. */
+static bool go_on(struct resharding *g)
+{
+    arena_reset(&g->from->scratch);
+    arena_reset(&g->to->scratch);
+    store_return_values(g->to->o.store);
+    buf_reset(&g->row);
+    g->is_cancelled = g->is_cancelled || !g->walk->go_on(g->walk->ctx, ++g->rows);
+    return !g->is_cancelled && machine_error(g->from, NULL) == ERR_OK;
+}
+
+static void scan(struct resharding *g, char kind, store_scan_cb cb)
+{
+    if (go_on(g))
+        store_scan(g->from->o.store, bytes_of(&kind, 1), cb, g);
+}
+
+static uint64_t number_of(struct bytes key)
+{
+    struct reader r = reader_of(key);
+    (void)reader_u8(&r);
+    return reader_be64(&r);
+}
+
+static bool takes(const struct resharding *g, slot_id slot)
+{
+    return machine_owns(g->to, slot) && machine_owns(g->from, slot);
+}
+
+/* --- handles --- */
+
+static enum use use_of(const struct resharding *g, uint64_t handle)
+{
+    return handle < g->from->next_handle ? g->uses[handle] : UNUSED;
+}
+
+static uint64_t shifted(const struct resharding *g, uint64_t handle)
+{
+    return handle ? handle + g->shift : 0;
+}
+
+static uint64_t take_handle(struct resharding *g, uint64_t handle, enum use use)
+{
+    if (handle >= g->from->next_handle)
+        machine_damaged(g->from, "handle");
+    else if (handle != 0)
+        g->uses[handle] = (uint8_t)use;
+    return shifted(g, handle);
+}
+
+static void put_rest(struct buf *out, struct reader *r)
+{
+    struct bytes rest = reader_take(r, reader_left(r));
+    buf_put(out, rest.data, rest.len);
+}
+
+/* A row that begins with message ids. Those of a fragment count only if its profile has no view. */
+static struct bytes with_message_ids(struct resharding *g, struct bytes value, bool do_count)
+{
+    struct reader r = reader_of(value);
+    struct memory memory;
+    if (!memory_take(&r, &memory))
+        machine_damaged(g->from, "message ids");
+    if (!do_count)
+        memory = (struct memory){0};
+    memory.table.number = take_handle(g, memory.table.number, TAKEN);
+    memory_put(&g->row, &memory);
+    put_rest(&g->row, &r);
+    return buf_bytes(&g->row);
+}
+
+static void put_shifted(struct resharding *g, struct bytes key, struct bytes value)
+{
+    (void)key_of_number(g->to, (char)key.data[0], shifted(g, number_of(key)));
+    buf_put(&g->to->key, key.data + 9, key.len - 9);
+    store_put(g->to->o.store, buf_bytes(&g->to->key), value);
+}
+
+/* --- profiles --- */
+
+static struct bytes moved_record(struct resharding *g, one_id id)
+{
+    struct shard_stats *counters = &g->to->counters;
+    struct profile p, whole;
+    if (!profile_load(g->from, id, &p) || !profile_load(g->from, id, &whole))
+        return bytes_of(NULL, 0);
+    if (p.rec.state == PROFILE_LIVE) {
+        enum use use = record_has_view(&p.rec) ? TAKEN : TAKEN_WITH_MESSAGE_IDS;
+        overflow_fetch_ids(g->from, &whole.rec);
+        for (size_t i = 0; i < whole.rec.n_ids; i++)
+            (void)take_handle(g, whole.rec.ids[i].handle, use);
+        counters->profiles++;
+        counters->identities += whole.rec.n_ids;
+    }
+    for (size_t i = 0; i < p.rec.n_ids; i++)
+        p.rec.ids[i].handle = shifted(g, p.rec.ids[i].handle);
+    p.rec.book = take_handle(g, p.rec.book, TAKEN);
+    p.rec.more.number = take_handle(g, p.rec.more.number, TAKEN_AS_OVERFLOW);
+    record_encode(&p.rec, &g->row);
+    return buf_bytes(&g->row);
+}
+
+static struct bytes moved_receipt(struct resharding *g, struct bytes value)
+{
+    struct error err;
+    Oneid__V1__Receipt *r = receipt_decode(value, &g->from->scratch, &err);
+    if (!r) {
+        machine_damaged(g->from, "receipt");
+        return value;
+    }
+    r->n_marks = split_founding_shards(g->to);
+    r->marks = arena_must(&g->from->scratch, r->n_marks * sizeof *r->marks);
+    for (size_t i = 0; i < r->n_marks; i++)
+        r->marks[i] = ERASURES;
+    generated_pack(&r->base, &g->row);
+    return buf_bytes(&g->row);
+}
+
+static bool on_profile(void *ctx, struct bytes key, struct bytes value)
+{
+    struct resharding *g = ctx;
+    if (!takes(g, slot_of_one_id(number_of(key))))
+        return go_on(g);
+    if (row_kind(key) == 'P')
+        value = moved_record(g, number_of(key));
+    else if (row_kind(key) == 'V')
+        value = with_message_ids(g, value, true);
+    else if (row_kind(key) == 'E')
+        value = moved_receipt(g, value);
+    store_put(g->to->o.store, key, value);
+    return go_on(g);
+}
+
+static bool on_entry(void *ctx, struct bytes key, struct bytes value)
+{
+    struct resharding *g = ctx;
+    if (takes(g, slot_of_identity(inspect_identity_of(key))))
+        store_put(g->to->o.store, key, value);
+    return go_on(g);
+}
+
+/* Without its links, as in rules 6. The queues are made at the end. */
+static bool on_tombstone(void *ctx, struct bytes key, struct bytes value)
+{
+    struct resharding *g = ctx;
+    struct reader r = reader_of(value);
+    if (takes(g, slot_of_one_id(number_of(key)))) {
+        buf_put_zigzag(&g->row, reader_zigzag(&r));
+        buf_put_u8(&g->row, reader_u8(&r));
+        store_put(g->to->o.store, key, buf_bytes(&g->row));
+        g->to->counters.tombstones++;
+    }
+    return go_on(g);
+}
+
+/* --- fragments, books and tables --- */
+
+/* Each version names the fragment that owns it. */
+static void put_sheet(struct resharding *g, const struct sheet_head *head)
+{
+    struct arena_mark mark = arena_mark(&g->from->scratch);
+    struct sheet s;
+    if (!sheet_decode(head, &g->from->scratch, &s)) {
+        machine_damaged(g->from, "sheet");
+        return;
+    }
+    for (size_t i = 0; i < s.n; i++)
+        s.versions[i].owner = shifted(g, s.versions[i].owner);
+    sheet_put(&g->row, &s, &g->value);
+    arena_rewind(&g->from->scratch, mark);
+}
+
+static struct bytes moved_sheets(struct resharding *g, struct bytes sheets)
+{
+    struct sheet_head head;
+    for (struct reader r = reader_of(sheets); sheet_next(&r, &head);)
+        put_sheet(g, &head);
+    return buf_bytes(&g->row);
+}
+
+static void move_root(struct resharding *g, uint64_t number)
+{
+    struct book b;
+    struct sheet_head head;
+    uint64_t bytes = 0;
+    if (!book_open(g->from, number, &b))
+        return;
+    for (struct book_walk w = book_newer_than(&b, NULL); book_next(&w, &head); buf_reset(&g->row)) {
+        put_sheet(g, &head);
+        bytes += g->row.len;
+    }
+    b.m = g->to;
+    b.number = shifted(g, number);
+    b.bytes = bytes;
+    b.tail = moved_sheets(g, b.tail);
+    b.keys.number = take_handle(g, b.keys.number, TAKEN);
+    b.is_changed = true;
+    book_save(&b);
+}
+
+static bool on_fragment(void *ctx, struct bytes key, struct bytes value)
+{
+    struct resharding *g = ctx;
+    enum use use = use_of(g, number_of(key));
+    if (use == UNUSED)
+        return go_on(g);
+    if (row_kind(key) == 'F')
+        value = with_message_ids(g, value, use == TAKEN_WITH_MESSAGE_IDS);
+    else if (row_kind(key) == 'h')
+        value = moved_sheets(g, value);
+    if (row_kind(key) == 'H')
+        move_root(g, number_of(key));
+    else
+        put_shifted(g, key, value);
+    return go_on(g);
+}
+
+static struct bytes moved_overflow(struct resharding *g, struct bytes value)
+{
+    struct table_iter it = {g->from, reader_of(value)};
+    for (struct table_entry e; table_next(&it, &e);) {
+        buf_reset(&g->value);
+        overflow_shift_handle(e.value, g->shift, &g->value);
+        buf_put_u64(&g->row, e.hash);
+        buf_put_bytes(&g->row, buf_bytes(&g->value));
+    }
+    return buf_bytes(&g->row);
+}
+
+static bool on_table(void *ctx, struct bytes key, struct bytes value)
+{
+    struct resharding *g = ctx;
+    enum use use = use_of(g, number_of(key));
+    if (use != UNUSED)
+        put_shifted(g, key, use == TAKEN_AS_OVERFLOW ? moved_overflow(g, value) : value);
+    return go_on(g);
+}
+
+/* --- barriers: they have no slot, so all are taken --- */
+
+static bool on_barrier(void *ctx, struct bytes key, struct bytes value)
+{
+    struct resharding *g = ctx;
+    struct reader k = reader_of(key);
+    struct barrier own, other;
+    (void)value;
+    (void)reader_u8(&k);
+    struct barrier_key at = {.digest = reader_be64(&k)};
+    at.check = reader_u64(&k);
+    if (barrier_get_by_key(g->from, at, &other) &&
+        (!barrier_get_by_key(g->to, at, &own) || barrier_is_newer(&other, &own)))
+        barrier_put(g->to, at, &other);
+    return go_on(g);
+}
+
+static void join_barred_messages(struct resharding *g, one_id number)
+{
+    struct memory memory;
+    struct bytes entries;
+    if (!barrier_find_messages(g->from, number, &memory))
+        return;
+    memory_export(g->from, &memory, (struct number_set){0}, &g->row);
+    struct reader r = reader_of(buf_bytes(&g->row));
+    if (!memory_take_entries(&r, &entries))
+        return;
+    memory_import(g->to, entries, &memory);
+    barrier_join_messages(g->to, number, &memory);
+}
+
+/* In the order of their keys, because they may get new handles. */
+static void take_barred_messages(struct resharding *g)
+{
+    struct arena arena = {0};
+    buf_reset(&g->key);
+    for (struct store_page page = {.n = PAGE_KEYS}; page.n == PAGE_KEYS && !g->is_cancelled;) {
+        arena_reset(&arena);
+        page =
+            store_keys(g->from->o.store, bytes_of_str("z"), buf_bytes(&g->key), PAGE_KEYS, &arena);
+        for (size_t i = 0; i < page.n && go_on(g); i++) {
+            join_barred_messages(g, number_of(page.keys[i]));
+            store_return_values(g->from->o.store);
+            buf_reset(&g->key);
+            buf_put(&g->key, page.keys[i].data, page.keys[i].len);
+        }
+    }
+    arena_close(&arena);
+}
+
+/* --- whole shards --- */
+
+/* Totals and refused pairs go with a source's first slot, so the cluster keeps each once. */
+static bool is_heir(const struct machine *to, const struct machine *from)
+{
+    return machine_owns(to, from->split.range.first);
+}
+
+static void add_totals(struct shard_stats *to, const struct shard_stats *from)
+{
+    to->events += from->events;
+    to->merges += from->merges;
+    to->refused += from->refused;
+    to->duplicates += from->duplicates;
+    to->dedup_cut += from->dedup_cut;
+    to->counted_apart += from->counted_apart;
+    for (size_t i = 0; i < sizeof to->refused_by / sizeof *to->refused_by; i++)
+        to->refused_by[i] += from->refused_by[i];
+    to->crossings.begun += from->crossings.begun;
+    to->crossings.open += from->crossings.open;
+    to->crossings.sum += from->crossings.sum;
+}
+
+static void take_source(struct resharding *g)
+{
+    struct machine *to = g->to;
+    const struct machine *from = g->from;
+    g->shift = to->next_handle - 1;
+    to->next_handle += from->next_handle - 1;
+    to->clock = from->clock > to->clock ? from->clock : to->clock;
+    mend_pass_one_id(to, mend_last_one_id(from));
+    if (is_heir(to, from))
+        add_totals(&to->counters, &from->counters);
+    g->uses = zalloc_or_abort(from->next_handle);
+    scan(g, 'P', on_profile);
+    scan(g, 'F', on_fragment);
+    scan(g, 'D', on_table);
+    free(g->uses);
+    scan(g, 'I', on_entry);
+    scan(g, 't', on_tombstone);
+    scan(g, 'Z', on_barrier);
+    take_barred_messages(g);
+}
+
+/* The source's next pair from `*number` on. False: it has no more. */
+static bool find_refused(struct machine *from, uint64_t *number, struct refused_row *out)
+{
+    if (*number + REFUSED_KEPT < from->next_refused)
+        *number = from->next_refused - REFUSED_KEPT;
+    while (*number < from->next_refused && !refused_get(from, *number, out))
+        ++*number;
+    return *number < from->next_refused;
+}
+
+/* By their times, so that the newest stay if they are too many. */
+static void take_refused(struct resharding *g, struct machine *const *sources, size_t n)
+{
+    uint64_t *numbers = zalloc_or_abort(n * sizeof *numbers);
+    for (size_t best = 0; best < n && go_on(g);) {
+        struct refused_row oldest = {0}, row;
+        best = n;
+        for (size_t i = 0; i < n; i++) {
+            store_return_values(sources[i]->o.store);
+            if (is_heir(g->to, sources[i]) && find_refused(sources[i], &numbers[i], &row) &&
+                (best == n || row.at < oldest.at)) {
+                best = i;
+                oldest = row;
+            }
+        }
+        if (best < n) {
+            refused_adopt(g->to, &oldest);
+            numbers[best]++;
+        }
+    }
+    free(numbers);
+}
+
+static bool copy_row(void *store, struct bytes key, struct bytes value)
+{
+    store_put(store, key, value);
+    return true;
+}
+
+static void copy_kinds(struct store *from, const char *kinds, struct store *to)
+{
+    for (const char *kind = kinds; *kind; kind++)
+        store_scan(from, bytes_of(kind, 1), copy_row, to);
+}
+
+/* Catalogue, day and watches come from the source with the latest day. */
+static void copy_settings(const struct machine_options *o, struct machine *const *sources, size_t n)
+{
+    const struct machine *latest = sources[0];
+    for (size_t i = 1; i < n; i++)
+        latest = sources[i]->today > latest->today ? sources[i] : latest;
+    copy_kinds(latest->o.store, "CGdgrsw", o->store);
+    if (o->shard == MAP_AUTHORITY)
+        copy_kinds(sources[0]->o.store, "Babin", o->store);
+}
+
+static enum error_code error_of(const struct machine *m, struct error *err)
+{
+    enum error_code rc = store_error(m->o.store, err);
+    return rc != ERR_OK ? rc : machine_error(m, err);
+}
+
+enum error_code machine_reshard(const struct machine_options *o, struct machine *const *sources,
+                                size_t n, const struct machine_walk *walk, struct error *err)
+{
+    struct resharding g = {.walk = walk};
+    copy_settings(o, sources, n);
+    enum error_code rc = machine_open(o, &g.to, err);
+    if (rc != ERR_OK)
+        return rc;
+    for (size_t i = 0; i < n; i++) {
+        g.from = sources[i];
+        take_source(&g);
+    }
+    take_refused(&g, sources, n);
+    tombstones_adopt_rules(g.to, RULES_WITHOUT_QUEUES);
+    forgetting_reconsider(g.to);
+    g.to->erasures = ERASURES;
+    g.to->dirty = true;
+    machine_end_entry(g.to);
+    rc = g.is_cancelled ? error_set(err, ERR_CANCELLED, "stopped") : error_of(g.to, err);
+    for (size_t i = 0; i < n && rc == ERR_OK; i++)
+        rc = error_of(sources[i], err);
+    machine_close(g.to);
+    buf_free(&g.key);
+    buf_free(&g.row);
+    buf_free(&g.value);
+    return rc;
+}
