@@ -83,8 +83,8 @@ class ArchiveCase(unittest.TestCase):
     def restore(self, c, *options, target=None):
         return json.loads(self.backup(c, "restore", "--yes", "--json", *options, target=target).stdout)
 
-    def follow(self, c, copy_every="4s"):
-        process = subprocess.Popen(self.command(c, "run", "--follow", "--every", "200ms", "--copy-every", copy_every),
+    def follow(self, c, every="200ms", copy_every="4s"):
+        process = subprocess.Popen(self.command(c, "run", "--follow", "--every", every, "--copy-every", copy_every),
                                    env=self.env, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)

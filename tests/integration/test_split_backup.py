@@ -135,6 +135,24 @@ class FollowingTest(GrownCase):
         self.assert_clean(c)
 
 
+class MovingTest(GrownCase):
+    def test_the_only_replica_leaves_after_the_backup_has_its_log(self):
+        c = self.new_cluster(nodes=2, shards=1).start()
+        c.events(leavers())
+        one_id = c.json("get", "member:leaver0")["one_id"]
+        c.ctl("erase", one_id, "--yes")  # its scrub trims the logs, so a joiner needs a copy
+        c.wait(lambda: c.ctl("erased", one_id, check=False).returncode == 0, "the receipt is clean")
+        follower = self.follow(c, every="5s", copy_every="1d")
+        c.wait(lambda: list(pathlib.Path(self.url).glob("bases/*")), "the first copies")
+        c.events(people(40))
+        self.assert_clean(c)  # writes a checkpoint that the backup has not reached
+        c.ctl("node", "drain", "1", "--wait")
+        self.wait_restorable(c, now_ms())
+        follower.terminate()
+        verified = json.loads(self.backup(c, "verify", "--json").stdout)
+        self.assertEqual((verified["bases"], verified["gaps"]), (1, 0))
+
+
 class ReshardingTest(GrownCase):
     def test_a_restore_gives_fewer_shards(self):
         old, gone = self.new_cluster(nodes=1, shards=4).start(), leavers()

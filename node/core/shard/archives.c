@@ -35,6 +35,7 @@ void archives_step(struct archives *a, const struct state *s)
     struct group *g = a->group;
     const struct machine_archives *all = machine_archives(s->machine);
     g->kept_from = 0;
+    g->archived = UINT64_MAX;
     for (size_t i = 0; i < count_valid(g, all); i++) {
         const struct machine_archive *mark = &all->list[i];
         if (a->marks[i].heard_ms != mark->heard_ms) {
@@ -43,6 +44,7 @@ void archives_step(struct archives *a, const struct state *s)
         }
         if (!mark->is_holding || g->turn->now - a->marks[i].seen_ms >= PACE_AWAY_MS)
             continue;
+        g->archived = mark->index < g->archived ? mark->index : g->archived;
         uint64_t from = first_needed(g, s, mark);
         if (from != 0 && (g->kept_from == 0 || from < g->kept_from))
             g->kept_from = from;

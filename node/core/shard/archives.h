@@ -19,7 +19,7 @@ struct archives {
     } marks[ARCHIVES_MAX];
 };
 
-/* Sets the group's `kept_from`. Before anything that trims. */
+/* Sets the group's `kept_from` and `archived`. Before anything that trims. */
 void archives_step(struct archives *a, const struct state *s);
 /* The index at which a split of this generation has made the shard; 0: none has. */
 uint64_t archives_forked_at(const struct group *g, const struct state *s);

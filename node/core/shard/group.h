@@ -38,6 +38,7 @@ struct group {
     bool is_loading;
     uint64_t shed_index; /* the checkpoint below which group_shed has trimmed */
     uint64_t kept_from;  /* set by archives.c: an archive needs the log from here on; 0: none */
+    uint64_t archived;   /* likewise: all archives that hold logs have them up to here */
 
     /* Results. */
     struct replica_role role;

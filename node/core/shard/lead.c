@@ -3,6 +3,7 @@
 #include "roster.h"
 
 enum {
+    ARCHIVING_MS = 15000, /* three cycles of an archiver */
     LOOK_MS = 200,
     SETTLED_MS = 3000, /* it leads this long before a transfer to the map's choice */
     TRANSFER_TIMEOUT_MS = 1500,
@@ -192,6 +193,27 @@ static bool has_answered(const struct lead *l, const struct replica_member *m)
            (l->roll_call.index && m->match >= l->roll_call.index && group_is_near(l->group, m->id));
 }
 
+/* A joiner's log begins at its copy. If only joiners stay, a backup needs the others for the
+ * entries before that. */
+static bool awaits_archives(struct lead *l, const struct sight *v, const struct roster_change *c)
+{
+    const struct group *g = l->group;
+    const struct map_shard *p = group_place(g);
+    if (c->role != REPLICA_GONE ||
+        cluster_map_place(g->turn->map, g->shard, node_of_replica(c->id)) >= 0)
+        return false;
+    for (size_t i = 0; i < p->n_replicas; i++) {
+        if (p->holders[i].settled)
+            return false;
+    }
+    if (l->archiving.changed != p->changed) {
+        l->archiving.changed = p->changed;
+        l->archiving.index = v->st.commit;
+        l->archiving.until = g->turn->now + ARCHIVING_MS;
+    }
+    return g->archived < l->archiving.index && g->turn->now < l->archiving.until;
+}
+
 /* True: the configuration matches the map, and is committed. */
 static bool reconcile_replicas(struct lead *l, const struct sight *v)
 {
@@ -219,6 +241,8 @@ static bool reconcile_replicas(struct lead *l, const struct sight *v)
         confirm_liveness(l, v);
         return false;
     }
+    if (has_change && awaits_archives(l, v, &change))
+        return false;
     l->roll_call.index = 0;
     if (has_change)
         change_member(g, &change);

@@ -21,6 +21,11 @@ struct lead {
         uint64_t index;   /* replicas that store this entry count as alive; 0: none was appended */
         uint64_t changed; /* of the shard in the map at that time */
     } roll_call;
+    struct {
+        uint64_t changed; /* of the shard in the map */
+        uint64_t index;   /* the joiners' logs begin no later */
+        msec_t until;
+    } archiving;
 };
 
 void lead_step(struct lead *l);
