@@ -73,8 +73,8 @@ static enum error_code check_shards(const struct planner_cluster *c, const struc
             err, ERR_CONFLICT,
             "the cluster has %u shards, and shards do not join. Fewer shards come from "
             "a restore: back up, set shards: %u in the cluster file, and run "
-            "oneidctl restore",
-            c->n_shards, aim->n_shards);
+            "oneidctl restore URL --shards %u",
+            c->n_shards, aim->n_shards, aim->n_shards);
     return ERR_OK;
 }
 

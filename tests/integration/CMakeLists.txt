@@ -4,12 +4,12 @@
 # Too large for a sanitizer, with a preloaded clock, under valgrind, or with no use for one.
 set(never_sanitized "^test_(stall|retail|retail_orders|retail_questions|random_measures|everyday_cases|generated|days|sizes|figures|abi|install|releases)\\.|LongTest|WrongClockTest|StarvationTest|ValgrindTest|the_wheel")
 # Many processes or much data: they count for two when tests run side by side, and run optimised ...
-set(heavy "${never_sanitized}|^test_(join|nodes|check|ops|model)\\.|UnderLoad|the_drills|ReplicatedCrash|Crowd|Rotation|orders_that_name_one_phone|deadline_wins_over|briefly_away_needs_no_copy")
+set(heavy "${never_sanitized}|^test_split_backup\\.FollowingTest|^test_(join|nodes|check|ops|model)\\.|UnderLoad|the_drills|ReplicatedCrash|Crowd|Rotation|orders_that_name_one_phone|deadline_wins_over|briefly_away_needs_no_copy")
 # ... but for these, so that the sanitizer sees replicas come and go.
 set(heavy_sanitized "shards_without_replicas_move|leadership_goes_elsewhere|briefly_away_needs_no_copy")
 # Small clusters that run optimised too, at under half the cost: unit tests and other clusters show their code to the
 # sanitizer.
-set(optimised "^test_(csv|csv_shops|order_inputs|sdk_updates|load_run|init|top|live_schema|later_server|split_watch|split_counts)\\.|^test_console_")
+set(optimised "^test_(csv|csv_shops|order_inputs|sdk_updates|load_run|init|top|live_schema|later_server|split_watch|split_backup|split_counts)\\.|^test_console_")
 # Also under the thread sanitizer.
 set(threaded "^test_crash\\.CrashTest|^test_questions|comes_and_goes_are_told|a_conversion_keeps|drained_node_keeps_nothing|a_sole_node_answers")
 # In `tools/test all` only.

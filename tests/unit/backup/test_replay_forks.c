@@ -150,14 +150,15 @@ static void log_split(shard_id parent, shard_id child, msec_t at_ms, slot_id bor
     uint64_t split = SPLIT + child, index = split_first_index(split) + 7;
     log_step(parent, at_ms - 1, split, STEP(READY), 0);
     log_step(parent, at_ms, split, STEP(FORK), border);
-    t.parts[child] = (struct archive_part){.first = index + 1,
-                                           .last = {.index = index, .clock_ms = t.world->now + at_ms},
-                                           .fork = {.split = split,
-                                                    .parent_index = t.parts[parent].last.index,
-                                                    .index = index,
-                                                    .clock_ms = t.world->now + at_ms,
-                                                    .parent = parent,
-                                                    .border = border}};
+    t.parts[child] =
+        (struct archive_part){.first = index + 1,
+                              .last = {.index = index, .clock_ms = t.world->now + at_ms},
+                              .fork = {.split = split,
+                                       .parent_index = t.parts[parent].last.index,
+                                       .index = index,
+                                       .clock_ms = t.world->now + at_ms,
+                                       .parent = parent,
+                                       .border = border}};
 }
 
 static void put_round(size_t n_shards)
