@@ -48,8 +48,9 @@ static void take_bundle(struct loop *l, const struct mail *m)
     struct bundle_item item;
     while (r.ok && bundle_next_item(&r, &item)) {
         size_t i = item.shard / l->n_loops;
-        /* The sender may have a newer map, with one more shard. */
-        r.ok = (i < l->n || m->envelope.epoch > l->turn.epoch) &&
+        /* The sender may have a newer map with more shards, or the child of a void split. */
+        bool may_be_void = board->founding_shards && item.shard == board->n_groups;
+        r.ok = (i < l->n || may_be_void || m->envelope.epoch > l->turn.epoch) &&
                (item.type == BUNDLE_BEAT || node_of_replica(item.from) == m->node);
         if (r.ok && i < l->n && shard_hear(l->shards[i], m->node, &item))
             l->due[i] = 0;
