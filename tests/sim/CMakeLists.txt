@@ -4,11 +4,12 @@ add_executable(sim main.c world.c plan.c net.c chaos.c image.c model.c hosts.c j
     ghost.c check.c schema.c operator.c people.c sights.c expiry.c
     sale.c shop.c till.c basket.c pages.c book_lies.c
     causes.c restore.c census.c resend.c generation.c mutation.c archivers.c shelf.c spans.c
-    cut.c going_back.c salvage.c)
+    cut.c going_back.c salvage.c forks.c reshape.c split_lies.c watcher.c
+    ${PROJECT_SOURCE_DIR}/node/shell/query/range.c ${PROJECT_SOURCE_DIR}/node/shell/query/watch_rows.c)
 target_include_directories(sim PRIVATE ${PROJECT_SOURCE_DIR}/node/profiles ${PROJECT_SOURCE_DIR}/node/core/shard
-    ${PROJECT_SOURCE_DIR}/node/raft)
+    ${PROJECT_SOURCE_DIR}/node/raft ${PROJECT_SOURCE_DIR}/node/shell ${PROJECT_SOURCE_DIR}/router/watch)
 target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_replica
-    oneid_archive_inside oneid_follow oneid_offline oneid_node_core oneid_raft oneid_router_core oneid_count oneid_segment_index oneid_profiles oneid_store oneid_proto
+    oneid_archive_inside oneid_follow oneid_restore oneid_offline oneid_node_core oneid_raft oneid_router_core oneid_watch oneid_count oneid_segment_index oneid_profiles oneid_store oneid_proto
     oneid_cluster oneid_base PkgConfig::RAFT)
 # See wrap.h.
 foreach(name replica_start replica_tick replica_submit replica_persisted replica_receive
@@ -19,7 +20,8 @@ foreach(name replica_start replica_tick replica_submit replica_persisted replica
         members_common_rules machine_open sheet_has_digest standing_counts_the_same table_remove
         records_export records_merge sheet_of_owners records_emit book_drop records_spends_more
         lots_take lots_cover records_expire filing_expiry_day book_put records_hashes
-        schema_number board_time_ms bucket_open)
+        schema_number board_time_ms bucket_open replica_keep_for_child check_step pulls_step
+        board_put_report watch_splits_is_early clock_mono_ms)
     target_link_options(sim PRIVATE -Wl,--wrap=${name})
 endforeach()
 # Link-time optimisation bypasses --wrap, so the wrappers and their callers are built without it.
@@ -28,14 +30,16 @@ if(ONEID_LTO)
     list(FILTER callers INCLUDE REGEX "^shard/")
     list(TRANSFORM callers PREPEND node/core/)
     list(APPEND callers node/core/peers.c node/state/state.c node/profiles/schema.c segment/catalogue_build.c
-        backup/offline/offline.c backup/archive/archive.c)
+        backup/offline/offline.c backup/archive/archive.c router/watch/watch_batch.c
+        node/segment_index/hold.c node/segment_index/gate.c node/segment_index/eval.c)
     foreach(name book content emit erase filing forgetting merge profile records_apply records_move
             records_upkeep spend)
         list(APPEND callers node/profiles/${name}.c)
     endforeach()
     list(TRANSFORM callers PREPEND ${PROJECT_SOURCE_DIR}/)
     target_sources(sim PRIVATE ${callers})
-    set_source_files_properties(${callers} spy.c node_lies.c schema.c book_lies.c causes.c shelf.c
+    set_source_files_properties(${callers} spy.c node_lies.c schema.c book_lies.c causes.c shelf.c split_lies.c watcher.c
+        ${PROJECT_SOURCE_DIR}/node/shell/query/range.c ${PROJECT_SOURCE_DIR}/node/shell/query/watch_rows.c
         PROPERTIES COMPILE_OPTIONS -fno-lto)
 endif()
 set_target_properties(sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/sim)

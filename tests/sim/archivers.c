@@ -198,6 +198,7 @@ static enum error_code copy(struct world *w, struct archiver *a, struct follow_j
     job->base->copies[job->shard].at = (struct archive_point){
         index, causes_history(w)->logs[job->shard].entries[model_slot(s, index)].clock_ms,
         model_mark(s, index)->written, model_mark(s, index)->erasures};
+    job->base->copies[job->shard].n_slots = model_mark(s, index)->n_slots;
     return archive_put_copy(a->archive, job->base, job->shard, w->archivers->copy_path, NULL,
                             &job->error);
 }
@@ -286,7 +287,7 @@ void archivers_heal(struct world *w)
 
     if (!all)
         return;
-    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+    for (uint32_t s = 0; s < w->n_shards; s++) {
         if (machine_clock(w->shards[s].machine) > all->goal_ms)
             all->goal_ms = machine_clock(w->shards[s].machine);
     }

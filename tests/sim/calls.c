@@ -4,6 +4,7 @@
 
 #include "causes.h"
 #include "upkeep.h"
+#include "watcher.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -48,6 +49,10 @@ static void put_request(struct world *w, const struct call *c, struct buf *out)
         schema_put(w, c->number, out);
     else if (c->kind == CALL_UPKEEP)
         upkeep_put(w, c->number, out);
+    else if (c->kind == CALL_TOTALS)
+        request_encode(&(struct request){.type = REQUEST_STATS}, out);
+    else if (c->kind == CALL_WATCH)
+        watcher_put(w, out);
     else
         client_put_message(w, c->number, out);
     if (c->kind == CALL_MESSAGE && world_lacks(w, MUTATION_ACK_EARLY))
@@ -117,6 +122,10 @@ static void take_response(struct world *w, struct call *c, const struct response
         schema_on_answer(w, c->number, a);
     else if (c->kind == CALL_UPKEEP)
         upkeep_on_answer(w, c->number, a);
+    else if (c->kind == CALL_WATCH)
+        watcher_on_answer(w, c->number, a);
+    else if (c->kind == CALL_TOTALS)
+        count_on_totals(w, c->number, a);
     else if (a->code != ERR_DENIED && a->code != ERR_BUSY) /* BUSY: it expired undecoded */
         world_fail(w, "a reader's event is answered %s", error_name(a->code));
 }

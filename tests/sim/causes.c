@@ -6,6 +6,7 @@
 #include <base/hash.h>
 #include <cluster/rules.h>
 #include <proto/batch_clock.h>
+#include <state/batch.h>
 
 #include <assert.h>
 #include <inttypes.h>
@@ -39,8 +40,10 @@ void causes_open(struct world *w)
 
 void causes_close(struct world *w)
 {
-    for (uint32_t s = 0; w->causes && s < SHARDS_MAX; s++)
+    for (uint32_t s = 0; w->causes && s < SHARDS_MAX; s++) {
         free(w->causes->history.logs[s].entries);
+        image_clear(&w->causes->history.logs[s].before);
+    }
     free(w->causes);
 }
 
@@ -218,5 +221,27 @@ void causes_on_entry(struct world *w, uint32_t shard, struct bytes data)
     }
     if (!l->begins && machine_rules(m) >= RULES_BACKUP)
         l->begins = l->n;
+    if (l->fork.len > 0 && entry_mirror(data, &w->scratch)) /* a late one does nothing */
+        data.len = 0;
     l->entries[l->n++] = (struct logged){arena_copy(&w->arena, data), machine_clock(m)};
+}
+
+void causes_on_fork(struct world *w, uint32_t child, const struct image *before, struct bytes entry)
+{
+    if (!w->causes)
+        return;
+    w->causes->history.logs[child].fork = arena_copy(&w->arena, entry);
+    image_copy(&w->causes->history.logs[child].before, before);
+}
+
+void causes_on_forked(struct world *w, uint32_t child)
+{
+    const struct model *s = &w->shards[child];
+
+    if (!w->causes)
+        return;
+    struct shard_log *l = &w->causes->history.logs[child];
+    l->begins = model_slot(s, s->child.forked_at);
+    while (l->n <= l->begins)
+        causes_on_entry(w, child, bytes_of(NULL, 0));
 }

@@ -23,6 +23,9 @@ struct history {
         struct logged *entries; /* by model_slot */
         size_t n, cap;
         uint64_t begins; /* the entry that brought RULES_BACKUP; 0: none has */
+        /* Of a child: the parent's FORK, and its state before. Entries up to `begins` are empty. */
+        struct bytes fork;
+        struct image before;
     } logs[SHARDS_MAX];
     struct commit commits[MESSAGES_MAX];
     bool is_acked[MESSAGES_MAX];
@@ -46,6 +49,10 @@ void causes_on_acked(struct world *w, const struct call *c);
 void causes_on_request(struct world *w, uint32_t shard, msec_t time_ms, struct bytes body);
 void causes_on_command(struct world *w, uint32_t shard, const struct command *c);
 void causes_on_entry(struct world *w, uint32_t shard, struct bytes data);
+/* The parent's model has forked, with this entry; the child's has reached that. */
+void causes_on_fork(struct world *w, uint32_t child, const struct image *before,
+                    struct bytes entry);
+void causes_on_forked(struct world *w, uint32_t child);
 
 const struct history *causes_history(const struct world *w);
 

@@ -61,6 +61,8 @@ void census_take(struct census *c, struct offline *o, const char *what)
     arena_reset(&v->scratch);
     memset(c->counted, 0, sizeof c->counted);
     c->n_open = 0;
+    v->n_shards = (uint32_t)o->n_shards;
+    memcpy(v->shard_of_slot, o->map->shard_of_slot, sizeof v->shard_of_slot);
     for (size_t s = 0; s < o->n_shards; s++)
         v->shards[s] = (struct model){.store = o->shards[s].store, .machine = o->shards[s].machine};
     ghost_load_all(v);

@@ -49,7 +49,7 @@ static void isolate(struct world *w, uint32_t node)
 
 static uint32_t leader_or_some(struct world *w)
 {
-    struct hosted *h = groups_leader(w, (uint32_t)rng_below(&w->rng, w->plan.n_shards));
+    struct hosted *h = groups_leader(w, (uint32_t)rng_below(&w->rng, groups_number(w)));
 
     return h ? h->node : some_node(w);
 }
@@ -142,9 +142,9 @@ static void second(struct world *w)
         world_schedule(w, world_between(w, 0, 150), EVENT_SECOND);
 }
 
-void chaos_strike_leader(struct world *w)
+void chaos_strike_leader(struct world *w, uint32_t shard)
 {
-    struct hosted *h = groups_leader(w, (uint32_t)rng_below(&w->rng, w->plan.n_shards));
+    struct hosted *h = shard < SHARDS_MAX ? groups_leader(w, shard) : NULL;
 
     if (w->healed || !h)
         return;
@@ -176,10 +176,12 @@ static void strike_node(struct world *w)
     if (world_chance(w, p->pause))
         pause(w, leader_or_some(w));
     if (world_chance(w, p->wipe) && groups_can_lose(w, node)) {
+        w->seen.lost_founders += groups_is_founding(w, node);
         hosts_wipe(&w->nodes[node]);
         second(w);
     }
-    if (p->damage && world_chance(w, p->damage) && groups_can_lose(w, node))
+    if (p->damage && world_chance(w, p->damage) && groups_can_lose(w, node) &&
+        !groups_is_founding(w, node))
         hosts_damage(&w->nodes[node]);
 }
 
@@ -194,7 +196,7 @@ static void read_stale(struct world *w)
 {
     struct sim_node *n = &w->nodes[some_node(w)];
 
-    hosts_inject(n, world_between(w, 0, w->plan.n_shards - 1),
+    hosts_inject(n, world_between(w, 0, groups_number(w) - 1),
                  &(struct command){.type = COMMAND_GET, .profile = 1});
 }
 

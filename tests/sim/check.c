@@ -266,7 +266,7 @@ void check_books(struct world *w)
 
     if (w->mutation == MUTATION_FORGET_IDS)
         return; /* this mutation must be caught by its effects, not by looking for the ids */
-    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+    for (uint32_t s = 0; s < w->n_shards; s++) {
         if (!w->shards[s].machine)
             return;
         machine_each_profile(w->shards[s].machine, &w->scratch, check_profile, &b);

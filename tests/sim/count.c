@@ -1,7 +1,13 @@
 /* Checks counts and listings over several shards while people merge: the duplicates and misses stay
  * within the bounds that the answer states. Queries go to the models, each with its own delay. They
- * use separate random numbers, so they do not affect the run. */
+ * use separate random numbers, so they do not affect the run. Like a router, each asker learns of a
+ * fork late, or from the parent's refusal. */
 #include "sim.h"
+
+#include "groups.h"
+
+#include <base/alloc.h>
+#include <cluster/split.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -82,6 +88,10 @@ static void check_listing(struct world *w, const struct count *c)
 
 static void take_page(struct world *w, struct count *c, const struct response *a)
 {
+    if (a->code == ERR_TOO_OLD && c->began_with < w->n_shards) {
+        buf_reset(&c->cursor);
+        return;
+    }
     if (a->code != ERR_OK)
         world_fail(w, "a listing is answered %s", error_name(a->code));
     for (size_t i = 0; i < a->n_members; i++)
@@ -123,7 +133,7 @@ static void perform(struct world *w, uint32_t slot)
             continue;
         c->asked[fx->shard] = fx->command;
         struct event *e = world_schedule(w, soon(w, 12), EVENT_COUNT_SHARD);
-        e->a = slot;
+        e->a = slot + COUNTS_MAX * c->round;
         e->b = fx->shard;
         e->c = fx->call;
     }
@@ -136,10 +146,12 @@ static void perform(struct world *w, uint32_t slot)
         check(w, c, answer);
     gather_free(c->gather);
     c->gather = NULL;
+    c->round++;
 }
 
 static void note_truth(struct world *w, struct count *c)
 {
+    c->began_with = c->map->n_shards;
     c->people = w->people;
     c->newcomers = w->newcomers;
     c->phones = c->listed = c->twice = c->bound = 0;
@@ -147,10 +159,19 @@ static void note_truth(struct world *w, struct count *c)
         c->phones |= is_counted(w, &w->ghosts[i]) ? w->ghosts[i].ids & w->of_namespace[PHONE] : 0;
 }
 
+static void learn_forks(struct world *w, struct count *c)
+{
+    *c->map = *groups_map(w);
+    if (c->map->n_shards < w->n_shards)
+        split_assume_forked(c->map);
+}
+
 void count_begin(struct world *w, uint32_t slot)
 {
     static const node_id nodes[SHARDS_MAX];
     struct count *c = &w->counts[slot];
+    if (!c->gather && c->map->n_shards < w->n_shards && soon(w, 4) == 0)
+        learn_forks(w, c);
     struct request q = {.type = slot == LISTING_SLOT ? REQUEST_LIST : REQUEST_COUNT,
                         .expr = bytes_of_str("has(phone)"),
                         .limit = PAGE,
@@ -158,7 +179,8 @@ void count_begin(struct world *w, uint32_t slot)
     struct gather_start start = {.request = &q,
                                  .schema = &w->config->schema,
                                  .node_of_shard = nodes,
-                                 .n_shards = (shard_id)w->plan.n_shards,
+                                 .n_shards = c->map->n_shards,
+                                 .map = c->map,
                                  .today = 20000,
                                  .listing = rng_u64(&w->count_rng) | 1,
                                  .deadline_ms = INT64_MAX};
@@ -195,32 +217,57 @@ static struct reply read_index(struct world *w, uint32_t shard, const struct com
     else
         rc = index_count_members(ix, &q, &count, &err);
     if (rc != ERR_OK)
-        world_fail(w, "an index does not answer: %s", err.msg);
+        return (struct reply){.status = REPLY_ERROR, .error = rc};
     row->members = count.members;
     return r;
 }
 
-void count_ask_shard(struct world *w, uint32_t slot, uint32_t shard, uint32_t call)
+static void ask(struct world *w, struct count *c, uint32_t shard, uint32_t call)
 {
-    struct count *c = &w->counts[slot];
-    const struct command *command = c->asked[shard];
+    struct machine *m = w->shards[shard].machine;
+    struct command command = *c->asked[shard];
     struct count_row row = {0};
     struct reply r = {0};
     one_id page[PAGE];
 
-    if (command->type == COMMAND_HOLD)
-        note_holders(w, c, shard);
-    if (command_is_query(command->type))
-        r = read_index(w, shard, command, &row, page);
-    else
-        machine_read(w->shards[shard].machine, world_wall(w), command, &w->scratch, &r);
+    if (w->plan.reshapes)
+        command.slots = cluster_map_range(c->map, (shard_id)shard).n;
+    if (!machine_split_admits(machine_split(m), &command, &r)) {
+        learn_forks(w, c);
+        gather_follow_layout(c->gather, c->map->n_shards, w->now, &c->fx);
+        r.is_rerouted = true;
+    } else if (command_is_query(command.type)) {
+        if (command.type == COMMAND_HOLD)
+            note_holders(w, c, shard);
+        r = read_index(w, shard, &command, &row, page);
+    } else {
+        machine_read(m, world_wall(w), &command, &w->scratch, &r);
+    }
     gather_reply(c->gather, (shard_id)shard, call, &r, w->now, &c->fx);
-    perform(w, slot);
+}
+
+void count_ask_shard(struct world *w, const struct event *e)
+{
+    struct count *c = &w->counts[e->a % COUNTS_MAX];
+
+    if (e->a / COUNTS_MAX != c->round)
+        return;
+    ask(w, c, e->b, e->c);
+    perform(w, e->a % COUNTS_MAX);
+}
+
+void count_on_fork(struct world *w, uint32_t parent, uint32_t child)
+{
+    for (struct count *c = w->counts; c < w->counts + COUNTS_MAX; c++)
+        memcpy(c->held_by[child], c->held_by[parent], sizeof c->held_by[child]);
 }
 
 void count_open(struct world *w)
 {
     w->count_rng = rng_of_seed(w->seed);
+    for (struct count *c = w->counts; c < w->counts + COUNTS_MAX; c++)
+        c->map = w->plan.reshapes ? memcpy(alloc_or_abort(sizeof w->map), &w->map, sizeof w->map)
+                                  : &w->map;
     for (uint32_t i = 0; i < (w->plan.changes_people ? LISTING_SLOT : COUNTS_MAX); i++)
         world_schedule(w, soon(w, 60), EVENT_COUNT)->a = i;
 }
@@ -229,7 +276,44 @@ void count_close(struct world *w)
 {
     for (uint32_t i = 0; i < COUNTS_MAX; i++) {
         gather_free(w->counts[i].gather);
+        if (w->plan.reshapes)
+            free(w->counts[i].map);
         buf_free(&w->counts[i].cursor);
         gather_effects_free(&w->counts[i].fx);
     }
+}
+
+/* --- totals, through the real routers --- */
+
+static uint32_t events_now(struct world *w)
+{
+    static const struct command STATS = {.type = COMMAND_STATS, .slots = COMMAND_SLOTS_ANY};
+    uint64_t sum = 0;
+    struct reply r;
+
+    for (uint32_t s = 0; s < w->n_shards; s++) {
+        machine_read(w->shards[s].machine, world_wall(w), &STATS, &w->scratch, &r);
+        sum += r.stats->events;
+    }
+    return (uint32_t)sum;
+}
+
+void count_ask_totals(struct world *w)
+{
+    calls_send(w, world_between(w, 0, w->plan.n_routers - 1), CALL_TOTALS, events_now(w));
+}
+
+void count_on_totals(struct world *w, uint32_t at_least, const struct response *a)
+{
+    uint64_t sum = 0;
+
+    if (a->code != ERR_OK && !error_is_retryable(a->code))
+        world_fail(w, "stats are answered %s", error_name(a->code));
+    if (a->code != ERR_OK || a->partial)
+        return;
+    for (size_t i = 0; i < a->n_shards; i++)
+        sum += a->shards[i].stats.events;
+    if (sum < at_least || sum > events_now(w))
+        world_fail(w, "stats show %" PRIu64 " events; there were %u, and are %u (S1)", sum,
+                   at_least, events_now(w));
 }

@@ -10,8 +10,9 @@
 struct cut {
     struct world *world;
     const struct history *history;
-    struct offline *offline;
-    struct census *census; /* shared with its forks */
+    struct offline *offline;    /* a child is closed until the replay has its fork */
+    struct cluster_map *layout; /* of cut_fit; else NULL */
+    struct census *census;      /* shared with its forks */
     msec_t at_ms;
     uint64_t ends[SHARDS_MAX]; /* the last entries, by model_slot */
     char name[48];
@@ -24,6 +25,9 @@ struct cut cut_fork(const struct cut *c);
 void cut_close(struct cut *c);
 /* Goes on up to `at_ms`. */
 void cut_replay(struct cut *c, shard_id shard);
+/* Ends the replay: keeps the first `n_sure` shards and those that have forked, and takes each side
+ * through the forks that it lacks. */
+void cut_fit(struct cut *c, size_t n_sure);
 /* Makes the machines those of the next generation. It fills in the map. */
 enum error_code cut_refound(const struct cut *c, struct refounding r, struct error *err);
 void cut_take_census(const struct cut *c);

@@ -52,7 +52,7 @@ static int32_t latest_day(const struct world *w)
 {
     int32_t day = 0;
 
-    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+    for (uint32_t s = 0; s < w->n_shards; s++) {
         if (machine_today(w->shards[s].machine) > day)
             day = machine_today(w->shards[s].machine);
     }

@@ -1,6 +1,9 @@
 #include "files.h"
 
+#include "forks.h"
 #include "unguard.h"
+
+#include <cluster/split.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -59,7 +62,7 @@ static void use_fetched(struct hosted *h)
 static void begin_log(struct hosted *h, const struct opening *o)
 {
     struct bytes first = buf_bytes(&o->first_entry);
-    uint64_t at = o->restored_at;
+    uint64_t at = o->origin.split ? split_first_index(o->origin.split) : o->restored_at;
 
     fake_disk_close(&h->log);
     fake_disk_format(&h->log, first);
@@ -67,8 +70,20 @@ static void begin_log(struct hosted *h, const struct opening *o)
         h->log.first = at;
         h->log.snapshot = (struct replica_snapshot){at, 1, at, fake_copy(first)};
     }
-    if (at && o->is_joiner)
+    if (at && o->is_joiner && !o->origin.split)
         image_clear(&h->saved);
+}
+
+static void found_child(struct hosted *h, const struct opening *o)
+{
+    struct store *store = image_open(&h->fetched);
+
+    forks_on_founded(h, h->fetched.applied);
+    machine_mirror_begin(store, o->origin.split, o->origin.parent, h->fetched.applied);
+    image_take(&h->fetched, store, split_first_index(o->origin.split));
+    store_close(store);
+    use_fetched(h);
+    begin_log(h, o);
 }
 
 void files_prepare(struct hosted *h, const struct opening *o)
@@ -79,9 +94,13 @@ void files_prepare(struct hosted *h, const struct opening *o)
         files_remove(h);
     if (h->id && h->id != o->options.id)
         world_fail(h->world, "n%u s%u opens its log under another id", h->node, h->shard);
-    if (h->log.term == 0)
-        begin_log(h, o);
     h->since = o->since;
+    if (h->shard >= h->world->plan.n_shards)
+        h->split = files_map(&h->world->nodes[h->node])->shards[h->shard].origin.split;
+    if (h->log.term == 0 && !o->origin.split)
+        begin_log(h, o);
+    else if (h->log.term == 0 && h->has_fetched)
+        found_child(h, o);
     h->id = o->options.id;
     if (is_lost(h) && h->has_fetched)
         use_fetched(h);
@@ -90,15 +109,19 @@ void files_prepare(struct hosted *h, const struct opening *o)
 static struct state *open_state(struct hosted *h)
 {
     struct world *w = h->world;
-    struct state_options o = {.slots = &w->map, .shard = h->shard, .watch_transitions = 16};
-    const struct model *s = &w->shards[h->shard];
+    struct state_options o = {.slots = &w->map,
+                              .shard = h->shard,
+                              .founding_shards =
+                                  node_board(w->nodes[h->node].core)->founding_shards,
+                              .watch_transitions = 1024};
+    const struct model *s = forks_model_of(h);
     uint64_t applied = h->saved.applied, slot = model_slot(s, applied);
     struct error err;
 
     if (state_open(&o, image_open(&h->saved), NULL, &h->live.state, &err) != ERR_OK)
         abort();
     h->live.handed = applied;
-    h->live.history = slot > (w->plan.generation != 0) ? s->group.indexes[slot].history : 0;
+    h->live.history = slot > (s->group.origin != 0) ? s->group.indexes[slot].history : 0;
     model_compare_state(h, applied);
     return h->live.state;
 }
@@ -127,6 +150,10 @@ void files_open(struct hosted *h, struct mail *job)
 {
     struct opening *o = job->opening;
 
+    if (o->origin.split && h->log.term == 0) {
+        job->code = ERR_NOT_FOUND;
+        return;
+    }
     if (is_lost(h)) {
         job->code = ERR_CORRUPT;
         o->at_least = h->log.first - 1;
@@ -141,7 +168,7 @@ void files_open(struct hosted *h, struct mail *job)
 void files_fetch(struct hosted *h, struct mail *job)
 {
     const struct world *w = h->world;
-    const struct hosted *from = &w->nodes[job->node - 1].hosted[h->shard];
+    const struct hosted *from = &w->nodes[job->node - 1].hosted[job->source];
 
     if (!from->live.state || w->cut[from->node][h->node] || w->cut[h->node][from->node] ||
         from->saved.applied < job->number) {
@@ -151,6 +178,30 @@ void files_fetch(struct hosted *h, struct mail *job)
     image_copy(&h->fetched, &from->saved);
     h->has_fetched = true;
     job->number = h->fetched.applied;
+}
+
+/* Its view has the last checkpoint. A list is cut short, so that a few rows need several. */
+void files_find_foreign(struct hosted *h, struct mail *job)
+{
+    struct world *w = h->world;
+    struct bytes key = {0};
+
+    if (!h->live.state || (!w->healed && world_chance(w, 50))) {
+        job->code = ERR_UNAVAILABLE;
+        return;
+    }
+    struct machine_options o = {.store = image_open(&h->saved), .map = &w->map, .shard = h->shard};
+    job->flag = machine_find_foreign(&o, &job->place, &job->bytes);
+    store_close(o.store);
+    struct reader r = reader_of(buf_bytes(&job->bytes));
+    for (uint32_t n = world_between(w, 1, 60); n > 0 && reader_left(&r) > 0; n--)
+        key = reader_bytes(&r);
+    if (reader_left(&r) == 0)
+        return;
+    buf_reset(&job->place);
+    buf_put(&job->place, key.data, key.len);
+    job->bytes.len -= reader_left(&r);
+    job->flag = false;
 }
 
 void files_install(struct hosted *h, struct mail *job)

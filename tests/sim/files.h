@@ -12,6 +12,7 @@ const struct cluster_map *files_map(const struct sim_node *n);
 void files_prepare(struct hosted *h, const struct opening *o);
 void files_open(struct hosted *h, struct mail *job);
 void files_fetch(struct hosted *h, struct mail *job);
+void files_find_foreign(struct hosted *h, struct mail *job);
 /* The second step of INSTALL. */
 void files_install(struct hosted *h, struct mail *job);
 /* The two steps of REMOVE; the second includes the first. */

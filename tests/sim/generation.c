@@ -63,7 +63,7 @@ static void commit_restored(struct world *w, shard_id shard, struct bytes writte
         buf_put(&joined, entry.data, entry.len);
     }
     s->committed = s->group.origin = generation_start(w->plan.generation) - 1;
-    model_commit(w, shard,
+    model_commit(w, s,
                  &(struct replica_entry){s->committed + 1, 1, REPLICA_COMMAND, buf_bytes(&joined)});
     image_take(&w->generation->states[shard], s->store, s->committed);
     buf_free(&joined);

@@ -274,7 +274,10 @@ static bool refresh_one(void *ctx, struct bytes key, struct bytes value)
     reader_u8(&k);
     if (key.len > 1 + 8) /* a view */
         return true;
-    g = ghost_get(w, reader_be64(&k), f->shard);
+    one_id id = reader_be64(&k);
+    if (w->shard_of_slot[slot_of_one_id(id)] != f->shard)
+        return true;
+    g = ghost_get(w, id, f->shard);
     g->seen = w->pass;
     if (g->exists && g->row_hash == hash)
         return true;
@@ -307,7 +310,7 @@ static void refresh_index(struct world *w, uint32_t shard, const struct command 
 {
     for (uint32_t i = 0; i < w->plan.n_ids; i++) {
         struct ghost_entry *e = &w->index[i], now = {0};
-        if (w->map.shard_of_slot[w->ids[i].slot] != shard)
+        if (w->shard_of_slot[w->ids[i].slot] != shard)
             continue;
         now.exists =
             machine_index_entry(w->shards[shard].machine, w->ids[i].id, &now.profile, &now.version);
@@ -323,7 +326,7 @@ void ghost_load_all(struct world *w)
     while (w->n_ghosts > 0)
         ghost_clear(&w->ghosts[--w->n_ghosts]);
     memset(w->index, 0, sizeof w->index);
-    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+    for (uint32_t s = 0; s < w->n_shards; s++) {
         refresh_index(w, s, NULL);
         store_scan(w->shards[s].store, bytes_of_str("P"), refresh_one,
                    &(struct refreshing){w, s, NULL});

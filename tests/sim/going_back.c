@@ -80,8 +80,10 @@ void going_back_check(const struct cut *to)
         return;
     struct cut c = cut_fork(to), end = cut_fork(to);
     end.at_ms = world_chance(w, 300) ? INT64_MAX : erased_ms + world_between(w, 0, 3000);
-    for (shard_id s = 0; s < (shard_id)w->plan.n_shards; s++)
+    for (shard_id s = 0; s < (shard_id)w->n_shards; s++)
         cut_replay(&end, s);
+    cut_fit(&c, w->plan.n_shards);
+    cut_fit(&end, w->plan.n_shards);
     go_back(&c, &end);
     cut_close(&end);
     cut_close(&c);

@@ -1,5 +1,8 @@
 #include "groups.h"
 
+#include "forks.h"
+
+#include <cluster/split.h>
 #include <group.h>
 
 #include <inttypes.h>
@@ -9,6 +12,11 @@ const struct cluster_map *groups_map(const struct world *w)
     const struct cluster_map *map = machine_map(w->shards[0].machine);
 
     return map ? map : &w->map;
+}
+
+uint32_t groups_number(const struct world *w)
+{
+    return cluster_map_groups(groups_map(w));
 }
 
 static bool is_running(const struct hosted *h)
@@ -22,7 +30,7 @@ struct hosted *groups_leader(struct world *w, uint32_t shard)
 
     for (uint32_t i = 0; i < w->plan.n_nodes; i++) {
         struct hosted *h = &w->nodes[i].hosted[shard];
-        if (is_running(h) && h->status.is_leader &&
+        if (is_running(h) && h->status.is_leader && h->split == w->shards[shard].child.split &&
             (!leader || h->status.term > leader->status.term))
             leader = h;
     }
@@ -50,11 +58,17 @@ static bool is_settled(struct world *w, shard_id shard)
     return n == map->shards[shard].n_holders;
 }
 
+bool groups_is_founding(struct world *w, uint32_t node)
+{
+    return forks_pending(w) && !forks_is_ready(w) &&
+           split_under_way(groups_map(w))->nodes[0] == w->nodes[node].id;
+}
+
 bool groups_can_lose(struct world *w, uint32_t node)
 {
     const struct cluster_map *map = groups_map(w);
 
-    for (shard_id s = 0; s < w->plan.n_shards; s++) {
+    for (shard_id s = 0; s < groups_number(w) - groups_is_founding(w, node); s++) {
         if (cluster_map_holder(map, s, w->nodes[node].id) &&
             (map->shards[s].n_holders < 3 || !is_settled(w, s)))
             return false;
@@ -73,15 +87,23 @@ static bool is_as_mapped(struct world *w, const struct sim_node *n, shard_id sha
     return is_running(h) && h->live.state->applied == w->shards[shard].committed;
 }
 
-bool groups_are_whole(struct world *w)
+bool groups_have_task(const struct world *w)
 {
     const struct cluster_map *map = groups_map(w);
-    bool all = true;
 
-    for (const struct node_task *t = map->tasks; t < map->tasks + map->n_tasks; t++)
-        all = all && (t->state == NODE_TASK_DONE || t->state == NODE_TASK_CANCELLED);
-    for (shard_id s = 0; s < w->plan.n_shards; s++) {
-        all = all && is_settled(w, s);
+    for (const struct node_task *t = map->tasks; t < map->tasks + map->n_tasks; t++) {
+        if (t->state != NODE_TASK_DONE && t->state != NODE_TASK_CANCELLED)
+            return true;
+    }
+    return false;
+}
+
+bool groups_are_whole(struct world *w)
+{
+    bool all = forks_are_over(w) && !groups_have_task(w);
+
+    for (shard_id s = 0; s < SHARDS_MAX; s++) {
+        all = all && (s >= w->n_shards || is_settled(w, s));
         for (uint32_t i = 0; i < w->plan.n_nodes; i++)
             all = all && is_as_mapped(w, &w->nodes[i], s);
     }
@@ -90,7 +112,7 @@ bool groups_are_whole(struct world *w)
 
 bool groups_are_led_as_wanted(struct world *w)
 {
-    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+    for (uint32_t s = 0; s < w->n_shards; s++) {
         const struct hosted *h = groups_leader(w, s);
         if (!h || w->nodes[h->node].id != groups_map(w)->shards[s].holders[0].node)
             return false;
@@ -103,7 +125,7 @@ bool groups_are_clean(struct world *w)
     for (const struct sim_node *n = w->nodes; n < w->nodes + w->plan.n_nodes; n++) {
         if (n->log.first || n->n_working > 0)
             return false;
-        for (const struct hosted *h = n->hosted; h < n->hosted + w->plan.n_shards; h++) {
+        for (const struct hosted *h = n->hosted; h < n->hosted + w->n_shards; h++) {
             if (is_running(h) && (h->live.group->turn->jobs[h->shard] > 0 ||
                                   h->scrubbed != machine_erasures(w->shards[h->shard].machine)))
                 return false;
@@ -140,7 +162,7 @@ static void trace_replica(const struct hosted *h)
 
 void groups_trace(struct world *w)
 {
-    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+    for (uint32_t s = 0; s < groups_number(w); s++) {
         const struct map_shard *p = &groups_map(w)->shards[s];
         world_trace(w, "s%u wants the first %u, moving %d", s, p->n_replicas, p->is_moving);
         for (size_t i = 0; i < p->n_holders; i++)

@@ -126,7 +126,7 @@ static void answer(struct sim_node *n, struct mail *m)
     packet_send(n->world, p, is_router ? EVENT_TO_ROUTER : EVENT_TO_LINK);
 }
 
-static void use_network(struct sim_node *n, struct mail *m)
+void hosts_use_network(struct sim_node *n, struct mail *m)
 {
     if (m->kind == MAIL_ANSWER) {
         answer(n, m);
@@ -176,7 +176,7 @@ static void perform(struct sim_node *n, struct effects *fx)
     if (node_board(n->core)->refused > 0 && !n->world->plan.generation)
         world_fail(n->world, "n%u has refused a message as malformed", n->number);
     mail_free(fx->fatal);
-    perform_all(n, &fx->network, use_network);
+    perform_all(n, &fx->network, hosts_use_network);
     perform_all(n, &fx->log, jobs_to_log);
     perform_all(n, &fx->work, jobs_to_worker);
     perform_all(n, &fx->loops, hosts_post);
@@ -268,7 +268,7 @@ void hosts_start(struct sim_node *n)
                              .map = files_map(n),
                              .n_loops = n->n_loops,
                              .limits = w->plan.node_limits};
-    for (shard_id s = 0; o.map && s < w->plan.n_shards; s++) {
+    for (shard_id s = 0; o.map && s < SHARDS_MAX; s++) {
         if (!cluster_map_holder(o.map, s, n->id))
             files_remove(&n->hosted[s]);
     }

@@ -25,7 +25,8 @@ msec_t hosts_mono_ms(const struct sim_node *n);
 /* Schedules an event that is dropped if the node crashes or restarts first. */
 struct event *hosts_schedule(struct sim_node *n, msec_t in_ms, enum event_kind kind);
 void hosts_on_event(struct world *w, const struct event *e);
-/* Both take their argument. */
+/* These three take their argument. */
+void hosts_use_network(struct sim_node *n, struct mail *m);
 void hosts_post(struct sim_node *n, struct mail *m);
 void hosts_on_packet(struct world *w, struct packet *p, enum event_kind kind);
 /* Sends a command that no router waits for. A read allows a stale answer. */

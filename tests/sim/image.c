@@ -60,7 +60,8 @@ static bool add_row(void *ctx, struct bytes key, struct bytes value)
 {
     uint64_t *sum = ctx;
 
-    *sum += hash64_seed(value, hash64(key));
+    if (!bytes_equal(key, bytes_of_str("o")))
+        *sum += hash64_seed(value, hash64(key));
     return true;
 }
 

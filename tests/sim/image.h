@@ -18,7 +18,7 @@ void image_move(struct image *to, struct image *from);
 void image_clear(struct image *i);
 /* A new store in RAM, which is durable up to `applied`. */
 struct store *image_open(const struct image *i);
-/* A hash of all rows, in any order. */
+/* A hash of all rows but that of a mirror, in any order. */
 uint64_t image_digest(struct store *s);
 
 #endif

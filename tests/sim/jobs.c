@@ -1,7 +1,9 @@
 #include "jobs.h"
 
 #include "files.h"
+#include "forks.h"
 #include "hosts.h"
+#include "watcher.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -31,7 +33,7 @@ static void fail(const struct hosted *h, const char *text)
 static void write_replica(struct hosted *h, const struct replica_write *write)
 {
     struct world *w = h->world;
-    struct group_check *g = &w->shards[h->shard].group;
+    struct group_check *g = &forks_model_of(h)->group;
 
     if (write->n_entries > 0) {
         uint64_t index = write->entries[0].index;
@@ -42,6 +44,8 @@ static void write_replica(struct hosted *h, const struct replica_write *write)
     w->seen.trims += write->has_trim;
     if (write->has_trim && write->trim_upto > h->saved.applied)
         fail(h, "it trims entries that no checkpoint has");
+    if (write->has_trim && w->plan.reshapes)
+        forks_check_trim(h, write->trim_upto);
     const char *wrong = fake_disk_write(&h->log, write);
     if (wrong || g->failed)
         fail(h, wrong ? wrong : g->what);
@@ -88,7 +92,7 @@ static void load(struct hosted *h, struct mail *m)
 
 static void record_scrub(struct hosted *h, uint64_t erasures)
 {
-    const struct model *s = &h->world->shards[h->shard];
+    const struct model *s = forks_model_of(h);
 
     if (model_mark(s, h->rewritten)->erasures < erasures ||
         model_mark(s, h->log.first - 1)->erasures < erasures)
@@ -250,6 +254,9 @@ static void work(struct hosted *h, struct mail *m)
         if (h->live.state && h->live.state->walk == m->number)
             reply_encode(&(struct reply){.status = REPLY_OK}, &m->bytes);
         break;
+    case MAIL_FIND_FOREIGN:
+        files_find_foreign(h, m);
+        break;
     case MAIL_READ_AHEAD:
         break;
     default:
@@ -267,6 +274,11 @@ void jobs_to_worker(struct sim_node *n, struct mail *m)
     struct hosted *h = &n->hosted[m->shard];
     bool is_long = m->kind == MAIL_FETCH || m->kind == MAIL_CHECK || m->kind == MAIL_CHECKPOINT;
 
+    if (m->kind == MAIL_WATCH && h->live.state)
+        hosts_use_network(n, watcher_serve(h, m));
+    if (m->kind == MAIL_QUERY) /* a router counts the watched segment each day */
+        hosts_use_network(n, mail_error(&m->peer, &m->envelope, node_board(n->core)->epoch,
+                                        ERR_INVALID, "not simulated", 0));
     if (m->kind >= MAIL_CANCEL_FETCH) { /* no job */
         mail_free(m);
         return;

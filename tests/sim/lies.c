@@ -46,6 +46,8 @@ static void mutate_for_people(struct world *w, struct command *c)
         c->message_id = bytes_of(NULL, 0);
     if (world_lacks(w, MUTATION_SPEND_UNTESTED))
         c->bookings = bytes_of(NULL, 0);
+    if (w->mutation == MUTATION_FORGET_NO_RANGE && c->type == COMMAND_FORGET)
+        c->slots = COMMAND_SLOTS_ANY;
     if (c->type != COMMAND_FORGET || c->content.len == 0)
         return;
     *c = without(w, c, world_lacks(w, MUTATION_BARRIER_NO_TIME),
@@ -95,7 +97,7 @@ static void abort_first(struct world *w, const struct command *absorb)
 {
     struct command c = {.type = COMMAND_ABORT, .profile = absorb->other, .epoch = absorb->epoch};
 
-    inject(w, w->map.shard_of_slot[slot_of_one_id(absorb->other)], &c);
+    inject(w, w->shard_of_slot[slot_of_one_id(absorb->other)], &c);
 }
 
 static struct command mutated(struct world *w, const struct command *c)
@@ -117,6 +119,8 @@ static struct command mutated(struct world *w, const struct command *c)
         out.n_ids = 2;
     if (world_lacks(w, MUTATION_FORGET_IDS) && c->type == COMMAND_APPLY)
         out.scope = rng_u64(&w->rng);
+    if (w->mutation == MUTATION_STATS_NO_RANGE && c->type == COMMAND_STATS)
+        out.slots = COMMAND_SLOTS_ANY;
     if (w->mutation >= MUTATION_EPOCH_OPEN)
         mutate_for_people(w, &out);
     if (w->plan.has_sales)

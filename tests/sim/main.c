@@ -1,22 +1,26 @@
-/* sim [--seed N] [--first N] [--seeds N] [--trace] [--mutation N] [--mutations]
+/* sim [--seed N] [--first N] [--seeds N] [--splits] [--trace] [--mutation N] [--mutations]
  *
  * Runs seeds; some run twice, and their trace hashes must match. Without arguments, the range comes
- * from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--mutation` disables one guard (enum mutation).
+ * from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--splits` runs and counts only seeds that split
+ * shards. `--mutation` disables one guard (enum mutation).
  * `--mutations` disables each guard in turn and expects the checks to fail. */
 #include "sim.h"
 
 #include <base/heap.h>
 
 #include <inttypes.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { MUTATION_SEEDS = 1500 };
+/* Each node has a table for all possible shards. Fresh pages spare clearing it. */
+enum { FRESH_FROM_BYTES = 2 << 20 };
 
 /* Seeds that once found bugs. They run first when there are no arguments. tests/planted shows
  * whether they would still catch those bugs. */
-static const uint64_t KEPT_SEEDS[] = {72,    86,      361,     1177,    2744,    3344,   3867,
-                                      30000, 1001871, 1006071, 1006931, 1086106, 1088579};
+static const uint64_t KEPT_SEEDS[] = {72,    86,      361,     1177,    2744,    3344,    3867,
+                                      30000, 1001871, 1006071, 1006931, 1086106, 1088579, 1514};
 
 /* Totals over all seeds. Each of these must have happened. */
 #define COUNTS(X)                                                                                  \
@@ -48,6 +52,12 @@ static const uint64_t KEPT_SEEDS[] = {72,    86,      361,     1177,    2744,   
 #define ARCHIVE_COUNTS(X) X(backups) X(spans) X(gaps) X(holds) X(reerases) X(mends) X(losses)
 #define BACKUP_COUNTS(X)                                                                           \
     X(restores) X(open_restores) X(resumptions) X(old_nodes) X(old_routers) ARCHIVE_COUNTS(X)
+#define SPLIT_COUNTS(X)                                                                            \
+    X(reshapes)                                                                                    \
+    X(forks)                                                                                       \
+    X(second_forks)                                                                                \
+    X(open_forks)                                                                                  \
+    X(void_splits) X(relayed_twice) X(prunes) X(lost_founders) X(moved_members) X(split_restores)
 #define NODE_COUNTS(X)                                                                             \
     X(installs)                                                                                    \
     X(trims)                                                                                       \
@@ -63,11 +73,13 @@ struct totals {
 #define FIELD(name) uint64_t name;
     COUNTS(FIELD)
     ROUTER_COUNTS(FIELD)
-    PEOPLE_COUNTS(FIELD) SALE_COUNTS(FIELD) NODE_COUNTS(FIELD) BACKUP_COUNTS(FIELD)
+    PEOPLE_COUNTS(FIELD)
+    SALE_COUNTS(FIELD) NODE_COUNTS(FIELD) BACKUP_COUNTS(FIELD) SPLIT_COUNTS(FIELD)
 #undef FIELD
 };
 
 static enum mutation chosen = MUTATION_NONE;
+static bool only_splits;
 
 static void add(struct totals *t)
 {
@@ -79,6 +91,7 @@ static void add(struct totals *t)
     SALE_COUNTS(ADD)
     NODE_COUNTS(ADD)
     BACKUP_COUNTS(ADD)
+    SPLIT_COUNTS(ADD)
 #undef ADD
 }
 
@@ -129,6 +142,7 @@ static bool is_lively(const struct totals *t, uint64_t seeds)
     PEOPLE_COUNTS(SHOW)
     SALE_COUNTS(SHOW)
     BACKUP_COUNTS(SHOW)
+    SPLIT_COUNTS(SHOW)
 #undef SHOW
     printf("\n");
     return seeds < 1000 || all;
@@ -139,8 +153,12 @@ static int run_seeds(uint64_t first, uint64_t n, bool trace)
     struct totals t = {0};
     int failures = 0;
 
-    for (uint64_t s = first; s < first + n && failures < 20; s++)
+    for (uint64_t s = first, left = n; left > 0 && failures < 20; s++) {
+        if (only_splits && !plan_seed_reshapes(s))
+            continue;
         failures += !run_checked(s, trace, s % RUNS_TWICE_EVERY == 0, &t);
+        left--;
+    }
     if (!failures && !is_lively(&t, n)) {
         printf("FAILED: too little happened\n");
         failures++;
@@ -180,6 +198,7 @@ int main(int argc, char **argv)
 
     setvbuf(stdout, NULL, _IOLBF, 0);
     heap_keep_while_busy();
+    (void)mallopt(M_MMAP_THRESHOLD, FRESH_FROM_BYTES);
     if (clock_set_timezone("UTC") != 0)
         return 1;
 
@@ -187,6 +206,8 @@ int main(int argc, char **argv)
         const char *next = i + 1 < argc ? argv[i + 1] : NULL;
         if (strcmp(argv[i], "--trace") == 0) {
             trace = true;
+        } else if (strcmp(argv[i], "--splits") == 0) {
+            only_splits = true;
         } else if (strcmp(argv[i], "--mutations") == 0) {
             mutations = true;
         } else if (strcmp(argv[i], "--mutation") == 0 && next) {
@@ -203,8 +224,8 @@ int main(int argc, char **argv)
             seeds = number(next, 1);
             i++;
         } else {
-            fprintf(stderr, "sim [--seed N] [--first N] [--seeds N] [--trace] [--mutation N] "
-                            "[--mutations]\n");
+            fprintf(stderr, "sim [--seed N] [--first N] [--seeds N] [--splits] [--trace] "
+                            "[--mutation N] [--mutations]\n");
             return 2;
         }
     }

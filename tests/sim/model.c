@@ -1,6 +1,7 @@
 #include "sim.h"
 
 #include "causes.h"
+#include "forks.h"
 
 #include <base/hash.h>
 #include <cluster/schema_version.h>
@@ -42,19 +43,29 @@ const struct mark *model_mark(const struct model *s, uint64_t index)
     return &s->marks[model_slot(s, index)];
 }
 
-static void mark(struct world *w, struct model *s, uint64_t answers)
+void model_add_mark(struct model *s, struct mark m)
 {
     if (model_slot(s, s->committed) >= s->cap_marks) {
         s->cap_marks = 2 * s->cap_marks + 64;
         s->marks = realloc(s->marks, s->cap_marks * sizeof *s->marks);
         assert(s->marks);
     }
-    s->marks[model_slot(s, s->committed)] = (struct mark){
-        .state = s->committed % w->plan.digest_every == 0 ? image_digest(s->store) : 0,
-        .written = machine_digest(s->machine),
-        .answers = answers,
-        .erasures = machine_erasures(s->machine),
-        .committed_ms = w->now};
+    s->marks[model_slot(s, s->committed)] = m;
+}
+
+void model_end_entry(struct world *w, struct model *s, uint64_t answers)
+{
+    struct mark m = {.state = s->committed % w->plan.digest_every == 0 ? image_digest(s->store) : 0,
+                     .written = machine_digest(s->machine),
+                     .answers = answers,
+                     .erasures = machine_erasures(s->machine),
+                     .committed_ms = w->now,
+                     .n_slots = machine_split(s->machine)->range.n,
+                     .has_foreign = machine_split(s->machine)->has_foreign,
+                     .is_of_split = s->is_at_split};
+
+    s->is_at_split = false;
+    model_add_mark(s, m);
 }
 
 void model_open(struct world *w, uint32_t shard)
@@ -65,15 +76,17 @@ void model_open(struct world *w, uint32_t shard)
     s->index = index_new(&w->config->schema);
     assert(s->index);
     s->machine = model_machine(w, shard, s->store, s->index);
-    mark(w, s, 0);
+    model_end_entry(w, s, 0);
 }
 
 void model_close(struct model *s)
 {
-    machine_close(s->machine);
-    index_free(s->index);
-    schema_version_drop(s->indexed);
-    store_close(s->store);
+    if (s->machine) {
+        machine_close(s->machine);
+        index_free(s->index);
+        schema_version_drop(s->indexed);
+        store_close(s->store);
+    }
     group_check_close(&s->group);
     free(s->marks);
 }
@@ -119,24 +132,40 @@ static void follow_schema(struct model *s)
     s->indexed = schema_version_keep(now);
 }
 
+void model_open_child(struct world *w, uint32_t shard, struct store *store)
+{
+    struct model *s = &w->shards[shard];
+
+    s->store = store;
+    s->index = index_new(&w->config->schema);
+    assert(s->index);
+    s->machine = model_machine(w, shard, s->store, s->index);
+    if (w->plan.has_sales)
+        follow_schema(s);
+    machine_rebuild(s->machine, emit_to_index, s->index);
+}
+
 static void apply_command(struct world *w, uint32_t shard, msec_t now, const struct command *c,
                           uint64_t *answers)
 {
     struct reply r = {0};
 
+    w->shards[shard].is_at_split = c->type == COMMAND_SPLIT || c->type == COMMAND_PRUNE;
+    forks_before_command(w, shard, c);
     machine_apply(w->shards[shard].machine, now, c, &w->scratch, &r);
     if (w->plan.has_sales)
         follow_schema(&w->shards[shard]);
     model_trace_command(w, shard, c, &r);
     *answers = model_hash_reply(w, *answers, &r);
+    forks_after_command(w, shard, c);
     ghost_refresh(w, shard, c, &r);
     causes_on_command(w, shard, c);
     count_note(w);
     if (!w->failed)
         check_state(w);
     w->commands++;
-    if (!w->failed &&
-        (w->commands % 200 == 0 || r.status == REPLY_PARTED || c->type == COMMAND_EXPIRE))
+    if (!w->failed && (w->commands % 200 == 0 || r.status == REPLY_PARTED ||
+                       c->type == COMMAND_EXPIRE || w->shards[shard].is_at_split))
         check_books(w);
 }
 
@@ -152,6 +181,7 @@ static uint64_t apply_entry(struct world *w, uint32_t shard, struct bytes entry)
     bool ok = entry_open(entry, &r);
 
     check_time(w, shard, r.time_ms);
+    forks_before_entry(w, shard, entry);
     while (ok && entry_next(&r, &items, &body)) {
         causes_on_request(w, shard, r.time_ms, body);
         ok = command_decode(body, items, &w->scratch, &list, &n, NULL) == ERR_OK;
@@ -164,15 +194,18 @@ static uint64_t apply_entry(struct world *w, uint32_t shard, struct bytes entry)
     return answers;
 }
 
-void model_commit(struct world *w, uint32_t shard, const struct replica_entry *e)
+void model_commit(struct world *w, struct model *s, const struct replica_entry *e)
 {
-    struct model *s = &w->shards[shard];
-
     if (e->index != s->committed + 1)
         return;
     s->committed = e->index;
     w->seen.changes += e->type == REPLICA_CHANGE && e->index > 1;
-    mark(w, s, e->type == REPLICA_COMMAND ? apply_entry(w, shard, e->data) : 0);
+    if (forks_is_mirrored(s, e->index)) {
+        forks_mirror(w, s, e);
+        return;
+    }
+    uint32_t shard = (uint32_t)(s - w->shards);
+    model_end_entry(w, s, e->type == REPLICA_COMMAND ? apply_entry(w, shard, e->data) : 0);
     causes_on_entry(w, shard, e->type == REPLICA_COMMAND ? e->data : bytes_of(NULL, 0));
     index_set_applied(s->index, e->index);
     (void)index_publish(s->index);
@@ -189,7 +222,7 @@ static void compare(const struct hosted *h, uint64_t index, uint64_t rows)
 {
     const struct state *state = h->live.state;
 
-    if (machine_digest(state->machine) != model_mark(&h->world->shards[h->shard], index)->written ||
+    if (machine_digest(state->machine) != model_mark(forks_model_of(h), index)->written ||
         (rows && rows != image_digest(state->store)))
         differ(h, "has another state", index);
 }
@@ -215,23 +248,27 @@ static void compare_index(const struct hosted *h, uint64_t index)
 
 void model_compare_state(const struct hosted *h, uint64_t index)
 {
-    const struct model *s = &h->world->shards[h->shard];
+    const struct model *s = forks_model_of(h);
 
     if (index > s->committed)
         differ(h, "is ahead of the committed log", index);
     else
         compare(h, index,
-                index == s->committed ? image_digest(s->store) : model_mark(s, index)->state);
+                index == s->committed && !forks_is_mirrored(s, index + 1)
+                    ? image_digest(s->store)
+                    : model_mark(s, index)->state);
     if (h->world->plan.has_sales && !h->world->failed)
         compare_index(h, index);
 }
 
 void model_compare_entry(const struct hosted *h, uint64_t index, uint64_t answers)
 {
-    const struct model *s = &h->world->shards[h->shard];
+    const struct model *s = forks_model_of(h);
 
     if (index > s->committed)
         differ(h, "is ahead of the committed log", index);
+    else if (forks_is_mirrored(s, index))
+        forks_check_mirror(h, answers);
     else if (answers != model_mark(s, index)->answers)
         differ(h, "answers otherwise", index);
     else

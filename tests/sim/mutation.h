@@ -41,6 +41,11 @@ enum mutation {
     MUTATION_NEVER_WAKES,
     MUTATION_AGE_STANDS,
     MUTATION_STUCK_LEADER,
+    /* These need splits. */
+    MUTATION_STATS_NO_RANGE,
+    MUTATION_CURSOR_DOES_NOT_WAIT,
+    MUTATION_TRIM_IGNORES_CHILD,
+    MUTATION_CHILD_ANSWERS_EARLY,
     /* These need restores. */
     MUTATION_WRITES_NO_CLOCK,
     MUTATION_READS_NO_CLOCK,
@@ -71,6 +76,7 @@ enum mutation {
     MUTATION_SPEND_UNTESTED,
     MUTATION_AUDIT_UNWRITTEN,
     MUTATION_NO_SCRUB,
+    MUTATION_FORGET_NO_RANGE, /* also needs splits */
     /* These also need restores, and the first one archivers. */
     MUTATION_SCRUB_WAITS_FOR_ARCHIVE,
     MUTATION_ERASES_NOT_REPEATED,

@@ -64,7 +64,7 @@ static void choose(struct world *w, struct change *ch)
     static const char NAMES[CHANGES_MAX + 1] = "ABCDEFGHIJKLMNOP";
     const struct ghost *g = people_of_identity(w, world_between(w, 0, w->plan.n_ids - 1));
     struct command *c = &ch->command;
-    uint32_t dice = world_between(w, 0, 9);
+    uint32_t dice = ch->must_erase ? 0 : world_between(w, 0, 9);
 
     if (!g)
         return;

@@ -520,8 +520,10 @@ static void search_stores(struct world *w, const struct ghost *person)
 {
     struct search s = {w, person == NULL, person};
 
-    for (uint32_t i = 0; i < w->plan.n_shards && w->seen.erases; i++)
-        store_scan(w->shards[i].store, bytes_of(NULL, 0), search_row, &s);
+    for (uint32_t i = 0; i < w->n_shards && w->seen.erases; i++) {
+        if (!machine_split(w->shards[i].machine)->has_foreign) /* else its nodes say so */
+            store_scan(w->shards[i].store, bytes_of(NULL, 0), search_row, &s);
+    }
 }
 
 /* --- after each command --- */
@@ -623,7 +625,7 @@ void people_check_at_rest(struct world *w)
         if (w->plan.has_sales)
             pages_check(w, &w->ghosts[i]);
     }
-    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+    for (uint32_t s = 0; s < w->n_shards; s++) {
         (void)machine_check(w->shards[s].machine, NULL, &w->scratch, &r);
         if (r.n_counts > 0)
             world_fail(w, "check: %.*s", (int)r.counts[0].value.len,

@@ -20,10 +20,30 @@ static bool is_of_replicas(enum mutation m)
            m == MUTATION_PULLS_UNCOMMITTED;
 }
 
+static bool is_of_late_news(enum mutation m)
+{
+    return m == MUTATION_STATS_NO_RANGE || m == MUTATION_FORGET_NO_RANGE ||
+           m == MUTATION_CURSOR_DOES_NOT_WAIT;
+}
+
 static bool is_of_backups(enum mutation m)
 {
     return (m >= MUTATION_WRITES_NO_CLOCK && m < MUTATION_EPOCH_OPEN) ||
            (m >= MUTATION_SCRUB_WAITS_FOR_ARCHIVE && m < MUTATION_KEY_HIDES_VERSIONS);
+}
+
+/* By the seed's number, which no kept seed from before splits has. */
+bool plan_seed_reshapes(uint64_t seed)
+{
+    return seed % 11 == 1 || seed % 11 == 4 || seed % 11 == 7;
+}
+
+static bool reshapes(const struct world *w)
+{
+    if (w->mutation == MUTATION_NONE)
+        return plan_seed_reshapes(w->seed);
+    return (w->mutation >= MUTATION_STATS_NO_RANGE && w->mutation < MUTATION_WRITES_NO_CLOCK) ||
+           w->mutation == MUTATION_FORGET_NO_RANGE;
 }
 
 static bool has_archivers(const struct world *w)
@@ -49,7 +69,7 @@ static void plan_groups(struct world *w)
     p->n_replicas = is_of_replicas(w->mutation) ? 3 : PICK(w, 1, 1, 3, 3, 3, 5);
     if (p->changes_people)
         p->n_replicas = world_chance(w, 125) ? 3 : 1;
-    p->n_shards = world_between(w, 2, p->n_replicas == 1 ? SHARDS_MAX : 3);
+    p->n_shards = world_between(w, 2, p->n_replicas == 1 ? FOUNDING_SHARDS_MAX : 3);
     p->n_nodes = p->n_replicas + (p->n_replicas == 1 ? 2 : world_between(w, 0, 2));
     p->digest_every = PICK(w, 4, 16, 32);
     p->ordered = rng_below(&w->rng, 2) != 0;
@@ -168,7 +188,7 @@ static void plan_helpers(struct world *w)
     p->issue_ms = 10000;
     p->loss = 80;
     p->limits.sweep_ms = 100;
-    p->limits.sweep_quiet = SHARDS_MAX;
+    p->limits.sweep_quiet = FOUNDING_SHARDS_MAX;
     p->limits.sweep_age_ms = 0;
 }
 
@@ -217,6 +237,32 @@ static void plan_archives(struct world *w)
         p->node_limits.log_join = 1 << 20;
 }
 
+/* A split takes seconds. The cluster begins small, so that it costs about as much as others. */
+static void plan_reshapes(struct world *w)
+{
+    struct plan *p = &w->plan;
+
+    p->reshapes = true;
+    p->n_shards = world_between(w, 1, 2);
+    p->n_nodes = p->n_nodes < 5 && world_chance(w, 150) ? 5 : p->n_nodes;
+    p->issue_ms += 3000;
+    p->cancel = PICK(w, 0, 0, 30, 150);
+}
+
+/* Many forks, of which routers hear late. */
+static void plan_unaware(struct world *w)
+{
+    struct plan *p = &w->plan;
+
+    p->cancel = p->jumps = 0;
+    p->n_ids = p->changes_people ? p->n_ids : IDS_MAX;
+    p->n_routers = ROUTERS_MAX;
+    p->n_reads = 10;
+    p->n_changes = p->changes_people ? CHANGES_MAX : 0;
+    p->limits.sweep_ms = 1000;
+    p->disk_max = 1;
+}
+
 void plan_books(const struct world *w, struct machine_options *o)
 {
     o->book_block_bytes = w->plan.book_block_bytes;
@@ -227,7 +273,7 @@ void plan_make(struct world *w)
 {
     struct plan *p = &w->plan;
     bool is_rough = is_of_replicas(w->mutation);
-    bool faults = rng_below(&w->rng, 8) != 0 || is_rough;
+    bool faults = (rng_below(&w->rng, 8) != 0 || is_rough) && !is_of_late_news(w->mutation);
 
     p->changes_people =
         w->mutation == MUTATION_NONE ? world_chance(w, 500) : w->mutation >= MUTATION_EPOCH_OPEN;
@@ -261,6 +307,10 @@ void plan_make(struct world *w)
         p->generation = GENERATION;
     if (has_archivers(w))
         plan_archives(w);
+    if (reshapes(w))
+        plan_reshapes(w);
+    if (p->reshapes && !faults)
+        plan_unaware(w);
     if (!faults)
         return;
     p->loss = world_between(w, 0, 80);
@@ -309,5 +359,7 @@ void plan_faults(struct world *w)
         world_schedule(w, world_between(w, 1, span), EVENT_JUMP);
     if (p->has_admin)
         world_schedule(w, world_between(w, 1, 800), EVENT_UPKEEP);
+    if (p->reshapes)
+        world_schedule(w, world_between(w, 1, 500), EVENT_RESHAPE);
     world_schedule(w, 50, EVENT_CHAOS);
 }

@@ -19,7 +19,7 @@ static msec_t first_time(const struct cut *c)
 {
     msec_t at_ms = 1;
 
-    for (size_t s = 0; s < c->offline->n_shards; s++) {
+    for (size_t s = 0; s < c->world->plan.n_shards; s++) {
         const struct shard_log *l = &c->history->logs[s];
         if (!l->begins)
             return 0;
@@ -62,6 +62,8 @@ static void check_digests(const struct cut *c)
     for (size_t s = 0; s < c->offline->n_shards; s++) {
         const struct offline_shard *o = &c->offline->shards[s];
         const struct mark *live = &c->world->shards[s].marks[c->ends[s]];
+        if (!o->machine)
+            continue;
         if (machine_digest(o->machine) != live->written ||
             (live->state && image_digest(o->store) != live->state))
             world_fail(c->world, "%s: s%zu differs from the live state at %" PRIu64 " (B4)",
@@ -125,6 +127,7 @@ static void resume(const struct cut *from)
     struct cut c = cut_fork(from);
     enum error_code codes[MESSAGES_MAX];
 
+    cut_fit(&c, c.world->plan.n_shards);
     if (world_chance(c.world, 700))
         settle(&c);
     resend_all(c.world, c.offline, codes);
@@ -138,11 +141,11 @@ static void resume(const struct cut *from)
 
 /* --- all cuts --- */
 
-static void look_at(const struct cut *c)
+/* True: the cut has open merges or erases. */
+static bool check_contents(const struct cut *c)
 {
     struct world *w = c->world;
 
-    check_digests(c);
     cut_take_census(c);
     check_events(c);
     bool is_open = c->census->n_open > 0;
@@ -150,6 +153,26 @@ static void look_at(const struct cut *c)
     w->seen.open_restores += is_open;
     if (!w->failed && world_chance(w, CROSS_CHECKED))
         salvage_check_clean(c, "B2");
+    return is_open;
+}
+
+static bool check_fitted(const struct cut *from)
+{
+    struct cut c = cut_fork(from);
+
+    cut_fit(&c, c.world->plan.n_shards);
+    bool is_open = check_contents(&c);
+    c.world->seen.split_restores += c.offline->n_shards > c.world->plan.n_shards;
+    cut_close(&c);
+    return is_open;
+}
+
+static void look_at(const struct cut *c)
+{
+    struct world *w = c->world;
+
+    check_digests(c);
+    bool is_open = w->n_shards > w->plan.n_shards ? check_fitted(c) : check_contents(c);
     if (!w->failed && world_chance(w, is_open ? RESUMED_IF_OPEN : RESUMED))
         resume(c);
     if (!w->failed && world_chance(w, GONE_BACK))
@@ -164,7 +187,7 @@ void restore_check(struct world *w)
 
     for (c.at_ms = first_time(&c); c.at_ms && !w->failed; c.at_ms = next_time(&c)) {
         snprintf(c.name, sizeof c.name, "the cut at %" PRId64, c.at_ms);
-        for (shard_id s = 0; s < (shard_id)w->plan.n_shards; s++)
+        for (shard_id s = 0; s < (shard_id)w->n_shards; s++)
             cut_replay(&c, s);
         if (w->mutation != MUTATION_NONE || world_chance(w, LOOKED_AT))
             look_at(&c);

@@ -85,12 +85,13 @@ void salvage_check(const struct cut *from)
     struct error err;
 
     snprintf(c.name, sizeof c.name, "a salvage after %" PRId64, from->at_ms);
-    for (shard_id s = 0; s < (shard_id)w->plan.n_shards; s++) {
+    for (shard_id s = 0; s < (shard_id)w->n_shards; s++) {
         c.at_ms = from->at_ms + (world_chance(w, 600) ? world_between(w, 1, most_ms) : 0);
         cut_replay(&c, s);
         world_trace(w, "%s: s%u ends at %" PRId64 ", entry %" PRIu64, c.name, s, c.at_ms,
                     c.ends[s]);
     }
+    cut_fit(&c, w->n_shards);
     if (w->mutation == MUTATION_SALVAGE_ONLY_SETTLES)
         (void)offline_settle(c.offline, NULL);
     else if (cut_refound(&c, r, &err) != ERR_OK)

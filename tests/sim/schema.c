@@ -197,7 +197,7 @@ bool schema_is_everywhere(const struct world *w)
 {
     const struct catalogue *newest = machine_catalogue(w->shards[0].machine);
 
-    for (uint32_t s = 1; s < w->plan.n_shards; s++) {
+    for (uint32_t s = 1; s < w->n_shards; s++) {
         if (machine_catalogue(w->shards[s].machine)->version != newest->version)
             return false;
     }

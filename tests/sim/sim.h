@@ -28,6 +28,10 @@
  * till.c    which of them count         basket.c     people compared with that
  * pages.c   histories and statements    book_lies.c  mutations of records
  *
+ * Splits:
+ * reshape.c     the operator's plans    forks.c       children's models, invariants
+ * split_lies.c  their mutations         watcher.c     a watch through them
+ *
  * Backups:
  * causes.c      clocks on the wire      cut.c         replays of the logs
  * restore.c     checks of cuts          census.c      their shadow and counts
@@ -53,7 +57,7 @@
 #include <core/node.h>
 #include <core/router.h>
 #include <count/gather.h>
-#include <profiles/machine.h>
+#include <profiles/split.h>
 #include <proto/command.h>
 #include <proto/envelope.h>
 #include <segment_index/index.h>
@@ -64,7 +68,8 @@
 
 enum {
     IDS_MAX = 48,
-    SHARDS_MAX = 5,
+    FOUNDING_SHARDS_MAX = 5,
+    SHARDS_MAX = 7,
     NODES_MAX = 7,
     ROUTERS_MAX = 3,
     MESSAGES_MAX = 128,
@@ -189,6 +194,7 @@ struct read_op {
 struct change {
     struct command command; /* type 0: not chosen yet */
     struct identity ids[3];
+    bool must_erase;
     bool is_audited, is_applied, is_answered, is_refused;
 };
 
@@ -228,10 +234,14 @@ enum event_kind {
     EVENT_CRASH_ROUTER,
     EVENT_CHAOS,
     EVENT_SECOND,      /* a second fault soon after the first */
+    EVENT_STRIKE,      /* a: shard whose leader fails */
+    EVENT_WATCH,       /* a: request of the watcher that is due */
+    EVENT_TOTALS,      /* a client asks for stats */
+    EVENT_RESHAPE,     /* an operator who grows the cluster visits */
     EVENT_UPKEEP,      /* an operator visits */
     EVENT_JUMP,        /* all wall clocks advance by days */
     EVENT_COUNT,       /* a: count that begins */
-    EVENT_COUNT_SHARD, /* a: count, b: shard that is read, c: its call */
+    EVENT_COUNT_SHARD, /* a: count + COUNTS_MAX * its round, b: shard that is read, c: its call */
     EVENT_CHANGE,      /* a: change that is sent, b: also if it was answered */
     EVENT_ARCHIVER,    /* a: archiver, b: what is due, c: its life */
     EVENT_SCHEMA       /* it changes */
@@ -253,6 +263,9 @@ struct mark {
     uint64_t state; /* image_digest; 0: not taken */
     uint64_t written, answers, erasures;
     msec_t committed_ms;
+    uint16_t n_slots;
+    bool has_foreign; /* rows of another shard */
+    bool is_of_split; /* the entry is a SPLIT or a PRUNE */
 };
 
 /* The model of a shard: the result of its committed log. */
@@ -265,6 +278,16 @@ struct model {
     struct mark *marks; /* see model_mark */
     size_t cap_marks;
     uint64_t committed; /* last applied index */
+    bool is_at_split;   /* its last command was a SPLIT or a PRUNE */
+    uint64_t known;     /* the highest index that a replica has known as committed */
+    uint64_t foreign;   /* a hash of its foreign rows */
+    struct {            /* forks.c; zero in a founding shard */
+        uint64_t split;
+        shard_id parent;
+        uint64_t mirrored, fork_index; /* in the parent's log; the second may be 0: not yet */
+        uint64_t forked_at;            /* in its own; 0: not yet */
+        struct model *next_void;
+    } child;
 };
 
 /* The part of a replica that ends with its process. */
@@ -287,6 +310,7 @@ struct hosted {
     shard_id shard;
     uint64_t id; /* 0: the log has none */
     uint32_t since;
+    uint64_t split; /* the attempt that began its group; 0: none did */
     struct fake_disk log;
     uint64_t scrubbed; /* erasures, as recorded in the log */
     struct image saved, fetched;
@@ -333,7 +357,16 @@ struct sim_node {
 /* --- routers --- */
 
 /* TRESPASS: a message that is sent with a reader's key. */
-enum call_kind { CALL_MESSAGE, CALL_READ, CALL_CHANGE, CALL_SCHEMA, CALL_UPKEEP, CALL_TRESPASS };
+enum call_kind {
+    CALL_MESSAGE,
+    CALL_READ,
+    CALL_CHANGE,
+    CALL_SCHEMA,
+    CALL_UPKEEP,
+    CALL_TRESPASS,
+    CALL_WATCH,
+    CALL_TOTALS
+};
 
 /* One sending of a request. */
 struct call {
@@ -379,6 +412,9 @@ struct count {
     struct gather *gather; /* NULL: none is in flight */
     struct gather_effects fx;
     const struct command *asked[SHARDS_MAX];
+    uint32_t round;             /* replies to earlier ones are lost */
+    struct cluster_map *map;    /* as far as it knows */
+    uint32_t began_with;        /* shards */
     uint64_t people, newcomers; /* as of its beginning */
     /* Of a listing. */
     struct buf cursor;     /* empty: the next page is a first one */
@@ -389,8 +425,9 @@ struct count {
 
 /* --- world --- */
 
-struct plan { /* the seed's choices */
-    uint32_t n_shards, n_replicas, n_nodes, n_routers, n_ids, n_messages, n_reads;
+struct plan {                      /* the seed's choices */
+    uint32_t n_shards, n_replicas; /* at the founding */
+    uint32_t n_nodes, n_routers, n_ids, n_messages, n_reads;
     uint32_t loss, dup, slow; /* of 1000 packets */
     uint32_t stray;           /* of 1000 reads: sent to a random node */
     bool ordered;             /* peers use connections: no duplicates, no reordering */
@@ -404,7 +441,8 @@ struct plan { /* the seed's choices */
     uint32_t router_crashes, jumps;
     uint32_t crash, crash_within, blackout, cut, mend, slow_disk, bad_disk, clock,
         pause; /* of 1000 */
-    bool has_admin;
+    bool has_admin, reshapes;
+    uint32_t cancel; /* of 1000 visits to a running task */
     bool archives, archiver_dies;
     uint32_t generation; /* 0: the cluster is new */
     bool restores;       /* the logs are kept, and cut at the end */
@@ -449,7 +487,10 @@ struct world {
     struct universe_id ids[IDS_MAX];
     id_set of_namespace[4];   /* in the schema's order */
     id_set evidence[IDS_MAX]; /* others that an ABSORB or an unfinished copy has linked with it */
-    struct model shards[SHARDS_MAX];
+    struct model shards[SHARDS_MAX]; /* `n_shards`, and perhaps a child that has not forked */
+    /* As the models have forked; the map follows later. */
+    uint32_t n_shards;
+    shard_id shard_of_slot[SLOT_COUNT];
     struct sim_node nodes[NODES_MAX];
     struct sim_router routers[ROUTERS_MAX];
     struct calls calls; /* taken by routers; a request id is the index of its first call */
@@ -460,6 +501,8 @@ struct world {
     struct lives *lives;           /* people.c */
     struct sights *sights;         /* sights.c */
     struct till *till;             /* till.c */
+    struct watcher *watcher;       /* watcher.c */
+    struct forks *forks;           /* forks.c */
     struct causes *causes;         /* causes.c */
     struct archivers *archivers;   /* archivers.c */
     struct generation *generation; /* generation.c */
@@ -487,6 +530,8 @@ struct world {
             too_large, switches, debts;
         uint64_t restores, open_restores, resumptions, old_nodes, old_routers;
         uint64_t backups, spans, gaps, holds, reerases, mends, losses;
+        uint64_t reshapes, forks, second_forks, open_forks, void_splits, relayed_twice, prunes,
+            lost_founders, moved_members, split_restores;
     } seen; /* event counts: a simulation in which nothing happens proves nothing */
 };
 
@@ -511,6 +556,7 @@ struct named_identity world_name_of(const struct world *w, struct identity id);
 bool world_lacks(const struct world *w, enum mutation m);
 
 /* plan.c */
+bool plan_seed_reshapes(uint64_t seed);
 void plan_make(struct world *w);
 void plan_ids(struct world *w);
 void plan_books(const struct world *w, struct machine_options *o);
@@ -528,15 +574,20 @@ bool schema_is_held_back(struct world *w, struct packet *p);
 
 /* model.c */
 void model_open(struct world *w, uint32_t shard);
+/* Gives the child its machine, on this store. */
+void model_open_child(struct world *w, uint32_t shard, struct store *store);
 void model_close(struct model *s);
 /* The number of a log index among the marks: 0 is the empty state. */
 uint64_t model_slot(const struct model *s, uint64_t index);
 const struct mark *model_mark(const struct model *s, uint64_t index);
+/* Both set the mark of `committed`, the second from the machine. */
+void model_add_mark(struct model *s, struct mark m);
+void model_end_entry(struct world *w, struct model *s, uint64_t answers);
 /* `index` receives the changes; may be NULL. */
 struct machine *model_machine(struct world *w, uint32_t shard, struct store *store,
                               struct index *index);
 /* A replica knows that this entry is committed: the model applies it, if it is new. */
-void model_commit(struct world *w, uint32_t shard, const struct replica_entry *e);
+void model_commit(struct world *w, struct model *s, const struct replica_entry *e);
 void model_trace_command(struct world *w, uint32_t shard, const struct command *c,
                          const struct reply *r);
 uint64_t model_hash_reply(struct world *w, uint64_t before, const struct reply *r);
@@ -546,7 +597,7 @@ void model_compare_state(const struct hosted *h, uint64_t index);
 
 /* chaos.c */
 void chaos_strike(struct world *w);
-void chaos_strike_leader(struct world *w);
+void chaos_strike_leader(struct world *w, uint32_t shard);
 void chaos_end(struct world *w);
 
 /* net.c */
@@ -705,7 +756,11 @@ void count_close(struct world *w);
 /* Updates the number of people after each command. */
 void count_note(struct world *w);
 void count_begin(struct world *w, uint32_t slot);
-void count_ask_shard(struct world *w, uint32_t slot, uint32_t shard, uint32_t call);
+void count_ask_shard(struct world *w, const struct event *e);
+void count_ask_totals(struct world *w);
+/* `at_least`: the events when it was asked. */
+void count_on_totals(struct world *w, uint32_t at_least, const struct response *a);
+void count_on_fork(struct world *w, uint32_t parent, uint32_t child);
 
 /* history.c */
 void history_check(struct world *w);

@@ -46,6 +46,36 @@ static enum error_code read_log(struct world *w, struct archive *a, const struct
     return rc == ERR_NOT_FOUND ? ERR_OK : rc;
 }
 
+/* The log of a shard that the base lacks begins at its fork. */
+static enum error_code find_forks(struct world *w, struct archive *a, const struct archive_base *b,
+                                  uint64_t *ends, struct error *err)
+{
+    static struct archive_reach reach; /* large */
+
+    if (w->n_shards == b->n_shards)
+        return ERR_OK;
+    enum error_code rc = archive_get_reach(a, b, &reach, err);
+    for (size_t s = b->n_shards; rc == ERR_OK && s < reach.n_shards; s++) {
+        const struct archive_fork *f = &reach.forks[s];
+        const struct model *child = &w->shards[s];
+        ends[s] = f->index;
+        if (f->split != child->child.split || f->parent != child->child.parent ||
+            f->parent_index != child->child.fork_index || f->index != child->child.forked_at)
+            world_fail(w, "s%zu: the archive has another fork (B5)", s);
+    }
+    return rc;
+}
+
+/* An archive without a child has nothing from its fork on. */
+static msec_t clock_at_end(const struct world *w, size_t shard, uint64_t end)
+{
+    const struct model *s = &w->shards[shard];
+
+    if (end == 0 && s->child.split)
+        return logged_at(w, s->child.parent, s->child.fork_index)->clock_ms;
+    return logged_at(w, shard, end)->clock_ms;
+}
+
 static void check_span(struct world *w, struct archive *a, const struct archive_span *span)
 {
     struct archive_base b = {0};
@@ -61,10 +91,11 @@ static void check_span(struct world *w, struct archive *a, const struct archive_
             world_fail(w, "s%zu: a listed time is before its copy or its rules (B5)", s);
         rc = archive_get_copy(a, &b, (shard_id)s, NULL, NULL, &err);
     }
-    if (rc != ERR_OK || read_log(w, a, &b, ends, &err) != ERR_OK)
+    if (rc != ERR_OK || find_forks(w, a, &b, ends, &err) != ERR_OK ||
+        read_log(w, a, &b, ends, &err) != ERR_OK)
         world_fail(w, "a listed time cannot be read: %s (B5)", err.msg);
-    for (size_t s = 0; s < b.n_shards && !w->failed; s++) {
-        if (logged_at(w, s, ends[s])->clock_ms <= span->to_ms)
+    for (size_t s = 0; s < w->n_shards && !w->failed; s++) {
+        if (clock_at_end(w, s, ends[s]) <= span->to_ms)
             world_fail(w, "s%zu: the archive has not passed a listed time (B5)", s);
     }
     archive_base_free(&b);

@@ -1,6 +1,7 @@
 /* Observes the real nodes from inside (wrap.h): each effect of a replica, each command that it
  * applies, and each read that it serves. */
 #include "node_lies.h"
+#include "forks.h"
 #include "generation.h"
 #include "hosts.h"
 #include "wrap.h"
@@ -36,7 +37,7 @@ WRAP(void, group_start, struct group *g, struct replica *r)
 static void see_effect(struct hosted *h, const struct replica_effect *e)
 {
     struct world *w = h->world;
-    struct group_check *g = &w->shards[h->shard].group;
+    struct group_check *g = &forks_model_of(h)->group;
 
     if (e->type == REPLICA_ROLE) {
         world_trace(w, "n%u s%u %s term %" PRIu64 " leader %" PRIx64, h->node, h->shard,
@@ -47,7 +48,7 @@ static void see_effect(struct hosted *h, const struct replica_effect *e)
         world_trace(w, "n%u s%u commits %" PRIu64 " term %" PRIu64 " type %d", h->node, h->shard,
                     e->entry.index, e->entry.term, (int)e->entry.type);
         group_check_applied(g, h->id, h->status.term, &e->entry, &h->live.handed, &h->live.history);
-        model_commit(w, h->shard, &e->entry);
+        model_commit(w, forks_model_of(h), &e->entry);
     } else if (e->type == REPLICA_INSTALL) {
         world_trace(w, "n%u s%u wants snapshot %" PRIu64, h->node, h->shard,
                     e->install.snapshot.index);
@@ -63,6 +64,8 @@ static enum error_code see(struct replica *r, struct replica_effects *fx, enum e
     if (!h)
         abort();
     replica_get_status(r, &h->status);
+    if (h->status.commit > forks_model_of(h)->known)
+        forks_model_of(h)->known = h->status.commit;
     if (h->status.is_leader && h->status.n_voters == 1)
         h->live.alone_ms = hosts_mono_ms(h->world->running);
     for (size_t i = 0; i < fx->n && !h->world->failed; i++)
@@ -229,13 +232,23 @@ WRAP(bool, store_fold_begin, struct store *s)
     return h->live.sealed == h->saved.applied;
 }
 
+WRAP(void, board_put_report, struct board *b, shard_id shard, msec_t now,
+     const struct shard_report *r)
+{
+    const struct hosted *h = &the_world.nodes[b->node - 1].hosted[shard];
+
+    if (r && the_world.plan.reshapes && h->live.state && !h->live.is_lent)
+        forks_check_report(h, &r->status);
+    __real_board_put_report(b, shard, now, r);
+}
+
 /* --- reads --- */
 
 /* A leader's state has each entry that any replica knew as committed when the read arrived. */
 static void check_fresh(struct hosted *h, const struct mail *read)
 {
     struct world *w = h->world;
-    const struct model *s = &w->shards[h->shard];
+    const struct model *s = forks_model_of(h);
     uint64_t next = h->live.state->applied + 1;
     msec_t arrived_ms = w->now - (hosts_mono_ms(w->running) - read->received_ms);
 
@@ -250,6 +263,8 @@ WRAP(struct mail *, reads_next, struct reads *r, uint64_t applied)
         r, world_lacks(h->world, MUTATION_READ_BEFORE_BACKLOG) ? UINT64_MAX : applied);
 
     check_owned(h);
+    if (read && machine_mirror(h->live.state->machine)->is_on)
+        world_fail(h->world, "n%u s%u serves a read before its fork (S1)", h->node, h->shard);
     if (read && read->age_ms == 0)
         check_fresh(h, read);
     return read;

@@ -1,8 +1,7 @@
 #include "upkeep.h"
 
 #include "groups.h"
-
-#include <cluster/placement.h>
+#include "reshape.h"
 
 void upkeep_visit(struct world *w)
 {
@@ -41,9 +40,11 @@ void upkeep_put(struct world *w, enum upkeep kind, struct buf *out)
 
     if (kind == UPKEEP_LEAD) {
         q = (struct request){.type = REQUEST_LEAD, .node = any_node(w)};
-        q.shard = world_between(w, 0, w->plan.n_shards - 1);
+        q.shard = world_between(w, 0, groups_map(w)->n_shards - 1U);
     } else if (kind != UPKEEP_CHECK) {
-        if (kind == UPKEEP_TASK || c.task == 0)
+        if (kind == UPKEEP_RESHAPE)
+            c = (struct map_change){.op = MAP_CHANGE_BEGIN, .request = reshape_task(w)};
+        else if (kind == UPKEEP_TASK || c.task == 0)
             c = (struct map_change){.op = MAP_CHANGE_BEGIN, .request = any_task(w)};
         map_change_encode(&c, &change);
         q = (struct request){.type = REQUEST_NODE_TASK, .change = buf_bytes(&change)};
@@ -56,6 +57,7 @@ void upkeep_on_answer(struct world *w, enum upkeep kind, const struct response *
 {
     if (a->code == ERR_OK) {
         w->seen.tasks += kind == UPKEEP_TASK;
+        w->seen.reshapes += kind == UPKEEP_RESHAPE;
         w->seen.cancels += kind == UPKEEP_CANCEL;
         w->seen.checks += kind == UPKEEP_CHECK;
     } else if (!error_is_retryable(a->code) && a->code != ERR_CONFLICT &&

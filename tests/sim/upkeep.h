@@ -6,7 +6,7 @@
 #include "sim.h"
 
 /* The number of a CALL_UPKEEP. */
-enum upkeep { UPKEEP_TASK, UPKEEP_CANCEL, UPKEEP_LEAD, UPKEEP_CHECK };
+enum upkeep { UPKEEP_TASK, UPKEEP_CANCEL, UPKEEP_LEAD, UPKEEP_CHECK, UPKEEP_RESHAPE };
 
 /* Sends a random request, and plans the next visit. */
 void upkeep_visit(struct world *w);

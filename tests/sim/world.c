@@ -2,11 +2,14 @@
 
 #include "archivers.h"
 #include "causes.h"
+#include "forks.h"
 #include "generation.h"
 #include "groups.h"
 #include "hosts.h"
+#include "reshape.h"
 #include "restore.h"
 #include "upkeep.h"
+#include "watcher.h"
 
 #include <base/hash.h>
 
@@ -157,8 +160,10 @@ void world_open(struct world *w, uint64_t seed, enum mutation mutation, bool tra
     schema_open(w);
     cluster_map_init(&w->map, w->config);
     plan_ids(w);
-    for (uint32_t i = 0; i < w->plan.n_shards; i++)
+    w->n_shards = w->plan.n_shards;
+    for (uint32_t i = 0; i < w->n_shards; i++)
         model_open(w, i);
+    forks_open(w);
     causes_open(w);
     if (w->plan.changes_people) {
         people_open(w);
@@ -181,8 +186,10 @@ void world_close(struct world *w)
     archivers_close(w);
     hosts_close(w);
     count_close(w);
-    for (uint32_t i = 0; i < w->plan.n_shards; i++)
+    watcher_close(w);
+    for (uint32_t i = 0; i < SHARDS_MAX; i++)
         model_close(&w->shards[i]);
+    forks_close(w);
     for (uint32_t i = 0; i < w->plan.n_routers; i++)
         routers_stop(w, i);
     ghost_close(w);
@@ -265,7 +272,19 @@ static void handle(struct world *w, const struct event *e)
         chaos_strike(w);
         break;
     case EVENT_SECOND:
-        chaos_strike_leader(w);
+        chaos_strike_leader(w, (uint32_t)rng_below(&w->rng, groups_number(w)));
+        break;
+    case EVENT_STRIKE:
+        chaos_strike_leader(w, e->a);
+        break;
+    case EVENT_WATCH:
+        watcher_ask(w, e->a);
+        break;
+    case EVENT_TOTALS:
+        count_ask_totals(w);
+        break;
+    case EVENT_RESHAPE:
+        reshape_visit(w);
         break;
     case EVENT_UPKEEP:
         upkeep_visit(w);
@@ -277,7 +296,7 @@ static void handle(struct world *w, const struct event *e)
         count_begin(w, e->a);
         break;
     case EVENT_COUNT_SHARD:
-        count_ask_shard(w, e->a, e->b, e->c);
+        count_ask_shard(w, e);
         break;
     case EVENT_CHANGE:
         operator_send(w, e->a, e->b != 0);
@@ -343,6 +362,12 @@ static bool is_busy(struct world *w)
            has_state(w, PROFILE_MERGING) || has_state(w, PROFILE_ERASING) || !groups_are_whole(w);
 }
 
+static void await_rest(struct world *w)
+{
+    for (int i = 0; i < 1000 && !w->failed && is_busy(w); i++)
+        run_until(w, w->now + 100);
+}
+
 /* Ends the faults. All work must then finish by retries and sweeps alone. */
 static void heal(struct world *w)
 {
@@ -353,14 +378,18 @@ static void heal(struct world *w)
     archivers_heal(w);
     await(w, archivers_have_caught_up, "an archiver does not catch up without faults (B5)");
     archivers_end(w);
-    for (int i = 0; i < 1000 && !w->failed && is_busy(w); i++)
-        run_until(w, w->now + 100);
+    watcher_pause(w);
+    await_rest(w);
+    await(w, watcher_has_caught_up, "the watcher does not catch up (S5)");
+    await_rest(w);
     if (!w->failed && !is_all_acked(w))
         world_fail(w, "a message was not acknowledged in %d s without faults", 100);
     if (!w->failed && (has_state(w, PROFILE_MERGING) || has_state(w, PROFILE_ERASING)))
         world_fail(w, "a merge or an erasure was left behind");
     if (!w->failed && !schema_is_everywhere(w))
         world_fail(w, "a shard was left with an old schema");
+    if (!w->failed && !forks_are_over(w))
+        world_fail(w, "a split has not ended, or a shard is not pruned (S9)");
     if (!w->failed && !groups_are_whole(w))
         world_fail(w, "a group has not recovered in %d s without faults", 100);
 }
@@ -443,19 +472,19 @@ static void settle_groups(struct world *w)
     await(w, groups_are_whole, "the replicas of a group do not converge");
     w->seen.maps += epoch_number(groups_map(w)->epoch) - 1;
     for (uint32_t n = 0; n < w->plan.n_nodes; n++) {
-        for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+        for (uint32_t s = 0; s < w->n_shards; s++) {
             const struct hosted *h = &w->nodes[n].hosted[s];
             if (h->live.state)
                 model_compare_state(h, h->live.state->applied);
         }
     }
-    for (uint32_t s = 0; s < w->plan.n_shards; s++)
+    for (uint32_t s = 0; s < w->n_shards; s++)
         w->seen.elections += w->shards[s].group.elections;
 }
 
 static bool are_all_quiet(struct world *w)
 {
-    for (uint32_t s = 0; s < w->plan.n_shards; s++) {
+    for (uint32_t s = 0; s < w->n_shards; s++) {
         if (!groups_is_quiet(w, s))
             return false;
     }
@@ -523,6 +552,7 @@ static void begin(struct world *w)
     client_plan(w);
     plan_faults(w);
     count_open(w);
+    watcher_open(w);
     archivers_open(w);
     if (w->plan.changes_people)
         operator_plan(w);
