@@ -3,7 +3,10 @@ import json
 import signal
 import time
 
-from world import CLOCK_NODE, DISK_NODES, HOSTS, ROUTERS
+from tasks import Tasks
+from world import CLOCK_NODE, DISK_NODES, GUEST, HOSTS, ROUTERS
+
+SHARDS_MAX = 24
 
 
 def some_node(w):
@@ -163,8 +166,57 @@ def clock(w):
     w.cluster.set_clock(0)
 
 
+def harmed(w, *command):
+    """Runs a node task during another fault, and cancels every third. Returns whether it is done."""
+    tasks = Tasks(w.cluster)
+    task = tasks.begin(*command)
+    if task is None:
+        return True
+    harm = w.rng.choice([k for k in BRIEF if k in w.kinds] or ["kill"])
+    steps = [lambda: ALL[harm](w)] + ([lambda: tasks.cancel(task)] if w.rng.random() < 1 / 3 else [])
+    w.rng.shuffle(steps)
+    w.say(harm)
+    for step in steps:
+        pause(w, 0, 1)
+        step()
+    state = tasks.finish(task)
+    w.say(f"({state})")
+    w.wait_healthy()
+    return state == "done"
+
+
+def complete_harmed(w, *command):
+    if not harmed(w, *command):
+        Tasks(w.cluster).complete(*command)
+
+
+def split(w):
+    """Two shards are split during another fault. With SHARDS_MAX shards, the cluster is only rebalanced."""
+    shards = min(len(Tasks(w.cluster).shards()) + 2, SHARDS_MAX)
+    w.say(f"to {shards}")
+    harmed(w, "rebalance", "--shards", shards, "--yes")
+
+
+def replicas(w):
+    """Two nodes join, shards get five replicas and three again, and the nodes leave. Faults meet both changes."""
+    c, tasks = w.cluster, Tasks(w.cluster)
+    guests = (c.spare, GUEST)
+    for node in guests:
+        c.start_joiner(node)
+        tasks.complete("node", "add", node)
+    for n in (5, 3):
+        w.say(f"to {n}")
+        complete_harmed(w, "rebalance", "--replicas", n, "--yes")
+    for node in guests:
+        tasks.complete("node", "remove", node)
+        c.stop_leaver(node)
+        c.wipe(f"node-{node}")
+
+
+BRIEF = ("kill", "wipe", "stop", "router", "cut", "cut_peers", "one_way", "slow", "clock")  # these may meet a task
 NEED_WIRE = {"cut": cut, "cut_peers": cut_peers, "one_way": one_way, "slow": slow}
 NEED_DISK = {"disk": disk}
 NEED_CLOCK = {"clock": clock}
-NEED_NOTHING = {"kill": kill, "wipe": wipe, "stop": stop, "rolling": rolling, "replace": replace, "router": router}
+NEED_NOTHING = {"kill": kill, "wipe": wipe, "stop": stop, "rolling": rolling, "replace": replace, "router": router,
+                "split": split, "replicas": replicas}
 ALL = NEED_NOTHING | NEED_WIRE | NEED_DISK | NEED_CLOCK

@@ -1,7 +1,7 @@
 /* Audits a cluster during fault injection: sends events, records the acknowledgements, reads
  * concurrently, and reconciles at the end. It uses only liboneid, like a customer's program.
  *
- * Usage: oneid-fault-ledger RATE IN_FLIGHT SEED RUN KEY TRUST ROUTER...
+ * Usage: oneid-fault-ledger [-c] [-w FILE] RATE IN_FLIGHT SEED RUN KEY TRUST ROUTER...
  *
  * KEY and TRUST are files from oneidctl keygen, or empty for plain text. The routers are named
  * router-1, ... Commands come on standard input, and each is answered with a line of JSON. `lap`
@@ -12,8 +12,16 @@
  * are replaced after a while, so that some are always left to link. A failed event counts as an
  * error and is retried under its message_id until it is acknowledged. So at the end every person
  * must hold exactly what was sent, in two counters. One counts events. The other adds a weight that
- * varies by message, so that a lost event and a duplicate cannot cancel out. */
+ * varies by message, so that a lost event and a duplicate cannot cancel out.
+ *
+ * -c also counts. Increments tag a person's first identity, so the number of tagged profiles only
+ * rises, and merges do not change it. A count must lie between the tags acknowledged before it and
+ * those sent until its answer, give or take its own bound.
+ *
+ * -w writes a line for each increment and read: when it began (ms since 1970), the ms that it took,
+ * and the slot of its profile. */
 #include <oneid/oneid.h>
+#include <oneid/segments.h>
 
 #include <assert.h>
 #include <inttypes.h>
@@ -30,6 +38,9 @@ enum {
     MOVE_EVENTS = 8,      /* events between two replacements of a person */
     LINK_PERCENT = 12,
     READ_PERCENT = 15,
+    COUNT_MS = 25,   /* between the starts of counts; one runs at a time */
+    SLOT_SHIFT = 10, /* in a One-ID */
+    SLOTS = 16384,
     DEADLINE_MS = 10000,
     AGAIN_MS = 200, /* delay before a failed event is retried */
     ROUTERS_MAX = 8,
@@ -41,9 +52,10 @@ struct person {
     uint8_t linked[IDS]; /* bit mask of the identities known to be linked */
     uint32_t increments; /* that were sent */
     uint64_t weight;     /* of all of them */
+    bool is_tagged;      /* the tag was sent */
 };
 
-enum kind { INCREMENT, LINK, READ };
+enum kind { INCREMENT, LINK, READ, COUNT };
 
 struct call {
     enum kind kind;
@@ -52,12 +64,13 @@ struct call {
     uint64_t number;    /* of the event */
     uint64_t lap;       /* in which it was begun */
     int64_t began_ms, again_ms;
-    uint32_t at_least; /* READ: increments that it must show */
+    uint32_t at_least; /* READ: increments that it must show; COUNT: tags */
     struct call *next;
 };
 
 struct lap {
     uint64_t acked, reads, errors, stale, duplicates;
+    uint64_t counts, miscounted, partial, widest_bound;
     int64_t max_ms;
     enum kind max_kind;
     int64_t max_began_ms;  /* wall clock */
@@ -79,12 +92,22 @@ static struct {
     struct lap lap;
     uint64_t lap_no, open[2]; /* calls of this lap and of the one before it, by lap_no & 1 */
     uint64_t final_lost, final_double, final_unread;
-} book;
+    uint32_t tags_sent, tags_acked;
+    int64_t count_ms; /* when the next count is due; INT64_MAX: none is */
+    FILE *waits;
+} book = {.count_ms = INT64_MAX};
 
 static int64_t now_ms(void)
 {
     struct timespec t;
     (void)clock_gettime(CLOCK_MONOTONIC, &t);
+    return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+}
+
+static int64_t wall_ms(void)
+{
+    struct timespec t;
+    (void)clock_gettime(CLOCK_REALTIME, &t);
     return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
@@ -153,6 +176,7 @@ static enum oneid_code submit_event(struct oneid_client *c, struct call *k)
     char message_id[64];
     struct name names[2];
     struct oneid_identity ids[2];
+    struct oneid_str tag = oneid_str_of("counted");
     struct oneid_value counters[] = {
         {.name = "points", .type = ONEID_INTEGER, .integer = 1},
         {.name = "qty", .type = ONEID_INTEGER, .integer = weight_of(k->number)}};
@@ -168,6 +192,8 @@ static enum oneid_code submit_event(struct oneid_client *c, struct call *k)
     } else {
         e.counters = counters;
         e.n_counters = 2;
+        e.tags_add = &tag;
+        e.n_tags_add = k->id == 0;
     }
     return oneid_then(oneid_ingest(c, &e, DEADLINE_MS), on_answer, k);
 }
@@ -187,6 +213,8 @@ static void submit(struct call *k)
         struct name name;
         name_of(k->person, k->id, &name);
         rc = oneid_then(oneid_get(c, &name.id, 0, DEADLINE_MS), on_answer, k);
+    } else if (k->kind == COUNT) {
+        rc = oneid_then(oneid_count(c, "tag(counted)", DEADLINE_MS), on_answer, k);
     } else {
         rc = submit_event(c, k);
     }
@@ -222,12 +250,17 @@ static void begin(enum kind kind, uint32_t person, unsigned id, unsigned other)
                        .began_ms = now_ms()};
     if (kind == READ) {
         k->at_least = acked_of(p, id);
+    } else if (kind == COUNT) {
+        k->at_least = book.tags_acked;
+        book.count_ms = INT64_MAX;
     } else {
         k->number = book.number++;
     }
     if (kind == INCREMENT) {
         p->increments++;
         p->weight += weight_of(k->number);
+        book.tags_sent += id == 0 && !p->is_tagged;
+        p->is_tagged |= id == 0;
     }
     book.in_flight++;
     book.open[k->lap & 1]++;
@@ -273,16 +306,22 @@ static void end_call(struct call *k)
 {
     int64_t took = now_ms() - k->began_ms;
     if (took > book.lap.max_ms) {
-        struct timespec t;
-        (void)clock_gettime(CLOCK_REALTIME, &t);
         book.lap.max_ms = took;
         book.lap.max_kind = k->kind;
-        book.lap.max_began_ms = (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000 - took;
+        book.lap.max_began_ms = wall_ms() - took;
     }
     book.in_flight--;
     book.open[k->lap & 1]--;
     k->next = book.spare;
     book.spare = k;
+}
+
+static void note_wait(const struct call *k, const struct oneid_result *r)
+{
+    int64_t took = now_ms() - k->began_ms;
+    if (book.waits)
+        (void)fprintf(book.waits, "%" PRId64 " %" PRId64 " %" PRIu64 "\n", wall_ms() - took, took,
+                      (oneid_result_one_id(r) >> SLOT_SHIFT) % SLOTS);
 }
 
 static void note_error(const struct oneid_result *r)
@@ -309,6 +348,28 @@ static void end_read(struct call *k, const struct oneid_result *r)
                       ", acknowledged before the read %" PRIu32 ", sent %" PRIu32 "\n",
                       k->person, k->id, points, k->at_least, p->increments);
     }
+    note_wait(k, r);
+    end_call(k);
+}
+
+static void end_count(struct call *k, const struct oneid_result *r)
+{
+    const struct oneid_totals *t = oneid_result_totals(r);
+    assert(t);
+    uint64_t bound = t->in_flight_merges;
+    book.lap.counts++;
+    if (oneid_result_is_partial(r)) {
+        book.lap.partial++;
+    } else if (t->count + bound < k->at_least || t->count > book.tags_sent + bound) {
+        book.lap.miscounted++;
+        (void)fprintf(stderr,
+                      "ledger: at %" PRId64 " a count is %" PRIu64 " with a bound of %" PRIu64
+                      ", acknowledged before it %" PRIu32 ", sent %" PRIu32 "\n",
+                      wall_ms(), t->count, bound, k->at_least, book.tags_sent);
+    } else if (bound > book.lap.widest_bound) {
+        book.lap.widest_bound = bound;
+    }
+    book.count_ms = k->began_ms + COUNT_MS;
     end_call(k);
 }
 
@@ -326,14 +387,21 @@ static void on_answer(void *ctx, const struct oneid_result *r)
         put_again(k);
         return;
     }
+    if (k->kind == COUNT) {
+        end_count(k, r);
+        return;
+    }
     const struct oneid_outcome *outcome = oneid_result_outcome(r);
     assert(outcome);
     book.lap.acked++;
     book.lap.duplicates += outcome->duplicate;
-    if (k->kind == INCREMENT)
+    if (k->kind == INCREMENT) {
+        book.tags_acked += k->id == 0 && p->acked[0] == 0;
         p->acked[k->id]++;
-    else if (outcome->n_refused == 0)
+        note_wait(k, r);
+    } else if (outcome->n_refused == 0) {
         know_linked(p, k->id, k->other);
+    }
     end_call(k);
 }
 
@@ -374,7 +442,7 @@ static void turn(int timeout_ms)
 static void print_lap(const char *kind)
 {
     const struct lap *l = &book.lap;
-    static const char *const KINDS[] = {"increment", "link", "read"};
+    static const char *const KINDS[] = {"increment", "link", "read", "count"};
     (void)printf("{\"%s\":true,\"slowest\":\"%s\",\"began_ms\":%" PRId64 ",\"acked\":%" PRIu64
                  ",\"reads\":%" PRIu64 ",\"stale\":%" PRIu64 ",\"client_errors\":%" PRIu64
                  ",\"duplicates\":%" PRIu64 ",\"max_ms\":%" PRId64 ",\"persons\":%" PRIu32
@@ -389,7 +457,10 @@ static void print_lap(const char *kind)
             comma = ",";
         }
     }
-    (void)printf("},\"text\":\"%s\",\"lost\":%" PRIu64 ",\"double\":%" PRIu64 ",\"unread\":%" PRIu64
+    (void)printf("},\"counts\":%" PRIu64 ",\"miscounted\":%" PRIu64 ",\"partial\":%" PRIu64
+                 ",\"widest_bound\":%" PRIu64,
+                 l->counts, l->miscounted, l->partial, l->widest_bound);
+    (void)printf(",\"text\":\"%s\",\"lost\":%" PRIu64 ",\"double\":%" PRIu64 ",\"unread\":%" PRIu64
                  "}\n",
                  l->text, book.final_lost, book.final_double, book.final_unread);
     (void)fflush(stdout);
@@ -432,6 +503,8 @@ static void send_events(unsigned rate)
         last = now;
         for (; due >= 1 && book.in_flight < book.in_flight_max; due--)
             begin_any();
+        if (now >= book.count_ms)
+            begin(COUNT, 0, 0, 0);
         due = due > 64 ? 64 : due; /* limits the burst after a stall */
         turn(5);
     }
@@ -529,11 +602,25 @@ static void balance(void)
     print_lap("end");
 }
 
+static bool take_options(int argc, char **argv)
+{
+    for (int option; (option = getopt(argc, argv, "cw:")) != -1;) {
+        if (option == 'c')
+            book.count_ms = 0;
+        else if (option != 'w' || book.waits || !(book.waits = fopen(optarg, "w")))
+            return false;
+    }
+    return true;
+}
+
 int main(int argc, char **argv)
 {
-    if (argc < 8 || argc > 7 + ROUTERS_MAX) {
-        (void)fprintf(stderr,
-                      "usage: oneid-fault-ledger RATE IN_FLIGHT SEED RUN KEY TRUST ROUTER...\n");
+    bool is_understood = take_options(argc, argv);
+    argc -= optind - 1;
+    argv += optind - 1;
+    if (!is_understood || argc < 8 || argc > 7 + ROUTERS_MAX) {
+        (void)fprintf(stderr, "usage: oneid-fault-ledger [-c] [-w FILE] RATE IN_FLIGHT SEED RUN "
+                              "KEY TRUST ROUTER...\n");
         return 2;
     }
     book.in_flight_max = strtoul(argv[2], NULL, 10);
@@ -562,5 +649,5 @@ int main(int argc, char **argv)
         free(k);
     }
     free(book.persons);
-    return 0;
+    return book.waits && fclose(book.waits) != 0;
 }

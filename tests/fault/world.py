@@ -11,10 +11,11 @@ from harness import BIN, Cluster, with_clock, write_clock  # noqa: E402
 
 NODES, ROUTERS, SHARDS = 3, 2, 6
 SPARE = NODES + 1  # not in the cluster at first
+GUEST = SPARE + 1  # in it only while shards have five replicas
 DISK_NODES = (3, 4)  # have a small disk; at most one of them is the spare
 CLOCK_NODE = 2  # has a clock that can be set
 DISK_MB = 2048  # hundreds of rounds fill 512 with logs and states
-HOSTS = [f"node-{i + 1}" for i in range(SPARE)] + [f"router-{i + 1}" for i in range(ROUTERS)] + ["client"]
+HOSTS = [f"node-{i + 1}" for i in range(GUEST)] + [f"router-{i + 1}" for i in range(ROUTERS)] + ["client"]
 
 
 class Wire:
@@ -58,30 +59,20 @@ class Wire:
         self.process.wait()
 
 
-class FaultCluster(Cluster):
-    def __init__(self, wire, folder, small_disk, clock_library, **options):
-        self.wire = wire
-        super().__init__(nodes=SPARE, shards=SHARDS, routers=ROUTERS, replicas=NODES, folder=folder, name="fault", secure=True,
-                         host_of=(lambda key: wire.ips[key]) if wire else lambda key: "127.0.0.1", **options)
-        self.members, self.spare = list(range(1, NODES + 1)), SPARE
+class ChangingCluster(Cluster):
+    """It has keys and ports for `nodes`. Its file names only its members."""
+
+    def __init__(self, nodes, members, **options):
+        super().__init__(nodes=nodes, routers=ROUTERS, secure=True, **options)
         with open(self.file, encoding="utf-8") as f:
             self.lines = f.read().splitlines()
+        self.members = list(members)
         self.name_nodes(self.members)
-        self.clock_library = clock_library
-        self.clock_file = os.path.join(folder, "clock")
-        self.set_clock(0)
-        for node in DISK_NODES if small_disk else ():
-            os.makedirs(self.node_folder(node), mode=0o700)
-            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_MB}m,mode=0700", "tmpfs",
-                            self.node_folder(node)], check=True)
 
     def is_of_other(self, line, nodes):
         """Does this line declare a node other than these?"""
-        found = re.match(r"\s*- \{id: (\d+), listen: \"(\S+)\"", line)
-        return found and found[2] in self.ends() and int(found[1]) not in nodes
-
-    def ends(self):
-        return [f"tcp://{self.wire.ips[f'node-{i + 1}'] if self.wire else '127.0.0.1'}:{p}" for i, p in enumerate(self.node_ports)]
+        found = re.match(r"\s*- \{id: (\d+), listen: \"\S+:(\d+)\"", line)
+        return found and int(found[2]) in self.node_ports and int(found[1]) not in nodes
 
     def name_nodes(self, nodes):
         """Rewrites the cluster file to list these nodes."""
@@ -97,6 +88,35 @@ class FaultCluster(Cluster):
         self.wait_serving()
         return self
 
+    def start_key(self, key):
+        kind, number = key.split("-")
+        (self.start_node if kind == "node" else self.start_router)(int(number))
+
+    def start_joiner(self, node):
+        self.members = sorted([*self.members, node])
+        self.name_nodes(self.members)
+        self.start_node(node)
+
+    def stop_leaver(self, node):
+        self.terminate(f"node-{node}")
+        self.members.remove(node)
+        self.name_nodes(self.members)
+
+
+class FaultCluster(ChangingCluster):
+    def __init__(self, wire, folder, small_disk, clock_library, **options):
+        self.wire = wire
+        super().__init__(GUEST, range(1, NODES + 1), shards=SHARDS, replicas=NODES, folder=folder, name="fault",
+                         host_of=(lambda key: wire.ips[key]) if wire else lambda key: "127.0.0.1", **options)
+        self.spare = SPARE
+        self.clock_library = clock_library
+        self.clock_file = os.path.join(folder, "clock")
+        self.set_clock(0)
+        for node in DISK_NODES if small_disk else ():
+            os.makedirs(self.node_folder(node), mode=0o700)
+            subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_MB}m,mode=0700", "tmpfs",
+                            self.node_folder(node)], check=True)
+
     def node_folder(self, i):
         return os.path.join(self.folder, "data", f"node-{i}")
 
@@ -104,10 +124,6 @@ class FaultCluster(Cluster):
         if key == f"node-{CLOCK_NODE}" and self.clock_library:
             args = with_clock(args, self.clock_file)
         return self.wire.inside(key, args) if self.wire else args
-
-    def start_key(self, key):
-        kind, number = key.split("-")
-        (self.start_node if kind == "node" else self.start_router)(int(number))
 
     def set_clock(self, seconds):
         write_clock(self.clock_file, seconds)
@@ -155,8 +171,8 @@ class FaultCluster(Cluster):
 class Ledger:
     """See ledger.c."""
 
-    def __init__(self, cluster, rate, in_flight, seed):
-        args = [f"{BIN}/oneid-fault-ledger", str(rate), str(in_flight), str(seed), f"r{seed}",
+    def __init__(self, cluster, rate, in_flight, seed, options=()):
+        args = [f"{BIN}/oneid-fault-ledger", *options, str(rate), str(in_flight), str(seed), f"r{seed}",
                 os.path.join(cluster.folder, "keys/admin.key"), os.path.join(cluster.folder, "keys/allowed")]
         args += cluster.router_ends
         self.errors = open(os.path.join(cluster.folder, "ledger.log"), "wb")
