@@ -1,0 +1,70 @@
+"""Judges and prints a result of tests/bench/grow."""
+PAUSE_MS, P99_TIMES = 50, 2
+KINDS = ("all", "update", "get", "count")
+
+
+def correctness(r):
+    """Yields the name of each check, whether it held, and its figures."""
+    load, ledger, events, wanted = r["load"], r["ledger"], r["events"], r["wanted"]
+    yield ("shape", r["nodes"] == wanted["nodes"] and len(r["placement"]) == wanted["shards"]
+           and all(len(set(nodes) & set(r["nodes"])) == len(nodes) == wanted["replicas"] for nodes in r["placement"]),
+           f"nodes {r['nodes']}, shards on {r['placement']}")
+    errors, partial = load["errors"] + ledger["client_errors"], load["partial"] + ledger["partial"]
+    requests = load["requests"] + ledger["acked"] + ledger["reads"] + ledger["counts"]
+    yield ("no client error", errors == partial == 0,
+           f"{errors} errors and {partial} partial answers in {requests} requests"
+           + (f": {load['codes']}, ledger {ledger['codes']}" if errors else ""))
+    yield ("events count once", events["counted"] == events["acknowledged"] > 0,
+           f"{events['acknowledged']} acknowledged, {events['counted']} counted")
+    wrong = sum(ledger[key] for key in ("lost", "double", "unread", "stale"))
+    yield ("the ledger balances", ledger["persons"] > 0 and not wrong,
+           "{lost} lost, {double} double, {unread} unread of {persons} persons; {stale} stale reads".format(**ledger))
+    yield ("counts within bounds", ledger["counts"] > 0 and not ledger["miscounted"],
+           "{miscounted} of {counts} beyond their bound; the widest bound was {widest_bound}".format(**ledger))
+    yield "oneidctl check", r["check"]["ok"], "found nothing" if r["check"]["ok"] else str(r["check"])
+    yield "no crash", r["crashes"] == 0, f"{r['crashes']} crashes, {len(r['kills'])} kills"
+    if r["cancels"]:
+        met = [c["step"] for c in r["cancels"] if c["reached"]]
+        yield ("a cancel met each step", set(met) == {c["step"] for c in r["cancels"]},
+               f"{len(met)} of {len(r['cancels'])} cancels came at their step")
+
+
+def times(r):
+    seen = [s for s in r["splits"] if s.get("requests")]
+    pause = max((s["pause_ms"] for s in seen), default=0)
+    yield (f"pause at most {PAUSE_MS} ms", len(seen) == len(r["splits"]) and pause <= PAUSE_MS,
+           f"{pause:g} ms, the longest of {len(seen)} splits")
+    p99 = {p["name"]: p["p99_ms"]["all"] for p in r["periods"] if p["p99_ms"]}
+    during, before, after = p99["growth"], p99["usual before"], p99["usual after"]
+    yield (f"p99 at most {P99_TIMES} x usual", during <= P99_TIMES * max(before, after),
+           f"{during:.1f} ms: {during / before:.2f} x the single node's, {during / after:.2f} x the grown cluster's;"
+           " the greater usual p99 counts")
+
+
+def checks(r, is_timed):
+    """`held` is None if the check is not judged."""
+    return [{"name": name, "held": held, "text": text} for name, held, text in correctness(r)] + \
+        [{"name": name, "held": held if is_timed else None, "text": text} for name, held, text in times(r)]
+
+
+def lines(r):
+    yield f"{r['machine']}; {r['members']} members; seed {r['seed']}"
+    if r["maximum"]:
+        yield ("maximum: {first} requests/s on the single node, {largest} on a cluster founded with all nodes, shards"
+               " and replicas".format(**r["maximum"]))
+    yield (f"load: {r['rate']} requests/s{', half the lower maximum' if r['maximum'] else ''}: {r['ledger_rate']} of"
+           f" the ledger, the rest {r['mix']}")
+    yield f"\n{'p99, ms':16}{'seconds':>8}" + "".join(f"{kind:>9}" for kind in KINDS)
+    for p in r["periods"]:
+        yield (f"{p['name']:16}{(p['ended_ms'] - p['began_ms']) / 1000:8.1f}"
+               + "".join(f"{p['p99_ms'][kind]:9.1f}" if kind in p["p99_ms"] else f"{'-':>9}" for kind in KINDS))
+    yield f"\n{'split, ms':16}{'requests':>8}{'longest':>9}{'noise':>9}{'pause':>9}"
+    for s in r["splits"]:
+        yield f"{'{shard} -> {child}'.format(**s):16}" + (
+            "{requests:8}{longest_ms:9}{noise_ms:9g}{pause_ms:9g}".format(**s) if s["at_ms"] else "not in the logs")
+    yield ""
+    for c in r["cancels"]:
+        yield f"cancel of {c['command']} at {c['step']}: {c['state']}" + ("" if c["reached"] else ", step not seen")
+    yield f"{len(r['refusals'])} commands of the operator were repeated; {r['self_cancelled']} tasks gave up\n"
+    for c in r["checks"]:
+        yield f"{ {True: 'held', False: 'MISSED', None: 'unjudged'}[c['held']]:9}{c['name']:25}{c['text']}"
