@@ -2,7 +2,7 @@
 # sanitizer unless a list below says otherwise (docs/internals/testing.md). The lists are patterns of FILE.CLASS.METHOD.
 
 # Too large for a sanitizer, with a preloaded clock, under valgrind, or with no use for one.
-set(never_sanitized "^test_(stall|retail|retail_orders|retail_questions|random_measures|everyday_cases|generated|days|sizes|figures|abi|install|releases)\\.|LongTest|WrongClockTest|StarvationTest|ValgrindTest|the_wheel")
+set(never_sanitized "^test_(stall|retail|retail_orders|retail_questions|random_measures|everyday_cases|generated|days|sizes|figures|abi|install|releases|grow)\\.|LongTest|WrongClockTest|StarvationTest|ValgrindTest|the_wheel")
 # Many processes or much data: they count for two when tests run side by side, and run optimised ...
 set(heavy "${never_sanitized}|^test_split_backup\\.FollowingTest|^test_(join|nodes|check|ops|model)\\.|UnderLoad|the_drills|ReplicatedCrash|Crowd|Rotation|orders_that_name_one_phone|deadline_wins_over|briefly_away_needs_no_copy")
 # ... but for these, so that the sanitizer sees replicas come and go.

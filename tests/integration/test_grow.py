@@ -1,0 +1,255 @@
+"""Real clusters get more shards and replicas: under load, with erases, with edited files, and from release 0.2."""
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import released
+import test_erase_files
+import test_releases
+from harness import PATIENT, Cluster
+from test_erase_files import event, mark, other
+
+sys.path[:0] = [str(released.ROOT / "tests/fault"), str(released.ROOT / "tests/bench")]
+from lib import grow_load  # noqa: E402
+from world import ChangingCluster  # noqa: E402
+
+PEOPLE = 600
+# Recorded questions whose answers name shards, or are the first members of a listing.
+ABOUT_SHARDS = r"stats|status|node |probe\.c|list true --limit|watch loyal --from start"
+
+
+def reshape(cluster, *options):
+    cluster.ctl("rebalance", *options, "--yes", "--wait", *PATIENT)
+
+
+def placement(cluster):
+    return [shard["nodes"] for shard in cluster.json("shard", "list", *PATIENT)["shards"]]
+
+
+def wait_well(cluster):
+    cluster.wait(lambda: cluster.ctl("check", check=False).returncode == 0, "oneidctl check finds nothing")
+
+
+def grow(test, *options):
+    """Runs tests/bench/grow, and returns its result."""
+    file = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory()), "result.json")
+    done = subprocess.run([released.ROOT / "tests/bench/grow", "--json", file, *options], capture_output=True,
+                          text=True)
+    test.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+    return json.loads(file.read_text())
+
+
+class MeasureTest(unittest.TestCase):
+    def test_a_pause_is_the_wait_of_the_moved_slots_beyond_their_noise(self):
+        waits = [(began, 3, 9) for began in range(0, 9000, 10)]
+        waits += [(4000, 500, 9), (4995, 43, 9), (5000, 900, 1), (5300, 700, 9)]
+        pause = grow_load.pause_of(waits, 5000, {9})
+        self.assertEqual((pause["longest_ms"], pause["noise_ms"], pause["pause_ms"]), (43, 3, 40))
+
+    def test_p99(self):
+        self.assertEqual([grow_load.p99_of({900: n, 10: 1000 - n}) for n in (10, 11)], [10, 900])
+
+
+class CommandTest(unittest.TestCase):
+    def test_a_small_growth_with_kills_and_a_cancel(self):
+        result = grow(self, "--kill", "--cancel", "joining", "--members", "2000", "--shards", "2", "--rate", "200",
+                      "--seconds", "1")
+        self.assertEqual((result["nodes"], len(result["splits"])), ([2, 3, 4], 1))
+        self.assertTrue(result["kills"] and result["cancels"])
+
+
+class CommandLongTest(unittest.TestCase):
+    def test_a_cancel_at_each_step(self):
+        result = grow(self, "--cancel", "--members", "20000", "--rate", "1000", "--seconds", "1")
+        self.assertIn("cancelled", {cancel["state"] for cancel in result["cancels"]})
+
+    def test_the_load_is_half_the_lower_maximum(self):
+        result = grow(self, "--untimed", "--members", "20000", "--nodes", "5", "--seconds", "3")
+        self.assertEqual(result["rate"], min(result["maximum"].values()) // 2)
+
+
+class EraseTest(unittest.TestCase):
+    def erase(self, n):
+        self.cluster.ctl("erase", f"member:{mark('member', n)}", "--yes", *PATIENT)
+
+    def marks(self):
+        """The people who have bytes in a file."""
+        found = set()
+        for path in pathlib.Path(self.cluster.folder, "data").rglob("*"):
+            try:
+                found.update(map(int, re.findall(rb"zqx_[a-z]+_(\d+)0x", path.read_bytes())))
+            except (FileNotFoundError, IsADirectoryError):
+                continue
+        return found
+
+    def wait_clean(self, people):
+        c = self.cluster
+        for n in people:
+            c.wait(lambda: c.json("erased", f"member:{mark('member', n)}", *PATIENT)["files_clean"], f"{n} is clean")
+        self.assertEqual(self.marks() & set(people), set())
+
+    def begin_slow_split(self):
+        """The child's copy takes minutes at this rate."""
+        c = self.cluster
+        fetches = sum(c.log(key).count("state_fetch_started") for key in c.logs)
+        task = c.json("rebalance", "--shards", "2", "--rate", "0.01", "--yes", *PATIENT)["task"]["task"]
+        c.wait(lambda: sum(c.log(key).count("state_fetch_started") for key in c.logs) > fetches, "the child fetches")
+        return str(task)
+
+    def test_erases_before_during_and_after_splits_leave_no_byte(self):
+        c = self.cluster = Cluster(nodes=3, shards=1, replicas=3, schema=test_erase_files.SCHEMA,
+                                   limits="limits: {checkpoint_seconds: 1}").start()
+        self.addCleanup(c.stop)
+        people = range(1, 41)
+        c.events([other(n) for n in range(PEOPLE)] +
+                 [event(lambda kind, _: mark(kind, f"{n}0x"), n, {"member": mark("member", n),
+                                                                  "openid": mark("openid", f"{n}0x")}) for n in people])
+        c.wait(lambda: self.marks() == set(people), "all marks are in files")
+        left = iter(people)
+        erased = []
+
+        def erase(n):
+            for person in [next(left) for _ in range(n)]:
+                self.erase(person)
+                erased.append(person)
+
+        erase(4)
+        task = self.begin_slow_split()
+        erase(4)
+        self.assertEqual(c.json("node", "cancel", task, "--wait", *PATIENT)["state"], "cancelled")
+        self.assertEqual(len(placement(c)), 1)
+        self.wait_clean(erased)
+
+        task = str(c.json("rebalance", "--shards", "2", "--yes", *PATIENT)["task"]["task"])
+        c.wait(lambda: (len(erased) < 30 and erase(1)) or c.json("node", "task", task, *PATIENT)["state"] == "done",
+               "the split is done")
+        self.wait_clean(erased)
+        erase(8)
+        self.wait_clean(erased)
+        self.assertEqual(self.marks(), set(people) - set(erased))
+        self.assertEqual((len(placement(c)), c.count("true")), (2, PEOPLE + len(people) - len(erased)))
+        c.events([{"ids": {"member": mark("member", n)}, "ts": 1700000000000} for n in erased], check=False)
+        self.assertEqual(c.count("true"), PEOPLE + len(people) - len(erased), "a barrier is lost")
+        wait_well(c)
+
+
+class ClusterFileTest(unittest.TestCase):
+    def set_numbers(self, shards, replicas):
+        c = self.cluster
+        for key, number in (("shards", shards), ("replicas", replicas)):
+            c.lines = [re.sub(rf"^{key}: \d+", f"{key}: {number}", line) for line in c.lines]
+        c.name_nodes(c.members)
+
+    def assert_whole(self):
+        c = self.cluster
+        c.events([{"message_id": f"{self.rounds}-{n}", "ids": {"member": f"m{n}"}, "add": {"points": 1}}
+                  for n in range(PEOPLE)])
+        self.rounds += 1
+        self.assertEqual((c.count(f"points = {self.rounds}"), c.count("true")), (PEOPLE, PEOPLE))
+        self.assertEqual([len(nodes) for nodes in placement(c)], [3, 3])
+        wait_well(c)
+
+    def test_files_may_have_the_old_or_the_new_numbers(self):
+        c = self.cluster = ChangingCluster(4, [1, 2, 3], shards=1, replicas=1).start()
+        self.addCleanup(c.stop)
+        self.rounds = 0
+        reshape(c, "--replicas", "3", "--shards", "2")
+        self.assert_whole()
+        self.set_numbers(2, 3)
+        c.start_joiner(4)
+        c.ctl("node", "replace", "1", "4", "--wait", *PATIENT)
+        c.stop_leaver(1)
+        self.assertTrue(all(4 in nodes for nodes in placement(c)))
+        self.assert_whole()
+        for numbers in ((2, 3), (1, 1)):
+            c.terminate(*c.processes)
+            self.set_numbers(*numbers)
+            c.start()
+            self.assert_whole()
+
+
+def unordered(value):
+    """Listings go shard by shard, so a split changes their order."""
+    if isinstance(value, dict):
+        return {key: unordered(item) for key, item in value.items()}
+    if isinstance(value, list) and all(isinstance(item, str) for item in value):
+        return sorted(value)
+    if isinstance(value, list) and all(isinstance(item, dict) and "one_id" in item for item in value):
+        return sorted(map(unordered, value), key=lambda item: (item.get("id", ""), item["one_id"] or ""))
+    return value
+
+
+@test_releases.needs_clock
+class Release02Test(unittest.TestCase):
+    release = "0.2"
+    file, recorded, thaw = (getattr(test_releases.EachRelease, name) for name in ("file", "recorded", "thaw"))
+
+    def split(self, name, gateways=0):
+        c = self.thaw(name, gateways=gateways)
+        c.serve()
+        self.assertIn("oneidctl upgrade", c.ctl("rebalance", "--shards", "6", "--yes", check=False).stderr)
+        c.ctl("upgrade", "--yes", *PATIENT)
+        reshape(c, "--shards", "6")
+        self.assertEqual(len(placement(c)), 6)
+        return c
+
+    def expect(self, c, steps):
+        answers = test_releases.answers
+        for step in steps:
+            if not re.match(ABOUT_SHARDS, name := answers.name_of(step["ask"])):
+                recorded, answer = (unordered(answers.masked(value, ["catalogue"]))  # the upgrade raises it
+                                    for value in (step["answer"], answers.ask(c, step["ask"])))
+                self.assertEqual(list(answers.differences(recorded, answer))[:5], [], name[:120])
+
+    def test_the_killed_folder_splits(self):
+        self.expect(self.split("killed"), self.recorded("killed"))
+
+    def test_the_stopped_folder_splits(self):
+        self.expect(self.split("stopped", 1), self.recorded("stopped"))
+
+
+class OldClientLongTest(unittest.TestCase):
+    def test_oneidctl_and_library_of_release_0_2_use_a_grown_cluster(self):
+        old = released.built("0.2") / "build/bin"
+        c = Cluster(nodes=3, shards=1, replicas=1).start()
+        self.addCleanup(c.stop)
+
+        def ctl(*args, data=None):
+            done = subprocess.run([old / "oneidctl", *args, "-c", c.file, "--json", *PATIENT], input=data,
+                                  capture_output=True, text=True)
+            self.assertEqual(done.returncode, 0, f"{args}: {done.stdout}{done.stderr}")
+            return [json.loads(line) for line in done.stdout.splitlines()]
+
+        def tag(people):
+            events = ({"message_id": f"m{n}", "ids": {"member": f"m{n}"}, "tags": ["vip"]} for n in people)
+            ctl("import", "-", data="\n".join(map(json.dumps, events)) + "\n")
+
+        ctl("segment", "define", "vips", "tag(vip)")
+        cursor = ctl("watch", "vips", "--once")[-1]["cursor"]
+        tag(range(100))
+        reshape(c, "--replicas", "3", "--shards", "3")
+        tag(range(50, 200))
+        self.assertEqual(ctl("count", "segment(vips)")[0]["count"], 200)
+        members = ctl("list", "tag(vip)", "--limit", "1000")[0]["members"]
+        self.assertEqual(len(set(members)), 200)
+        self.assertCountEqual([t["one_id"] for t in ctl("watch", "vips", "--from", cursor, "--once") if "event" in t],
+                              members)
+        self.assertEqual(len(ctl("export", "true", "--fields", "tags")), 200)
+        self.assertIn(ctl("get", "member:m7")[0]["one_id"], members)
+        self.assertEqual([len(ctl(command)[0]["shards"]) for command in ("stats", "status")], [3, 3])
+        self.assertEqual(ctl("node", "list")[0]["replicas"], 3)
+        ctl("node", "tasks")
+        for n in range(8):
+            ctl("erase", f"member:m{n}", "--yes")
+        for n in range(8):
+            c.wait(lambda: ctl("erased", f"member:m{n}")[0]["files_clean"], "the receipt is clean")
+        wait_well(c)
+        self.assertTrue(ctl("check")[0]["ok"])
+
+
+if __name__ == "__main__":
+    unittest.main()
