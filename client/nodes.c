@@ -198,8 +198,9 @@ static struct oneid_call *change(struct oneid_client *c, struct input *in,
 static struct oneid_call *begin(struct oneid_client *c, enum node_task_kind kind, uint16_t node,
                                 uint16_t other, const char *endpoint, uint32_t deadline_ms)
 {
-    struct map_change p = {.op = MAP_CHANGE_BEGIN,
-                           .request = {kind, node, other, bytes_of_str(endpoint), 0}};
+    struct map_change p = {
+        .op = MAP_CHANGE_BEGIN,
+        .request = {.kind = kind, .node = node, .other = other, .listen = bytes_of_str(endpoint)}};
     return change(c, NULL, &p, deadline_ms);
 }
 

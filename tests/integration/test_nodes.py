@@ -251,17 +251,20 @@ class NodesTest(unittest.TestCase):
         ctl = self.cluster.ctl
         self.load(0)
         self.assertIn("nothing to do", ctl("rebalance").stdout)
-        self.node("drain", "2", "--wait")  # node 1 gets its shard
-        self.node("replace", "3", "2", "--wait")
-        self.node("replace", "4", "1", "--wait")  # now node 1 has three shards, and node 2 has one
+        self.node("drain", "2", "--wait")
+        (full,) = [n["node"] for n in self.nodes()["nodes"] if n["replicas"] == 2]
+        gone = sorted({1, 3, 4} - {full})
+        self.node("replace", str(gone[0]), "2", "--wait")
+        self.node("replace", str(gone[1]), str(full), "--wait")  # now it has three shards, and node 2 has one
         plan = json.loads(ctl("rebalance", "--simulate", "--json").stdout)
-        self.assertEqual([(n["replicas_before"], n["replicas_after"]) for n in plan["nodes"]], [(3, 2), (1, 2)])
+        self.assertEqual({n["node"]: (n["replicas_before"], n["replicas_after"]) for n in plan["nodes"]},
+                         {full: (3, 2), 2: (1, 2)})
         (move,) = plan["moves"]
         out = subprocess.run([f"{BIN}/oneidctl", "rebalance", "-c", self.cluster.file], stdin=subprocess.DEVNULL,
                              capture_output=True, text=True)
         self.assertEqual(out.returncode, 1)  # not confirmed
-        self.assertRegex(out.stdout, rf"shard {move['shard']} +nodes 1\* -> 2\*")
-        for node in (3, 4):
+        self.assertRegex(out.stdout, rf"shard {move['shard']} +nodes {full}\* -> 2\*")
+        for node in gone:
             self.cluster.terminate(f"node-{node}")
         loading = self.loading(1, 2, 3, 4, 5)
         done = json.loads(ctl("rebalance", "--yes", "--wait", "--json").stdout)

@@ -38,8 +38,8 @@ class ReplicasTest(Case):
     def test_replicas_rise_and_fall_under_writes(self):
         self.open(nodes=5, shards=2, schema=schema_of_default_cluster())
         c, out = self.cluster, os.path.join(self.cluster.folder, "gen")
-        subprocess.run([f"{BIN}/oneid-load", "gen", "--persons", "500", "--events", "6000", "--parts", "3", "--out", out,
-                        "-c", c.file], check=True, capture_output=True)
+        subprocess.run([f"{BIN}/oneid-load", "gen", "--persons", "500", "--events", "6000", "--parts", "3",
+                        "--out", out, "-c", c.file], check=True, capture_output=True)
         for part, n in enumerate((3, 5, 1), 1):
             with open(os.path.join(out, f"events-{part}.jsonl"), "rb") as f:
                 lines = f.readlines()
@@ -63,7 +63,8 @@ class ReplicasTest(Case):
             self.assertEqual([len(nodes) for nodes in wanted], [n, n])
             c.wait(lambda wanted=wanted: self.shards() == wanted, "the groups are as planned")
         c.wait(lambda: c.stats()["merging"] == 0, "no merge in flight")
-        books = subprocess.run([f"{BIN}/oneid-load", "check", "--expected", os.path.join(out, "expected.json"), "-c", c.file],
+        expected = os.path.join(out, "expected.json")
+        books = subprocess.run([f"{BIN}/oneid-load", "check", "--expected", expected, "-c", c.file],
                                capture_output=True, text=True, check=False)
         self.assertEqual(books.returncode, 0, books.stdout + books.stderr)
 

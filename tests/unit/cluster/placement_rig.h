@@ -39,6 +39,12 @@ static inline struct node_task_spec request(enum node_task_kind kind, node_id no
         .kind = kind, .node = node, .other = other, .listen = bytes_of_str(listen)};
 }
 
+/* Equal maps have equal bytes. */
+static inline bool is_same_map(const struct cluster_map *other)
+{
+    return bytes_equal(bytes_of(&m, sizeof m), bytes_of(other, sizeof m));
+}
+
 static inline void expect_unchanged(void)
 {
     assert_memory_equal(&m, &before, sizeof m);

@@ -24,7 +24,7 @@ static void expect_round_trip(void)
     cluster_map_encode(&m, &b);
     if (cluster_map_decode(buf_bytes(&b), &back, &err) != ERR_OK)
         fail_msg("%s", err.msg);
-    assert_int_equal(memcmp(&m, &back, sizeof m), 0);
+    assert_true(is_same_map(&back));
     buf_free(&b);
 }
 
@@ -41,7 +41,7 @@ static enum error_code send(struct node_task_spec q)
     enum error_code rc = map_change_apply(&m, &c, NOW, &task, &err);
     buf_free(&wire);
     buf_free(&steps);
-    assert_true(rc == ERR_OK || memcmp(&m, &before, sizeof m) == 0);
+    assert_true(rc == ERR_OK || is_same_map(&before));
     return rc;
 }
 

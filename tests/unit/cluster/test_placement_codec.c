@@ -11,9 +11,11 @@ static const struct map_change *examples(size_t *n)
 {
     static struct map_change list[6];
     list[0] = (struct map_change){.op = MAP_CHANGE_SEED, .map = bytes_of_str("a map")};
-    list[1] = (struct map_change){
-        .op = MAP_CHANGE_BEGIN,
-        .request = {NODE_TASK_REPLACE, 65535, 7, bytes_of_str("tcp://10.0.0.7:7400"), 0}};
+    list[1] = (struct map_change){.op = MAP_CHANGE_BEGIN,
+                                  .request = {.kind = NODE_TASK_REPLACE,
+                                              .node = 65535,
+                                              .other = 7,
+                                              .listen = bytes_of_str("tcp://10.0.0.7:7400")}};
     list[2] = (struct map_change){.op = MAP_CHANGE_CANCEL, .task = UINT32_MAX};
     list[3] = (struct map_change){
         .op = MAP_CHANGE_SETTLE, .shard = CLUSTER_SHARDS_MAX - 1, .changed = UINT64_MAX};

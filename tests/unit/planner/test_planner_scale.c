@@ -43,7 +43,7 @@ static void report_map(void)
     cluster_map_encode(&m, &b);
     assert_int_equal(cluster_map_decode(buf_bytes(&b), &back, NULL), ERR_OK);
     printf("map %3zu KiB, codec %4.1f ms, ", b.len >> 10, cpu_ms() - began);
-    assert_int_equal(memcmp(&m, &back, sizeof m), 0);
+    assert_true(is_same_map(&back));
     buf_free(&b);
 }
 

@@ -38,8 +38,9 @@ static void test_check_of_a_change_of_the_map(void **state)
 {
     (void)state;
     static uint8_t big[2000] = {'x'};
-    struct map_change c = {.op = MAP_CHANGE_BEGIN,
-                           .request = {NODE_TASK_ADD, 4, 0, B("tcp://10.0.0.4:7001")}};
+    struct map_change c = {
+        .op = MAP_CHANGE_BEGIN,
+        .request = {.kind = NODE_TASK_ADD, .node = 4, .listen = B("tcp://10.0.0.4:7001")}};
     expect_change(&c, ERR_OK);
     c.request = (struct node_task_spec){
         .kind = NODE_TASK_REPLACE, .node = 4, .other = 5, .listen = B("tcp://10.0.0.4:7001")};
