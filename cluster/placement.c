@@ -102,17 +102,29 @@ static bool is_in_effect(const struct cluster_map *m, const struct node_task *t)
     return false;
 }
 
-/* Two operators may have planned with the same map. */
-static bool has_same_aim(const struct node_task *t, const struct node_task_spec *q)
+/* True if the map has made that split, or will. */
+static bool has_split(const struct cluster_map *m, const struct map_step *s)
 {
-    struct reader r = reader_of(q->steps);
+    if (s->shard < m->n_shards)
+        return m->shards[s->shard].origin.parent == s->parent;
+    return s->shard < m->n_shards + m->splits.n &&
+           m->splits.list[s->shard - m->n_shards].parent == s->parent;
+}
+
+/* Two operators may have planned with the same map. */
+static bool has_same_aim(const struct cluster_map *m, const struct node_task *t,
+                         const struct node_task_spec *q)
+{
     struct map_step step;
     size_t n_shards = t->shards_before;
-    while (reader_left(&r) > 0 && map_step_decode(&r, &step))
-        n_shards += step.border != 0;
-    if (q->kind != NODE_TASK_RESHAPE)
+    if (t->kind != q->kind || q->kind != NODE_TASK_RESHAPE)
         return t->kind == q->kind;
-    return t->kind == q->kind && t->replicas_after == q->n_replicas && t->shards_after == n_shards;
+    for (struct reader r = reader_of(q->steps); reader_left(&r) > 0;) {
+        if (!map_step_decode(&r, &step) || (step.border && !has_split(m, &step)))
+            return false;
+        n_shards += step.border != 0;
+    }
+    return t->replicas_after == q->n_replicas && t->shards_after == n_shards;
 }
 
 /* The id of an earlier task for the same request. 0 if there is none, its effect is gone, or a
@@ -121,7 +133,7 @@ static uint32_t find_same_task(const struct cluster_map *m, const struct node_ta
 {
     if (q->kind >= NODE_TASK_REBALANCE) {
         const struct node_task *t = cluster_map_task(m, q->last_task + 1);
-        return t && has_same_aim(t, q) ? t->id : 0;
+        return t && has_same_aim(m, t, q) ? t->id : 0;
     }
     for (size_t i = m->n_tasks; i-- > 0;) {
         const struct node_task *t = &m->tasks[i];

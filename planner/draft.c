@@ -63,6 +63,8 @@ static void open_node(struct draft *d, int i)
 {
     const struct planner_node *n = &d->c->nodes[i];
     bool joins = i == d->joiner, leaves = n->id == d->aim->node && !joins;
+    if (n->weight > d->most_weight)
+        d->most_weight = n->weight;
     d->nodes[i] = (struct draft_node){.weight = n->weight,
                                       .disk_room = (double)n->disk_free,
                                       .memory_room = (double)n->memory / BUDGET_PER_INDEX_BYTE,

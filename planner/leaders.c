@@ -8,6 +8,7 @@ struct search {
     bool is_open[CLUSTER_SHARDS_MAX];                               /* its leader may change */
     int first_led[CLUSTER_NODES_MAX], next_led[CLUSTER_SHARDS_MAX]; /* lists of open shards */
     int queue[CLUSTER_NODES_MAX], n;
+    bool is_spent[CLUSTER_NODES_MAX]; /* it is busier and has found no chain, so none passes it */
     bool is_seen[CLUSTER_NODES_MAX];
     int via[CLUSTER_NODES_MAX];     /* the shard that the node would take over; -1: the start */
     double gain[CLUSTER_NODES_MAX]; /* of the chain up to the node */
@@ -17,7 +18,8 @@ static void begin(const struct draft *d, struct search *s, int giver)
 {
     for (int i = 0; i < d->n_nodes; i++) {
         s->first_led[i] = -1;
-        s->is_seen[i] = i == giver;
+        s->is_seen[i] = i == giver || s->is_spent[i];
+        s->via[i] = -1;
     }
     for (int i = d->n_shards; i-- > 0;) {
         int leader = d->shards[i].nodes[0];
@@ -27,7 +29,6 @@ static void begin(const struct draft *d, struct search *s, int giver)
     }
     s->queue[0] = giver;
     s->n = 1;
-    s->via[giver] = -1;
     s->gain[giver] = 0;
 }
 
@@ -120,10 +121,11 @@ static int busiest(const struct draft *d, const bool *is_spent)
 
 static bool level_once(struct draft *d, struct search *s)
 {
-    bool is_spent[CLUSTER_NODES_MAX] = {false}, has_moved = false;
-    for (int giver; (giver = busiest(d, is_spent)) >= 0;) {
-        is_spent[giver] = !relieve(d, s, giver);
-        has_moved |= !is_spent[giver];
+    bool has_moved = false;
+    memset(s->is_spent, 0, sizeof s->is_spent);
+    for (int giver; (giver = busiest(d, s->is_spent)) >= 0;) {
+        s->is_spent[giver] = !relieve(d, s, giver);
+        has_moved |= !s->is_spent[giver];
     }
     return has_moved;
 }

@@ -27,6 +27,7 @@ struct draft {
     const struct planner_aim *aim;
     struct planner_plan *plan;
     int n_nodes, n_shards;
+    double most_weight;
     int joiner; /* -1: none */
     struct draft_node nodes[CLUSTER_NODES_MAX];
     struct draft_shard shards[CLUSTER_SHARDS_MAX];

@@ -151,6 +151,7 @@ struct move {
 /* A giver's replicas that may move. */
 struct offer {
     int giver, n;
+    double least_cost;
     struct move moves[CLUSTER_SHARDS_MAX];
 };
 
@@ -158,10 +159,14 @@ static void list_offer(const struct draft *d, int giver, bool only_new, struct o
 {
     out->giver = giver;
     out->n = 0;
+    out->least_cost = 1;
     for (int i = 0; i < d->n_shards; i++) {
         int place = draft_place(d->shards[i].nodes, d->shards[i].n, giver);
-        if (place >= 0 && (!only_new || is_new(d, i, giver)))
-            out->moves[out->n++] = (struct move){.shard = i, .place = place};
+        if (place < 0 || (only_new && !is_new(d, i, giver)))
+            continue;
+        out->moves[out->n++] = (struct move){.shard = i, .place = place};
+        if (d->shards[i].cost < out->least_cost)
+            out->least_cost = d->shards[i].cost;
     }
 }
 
@@ -186,13 +191,21 @@ static struct move best_move(const struct draft *d, const struct offer *o, int t
     return best;
 }
 
+/* False: no node that is so full, or fuller, could be worth a move. */
+static bool may_help(const struct draft *d, const struct offer *o, double fill)
+{
+    const struct draft_node *from = &d->nodes[o->giver];
+    return o->n > 0 && draft_gain(o->least_cost, from->load, from->weight, fill * d->most_weight,
+                                  d->most_weight) > 0;
+}
+
 /* `order` has the nodes by falling fill. Gives a replica of the `at`-th one to the emptiest node
  * that it helps. */
 static bool give(struct draft *d, const struct ranked *order, int at, bool only_new)
 {
     struct offer o;
     list_offer(d, order[at].at, only_new, &o);
-    for (int i = d->n_nodes - 1; i > at && o.n > 0; i--) {
+    for (int i = d->n_nodes - 1; i > at && may_help(d, &o, order[i].value); i--) {
         const struct draft_node *taker = &d->nodes[order[i].at];
         if (!taker->takes || taker->is_shunned)
             continue;

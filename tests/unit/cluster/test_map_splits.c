@@ -201,6 +201,9 @@ static void test_a_repeated_request_is_the_same_task_and_another_aim_is_not(void
     expect_unchanged();
     step(2, 0, 4096, "3");
     expect_refusal(send(q), ERR_CONFLICT, "plan again");
+    step(2, 0, 4096, "3");
+    step(3, 1, 9000, "1");
+    expect_refusal(send(q), ERR_CONFLICT, "plan again");
     refuse(NODE_TASK_REMOVE, 3, 0, "", ERR_CONFLICT, "oneidctl node cancel 1");
 }
 

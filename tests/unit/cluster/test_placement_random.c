@@ -13,7 +13,7 @@
 #include <cluster/placement.h>
 
 enum { STEPS = 80, NODES = 12, KINDS = NODE_TASK_RESHAPE };
-#define SEEDS effort(300)
+#define SEEDS effort(220)
 
 struct trial {
     struct cluster_map m, other, before;

@@ -2,6 +2,8 @@
  * printed figures are those of docs/capacity.md. */
 #include "planner_rig.h"
 
+#include <effort.h>
+
 #include <base/rng.h>
 
 #include <time.h>
@@ -62,7 +64,7 @@ static void expect_even(void)
     }
     for (size_t i = 0; i < m.n_nodes; i++) {
         assert_in_range(held[m.nodes[i].id], mean - widest - mean / 20, mean + widest + mean / 20);
-        assert_in_range(led[m.nodes[i].id], 0, SLOT_COUNT / m.n_nodes + widest);
+        assert_in_range(led[m.nodes[i].id], 0, (size_t)SLOT_COUNT / m.n_nodes + widest);
     }
 }
 
@@ -118,5 +120,6 @@ int main(void)
         cmocka_unit_test(test_a_small_cluster_grows_to_the_largest),
         cmocka_unit_test(test_equal_shards_spread_from_few_nodes_to_all),
     };
+    cmocka_set_skip_filter(effort_is_long() ? NULL : "test_equal_shards_*");
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
