@@ -23,7 +23,9 @@ static enum error_code check_nodes(const struct plan *p, const struct map_step *
     return ERR_OK;
 }
 
-static enum error_code take_step(struct plan *p, const struct map_step *s, struct error *err)
+/* A shard keeps `least` replicas, if it has so many. */
+static enum error_code take_step(struct plan *p, const struct map_step *s, size_t least,
+                                 struct error *err)
 {
     struct map_splits *splits = &p->m->splits;
     enum error_code rc = check_nodes(p, s, err);
@@ -31,8 +33,7 @@ static enum error_code take_step(struct plan *p, const struct map_step *s, struc
         return rc;
     if (s->border == 0 && s->shard >= p->m->n_shards)
         return error_set(err, ERR_NOT_FOUND, "the cluster has no shard %u", s->shard);
-    if (s->border == 0 && s->n_nodes < p->m->n_replicas &&
-        s->n_nodes < p->m->shards[s->shard].n_replicas)
+    if (s->border == 0 && s->n_nodes < least && s->n_nodes < p->m->shards[s->shard].n_replicas)
         return error_set(err, ERR_INVALID, "the plan leaves shard %u only %u of %u replicas",
                          s->shard, s->n_nodes, p->m->n_replicas);
     if (s->border == 0)
@@ -60,12 +61,15 @@ static enum error_code check_result(const struct cluster_map *m, struct error *e
 enum error_code plan_steps(struct plan *p, const struct node_task_spec *q, struct error *err)
 {
     struct map_step step;
+    size_t least = p->m->n_replicas;
+    if (q->kind == NODE_TASK_REMOVE && plan_nodes_in(p) < least)
+        least = plan_nodes_in(p);
     for (struct reader r = reader_of(q->steps); node_task_has_steps(q) && reader_left(&r) > 0;) {
         if (!map_step_decode(&r, &step))
             return error_set(err, ERR_INVALID, "the plan has a malformed step");
         if (step.border != 0 && q->kind != NODE_TASK_RESHAPE)
             return error_set(err, ERR_INVALID, "only a reshape splits shards");
-        enum error_code rc = take_step(p, &step, err);
+        enum error_code rc = take_step(p, &step, least, err);
         if (rc != ERR_OK)
             return rc;
     }

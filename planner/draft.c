@@ -162,13 +162,13 @@ int draft_in_zone(const struct draft *d, int shard, int place, int node)
     return n;
 }
 
-bool draft_changes(const struct draft *d, int shard)
+bool draft_has_new(const struct draft *d, int shard)
 {
     const struct draft_shard *s = &d->shards[shard];
-    bool changes = s->n != s->n_had || s->nodes[0] != s->had[0];
+    bool has_new = false;
     for (int i = 0; i < s->n; i++)
-        changes |= draft_place(s->had, s->n_had, s->nodes[i]) < 0;
-    return changes;
+        has_new |= draft_place(s->had, s->n_had, s->nodes[i]) < 0;
+    return has_new;
 }
 
 bool draft_is_free(const struct draft *d)
@@ -190,7 +190,7 @@ void draft_close(const struct draft *d)
     for (int i = 0; i < d->n_shards; i++) {
         const struct draft_shard *s = &d->shards[i];
         struct planner_part *p = &d->plan->shards[i];
-        p->changes = draft_changes(d, i);
+        p->changes = s->n != s->n_had || s->nodes[0] != s->had[0] || draft_has_new(d, i);
         p->step.n_nodes = (uint8_t)s->n;
         for (int k = 0; k < s->n; k++)
             p->step.nodes[k] = d->c->nodes[p->changes ? s->nodes[k] : s->had[k]].id;

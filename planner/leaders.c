@@ -135,7 +135,7 @@ void place_leaders(struct draft *d)
     struct search s;
     for (int i = 0; i < d->n_shards; i++) {
         d->nodes[d->shards[i].nodes[0]].lead += d->shards[i].heat;
-        s.is_open[i] = draft_is_free(d) || draft_changes(d, i);
+        s.is_open[i] = draft_is_free(d) || draft_has_new(d, i);
     }
     while (d->aim->kind != NODE_TASK_REPLACE && level_once(d, &s))
         continue;

@@ -49,7 +49,8 @@ void draft_drop(struct draft *d, int shard, int place);
 bool draft_has_room(const struct draft *d, int shard, int node);
 /* The shard's replicas in the node's zone, but for that at `place`. */
 int draft_in_zone(const struct draft *d, int shard, int place, int node);
-bool draft_changes(const struct draft *d, int shard);
+/* True if the shard gets a replica. */
+bool draft_has_new(const struct draft *d, int shard);
 /* True if the aim allows changes to any shard. */
 bool draft_is_free(const struct draft *d);
 /* The decrease of the sum of load² / weight, if `cost` goes from one node to another, less the

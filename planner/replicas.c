@@ -80,9 +80,13 @@ static void leave(struct draft *d, int shard)
     if (d->joiner >= 0 && draft_place(s->nodes, s->n, d->joiner) >= 0)
         return;
     for (int i = 0; i < s->n; i++) {
-        int taker = d->nodes[s->nodes[i]].takes ? -1 : taker_of(d, shard, i);
+        if (d->nodes[s->nodes[i]].takes)
+            continue;
+        int taker = taker_of(d, shard, i);
         if (taker >= 0)
             draft_put(d, shard, i, taker);
+        else if (d->aim->kind == NODE_TASK_REMOVE && s->n > 1)
+            draft_drop(d, shard, i--);
     }
 }
 

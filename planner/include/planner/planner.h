@@ -91,8 +91,8 @@ struct planner_plan {
 };
 
 /* ERR_INVALID, ERR_NOT_FOUND, ERR_CONFLICT: the aim cannot be reached, and the text says what to
- * do. A plan that does not fit is no error. A shard whose leaving replica finds no place stays
- * unchanged; the map then refuses the task, or drops the replica. */
+ * do. A plan that does not fit is no error. A leaving replica that finds no place is dropped by
+ * REMOVE, unless it is the last. Otherwise it stays, and the map refuses the task. */
 enum error_code planner_make(const struct planner_cluster *c, const struct planner_aim *aim,
                              struct planner_plan *out, struct error *err);
 /* The plan that leads to the placement of `after`, which has the same shards. */

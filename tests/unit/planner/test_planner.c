@@ -210,7 +210,7 @@ static void test_the_map_judges_a_node_that_cannot_leave(void **state)
     make(task_of(NODE_TASK_DRAIN, 3, 0));
     assert_int_equal(send_plan(task_of(NODE_TASK_DRAIN, 3, 0), &err), ERR_CONFLICT);
     assert_non_null(strstr(err.msg, "add a node first"));
-    assert_int_equal(send_plan(task_of(NODE_TASK_REMOVE, 3, 0), &err), ERR_OK);
+    run(task_of(NODE_TASK_REMOVE, 3, 0));
     expect_wanted(0, 1, 2, 0);
 }
 

@@ -125,8 +125,7 @@ static void step(void)
     if (m.last_task == last_task)
         return;
     n_done[aim.kind]++;
-    if (aim.kind != NODE_TASK_REMOVE) /* which may drop replicas */
-        expect_planned();
+    expect_planned();
     if (aim.kind < NODE_TASK_REBALANCE) {
         check_scope(&aim);
         return;
