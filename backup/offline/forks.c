@@ -89,7 +89,7 @@ enum error_code offline_fit(struct offline *o, shard_id shard, shard_id source, 
     bool is_inherited = source != shard;
     if (machine_mirror(s->machine)->is_on)
         source = machine_mirror(s->machine)->parent;
-    for (shard_id child = source + 1; child < o->n_shards; child++) {
+    for (shard_id child = source + 1; child < o->map->n_shards; child++) {
         const struct map_origin *origin = &o->map->shards[child].origin;
         if (origin->split == 0 || origin->parent != source)
             continue;

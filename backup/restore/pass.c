@@ -151,7 +151,7 @@ static bool needs_entries(const struct pass *p, size_t shard)
 static bool list_hungry(struct pass *p)
 {
     p->n = 0;
-    for (shard_id i = 0; i < p->offline->n_shards; i++) {
+    for (shard_id i = 0; i < (shard_id)p->offline->n_shards; i++) {
         if (needs_entries(p, i) && !p->of[i].has_round)
             p->shards[p->n++] = i;
     }

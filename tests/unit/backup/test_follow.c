@@ -547,12 +547,12 @@ static void test_a_run_copies_a_child_that_forks_meanwhile(void **state)
 {
     (void)state;
     open_world(1 << 30);
-    for (node_id node = 1; node <= RIG_NODES; node++)
+    for (node_id node = 1; node <= (node_id)RIG_NODES; node++)
         rig.nodes[node].holds[MAIL_CHECKPOINT] = true;
     struct follow *f = start(0, false);
     run(500);
     archivers[0].is_paused = true;
-    for (node_id node = 1; node <= RIG_NODES; node++)
+    for (node_id node = 1; node <= (node_id)RIG_NODES; node++)
         rig_release(node);
     begin_split();
     run(10000);

@@ -242,7 +242,7 @@ static void expect_same_alone(shard_id shard)
 }
 
 /* `at_ms` 0: all that the archive has. */
-static void expect_everybody_in(size_t n_shards, msec_t at_ms)
+static void expect_everybody_in(shard_id n_shards, msec_t at_ms)
 {
     struct archive_span span = only_span();
     struct census census = {0};
@@ -296,7 +296,7 @@ static void test_a_cut_with_a_later_fork_gets_the_earlier_one_too(void **state)
     log_split(0, 1, 10, HALF);
     log_split(0, 2, 30, HALF / 2); /* its clock is ahead */
     log_split(1, 3, 20, HALF + HALF / 2);
-    for (shard_id i = 0; i < SHARDS; i++)
+    for (shard_id i = 0; i < (shard_id)SHARDS; i++)
         log_nothing(i, 50);
     put_round(SHARDS);
     expect_everybody_in(2, 19);

@@ -101,7 +101,7 @@ static void reshard(struct world *w, unsigned n)
     struct store *stores[WORLD_SHARDS];
     w->config->n_shards = n;
     cluster_map_init(map, w->config);
-    for (shard_id i = 0; i < WORLD_SHARDS; i++) {
+    for (shard_id i = 0; i < (shard_id)WORLD_SHARDS; i++) {
         struct store *again = build(w, map, i, true);
         stores[i] = build(w, map, i, false);
         assert_int_equal(store_digest(again), store_digest(stores[i]));
