@@ -366,7 +366,7 @@ static void test_a_shard_is_fetched_for_itself_and_for_children_at_once(void **s
 static void test_a_state_moves_over_damaged_messages(void **state)
 {
     (void)state;
-    struct pair *p = make_pair(6);
+    struct pair *p = make_pair(1);
     uint64_t applied;
     atomic_store(&p->a.damaged, 4);
     ask(&p->b, 1, 50);

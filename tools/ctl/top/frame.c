@@ -49,15 +49,16 @@ static const struct oneid_traffic *traffic_of(const struct oneid_router *r, cons
 /* Interpolates within the bucket that has the rank. The last bucket has no upper bound. */
 static double percentile_ms(const struct oneid_traffic *shape, const uint64_t *counts, double share)
 {
-    double all = 0, below = 0;
+    uint64_t all = 0, below = 0;
     for (size_t i = 0; i < shape->n_buckets; i++)
-        all += (double)counts[i];
-    for (size_t i = 0; all > 0 && i < shape->n_buckets; below += (double)counts[i++]) {
-        if (below + (double)counts[i] < all * share)
+        all += counts[i];
+    double rank = (double)all * share;
+    for (size_t i = 0; all > 0 && i < shape->n_buckets; below += counts[i++]) {
+        if ((double)(below + counts[i]) < rank)
             continue;
         double from = i > 0 ? (double)shape->bounds_us[i - 1] : 0;
         double to = i + 1 < shape->n_buckets ? (double)shape->bounds_us[i] : from;
-        return (from + (to - from) * (all * share - below) / (double)counts[i]) / 1000;
+        return (from + (to - from) * (rank - (double)below) / (double)counts[i]) / 1000;
     }
     return NAN;
 }
