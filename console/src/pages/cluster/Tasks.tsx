@@ -93,6 +93,7 @@ function Item({ task }: { task: Task }): JSX.Element {
   const name = nameOf(task);
   const done = Math.max(0, task.shards - task.left);
   const progress = task.state === 'running' ? task.progress : undefined;
+  const hasCount = task.state !== 'cancelled' && task.kind !== 'reshape';
   const when = task.ended ? t.ended(format.time(task.ended)) : t.began(format.time(task.began));
   const tone = task.state === 'done' ? 'good' : task.ended ? 'plain' : 'accent';
   return (
@@ -110,9 +111,7 @@ function Item({ task }: { task: Task }): JSX.Element {
       ) : (
         !task.ended && <Progress label={name} done={done} all={task.shards} />
       )}
-      <div class="muted small">
-        {joined([`#${task.task}`, task.state !== 'cancelled' && task.kind !== 'reshape' && t.done(done, task.shards), when])}
-      </div>
+      <div class="muted small">{joined([`#${task.task}`, hasCount && t.done(done, task.shards), when])}</div>
     </li>
   );
 }
