@@ -137,10 +137,11 @@ void parent_hear(struct parent *p, const struct mail *m)
                &(Oneid__V1__Relay){GENERATED(relay), .from = a->from, .is_trimmed = a->is_trimmed});
 }
 
-/* A recent checkpoint is one that the leader's log continues. */
+/* A recent checkpoint is one that the leader's log continues. A replica that lags behind its own
+ * fork has another shard's state, and leaves the answer to the others. */
 static void answer_seeder(struct parent *p, const struct state *s)
 {
-    if (!p->attempt.seeder || s->applied == 0)
+    if (!p->attempt.seeder || s->applied == 0 || machine_mirror(s->machine)->is_on)
         return;
     if (store_durable_index(s->store) < s->applied)
         (void)checkpoint_ask(p->checkpoint);
