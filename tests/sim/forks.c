@@ -104,6 +104,7 @@ static void begin_attempt(struct world *w, const struct cluster_map *map)
     s->child.parent = split_under_way(map)->parent;
     s->group.origin = split_first_index(map->splits.id) - 1;
     model_add_mark(s, w->shards[0].marks[0]);
+    reshape_on_attempt(w);
 }
 
 /* Its replicas go on until they hear of it. */

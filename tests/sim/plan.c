@@ -247,6 +247,7 @@ static void plan_reshapes(struct world *w)
     p->n_nodes = p->n_nodes < 5 && world_chance(w, 150) ? 5 : p->n_nodes;
     p->issue_ms += 3000;
     p->cancel = PICK(w, 0, 0, 30, 150);
+    p->has_laggards = world_chance(w, 500);
 }
 
 /* Many forks, of which routers hear late. */

@@ -1,6 +1,8 @@
 #include "reshape.h"
 
+#include "forks.h"
 #include "groups.h"
+#include "hosts.h"
 #include "upkeep.h"
 
 enum { SPLITS_MAX = 2 /* of a task */ };
@@ -67,7 +69,7 @@ static void put_splits(struct world *w, uint32_t n, uint8_t n_replicas, struct b
     for (shard_id s = 0; s < map->n_shards; s++)
         ranges[s] = cluster_map_range(map, s);
     for (shard_id s = map->n_shards; s < map->n_shards + n && s < SHARDS_MAX; s++) {
-        shard_id parent = (shard_id)world_between(w, 0, s - 1U);
+        shard_id parent = (shard_id)world_between(w, world_chance(w, 400) ? s - 1U : 0, s - 1U);
         struct slot_range *r = &ranges[parent];
         uint16_t kept = (uint16_t)world_between(w, r->n / 4U + 1, r->n * 3U / 4);
         ranges[s] = (struct slot_range){(slot_id)(r->first + kept), (uint16_t)(r->n - kept)};
@@ -124,6 +126,25 @@ static void hurry_clients(struct world *w)
         world_schedule(w, world_between(w, 0, 2 * SOON_MS), EVENT_TOTALS);
 }
 
+/* A node misses a whole split, and returns with the state from before it when the next one begins.
+ */
+void reshape_drop_laggard(struct world *w, uint32_t node)
+{
+    enum { DOWN_MS = 5000 };
+
+    if (w->healed || w->laggard || groups_map(w)->n_replicas == 1)
+        return;
+    w->laggard = &w->nodes[node];
+    hosts_crash(w->laggard, DOWN_MS);
+}
+
+void reshape_on_attempt(struct world *w)
+{
+    if (w->laggard && !w->laggard->up)
+        hosts_schedule(w->laggard, world_between(w, 0, 100), EVENT_RESTART);
+    w->laggard = NULL;
+}
+
 void reshape_on_step(struct world *w, uint32_t parent)
 {
     if (w->healed)
@@ -131,6 +152,8 @@ void reshape_on_step(struct world *w, uint32_t parent)
     hurry_clients(w);
     if (w->plan.cancel && world_chance(w, CANCELS))
         send_upkeep(w, UPKEEP_CANCEL);
+    if (w->plan.has_laggards && forks_is_ready(w) && world_chance(w, 500))
+        world_schedule(w, 0, EVENT_LAGGARD)->a = world_between(w, 0, w->plan.n_nodes - 1);
     if ((w->plan.crash || w->plan.cut) && world_chance(w, STRIKES)) {
         struct event *e = world_schedule(w, world_between(w, 0, 40), EVENT_STRIKE);
         e->a = world_chance(w, 500) ? parent : groups_map(w)->n_shards;

@@ -237,6 +237,7 @@ enum event_kind {
     EVENT_STRIKE,      /* a: shard whose leader fails */
     EVENT_WATCH,       /* a: request of the watcher that is due */
     EVENT_TOTALS,      /* a client asks for stats */
+    EVENT_LAGGARD,     /* a: node that misses a split */
     EVENT_RESHAPE,     /* an operator who grows the cluster visits */
     EVENT_UPKEEP,      /* an operator visits */
     EVENT_JUMP,        /* all wall clocks advance by days */
@@ -441,7 +442,7 @@ struct plan {                      /* the seed's choices */
     uint32_t router_crashes, jumps;
     uint32_t crash, crash_within, blackout, cut, mend, slow_disk, bad_disk, clock,
         pause; /* of 1000 */
-    bool has_admin, reshapes;
+    bool has_admin, reshapes, has_laggards;
     uint32_t cancel; /* of 1000 visits to a running task */
     bool archives, archiver_dies;
     uint32_t generation; /* 0: the cluster is new */
@@ -474,6 +475,7 @@ struct world {
     struct sim_node *running; /* handles the current event, or handled the last one */
     msec_t now, days_ms;
     uint64_t steps;               /* events so far */
+    struct sim_node *laggard;     /* reshape.c keeps it down; may be NULL */
     bool has_begun, healed;       /* faults happen between the two */
     bool cut[ENDS_MAX][ENDS_MAX]; /* [from][to] */
     msec_t last_arrival[NODES_MAX][NODES_MAX];

@@ -283,6 +283,9 @@ static void handle(struct world *w, const struct event *e)
     case EVENT_TOTALS:
         count_ask_totals(w);
         break;
+    case EVENT_LAGGARD:
+        reshape_drop_laggard(w, e->a);
+        break;
     case EVENT_RESHAPE:
         reshape_visit(w);
         break;

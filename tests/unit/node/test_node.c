@@ -220,6 +220,10 @@ static void test_forged_and_damaged_bundles_are_refused(void **state)
         assert_int_equal(send_bundle(2, 2, item, cut), 1);
     item.shard = 6;
     assert_int_equal(send_bundle(2, 2, item, 0), 1);
+    node_board(rig.nodes[1].core)->founding_shards = 6; /* so shard 6 may be a void child */
+    assert_int_equal(send_bundle(2, 2, item, 0), 0);
+    item.shard = 7;
+    assert_int_equal(send_bundle(2, 2, item, 0), 1);
 }
 
 /* The others know node 3 by folder 7. Its new folder, 2, is from a clock that is behind. */
