@@ -27,6 +27,15 @@ static void look(const struct group *g, struct sight *v)
     v->n = replica_members(g->replica, v->members, GROUP_MEMBERS_MAX);
 }
 
+static const struct replica_member *member_on(const struct sight *v, node_id node)
+{
+    for (const struct replica_member *m = v->members; m < v->members + v->n; m++) {
+        if (node_of_replica(m->id) == node)
+            return m;
+    }
+    return NULL;
+}
+
 static const struct replica_member *voter_on(const struct sight *v, node_id node)
 {
     for (const struct replica_member *m = v->members; m < v->members + v->n; m++) {
@@ -142,6 +151,21 @@ static uint64_t wanted_leader(const struct group *g, const struct sight *v)
     return other;
 }
 
+/* A replica that has just fetched its state has no log yet, from which another could catch up. So
+ * it leads only once the others have joined, or are silent. */
+static bool is_adding_replicas(const struct group *g, const struct sight *v)
+{
+    const struct map_shard *p = group_place(g);
+    for (const struct map_replica *h = p->holders; p->is_moving && h < p->holders + p->n_replicas;
+         h++) {
+        const struct replica_member *m = member_on(v, h->node);
+        if (m ? m->role != REPLICA_VOTER && group_is_near(g, m->id)
+              : board_folder_of(g->turn->board, h->node) != 0)
+            return true;
+    }
+    return false;
+}
+
 /* 0: this replica goes on leading. */
 static uint64_t next_leader(struct lead *l, const struct sight *v)
 {
@@ -162,7 +186,7 @@ static uint64_t next_leader(struct lead *l, const struct sight *v)
         return best_successor(g, v);
     }
     bool is_time = t->now - g->led_since >= SETTLED_MS && t->now >= l->hand_again;
-    return is_time && !v->st.is_changing ? wanted_leader(g, v) : 0;
+    return is_time && !v->st.is_changing && !is_adding_replicas(g, v) ? wanted_leader(g, v) : 0;
 }
 
 /* --- the configuration --- */

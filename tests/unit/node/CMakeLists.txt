@@ -124,7 +124,7 @@ foreach(name roster lead)
     target_include_directories(test_${name} PRIVATE $<TARGET_PROPERTY:oneid_node_core,SOURCE_DIR>)
 endforeach()
 target_link_options(test_lead PRIVATE -Wl,--wrap=replica_get_status -Wl,--wrap=replica_members
-    -Wl,--wrap=replica_transfer)
+    -Wl,--wrap=replica_transfer -Wl,--wrap=replica_change)
 foreach(name node node_ahead node_check node_cut node_generation node_memory node_minutes node_pull node_rules node_scrub node_split)
     oneid_test(NAME test_${name} SOURCES test_${name}.c node_rig.c USES oneid_node_core)
 endforeach()

@@ -8,7 +8,14 @@
 
 #include <cmocka.h>
 
-enum { SELF = 1 << 16 | 1, OTHER = 1 << 16 | 2, LAST = 50, NOW_MS = 1000000, LONG_MS = 60000 };
+enum {
+    SELF = 1 << 16 | 1,
+    OTHER = 1 << 16 | 2,
+    JOINER = 1 << 16 | 3,
+    LAST = 50,
+    NOW_MS = 1000000,
+    LONG_MS = 60000
+};
 
 static struct {
     struct lead lead;
@@ -18,12 +25,24 @@ static struct {
     struct cluster_map map;
     struct replica_status status;
     unsigned n_transfers;
+    bool has_joiner;
 } rig;
 
 void __wrap_replica_get_status(const struct replica *r, struct replica_status *out);
 size_t __wrap_replica_members(const struct replica *r, struct replica_member *list, size_t max);
 enum error_code __wrap_replica_transfer(struct replica *r, msec_t now, uint64_t to,
                                         struct replica_effects *out);
+enum error_code __wrap_replica_change(struct replica *r, msec_t now, uint64_t id,
+                                      enum replica_member_role role, struct replica_effects *out);
+
+/* The engine has abandoned a promotion, and takes no other. */
+enum error_code __wrap_replica_change(struct replica *r, msec_t now, uint64_t id,
+                                      enum replica_member_role role, struct replica_effects *out)
+{
+    (void)r, (void)now, (void)id, (void)role;
+    *out = (struct replica_effects){0};
+    return ERR_BUSY;
+}
 
 void __wrap_replica_get_status(const struct replica *r, struct replica_status *out)
 {
@@ -34,10 +53,11 @@ void __wrap_replica_get_status(const struct replica *r, struct replica_status *o
 size_t __wrap_replica_members(const struct replica *r, struct replica_member *list, size_t max)
 {
     (void)r;
-    assert_true(max >= 2);
+    assert_true(max >= 3);
     list[0] = (struct replica_member){.id = SELF, .role = REPLICA_VOTER, .match = LAST};
     list[1] = (struct replica_member){.id = OTHER, .role = REPLICA_VOTER, .match = LAST};
-    return 2;
+    list[2] = (struct replica_member){.id = JOINER, .role = REPLICA_STANDBY};
+    return rig.has_joiner ? 3 : 2;
 }
 
 enum error_code __wrap_replica_transfer(struct replica *r, msec_t now, uint64_t to,
@@ -98,6 +118,20 @@ static void test_nobody_takes_over_while_members_change(void **state)
     assert_true(hands_over());
 }
 
+static void test_nobody_takes_over_while_a_move_adds_a_live_replica(void **state)
+{
+    (void)state;
+    struct map_shard *s = &rig.map.shards[0];
+    s->n_replicas = s->n_holders = 3;
+    s->holders[2].node = 3;
+    s->is_moving = rig.has_joiner = true;
+    rig.group.peers[rig.group.n_peers++] =
+        (struct group_peer){.replica = JOINER, .heard_ms = NOW_MS};
+    assert_false(hands_over());
+    rig.group.peers[1].heard_ms = NOW_MS - LONG_MS;
+    assert_true(hands_over());
+}
+
 /* It takes no submits any more, and waits for a while. */
 static void test_node_that_stops_hands_over_once_members_are_settled(void **state)
 {
@@ -152,6 +186,7 @@ int main(void)
 #define IN_RIG(name) cmocka_unit_test_setup(name, setup)
     const struct CMUnitTest tests[] = {
         IN_RIG(test_leads_where_the_map_says),
+        IN_RIG(test_nobody_takes_over_while_a_move_adds_a_live_replica),
         IN_RIG(test_nobody_takes_over_while_members_change),
         IN_RIG(test_node_that_stops_hands_over_once_members_are_settled),
         IN_RIG(test_node_that_stops_and_leads_anew_hands_over_again),
