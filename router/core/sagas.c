@@ -339,9 +339,8 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
                      const struct reply *reply)
 {
     struct sagas *s = owner;
-    if (reply->catalogue &&
-        reply->status !=
-            REPLY_WRONG_SHARD) { /* of a sweep, or of a command that was prepared with another */
+    /* Of a sweep, or of a command that was prepared with another. */
+    if (reply->catalogue && reply->status != REPLY_WRONG_SHARD) {
         catalogue_sync_note(s->catalogue_sync, shard, reply->catalogue);
         turn_learn_time(s->turn, reply->cursor);
     }

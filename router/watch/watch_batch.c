@@ -229,7 +229,9 @@ static void ask(struct watch_batch *f, shard_id shard, enum part_state state, ms
 static void begin_reading(struct watch_batch *f, shard_id shard, enum part_state state, msec_t now,
                           struct watch_batch_effects *fx)
 {
-    if (watch_splits_is_early(&f->cursor, f->map, shard) &&
+    /* If the parent stays silent, both begin at the request's time. */
+    bool is_open_child = shard >= f->given.n_shards && f->cursor.places[shard].from == WATCH_NOW;
+    if ((is_open_child || watch_splits_is_early(&f->cursor, f->map, shard)) &&
         !f->parts[f->map->shards[shard].origin.parent].is_drained)
         f->parts[shard].state = PART_EARLY;
     else

@@ -7,6 +7,12 @@ static struct watch_position beginning_of(const struct map_origin *o)
     return (struct watch_position){WATCH_AFTER, split_first_index(o->split), UINT64_MAX};
 }
 
+static enum error_code refuse(struct error *err)
+{
+    return error_set(err, ERR_TOO_OLD,
+                     "the cluster's shards have changed since the cursor was issued");
+}
+
 /* A read names the shard's range, so a cursor without the child has read nothing of the parent
  * since the fork. */
 static enum error_code add_child(struct watch_cursor *c, const struct cluster_map *map,
@@ -14,8 +20,7 @@ static enum error_code add_child(struct watch_cursor *c, const struct cluster_ma
 {
     const struct map_origin *o = map ? &map->shards[c->n_shards].origin : NULL;
     if (!o || !o->split || o->parent >= c->n_shards)
-        return error_set(err, ERR_TOO_OLD,
-                         "the cluster's shards have changed since the cursor was issued");
+        return refuse(err);
     struct watch_position parent = c->places[o->parent];
     if (parent.from == WATCH_LISTING)
         return error_set(err, ERR_TOO_OLD,
@@ -30,6 +35,8 @@ enum error_code watch_splits_grow(const struct watch_cursor *from, const struct 
                                   struct error *err)
 {
     enum error_code code = ERR_OK;
+    if (from->n_shards > n_shards && !from->is_split)
+        return refuse(err);
     if (from->n_shards > n_shards)
         return error_set(err, ERR_UNAVAILABLE,
                          "cursor: it has %zu shards, and this router knows only %zu so far: retry",
@@ -57,8 +64,10 @@ bool watch_splits_is_early(const struct watch_cursor *c, const struct cluster_ma
     if (!c->is_split || !map->shards[shard].origin.split)
         return false;
     const struct map_origin *o = &map->shards[shard].origin;
-    struct watch_position own = c->places[shard];
+    struct watch_position own = c->places[shard], parent = c->places[o->parent];
     bool is_first = own.from == WATCH_AFTER ? own.log_index == beginning_of(o).log_index
                                             : own.from == WATCH_NOW && own.log_index != 0;
-    return is_first && !has_passed(c->places[o->parent], o->index);
+    /* In a watch that began during the fork, the child's place may be beyond its start. */
+    bool are_both_read = own.from == WATCH_AFTER && parent.from == WATCH_AFTER;
+    return (is_first || are_both_read) && !has_passed(parent, o->index);
 }

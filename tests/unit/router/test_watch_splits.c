@@ -34,7 +34,7 @@ static struct world {
     struct cluster_map map;
     struct shard shards[SHARDS];
     msec_t made[MEMBERS], seen[MEMBERS], now;
-    bool is_of_fields, is_calm;
+    bool is_of_fields, is_calm, is_first_silent;
     struct call calls[CALLS];
     size_t n_calls;
     struct watch_batch *batch;
@@ -90,7 +90,9 @@ static struct reply read_shard(const struct call *call, struct buf out[2])
     struct reader moved = reader_of(buf_bytes(&call->content));
     for (struct watch_row row; watch_row_next(&moved, &row); n_filled++)
         put_row(call->shard, &row, &r, out);
-    bool is_dated = c->version == WATCH_NOW && c->profile != 0; /* all rows are later */
+    bool is_dated = c->version == WATCH_NOW && c->profile != 0;             /* all rows are later */
+    if (c->version == WATCH_NOW && c->cursor != 0 && !is_dated && s->n > 0) /* a late read */
+        r.cursor = split_first_index(w.map.shards[call->shard].origin.split);
     for (size_t i = 0, n = 0; i < s->n && (c->version == WATCH_AFTER || is_dated); i++) {
         if (!is_dated && s->rows[i].log_index <= c->cursor)
             continue;
@@ -121,7 +123,7 @@ static void take_effects(void)
     for (const struct watch_batch_effect *e = w.fx.items; e < w.fx.items + w.fx.n; e++) {
         if (e->kind == WATCH_BATCH_ANSWER) {
             w.answer = e->answer;
-        } else if (w.n_calls < CALLS) {
+        } else if (w.n_calls < CALLS && (e->shard > 0 || !w.is_first_silent)) {
             struct call *c = &w.calls[w.n_calls++];
             *c = (struct call){e->shard, w.map.n_shards, e->call, *e->command, {0}};
             buf_put(&c->content, e->command->content.data, e->command->content.len);
@@ -199,14 +201,13 @@ static void run_batch(void)
 
 /* --- the consumer --- */
 
-static uint32_t consume(void)
+static uint32_t take_batch(void)
 {
-    begin((const char *)w.cursor.data);
     run_batch();
     if (w.answer->code == ERR_TIMEOUT && !w.is_calm)
         return 0;
     assert_int_equal(w.answer->code, ERR_OK);
-    assert_false(w.is_calm && w.answer->partial);
+    assert_false(w.is_calm && w.answer->partial != w.is_first_silent);
     struct reader rows = reader_of(w.answer->events);
     uint32_t n = 0;
     for (struct watch_row row; watch_row_next(&rows, &row); n++)
@@ -216,6 +217,12 @@ static uint32_t consume(void)
     buf_put(&w.cursor, w.answer->cursor.data, w.answer->cursor.len);
     buf_put_u8(&w.cursor, 0);
     return n;
+}
+
+static uint32_t consume(void)
+{
+    begin((const char *)w.cursor.data);
+    return take_batch();
 }
 
 static struct watch_cursor cursor_in(struct arena *arena)
@@ -284,6 +291,30 @@ static void test_each_member_keeps_its_order(void **state)
     assert_true(n_filled > 0);
 }
 
+/* The parent's first place is before the fork, though the child has answered. */
+static void test_a_watch_that_begins_during_a_fork_keeps_the_order(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 16; seed++) {
+        found(seed, 2);
+        w.is_first_silent = seed & 2;
+        begin("now");
+        for (int i = 0; i < 100; i++)
+            make_transition();
+        split(0);
+        watch_batch_follow_layout(w.batch, w.now, &w.fx);
+        take_effects();
+        assert_int_equal(take_batch(), 0);
+        w.is_first_silent = false;
+        w.map.shards[2].origin.index = seed & 4 ? 0 : w.shards[2].fork;
+        for (int i = 0; i < 100; i++)
+            make_transition();
+        while (consume() > 0)
+            continue;
+        assert_memory_equal(w.seen, w.made, sizeof w.made);
+    }
+}
+
 static void test_a_recorded_fork_frees_the_child_from_a_silent_parent(void **state)
 {
     (void)state;
@@ -326,6 +357,15 @@ static void test_a_router_that_is_behind_asks_for_a_retry(void **state)
     assert_true(w.answer->code == ERR_UNAVAILABLE && error_is_retryable(w.answer->code));
 }
 
+static void test_a_cursor_of_more_founding_shards_is_too_old(void **state)
+{
+    (void)state;
+    found(0, 3);
+    split_rig_found(&w.map, 2);
+    begin((const char *)w.cursor.data);
+    assert_int_equal(w.answer->code, ERR_TOO_OLD);
+}
+
 static void test_any_places_survive_the_short_form(void **state)
 {
     (void)state;
@@ -351,9 +391,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_each_member_keeps_its_order, clear),
+        cmocka_unit_test_teardown(test_a_watch_that_begins_during_a_fork_keeps_the_order, clear),
         cmocka_unit_test_teardown(test_a_recorded_fork_frees_the_child_from_a_silent_parent, clear),
         cmocka_unit_test_teardown(test_an_unread_start_is_copied_and_a_begun_one_is_too_old, clear),
         cmocka_unit_test_teardown(test_a_router_that_is_behind_asks_for_a_retry, clear),
+        cmocka_unit_test_teardown(test_a_cursor_of_more_founding_shards_is_too_old, clear),
         cmocka_unit_test_teardown(test_any_places_survive_the_short_form, clear),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
