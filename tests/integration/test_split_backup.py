@@ -1,6 +1,7 @@
 """Backups through real splits, and restores and salvages of clusters that have grown."""
 import json
 import pathlib
+import shutil
 import threading
 import unittest
 
@@ -77,6 +78,14 @@ class FollowingTest(GrownCase):
         self.assert_clean(c)
         return c
 
+    def join_empty(self, c):
+        c.terminate("node-2")
+        shutil.rmtree(f"{c.folder}/data/node-2")
+        c.start_node(2)
+        c.wait(lambda: len(list(pathlib.Path(c.folder).glob("data/node-2/shard-*/data.mdb"))) == self.n_shards(c)
+               and not c.json("check", check=False)["findings"], "node 2 has its replicas again")
+        return c
+
     def n_erased_after(self, at):
         return LEAVERS if at < self.erased_ms else 0
 
@@ -120,7 +129,7 @@ class FollowingTest(GrownCase):
         self.wipe(self.restore_and_compare(before, 1, nodes=1, shards=4))
         self.wipe(self.restore_and_compare(fork - 1, 3, nodes=1, shards=1))
         if LONG:
-            self.wipe(self.restore_and_compare(between, 2, nodes=3, shards=1, replicas=3))
+            self.wipe(self.join_empty(self.restore_and_compare(between, 2, nodes=3, shards=2, replicas=3)))
             self.wipe(self.restore_and_compare(after, 4, nodes=2, shards=4))
         c = self.restore_and_compare(fork, 4, nodes=2, shards=4)
 
