@@ -31,9 +31,9 @@ def correctness(r):
 
 def times(r):
     seen = [s for s in r["splits"] if s.get("requests")]
-    pause = max((s["pause_ms"] for s in seen), default=0)
+    pause, longest = (max((s[key] for s in seen), default=0) for key in ("pause_ms", "longest_ms"))
     yield (f"pause at most {PAUSE_MS} ms", len(seen) == len(r["splits"]) and pause <= PAUSE_MS,
-           f"{pause:g} ms, the longest of {len(seen)} splits")
+           f"{pause:g} ms, the longest of {len(seen)} splits; with the noise {longest} ms")
     p99 = {p["name"]: p["p99_ms"]["all"] for p in r["periods"] if p["p99_ms"]}
     during, before, after = p99["growth"], p99["usual before"], p99["usual after"]
     yield (f"p99 at most {P99_TIMES} x usual", during <= P99_TIMES * max(before, after),
