@@ -3,6 +3,7 @@ import json
 import os
 import re
 import subprocess
+import time
 import unittest
 
 from harness import BIN, Cluster
@@ -79,6 +80,17 @@ class ReplicasTest(Case):
         self.assertIn("4 shards will have several replicas in one zone: 3 replicas need as many zones", out.stderr)
         self.assertEqual(c.json("node", "drain", "1", "--wait")["state"], "done")
         c.wait(lambda: self.shards() == [[2, 3, 4]] * 4, "node 2 has taken over")
+        # The zones also count if the router has no map yet when the command begins.
+        c.terminate("router-1", *(f"node-{i}" for i in range(1, 5)))
+        c.start_router(1)
+        with subprocess.Popen([f"{BIN}/oneidctl", "node", "add", "1", "--wait", "--deadline", "60000", "-c", c.file],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as add:
+            time.sleep(1)
+            for i in range(1, 5):
+                c.start_node(i)
+            report = add.communicate()[0]
+        self.assertEqual(add.returncode, 0, report)
+        c.wait(lambda: [nodes[1:] for nodes in self.shards()] == [[3, 4]] * 4, "each zone keeps each shard")
 
 
 class ShardTest(Case):

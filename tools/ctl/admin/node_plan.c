@@ -1,5 +1,6 @@
 /* Plans the task that adds, drains, removes or replaces a node. */
 #include "plan.h"
+#include "health/probe.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -86,9 +87,22 @@ static int prepare(struct task_plan *t, struct session *s, const struct options 
     return plan_may_begin(t, o) ? EXIT_OK : EXIT_PROBLEM;
 }
 
+/* A cluster that is starting tells no rules yet, and a task by number would ignore the zones. */
+static int await_rules(struct task_plan *t, struct session *s, const struct options *o)
+{
+    if (survey_rules(&t->survey) > 0)
+        return EXIT_OK;
+    if (read_map(t, s) != EXIT_OK)
+        return EXIT_PROBLEM;
+    cluster_status_close(&t->survey.status);
+    return cluster_status_open(&t->survey.status, o, false);
+}
+
 int node_begin(struct task_plan *t, struct session *s, const struct options *o,
                struct oneid_result **out)
 {
+    if (await_rules(t, s, o) != EXIT_OK)
+        return EXIT_PROBLEM;
     if (!plan_has_steps(t)) {
         *out = session_wait(plan_begin(t, s));
         return EXIT_OK;
