@@ -36,7 +36,8 @@ enum error_code order_base(struct work *w, const struct archive_span *span,
     order->layout = o->layout;
     order->n_sure = o->n_sure;
     for (size_t i = 0; i < o->layout.n_shards; i++)
-        order->sources[i] = (struct replay_source){true, span->base, REPLAY_TO_THE_END};
+        order->sources[i] = (struct replay_source){
+            .is_wanted = true, .base = span->base, .until = REPLAY_TO_THE_END};
     free_offer(o);
     return rc;
 }
@@ -61,7 +62,8 @@ static struct replay_source choose(const struct replay_order *order, const struc
     const struct map_origin *origin = &order->layout.shards[shard].origin;
     const struct offer *best = end_of(backup, shard) > end_of(salvage, shard) ? backup : salvage;
     if (end_of(best, shard) != 0)
-        return (struct replay_source){true, best->base.id, end_of(best, shard)};
+        return (struct replay_source){
+            .is_wanted = true, .base = best->base.id, .until = end_of(best, shard)};
     if (origin->split == 0)
         return (struct replay_source){.is_wanted = true};
     /* A parent prunes only after the map has recorded the fork. */
@@ -69,7 +71,8 @@ static struct replay_source choose(const struct replay_order *order, const struc
     if (order->sources[origin->parent].base != salvage->base.id ||
         !layout_is_covered(&order->layout, &salvage->base, heir))
         best = backup;
-    return (struct replay_source){true, best->base.id, REPLAY_TO_THE_END};
+    return (struct replay_source){
+        .is_wanted = true, .base = best->base.id, .until = REPLAY_TO_THE_END};
 }
 
 enum error_code order_everything(struct work *w, struct spans spans, uint32_t generation,

@@ -111,18 +111,29 @@ static bool is_unborn_child(const struct pass *p, size_t child, shard_id parent)
            origin_of(p, child)->parent == parent && !is_open(p, child);
 }
 
-static uint64_t own_until(const struct pass *p, shard_id shard)
+/* The last entry of `shard` that `heir` needs. Indexes of different logs say nothing of each other,
+ * so the log of an ancestor is needed to its end until the child is born. */
+static uint64_t until_for(const struct pass *p, shard_id shard, shard_id heir)
 {
-    return p->of[shard].is_wanted ? p->order->sources[shard].until : 0;
+    const struct replay_source *source = &p->order->sources[heir];
+    shard_id child = heir;
+    uint32_t steps = 0;
+    for (; heir > shard && is_derived(p, heir); steps++) {
+        child = heir;
+        heir = origin_of(p, heir)->parent;
+    }
+    if (heir != shard || steps < source->steps_up || (steps > 0 && is_open(p, child)))
+        return 0;
+    return steps == source->steps_up ? source->until : REPLAY_TO_THE_END;
 }
 
 static void set_until(struct pass *p, shard_id shard)
 {
     struct pass_shard *s = &p->of[shard];
-    s->until = own_until(p, shard);
-    for (size_t i = shard + 1U; i < p->offline->n_shards; i++) {
-        if (is_unborn_child(p, i, shard) && p->of[i].family_until > s->until)
-            s->until = p->of[i].family_until;
+    s->until = 0;
+    for (shard_id i = shard; i < (shard_id)p->offline->n_shards; i++) {
+        uint64_t until = p->of[i].is_wanted ? until_for(p, shard, i) : 0;
+        s->until = until > s->until ? until : s->until;
     }
 }
 
@@ -134,7 +145,6 @@ static void choose_shards(struct pass *p)
         s->state_of = i;
         s->is_needed = s->is_needed || s->is_wanted;
         set_until(p, i);
-        s->family_until = s->until;
         if (s->is_needed && is_derived(p, i))
             p->of[origin_of(p, i)->parent].is_needed = true;
         else if (s->is_needed)

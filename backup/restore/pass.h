@@ -22,7 +22,6 @@ struct pass {
         bool has_round;            /* it has had its part of the present one */
         shard_id state_of;         /* itself, or an ancestor whose fork it has not passed */
         uint64_t index, until;
-        uint64_t family_until; /* the greatest of its own and its needed descendants */
     } of[CLUSTER_SHARDS_MAX];
 };
 

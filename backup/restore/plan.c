@@ -44,6 +44,7 @@ static void begin_message(struct plan *p, const struct work *w, const struct rep
         oneid__restore__shard__init(m->shards[i]);
         m->shards[i]->base_id = order->sources[i].base;
         m->shards[i]->index = p->replay->index[i];
+        m->shards[i]->steps_up = p->replay->steps_up[i];
         p->clocks_ms[i] = machine_clock(p->replay->offline->shards[i].machine);
         if (!m->at && p->clocks_ms[i] < m->whole_until)
             m->whole_until = p->clocks_ms[i];
@@ -372,6 +373,7 @@ static enum error_code repeat_replay(struct plan *p, struct work *w, const bool 
         shard_id i = order->layout.shard_of_slot[slot];
         order->sources[i].base = m->shards[i]->base_id;
         order->sources[i].until = m->shards[i]->index;
+        order->sources[i].steps_up = m->shards[i]->steps_up;
         order->sources[i].is_wanted |= is_wanted[p->map.shard_of_slot[slot]];
     }
     if (rc == ERR_OK)

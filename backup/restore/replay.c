@@ -108,6 +108,8 @@ static enum error_code gather(struct replaying *g, struct error *err)
         r->offline->shards[i] = p->offline->shards[i];
         p->offline->shards[i] = unused;
         r->index[i] = p->of[i].index;
+        for (shard_id k = i; k != p->of[i].state_of; k = r->slots.shards[k].origin.parent)
+            r->steps_up[i]++;
         rc = offline_fit(r->offline, i, p->of[i].state_of, err);
     }
     return rc;

@@ -234,7 +234,8 @@ static void count_own(void *ctx, const struct machine_profile *p)
 static void expect_same_alone(shard_id shard)
 {
     t.order = (struct replay_order){.layout = t.replay->slots, .n_sure = t.replay->slots.n_shards};
-    t.order.sources[shard] = (struct replay_source){true, t.base.id, t.replay->index[shard]};
+    t.order.sources[shard] =
+        (struct replay_source){true, t.base.id, t.replay->index[shard], t.replay->steps_up[shard]};
     struct replay *alone = run("alone");
     assert_int_equal(machine_digest(alone->offline->shards[shard].machine),
                      machine_digest(t.replay->offline->shards[shard].machine));
@@ -301,6 +302,23 @@ static void test_a_cut_with_a_later_fork_gets_the_earlier_one_too(void **state)
     put_round(SHARDS);
     expect_everybody_in(2, 19);
     expect_everybody_in(4, 20);
+}
+
+static void test_a_parents_log_may_be_beyond_its_childs(void **state)
+{
+    (void)state;
+    put_copy(0, t.world->stores[0], t.world->machines[0], split_first_index(SPLIT + SHARDS));
+    put_base();
+    struct command day = {.type = COMMAND_DAY, .today = machine_today(t.world->machines[0]) + 1};
+    log_command(0, 5, &day);
+    log_split(0, 1, 10, HALF);
+    log_split(0, 2, 30, HALF / 2);
+    log_split(1, 3, 20, HALF + HALF / 2);
+    for (shard_id i = 0; i < (shard_id)SHARDS; i++)
+        log_nothing(i, 50);
+    put_round(SHARDS);
+    expect_everybody_in(4, 20); /* shard 2 ends in its parent's log */
+    expect_everybody_in(4, 40);
 }
 
 static void test_a_child_without_its_fork_is_a_gap(void **state)
@@ -401,6 +419,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         IN_WORLD(test_a_cut_has_the_shards_whose_forks_it_has),
         IN_WORLD(test_a_cut_with_a_later_fork_gets_the_earlier_one_too),
+        IN_WORLD(test_a_parents_log_may_be_beyond_its_childs),
         IN_WORLD(test_a_child_without_its_fork_is_a_gap),
         IN_WORLD(test_a_salvage_before_the_fork_ignores_the_child),
         IN_WORLD(test_a_salvage_forks_a_parent_that_is_behind_its_child),

@@ -9,9 +9,9 @@
 
 struct replay_source {
     bool is_wanted;
-    msec_t base; /* 0: the shard begins empty */
-    /* The last entry, or REPLAY_TO_THE_END. It may be an ancestor's, whose indexes are lower. */
-    uint64_t until;
+    msec_t base;       /* 0: the shard begins empty */
+    uint64_t until;    /* the last entry, or REPLAY_TO_THE_END */
+    uint32_t steps_up; /* to the log that has that entry. 0: its own; 1: its parent's */
 };
 
 struct replay_order {
@@ -30,8 +30,9 @@ struct replay_order {
 struct replay {
     struct offline *offline; /* has the wanted shards */
     struct work_path folder;
-    struct cluster_map slots;           /* the layout */
-    uint64_t index[CLUSTER_SHARDS_MAX]; /* the last entry that each shard has applied */
+    struct cluster_map slots;              /* the layout */
+    uint64_t index[CLUSTER_SHARDS_MAX];    /* the last entry that each shard has applied */
+    uint32_t steps_up[CLUSTER_SHARDS_MAX]; /* as in struct replay_source */
 };
 
 /* ERR_MISMATCH: the cluster file has another zone, or a replayed digest is not the archived one.
