@@ -65,6 +65,17 @@ void archives_load(struct machine *m)
         machine_damaged(m, "marks of archives");
 }
 
+/* A mark never goes back, and the parent's indexes may be above the child's. 0 would mean that the
+ * archive has nothing. */
+void archives_inherit(struct machine *m)
+{
+    struct machine_archives *all = &m->archives;
+    for (struct machine_archive *a = all->list; a < all->list + all->n; a++)
+        a->index = a->index != 0;
+    if (all->n > 0)
+        put_row(m);
+}
+
 const struct machine_archives *machine_archives(const struct machine *m)
 {
     return &m->archives;

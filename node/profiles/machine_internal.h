@@ -437,6 +437,8 @@ void sizes_read(struct machine *m, msec_t now_ms, const struct command *c, struc
 void sizes_adopt(struct machine *m, const struct catalogue *next);
 /* archives.c: the marks of archives ('A' row). */
 void archives_load(struct machine *m);
+/* For a child at its fork. */
+void archives_inherit(struct machine *m);
 void archives_mark(struct machine *m, const struct command *c, struct arena *arena,
                    struct reply *out);
 /* rules.c: the active rules ('r' row). */

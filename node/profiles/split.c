@@ -203,6 +203,7 @@ static void become_child(struct machine *m)
     m->mirror.is_on = false;
     m->is_forking = true;
     map_row_drop(m);
+    archives_inherit(m);
 }
 
 static void fork_at(struct machine *m, slot_id border)

@@ -394,6 +394,31 @@ static void test_a_record_that_forks_before_its_done_gets_the_mark_of_its_shard(
     }
 }
 
+static uint64_t mark_archive(struct world *w, unsigned shard, uint64_t index)
+{
+    Oneid__V1__ArchiveMark mark = {GENERATED(archive_mark), .archive = 7,     .writer = 8,
+                                   .index = index,          .is_claim = true, .is_holding = true};
+    struct buf packed = {0};
+    generated_pack(&mark.base, &packed);
+    struct command c = {.type = COMMAND_ARCHIVE, .content = buf_bytes(&packed)};
+    assert_int_equal(world_run_at(w, shard, &c).status, REPLY_OK);
+    buf_free(&packed);
+    return machine_archives(w->machines[shard])->list[0].index;
+}
+
+static void test_a_child_takes_marks_below_those_of_its_parent(void **state)
+{
+    struct world *w = *state;
+    const uint64_t high = UINT64_C(1) << 40, low = UINT64_C(1) << 32;
+    (void)mark_archive(w, 0, high);
+    split_now(w, 0, 1);
+    world_reopen(w);
+    assert_true(machine_archives(w->machines[1])->list[0].is_holding);
+    assert_int_equal(mark_archive(w, 1, 0), 1);
+    assert_int_equal(mark_archive(w, 1, low), low);
+    assert_int_equal(mark_archive(w, 0, low), high);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, split_setup, world_teardown)
@@ -413,6 +438,7 @@ int main(void)
         TEST(test_a_sweep_passes_foreign_tombstones),
         TEST(test_a_loser_that_the_index_still_hides_is_judged_once),
         TEST(test_a_record_that_forks_before_its_done_gets_the_mark_of_its_shard),
+        TEST(test_a_child_takes_marks_below_those_of_its_parent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
