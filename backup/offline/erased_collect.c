@@ -194,7 +194,10 @@ static bool is_newer(const struct collecting *c, const struct lineage_barrier *a
 {
     if (a->next_version != b->next_version)
         return a->next_version > b->next_version;
-    return a->until != b->until ? a->until > b->until : !erased_by(c, b);
+    if (a->until != b->until)
+        return a->until > b->until;
+    /* In the cut, any barrier with the whole key hides one that has only a digest. */
+    return !erased_by(c, b) || (b->key.check == 0 && erased_by(c, a));
 }
 
 /* A fork leaves a barrier on both sides, and only the identity's side changes it afterwards. */

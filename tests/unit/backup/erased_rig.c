@@ -229,6 +229,20 @@ void free_identity(struct world *w, struct identity id)
     assert_true(change(w, (struct command){.type = COMMAND_FREE, .ids = &id, .n_ids = 1}, id));
 }
 
+static void keep_if_same(void *ctx, const struct lineage_barrier *b)
+{
+    struct lineage_barrier *out = ctx;
+    if (b->key.digest == out->key.digest)
+        *out = *b;
+}
+
+struct lineage_barrier barrier_of(struct world *w, struct identity id)
+{
+    struct lineage_barrier b = {.key.digest = identity_digest(id)};
+    lineage_each_barrier(w->machines[shard_of_id(w, id)], keep_if_same, &b);
+    return b;
+}
+
 struct search {
     struct bytes text;
     bool is_found;

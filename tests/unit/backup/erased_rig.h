@@ -6,6 +6,7 @@
 #include "node/records_rig.h"
 
 #include <offline/erased.h>
+#include <profiles/lineage.h>
 
 enum { REPORTS_MAX = 256 };
 
@@ -44,6 +45,8 @@ struct identity mail(struct world *w, const char *value);
 bool change(struct world *w, struct command c, struct identity of);
 one_id erase(struct world *w, unsigned person, bool forever);
 void free_identity(struct world *w, struct identity id);
+/* At the shard of the identity. */
+struct lineage_barrier barrier_of(struct world *w, struct identity id);
 /* Does any key or row contain the text? */
 bool has_bytes(struct world *w, struct bytes text);
 bool has_text(struct world *w, const char *text);

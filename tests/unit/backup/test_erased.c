@@ -3,7 +3,9 @@
 
 #include <cluster/rules.h>
 #include <oneid/v1/cluster.pb-c.h>
+#include <oneid/v1/cross.pb-c.h>
 #include <profiles/lineage.h>
+#include <proto/generated.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -61,20 +63,6 @@ static void link_by_hand(struct world *w, const struct identity pair[2], enum ma
     assert_int_equal(holder_of(w, pair[0]), holder_of(w, pair[1]));
 }
 
-static void keep_if_same(void *ctx, const struct lineage_barrier *b)
-{
-    struct lineage_barrier *out = ctx;
-    if (b->key.digest == out->key.digest)
-        *out = *b;
-}
-
-static struct lineage_barrier barrier_of(struct world *w, struct identity id)
-{
-    struct lineage_barrier b = {.key.digest = identity_digest(id)};
-    lineage_each_barrier(w->machines[shard_of_id(w, id)], keep_if_same, &b);
-    return b;
-}
-
 /* --- whole people --- */
 
 static void test_the_person_goes_with_all_that_merged_into_it_later(void **state)
@@ -114,6 +102,41 @@ static void test_the_barriers_end_at_the_time_of_the_first_erase(void **state)
     assert_int_equal(send_at(back, 1, at), ERR_ERASED);
     assert_int_equal(send_at(back, 1, at + 1), ERR_OK);
     assert_int_equal(send_at(back, 2, back->now + 1), ERR_ERASED);
+}
+
+static void bar_digest(struct world *w, unsigned shard, struct identity id, one_id person,
+                       uint32_t version)
+{
+    struct buf packed = {0};
+    Oneid__V1__Mend mend = {GENERATED(mend),
+                            .action = ONEID__V1__MEND_ACTION__MEND_BAR,
+                            .digest = identity_digest(id),
+                            .version = version,
+                            .erased = person,
+                            .until = INT64_MAX};
+    generated_pack(&mend.base, &packed);
+    struct command c = {.type = COMMAND_MEND, .content = buf_bytes(&packed)};
+    assert_int_equal(world_run_at(w, shard, &c).status, REPLY_OK);
+    buf_free(&packed);
+}
+
+/* A salvage leaves barriers that have only a digest, and a restore adds a copy with the whole key.
+ * In the cut, the barrier of the free would hide the former. A scan may meet either first. */
+static void test_a_barrier_with_the_whole_key_is_preferred(void **state)
+{
+    struct world *w = *state;
+    struct identity id = id_of(w, 2);
+    assert_true(shard_of_id(w, id) > 0);
+    SEND("2 id=a");
+    free_identity(w, id);
+    msec_t cut = w->now;
+    SEND("2 id=b");
+    one_id person = erase(w, 2, true);
+    uint32_t version = barrier_of(w, id).next_version;
+    for (unsigned shard = 0; shard < WORLD_SHARDS; shard++)
+        bar_digest(w, shard, id, person, version);
+    struct world *back = restore(w, cut)->w;
+    assert_int_equal(send_at(back, 2, back->now), ERR_ERASED);
 }
 
 static void test_a_person_from_after_the_cut_is_barred(void **state)
@@ -672,6 +695,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_the_person_goes_with_all_that_merged_into_it_later),
         TEST(test_the_barriers_end_at_the_time_of_the_first_erase),
+        TEST(test_a_barrier_with_the_whole_key_is_preferred),
         TEST(test_a_person_from_after_the_cut_is_barred),
         TEST(test_an_erase_that_the_cut_has_changes_nothing),
         TEST(test_refused_rows_lose_identities_that_the_person_got_later),

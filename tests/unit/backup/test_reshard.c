@@ -6,6 +6,7 @@
 #include <offline/cross_check.h>
 #include <profiles/lineage.h>
 #include <profiles/reshard.h>
+#include <proto/generated.h>
 #include <proto/graph.h>
 
 #include <setjmp.h>
@@ -174,13 +175,20 @@ static void fail_on_finding(void *ctx, const struct cross_report *r)
     fail_msg("the cross-check finds %s", r->kind);
 }
 
-static void check(struct world *w)
+/* For reads; `free` ends it. */
+static struct offline *borrow(struct world *w)
 {
     struct offline *o = offline_new(w->map);
-    struct error err;
-    world_check(w);
     for (size_t i = 0; i < o->n_shards; i++)
         o->shards[i] = (struct offline_shard){.store = w->stores[i], .machine = w->machines[i]};
+    return o;
+}
+
+static void check(struct world *w)
+{
+    struct offline *o = borrow(w);
+    struct error err;
+    world_check(w);
     assert_int_equal(offline_cross_check(o, false, fail_on_finding, NULL, &err), ERR_OK);
     free(o);
 }
@@ -247,11 +255,93 @@ static void test_one_shard_becomes_three(void **state)
     play(*state, (const unsigned[]){2, 1, 3, 0});
 }
 
+/* --- barriers --- */
+
+static void bar_forever(struct world *w, unsigned person)
+{
+    struct lineage_barrier found = barrier_of(w, id_of(w, person));
+    Oneid__V1__BarredIdentity id = {GENERATED(barred_identity), .digest = found.key.digest,
+                                    .check = found.key.check};
+    Oneid__V1__Barring in = {GENERATED(barring), .person = found.erased, .until = INT64_MAX,
+                             .n_identities = 1, .identities = &(Oneid__V1__BarredIdentity *){&id}};
+    struct buf packed = {0};
+    generated_pack(&in.base, &packed);
+    struct command c = {
+        .type = COMMAND_BAR, .slots = COMMAND_SLOTS_ANY, .content = buf_bytes(&packed)};
+    assert_int_equal(world_run_at(w, shard_of_id(w, id_of(w, person)), &c).status, REPLY_OK);
+    buf_free(&packed);
+}
+
+/* After the fork, odd people get a barrier with a higher version, and even ones a later end. */
+static void test_the_newer_copy_of_a_barrier_stays(void **state)
+{
+    struct world *w = *state;
+    struct lineage_barrier newer[PEOPLE + 1];
+    bool is_seen[2][2] = {{false}};
+    for (unsigned i = 1; i <= PEOPLE; i++) {
+        SEND("%u id=first%u growth=1", i, i);
+        (void)erase(w, i, false);
+    }
+    split_now(w, 0, 1);
+    for (unsigned i = 1; i <= PEOPLE; i++) {
+        w->now++;
+        if (i % 2) {
+            SEND("%u id=second%u growth=1", i, i);
+            free_identity(w, id_of(w, i));
+        } else {
+            bar_forever(w, i);
+        }
+        newer[i] = barrier_of(w, id_of(w, i));
+        is_seen[i % 2][shard_of_id(w, id_of(w, i))] = true;
+    }
+    assert_true(is_seen[0][0] && is_seen[0][1] && is_seen[1][0] && is_seen[1][1]);
+    w->before_write = NULL;
+    reshard(w, 1);
+    for (unsigned i = 1; i <= PEOPLE; i++) {
+        struct lineage_barrier b = barrier_of(w, id_of(w, i));
+        assert_true(b.next_version == newer[i].next_version && b.until == newer[i].until &&
+                    b.messages == newer[i].messages);
+        w->now++;
+        (void)send_event(w, "%u id=%s%u growth=1", i, i % 2 ? "second" : "third", i);
+        assert_int_equal(who(w, i), 0);
+    }
+}
+
+/* Half of the erased people are from after the cut, and only their barriers tell of them. */
+static void test_later_erases_count_whatever_their_borders(void **state)
+{
+    struct world *w = *state;
+    struct error err;
+    for (unsigned i = 1; i <= PEOPLE / 2; i++)
+        SEND("%u id=a%u likes=data-%u-", i, i, i);
+    msec_t cut = w->now;
+    for (unsigned i = 2; i <= PEOPLE; i++) {
+        SEND("%u id=b%u", i, i);
+        (void)erase(w, i, true);
+    }
+    for (unsigned n = 1; n < WORLD_SHARDS; n++) {
+        struct world *later = copy_at(w, w->now);
+        struct erased *e = erased_new();
+        reshard(later, n);
+        struct offline *o = borrow(later);
+        assert_int_equal(erased_collect(e, o, cut, &err), ERR_OK);
+        free(o);
+        struct restored *r = restore_with(w, cut, e);
+        assert_int_equal(count_reports(r, ERASED_WHOLE), PEOPLE / 2 - 1);
+        assert_int_equal(count_reports(r, ERASED_UNBARRED), 0);
+        assert_true(has_text(r->w, "data-1-") && !has_text(r->w, "data-2-"));
+        for (unsigned i = 2; i <= PEOPLE; i++)
+            assert_int_equal(send_event(r->w, "%u id=c%u", i, i).code, ERR_ERASED);
+    }
+}
+
 int main(void)
 {
 #define IN_WORLD(test) cmocka_unit_test_setup_teardown(test, split_setup, world_teardown)
-    const struct CMUnitTest tests[] = {IN_WORLD(test_all_shards_become_one),
-                                       IN_WORLD(test_borders_move),
-                                       IN_WORLD(test_one_shard_becomes_three)};
+    const struct CMUnitTest tests[] = {
+        IN_WORLD(test_all_shards_become_one), IN_WORLD(test_borders_move),
+        IN_WORLD(test_one_shard_becomes_three), IN_WORLD(test_the_newer_copy_of_a_barrier_stays),
+        cmocka_unit_test_setup_teardown(test_later_erases_count_whatever_their_borders,
+                                        erased_setup, erased_teardown)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
