@@ -55,6 +55,8 @@ void upkeep_put(struct world *w, enum upkeep kind, struct buf *out)
 
 void upkeep_on_answer(struct world *w, enum upkeep kind, const struct response *a)
 {
+    if (kind == UPKEEP_LEAD && a->code == ERR_INVALID && w->seen.forks > 0)
+        return; /* the router has yet to hear of the shard */
     if (a->code == ERR_OK) {
         w->seen.tasks += kind == UPKEEP_TASK;
         w->seen.reshapes += kind == UPKEEP_RESHAPE;
