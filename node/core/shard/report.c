@@ -37,6 +37,13 @@ static void count_stuck(struct report *r, struct state *s)
         r->status.stuck += reply.sweeps[i].kind == SWEEP_MERGING;
 }
 
+/* A receipt may have no mark for such a shard. So a replica without a state, which cannot tell how
+ * old its files are, reports foreign bytes. */
+static bool is_child(const struct report *r)
+{
+    return group_place(r->group)->origin.split != 0;
+}
+
 static void describe_split(struct report *r, const struct state *s)
 {
     const struct machine_split *split = machine_split(s->machine);
@@ -47,8 +54,9 @@ static void describe_split(struct report *r, const struct state *s)
     out->mirrored = mirror->is_on ? mirror->applied : 0;
     out->awaits_listings = r->parent->attempt.listed_ms && !r->parent->attempt.ready_ms;
     out->is_pruning = split->has_foreign && !mirror->is_on;
-    out->has_foreign_bytes =
-        mirror->is_on || split->has_foreign || r->scrub->scrubbed < split->pruned_erasures;
+    out->has_foreign_bytes = mirror->is_on || split->has_foreign ||
+                             r->scrub->scrubbed < split->pruned_erasures ||
+                             (s->applied == 0 && is_child(r));
 }
 
 static void describe_state(struct report *r, struct state *s)
@@ -195,7 +203,8 @@ void report_step(struct report *r)
 void report_lost(struct report *r, const char *damage)
 {
     static const struct state_mark NO_MARKS[STATUS_MARKS];
-    struct shard_report out = {.status.is_fetching = !group_is_alone(r->group)};
+    struct shard_report out = {
+        .status = {.is_fetching = !group_is_alone(r->group), .has_foreign_bytes = is_child(r)}};
     (void)snprintf(out.damage, sizeof out.damage, "%s", damage);
     put(r, NO_MARKS, &out);
 }

@@ -26,16 +26,20 @@ static void change_map(const struct map_change *c)
     assert_int_equal(rig_answer().reply.status, REPLY_OK);
 }
 
-static void begin_split(void)
+static void begin_step(struct map_step step)
 {
     struct buf steps = {0};
-    map_step_encode(
-        &(struct map_step){.shard = 1, .border = BORDER, .n_nodes = 1, .nodes = {CHILD_NODE}},
-        &steps);
+    map_step_encode(&step, &steps);
     change_map(&(struct map_change){
         .op = MAP_CHANGE_BEGIN,
         .request = {.kind = NODE_TASK_RESHAPE, .n_replicas = 3, .steps = buf_bytes(&steps)}});
     buf_free(&steps);
+}
+
+static void begin_split(void)
+{
+    begin_step(
+        (struct map_step){.shard = 1, .border = BORDER, .n_nodes = 1, .nodes = {CHILD_NODE}});
 }
 
 static const struct machine_split *split_of(node_id node, shard_id shard)
@@ -144,8 +148,8 @@ static void test_no_replica_trims_its_log_after_ready(void **state)
     stall_child_at_ready();
     write_entries(100);
     rig_run(1000);
-    for (node_id node = 1; node <= RIG_NODES; node++) {
-        Oneid__V1__StatusReplica s = rig_status(node, 0);
+    for (int node = 1; node <= RIG_NODES; node++) {
+        Oneid__V1__StatusReplica s = rig_status((node_id)node, 0);
         assert_true(s.snapshot > s.last - 50 && s.first <= split_of(1, 0)->kept_from);
     }
     release_child();
@@ -185,6 +189,19 @@ static void test_a_cancel_before_the_fork_removes_the_child(void **state)
     assert_int_equal(rig.nodes[CHILD_NODE].counts.made[MAIL_REMOVE], 1);
 }
 
+static void test_a_child_with_a_damaged_state_reports_foreign_bytes(void **state)
+{
+    (void)state;
+    rig_open(1, 3, 2);
+    rig.nodes[CHILD_NODE].holds[MAIL_FETCH] = rig.nodes[3].holds[MAIL_FETCH] = true;
+    rig.nodes[3].results[MAIL_OPEN] = ERR_CORRUPT;
+    begin_step(
+        (struct map_step){.shard = 1, .border = BORDER, .n_nodes = 2, .nodes = {CHILD_NODE, 3}});
+    rig_run(2000);
+    Oneid__V1__StatusReplica s = rig_status(3, 1);
+    assert_true(s.is_fetching && s.has_foreign_bytes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +212,8 @@ int main(void)
         cmocka_unit_test_teardown(test_a_child_that_stands_still_is_given_up_and_made_again,
                                   rig_close),
         cmocka_unit_test_teardown(test_a_cancel_before_the_fork_removes_the_child, rig_close),
+        cmocka_unit_test_teardown(test_a_child_with_a_damaged_state_reports_foreign_bytes,
+                                  rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
