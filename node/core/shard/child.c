@@ -136,7 +136,7 @@ void child_step(struct child *c)
         c->next = a->mirror.applied + 1;
     c->term = g->role.term;
     bool is_due = t->now >= c->ask_ms || (c->is_hurried && c->told != a->mirror.applied);
-    if (is_due && writes_have_room(c->writes))
+    if (is_due && writes_have_room(c->writes) && !writes_await_checkpoint(c->writes))
         ask(c, c->next, a->mirror.applied);
     turn_due_at_tick(t, c->ask_ms);
 }

@@ -47,6 +47,12 @@ static void admit(struct writes *w, struct mail *request)
     }
 }
 
+bool writes_await_checkpoint(const struct writes *w)
+{
+    return w->applier->memtable_bytes > MEMTABLE_OVERFLOW * w->group->turn->limits.memtable ||
+           applier_pressure(w->applier) >= MEMORY_STOP_LEADER;
+}
+
 void writes_add(struct writes *w, struct mail *request)
 {
     struct turn *t = w->group->turn;
@@ -56,8 +62,7 @@ void writes_add(struct writes *w, struct mail *request)
         turn_refuse(t, request, ERR_DISK_FULL, "the node's disk is full");
     else if (t->board->disk_hang_ms)
         turn_refuse(t, request, ERR_BUSY, "the node's disk does not answer");
-    else if (w->applier->memtable_bytes > MEMTABLE_OVERFLOW * t->limits.memtable ||
-             applier_pressure(w->applier) >= MEMORY_STOP_LEADER)
+    else if (writes_await_checkpoint(w))
         turn_refuse(t, request, ERR_BUSY, "a checkpoint is behind");
     else
         admit(w, request);

@@ -26,6 +26,8 @@ void writes_step(struct writes *w);
 bool writes_propose(struct writes *w, const struct command *commands, size_t n);
 /* The same for entries of a mirror's parent, as in a MIRROR command. */
 bool writes_mirror(struct writes *w, uint64_t first, struct bytes entries);
+/* True: the memtable must not grow before a checkpoint has ended. */
+bool writes_await_checkpoint(const struct writes *w);
 /* True: it leads, and may submit one more entry now. */
 bool writes_have_room(const struct writes *w);
 /* The time of the next entry: the cluster's, but never before that of an applied entry, or before

@@ -158,6 +158,39 @@ static void test_no_replica_trims_its_log_after_ready(void **state)
     assert_true(rig_status(1, 0).first > split_of(1, 0)->kept_from);
 }
 
+static void test_a_mirror_waits_for_its_checkpoint(void **state)
+{
+    enum { MEMTABLE = 1000, ENTRIES = 100 };
+    static const char VALUE[200] = "x";
+    (void)state;
+    rig_open_with_limits(1, 3,
+                         (struct node_limits){.memtable = MEMTABLE,
+                                              .entry_cache = 1,
+                                              .log_keep = 1 << 20,
+                                              .log_rest = 1 << 20,
+                                              .log_join = 1 << 20,
+                                              .turn = 1 << 20});
+    begin_split();
+    stall_child_at_ready();
+    for (int i = 0; i < ENTRIES; i++) {
+        char name[] = {'b', (char)('0' + i / 10), (char)('0' + i % 10), 0};
+        rig_send(1, 0, 0,
+                 (struct command){.type = COMMAND_BOOKMARK_SET,
+                                  .name = bytes_of_str(name),
+                                  .content = bytes_of(VALUE, sizeof VALUE)});
+        rig_run(0);
+        assert_int_equal(rig_answer().reply.status, REPLY_OK);
+    }
+    rig.nodes[CHILD_NODE].holds[MAIL_CHECKPOINT] = true;
+    release_child();
+    rig_run(5000);
+    assert_in_range(store_active_bytes(rig.nodes[CHILD_NODE].states[1]->store), MEMTABLE,
+                    8 * MEMTABLE);
+    rig_release(CHILD_NODE);
+    rig_run(10000);
+    expect_done();
+}
+
 static void test_a_child_that_stands_still_is_given_up_and_made_again(void **state)
 {
     (void)state;
@@ -209,6 +242,7 @@ int main(void)
         cmocka_unit_test_teardown(test_a_task_ends_only_after_pruning, rig_close),
         cmocka_unit_test_teardown(test_requests_wait_at_the_child_for_the_fork, rig_close),
         cmocka_unit_test_teardown(test_no_replica_trims_its_log_after_ready, rig_close),
+        cmocka_unit_test_teardown(test_a_mirror_waits_for_its_checkpoint, rig_close),
         cmocka_unit_test_teardown(test_a_child_that_stands_still_is_given_up_and_made_again,
                                   rig_close),
         cmocka_unit_test_teardown(test_a_cancel_before_the_fork_removes_the_child, rig_close),
