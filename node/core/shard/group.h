@@ -22,7 +22,7 @@ struct group {
     bool is_quiet;
     bool is_at_rest; /* set by lead.c: replicas and leader match the map */
     bool is_parent;  /* set by parent.c: the child of a split needs the log */
-    bool is_pruning; /* set by prune.c: the shard must not settle yet */
+    bool is_pruning; /* as prune_is_owed says: the shard must not settle yet */
     uint64_t id;
     uint64_t token; /* while quiet: stands for term, leader and commit index */
     size_t n_peers;

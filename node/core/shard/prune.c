@@ -91,23 +91,31 @@ static bool is_behind_map(const struct applier *a)
 {
     if (a->mirror.is_on)
         return has_ended(a->group->turn, a->mirror.split);
-    return a->split.step == ONEID__V1__SPLIT_STEP_KIND__SPLIT_READY &&
-           has_ended(a->group->turn, a->split.id);
+    struct slot_range r = a->split.range;
+    return r.n > 0 && a->group->turn->map->shard_of_slot[r.first + r.n - 1] != a->group->shard;
+}
+
+static bool has_foreign(const struct applier *a)
+{
+    return a->split.has_foreign && !a->mirror.is_on;
+}
+
+bool prune_is_owed(const struct applier *a)
+{
+    return has_foreign(a) || is_behind_map(a);
 }
 
 void prune_advance(struct prune *p)
 {
     struct group *g = p->writes->group;
     const struct applier *a = p->writes->applier;
-    bool has_foreign = a->split.has_foreign && !a->mirror.is_on;
-    g->is_pruning = has_foreign || is_behind_map(a);
     if (p->phase == PRUNE_FINDING)
         return;
     if (p->term != g->role.term || p->forked != a->split.forked)
         p->phase = PRUNE_IDLE;
     p->term = g->role.term;
     p->forked = a->split.forked;
-    if (has_foreign && g->role.leader && has_ended(g->turn, p->forked) && !g->turn->stopping_ms)
+    if (has_foreign(a) && g->role.leader && has_ended(g->turn, p->forked) && !g->turn->stopping_ms)
         advance(p);
     else if (p->phase == PRUNE_DONE)
         prune_close(p);

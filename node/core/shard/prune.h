@@ -32,6 +32,8 @@ struct prune {
     msec_t logged_ms, again_ms;
 };
 
+/* True: it has foreign rows, or will when its state has reached the map. */
+bool prune_is_owed(const struct applier *a);
 /* Needs the state. */
 void prune_advance(struct prune *p);
 void prune_found(struct prune *p, struct mail *job);

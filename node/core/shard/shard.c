@@ -664,6 +664,7 @@ static void step_running(struct shard *s)
 {
     reads_step(&s->reads); /* before the tick, at which an idle group falls quiet */
     group_tick(&s->group);
+    s->group.is_pruning = prune_is_owed(&s->applier);
     lead_step(&s->lead);
     reads_step(&s->reads);
     writes_step(&s->writes);

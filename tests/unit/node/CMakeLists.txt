@@ -119,7 +119,7 @@ endforeach()
 
 oneid_test(NAME test_batch SOURCES test_batch.c USES oneid_state)
 oneid_test(NAME test_pace SOURCES test_pace.c USES oneid_node_core)
-foreach(name roster lead)
+foreach(name roster lead prune_owed)
     oneid_test(NAME test_${name} SOURCES test_${name}.c USES oneid_node_core)
     target_include_directories(test_${name} PRIVATE $<TARGET_PROPERTY:oneid_node_core,SOURCE_DIR>)
 endforeach()
