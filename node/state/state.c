@@ -37,7 +37,7 @@ static void on_change(void *ctx, const struct index_op *op)
 
 static void fill_index(struct state *s, const char *why)
 {
-    if (s->applied > 0)
+    if (s->applied > 0 && why)
         log_event(s->options.log, LOG_LEVEL_WARN, "index_rebuild", "shard=%u why=\"%s\"",
                   s->options.shard, why);
     s->index_loaded = s->applied;
@@ -207,7 +207,7 @@ static enum error_code open_index(struct state *s, const char *path, struct erro
         if (new_index(s, err) != ERR_OK)
             return ERR_NOMEM;
         load_journals(s);
-        fill_index(s, why.msg);
+        fill_index(s, path ? why.msg : NULL);
         end_index_entry(s, machine_clock(s->machine));
     }
     index_set_changed_ms(s->index, machine_clock(s->machine));

@@ -102,6 +102,7 @@ class SplitCountsTest(ClusterTest):
         c, shards = self.cluster, 12 if LONG else 5
         self.grow_under_load()
         self.check_grown(shards)
+        self.assertNotIn("index_rebuild", c.log("node-1"))
         self.assertEqual(c.http("POST", "/v1/segments/count", {"expr": "true"}).json["count"], PEOPLE)
 
         c.terminate(*c.processes)

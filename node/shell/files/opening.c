@@ -21,18 +21,19 @@ static enum error_code find_log_start(struct shared_log *log, shard_id shard,
 
 /* ERR_CORRUPT: the state is damaged, or older than the log. */
 static enum error_code open_state(const struct shard_folder *f, struct shared_log *log,
-                                  const struct opening *o, struct state **out, struct error *err)
+                                  const struct opening *o, bool is_founded, struct state **out,
+                                  struct error *err)
 {
-    bool is_checked;
+    bool is_replaced;
     struct state *state;
     if (o->is_alone) /* the operator may have restored it */
         damage_forget(f);
-    enum error_code rc = install_resume(f, log, o->at_least, &is_checked, err);
+    enum error_code rc = install_resume(f, log, o->at_least, &is_replaced, err);
     if (rc != ERR_OK)
         return rc;
     if (damage_recall(f, err))
         return ERR_CORRUPT;
-    rc = shard_folder_open_state(f, is_checked, &state, err);
+    rc = shard_folder_open_state(f, is_founded || is_replaced, &state, err);
     if (rc != ERR_OK)
         return rc;
     uint64_t durable = store_durable_index(state->store);
@@ -111,7 +112,7 @@ static enum error_code take_up_restored(const struct shard_folder *f, struct sha
 
 /* The log comes last, so a crash before it begins the founding again. */
 static enum error_code found_child(const struct shard_folder *f, struct shared_log *log,
-                                   const struct opening *o, struct error *err)
+                                   const struct opening *o, bool *is_founded, struct error *err)
 {
     struct wal_shard w;
     enum error_code rc = wal_load(shared_log_hold(log), f->shard, &w, err);
@@ -121,6 +122,7 @@ static enum error_code found_child(const struct shard_folder *f, struct shared_l
     rc = install_parent(f, o->origin, err);
     if (rc != ERR_OK)
         return rc;
+    *is_founded = true;
     (void)shared_log_hold(log);
     rc = begin_log_at(log, f->shard, split_first_index(o->origin.split), o, err);
     shared_log_release(log);
@@ -195,17 +197,18 @@ enum error_code opening_run(const struct shard_folder *f, struct shared_log *log
                             struct state **state, struct error *err)
 {
     struct state *opened = NULL;
+    bool is_founded = false;
     *state = NULL;
     enum error_code rc = remains_renew(f, log, o->since, err);
     if (rc == ERR_OK && o->origin.split)
-        rc = found_child(f, log, o, err);
+        rc = found_child(f, log, o, &is_founded, err);
     else if (rc == ERR_OK && o->restored_at)
         rc = take_up_restored(f, log, o, err);
     if (rc == ERR_OK)
         rc = find_log_start(log, f->shard, &o->at_least, err);
     if (rc != ERR_OK)
         return rc;
-    rc = open_state(f, log, o, &opened, err);
+    rc = open_state(f, log, o, is_founded, &opened, err);
     if (rc == ERR_CORRUPT) {
         lose(f, o, err->msg);
         return ERR_OK;

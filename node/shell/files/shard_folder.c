@@ -39,17 +39,18 @@ struct store_options shard_folder_store(const struct shard_folder *f)
                                   .unchecked_from = f->process->is_restarted ? 0 : UNCHECKED_FROM};
 }
 
-enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_checked,
+enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_fetched,
                                         struct state **out, struct error *err)
 {
     struct process *p = f->process;
     struct store *store;
     struct store_options so = shard_folder_store(f);
-    so.is_checked = is_checked;
+    so.is_checked = is_fetched;
     enum error_code rc = store_open(&so, &store, err);
     if (rc != ERR_OK)
         return rc;
     struct shard_path journals = shard_folder_file(f, "journals");
+    struct shard_path index = shard_folder_file(f, "index");
     struct state_options o = {.slots = p->slots,
                               .journals_path = journals.text,
                               .shard = f->shard,
@@ -58,7 +59,7 @@ enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_ch
                               .log = p->log,
                               .on_schema = process_note_schema,
                               .ctx = p};
-    return state_open(&o, store, shard_folder_file(f, "index").text, out, err);
+    return state_open(&o, store, is_fetched ? NULL : index.text, out, err);
 }
 
 enum error_code shard_folder_remove(const struct shard_folder *f, struct error *err)

@@ -19,8 +19,9 @@ struct shard_path shard_folder_file(const struct shard_folder *f, const char *na
 /* The result borrows from `f`. */
 struct store_options shard_folder_store(const struct shard_folder *f);
 
-/* May take minutes. `is_checked`: as in store_options. Errors as store_open's and state_open's. */
-enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_checked,
+/* May take minutes. `is_fetched`: a checked copy was just put in place, so there is no index.
+ * Errors as store_open's and state_open's. */
+enum error_code shard_folder_open_state(const struct shard_folder *f, bool is_fetched,
                                         struct state **out, struct error *err);
 /* Deletes the folder with its files. It need not exist. */
 enum error_code shard_folder_remove(const struct shard_folder *f, struct error *err);

@@ -75,7 +75,8 @@ static inline bool committed_was_read_ahead(const struct committed *e)
 void committed_free(struct committed *e);
 
 /* Takes the store, also on failure. Loads the segment index from `index_path`, or rebuilds it if
- * the file is missing, old or damaged. May take long. ERR_CORRUPT, ERR_MISMATCH, ERR_NOMEM. */
+ * the file is missing, old or damaged. Without a path it builds one, and does not warn. May take
+ * long. ERR_CORRUPT, ERR_MISMATCH, ERR_NOMEM. */
 enum error_code state_open(const struct state_options *o, struct store *store,
                            const char *index_path, struct state **out, struct error *err);
 /* No other thread may use it any more. Accepts NULL. */
