@@ -58,18 +58,26 @@ void forks_close(struct world *w)
 
 /* --- attempts --- */
 
-struct model *forks_model_of(const struct hosted *h)
+static struct model *model_of_split(struct world *w, uint64_t split)
 {
-    struct model *s = &h->world->shards[h->shard];
+    struct model *s = w->forks->voided;
 
-    if (s->child.split == h->split || h->since == 0)
-        return s;
-    s = h->world->forks->voided;
-    while (s && s->child.split != h->split)
+    for (uint32_t i = w->plan.n_shards; i < SHARDS_MAX; i++) {
+        if (w->shards[i].child.split == split)
+            return &w->shards[i];
+    }
+    while (s && s->child.split != split)
         s = s->child.next_void;
     if (!s)
         abort();
     return s;
+}
+
+struct model *forks_model_of(const struct hosted *h)
+{
+    struct model *s = &h->world->shards[h->shard];
+
+    return s->child.split == h->split || h->since == 0 ? s : model_of_split(h->world, h->split);
 }
 
 bool forks_is_mirrored(const struct model *s, uint64_t index)
@@ -182,29 +190,38 @@ static const struct command *mirror_in(struct world *w, struct bytes entry)
     return n == 1 && c->type == COMMAND_MIRROR ? c : NULL;
 }
 
-/* A replica may relay an entry before it applies it. Then the parent's model has it from here. */
-static void take_relayed(struct world *w, struct model *s, uint64_t index, struct bytes entry)
+/* A replica may relay entries before it applies them. Then the parent's model has them from here.
+ */
+static void commit_relayed(struct world *w, struct model *parent, uint64_t index,
+                           struct reader list)
 {
-    struct model *parent = &w->shards[s->child.parent];
-
-    w->seen.relayed_twice += index <= s->child.mirrored;
-    if (index > parent->known)
-        world_fail(w, "a child mirrors an entry that is not committed (S2)");
-    else if (index == s->child.mirrored + 1 && s->child.mirrored != s->child.fork_index)
-        model_commit(w, parent,
-                     &(struct replica_entry){++s->child.mirrored, 0,
-                                             entry.len ? REPLICA_COMMAND : REPLICA_BARRIER, entry});
+    for (; list.ok && reader_left(&list) > 0; index++) {
+        struct bytes data = reader_bytes(&list);
+        if (index > parent->known)
+            world_fail(w, "a child mirrors an entry that is not committed (S2)");
+        else
+            model_commit(w, parent,
+                         &(struct replica_entry){
+                             index, 0, data.len ? REPLICA_COMMAND : REPLICA_BARRIER, data});
+    }
 }
 
 void forks_mirror(struct world *w, struct model *s, const struct replica_entry *e)
 {
     const struct command *c = e->type == REPLICA_COMMAND ? mirror_in(w, e->data) : NULL;
     struct reader list = reader_of(c ? c->content : bytes_of(NULL, 0));
+    uint64_t split = s->child.split, index = c ? c->cursor : 0;
 
     if (e->type == REPLICA_COMMAND && !c)
         world_fail(w, "a child logs a command of its own before its fork (S1)");
-    for (uint64_t i = c ? c->cursor : 0; list.ok && reader_left(&list) > 0; i++)
-        take_relayed(w, s, i, reader_bytes(&list));
+    commit_relayed(w, &w->shards[s->child.parent], index, list);
+    s = model_of_split(w, split); /* one of those may have ended the attempt */
+    for (; list.ok && reader_left(&list) > 0 && !w->failed; index++) {
+        (void)reader_bytes(&list);
+        w->seen.relayed_twice += index <= s->child.mirrored;
+        if (index == s->child.mirrored + 1 && s->child.mirrored != s->child.fork_index)
+            s->child.mirrored = index;
+    }
     if (s->child.mirrored != s->child.fork_index) {
         mark_as_parent(w, s);
         return;

@@ -223,8 +223,11 @@ static void load_graph(struct world *w, struct ghost *g, const struct record *r)
     }
     for (size_t i = 0; i < r->n_moved; i++) {
         uint32_t id = world_id_of(w, identity_of_digest(r->moved[i].digest, room));
-        if (id < IDS_MAX)
-            g->moved_to[id] = r->moved[i].to;
+        if (id == IDS_MAX)
+            continue;
+        if (g->moved_to[id] && g->moved_to[id] != r->moved[i].to)
+            w->left_twice |= UINT64_C(1) << id;
+        g->moved_to[id] = r->moved[i].to;
     }
     g->strongest = IDS_MAX;
     for (size_t n = 0; n < 4 && g->strongest == IDS_MAX; n++) {

@@ -30,6 +30,15 @@ static bool repeat_erases(const struct cut *c, const struct cut *end)
     return has_warned;
 }
 
+/* The limit of docs/internals/backup.md: the trail of a freed identity may lead to its next owner.
+ */
+static bool may_be_mistaken(const struct world *w, uint32_t message)
+{
+    uint32_t id = w->messages[message].ids[0];
+
+    return (w->left_twice >> id & 1) && people_owner_of(w, message) != w->ids[id].digest;
+}
+
 static void check_erased(const struct cut *c, const struct cut *end, bool is_resent)
 {
     for (uint32_t k = 0; k < c->world->plan.n_messages; k++) {
@@ -39,7 +48,8 @@ static void check_erased(const struct cut *c, const struct cut *end, bool is_res
         if (is_erased && c->census->counted[k] > 0)
             world_fail(c->world, "%s: m%u was erased later, and counts%s (B7)", c->name, k,
                        is_resent ? " when it is sent again" : "");
-        if (!is_erased && cut_has(c, c->history->commits[k]) && c->census->counted[k] != 1)
+        if (!is_erased && cut_has(c, c->history->commits[k]) && c->census->counted[k] != 1 &&
+            !may_be_mistaken(c->world, k))
             world_fail(c->world, "%s: m%u was not erased, and is gone (B7)", c->name, k);
     }
 }
