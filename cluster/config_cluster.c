@@ -201,8 +201,11 @@ void config_read_nodes(struct config_node n, struct cluster_config *c)
         c->nodes[c->n_nodes++] = node;
     }
     if (c->n_replicas > c->n_nodes)
-        config_fail(n, "expected at least as many nodes as replicas (%u), found %zu", c->n_replicas,
-                    c->n_nodes);
+        config_fail(
+            n,
+            "expected at least as many nodes as replicas (%u), found %zu; an existing cluster "
+            "changes them with oneidctl rebalance --replicas",
+            c->n_replicas, c->n_nodes);
 }
 
 void config_read_routers(struct config_node n, struct cluster_config *c)

@@ -54,11 +54,13 @@ void task_describe(const struct oneid_task *t, char *out, size_t size)
 
 void task_state(const struct oneid_task *t, char *out, size_t size)
 {
+    /* A split counts twice, and its parent may move before. */
+    const char *unit = t->shards_after > t->shards_before ? "changes" : "shards";
     if (task_is_running(t))
-        (void)snprintf(out, size, "%s, %u of %u shards left", NAME_OF(STATES, t->state), t->left,
-                       t->n_shards);
+        (void)snprintf(out, size, "%s, %u of %u %s left", NAME_OF(STATES, t->state), t->left,
+                       t->n_shards, unit);
     else
-        (void)snprintf(out, size, "%s, %u shards", NAME_OF(STATES, t->state), t->n_shards);
+        (void)snprintf(out, size, "%s, %u %s", NAME_OF(STATES, t->state), t->n_shards, unit);
 }
 
 void node_emit_task(struct emit *e, const struct oneid_task *t)

@@ -318,8 +318,8 @@ static enum error_code check(const struct parser *p)
     if (o->n_args < c->n_args)
         return error_set(p->err, ERR_USAGE, "%s: %s is missing", c->name, c->args);
     if (o->n_args > c->n_args && !(c->takes & TAKES_MORE))
-        return error_set(p->err, ERR_USAGE, "%s: too many arguments (quote an expression)",
-                         c->name);
+        return error_set(p->err, ERR_USAGE, "%s: too many arguments%s", c->name,
+                         c->n_args ? " (quote an expression)" : ": it takes only options");
     if ((c->takes & TAKES_BY) && !o->by)
         return error_set(p->err, ERR_USAGE, "%s: --by TRAIT is missing", c->name);
     return check_lists(p);

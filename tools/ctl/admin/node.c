@@ -83,6 +83,8 @@ static int endpoint_is_missing(const struct node_args *w, uint16_t node)
 {
     complain("node %s: expected the endpoint of node %u, which neither the cluster nor %s names",
              w->o->args[0], node, w->o->config);
+    complain("write the node under nodes: in that file, run oneidctl keygen --all, and start it; "
+             "see docs/nodes.md#adding-a-node");
     return EXIT_USAGE;
 }
 

@@ -164,9 +164,11 @@ static void show_head(const struct task_plan *t)
     if (p->n_replicas != c->n_replicas)
         (void)printf("replicas %u -> %u; ", c->n_replicas, p->n_replicas);
     if (p->n_splits > 0)
-        (void)printf("shards %u -> %u; ", c->n_shards, p->n_shards);
-    (void)printf("%u of %u shards change%s (* marks the leader)\n", p->n_changed, c->n_shards,
-                 p->n_splits ? " first" : "");
+        (void)printf("shards %u -> %u%s", c->n_shards, p->n_shards, p->n_changed ? "; " : "");
+    if (p->n_changed > 0 || p->n_splits == 0)
+        (void)printf("%u of %u shards change%s", p->n_changed, c->n_shards,
+                     p->n_splits ? " first" : "");
+    (void)printf(" (* marks the leader)\n");
 }
 
 static void show_needs(const struct task_plan *t)

@@ -11,8 +11,9 @@ static bool is_idle(const struct oneid_map *m)
     for (size_t i = 0; i < m->n_tasks; i++) {
         if (!task_is_running(m->tasks[i]))
             continue;
-        complain("cannot rebalance while task %u is running: oneidctl node task %u --wait",
-                 m->tasks[i]->id, m->tasks[i]->id);
+        complain("cannot rebalance while task %u is running: oneidctl node task %u --wait, or "
+                 "oneidctl node cancel %u",
+                 m->tasks[i]->id, m->tasks[i]->id, m->tasks[i]->id);
         return false;
     }
     return true;
@@ -31,6 +32,20 @@ static const char *question_of(const struct task_plan *t)
                    : "Keep fewer replicas? The cluster then survives fewer failures.";
     return t->plan.n_splits ? "Split the shards? Only a restore joins them again."
                             : "Rebalance the cluster?";
+}
+
+/* A greater number in the file is an attempt to grow by editing it. */
+static void note_file(const struct task_plan *t, const struct session *s)
+{
+    const struct cluster_config *c = s->config;
+    if (c && c->n_shards > t->plan.n_shards)
+        complain("note: shards: %u in %s only founds a cluster; to get them, run oneidctl "
+                 "rebalance --shards %u",
+                 c->n_shards, c->path, c->n_shards);
+    if (c && c->n_replicas > t->plan.n_replicas && !t->aim.n_replicas)
+        complain("note: replicas: %u in %s only founds a cluster; to get them, run oneidctl "
+                 "rebalance --replicas %u",
+                 c->n_replicas, c->path, c->n_replicas);
 }
 
 static int begin(struct session *s, const struct options *o, struct task_plan *t, struct emit *e)
@@ -58,6 +73,7 @@ static int plan_and_begin(struct session *s, const struct options *o, struct tas
     }
     plan_show(t, e);
     plan_note_zones(t);
+    note_file(t, s);
     int rc = begin(s, o, t, e);
     if (e)
         emit_end(e);
