@@ -108,10 +108,27 @@ class ShardTest(Case):
                 ("shard split 0 --json", 2, "cannot ask"),
                 ("shard list --wait", 2, "takes none"),
                 ("node drain 9 --simulate", 1, "no node 9"),
+                ("node add 7", 2, "keygen --all"),
+                ("rebalance 8", 2, "takes only options"),
                 ("node list --rate 1", 2, "takes no --rate")):
             with self.subTest(command):
                 self.refused(command, status, text)
         self.assertEqual(self.cluster.json("node", "tasks")["tasks"], [])
+        with open(self.cluster.file, encoding="utf-8") as f:
+            text = f.read()
+        with open(self.cluster.file, "w", encoding="utf-8") as f:
+            f.write(text.replace("shards: 2", "shards: 4"))
+        self.refused("rebalance --simulate", 0, "oneidctl rebalance --shards 4")
+
+    def test_check_does_not_wait_for_a_copy(self):
+        self.open(nodes=3, shards=1)
+        c = self.cluster
+        c.events([{"ids": {"openid": f"p{i}"}} for i in range(2000)])
+        c.ctl("check")  # Its checkpoint trims the log, so the others need a copy.
+        c.ctl("rebalance", "--replicas", "3", "--yes", "--rate", "0.01")
+        c.wait(lambda: "copying" in c.ctl("node", "tasks").stdout, "a copy is on its way")
+        self.assertIn("consistent", c.ctl("check", check=False).stdout)
+        self.assertIn("copying", c.ctl("node", "tasks").stdout)
 
     def test_a_replacement_cancels_a_split_that_waits(self):
         self.open(nodes=3, shards=1)

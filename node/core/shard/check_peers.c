@@ -104,7 +104,8 @@ bool check_peers_collect(struct check_peers *k, msec_t since, struct arena *aren
         if (p->since_ms >= since) {
             add_found(p, out, arena);
         } else if (is_there) { /* a node that is away is a finding of its own */
-            all = false;
+            /* A joining replica may fetch its state for hours, and verifies it then. */
+            all &= list[i].role != REPLICA_VOTER && p->heard_ms > since;
             if (now - p->asked_ms >= ASK_MS)
                 ask(g, p, since);
         }
