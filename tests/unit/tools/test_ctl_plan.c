@@ -60,7 +60,9 @@ static void test_a_plan_that_does_not_fit_names_what_would(void **state)
     assert_string_equal(
         said,
         "oneidctl: node 1 needs 4.0 GiB more disk: 16.0 GiB at the peak, and 12.0 GiB are free\n"
-        "oneidctl: node 1 needs 1.0 GiB more memory: memory_mb: 4096, and it has 3072\n"
+        "oneidctl: node 1 needs 1.0 GiB more memory: restart it with memory_mb: 4096 or more; it "
+        "has "
+        "3072\n"
         "oneidctl: it would fit with 1 more node like node 1: oneidctl node add\n"
         "oneidctl: the plan does not fit: nothing was done\n");
     assert_true(may_begin(true));

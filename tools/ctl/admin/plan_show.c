@@ -284,7 +284,8 @@ void plan_show_lacks(const struct task_plan *t)
                      size_of(u->disk_needed - n->disk_free).text, size_of(u->disk_needed).text,
                      size_of(n->disk_free).text);
         if (u->lacks_memory)
-            complain("node %u needs %s more memory: memory_mb: %" PRIu64 ", and it has %" PRIu64,
+            complain("node %u needs %s more memory: restart it with memory_mb: %" PRIu64
+                     " or more; it has %" PRIu64,
                      n->id, size_of(u->memory_needed - n->memory).text,
                      (u->memory_needed + (1 << 20) - 1) >> 20, n->memory >> 20);
     }
