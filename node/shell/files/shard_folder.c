@@ -26,7 +26,7 @@ struct shard_path shard_folder_file(const struct shard_folder *f, const char *na
 /* The files of all shards must fit the address space, also after splits. */
 static uint64_t map_bytes_of(const struct process *p)
 {
-    uint64_t share = CLUSTER_MAPS_GB / p->board->n_groups;
+    uint64_t share = (uint64_t)CLUSTER_MAPS_GB / p->board->n_groups;
     return (p->config->map_gb < share ? p->config->map_gb : share) << 30;
 }
 
