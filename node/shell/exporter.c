@@ -55,7 +55,8 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
       x->st.catalogue)                                                                             \
     X("oneid_shard_fetches_state", GAUGE, "1: the replica is fetching another replica's state",    \
       x->st.is_fetching)                                                                           \
-    X("oneid_shard_is_moving", GAUGE, "1: a node task changes its replicas, or splits it", x->is_moving) \
+    X("oneid_shard_is_moving", GAUGE, "1: a node task changes its replicas, or splits it",         \
+      x->is_moving)                                                                                \
     X("oneid_shard_slots", GAUGE, "Slots that it owns, of 16384", x->st.n_slots)                   \
     X("oneid_shard_is_pruning", GAUGE, "1: it still has rows of the other side of a split",        \
       x->st.is_pruning)                                                                            \

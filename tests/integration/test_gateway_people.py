@@ -229,7 +229,14 @@ class PermissionsTest(PeopleTest):
 
         body = self.agreed("erase", {"key": "douyin:dora"}, **blind)
         self.cluster.set_sources({**SOURCES, "blind": ("key-of-blind", ALL_RIGHTS, None, "mask: [douyin]")})
-        self.cluster.wait(lambda: self.ask("graph", {"key": "member:M9"}, **blind) != graph, "the reload")
+
+        def is_reloaded():
+            try:
+                return self.ask("graph", {"key": "member:M9"}, **blind) != graph
+            except ConnectionError:  # the reload cuts the key's open reads
+                return False
+
+        self.cluster.wait(is_reloaded, "the reload")
         self.refusal("erase", body, 403, **blind)
 
 

@@ -138,7 +138,7 @@ static void test_limits_of_the_file_replace_the_defaults(void **state)
     assert_true(l.log_rest < l.log_keep);
     c.n_shards = 64;
     l = node_limits_of(&c, 256 << 20);
-    assert_true(MEMORY_RATIONS * l.ration + 64 * l.entry_cache <= 144 << 20);
+    assert_true(MEMORY_RATIONS * l.ration + l.entry_caches <= 144 << 20);
     c.memtable_mb = 7;
     c.log_keep_mb = 9;
     l = node_limits_of(&c, 256 << 20);

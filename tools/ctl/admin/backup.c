@@ -20,6 +20,7 @@
     "  --at TIME          such as '2026-12-01 09:30', in the cluster's zone (default: the "        \
     "newest)\n"                                                                                    \
     "  --rewind           after a salvage: take the backup's newest time instead\n"                \
+    "  --shards N         deal the data out to N even shards, as the cluster file says\n"          \
     "  --audit-log FILE   also repeat the erases in this audit log\n"                              \
     "  --yes              do not ask for confirmation\n"
 

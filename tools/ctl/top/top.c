@@ -65,7 +65,8 @@ static void take_look(struct top *t)
 /* Before the clients start their threads. -1: it has failed. */
 static int catch_signals(bool has_screen)
 {
-    static const int ENDING[] = {SIGINT, SIGTERM}, OF_SCREEN[] = {SIGHUP, SIGQUIT, SIGTSTP, SIGCONT, SIGWINCH};
+    static const int ENDING[] = {SIGINT, SIGTERM},
+                     OF_SCREEN[] = {SIGHUP, SIGQUIT, SIGTSTP, SIGCONT, SIGWINCH};
     sigset_t set;
     (void)sigemptyset(&set);
     for (size_t i = 0; i < sizeof ENDING / sizeof *ENDING; i++)
@@ -109,7 +110,8 @@ static void turn(struct top *t)
     msec_t now = clock_mono_ms();
     if (!t->looks.next && now >= t->look_ms) {
         looks_begin(&t->looks);
-        t->look_ms = now + 1000 * (msec_t)(t->options->interval ? t->options->interval : INTERVAL_S);
+        t->look_ms =
+            now + 1000 * (msec_t)(t->options->interval ? t->options->interval : INTERVAL_S);
     }
     int timeout_ms = t->looks.next ? SLEEP_MAX_MS : (int)(t->look_ms - now);
     looks_watch(&t->looks, fds + 2, &timeout_ms);
