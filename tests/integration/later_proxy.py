@@ -26,7 +26,7 @@ def varint(n):
 def unknown_fields():
     payloads = {0: varint(rng.getrandbits(64)), 1: rng.randbytes(8), 2: b"\3" + rng.randbytes(3), 5: rng.randbytes(4)}
     kinds = rng.choices(list(payloads), k=rng.randint(1, 3))
-    return b"".join(varint(rng.choice([100, 2047, 2048, 2 ** 29 - 1]) << 3 | k) + payloads[k] for k in kinds)
+    return b"".join(varint(rng.choice([1000, 2047, 2048, 2 ** 29 - 1]) << 3 | k) + payloads[k] for k in kinds)
 
 
 def unknown_value(enum):
