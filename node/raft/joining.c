@@ -2,6 +2,24 @@
 
 #include "replica_internal.h"
 
+uint64_t replica_walk_back(const struct replica *r, uint64_t from, uint64_t to, uint64_t entries,
+                           uint64_t bytes)
+{
+    uint64_t at = from, least = from > entries && from - entries > to ? from - entries : to;
+    for (uint64_t sum = 0; at > least; at--) {
+        const struct entry_slot *s = entries_get(&r->entries, at);
+        if (!s || (sum += s->len) > bytes)
+            break;
+    }
+    return at;
+}
+
+uint64_t replica_trailing_start(const struct replica *r, uint64_t bytes)
+{
+    uint64_t index = r->snapshot.index, start = replica_walk_back(r, index, 0, UINT64_MAX, bytes);
+    return start == index && index > 0 ? index - 1 : start;
+}
+
 static struct joinings *joinings_of(struct replica *r)
 {
     struct joinings *j = &r->joinings;

@@ -588,24 +588,6 @@ void replica_set_trailing(struct replica *r, uint64_t trailing)
     r->options.trailing = trailing > INT_MAX ? INT_MAX : trailing;
 }
 
-uint64_t replica_walk_back(const struct replica *r, uint64_t from, uint64_t to, uint64_t entries,
-                           uint64_t bytes)
-{
-    uint64_t at = from, least = from > entries && from - entries > to ? from - entries : to;
-    for (uint64_t sum = 0; at > least; at--) {
-        const struct entry_slot *s = entries_get(&r->entries, at);
-        if (!s || (sum += s->len) > bytes)
-            break;
-    }
-    return at;
-}
-
-uint64_t replica_trailing_start(const struct replica *r, uint64_t bytes)
-{
-    uint64_t index = r->snapshot.index, start = replica_walk_back(r, index, 0, UINT64_MAX, bytes);
-    return start == index && index > 0 ? index - 1 : start;
-}
-
 void replica_drop_cache(struct replica *r)
 {
     entries_evict(&r->entries, r->applied, 0);
