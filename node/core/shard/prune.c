@@ -1,6 +1,9 @@
 #include "prune.h"
 
-enum { RETRY_MS = 1000, REST_MS_MAX = 50 };
+enum {
+    RETRY_MS = 1000,
+    GAP_MS = 5 /* between two lists, of which each takes a millisecond or two */
+};
 
 void prune_close(struct prune *p)
 {
@@ -43,22 +46,23 @@ static void log_list(struct prune *p)
                         .slots = p->writes->applier->split.range.n,
                         .content = buf_bytes(&p->list),
                         .forever = p->is_last};
+    if (p->writes->applier->state->applied < p->logged)
+        return;
+    if (g->turn->now < p->logged_ms + GAP_MS) {
+        turn_due(g->turn, p->logged_ms + GAP_MS);
+        return;
+    }
     if (!writes_propose(p->writes, &c, 1)) {
         turn_due_at_tick(g->turn, g->turn->now);
         return;
     }
     replica_get_status(g->replica, &st);
-    p->awaited = st.last;
+    p->logged = st.last;
     p->logged_ms = g->turn->now;
-    p->phase = p->is_last ? PRUNE_DONE : PRUNE_LOGGED;
-}
-
-/* The shard rests for as long as the list took, so clients get most of its time. */
-static void rest(struct prune *p)
-{
-    msec_t now = p->writes->group->turn->now, took_ms = now - p->logged_ms;
-    p->again_ms = now + (took_ms < REST_MS_MAX ? took_ms + 1 : REST_MS_MAX);
-    p->phase = PRUNE_WAITING;
+    if (p->is_last)
+        p->phase = PRUNE_DONE;
+    else
+        find(p);
 }
 
 static void advance(struct prune *p)
@@ -66,13 +70,13 @@ static void advance(struct prune *p)
     struct turn *t = p->writes->group->turn;
     if (p->phase == PRUNE_IDLE) {
         buf_reset(&p->place);
+        p->logged = 0;
+        p->again_ms = 0;
         p->awaited = checkpoint_ask(p->checkpoint);
         p->phase = PRUNE_CHECKPOINT;
     }
     if (p->phase == PRUNE_CHECKPOINT && p->checkpoint->done >= p->awaited)
         p->phase = PRUNE_WAITING;
-    if (p->phase == PRUNE_LOGGED && p->writes->applier->state->applied >= p->awaited)
-        rest(p);
     if (p->phase == PRUNE_WAITING && t->now >= p->again_ms)
         find(p);
     if (p->phase == PRUNE_WAITING)

@@ -1,9 +1,9 @@
 /* After a fork, the leader of each side deletes the rows of the other. A worker lists them from the
  * files, a piece at a time, and the leader logs each list. A new leader begins again.
  *
- *   IDLE ─▶ CHECKPOINT ─▶ WAITING ─▶ FINDING ─▶ FOUND ─▶ LOGGED ─▶ DONE
- *                            ▲                             │
- *                            └─────────────────────────────┘ */
+ *   IDLE ─▶ CHECKPOINT ─▶ WAITING ─▶ FINDING ─▶ FOUND ─▶ DONE
+ *                                       ▲          │
+ *                                       └──────────┘   It finds while the last list is applied. */
 #ifndef SHARD_PRUNE_H
 #define SHARD_PRUNE_H
 
@@ -16,7 +16,6 @@ enum prune_phase {
     PRUNE_WAITING,
     PRUNE_FINDING,
     PRUNE_FOUND,
-    PRUNE_LOGGED,
     PRUNE_DONE
 };
 
@@ -26,7 +25,8 @@ struct prune {
     struct checkpoint *checkpoint;
     enum prune_phase phase;
     uint64_t term, forked; /* that the walk belongs to */
-    uint64_t awaited;      /* the checkpoint, or the log index of the list */
+    uint64_t awaited;      /* the checkpoint */
+    uint64_t logged;       /* the log index of the last list */
     struct buf place, list;
     bool is_last; /* the list is */
     msec_t logged_ms, again_ms;
