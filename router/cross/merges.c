@@ -7,6 +7,28 @@ static bool is_erased(const Record *r)
     return r->state == STATE(ERASING) || r->state == STATE(ERASED);
 }
 
+/* A target is older than its tombstone, so this ends. */
+static bool leads_nowhere(struct inquiry *q, one_id profile, const Record *r)
+{
+    while (r->state == STATE(REDIRECT) && r->target < profile) {
+        profile = r->target;
+        r = inquiry_record(q, profile, 0, 0);
+    }
+    return r->state == STATE(ABSENT);
+}
+
+/* The winner's data is lost, so the loser has the last copy, and the winner's tombstone must go.
+ * judge_tombstone sees that only if the crossings show a loss. They do not for a merge within a
+ * shard whose sides have split since. */
+static void judge_lost_winner(struct inquiry *q, one_id winner, const Record *w)
+{
+    if (q->x->balance == BALANCE_UNEVEN || !leads_nowhere(q, winner, w))
+        return;
+    q->verdict = (struct verdict){
+        .kind = KIND_MERGE_LOST, .profile = winner, .other = w->target, .is_lost = true};
+    inquiry_command(q, COMMAND_DROP, winner, 0);
+}
+
 void judge_absorbed(struct inquiry *q)
 {
     one_id winner = q->item.profile, loser = q->item.other;
@@ -19,8 +41,10 @@ void judge_absorbed(struct inquiry *q)
     bool was_erased = is_erased(w);
     if (w->state == STATE(REDIRECT)) {
         struct path_end end = identities_follow(q, winner, l->digest);
-        if (end.kind == END_NOWHERE || end.profile == loser)
-            return; /* the winner's data is lost, so this copy is the last one */
+        if (end.kind == END_NOWHERE || end.profile == loser) {
+            judge_lost_winner(q, winner, w);
+            return;
+        }
         was_erased = end.kind == END_ERASING || end.kind == END_ERASED;
     }
     q->verdict = (struct verdict){.kind = KIND_FREEZE_LOST, .profile = loser, .other = winner};

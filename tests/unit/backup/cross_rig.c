@@ -311,7 +311,7 @@ static void assert_record_agrees(const struct machine_profile *p, const struct m
         for (size_t i = 0; i < p->n_absorbed; i++)
             is_listed = is_listed || p->absorbed[i] == all[k].id;
         assert_true(is_listed || all[k].target != p->id);
-        assert_false(is_listed && all[k].state == PROFILE_LIVE && p->state != PROFILE_REDIRECT);
+        assert_false(is_listed && all[k].state == PROFILE_LIVE);
     }
 }
 

@@ -90,6 +90,26 @@ static void test_last_copy_is_not_buried_in_a_lost_winner(void **state)
     assert_int_equal(FIND("a1"), 0);
 }
 
+/* Sweeps may have dropped the target of a tombstone that is due, so that alone shows no loss. */
+static void test_lost_winner_does_not_keep_listing_the_last_copy(void **state)
+{
+    (void)state;
+    struct cut empty = cut_now();
+    send("m0 +1");
+    send("a1 +10");
+    send("a2 +100");
+    one_id winner = FIND("a1");
+    struct cut before = cut_now();
+    send("a1 a2");
+    send("m0 a1");
+    lose(0, empty);
+    lose(2, before);
+    w->now += (msec_t)w->options.redirect_days * MSEC_PER_DAY;
+    mend_all();
+    assert_int_equal(points_of("a2"), 100);
+    assert_int_equal(locate(winner).status, REPLY_ABSENT);
+}
+
 static void test_data_that_went_on_is_not_called_lost(void **state)
 {
     (void)state;
@@ -311,6 +331,7 @@ int main(void)
         TEST(test_lost_absorb_is_reported_and_can_be_sent_again),
         TEST(test_open_merge_whose_absorb_is_lost_finishes),
         TEST(test_last_copy_is_not_buried_in_a_lost_winner),
+        TEST(test_lost_winner_does_not_keep_listing_the_last_copy),
         TEST(test_data_that_went_on_is_not_called_lost),
         TEST(test_lost_claim_gets_its_entry),
         TEST(test_identity_that_began_again_stays_with_the_higher_version),
