@@ -88,11 +88,14 @@ bool roster_next(const struct roster *r, struct roster_change *out)
         if (r->have[i].id != r->self && is_lost(r->want, r->n_want, r->have[i].id))
             return can_decide_without(r, i) && change(out, r->have[i].id, REPLICA_GONE);
     }
+    /* All standbys come before any promotion, so that they share one copy of the state. */
+    for (size_t i = 0; i < r->n_want; i++) {
+        if (!find(r->have, r->n_have, r->want[i]))
+            return change(out, r->want[i], REPLICA_STANDBY);
+    }
     for (size_t i = 0; i < r->n_want; i++) {
         const struct replica_member *m = find(r->have, r->n_have, r->want[i]);
-        if (!m)
-            return change(out, r->want[i], REPLICA_STANDBY);
-        if (m->role != REPLICA_VOTER)
+        if (m && m->role != REPLICA_VOTER)
             return change(out, r->want[i], REPLICA_VOTER);
     }
     for (size_t i = 0; i < r->n_have && can_lose(r); i++) {

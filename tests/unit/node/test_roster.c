@@ -72,6 +72,17 @@ static void test_a_lost_folder_is_replaced_step_by_step(void **state)
     assert_false(next(have, 3, want, 3, id(OLD, 1), &c));
 }
 
+static void test_all_standbys_come_before_a_promotion(void **state)
+{
+    (void)state;
+    struct replica_member have[] = {voter(id(OLD, 1)), {.id = id(OLD, 2), .role = REPLICA_STANDBY}};
+    uint64_t want[] = {id(OLD, 1), id(OLD, 2), id(OLD, 3)};
+    struct roster_change c;
+    assert_true(next(have, 2, want, 3, id(OLD, 1), &c));
+    assert_int_equal(c.id, id(OLD, 3));
+    assert_int_equal(c.role, REPLICA_STANDBY);
+}
+
 /* A leaving node stays until the others have caught up, and a leader never removes itself. */
 static void test_a_node_that_leaves_goes_last(void **state)
 {
@@ -193,6 +204,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_nothing_to_do),
         cmocka_unit_test(test_a_lost_folder_is_replaced_step_by_step),
+        cmocka_unit_test(test_all_standbys_come_before_a_promotion),
         cmocka_unit_test(test_a_node_that_leaves_goes_last),
         cmocka_unit_test(test_a_live_voter_stays_while_the_others_are_no_majority),
         cmocka_unit_test(test_nobody_leaves_while_a_wanted_one_is_not_known),
