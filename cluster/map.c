@@ -42,14 +42,26 @@ void cluster_map_restored(struct cluster_map *m, const struct cluster_config *c,
     m->epoch += generation_start(generation);
 }
 
+size_t cluster_map_run_end(const struct cluster_map *m, size_t slot)
+{
+    enum { BLOCK = 128 };
+    const shard_id *of = m->shard_of_slot;
+    size_t end = slot + 1;
+    while (end + BLOCK <= SLOT_COUNT && memcmp(&of[end - 1], &of[end], BLOCK * sizeof *of) == 0)
+        end += BLOCK;
+    while (end < SLOT_COUNT && of[end] == of[slot])
+        end++;
+    return end;
+}
+
 struct slot_range cluster_map_range(const struct cluster_map *m, shard_id shard)
 {
-    struct slot_range r = {0};
-    for (size_t slot = 0; slot < SLOT_COUNT; slot++) {
-        if (m->shard_of_slot[slot] == shard && r.n++ == 0)
-            r.first = (slot_id)slot;
+    for (size_t slot = 0, end; slot < SLOT_COUNT; slot = end) {
+        end = cluster_map_run_end(m, slot);
+        if (m->shard_of_slot[slot] == shard)
+            return (struct slot_range){.first = (slot_id)slot, .n = (uint16_t)(end - slot)};
     }
-    return r;
+    return (struct slot_range){0};
 }
 
 const struct map_node *cluster_map_node(const struct cluster_map *m, node_id id)

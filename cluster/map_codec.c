@@ -46,10 +46,7 @@ static void put_shards(const struct cluster_map *m, struct buf *out)
 static void put_slots(const struct cluster_map *m, struct buf *out)
 {
     for (size_t slot = 0, end; slot < SLOT_COUNT; slot = end) {
-        for (end = slot + 1; end < SLOT_COUNT; end++) {
-            if (m->shard_of_slot[end] != m->shard_of_slot[slot])
-                break;
-        }
+        end = cluster_map_run_end(m, slot);
         buf_put_varint(out, end - slot);
         buf_put_varint(out, m->shard_of_slot[slot]);
     }

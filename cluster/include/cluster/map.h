@@ -131,7 +131,9 @@ static inline uint16_t cluster_map_groups(const struct cluster_map *m)
 {
     return (uint16_t)(m->n_shards + (m->splits.id != 0));
 }
-/* Looks at all slots. */
+/* The first slot after `slot` that has another shard, or SLOT_COUNT. */
+size_t cluster_map_run_end(const struct cluster_map *m, size_t slot);
+/* Looks at all slots before it. */
 struct slot_range cluster_map_range(const struct cluster_map *m, shard_id shard);
 /* NULL: there is none. */
 const struct map_node *cluster_map_node(const struct cluster_map *m, node_id id);
