@@ -1,6 +1,8 @@
 /* Tests each guard alone: the answer with the guard, and the engine's defect without it. */
 #include "replica_rig.h"
 
+#include <malloc.h>
+
 static struct message heartbeat_of(uint64_t term, uint64_t commit)
 {
     struct message m = rig_append(term, 1, 1);
@@ -334,6 +336,7 @@ static void test_append_before_the_snapshot_changes_nothing(void **state)
 
 static void test_append_before_the_snapshot_without_guard_is_appended(void **state)
 {
+    (void)mallopt(M_PERTURB, 1); /* the engine reads memory that it has not written */
     assert_int_equal(last_after_trimmed_append(*state, GUARD_TRIMMED), 11);
 }
 
