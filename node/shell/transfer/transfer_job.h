@@ -5,8 +5,9 @@
 #include "copy_files.h"
 #include "threads/thread.h"
 
-/* Copies get a tenth of a loop's CPU share. */
-enum { TRANSFER_NICE = 10 };
+/* Copies get a third of a loop's CPU share. With less, the log that a joiner must then apply costs
+ * more than the copy. */
+enum { TRANSFER_NICE = 5 };
 
 /* The running jobs. They belong to the transfer thread. */
 struct transfer_jobs {
