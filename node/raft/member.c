@@ -106,6 +106,8 @@ static bool is_allowed(const struct replica *r, uint64_t id, enum replica_member
 static enum error_code promote(struct replica *r, uint64_t id)
 {
     raft_index match;
+    if (lag_is_known(r, id))
+        return ERR_BUSY;
     if (raft_match_index(&r->raft, id, &match) == 0 && match == raft_last_index(&r->raft))
         return submit_change(r, id, REPLICA_VOTER);
     struct raft_event event = {.type = RAFT_CATCH_UP};
@@ -137,7 +139,7 @@ bool member_advance(struct replica *r)
     if (status == RAFT_CATCH_UP_RUNNING)
         return false;
     r->promoting = 0;
-    if (status != RAFT_CATCH_UP_FINISHED)
+    if (status != RAFT_CATCH_UP_FINISHED || lag_is_known(r, id))
         return false;
     return submit_change(r, id, REPLICA_VOTER) == ERR_OK;
 }

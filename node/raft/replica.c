@@ -559,6 +559,7 @@ enum error_code replica_receive(struct replica *r, msec_t now, uint64_t from, st
         from == 0 || from == r->options.id ? ERR_MALFORMED : message_decode(message, &r->arena, &m);
     if (code)
         return finish(r, code, out);
+    lag_hear(r, from, &m);
     if (m.type == MESSAGE_PROBE || m.type == MESSAGE_PROBE_ACK)
         readindex_receive(r, from, &m);
     else
@@ -746,6 +747,7 @@ size_t replica_members(const struct replica *r, struct replica_member *list, siz
                                           .role = (enum replica_member_role)c->servers[i].role};
         if (replica_is_leader(r) && raft_match_index(&r->raft, list[i].id, &match) == 0)
             list[i].match = match;
+        list[i].is_lagging = replica_is_leader(r) && lag_is_known(r, list[i].id);
     }
     return c->n;
 }

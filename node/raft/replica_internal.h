@@ -6,6 +6,7 @@
 #include "entries.h"
 #include "hold.h"
 #include "joining.h"
+#include "lag.h"
 #include "load.h"
 #include "member.h"
 #include "message.h"
@@ -70,6 +71,7 @@ struct replica {
     struct loads loads;
     struct holds holds;
     struct joinings joinings;
+    struct lags lags;
     uint64_t kept_from; /* replica_keep_from */
     uint64_t pinned;    /* replica_keep_for_child */
     bool has_child;

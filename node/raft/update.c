@@ -312,6 +312,7 @@ static void take_messages(struct replica *r, const struct raft_update *up)
         struct message m = {.rm = up->messages.batch[i]};
         m.type = (enum message_type)m.rm.type;
         guard_outgoing(r, &m.rm);
+        lag_tell(r, &m);
         if (m.type == MESSAGE_APPEND)
             take_append(r, &m);
         else if (m.type == MESSAGE_SNAPSHOT)

@@ -21,6 +21,7 @@ static void raise_clock(struct applier *a, msec_t time_ms)
 static void note_state(struct applier *a)
 {
     const struct state *s = a->state;
+    a->applied = s->applied;
     a->time_ms = machine_clock(s->machine);
     if (machine_rules(s->machine) >= RULES_BACKUP)
         raise_clock(a, a->time_ms > 0 ? a->time_ms : 1);
@@ -149,6 +150,7 @@ void applier_step(struct applier *a, bool is_awaited)
                   a->backlog_bytes >= GATHER_BYTES;
     if (a->backlog && applier_state(a) && !is_heavy(a) && (is_due || a->backlog->batch))
         apply_backlog(a);
+    replica_set_applied(a->group->replica, a->applied);
     applier_publish(a);
 }
 

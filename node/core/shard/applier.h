@@ -26,6 +26,7 @@ struct applier {
     msec_t dirty_since; /* monotonic: the oldest change that no checkpoint has; 0: none */
     uint64_t log_bytes; /* of the entries since then */
     /* Of the state when the loop last had it: */
+    uint64_t applied;
     msec_t time_ms;
     int32_t today;
     bool reads_minute; /* a watch does, as of the last publish */

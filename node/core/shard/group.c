@@ -315,7 +315,7 @@ static bool quiet_leader(struct group *g)
     for (size_t i = 0; i < n; i++) {
         if (list[i].id == g->id)
             continue;
-        if (list[i].match != st.last || !is_answering(g, list[i].id))
+        if (list[i].match != st.last || list[i].is_lagging || !is_answering(g, list[i].id))
             return false;
         g->peers[find_peer(g, list[i].id)].is_beating = true;
     }

@@ -121,13 +121,18 @@ void lead_transfer(struct lead *l, node_id to, struct reply *out)
         begin_transfer(l, successor->id);
 }
 
-/* The voter with the longest log, of those that answer; 0: none. */
+static bool is_better(const struct replica_member *a, const struct replica_member *b)
+{
+    return a->is_lagging != b->is_lagging ? b->is_lagging : a->match > b->match;
+}
+
+/* The voter with the longest log, of those that answer and, if any, do not lag; 0: none. */
 static uint64_t best_successor(const struct group *g, const struct sight *v)
 {
     const struct replica_member *best = NULL;
     for (const struct replica_member *m = v->members; m < v->members + v->n; m++) {
         if (m->id != g->id && m->role == REPLICA_VOTER && group_is_near(g, m->id) &&
-            (!best || m->match > best->match))
+            (!best || is_better(m, best)))
             best = m;
     }
     return best ? best->id : 0;
@@ -142,7 +147,7 @@ static uint64_t wanted_leader(const struct group *g, const struct sight *v)
         const struct replica_member *m = voter_on(v, p->holders[i].node);
         if (p->holders[i].node == g->turn->board->node)
             return 0;
-        if (!m || !group_is_near(g, m->id) || m->match + NEARLY_ALL < v->st.last)
+        if (!m || !group_is_near(g, m->id) || m->match + NEARLY_ALL < v->st.last || m->is_lagging)
             continue;
         if (i == 0)
             return m->id;

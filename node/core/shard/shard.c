@@ -197,6 +197,7 @@ static void begin_open(struct shard *s)
         .heartbeat_ms = t->heartbeat_ms - t->tick_ms / 2, /* heartbeats then wait for a tick */
         .trailing_bytes = t->limits.log_keep,
         .joining_bytes = t->limits.log_join,
+        .lag_bytes = t->limits.turn / 2,
         .cache_bytes = entry_cache_bytes(t)};
     put_first_entry(s, &o->first_entry);
     s->is_unfounded = o->is_alone && epoch_number(t->epoch) == 1 && o->first_entry.len == 0;

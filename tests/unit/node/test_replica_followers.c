@@ -62,6 +62,54 @@ static void test_new_voter_gets_all_at_once(void **state)
     assert_int_equal(rig_appended_to(g, 4, &out), 1);
 }
 
+static void test_standby_that_lags_is_not_promoted(void **state)
+{
+    struct rig *g = *state;
+    struct replica_member list[4];
+    lead_with_standby(g, 0);
+    struct message ack = rig_append_result(g->replica->raft.current_term, 0, 2), lagging = ack;
+    lagging.rm.append_entries_result.features |= LAG_FEATURE;
+    rig_persist(g);
+    rig_receive(g, 2, &ack);
+    assert_int_equal(replica_change(g->replica, ++g->now, 4, REPLICA_VOTER, &g->effects), ERR_OK);
+    rig_receive(g, 4, &lagging); /* ends the catching up */
+    assert_int_equal(replica_members(g->replica, list, 4), 4);
+    assert_true(list[3].role == REPLICA_STANDBY && list[3].is_lagging && list[3].match == 2);
+    assert_int_equal(replica_change(g->replica, ++g->now, 4, REPLICA_VOTER, &g->effects), ERR_BUSY);
+    rig_receive(g, 4, &ack);
+    assert_int_equal(replica_change(g->replica, ++g->now, 4, REPLICA_VOTER, &g->effects), ERR_OK);
+    assert_int_equal(replica_members(g->replica, list, 4), 4);
+    assert_true(list[3].role == REPLICA_VOTER && !list[3].is_lagging);
+}
+
+static bool tells_of_lag(struct rig *g)
+{
+    struct message out;
+    assert_true(rig_find_sent(g, MESSAGE_APPEND_RESULT, &out));
+    return out.rm.append_entries_result.features & LAG_FEATURE;
+}
+
+static void test_follower_tells_that_it_lags_until_it_has_applied(void **state)
+{
+    enum { N = LAG_ENTRIES + 2 };
+    struct rig *g = *state;
+    struct message_entry entries[N];
+    struct message append = rig_append(1, 1, 1), heartbeat = rig_append(1, 1 + N, 1);
+    rig_open(g, rig_three, 3, 1, 0);
+    g->replica->options.lag_bytes = 8;
+    for (size_t i = 0; i < N; i++)
+        entries[i] = (struct message_entry){
+            .term = 1, .type = REPLICA_COMMAND, .data = bytes_of_str("event")};
+    append.entries = entries;
+    append.rm.append_entries.n_entries = N;
+    rig_receive(g, 2, &append);
+    rig_persist(g);
+    assert_true(tells_of_lag(g));
+    replica_set_applied(g->replica, N);
+    rig_receive(g, 2, &heartbeat);
+    assert_false(tells_of_lag(g));
+}
+
 /* Nothing is committed for long; the engine repeats itself, and a new leader sends on its own. */
 static void test_held_appends_end_with_the_lead(void **state)
 {
@@ -191,6 +239,8 @@ int main(void)
         T(test_standby_gets_what_is_committed),
         T(test_standby_without_guard_gets_what_may_be_lost),
         T(test_new_voter_gets_all_at_once),
+        T(test_standby_that_lags_is_not_promoted),
+        T(test_follower_tells_that_it_lags_until_it_has_applied),
         T(test_held_appends_end_with_the_lead),
         T(test_log_waits_for_who_is_given_a_state),
         T(test_log_waits_within_bounds),

@@ -41,7 +41,8 @@ enum replica_member_role {
 struct replica_member {
     uint64_t id;
     enum replica_member_role role;
-    uint64_t match; /* at the leader: the last index that is known to be stored there; else 0 */
+    uint64_t match;  /* at the leader: the last index that is known to be stored there; else 0 */
+    bool is_lagging; /* at the leader: it has yet to apply much of that, and is not promoted */
 };
 
 /* The start of a trimmed log, as in wal_snapshot. index 0: nothing was ever trimmed. */
@@ -61,6 +62,7 @@ struct replica_options {
     uint64_t trailing;          /* entries kept below a checkpoint, for followers that lag a bit */
     uint64_t trailing_bytes;    /* ... and at most this many bytes; 0 = no limit */
     uint64_t joining_bytes;     /* extra entries for followers that are fetching a state */
+    uint64_t lag_bytes;         /* a follower lags with more to apply; 0 = never */
     size_t cache_bytes;         /* applied entries kept in memory for followers; 0 = 64 MiB.
                                    A group of one replica keeps none. */
 };
@@ -221,6 +223,8 @@ uint64_t replica_trailing_start(const struct replica *r, uint64_t bytes);
 void replica_drop_cache(struct replica *r);
 /* Changes the trailing limits of replica_options. */
 void replica_set_trailing(struct replica *r, uint64_t trailing);
+/* The state has applied the entries up to here, of those that APPLY has handed out. */
+void replica_set_applied(struct replica *r, uint64_t index);
 /* Checkpoints keep the entries from `index` on, within `joining_bytes`. 0: none. */
 void replica_keep_from(struct replica *r, uint64_t index);
 /* For the child of a split. `has_child`: checkpoints keep `joining_bytes` of entries. `pinned`: no
