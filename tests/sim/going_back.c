@@ -30,13 +30,21 @@ static bool repeat_erases(const struct cut *c, const struct cut *end)
     return has_warned;
 }
 
+/* After a day, here. */
+static bool may_lack_tombstones(const struct cut *c, const struct cut *end)
+{
+    return end->at_ms - c->at_ms >= MSEC_PER_DAY;
+}
+
 /* The limit of docs/internals/backup.md: the trail of a freed identity may lead to its next owner.
  */
-static bool may_be_mistaken(const struct world *w, uint32_t message)
+static bool may_be_mistaken(const struct cut *c, const struct cut *end, uint32_t message)
 {
+    const struct world *w = c->world;
     uint32_t id = w->messages[message].ids[0];
 
-    return (w->left_twice >> id & 1) && people_owner_of(w, message) != w->ids[id].digest;
+    return ((w->left_twice >> id & 1) || may_lack_tombstones(c, end)) &&
+           people_owner_of(w, message) != w->ids[id].digest;
 }
 
 static void check_erased(const struct cut *c, const struct cut *end, bool is_resent)
@@ -49,7 +57,7 @@ static void check_erased(const struct cut *c, const struct cut *end, bool is_res
             world_fail(c->world, "%s: m%u was erased later, and counts%s (B7)", c->name, k,
                        is_resent ? " when it is sent again" : "");
         if (!is_erased && cut_has(c, c->history->commits[k]) && c->census->counted[k] != 1 &&
-            !may_be_mistaken(c->world, k))
+            !may_be_mistaken(c, end, k))
             world_fail(c->world, "%s: m%u was not erased, and is gone (B7)", c->name, k);
     }
 }
@@ -63,7 +71,7 @@ static msec_t later_erase_ms(const struct cut *c)
     return e && !cut_has(c, e->at) ? h->logs[e->at.shard].entries[e->at.index].clock_ms : 0;
 }
 
-/* Once tombstones are dropped, after a day here, a restore may only be able to name a profile. */
+/* Once tombstones are dropped, a restore may only be able to name a profile. */
 static void go_back(struct cut *c, const struct cut *end)
 {
     enum error_code codes[MESSAGES_MAX];
@@ -71,7 +79,7 @@ static void go_back(struct cut *c, const struct cut *end)
     world_trace(c->world, "%s has an archive up to %" PRId64, c->name, end->at_ms);
     bool has_warned = repeat_erases(c, end);
     cut_take_census(c);
-    if (!has_warned || end->at_ms - c->at_ms < MSEC_PER_DAY)
+    if (!has_warned || !may_lack_tombstones(c, end))
         check_erased(c, end, false);
     if (has_warned || c->world->failed)
         return;

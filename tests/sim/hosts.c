@@ -358,7 +358,9 @@ void hosts_wipe(struct sim_node *n)
     bool is_behind = w->seen.wipes++ == 0 && world_chance(w, 300);
     n->folder = is_behind ? 1 : FIRST_FOLDER + 10 * w->seen.wipes;
     n->is_restored = false;
-    if (w->plan.generation && world_chance(w, 500))
+    /* Restored founders wait for an empty folder, until the operator restores it again. */
+    if (w->plan.generation &&
+        (world_chance(w, 500) || w->shards[0].committed == generation_start(w->plan.generation)))
         generation_restore(n);
 }
 

@@ -248,6 +248,9 @@ static void plan_reshapes(struct world *w)
     p->issue_ms += 3000;
     p->cancel = PICK(w, 0, 0, 30, 150);
     p->has_laggards = world_chance(w, 500);
+    /* With less, one of many shards has a gap before any base is whole. */
+    if (p->archives && p->node_limits.log_join < 3000)
+        p->node_limits.log_join = 3000;
     if (w->mutation == MUTATION_TRIM_IGNORES_CHILD) { /* only the pin keeps entries */
         p->node_limits.log_keep = p->node_limits.log_rest = 1;
         p->node_limits.memtable = 2000;
