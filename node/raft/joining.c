@@ -20,24 +20,19 @@ uint64_t replica_trailing_start(const struct replica *r, uint64_t bytes)
     return start == index && index > 0 ? index - 1 : start;
 }
 
+void joining_close(struct joinings *j)
+{
+    while (j->n > 0)
+        snapshot_free(&j->list[--j->n].first);
+}
+
 static struct joinings *joinings_of(struct replica *r)
 {
     struct joinings *j = &r->joinings;
     if (!replica_is_leader(r) || j->term != r->raft.current_term)
-        *j = (struct joinings){.term = r->raft.current_term};
+        joining_close(j);
+    j->term = r->raft.current_term;
     return j;
-}
-
-void joining_note(struct replica *r, uint64_t id, uint64_t index)
-{
-    struct joinings *j = joinings_of(r);
-    /* The follower may be installing the first of several snapshots; it drops the later ones. */
-    for (size_t i = 0; i < j->n; i++) {
-        if (j->list[i].id == id)
-            return;
-    }
-    if (j->n < JOININGS_MAX)
-        j->list[j->n++] = (struct joining){.id = id, .index = index};
 }
 
 /* 0 also for a replica that is not in the group. */
@@ -47,11 +42,36 @@ static uint64_t match_of(const struct replica *r, const struct joining *j)
     return raft_match_index(&r->raft, j->id, &match) == 0 ? match : 0;
 }
 
+/* A scrub's trim does not wait for followers. */
+static void offer_again(const struct replica *r, const struct joining *j, struct message *m)
+{
+    struct raft_install_snapshot *s = &m->rm.install_snapshot;
+    if (match_of(r, j) >= j->first.index || j->first.index < r->entries.first)
+        return;
+    s->last_index = j->first.index;
+    s->last_term = j->first.term;
+    s->conf_index = j->first.conf_index;
+    m->conf = j->first.conf;
+}
+
+void joining_offer(struct replica *r, struct message *m)
+{
+    struct joinings *j = joinings_of(r);
+    for (size_t i = 0; i < j->n; i++) {
+        if (j->list[i].id == m->rm.server_id) {
+            offer_again(r, &j->list[i], m);
+            return;
+        }
+    }
+    if (j->n < JOININGS_MAX && snapshot_copy(&j->list[j->n].first, &r->snapshot))
+        j->list[j->n++].id = m->rm.server_id;
+}
+
 /* The log may drop the entries that the follower has or is fetching, except the last: its term is
  * still needed. */
 static uint64_t may_trim(const struct replica *r, const struct joining *j)
 {
-    uint64_t match = match_of(r, j), has = match > j->index ? match : j->index;
+    uint64_t match = match_of(r, j), has = match > j->first.index ? match : j->first.index;
     return has - 1;
 }
 
@@ -69,14 +89,15 @@ void joining_cut(struct replica *r, struct raft_append_entries *a, uint64_t id)
     const struct joinings *j = joinings_of(r);
     for (size_t i = 0; i < j->n; i++) {
         const struct joining *one = &j->list[i];
-        if (one->id == id && match_of(r, one) < one->index && a->prev_log_index >= one->index)
+        if (one->id == id && match_of(r, one) < one->first.index &&
+            a->prev_log_index >= one->first.index)
             a->n_entries = 0;
     }
 }
 
 static bool is_over(const struct replica *r, const struct joining *j, uint64_t upto, uint64_t least)
 {
-    bool has_joined = match_of(r, j) >= j->index && may_trim(r, j) >= upto;
+    bool has_joined = match_of(r, j) >= j->first.index && may_trim(r, j) >= upto;
     return has_joined || may_trim(r, j) < least || !member_is_there(r, j->id);
 }
 
@@ -109,7 +130,9 @@ uint64_t joining_trim(struct replica *r, uint64_t upto)
                                        r->options.joining_bytes);
     size_t kept = 0;
     for (size_t i = 0; i < j->n; i++) {
-        if (!is_over(r, &j->list[i], upto, least))
+        if (is_over(r, &j->list[i], upto, least))
+            snapshot_free(&j->list[i].first);
+        else
             j->list[kept++] = j->list[i];
     }
     j->n = kept;

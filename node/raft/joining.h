@@ -7,7 +7,9 @@
 #ifndef RAFT_JOINING_H
 #define RAFT_JOINING_H
 
-#include <raft.h>
+#include "message.h"
+
+#include <raft/replica.h>
 
 #include <stddef.h>
 #include <stdint.h>
@@ -16,7 +18,8 @@ enum { JOININGS_MAX = 16, JOINING_ENTRIES_MAX = 2 << 20 };
 
 struct joinings {
     struct joining {
-        uint64_t id, index; /* of the first snapshot sent to it */
+        uint64_t id;
+        struct replica_snapshot first; /* that was sent to it; conf is owned */
     } list[JOININGS_MAX];
     size_t n;
     uint64_t term; /* the leader's term when it was sent */
@@ -24,7 +27,10 @@ struct joinings {
 
 struct replica;
 
-void joining_note(struct replica *r, uint64_t id, uint64_t index);
+/* For a message with the present snapshot. A follower that still lacks its first one gets that
+ * again: if it has restarted meanwhile, the copy that was made for it still fits. */
+void joining_offer(struct replica *r, struct message *m);
+void joining_close(struct joinings *j);
 /* Strips the entries from an append that the follower cannot take yet. They would pile up in its
  * queue, one message per heartbeat, during the whole install. */
 void joining_cut(struct replica *r, struct raft_append_entries *a, uint64_t id);

@@ -221,6 +221,7 @@ void replica_close(struct replica *r)
     }
     entries_close(&r->entries);
     readindex_close(&r->reads);
+    joining_close(&r->joinings);
     snapshot_free(&r->snapshot);
     snapshot_free(&r->install);
     arena_close(&r->arena);

@@ -302,7 +302,7 @@ static void take_snapshot_message(struct replica *r, struct message *m)
 {
     if (!fill_install(r, m))
         return;
-    joining_note(r, m->rm.server_id, m->rm.install_snapshot.last_index);
+    joining_offer(r, m);
     replica_send(r, m->rm.server_id, m);
 }
 

@@ -211,6 +211,32 @@ static void test_log_waits_for_who_is_given_a_state(void **state)
     assert_int_equal(first_after_checkpoint(g, 41), 40);
 }
 
+static void test_follower_that_has_restarted_gets_its_first_snapshot_again(void **state)
+{
+    struct rig *g = *state;
+    struct message out;
+    lead_two(g, 1000);
+    assert_int_equal(first_after_checkpoint(g, 10), 9);
+    ask_for_state(g, 10);
+    assert_int_equal(first_after_checkpoint(g, 20), 10);
+    struct message ack = rig_append_result(g->replica->raft.current_term, 0, 20);
+    g->now += INSTALL_TIMEOUTS * g->replica->options.election_timeout_ms;
+    rig_receive(g, 2, &ack);
+    rig_tick(g);
+    for (int i = 0; i < 20 && !rig_find_sent(g, MESSAGE_SNAPSHOT, &out); i++) {
+        if (rig_appended_to(g, 3, &out) < 0) {
+            rig_receive(g, 2, &ack);
+            rig_tick(g);
+            continue;
+        }
+        struct message missing = rig_append_result(g->replica->raft.current_term,
+                                                   out.rm.append_entries.prev_log_index, 1);
+        rig_receive(g, 3, &missing);
+    }
+    assert_int_equal(out.type, MESSAGE_SNAPSHOT);
+    assert_int_equal(out.rm.install_snapshot.last_index, 10);
+}
+
 static void test_log_waits_within_bounds(void **state)
 {
     struct rig *g = *state;
@@ -243,6 +269,7 @@ int main(void)
         T(test_follower_tells_that_it_lags_until_it_has_applied),
         T(test_held_appends_end_with_the_lead),
         T(test_log_waits_for_who_is_given_a_state),
+        T(test_follower_that_has_restarted_gets_its_first_snapshot_again),
         T(test_log_waits_within_bounds),
         T(test_log_does_not_wait_for_who_is_gone),
     };
