@@ -1,5 +1,6 @@
 #include "parent.h"
 
+#include "archives.h"
 #include "relay.h"
 
 enum {
@@ -26,7 +27,8 @@ static bool follow_attempt(struct parent *p)
     const struct map_step *s = relay_split(g);
     uint64_t id = s && s->parent == g->shard ? g->turn->map->splits.id : 0;
     if (p->attempt.id != id)
-        p->attempt = (struct parent_attempt){.id = id};
+        p->attempt = (struct parent_attempt){.id = id, .is_resumed = !p->has_stepped};
+    p->has_stepped = true;
     return id != 0;
 }
 
@@ -137,15 +139,31 @@ void parent_hear(struct parent *p, const struct mail *m)
                &(Oneid__V1__Relay){GENERATED(relay), .from = a->from, .is_trimmed = a->is_trimmed});
 }
 
-/* A recent checkpoint is one that the leader's log continues. A replica that lags behind its own
- * fork has another shard's state, and leaves the answer to the others. */
+/* A recent checkpoint is one that the leader's log continues. After a restart of either side, a
+ * copy from before it still fits. */
+static uint64_t choose_seed(struct parent *p, const struct state *s)
+{
+    const struct group *g = group_of(p);
+    struct replica_status st;
+    if (store_durable_index(s->store) < s->applied)
+        (void)checkpoint_ask(p->checkpoint);
+    if (!p->attempt.is_resumed)
+        return s->applied;
+    replica_get_status(g->replica, &st);
+    uint64_t forked_at = archives_forked_at(g, s),
+             least = st.first > forked_at ? st.first : forked_at;
+    return least < s->applied ? least : s->applied;
+}
+
+/* A replica that lags behind its own fork has another shard's state, and leaves the answer to the
+ * others. */
 static void answer_seeder(struct parent *p, const struct state *s)
 {
     if (!p->attempt.seeder || s->applied == 0 || machine_mirror(s->machine)->is_on)
         return;
-    if (store_durable_index(s->store) < s->applied)
-        (void)checkpoint_ask(p->checkpoint);
-    answer(p, p->attempt.seeder, &(Oneid__V1__Relay){GENERATED(relay), .commit = s->applied});
+    if (p->attempt.seed == 0 || store_durable_index(s->store) < p->attempt.seed)
+        p->attempt.seed = choose_seed(p, s);
+    answer(p, p->attempt.seeder, &(Oneid__V1__Relay){GENERATED(relay), .commit = p->attempt.seed});
     p->attempt.seeder = 0;
 }
 

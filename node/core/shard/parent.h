@@ -11,8 +11,11 @@ struct parent {
     struct writes *writes;
     struct checkpoint *checkpoint;
     bool is_loading;
+    bool has_stepped;
     struct parent_attempt {
         uint64_t id;
+        bool is_resumed;  /* it is older than this replica's start */
+        uint64_t seed;    /* the least index of a copy for the child; 0: none has asked */
         node_id seeder;   /* waits for the index of a copy; 0: none does */
         node_id asker;    /* the child's leader */
         uint64_t from;    /* the entry that it waits for; 0: none */
