@@ -205,7 +205,7 @@ static void make_copy(struct serve *s, msec_t now, uint16_t shard, struct asker 
             (struct slot){.shard = shard, .wanted = at_least, .copy.id = new_id(s), .used_ms = now};
         (void)add_asker(t, asker);
         move(t, SLOT_MAKING);
-        (void)emit(s, SERVE_COPY, t);
+        emit(s, SERVE_COPY, t)->at_least = at_least;
     }
     answer(s, TRANSFER_WAIT);
 }

@@ -12,9 +12,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <time.h>
 #include <unistd.h>
 
-enum { SPARE_BYTES = 16 << 20 };
+enum { SPARE_BYTES = 16 << 20, CHECKPOINT_WAIT_MS = 5000, LOOK_MS = 20 };
 
 /* A copy must not take the space that the log needs. */
 static enum error_code check_space(const struct transfer_job *j, uint64_t state_bytes,
@@ -73,11 +74,33 @@ static enum error_code describe(struct transfer_job *j, struct error *err)
     return rc;
 }
 
+/* The checkpoint that the asker needs may still be on its way. */
+static enum error_code await_checkpoint(const struct transfer_job *j, struct state *state,
+                                        struct error *err)
+{
+    for (msec_t until = clock_mono_ms() + CHECKPOINT_WAIT_MS;;) {
+        struct store *view;
+        if (store_view_open(state->store, &view, err) != ERR_OK)
+            return err->code;
+        uint64_t durable = store_durable_index(view);
+        store_close(view);
+        if (durable >= j->at_least)
+            return ERR_OK;
+        if (clock_mono_ms() >= until)
+            return error_set(err, ERR_UNAVAILABLE,
+                             "the state is at index %" PRIu64 ", but %" PRIu64 " was requested",
+                             durable, j->at_least);
+        (void)nanosleep(&(struct timespec){.tv_nsec = LOOK_MS * 1000000L}, NULL);
+    }
+}
+
 static enum error_code copy_state(struct transfer_job *j, struct state *state, struct error *err)
 {
     if (atomic_load(&state->is_file_claimed))
         return error_set(err, ERR_BUSY, "a scrub is replacing the state; ask again");
     enum error_code rc = check_space(j, store_disk_bytes(state->store), err);
+    if (rc == ERR_OK)
+        rc = await_checkpoint(j, state, err);
     if (rc == ERR_OK)
         rc = store_check(state->store, NULL, NULL, err);
     if (rc == ERR_CORRUPT) /* the receiver would refuse the copy, and ask here again */

@@ -31,6 +31,7 @@ struct transfer_job {
     char file[TRANSFER_PATH_MAX], kept[TRANSFER_PATH_MAX];
     char folder[TRANSFER_PATH_MAX]; /* of both */
     struct transfer_copy copy;      /* COPY: the id, later all fields. CHECK: later `applied` */
+    uint64_t at_least;              /* COPY: the log index */
     uint64_t asker;                 /* CHECK: which fetch */
     int deleted;
     msec_t took_ms;

@@ -116,6 +116,7 @@ static void begin_copy(struct transfer_thread *t, const struct serve_effect *e)
         j->kind = TRANSFER_JOB_COPY;
         j->shard = e->shard;
         j->copy.id = e->copy.id;
+        j->at_least = e->at_least;
         (void)snprintf(j->folder, sizeof j->folder, "%s", t->folder);
         (void)snprintf(j->file, sizeof j->file, "%.700s/making-%016llx", t->folder,
                        (unsigned long long)e->copy.id);

@@ -54,13 +54,13 @@ def lines(r):
                " and replicas".format(**r["maximum"]))
     yield (f"load: {r['rate']} requests/s{', half the lower maximum' if r['maximum'] else ''}: {r['ledger_rate']} of"
            f" the ledger, the rest {r['mix']}")
-    yield f"\n{'p99, ms':16}{'seconds':>8}" + "".join(f"{kind:>9}" for kind in KINDS)
+    yield f"\n{'p99, ms':18}{'seconds':>8}" + "".join(f"{kind:>9}" for kind in KINDS)
     for p in r["periods"]:
-        yield (f"{p['name']:16}{(p['ended_ms'] - p['began_ms']) / 1000:8.1f}"
+        yield (f"{p['name']:18}{(p['ended_ms'] - p['began_ms']) / 1000:8.1f}"
                + "".join(f"{p['p99_ms'][kind]:9.1f}" if kind in p["p99_ms"] else f"{'-':>9}" for kind in KINDS))
-    yield f"\n{'split, ms':16}{'requests':>8}{'longest':>9}{'noise':>9}{'pause':>9}"
+    yield f"\n{'split, ms':18}{'requests':>8}{'longest':>9}{'noise':>9}{'pause':>9}"
     for s in r["splits"]:
-        yield f"{'{shard} -> {child}'.format(**s):16}" + (
+        yield f"{'{shard} -> {child}'.format(**s):18}" + (
             "{requests:8}{longest_ms:9}{noise_ms:9g}{pause_ms:9g}".format(**s) if s["at_ms"] else "not in the logs")
     yield ""
     for c in r["cancels"]:

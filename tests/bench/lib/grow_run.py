@@ -133,6 +133,9 @@ class Growth:
             self.cluster.start_joiner(node)
             self.complete("node", "add", node)
 
+    def split_alone(self):
+        self.complete("rebalance", "--shards", self.args.replicas_at, "--yes")
+
     def add_replicas(self):
         command = ("rebalance", "--replicas", REPLICAS, "--yes")
         for step, pattern in self.cancel_steps(MOVE_STEPS):
@@ -161,8 +164,9 @@ class Growth:
         self.idle("usual before")
         self.kill_at = time.monotonic() if self.args.kill else None
         with self.period("growth"):
-            for name, step in (("add nodes", self.add_nodes), ("add replicas", self.add_replicas),
-                               ("split", self.split), ("remove node 1", self.remove_first)):
+            for name, step in (("add nodes", self.add_nodes), ("split, 1 replica", self.split_alone),
+                               ("add replicas", self.add_replicas), (f"split, {REPLICAS} replicas", self.split),
+                               ("remove node 1", self.remove_first)):
                 with self.period(name):
                     step()
         self.kill_at = None

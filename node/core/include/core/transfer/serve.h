@@ -39,6 +39,7 @@ struct serve_effect {
     uint16_t shard;
     uint64_t offset;
     uint32_t len;
+    uint64_t at_least; /* COPY: an earlier state is of no use */
 };
 
 /* Borrowed until the next call. */
