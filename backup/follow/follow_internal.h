@@ -54,6 +54,7 @@ struct tail {
     msec_t rival_heard_ms; /* of its mark */
     msec_t rival_met_ms;   /* when the claim first found that */
     uint64_t marked_index; /* as the shard has it */
+    msec_t doubted_ms;     /* since when the shard seems to have another history; 0: it does not */
     msec_t forgets_from_ms;
     bool is_checked; /* the shard's log has the entry at `pulled` */
     bool is_proven;  /* since the claim, the shard has continued the archive or begun a part */

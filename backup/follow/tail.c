@@ -195,6 +195,17 @@ static bool follows_parent(const struct follow *f, const struct tail *t)
            (parent->pulled.index != 0 && parent->stored.index < origin->index);
 }
 
+/* A rival may have taken over and stored rounds since the last mark. So a new one decides. */
+static void doubt(struct follow *f, struct tail *t)
+{
+    if (t->doubted_ms != 0 && t->ask.sent_ms >= t->doubted_ms) {
+        fail_as_foreign(f, t);
+        return;
+    }
+    t->doubted_ms = t->doubted_ms ? t->doubted_ms : f->now;
+    t->wants_mark = true;
+}
+
 /* No round is stored before each shard has a mark with an index. So a shard without one has
  * another history, unless it has forgotten the archive. */
 void tail_continue(struct follow *f, struct tail *t)
@@ -204,7 +215,7 @@ void tail_continue(struct follow *f, struct tail *t)
         return;
     bool may_be_forgotten = t->forgets_from_ms != 0 && t->forgets_from_ms <= end.clock_ms;
     if (end.index != 0 && t->marked_index == 0 && !may_be_forgotten) {
-        fail_as_foreign(f, t);
+        doubt(f, t);
         return;
     }
     t->stored = t->pulled = end;
