@@ -7,9 +7,9 @@ void replica_set_applied(struct replica *r, uint64_t index)
     r->lags.state_applied = index;
 }
 
-static bool is_lagging(const struct replica *r)
+static bool is_far_behind(const struct replica *r, uint64_t last)
 {
-    uint64_t last = entries_last(&r->entries), applied = r->lags.state_applied;
+    uint64_t applied = r->lags.state_applied;
     if (applied < r->entries.first)
         applied = r->entries.first - 1;
     return r->options.lag_bytes > 0 && last > applied + LAG_ENTRIES &&
@@ -21,12 +21,14 @@ void lag_tell(const struct replica *r, struct message *m)
     if (m->type != MESSAGE_APPEND_RESULT)
         return;
     m->rm.append_entries_result.features &= LAG_FEATURE - 1;
-    if (is_lagging(r))
+    if (is_far_behind(r, entries_last(&r->entries)))
         m->rm.append_entries_result.features |= LAG_FEATURE;
 }
 
 bool lag_is_known(const struct replica *r, uint64_t id)
 {
+    if (id == r->options.id)
+        return is_far_behind(r, r->floor);
     for (size_t i = 0; i < LAGS_MAX; i++) {
         if (r->lags.ids[i] == id)
             return true;

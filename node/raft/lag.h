@@ -20,6 +20,7 @@ struct replica;
 void lag_tell(const struct replica *r, struct message *m);
 /* Takes the bit out of a result that has come. */
 void lag_hear(struct replica *r, uint64_t from, struct message *m);
+/* At the leader. It lags itself only by the entries that it had at its election. */
 bool lag_is_known(const struct replica *r, uint64_t id);
 
 #endif

@@ -171,6 +171,16 @@ static bool is_adding_replicas(const struct group *g, const struct sight *v)
     return false;
 }
 
+/* A replica may win an election while it replays its log. 0: it does not lag, or all do. */
+static uint64_t fitter_leader(const struct group *g, const struct sight *v)
+{
+    const struct replica_member *self = voter_on(v, g->turn->board->node);
+    if (!self || !self->is_lagging || v->st.is_changing)
+        return 0;
+    const struct replica_member *m = voter_on(v, node_of_replica(best_successor(g, v)));
+    return m && !m->is_lagging && m->match + NEARLY_ALL >= v->st.last ? m->id : 0;
+}
+
 /* 0: this replica goes on leading. */
 static uint64_t next_leader(struct lead *l, const struct sight *v)
 {
@@ -189,6 +199,11 @@ static uint64_t next_leader(struct lead *l, const struct sight *v)
                   "shard=%u text=\"the disk is full or does not answer; another node shall lead\"",
                   g->shard);
         return best_successor(g, v);
+    }
+    uint64_t fitter = t->now >= l->stuck_again ? fitter_leader(g, v) : 0;
+    if (fitter) {
+        l->stuck_again = t->now + STUCK_AGAIN_MS;
+        return fitter;
     }
     bool is_time = t->now - g->led_since >= SETTLED_MS && t->now >= l->hand_again;
     return is_time && !v->st.is_changing && !is_adding_replicas(g, v) ? wanted_leader(g, v) : 0;

@@ -15,7 +15,7 @@ struct lead {
     bool has_tried;     /* to transfer leadership before the node stops */
     msec_t hand_until;  /* the transfer's deadline */
     msec_t hand_again;  /* not before then, unless there is trouble */
-    msec_t stuck_again; /* the same for a log that is stuck */
+    msec_t stuck_again; /* the same for a log that is stuck, or lags */
     msec_t look_again;  /* at the configuration and leadership */
     struct {
         uint64_t index;   /* replicas that store this entry count as alive; 0: none was appended */

@@ -89,25 +89,48 @@ static bool tells_of_lag(struct rig *g)
     return out.rm.append_entries_result.features & LAG_FEATURE;
 }
 
-static void test_follower_tells_that_it_lags_until_it_has_applied(void **state)
+enum { MANY = LAG_ENTRIES + 2 };
+
+static void receive_many(struct rig *g)
 {
-    enum { N = LAG_ENTRIES + 2 };
-    struct rig *g = *state;
-    struct message_entry entries[N];
-    struct message append = rig_append(1, 1, 1), heartbeat = rig_append(1, 1 + N, 1);
-    rig_open(g, rig_three, 3, 1, 0);
+    struct message_entry entries[MANY];
+    struct message append = rig_append(1, 1, 1);
     g->replica->options.lag_bytes = 8;
-    for (size_t i = 0; i < N; i++)
+    for (size_t i = 0; i < MANY; i++)
         entries[i] = (struct message_entry){
             .term = 1, .type = REPLICA_COMMAND, .data = bytes_of_str("event")};
     append.entries = entries;
-    append.rm.append_entries.n_entries = N;
+    append.rm.append_entries.n_entries = MANY;
     rig_receive(g, 2, &append);
     rig_persist(g);
+}
+
+static void test_follower_tells_that_it_lags_until_it_has_applied(void **state)
+{
+    struct rig *g = *state;
+    struct message heartbeat = rig_append(1, 1 + MANY, 1);
+    rig_open(g, rig_three, 3, 1, 0);
+    receive_many(g);
     assert_true(tells_of_lag(g));
-    replica_set_applied(g->replica, N);
+    replica_set_applied(g->replica, MANY);
     rig_receive(g, 2, &heartbeat);
     assert_false(tells_of_lag(g));
+}
+
+static void test_leader_lags_only_by_entries_from_before_its_election(void **state)
+{
+    struct rig *g = *state;
+    struct replica_member self;
+    rig_open(g, rig_three, 3, 1, 0);
+    receive_many(g);
+    rig_elect(g);
+    for (int i = 0; i < 2 * LAG_ENTRIES; i++)
+        rig_submit(g);
+    (void)replica_members(g->replica, &self, 1);
+    assert_true(self.id == 1 && self.is_lagging);
+    replica_set_applied(g->replica, MANY);
+    (void)replica_members(g->replica, &self, 1);
+    assert_false(self.is_lagging);
 }
 
 /* Nothing is committed for long; the engine repeats itself, and a new leader sends on its own. */
@@ -267,6 +290,7 @@ int main(void)
         T(test_new_voter_gets_all_at_once),
         T(test_standby_that_lags_is_not_promoted),
         T(test_follower_tells_that_it_lags_until_it_has_applied),
+        T(test_leader_lags_only_by_entries_from_before_its_election),
         T(test_held_appends_end_with_the_lead),
         T(test_log_waits_for_who_is_given_a_state),
         T(test_follower_that_has_restarted_gets_its_first_snapshot_again),
