@@ -14,7 +14,7 @@ def correctness(r):
     yield ("no client error", errors == partial == 0,
            f"{errors} errors and {partial} partial answers in {requests} requests"
            + (f": {load['codes']}, ledger {ledger['codes']}" if errors else ""))
-    yield ("events count once", events["counted"] == events["acknowledged"] > 0,
+    yield ("events count once", 0 < events["acknowledged"] <= events["counted"] <= events["acknowledged"] + errors,
            f"{events['acknowledged']} acknowledged, {events['counted']} counted")
     wrong = sum(ledger[key] for key in ("lost", "double", "unread", "stale"))
     yield ("the ledger balances", ledger["persons"] > 0 and not wrong,

@@ -73,7 +73,7 @@ class Growth:
             self.kill_at = time.monotonic() + self.rng.uniform(*UP_S)
 
     def kill_one(self):
-        """Returns when it serves again: three replicas promise nothing with two nodes down."""
+        """Returns when it and all shards serve again: a replica that is killed while it replays serves nobody."""
         c = self.cluster
         key = self.rng.choice(sorted(c.processes))
         c.kill(key)
@@ -82,6 +82,7 @@ class Growth:
         time.sleep(self.rng.uniform(*DOWN_S))
         c.start_key(key)
         c.wait(lambda: c.log(key).count(" serving pid=") > starts, f"{key} serves")
+        c.wait(lambda: c.ctl("count", "true", check=False).returncode == 0, "all shards answer")
 
     @contextlib.contextmanager
     def period(self, name):
