@@ -63,8 +63,8 @@ static bool waits_on(struct cross_checks *c, struct task *t, struct cross_run *r
     r->asked_ms = now_of(c);
     if (!r->task || now_of(c) >= w->until_ms)
         return false;
-    msec_t waited = now_of(c) - t->began_us / 1000;
-    tasks_wake_at(c->gathers->tasks, t, now_of(c) + LOOK_MS + waited / 8);
+    msec_t waited = now_of(c) - t->began_us / 1000, look_ms = now_of(c) + LOOK_MS + waited / 8;
+    tasks_wake_at(c->gathers->tasks, t, look_ms < w->until_ms ? look_ms : w->until_ms);
     return true;
 }
 
