@@ -428,7 +428,10 @@ void forks_check_trim(const struct hosted *h, uint64_t upto)
 
     if (child && child->child.parent == h->shard && upto > child->child.mirrored &&
         upto >= machine_split(w->shards[h->shard].machine)->kept_from)
-        world_fail(w, "n%u s%u trims entries that its child needs (S8)", h->node, h->shard);
+        world_fail(
+            w, "n%u s%u trims up to %llu, but its child has only %llu, and READY keeps %llu (S8)",
+            h->node, h->shard, (unsigned long long)upto, (unsigned long long)child->child.mirrored,
+            (unsigned long long)machine_split(w->shards[h->shard].machine)->kept_from);
 }
 
 /* A FORGET does not reach foreign rows, so a node that may have one must not look clean. */

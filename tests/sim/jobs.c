@@ -44,7 +44,7 @@ static void write_replica(struct hosted *h, const struct replica_write *write)
     w->seen.trims += write->has_trim;
     if (write->has_trim && write->trim_upto > h->saved.applied)
         fail(h, "it trims entries that no checkpoint has");
-    if (write->has_trim && w->plan.reshapes)
+    if (write->has_trim && write->trim_upto >= h->log.first && w->plan.reshapes)
         forks_check_trim(h, write->trim_upto);
     const char *wrong = fake_disk_write(&h->log, write);
     if (wrong || g->failed)
