@@ -77,7 +77,8 @@ class ReplacedTest(DamageTest):
             blows(self.data(node), 60, 10 + node)
             found = self.check()["findings"]
             named = [f for f in found if re.search(rf"node-{node}/shard-0/\S+\.mdb: (page|meta)", f)]
-            self.assertTrue(named, found)
+            is_replaced = " state_installed " in self.cluster.log(f"node-{node}")  # a fold may meet the damage first
+            self.assertTrue(named or is_replaced, found)
             self.wait_replaced(node)
         self.assertIn("ok: nothing is left to fix", self.cluster.ctl("fix").stdout)
         self.assert_all_are_there()
