@@ -154,6 +154,7 @@ struct path_end {
     one_id profile; /* FREED: the one that has freed it */
     const Record *record;
     uint32_t version; /* the highest on the way */
+    bool is_unlisted; /* by a tombstone on the way, so its sweep would not repair the entry */
 };
 struct path_end identities_follow(struct inquiry *q, one_id from, uint64_t digest);
 

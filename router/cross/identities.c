@@ -29,7 +29,8 @@ struct path_end identities_follow(struct inquiry *q, one_id from, uint64_t diges
         mark = (hops & (hops - 1)) == 0 ? from : mark;
         if (r->state == STATE(ABSENT))
             return end;
-        end = (struct path_end){END_NOWHERE, from, r, higher(end.version, r->version)};
+        end = (struct path_end){END_NOWHERE, from, r, higher(end.version, r->version),
+                                end.is_unlisted || (!r->has_identity && !r->moved_to)};
         if (r->moved_to) {
             end.kind = r->is_freed ? END_FREED : END_NOWHERE;
             end.version = higher(end.version, r->version + 1);
@@ -197,7 +198,7 @@ static void judge_holding(struct inquiry *q, struct identity id, one_id profile,
     struct indexed i = look_up(q, id, index);
     bool is_reached = i.end.kind == END_HOLDER && i.end.profile == profile;
     bool is_barred = i.barrier.next_version > h.record->version;
-    if (is_reached && !is_barred &&
+    if (is_reached && !is_barred && !i.end.is_unlisted &&
         index->version + (index->profile != profile) <= h.record->version)
         return;
     if (is_barred && !is_younger_than_erase(&i, profile))

@@ -67,7 +67,7 @@ static void check_settled(struct world *w, const struct ghost *g)
 /* Follows the index through redirects and finished merges to the holder (8). */
 static void check_chase(struct world *w, uint32_t id, const struct ghost *holder)
 {
-    one_id at = w->index[id].profile;
+    one_id at = w->index[id].profile, last = at;
 
     for (int hops = 0; hops <= IDS_MAX; hops++) {
         const struct ghost *g = ghost_find(w, at);
@@ -78,11 +78,13 @@ static void check_chase(struct world *w, uint32_t id, const struct ghost *holder
         }
         if (g == holder)
             return;
+        last = at;
         at = g->ids >> id & 1 ? g->target : g->moved_to[id];
         if (at == 0)
             break;
     }
-    world_fail(w, "the pointers of %s do not lead to its holder (8)", w->ids[id].text);
+    world_fail(w, "the pointers of %s lead from %" PRIx64 " to %" PRIx64 ", not to %" PRIx64 " (8)",
+               w->ids[id].text, w->index[id].profile, last, holder->id);
 }
 
 void check_state(struct world *w)

@@ -43,6 +43,25 @@ static void test_lost_freeze_counts_once_again(void **state)
     assert_int_equal(locate(loser).profile, winner);
 }
 
+/* A sweep repairs only the entries that a tombstone lists, and then drops it. */
+static void test_no_entry_depends_on_a_tombstone_that_lacks_its_identity(void **state)
+{
+    (void)state;
+    send("m0 +1");
+    send("a1 +10");
+    one_id winner = FIND("m0"), loser = FIND("a1");
+    struct cut before_device = cut_now();
+    send("a1 d2");
+    struct cut before_merge = cut_now();
+    send("m0 a1");
+    lose(1, before_device);
+    lose(2, before_merge);
+    mend_all();
+    world_run(w, &(struct command){.type = COMMAND_DROP, .profile = loser});
+    assert_int_equal(locate(loser).status, REPLY_ABSENT);
+    assert_int_equal(FIND("d2"), winner);
+}
+
 static void test_lost_absorb_is_reported_and_can_be_sent_again(void **state)
 {
     one_id winner, loser;
@@ -328,6 +347,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, cross_setup, cross_teardown)
     const struct CMUnitTest tests[] = {
         TEST(test_lost_freeze_counts_once_again),
+        TEST(test_no_entry_depends_on_a_tombstone_that_lacks_its_identity),
         TEST(test_lost_absorb_is_reported_and_can_be_sent_again),
         TEST(test_open_merge_whose_absorb_is_lost_finishes),
         TEST(test_last_copy_is_not_buried_in_a_lost_winner),
