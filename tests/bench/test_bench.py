@@ -22,7 +22,7 @@ except ImportError:
     print("skipped: Debian's package python3-numpy is not installed")
     sys.exit(77)
 
-from lib import cgroup, context, dataset, members, questions, single, suite_hands, suite_large, suite_rejoin, suite_scale, truth, workload  # noqa: E402
+from lib import cgroup, context, dataset, members, newer, questions, single, suite_hands, suite_large, suite_rejoin, suite_scale, truth, workload  # noqa: E402
 from lib.rows import Rows, Sample, ratio, table_of  # noqa: E402
 from lib.system import Answer  # noqa: E402
 
@@ -154,7 +154,8 @@ class RowsTest(unittest.TestCase):
 
 class PeersTest(unittest.TestCase):
     def test_a_missing_peer_gives_a_skipped_row(self):
-        with tempfile.TemporaryDirectory() as empty, mock.patch.dict(os.environ, PATH=empty):
+        with tempfile.TemporaryDirectory() as empty, mock.patch.dict(os.environ, PATH=empty), \
+                mock.patch.object(newer, "FOLDER", empty):
             ctx = context.Context(empty, empty, context.TINY, None)
             self.assertEqual(ctx.peers(context.DuckDB, context.Valkey), [])
         self.assertEqual([r["name"] for r in ctx.rows.rows if "not installed" in r["skipped"]], ["DuckDB", "Valkey"])

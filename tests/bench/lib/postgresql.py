@@ -7,7 +7,7 @@ import shutil
 import signal
 import subprocess
 
-from . import machine
+from . import machine, newer
 from .members import multipliers
 from .questions import CITIES_OF_EIGHT, CITIES_OF_FOUR, numbers
 from .system import Load, Process, System, Variant, fill_in, parse_answers
@@ -34,8 +34,16 @@ QUESTIONS = {
 }
 
 
+def as_owner():
+    """The command prefix that runs a program as the server's user. PostgreSQL refuses root."""
+    return ["runuser", "-u", "postgres", "--"] if os.geteuid() == 0 else []
+
+
 def programs_folder():
-    """The folder of the newest installed version, or None."""
+    """The folder of the newest version that the server's user may run, or None."""
+    server = newer.program("postgresql", "postgres")
+    if server and subprocess.run([*as_owner(), "test", "-x", server], capture_output=True, check=False).returncode == 0:
+        return os.path.dirname(server)
     found = glob.glob("/usr/lib/postgresql/*/bin/postgres")
     return os.path.dirname(max(found, key=lambda p: int(p.split("/")[4]))) if found else None
 
@@ -65,10 +73,6 @@ class PostgreSQL(System):
 
     # --- the server ---
 
-    def _as_owner(self):
-        """The command prefix that runs a program as the server's user. PostgreSQL refuses root."""
-        return ["runuser", "-u", "postgres", "--"] if os.geteuid() == 0 else []
-
     def _own(self, folder):
         if os.geteuid() == 0:
             owner = pwd.getpwnam("postgres")
@@ -77,7 +81,7 @@ class PostgreSQL(System):
     def _init(self):
         self.fresh_folder()
         self._own(self.folder)
-        subprocess.run([*self._as_owner(), f"{self.bin}/initdb", "-D", f"{self.folder}/db", "-A", "trust", "-U", "postgres", "-E", "UTF8",
+        subprocess.run([*as_owner(), f"{self.bin}/initdb", "-D", f"{self.folder}/db", "-A", "trust", "-U", "postgres", "-E", "UTF8",
                         "--locale=C"], check=True, capture_output=True, cwd="/")
         quarter = min(machine.total_memory() // 4, 6 << 30) >> 20
         settings = f"{self.folder}/settings.conf"
@@ -87,7 +91,7 @@ class PostgreSQL(System):
             out.write(f.read())
 
     def _launch(self, settings):
-        self.process = Process([*self._as_owner(), f"{self.bin}/postgres", "-D", f"{self.folder}/db", "-p", str(self.port),
+        self.process = Process([*as_owner(), f"{self.bin}/postgres", "-D", f"{self.folder}/db", "-p", str(self.port),
                                 *[f"--{s}" for s in settings]], f"{self.folder}.log", cwd="/")
 
     def start_primary(self, settings=()):
@@ -101,7 +105,7 @@ class PostgreSQL(System):
         self.port = machine.free_ports(1)[0]
         self.fresh_folder()
         self._own(self.folder)
-        machine.run([*self._as_owner(), f"{self.bin}/pg_basebackup", "-h", "127.0.0.1", "-p", str(primary.port), "-U", "postgres",
+        machine.run([*as_owner(), f"{self.bin}/pg_basebackup", "-h", "127.0.0.1", "-p", str(primary.port), "-U", "postgres",
                      "-D", f"{self.folder}/db", "--write-recovery-conf", "--checkpoint=fast", "--no-sync", "--create-slot",
                      f"--slot=standby_{self.port}"], folder="/")
         self._launch(settings)
@@ -137,7 +141,7 @@ class PostgreSQL(System):
         return f"host=127.0.0.1 port={self.port} user=postgres dbname=postgres"
 
     def _psql(self, *args, out=subprocess.PIPE, **options):
-        done = subprocess.run(["psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", self._connection(), *args], stdout=out,
+        done = subprocess.run([f"{self.bin}/psql", "-X", "-q", "-v", "ON_ERROR_STOP=1", self._connection(), *args], stdout=out,
                               stderr=subprocess.PIPE, check=False, **options)
         if done.returncode != 0:
             raise RuntimeError(f"psql: {done.stderr.decode(errors='replace')[-1500:]}")

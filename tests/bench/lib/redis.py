@@ -7,7 +7,7 @@ import subprocess
 
 import numpy as np
 
-from . import machine
+from . import machine, newer
 from .members import multipliers
 from .system import Load, Process, System, Variant, parse_answers
 from .workload import CITIES, GENDERS, TAGS
@@ -57,7 +57,8 @@ class Redis(System):
 
     def __init__(self, programs, folder):
         super().__init__(programs, folder)
-        self.server, self.process, self.port, self.variant = shutil.which(self.program), None, 0, None
+        self.server = newer.program(self.program, self.program) or shutil.which(self.program)
+        self.process, self.port, self.variant = None, 0, None
         self.client = f"{programs}/bench_redis"
         self.name = f"{self.product} {self._version()}" if self.server else self.product
 
