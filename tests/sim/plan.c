@@ -225,6 +225,13 @@ static void plan_sales(struct world *w)
     p->jump_days = PICK(w, 4, 8);
 }
 
+/* With less, one of many shards has a gap before any base is whole. */
+static void let_bases_finish(struct plan *p)
+{
+    if (p->node_limits.log_join < 3000)
+        p->node_limits.log_join = 3000;
+}
+
 /* The tiny limits of logs make gaps frequent, and a large one lets holds last. */
 static void plan_archives(struct world *w)
 {
@@ -235,6 +242,8 @@ static void plan_archives(struct world *w)
     p->archiver_dies = p->changes_people && world_chance(w, 500);
     if (p->archiver_dies || world_chance(w, 500))
         p->node_limits.log_join = 1 << 20;
+    if (p->n_shards > 3)
+        let_bases_finish(p);
 }
 
 /* A split takes seconds. The cluster begins small, so that it costs about as much as others. */
@@ -248,9 +257,8 @@ static void plan_reshapes(struct world *w)
     p->issue_ms += 3000;
     p->cancel = PICK(w, 0, 0, 30, 150);
     p->has_laggards = world_chance(w, 500);
-    /* With less, one of many shards has a gap before any base is whole. */
-    if (p->archives && p->node_limits.log_join < 3000)
-        p->node_limits.log_join = 3000;
+    if (p->archives)
+        let_bases_finish(p);
     if (w->mutation == MUTATION_TRIM_IGNORES_CHILD) { /* only the pin keeps entries */
         p->node_limits.log_keep = p->node_limits.log_rest = 1;
         p->node_limits.memtable = 2000;
