@@ -170,6 +170,9 @@ static void on_commit(struct group *g, const struct replica_entry *entry)
 static void on_role(struct group *g, const struct replica_role *role)
 {
     struct board_shard *shown = group_board(g);
+    struct replica_status st;
+    replica_get_status(g->replica, &st);
+    g->inherited = st.last;
     metric_bump(&shown->metrics.elections, role->leader && !g->role.leader);
     shown->is_leader = role->leader;
     g->role = *role;

@@ -43,6 +43,7 @@ struct group {
     /* Results. */
     struct replica_role role;
     msec_t led_since;                     /* 0: it does not lead */
+    uint64_t inherited;                   /* the log's last index when it began to lead */
     struct committed *committed, *newest; /* for the taking, oldest first */
     uint64_t commit;                      /* index of the newest that was ever there */
     uint64_t reads_ready, reads_failed;   /* the newest tokens */

@@ -505,6 +505,20 @@ static void refuse(struct shard *s, struct mail *m)
         turn_refuse(t, m, ERR_WRONG_SHARD, "the shard is not on this node");
 }
 
+/* A replica that lags would say that nothing is waiting. A read index is not worth its price here:
+ * watchers ask all the time, so no shard would fall quiet. */
+static void take_watch(struct shard *s, struct mail *m)
+{
+    if (!s->group.role.leader)
+        turn_redirect(s->turn, m, group_leader(&s->group));
+    else if (s->applier.mirror.is_on)
+        turn_refuse(s->turn, m, ERR_BUSY, "the shard has not forked yet");
+    else if (s->applier.applied < s->group.inherited)
+        turn_refuse(s->turn, m, ERR_BUSY, "the shard's leader is replaying its log");
+    else
+        turn_forward(s->turn, MAIL_WATCH, m);
+}
+
 static void take_request(struct shard *s, struct mail *m)
 {
     s->pulls.n_writes += m->envelope.type == MESSAGE_SHARD_WRITE && s->group.role.leader;
@@ -512,10 +526,8 @@ static void take_request(struct shard *s, struct mail *m)
         refuse(s, m);
     else if (m->envelope.type == MESSAGE_SHARD_WRITE)
         writes_add(&s->writes, m);
-    else if (m->envelope.type == MESSAGE_SHARD_WATCH && s->applier.mirror.is_on)
-        turn_refuse(s->turn, m, ERR_BUSY, "the shard has not forked yet");
     else if (m->envelope.type == MESSAGE_SHARD_WATCH)
-        turn_forward(s->turn, MAIL_WATCH, m);
+        take_watch(s, m);
     else if (m->envelope.type == MESSAGE_FETCH)
         turn_forward(s->turn, MAIL_SERVE_COPY, m);
     else if (m->envelope.type == MESSAGE_PULL)

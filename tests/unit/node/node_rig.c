@@ -300,7 +300,9 @@ void rig_send_with_clock(node_id node, shard_id shard, uint16_t flags, struct co
                          msec_t clock_ms)
 {
     struct mail *m = mail_new(MAIL_REQUEST);
-    struct envelope e = {.type = command_is_read(c.type) ? MESSAGE_SHARD_READ : MESSAGE_SHARD_WRITE,
+    struct envelope e = {.type = command_is_watch(c.type)  ? MESSAGE_SHARD_WATCH
+                                 : command_is_read(c.type) ? MESSAGE_SHARD_READ
+                                                           : MESSAGE_SHARD_WRITE,
                          .shard = shard,
                          .flags = flags,
                          .items = 1};
