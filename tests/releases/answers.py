@@ -81,8 +81,20 @@ def ask_posts(c, q):
     return [post for _, post in sorted(c.receiver.posts.items())]
 
 
+def wait_counted(c):
+    """A gateway writes its metrics once a second. Waits until they count all requests so far."""
+    def unrouted():
+        return c.gateway_metrics().get('oneid_gateway_requests_total{route="none",status="4xx"}', 0)
+
+    before = unrouted()
+    c.http("GET", "/no-such-route")
+    c.wait(lambda: unrouted() > before, "the gateway's metrics are new")
+
+
 def ask_metrics(c, q):
     """The type of each metric, and the names of its labels."""
+    if q["metrics"] == "gateway-1":
+        wait_counted(c)
     page = c.metrics_page(q["metrics"])
     found = dict(re.findall(r"^# TYPE (\w+) (\w+)", page, re.M))
     for name, labels in re.findall(r"^(\w+)\{(.*)\} ", page, re.M):
