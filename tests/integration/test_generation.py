@@ -1,4 +1,5 @@
 """A restored cluster is a new generation: no node, router or cursor of the old one mixes with it."""
+import glob
 import json
 import os
 import shutil
@@ -166,6 +167,10 @@ class GenerationLongTest(Restoring, unittest.TestCase):
         c.start_router(1)
         c.wait_serving()
         self.assertEqual(c.count("tag(vip)"), 24)
+        with self.assertRaisesRegex(AssertionError, "the plan lacks the erase"):
+            self.restore(3)
+        for log in glob.glob(self.path("data", "*audit*.jsonl*")):  # as if node 3 had a machine of its own
+            shutil.move(log, self.path())
         self.restore(3)
         self.wait_log("node-3", "formed as=joiner")
         self.expect_healthy(24)
