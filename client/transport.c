@@ -98,6 +98,7 @@ static uint32_t time_left(const struct exchange *x, msec_t now)
 /* Prefers a connected router. */
 static size_t next_router(const struct transport *c, size_t router)
 {
+    assert(router < c->n_routers);
     const size_t first = (router + 1) % c->n_routers;
     size_t next = first;
     do {

@@ -41,7 +41,7 @@ void account_name_spell(const char *name, char out[SOURCE_NAME_MAX + 1])
 
 void account_name_restore(char source[SOURCE_NAME_MAX + 1])
 {
-    char name[ACCOUNT_NAME_MAX + 1], *to = name;
+    char name[ACCOUNT_NAME_MAX + 1] = "", *to = name;
     size_t prefix = strlen(ACCOUNT_SPELLED_PREFIX);
     if (strncmp(source, ACCOUNT_SPELLED_PREFIX, prefix) != 0)
         return;
@@ -55,7 +55,6 @@ void account_name_restore(char source[SOURCE_NAME_MAX + 1])
             return;
         *to++ = SIGNS[letter - LETTERS];
     }
-    *to = '\0';
     if (account_name_is_valid(name))
         (void)snprintf(source, SOURCE_NAME_MAX + 1, ACCOUNT_SOURCE_PREFIX "%s", name);
 }

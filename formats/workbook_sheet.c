@@ -92,7 +92,7 @@ static struct bytes stored_value(struct sheet *s)
     }
     uint32_t from = i ? bytes_load_u32(b->text_ends.data + 4 * (i - 1)) : 0;
     uint32_t to = bytes_load_u32(b->text_ends.data + 4 * i);
-    return bytes_of(to > from ? b->texts.data + from : NULL, to - from);
+    return to > from ? bytes_of(b->texts.data + from, to - from) : bytes_of(NULL, 0);
 }
 
 static void keep_cell(struct sheet *s, struct bytes value)

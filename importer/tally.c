@@ -61,6 +61,7 @@ static bool is_crowded(const struct tally *t, size_t more)
     return 4 * (t->used + more) >= 3 * t->cap;
 }
 
+/* NOLINTBEGIN(clang-analyzer-unix.Malloc): it misses that `*t = grown` replaces the freed slots */
 static bool grow(struct tally *t, struct error *err)
 {
     struct tally grown = {
@@ -103,3 +104,4 @@ void tally_close(struct tally *t)
         (void)munmap(t->slots, t->cap * sizeof *t->slots);
     *t = (struct tally){.memory_max = t->memory_max};
 }
+/* NOLINTEND(clang-analyzer-unix.Malloc) */

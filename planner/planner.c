@@ -1,5 +1,6 @@
 #include "planner_internal.h"
 
+#include <assert.h>
 #include <string.h>
 
 /* --- the cluster --- */
@@ -99,6 +100,7 @@ static void open_plan(const struct planner_cluster *c, struct planner_plan *plan
 static void halve(struct planner_plan *plan, shard_id shard)
 {
     struct planner_part *parent = &plan->shards[shard], *child = &plan->shards[plan->n_shards];
+    assert(parent->slots.n > 1);
     uint16_t n = parent->slots.n / 2;
     slot_id border = (slot_id)(parent->slots.first + parent->slots.n - n);
     *child = (struct planner_part){

@@ -205,7 +205,7 @@ enum error_code catalogue_of_rows(uint64_t version, struct schema_version *own,
     enum error_code rc = c->entries ? ERR_OK : catalogue_nomem(err);
     for (size_t i = 0; i < n && rc == ERR_OK; i++)
         rc = add_row(c, &rows[i], base, err);
-    if (rc == ERR_OK)
+    if (c->entries && rc == ERR_OK)
         rc = sort_and_settle(c, schema, err);
     if (rc != ERR_OK) {
         catalogue_drop(c);

@@ -30,7 +30,7 @@ static struct bytes take_line(struct reader *r)
     struct bytes line = reader_take(r, end ? (size_t)(end - r->p) : reader_left(r));
     if (end)
         r->p++;
-    const uint8_t *comment = memchr(line.data, '#', line.len);
+    const uint8_t *comment = line.len ? memchr(line.data, '#', line.len) : NULL;
     if (comment)
         line.len = (size_t)(comment - line.data);
     while (line.len && is_blank(line.data[line.len - 1]))

@@ -391,9 +391,10 @@ static bool is_known(const struct oneid_profile *p, const struct schema *schema,
                      const char *anonymous)
 {
     for (size_t i = 0; p && i < p->n_ids; i++) {
+        const char *name = p->ids[i].ns;
         const struct schema_namespace *ns =
-            schema_namespace_by_name(schema, bytes_of_str(p->ids[i].ns));
-        const char *origin = ns && ns->hash ? ns->hash->of_name : p->ids[i].ns;
+            schema_namespace_by_name(schema, bytes_of(name, strlen(name)));
+        const char *origin = ns && ns->hash ? ns->hash->of_name : name;
         if (strcmp(origin, anonymous) != 0 && (!ns || ns->bridges))
             return true;
     }

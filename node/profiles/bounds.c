@@ -217,7 +217,7 @@ static struct bytes without(struct machine *m, struct bytes facts, const struct 
     struct facts_iter it = facts_iter_of(facts);
     struct fact f;
     buf_reset(&m->join);
-    for (const uint8_t *at = it.r.p; facts_next(&it, &f); at = it.r.p) {
+    for (const uint8_t *at = it.r.p; at && facts_next(&it, &f); at = it.r.p) {
         bool may_go = f.kind == FACT_TAG || f.kind == FACT_ELEMENT || f.kind == FACT_UNION;
         const struct fact *removed = may_go ? bsearch(&f, gone, n, sizeof *gone, by_name) : NULL;
         if (!removed || (f.kind == FACT_UNION && f.ts >= removed->ts))

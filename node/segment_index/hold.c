@@ -278,10 +278,12 @@ enum error_code index_begin_listing(struct index *ix, const struct index_query *
             hold->asker = q->asker;
             hold->crossings = ix->core.crossings;
         }
-        if (code == ERR_OK && !holds_put(&ix->holds, hold))
-            code = error_set(err, ERR_BUSY, "too many listings are in use; retry later");
-        if (code != ERR_OK)
+        if (code != ERR_OK) {
             hold_free(hold);
+        } else if (!holds_put(&ix->holds, hold)) {
+            hold_free(hold);
+            code = error_set(err, ERR_BUSY, "too many listings are in use; retry later");
+        }
     }
     session_close(&s);
     return code;

@@ -81,7 +81,7 @@ static void judge_chunk(struct comparison *k, uint32_t chunk, const uint64_t *am
                         struct values *const *columns)
 {
     const struct watch *w = k->watch;
-    struct index_watch_value values[INDEX_WATCH_FIELDS_MAX];
+    struct index_watch_value values[INDEX_WATCH_FIELDS_MAX] = {0};
     formulas_chunk(&k->run, k->formulas, chunk, among, columns);
     for (uint32_t word = 0; word < CHUNK_WORDS; word++) {
         for (uint64_t bits = among[word]; bits; bits &= bits - 1) {

@@ -164,7 +164,8 @@ static enum error_code take_key(struct hasher *h, struct bytes file, struct erro
         enum error_code rc = hashers_key_check(file, h->key_check, err);
         if (rc != ERR_OK)
             return rc;
-        memcpy(h->key, key.data, key.len);
+        if (key.data)
+            memcpy(h->key, key.data, key.len);
         h->key_len = key.len;
     }
     if (strcmp(h->key_check, h->ns->hash->key_check) == 0)

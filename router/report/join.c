@@ -158,11 +158,12 @@ enum error_code report_join_new(const struct report_query *q, uint32_t limit,
                               .is_ascending = q->is_ascending,
                               .round = {.by = q->by, .measures = q->measures}};
     uint32_t only;
+    const struct report_label none[REPORT_KEYS_MAX] = {0};
     enum error_code rc = report_parse(q->by, q->measures, scope, &j->arena, &j->report, err);
     if (rc == ERR_OK)
         rc = order_find_column(j, q->sort, err);
     if (rc == ERR_OK && j->report.n_keys == 0)
-        rc = find_group(j, &(struct report_label){0}, &only, err);
+        rc = find_group(j, none, &only, err);
     if (rc == ERR_OK)
         *out = j;
     else

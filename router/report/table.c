@@ -82,7 +82,7 @@ static void put_number(struct buf *out, wide_t v, int decimals)
     for (int64_t rest = (int64_t)v; rest != 0 || end - at <= decimals; rest /= 10)
         *--at = (char)('0' + abs((int)(rest % 10)));
     char *point = end - decimals;
-    while (end > point && end[-1] == '0')
+    while (end > point && end > at && end[-1] == '0')
         end--;
     buf_put(out, at, (size_t)(point - at));
     if (end > point)

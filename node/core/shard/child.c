@@ -2,6 +2,8 @@
 
 #include "relay.h"
 
+#include <assert.h>
+
 static struct group *group_of(const struct child *c)
 {
     return c->writes->group;
@@ -28,6 +30,7 @@ static void change_source(struct child *c)
     const struct group *g = group_of(c);
     const struct map_shard *parent = &g->turn->map->shards[relay_split(g)->parent];
     size_t next = 0;
+    assert(parent->n_holders > 0);
     for (size_t i = 0; i < parent->n_holders; i++) {
         if (parent->holders[i].node == (c->source ? c->source : g->turn->board->node))
             next = c->source ? i + 1 : i;

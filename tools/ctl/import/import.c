@@ -140,7 +140,7 @@ static void wait_for_answers(struct import *m)
 static void fill(struct import *m)
 {
     struct error err;
-    struct bytes piece;
+    struct bytes piece = {0};
     enum error_code rc =
         m->is_table ? table_fill(&m->table, &err) : input_read(&m->input, &piece, &err);
     if (rc == ERR_OK && !m->is_table)

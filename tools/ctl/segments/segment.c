@@ -212,7 +212,7 @@ static void end_listing(struct listing *l)
         (void)fflush(stdout);
         (void)fprintf(stderr, "more with --cursor %s\n", cursor);
     }
-}
+} /* NOLINT(clang-analyzer-unix.Malloc): run_list frees the cursor */
 
 int run_list(const struct options *o)
 {

@@ -248,9 +248,11 @@ static int take_result(struct watch *w, const struct oneid_result *r)
 static struct oneid_call *fetch(const struct watch *w, const struct oneid_watch_options *options)
 {
     struct oneid_client *c = w->session.client;
+    /* NOLINTBEGIN(clang-analyzer-unix.Malloc): the cursor is freed when the watch ends */
     if (w->fields.n > 0)
         return oneid_watch_fields(c, w->fields.names, w->fields.n, w->cursor, options, 0);
     return oneid_watch(c, w->o->args[0], w->cursor, options, 0);
+    /* NOLINTEND(clang-analyzer-unix.Malloc) */
 }
 
 static int stream(struct watch *w)
