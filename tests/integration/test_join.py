@@ -103,7 +103,7 @@ class JoinTest(unittest.TestCase):
                   f"{int(size) / 1e3 / max(1, int(ms)):.1f} MB/s")
 
     def wait_voter(self, node):
-        """Some leader has made this node a voter of each shard."""
+        """Some leader has begun to make this node a voter of each shard."""
         def done():
             logs = "".join(self.cluster.log(f"node-{n + 1}") for n in range(NODES) if n + 1 != node)
             return len(set(re.findall(rf"replica_change shard=(\d+) node={node} folder=\w+ role=1", logs))) == SHARDS
@@ -160,6 +160,7 @@ class JoinTest(unittest.TestCase):
         self.start_and_join(2, SHARDS)
         self.wait_voter(2)
         self.finish((3, 4), loading)
+        self.check_well()
         self.cluster.terminate("node-1")  # from here on each majority needs the one that was lost
         self.cluster.wait_serving()
         self.load(5)
