@@ -259,17 +259,19 @@ class NodesTest(unittest.TestCase):
         plan = json.loads(ctl("rebalance", "--simulate", "--json").stdout)
         self.assertEqual({n["node"]: (n["replicas_before"], n["replicas_after"]) for n in plan["nodes"]},
                          {full: (3, 2), 2: (1, 2)})
-        (move,) = plan["moves"]
+        self.assertEqual([(m["before"], m["after"]) for m in plan["moves"]], [([full], [2])])
         out = subprocess.run([f"{BIN}/oneidctl", "rebalance", "-c", self.cluster.file], stdin=subprocess.DEVNULL,
                              capture_output=True, text=True)
         self.assertEqual(out.returncode, 1)  # not confirmed
-        self.assertRegex(out.stdout, rf"shard {move['shard']} +nodes {full}\* -> 2\*")
+        self.assertRegex(out.stdout, rf"shard \d +nodes {full}\* -> 2\*")
         for node in gone:
             self.cluster.terminate(f"node-{node}")
         loading = self.loading(1, 2, 3, 4, 5)
         done = json.loads(ctl("rebalance", "--yes", "--wait", "--json").stdout)
         self.finish((1, 2, 3, 4, 5), loading)
-        self.assertEqual((done["moves"], done["task"]["task"], done["task"]["state"]), ([move], 4, "done"))
+        (move,) = done["moves"]  # each plan weighs the load of its moment, so it may choose another shard
+        self.assertEqual((move["before"], move["after"]), ([full], [2]))
+        self.assertEqual((done["task"]["task"], done["task"]["state"]), (4, "done"))
         self.assertIn("nothing to do", ctl("rebalance").stdout)
         self.assertEqual(self.check_all(1)[move["shard"]], [2])
 
