@@ -87,8 +87,9 @@ static void test_a_lost_replica_also_shows_its_old_name(void **state)
     emit_init_buf(&e, &text);
     finding_emit(&e, &(struct finding){.kind = FINDING_REPLICA_LOST, .what = "w", .remedy = "r"});
     buf_put_u8(&text, 0);
-    assert_string_equal(text.data, "{\"finding\":\"replica_lost\",\"text\":\"w\",\"remedy\":\"r\","
-                                   "\"mend\":\"r\",\"formerly\":\"member_lost\"}\n");
+    assert_string_equal((const char *)text.data,
+                        "{\"finding\":\"replica_lost\",\"text\":\"w\",\"remedy\":\"r\","
+                        "\"mend\":\"r\",\"formerly\":\"member_lost\"}\n");
     buf_free(&text);
 }
 
