@@ -219,8 +219,10 @@ int run_list(const struct options *o)
     struct session s;
     int rc = open_for(&s, o);
     struct listing l = {.o = o, .left = o->limit ? o->limit : LIST_DEFAULT};
-    if (rc == EXIT_OK && o->cursor)
-        l.cursor = strdup(o->cursor);
+    if (rc == EXIT_OK && o->cursor && !(l.cursor = strdup(o->cursor))) {
+        complain("out of memory");
+        rc = EXIT_PROBLEM;
+    }
     if (rc == EXIT_OK) {
         rc = list_pages(&l, s.client);
         end_listing(&l);
