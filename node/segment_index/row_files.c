@@ -141,15 +141,9 @@ static enum error_code list_folder(struct row_files *f, const char *index_path, 
     const size_t len = strlen(name);
     enum error_code code = ERR_OK;
     (void)snprintf(path, sizeof path, "%.*s.", (int)(name - index_path), index_path);
-    /* The thread sanitizer misses opendir's descriptor, and takes it for an earlier one. */
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-    if (!dir) {
-        code = error_set_sys(err, ERR_IO, errno, "listing the index's folder");
-        if (fd >= 0)
-            (void)close(fd);
-        return code;
-    }
+    DIR *dir = opendir(path);
+    if (!dir)
+        return error_set_sys(err, ERR_IO, errno, "listing the index's folder");
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the stream is this thread's own */
     for (const struct dirent *e; code == ERR_OK && (e = readdir(dir)) != NULL;) {
         char *end;

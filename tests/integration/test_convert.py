@@ -18,6 +18,7 @@ import unittest
 
 import released
 from harness import BIN, LONG, PATIENT, WAIT_S, Cluster, free_ports
+from outsider import setting
 
 sys.path.append(str(released.ROOT / "tests/releases"))
 import rows  # noqa: E402
@@ -260,6 +261,7 @@ class InterruptionTest(FrozenTest):
     def test_a_disk_that_stays_full(self):
         self.assertLessEqual({(0, 0), (3, 0)}, self.sweep("ONEID_TEST_FULL_AT", 1, 1, 3))
 
+    @unittest.skipIf("thread" in setting("ONEID_SANITIZE"), "the thread sanitizer writes a file before main")
     def test_files_that_cannot_grow(self):
         for size in (0, 20000, 200000):
             self.assert_refused("Nothing is lost. Free some space",

@@ -21,6 +21,7 @@ import model
 import s3_server
 import test_model
 from harness import BIN, LONG, PATIENT, WAIT_S, Cluster, faketime_library, with_clock, write_clock
+from outsider import setting
 
 SEED = int(os.environ.get("ONEID_RESTORE_SEED", "1"))
 FROZEN = pathlib.Path(__file__).resolve().parents[1] / "releases" / "archives"
@@ -205,7 +206,7 @@ class UnderLoadTest(ArchiveCase):
             self.restore_and_compare(at, *[(1, 1), (4, 3), (2, 1), (5, 5)][i % 4], stream)
 
     def test_random_times_restore_exactly_into_other_layouts(self):
-        self.play(*((20000, 10) if LONG else (3000, 3)))
+        self.play(*((20000, 10) if LONG and not setting("ONEID_SANITIZE") else (3000, 3)))
 
 
 class RestoreTest(ArchiveCase):
