@@ -279,16 +279,18 @@ static void find_holders(struct world *w)
 
     for (size_t i = 0; i < l->n; i++)
         l->all[i].holder = 0;
-    for (const struct ghost *g = w->ghosts; g < w->ghosts + w->n_ghosts; g++) {
+    for (struct ghost *g = w->ghosts; g < w->ghosts + w->n_ghosts; g++) {
         if (!ghost_is_person(w, g))
             continue;
         for (size_t i = 0; i < g->n_held; i++) {
             struct life *life = life_of(l, g->held[i]);
-            if (!life || life->erased_with || life->holder)
+            if (!life || life->erased_with || life->holder) {
                 world_fail(w, "%" PRIx64 " holds an identity that is erased or another's (10)",
                            g->id);
-            else
-                life->holder = g->id;
+                continue;
+            }
+            life->holder = g->id;
+            g->ever |= bit(life->id); /* a part may get it as a former identity */
         }
     }
 }
