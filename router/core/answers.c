@@ -77,7 +77,7 @@ size_t answers_add(struct answers *a, struct client_message *c, enum request_typ
     }
     size_t before = c->out.len;
     if (c->is_of_old_library)
-        old_library_encode(resp, &c->out);
+        old_library_encode(type, resp, &c->out);
     else
         response_encode(resp, &c->out);
     size_t size = c->out.len - before;

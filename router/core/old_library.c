@@ -61,10 +61,15 @@ static void adapt(Oneid__V1__Response *r, struct buf *room)
 }
 
 /* The tuned codec writes all counts of reasons, so protobuf-c writes the answer again. */
-void old_library_encode(const struct response *r, struct buf *out)
+void old_library_encode(enum request_type type, const struct response *r, struct buf *out)
 {
     size_t start = out->len;
-    response_encode(r, out);
+    struct response known = *r;
+    if (type == REQUEST_CHECK) {
+        known.rows = bytes_of(NULL, 0);
+        known.n_rows = 0;
+    }
+    response_encode(&known, out);
     if (r->n_refused == 0 && r->n_lines == 0 && r->n_shards == 0 && r->map.len == 0)
         return;
     struct arena arena = {0};

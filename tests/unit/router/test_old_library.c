@@ -43,8 +43,8 @@ static void test_only_the_form_of_0_1_is_taken_for_it(void **state)
 static const Oneid__V1__Response *sent(const struct response *r)
 {
     struct error err;
-    old_library_encode(&(struct response){.item = 5, .profile = 6}, &out);
-    old_library_encode(r, &out);
+    old_library_encode(REQUEST_STATS, &(struct response){.item = 5, .profile = 6}, &out);
+    old_library_encode(REQUEST_STATS, r, &out);
     const Oneid__V1__ResponseBatch *batch =
         generated_unpack(&oneid__v1__response_batch__descriptor, buf_bytes(&out), &arena, &err);
     assert_non_null(batch);
@@ -113,6 +113,19 @@ static void test_a_map_loses_only_its_rebalances(void **state)
     assert_int_equal(map.n_shards, 2);
 }
 
+static void test_only_a_check_loses_its_rows(void **state)
+{
+    (void)state;
+    struct response r = {.count = 7, .rows = bytes_of_str("rows"), .n_rows = 1};
+    struct buf wanted = {0};
+    old_library_encode(REQUEST_EXPORT, &r, &out);
+    old_library_encode(REQUEST_CHECK, &r, &out);
+    response_encode(&r, &wanted);
+    response_encode(&(struct response){.count = 7}, &wanted);
+    assert_true(bytes_equal(buf_bytes(&out), buf_bytes(&wanted)));
+    buf_free(&wanted);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +134,7 @@ int main(void)
         cmocka_unit_test_teardown(test_later_reasons_of_a_listing_become_other, teardown),
         cmocka_unit_test_teardown(test_statistics_have_8_counts_with_the_same_sum, teardown),
         cmocka_unit_test_teardown(test_a_map_loses_only_its_rebalances, teardown),
+        cmocka_unit_test_teardown(test_only_a_check_loses_its_rows, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
