@@ -72,7 +72,7 @@ static const char *sql_hint(struct bytes text, size_t from)
     size_t to = from;
     while (to < text.len && !is_apart(text.data[to]))
         to++;
-    for (size_t i = 0; i < sizeof SQL_WORDS / sizeof *SQL_WORDS; i++) {
+    for (size_t i = 0; to > from && i < sizeof SQL_WORDS / sizeof *SQL_WORDS; i++) {
         if (lexer_is_word(bytes_of(text.data + from, to - from), SQL_WORDS[i].word))
             return SQL_WORDS[i].hint;
     }

@@ -20,12 +20,35 @@ static const ProtobufCMessage *decode(bool is_router, struct bytes in, struct ar
     return (const ProtobufCMessage *)status_node_decode(in, arena, err);
 }
 
+/* protobuf-c takes the field number 0 if its tag is padded, and refuses it once it is packed. */
+static bool has_field_0(const ProtobufCMessage *m)
+{
+    for (unsigned i = 0; i < m->n_unknown_fields; i++) {
+        if (m->unknown_fields[i].tag == 0)
+            return true;
+    }
+    for (unsigned i = 0; i < m->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *f = &m->descriptor->fields[i];
+        const void *at = (const char *)m + f->offset,
+                   *count = (const char *)m + f->quantifier_offset;
+        if (f->type != PROTOBUF_C_TYPE_MESSAGE)
+            continue;
+        bool is_list = f->label == PROTOBUF_C_LABEL_REPEATED;
+        ProtobufCMessage *const *parts = is_list ? *(ProtobufCMessage *const *const *)at : at;
+        for (size_t k = 0; k < (is_list ? *(const size_t *)count : 1); k++) {
+            if (parts[k] && has_field_0(parts[k]))
+                return true;
+        }
+    }
+    return false;
+}
+
 static void try_status(bool is_router, struct bytes in, struct arena *arena)
 {
     struct buf one = {0}, two = {0};
     struct error err;
     const ProtobufCMessage *m = decode(is_router, in, arena, &err);
-    if (!m)
+    if (!m || has_field_0(m))
         return;
     generated_pack(m, &one);
     m = decode(is_router, buf_bytes(&one), arena, &err);
