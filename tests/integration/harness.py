@@ -293,7 +293,11 @@ class Cluster:
             return f.read()
 
     def log_tails(self):
-        return "\n".join(f"--- {k}\n{self.log(k)[-1500:]}" for k in self.logs)
+        def tail(text):
+            report = re.search(r"ERROR: \w+Sanitizer|WARNING: ThreadSanitizer", text)
+            return text[report.start():][:8000] if report else text[-1500:]
+
+        return "\n".join(f"--- {k}\n{tail(self.log(k))}" for k in self.logs)
 
     # --- gateways ---
 

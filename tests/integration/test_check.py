@@ -27,7 +27,7 @@ class CheckTest(unittest.TestCase):
         self.addCleanup(self.cluster.stop)
         path = self.people(0, self.size())
         self.cluster.wait(lambda: self.cluster.ctl("import", path, check=False).returncode == 0, "all people are in")
-        self.cluster.wait(lambda: self.shard()["leader"] == self.shard()["wanted"], "the shard is led as the map wants it")
+        self.cluster.wait(lambda: (s := self.shard())["leader"] == s.get("wanted", 0), "the shard is led as the map wants it")
 
     def size(self):
         return PEOPLE

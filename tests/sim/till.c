@@ -197,7 +197,7 @@ static void follow_retirements(struct world *w, const struct ghost *g, const str
         return;
     w->seen.blocks += book_blocks(&s.book) > 0;
     for (uint32_t key = 1; key <= w->plan.n_keys; key++) {
-        bool marks[MESSAGES_MAX], retires = false;
+        bool marks[MESSAGES_MAX] = {0}, retires = false;
         pile_up(w, g, key, &p);
         for (size_t i = 0; i < p.n; i++) {
             bool was = w->till->entries[p.messages[i]].is_retired;

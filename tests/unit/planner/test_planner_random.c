@@ -74,7 +74,7 @@ static void check_counts(void)
     size_t each = n_in < m.n_replicas ? n_in : m.n_replicas, total = each * m.n_shards;
     for (shard_id s = 0; s < m.n_shards; s++)
         MUST(m.shards[s].n_replicas == each);
-    for (size_t i = 0; i < m.n_nodes && is_even; i++) {
+    for (size_t i = 0; i < m.n_nodes && is_even && n_in > 0; i++) {
         size_t leads, load = placement_load(&m, m.nodes[i].id, &leads);
         if (m.nodes[i].state != MAP_NODE_IN)
             continue;

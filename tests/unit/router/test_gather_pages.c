@@ -66,7 +66,7 @@ static struct reply serve(shard_id shard, const struct command *c, one_id *membe
             continue;
         if (r.n_members < c->limit)
             members[r.n_members++] = member;
-        else
+        else if (r.n_members > 0)
             r.cursor = members[r.n_members - 1];
     }
     return r;
