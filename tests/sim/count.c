@@ -103,8 +103,14 @@ static void take_page(struct world *w, struct count *c, const struct response *a
         check_listing(w, c);
 }
 
-static void note_holders(struct world *w, struct count *c, uint32_t shard)
+/* A round that begins again repeats its HOLD, and the shard keeps the members of the first. */
+static void note_holders(struct world *w, struct count *c, uint32_t shard,
+                         const struct command *hold)
 {
+    if (c->held_for[shard] == hold->other && c->held_slots[shard] == hold->slots)
+        return;
+    c->held_for[shard] = hold->other;
+    c->held_slots[shard] = hold->slots;
     memset(c->held_by[shard], 0, sizeof c->held_by[shard]);
     for (size_t k = 0; k < w->n_ghosts; k++) {
         const struct ghost *g = &w->ghosts[k];
@@ -238,7 +244,7 @@ static void ask(struct world *w, struct count *c, uint32_t shard, uint32_t call)
         r.is_rerouted = true;
     } else if (command_is_query(command.type)) {
         if (command.type == COMMAND_HOLD)
-            note_holders(w, c, shard);
+            note_holders(w, c, shard, &command);
         r = read_index(w, shard, &command, &row, page);
     } else {
         machine_read(m, world_wall(w), &command, &w->scratch, &r);

@@ -422,6 +422,8 @@ struct count {
     struct buf cursor;     /* empty: the next page is a first one */
     id_set phones, listed; /* phones held at its start; phones of the people on its pages */
     one_id held_by[SHARDS_MAX][IDS_MAX]; /* phones' holders when each shard fixed its members */
+    uint64_t held_for[SHARDS_MAX];       /* the listing */
+    uint32_t held_slots[SHARDS_MAX];     /* a fork ends a shard's listings */
     uint64_t twice, bound;
 };
 
