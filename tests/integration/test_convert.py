@@ -261,8 +261,9 @@ class InterruptionTest(FrozenTest):
     def test_a_disk_that_stays_full(self):
         self.assertLessEqual({(0, 0), (3, 0)}, self.sweep("ONEID_TEST_FULL_AT", 1, 1, 3))
 
-    @unittest.skipIf("thread" in setting("ONEID_SANITIZE"), "the thread sanitizer writes a file before main")
     def test_files_that_cannot_grow(self):
+        if "thread" in setting("ONEID_SANITIZE"):
+            self.skipTest("the thread sanitizer writes a file before main")
         for size in (0, 20000, 200000):
             self.assert_refused("Nothing is lost. Free some space",
                                 preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (size, size)))
