@@ -9,9 +9,9 @@
  * batch absorbs them all and applies the event.
  *
  * If an older profile holds an identity, the profile itself is frozen into that one, and the next
- * round continues there. If the older one has no room for all of the event's identities, the
- * profile moves first, without absorbing the claims and freezes of later identities. These are
- * requested again from there, so that limits apply in the event's order; sweeps undo the rest. */
+ * round continues there. If the older one may lack room for all that the event brings, the profile
+ * moves first, without absorbing the claims and freezes of later identities. These are requested
+ * again from there, so that limits apply in the event's order; sweeps undo the rest. */
 
 static bool is_bridging(const struct ingest *g, uint32_t id)
 {
@@ -295,9 +295,9 @@ static bool is_loser(const struct ingest *g, one_id profile)
     return false;
 }
 
-/* The round's results that cannot be absorbed into the profile now. */
+/* What the round has met besides claims. */
 struct rest {
-    bool has_lower, again;
+    bool has_lower, has_frozen, again;
     uint32_t lower; /* the first link whose holder is older */
     one_id merging; /* 0: none */
 };
@@ -310,6 +310,8 @@ static struct rest rest_of_round(const struct ingest *g)
         const struct link *l = &g->links[k];
         if (l->state == LINK_AGAIN)
             rest.again = true;
+        else if (l->state == LINK_FROZEN)
+            rest.has_frozen = true;
         else if (l->state == LINK_MERGING)
             rest.merging = l->holder;
         else if (l->state == LINK_LOWER && !rest.has_lower) {
@@ -361,9 +363,9 @@ void link_settle(struct saga *s)
 
     g->n_losers = 0;
     for (uint32_t k = 0; k < g->n_links; k++) {
-        /* A second older profile cannot tell what the first one will bring. */
+        /* An older profile cannot tell what a frozen or another older one will bring. */
         if (g->links[k].state == LINK_LOWER)
-            waits = waits || g->links[k].tight || k > rest.lower;
+            waits = waits || g->links[k].tight || rest.has_frozen || k > rest.lower;
         if (g->links[k].state != LINK_CLAIMED && g->links[k].state != LINK_FROZEN)
             continue;
         if (waits)

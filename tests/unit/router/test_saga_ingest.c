@@ -313,6 +313,21 @@ static void test_ingest_goes_first_where_room_is_tight(void **state)
     assert_int_equal(rig_only(g, COMMAND_FREEZE)->profile, Q);
 }
 
+/* The older profile has not counted the other identities of the frozen one. */
+static void test_ingest_goes_first_before_a_frozen_profile(void **state)
+{
+    struct rig *g = *state;
+    struct missing list[] = {{.index = 1, .hint = P}, {.index = 2, .hint = R}};
+
+    rig_ingest(g, 3, (const char *[]){"a", "b", "c"}, NULL, 0);
+    rig_reply(g, g->sent[0].call, missing_at(Q, 0, list, 2));
+    assert_int_equal(rig_sent(g, 1, COMMAND_FREEZE)->profile, R);
+    uint32_t freeze = g->sent[1].call;
+    rig_reply(g, g->sent[0].call, (struct reply){.status = REPLY_HERE, .profile = P});
+    rig_reply(g, freeze, (struct reply){.status = REPLY_FROZEN, .epoch = 1});
+    assert_int_equal(rig_only(g, COMMAND_FREEZE)->profile, Q);
+}
+
 /* Each of two older profiles has room, but together they may leave none for the last identity. */
 static void test_ingest_goes_first_behind_two_older_profiles(void **state)
 {
@@ -547,6 +562,7 @@ int main(void)
         T(test_ingest_passes_an_unknown_reason_on_as_other),
         T(test_ingest_attempts_name_the_gate),
         T(test_ingest_goes_first_where_room_is_tight),
+        T(test_ingest_goes_first_before_a_frozen_profile),
         T(test_ingest_goes_first_behind_two_older_profiles),
         T(test_ingest_shared_key_known_elsewhere_is_left_there),
         T(test_ingest_merging_profile_is_helped_first),
