@@ -9,7 +9,7 @@ enum {
     HINT_MS = 5,         /* before the leader that a node has named is asked */
     RIVAL_MS = 500,      /* between claims, while another writer's lease lasts */
     WARN_MS = 5000,      /* a failover is no news */
-    JUST_MARKED_MS = 200 /* no node starts again in this time */
+    JUST_MARKED_MS = 200 /* no leader falls behind in this time */
 };
 
 static const struct map_shard *place_of(const struct follow *f, const struct tail *t)
@@ -290,12 +290,12 @@ static msec_t time_of(struct bytes entry)
 }
 
 /* Takes the entry at `pulled` from `r`. A cluster whose folders were put back has a later one
- * there, or a leader without any. */
+ * there, or a leader without any. A node that has not applied the mark has started again. */
 static bool is_same_log(struct follow *f, struct tail *t, const Oneid__V1__Pulled *p,
                         struct reader *r)
 {
     if (reader_left(r) == 0)
-        return p->last >= t->pulled.index || t->marked_ms == 0 ||
+        return p->last >= t->pulled.index || t->marked_ms == 0 || p->clock_ms < t->clock_ms ||
                t->ask.sent_ms - t->marked_ms > JUST_MARKED_MS || t->ask.node != t->leader;
     t->is_checked = true;
     return time_of(next_entry(f, t, r)) <= t->pulled.clock_ms;
