@@ -74,6 +74,18 @@ static void check_events(const struct cut *c, const struct findings *f)
     }
 }
 
+/* The time that `oneid-backup` mends at. */
+static msec_t newest_clock(const struct offline *o)
+{
+    msec_t newest = 0;
+
+    for (size_t s = 0; s < o->n_shards; s++) {
+        msec_t clock = o->shards[s].machine ? machine_clock(o->shards[s].machine) : 0;
+        newest = clock > newest ? clock : newest;
+    }
+    return newest;
+}
+
 void salvage_check(const struct cut *from)
 {
     struct world *w = from->world;
@@ -92,6 +104,7 @@ void salvage_check(const struct cut *from)
                     c.ends[s]);
     }
     cut_fit(&c, w->n_shards);
+    c.offline->now_ms = newest_clock(c.offline);
     if (w->mutation == MUTATION_SALVAGE_ONLY_SETTLES)
         (void)offline_settle(c.offline, NULL);
     else if (cut_refound(&c, r, &err) != ERR_OK)
