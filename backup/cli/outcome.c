@@ -70,7 +70,11 @@ void outcome_note_erased(void *outcome, const struct erased_report *r)
         [ERASED_UNBARRED] = {"erased_unbarred",
                              "the archive lacks identities of the erased person; repeat the erase "
                              "after sending events again",
-                             true}};
+                             true},
+        [ERASED_UNSURE] = {"erased_unsure",
+                           "was merged with the erased person, and the archive cannot tell whether "
+                           "it was unlinked; erase it if it is the same person",
+                           true}};
     struct outcome *out = outcome;
     struct emit e;
     out->n_to_judge += ROWS[r->outcome].is_to_judge;

@@ -118,7 +118,8 @@ bool trail_leaves(struct trail *t, const struct lineage_record *r)
 {
     const struct lineage_move *move = lineage_find_move(r, t->digest);
     if (move && move->version >= t->version && move->is_freed) {
-        *t = (struct trail){t->at, move->former, 0, time_of_one_id(move->to)};
+        *t = (struct trail){
+            .at = t->at, .digest = move->former, .freed_ms = time_of_one_id(move->to)};
         move = lineage_find_move(r, t->digest);
     }
     if (!move || move->version < t->version)
@@ -145,8 +146,10 @@ struct forebear *trail_follow(struct trail *t, const struct generation *g)
             return NULL;
         if (trail_leaves(t, &f->record))
             continue;
-        if (f->is_end)
-            return is_sure || is_confirmed(t, f) ? f : NULL;
+        if (f->is_end) {
+            t->unsure = is_sure || is_confirmed(t, f) ? NULL : f;
+            return t->unsure ? NULL : f;
+        }
         is_sure = is_sure && forebear_is_complete(f);
         t->at = f->next;
         t->version++;

@@ -17,6 +17,7 @@ struct duty {
     const struct person *person;
     struct lookup bars;    /* by digest */
     struct lookup holders; /* the profiles that were reported as ERASED_HELD */
+    struct lookup doubts;  /* by digest: trails in the cut to data that may be the person's */
     bool has_record;       /* a later state has shown the person's identities */
     bool has_profile;      /* in the cut */
 };
@@ -38,7 +39,7 @@ struct applying {
     struct arena scratch;  /* of one command */
     struct lookup duties;  /* by One-ID */
     struct lookup victims; /* by One-ID */
-    struct lookup records; /* of the cut before any change, by One-ID */
+    struct lookup records; /* of the cut, by One-ID; loaded anew after the erases */
     struct lookup trails;  /* by the digest of a bar: from its index entry; `at` 0: no holder */
 };
 
@@ -159,6 +160,11 @@ static bool is_start(const struct lineage_record *r, const struct forebear *f)
     return f->is_end || f->next != r->target || (f->record.state && f->record.epoch != r->epoch);
 }
 
+static void doubt(struct applying *a, struct duty *d, struct trail in_cut)
+{
+    *(struct trail *)lookup_take(&d->doubts, &a->arena, in_cut.digest, sizeof in_cut) = in_cut;
+}
+
 static void follow_from(struct applying *a, const struct generation *g, const struct forebear *f)
 {
     const struct lineage_record *r = record_of(a, f->record.id);
@@ -172,6 +178,8 @@ static void follow_from(struct applying *a, const struct generation *g, const st
         const struct forebear *end = lookup_find(&strangers, t.digest) ? NULL : trail_follow(&t, g);
         if (end)
             doom(a, lookup_find(&a->duties, end->person->id), start, t);
+        else if (t.unsure)
+            doubt(a, lookup_find(&a->duties, t.unsure->person->id), start);
     }
 }
 
@@ -288,6 +296,19 @@ static enum error_code erase_all(struct applying *a)
     return rc;
 }
 
+/* After the erases, which may have given the data a new One-ID. */
+static void report_doubts(struct applying *a, const struct duty *d)
+{
+    struct lookup told = {0};
+    for (size_t i = 0; i < d->doubts.n; i++) {
+        const struct lineage_record *r = find_holder(a, d->doubts.items[i].value);
+        if (r && !lookup_find(&told, r->id)) {
+            (void)lookup_take(&told, &a->arena, r->id, 0);
+            report(a, d, ERASED_UNSURE, r->id, 0);
+        }
+    }
+}
+
 /* --- barring --- */
 
 static void on_entry(void *ctx, struct lineage_key key, one_id profile, uint32_t version)
@@ -326,7 +347,6 @@ static void find_holders(struct applying *a, struct bar *const *bars, size_t n)
         if (is_due[i])
             lineage_each_entry(a->cut->shards[i].machine, on_entry, a);
     }
-    a->records = (struct lookup){0};
 }
 
 static bool is_held(struct applying *a, const struct bar *bar)
@@ -480,6 +500,9 @@ enum error_code erased_apply(struct erased *e, struct offline *cut, erased_repor
     list_duties(&a);
     find_victims(&a);
     rc = erase_all(&a);
+    a.records = (struct lookup){0};
+    for (size_t i = 0; i < a.duties.n && rc == ERR_OK; i++)
+        report_doubts(&a, a.duties.items[i].value);
     if (rc == ERR_OK)
         rc = bar_all(&a);
     arena_close(&a.arena);

@@ -81,11 +81,13 @@ struct trail {
     uint64_t digest; /* after a free: of the former identity, or 0 */
     uint32_t version;
     msec_t freed_ms; /* 0: it was not freed */
+    /* The erased record at which it may end, if the records on the way cannot tell. */
+    const struct forebear *unsure;
 };
 enum { TRAIL_HOPS_MAX = 1 << 16 };
 /* Moves on if the data left `r` by an unlink, and says so. */
 bool trail_leaves(struct trail *t, const struct lineage_record *r);
-/* The erased record at which it ends; NULL: the data lives on. */
+/* The erased record at which it ends; NULL: the data lives on, or `unsure` is set. */
 struct forebear *trail_follow(struct trail *t, const struct generation *g);
 
 static inline msec_t time_of_one_id(one_id id)

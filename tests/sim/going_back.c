@@ -11,7 +11,8 @@ static void on_erased(void *ctx, const struct erased_report *r)
     world_trace(&the_world, "erased %" PRIx64 ": outcome %d, profile %" PRIx64, r->person,
                 (int)r->outcome, r->profile);
     the_world.seen.reerases += r->outcome <= ERASED_PART;
-    *has_warned |= r->outcome == ERASED_HELD || r->outcome == ERASED_UNBARRED;
+    *has_warned |=
+        r->outcome == ERASED_HELD || r->outcome == ERASED_UNBARRED || r->outcome == ERASED_UNSURE;
 }
 
 /* True: the operator is told that events may bring a person back. */

@@ -463,6 +463,28 @@ static void test_a_dropped_tombstone_gives_only_what_the_person_had(void **state
     assert_true(has_text(back, "lives"));
 }
 
+/* The barrier is the next owner's, so only the dropped record could tell the free from an unlink.
+ */
+static void test_a_free_in_a_dropped_record_is_reported(void **state)
+{
+    struct world *w = *state;
+    SEND("1 id=a");
+    SEND("mail=box id=b likes=unsure");
+    SEND("2 mail=box id=c");
+    one_id loser = who(w, 2);
+    msec_t cut = w->now;
+    free_identity(w, mail(w, "box"));
+    SEND("1 2 id=d");
+    (void)world_simple(w, COMMAND_DROP, loser, 0);
+    one_id id = erase(w, 1, false);
+    SEND("3 mail=box id=next");
+    (void)erase(w, 3, false);
+    struct restored *r = restore(w, cut);
+    assert_int_equal(count_reports(r, ERASED_UNSURE), 1);
+    assert_true(has_text(r->w, "unsure"));
+    assert_report(r, 3, ERASED_UNSURE, id, r->reports[1].rest);
+}
+
 /* Settling finishes the merge, but in fact the erase came first. */
 static void test_a_merge_that_only_the_restore_finishes(void **state)
 {
@@ -716,6 +738,7 @@ int main(void)
         TEST(test_an_erase_that_only_another_shard_saw),
         TEST(test_a_shard_that_missed_the_erase_has_the_identity),
         TEST(test_a_dropped_tombstone_gives_only_what_the_person_had),
+        TEST(test_a_free_in_a_dropped_record_is_reported),
         TEST(test_a_merge_that_only_the_restore_finishes),
         TEST(test_a_lost_tombstone_s_former_identity_is_erased),
         TEST(test_a_free_counts_without_the_identity_s_shard),

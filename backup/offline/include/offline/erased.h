@@ -42,7 +42,11 @@ enum erased_outcome {
     ERASED_HELD,
     /* For the operator: the archive lacks some of the person's identities. Events that are sent
      * again under these bring the person back. */
-    ERASED_UNBARRED
+    ERASED_UNBARRED,
+    /* For the operator: `profile` has data that went towards the person, through a record that the
+     * archive lacks. If it was unlinked there, it is another person's; if it was freed, it is not.
+     */
+    ERASED_UNSURE
 };
 struct erased_report {
     enum erased_outcome outcome;
