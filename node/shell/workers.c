@@ -14,7 +14,8 @@ enum {
     /* They get a third and a tenth of a loop's CPU share. Both must finish: writes are refused when
      * checkpoints fall behind, and no fold frees a file while a check reads it. */
     CHECKPOINT_NICE = 5,
-    CHECK_NICE = 10
+    CHECK_NICE = 10,
+    REPLAY_NICE = 5
 };
 
 /* Once the loop has the job back, it may close the store. */
@@ -48,10 +49,11 @@ static void run(void *workers, struct mail *m)
         file_jobs_run(w->process, w->log, m);
 }
 
-static struct pool *pool_of(const struct workers *w, enum mail_kind kind)
+static struct pool *pool_of(const struct workers *w, const struct mail *m)
 {
+    enum mail_kind kind = m->kind;
     if (kind == MAIL_APPLY)
-        return w->apply;
+        return m->flag ? w->replay : w->apply;
     if (kind == MAIL_CHECKPOINT || kind == MAIL_FIND_COPIES)
         return w->checkpoint;
     if (kind == MAIL_FOLD || kind == MAIL_RETIRE || kind == MAIL_FIND_FOREIGN)
@@ -73,7 +75,7 @@ void workers_put(struct workers *w, struct mail *m)
     else if (m->kind == MAIL_READ_AHEAD)
         readers_put(&w->readers, m);
     else
-        pool_put(pool_of(w, m->kind), m);
+        pool_put(pool_of(w, m), m);
 }
 
 void workers_hurry(struct workers *w)
@@ -89,6 +91,7 @@ enum error_code workers_open(struct workers *w, struct process *p, struct shared
         struct pool **pool;
         struct pool_options options;
     } pools[] = {{&w->apply, {"apply", n, 0, run, w}},
+                 {&w->replay, {"replay", n, REPLAY_NICE, run, w}},
                  {&w->files, {"files", n, 0, run, w}},
                  {&w->checkpoint, {"checkpoint", 1, CHECKPOINT_NICE, run, w}},
                  {&w->check, {"check", 1, CHECK_NICE, run, w}},
@@ -117,6 +120,7 @@ void workers_close(struct workers *w)
     pool_close(w->checkpoint);
     pool_close(w->fold);
     pool_close(w->files);
+    pool_close(w->replay);
     pool_close(w->apply);
     readers_close(&w->readers);
     checkpoint_queue_close(&w->checkpoints);

@@ -15,8 +15,8 @@
 struct workers {
     struct process *process;
     struct shared_log *log;
-    struct pool *apply; /* jobs to which a shard has lent its state */
-    struct pool *files; /* OPEN, INSTALL and REMOVE, from the log writer */
+    struct pool *apply, *replay; /* jobs to which a shard has lent its state */
+    struct pool *files;          /* OPEN, INSTALL and REMOVE, from the log writer */
     struct pool *checkpoint, *fold, *check, *status;
     struct readers readers;
     struct checkpoint_queue checkpoints;

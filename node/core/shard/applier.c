@@ -7,6 +7,8 @@
 
 enum {
     GATHER_BYTES = 8 << 10,
+    PIECE_TURNS = 2,  /* of a follower's job, which may become a leader's */
+    REPLAY_TURNS = 4, /* a backlog that should not be applied twice */
     BEHIND_TURNS = 256,
     BEHIND_MEMTABLES = 8 /* twice the size at which a leader refuses writes */
 };
@@ -60,6 +62,7 @@ static void take_committed(struct applier *a)
     else
         a->backlog = g->committed;
     a->newest = g->newest;
+    a->has_replayed = a->has_replayed || a->backlog_bytes > REPLAY_TURNS * g->turn->limits.turn;
     g->committed = NULL;
 }
 
@@ -69,6 +72,21 @@ static struct committed *take_backlog(struct applier *a)
     a->backlog = NULL;
     a->backlog_bytes = 0;
     a->is_slow = false;
+    return list;
+}
+
+/* The oldest entries, up to the one that reaches `bytes`. */
+static struct committed *take_piece(struct applier *a, size_t bytes)
+{
+    struct committed *list = a->backlog, *last = list;
+    size_t taken = last->len;
+    for (; last->next && taken < bytes; taken += last->len)
+        last = last->next;
+    if (!last->next)
+        return take_backlog(a);
+    a->backlog = last->next;
+    a->backlog_bytes -= taken;
+    last->next = NULL;
     return list;
 }
 
@@ -178,11 +196,22 @@ struct mail *applier_lend(struct applier *a, enum mail_kind kind)
     return m;
 }
 
-static void start_job(struct applier *a, struct committed *list)
+static struct mail *start_job(struct applier *a, struct committed *list)
 {
     struct mail *m = applier_lend(a, MAIL_APPLY);
     m->committed = list;
     m->error = zalloc_or_abort(sizeof *m->error);
+    return m;
+}
+
+/* No client waits for a follower that catches up, so it gives way to the node's leaders. */
+static void start_applying(struct applier *a)
+{
+    size_t turn = a->group->turn->limits.turn;
+    if (a->group->role.leader || a->backlog_bytes <= turn)
+        start_job(a, take_backlog(a));
+    else
+        start_job(a, take_piece(a, PIECE_TURNS * turn))->flag = true;
 }
 
 /* Only a checkpoint after the last step saves the index. */
@@ -200,7 +229,7 @@ void applier_plan(struct applier *a)
     if (!applier_state(a))
         return;
     if (is_heavy(a) && (!t->stopping_ms || a->group->role.leader))
-        start_job(a, take_backlog(a));
+        start_applying(a);
     else if (is_piled(a) && t->now >= a->publish_ms)
         start_job(a, NULL);
     else if (!a->is_published)

@@ -22,6 +22,7 @@ struct applier {
     struct committed *backlog, *newest;
     size_t backlog_bytes;
     bool is_slow;       /* an entry of the backlog is */
+    bool has_replayed;  /* the state has had a long backlog */
     uint64_t news;      /* transitions that the shell was told of */
     msec_t dirty_since; /* monotonic: the oldest change that no checkpoint has; 0: none */
     uint64_t log_bytes; /* of the entries since then */

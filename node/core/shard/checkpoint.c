@@ -97,6 +97,13 @@ static uint64_t due_bytes(const struct turn *t)
     return t->limits.memtable / (t->board->is_starved ? STARVED_SHARE : 1);
 }
 
+/* Each start begins the period anew. Without this, a node that keeps crashing would replay more
+ * each time. */
+static bool ends_replay(const struct checkpoint *c)
+{
+    return c->begun == 0 && c->applier->has_replayed && !c->applier->backlog;
+}
+
 static bool is_due(const struct checkpoint *c)
 {
     const struct applier *a = c->applier;
@@ -107,8 +114,9 @@ static bool is_due(const struct checkpoint *c)
         return false;
     turn_due_at_tick(t, due_ms(c));
     /* Duplicate events fill the log and not the memtable. */
-    return t->stopping_ms || t->now >= due_ms(c) || a->memtable_bytes >= due_bytes(t) ||
-           a->log_bytes >= t->limits.memtable || applier_pressure(a) >= MEMORY_CHECKPOINT;
+    return t->stopping_ms || t->now >= due_ms(c) || ends_replay(c) ||
+           a->memtable_bytes >= due_bytes(t) || a->log_bytes >= t->limits.memtable ||
+           applier_pressure(a) >= MEMORY_CHECKPOINT;
 }
 
 /* The saved index must hold all that the frozen memtable does: hence `is_published`. */

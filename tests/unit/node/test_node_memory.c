@@ -84,6 +84,31 @@ static void test_a_starved_node_begins_checkpoints_early(void **state)
     }
 }
 
+/* A slow entry at a held worker lets the follower's backlog grow. */
+static void test_a_follower_catches_up_in_pieces_and_then_checkpoints(void **state)
+{
+    (void)state;
+    struct node_limits limits = LIMITS;
+    struct rig_node *follower = &rig.nodes[2];
+    limits.turn = 100;
+    rig_open_with_limits(1, 3, limits);
+    assert_int_equal(leader_of(0), 1);
+    follower->holds[MAIL_APPLY] = true;
+    rig_send(1, 0, 0, (struct command){.type = COMMAND_DAY, .today = 1});
+    rig_run(100);
+    assert_int_equal(rig_answer().code, ERR_OK);
+    for (int i = 0; i < 100; i++)
+        assert_int_equal(write_to(0), ERR_OK);
+    assert_false(follower->held.first->flag);
+    rig_reset_counts();
+    rig_release(2);
+    rig_run(100);
+    assert_int_equal(follower->states[0]->applied, rig.nodes[1].states[0]->applied);
+    assert_in_range(follower->counts.made[MAIL_APPLY], 5, 50);
+    assert_int_equal(follower->counts.made[MAIL_CHECKPOINT], 1);
+    assert_int_equal(rig.nodes[3].counts.made[MAIL_CHECKPOINT], 0);
+}
+
 static void test_memtables_stay_within_the_budget_while_checkpoints_hang(void **state)
 {
     (void)state;
@@ -152,6 +177,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(test_busy_shard_uses_what_idle_ones_do_not, close_all),
         cmocka_unit_test_teardown(test_a_starved_node_begins_checkpoints_early, close_all),
+        cmocka_unit_test_teardown(test_a_follower_catches_up_in_pieces_and_then_checkpoints,
+                                  close_all),
         cmocka_unit_test_teardown(test_memtables_stay_within_the_budget_while_checkpoints_hang,
                                   close_all),
         cmocka_unit_test_teardown(test_log_is_kept_until_every_replica_has_it, close_all),

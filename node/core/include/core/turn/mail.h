@@ -50,7 +50,7 @@ enum mail_kind {
     MAIL_REMOVE,  /* the log forgets the shard; then the state is closed and its files deleted */
 
     /* effects.work: jobs, in any order. */
-    MAIL_APPLY,      /* state (lent), committed: state_apply_all → code, error */
+    MAIL_APPLY, /* state (lent), committed, flag (it may wait): state_apply_all → code, error */
     MAIL_CHECKPOINT, /* state: index_save → flag: done; store_write_frozen → code: DISK_FULL */
     MAIL_FOLD,   /* state: store_fold_step; number: 1 if a scrub waits → code: any but CORRUPT;
                     flag: it is done */
