@@ -10,16 +10,22 @@ enum {
     TRAILING_ENTRIES = 1 << 20 /* kept for followers that are away, within log_keep_mb */
 };
 
-uint64_t checkpoint_ask(struct checkpoint *c)
+uint64_t checkpoint_plan(struct checkpoint *c)
 {
     c->wanted = c->begun + 1;
     return c->wanted;
 }
 
+uint64_t checkpoint_ask(struct checkpoint *c)
+{
+    c->hurried = checkpoint_plan(c);
+    return c->hurried;
+}
+
 /* Other checkpoints trickle to the disk, so that the log's syncs do not wait behind them. */
 static void hurry_if_awaited(struct checkpoint *c)
 {
-    if (c->done < c->wanted || c->applier->group->turn->stopping_ms ||
+    if (c->done < c->hurried || c->applier->group->turn->stopping_ms ||
         applier_pressure(c->applier) >= MEMORY_HURRY)
         *store_urgency(c->applier->state->store) = true;
 }

@@ -21,6 +21,7 @@ struct checkpoint {
     enum checkpoint_phase phase;
     uint64_t begun, done;   /* so many */
     uint64_t wanted;        /* one begins as long as `begun` is less */
+    uint64_t hurried;       /* they are written at full speed as long as `done` is less */
     uint64_t frozen_bytes;  /* of the memtable that is being written */
     bool wants_whole_index; /* of the next one, see state_freeze */
     bool is_index_saved;    /* by the last one */
@@ -30,6 +31,8 @@ struct checkpoint {
 
 /* Asks for a checkpoint of the present state. Returns the value that `done` has after it. */
 uint64_t checkpoint_ask(struct checkpoint *c);
+/* The same if nobody is in a hurry: it trickles. */
+uint64_t checkpoint_plan(struct checkpoint *c);
 void checkpoint_written(struct checkpoint *c, const struct mail *job);
 /* Both need the state. The first ends or repeats a checkpoint, the second begins one that is due.
  */

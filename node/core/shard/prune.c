@@ -72,7 +72,7 @@ static void advance(struct prune *p)
         buf_reset(&p->place);
         p->logged = 0;
         p->again_ms = 0;
-        p->awaited = checkpoint_ask(p->checkpoint);
+        p->awaited = checkpoint_plan(p->checkpoint);
         p->phase = PRUNE_CHECKPOINT;
     }
     if (p->phase == PRUNE_CHECKPOINT && p->checkpoint->done >= p->awaited)
