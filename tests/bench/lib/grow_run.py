@@ -222,7 +222,7 @@ def run(args, folder):
     result = {"machine": machine.description(), "members": args.members, "seed": args.seed, "maximum": None}
     if not args.rate:
         with filled(args, folder / "largest", args.nodes, args.shards, REPLICAS) as c:
-            result["maximum"] = {"largest": grow_load.maximum(c, args.members, args.seconds / 3)}
+            result["maximum"] = {"largest": grow_load.maximum(c, args.members, args.seconds * 4)}
         shutil.rmtree(folder / "largest")
     with filled(args, folder / "growing", 1, 1, 1) as c:
         if not args.rate:
