@@ -295,7 +295,7 @@ static bool is_loser(const struct ingest *g, one_id profile)
     return false;
 }
 
-/* What the round has met besides claims. */
+/* The round's results other than claims. */
 struct rest {
     bool has_lower, has_frozen, again;
     uint32_t lower; /* the first link whose holder is older */
