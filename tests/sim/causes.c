@@ -205,6 +205,8 @@ void causes_on_command(struct world *w, uint32_t shard, const struct command *c)
     }
     if (c->type == COMMAND_ERASE && people_is_erased(w, c->profile))
         note_erase(h, c->profile, here);
+    if (c->type == COMMAND_UNLINK)
+        h->logs[shard].last_unlink = here.index;
 }
 
 void causes_on_entry(struct world *w, uint32_t shard, struct bytes data)

@@ -80,6 +80,11 @@ bool people_owns(const struct world *w, const struct ghost *g, uint32_t message)
            (w->lives ? w->lives->under[message]->holder == g->id : (g->ids & bit(m->ids[0])) != 0);
 }
 
+bool people_is_freed(const struct world *w, uint32_t message)
+{
+    return w->lives && w->lives->under[message]->is_former;
+}
+
 uint64_t people_owner_of(const struct world *w, uint32_t message)
 {
     return w->lives->under[message]->digest;

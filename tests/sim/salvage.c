@@ -56,6 +56,17 @@ static void check_shards(const struct cut *c)
     }
 }
 
+/* A lost unlink leaves the data in the old profile. If the part has merged elsewhere, only their
+ * common identity shows the copy, and a free ends that (cross-check.md, Limits). */
+static bool may_be_unseen_copy(const struct cut *c, uint32_t message)
+{
+    bool lacks_unlink = false;
+
+    for (uint32_t s = 0; s < c->world->n_shards; s++)
+        lacks_unlink |= c->history->logs[s].last_unlink > c->ends[s];
+    return lacks_unlink && people_is_freed(c->world, message);
+}
+
 /* An erase may be among the lost entries, and may have left traces that bring it back. */
 static void check_events(const struct cut *c, const struct findings *f)
 {
@@ -69,7 +80,7 @@ static void check_events(const struct cut *c, const struct findings *f)
             continue;
         if (counted == 0 && !(f->lost >> w->messages[k].ids[0] & 1))
             world_fail(w, "%s: m%u is gone, and its person is not reported (B8)", c->name, k);
-        if (counted > 1 && !f->may_have_copies)
+        if (counted > 1 && !f->may_have_copies && !may_be_unseen_copy(c, k))
             world_fail(w, "%s: m%u counts %u times (B8)", c->name, k, counted);
     }
 }

@@ -690,6 +690,8 @@ bool operator_is_done(const struct world *w);
 bool people_owns(const struct world *w, const struct ghost *g, uint32_t message);
 /* Has the message counted, and not been erased? */
 bool people_keeps(const struct world *w, uint32_t message);
+/* The identity that a committed message's data is under has become a former one. */
+bool people_is_freed(const struct world *w, uint32_t message);
 void people_open(struct world *w);
 /* Call after the shadow has applied a command. */
 void people_note(struct world *w, uint32_t shard, const struct command *c, const struct reply *r);
