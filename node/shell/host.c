@@ -103,7 +103,7 @@ static enum error_code recover(struct host *h, struct cluster_map *map, struct m
     struct process *p = &h->process;
     uint64_t plan;
     if (node_folder_open_log(p, &h->log, map, err) != ERR_OK ||
-        node_folder_load_restore(p, &h->log, &h->slots, &plan, err) != ERR_OK)
+        node_folder_load_restore(p, &h->log, map, &h->slots, &plan, err) != ERR_OK)
         return error_wrap(err, "%s", p->folder);
     enum error_code rc = node_folder_load_members(p, &h->log, plan, members, err);
     return rc == ERR_OK ? remains_clean(p, &h->log, map, err) : rc;

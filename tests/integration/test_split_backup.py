@@ -189,6 +189,15 @@ class ReshardingTest(GrownCase):
         self.grow(c, "--shards", "4")
         self.assert_clean(c)
 
+        c.terminate("node-1", "node-2")
+        file = pathlib.Path(c.file)
+        self.assertIn("shards: 3\n", file.read_text())
+        file.write_text(file.read_text().replace("shards: 3\n", "shards: 4\n"))
+        for node in (1, 2):
+            c.start_node(node)
+        c.wait_serving()
+        self.assertEqual(self.rows(c), rows)
+
     def rows(self, c):
         return sorted(c.ctl("export", "true", "--fields", "growth", "--ids", "member,openid").stdout.splitlines())
 

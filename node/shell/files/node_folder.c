@@ -69,12 +69,13 @@ enum error_code node_folder_open_log(const struct process *p, struct shared_log 
 }
 
 enum error_code node_folder_load_restore(const struct process *p, struct shared_log *log,
+                                         const struct cluster_map *stored,
                                          struct cluster_map *first, uint64_t *plan,
                                          struct error *err)
 {
     *plan = 0;
     enum error_code rc = restored_log_read(log->wal, first, plan, err);
-    if (rc == ERR_OK)
+    if (rc == ERR_OK && stored->epoch == 0)
         rc = meta_check_map(first, p->config, err);
     return rc == ERR_NOT_FOUND ? ERR_OK : rc;
 }

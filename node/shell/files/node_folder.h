@@ -13,8 +13,9 @@ enum error_code node_folder_lock(const char *folder, int *fd, struct error *err)
 enum error_code node_folder_open_log(const struct process *p, struct shared_log *log,
                                      struct cluster_map *map, struct error *err);
 /* If a restore made the folder, replaces `first` by its first map; else `*plan` is 0. ERR_MISMATCH:
- * that map does not fit the cluster file. */
+ * that map does not fit the cluster file, and no later one is `stored`. */
 enum error_code node_folder_load_restore(const struct process *p, struct shared_log *log,
+                                         const struct cluster_map *stored,
                                          struct cluster_map *first, uint64_t *plan,
                                          struct error *err);
 /* A new folder gets its id here, durably. ERR_MISMATCH: this release does not support its rules. */
