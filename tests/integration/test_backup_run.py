@@ -53,8 +53,14 @@ class BackupCase(unittest.TestCase):
 
     def wait_until_now_is_restorable(self):
         now = time.time()
-        self.cluster.wait(lambda: min(self.metric("oneid_shard_restorable_timestamp_seconds"), default=0) > now,
-                          "the backup has passed this moment")
+
+        def has_passed():
+            try:
+                return min(self.metric("oneid_shard_restorable_timestamp_seconds"), default=0) > now
+            except ConnectionRefusedError:  # a node opens this port a moment after it begins to serve
+                return False
+
+        self.cluster.wait(has_passed, "the backup has passed this moment")
 
     def erase_and_wait_for_scrubs(self, member):
         c = self.cluster
