@@ -3,6 +3,7 @@
 #include <base/alloc.h>
 #include <health/majority.h>
 #include <health/releases.h>
+#include <health/status.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -97,7 +98,7 @@ static void check_lag(struct look *l, const struct oneid_replica *leader,
                       const struct oneid_peer *m)
 {
     uint16_t node = 0;
-    uint64_t lag = leader->last > m->match ? leader->last - m->match : 0;
+    uint64_t lag = status_lag_of(leader, m);
     const struct oneid_replica *then =
         l->before ? cluster_status_leader(l->before, leader->shard, &node) : NULL;
     bool moves = true;

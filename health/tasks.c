@@ -60,7 +60,8 @@ void task_state(const struct oneid_task *t, char *out, size_t size)
         (void)snprintf(out, size, "%s, %u of %u %s left", NAME_OF(STATES, t->state), t->left,
                        t->n_shards, unit);
     else
-        (void)snprintf(out, size, "%s, %u %s", NAME_OF(STATES, t->state), t->n_shards, unit);
+        (void)snprintf(out, size, "%s, %u %s%s", NAME_OF(STATES, t->state), t->n_shards, unit,
+                       t->state == ONEID_TASK_CANCELLED ? " planned" : "");
 }
 
 void node_emit_task(struct emit *e, const struct oneid_task *t)

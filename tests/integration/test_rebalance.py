@@ -114,6 +114,7 @@ class ShardTest(Case):
             with self.subTest(command):
                 self.refused(command, status, text)
         self.assertEqual(self.cluster.json("node", "tasks")["tasks"], [])
+        self.assertEqual(self.cluster.ctl("node", "tasks").stdout, "no tasks\n")
         with open(self.cluster.file, encoding="utf-8") as f:
             text = f.read()
         with open(self.cluster.file, "w", encoding="utf-8") as f:
@@ -130,6 +131,22 @@ class ShardTest(Case):
         self.assertIn("consistent", c.ctl("check", check=False).stdout)
         self.assertIn("copying", c.ctl("node", "tasks").stdout)
 
+    def test_entries_count_from_the_start_of_a_childs_log(self):
+        self.open(nodes=3, shards=1, replicas=3)
+        c = self.cluster
+        c.ctl("shard", "split", "0", "--yes", "--wait")
+        lost = c.json("shard", "list")["shards"][1]["nodes"][0]
+        c.wait(lambda: f"leader node {lost}," in self.line_of_shard(1), "the map's choice leads")
+        c.kill(f"node-{lost}")
+        c.wait(lambda: re.search(f"applied; leader node [^{lost}]", self.line_of_shard(1)), "another node leads")
+        figures = re.findall(r"(\d+) (?:applied|behind)", self.line_of_shard(1))
+        self.assertGreaterEqual(len(figures), 2)
+        self.assertLess(max(map(int, figures)), 1000)
+
+    def line_of_shard(self, shard):
+        text = self.cluster.ctl("status", check=False).stdout
+        return "".join(re.findall(rf"^shard +{shard} .*", text, re.M))
+
     def test_a_replacement_cancels_a_split_that_waits(self):
         self.open(nodes=3, shards=1)
         c = self.cluster
@@ -141,6 +158,7 @@ class ShardTest(Case):
         c.kill("node-2")
         self.assertEqual([s["shard"] for s in c.json("node", "task", "1")["splits"]], [1])
         self.refused("node drain 3", 1, "oneidctl node cancel 1")
+        self.refused("node drain 3 --simulate", 1, "oneidctl node cancel 1")
         self.assertIn("cancelling task 1", c.ctl("node", "replace", "2", "3", "--wait").stderr)
         self.assertEqual([t["state"] for t in c.json("node", "tasks")["tasks"]], ["cancelled", "done"])
         c.ctl("shard", "split", "0", "--yes", "--wait")

@@ -34,6 +34,15 @@ static inline uint64_t split_first_index(uint64_t id)
     return generation_start(generation_of_epoch(id)) + ((uint64_t)epoch_number(id) << 32);
 }
 
+/* The index before the first entry of the shard's log. A restore begins all logs anew. */
+static inline uint64_t split_log_start(const struct cluster_map *m, shard_id shard)
+{
+    uint64_t id = m->shards[shard].origin.split;
+    uint32_t generation = generation_of_epoch(m->epoch);
+    return generation_of_epoch(id) == generation ? split_first_index(id)
+                                                 : generation_start(generation);
+}
+
 /* True: split_begin would begin the next one. */
 bool split_is_due(const struct cluster_map *m);
 /* True: the attempt under way belongs to a cancelled task. */

@@ -2,6 +2,7 @@
 
 #include "archives.h"
 
+#include <cluster/split.h>
 #include <segment/catalogue.h>
 
 #include <stdio.h>
@@ -99,6 +100,13 @@ _Static_assert((int)REPLICA_STANDBY == ONEID__V1__STATUS_ROLE__STATUS_STANDBY &&
                    (int)REPLICA_SPARE == ONEID__V1__STATUS_ROLE__STATUS_SPARE,
                "describe_group casts roles");
 
+/* Raft says 0 for a member that it has not heard, but a log may begin at any index. */
+static uint64_t match_of(const struct group *g, const struct replica_member *m, uint64_t last)
+{
+    uint64_t start = g->role.leader && g->turn->map ? split_log_start(g->turn->map, g->shard) : 0;
+    return m->match < start && start <= last ? start : m->match;
+}
+
 static void describe_group(const struct group *g, Oneid__V1__StatusReplica *out,
                            Oneid__V1__StatusMember *members)
 {
@@ -120,7 +128,7 @@ static void describe_group(const struct group *g, Oneid__V1__StatusReplica *out,
         members[i] = (Oneid__V1__StatusMember){
             GENERATED(status_member), .node = node_of_replica(list[i].id),
             .folder = folder_of_replica(list[i].id), .role = (Oneid__V1__StatusRole)list[i].role,
-            .match = list[i].match};
+            .match = match_of(g, &list[i], st.last)};
 }
 
 static uint64_t count_live_voters(const struct group *g)

@@ -185,12 +185,12 @@ static void test_node_tasks_are_described(void **state)
     task_describe(&t, text, sizeof text);
     assert_string_equal(text, "drain node 3");
     task_state(&t, text, sizeof text);
-    assert_string_equal(text, "cancelled, 12 shards");
+    assert_string_equal(text, "cancelled, 12 shards planned");
     t.kind = ONEID_TASK_RESHAPE;
     t.shards_before = 4;
     t.shards_after = 8;
     task_state(&t, text, sizeof text);
-    assert_string_equal(text, "cancelled, 12 changes");
+    assert_string_equal(text, "cancelled, 12 changes planned");
 }
 
 static const struct oneid_holder HOLDERS[] = {{5, true, false}, {1, true, true}, {3, false, true}};

@@ -332,6 +332,8 @@ static void print_tasks(struct session *s, const struct options *o, const struct
 {
     struct oneid_result *status = ask_progress(s, m);
     struct emit e;
+    if (m->n_tasks == 0 && !o->json)
+        (void)printf("no tasks\n");
     for (size_t i = 0; i < m->n_tasks && !o->json; i++)
         print_progress(NULL, m, m->tasks[i], status);
     if (o->json) {

@@ -60,10 +60,21 @@ static bool is_possible(const struct task_plan *t)
     return false;
 }
 
+static bool must_wait(const struct task_plan *t)
+{
+    const struct oneid_task *splitting = splitting_task(t->survey.map);
+    if (!splitting || is_urgent(t))
+        return false;
+    complain(
+        "task %u is splitting shards: oneidctl node task %u --wait, or oneidctl node cancel %u",
+        splitting->id, splitting->id, splitting->id);
+    return true;
+}
+
 int node_simulate(struct task_plan *t, struct session *s, const struct options *o)
 {
     struct emit json, *e = o->json ? &json : NULL;
-    if (read_map(t, s) != EXIT_OK || !is_possible(t) || plan_make(t, s) != EXIT_OK)
+    if (read_map(t, s) != EXIT_OK || must_wait(t) || !is_possible(t) || plan_make(t, s) != EXIT_OK)
         return EXIT_PROBLEM;
     if (e) {
         emit_init(e, stdout);

@@ -5,15 +5,16 @@
 #include "health/probe.h"
 
 #include <stdio.h>
+#include <string.h>
 
-static bool is_idle(const struct oneid_map *m)
+static bool is_idle(const struct oneid_map *m, const char *verb)
 {
     for (size_t i = 0; i < m->n_tasks; i++) {
         if (!task_is_running(m->tasks[i]))
             continue;
-        complain("cannot rebalance while task %u is running: oneidctl node task %u --wait, or "
+        complain("cannot %s while task %u is running: oneidctl node task %u --wait, or "
                  "oneidctl node cancel %u",
-                 m->tasks[i]->id, m->tasks[i]->id, m->tasks[i]->id);
+                 verb, m->tasks[i]->id, m->tasks[i]->id, m->tasks[i]->id);
         return false;
     }
     return true;
@@ -65,7 +66,8 @@ static int plan_and_begin(struct session *s, const struct options *o, struct tas
 {
     struct emit json, *e = o->json ? &json : NULL;
     if (survey_read(&t->survey, session_wait(oneid_nodes(s->client, false, 0))) != EXIT_OK ||
-        !is_idle(t->survey.map) || plan_make(t, s) != EXIT_OK)
+        !is_idle(t->survey.map, strcmp(o->command->name, "shard") == 0 ? "split" : "rebalance") ||
+        plan_make(t, s) != EXIT_OK)
         return EXIT_PROBLEM;
     if (e) {
         emit_init(e, stdout);

@@ -74,7 +74,16 @@ static void show_replicas(const struct cluster_status *v, const struct oneid_rep
     }
 }
 
-/* `start`: the log index at which the generation began. */
+/* `start`: the log index at which the generation began. The log of a child begins at a multiple of
+ * 2^32 beyond it, so its count wraps there. */
+static uint64_t entries_applied(const struct cluster_status *v, const struct oneid_shard *s,
+                                uint64_t start)
+{
+    const struct oneid_map *m = cluster_status_map(v);
+    bool is_child = m && s->shard < m->n_shards && m->shards[s->shard]->is_child;
+    return is_child ? (uint32_t)(s->applied - start) : s->applied - start;
+}
+
 static void show_shard(const struct cluster_status *v, const struct oneid_shard *s, uint64_t start)
 {
     uint16_t node = 0;
@@ -82,7 +91,7 @@ static void show_shard(const struct cluster_status *v, const struct oneid_shard 
     (void)printf("shard   %-4u %s", s->shard, s->reachable ? "serving" : "does not answer");
     if (s->reachable)
         (void)printf(", %" PRIu64 " profiles, %" PRIu64 " applied", s->profiles,
-                     s->applied - start);
+                     entries_applied(v, s, start));
     if (leader && leader->is_pruning)
         (void)printf(", pruning");
     if (leader) {
