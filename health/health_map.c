@@ -1,6 +1,7 @@
 /* Health findings about the cluster map. */
 #include "health_internal.h"
 
+#include <cluster/generation.h>
 #include <health/tasks.h>
 
 #include <stdio.h>
@@ -139,6 +140,31 @@ static void check_file(struct look *l)
     }
 }
 
+/* False if it may have: the map forgets old tasks, and a restore all of them. */
+static bool has_never_grown(const struct oneid_map *m)
+{
+    for (size_t i = 0; i < m->n_tasks; i++) {
+        if (m->tasks[i]->kind == ONEID_TASK_RESHAPE || m->tasks[i]->id != i + 1)
+            return false;
+    }
+    return generation_of_epoch(m->epoch) == 0;
+}
+
+static void check_numbers(struct look *l)
+{
+    const struct cluster_config *c = l->v->config;
+    const struct oneid_map *m = l->map;
+    if (!c || (c->n_shards == m->n_shards && c->n_replicas == m->n_replicas) || !has_never_grown(m))
+        return;
+    struct finding *f = finding_add(l, FINDING_CLUSTER_FILE_DIFFERS);
+    finding_says(f, "no node can restart with shards: %u and replicas: %u of this cluster file",
+                 c->n_shards, c->n_replicas);
+    finding_remedy(f,
+                   "write shards: %zu and replicas: %u again; oneidctl rebalance --shards and "
+                   "--replicas change them",
+                   m->n_shards, m->n_replicas);
+}
+
 void health_check_map(struct look *l)
 {
     if (!l->map)
@@ -149,4 +175,5 @@ void health_check_map(struct look *l)
     }
     check_replicas(l);
     check_file(l);
+    check_numbers(l);
 }

@@ -115,8 +115,12 @@ static enum error_code make_plan(struct restoring *r, struct error *err)
         return rc;
     outcome_count_people(&r->outcome, r->plan.replay->offline);
     progress_show(NULL, 0, 0);
-    if (!o->is_json)
-        outcome_show_plan(&r->outcome, &r->plan);
+    if (o->is_json)
+        return ERR_OK;
+    outcome_show_plan(&r->outcome, &r->plan);
+    if (o->config->n_shards != r->plan.map.n_shards)
+        (void)printf("note       the file's shards: %u counts only with --shards %u\n",
+                     o->config->n_shards, o->config->n_shards);
     return ERR_OK;
 }
 

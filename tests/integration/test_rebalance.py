@@ -120,6 +120,9 @@ class ShardTest(Case):
         with open(self.cluster.file, "w", encoding="utf-8") as f:
             f.write(text.replace("shards: 2", "shards: 4"))
         self.refused("rebalance --simulate", 0, "oneidctl rebalance --shards 4")
+        self.assertIn("write shards: 2 and replicas: 1 again", self.cluster.ctl("check", check=False).stdout)
+        self.cluster.ctl("rebalance", "--shards", "3", "--yes", "--wait")
+        self.assertNotIn("cluster_file_differs", self.cluster.ctl("check", "--json", check=False).stdout)
 
     def test_check_does_not_wait_for_a_copy(self):
         self.open(nodes=3, shards=1)

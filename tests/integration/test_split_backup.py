@@ -178,6 +178,7 @@ class ReshardingTest(GrownCase):
         c, plan = self.new_cluster(nodes=2, shards=3), f"{self.top}/restore.plan"
         self.assertIn("write shards: 2", self.backup(c, "plan", "--shards", "2", status=2).stderr)
         self.assertIn("from 1 to", self.backup(c, "plan", "--shards", "0", status=2).stderr)
+        self.assertIn("counts only with --shards 3", self.backup(c, "plan").stdout)
         shown = self.backup(c, "plan", "--shards", "3", "--out", plan, "--audit-log", f"{old.folder}/data").stdout
         self.assertIn("shards: 3", shown)
         for node in ("1", "2"):

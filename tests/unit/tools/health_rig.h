@@ -141,7 +141,11 @@ static void fill_map(struct world *w)
                                 .tasks = &w->lists.task,
                                 .shards = w->lists.placements,
                                 .n_shards = SHARDS};
-    w->config = (struct cluster_config){.path = "cluster.yml", .nodes = w->named, .n_nodes = NODES};
+    w->config = (struct cluster_config){.path = "cluster.yml",
+                                        .nodes = w->named,
+                                        .n_nodes = NODES,
+                                        .n_shards = SHARDS,
+                                        .n_replicas = NODES};
     for (int r = 0; r < 2; r++)
         w->cluster_status.routers[r].map = &w->map;
 }
