@@ -18,6 +18,13 @@ if(ONEID_LTO AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
         target_compile_options(oneid_flags INTERFACE -mstringop-strategy=libcall)
     endif()
 endif()
+# GCC 14.2 (Debian 13) swaps the arms of `mask >> n & 1 ? a : b` when it uses the instruction `bt`.
+# GCC 12 does not. tests/unit/base/test_compiler.c shows the fault.
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 13
+   AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    target_compile_options(oneid_flags INTERFACE -mtune-ctrl=^use_bt)
+    target_link_options(oneid_flags INTERFACE -mtune-ctrl=^use_bt)
+endif()
 if(ONEID_COVERAGE)
     target_compile_options(oneid_flags INTERFACE --coverage)
     target_link_options(oneid_flags INTERFACE --coverage)

@@ -1,6 +1,7 @@
 foreach(name arena bytes clock decimal error logger pages rng wide)
     oneid_test(NAME test_${name} SOURCES test_${name}.c USES oneid_base)
 endforeach()
+oneid_test(NAME test_compiler SOURCES test_compiler.c USES oneid_base LABELS release)
 oneid_test(NAME test_whole_file SOURCES test_whole_file.c USES oneid_base oneid_test_support)
 oneid_test(NAME test_ram SOURCES test_ram.c USES oneid_base oneid_test_support)
 oneid_test(NAME test_metrics SOURCES test_metrics.c USES oneid_metrics)
