@@ -1,5 +1,7 @@
 #include <base/hash.h>
 
+/* With its default reads, an inlined xxhash may miss stores of another type (strict aliasing). */
+#define XXH_FORCE_MEMORY_ACCESS 0
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
