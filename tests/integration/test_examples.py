@@ -187,5 +187,6 @@ class ExamplesTest(ClusterTest):
 class ValgrindTest(ExamplesTest):
     wrapper = ("valgrind", "-q", "--error-exitcode=99", "--fair-sched=yes", "--leak-check=full")
     # Python itself computes with undefined bytes, and keeps pointers into the middle of its objects.
-    python_wrapper = (*wrapper, "--undef-value-errors=no", "--show-leak-kinds=definite", "--errors-for-leak-kinds=definite")
+    python_wrapper = (*wrapper, "--undef-value-errors=no", "--show-leak-kinds=definite", "--errors-for-leak-kinds=definite",
+                      f"--suppressions={ROOT}/tests/python.supp")
     members = 500
