@@ -137,9 +137,8 @@ static bool is_confirmed(const struct trail *t, const struct forebear *end)
            lookup_find(&end->bars, t->digest);
 }
 
-struct forebear *trail_follow(struct trail *t, const struct generation *g)
+struct forebear *trail_follow(struct trail *t, const struct generation *g, bool is_sure)
 {
-    bool is_sure = true;
     for (size_t hops = 0; hops < TRAIL_HOPS_MAX; hops++) {
         struct forebear *f = lookup_find(&g->forebears, t->at);
         if (!f)

@@ -136,17 +136,28 @@ static void doom(struct applying *a, struct duty *d, struct trail in_cut, struct
                               d->person->id, later.freed_ms != 0});
 }
 
+/* Identities that a record of the cut got from its losers, by digest. */
+struct gains {
+    struct lookup strangers; /* the merge did not happen like this, so their trails begin before */
+    struct lookup doubtful;  /* the later state cannot tell whether it did */
+};
+
 /* Settling may have finished a merge that was refused in fact, and a later generation lacks the
- * merges after its own cut. The data of such a loser has a trail of its own. */
-static void list_strangers(struct applying *a, const struct lineage_record *r,
-                           const struct forebear *f, struct lookup *out)
+ * merges after its own cut. The loser may still have come later, without a part that had left. */
+static void list_gains(struct applying *a, const struct generation *g, const struct forebear *f,
+                       struct gains *out)
 {
+    const struct lineage_record *r = record_of(a, f->record.id);
     for (size_t i = 0; i < r->n_absorbed && forebear_is_complete(f); i++) {
-        if (lineage_has_absorbed(&f->record, r->absorbed[i]))
-            continue;
         const struct lineage_record *loser = record_of(a, r->absorbed[i]);
+        const struct forebear *later = lookup_find(&g->forebears, r->absorbed[i]);
+        bool has_come = later && lineage_has_absorbed(&f->record, r->absorbed[i]);
+        bool has_tombstone = has_come && later->record.state == PROFILE_REDIRECT;
+        if (has_come && later->record.state != 0 && later->record.epoch == loser->epoch)
+            continue;
+        struct lookup *list = !has_come || has_tombstone ? &out->strangers : &out->doubtful;
         for (size_t k = 0; k < loser->n_ids; k++)
-            (void)lookup_take(out, &a->arena, loser->ids[k].key.digest, 0);
+            (void)lookup_take(list, &a->arena, loser->ids[k].key.digest, 0);
     }
 }
 
@@ -168,14 +179,16 @@ static void doubt(struct applying *a, struct duty *d, struct trail in_cut)
 static void follow_from(struct applying *a, const struct generation *g, const struct forebear *f)
 {
     const struct lineage_record *r = record_of(a, f->record.id);
-    struct lookup strangers = {0};
+    struct gains gains = {0};
     if (!is_start(r, f))
         return;
-    list_strangers(a, r, f, &strangers);
+    list_gains(a, g, f, &gains);
     for (const struct lineage_id *id = r->ids; id < r->ids + r->n_ids; id++) {
         struct trail start = {.at = r->id, .digest = id->key.digest, .version = id->version};
         struct trail t = start;
-        const struct forebear *end = lookup_find(&strangers, t.digest) ? NULL : trail_follow(&t, g);
+        if (lookup_find(&gains.strangers, t.digest))
+            continue;
+        const struct forebear *end = trail_follow(&t, g, !lookup_find(&gains.doubtful, t.digest));
         if (end)
             doom(a, lookup_find(&a->duties, end->person->id), start, t);
         else if (t.unsure)

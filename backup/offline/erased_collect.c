@@ -332,7 +332,7 @@ static void bar_freed(struct collecting *c, const struct lineage_record *r)
         if (!is_later_free(c, move) || !move->former || !seek(c, move->digest)->has_key)
             continue;
         struct trail t = {.at = r->id, .digest = move->former};
-        struct forebear *end = trail_follow(&t, c->g);
+        struct forebear *end = trail_follow(&t, c->g, true);
         if (end)
             add_bar(c, end,
                     (struct bar){.key = seek(c, move->digest)->barrier.key,

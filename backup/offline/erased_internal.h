@@ -87,8 +87,9 @@ struct trail {
 enum { TRAIL_HOPS_MAX = 1 << 16 };
 /* Moves on if the data left `r` by an unlink, and says so. */
 bool trail_leaves(struct trail *t, const struct lineage_record *r);
-/* The erased record at which it ends; NULL: the data lives on, or `unsure` is set. */
-struct forebear *trail_follow(struct trail *t, const struct generation *g);
+/* The erased record at which it ends; NULL: the data lives on, or `unsure` is set.
+ * `is_sure`: the data was in fact where the trail begins. */
+struct forebear *trail_follow(struct trail *t, const struct generation *g, bool is_sure);
 
 static inline msec_t time_of_one_id(one_id id)
 {

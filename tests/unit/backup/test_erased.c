@@ -606,6 +606,32 @@ static void test_a_loser_that_was_parted_before_its_merge(void **state)
 
 /* --- the audit log --- */
 
+/* In the cut, settling gives the winner a part that it never had in fact. */
+static void test_a_part_that_left_before_the_merge_outlives_the_winner(void **state)
+{
+    struct world *w = *state;
+    struct identity pair[] = {id_of(w, 2), id_of(w, 1)};
+    SEND("1 id=a likes=erased");
+    SEND("2 id=b likes=merged");
+    SEND("3 2 id=c likes=lives");
+    one_id loser = who(w, 2);
+    struct command freeze = world_pair(COMMAND_FREEZE, loser, who(w, 1), 0, pair);
+    assert_int_equal(world_run(w, &freeze).status, REPLY_FROZEN);
+    msec_t cut = w->now;
+    (void)world_simple(w, COMMAND_ABORT, loser, 1);
+    unlink_people(w, 2, 3);
+    SEND("1 2 id=d");
+    (void)erase(w, 1, false);
+    for (size_t is_dropped = 0; is_dropped <= 1; is_dropped++) {
+        struct restored *r = restore(w, cut);
+        assert_true(who(r->w, 3) != 0 && has_text(r->w, "lives"));
+        assert_true(who(r->w, 1) == 0 && who(r->w, 2) == 0);
+        assert_false(has_text(r->w, "erased") || has_text(r->w, "merged"));
+        assert_int_equal(count_reports(r, ERASED_UNSURE), is_dropped);
+        (void)world_simple(w, COMMAND_DROP, loser, 0);
+    }
+}
+
 static void test_an_added_erase_uses_the_archive_s_last_state(void **state)
 {
     struct world *w = *state;
@@ -746,6 +772,7 @@ int main(void)
         TEST(test_an_erase_is_taken_from_its_first_generation),
         TEST(test_a_tombstone_leads_to_a_winner_that_is_behind),
         TEST(test_a_loser_that_was_parted_before_its_merge),
+        TEST(test_a_part_that_left_before_the_merge_outlives_the_winner),
         TEST(test_an_added_erase_uses_the_archive_s_last_state),
         TEST(test_an_added_erase_without_a_later_state),
         TEST(test_an_added_erase_belongs_to_the_generation_of_its_time),
