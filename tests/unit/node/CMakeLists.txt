@@ -125,7 +125,7 @@ foreach(name roster lead prune_owed)
 endforeach()
 target_link_options(test_lead PRIVATE -Wl,--wrap=replica_get_status -Wl,--wrap=replica_members
     -Wl,--wrap=replica_transfer -Wl,--wrap=replica_change)
-foreach(name node node_ahead node_check node_cut node_generation node_memory node_pull node_rules node_scrub node_split node_watch)
+foreach(name node node_ahead node_check node_cut node_generation node_memory node_pull node_replay node_rules node_scrub node_split node_watch)
     oneid_test(NAME test_${name} SOURCES test_${name}.c node_rig.c USES oneid_node_core)
 endforeach()
 target_link_options(test_node_memory PRIVATE -Wl,--wrap=store_active_bytes)
