@@ -12,6 +12,8 @@ set(heavy_sanitized "shards_without_replicas_move|leadership_goes_elsewhere|brie
 set(optimised "^test_(csv|csv_shops|order_inputs|sdk_updates|load_run|init|top|live_schema|later_server|split_watch|split_backup|split_counts)\\.|^test_console_")
 # Also under the thread sanitizer.
 set(threaded "^test_crash\\.CrashTest|^test_questions|comes_and_goes_are_told|a_conversion_keeps|drained_node_keeps_nothing|a_sole_node_answers")
+# Its load follows from a maximum that it measures first, so no other test may take the processors afterwards.
+set(alone "half_the_lower_maximum")
 # In `tools/test all` only.
 set(long "one_importer_in_the_generated_order|^test_convert\\.InterruptionTest|^test_retail\\.|LongTest")
 
@@ -101,6 +103,9 @@ foreach(case ${cases})
         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(${case} PROPERTIES TIMEOUT 900 LABELS "${labels}" PROCESSORS ${weight} COST ${weight}00
         SKIP_REGULAR_EXPRESSION "OK \\(skipped=" ENVIRONMENT "ONEID_BIN=${CMAKE_BINARY_DIR}/bin")
+    if(case MATCHES "${alone}")
+        set_property(TEST ${case} PROPERTY RUN_SERIAL ON)
+    endif()
     if(ONEID_SANITIZE AND case MATCHES "^test_check\\.") # few people take as long as many do in a fast build
         set_property(TEST ${case} APPEND PROPERTY ENVIRONMENT ONEID_TEST_PEOPLE=5000 ONEID_ELECTION_MS=3000)
     endif()
