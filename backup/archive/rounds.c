@@ -59,27 +59,36 @@ enum error_code rounds_peek(struct archive *a, struct stem series, uint64_t numb
 }
 
 /* An empty series gives the number 0. Parts beyond the round's are zeros: they have not begun. */
-static enum error_code peek_last(struct archive *a, struct stem series, size_t n_shards,
-                                 struct round *out, struct error *err)
+static enum error_code peek_last(struct archive *a, struct stem series, struct round *out,
+                                 struct error *err)
 {
-    if (n_shards == 0 || n_shards > CLUSTER_SHARDS_MAX)
-        return error_set(err, ERR_USAGE, "a round cannot have %zu shards", n_shards);
     uint64_t last;
     enum error_code rc = rounds_find_last(a, series, &last, err);
     *out = (struct round){0};
     if (!rc && last)
         rc = rounds_peek(a, series, last, out, err);
-    if (!rc && out->n_shards > n_shards)
-        return error_set(err, ERR_MISMATCH, "%s is of a cluster with %zu shards, not %zu",
-                         name_of_round(series, last).text, out->n_shards, n_shards);
     return rc == ERR_NOT_FOUND ? round_missing(series, last, err) : rc;
+}
+
+static enum error_code check_shards(struct stem series, const struct round *last, size_t n_shards,
+                                    enum error_code if_more, struct error *err)
+{
+    if (n_shards == 0 || n_shards > CLUSTER_SHARDS_MAX)
+        return error_set(err, ERR_USAGE, "a round cannot have %zu shards", n_shards);
+    if (last->n_shards > n_shards)
+        return error_set(err, if_more, "%s is of a cluster with %zu shards, not %zu",
+                         name_of_round(series, last->number).text, last->n_shards, n_shards);
+    return ERR_OK;
 }
 
 enum error_code archive_get_ends(struct archive *a, uint32_t generation, size_t n_shards,
                                  struct archive_point *ends, struct error *err)
 {
     struct round last = {0};
-    enum error_code rc = peek_last(a, (struct stem){generation, 0}, n_shards, &last, err);
+    struct stem series = {generation, 0};
+    enum error_code rc = peek_last(a, series, &last, err);
+    if (!rc)
+        rc = check_shards(series, &last, n_shards, ERR_MISMATCH, err);
     for (size_t s = 0; !rc && s < n_shards; s++)
         ends[s] = last.parts[s].last;
     return rc;
@@ -212,7 +221,9 @@ static enum error_code append(struct archive *a, const struct archive_round *r, 
     struct stem series = {r->generation, r->salvage};
     enum error_code rc = ERR_OK;
     if (a->tail.number == 0 || !stem_equal(a->series, series) || a->tail.n_shards != r->n_shards) {
-        rc = peek_last(a, series, r->n_shards, &a->tail, err);
+        rc = peek_last(a, series, &a->tail, err);
+        if (!rc) /* a writer that has taken over may have seen a split */
+            rc = check_shards(series, &a->tail, r->n_shards, ERR_CONFLICT, err);
         if (!rc)
             rc = check_tail(a, series, err);
     }
@@ -255,7 +266,7 @@ enum error_code rounds_find_start(struct archive *a, const struct archive_base *
 {
     struct round needed = {0}, probe;
     struct archive_reach copies;
-    enum error_code rc = peek_last(a, series_of(b), CLUSTER_SHARDS_MAX, &needed, err);
+    enum error_code rc = peek_last(a, series_of(b), &needed, err);
     reach_begin(&copies, b);
     for (size_t s = 0; !rc && s < b->n_shards; s++)
         rc = check_history(s, needed.parts[s].last, copies.ends[s], err);

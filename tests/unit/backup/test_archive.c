@@ -434,7 +434,9 @@ static void test_a_second_writer_and_another_history_are_refused(void **state)
     struct archive_round round = {0, 0, RIG_SHARDS, parts};
     expect(r, archive_put_round(r->archive, &round, &r->err), ERR_MISMATCH, "founded anew");
     round.n_shards = 1;
-    expect(r, archive_put_round(r->archive, &round, &r->err), ERR_MISMATCH, "2 shards, not 1");
+    expect(r, archive_put_round(r->archive, &round, &r->err), ERR_CONFLICT, "2 shards, not 1");
+    struct archive_point end;
+    expect(r, archive_get_ends(r->archive, 0, 1, &end, &r->err), ERR_MISMATCH, "2 shards, not 1");
     assert_int_equal(rig_check_list(r), 1);
 }
 
