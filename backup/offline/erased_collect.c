@@ -296,11 +296,11 @@ static void keep_messages(struct collecting *c, one_id number)
     }
 }
 
-/* The first bar of an identity stays. */
+/* The first bar of an identity stays, except that a later free has all that an earlier one had. */
 static void add_bar(struct collecting *c, struct forebear *f, struct bar bar)
 {
     struct bar *to = lookup_take(&f->bars, &c->e->arena, bar.key.digest, sizeof *to);
-    if (to->person)
+    if (to->person && !(to->is_former && bar.until > to->until))
         return;
     *to = bar;
     to->person = f->person;

@@ -20,9 +20,10 @@ enum { FRESH_FROM_BYTES = 2 << 20 };
 /* Seeds that once found bugs. They run first when there are no arguments. tests/planted shows
  * whether they would still catch those bugs. */
 static const uint64_t KEPT_SEEDS[] = {
-    72,      86,      361,     1177,  2744,  3344,    3867,         30000,       1001871, 1006071,
-    1006931, 1086106, 1088579, 10201, 21132, 1001741, 2006429,      5001140,     6004764, 6006689,
-    7004061, 56644,   89940,   16309, 18757, 101972,  123650010189, 190900003941};
+    72,      86,      361,          1177,         2744,         3344,        3867,  30000,
+    1001871, 1006071, 1006931,      1086106,      1088579,      10201,       21132, 1001741,
+    2006429, 5001140, 6004764,      6006689,      7004061,      56644,       89940, 16309,
+    18757,   101972,  123650010189, 190900003941, 297030015132, 297030017629};
 
 /* Totals over all seeds. Each of these must have happened. */
 #define COUNTS(X)                                                                                  \

@@ -310,6 +310,32 @@ static void test_a_freed_identity_is_barred_only_until_its_free(void **state)
     assert_false(send_event(back, "2 id=next").duplicate);
 }
 
+/* Both owners of identity 2 turn out to be one person. */
+static void test_an_identity_that_was_freed_twice_is_barred_until_the_later_free(void **state)
+{
+    struct world *w = *state;
+    SEND("1 id=a");
+    msec_t cut = w->now;
+    SEND("1 2 id=b");
+    SEND("2 id=first");
+    free_identity(w, id_of(w, 2));
+    SEND("3 2 id=c");
+    SEND("2 id=second");
+    one_id loser = who(w, 3);
+    msec_t before = w->now;
+    free_identity(w, id_of(w, 2));
+    SEND("1 3 id=d");
+    (void)erase(w, 1, false);
+    for (size_t is_dropped = 0; is_dropped <= 1; is_dropped++) {
+        struct world *back = restore(w, cut)->w;
+        assert_sends(back, ERR_ERASED, "2 id=first");
+        assert_sends(back, ERR_ERASED, "2 id=second");
+        assert_int_equal(send_at(back, 2, before), ERR_ERASED);
+        assert_int_equal(send_at(back, 2, w->now), ERR_OK);
+        (void)world_simple(w, COMMAND_DROP, loser, 0);
+    }
+}
+
 static void test_data_under_a_former_identity_follows_it(void **state)
 {
     struct world *w = *state;
@@ -754,6 +780,7 @@ int main(void)
         TEST(test_a_departure_before_the_cut_does_not_count),
         TEST(test_the_earlier_owner_of_an_identity_is_only_reported),
         TEST(test_a_freed_identity_is_barred_only_until_its_free),
+        TEST(test_an_identity_that_was_freed_twice_is_barred_until_the_later_free),
         TEST(test_data_under_a_former_identity_follows_it),
         TEST(test_a_displaced_number_without_data_is_not_barred),
         TEST(test_a_number_that_came_back_before_the_cut_is_the_person_s),
