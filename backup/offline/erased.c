@@ -137,12 +137,26 @@ static bool is_confirmed(const struct trail *t, const struct forebear *end)
            lookup_find(&end->bars, t->digest);
 }
 
+/* Only an identity's last move from a record is kept. A gap in its versions shows an earlier one,
+ * which may have been a free: then the data has stayed with the record. */
+static void note_lost_move(struct trail *t, const struct generation *g, const struct forebear *f)
+{
+    const struct lineage_move *move = lineage_find_move(&f->record, t->digest);
+    if (!move || move->version <= t->version)
+        return;
+    for (size_t hops = 0; f && !f->is_end && hops < TRAIL_HOPS_MAX; hops++)
+        f = lookup_find(&g->forebears, f->next);
+    if (f && f->is_end)
+        t->unsure = f;
+}
+
 struct forebear *trail_follow(struct trail *t, const struct generation *g, bool is_sure)
 {
     for (size_t hops = 0; hops < TRAIL_HOPS_MAX; hops++) {
         struct forebear *f = lookup_find(&g->forebears, t->at);
         if (!f)
             return NULL;
+        note_lost_move(t, g, f);
         if (trail_leaves(t, &f->record))
             continue;
         if (f->is_end) {

@@ -511,6 +511,24 @@ static void test_a_free_in_a_dropped_record_is_reported(void **state)
     assert_report(r, 3, ERASED_UNSURE, id, r->reports[1].rest);
 }
 
+/* The record names only the unlink, so nobody can tell that the free left data. */
+static void test_a_free_before_an_unlink_of_the_same_identity_is_reported(void **state)
+{
+    struct world *w = *state;
+    struct identity pair[] = {id_of(w, 1), id_of(w, 2)};
+    SEND("1 2 id=a");
+    SEND("2 id=b likes=unsure");
+    msec_t cut = w->now;
+    free_identity(w, pair[1]);
+    link_by_hand(w, pair, MANDATE_FORCE);
+    unlink_people(w, 1, 2);
+    one_id id = erase(w, 1, false);
+    struct restored *r = restore(w, cut);
+    assert_false(has_text(w, "unsure"));
+    assert_true(has_text(r->w, "unsure"));
+    assert_report(r, 1, ERASED_UNSURE, id, who(r->w, 2));
+}
+
 /* Settling finishes the merge, but in fact the erase came first. */
 static void test_a_merge_that_only_the_restore_finishes(void **state)
 {
@@ -792,6 +810,7 @@ int main(void)
         TEST(test_a_shard_that_missed_the_erase_has_the_identity),
         TEST(test_a_dropped_tombstone_gives_only_what_the_person_had),
         TEST(test_a_free_in_a_dropped_record_is_reported),
+        TEST(test_a_free_before_an_unlink_of_the_same_identity_is_reported),
         TEST(test_a_merge_that_only_the_restore_finishes),
         TEST(test_a_lost_tombstone_s_former_identity_is_erased),
         TEST(test_a_free_counts_without_the_identity_s_shard),
