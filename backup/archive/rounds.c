@@ -189,6 +189,9 @@ static enum error_code follow_tail(const struct round *tail, const struct archiv
         enum error_code rc = check_history(s, end, p->last, err);
         if (rc)
             return rc;
+        if (p->first < tail->since[s] && p->last.index < end.index)
+            return error_set(err, ERR_CONFLICT,
+                             "another backup has stored later entries of shard %zu", s);
         if (end.index && p->first >= tail->since[s] && p->first <= end.index + 1) {
             part_skip_to(p, end);
         } else {

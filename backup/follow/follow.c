@@ -217,6 +217,8 @@ static void note_failed_job(struct follow *f, const struct follow_job *job)
         (void)error_wrap(&err, "the backup is stored");
     if (is_hopeless || (!f->o.is_following && job->kind != FOLLOW_COPY && !gets_room))
         follow_fail(f, &err);
+    else if (job->kind == FOLLOW_PUT_ROUND && err.code == ERR_CONFLICT)
+        follow_restart(f, "another writer has stored logs in the archive");
     else
         log_event(f->o.log, LOG_LEVEL_WARN, "backup_delayed", "code=%s text=\"%s\"",
                   error_name(err.code), err.msg);

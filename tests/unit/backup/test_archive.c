@@ -420,6 +420,16 @@ static void test_foreign_objects_are_noticed(void **state)
     buf_free(&foreign);
 }
 
+static void test_a_late_writer_does_not_take_the_logs_back(void **state)
+{
+    struct rig *r = *state;
+    struct archive_point ends[RIG_SHARDS];
+    assert_int_equal(rig_round(r, 21, 30, 31, 40), ERR_OK);
+    expect(r, rig_round(r, 11, 15, 31, 45), ERR_CONFLICT, "later entries of shard 0");
+    assert_int_equal(archive_get_ends(r->archive, 0, RIG_SHARDS, ends, &r->err), ERR_OK);
+    assert_true(ends[0].index == 30 && ends[1].index == 40);
+}
+
 static void test_a_second_writer_and_another_history_are_refused(void **state)
 {
     struct rig *r = *state, other = *r;
@@ -532,6 +542,7 @@ int main(void)
         RIG_TEST(test_a_reader_does_without_the_label),
         RIG_TEST(test_links_may_fail_as_on_network_folders),
         RIG_TEST(test_foreign_objects_are_noticed),
+        RIG_TEST(test_a_late_writer_does_not_take_the_logs_back),
         RIG_TEST(test_a_second_writer_and_another_history_are_refused),
         RIG_TEST(test_pruning_leaves_other_files),
         RIG_TEST(test_a_failed_write_leaves_nothing),
