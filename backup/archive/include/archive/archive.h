@@ -121,8 +121,8 @@ enum { ARCHIVE_ROUND_BYTES = 16 << 20 };
 /* One writer at a time; a second one gets ERR_CONFLICT. A part that does not continue its shard's
  * last one begins after a gap. Entries that are archived already are left out, so a round may be
  * repeated. A zeroed part leaves its shard as it is. ERR_MISMATCH: the archive has the log of an
- * earlier cluster with this name. ERR_CONFLICT: another writer took the round's number, or has
- * stored more shards, or has begun a later chain.
+ * earlier cluster with this name. ERR_CONFLICT: another writer has taken the round's number,
+ * stored more shards, or begun a later chain.
  *
  * A round that has a FORK must have a part for the child, and no earlier round has an entry of the
  * child. */
