@@ -1,6 +1,7 @@
 #include "watch_compare.h"
 
 #include "match.h"
+#include "narrow.h"
 #include "watch_causes.h"
 #include "watch_fields.h"
 
@@ -198,6 +199,24 @@ static void compare_leaving(struct comparison *k)
     }
 }
 
+/* A loser whose merge is open exits when the merge ends, so a new watch must begin with it. */
+static void mark_away(struct comparison *k)
+{
+    struct core *c = k->core;
+    for (uint32_t i = 0; i < c->ids.n_chunks; i++) {
+        const struct ids_chunk *chunk = &c->ids.chunks[i];
+        for (uint32_t w = 0; chunk->away && w < CHUNK_WORDS; w++) {
+            for (uint64_t bits = chunk->away[w]; bits; bits &= bits - 1) {
+                uint32_t low = w * 64 + (uint32_t)__builtin_ctzll(bits);
+                uint32_t ordinal = i * CHUNK_SIZE + low;
+                if (!narrow_excludes(c, chunk->members[low]))
+                    watch_mark(c, k->watch, ordinal,
+                               program_matches_held(k->root, ordinal, &k->run.rows_read));
+            }
+        }
+    }
+}
+
 /* --- the entry --- */
 
 static int by_dirty_member(const void *a, const void *b)
@@ -307,8 +326,8 @@ static void compare(struct comparison *k)
         compare_all(k);
     else
         compare_touched(k);
-    if (k->root && w->due && !w->fresh)
-        compare_leaving(k);
+    if (k->root && w->due)
+        (w->fresh ? mark_away : compare_leaving)(k);
     if (w->due)
         k->run.rows_read += k->core->ids.n_live * (w->n_fields * ROWS_A_VALUE + 1);
 }

@@ -2,7 +2,6 @@
 
 #include "forks.h"
 #include "unguard.h"
-#include "watcher.h"
 
 #include <cluster/split.h>
 
@@ -124,7 +123,6 @@ static struct state *open_state(struct hosted *h)
     h->live.handed = applied;
     h->live.history = slot > (s->group.origin != 0) ? s->group.indexes[slot].history : 0;
     model_compare_state(h, applied);
-    watcher_on_rebuild(h);
     return h->live.state;
 }
 

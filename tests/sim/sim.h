@@ -115,7 +115,6 @@ struct ghost {
     uint32_t epoch, gate;
     one_id target;
     bool born_merging;
-    bool is_unwatched; /* see watcher_on_rebuild */
     id_set ids, ever;
     uint32_t version[IDS_MAX];
     one_id moved_to[IDS_MAX];

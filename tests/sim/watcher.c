@@ -82,13 +82,6 @@ static size_t place_of(const struct watcher *t, one_id member)
     return at;
 }
 
-static bool is_unwatched(struct world *w, one_id member)
-{
-    const struct ghost *g = ghost_find(w, member);
-
-    return g && g->is_unwatched;
-}
-
 static void take_row(struct world *w, const struct watch_row *row)
 {
     struct watcher *t = w->watcher;
@@ -101,8 +94,6 @@ static void take_row(struct world *w, const struct watch_row *row)
     if (row->time_ms &&
         (forks_is_mirrored(s, row->log_index) || model_mark(s, row->log_index)->is_of_split))
         world_fail(w, "a step of a split causes a transition of %" PRIx64 " (S5)", row->member);
-    else if (is_unwatched(w, row->member))
-        return;
     else if (row->enter != (at == t->n))
         world_fail(w, "%" PRIx64 " %s (S5)", row->member,
                    row->enter ? "enters twice" : "exits before it enters");
@@ -117,10 +108,8 @@ static void check_members(struct world *w)
     const struct watcher *t = w->watcher;
     size_t n = 0;
 
-    for (size_t i = 0; i < t->n; i++)
-        n += is_unwatched(w, t->members[i]);
     for (const struct ghost *g = w->ghosts; g < w->ghosts + w->n_ghosts; g++) {
-        if (g->is_unwatched || !ghost_is_person(w, g) || !(g->ids & w->of_namespace[PHONE]))
+        if (!ghost_is_person(w, g) || !(g->ids & w->of_namespace[PHONE]))
             continue;
         n++;
         if (place_of(t, g->id) == t->n)
@@ -189,20 +178,6 @@ WRAP(msec_t, clock_mono_ms, void)
     enum { SPEED = 100 };
 
     return the_world.plan.reshapes ? 1 + SPEED * the_world.now : __real_clock_mono_ms();
-}
-
-static void exempt_loser(void *world, const struct machine_profile *p)
-{
-    struct ghost *g = p->state == PROFILE_MERGING ? ghost_find(world, p->id) : NULL;
-
-    if (g)
-        g->is_unwatched = true;
-}
-
-void watcher_on_rebuild(struct hosted *h)
-{
-    if (h->world->watcher && machine_in_flight(h->live.state->machine) > 0)
-        machine_each_profile(h->live.state->machine, &h->world->scratch, exempt_loser, h->world);
 }
 
 struct mail *watcher_serve(struct hosted *h, const struct mail *request)

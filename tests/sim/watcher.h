@@ -16,9 +16,6 @@ void watcher_ask(struct world *w, uint32_t number);
 void watcher_put(struct world *w, struct buf *out);
 void watcher_on_answer(struct world *w, uint32_t number, const struct response *a);
 
-/* A replica has rebuilt its index without journals. It cannot know whether the losers of open
- * merges were members, so their transitions are not checked. */
-void watcher_on_rebuild(struct hosted *h);
 /* A node's watch thread, which lets no read wait. Returns the answer. */
 struct mail *watcher_serve(struct hosted *h, const struct mail *request);
 

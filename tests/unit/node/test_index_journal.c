@@ -113,6 +113,26 @@ static void test_watch_does_not_notice_a_merge_that_is_given_up(void **state)
     assert_string_equal(events_after(r, "s", &all), "-1");
 }
 
+static void test_watch_that_begins_during_a_merge_lists_the_loser(void **state)
+{
+    struct rig *r = *state;
+    struct index_watch_place all = from_all();
+    for (one_id m = 1; m <= 3; m++) {
+        rig_add(r, m);
+        rig_tag(r, m, "vip", m != 3);
+        tell(r, INDEX_AWAY, m);
+    }
+    end(r, 1);
+    watch(r, "s", "tag(vip)");
+    end(r, 2);
+    assert_string_equal(events_after(r, "s", &all), "+1 +2");
+    rig_remove(r, 1);
+    tell(r, INDEX_BACK, 2);
+    rig_remove(r, 3);
+    end(r, 3);
+    assert_string_equal(events_after(r, "s", &all), "-1");
+}
+
 static void test_watch_of_new_members_and_negations(void **state)
 {
     struct rig *r = *state;
@@ -346,6 +366,7 @@ int main(void)
         TEST(test_watch_says_nothing_of_what_an_entry_undoes),
         TEST(test_watch_of_a_merge_lets_the_loser_leave_and_the_winner_enter),
         TEST(test_watch_does_not_notice_a_merge_that_is_given_up),
+        TEST(test_watch_that_begins_during_a_merge_lists_the_loser),
         TEST(test_watch_of_new_members_and_negations),
         TEST(test_watch_sees_days_pass),
         TEST(test_watch_sees_a_channel_and_a_first_event_age),
