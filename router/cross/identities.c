@@ -164,11 +164,23 @@ static bool is_younger_than_erase(const struct indexed *i, one_id profile)
            made - CLOCK_MARGIN_MS > i->barrier.until;
 }
 
+/* The holder has the identity after a free that the index has missed, and so has none of the data
+ * of the owner whom the entry names. Without the holder, that entry would dangle. */
+static bool hides_lost_owner(const struct indexed *i, struct holding h)
+{
+    return i->index->profile && (i->end.kind == END_NOWHERE || i->end.is_unlisted) &&
+           h.record->last_free > i->barrier.last_free;
+}
+
 static void judge_unreached(struct inquiry *q, const struct indexed *i, struct holding h)
 {
     uint32_t version = h.record->version;
-    bool is_barred = i->barrier.next_version > version;
-    q->verdict = (struct verdict){.kind = KIND_ENTRY_WRONG, .profile = h.profile, .id = i->id};
+    bool is_barred = i->barrier.next_version > version, is_lost = hides_lost_owner(i, h);
+    q->verdict = (struct verdict){.kind = KIND_ENTRY_WRONG,
+                                  .profile = h.profile,
+                                  .other = is_lost ? i->index->profile : 0,
+                                  .id = i->id,
+                                  .is_lost = is_lost};
     if (i->end.kind == END_ERASING) {
         q->verdict.id = (struct identity){0};
         return; /* its FORGET decides */

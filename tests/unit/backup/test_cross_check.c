@@ -62,6 +62,25 @@ static void test_no_entry_depends_on_a_tombstone_that_lacks_its_identity(void **
     assert_int_equal(FIND("d2"), winner);
 }
 
+static void test_a_new_owner_does_not_hide_the_loss_of_a_part(void **state)
+{
+    (void)state;
+    send("m0 +1");
+    send("a3 +2");
+    send("a1 +10");
+    send("m1 d4 +100");
+    send("a1 m1");
+    struct cut before = cut_now();
+    change(REQUEST_UNLINK, "a1 m1");
+    change(REQUEST_FREE, "m1");
+    send("m0 a1");
+    send("a3 m1");
+    lose(1, before);
+    mend_all();
+    assert_int_equal(points_of("m1"), 2);
+    assert_int_equal(count_found("entry_wrong", true), 1);
+}
+
 static void test_lost_absorb_is_reported_and_can_be_sent_again(void **state)
 {
     one_id winner, loser;
@@ -348,6 +367,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_lost_freeze_counts_once_again),
         TEST(test_no_entry_depends_on_a_tombstone_that_lacks_its_identity),
+        TEST(test_a_new_owner_does_not_hide_the_loss_of_a_part),
         TEST(test_lost_absorb_is_reported_and_can_be_sent_again),
         TEST(test_open_merge_whose_absorb_is_lost_finishes),
         TEST(test_last_copy_is_not_buried_in_a_lost_winner),
