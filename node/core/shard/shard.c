@@ -153,16 +153,28 @@ static bool is_running(const struct shard *s)
 
 /* --- coming --- */
 
+/* Nobody else can begin this shard's log, also if a later map has begun to move it. */
+static bool is_sole_first_replica(const struct shard *s)
+{
+    const struct map_shard *p = group_place(&s->group);
+    for (size_t i = 0; i < p->n_holders; i++) {
+        if ((p->holders[i].settled > 0) != (p->holders[i].node == s->turn->board->node))
+            return false;
+    }
+    return s->since == 0;
+}
+
 /* The first entry of a new cluster's shard names the founders as voters. A split's child has one
  * founder. */
 static void put_first_entry(const struct shard *s, struct buf *out)
 {
     struct board *b = s->turn->board;
     const struct map_shard *p = group_place(&s->group);
-    bool is_founding = epoch_number(s->turn->epoch) == 1 && board_founder_of(b, b->node);
+    bool is_founder = board_founder_of(b, b->node) != 0;
+    bool is_founding = is_founder && epoch_number(s->turn->epoch) == 1;
     uint64_t voters[CLUSTER_REPLICAS_MAX];
     size_t n = 0;
-    if (child_to_found(&s->group).split)
+    if (child_to_found(&s->group).split || (is_founder && !is_founding && is_sole_first_replica(s)))
         voters[n++] = s->group.id;
     for (; is_founding && n < p->n_replicas; n++)
         voters[n] = replica_id_of(board_founder_of(b, p->holders[n].node), p->holders[n].node, 0);
@@ -200,7 +212,7 @@ static void begin_open(struct shard *s)
         .lag_bytes = t->limits.turn / 2,
         .cache_bytes = entry_cache_bytes(t)};
     put_first_entry(s, &o->first_entry);
-    s->is_unfounded = o->is_alone && epoch_number(t->epoch) == 1 && o->first_entry.len == 0;
+    s->is_unfounded = is_sole_first_replica(s) && o->first_entry.len == 0;
     turn_job(t, MAIL_OPEN, s->id)->opening = o;
     move(s, SHARD_OPENING);
 }
