@@ -115,7 +115,7 @@ static bool is_of_cluster(const struct front *f, const struct cluster_map *map)
 }
 
 /* Only committed maps leave shard 0, so a later epoch is always right. A founder first writes the
- * first entries of its shards, which it does only by the first map. */
+ * first entries of its shards, and only the first map names their other voters. */
 static void take_map(struct front *f, struct bytes encoded)
 {
     const struct board *b = f->turn->board;
