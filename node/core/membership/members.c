@@ -266,20 +266,9 @@ static void renumber_folder(struct members *m, const struct member_list *h)
     }
 }
 
-static bool knows_joiner(struct members *m, const struct member_list *h)
-{
-    for (size_t i = 0; i < h->n; i++) {
-        const struct member *known = members_find(m, h->list[i].node);
-        if (known && known->is_joiner && known->folder == h->list[i].folder)
-            return true;
-    }
-    return false;
-}
-
 static void hear_forming(struct members *m, struct member *from, const struct member_list *h)
 {
     from->is_joiner = h->state == MEMBERS_JOINER;
-    from->is_late = h->state == MEMBERS_FORMING && knows_joiner(m, h);
     if (from->is_joiner)
         return; /* knows nothing of the founders */
     bool founds_others =
@@ -315,7 +304,7 @@ static enum error_code refuse_foreign(struct members *m, struct member *from,
     if (from && h->node != m->self) {
         from->foreign = foreign;
         from->folder = 0;
-        from->agrees = from->is_joiner = from->is_late = from->differs = false;
+        from->agrees = from->is_joiner = from->differs = false;
     }
     return error_set(err, ERR_MISMATCH, "node %u %s", h->node, members_foreign_text(m, foreign));
 }
@@ -367,12 +356,10 @@ enum error_code members_hear(struct members *m, struct bytes hello, bool is_curr
  * founder may be left to list it, because joining deletes its states. */
 static bool must_join(const struct members *m)
 {
-    size_t joined = 0, late = 0;
-    for (size_t i = 1; i < m->n; i++) {
+    size_t joined = 0;
+    for (size_t i = 1; i < m->n; i++)
         joined += m->list[i].is_joiner;
-        late += m->list[i].is_late;
-    }
-    return joined > 0 && (m->generation == 0 || joined + late == m->n - 1) && !is_adopted(m);
+    return joined > 0 && (m->generation == 0 || joined == m->n - 1) && !is_adopted(m);
 }
 
 enum members_state members_form(struct members *m)

@@ -159,20 +159,6 @@ static void test_a_restored_folder_joins_joiners_only_if_no_founder_is_left(void
     assert_int_equal(nodes[1].state, MEMBERS_JOINER);
 }
 
-static void test_restored_folders_do_not_wait_for_each_other_beside_a_joiner(void **state)
-{
-    (void)state;
-    make_folder(3, 0, 0);
-    talk();
-    make_folder(1, GENERATION, PLAN);
-    make_folder(2, GENERATION, PLAN);
-    assert_int_equal(tell(3, 1), ERR_OK);
-    assert_int_equal(tell(2, 1), ERR_OK);
-    assert_int_equal(nodes[1].state, MEMBERS_FORMING); /* node 2 may yet found */
-    talk();
-    expect_states(MEMBERS_JOINER, MEMBERS_JOINER, MEMBERS_JOINER);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -182,8 +168,6 @@ int main(void)
         cmocka_unit_test_setup(test_a_folder_that_is_restored_again_joins, found),
         cmocka_unit_test_setup(test_an_empty_folder_joins_and_remembers_the_generation, found),
         cmocka_unit_test_setup(test_a_restored_folder_joins_joiners_only_if_no_founder_is_left,
-                               found),
-        cmocka_unit_test_setup(test_restored_folders_do_not_wait_for_each_other_beside_a_joiner,
                                found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
