@@ -187,7 +187,9 @@ static void learn(struct peers *p, const struct mail *m, const struct hello *g)
     struct turn *t = p->turn;
     node_id from = m->node;
     struct buf request = {0};
-    members_find(&p->members, from)->newest_rules = newest_rules_of(m, g);
+    struct member *sender = members_find(&p->members, from);
+    sender->newest_rules = newest_rules_of(m, g);
+    sender->has_map = g->epoch > 0;
     members_raise_rules(&p->members, g->rules);
     board_put_members(t->board, &p->members);
     clocks_hear(&p->clocks, from, g->wall_ms, t->now);

@@ -266,9 +266,20 @@ static void renumber_folder(struct members *m, const struct member_list *h)
     }
 }
 
+static bool knows_joiner(struct members *m, const struct member_list *h)
+{
+    for (size_t i = 0; i < h->n; i++) {
+        const struct member *known = members_find(m, h->list[i].node);
+        if (known && known->is_joiner && known->folder == h->list[i].folder)
+            return true;
+    }
+    return false;
+}
+
 static void hear_forming(struct members *m, struct member *from, const struct member_list *h)
 {
     from->is_joiner = h->state == MEMBERS_JOINER;
+    from->is_late = h->state == MEMBERS_FORMING && knows_joiner(m, h);
     if (from->is_joiner)
         return; /* knows nothing of the founders */
     bool founds_others =
@@ -304,7 +315,7 @@ static enum error_code refuse_foreign(struct members *m, struct member *from,
     if (from && h->node != m->self) {
         from->foreign = foreign;
         from->folder = 0;
-        from->agrees = from->is_joiner = from->differs = false;
+        from->agrees = from->is_joiner = from->is_late = from->differs = false;
     }
     return error_set(err, ERR_MISMATCH, "node %u %s", h->node, members_foreign_text(m, foreign));
 }
@@ -353,13 +364,19 @@ enum error_code members_hear(struct members *m, struct bytes hello, bool is_curr
 /* True: a cluster exists already. Joining is safe even if this folder is among its founders,
  * because a forming folder has promised nothing. Does not wait for all nodes: once all founders'
  * folders are gone, no node could join while another is down. A restored folder does wait while a
- * founder may be left to list it, because joining deletes its states. */
+ * founder may be left to list it, because joining deletes its states. Several such folders give
+ * theirs up together only if a joiner has a map: without one, perhaps no shard has begun. */
 static bool must_join(const struct members *m)
 {
-    size_t joined = 0;
-    for (size_t i = 1; i < m->n; i++)
+    size_t joined = 0, late = 0;
+    bool has_begun = false;
+    for (size_t i = 1; i < m->n; i++) {
         joined += m->list[i].is_joiner;
-    return joined > 0 && (m->generation == 0 || joined == m->n - 1) && !is_adopted(m);
+        late += m->list[i].is_late;
+        has_begun |= m->list[i].is_joiner && m->list[i].has_map;
+    }
+    bool no_founder = joined + (has_begun ? late : 0) == m->n - 1;
+    return joined > 0 && (m->generation == 0 || no_founder) && !is_adopted(m);
 }
 
 enum members_state members_form(struct members *m)

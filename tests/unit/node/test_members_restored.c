@@ -159,6 +159,35 @@ static void test_a_restored_folder_joins_joiners_only_if_no_founder_is_left(void
     assert_int_equal(nodes[1].state, MEMBERS_JOINER);
 }
 
+static void test_restored_folders_do_not_wait_for_each_other_beside_a_joiner(void **state)
+{
+    (void)state;
+    make_folder(3, 0, 0);
+    talk();
+    make_folder(1, GENERATION, PLAN);
+    make_folder(2, GENERATION, PLAN);
+    members_find(&nodes[1], 3)->has_map = members_find(&nodes[2], 3)->has_map = true;
+    assert_int_equal(tell(3, 1), ERR_OK);
+    assert_int_equal(tell(2, 1), ERR_OK);
+    assert_int_equal(nodes[1].state, MEMBERS_FORMING); /* node 2 may yet found */
+    talk();
+    expect_states(MEMBERS_JOINER, MEMBERS_JOINER, MEMBERS_JOINER);
+}
+
+static void test_restored_folders_keep_their_states_beside_a_joiner_without_a_map(void **state)
+{
+    (void)state;
+    make_folder(3, 0, 0);
+    talk();
+    make_folder(1, GENERATION, PLAN);
+    make_folder(2, GENERATION, PLAN);
+    talk();
+    expect_states(MEMBERS_FORMING, MEMBERS_FORMING, MEMBERS_JOINER);
+    make_folder(3, GENERATION, PLAN);
+    talk();
+    expect_states(MEMBERS_FOUNDER, MEMBERS_FOUNDER, MEMBERS_FOUNDER);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +198,10 @@ int main(void)
         cmocka_unit_test_setup(test_an_empty_folder_joins_and_remembers_the_generation, found),
         cmocka_unit_test_setup(test_a_restored_folder_joins_joiners_only_if_no_founder_is_left,
                                found),
+        cmocka_unit_test_setup(test_restored_folders_do_not_wait_for_each_other_beside_a_joiner,
+                               found),
+        cmocka_unit_test_setup(
+            test_restored_folders_keep_their_states_beside_a_joiner_without_a_map, found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -62,6 +62,8 @@ struct member {
     bool agrees;           /* FORMING: agrees with this node's current list of founders */
     bool is_founded;       /* FORMING: has founded, and this folder is among its founders */
     bool is_joiner;        /* FORMING: has joined: there is a cluster already */
+    bool is_late;          /* FORMING: is forming too, although it has heard a joiner */
+    bool has_map;          /* by its last hello; set by the caller of members_hear */
     bool differs;          /* FORMING: has another first map, so another cluster file */
     enum member_foreign foreign; /* by its last hello */
 };
