@@ -213,6 +213,22 @@ uint32_t ids_add(struct mem *m, struct ids *ids, one_id member)
     return ordinal;
 }
 
+bool ids_next_away(const struct ids *ids, uint32_t *ordinal)
+{
+    uint32_t low = low_of(*ordinal);
+    for (uint32_t i = chunk_of(*ordinal); i < ids->n_chunks; i++, low = 0) {
+        const uint64_t *away = ids->chunks[i].away;
+        for (; away && low < CHUNK_SIZE; low = (low / 64 + 1) * 64) {
+            uint64_t bits = away[low / 64] >> (low % 64);
+            if (bits) {
+                *ordinal = i * CHUNK_SIZE + low + (uint32_t)__builtin_ctzll(bits);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void ids_hide(struct mem *m, struct ids *ids, uint32_t ordinal)
 {
     struct ids_chunk *c = &ids->chunks[chunk_of(ordinal)];

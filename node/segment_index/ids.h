@@ -53,6 +53,8 @@ uint32_t ids_add(struct mem *m, struct ids *ids, one_id member);
 /* Live to away, and back. */
 void ids_hide(struct mem *m, struct ids *ids, uint32_t ordinal);
 void ids_show(struct ids *ids, uint32_t ordinal);
+/* Moves `*ordinal` to the first one that is away, from itself on. False: none. */
+bool ids_next_away(const struct ids *ids, uint32_t *ordinal);
 /* Hides the chunk's members of other slots, and marks them in `outside`, as well as any such
  * ordinals that are not live. */
 void ids_hide_outside(struct mem *m, struct ids *ids, uint32_t chunk, struct slot_range range,

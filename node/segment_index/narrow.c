@@ -8,13 +8,8 @@
  * judged a member that is away. */
 static void judge_away(struct core *c)
 {
-    for (uint32_t i = 0; i < c->ids.n_chunks; i++) {
-        const struct ids_chunk *chunk = &c->ids.chunks[i];
-        for (uint32_t w = 0; chunk->away && w < CHUNK_WORDS; w++) {
-            for (uint64_t bits = chunk->away[w]; bits; bits &= bits - 1)
-                watches_note_away(c, chunk->members[w * 64 + (uint32_t)__builtin_ctzll(bits)]);
-        }
-    }
+    for (uint32_t ordinal = 0; ids_next_away(&c->ids, &ordinal); ordinal++)
+        watches_note_away(c, ids_member(&c->ids, ordinal));
 }
 
 void narrow_begin(struct core *c, const struct index_op *op)

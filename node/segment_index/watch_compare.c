@@ -203,17 +203,10 @@ static void compare_leaving(struct comparison *k)
 static void mark_away(struct comparison *k)
 {
     struct core *c = k->core;
-    for (uint32_t i = 0; i < c->ids.n_chunks; i++) {
-        const struct ids_chunk *chunk = &c->ids.chunks[i];
-        for (uint32_t w = 0; chunk->away && w < CHUNK_WORDS; w++) {
-            for (uint64_t bits = chunk->away[w]; bits; bits &= bits - 1) {
-                uint32_t low = w * 64 + (uint32_t)__builtin_ctzll(bits);
-                uint32_t ordinal = i * CHUNK_SIZE + low;
-                if (!narrow_excludes(c, chunk->members[low]))
-                    watch_mark(c, k->watch, ordinal,
-                               program_matches_held(k->root, ordinal, &k->run.rows_read));
-            }
-        }
+    for (uint32_t ordinal = 0; ids_next_away(&c->ids, &ordinal); ordinal++) {
+        if (!narrow_excludes(c, ids_member(&c->ids, ordinal)))
+            watch_mark(c, k->watch, ordinal,
+                       program_matches_held(k->root, ordinal, &k->run.rows_read));
     }
 }
 
