@@ -166,8 +166,8 @@ static void show_head(const struct task_plan *t)
     if (p->n_splits > 0)
         (void)printf("shards %u -> %u%s", c->n_shards, p->n_shards, p->n_changed ? "; " : "");
     if (p->n_changed > 0 || p->n_splits == 0)
-        (void)printf("%u of %u shards change%s", p->n_changed, c->n_shards,
-                     p->n_splits ? " first" : "");
+        (void)printf("%u of %u shard%s change%s%s", p->n_changed, c->n_shards, plural(c->n_shards),
+                     p->n_changed == 1 ? "s" : "", p->n_splits ? " first" : "");
     (void)printf(" (* marks the leader)\n");
 }
 
@@ -177,10 +177,15 @@ static void show_needs(const struct task_plan *t)
     for (size_t i = 0; i < t->survey.cluster.n_nodes; i++) {
         const struct planner_node *n = &t->survey.cluster.nodes[i];
         const struct planner_use *u = &p->nodes[i];
-        if (u->disk_needed > 0)
-            (void)printf("peak: node %-4u disk %s of %s free, memory %s of %s\n", n->id,
-                         size_of(u->disk_needed).text, size_of(n->disk_free).text,
-                         size_of(u->memory_needed).text, size_of(n->memory).text);
+        if (u->disk_needed == 0)
+            continue;
+        (void)printf("peak: node %-4u disk %s", n->id, size_of(u->disk_needed).text);
+        if (n->disk_free != PLANNER_UNKNOWN)
+            (void)printf(" of %s free", size_of(n->disk_free).text);
+        (void)printf(", memory %s", size_of(u->memory_needed).text);
+        if (n->memory != PLANNER_UNKNOWN)
+            (void)printf(" of %s", size_of(n->memory).text);
+        (void)puts(n->disk_free == PLANNER_UNKNOWN ? "; its free disk is unknown" : "");
     }
     (void)printf("copy: %s", size_of(p->copy_bytes).text);
     if (t->aim.rate_kb)

@@ -59,8 +59,9 @@ static void show_outcome(const struct options *o, uint32_t was, uint32_t rules,
     else if (!done)
         (void)printf("nothing to do: the cluster has rules %u, the newest\n", rules);
     else if (done->n_pending)
-        (void)printf("switched to rules %u; %zu shards follow as soon as they have a leader\n",
-                     rules, done->n_pending);
+        (void)printf("switched to rules %u; %zu %s a leader\n", rules, done->n_pending,
+                     done->n_pending == 1 ? "shard follows as soon as it has"
+                                          : "shards follow as soon as they have");
     else
         (void)printf("switched to rules %u\n", rules);
 }

@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 /* A router that dies takes its run with it, and the next one begins again. */
 enum { RESTARTS_MAX = 3, CURSOR_BYTES = 64 };
@@ -47,6 +48,8 @@ static void show_mended(const struct oneid_mended *m)
         show_identity(stdout, &m->id);
     }
     (void)puts(m->is_lost ? ", its data is gone" : "");
+    if (m->is_lost && strcmp(m->kind, "entry_wrong") == 0)
+        (void)puts("  that data was an earlier owner's: send those events without this identity");
 }
 
 size_t mends_run(struct oneid_client *c, struct emit *json)
@@ -76,9 +79,8 @@ size_t mends_run(struct oneid_client *c, struct emit *json)
             break;
     }
     if (n_mended > 0 && !json)
-        (void)printf(
-            "%zu findings were mended, %zu of them with data that is gone. Send the events "
-            "of these people again, and repeat their unlinks and frees\n",
-            n_mended, n_lost);
+        (void)printf("%zu finding%s mended, %zu of them with data that is gone. Send the events "
+                     "of these people again, and repeat their unlinks and frees\n",
+                     n_mended, n_mended == 1 ? " was" : "s were", n_lost);
     return n_mended;
 }
