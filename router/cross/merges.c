@@ -17,6 +17,18 @@ static bool leads_nowhere(struct inquiry *q, one_id profile, const Record *r)
     return r->state == STATE(ABSENT);
 }
 
+/* The end of the merges that took a tombstone's data on. NULL: one of them is lost. */
+static const Record *last_winner(struct inquiry *q, one_id profile, const Record *r)
+{
+    while (r->state == STATE(REDIRECT)) {
+        one_id target = r->target;
+        if (target >= profile || !(r = inquiry_record(q, target, 0, profile))->has_absorbed)
+            return NULL;
+        profile = target;
+    }
+    return r;
+}
+
 /* The winner's data is lost, so the loser has the last copy, and the winner's tombstone must go.
  * judge_tombstone sees that only if the crossings show a loss. They do not for a merge within a
  * shard whose sides have split since. */
@@ -41,11 +53,13 @@ void judge_absorbed(struct inquiry *q)
     bool was_erased = is_erased(w);
     if (w->state == STATE(REDIRECT)) {
         struct path_end end = identities_follow(q, winner, l->digest);
-        if (end.kind == END_NOWHERE || end.profile == loser) {
+        /* A lost unlink may have taken that identity out of the loser before its merge. */
+        const Record *last = end.kind == END_NOWHERE ? last_winner(q, winner, w) : NULL;
+        if (!last && (end.kind == END_NOWHERE || end.profile == loser)) {
             judge_lost_winner(q, winner, w);
             return;
         }
-        was_erased = end.kind == END_ERASING || end.kind == END_ERASED;
+        was_erased = last ? is_erased(last) : end.kind == END_ERASING || end.kind == END_ERASED;
     }
     q->verdict = (struct verdict){.kind = KIND_FREEZE_LOST, .profile = loser, .other = winner};
     if (!was_erased)

@@ -43,6 +43,24 @@ static void test_lost_freeze_counts_once_again(void **state)
     assert_int_equal(locate(loser).profile, winner);
 }
 
+static void test_lost_freeze_is_found_if_the_strongest_identity_had_left(void **state)
+{
+    (void)state;
+    send("a0 +1");
+    send("a1 +10");
+    send("a2 +100");
+    send("a2 m2");
+    struct cut before = cut_now();
+    change(REQUEST_UNLINK, "a2 m2");
+    send("a1 a2");
+    send("a0 a1");
+    lose(2, before);
+    mend_all();
+    assert_int_equal(count_found("freeze_lost", false), 1);
+    assert_int_equal(count(w, "points >= 100"), 1);
+    assert_int_equal(points_of("a2"), 111);
+}
+
 /* A sweep repairs only the entries that a tombstone lists, and then drops it. */
 static void test_no_entry_depends_on_a_tombstone_that_lacks_its_identity(void **state)
 {
@@ -366,6 +384,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, cross_setup, cross_teardown)
     const struct CMUnitTest tests[] = {
         TEST(test_lost_freeze_counts_once_again),
+        TEST(test_lost_freeze_is_found_if_the_strongest_identity_had_left),
         TEST(test_no_entry_depends_on_a_tombstone_that_lacks_its_identity),
         TEST(test_a_new_owner_does_not_hide_the_loss_of_a_part),
         TEST(test_lost_absorb_is_reported_and_can_be_sent_again),
