@@ -8,10 +8,7 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
-/* A cold person costs at least three faults; a single one may be the program's own text. */
-enum { LOOK_MS = 50, COLD_FAULTS = 3, COLD_MS = 10000 };
-enum { ROUND_MS = 1000 };
-enum { COMMANDS_A_THREAD = 8 };
+enum { LOOK_MS = 50, COMMANDS_A_THREAD = 8 };
 
 /* The commands of one request or entry. The last thread that leaves it ends it. */
 struct task {
@@ -30,42 +27,32 @@ struct call {
     struct task *task;
 };
 
-static void report_faults(struct readers *r, msec_t now)
+static usec_t us_of(struct timeval t)
 {
-    static _Thread_local msec_t due_ms;
-    static _Thread_local long reported;
-    struct rusage usage;
-    if (now < due_ms || getrusage(RUSAGE_THREAD, &usage) != 0)
-        return;
-    r->faults += (uint64_t)(usage.ru_majflt - reported);
-    reported = usage.ru_majflt;
-    due_ms = now + LOOK_MS;
-}
-
-static void judge_starving(struct readers *r, uint64_t faults, msec_t now)
-{
-    r->round_faults += faults;
-    if (now - r->round_ms < ROUND_MS)
-        return;
-    uint64_t all = metric_read(&r->process->metrics.read_ahead);
-    uint64_t commands = all - atomic_exchange(&r->commands_before, all);
-    faults = atomic_exchange(&r->round_faults, 0);
-    r->round_ms = now;
-    if (commands > 0 || !r->process->board->is_cold)
-        r->process->board->is_starved = commands > 0 && faults > commands;
+    return (usec_t)t.tv_sec * 1000000 + t.tv_usec;
 }
 
 void readers_look(struct readers *r)
 {
-    msec_t now = clock_mono_ms(), due = atomic_load_explicit(&r->look_ms, memory_order_relaxed);
-    report_faults(r, now);
-    if (now < due || !atomic_compare_exchange_strong(&r->look_ms, &due, now + LOOK_MS))
+    static _Thread_local msec_t due_ms;
+    static _Thread_local struct rusage last;
+    struct board *b = r->process->board;
+    struct rusage usage;
+    msec_t now = clock_mono_ms();
+    if (now < due_ms || getrusage(RUSAGE_THREAD, &usage) != 0)
         return;
-    uint64_t faults = atomic_exchange(&r->faults, 0);
-    if (faults >= COLD_FAULTS || r->process->board->disk_hang_ms) /* a fault would not end */
-        r->cold_ms = now;
-    r->process->board->is_cold = r->cold_ms != 0 && now - r->cold_ms < COLD_MS;
-    judge_starving(r, faults, now);
+    struct cold_report report = {.faults = (uint64_t)(usage.ru_majflt - last.ru_majflt),
+                                 .cpu_us = us_of(usage.ru_utime) + us_of(usage.ru_stime) -
+                                           us_of(last.ru_utime) - us_of(last.ru_stime),
+                                 .disk_hangs = b->disk_hang_ms != 0};
+    last = usage;
+    due_ms = now + LOOK_MS;
+    (void)pthread_mutex_lock(&r->lock);
+    report.commands = metric_read(&r->process->metrics.read_ahead);
+    cold_hear(&r->cold, &report, now);
+    b->is_cold = r->cold.is_cold;
+    b->is_starved = r->cold.is_starved;
+    (void)pthread_mutex_unlock(&r->lock);
 }
 
 static struct task *task_new(shard_id shard)
@@ -178,7 +165,7 @@ void readers_read_entry(struct readers *r, shard_id shard, struct bytes entry)
 
 enum error_code readers_open(struct readers *r, struct process *p, struct error *err)
 {
-    r->process = p;
+    *r = (struct readers){.process = p, .lock = PTHREAD_MUTEX_INITIALIZER};
     return pool_open(&(struct pool_options){"read", POOL_THREADS_MAX, 0, run, r}, &r->pool, err);
 }
 

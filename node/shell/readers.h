@@ -6,15 +6,13 @@
 #include "threads/pool.h"
 #include "threads/process.h"
 
+#include <core/turn/cold.h>
+
 struct readers {
     struct process *process;
     struct pool *pool;
-    _Atomic msec_t look_ms;  /* monotonic: the next look at the page faults */
-    _Atomic msec_t cold_ms;  /* when the last one found some */
-    _Atomic uint64_t faults; /* that threads have reported since then */
-    /* Of the present round of judge_starving. */
-    _Atomic msec_t round_ms;
-    _Atomic uint64_t round_faults, commands_before;
+    pthread_mutex_t lock; /* of `cold` */
+    struct cold cold;
 };
 
 /* ERR_NOMEM. */
