@@ -54,6 +54,8 @@ def lines(r):
                " and replicas".format(**r["maximum"]))
     yield (f"load: {r['rate']} requests/s{', half the lower maximum' if r['maximum'] else ''}: {r['ledger_rate']} of"
            f" the ledger, the rest {r['mix']}")
+    if after := r.get("maximum_after"):
+        yield f"the grown cluster's maximum at the end: {after} requests/s; the load was {r['rate'] / after:.0%} of it"
     yield f"\n{'p99, ms':18}{'seconds':>8}" + "".join(f"{kind:>9}" for kind in KINDS)
     for p in r["periods"]:
         yield (f"{p['name']:18}{(p['ended_ms'] - p['began_ms']) / 1000:8.1f}"

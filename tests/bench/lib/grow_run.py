@@ -227,4 +227,7 @@ def run(args, folder):
     with filled(args, folder / "growing", 1, 1, 1) as c:
         if not args.rate:
             result["maximum"]["first"] = grow_load.maximum(c, args.members, args.seconds / 3)
-        return result | under_load(args, c, args.rate or min(result["maximum"].values()) // 2)
+        result |= under_load(args, c, args.rate or min(result["maximum"].values()) // 2)
+        if not args.untimed:
+            result["maximum_after"] = grow_load.maximum(c, args.members, args.seconds * 2)
+        return result
