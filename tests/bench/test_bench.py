@@ -23,6 +23,7 @@ except ImportError:
     sys.exit(77)
 
 from lib import cgroup, context, dataset, members, newer, questions, single, suite_hands, suite_large, suite_rejoin, suite_scale, truth, workload  # noqa: E402
+from lib.oneid import Layout  # noqa: E402
 from lib.rows import Rows, Sample, ratio, table_of  # noqa: E402
 from lib.system import Answer  # noqa: E402
 
@@ -202,6 +203,21 @@ class SingleTest(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder, self.assertRaisesRegex(truth.Mismatch, r"events \d+ instead of"):
             with single.running(single.Shipped(programs, f"{folder}/oneid"), single.Population(programs, folder, PERSONS)) as system:
                 subprocess.run(system.command("update", "--requests", 1), check=True, capture_output=True)
+
+
+class LookUpTest(unittest.TestCase):
+    def test_cpu_time_is_divided_by_the_answers_of_the_warm_up_too(self):
+        with tempfile.TemporaryDirectory() as folder:
+            ctx = context.Context(os.environ["ONEID_BIN"], folder, context.TINY, Layout(1, 2))
+            system = ctx.oneid()
+            try:
+                system.start()
+                system.ingest(ctx.events.events)
+                command = [system.client, "get", system.router, ctx.events.ids, "8", "1"]
+                result = json.loads(subprocess.run(command, check=True, capture_output=True).stdout)
+            finally:
+                system.stop()
+        self.assertGreater(result["n"], result["ops_s"])
 
 
 class CgroupTest(unittest.TestCase):

@@ -129,7 +129,7 @@ void latencies_print(struct latencies *l, double seconds, uint64_t missed)
         die("no answer in %.1f s", seconds);
     qsort(l->us, l->n, sizeof *l->us, by_value);
     printf("{\"ops_s\":%.1f,\"p50_us\":%.1f,\"p99_us\":%.1f,\"n\":%zu,\"missed\":%llu}\n",
-           (double)l->n / seconds, quantile(l, 0.5), quantile(l, 0.99), l->n,
+           (double)l->n / seconds, quantile(l, 0.5), quantile(l, 0.99), l->n + l->untimed,
            (unsigned long long)missed);
 }
 

@@ -38,9 +38,11 @@ char *after_tab(char *text);
 struct latencies {
     float *us;
     size_t n, room;
+    size_t untimed; /* answers outside the measured time, such as those of a warm-up */
 };
 void latencies_add(struct latencies *l, double seconds);
-/* Sorts them and prints {"ops_s":…,"p50_us":…,"p99_us":…,"n":…,"missed":…}. */
+/* Sorts them and prints {"ops_s":…,"p50_us":…,"p99_us":…,"n":…,"missed":…}. `n` includes the
+ * untimed answers, because it divides the CPU time of the whole run. */
 void latencies_print(struct latencies *l, double seconds, uint64_t missed);
 void latencies_free(struct latencies *l);
 

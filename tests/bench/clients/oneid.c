@@ -241,6 +241,8 @@ static void on_get(void *ctx, const struct oneid_result *r)
     if (now >= g->count_from && now < g->until) {
         latencies_add(&g->latencies, now - s->sent);
         g->missed += !is_whole(g->kind, r);
+    } else {
+        g->latencies.untimed++;
     }
     s->next_free = g->free;
     g->free = s;

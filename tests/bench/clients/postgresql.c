@@ -195,6 +195,8 @@ static void on_row(struct get *g, struct connection *c, const PGresult *r)
     if (now >= g->count_from) {
         latencies_add(&g->latencies, now - c->sent[c->head]);
         g->missed += PQntuples(r) != 1;
+    } else {
+        g->latencies.untimed++;
     }
     c->head = (c->head + 1) % g->depth;
     c->in_flight--;

@@ -186,6 +186,8 @@ static void on_reply(struct get *g, struct connection *c, const redisReply *r)
     if (now >= g->count_from) {
         latencies_add(&g->latencies, now - q.sent);
         g->missed += r->type != REDIS_REPLY_ARRAY || r->elements == 0;
+    } else {
+        g->latencies.untimed++;
     }
     send_get(g, c);
 }
