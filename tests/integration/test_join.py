@@ -50,7 +50,7 @@ class LongHistoryTest(unittest.TestCase):
 
 class JoinTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = Cluster(nodes=NODES, shards=SHARDS, routers=1, replicas=3,
+        self.cluster = Cluster(nodes=NODES, shards=SHARDS, routers=1, replicas=3, metrics=True,
                                schema=small_logs(schema_of_default_cluster())).start()
         self.addCleanup(self.cluster.stop)
         self.generate()
@@ -76,6 +76,13 @@ class JoinTest(unittest.TestCase):
             if importer.returncode != 0:  # some passed their deadline: the same file again, and nothing counts twice
                 path = self.parts[part]
                 self.cluster.wait(lambda f=path: self.cluster.ctl("import", f, check=False).returncode == 0, f"{path} is in")
+
+    def wait_trimmed(self, *nodes):
+        """Only a finished checkpoint trims. From a whole log, a replica joins without a state."""
+        def is_clean(node):
+            page = self.cluster.http("GET", "/metrics", key=None, port=self.cluster.metrics_ports[f"node-{node}"])
+            return b"\noneid_node_memtable_bytes 0\n" in page.body
+        self.cluster.wait(lambda: all(map(is_clean, nodes)), f"nodes {nodes} have checkpointed everything")
 
     def since(self, node, mark):
         return self.cluster.log(f"node-{node}")[mark:]
@@ -145,6 +152,7 @@ class JoinTest(unittest.TestCase):
         self.load(0)
         self.cluster.terminate("node-3")
         self.load(1, 2, 3)
+        self.wait_trimmed(1, 2)
         loading = self.begin(4, 5)
         self.start_and_join(3, SHARDS)
         self.finish((4, 5), loading)
@@ -154,6 +162,7 @@ class JoinTest(unittest.TestCase):
 
     def test_node_that_lost_its_folder_is_taken_in_again(self):
         self.load(0, 1, 2)
+        self.wait_trimmed(1, 3)
         self.cluster.kill("node-2")
         shutil.rmtree(os.path.join(self.cluster.folder, "data", "node-2"))
         loading = self.begin(3, 4)
@@ -176,6 +185,7 @@ class JoinTest(unittest.TestCase):
         self.load(0)
         self.cluster.kill("node-3")
         self.load(1, 2, 3, 4)
+        self.wait_trimmed(1, 2)
         mark = len(self.cluster.log("node-3"))
         for _ in range(8):
             self.cluster.start_node(3)
