@@ -60,6 +60,7 @@ class CommandTest(unittest.TestCase):
                       "--seconds", "1")
         self.assertEqual((result["nodes"], len(result["splits"])), ([2, 3, 4], 1))
         self.assertTrue(result["kills"] and result["cancels"])
+        self.assertGreater(result["maximum_after"], 0)
 
 
 class CommandLongTest(unittest.TestCase):
