@@ -162,6 +162,18 @@ static void count_sweep(struct router_figures *f, const struct saga_answer *a)
     metric_bump(&f->dropped, a->dropped);
 }
 
+static void send_call(struct sagas *s, struct task *t, const struct saga_effect *e)
+{
+    shard_id shard = s->map_cache->map.shard_of_slot[e->slot];
+    enum lane lane = e->write ? LANE_WRITE : e->stale ? LANE_STALE_READ : LANE_READ;
+    if (e->unanswered_ms) {
+        if (shards_is_queued(s->shards, shard, lane, e->unanswered_ms))
+            return;
+        metric_bump(&s->turn->figures.resends, 1);
+    }
+    shards_send(s->shards, shard, lane, e->command, task_ref(t, e->call));
+}
+
 /* Performs a saga's effects; true when it has ended. */
 static bool perform_saga(struct sagas *s, struct task *t)
 {
@@ -170,11 +182,7 @@ static bool perform_saga(struct sagas *s, struct task *t)
         const struct saga_effect *e = &s->effects.items[i];
         switch (e->kind) {
         case SAGA_SEND:
-            shards_send(s->shards, s->map_cache->map.shard_of_slot[e->slot],
-                        e->write   ? LANE_WRITE
-                        : e->stale ? LANE_STALE_READ
-                                   : LANE_READ,
-                        e->command, task_ref(t, e->call));
+            send_call(s, t, e);
             break;
         case SAGA_ANSWER:
             count_answer(activity, e->answer);
@@ -208,8 +216,6 @@ static void step_saga(struct sagas *s, struct task *t, const struct saga_event *
     struct saga *saga = s->places[t->number].saga;
     s->effects.n = 0;
     saga_step(saga, s->turn->now, e, &s->effects);
-    for (size_t i = 0; e->kind == SAGA_TICK && i < s->effects.n; i++)
-        metric_bump(&s->turn->figures.resends, s->effects.items[i].kind == SAGA_SEND);
     if (perform_saga(s, t))
         tasks_release(s->tasks, t);
     else

@@ -25,6 +25,7 @@ struct outgoing {
     uint64_t sent_bytes, answered_bytes;
     msec_t heard_ms; /* the last answer, or the start of the wait */
     msec_t waits_ms; /* when the oldest batch was sent; 0: none waits */
+    msec_t past_ms;  /* commands up to this time may be answered or lost; later ones are queued */
 };
 
 /* A batch without an answer. */
@@ -35,7 +36,8 @@ struct sent {
     node_id node;    /* that was asked; 0: none was */
     enum lane lane;
     uint64_t sent_bytes; /* of the lane, with this batch */
-    struct ref *refs;    /* owned */
+    msec_t sent_ms;
+    struct ref *refs; /* owned */
     size_t n;
     struct sent_list *list; /* its shard's, or that of the lost or the recalled ones */
     TAILQ_ENTRY(sent) entry;
@@ -225,6 +227,7 @@ static struct sent *remember(struct shards *s, shard_id shard, enum lane lane, n
                        .node = node,
                        .lane = lane,
                        .sent_bytes = o->sent_bytes,
+                       .sent_ms = s->turn->now,
                        .refs = must(malloc(o->n * sizeof *o->refs)),
                        .n = o->n};
     memcpy(b->refs, o->refs, o->n * sizeof *o->refs);
@@ -241,6 +244,8 @@ static struct sent settle(struct shards *s, struct sent *b)
         o->commands -= b->n < o->commands ? b->n : o->commands;
         if (o->answered_bytes < b->sent_bytes)
             o->answered_bytes = b->sent_bytes;
+        if (o->past_ms < b->sent_ms)
+            o->past_ms = b->sent_ms;
         o->heard_ms = s->turn->now;
         o->waits_ms = o->batches > 0 ? s->turn->now : 0;
         set_timer(s, b->shard, b->lane);
@@ -259,6 +264,13 @@ static void fail(struct shards *s, struct sent *b, const struct reply *reply)
     free(batch.refs);
 }
 
+/* What was sent counts as lost. */
+static void write_off(struct outgoing *o, msec_t until_ms)
+{
+    o->answered_bytes = o->sent_bytes;
+    o->past_ms = until_ms;
+}
+
 /* --- the choice of the replica --- */
 
 /* Batches to the former replica hold nothing back at the new one. */
@@ -267,7 +279,7 @@ static void set_place(struct shards *s, shard_id shard, uint8_t at)
     struct place *p = &s->places[shard];
     for (enum lane lane = 0; lane < LANES; lane++) {
         struct outgoing *o = &p->lanes[lane];
-        o->answered_bytes = o->sent_bytes;
+        write_off(o, s->turn->now);
         o->batches = o->commands = 0;
         o->waits_ms = 0;
         set_timer(s, shard, lane);
@@ -384,6 +396,8 @@ void shards_on_link_ended(struct shards *s, node_id node)
     for (shard_id i = 0; s->map && i < s->n; i++) {
         if (has_other_holder(s, i) && lose_all(s, i, node))
             move_on(s, i, node, 0);
+        for (enum lane lane = 0; s->leaders[i] == node && lane < LANES; lane++)
+            write_off(&s->places[i].lanes[lane], s->turn->now);
     }
 }
 
@@ -484,7 +498,7 @@ static bool is_full(const struct outgoing *o, enum lane lane)
 static bool is_clogged(struct outgoing *o, msec_t now)
 {
     if (now - o->heard_ms >= STALL_MS) {
-        o->answered_bytes = o->sent_bytes;
+        write_off(o, now - 1); /* the present command is yet to be sent */
         o->heard_ms = now;
     }
     return o->sent_bytes - o->answered_bytes + o->buf.len >= UNANSWERED_BYTES;
@@ -508,6 +522,7 @@ void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct 
     struct outgoing *o = &s->places[shard].lanes[lane];
     if (is_clogged(o, s->turn->now)) {
         metric_bump(&s->turn->figures.held_back, 1);
+        o->past_ms = s->turn->now;
         return;
     }
     metric_bump(&s->turn->figures.sends, 1);
@@ -535,6 +550,13 @@ void shards_send_query(struct shards *s, shard_id shard, enum lane lane, const s
         send_batch(s, shard, lane);
     o->asker = asker;
     shards_send(s, shard, lane, c, ref);
+}
+
+bool shards_is_queued(const struct shards *s, shard_id shard, enum lane lane, msec_t sent_ms)
+{
+    const struct outgoing *o = &s->places[shard].lanes[lane];
+    return is_prompt(lane) && sent_ms > o->past_ms && o->sent_bytes > o->answered_bytes &&
+           s->turn->now - o->heard_ms < SILENT_MS;
 }
 
 static void serve_lane(struct shards *s, shard_id shard, enum lane lane)

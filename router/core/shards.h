@@ -16,7 +16,7 @@ enum {
     BATCH_ITEMS = BATCH_ITEMS_MAX / 2, /* ... or holds this many commands */
     READ_ITEMS = 256, /* ... of reads: their answers, whole profiles, are one message too */
     UNANSWERED_BYTES = 16 << 20, /* in one lane; further commands are dropped */
-    STALL_MS = 3000,             /* without any answer in the lane, these bytes count as lost */
+    STALL_MS = 3000,             /* without any answer in the lane, its batches count as lost */
     WINDOW_COMMANDS = 4,         /* fewer unanswered commands in a lane hold nothing back */
     WINDOW_MS = 50,              /* nor does a batch that is older */
     SILENT_MS = 700,             /* without an answer from the leader, another replica is asked */
@@ -56,6 +56,9 @@ void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct 
 /* The same for a lane of queries. A batch holds those of one `asker`: flags of its envelope. */
 void shards_send_query(struct shards *s, shard_id shard, enum lane lane, const struct command *c,
                        struct ref ref, uint16_t asker);
+/* True: a command that was sent at `sent_ms` still waits at a slow leader, which answers in order.
+ * A copy would wait behind it, and make the leader slower still. */
+bool shards_is_queued(const struct shards *s, shard_id shard, enum lane lane, msec_t sent_ms);
 /* The task gets no replies to its sent queries. A batch is stopped at its node as soon as all its
  * tasks have said so. */
 void shards_cancel(struct shards *s, struct ref task);

@@ -175,6 +175,9 @@ static void call_emit(struct saga *s, struct call *c)
 
     /* Alternates between any replica and the leader: either may be down. */
     e->stale = c->sends % 2 == 0 && s->kind == SAGA_READ && s->u.read.is_stale_ok;
+    e->unanswered_ms = c->unanswered_ms;
+    if (c->unanswered_ms == 0)
+        c->unanswered_ms = s->now;
     c->sends++;
     c->resend_ms = s->now + (delay < RESEND_LAST_MS ? delay : RESEND_LAST_MS);
     e->call = c->number;
@@ -402,6 +405,7 @@ static void on_reply(struct saga *s, uint32_t number, const struct reply *r)
     }
     if (!c)
         return;
+    c->unanswered_ms = 0;
     if (r->is_rerouted) {
         call_emit(s, c);
     } else if (r->status == REPLY_WRONG_SHARD || r->status == REPLY_ERROR) {

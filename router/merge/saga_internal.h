@@ -68,6 +68,7 @@ struct call {
     uint32_t at;
     uint32_t sends;
     msec_t resend_ms;
+    msec_t unanswered_ms; /* the first send since the last reply; 0: none */
     slot_id slot;
     bool write;
     bool live; /* waits for a reply; else the entry is free */

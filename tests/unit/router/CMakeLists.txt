@@ -45,3 +45,4 @@ oneid_test(NAME test_reports SOURCES test_reports.c report_rig.c ../node/index_r
 target_include_directories(test_reports PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
 oneid_test(NAME test_router_splits SOURCES test_router_splits.c fake_cluster.c USES oneid_router_core)
 oneid_test(NAME test_router_scale SOURCES test_router_scale.c fake_cluster.c USES oneid_router_core)
+oneid_test(NAME test_router_slow SOURCES test_router_slow.c fake_cluster.c USES oneid_router_core)

@@ -448,6 +448,7 @@ static void test_ingest_refused_call_is_sent_again_soon_and_as_the_same_message(
         rig_tick_at(g, saga_wake_ms(g->saga));
         const struct command *again = rig_only(g, COMMAND_APPLY);
         assert_int_equal(g->sent[0].call, call);
+        assert_int_equal(g->sent[0].unanswered_ms, 0);
         assert_int_equal(again->profile, P);
         assert_true(bytes_equal(again->message_id, bytes_of_str("m1")));
     }

@@ -344,6 +344,21 @@ static void test_no_failover_without_requests_in_flight(void **state)
     assert_int_equal(asked(), 1);
 }
 
+static void test_a_command_is_queued_until_a_later_one_is_answered(void **state)
+{
+    (void)state;
+    msec_t sent_ms[3];
+    for (uint32_t i = 0; i < 3; i++) {
+        sent_ms[i] = ++rig.turn.now;
+        ask_and_turn(LANE_WRITE, i);
+    }
+    assert_true(shards_is_queued(rig.shards, 0, LANE_WRITE, sent_ms[0]));
+    assert_false(shards_is_queued(rig.shards, 0, LANE_READ, sent_ms[0]));
+    answer(1);
+    assert_false(shards_is_queued(rig.shards, 0, LANE_WRITE, sent_ms[0]));
+    assert_true(shards_is_queued(rig.shards, 0, LANE_WRITE, sent_ms[2]));
+}
+
 /* --- who leads --- */
 
 static void test_the_leader_that_a_replica_names_is_asked_next(void **state)
@@ -565,6 +580,7 @@ int main(void)
         IN_RIG(test_questions_fail_with_the_connection),
         IN_RIG(test_the_only_holder_is_not_left),
         IN_RIG(test_no_failover_without_requests_in_flight),
+        IN_RIG(test_a_command_is_queued_until_a_later_one_is_answered),
         IN_RIG(test_the_leader_that_a_replica_names_is_asked_next),
         IN_RIG(test_a_leader_that_is_named_and_dead_is_left_again),
         IN_RIG(test_a_leader_that_the_map_has_not_is_a_reason_to_ask_for_the_map),

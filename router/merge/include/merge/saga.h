@@ -143,8 +143,9 @@ struct saga_effect {
     enum saga_effect_kind kind;
     uint32_t call;
     slot_id slot;
-    bool write; /* through the log; else a read at the leader ... */
-    bool stale; /* ... or at any replica */
+    bool write;           /* through the log; else a read at the leader ... */
+    bool stale;           /* ... or at any replica */
+    msec_t unanswered_ms; /* it repeats a command that was sent then and has no reply; else 0 */
     const struct command *command;
     struct identity id;
     one_id profile;
