@@ -264,7 +264,7 @@ static void fail(struct shards *s, struct sent *b, const struct reply *reply)
     free(batch.refs);
 }
 
-/* What was sent counts as lost. */
+/* The unanswered batches count as lost. */
 static void write_off(struct outgoing *o, msec_t until_ms)
 {
     o->answered_bytes = o->sent_bytes;
