@@ -15,7 +15,6 @@ struct linked_node {
     bool is_up;       /* the link has a connection */
     bool is_outdated; /* its last message was from before the cluster's restore */
     msec_t silent_ms; /* since when it owes an answer; 0: it owes none */
-    msec_t left_ms;   /* when a shard last left it for its silence */
 };
 
 struct nodes {

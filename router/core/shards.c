@@ -11,6 +11,10 @@
 
 enum { RING_SHARDS = 64 }; /* the limit `batches` is for so many */
 
+/* Marks the request id of a ping, which has no place in the ring. Status polls and map requests
+ * have the higher bits. */
+static const uint64_t PING_BIT = UINT64_C(1) << 61;
+
 /* A lane of a shard. */
 struct outgoing {
     struct buf buf;   /* the batch that is being filled */
@@ -24,7 +28,6 @@ struct outgoing {
      * answers in order, so that batches before it without an answer are lost. */
     uint64_t sent_bytes, answered_bytes;
     msec_t heard_ms; /* the last answer, or the start of the wait */
-    msec_t waits_ms; /* when the oldest batch was sent; 0: none waits */
     msec_t past_ms;  /* commands up to this time may be answered or lost; later ones are queued */
 };
 
@@ -49,6 +52,7 @@ struct place {
     uint8_t any;           /* the holder that got the last stale read */
     uint16_t slots;        /* how many the shard has */
     msec_t moved_ms;       /* when `at` changed */
+    msec_t pinged_ms;      /* when the other holders were last pinged */
     msec_t question_until; /* see shards_has_question */
     struct sent_list sent;
     struct outgoing lanes[LANES];
@@ -140,10 +144,27 @@ static msec_t send_due_ms(const struct outgoing *o, enum lane lane)
     return is_busy ? o->sent_ms + WINDOW_MS : 0;
 }
 
-/* A dead leader ends its connection; a stopped or cut-off one is only silent. */
-static msec_t leave_due_ms(const struct outgoing *o, enum lane lane)
+static bool is_waiting(const struct outgoing *o)
 {
-    return is_prompt(lane) && o->waits_ms ? o->waits_ms + SILENT_MS : TIMERS_NEVER;
+    return o->sent_bytes > o->answered_bytes;
+}
+
+static bool has_other_holder(const struct shards *s, shard_id shard)
+{
+    return s->map->shards[shard].n_holders > 1;
+}
+
+/* A dead leader ends its connection; a stopped or cut-off one is only silent, like a slow one.
+ * Pings end when the askers have given up. */
+static msec_t ping_due_ms(const struct shards *s, shard_id shard, enum lane lane)
+{
+    const struct place *p = &s->places[shard];
+    const struct outgoing *o = &p->lanes[lane];
+    if (!is_prompt(lane) || !is_waiting(o) || !has_other_holder(s, shard) ||
+        p->pinged_ms >= o->sent_ms + STALL_MS)
+        return TIMERS_NEVER;
+    msec_t first_ms = o->heard_ms + DOUBT_MS, next_ms = p->pinged_ms + PING_MS;
+    return first_ms > next_ms ? first_ms : next_ms;
 }
 
 /* After each change of the lane. */
@@ -151,7 +172,7 @@ static void set_timer(struct shards *s, shard_id shard, enum lane lane)
 {
     const struct outgoing *o = &s->places[shard].lanes[lane];
     timers_set(&s->timers, (size_t)shard * LANES + lane,
-               timers_earlier(send_due_ms(o, lane), leave_due_ms(o, lane)));
+               timers_earlier(send_due_ms(o, lane), ping_due_ms(s, shard, lane)));
 }
 
 msec_t shards_wake_ms(const struct shards *s)
@@ -247,7 +268,6 @@ static struct sent settle(struct shards *s, struct sent *b)
         if (o->past_ms < b->sent_ms)
             o->past_ms = b->sent_ms;
         o->heard_ms = s->turn->now;
-        o->waits_ms = o->batches > 0 ? s->turn->now : 0;
         set_timer(s, b->shard, b->lane);
     }
     unlist(b);
@@ -281,7 +301,6 @@ static void set_place(struct shards *s, shard_id shard, uint8_t at)
         struct outgoing *o = &p->lanes[lane];
         write_off(o, s->turn->now);
         o->batches = o->commands = 0;
-        o->waits_ms = 0;
         set_timer(s, shard, lane);
     }
     p->at = at;
@@ -337,16 +356,7 @@ void shards_follow_map(struct shards *s, const struct cluster_map *map)
     }
 }
 
-/* Followers name a silent leader until their election ends. Each return to it would cost another
- * SILENT_MS. */
-static bool is_avoided(const struct shards *s, node_id node)
-{
-    const struct linked_node *n = nodes_find(s->nodes, node);
-    return n && n->silent_ms && n->silent_ms + SILENT_MS <= n->left_ms &&
-           s->turn->now < n->left_ms + AVOID_MS;
-}
-
-/* Prefers holders that have a connection and answer. */
+/* Prefers holders that have a connection. */
 static uint8_t next_holder(const struct shards *s, shard_id shard)
 {
     const struct map_shard *m = &s->map->shards[shard];
@@ -354,7 +364,7 @@ static uint8_t next_holder(const struct shards *s, shard_id shard)
     for (unsigned i = 1; i < m->n_holders; i++) {
         const struct linked_node *n =
             nodes_find(s->nodes, m->holders[(at + i) % m->n_holders].node);
-        if (n && n->is_up && !is_avoided(s, n->id))
+        if (n && n->is_up)
             return (uint8_t)((at + i) % m->n_holders);
     }
     return (uint8_t)((at + 1) % m->n_holders);
@@ -368,8 +378,6 @@ static void move_on(struct shards *s, shard_id shard, node_id node, node_id lead
     int known = leader ? known_holder(&s->map->shards[shard], leader) : -1;
     if (leader && known < 0)
         s->hooks.on_old_map(s->hooks.ctx, 0);
-    if (is_avoided(s, leader))
-        known = -1;
     if (s->leaders[shard] != node || leader == node ||
         (known < 0 && s->turn->now - s->places[shard].moved_ms < MOVE_MS))
         return;
@@ -378,17 +386,42 @@ static void move_on(struct shards *s, shard_id shard, node_id node, node_id lead
 }
 
 /* Fails the leader's batches, so that their askers need not wait for their own timers. */
-static void leave(struct shards *s, shard_id shard)
+static void leave(struct shards *s, shard_id shard, node_id successor)
 {
     node_id node = s->leaders[shard];
-    move_on(s, shard, node, 0);
+    move_on(s, shard, node, successor);
     if (s->leaders[shard] != node)
         (void)lose_all(s, shard, node);
 }
 
-static bool has_other_holder(const struct shards *s, shard_id shard)
+/* Only a leader answers a ping. What followers say is of no use: they name a silent leader until
+ * their election ends. */
+static void ping_others(struct shards *s, shard_id shard)
 {
-    return s->map->shards[shard].n_holders > 1;
+    const struct map_shard *m = &s->map->shards[shard];
+    s->places[shard].pinged_ms = s->turn->now;
+    for (const struct map_replica *r = m->holders; r < m->holders + m->n_holders; r++) {
+        if (r->node == s->leaders[shard])
+            continue;
+        struct buf out = {0};
+        struct envelope e = {.type = MESSAGE_SHARD_READ,
+                             .shard = shard,
+                             .epoch = s->map->epoch,
+                             .request_id = PING_BIT | ++s->last_request,
+                             .items = 1};
+        (void)envelope_begin(&out);
+        command_encode(&(struct command){.type = COMMAND_PING}, &out);
+        envelope_finish(&out, 0, &e);
+        (void)nodes_send(s->nodes, r->node, buf_bytes(&out));
+        buf_free(&out);
+    }
+}
+
+static void take_pong(struct shards *s, node_id from, const struct envelope *e)
+{
+    if (e->type == MESSAGE_SHARD_REPLY && e->shard < s->n &&
+        s->places[e->shard].pinged_ms > s->places[e->shard].moved_ms)
+        leave(s, e->shard, from);
 }
 
 void shards_on_link_ended(struct shards *s, node_id node)
@@ -434,7 +467,7 @@ static void count_batch(struct outgoing *o, msec_t now)
 {
     if (now - o->sent_ms >= WINDOW_MS)
         o->batches = o->commands = 0;
-    if (o->sent_bytes == o->answered_bytes)
+    if (!is_waiting(o))
         o->heard_ms = now;
     o->sent_bytes += o->buf.len;
     o->usual_bytes = o->buf.len;
@@ -448,8 +481,6 @@ static void await_answer(struct shards *s, const struct sent *b)
     struct place *p = &s->places[b->shard];
     struct linked_node *to = nodes_find(s->nodes, b->node);
     msec_t now = s->turn->now;
-    if (p->lanes[b->lane].waits_ms == 0)
-        p->lanes[b->lane].waits_ms = now;
     if (b->lane == LANE_QUERY || b->lane == LANE_WATCH)
         p->question_until = now + QUESTION_MS;
     if (to && b->lane != LANE_WATCH && to->silent_ms == 0)
@@ -482,7 +513,7 @@ static void send_batch(struct shards *s, shard_id shard, enum lane lane)
         metric_bump(&s->turn->figures.batches_lost, 1);
         relist(b, &s->lost);
         if (!is_stale(lane))
-            leave(s, shard);
+            leave(s, shard, 0);
     }
     buf_free(&o->buf);
 }
@@ -555,21 +586,16 @@ void shards_send_query(struct shards *s, shard_id shard, enum lane lane, const s
 bool shards_is_queued(const struct shards *s, shard_id shard, enum lane lane, msec_t sent_ms)
 {
     const struct outgoing *o = &s->places[shard].lanes[lane];
-    return is_prompt(lane) && sent_ms > o->past_ms && o->sent_bytes > o->answered_bytes &&
-           s->turn->now - o->heard_ms < SILENT_MS;
+    msec_t last_ms = o->heard_ms > o->sent_ms ? o->heard_ms : o->sent_ms;
+    return is_prompt(lane) && sent_ms > o->past_ms && is_waiting(o) &&
+           (o->n > 0 || s->turn->now - last_ms < SILENT_MS);
 }
 
 static void serve_lane(struct shards *s, shard_id shard, enum lane lane)
 {
     struct outgoing *o = &s->places[shard].lanes[lane];
-    if (leave_due_ms(o, lane) <= s->turn->now) {
-        struct linked_node *silent = nodes_find(s->nodes, s->leaders[shard]);
-        if (silent)
-            silent->left_ms = s->turn->now;
-        o->waits_ms = 0;
-        if (has_other_holder(s, shard))
-            leave(s, shard);
-    }
+    if (ping_due_ms(s, shard, lane) <= s->turn->now)
+        ping_others(s, shard);
     if (o->n > 0 && send_due_ms(o, lane) <= s->turn->now)
         send_batch(s, shard, lane);
     set_timer(s, shard, lane);
@@ -674,6 +700,10 @@ void shards_on_answer(struct shards *s, node_id from, const struct envelope *e, 
     struct sent *b = sent_of(s, e->request_id);
     if (e->type == MESSAGE_SHARD_REPLY)
         hear_clock(s, e->body); /* before the askers, which may write at once */
+    if (e->request_id & PING_BIT) {
+        take_pong(s, from, e);
+        return;
+    }
     if (e->request_id == 0 || b->request_id != e->request_id || b->node != from)
         return;
     if (e->type == MESSAGE_SHARD_REPLY && e->shard == b->shard)

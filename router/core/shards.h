@@ -19,8 +19,9 @@ enum {
     STALL_MS = 3000,             /* without any answer in the lane, its batches count as lost */
     WINDOW_COMMANDS = 4,         /* fewer unanswered commands in a lane hold nothing back */
     WINDOW_MS = 50,              /* nor does a batch that is older */
-    SILENT_MS = 700,             /* without an answer from the leader, another replica is asked */
-    AVOID_MS = 2000,             /* no shard returns to that node for this long, unless it speaks */
+    DOUBT_MS = 300,              /* without an answer from the leader, the others are pinged ... */
+    PING_MS = 50,                /* ... this often, in case one of them leads */
+    SILENT_MS = 700,             /* see shards_is_queued */
     MOVE_MS = 30,                /* between two moves to a replica that nobody named as leader */
     QUESTION_MS = 10000          /* see shards_has_question */
 };
@@ -57,12 +58,13 @@ void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct 
 void shards_send_query(struct shards *s, shard_id shard, enum lane lane, const struct command *c,
                        struct ref ref, uint16_t asker);
 /* True: a command that was sent at `sent_ms` still waits at a slow leader, which answers in order.
- * A copy would wait behind it, and make the leader slower still. */
+ * A copy would wait behind it, and make the leader slower still. After SILENT_MS without traffic
+ * one copy may go: its answer shows whether the others are lost. */
 bool shards_is_queued(const struct shards *s, shard_id shard, enum lane lane, msec_t sent_ms);
 /* The task gets no replies to its sent queries. A batch is stopped at its node as soon as all its
  * tasks have said so. */
 void shards_cancel(struct shards *s, struct ref task);
-/* Ends a turn: leaves silent nodes, sends batches, and fails the lost ones. */
+/* Ends a turn: pings for silent leaders, sends batches, and fails the lost ones. */
 void shards_flush(struct shards *s);
 msec_t shards_wake_ms(const struct shards *s);
 

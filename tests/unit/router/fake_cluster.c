@@ -250,6 +250,8 @@ size_t fake_deliver(size_t n)
         struct bytes message = reader_bytes(&r);
         struct envelope e;
         assert_int_equal(envelope_decode(message, &e, NULL), ERR_OK);
+        if (is_batch(&e) && fake.shards[e.shard].leader && fake.shards[e.shard].leader != node)
+            continue;
         if (done == n || (is_batch(&e) && fake.shards[e.shard].is_slow)) {
             post(&fake.mail, node, message);
             continue;

@@ -23,6 +23,7 @@ struct fake_shard {
     size_t n_commands[COMMAND_TYPE_END];
     uint32_t slots; /* of its last command for a whole shard */
     node_id asked;  /* with its last batch */
+    node_id leader; /* not 0: batches to other nodes are lost */
     bool is_slow;   /* its batches wait */
 };
 

@@ -182,25 +182,58 @@ static void answer_not_leader(size_t at, node_id leader)
 
 /* --- a replica that is silent or cannot be reached --- */
 
-static void test_failover_fails_requests_to_the_silent_replica(void **state)
+static void test_a_silent_replica_is_left_when_another_answers_a_ping(void **state)
 {
     (void)state;
     ask_and_turn(LANE_WRITE, 1);
     rig.turn.now += 10;
     ask_and_turn(LANE_READ, 2);
+    pass(DOUBT_MS - 11);
     assert_int_equal(rig.n_sent, 2);
-    pass(SILENT_MS - 11);
-    assert_int_equal(rig.n_told, 0);
     pass(1);
-    assert_int_equal(asked(), 2);
+    assert_int_equal(rig.n_sent, 4);
+    assert_int_equal(rig.sent_to[2], 2);
+    assert_int_equal(rig.sent_to[3], 3);
+    answer(3);
+    turn();
+    assert_int_equal(asked(), 3);
     assert_int_equal(rig.n_told, 2); /* also what was asked later, in another lane */
     assert_int_equal(rig.told_code[0], ERR_UNAVAILABLE);
     assert_int_equal(rig.told_code[1], ERR_UNAVAILABLE);
-    ask_and_turn(LANE_WRITE, 1);
-    assert_int_equal(rig.n_sent, 3);
-    assert_int_equal(rig.sent_to[2], 2);
     answer(0); /* late */
+    answer(2); /* likewise: node 2 led for a moment */
     assert_int_equal(rig.n_told, 2);
+    assert_int_equal(asked(), 3);
+}
+
+static void test_a_slow_leader_keeps_its_batches_whatever_followers_say(void **state)
+{
+    (void)state;
+    ask_and_turn(LANE_WRITE, 1);
+    pass(DOUBT_MS);
+    answer_not_leader(1, 0);
+    answer_not_leader(2, 2);
+    pass(STALL_MS);
+    assert_int_equal(asked(), 1);
+    answer(0);
+    assert_int_equal(rig.n_told, 1);
+    assert_int_equal(rig.told_code[0], ERR_OK);
+}
+
+static void test_lanes_share_their_pings_and_end_them(void **state)
+{
+    (void)state;
+    ask_and_turn(LANE_WRITE, 1);
+    ask_and_turn(LANE_READ, 2);
+    pass(DOUBT_MS);
+    pass(PING_MS - 1);
+    assert_int_equal(rig.n_sent, 4);
+    pass(1);
+    assert_int_equal(rig.n_sent, 6);
+    pass(STALL_MS);
+    assert_int_equal(shards_wake_ms(rig.shards), INT64_MAX);
+    ask_and_turn(LANE_READ, 2);
+    assert_int_equal(shards_wake_ms(rig.shards), rig.turn.now + DOUBT_MS);
 }
 
 static void test_batches_to_the_old_replica_delay_no_new_ones(void **state)
@@ -340,7 +373,7 @@ static void test_no_failover_without_requests_in_flight(void **state)
 {
     (void)state;
     lose(1, false);
-    pass(SILENT_MS);
+    pass(STALL_MS);
     assert_int_equal(asked(), 1);
 }
 
@@ -357,6 +390,23 @@ static void test_a_command_is_queued_until_a_later_one_is_answered(void **state)
     answer(1);
     assert_false(shards_is_queued(rig.shards, 0, LANE_WRITE, sent_ms[0]));
     assert_true(shards_is_queued(rig.shards, 0, LANE_WRITE, sent_ms[2]));
+}
+
+static void test_one_copy_goes_to_a_lane_without_traffic(void **state)
+{
+    (void)state;
+    msec_t sent_ms = ++rig.turn.now;
+    write_many(1);
+    pass(SILENT_MS - 1);
+    assert_true(shards_is_queued(rig.shards, 0, LANE_WRITE, sent_ms));
+    pass(1);
+    assert_false(shards_is_queued(rig.shards, 0, LANE_WRITE, sent_ms));
+    ask(LANE_WRITE, 1, 8);
+    assert_true(shards_is_queued(rig.shards, 0, LANE_WRITE, sent_ms));
+    turn();
+    assert_true(shards_is_queued(rig.shards, 0, LANE_WRITE, sent_ms));
+    answer(rig.n_sent - 1);
+    assert_false(shards_is_queued(rig.shards, 0, LANE_WRITE, sent_ms));
 }
 
 /* --- who leads --- */
@@ -390,35 +440,6 @@ static void test_a_leader_that_is_named_and_dead_is_left_again(void **state)
     assert_int_equal(asked(), 1);
     ask_and_turn(LANE_WRITE, 4);
     assert_int_equal(rig.sent_to[rig.n_sent - 1], 1);
-}
-
-/* Returns the node that is asked next. */
-static node_id hear_that_1_leads(void)
-{
-    rig.turn.now += MOVE_MS;
-    ask_and_turn(LANE_WRITE, 1);
-    answer_not_leader(rig.n_sent - 1, 1);
-    return asked();
-}
-
-static void test_a_silent_leader_is_avoided_while_the_others_elect(void **state)
-{
-    (void)state;
-    ask_and_turn(LANE_WRITE, 1);
-    pass(SILENT_MS);
-    assert_int_equal(hear_that_1_leads(), 3);
-    assert_int_equal(hear_that_1_leads(), 2);
-    pass(AVOID_MS);
-    assert_int_equal(hear_that_1_leads(), 1);
-}
-
-static void test_a_slow_leader_is_asked_again_once_it_has_answered(void **state)
-{
-    (void)state;
-    ask_and_turn(LANE_WRITE, 1);
-    pass(SILENT_MS);
-    answer(0);
-    assert_int_equal(hear_that_1_leads(), 1);
 }
 
 static void test_a_leader_that_the_map_has_not_is_a_reason_to_ask_for_the_map(void **state)
@@ -512,7 +533,7 @@ static void test_a_timer_runs_only_while_an_answer_is_owed(void **state)
 {
     (void)state;
     ask_and_turn(LANE_WRITE, 1);
-    assert_int_equal(shards_wake_ms(rig.shards), rig.turn.now + SILENT_MS);
+    assert_int_equal(shards_wake_ms(rig.shards), rig.turn.now + DOUBT_MS);
     answer(0);
     assert_int_equal(shards_wake_ms(rig.shards), INT64_MAX);
 }
@@ -569,7 +590,9 @@ int main(void)
 {
 #define IN_RIG(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
     const struct CMUnitTest tests[] = {
-        IN_RIG(test_failover_fails_requests_to_the_silent_replica),
+        IN_RIG(test_a_silent_replica_is_left_when_another_answers_a_ping),
+        IN_RIG(test_a_slow_leader_keeps_its_batches_whatever_followers_say),
+        IN_RIG(test_lanes_share_their_pings_and_end_them),
         IN_RIG(test_batches_to_the_old_replica_delay_no_new_ones),
         IN_RIG(test_bytes_sent_to_the_old_replica_block_nothing),
         IN_RIG(test_late_answers_of_one_that_was_left_open_no_window),
@@ -581,11 +604,10 @@ int main(void)
         IN_RIG(test_the_only_holder_is_not_left),
         IN_RIG(test_no_failover_without_requests_in_flight),
         IN_RIG(test_a_command_is_queued_until_a_later_one_is_answered),
+        IN_RIG(test_one_copy_goes_to_a_lane_without_traffic),
         IN_RIG(test_the_leader_that_a_replica_names_is_asked_next),
         IN_RIG(test_a_leader_that_is_named_and_dead_is_left_again),
         IN_RIG(test_a_leader_that_the_map_has_not_is_a_reason_to_ask_for_the_map),
-        IN_RIG(test_a_silent_leader_is_avoided_while_the_others_elect),
-        IN_RIG(test_a_slow_leader_is_asked_again_once_it_has_answered),
         IN_RIG(test_an_election_does_not_make_it_go_round_and_round),
         IN_RIG(test_a_newer_map_moves_only_what_it_must),
         IN_RIG(test_a_replica_whose_connection_ended_is_not_asked_for_what_any_may_say),
