@@ -15,7 +15,7 @@ set(threaded "^test_crash\\.CrashTest|^test_questions|comes_and_goes_are_told|a_
 # Its load follows from a maximum that it measures first, so no other test may take the processors afterwards.
 set(alone "half_the_lower_maximum")
 # In `tools/test all` only.
-set(long "one_importer_in_the_generated_order|^test_convert\\.InterruptionTest|^test_retail\\.|LongTest")
+set(long "one_importer_in_the_generated_order|^test_convert\\.InterruptionTest|^test_(retail|retail_orders|figures)\\.|LongTest")
 
 if(ONEID_FUZZ)
     return()

@@ -344,7 +344,9 @@ class Cluster:
         if router:
             cmd += ["--router", self.router_ends[router - 1]]
         cmd = self.command("client", cmd + list(args[1:]))
-        out = subprocess.run(cmd, input=data, capture_output=True, text=True, timeout=timeout)
+        # The search for leaks is half of what a short command costs under the sanitizer.
+        env = None if LONG else {**os.environ, "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":detect_leaks=0"}
+        out = subprocess.run(cmd, input=data, capture_output=True, text=True, timeout=timeout, env=env)
         if check and out.returncode != 0:
             raise AssertionError(f"{cmd} exited with {out.returncode}\n{out.stdout}\n{out.stderr}\n{self.log_tails()}")
         return out
