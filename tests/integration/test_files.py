@@ -9,7 +9,7 @@ import subprocess
 import unittest
 import zipfile
 
-from harness import BIN, LONG, PATIENT, ClusterTest
+from harness import BIN, LONG, PATIENT, WAIT_S, ClusterTest
 
 SCHEMA = """identities:
   - {name: member, limit: 1}
@@ -85,7 +85,8 @@ class FilesTest(ClusterTest):
     def pipe(self, data, *options, mapping=None):
         how = ("--map", self.write("map.yml", mapping)) if mapping else ()
         out = subprocess.run([f"{BIN}/oneidctl", "import", "-c", self.cluster.file, "-", *how, *options, *PATIENT],
-                             input=data.encode() if isinstance(data, str) else data, capture_output=True, timeout=120)
+                             input=data.encode() if isinstance(data, str) else data, capture_output=True,
+                             timeout=WAIT_S * 4)
         return out.returncode, out.stdout.decode(), out.stderr.decode()
 
     def rows(self, data, *options, mapping=MEMBERS):
