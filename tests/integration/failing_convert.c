@@ -25,7 +25,7 @@ static bool fails(void)
     return true;
 }
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+/* NOLINTBEGIN(*-reserved-identifier): the linker's names */
 #define WRAP(name, parameters, ...)                                                                \
     int __real_##name parameters;                                                                  \
     int __wrap_##name parameters;                                                                  \
@@ -37,4 +37,4 @@ WRAP(mkdir, (const char *path, mode_t mode), path, mode)
 WRAP(rename, (const char *from, const char *to), from, to)
 WRAP(rmdir, (const char *path), path)
 WRAP(unlink, (const char *path), path)
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTEND(*-reserved-identifier) */

@@ -375,10 +375,10 @@ static void test_a_reader_does_without_the_label(void **state)
 
 /* EPERM: there are no links, as on many CIFS shares. EEXIST: NFS has repeated the call. */
 static int link_fault;
-/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
+/* NOLINTBEGIN(*-reserved-identifier): the linker's names */
 int __real_link(const char *from, const char *to);
 int __wrap_link(const char *from, const char *to);
-/* NOLINTEND(bugprone-reserved-identifier) */
+/* NOLINTEND(*-reserved-identifier) */
 
 int __wrap_link(const char *from, const char *to)
 {

@@ -37,7 +37,7 @@ static struct world {
 } w;
 
 /* The rig has no log on a disk. */
-/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker's name */
+/* NOLINTNEXTLINE(*-reserved-identifier): the linker's name */
 void __wrap_replica_drop_cache(struct replica *r);
 
 void __wrap_replica_drop_cache(struct replica *r)

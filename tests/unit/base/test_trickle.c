@@ -21,7 +21,7 @@ static struct world {
     int failure; /* errno of the next piece */
 } world;
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTBEGIN(*-reserved-identifier) */
 int __wrap_sync_file_range(int fd, off_t at, off_t len, unsigned how);
 int __wrap_sync_file_range(int fd, off_t at, off_t len, unsigned how)
 {
@@ -33,7 +33,7 @@ int __wrap_sync_file_range(int fd, off_t at, off_t len, unsigned how)
     errno = world.failure;
     return world.failure ? -1 : 0;
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTEND(*-reserved-identifier) */
 
 static void reopen(void)
 {

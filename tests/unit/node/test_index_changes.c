@@ -26,7 +26,7 @@ static bool fails(void)
     return does;
 }
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTBEGIN(*-reserved-identifier) */
 #define FAILING(type, name, parameters, arguments)                                                 \
     type __real_##name parameters;                                                                 \
     type __wrap_##name parameters;                                                                 \
@@ -38,7 +38,7 @@ FAILING(int, fsync, (int fd), (fd))
 FAILING(int, unlink, (const char *path), (path))
 FAILING(int, rename, (const char *from, const char *to), (from, to))
 FAILING(ssize_t, write, (int fd, const void *data, size_t n), (fd, data, n > 4096 ? n / 2 : n))
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTEND(*-reserved-identifier) */
 
 /* --- a replica --- */
 

@@ -488,7 +488,7 @@ static void churn(struct model *m)
 /* Changes during the next save, after it has left the gate. */
 static struct model *churning;
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTBEGIN(*-reserved-identifier) */
 int __real_rename(const char *from, const char *to);
 int __wrap_rename(const char *from, const char *to);
 int __wrap_rename(const char *from, const char *to)
@@ -499,7 +499,7 @@ int __wrap_rename(const char *from, const char *to)
         churn(m);
     return __real_rename(from, m && rng_below(&m->rng, 5) == 0 ? "" : to);
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTEND(*-reserved-identifier) */
 
 static void test_index_mapped_rows_agree_with_the_model(void **state)
 {

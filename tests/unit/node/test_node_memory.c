@@ -13,10 +13,10 @@ static const struct node_limits LIMITS = {.memtable = 64 << 20,
 /* In node 1, each write seems to add a MiB to the memtable. */
 static uint64_t filled[SHARDS];
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+/* NOLINTBEGIN(*-reserved-identifier): the linker's names */
 uint64_t __real_store_active_bytes(const struct store *s);
 uint64_t __wrap_store_active_bytes(const struct store *s);
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTEND(*-reserved-identifier) */
 
 uint64_t __wrap_store_active_bytes(const struct store *s)
 {

@@ -11,7 +11,7 @@ enum { SCRUB_MS = 600000 }; /* of the rig */
 static const node_id LAST_NODE = RIG_NODES;
 static uint64_t erasures;
 
-/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker's name */
+/* NOLINTNEXTLINE(*-reserved-identifier): the linker's name */
 uint64_t __wrap_machine_erasures(const struct machine *m);
 
 uint64_t __wrap_machine_erasures(const struct machine *m)

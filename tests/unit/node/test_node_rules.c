@@ -85,14 +85,14 @@ static void test_a_node_with_too_old_a_release_counts_as_unknown(void **state)
 
 static int allows_row_files;
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTBEGIN(*-reserved-identifier) */
 void __wrap_index_allow_row_files(struct index *ix, uint64_t least_bytes);
 void __wrap_index_allow_row_files(struct index *ix, uint64_t least_bytes)
 {
     (void)ix;
     allows_row_files = least_bytes > 0;
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTEND(*-reserved-identifier) */
 
 static int row_files_under(uint32_t rules)
 {

@@ -163,7 +163,7 @@ static int sync_file(int fd)
     return 0;
 }
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,bugprone-macro-parentheses)
+/* NOLINTBEGIN(*-reserved-identifier,bugprone-macro-parentheses)
  */
 #define WRAP(type, name, ...)                                                                      \
     type __real_##name(__VA_ARGS__);                                                               \
@@ -217,7 +217,7 @@ WRAP(int, unlinkat, int dir, const char *name, int flags)
     world.deletions += is_watched && strstr(name, ".seg");
     return before_call() ? -1 : __real_unlinkat(dir, name, flags);
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,bugprone-macro-parentheses) */
+/* NOLINTEND(*-reserved-identifier,bugprone-macro-parentheses) */
 
 static void begin_world(uint64_t seed)
 {

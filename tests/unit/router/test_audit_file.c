@@ -17,7 +17,7 @@ static struct audit_file *file;
 static pthread_t appender;
 static _Atomic size_t own_syncs, synced_bytes; /* by the appender; the size at the last sync */
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's name */
+/* NOLINTBEGIN(*-reserved-identifier): the linker's name */
 int __wrap_fsync(int fd);
 int __wrap_fsync(int fd)
 {
@@ -28,7 +28,7 @@ int __wrap_fsync(int fd)
     }
     return 0;
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTEND(*-reserved-identifier) */
 
 static int setup(void **state)
 {
