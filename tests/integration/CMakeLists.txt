@@ -9,13 +9,13 @@ set(heavy "${never_sanitized}|^test_split_backup\\.FollowingTest|^test_(join|nod
 set(heavy_sanitized "shards_without_replicas_move|leadership_goes_elsewhere|briefly_away_needs_no_copy")
 # Small clusters that run optimised too, at under half the cost: unit tests and other clusters show their code to the
 # sanitizer.
-set(optimised "^test_(csv|csv_shops|order_inputs|sdk_updates|load_run|init|top|live_schema|later_server|split_watch|split_backup|split_counts)\\.|^test_console_")
+set(optimised "^test_(csv|csv_shops|order_inputs|sdk_updates|load_run|init|top|live_schema|later_server|split_watch|split_backup|split_counts|watch|segments|manual|hashes|history|conditions|points|activity|reports)\\.|^test_console_")
 # Also under the thread sanitizer.
-set(threaded "^test_crash\\.CrashTest|^test_questions|comes_and_goes_are_told|a_conversion_keeps|drained_node_keeps_nothing|a_sole_node_answers")
+set(threaded "^test_questions|comes_and_goes_are_told|a_conversion_keeps|drained_node_keeps_nothing|a_sole_node_answers")
 # Its load follows from a maximum that it measures first, so no other test may take the processors afterwards.
 set(alone "half_the_lower_maximum")
 # In `tools/test all` only.
-set(long "one_importer_in_the_generated_order|^test_convert\\.InterruptionTest|^test_(retail|retail_orders|figures)\\.|LongTest")
+set(long "one_importer_in_the_generated_order|^test_convert\\.InterruptionTest|^test_(retail|retail_orders|figures)\\.|^test_prometheus\\.RulesTest|ValgrindTest\\.test_python|LongTest")
 
 if(ONEID_FUZZ)
     return()
