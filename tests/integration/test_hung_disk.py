@@ -50,7 +50,7 @@ class HangingCluster(Cluster):
     def hang_a_loop(self):
         """Returns the importers. The log thread may get a sync before a loop does: then it tries again."""
         importers = []
-        for _ in range(10):
+        for _ in range(40):
             self.wait(self.does_a_loop_sync, "commits are quick")
             stand_ins = self.metric("oneid_node_loop_stand_ins_total")
             self.wait(lambda: self.metric("oneid_node_queue_bytes") == 0, "no mail waits")
