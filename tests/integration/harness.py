@@ -96,6 +96,16 @@ def free_ports(n):
     return ports
 
 
+def read_files(folder, pattern="**/*"):
+    """The relative path and the bytes of each file. A process may delete files and folders meanwhile."""
+    for path in glob.glob(pattern, root_dir=folder, recursive=True, include_hidden=True):
+        try:
+            with open(os.path.join(folder, path), "rb") as f:
+                yield path, f.read()
+        except (FileNotFoundError, IsADirectoryError):
+            continue
+
+
 def faketime_library():
     """The library of Debian's package `libfaketime`; None if it is not installed."""
     return next(iter(glob.glob("/usr/lib/*/faketime/libfaketime.so.1")), None)

@@ -6,7 +6,7 @@ import re
 import shutil
 import unittest
 
-from harness import IDENTITIES, PATIENT, Cluster
+from harness import IDENTITIES, PATIENT, Cluster, read_files
 
 SHARDS, OTHERS = 2, 600
 SCHEMA = IDENTITIES + """traits:
@@ -75,13 +75,10 @@ class EraseFilesTest(unittest.TestCase):
     def found(self, pattern="**/*"):
         """The kinds of marks in each file that has any. An index and its changes count as one."""
         files = {}
-        for path in self.data.glob(pattern):
-            try:
-                kinds = {k.decode() for k in re.findall(rb"zqx_([a-z]+)_", path.read_bytes())}
-            except (FileNotFoundError, IsADirectoryError):
-                continue
+        for path, data in read_files(self.data, pattern):
+            kinds = {k.decode() for k in re.findall(rb"zqx_([a-z]+)_", data)}
             if kinds:
-                files.setdefault(str(path.relative_to(self.data)).removesuffix(".changes"), set()).update(kinds)
+                files.setdefault(path.removesuffix(".changes"), set()).update(kinds)
         return files
 
     def wait_scrubbed(self, replicas):

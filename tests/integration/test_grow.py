@@ -10,7 +10,7 @@ import unittest
 import released
 import test_erase_files
 import test_releases
-from harness import PATIENT, Cluster
+from harness import PATIENT, Cluster, read_files
 from test_erase_files import event, mark, other
 
 sys.path[:0] = [str(released.ROOT / "tests/fault"), str(released.ROOT / "tests/bench")]
@@ -79,13 +79,8 @@ class EraseTest(unittest.TestCase):
 
     def marks(self):
         """The people who have bytes in a file."""
-        found = set()
-        for path in pathlib.Path(self.cluster.folder, "data").rglob("*"):
-            try:
-                found.update(map(int, re.findall(rb"zqx_[a-z]+_(\d+)0x", path.read_bytes())))
-            except (FileNotFoundError, IsADirectoryError):
-                continue
-        return found
+        return {int(n) for _, data in read_files(pathlib.Path(self.cluster.folder, "data"))
+                for n in re.findall(rb"zqx_[a-z]+_(\d+)0x", data)}
 
     def wait_clean(self, people):
         c = self.cluster
