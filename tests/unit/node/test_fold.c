@@ -43,6 +43,7 @@ static bool strikes(bool needs_space)
     return true;
 }
 
+/* NOLINTBEGIN(*-reserved-identifier): the linker's names */
 #define FAULTY(name, parameters, arguments, needs_space, failure)                                  \
     int __real_##name parameters;                                                                  \
     int __wrap_##name parameters;                                                                  \
@@ -50,6 +51,7 @@ static bool strikes(bool needs_space)
     {                                                                                              \
         return strikes(needs_space) ? (failure) : __real_##name arguments;                         \
     }
+/* NOLINTEND(*-reserved-identifier) */
 FAULTY(rename, (const char *a, const char *b), (a, b), true, -1)
 FAULTY(unlink, (const char *a), (a), false, -1)
 FAULTY(ftruncate, (int fd, off_t n), (fd, n), true, -1)
