@@ -18,8 +18,7 @@ static inline unsigned effort(unsigned usual)
     return effort_is_long() ? 10 * usual : usual;
 }
 
-/* For a program in which this test covers all that its threads share: the thread sanitizer skips
- * the others, but for the long form. */
+/* Under the thread sanitizer, only this test of the program runs, but for the long form. */
 #ifdef __SANITIZE_THREAD__
 #define ONLY_THREADED_TEST(test) cmocka_set_test_filter(effort_is_long() ? NULL : #test)
 #else
