@@ -79,7 +79,7 @@ static void agree_on_time(struct peers *p)
     node_id nodes[CLUSTER_NODES_MAX];
     for (size_t i = 0; i < map->n_nodes; i++)
         nodes[i] = map->nodes[i].id;
-    clocks_hear(&p->clocks, t->board->node, p->wall_ms, t->now);
+    clocks_hear(&p->clocks, t->board->node, p->wall_ms, t->now, t->now);
     if (clocks_agree(&p->clocks, nodes, map->n_nodes, t->now))
         t->board->time_ahead = p->clocks.ahead_ms;
 }
@@ -192,7 +192,8 @@ static void learn(struct peers *p, const struct mail *m, const struct hello *g)
     sender->has_map = g->epoch > 0;
     members_raise_rules(&p->members, g->rules);
     board_put_members(t->board, &p->members);
-    clocks_hear(&p->clocks, from, g->wall_ms, t->now);
+    if (m->envelope.type == MESSAGE_HELLO_REPLY && m->envelope.request_id <= (uint64_t)t->now)
+        clocks_hear(&p->clocks, from, g->wall_ms, (msec_t)m->envelope.request_id, t->now);
     if (!p->clocks.is_agreed)
         agree_on_time(p);
     for (const struct hello_settled *s = g->settled; s < g->settled + g->n_settled; s++) {

@@ -207,6 +207,33 @@ class WatchTest(ClusterTest):
         out = c.ctl("watch", "unwatched", "--once", "--cursor-file", self.cursor + ".unwatched", check=False)
         self.assertIn("has not kept all transitions", out.stderr)
 
+    def test_a_shard_that_takes_events_without_knowing_the_time_says_so(self):
+        c = self.cluster
+        c.ctl("segment", "define", "vips", "tag(vip)")
+        c.ctl("segment", "define", "known", "tag(known)")
+        c.events([tagged(i, "known") for i in range(40)])
+        out = c.ctl("watch", "known", "--once", "--from", "start", "--json", "--ids", "phone").stdout
+        of_node_2 = [e["ids"]["phone"][0] for e in map(json.loads, out.splitlines()) if e.get("shard") == 1]
+        self.assertTrue(of_node_2)
+        c.ctl("watch", "vips", "--once")
+        c.kill("node-2")
+        out = c.ctl("watch", "vips", "--once", "--cursor-file", self.cursor, check=False)
+        self.assertIn("not every shard answers", out.stderr)
+        c.kill("node-1")  # alone, node 2 is no majority
+        c.kill("router-1")
+        c.start_node(2)
+        c.start_router(1)
+        c.events([event(ids={"phone": phone}, tags={"add": ["vip"]}) for phone in of_node_2])
+        c.start_node(1)
+        c.wait_serving()
+        out = c.ctl("watch", "vips", "--once", "--cursor-file", self.cursor, check=False)
+        self.assertIn("without knowing the time", out.stderr)
+        os.remove(self.cursor)
+        self.once()
+        c.events([tagged(i, "vip") for i in range(100, 140)])
+        self.once()
+        self.assertEqual(len(self.told.members), 40)
+
     def test_a_long_poll_brings_news_at_once_and_ctrl_c_ends_it(self):
         c = self.cluster
         c.ctl("segment", "define", "vips", "tag(vip)")

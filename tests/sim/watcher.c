@@ -196,7 +196,7 @@ struct mail *watcher_serve(struct hosted *h, const struct mail *request)
     for (const struct command *c = list; c < list + n; c++) {
         struct reply r = {0};
         if (range_fits(h->live.state, c, &r) &&
-            watch_rows_read(h->live.state, c, &w->scratch, &r, &err) != ERR_OK)
+            watch_rows_read(h->live.state, c, request->number, &w->scratch, &r, &err) != ERR_OK)
             r = (struct reply){.status = REPLY_ERROR, .error = err.code};
         reply_encode(&r, &out);
     }

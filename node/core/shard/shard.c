@@ -521,6 +521,7 @@ static void refuse(struct shard *s, struct mail *m)
  * watchers ask all the time, so no shard would fall quiet. */
 static void take_watch(struct shard *s, struct mail *m)
 {
+    m->number = (uint64_t)writes_undated_until_ms(&s->writes);
     if (!s->group.role.leader)
         turn_redirect(s->turn, m, group_leader(&s->group));
     else if (s->applier.mirror.is_on)

@@ -5,6 +5,7 @@
 enum {
     FLYING_MAX = 4,
     MINUTE_MS = 60000,
+    TIME_WAIT_MS = 1000,
     ENTRY_BYTES = 2 << 20,   /* the request that reaches this ends its entry */
     BACKLOG_BYTES = 8 << 20, /* committed and not applied: no more is submitted */
     MEMTABLE_OVERFLOW = 4    /* times the limit: writes are refused until a checkpoint ends */
@@ -73,6 +74,14 @@ msec_t writes_time_ms(const struct writes *w)
     msec_t now = board_time_ms(w->group->turn->board, w->group->turn->now);
     msec_t least = w->cause_ms > w->applier->time_ms ? w->cause_ms : w->applier->time_ms;
     return now > least ? now : least;
+}
+
+msec_t writes_undated_until_ms(const struct writes *w)
+{
+    if (w->undated_ms == 0)
+        return 0;
+    msec_t time_ms = board_time_ms(w->group->turn->board, w->undated_ms);
+    return time_ms ? time_ms : INT64_MAX;
 }
 
 msec_t writes_next_minute_ms(const struct writes *w)
@@ -173,6 +182,21 @@ bool writes_mirror(struct writes *w, uint64_t first, struct bytes entries)
     return submit(w, b);
 }
 
+/* A node that has just started learns the time within moments, and requests wait for that. Without
+ * a majority of the nodes it cannot, and they go on. */
+static bool awaits_time(struct writes *w)
+{
+    struct turn *t = w->group->turn;
+    if (board_time_ms(t->board, t->now) != 0)
+        return false;
+    if (w->wait_until_ms == 0)
+        w->wait_until_ms = t->now + TIME_WAIT_MS;
+    if (t->now < w->wait_until_ms)
+        return true;
+    w->undated_ms = t->now;
+    return false;
+}
+
 static void submit_waiting(struct writes *w)
 {
     struct batch *b = begin_entry(w);
@@ -216,7 +240,7 @@ void writes_step(struct writes *w)
         writes_abandon(w);
     else if (w->flying && w->flying->term != g->role.term)
         abandon_flying(w);
-    while (w->waiting.first && can_submit_own(w))
+    while (w->waiting.first && can_submit_own(w) && !awaits_time(w))
         submit_waiting(w);
     if (w->flying && g->durable_seq == g->written_seq) /* only the followers are missing */
         group_hedge(g, g->progress_ms);

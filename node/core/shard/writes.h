@@ -15,6 +15,9 @@ struct writes {
     struct batch *flying; /* submitted, in log order */
     size_t n_flying;
     msec_t cause_ms; /* the greatest clock that a router has sent */
+    /* While the node does not know the time. Monotonic; 0: never. */
+    msec_t wait_until_ms; /* requests wait for the time until then */
+    msec_t undated_ms;    /* the last requests were logged without it then */
 };
 
 /* Takes a SHARD_WRITE. */
@@ -33,6 +36,9 @@ bool writes_have_room(const struct writes *w);
 /* The time of the next entry: the cluster's, but never before that of an applied entry, or before
  * the clock of a request. */
 msec_t writes_time_ms(const struct writes *w);
+/* The true time of the last requests that it logged without knowing the time: their entries are
+ * dated too early. 0: there are none. INT64_MAX: the time is still unknown. */
+msec_t writes_undated_until_ms(const struct writes *w);
 /* The time from which the log lacks a minute that a watch reads; INT64_MAX: no watch does. */
 msec_t writes_next_minute_ms(const struct writes *w);
 /* True: the next entry will begin with a new day, or with such a minute. */

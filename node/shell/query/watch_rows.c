@@ -160,13 +160,17 @@ static enum error_code take_moved(struct reading *r, struct error *err)
 
 /* --- a read --- */
 
-enum error_code watch_rows_read(struct state *s, const struct command *c, struct arena *arena,
-                                struct reply *out, struct error *err)
+enum error_code watch_rows_read(struct state *s, const struct command *c, uint64_t undated_ms,
+                                struct arena *arena, struct reply *out, struct error *err)
 {
     struct reading r = {.index = s->index, .command = c, .shard = s->options.shard};
     struct index_watch_place place = {(enum index_watch_from)c->version, c->cursor, c->profile};
     if (c->version > INDEX_WATCH_AFTER || c->limit == 0 || c->limit > EVENTS_MAX)
         return error_set(err, ERR_INVALID, "expected a place, and a limit of 1 to %d", EVENTS_MAX);
+    if (place.from == INDEX_WATCH_NOW && place.member > 0 && undated_ms >= place.member)
+        return error_set(err, ERR_TOO_OLD,
+                         "it did not answer when the watch began, and has since taken writes "
+                         "without knowing the time");
     r.events = arena_alloc(arena, c->limit * sizeof *r.events);
     if (!r.events)
         return error_set(err, ERR_NOMEM, "no memory left for transitions");

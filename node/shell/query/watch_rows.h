@@ -8,8 +8,8 @@
 
 #include <state/state.h>
 
-/* The answer lives in `arena`. */
-enum error_code watch_rows_read(struct state *s, const struct command *c, struct arena *arena,
-                                struct reply *out, struct error *err);
+/* `undated_ms` is the `number` of the MAIL_WATCH. The answer lives in `arena`. */
+enum error_code watch_rows_read(struct state *s, const struct command *c, uint64_t undated_ms,
+                                struct arena *arena, struct reply *out, struct error *err);
 
 #endif

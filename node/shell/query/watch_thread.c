@@ -61,7 +61,7 @@ static void read_one(struct look *l, const struct command *c, struct reply *out)
     struct arena *arena = &l->thread->arena;
     uint64_t catalogue = atomic_load(&l->state->watches_catalogue);
     enum error_code code = command_is_watch(c->type)
-                               ? watch_rows_read(l->state, c, arena, out, &err)
+                               ? watch_rows_read(l->state, c, l->message->number, arena, out, &err)
                                : error_set(&err, ERR_MALFORMED, "not a read of a watch");
     if (code != ERR_OK) {
         struct bytes text = arena_copy(arena, bytes_of_str(err.msg));

@@ -137,13 +137,22 @@ static void count_bundle(struct rig_counts *counts, struct bytes message)
         counts->raft_items += item.type == BUNDLE_RAFT;
 }
 
+static bool is_lost(node_id from, node_id to, const struct mail *m)
+{
+    struct envelope e;
+    if (to > RIG_NODES || rig.nodes[from].is_cut_off || rig.nodes[to].is_cut_off)
+        return true;
+    return rig.loses_hello_replies && envelope_decode(buf_bytes(&m->bytes), &e, NULL) == ERR_OK &&
+           e.type == MESSAGE_HELLO_REPLY;
+}
+
 /* A connection has the number of its node; 0 is the test's. */
 static void transmit(node_id from, struct mail *m)
 {
     node_id to = m->kind == MAIL_SEND ? m->node : (node_id)m->peer.id;
     if (to == 0) {
         mails_push(&rig.answers, m);
-    } else if (to > RIG_NODES || rig.nodes[from].is_cut_off || rig.nodes[to].is_cut_off) {
+    } else if (is_lost(from, to, m)) {
         mail_free(m);
     } else {
         count_bundle(&rig.nodes[to].counts, buf_bytes(&m->bytes));
@@ -219,7 +228,7 @@ void rig_release(node_id node)
     rig_run(0);
 }
 
-static void open_nodes(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules,
+static void make_nodes(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules,
                        const struct node_limits *limits)
 {
     char text[600];
@@ -252,25 +261,38 @@ static void open_nodes(unsigned n_shards, unsigned n_replicas, uint16_t n_loops,
             .n_loops = n_loops,
             .limits = limits ? *limits : node_limits_of(rig.config, RIG_MEMORY_BYTES)});
     }
+}
+
+static void settle(void)
+{
     rig_run(10000);
-    for (shard_id i = 0; i < n_shards; i++)
+    for (shard_id i = 0; i < rig.slots.n_shards; i++)
         assert_true(rig_status(rig.slots.shards[i].holders[0].node, i).is_leader);
     rig_reset_counts();
 }
 
 void rig_open(unsigned n_shards, unsigned n_replicas, uint16_t n_loops)
 {
-    open_nodes(n_shards, n_replicas, n_loops, RULES_NEWEST, NULL);
+    rig_open_with_rules(n_shards, n_replicas, n_loops, RULES_NEWEST);
 }
 
 void rig_open_with_rules(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules)
 {
-    open_nodes(n_shards, n_replicas, n_loops, rules, NULL);
+    make_nodes(n_shards, n_replicas, n_loops, rules, NULL);
+    settle();
 }
 
 void rig_open_with_limits(unsigned n_shards, unsigned n_replicas, struct node_limits limits)
 {
-    open_nodes(n_shards, n_replicas, 2, RULES_NEWEST, &limits);
+    make_nodes(n_shards, n_replicas, 2, RULES_NEWEST, &limits);
+    settle();
+}
+
+void rig_open_without_time(void)
+{
+    make_nodes(1, 3, 1, RULES_NEWEST, NULL);
+    rig.loses_hello_replies = true;
+    settle();
 }
 
 int rig_close(void **state)

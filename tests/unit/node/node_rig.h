@@ -35,6 +35,7 @@ struct rig_node {
 extern struct rig {
     msec_t now;
     uint16_t n_loops;
+    bool loses_hello_replies;
     struct cluster_config *config;
     struct cluster_map slots;
     struct rig_node nodes[1 + RIG_NODES]; /* by id */
@@ -48,6 +49,8 @@ void rig_open(unsigned n_shards, unsigned n_replicas, uint16_t n_loops);
 void rig_open_with_rules(unsigned n_shards, unsigned n_replicas, uint16_t n_loops, uint32_t rules);
 /* The same with two loops and these limits. */
 void rig_open_with_limits(unsigned n_shards, unsigned n_replicas, struct node_limits limits);
+/* One shard with three replicas, whose nodes have not learned the time: see loses_hello_replies. */
+void rig_open_without_time(void);
 int rig_close(void **state);
 /* 0: until nothing happens any more at the present time. */
 void rig_run(msec_t ms);

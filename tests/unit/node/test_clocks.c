@@ -23,7 +23,7 @@ static int setup(void **state)
 static msec_t off_by(const msec_t *off, size_t n, size_t of, msec_t mono)
 {
     for (size_t i = 0; i < n; i++)
-        clocks_hear(&c, nodes[i], NOW + mono + off[i], mono);
+        clocks_hear(&c, nodes[i], NOW + mono + off[i], mono, mono);
     assert_true(clocks_agree(&c, nodes, of, mono));
     return c.ahead_ms - NOW;
 }
@@ -67,11 +67,11 @@ static void test_nobody_is_ahead_alone(void **state)
 static void test_time_is_unknown_until_a_majority_agrees(void **state)
 {
     (void)state;
-    clocks_hear(&c, 1, NOW + 200 * DAY, 0);
+    clocks_hear(&c, 1, NOW + 200 * DAY, 0, 0);
     assert_false(clocks_agree(&c, nodes, 3, 0));
-    clocks_hear(&c, 2, NOW, 0);
+    clocks_hear(&c, 2, NOW, 0, 0);
     assert_false(clocks_agree(&c, nodes, 3, 0));
-    clocks_hear(&c, 3, NOW, 0);
+    clocks_hear(&c, 3, NOW, 0, 0);
     assert_true(clocks_agree(&c, nodes, 3, 0));
     assert_int_equal(c.ahead_ms, NOW);
 }
@@ -88,7 +88,7 @@ static void test_time_goes_on_while_a_majority_is_away(void **state)
 static void test_a_node_that_starts_alone_never_trusts_its_clock(void **state)
 {
     (void)state;
-    clocks_hear(&c, 1, NOW + 200 * DAY, DAY);
+    clocks_hear(&c, 1, NOW + 200 * DAY, DAY, DAY);
     assert_false(clocks_agree(&c, nodes, 3, DAY));
 }
 
@@ -102,9 +102,21 @@ static void test_a_slow_clock_does_not_decide_while_a_node_is_away(void **state)
 static void test_nodes_that_have_left_do_not_count(void **state)
 {
     (void)state;
-    clocks_hear(&c, 9, NOW + 200 * DAY, 0);
-    clocks_hear(&c, 8, NOW + 200 * DAY, 0);
+    clocks_hear(&c, 9, NOW + 200 * DAY, 0, 0);
+    clocks_hear(&c, 8, NOW + 200 * DAY, 0, 0);
     assert_int_equal(OFF_BY(3, 0, 0, 0, 0), 0);
+}
+
+static void test_late_replies_move_the_time_only_beyond_their_range(void **state)
+{
+    (void)state;
+    assert_int_equal(OFF_BY(3, 0, 0, 0, 0), 0);
+    for (node_id node = 2; node <= 3; node++)
+        clocks_hear(&c, node, NOW + 1001, 1000, 6000);
+    assert_int_equal(OFF_BY(3, 6000, 0), 0);
+    for (node_id node = 2; node <= 3; node++)
+        clocks_hear(&c, node, NOW + 7000 - DAY, 7000, 9000);
+    assert_int_equal(OFF_BY(3, 9000, 0), -DAY);
 }
 
 int main(void)
@@ -119,6 +131,7 @@ int main(void)
         cmocka_unit_test_setup(test_a_node_that_starts_alone_never_trusts_its_clock, setup),
         cmocka_unit_test_setup(test_a_slow_clock_does_not_decide_while_a_node_is_away, setup),
         cmocka_unit_test_setup(test_nodes_that_have_left_do_not_count, setup),
+        cmocka_unit_test_setup(test_late_replies_move_the_time_only_beyond_their_range, setup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -91,6 +91,48 @@ static void test_older_rules_neither_tell_nor_need_a_clock(void **state)
     assert_int_equal(ask(holder(0), 0, READ, 0).clock_ms, 0);
 }
 
+static msec_t time_at(size_t i)
+{
+    return board_time_ms(node_board(rig.nodes[holder(i)].core), rig.now);
+}
+
+static void test_a_write_waits_until_its_node_knows_the_time(void **state)
+{
+    (void)state;
+    rig_open_without_time();
+    assert_int_equal(time_at(0), 0);
+    assert_int_equal(ask(holder(0), 0, WRITE, 1).code, ERR_NOT_FOUND);
+    rig.loses_hello_replies = false;
+    rig_run(200);
+    struct rig_answer a = rig_answer();
+    assert_int_equal(a.code, ERR_OK);
+    assert_in_range(time_at(0) - a.clock_ms, 0, 200);
+}
+
+static void test_without_the_time_only_the_first_writes_wait(void **state)
+{
+    (void)state;
+    rig_open_without_time();
+    rig_send_with_clock(holder(0), 0, 0, WRITE, 7);
+    rig_run(1100);
+    assert_int_equal(rig_answer().clock_ms, 7);
+    assert_int_equal(ask(holder(0), 0, WRITE, 8).clock_ms, 8);
+}
+
+static void test_hellos_that_have_waited_turn_no_time_back(void **state)
+{
+    (void)state;
+    rig_open(1, 3, 1);
+    msec_t ahead = time_at(0) - rig.now;
+    for (msec_t stall = 1500; stall < 4000; stall += 370) {
+        rig.nodes[holder(0)].is_stalled[0] = true;
+        rig_run(stall);
+        rig.nodes[holder(0)].is_stalled[0] = false;
+        rig_run(0);
+        assert_int_equal(time_at(0) - rig.now, ahead);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -100,6 +142,9 @@ int main(void)
         cmocka_unit_test_teardown(test_the_clock_rises_before_a_worker_applies, rig_close),
         cmocka_unit_test_teardown(test_a_write_without_a_clock_only_learns_it, rig_close),
         cmocka_unit_test_teardown(test_older_rules_neither_tell_nor_need_a_clock, rig_close),
+        cmocka_unit_test_teardown(test_a_write_waits_until_its_node_knows_the_time, rig_close),
+        cmocka_unit_test_teardown(test_without_the_time_only_the_first_writes_wait, rig_close),
+        cmocka_unit_test_teardown(test_hellos_that_have_waited_turn_no_time_back, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

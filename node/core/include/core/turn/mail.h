@@ -73,7 +73,7 @@ enum mail_kind {
     MAIL_NEWS,         /* the shard's watched segments have new transitions */
     MAIL_QUERY,        /* received_ms, age_ms */
     MAIL_CANCEL_QUERY, /* see mails_cancel */
-    MAIL_WATCH,
+    MAIL_WATCH,        /* number: until this time, the shard's entries may be dated too early */
     MAIL_SERVE_COPY,
     MAIL_STATUS,
 
