@@ -118,6 +118,16 @@ const struct ghost *people_of_identity(struct world *w, uint32_t id)
     return w->lives->now[id] ? ghost_find(w, w->lives->now[id]->holder) : NULL;
 }
 
+/* A witness is a digest, which does not tell the lives of its identity apart. */
+static bool is_last_life(const struct lives *l, const struct life *life)
+{
+    for (const struct life *later = life + 1; later < l->all + l->n; later++) {
+        if (later->id == life->id)
+            return false;
+    }
+    return true;
+}
+
 const struct ghost *people_of_one_id(struct world *w, one_id p, bool *is_known)
 {
     const struct ghost *g = ghost_find(w, p);
@@ -127,7 +137,7 @@ const struct ghost *people_of_one_id(struct world *w, one_id p, bool *is_known)
     if (ghost_is_person(w, g))
         return g;
     const struct life *witness = w->lives->witness[g - w->ghosts];
-    *is_known = witness && !witness->is_former && life_of(w->lives, witness->digest) == witness;
+    *is_known = witness && !witness->is_former && is_last_life(w->lives, witness);
     for (size_t i = 0; i < w->n_ghosts && *is_known; i++) { /* a tombstone on its way has gone */
         const struct ghost *t = &w->ghosts[i];
         *is_known = !(t->dropped && t->state == PROFILE_REDIRECT && !t->born_merging &&
