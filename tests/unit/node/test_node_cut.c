@@ -114,7 +114,9 @@ static void test_without_the_time_only_the_first_writes_wait(void **state)
     (void)state;
     rig_open_without_time();
     rig_send_with_clock(holder(0), 0, 0, WRITE, 7);
-    rig_run(1100);
+    rig_run(900);
+    assert_int_equal(rig_answer().code, ERR_NOT_FOUND);
+    rig_run(200);
     assert_int_equal(rig_answer().clock_ms, 7);
     assert_int_equal(ask(holder(0), 0, WRITE, 8).clock_ms, 8);
 }
