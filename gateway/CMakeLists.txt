@@ -1,4 +1,4 @@
-foreach(part begin http console imports ingest mask people reads push session status shell)
+foreach(part webhook_start http console imports ingest mask people reads push session status shell)
     add_subdirectory(${part})
 endforeach()
 

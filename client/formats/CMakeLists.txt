@@ -7,13 +7,16 @@ oneid_layer(formats
             include/formats/history.h include/formats/table.h include/formats/token.h include/formats/value.h
             include/formats/sidebar.h include/formats/statement.h include/formats/people.h
             include/formats/multipart.h include/formats/refused.h include/formats/shared_keys.h
-    SOURCES charset.c csv.c csv_cell.c csv_event.c csv_guess.c csv_guess_order.c csv_names.c csv_order.c csv_time.c
-            document.c event_line.c export.c gzip.c history.c names.c order_line.c profile.c profile_api.c query.c
-            sdk_batch.c sdk_details.c sdk_event.c sdk_identities.c sdk_names.c sdk_order.c sdk_places.c sdk_segment.c
-            sdk_sensors.c sdk_slim.c sdk_time.c sdk_values.c
-            job.c overlap.c sign_in.c multipart.c refused.c shared_keys.c
-            json_table.c segments.c table.c token.c value.c
-            csv_guess_person.c csv_guess_text.c csv_list.c csv_status.c sidebar.c statement.c people.c
+    PARTS table sdk answer
+    SOURCES document.c event_line.c gzip.c multipart.c names.c order_line.c query.c sign_in.c token.c value.c
+            answer/export.c answer/history.c answer/job.c answer/overlap.c answer/people.c answer/profile.c
+            answer/profile_api.c answer/refused.c answer/segments.c answer/shared_keys.c answer/sidebar.c
+            answer/statement.c answer/table.c
+            sdk/sdk_batch.c sdk/sdk_details.c sdk/sdk_event.c sdk/sdk_identities.c sdk/sdk_names.c sdk/sdk_order.c
+            sdk/sdk_places.c sdk/sdk_segment.c sdk/sdk_sensors.c sdk/sdk_slim.c sdk/sdk_time.c sdk/sdk_values.c
+            table/charset.c table/csv.c table/csv_cell.c table/csv_event.c table/csv_guess.c table/csv_guess_order.c
+            table/csv_guess_person.c table/csv_guess_text.c table/csv_list.c table/csv_names.c table/csv_order.c
+            table/csv_status.c table/csv_time.c table/json_table.c
     USES oneid_client oneid_cluster oneid_segment
     OWNS PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::ZLIB)
 
@@ -21,7 +24,9 @@ oneid_layer(formats
 # loads libzip and expat.
 oneid_layer(unpack
     HEADERS include/formats/unpack.h
-    SOURCES json_split.c unpack.c workbook.c workbook_number.c workbook_part.c workbook_sheet.c
+    PARTS table
+    SOURCES table/json_split.c table/unpack.c table/workbook.c table/workbook_number.c table/workbook_part.c
+            table/workbook_sheet.c
     USES oneid_formats
     OWNS PkgConfig::ZIP PkgConfig::EXPAT)
 set_source_files_properties(multipart.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # memmem

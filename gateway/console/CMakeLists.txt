@@ -1,5 +1,5 @@
-# The console's files, bundled from console/ into a table.
-set(source ${PROJECT_SOURCE_DIR}/console)
+# The console's files, bundled from src/ into a table.
+set(source ${CMAKE_CURRENT_SOURCE_DIR})
 set(table ${CMAKE_CURRENT_BINARY_DIR}/generated/console_files.inc)
 file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/generated)
 find_program(ONEID_NODE NAMES node nodejs)

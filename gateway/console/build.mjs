@@ -1,5 +1,5 @@
 // Bundles the console, and writes its files as a table for gateway/console/files.c.
-// Usage: node console/build.mjs OUTPUT. It prints nothing, or with --sizes the compressed size of each file.
+// Usage: node gateway/console/build.mjs OUTPUT. It prints nothing, or with --sizes the compressed size of each file.
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';

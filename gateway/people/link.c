@@ -1,4 +1,5 @@
-/* Foresees a shard's verdict on a link (node/profiles/limits.c) from the graphs of both people. */
+/* Foresees a shard's verdict on a link (node/profiles/identity/limits.c) from the graphs of both
+ * people. */
 #include "change.h"
 
 #include <base/hash.h>

@@ -1,11 +1,19 @@
 oneid_layer(profiles
     HEADERS include/profiles/machine.h include/profiles/lineage.h include/profiles/split.h include/profiles/reshard.h
-    SOURCES ahead.c apply.c behaviour.c bounds.c check.c content.c emit.c emit_rows.c flight.c limits.c machine.c map.c
-            memory.c merge.c overflow.c profile.c read.c record.c rows.c rules.c schema.c segments.c table.c view.c walk.c
-            barrier.c bookmarks.c erase.c ignored.c newest.c number_set.c part.c preview.c refused.c watches.c causes.c
-            ledger.c lots.c spend.c statement.c forgetting.c tombstones.c
-            book.c filing.c records_apply.c records_move.c records_statement.c records_upkeep.c refunds.c sheet.c
-            standing.c history.c history_item.c aliases.c lineage.c reerase.c archives.c inspect.c mend.c
-            person.c person_data.c person_events.c sidebar.c sizes.c update.c activity.c split.c prune.c reshard.c
+    PARTS identity records points person catalogue upkeep
+    SOURCES apply.c machine.c number_set.c rows.c table.c
+            catalogue/activity.c catalogue/archives.c catalogue/bookmarks.c catalogue/ignored.c catalogue/map.c
+            catalogue/rules.c catalogue/schema.c catalogue/segments.c catalogue/sizes.c catalogue/watches.c
+            identity/aliases.c identity/barrier.c identity/causes.c identity/erase.c identity/flight.c
+            identity/limits.c identity/lineage.c identity/merge.c identity/newest.c identity/part.c identity/preview.c
+            identity/reerase.c identity/refused.c identity/tombstones.c
+            person/behaviour.c person/bounds.c person/content.c person/emit.c person/emit_rows.c person/memory.c
+            person/overflow.c person/person.c person/person_data.c person/person_events.c person/profile.c
+            person/read.c person/record.c person/sidebar.c person/update.c person/view.c
+            points/ledger.c points/lots.c points/spend.c points/statement.c
+            records/book.c records/filing.c records/history.c records/history_item.c records/records_apply.c
+            records/records_move.c records/records_statement.c records/records_upkeep.c records/refunds.c
+            records/sheet.c records/standing.c
+            upkeep/ahead.c upkeep/check.c upkeep/forgetting.c upkeep/inspect.c upkeep/mend.c upkeep/prune.c
+            upkeep/reshard.c upkeep/split.c upkeep/walk.c
     USES oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)
-target_include_directories(oneid_profiles PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

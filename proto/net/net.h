@@ -1,4 +1,4 @@
-/* The state that the endpoints of a process share. Private to net/. */
+/* The state that the endpoints of a process share. Private to proto/net/. */
 #ifndef PROTO_NET_NET_H
 #define PROTO_NET_NET_H
 

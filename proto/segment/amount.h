@@ -1,4 +1,4 @@
-/* Literals as exact amounts, and comparisons as inclusive bounds. Private to segment/. */
+/* Literals as exact amounts, and comparisons as inclusive bounds. Private to proto/segment/. */
 #ifndef SEGMENT_AMOUNT_H
 #define SEGMENT_AMOUNT_H
 

@@ -1,4 +1,4 @@
-/* Shared by format.c (conditions) and format_measure.c. Private to segment/.
+/* Shared by format.c (conditions) and format_measure.c. Private to proto/segment/.
  * `in_full`: computed traits are written out. */
 #ifndef SEGMENT_FORMAT_H
 #define SEGMENT_FORMAT_H

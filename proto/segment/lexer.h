@@ -1,4 +1,4 @@
-/* The tokens of the segment language. Private to segment/.
+/* The tokens of the segment language. Private to proto/segment/.
  *
  * lexer_init validates the whole text as UTF-8 once; later code only counts characters. A token's
  * text borrows from the input, or lives in the arena if it had escapes. */

@@ -1,4 +1,4 @@
-/* Shared by the files of the parser. Private to segment/.
+/* Shared by the files of the parser. Private to proto/segment/.
  *
  * One descent without backtracking reads conditions and measures alike, and each rule gives an
  * operand. A literal stays a token until its place says what it is, so `gold` can become a text, a

@@ -1,5 +1,5 @@
 /* One saved segment or computed trait: its text, parsed once and shared between catalogues. Private
- * to segment/. */
+ * to proto/segment/. */
 #ifndef SEGMENT_SAVED_H
 #define SEGMENT_SAVED_H
 

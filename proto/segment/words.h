@@ -1,4 +1,4 @@
-/* The words of measures, for the parser and for the canonical text. Private to segment/. */
+/* The words of measures, for the parser and for the canonical text. Private to proto/segment/. */
 #ifndef SEGMENT_WORDS_H
 #define SEGMENT_WORDS_H
 

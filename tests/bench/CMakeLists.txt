@@ -16,7 +16,7 @@ target_link_libraries(aggregates_bench PRIVATE oneid_warnings oneid_bench_common
 
 add_executable(measures_bench measures_bench.c)
 target_link_libraries(measures_bench PRIVATE oneid_warnings oneid_bench_common oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(measures_bench PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(measures_bench PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 
 add_custom_target(bench_programs DEPENDS measures_bench aggregates_bench lines_bench index_bench oneidctl oneid-load oneid-node oneid-router oneid-gateway
     oneid-backup)

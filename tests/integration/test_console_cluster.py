@@ -9,8 +9,8 @@ import unittest
 import browser
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGE = ROOT / "console/src/pages/cluster"
-ESBUILD = ROOT / "console/node_modules/.bin/esbuild"
+PAGE = ROOT / "gateway/console/src/pages/cluster"
+ESBUILD = ROOT / "gateway/console/node_modules/.bin/esbuild"
 
 
 class ClusterPageTest(browser.ConsoleTest):
@@ -43,8 +43,8 @@ class ClusterPageTest(browser.ConsoleTest):
 
 class TitlesTest(unittest.TestCase):
     def test_each_finding_and_warning_has_a_title(self):
-        findings = re.findall(r'X\(\w+, "(\w+)"\)', (ROOT / "health/include/health/health.h").read_text())
-        warnings = re.findall(r'\{\s*"(\w+)",', (ROOT / "health/warnings.c").read_text())
+        findings = re.findall(r'X\(\w+, "(\w+)"\)', (ROOT / "client/health/include/health/health.h").read_text())
+        warnings = re.findall(r'\{\s*"(\w+)",', (ROOT / "client/health/warnings.c").read_text())
         self.assertCountEqual(re.findall(r"^  (\w+): \[", (PAGE / "kinds.ts").read_text("utf-8"), re.M),
                               findings + warnings)
 

@@ -17,8 +17,8 @@ from harness import PATIENT, SCHEMA, WAIT_S, Cluster, free_ports
 from outsider import BUILD, PYTHON, setting
 
 PROGRAMS = ROOT / "tests/integration/old_library"
-HEADER = ROOT / "compat/library/include/oneid/oneid.h"
-SHIM = BUILD / "compat/library"
+HEADER = ROOT / "client/compat/include/oneid/oneid.h"
+SHIM = BUILD / "client/compat"
 TRAITS = "traits:\n  - {name: height, type: number}\n  - {name: likes, type: set}\n"
 CALLS_SCHEMA = "strict: true\n" + SCHEMA.replace("traits:\n", TRAITS)
 LATER = """liboneid 0.1.0

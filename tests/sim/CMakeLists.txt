@@ -6,7 +6,7 @@ add_executable(sim main.c world.c plan.c net.c chaos.c image.c model.c hosts.c j
     causes.c restore.c census.c resend.c generation.c mutation.c archivers.c shelf.c spans.c
     cut.c going_back.c salvage.c forks.c reshape.c split_lies.c watcher.c
     ${PROJECT_SOURCE_DIR}/node/shell/query/range.c ${PROJECT_SOURCE_DIR}/node/shell/query/watch_rows.c)
-target_include_directories(sim PRIVATE ${PROJECT_SOURCE_DIR}/node/profiles ${PROJECT_SOURCE_DIR}/node/core/shard
+target_include_directories(sim PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS> ${PROJECT_SOURCE_DIR}/node/core/shard
     ${PROJECT_SOURCE_DIR}/node/raft ${PROJECT_SOURCE_DIR}/node/shell ${PROJECT_SOURCE_DIR}/router/watch)
 target_link_libraries(sim PRIVATE oneid_warnings oneid_test_relaxed oneid_fake_replica
     oneid_archive_inside oneid_follow oneid_restore oneid_offline oneid_node_core oneid_raft oneid_router_core oneid_watch oneid_count oneid_segment_index oneid_profiles oneid_store oneid_proto
@@ -29,11 +29,11 @@ if(ONEID_LTO)
     get_target_property(callers oneid_node_core SOURCES)
     list(FILTER callers INCLUDE REGEX "^shard/")
     list(TRANSFORM callers PREPEND node/core/)
-    list(APPEND callers node/core/peers.c node/state/state.c node/profiles/schema.c segment/catalogue_build.c
-        backup/offline/offline.c backup/archive/archive.c router/watch/watch_batch.c
-        node/segment_index/hold.c node/segment_index/gate.c node/segment_index/eval.c)
-    foreach(name book content emit erase filing forgetting merge profile records_apply records_move
-            records_upkeep spend)
+    list(APPEND callers node/core/peers.c node/state/state.c node/profiles/catalogue/schema.c proto/segment/catalogue_build.c
+        tools/backup/offline/offline.c tools/backup/archive/archive.c router/watch/watch_batch.c
+        node/segment_index/query/hold.c node/segment_index/data/gate.c node/segment_index/query/eval.c)
+    foreach(name records/book person/content person/emit identity/erase records/filing upkeep/forgetting
+            identity/merge person/profile records/records_apply records/records_move records/records_upkeep points/spend)
         list(APPEND callers node/profiles/${name}.c)
     endforeach()
     list(TRANSFORM callers PREPEND ${PROJECT_SOURCE_DIR}/)

@@ -1,5 +1,6 @@
-/* The simulated shell of the real archiver core, the counterpart of backup/follow/shell. Archivers
- * crash, stop, run once or follow, and at times two run at once. They write a real archive. */
+/* The simulated shell of the real archiver core, the counterpart of tools/backup/follow/shell.
+ * Archivers crash, stop, run once or follow, and at times two run at once. They write a real
+ * archive. */
 #ifndef SIM_ARCHIVERS_H
 #define SIM_ARCHIVERS_H
 

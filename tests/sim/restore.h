@@ -1,5 +1,5 @@
 /* After a run with plan.restores: cuts the committed logs at many times, replays them with
- * backup/offline, and checks each cut. */
+ * tools/backup/offline, and checks each cut. */
 #ifndef SIM_RESTORE_H
 #define SIM_RESTORE_H
 

@@ -3,7 +3,7 @@ include(GNUInstallDirs)
 add_library(oneid_convert OBJECT
     cluster_file.c folders.c fragments.c identities.c main.c nodes.c old_cluster.c old_file.c shards.c)
 target_include_directories(oneid_convert PRIVATE
-    ${PROJECT_SOURCE_DIR}/cluster ${PROJECT_SOURCE_DIR}/node/profiles ${PROJECT_SOURCE_DIR}/node/store)
+    ${PROJECT_SOURCE_DIR}/proto/cluster $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS> ${PROJECT_SOURCE_DIR}/node/store)
 target_link_libraries(oneid_convert PUBLIC oneid_warnings oneid_node_core PkgConfig::LMDB)
 
 add_executable(oneid-convert)

@@ -16,7 +16,7 @@ struct calendar {
     int32_t starts[3]; /* of the year before, of this year, and of the next */
 };
 
-/* The radius that segment/value.c has. */
+/* The radius that proto/segment/value.c has. */
 #define EARTH_METRES 6371008.8
 
 /* Two circles around a place, as limits of the haversine, which rises with the distance. */

@@ -1,4 +1,5 @@
-/* The roles and limits of a key, as plain values. net/ reads them from the allowed-keys file. */
+/* The roles and limits of a key, as plain values. proto/net/ reads them from the allowed-keys file.
+ */
 #ifndef PROTO_ROLE_H
 #define PROTO_ROLE_H
 

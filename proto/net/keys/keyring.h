@@ -1,4 +1,4 @@
-/* The keys of a process, as servers and links use them (security.c). Private to net/. */
+/* The keys of a process, as servers and links use them (security.c). Private to proto/net/. */
 #ifndef PROTO_KEYRING_H
 #define PROTO_KEYRING_H
 

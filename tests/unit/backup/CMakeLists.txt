@@ -1,4 +1,4 @@
-# Tests of backup/.
+# Tests of tools/backup/.
 oneid_test(NAME test_archive SOURCES test_archive.c archive_rig.c USES oneid_archive_inside THREADS)
 target_link_options(test_archive PRIVATE -Wl,--wrap=link)
 oneid_test(NAME test_archive_history SOURCES test_archive_history.c archive_rig.c USES oneid_archive_inside)
@@ -12,9 +12,9 @@ target_link_libraries(oneid_erased_rig PUBLIC oneid_offline oneid_prepare
 foreach(name test_erased test_erased_gaps test_erased_random test_settle)
     oneid_test(NAME ${name} SOURCES ${name}.c USES oneid_erased_rig)
 endforeach()
-oneid_test(NAME test_audit_log SOURCES test_audit_log.c ${PROJECT_SOURCE_DIR}/backup/cli/audit_log.c
+oneid_test(NAME test_audit_log SOURCES test_audit_log.c ${PROJECT_SOURCE_DIR}/tools/backup/cli/audit_log.c
     USES oneid_erased_rig PkgConfig::JANSSON)
-target_include_directories(test_audit_log PRIVATE ${PROJECT_SOURCE_DIR}/backup/cli)
+target_include_directories(test_audit_log PRIVATE ${PROJECT_SOURCE_DIR}/tools/backup/cli)
 set(node_tests ${PROJECT_SOURCE_DIR}/tests/unit/node)
 oneid_test(NAME test_follow SOURCES test_follow.c ${node_tests}/node_rig.c USES oneid_follow oneid_node_core)
 target_include_directories(test_follow PRIVATE ${node_tests})

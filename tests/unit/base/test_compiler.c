@@ -1,4 +1,4 @@
-/* Code that a supported compiler gets wrong without the flags of cmake/warnings.cmake. */
+/* Code that a supported compiler gets wrong without the flags of tools/cmake/warnings.cmake. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

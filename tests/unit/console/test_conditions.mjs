@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
-const SOURCE = new URL('../../../console/src/', import.meta.url);
+const SOURCE = new URL('../../../gateway/console/src/', import.meta.url);
 const MODULES = ['editor/tokens', 'editor/suggest', 'pages/reports/syntax',
   ...['tree', 'form', 'reading', 'templates'].map((name) => `pages/audiences/${name}`)];
 const { outputFiles } = createRequire(SOURCE)('esbuild').buildSync({

@@ -22,60 +22,60 @@ endforeach()
 
 oneid_test(NAME test_index SOURCES test_index.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_index_containers SOURCES test_index_containers.c USES oneid_segment_index)
-target_include_directories(test_index_containers PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_containers PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 # Most of the time of the random tests goes to the model.
 set_source_files_properties(index_model.c test_index_random.c PROPERTIES COMPILE_OPTIONS -O1)
 oneid_test(NAME test_index_random SOURCES test_index_random.c index_model.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 target_link_options(test_index_random PRIVATE -Wl,--wrap=rename)
-target_include_directories(test_index_random PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_random PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_formula SOURCES test_formula.c formula_model.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_formula PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_formula PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_remembered SOURCES test_index_remembered.c index_model.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_index_remembered PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_remembered PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_save SOURCES test_index_save.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_index_changes SOURCES test_index_changes.c index_model.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_index_changes PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_changes PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 target_link_options(test_index_changes PRIVATE -Wl,--wrap=write,--wrap=fsync,--wrap=rename,--wrap=unlink)
 oneid_test(NAME test_index_refill SOURCES test_index_refill.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_index_refill PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_refill PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_row_files SOURCES test_index_row_files.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_index_row_files PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_row_files PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_corrections SOURCES test_index_corrections.c index_model.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_index_corrections PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_corrections PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_aggregates SOURCES test_index_aggregates.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster Threads::Threads THREADS)
-target_include_directories(test_index_aggregates PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_aggregates PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_scrub SOURCES test_index_scrub.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_index_threads SOURCES test_index_threads.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster Threads::Threads THREADS)
 oneid_test(NAME test_index_watch SOURCES test_index_watch.c index_model.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster Threads::Threads THREADS)
-target_include_directories(test_index_watch PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_watch PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_journal SOURCES test_index_journal.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_index_journal PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_journal PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_narrow SOURCES test_index_narrow.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_index_narrow PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_narrow PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_rebuild SOURCES test_index_rebuild.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_index_rebuild PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_rebuild PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_answers SOURCES test_index_answers.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_recency SOURCES test_recency.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_recency PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_recency PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_days SOURCES test_index_days.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 oneid_test(NAME test_index_bounds SOURCES test_index_bounds.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
-target_include_directories(test_index_bounds PRIVATE $<TARGET_PROPERTY:oneid_segment_index,SOURCE_DIR>)
+target_include_directories(test_index_bounds PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_index_listing SOURCES test_index_listing.c index_rig.c
     USES oneid_segment_index oneid_segment oneid_cluster)
 
@@ -83,7 +83,7 @@ foreach(subject activity apply bookmarks bounds check damage expiry ignored map 
     oneid_test(NAME test_machine_${subject} SOURCES test_machine_${subject}.c machine_rig.c
         USES oneid_profiles)
 endforeach()
-target_include_directories(test_machine_expiry PRIVATE $<TARGET_PROPERTY:oneid_profiles,SOURCE_DIR>)
+target_include_directories(test_machine_expiry PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS>)
 set_property(TEST test_machine_map APPEND PROPERTY LABELS threads)
 add_dependencies(threaded_tests test_machine_map)
 oneid_test(NAME test_last_fields SOURCES test_last_fields.c machine_rig.c USES oneid_profiles oneid_prepare)
@@ -91,7 +91,7 @@ oneid_test(NAME test_aliases SOURCES test_aliases.c machine_rig.c saga_rig.c sag
     USES oneid_profiles oneid_prepare)
 oneid_test(NAME test_person SOURCES test_person.c person_texts.c machine_rig.c saga_rig.c
     USES oneid_profiles oneid_prepare)
-target_include_directories(test_person PRIVATE $<TARGET_PROPERTY:oneid_profiles,SOURCE_DIR>)
+target_include_directories(test_person PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS>)
 oneid_test(NAME test_points SOURCES test_points.c machine_rig.c saga_rig.c USES oneid_profiles oneid_prepare)
 foreach(name test_changing_values test_history test_records test_records_corners test_records_life
         test_single_events test_watch_causes test_watch_fields)
@@ -101,7 +101,7 @@ foreach(name test_machine_split test_split_random)
     oneid_test(NAME ${name} SOURCES ${name}.c machine_rig.c records_rig.c saga_rig.c saga_race.c split_rig.c
         USES oneid_profiles oneid_prepare oneid_cross)
 endforeach()
-target_include_directories(test_single_events PRIVATE ${PROJECT_SOURCE_DIR}/node/segment_index)
+target_include_directories(test_single_events PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 
 oneid_test(NAME test_engine_check SOURCES test_engine_check.c USES oneid_raft PkgConfig::RAFT)
 target_link_options(test_engine_check PRIVATE LINKER:--wrap=raft_step)

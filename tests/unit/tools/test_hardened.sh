@@ -1,5 +1,5 @@
 #!/bin/bash
-# test_hardened.sh IS_FORTIFIED FILE...: each program or library has the mitigations of cmake/hardening.cmake.
+# test_hardened.sh IS_FORTIFIED FILE...: each program or library has the mitigations of tools/cmake/hardening.cmake.
 set -eu
 export LC_ALL=C
 is_fortified=$1

@@ -1,5 +1,5 @@
 # All oneid programs, from the Debian packages. In the checkout:
-#   docker build -f packaging/docker/Dockerfile -t oneid .
+#   docker build -f tools/packaging/docker/Dockerfile -t oneid .
 FROM debian:13-slim AS build
 COPY . /src
 RUN /src/tools/package /packages
