@@ -47,13 +47,13 @@ sources: ./keys/sources.yml
 # Authentication. `keys` is the folder with the secret keys of the processes that run here
 # (node-1.key, router-1.key, and admin.key for people). `allowed` (default: the file of that name in
 # the folder) lists all public keys with their roles, and is the same everywhere.
-# `oneidctl keygen --all` creates missing keys. See docs/security.md.
+# `oneidctl keygen --all` creates missing keys. See docs/reference/security.md.
 # `security: none` means no encryption and no authentication, on loopback addresses only.
 security:
   keys: ./keys
 
 # The schema: from here to `levels`, plus some of `limits`. The file sets only the first
-# version; `oneidctl schema apply` changes it on the running cluster (docs/configuration.md).
+# version; `oneidctl schema apply` changes it on the running cluster (docs/reference/configuration.md).
 
 timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA name); fixed at the first start
 
@@ -68,14 +68,14 @@ earliest: 2000-01-01
 #   name       a-z 0-9 _, a letter first
 #   limit      maximum per person, 1 to 100000; with 1, two values mean two people. An extra value
 #              is refused, and goes to the next person seen with it
-#   over_limit refuse (default), or newest: an extra value frees the oldest link (docs/people.md)
+#   over_limit refuse (default), or newest: an extra value frees the oldest link (docs/reference/people.md)
 #   priority   1 is strongest; default: the position in this list
 #   normalize  none (default), lower, phone, or email: how spellings of the same value become one
 #   country    phone only: the country of numbers without a calling code, such as US; default CN
 #   block      values to ignore, besides the built-in ones (null, unknown, 0000, 138****5678, ...);
 #              * matches any characters, ? for one, \* and \? for themselves
 #   bridges    false: it belongs to a person but never joins two (a shared device); default true
-#   hash       its values are hashes of another namespace's, whose limit it takes (docs/hashes.md)
+#   hash       its values are hashes of another namespace's, whose limit it takes (docs/reference/hashes.md)
 identities:
   - {name: member,   limit: 1}
   - {name: user,     limit: 1}    # the login id of the Segment and Sensors SDKs
@@ -101,7 +101,7 @@ identities:
 #            latest (default) or first by time of the event, min, max, sum,
 #            union (set, its only one), source_priority; a counter is always a sum
 #   sources  source_priority only: best first; others come after all of them
-# A counter may have (docs/points.md):
+# A counter may have (docs/reference/points.md):
 #   min      0: a negative number in "counters" is a "spend", refused where the balance is too small
 #   expires  points last `months` months, and then until the end of the period `at`: day (default),
 #            month_end or year_end
@@ -125,7 +125,7 @@ tags:
 #                 and up to 8 of type text, which only the history shows
 #   metrics       count and sum(field), kept per day and answered at once
 #   keep_days     the longest window, 1 to 3660
-# Optional (docs/orders.md):
+# Optional (docs/reference/orders.md):
 #   key           a text field. A later message with the same value corrects, refunds or voids the event
 #   history_days  how long each event is kept for `oneidctl history`, and can be changed
 #   lines         the fields of its lines, which segments know as order.line
@@ -158,13 +158,13 @@ levels:
   steps: {silver: 1000, gold: 5000, black: 20000}
 
 # Gateways post the members who enter and exit a saved segment, or whose fields change
-# (docs/http-push.md).
+# (docs/reference/http-push.md).
 # webhooks:
 #   - {name: crm, segment: vips, url: "https://crm.example/vips", secret_file: crm.secret, ids: [phone], from: start}
 #   - {name: shops, fields: [points, level], url: "https://shop.example/points", secret_file: crm.secret}
 
 # Optional, and not part of the schema: the names that Segment and Sensors SDKs send, where the
-# defaults do not fit (docs/http-events.md). "" leaves a name out without listing it.
+# defaults do not fit (docs/reference/http-events.md). "" leaves a name out without listing it.
 # mapping:
 #   identities: {userId: member, properties.order_id: order}
 #   traits: {hobbies: interests, "utm_*": ""}

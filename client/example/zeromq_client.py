@@ -1,4 +1,4 @@
-"""Sends an event, reads the profile and counts a segment, with pyzmq and protobuf alone (docs/zeromq.md).
+"""Sends an event, reads the profile and counts a segment, with pyzmq and protobuf alone (docs/reference/zeromq.md).
 
 Usage: zeromq_client.py ENDPOINT KEY_FILE ROUTER_PUB_FILE
 """

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. The scrape jobs are called oneid-node, oneid-router and oneid-gateway (docs/monitoring.md).
+# Alert rules for Prometheus. The scrape jobs are called oneid-node, oneid-router and oneid-gateway (docs/reference/monitoring.md).
 groups:
   - name: oneid
     rules:

@@ -1,5 +1,5 @@
-/* Refused links, shared keys, and the list of refused events (docs/http-import.md). Routers deny
- * these to a source with permissions, so the gateway asks in its own name. */
+/* Refused links, shared keys, and the list of refused events (docs/reference/http-import.md).
+ * Routers deny these to a source with permissions, so the gateway asks in its own name. */
 #include "ask.h"
 
 #include <formats/refused.h>

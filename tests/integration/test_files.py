@@ -1,4 +1,4 @@
-"""What files are wrapped in (docs/files.md), and what Excel and terminals get."""
+"""What files are wrapped in (docs/reference/files.md), and what Excel and terminals get."""
 import csv
 import gzip
 import io

@@ -1,4 +1,4 @@
-"""Profiles, segments and exports over HTTP, the OpenAPI description, and the examples of docs/http.md."""
+"""Profiles, segments and exports over HTTP, the OpenAPI description, and the examples of docs/reference/http.md."""
 import base64
 import csv
 import http.client
@@ -238,8 +238,8 @@ class DescriptionTest(unittest.TestCase):
 class ExamplesTest(unittest.TestCase):
     def run_example(self, language, file, *command):
         if not shutil.which(command[0]):
-            self.skipTest(f"{command[0]} is not installed, so the example of docs/http.md is not run")
-        with open(f"{ROOT}/docs/http.md", encoding="utf-8") as f:
+            self.skipTest(f"{command[0]} is not installed, so the example of docs/reference/http.md is not run")
+        with open(f"{ROOT}/docs/reference/http.md", encoding="utf-8") as f:
             code, = re.findall(rf"^```{language}\n(.*?)^```", f.read(), re.M | re.S)
         _, api = start(self)
         environment = {**os.environ, "ONEID_URL": f"http://127.0.0.1:{api.port}", "ONEID_SOURCE_KEY": api.key, "no_proxy": "127.0.0.1"}

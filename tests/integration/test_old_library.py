@@ -188,7 +188,7 @@ class ReleasedLongTest(Case):
         cluster = self.start(schema=SCHEMA, secure=True)
         events = [{"message_id": f"m{i}", "ids": {"member": "ann"}, "source": f"till-{i}"} for i in range(1001)]
         cluster.events(events[:1000])
-        allowed = pathlib.Path(cluster.folder, "keys/allowed")  # 0.1 knows no comments (docs/client-0.1.md)
+        allowed = pathlib.Path(cluster.folder, "keys/allowed")  # 0.1 knows no comments (docs/releases/client-0.1.md)
         listed = allowed.with_suffix(".new")
         listed.touch(0o600)
         listed.write_text(re.sub(r"(?m)^#\+ .*\n", "", allowed.read_text()))

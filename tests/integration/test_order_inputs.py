@@ -1,4 +1,4 @@
-"""Orders that change, by each way in: JSON lines, the gateway, the SDKs and CSV (docs/orders.md)."""
+"""Orders that change, by each way in: JSON lines, the gateway, the SDKs and CSV (docs/reference/orders.md)."""
 import datetime
 import json
 import os

@@ -1,4 +1,4 @@
-"""Stock ZeroMQ clients against a secured cluster: the example of docs/zeromq.md, and stock_cases.py."""
+"""Stock ZeroMQ clients against a secured cluster: the example of docs/reference/zeromq.md, and stock_cases.py."""
 import pathlib
 import subprocess
 
@@ -24,7 +24,7 @@ class ZeromqTest(ClusterTest):
     def test_the_example_prints_what_the_manual_shows(self):
         first = self.run_client("client/example/zeromq_client.py")
         self.assertEqual(first, "duplicate: False ignored: 0 refused: 0\ncity: 上海\npoints: 120\nnew members: 1\n")
-        self.assertIn(first, (ROOT / "docs/zeromq.md").read_text("utf-8"))
+        self.assertIn(first, (ROOT / "docs/reference/zeromq.md").read_text("utf-8"))
         self.assertEqual(self.run_client("client/example/zeromq_client.py"), first.replace("False", "True"))
 
     def test_framing_slips_and_views(self):

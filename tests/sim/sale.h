@@ -1,6 +1,6 @@
 /* Messages of the event `sale`, which has a key, history and lines, and what they add up to by
- * docs/orders.md. It shares no code with the machine: it keeps no state, and works a record out
- * from the plain list of its messages. */
+ * docs/reference/orders.md. It shares no code with the machine: it keeps no state, and works a
+ * record out from the plain list of its messages. */
 #ifndef SIM_SALE_H
 #define SIM_SALE_H
 

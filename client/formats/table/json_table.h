@@ -1,4 +1,5 @@
-/* A line of JSON as a row of a table: its keys name the columns (docs/files.md). Zero it to start.
+/* A line of JSON as a row of a table: its keys name the columns (docs/reference/files.md). Zero it
+ * to start.
  */
 #ifndef FORMATS_JSON_TABLE_H
 #define FORMATS_JSON_TABLE_H

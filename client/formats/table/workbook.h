@@ -1,5 +1,5 @@
 /* Reads one sheet of an Excel workbook (.xlsx, ECMA-376) as CSV in UTF-8, with a record for each of
- * its rows (docs/files.md). */
+ * its rows (docs/reference/files.md). */
 #ifndef FORMATS_WORKBOOK_H
 #define FORMATS_WORKBOOK_H
 

@@ -255,7 +255,7 @@ ONEID_CALL struct oneid_call *oneid_reveal(struct oneid_client *c, const struct 
                                            uint32_t deadline_ms);
 
 /* The requests of one kind that a router has answered since it started. Two reports give rates and
- * percentiles (docs/http-cluster.md). */
+ * percentiles (docs/reference/http-cluster.md). */
 struct oneid_traffic {
     const char *kind; /* "events", "reads" or "queries"; a later release may have more */
     uint64_t requests;
@@ -300,9 +300,9 @@ struct oneid_ignored_list {
     uint64_t others; /* the counts of reasons that have no row */
 };
 
-/* Lists the refusals and ignored parts of all processes (docs/ignored.md). The counts of other
- * processes than the asked router may be a second old. `source` NULL: all; "-": of events without
- * one. These three calls fail with ONEID_ERR_CONFLICT before the cluster has rules 9. */
+/* Lists the refusals and ignored parts of all processes (docs/reference/ignored.md). The counts of
+ * other processes than the asked router may be a second old. `source` NULL: all; "-": of events
+ * without one. These three calls fail with ONEID_ERR_CONFLICT before the cluster has rules 9. */
 ONEID_CALL struct oneid_call *oneid_ignored_get(struct oneid_client *c, const char *source,
                                                 uint32_t deadline_ms);
 ONEID_API const struct oneid_ignored_list *oneid_result_ignored(const struct oneid_result *r);

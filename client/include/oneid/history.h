@@ -1,5 +1,5 @@
-/* liboneid: a person's history (docs/orders.md#history). oneid.h has the conventions. Times are ms
- * since 1970 UTC. */
+/* liboneid: a person's history (docs/reference/orders.md#history). oneid.h has the conventions.
+ * Times are ms since 1970 UTC. */
 #ifndef ONEID_HISTORY_H
 #define ONEID_HISTORY_H
 

@@ -1,5 +1,5 @@
-/* liboneid: the client of a oneid cluster. docs/client.md is the tour. This header has the client,
- * events and profiles; see also history.h, segments.h, people.h and admin.h.
+/* liboneid: the client of a oneid cluster. docs/reference/client.md is the tour. This header has
+ * the client, events and profiles; see also history.h, segments.h, people.h and admin.h.
  *
  * Calls. Each operation starts a call and returns at once. Pass the call to oneid_wait, which
  * blocks, or to oneid_then, which sets a callback:
@@ -141,8 +141,9 @@ struct oneid_options {
     /* Any replica may answer profiles and segment queries; see oneid_result_age_ms. Otherwise an
      * answer includes every event that was acknowledged before the call. */
     bool stale_ok;
-    /* Encryption (docs/security.md): the client's key file from oneidctl keygen, and each router's
-     * public key of 40 characters, or several with spaces between them. Both NULL: plain text. */
+    /* Encryption (docs/reference/security.md): the client's key file from oneidctl keygen, and each
+     * router's public key of 40 characters, or several with spaces between them. Both NULL: plain
+     * text. */
     const char *key_file;
     const char *const *server_keys;
     /* A list of allowed keys; then server_keys are names on it, such as "router-1". A client in use
@@ -244,7 +245,7 @@ struct oneid_event {
     struct oneid_str message_id;
     /* Since 1970 UTC. 0: oneid_ingest stamps the event, later than the client's last stamp. So of
      * two such events the later call wins, whatever is retried. Wrong clocks can break this:
-     * see "Order" in docs/events.md. */
+     * see "Order" in docs/reference/events.md. */
     int64_t ts_ms;
     uint32_t order;          /* leave it 0: the part of a stamp that is finer than ts_ms */
     struct oneid_str time;   /* ISO 8601, in place of ts_ms; the default zone is the cluster's */
@@ -258,13 +259,13 @@ struct oneid_event {
     const struct oneid_value *counters; /* whole numbers to add */
     size_t n_counters;
     /* Whole numbers to take from counters. Unless the balances cover them all, the event fails with
-     * ONEID_ERR_SHORT, and its message_id stays refused (docs/points.md). */
+     * ONEID_ERR_SHORT, and its message_id stays refused (docs/reference/points.md). */
     const struct oneid_value *spends;
     size_t n_spends;
     const char *name; /* such as "order"; NULL: the event only updates the profile */
-    /* With its key among them, the event is a version of a record (docs/orders.md). They may then
-     * have `updated` (ms, or ISO 8601), `void` and `original` (the integer 1), and `refund` (its id
-     * as a text, or the integer 1). */
+    /* With its key among them, the event is a version of a record (docs/reference/orders.md). They
+     * may then have `updated` (ms, or ISO 8601), `void` and `original` (the integer 1), and
+     * `refund` (its id as a text, or the integer 1). */
     const struct oneid_value *fields;
     size_t n_fields;
     /* Parts that the application has left out, as "part: reason" without values. `oneidctl ignored`
@@ -288,13 +289,13 @@ struct oneid_event {
     /* For a program that passes on the events of others, and has corrected ts_ms or set `order`:
      * the time that their sender gave. Copies are told by it, so a retry may get another ts_ms. */
     int64_t sender_ts_ms;
-    /* In place of `ids` (docs/updates.md). ONEID_ERR_NOT_FOUND and ONEID_ERR_ERASED: there is no
-     * such person. A part that does not fit the schema refuses the whole event. */
+    /* In place of `ids` (docs/reference/updates.md). ONEID_ERR_NOT_FOUND and ONEID_ERR_ERASED:
+     * there is no such person. A part that does not fit the schema refuses the whole event. */
     uint64_t one_id;
 };
 
-/* An identity that was not linked. docs/events.md lists the reasons. A reason of a later server is
- * "other". */
+/* An identity that was not linked. docs/reference/events.md lists the reasons. A reason of a later
+ * server is "other". */
 struct oneid_refusal {
     const char *ns, *reason;
 };
@@ -368,7 +369,7 @@ ONEID_API const struct oneid_value *oneid_profile_value(const struct oneid_profi
 ONEID_API const struct oneid_metric *oneid_profile_metric(const struct oneid_profile *p,
                                                           const char *event);
 
-/* --- points (docs/points.md) --- */
+/* --- points (docs/reference/points.md) --- */
 
 struct oneid_lot {
     struct oneid_date last_day; /* on which the points can be spent */

@@ -1,4 +1,4 @@
-/* liboneid: why identities are one person, and changing that (docs/people.md).
+/* liboneid: why identities are one person, and changing that (docs/reference/people.md).
  *
  * oneid.h has the rules for calls and results. Some of these calls make several requests, all
  * within one deadline. Comments name the parts of a result by their accessors. */
@@ -179,8 +179,9 @@ ONEID_CALL struct oneid_call *oneid_link(struct oneid_client *c, const struct on
                                          const struct oneid_identity *b, bool force,
                                          uint32_t deadline_ms);
 
-/* Role writer. Links an identity that somebody has with its hashes (docs/hashes.md), as an event
- * would. `one_id`, and `outcome` with the hashes that were refused. ONEID_ERR_NOT_FOUND. */
+/* Role writer. Links an identity that somebody has with its hashes (docs/reference/hashes.md), as
+ * an event would. `one_id`, and `outcome` with the hashes that were refused. ONEID_ERR_NOT_FOUND.
+ */
 ONEID_CALL struct oneid_call *
 oneid_link_hashes(struct oneid_client *c, const struct oneid_identity *id, uint32_t deadline_ms);
 

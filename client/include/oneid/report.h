@@ -1,4 +1,5 @@
-/* liboneid: reports and top lists (docs/reports.md). oneid.h has the rules for calls and results.
+/* liboneid: reports and top lists (docs/reference/reports.md). oneid.h has the rules for calls and
+ * results.
  *
  * As with counts, check oneid_result_is_partial. oneid_result_totals has the members that match. */
 #ifndef ONEID_REPORT_H

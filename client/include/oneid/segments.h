@@ -1,7 +1,7 @@
 /* liboneid: counting, listing and watching members. oneid.h has the rules for calls and results.
  *
- * `expr` is an expression of docs/segment-language.md. A query succeeds even if a shard is away:
- * check oneid_result_is_partial. */
+ * `expr` is an expression of docs/reference/segment-language.md. A query succeeds even if a shard
+ * is away: check oneid_result_is_partial. */
 #ifndef ONEID_SEGMENTS_H
 #define ONEID_SEGMENTS_H
 
@@ -147,7 +147,7 @@ ONEID_CALL struct oneid_call *oneid_segments(struct oneid_client *c, const char 
 /* Of these three, and of oneid_schema_apply. */
 ONEID_API const struct oneid_catalogue *oneid_result_catalogue(const struct oneid_result *r);
 
-/* --- computed traits (docs/computed-traits.md) --- */
+/* --- computed traits (docs/reference/computed-traits.md) --- */
 
 struct oneid_computed_trait {
     struct oneid_str name, measure;
@@ -174,7 +174,7 @@ ONEID_CALL struct oneid_call *oneid_computed_traits(struct oneid_client *c, cons
 ONEID_API const struct oneid_computed_traits *
 oneid_result_computed_traits(const struct oneid_result *r);
 
-/* --- watching a saved segment, or fields (docs/watch.md) --- */
+/* --- watching a saved segment, or fields (docs/reference/watch.md) --- */
 
 /* Why a member entered or left. A later library may have more values. */
 enum oneid_cause {
@@ -261,7 +261,7 @@ ONEID_CALL struct oneid_call *oneid_unwatch_fields(struct oneid_client *c,
                                                    const char *const *fields, size_t n_fields,
                                                    uint32_t deadline_ms);
 
-/* --- bookmarks (docs/watch.md) --- */
+/* --- bookmarks (docs/reference/watch.md) --- */
 
 /* A small record in the cluster, for a consumer's cursor. Every unrestricted key can read it, and
  * an erase does not reach it: keep personal data out. */

@@ -1,5 +1,5 @@
-/* liboneid: all that a sidebar shows of a person, in one read (docs/sidebar.md). oneid.h has the
- * conventions. */
+/* liboneid: all that a sidebar shows of a person, in one read (docs/reference/sidebar.md). oneid.h
+ * has the conventions. */
 #ifndef ONEID_SIDEBAR_H
 #define ONEID_SIDEBAR_H
 

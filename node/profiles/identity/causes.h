@@ -1,5 +1,5 @@
-/* Tells the watches of the segment index why members change (docs/watch.md). These write no row,
- * and do nothing before rules 9 or while no segment is watched. */
+/* Tells the watches of the segment index why members change (docs/reference/watch.md). These write
+ * no row, and do nothing before rules 9 or while no segment is watched. */
 #ifndef PROFILES_CAUSES_H
 #define PROFILES_CAUSES_H
 

@@ -1,4 +1,4 @@
-/* All that one read asks of a person (docs/sidebar.md). */
+/* All that one read asks of a person (docs/reference/sidebar.md). */
 #ifndef PROFILES_SIDEBAR_H
 #define PROFILES_SIDEBAR_H
 

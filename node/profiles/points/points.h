@@ -1,4 +1,4 @@
-/* Points: lots that expire, spends, ledgers and statements (docs/points.md).
+/* Points: lots that expire, spends, ledgers and statements (docs/reference/points.md).
  *
  * A counter's FACT_SUM is the total of all additions and spends. A FACT_LOT is the part of it that
  * is valid until one day. The balance is the sum minus the expired lots, so expiry writes nothing.

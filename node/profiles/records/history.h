@@ -1,4 +1,4 @@
-/* A page of a person's history, with the schema's names (docs/orders.md#history). */
+/* A page of a person's history, with the schema's names (docs/reference/orders.md#history). */
 #ifndef PROFILES_HISTORY_H
 #define PROFILES_HISTORY_H
 

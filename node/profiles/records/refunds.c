@@ -1,5 +1,5 @@
-/* How refunds lower an order, its lines and its points (docs/orders.md#refunds). The numbers of a
- * refund are never negative. */
+/* How refunds lower an order, its lines and its points (docs/reference/orders.md#refunds). The
+ * numbers of a refund are never negative. */
 #include "standing.h"
 #include "record.h"
 

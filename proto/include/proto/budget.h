@@ -1,5 +1,5 @@
-/* The resources that one key may hold at a router (docs/limits.md, "Bounds of a key"). They
- * follow from its role and its line in the allowed-keys file. */
+/* The resources that one key may hold at a router (docs/reference/limits.md, "Bounds of a key").
+ * They follow from its role and its line in the allowed-keys file. */
 #ifndef PROTO_BUDGET_H
 #define PROTO_BUDGET_H
 

@@ -24,8 +24,8 @@ enum {
 /* Flags of SHARD_READ and SHARD_QUERY: any replica may answer from its current state. The flags of
  * its answer are the maximum age in ms. */
 enum { ENVELOPE_STALE_OK = 1, ENVELOPE_AGE_MAX = UINT16_MAX };
-/* More flags of SHARD_QUERY: the key that asks (docs/security.md, "Queries at the nodes"). The bits
- * from ENVELOPE_ASKER_SHIFT on are the router's number for it. */
+/* More flags of SHARD_QUERY: the key that asks (docs/reference/security.md, "Queries at the
+ * nodes"). The bits from ENVELOPE_ASKER_SHIFT on are the router's number for it. */
 enum {
     ENVELOPE_READER = 2,
     ENVELOPE_PENALISED = 4,

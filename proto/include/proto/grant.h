@@ -4,7 +4,7 @@
  *
  * A NULL grant is that of an unrestricted key; every function here takes it. A grant is immutable
  * once it is shared, and counted: any thread may read, keep and drop it. router/permit applies
- * grants to requests and answers (docs/security.md#permissions). */
+ * grants to requests and answers (docs/reference/security.md#permissions). */
 #ifndef PROTO_GRANT_H
 #define PROTO_GRANT_H
 

@@ -1,5 +1,5 @@
 /* A person's history on the wire: the router's query to a shard, and the page that answers it
- * (docs/orders.md#history). Pointers borrow, as in command.h. */
+ * (docs/reference/orders.md#history). Pointers borrow, as in command.h. */
 #ifndef PROTO_HISTORY_H
 #define PROTO_HISTORY_H
 

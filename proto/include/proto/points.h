@@ -1,4 +1,5 @@
-/* Points on the wire: the bookings of an event, and a person's statement (docs/points.md). */
+/* Points on the wire: the bookings of an event, and a person's statement
+ * (docs/reference/points.md). */
 #ifndef PROTO_POINTS_H
 #define PROTO_POINTS_H
 
@@ -30,7 +31,7 @@ bool bookings_check(struct bytes bookings);
 /* The sum of the spends from this counter, as a positive number. */
 int64_t bookings_spent(struct bytes bookings, name_id counter);
 
-/* How an APPLY treats its spends (docs/points.md#protocol). */
+/* How an APPLY treats its spends (docs/reference/points.md#protocol). */
 enum spend_step {
     SPEND_TRY,    /* links only if the holder of ids[0] can pay alone */
     SPEND_ASK,    /* says the balance of the holder of ids[0]; changes nothing */

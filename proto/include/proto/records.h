@@ -1,4 +1,5 @@
-/* One version of a record, as a router prepares it and as a shard keeps it (docs/orders.md).
+/* One version of a record, as a router prepares it and as a shard keeps it
+ * (docs/reference/orders.md).
  *
  * A version says all that its effect depends on, such as the rate of its currency and when its
  * points expire. So a shard can take it back exactly, whatever the schema has become. */

@@ -1,5 +1,5 @@
 /* A sidebar on the wire is made of the generated structs of sidebar.proto. This header also has
- * what can be told of a field without a schema (docs/sidebar.md#fields). */
+ * what can be told of a field without a schema (docs/reference/sidebar.md#fields). */
 #ifndef PROTO_SIDEBAR_H
 #define PROTO_SIDEBAR_H
 

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 /* `file` is the status of `path`. Checks the file, its folder and, for a symbolic link, the
- * target's folder; docs/security.md has the rule. ERR_CONFIG names the remedy; ERR_IO. */
+ * target's folder; docs/reference/security.md has the rule. ERR_CONFIG names the remedy; ERR_IO. */
 enum error_code key_access_check(const char *path, const struct stat *file, struct error *err);
 
 #endif

@@ -1,4 +1,4 @@
-"""Attacks on a cluster's resources, by a client with a reader's key (docs/limits.md).
+"""Attacks on a cluster's resources, by a client with a reader's key (docs/reference/limits.md).
 
 tests/integration/test_hostile.py runs them one by one. AttackerProcess runs them all at once, for tests/fuzz/run_live and
 tests/fault/run.

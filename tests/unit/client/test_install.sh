@@ -68,7 +68,7 @@ int main(void)
     printf("%d.%d.%d %s", ONEID_VERSION_MAJOR, ONEID_VERSION_MINOR, ONEID_VERSION_PATCH, oneid_version());
 }
 END
-line=$(grep '^cc app.c .*pkg-config' "$source/docs/client.md")
+line=$(grep '^cc app.c .*pkg-config' "$source/docs/reference/client.md")
 eval "\"$cc\" $flags ${line#cc }"
 [ "$(LD_LIBRARY_PATH=${library%/*} ./a.out)" = "$version $version" ]
 

@@ -1,5 +1,5 @@
 /* The planner and the map at the largest size: 1,000 nodes in five zones, and 1,024 shards. The
- * printed figures are those of docs/capacity.md. */
+ * printed figures are those of docs/reference/capacity.md. */
 #include "planner_rig.h"
 
 #include <effort.h>

@@ -1,4 +1,4 @@
-/* Reads the erases of a router's audit log (docs/security.md). */
+/* Reads the erases of a router's audit log (docs/reference/security.md). */
 #ifndef BACKUP_AUDIT_LOG_H
 #define BACKUP_AUDIT_LOG_H
 

@@ -1,4 +1,4 @@
-/* Hashed namespaces (docs/hashes.md). Each function reports its problems. */
+/* Hashed namespaces (docs/reference/hashes.md). Each function reports its problems. */
 #ifndef CTL_HASH_H
 #define CTL_HASH_H
 

@@ -1,4 +1,4 @@
-# The cluster of compose.yml. The hosts are its services. docs/configuration.md explains each key.
+# The cluster of compose.yml. The hosts are its services. docs/reference/configuration.md explains each key.
 cluster: compose
 data: /var/lib/oneid
 shards: 6

@@ -1,6 +1,6 @@
 /* The interface of liboneid 0.1, for programs that were written against it. It never changes.
- * docs/client-0.1.md says how to build such programs, and what replaces each function. New programs
- * use today's <oneid/oneid.h>.
+ * docs/releases/client-0.1.md says how to build such programs, and what replaces each function. New
+ * programs use today's <oneid/oneid.h>.
  *
  * One thread at a time may use a client; only oneid_interrupt is safe anywhere. Calls copy their
  * arguments. A blocking call returns a result that the caller frees, or NULL without memory. A

@@ -1,4 +1,4 @@
-/* Parses one line of JSON into one event (docs/events.md).
+/* Parses one line of JSON into one event (docs/reference/events.md).
  *
  * Unknown keys and traits of unsupported types are skipped and listed in the event's `ignored`. The
  * cluster counts them, or refuses the event with `strict: true`. The router validates all other

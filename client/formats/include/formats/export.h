@@ -1,4 +1,4 @@
-/* The rows of an export as JSON lines, or as CSV by RFC 4180 (docs/cli.md, "Exports"). */
+/* The rows of an export as JSON lines, or as CSV by RFC 4180 (docs/reference/cli.md, "Exports"). */
 #ifndef FORMATS_EXPORT_H
 #define FORMATS_EXPORT_H
 

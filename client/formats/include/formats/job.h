@@ -1,5 +1,6 @@
-/* A job changes each member of a segment once (docs/updates.md). This is its event, its message id
- * and the count of its outcomes. oneidctl and the gateway list the members and send the events. */
+/* A job changes each member of a segment once (docs/reference/updates.md). This is its event, its
+ * message id and the count of its outcomes. oneidctl and the gateway list the members and send the
+ * events. */
 #ifndef FORMATS_JOB_H
 #define FORMATS_JOB_H
 

@@ -1,5 +1,5 @@
 /* Graphs, previews and receipts as JSON, for `oneidctl --json` and the gateway
- * (docs/people.md#json). */
+ * (docs/reference/people.md#json). */
 #ifndef FORMATS_PEOPLE_H
 #define FORMATS_PEOPLE_H
 

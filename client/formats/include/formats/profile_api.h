@@ -1,4 +1,4 @@
-/* A profile in the shapes of Segment's Profile API (docs/http.md). */
+/* A profile in the shapes of Segment's Profile API (docs/reference/http.md). */
 #ifndef FORMATS_PROFILE_API_H
 #define FORMATS_PROFILE_API_H
 

@@ -1,4 +1,4 @@
-/* The parameters of a read over HTTP, from a JSON body or from a URL (docs/http.md). */
+/* The parameters of a read over HTTP, from a JSON body or from a URL (docs/reference/http.md). */
 #ifndef FORMATS_QUERY_H
 #define FORMATS_QUERY_H
 

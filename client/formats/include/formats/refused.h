@@ -1,5 +1,5 @@
-/* Refused links, shared keys and the list of docs/ignored.md as JSON, for oneidctl and the gateway.
- * Each function writes a whole answer. */
+/* Refused links, shared keys and the list of docs/reference/ignored.md as JSON, for oneidctl and
+ * the gateway. Each function writes a whole answer. */
 #ifndef FORMATS_REFUSED_H
 #define FORMATS_REFUSED_H
 

@@ -1,4 +1,5 @@
-/* Decodes the protocols of the Segment, RudderStack and Sensors SDKs (docs/http-events.md).
+/* Decodes the protocols of the Segment, RudderStack and Sensors SDKs
+ * (docs/reference/http-events.md).
  *
  * A request is first split into its items, and each item is then parsed by itself. So one bad item
  * costs no other, and memory does not grow with the batch. Names that the schema lacks are left out

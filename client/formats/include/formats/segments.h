@@ -1,5 +1,6 @@
-/* Answers about segments as JSON (docs/cli.md, "JSON answers"), for oneidctl and the gateway. Each
- * function writes a whole object from a successful result, unless its comment says otherwise. */
+/* Answers about segments as JSON (docs/reference/cli.md, "JSON answers"), for oneidctl and the
+ * gateway. Each function writes a whole object from a successful result, unless its comment says
+ * otherwise. */
 #ifndef FORMATS_SEGMENTS_H
 #define FORMATS_SEGMENTS_H
 

@@ -1,5 +1,5 @@
-/* The table of a report or a top list as JSON or CSV (docs/reports.md), for oneidctl and the
- * gateway. A number is written as its `text`, so it keeps all digits. */
+/* The table of a report or a top list as JSON or CSV (docs/reference/reports.md), for oneidctl and
+ * the gateway. A number is written as its `text`, so it keeps all digits. */
 #ifndef FORMATS_TABLE_H
 #define FORMATS_TABLE_H
 

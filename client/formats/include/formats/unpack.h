@@ -1,6 +1,6 @@
-/* Opens what a file to import is wrapped in, by its content and piece by piece (docs/files.md):
- * gzip, a workbook, a JSON array. Out comes text with one event or row after the other. One owner,
- * one thread. */
+/* Opens what a file to import is wrapped in, by its content and piece by piece
+ * (docs/reference/files.md): gzip, a workbook, a JSON array. Out comes text with one event or row
+ * after the other. One owner, one thread. */
 #ifndef FORMATS_UNPACK_H
 #define FORMATS_UNPACK_H
 

@@ -1,4 +1,4 @@
-"""A client of a oneid cluster: events, profiles, histories, counts and transitions. See docs/client.md."""
+"""A client of a oneid cluster: events, profiles, histories, counts and transitions. See docs/reference/client.md."""
 import contextlib
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -256,7 +256,7 @@ class Client:
                current=(), one_id=0):
         """Sends a struct oneid_event. `ids` maps namespaces to a string, several or None. A trait of None is removed.
 
-        `lines` is a list of dicts. A version of a record (docs/orders.md) may have None as its `message_id`.
+        `lines` is a list of dicts. A version of a record (docs/reference/orders.md) may have None as its `message_id`.
         `traits_remove` maps sets to elements that leave them, and `traits_replace` names sets that keep only those
         in `traits`. `current` maps namespaces to one of `ids`, or to None. `one_id` stands in place of `ids`.
         """
@@ -361,7 +361,7 @@ class Client:
                tags_remove: str | Iterable[str] = (), traits: Mapping[str, Any] | None = None,
                counters: Mapping[str, float] | None = None, progress: Callable[[Summary], object] | None = None,
                deadline_ms: int = 0) -> Summary:
-        """Changes each member of a segment once (docs/updates.md). After an Error, the same call goes on.
+        """Changes each member of a segment once (docs/reference/updates.md). After an Error, the same call goes on.
 
         A trait of None is removed. `progress` gets the summary after each page. The deadline is that of each request.
         """
@@ -395,7 +395,7 @@ class Client:
         return summary
 
     def segment_sizes(self, name: str | None = None, *, days: int = 30, deadline_ms: int = 0) -> list[SegmentSize]:
-        """Returns the sizes of a saved segment, or of all, at the end of each day (docs/reports.md)."""
+        """Returns the sizes of a saved segment, or of all, at the end of each day (docs/reference/reports.md)."""
         if not hasattr(lib, "oneid_segment_sizes"):
             raise Error(lib.ONEID_ERR_USAGE, "daily sizes need liboneid 0.5 or later")
         a = _Arguments()
@@ -403,7 +403,7 @@ class Client:
             return sizes_of(r)
 
     def activity(self, *, days: int = 30, deadline_ms: int = 0) -> list[Activity]:
-        """Returns the events, new members and merges of each day and channel, up to today (docs/reports.md)."""
+        """Returns the events, new members and merges of each day and channel, up to today (docs/reference/reports.md)."""
         if not hasattr(lib, "oneid_activity"):
             raise Error(lib.ONEID_ERR_USAGE, "daily activity needs liboneid 0.6 or later")
         with self._call(lib.oneid_activity, days, deadline_ms) as r:
@@ -419,7 +419,7 @@ class Client:
         return self._call(getattr(lib, operation), *map(a.name, texts), deadline_ms)
 
     def define_trait(self, name: str, measure: str, *, deadline_ms: int = 0) -> None:
-        """Defines or replaces a computed trait (docs/computed-traits.md). It needs an admin key."""
+        """Defines or replaces a computed trait (docs/reference/computed-traits.md). It needs an admin key."""
         with self._call_on_traits("oneid_trait_define", name, measure, deadline_ms=deadline_ms):
             pass
 
@@ -444,7 +444,7 @@ class Client:
     def report(self, expression: str, by: str | Iterable[str] | None = None,
                measure: str | Iterable[str] | None = None, *, sort: str | None = None, ascending: bool = False,
                limit: int = 0, deadline_ms: int = 0) -> Table:
-        """Groups members and computes measures (docs/reports.md). A partial answer raises UNAVAILABLE."""
+        """Groups members and computes measures (docs/reference/reports.md). A partial answer raises UNAVAILABLE."""
         a = _Arguments()
         query = a.sized("report_query", by=a.name(joined(by)), measures=a.name(joined(measure)), sort=a.name(sort),
                         ascending=ascending, limit=limit)
@@ -460,7 +460,7 @@ class Client:
 
     def watch(self, segment: str, cursor: str = "now", *, ids: str | Iterable[str] | None = None, limit: int = 0,
               wait_ms: int = 5000, deadline_ms: int = 0) -> dict[str, Any]:
-        """Returns the next "transitions" of a saved segment (docs/watch.md), perhaps none, and the "cursor" after them.
+        """Returns the next "transitions" of a saved segment (docs/reference/watch.md), perhaps none, and the "cursor" after them.
 
         `ids` are the namespaces of the identities to look up. With "partial", a shard's transitions come later.
         """

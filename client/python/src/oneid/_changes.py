@@ -1,4 +1,4 @@
-"""The results of a watch on fields. See docs/watch.md."""
+"""The results of a watch on fields. See docs/reference/watch.md."""
 from typing import Any, Literal, TypedDict
 
 Value = int | float | str | None

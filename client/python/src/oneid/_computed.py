@@ -1,4 +1,4 @@
-"""The definitions of computed traits. See docs/computed-traits.md."""
+"""The definitions of computed traits. See docs/reference/computed-traits.md."""
 from typing import Any, TypedDict
 
 from ._ffi import ffi, lib

@@ -1,4 +1,4 @@
-"""Reports and top lists. See docs/reports.md."""
+"""Reports and top lists. See docs/reference/reports.md."""
 from collections.abc import Iterable
 from decimal import Decimal
 from typing import Any, TypedDict

@@ -1,4 +1,4 @@
-"""All that a sidebar shows of a person. See docs/sidebar.md."""
+"""All that a sidebar shows of a person. See docs/reference/sidebar.md."""
 from collections.abc import Callable
 from typing import Any, TypedDict
 

@@ -1,4 +1,4 @@
-"""Jobs that change all members of a segment. See docs/updates.md."""
+"""Jobs that change all members of a segment. See docs/reference/updates.md."""
 import hashlib
 from collections.abc import Mapping, Sequence
 from typing import Any, TypedDict

@@ -1,5 +1,5 @@
-/* Handlers for the Segment, RudderStack and Sensors SDKs (docs/http-events.md). Their routes need
- * ROUTE_LATE_KEY, and the `refuse` function of their protocol. */
+/* Handlers for the Segment, RudderStack and Sensors SDKs (docs/reference/http-events.md). Their
+ * routes need ROUTE_LATE_KEY, and the `refuse` function of their protocol. */
 #ifndef SDK_SDK_H
 #define SDK_SDK_H
 

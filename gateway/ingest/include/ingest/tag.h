@@ -1,4 +1,4 @@
-/* POST /v1/segments/tag: the tags of `oneidctl update` (docs/http.md). */
+/* POST /v1/segments/tag: the tags of `oneidctl update` (docs/reference/http.md). */
 #ifndef INGEST_TAG_H
 #define INGEST_TAG_H
 

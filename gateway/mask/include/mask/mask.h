@@ -1,5 +1,6 @@
-/* Masks phones, e-mail addresses and their hashes for accounts (docs/http-people.md#masks). Every
- * answer with identities goes through it, except an export:
+/* Masks phones, e-mail addresses and their hashes for accounts
+ * (docs/reference/http-people.md#masks). Every answer with identities goes through it, except an
+ * export:
  *
  *     void handler(struct exchange *x) { mask_then(x, ask); }
  *     ... struct oneid_identity shown = mask_identity(mask_of(x), link->id);

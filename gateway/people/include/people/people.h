@@ -1,4 +1,4 @@
-/* The handlers of /v1/people/ (docs/http-people.md). */
+/* The handlers of /v1/people/ (docs/reference/http-people.md). */
 #ifndef PEOPLE_PEOPLE_H
 #define PEOPLE_PEOPLE_H
 

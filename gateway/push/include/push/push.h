@@ -1,4 +1,4 @@
-/* Pushes the transitions of watches to applications (docs/http-push.md). */
+/* Pushes the transitions of watches to applications (docs/reference/http-push.md). */
 #ifndef PUSH_PUSH_H
 #define PUSH_PUSH_H
 

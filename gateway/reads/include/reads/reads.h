@@ -1,4 +1,4 @@
-/* The handlers of the routes that read (docs/http.md). */
+/* The handlers of the routes that read (docs/reference/http.md). */
 #ifndef READS_READS_H
 #define READS_READS_H
 

@@ -1,4 +1,4 @@
-/* GET /v1/status and GET /v1/check (docs/http-cluster.md). */
+/* GET /v1/status and GET /v1/check (docs/reference/http-cluster.md). */
 #ifndef STATUS_STATUS_H
 #define STATUS_STATUS_H
 

@@ -11,7 +11,7 @@
  * A transition's position is (log index, One-ID): an entry gives at most one per member, in
  * ascending One-ID order. So every replica gives the same transitions at the same positions, also
  * after a restart. Journals are bounded, and outlive a rebuild of the index; a position before a
- * journal's start gets ERR_TOO_OLD. The user guide is docs/watch.md. */
+ * journal's start gets ERR_TOO_OLD. The user guide is docs/reference/watch.md. */
 #ifndef SEGMENT_INDEX_WATCH_H
 #define SEGMENT_INDEX_WATCH_H
 

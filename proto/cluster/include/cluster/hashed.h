@@ -1,5 +1,6 @@
-/* Namespaces whose values are hashes of another namespace's values (docs/hashes.md). The schema has
- * the recipe; the key stays with the routers, which compute the hashes (router/hashing). */
+/* Namespaces whose values are hashes of another namespace's values (docs/reference/hashes.md). The
+ * schema has the recipe; the key stays with the routers, which compute the hashes (router/hashing).
+ */
 #ifndef CLUSTER_HASHED_H
 #define CLUSTER_HASHED_H
 

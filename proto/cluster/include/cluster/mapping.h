@@ -1,6 +1,6 @@
 /* The section `mapping:` of the cluster file: the names that SDKs send, and the schema's names that
- * they become (docs/http-events.md). Targets are not checked against the file's schema, because the
- * cluster's may be newer. */
+ * they become (docs/reference/http-events.md). Targets are not checked against the file's schema,
+ * because the cluster's may be newer. */
 #ifndef CLUSTER_MAPPING_H
 #define CLUSTER_MAPPING_H
 

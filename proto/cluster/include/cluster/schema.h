@@ -101,7 +101,7 @@ struct schema_trait {
     enum trait_merge merge;
     struct bytes *sources; /* MERGE_SOURCE_PRIORITY: best first; unlisted sources rank last */
     size_t n_sources;
-    /* Counters only (docs/points.md). */
+    /* Counters only (docs/reference/points.md). */
     struct schema_expiry expires;
     bool has_min;    /* a negative number in `counters` is a spend */
     bool has_ledger; /* each change is kept for statements */
@@ -133,7 +133,7 @@ struct schema_event {
     bool counted; /* the metric count is kept */
     uint32_t keep_days;
     uint32_t history_days; /* 0: none. With a key, at least keep_days */
-    name_id key;           /* the text that names a record (docs/orders.md); 0: none */
+    name_id key;           /* the text that names a record (docs/reference/orders.md); 0: none */
     name_id lines;         /* the event of its lines; 0: none */
     name_id parent;        /* set in such an event, which no message may name */
 };
@@ -225,7 +225,7 @@ const char *identity_verdict_text(enum identity_verdict v);
 
 /* Normalises `raw`. `out` is set only with IDENTITY_OK; it lives in `arena` or borrows from `raw`.
  * A full arena gives IDENTITY_TOO_LONG. The namespace's `block` patterns and the common placeholder
- * values are blocked (docs/events.md). */
+ * values are blocked (docs/reference/events.md). */
 enum identity_verdict schema_normalize(const struct schema_namespace *ns, struct bytes raw,
                                        struct arena *arena, struct bytes *out);
 

@@ -1,5 +1,5 @@
 /* The section `webhooks:` of the cluster file, and the state that gateways keep for each webhook in
- * a bookmark (docs/http-push.md). */
+ * a bookmark (docs/reference/http-push.md). */
 #ifndef CLUSTER_WEBHOOKS_H
 #define CLUSTER_WEBHOOKS_H
 

@@ -1,4 +1,4 @@
-/* The files with the keys of hashed namespaces (docs/hashes.md). */
+/* The files with the keys of hashed namespaces (docs/reference/hashes.md). */
 #ifndef NET_HASH_KEY_H
 #define NET_HASH_KEY_H
 

@@ -1,8 +1,8 @@
 /* The segment language: text to an expression that is checked against the schema.
  *
- * docs/segment-language.md has the grammar. A comparison of a trait, the level, count, sum,
- * expiring, first or last with literals has a kind of its own, which the index answers directly.
- * Every other comparison is an EXPR_COMPARE of measures (segment/measure.h).
+ * docs/reference/segment-language.md has the grammar. A comparison of a trait, the level, count,
+ * sum, expiring, first or last with literals has a kind of its own, which the index answers
+ * directly. Every other comparison is an EXPR_COMPARE of measures (segment/measure.h).
  *
  * An absent trait satisfies no comparison, not even `!=` or `not in`. Absent counters, counts and
  * sums are 0. Keywords are case-insensitive. A name is bare ([A-Za-z_][A-Za-z0-9_]* and any

@@ -1,5 +1,5 @@
 /* A measure: a typed value that is a function of one person's joined data and the moment.
- * segment/value.h has the arithmetic, and docs/measures.md is the user guide. */
+ * segment/value.h has the arithmetic, and docs/reference/measures.md is the user guide. */
 #ifndef SEGMENT_MEASURE_H
 #define SEGMENT_MEASURE_H
 

@@ -1,5 +1,5 @@
 /* A report as it is parsed: how members are grouped, and what is computed for each group.
- * docs/reports.md is the user guide. */
+ * docs/reference/reports.md is the user guide. */
 #ifndef SEGMENT_REPORT_H
 #define SEGMENT_REPORT_H
 

@@ -1,4 +1,5 @@
-/* The recipes of a schema's hashed namespaces, with their keys (docs/hashes.md). No I/O. */
+/* The recipes of a schema's hashed namespaces, with their keys (docs/reference/hashes.md). No I/O.
+ */
 #ifndef HASHING_HASHERS_H
 #define HASHING_HASHERS_H
 

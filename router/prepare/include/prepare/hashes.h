@@ -1,4 +1,5 @@
-/* Adds hashes to prepared requests, so that a value and its hashes meet (docs/hashes.md). Pure.
+/* Adds hashes to prepared requests, so that a value and its hashes meet (docs/reference/hashes.md).
+ * Pure.
  *
  * `h` NULL: the schema has no hashed namespace. Results live in `arena`. ERR_UNAVAILABLE: a key is
  * missing or wrong. ERR_NOMEM. */

@@ -1,5 +1,5 @@
-/* Turns the fields of a sidebar into the query for the person's shard (docs/sidebar.md). To a key,
- * a name that it may not see is like one that does not exist. */
+/* Turns the fields of a sidebar into the query for the person's shard (docs/reference/sidebar.md).
+ * To a key, a name that it may not see is like one that does not exist. */
 #ifndef PREPARE_SIDEBAR_H
 #define PREPARE_SIDEBAR_H
 

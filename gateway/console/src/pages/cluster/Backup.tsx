@@ -26,7 +26,7 @@ const t = texts({
   ],
 });
 
-/** As the alerts of docs/monitoring.md. */
+/** As the alerts of docs/reference/monitoring.md. */
 const FOLLOWING_LATE_MS = 5 * 60_000;
 const SINGLE_LATE_MS = 26 * 3_600_000;
 

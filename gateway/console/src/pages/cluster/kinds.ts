@@ -1,4 +1,4 @@
-/** A title for each finding and warning of docs/troubleshooting.md. */
+/** A title for each finding and warning of docs/reference/troubleshooting.md. */
 import { texts } from '../../core/texts';
 
 export const kinds = texts({

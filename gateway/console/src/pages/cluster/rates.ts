@@ -1,4 +1,4 @@
-/** Rates and percentiles from the running counters of two statuses (docs/http-cluster.md). */
+/** Rates and percentiles from the running counters of two statuses (docs/reference/http-cluster.md). */
 import type { Router, Status, Traffic } from './answers';
 
 export const KINDS = ['events', 'reads', 'queries'] as const;

@@ -1,4 +1,4 @@
-/** The routes of an import (docs/http-import.md). */
+/** The routes of an import (docs/reference/http-import.md). */
 import { ApiError, linesOf, post, send } from '../../core/api';
 import { texts } from '../../core/texts';
 

@@ -1,4 +1,4 @@
-/* Bounds the bytes of mail that waits in a node (docs/limits.md, "Queues in a node").
+/* Bounds the bytes of mail that waits in a node (docs/reference/limits.md, "Queues in a node").
  *
  * A mail is charged once, and counts until it is freed. So one bound covers all the mailboxes and
  * lists that it passes. Nobody waits for room: the caller refuses, drops or postpones.
