@@ -3,5 +3,5 @@
 #include <cluster/rules.h>
 
 #define RULES_NEWEST (RULES_NEWEST + 1)
-#include <cluster/rules.c>
+#include <proto/cluster/rules.c>
 #include <node/core/membership/members.c>
