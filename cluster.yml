@@ -136,7 +136,7 @@ events:
     fields: {order_no: text, amount: number, category: enum}
     lines: {sku: enum, category: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
-    keep_days: 400
+    keep_days: 1100
   view:
     fields: {category: enum}
     metrics: [count]

@@ -27,4 +27,4 @@ traits:
   - {name: city, type: enum}
   - {name: points, type: counter}
 events:
-  order: {fields: {amount: number}, metrics: [count, sum(amount)], keep_days: 400}
+  order: {fields: {amount: number}, metrics: [count, sum(amount)], keep_days: 1100}
