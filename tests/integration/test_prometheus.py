@@ -160,7 +160,7 @@ class MetricsTest(unittest.TestCase):
         self.assertEqual(len(ids), len(set(ids)))
         with open(os.path.join(DOCS, "alerts.yml"), encoding="utf-8") as f:
             alerts = f.read()
-        with open(os.path.join(DOCS, "..", "monitoring.md"), encoding="utf-8") as f:
+        with open(os.path.join(DOCS, "..", "reference", "monitoring.md"), encoding="utf-8") as f:
             page = f.read()
         for text in exprs:
             self.assertTrue(names_in(text), text)

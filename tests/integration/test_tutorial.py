@@ -1,4 +1,4 @@
-"""Runs the commands of docs/tutorial.md and the drills of docs/recovery.md, each page in one shell, and compares what
+"""Runs the commands of docs/tutorial.md and the drills of docs/drills.md, each page in one shell, and compares what
 they print with the page.
 
 A block `sh` is a step, and a block `text` right after it is its whole output. Only the ports are replaced.
@@ -60,7 +60,7 @@ class TutorialTest(unittest.TestCase):
         self.follow("tutorial.md", "tutorial")
 
     def test_the_drills_of_recovery(self):
-        self.follow("recovery.md", "drills")
+        self.follow("drills.md", "drills")
 
     def follow(self, name, folder):
         page = with_free_ports((ROOT / "docs" / name).read_text(encoding="utf-8"))
