@@ -53,7 +53,7 @@ security:
   keys: ./keys
 
 # The schema: from here to `levels`, plus some of `limits`. The file sets only the first
-# version; `oneidctl schema apply` changes it on the running cluster (docs/reference/configuration.md).
+# version; `oneidctl schema apply` changes it on the running cluster (docs/changing-the-schema.md).
 
 timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA name); fixed at the first start
 
