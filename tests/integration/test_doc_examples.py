@@ -1,0 +1,139 @@
+"""Runs the examples of the recipes and of the language's pages on the shipped cluster.yml.
+
+A recipe consists of steps, and shows all that they print (pages.py). A page of the reference may leave an output out.
+Each line of a block `segment` is a condition. So is code within a sentence or a table, if it looks like one.
+"""
+import datetime
+import os
+import re
+import shlex
+import subprocess
+import sys
+import unittest
+
+from harness import BIN, WAIT_S
+from pages import ROOT, STEP, PageTest, read, with_free_ports
+
+RECIPES = sorted(f"recipes/{page.name}" for page in (ROOT / "docs/recipes").glob("*.md") if page.name != "README.md")
+LANGUAGE = ["concepts.md",
+            *(f"reference/{name}.md" for name in ("segment-language", "measures", "computed-traits", "reports"))]
+REFERENCE = [f"reference/{name}.md" for name in ("orders", "points", "sidebar", "updates", "watch", "people", "events")]
+
+BLOCK = re.compile(r"^```(\w*)\n(.*?)^```\n", re.M | re.S)
+NOT_RUN = {"text", "yaml", "json", "python", "ebnf"}
+EXPRESSION = re.compile(r"(case |not |\()?[a-z_]+(\(.+\)| (=|!=|<|<=|>|>=|in|between) ).*")
+PLACEHOLDER = re.compile(r"…|\b([A-Z]+|x)\b|\((d|event|event\.field|field)\)")
+# The pages show these as mistakes.
+REFUSED = {"last(view) between 7d ago and 1h ago", "tier = glod", "case tag(a): city, else other",
+           "case tag(a): net, else none", "case tag(a): net, else null"}
+# These need a field that is called `line`.
+OF_ANOTHER_SCHEMA = {"sum(order.line)"}
+
+
+def with_recent_dates(page):
+    """A window must lie within keep_days, so the pages' November becomes the last one that has ended."""
+    today = datetime.date.today()
+    return page.replace("2026-11-", f"{today.year - (today.month < 12)}-11-")
+
+
+def expressions_in_prose(page):
+    spans = (" ".join(span.split()) for span in re.findall(r"`([^`]+)`", BLOCK.sub("", page)))
+    return {span for span in spans if EXPRESSION.fullmatch(span) and not PLACEHOLDER.search(span)} - OF_ANOTHER_SCHEMA
+
+
+class ExamplesTest(PageTest):
+    def start(self, replicas):
+        """With one replica, no leader changes after the start, which would end a listing."""
+        self.ports, self.top = {}, self.make_repository("cluster.yml")
+        shipped = with_free_ports((ROOT / "cluster.yml").read_text(encoding="utf-8"), self.ports)
+        self.file = shipped.replace("\nreplicas: 3 ", f"\nreplicas: {replicas} ")
+        (self.top / "cluster.yml").write_text(self.file, encoding="utf-8")
+        self.shell("oneidctl up\n")
+
+    def shell(self, *commands):
+        return self.run_steps(commands, self.top, {"PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}"})
+
+    def page(self, name):
+        return with_recent_dates(with_free_ports(read(name), self.ports))
+
+    def follow_recipes(self, names):
+        self.assertGreaterEqual(len(names), 12)
+        for name in names:
+            with self.subTest(name):
+                self.follow(self.page(name), self.top)
+                self.assertEqual((self.top / "cluster.yml").read_text(encoding="utf-8"), self.file)
+
+    def follow_reference(self, page):
+        blocks = BLOCK.findall(page)
+        self.assertLessEqual({kind for kind, _ in blocks}, {"sh", "segment", *NOT_RUN}, "a block has no known kind")
+        steps = STEP.findall(page)
+        steps += [(f"oneidctl count {shlex.quote(line)}\n", "")
+                  for kind, lines in blocks if kind == "segment" for line in lines.splitlines()]
+        outputs = self.shell(*(commands for commands, _ in steps))
+        shown = [i for i, (_, output) in enumerate(steps) if output]
+        self.compare([steps[i] for i in shown], [outputs[i] for i in shown])
+
+    def refusal(self, expression):
+        """None if it is a value of a member or a column of a report."""
+        for option in ("--by", "--measure"):
+            done = subprocess.run([f"{BIN}/oneidctl", "report", "true", option, expression], cwd=self.top,
+                                  capture_output=True, encoding="utf-8", timeout=WAIT_S, check=False)
+            if done.returncode == 0:
+                return None
+            self.assertRegex(done.stderr, r"column \d+: ", expression)
+        return done.stderr
+
+    def refused_in_prose(self, names):
+        expressions = set().union(*(expressions_in_prose(self.page(name)) for name in names))
+        self.assertGreater(len(expressions), 0)
+        return {expression: why for expression in sorted(expressions) if (why := self.refusal(expression))}
+
+    def test_the_recipes_after_the_quickstart(self):
+        self.start(replicas=3)
+        demo = shlex.join([sys.executable, str(ROOT / "tools/demo"), "--persons", "300", "--events", "1500"])
+        self.shell(f"{demo} | oneidctl import -\n")
+        self.shell(*(commands for commands, _ in STEP.findall(read("../README.md"))))
+        self.follow_recipes(RECIPES)
+
+    def test_the_recipes_on_an_empty_cluster(self):
+        """In the opposite order, so that a recipe which needs another one fails in one of the two tests."""
+        self.start(replicas=1)
+        self.follow_recipes(RECIPES[::-1])
+        self.assertEqual(self.refused_in_prose(RECIPES), {})
+
+    def test_the_reference_and_the_guide_of_accounts(self):
+        self.start(replicas=1)
+        for name in LANGUAGE + REFERENCE:
+            with self.subTest(name):
+                self.follow_reference(self.page(name))
+        refused = self.refused_in_prose(LANGUAGE)
+        self.assertEqual(set(refused), REFUSED, refused)
+        self.shell(*re.findall(r"^oneidctl account .*\n", read("accounts.md"), re.M))
+
+    def test_a_wrong_page_fails(self):
+        self.start(replicas=1)
+        for page, error in (("No example.\n", "no example"),
+                            ("```\noneidctl count true\n```\n", "no known kind"),
+                            ("```segment\ntrue\nsum(refund.amount, 365d) > 0\n```\n", "unknown event 'refund'"),
+                            ("```sh\noneidctl count 'citi = a'\noneidctl count true\n```\n", "unknown trait 'citi'"),
+                            ("```sh\noneidctl count true\n```\n```text\n1 of … members\n```\n", "0 of 0 members")):
+            with self.subTest(page), self.assertRaisesRegex(AssertionError, error):
+                self.follow_reference(page)
+        with self.assertRaisesRegex(AssertionError, "no example"):
+            self.follow("No example.\n", self.top)
+
+
+class ChineseTest(unittest.TestCase):
+    def test_the_chinese_pages_have_the_examples_of_the_english_ones(self):
+        names = ["tutorial.md", "concepts.md", "recipes/README.md", *RECIPES]
+        chinese = ROOT / "docs/zh-CN"
+        self.assertEqual({str(page.relative_to(chinese)) for page in chinese.rglob("*.md")}, set(names))
+        for name in names:
+            with self.subTest(name):
+                self.assertEqual(BLOCK.findall(read(f"zh-CN/{name}")), BLOCK.findall(read(name)))
+                self.assertEqual(expressions_in_prose(read(f"zh-CN/{name}")), expressions_in_prose(read(name)))
+        self.assertEqual(STEP.findall(read("../README.zh-CN.md")), STEP.findall(read("../README.md")))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
