@@ -56,12 +56,21 @@ class ExamplesTest(PageTest):
     def page(self, name):
         return with_recent_dates(with_free_ports(read(name), self.ports))
 
+    def assert_nothing_crashed(self):
+        """Replicas would hide a crash from the examples."""
+        self.shell("oneidctl ps\n")
+        logs = list(self.top.glob("data/*.log"))
+        self.assertGreater(len(logs), 0)
+        for log in logs:
+            self.assertNotRegex(log.read_text(errors="replace"), r" restarted times=|Sanitizer|runtime error:")
+
     def follow_recipes(self, names):
         self.assertGreaterEqual(len(names), 12)
         for name in names:
             with self.subTest(name):
                 self.follow(self.page(name), self.top)
                 self.assertEqual((self.top / "cluster.yml").read_text(encoding="utf-8"), self.file)
+                self.assert_nothing_crashed()
 
     def follow_reference(self, page):
         blocks = BLOCK.findall(page)
@@ -109,6 +118,7 @@ class ExamplesTest(PageTest):
         refused = self.refused_in_prose(LANGUAGE)
         self.assertEqual(set(refused), REFUSED, refused)
         self.shell(*re.findall(r"^oneidctl account .*\n", read("accounts.md"), re.M))
+        self.assert_nothing_crashed()
 
     def test_a_wrong_page_fails(self):
         self.start(replicas=1)
