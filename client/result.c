@@ -70,6 +70,8 @@ struct oneid_result *result_of_answer(const struct result_type *type, const stru
     out->one_id = r->profile;
     out->age_ms = r->age_ms;
     out->is_partial = r->partial;
+    out->notes = builder_texts(&out->memory, r->notes, r->n_notes);
+    out->n_notes = r->n_notes;
     if (r->code == ERR_OK)
         out->cursor = builder_text(&out->memory, r->cursor);
     if (kept)
@@ -157,6 +159,11 @@ uint64_t oneid_result_one_id(const struct oneid_result *r)
 bool oneid_result_is_partial(const struct oneid_result *r)
 {
     return r && r->is_partial;
+}
+
+const char *oneid_result_note(const struct oneid_result *r, size_t i)
+{
+    return r && i < r->n_notes ? r->notes[i] : NULL;
 }
 
 uint32_t oneid_result_age_ms(const struct oneid_result *r)

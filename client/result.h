@@ -62,6 +62,8 @@ struct oneid_result {
     uint64_t one_id;
     uint32_t age_ms;
     bool is_partial;
+    const char **notes;
+    size_t n_notes;
     struct builder memory; /* of all that the result points to */
     union {
         struct {

@@ -459,7 +459,8 @@
     FIELD(X, 49, U32, rules, ANY)                                                                  \
     FIELD(X, 50, BYTES, counter, ANY)                                                              \
     FIELD(X, 51, S64, balance, ANY)                                                                \
-    FIELD(X, 52, BYTES, whole_map, ANY)
+    FIELD(X, 52, BYTES, whole_map, ANY)                                                            \
+    FIELD(X, 53, STRINGS, notes, ANY)
 /* clang-format on */
 
 #endif

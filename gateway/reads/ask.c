@@ -106,3 +106,9 @@ void ask_begin_webhooks(struct ask *a, const struct oneid_result *r)
                               .ctx = d}};
     begin_then(&d->webhooks);
 }
+
+void ask_add_notes(const struct ask *a, const struct oneid_result *r)
+{
+    for (size_t i = 0; oneid_result_note(r, i); i++)
+        exchange_add_header(a->x, "Oneid-Note", oneid_result_note(r, i));
+}

@@ -38,4 +38,7 @@ void ask_answer(struct ask *a, const struct oneid_result *r);
 /* An ask_delay_cb after a definition: begins the webhooks of the name in the path. */
 void ask_begin_webhooks(struct ask *a, const struct oneid_result *r);
 
+/* For an answer that is not a JSON object: one header for each note of the result. */
+void ask_add_notes(const struct ask *a, const struct oneid_result *r);
+
 #endif

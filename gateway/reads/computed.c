@@ -21,7 +21,7 @@ void reads_computed(struct exchange *x)
 static void write_change(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
     (void)a;
-    segments_emit_change(e, oneid_result_catalogue(r));
+    segments_emit_change(e, r);
 }
 
 void reads_computed_define(struct exchange *x)

@@ -109,6 +109,7 @@ static void begin_answer(struct stream *s, struct buf *text)
     char number[24];
     (void)snprintf(number, sizeof number, "%" PRIu64, result_totals(s->page).in_flight_merges);
     exchange_add_header(x, "Oneid-In-Flight-Merges", number);
+    ask_add_notes(s->ask, s->page);
     exchange_add_header(x, "Content-Disposition",
                         s->plan.csv ? "attachment; filename=members.csv"
                                     : "attachment; filename=members.jsonl");

@@ -29,6 +29,7 @@ static void answer_csv(struct ask *a, const struct oneid_result *r)
     }
     (void)snprintf(number, sizeof number, "%" PRIu64, result_totals(r).in_flight_merges);
     exchange_add_header(a->x, "Oneid-In-Flight-Merges", number);
+    ask_add_notes(a, r);
     table_write_csv(&text, plan, oneid_result_table(r));
     exchange_write(a->x, buf_bytes(&text));
     buf_free(&text);

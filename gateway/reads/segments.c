@@ -34,7 +34,7 @@ static void write_list(struct emit *e, const struct oneid_result *r, const struc
 {
     const struct oneid_members *page = oneid_result_members(r);
     (void)a;
-    segments_begin_list(e);
+    segments_begin_list(e, r);
     for (size_t i = 0; i < page->n_one_ids; i++)
         emit_one_id(e, NULL, page->one_ids[i]);
     segments_end_list(e, oneid_result_cursor(r), result_totals(r).in_flight_merges,
@@ -125,7 +125,7 @@ void reads_saved(struct exchange *x)
 static void write_change(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
     (void)a;
-    segments_emit_change(e, oneid_result_catalogue(r));
+    segments_emit_change(e, r);
 }
 
 void reads_define(struct exchange *x)

@@ -1,3 +1,4 @@
+#include "notes.h"
 #include "tables.h"
 
 #include <cluster/generation.h>
@@ -334,6 +335,7 @@ static void change(struct gather *g, msec_t now, struct gather_effects *fx)
 {
     g->answer.catalogue = g->catalogue->version;
     if (is_reached(g)) {
+        notes_take_definition(g);
         if (is_drop(g) && !g->wanted_there)
             fail_with(g, ERR_NOT_FOUND, gather_not_found_text(g), fx);
         else

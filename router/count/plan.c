@@ -1,4 +1,5 @@
 /* From a request to the commands that go to the shards. */
+#include "notes.h"
 #include "tables.h"
 
 #include <base/hash.h>
@@ -29,9 +30,12 @@ static enum error_code check_by(struct texts *t, struct bytes by)
     struct measure *m;
     struct error why;
     if (schema_trait_by_name(g->schema, by) ||
-        (bytes_equal(by, bytes_of_str("level")) && g->schema->level_by) ||
-        expr_parse_field(by, g->schema, &t->scratch, &field, &why) == ERR_OK)
+        (bytes_equal(by, bytes_of_str("level")) && g->schema->level_by))
         return permit_column(g->grant, g->schema, by, &g->err);
+    if (expr_parse_field(by, g->schema, &t->scratch, &field, &why) == ERR_OK) {
+        notes_take_field(g, &field);
+        return permit_column(g->grant, g->schema, by, &g->err);
+    }
     if (is_tags_or_channels(by)) /* shards of a release with older rules would not know them */
         return texts_require(t, RULES_ACTIVITY, "a breakdown by tags or channels") == ERR_OK
                    ? permit_column(g->grant, g->schema, by, &g->err)
@@ -120,6 +124,7 @@ enum error_code plan_check(struct gather *g)
     g->has_unknown_word = false;
     g->err = (struct error){0};
     g->digest = 0;
+    g->answer.n_notes = 0;
     texts_open(&texts, g);
     enum error_code rc = check_exprs(&texts);
     if (rc == ERR_OK)
@@ -131,6 +136,8 @@ enum error_code plan_check(struct gather *g)
     if (rc == ERR_OK && gather_is_of_table(g))
         rc = tables_plan(&texts);
     texts_close(&texts);
+    if (g->given_cursor.len > 0) /* the first page had them */
+        g->answer.n_notes = 0;
     pages_rewind(g);
     g->command.limit = g->wanted;
     bool is_final = !g->names_segments || g->catalogue;

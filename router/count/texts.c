@@ -1,5 +1,7 @@
 #include "texts.h"
 
+#include "notes.h"
+
 #include <base/hash.h>
 
 enum { PARSE_ARENA_MAX = 16 << 20 };
@@ -71,6 +73,8 @@ enum error_code texts_take_expr(struct texts *t, struct bytes text)
     if (rc == ERR_OK)
         rc = permit_expr(&t->view, e, &g->err);
     if (rc == ERR_OK)
+        notes_take_expr(g, e);
+    if (rc == ERR_OK)
         g->digest = asked ? hash_u64(g->digest ^ catalogue_digest(g->catalogue, e))
                           : hash64_seed(text, g->digest);
     return rc;
@@ -94,6 +98,8 @@ enum error_code texts_take_measure(struct texts *t, const struct measure *m)
         rc = catalogue_check_measure(g->catalogue, m, &g->err);
     if (rc == ERR_OK)
         rc = permit_measure(&t->view, m, &g->err);
+    if (rc == ERR_OK)
+        notes_take_measure(g, m);
     if (rc == ERR_OK && asked) /* all pages of an export have one meaning */
         g->digest = hash_u64(g->digest ^ catalogue_digest_measure(g->catalogue, m));
     return rc;

@@ -1,6 +1,6 @@
 /* Reads the expressions and measures of one query as its key may: checks them against the
- * catalogue, its rules and the key's permissions. Sets `names_segments` and `digest` of the gather,
- * and leaves errors in its `err`. */
+ * catalogue, its rules and the key's permissions. Sets `names_segments`, `digest` and the notes of
+ * the gather, and leaves errors in its `err`. */
 #ifndef COUNT_TEXTS_H
 #define COUNT_TEXTS_H
 

@@ -47,12 +47,21 @@ bool is_agreed(const struct options *o, const char *question)
     return fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y');
 }
 
+void result_tell_notes(const struct oneid_result *r)
+{
+    for (size_t i = 0; oneid_result_note(r, i); i++) {
+        (void)fflush(stdout);
+        complain("note: %s", oneid_result_note(r, i));
+    }
+}
+
 int result_check(const struct oneid_result *r)
 {
     if (oneid_result_code(r) != ONEID_OK) {
         complain_code(oneid_result_code(r), oneid_result_text(r));
         return EXIT_PROBLEM;
     }
+    result_tell_notes(r);
     if (oneid_result_age_ms(r))
         complain("note: a replica's answer, at most %u ms old", oneid_result_age_ms(r));
     if (!oneid_result_is_partial(r))

@@ -38,5 +38,7 @@ void complain(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void complain_code(enum oneid_code code, const char *text);
 /* Reports a failed or partial result. EXIT_OK: the result is complete. */
 int result_check(const struct oneid_result *r);
+/* Prints the result's notes on standard error. result_check does so too. */
+void result_tell_notes(const struct oneid_result *r);
 
 #endif

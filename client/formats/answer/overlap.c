@@ -75,5 +75,6 @@ void overlap_emit(struct emit *e, const char *const *given, size_t n, const stru
     emit_unsigned(e, "population", result_totals(r).population);
     emit_bool(e, "partial", oneid_result_is_partial(r));
     emit_unsigned(e, "in_flight_merges", result_totals(r).in_flight_merges);
+    segments_emit_notes(e, r);
     emit_end(e);
 }

@@ -8,6 +8,16 @@ struct oneid_totals result_totals(const struct oneid_result *r)
     return t ? *t : (struct oneid_totals){0};
 }
 
+void segments_emit_notes(struct emit *e, const struct oneid_result *r)
+{
+    if (!oneid_result_note(r, 0))
+        return;
+    emit_array(e, "notes");
+    for (size_t i = 0; oneid_result_note(r, i); i++)
+        emit_string(e, NULL, oneid_result_note(r, i));
+    emit_end(e);
+}
+
 void segments_emit_count(struct emit *e, const struct oneid_result *r)
 {
     struct oneid_totals t = result_totals(r);
@@ -15,6 +25,7 @@ void segments_emit_count(struct emit *e, const struct oneid_result *r)
     emit_unsigned(e, "in_flight_merges", t.in_flight_merges);
     emit_bool(e, "partial", oneid_result_is_partial(r));
     emit_unsigned(e, "population", t.population);
+    segments_emit_notes(e, r);
 }
 
 static void emit_group_value(struct emit *e, const char *key, struct oneid_str value, bool none)
@@ -42,12 +53,14 @@ void segments_emit_groups(struct emit *e, const struct oneid_result *r, bool two
     emit_end(e);
     emit_bool(e, "partial", oneid_result_is_partial(r));
     emit_unsigned(e, "in_flight_merges", result_totals(r).in_flight_merges);
+    segments_emit_notes(e, r);
     emit_end(e);
 }
 
-void segments_begin_list(struct emit *e)
+void segments_begin_list(struct emit *e, const struct oneid_result *first)
 {
     emit_object(e, NULL);
+    segments_emit_notes(e, first);
     emit_array(e, "members");
 }
 
@@ -72,24 +85,26 @@ static void emit_pending(struct emit *e, const char *key, const struct oneid_cat
     emit_end(e);
 }
 
-static void begin_change(struct emit *e, const struct oneid_catalogue *c)
+static void begin_change(struct emit *e, const struct oneid_result *r)
 {
+    const struct oneid_catalogue *c = oneid_result_catalogue(r);
     emit_object(e, NULL);
     emit_bool(e, "ok", true);
     emit_unsigned(e, "catalogue", c->version);
     emit_pending(e, "pending", c);
+    segments_emit_notes(e, r);
 }
 
-void segments_emit_change(struct emit *e, const struct oneid_catalogue *c)
+void segments_emit_change(struct emit *e, const struct oneid_result *r)
 {
-    begin_change(e, c);
+    begin_change(e, r);
     emit_end(e);
 }
 
-void segments_emit_change_with_old_keys(struct emit *e, const struct oneid_catalogue *c)
+void segments_emit_change_with_old_keys(struct emit *e, const struct oneid_result *r)
 {
-    begin_change(e, c);
-    emit_pending(e, "carrying", c);
+    begin_change(e, r);
+    emit_pending(e, "carrying", oneid_result_catalogue(r));
     emit_end(e);
 }
 

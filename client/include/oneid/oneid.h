@@ -218,6 +218,10 @@ ONEID_API const char *oneid_result_text(const struct oneid_result *r);
 ONEID_API uint64_t oneid_result_one_id(const struct oneid_result *r);
 /* True: a shard did not answer, and the result lacks its part. */
 ONEID_API bool oneid_result_is_partial(const struct oneid_result *r);
+/* Note `i`, from 0, of a query or a new definition; NULL after the last. It is a sentence for a
+ * person, such as that a measure covers only the kept days. A listing has them on its first page.
+ */
+ONEID_API const char *oneid_result_note(const struct oneid_result *r, size_t i);
 /* With stale_ok, the answer is at most this old. 0: it is current. */
 ONEID_API uint32_t oneid_result_age_ms(const struct oneid_result *r);
 /* Pass it to get the next page; "" after the last one. */

@@ -289,6 +289,8 @@ struct response {
     struct bytes schema;    /* SCHEMA, SCHEMA_APPLY: the text that is in force */
     uint32_t schema_number; /* ... and its number */
     uint32_t rules;         /* ... and the active rules */
+    struct bytes *notes;    /* of a query or a definition: sentences for a person */
+    size_t n_notes;
 };
 
 /* Clears the fields that the request's type does not have. request_decode does this itself. */

@@ -13,7 +13,7 @@ static void show_change(const char *done, const struct oneid_catalogue *c)
 }
 
 int definitions_change(const struct options *o, const char *done,
-                       void (*emit)(struct emit *e, const struct oneid_catalogue *c),
+                       void (*emit)(struct emit *e, const struct oneid_result *r),
                        struct oneid_call *call)
 {
     struct oneid_result *r = session_wait(call);
@@ -21,7 +21,7 @@ int definitions_change(const struct options *o, const char *done,
     if (c && o->json) {
         struct emit e;
         emit_init(&e, stdout);
-        emit(&e, c);
+        emit(&e, r);
     } else if (c) {
         show_change(done, c);
     }

@@ -19,7 +19,7 @@ int definitions_run(const struct options *o, const struct definitions_verb *verb
 
 /* Waits for a define or a drop, and reports it with the shards that are still pending. */
 int definitions_change(const struct options *o, const char *done,
-                       void (*emit)(struct emit *e, const struct oneid_catalogue *c),
+                       void (*emit)(struct emit *e, const struct oneid_result *r),
                        struct oneid_call *call);
 
 #endif

@@ -55,6 +55,7 @@ static void emit_explain(const struct oneid_result *r, const struct oneid_plan *
     emit_unsigned(&e, "population", result_totals(r).population);
     emit_unsigned(&e, "in_flight_merges", result_totals(r).in_flight_merges);
     emit_bool(&e, "partial", oneid_result_is_partial(r));
+    segments_emit_notes(&e, r);
     emit_unsigned(&e, "router_ns", plan->router_ns);
     emit_array(&e, "shards");
     for (size_t i = 0; i < plan->n_shards; i++) {

@@ -182,6 +182,7 @@ static const struct oneid_rows *check_page(struct export *x, const struct oneid_
         x->failed = true;
         return NULL;
     }
+    result_tell_notes(r);
     x->uncertain += result_totals(r).in_flight_merges;
     if (!oneid_result_is_partial(r) || page->n_rows > 0)
         return page;

@@ -144,11 +144,11 @@ struct listing {
 };
 
 /* Printed with the first page, so that an invalid expression prints nothing. */
-static void begin_listing(struct listing *l)
+static void begin_listing(struct listing *l, const struct oneid_result *r)
 {
     if (!l->begun && l->o->json) {
         emit_init(&l->emit, stdout);
-        segments_begin_list(&l->emit);
+        segments_begin_list(&l->emit, r);
     }
     l->begun = true;
 }
@@ -171,7 +171,7 @@ static int take_page(struct listing *l, const struct oneid_result *r)
     const struct oneid_members *page = oneid_result_members(r);
     if (!page)
         return rc;
-    begin_listing(l);
+    begin_listing(l, r);
     print_members(l, page);
     l->left -= page->n_one_ids < l->left ? (uint32_t)page->n_one_ids : l->left;
     l->partial = oneid_result_is_partial(r);

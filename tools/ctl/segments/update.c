@@ -167,6 +167,7 @@ static void count_members(struct update *u)
     stop(u, oneid_result_code(r), oneid_result_text(r));
     if (oneid_result_is_partial(r))
         stop(u, ONEID_ERR_TIMEOUT, "not every shard answered");
+    result_tell_notes(r);
     u->tally.members = result_totals(r).count;
     oneid_result_free(r);
 }

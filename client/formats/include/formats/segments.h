@@ -12,16 +12,18 @@ struct oneid_totals result_totals(const struct oneid_result *r);
 
 /* Writes the keys into an object that is open. */
 void segments_emit_count(struct emit *e, const struct oneid_result *r);
+/* Adds the key `notes` to an open object, if the result has any. */
+void segments_emit_notes(struct emit *e, const struct oneid_result *r);
 /* `two`: the breakdown is by two traits. */
 void segments_emit_groups(struct emit *e, const struct oneid_result *r, bool two);
 /* The caller writes the members' One-IDs between these two. */
-void segments_begin_list(struct emit *e);
+void segments_begin_list(struct emit *e, const struct oneid_result *first);
 void segments_end_list(struct emit *e, const char *cursor, uint64_t in_flight_merges, bool partial);
 
 /* Of a define or a drop. */
-void segments_emit_change(struct emit *e, const struct oneid_catalogue *c);
+void segments_emit_change(struct emit *e, const struct oneid_result *r);
 /* The same, and release 0.1's key for `pending`. Only oneidctl has it. */
-void segments_emit_change_with_old_keys(struct emit *e, const struct oneid_catalogue *c);
+void segments_emit_change_with_old_keys(struct emit *e, const struct oneid_result *r);
 /* `counts`: a refresh that followed the list, or NULL. */
 void segments_emit_catalogue(struct emit *e, const struct oneid_catalogue *c,
                              const struct oneid_result *counts);

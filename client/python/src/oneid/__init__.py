@@ -1,5 +1,6 @@
 """A client of a oneid cluster: events, profiles, histories, counts and transitions. See docs/reference/client.md."""
 import contextlib
+import logging
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
@@ -13,6 +14,8 @@ from ._updates import LISTINGS_MAX, NOBODY, PAGE, Summary, message_id_of, new_su
 
 __all__ = ["Activity", "Change", "Changes", "Client", "ComputedTrait", "Error", "SegmentSize", "Sidebar", "Summary",
            "Table"]
+
+_HAS_NOTES = hasattr(lib, "oneid_result_note")
 
 
 class Error(Exception):
@@ -206,6 +209,7 @@ class Client:
             server_keys=a.array("char *", [a.name(k) for k in server_keys]) if server_keys else ffi.NULL,
             key_file=a.name(key_file and os.path.abspath(key_file)),
             trust_file=a.name(trust_file and os.path.abspath(trust_file)), deadline_ms=deadline_ms, stale_ok=stale_ok)
+        self._told: set[str] = set()
         self._handles = {}  # by process id; None: closed
         self._handle()
 
@@ -232,9 +236,19 @@ class Client:
             if code := lib.oneid_result_code(result):
                 event = lib.oneid_result_event(result)
                 raise Error(code, _name(lib.oneid_result_text(result)), _stamp(event) if event else None)
+            self._tell_notes(result)
             yield result
         finally:
             lib.oneid_result_free(result)
+
+    def _tell_notes(self, result: Any) -> None:
+        """Logs each note of the cluster once. A library before 0.4 has none."""
+        i = 0
+        while _HAS_NOTES and (text := lib.oneid_result_note(result, i)):
+            if (note := _name(text)) not in self._told:
+                self._told.add(note)
+                logging.getLogger(__name__).warning("%s", note)
+            i += 1
 
     def close(self):
         """Refuses new calls. The connections close when the running calls have ended."""

@@ -333,6 +333,7 @@ enum oneid_code oneid_result_code(const struct oneid_result *r);
 const char *oneid_result_text(const struct oneid_result *r);
 uint64_t oneid_result_one_id(const struct oneid_result *r);
 bool oneid_result_is_partial(const struct oneid_result *r);
+const char *oneid_result_note(const struct oneid_result *r, size_t i);
 const struct oneid_outcome *oneid_result_outcome(const struct oneid_result *r);
 const struct oneid_event *oneid_result_event(const struct oneid_result *r);
 const struct oneid_profile *oneid_result_profile(const struct oneid_result *r);

@@ -18,6 +18,14 @@ const t = texts({
   away: ['The cluster is busy or partly away.', '集群繁忙或部分不可用。'],
   failed: ['Something has failed.', '出现错误。'],
   partial: ['A shard did not answer, so these figures lack its members.', '有分片未响应，以下数字不包含该分片的会员。'],
+  keptDays: [
+    (event: string, days: string) =>
+      `A measure of ${event} has no window, so it covers only the last ${days} days. ` +
+      `Write ${days}d to confirm that, or ever for a count, sum or avg of all time.`,
+    (event: string, days: string) =>
+      `${event} 的指标未指定时间窗口，因此只统计最近 ${days} 天。` +
+      `写上 ${days}d 以确认；count、sum 和 avg 可用 ever 统计全部时间。`,
+  ],
 });
 
 function headingOf(error: Error): string {
@@ -66,6 +74,25 @@ export function Failure({ error, onRetry }: { error: Error; onRetry?: () => void
 }
 
 export const PartialNotice = (): JSX.Element => <Notice tone="warn">{t.partial}</Notice>;
+
+/** The cluster writes English. A note that the console does not know is shown as it is. */
+function wordingOf(note: string): string {
+  const [, event, days] = /^a measure of '(.+?)' has no window, so it covers only the last (\d+) days/.exec(note) ?? [];
+  return event && days ? t.keptDays(event, days) : note;
+}
+
+/** The notes of an answer. */
+export function Notes({ notes = [] }: { notes?: string[] }): JSX.Element {
+  return (
+    <>
+      {notes.map((note) => (
+        <Notice key={note} tone="plain">
+          {wordingOf(note)}
+        </Notice>
+      ))}
+    </>
+  );
+}
 
 export function Loading(): JSX.Element {
   return (

@@ -15,7 +15,7 @@ import { readGroups } from '../../editor/vocabulary';
 import { Button } from '../../ui/controls';
 import { Badge, Bars, Progress } from '../../ui/data';
 import { Card } from '../../ui/layout';
-import { Empty, Failure, Loaded, PartialNotice } from '../../ui/states';
+import { Empty, Failure, Loaded, Notes, PartialNotice } from '../../ui/states';
 import { isRefusal, type LiveCount } from './count';
 import { Select } from './inputs';
 
@@ -51,6 +51,7 @@ export function CountCard({ text, count }: { text: string; count: LiveCount }): 
       </div>
       <div class="muted small">{answer ? (isRefusal(error) ? t.old : share) : error ? t.waits : common.loading}</div>
       {answer?.partial && <PartialNotice />}
+      <Notes notes={answer?.notes} />
       {error && !isRefusal(error) && <Failure error={error} onRetry={count.reload} />}
     </section>
   );

@@ -6,6 +6,7 @@ export interface Count {
   count: number;
   population: number;
   partial: boolean;
+  notes?: string[];
 }
 
 export interface LiveCount {

@@ -6,7 +6,7 @@ import { type Load, useAction } from '../../core/load';
 import { texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Card } from '../../ui/layout';
-import { Empty, Failure, Loading, PartialNotice } from '../../ui/states';
+import { Empty, Failure, Loading, Notes, PartialNotice } from '../../ui/states';
 import { type Audience, AudienceInput } from './inputs';
 import { downloadCsv, errorIn, type Figures, NoPast, partOf } from './query';
 
@@ -77,6 +77,7 @@ export function Question<T extends Figures>(props: FrameProps<T>): JSX.Element {
       </Card>
       <div class={`stack reports-answer ${data && load.error ? 'stale' : ''}`} aria-busy={load.isLoading}>
         {data?.partial && <PartialNotice />}
+        <Notes notes={data?.notes} />
         {data && data.count > 0 ? (
           props.children(data)
         ) : (

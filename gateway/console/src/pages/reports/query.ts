@@ -22,6 +22,7 @@ export interface Figures {
   groups: number;
   count: number;
   partial: boolean;
+  notes?: string[];
 }
 
 const bodyOf = (query: Query): Query => ({

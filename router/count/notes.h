@@ -1,0 +1,18 @@
+/* The notes of an answer. A measure without a window covers only its event's keep_days, which is
+ * easily taken for all time. The answer has one note for each event that is read so.
+ *
+ * Saved segments and computed traits count as written out, unless the key is restricted: their
+ * texts may name events that it must not see. */
+#ifndef COUNT_NOTES_H
+#define COUNT_NOTES_H
+
+#include "gather_internal.h"
+
+/* Each adds to the notes of the gather's answer. Without memory, a note is left out. */
+void notes_take_expr(struct gather *g, const struct expr *e);
+void notes_take_measure(struct gather *g, const struct measure *m);
+void notes_take_field(struct gather *g, const struct expr_field *f);
+/* Of the definition that the gather has changed, if it exists. */
+void notes_take_definition(struct gather *g);
+
+#endif
