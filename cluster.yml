@@ -60,7 +60,10 @@ timezone: Asia/Shanghai    # the days that windows such as "30d" count in (IANA 
 # Optional. A part of an event that does not fit the schema is ignored, counted and
 # listed by `oneidctl ignored`; `strict: true` refuses the whole event instead. An event
 # older than `earliest` is refused: this catches times in seconds, which land in 1970.
+# A counter or an amount that cannot be read refuses its event, so that the corrected one counts.
+# `unreadable: ignore` lets the rest count. That is the default after a switch from release 0.2.
 strict: false
+# unreadable: refuse
 earliest: 2000-01-01
 
 # Identity namespaces, strongest first. Put accounts before keys that change owners, such as phones

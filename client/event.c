@@ -7,7 +7,7 @@
 
 enum { EVENT_ROOM = 4096 }; /* bytes; the arrays of most events fit */
 
-ASSERT_ENDS_WITH(struct oneid_event, one_id);
+ASSERT_ENDS_WITH(struct oneid_event, keeps_rest);
 
 static const struct oneid_refusal *const *refused_of(struct builder *b, const struct response *r)
 {
@@ -85,6 +85,7 @@ static struct event_message message_of(struct input *in, const struct oneid_even
         .n_current = e->n_current,
         .sender_ts = e->sender_ts_ms,
         .profile = e->one_id,
+        .keeps_rest = e->keeps_rest != 0,
     };
 }
 
@@ -148,6 +149,7 @@ static struct oneid_event event_of(struct builder *b, const struct event_message
         .n_current = m->n_current,
         .sender_ts_ms = m->sender_ts,
         .one_id = m->profile,
+        .keeps_rest = m->keeps_rest,
     };
 }
 

@@ -269,6 +269,7 @@
     FIELD(X, 18, LIST, current, ANY, named_identity)                                               \
     FIELD(X, 19, S64, sender_ts, ANY)                                                              \
     FIELD(X, 20, FIXED64, profile, ANY)                                                            \
+    FIELD(X, 21, BOOL, keeps_rest, ANY)                                                            \
     FIELD(X, 50, LIST, spends, ANY, named_value)
 
 #define FIELDS_request(X)                                                                          \

@@ -12,7 +12,7 @@ oneid_layer(formats
             answer/export.c answer/history.c answer/job.c answer/overlap.c answer/people.c answer/profile.c
             answer/profile_api.c answer/refused.c answer/segments.c answer/shared_keys.c answer/sidebar.c
             answer/statement.c answer/table.c
-            sdk/sdk_batch.c sdk/sdk_details.c sdk/sdk_event.c sdk/sdk_identities.c sdk/sdk_names.c sdk/sdk_order.c
+            sdk/sdk_batch.c sdk/sdk_details.c sdk/sdk_event.c sdk/sdk_identities.c sdk/sdk_money.c sdk/sdk_names.c sdk/sdk_order.c
             sdk/sdk_places.c sdk/sdk_segment.c sdk/sdk_sensors.c sdk/sdk_slim.c sdk/sdk_time.c sdk/sdk_values.c
             table/charset.c table/csv.c table/csv_cell.c table/csv_event.c table/csv_guess.c table/csv_guess_order.c
             table/csv_guess_person.c table/csv_guess_text.c table/csv_list.c table/csv_names.c table/csv_order.c

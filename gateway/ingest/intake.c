@@ -102,6 +102,7 @@ static void ingest(struct state *s, struct intake *in)
                             .received_ms = in->received_ms,
                             .active_rules = s->active_rules,
                             .is_strict = s->schema->config->is_strict,
+                            .keeps_rest = !in->hears_refusals,
                             .keeps_anonymous = exchange_source(in->exchange)->is_public,
                             .omits_device = omits_device(in->exchange),
                             .places = s->places});

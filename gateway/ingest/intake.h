@@ -7,12 +7,13 @@
 #include <ingest/batch.h>
 #include <ingest/schema.h>
 
-/* It lives in the exchange's arena. The protocol fills the first four fields. */
+/* It lives in the exchange's arena. The protocol fills the first five fields. */
 struct intake {
     struct sdk_batch batch;
     const struct oneid_event *(*read)(struct intake *in, struct bytes item);
     void (*answer)(struct intake *in, const struct batch_outcome *outcome); /* ends the exchange */
-    bool is_dry_run; /* the items are only read, all at once, and the outcome is empty */
+    bool is_dry_run;     /* the items are only read, all at once, and the outcome is empty */
+    bool hears_refusals; /* the sender has asked for them in the answer */
 
     struct sdk_reader *reader; /* for `read` */
     struct complaint complaint;

@@ -355,6 +355,7 @@ bool public_admit(struct public_call *c, const struct public_rules *rules,
     *c = (struct public_call){.arena = c->arena};
     c->ids = allocate(c, e->n_ids, sizeof *c->ids);
     c->event = (struct oneid_event){.size = sizeof c->event,
+                                    .keeps_rest = e->keeps_rest,
                                     .source = oneid_str_of(rules->source->name),
                                     .ids = c->ids,
                                     .ignored = e->ignored,

@@ -76,6 +76,7 @@ static void take(struct exchange *x, const char *type)
     }
     in->read = read_call;
     in->answer = answer;
+    in->hears_refusals = is_strict(x);
     intake_start(x, in);
 }
 

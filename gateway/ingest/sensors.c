@@ -159,6 +159,7 @@ void sdk_sensors_debug(struct exchange *x)
     const char *dry_run = exchange_header(x, "Dry-Run");
     in->read = read_for_debug;
     in->answer = answer_debug;
+    in->hears_refusals = true;
     in->is_dry_run = dry_run && strcasecmp(dry_run, "true") == 0;
     if (!open_request(x, in))
         return;

@@ -99,7 +99,9 @@ static enum error_code load(struct machine *m, struct error *err)
 {
     struct bytes value;
     uint32_t rules;
-    enum error_code rc = rules_row_load(m, &rules, err); /* first: they decide all other formats */
+    bool is_from_oldest;
+    /* First: the rules decide all other formats. */
+    enum error_code rc = rules_row_load(m, &rules, &is_from_oldest, err);
     if (rc != ERR_OK)
         return rc;
     split_load(m);
@@ -111,6 +113,7 @@ static enum error_code load(struct machine *m, struct error *err)
     if (rc != ERR_OK)
         return rc;
     m->catalogue->rules = rules;
+    m->catalogue->is_from_oldest = is_from_oldest;
     rc = map_row_load(m, err);
     if (rc != ERR_OK)
         return rc;

@@ -442,7 +442,8 @@ void archives_inherit(struct machine *m);
 void archives_mark(struct machine *m, const struct command *c, struct arena *arena,
                    struct reply *out);
 /* rules.c: the active rules ('r' row). */
-enum error_code rules_row_load(struct machine *m, uint32_t *out, struct error *err);
+enum error_code rules_row_load(struct machine *m, uint32_t *out, bool *is_from_oldest,
+                               struct error *err);
 void rules_row_put(struct machine *m);
 void rules_switch(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out);

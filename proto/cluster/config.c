@@ -30,6 +30,7 @@ static const struct section {
     {{"sources", false}, config_read_gateway_sources, false},
     {{"timezone", true}, config_read_timezone, true},
     {{"strict", false}, config_read_strict, true},
+    {{"unreadable", false}, config_read_unreadable, true},
     {{"earliest", false}, config_read_earliest, true},
     {{"identities", true}, config_read_identities, true},
     {{"traits", false}, config_read_traits, true},

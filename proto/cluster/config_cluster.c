@@ -71,6 +71,14 @@ void config_read_strict(struct config_node n, struct cluster_config *c)
     c->is_strict = config_bool(n, false);
 }
 
+void config_read_unreadable(struct config_node n, struct cluster_config *c)
+{
+    static const char *const WORDS[] = {"refuse", "ignore"};
+    c->unreadable = (enum unreadable)config_choice(n, WORDS, UNREADABLE_UNSET, UNREADABLE_UNSET);
+    if (c->unreadable == UNREADABLE_IGNORE && c->is_strict)
+        config_fail(n, "expected refuse: 'strict: true' ignores no part of an event");
+}
+
 void config_read_earliest(struct config_node n, struct cluster_config *c)
 {
     static const char EARLIEST[] = "2000-01-01";

@@ -45,6 +45,7 @@ void config_read_accounts(struct config_node n, struct cluster_config *c);
 void config_read_timezone(struct config_node n, struct cluster_config *c);
 void config_read_log_level(struct config_node n, struct cluster_config *c);
 void config_read_strict(struct config_node n, struct cluster_config *c);
+void config_read_unreadable(struct config_node n, struct cluster_config *c);
 void config_read_earliest(struct config_node n, struct cluster_config *c);
 void config_read_limits(struct config_node n, struct cluster_config *c);
 void config_read_identities(struct config_node n, struct cluster_config *c);

@@ -379,6 +379,13 @@ static void compare_intake(const struct comparing *c, const struct cluster_confi
     if (was->is_strict != now->is_strict)
         say(c, SCHEMA_CHANGES, "strict: a field that does not fit %s.",
             now->is_strict ? "refuses its event" : "is left out");
+    static const char *const FATES[] = {
+        [UNREADABLE_REFUSE] = "refuses its event",
+        [UNREADABLE_IGNORE] = "is left out",
+        [UNREADABLE_UNSET] = "refuses its event, unless the cluster has switched from release 0.2"};
+    if (was->unreadable != now->unreadable)
+        say(c, SCHEMA_CHANGES, "unreadable: a counter or an amount that cannot be read %s.",
+            FATES[now->unreadable]);
     if (was->earliest_ms != now->earliest_ms)
         say(c, SCHEMA_CHANGES, "earliest: the oldest accepted event date changes.");
     if (!is_same_list(a->own_message_ids, a->n_own_message_ids, b->own_message_ids,

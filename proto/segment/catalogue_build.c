@@ -231,6 +231,8 @@ void catalogue_encode(const struct catalogue *c, struct buf *out)
     buf_put_u8(out, c->rules == RULES_OLDEST ? FORMAT_OF_OLDEST_RULES : FORMAT_WITH_RULES);
     if (c->rules != RULES_OLDEST)
         buf_put_varint(out, c->rules);
+    if (c->rules >= RULES_UNREADABLE)
+        buf_put_u8(out, c->is_from_oldest);
     buf_put_varint(out, c->version);
     buf_put_varint(out, c->schema ? c->schema->number : 0);
     if (c->schema)
@@ -293,6 +295,7 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
     struct schema_version *own = NULL;
     uint8_t form = reader_u8(&r);
     uint64_t rules = form == FORMAT_WITH_RULES ? reader_varint(&r) : RULES_OLDEST;
+    bool is_from_oldest = rules >= RULES_UNREADABLE && rules <= RULES_NEWEST && reader_u8(&r) != 0;
     uint64_t version = reader_varint(&r);
     if (!r.ok || (form != FORMAT_OF_OLDEST_RULES && form != FORMAT_WITH_RULES))
         return error_set(err, ERR_MALFORMED, "saved segments: unknown format, or truncated");
@@ -308,8 +311,10 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
         rc = take_rows(&r, rules, rows, &n, err);
     if (rc == ERR_OK)
         rc = catalogue_of_rows(version, own, rows, n, schema, base, out, err);
-    if (rc == ERR_OK)
+    if (rc == ERR_OK) {
         (*out)->rules = (uint32_t)rules;
+        (*out)->is_from_oldest = is_from_oldest;
+    }
     schema_version_drop(own);
     free(rows);
     return rc;

@@ -33,9 +33,11 @@ static enum error_code build(const struct catalogue *c, const struct change *cha
     enum error_code rc =
         catalogue_of_rows(c->version + 1, change->own, rows, n, fallback, c, out, err);
     free(rows);
-    if (rc == ERR_OK)
-        (*out)->rules = c->rules;
-    return rc;
+    if (rc != ERR_OK)
+        return rc;
+    (*out)->rules = c->rules;
+    (*out)->is_from_oldest = c->is_from_oldest;
+    return ERR_OK;
 }
 
 static enum error_code refuse_unfit(const struct segment *s, const char *why, bool is_of_schema,
@@ -364,7 +366,16 @@ enum error_code catalogue_take_rules(struct catalogue *c, uint32_t rules, struct
     enum error_code rc = rules_check(rules, "the command", err);
     if (rc == ERR_OK)
         rc = build(c, &(struct change){.own = c->schema}, out, err);
-    if (rc == ERR_OK)
-        (*out)->rules = rules;
-    return rc;
+    if (rc != ERR_OK)
+        return rc;
+    (*out)->rules = rules;
+    (*out)->is_from_oldest |= c->rules == RULES_OLDEST && rules >= RULES_UNREADABLE;
+    return ERR_OK;
+}
+
+bool catalogue_ignores_unreadable(const struct catalogue *c)
+{
+    if (c->schema && c->schema->config->unreadable != UNREADABLE_UNSET)
+        return c->schema->config->unreadable == UNREADABLE_IGNORE;
+    return c->rules == RULES_OLDEST || c->is_from_oldest;
 }

@@ -31,6 +31,8 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
                                         .active_rules = s->schemas->catalogue->rules,
                                         .hashers = hash_keys_get(&s->keys, s->schemas),
                                         .is_strict = logged->is_strict,
+                                        .ignores_unreadable =
+                                            catalogue_ignores_unreadable(s->schemas->catalogue),
                                         .earliest_ms = logged->earliest_ms,
                                         .now_ms = now_ms,
                                         .receipt_us = s->receipt_us,

@@ -46,7 +46,8 @@ static enum error_code add_value(struct preparing *r, const char *where,
                          prepare_show(v->name).text);
     struct record_value f = {.id = field->id, .type = field->type, .is_money = field->is_money};
     if (field->type == FIELD_NUMBER && !value_number(r, v, &f.number)) {
-        r->is_vital = (field->is_money || field->summed) && !value_is_blank(v);
+        if ((field->is_money || field->summed) && !value_is_blank(v))
+            prepare_lose_figure(r);
         return prepare_no_number(r, where, field->name, v);
     }
     if (field->type != FIELD_NUMBER &&
@@ -237,6 +238,31 @@ static enum error_code find_rate(struct preparing *r, const struct named_value *
     return ERR_OK;
 }
 
+static void drop_money(struct record_values *values)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < values->n; i++) {
+        if (!values->items[i].is_money)
+            values->items[n++] = values->items[i];
+    }
+    values->n = n;
+}
+
+/* `rc` is the verdict on the currency. Money that cannot be converted must not count as it is. */
+static enum error_code leave_out_money(struct preparing *r, enum error_code rc,
+                                       struct event_values *v)
+{
+    if (rc == ERR_OK || !r->event->keeps_rest)
+        return rc;
+    for (size_t i = 0; i <= v->n_lines; i++)
+        drop_money(i ? &v->lines[i - 1] : &v->fields);
+    v->currency = bytes_of(NULL, 0);
+    v->rate = DECIMAL_ONE;
+    r->is_priced = false;
+    prepare_lose_figure(r);
+    return prepare_leave_out(r, rc);
+}
+
 /* --- refunds --- */
 
 static bool has_type(struct record_values v, bool is_number)
@@ -305,7 +331,8 @@ static enum error_code check_not_empty(struct preparing *r, const struct event_v
 {
     const struct event_message *e = r->event;
     if (v->fields.n > 0 || v->n_lines > 0 || r->version->n_counters > 0 ||
-        r->declared->n_fields == 0 || (r->version->v.flags & VERSION_IS_ORIGINAL))
+        r->declared->n_fields == 0 || (r->version->v.flags & VERSION_IS_ORIGINAL) ||
+        r->is_incomplete)
         return ERR_OK;
     for (size_t i = 0; i < e->n_fields; i++) {
         struct bytes name = e->fields[i].name;
@@ -342,6 +369,7 @@ static enum error_code read_values(struct preparing *r, struct event_values *out
         if (!r->version || !version_has_read(r, v->name))
             rc = read_field(r, v, out);
     }
+    r->is_priced = most_money(&(struct event_values){.fields = out->fields}) >= 0;
     if (rc == ERR_OK && e->n_lines > 0)
         rc = read_lines(r, out);
     if (rc == ERR_OK && r->version && (r->version->v.flags & VERSION_IS_REFUND))
@@ -350,7 +378,7 @@ static enum error_code read_values(struct preparing *r, struct event_values *out
         rc = complete_from_lines(r, out);
     if (rc == ERR_OK && r->key.len > 0 && r->is_whole)
         rc = check_not_empty(r, out);
-    return rc == ERR_OK && currency ? find_rate(r, currency, out) : rc;
+    return rc == ERR_OK && currency ? leave_out_money(r, find_rate(r, currency, out), out) : rc;
 }
 
 enum error_code prepare_behaviour(struct preparing *r, struct saga_ingest *out)

@@ -285,6 +285,15 @@ static enum error_code add_spend(struct preparing *r, const struct named_value *
     return book(r, t, amount < 0 ? amount : -amount, true);
 }
 
+/* Also works on a value that is not a valid number. */
+static bool has_minus(const struct named_value *v)
+{
+    if (v->type != VALUE_TEXT)
+        return v->type == VALUE_REAL ? v->real < 0 : v->integer < 0;
+    struct bytes text = value_trimmed(v->text);
+    return text.len > 1 && text.data[0] == '-';
+}
+
 static enum error_code add_counter(struct preparing *r, const struct named_value *v)
 {
     const struct schema_trait *t = schema_trait_by_name(r->schema, v->name);
@@ -304,7 +313,10 @@ static enum error_code add_counter(struct preparing *r, const struct named_value
                                          : prepare_no_number(r, "counters", t->name, v);
     /* Tables in Python have NaN for an empty cell, and released programs send lists that way. */
     bool is_empty_cell = v->type == VALUE_REAL && isnan(v->real) && r->event->event.len == 0;
-    r->is_vital = rc != ERR_OK && !value_is_blank(v) && !is_empty_cell;
+    if (rc == ERR_OK || value_is_blank(v) || is_empty_cell)
+        return rc;
+    prepare_lose_figure(r);
+    r->is_vital |= t->has_min && has_minus(v); /* a spend: the goods would be free */
     return rc;
 }
 
@@ -374,6 +386,22 @@ static enum error_code check_message_id(const struct preparing *r)
     return ERR_OK;
 }
 
+/* `rc` is the verdict on the event's behaviour. If the sender cannot hear of a refusal, the
+ * identities and traits count alone. Counters belong to their behaviour, so they refuse it. */
+static enum error_code leave_out_behaviour(struct preparing *r, enum error_code rc)
+{
+    const struct event_message *e = r->event;
+    if (rc == ERR_OK || rc == ERR_NOMEM || !e->keeps_rest || r->rules->is_strict || e->profile ||
+        e->n_counters + e->n_spends > 0 || e->message_id.len == 0 ||
+        schema_is_junk_message_id(e->message_id))
+        return rc;
+    r->version = NULL;
+    r->key = bytes_of(NULL, 0);
+    r->is_vital = false;
+    r->has_lost_behaviour = true;
+    return prepare_leave_out(r, error_wrap(r->err, "only the person counts"));
+}
+
 static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *out)
 {
     enum error_code rc = note_ignored(r);
@@ -384,12 +412,12 @@ static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *ou
     if (rc == ERR_OK)
         rc = prepare_facts(r, &out->facts);
     rc = finish_bookings(r, rc, &out->bookings);
-    if (rc != ERR_OK || r->event->event.len == 0)
+    if (rc != ERR_OK || r->event->event.len == 0 || r->has_lost_behaviour)
         return rc;
     if (!r->declared)
         return error_set(r->err, ERR_UNKNOWN_NAME, "event: unknown event '%s'",
                          prepare_show(r->event->event).text);
-    return prepare_behaviour(r, out);
+    return leave_out_behaviour(r, prepare_behaviour(r, out));
 }
 
 enum error_code prepare_event(const struct event_message *e, const struct prepare_rules *rules,
@@ -418,7 +446,7 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
     const struct schema_event *ev = e->event.len ? schema_event_by_name(r.schema, e->event) : NULL;
     r.declared = ev && !ev->parent ? ev : NULL;
     if (r.declared && (ev->history_days || ev->lines))
-        rc = version_begin(&r);
+        rc = leave_out_behaviour(&r, version_begin(&r));
     if (rc == ERR_OK && r.key.len == 0)
         rc = check_message_id(&r);
     if (rc == ERR_OK)

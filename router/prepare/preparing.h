@@ -29,6 +29,9 @@ struct preparing {
     struct bytes key;                /* of its record; empty: none */
     bool is_whole;                   /* it is no void and no refund */
     bool is_vital;                   /* the part that was just refused cannot be left out */
+    bool is_priced;                  /* it is a refund whose own amount has been read */
+    bool is_incomplete;              /* a counter or money was left out */
+    bool has_lost_behaviour;
     uint32_t n_ignored;
     struct error *err;
 };
@@ -45,6 +48,9 @@ struct shown prepare_show(struct bytes name);
  * and the corrected message would be a duplicate. The same holds for all parts of an event by
  * One-ID, which has no links to save. */
 enum error_code prepare_leave_out(struct preparing *r, enum error_code rc);
+/* For a counter or money that cannot be taken. Makes it vital, unless the event may count without
+ * it. A refund may not: it would be for everything. */
+void prepare_lose_figure(struct preparing *r);
 enum error_code prepare_wrong_type(struct preparing *r, const char *where, const char *name,
                                    const char *expected);
 /* For a value that value_number refuses. Names the range only if that is the cause. */

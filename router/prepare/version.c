@@ -125,6 +125,17 @@ static enum error_code read_updated(struct preparing *r, const struct named_valu
     return ERR_OK;
 }
 
+/* A new record whose key is of no use can count as a plain event. A change cannot. */
+static enum error_code read_key(struct preparing *r, const struct named_value *v)
+{
+    enum error_code rc = read_id(r, MARK_KEY, v, &r->key);
+    bool is_new = r->is_whole && (r->version->v.flags & VERSION_IS_ORIGINAL);
+    if (rc == ERR_OK || !is_new || !r->event->keeps_rest)
+        return rc;
+    r->key = bytes_of(NULL, 0);
+    return prepare_leave_out(r, rc);
+}
+
 static enum error_code read_marks(struct preparing *r, const struct named_value *const *marks)
 {
     struct version *v = &r->version->v;
@@ -142,7 +153,7 @@ static enum error_code read_marks(struct preparing *r, const struct named_value 
     v->updated = prepare_sent(r->event, r->rules);
     if (marks[MARK_UPDATED])
         rc = read_updated(r, marks[MARK_UPDATED]);
-    return rc == ERR_OK ? read_id(r, MARK_KEY, marks[MARK_KEY], &r->key) : rc;
+    return rc == ERR_OK ? read_key(r, marks[MARK_KEY]) : rc;
 }
 
 enum error_code version_begin(struct preparing *r)
@@ -293,6 +304,20 @@ static void put_parts(struct preparing *r, const struct event_values *values, st
     v->counters = bytes_of(parts->data + counters_at, parts->len - counters_at);
 }
 
+/* A version replaces the whole record, so one that lacks a figure would wipe the stored figure.
+ * As the oldest original, it counts only until there is a complete version. */
+static enum error_code rank_last(struct preparing *r)
+{
+    struct version *v = &r->version->v;
+    if (r->n_bookings > 0)
+        return error_set(r->err, ERR_INVALID,
+                         "spend: its record has a counter or an amount that cannot be read; "
+                         "correct that, and send the event again");
+    v->flags = (v->flags | VERSION_IS_ORIGINAL) & ~(unsigned)VERSION_HAS_UPDATED;
+    v->updated = 0;
+    return ERR_OK;
+}
+
 enum error_code version_finish(struct preparing *r, const struct event_values *values,
                                struct saga_ingest *out)
 {
@@ -300,6 +325,8 @@ enum error_code version_finish(struct preparing *r, const struct event_values *v
     struct version *v = &r->version->v;
     struct record_message message = {.event = r->declared->id, .key = r->key};
     struct buf parts = {0}, encoded = {0};
+    if (r->key.len > 0 && r->is_whole && r->is_incomplete && rank_last(r) != ERR_OK)
+        return r->err->code;
     (void)buf_reserve(&parts, USUAL_BYTES);
     (void)buf_reserve(&encoded, USUAL_BYTES);
     put_parts(r, values, &parts);

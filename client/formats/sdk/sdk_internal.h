@@ -71,7 +71,7 @@ struct sdk_reader {
     size_t room_bytes; /* left for identities and values */
     bool is_out_of_memory;
     struct sdk_values traits, counters, fields;
-    struct buf lines;      /* struct oneid_line */
+    struct buf lines;      /* struct sdk_values; each has room for order_line_finish */
     bool has_lost_figures; /* a number or a product was left out */
     bool has_vague_line;   /* a product's only numbers were left out */
     struct oneid_identity ids[EVENT_IDENTITIES_MAX], current[EVENT_IDENTITIES_MAX];
@@ -150,6 +150,15 @@ void sdk_put_field(struct sdk_reader *r, const struct oneid_value *v, unsigned r
 bool sdk_ignores_property(struct sdk_reader *r, const char *call, const char *key);
 /* Names the sets that the call replaces. */
 void sdk_finish_sets(struct sdk_reader *r);
+
+/* --- money (sdk_money.c) --- */
+
+/* A number, also as a text, or an amount with the sign of any currency. */
+bool sdk_is_figure(const json_t *v);
+/* Turns texts such as "¥30.00" into numbers, in the values of `e`: r->declared or its lines. Call
+ * it when r->fields are complete. A text that cannot be read stays, for the cluster to judge. */
+void sdk_read_numbers(struct sdk_reader *r, const struct schema_event *e,
+                      struct oneid_value *values, size_t n);
 
 /* --- time (sdk_time.c) --- */
 

@@ -66,7 +66,7 @@ void sdk_add_line(struct sdk_reader *r, json_t *item)
     const size_t room_bytes = r->room_bytes;
     struct oneid_value values[ORDER_LINE_VALUES_MAX];
     unsigned ranks[ORDER_LINE_VALUES_MAX];
-    if (r->lines.len > EVENT_LINES_MAX * sizeof(struct oneid_line))
+    if (r->lines.len > EVENT_LINES_MAX * sizeof(struct sdk_values))
         return; /* one too many is enough for the refusal */
     r->declared = lines_of(r);
     r->fields = (struct sdk_values){values, ranks, 0};
@@ -76,8 +76,8 @@ void sdk_add_line(struct sdk_reader *r, json_t *item)
     sdk_add_values(r, SDK_FIELDS, item);
     r->has_vague_line |= r->has_lost_figures && !has_figures(r);
     r->has_lost_figures |= had_lost_figures;
-    size_t n = order_line_finish(r->declared, values, r->fields.n, r->effect == EFFECT_REFUND);
-    struct oneid_value *kept = sdk_allocate(r, n, sizeof *kept);
+    size_t n = r->fields.n;
+    struct oneid_value *kept = sdk_allocate(r, n + 2, sizeof *kept); /* a quantity and an amount */
     for (size_t i = 0; kept && i < n; i++) {
         struct bytes text =
             arena_copy(&r->arena, bytes_of(values[i].text.data, values[i].text.len));
@@ -85,7 +85,8 @@ void sdk_add_line(struct sdk_reader *r, json_t *item)
         kept[i] = values[i];
         kept[i].text = (struct oneid_str){(const char *)text.data, text.len};
     }
-    buf_put(&r->lines, &(struct oneid_line){kept, n}, sizeof(struct oneid_line));
+    if (kept)
+        buf_put(&r->lines, &(struct sdk_values){.values = kept, .n = n}, sizeof(struct sdk_values));
     r->declared = order;
     r->fields = fields;
     r->room_bytes = room_bytes;
@@ -107,6 +108,36 @@ void sdk_add_lines(struct sdk_reader *r, const char *key, json_t *items)
             sdk_leave_out(r, "event: '%s' has no lines", r->declared->name);
         return;
     }
+}
+
+/* A price is read only now: the currency may follow the products. */
+static void finish_lines(struct sdk_reader *r)
+{
+    const struct sdk_values *read = (const void *)r->lines.data;
+    const struct schema_event *order = r->declared, *e = lines_of(r);
+    size_t n = r->lines.len / sizeof *read;
+    struct oneid_line *lines = sdk_allocate(r, n, sizeof *lines);
+    r->declared = e; /* so that all lines list a part once */
+    for (size_t i = 0; lines && i < n; i++) {
+        sdk_read_numbers(r, e, read[i].values, read[i].n);
+        lines[i] =
+            (struct oneid_line){read[i].values, order_line_finish(e, read[i].values, read[i].n,
+                                                                  r->effect == EFFECT_REFUND)};
+    }
+    r->declared = order;
+    r->event.lines = lines;
+    r->event.n_lines = lines ? n : 0;
+}
+
+/* Counts as request_check does. */
+static bool has_too_many_lines(const struct oneid_event *e)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < e->n_lines; i++) {
+        for (size_t k = 0; k < e->lines[i].n_fields; k++)
+            bytes += strlen(e->lines[i].fields[k].name) + e->lines[i].fields[k].text.len;
+    }
+    return e->n_lines > EVENT_LINES_MAX || bytes > EVENT_LINES_MAX_SIZE;
 }
 
 /* --- the record --- */
@@ -154,9 +185,46 @@ static bool finish_record(struct sdk_reader *r)
     return true;
 }
 
+/* --- calls whose sender cannot hear a refusal --- */
+
+/* It takes the last place in a full list: the other parts are less important. */
+static void list_loss(struct sdk_reader *r, const char *what, const char *why)
+{
+    r->event.n_ignored -= r->event.n_ignored == SDK_IGNORED_MAX;
+    sdk_leave_out(r, "%s: %s", what, why);
+    r->event.lines = NULL;
+    r->event.n_lines = r->lines.len = 0;
+}
+
+static bool keep_only_person(struct sdk_reader *r)
+{
+    list_loss(r, "only the person counts", r->complaint->reason);
+    *r->complaint = (struct complaint){0};
+    r->event.name = NULL;
+    r->fields.n = 0;
+    return true;
+}
+
+/* False: refused. An update or a refund would mean something else without its lines. */
+static bool fit_lines(struct sdk_reader *r)
+{
+    static const char WHY[] = "more than 2000 products, or 256 KiB of them; send fewer";
+    if (!has_too_many_lines(&r->event))
+        return true;
+    if (r->effect == EFFECT_UPDATE || r->effect == EFFECT_REFUND)
+        return sdk_complain(r->complaint, WHY);
+    list_loss(r, "lines", WHY);
+    return true;
+}
+
 bool sdk_finish_order(struct sdk_reader *r)
 {
-    r->event.lines = (const void *)r->lines.data;
-    r->event.n_lines = r->lines.len / sizeof *r->event.lines;
-    return !r->declared || !r->declared->key || finish_record(r);
+    bool keeps_rest = r->rules.keeps_rest && !r->rules.is_strict;
+    if (!r->declared)
+        return true;
+    sdk_read_numbers(r, r->declared, r->fields.values, r->fields.n);
+    if (r->lines.len > 0)
+        finish_lines(r);
+    bool ok = (!keeps_rest || fit_lines(r)) && (!r->declared->key || finish_record(r));
+    return ok || (keeps_rest && keep_only_person(r));
 }

@@ -1,7 +1,6 @@
 /* The traits, counters and fields of a call. */
 #include "sdk_internal.h"
 
-#include <base/decimal.h>
 #include <base/iso_time.h>
 #include <cluster/rules.h>
 
@@ -80,13 +79,6 @@ static bool is_worth_listing(struct sdk_target t)
 void sdk_put_field(struct sdk_reader *r, const struct oneid_value *v, unsigned rank)
 {
     put_value(r, &r->fields, FIELDS_MAX, v, rank);
-}
-
-static bool is_number(const json_t *v)
-{
-    decimal_t unused;
-    return json_is_number(v) ||
-           decimal_parse_grouped(bytes_of(json_string_value(v), json_string_length(v)), &unused);
 }
 
 static bool is_of_record(const struct sdk_reader *r)
@@ -192,7 +184,7 @@ static void add_member(struct sdk_reader *r, enum sdk_use use, const char *key, 
         sdk_find_target(r, use == SDK_FIELDS ? MAPPING_FIELDS : MAPPING_TRAITS, key);
     if (!t.found && r->effect == EFFECT_REFUND && use == SDK_FIELDS && !is_identity &&
         is_worth_listing(t))
-        r->has_lost_figures |= is_number(v);
+        r->has_lost_figures |= sdk_is_figure(v);
     if (t.found == &SDK_LINES)
         sdk_add_lines(r, key, v);
     else if (t.found && use == SDK_FIELDS)

@@ -296,6 +296,10 @@ struct oneid_event {
     /* In place of `ids` (docs/reference/updates.md). ONEID_ERR_NOT_FOUND and ONEID_ERR_ERASED:
      * there is no such person. A part that does not fit the schema refuses the whole event. */
     uint64_t one_id;
+    /* 1, for a program that passes on the events of senders that cannot hear a refusal: the event
+     * counts without an amount, a counter or a change of a record that cannot be taken, and
+     * `oneidctl ignored` lists that part. `strict: true` still refuses it. */
+    uint64_t keeps_rest;
 };
 
 /* An identity that was not linked. docs/reference/events.md lists the reasons. A reason of a later

@@ -1,7 +1,8 @@
 /* The shard's active rules (cluster/rules.h). They are part of the catalogue, so shard 0 switches
  * first and routers carry the switch to the others.
  *
- * Row 'r': varint rules. Missing: RULES_OLDEST. */
+ * Row 'r': varint rules; from RULES_UNREADABLE, u8 `is_from_oldest` of the catalogue. Missing:
+ * RULES_OLDEST. */
 #include "machine_internal.h"
 
 static const char ROW_KEY[] = "r";
@@ -10,17 +11,22 @@ void rules_row_put(struct machine *m)
 {
     buf_reset(&m->row);
     buf_put_varint(&m->row, m->catalogue->rules);
+    if (m->catalogue->rules >= RULES_UNREADABLE)
+        buf_put_u8(&m->row, m->catalogue->is_from_oldest);
     store_put(m->o.store, bytes_of_str(ROW_KEY), buf_bytes(&m->row));
 }
 
-enum error_code rules_row_load(struct machine *m, uint32_t *out, struct error *err)
+enum error_code rules_row_load(struct machine *m, uint32_t *out, bool *is_from_oldest,
+                               struct error *err)
 {
     struct bytes value;
     *out = RULES_OLDEST;
+    *is_from_oldest = false;
     if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &value))
         return ERR_OK;
     struct reader r = reader_of(value);
     uint64_t rules = reader_varint(&r);
+    *is_from_oldest = rules >= RULES_UNREADABLE && rules <= RULES_NEWEST && reader_u8(&r) != 0;
     if (!r.ok)
         return error_set(err, ERR_CORRUPT, "the row of the rules is damaged");
     *out = (uint32_t)rules;

@@ -104,6 +104,8 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
         rc = rules_require(rules, RULES_RECORDS, "a schema with records, lines or a currency", err);
     if (rc == ERR_OK && next->config->schema.n_hashed > 0)
         rc = rules_require(rules, RULES_HASHES, "a schema with a hashed identity", err);
+    if (rc == ERR_OK && next->config->unreadable != UNREADABLE_UNSET)
+        rc = rules_require(rules, RULES_UNREADABLE, "a schema with the key 'unreadable'", err);
     if (rc == ERR_OK && was)
         rc = schema_check_change(was->config, next->config, c->convert, err);
     if (rc == ERR_OK)

@@ -101,7 +101,8 @@ struct event_message {
     size_t n_current;
     /* Not 0: a gateway has corrected the time or set `order`, and the event's sender gave this. */
     msec_t sender_ts;
-    one_id profile; /* in place of `ids`; so an older router finds no identity, and refuses */
+    one_id profile;  /* in place of `ids`; so an older router finds no identity, and refuses */
+    bool keeps_rest; /* its sender cannot hear a refusal (prepare/prepare.h) */
 };
 
 struct request {

@@ -48,6 +48,9 @@ static void test_config_refuses_mistakes_in_single_values(void **state)
         {"timezone: Asia/Atlantis\n", "t.yml:7:11: expected a time zone that this system knows, "
                                       "such as Asia/Shanghai or UTC; found 'Asia/Atlantis'"},
         {"earliest: yesterday\n", "t.yml:15:11: expected a date YYYY-MM-DD, found 'yesterday'"},
+        {"unreadable: true\n", "t.yml:15:13: expected one of refuse, ignore; found 'true'"},
+        {"strict: true\nunreadable: ignore\n",
+         "t.yml:16:13: expected refuse: 'strict: true' ignores no part of an event"},
         {"strict: 1\n", "t.yml:15:9: expected true or false, found '1'"},
         {"timezone: null\n", "t.yml:7:11: expected text, found nothing"},
         {"shards: !!int 6\n", "t.yml:3:9: expected a value without a tag"},

@@ -64,6 +64,34 @@ static void test_the_catalogue_carries_the_switch(void **state)
     world_replay(w);
 }
 
+static void expect_unreadable(struct world *w, bool is_ignored)
+{
+    struct bytes catalogue = define(w, "later").content;
+    for (unsigned i = 1; i < WORLD_SHARDS; i++)
+        assert_int_equal(carry(w, i, catalogue).status, REPLY_OK);
+    world_reopen(w);
+    for (unsigned i = 0; i < WORLD_SHARDS; i++)
+        assert_int_equal(catalogue_ignores_unreadable(machine_catalogue(w->machines[i])),
+                         is_ignored);
+}
+
+static void test_a_switch_from_the_oldest_rules_goes_on_ignoring(void **state)
+{
+    struct world *w = *state;
+    assert_true(catalogue_ignores_unreadable(machine_catalogue(w->machines[0])));
+    assert_int_equal(switch_to(w, 0, RULES_NEWEST, version(w)).status, REPLY_OK);
+    expect_unreadable(w, true);
+}
+
+static void test_a_switch_from_release_0_3_goes_on_refusing(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(switch_to(w, 0, RULES_GROWTH, version(w)).status, REPLY_OK);
+    assert_false(catalogue_ignores_unreadable(machine_catalogue(w->machines[0])));
+    assert_int_equal(switch_to(w, 0, RULES_NEWEST, version(w)).status, REPLY_OK);
+    expect_unreadable(w, false);
+}
+
 static void test_a_catalogue_of_later_rules_names_them(void **state)
 {
     struct world *w = *state;
@@ -128,6 +156,8 @@ static void test_a_feature_that_comes_too_early_names_the_command(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {TEST(test_the_catalogue_carries_the_switch),
+                                       TEST(test_a_switch_from_the_oldest_rules_goes_on_ignoring),
+                                       TEST(test_a_switch_from_release_0_3_goes_on_refusing),
                                        TEST(test_a_catalogue_of_later_rules_names_them),
                                        TEST(test_a_state_of_a_later_release_is_no_damage),
                                        TEST(test_a_profile_of_a_later_release_is_no_damage),

@@ -159,7 +159,7 @@ static void show_details(FILE *out, const struct oneid_history_item *item)
 
 static void show_changes(FILE *out, const struct oneid_history_item *item)
 {
-    if (item->is_corrected || item->state == ONEID_HISTORY_VOID) {
+    if (item->updated_ms != 0 && (item->is_corrected || item->state == ONEID_HISTORY_VOID)) {
         (void)fprintf(out, "%s%s ", INDENT,
                       item->state == ONEID_HISTORY_VOID ? "cancelled" : "corrected");
         show_time(out, item->updated_ms);

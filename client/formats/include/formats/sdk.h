@@ -38,6 +38,7 @@ struct sdk_rules {
     msec_t received_ms;        /* when the request came; 0: the sender's clock is not corrected */
     uint32_t active_rules;     /* of the cluster (cluster/rules.h); 0: unknown */
     bool is_strict;            /* a part that is listed refuses its event */
+    bool keeps_rest;           /* as in struct oneid_event: the sender cannot hear a refusal */
     struct sdk_places *places; /* NULL: calls with equal times have no order */
     bool keeps_anonymous;      /* the caller applies sdk_joins_anonymous itself */
     bool omits_device;         /* the source may not write `device`, which SDKs add unasked */

@@ -80,6 +80,7 @@ struct oneid_event {
     size_t n_current;
     int64_t sender_ts_ms;
     uint64_t one_id;
+    uint64_t keeps_rest;
 };
 struct oneid_refusal {
     const char *ns, *reason;

@@ -48,6 +48,10 @@ struct cluster_security {
 /* The carrier between routers and nodes and among nodes. */
 enum cluster_transport { TRANSPORT_LIBZMQ, TRANSPORT_BUILTIN };
 
+/* `unreadable:` says whether a counter or an amount that cannot be read refuses its event. Without
+ * the key, the catalogue decides (catalogue_ignores_unreadable). */
+enum unreadable { UNREADABLE_REFUSE, UNREADABLE_IGNORE, UNREADABLE_UNSET };
+
 struct cluster_config {
     const char *path; /* where it was read from */
     const char *name; /* `cluster:` */
@@ -89,6 +93,7 @@ struct cluster_config {
     uint32_t watch_idle_days;   /* (schema) 7: an unpolled watch ends after this time */
     uint32_t election_ms;       /* 700: minimum election timeout */
     bool is_strict;             /* (schema) `strict:` a field that does not fit refuses its event */
+    enum unreadable unreadable; /* (schema) */
     int64_t earliest_ms;        /* (schema) `earliest:` minimum event time, since 1970 UTC */
     struct cluster_webhook *webhooks;
     size_t n_webhooks;

@@ -14,6 +14,7 @@
  *  11  measures, computed traits, reports, watches on fields, writes by One-ID
  *  12  replies tell of new members and merges; shard 0 keeps the daily activity
  *  13  shards split; the number of replicas changes
+ *  14  the schema's key `unreadable`; the catalogue has its default
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -35,7 +36,8 @@ enum {
     RULES_MEASURES = 11,
     RULES_ACTIVITY = 12,
     RULES_GROWTH = 13,
-    RULES_NEWEST = 13,
+    RULES_UNREADABLE = 14,
+    RULES_NEWEST = 14,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */

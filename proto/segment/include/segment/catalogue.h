@@ -35,8 +35,9 @@ struct catalogue_entry {
 };
 
 struct catalogue {
-    uint64_t version;                /* the initial, empty catalogue has 1 */
-    uint32_t rules;                  /* cluster/rules.h */
+    uint64_t version;    /* the initial, empty catalogue has 1 */
+    uint32_t rules;      /* cluster/rules.h */
+    bool is_from_oldest; /* one switch led from RULES_OLDEST to RULES_UNREADABLE or later */
     struct schema_version *schema;   /* NULL: the log has none yet */
     struct catalogue_entry *entries; /* saved segments, sorted by name */
     size_t n;
@@ -60,6 +61,10 @@ void catalogue_drop(struct catalogue *c); /* accepts NULL */
 
 /* The catalogue's schema, or an empty schema if it has none. */
 const struct schema *catalogue_schema(const struct catalogue *c);
+
+/* Does an event count without a counter or an amount that cannot be read? Unless the schema says,
+ * a cluster does what it did before it ran this release (docs/internals/rules.md). */
+bool catalogue_ignores_unreadable(const struct catalogue *c);
 
 /* The segment, NULL: there is none. */
 const struct catalogue_entry *catalogue_find(const struct catalogue *c, struct bytes name);

@@ -3,7 +3,11 @@
  *
  * Parts that do not fit the schema are left out and reported one by one; the rest of the event
  * counts. Strict rules refuse the whole event instead, and so does a One-ID in it. An invalid
- * spend, counter or amount always refuses the event.
+ * spend always refuses the event. So does an invalid counter or amount, unless the rules ignore it
+ * or the event has `keeps_rest`. Such an event also counts without money in an unknown currency,
+ * without an invalid key of a new record, and at last without its whole behaviour.
+ *
+ * A version of a record that lacks such a part never replaces a complete one.
  *
  * Pure except for the process's time zone. One thread for each call. */
 #ifndef PREPARE_PREPARE_H
@@ -29,10 +33,11 @@ struct prepare_rules {
     const struct hashers *hashers; /* of the schema (hashes.h); NULL: it has none */
     uint32_t active_rules;         /* cluster/rules.h; 0: the oldest */
     bool is_strict;
-    msec_t earliest_ms; /* older events are refused */
-    msec_t now_ms;      /* the cluster's time */
-    msec_t client_ms;   /* the client's clock when it sent the event; 0: unknown */
-    int64_t receipt_us; /* `now_ms` in microseconds, made greater for each event; 0: not so */
+    bool ignores_unreadable; /* counters and amounts */
+    msec_t earliest_ms;      /* older events are refused */
+    msec_t now_ms;           /* the cluster's time */
+    msec_t client_ms;        /* the client's clock when it sent the event; 0: unknown */
+    int64_t receipt_us;      /* `now_ms` in microseconds, made greater for each event; 0: not so */
     prepare_ignored_cb on_ignored;
     void *ctx;
 };
