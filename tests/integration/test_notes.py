@@ -1,7 +1,9 @@
 """An answer says when a measure without a window covers only the kept days."""
 import re
+import subprocess
 
 from harness import KEY, ClusterTest
+from outsider import PYTHON, python_environment
 from test_sdks import shipped_schema
 
 OVERDUE = "days(order) >= 3 and (today - last(order)) * (days(order) - 1) > 2 * (last(order) - first(order))"
@@ -10,7 +12,7 @@ NOTE = ("a measure of 'order' has no window, so it covers only the last 1100 day
 
 
 class NotesTest(ClusterTest):
-    options = {"nodes": 1, "shards": 2, "schema": shipped_schema(), "gateways": 1,
+    options = {"nodes": 1, "shards": 2, "schema": shipped_schema(), "gateways": 1, "secure": False,
                "sources": {"shop": (KEY, "write, read, export, define")}}
 
     def setUp(self):
@@ -37,16 +39,22 @@ class NotesTest(ClusterTest):
 
     def test_http_answers_have_the_note(self):
         def post(path, **body):
-            answer = self.cluster.http("POST", f"/v1/segments/{path}", body)
+            answer = self.cluster.http("POST", f"/v1/{path}", body)
             self.assertEqual(answer.status, 200, answer.body)
             return answer
 
         expr = "count(order) >= 1"
-        self.assertEqual(post("count", expr=expr).json()["notes"], [NOTE])
-        self.assertEqual(post("top", expr="true", sort="count(order)").json()["notes"], [NOTE])
-        first = post("list", expr=expr, limit=1).json()
+        self.assertEqual(post("segments/count", expr=expr).json["notes"], [NOTE])
+        self.assertEqual(post("segments/top", expr="true", sort="count(order)").json["notes"], [NOTE])
+        first = post("segments/list", expr=expr, limit=1).json
         self.assertEqual(first["notes"], [NOTE])
-        self.assertNotIn("notes", post("list", expr=expr, limit=1, cursor=first["cursor"]).json())
-        self.assertEqual(post("report", expr=expr, format="csv").headers.get_all("Oneid-Note"), [NOTE])
+        self.assertNotIn("notes", post("segments/list", expr=expr, limit=1, cursor=first["cursor"]).json)
+        self.assertEqual(post("segments/report", expr=expr, format="csv").headers.get_all("Oneid-Note"), [NOTE])
         self.assertEqual(post("export", expr=expr, fields=["city"]).headers.get_all("Oneid-Note"), [NOTE])
-        self.assertEqual(self.cluster.http("PUT", "/v1/segments/buyers", {"expr": expr}).json()["notes"], [NOTE])
+        self.assertEqual(self.cluster.http("PUT", "/v1/segments/buyers", {"expr": expr}).json["notes"], [NOTE])
+
+    def test_python_logs_a_note_once(self):
+        program = "import sys, oneid; c = oneid.Client(sys.argv[1]); print([c.count('count(order) = 1') for _ in 'ab'])"
+        done = subprocess.run([PYTHON, "-c", program, self.cluster.router_ends[0]], env=python_environment(),
+                              capture_output=True, text=True, check=False)
+        self.assertEqual((done.stdout, done.stderr), ("[3, 3]\n", f"{NOTE}\n"))

@@ -210,7 +210,7 @@ class RealSdkOrderTest(OrderTest):
                         "count(order.line, 60d) = 1 and count(order, 8d) = 0"),
             "cancelled": ([bought, ("Order Cancelled", {"order_id": "A"}), bought], (0, 0), "count(order, 90d) = 0"),
             "yen": ([("Order Completed", {"total": 100, "currency": "CNY"}),
-                     ("Order Completed", {"total": 3000, "currency": "JPY"})], (1, 100),
+                     ("Order Completed", {"total": 3000, "currency": "JPY"})], (2, 100),
                     "sum(order.amount, 90d) = 100"),
         }
         self.play(package, {story: steps for story, (steps, _, _) in stories.items()})
@@ -218,8 +218,7 @@ class RealSdkOrderTest(OrderTest):
             for way in WAYS:
                 self.assertEqual(self.figures(f"user:{story}-{way}"), figures, f"{story}-{way}")
                 self.holds(f"{story}-{way}", condition)
-        self.assertRegex("\n".join(self.ignored()), "^refused: .*JPY.*$")
-        self.assertRegex(self.cluster.log("gateway-1"), "events_refused source=shop .*JPY")
+        self.assertRegex("\n".join(self.ignored()), "^event: its money is in JPY.*$")
 
     def test_segment(self):
         self.check_the_specification(SEGMENT)

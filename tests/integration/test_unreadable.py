@@ -43,18 +43,21 @@ class SdkKeepsTest(SdkTest):
         self.ok(self.segment("/v1/batch", {"batch": calls}))
 
     def expect_listed(self, *parts):
-        self.cluster.wait(lambda: all(any(part in what for what in self.ignored()) for part in parts), f"{parts} are listed")
+        self.cluster.wait(lambda: all(any(part in what for what in self.ignored()) for part in parts),
+                          f"{parts} are listed")
         self.assertEqual([what for what in self.ignored() if what.startswith("refused")], [])
 
     def test_an_order_counts_with_all_that_can_be_read(self):
         amounts = {
             "yuan": ({"revenue": "¥30.00"}, 30), "words": ({"total": "thirty"}, 0), "object": ({"total": {"v": 1}}, 0),
-            "huge": ({"total": 1e15}, 0), "sign": ({"total": "$30"}, 0), "no-rate": ({"total": 30, "currency": "USD"}, 0),
+            "huge": ({"total": 1e15}, 0), "sign": ({"total": "$30"}, 0),
+            "no-rate": ({"total": 30, "currency": "USD"}, 0),
             "no-code": ({"total": 30, "currency": "$"}, 0), "no-key": ({"total": 7, "order_id": "0"}, 7),
             "long-key": ({"total": 7, "order_id": "k" * 101}, 7),
             "lines": ({"products": [{"sku": "a", "price": "¥1,299", "quantity": 2}, {"sku": "b", "price": "?"}]}, 2598),
             "many": ({"total": 9, "products": [{"sku": "a"}] * 2001}, 9)}
-        self.send(*(track(user, "Order Completed", **{"order_id": user, **sent}) for user, (sent, _) in amounts.items()))
+        self.send(*(track(user, "Order Completed", **{"order_id": user, **sent})
+                    for user, (sent, _) in amounts.items()))
         self.assertEqual({user: orders(self.cluster, f"user:{user}") for user in amounts},
                          {user: (1, amount) for user, (_, amount) in amounts.items()})
         self.expect_listed("'amount' expects a number", "the sign of 'amount'", "its money is in USD",
@@ -66,7 +69,8 @@ class SdkKeepsTest(SdkTest):
         self.send(track("u", "Order Completed", 2, order_id="A", total="¥100"))
         calls = [("Order Completed", {"total": "n/a"}), ("Order Updated", {"total": "n/a"}), ("Order Updated", {}),
                  ("Order Refunded", {"total": "n/a"}), ("Order Refunded", {"total": 5, "currency": "USD"}),
-                 ("Order Refunded", {"paid_back": "¥5"}), ("Order Refunded", {"products": [{"sku": "a", "price": "?"}]}),
+                 ("Order Refunded", {"paid_back": "¥5"}),
+                 ("Order Refunded", {"products": [{"sku": "a", "price": "?"}]}),
                  ("Order Cancelled", {"order_id": None}), ("Order Cancelled", {"order_id": "null"})]
         self.send(*(track("u", event, 3 + i, **{"order_id": "A", **sent}) | {"anonymousId": f"visit-{i}"}
                     for i, (event, sent) in enumerate(calls)))
@@ -90,6 +94,7 @@ class SdkKeepsTest(SdkTest):
         debug = self.request("POST", f"/debug?token={KEY}", form([record("track", order_amount="?")]), FORM)
         strict = self.segment("/v1/track", track("s", "Order Completed", total="?"), **{"X-Strict-Mode": "1"})
         self.assertEqual((debug.status, strict.status, orders(self.cluster, "user:s")), (400, 400, (1, 1299.5)))
+        self.assertRegex(self.cluster.log("gateway-1"), "events_refused source=shop .*'amount' expects")
 
 
 class NewClusterTest(ClusterTest):
@@ -125,7 +130,7 @@ class Release02Test(unittest.TestCase):
 
         def expect_kept(name):
             answer = c.http("POST", "/v1/track", track(name, "Order Completed", revenue="¥30.00"))
-            self.assertEqual((answer.json(), orders(c, f"user:{name}")), ({"success": True}, (1, 30)))
+            self.assertEqual((answer.json, orders(c, f"user:{name}")), ({"success": True}, (1, 30)))
             answer = c.http("POST", "/v1/events", json.dumps(fractional_points(f"{name}-http")))
             self.assertEqual(answer.status, 200, answer.body)
             self.assertTrue(counts(c, fractional_points(name)))
