@@ -5,6 +5,7 @@
 #include <base/descriptors.h>
 #include <base/heap.h>
 #include <base/release.h>
+#include <base/server_options.h>
 #include <shell/run.h>
 
 #include <stdlib.h>
@@ -22,36 +23,6 @@ static const char USAGE[] =
     "SIGTERM and SIGINT end it, after the requests in progress.\n"
     "exit: 0 ended as told, 1 problem, 2 usage\n";
 
-struct options {
-    const char *config, *log;
-    bool has_level;
-    enum log_level level;
-    long gateway;
-    bool routes;
-};
-
-static bool parse_options(int argc, char **argv, struct options *o)
-{
-    int c;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): before the first thread starts */
-    while ((c = getopt(argc, argv, "c:g:l:L:Rh")) != -1) {
-        if (c == 'c')
-            o->config = optarg;
-        else if (c == 'g')
-            o->gateway = strtol(optarg, NULL, 10);
-        else if (c == 'l')
-            o->log = optarg;
-        else if (c == 'L' && log_level_parse(optarg, &o->level))
-            o->has_level = true;
-        else if (c == 'R')
-            o->routes = true;
-        else
-            return false;
-    }
-    return optind == argc &&
-           (o->routes || (o->config && o->gateway > 0 && o->gateway <= UINT16_MAX));
-}
-
 static int list_routes(void)
 {
     for (size_t i = 0; i < SERVICE.n_routes; i++) {
@@ -62,15 +33,15 @@ static int list_routes(void)
     return 0;
 }
 
-static int run(const struct options *o, const struct cluster_config *config)
+static int run(const struct server_options *o, const struct cluster_config *config)
 {
     struct error err;
     struct log *log = NULL;
     char who[32];
-    (void)snprintf(who, sizeof who, "gateway-%ld", o->gateway);
+    (void)snprintf(who, sizeof who, "gateway-%ld", o->id);
     enum error_code rc = log_open(o->log, who, log_level_of_start(config->log_level), &log, &err);
     if (rc == ERR_OK)
-        rc = run_gateway(config, (uint16_t)o->gateway, &SERVICE, log, &err);
+        rc = run_gateway(config, (uint16_t)o->id, &SERVICE, log, &err);
     if (rc == ERR_OK)
         log_event(log, LOG_LEVEL_INFO, "stopped", "pid=%ld", (long)getpid());
     else
@@ -87,12 +58,12 @@ int main(int argc, char **argv)
     core_dump_disable();
     if (argc == 2 && strcmp(argv[1], "--version") == 0)
         return puts("oneid-gateway " RELEASE) < 0;
-    struct options o = {0};
-    if (!parse_options(argc, argv, &o)) {
+    struct server_options o;
+    if (!server_options_parse(argc, argv, 'g', true, &o)) {
         (void)fputs(USAGE, stderr);
         return 2;
     }
-    if (o.routes)
+    if (o.lists_routes)
         return list_routes();
     heap_keep_while_busy();
     descriptors_allow_many();

@@ -10,6 +10,7 @@
 #include <base/heap.h>
 #include <base/release.h>
 #include <base/restart.h>
+#include <base/server_options.h>
 
 #include <signal.h>
 #include <stdio.h>
@@ -29,33 +30,6 @@ static const char USAGE[] =
     "exit: 0 ended as told, 1 problem, 2 usage\n";
 
 enum { REPORT_EVERY_NS = 200 * 1000 * 1000 };
-
-struct options {
-    const char *config, *log;
-    bool has_level;
-    enum log_level level;
-    long node;
-    unsigned restarts; /* recent automatic restarts */
-};
-
-static bool parse_options(int argc, char **argv, struct options *o)
-{
-    int c;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): before the first thread starts */
-    while ((c = getopt(argc, argv, "c:n:l:L:h")) != -1) {
-        if (c == 'c')
-            o->config = optarg;
-        else if (c == 'n')
-            o->node = strtol(optarg, NULL, 10);
-        else if (c == 'l')
-            o->log = optarg;
-        else if (c == 'L' && log_level_parse(optarg, &o->level))
-            o->has_level = true;
-        else
-            return false;
-    }
-    return optind == argc && o->config && o->node > 0 && o->node <= UINT16_MAX;
-}
 
 /* Waits for a stop signal. All threads block these signals, so only this call receives them. */
 static void wait_for_end(const sigset_t *set, struct host *host, struct log *log)
@@ -79,7 +53,7 @@ static void wait_for_end(const sigset_t *set, struct host *host, struct log *log
 }
 
 /* Reports the error on stderr and in the log. Takes the log. */
-static int start_failed(const struct options *o, struct log *log, const struct error *err)
+static int start_failed(const struct server_options *o, struct log *log, const struct error *err)
 {
     log_event(log, LOG_LEVEL_ERROR, "start_failed", "code=%s text=\"%s\"", error_name(err->code),
               err->msg);
@@ -89,13 +63,14 @@ static int start_failed(const struct options *o, struct log *log, const struct e
     return 1;
 }
 
-static int run(const struct options *o, const struct cluster_config *config, const sigset_t *set)
+static int run(const struct server_options *o, const struct cluster_config *config,
+               const sigset_t *set)
 {
     struct error err;
     struct log *log = NULL;
     struct host *host = NULL;
     char who[16];
-    (void)snprintf(who, sizeof who, "node-%ld", o->node);
+    (void)snprintf(who, sizeof who, "node-%ld", o->id);
     if (log_open(o->log, who, log_level_of_start(config->log_level), &log, &err) != ERR_OK) {
         (void)fprintf(stderr, "oneid-node: %s\n", err.msg);
         return 1;
@@ -110,11 +85,11 @@ static int run(const struct options *o, const struct cluster_config *config, con
     if (log_never_block(log, &err) != ERR_OK) /* its file may be on a disk that hangs */
         return start_failed(o, log, &err);
     log_event(log, LOG_LEVEL_INFO, "index_kernels", "name=%s", index_kernels());
-    if (o->restarts > 0)
+    if (restart_count() > 0)
         log_event(log, LOG_LEVEL_WARN, "restarted",
                   "times=%u text=\"automatic restart after a damaged file: all files are checked\"",
-                  o->restarts);
-    enum error_code rc = host_open(config, (node_id)o->node, log, &host, &err);
+                  restart_count());
+    enum error_code rc = host_open(config, (node_id)o->id, log, &host, &err);
     if (rc == ERR_SHUTDOWN) { /* stopped while it waited for the other nodes */
         log_event(log, LOG_LEVEL_INFO, "stopped", "text=\"%s\"", err.msg);
         log_close(log);
@@ -137,9 +112,9 @@ int main(int argc, char **argv)
     core_dump_disable();
     if (argc == 2 && strcmp(argv[1], "--version") == 0)
         return puts("oneid-node " RELEASE) < 0;
-    struct options o = {0};
-    o.restarts = restart_prepare(argv);
-    if (!parse_options(argc, argv, &o)) {
+    struct server_options o;
+    (void)restart_prepare(argv);
+    if (!server_options_parse(argc, argv, 'n', false, &o)) {
         (void)fputs(USAGE, stderr);
         return 2;
     }

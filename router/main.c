@@ -7,6 +7,7 @@
 #include <base/notify.h>
 #include <base/heap.h>
 #include <base/release.h>
+#include <base/server_options.h>
 
 #include <pthread.h>
 #include <signal.h>
@@ -26,13 +27,6 @@ static const char USAGE[] =
     "SIGTERM and SIGINT end it; clients go on with another router.\n"
     "exit: 0 ended as told, 1 problem, 2 usage\n";
 
-struct options {
-    const char *config, *log;
-    bool has_level;
-    enum log_level level;
-    long router;
-};
-
 struct watcher {
     sigset_t set;
     struct serve *serve;
@@ -41,25 +35,6 @@ struct watcher {
     atomic_bool is_outdated; /* the cluster was restored: the router begins anew */
     bool is_told_to_stop;
 };
-
-static bool parse_options(int argc, char **argv, struct options *o)
-{
-    int c;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): before the first thread starts */
-    while ((c = getopt(argc, argv, "c:r:l:L:h")) != -1) {
-        if (c == 'c')
-            o->config = optarg;
-        else if (c == 'r')
-            o->router = strtol(optarg, NULL, 10);
-        else if (c == 'l')
-            o->log = optarg;
-        else if (c == 'L' && log_level_parse(optarg, &o->level))
-            o->has_level = true;
-        else
-            return false;
-    }
-    return optind == argc && o->config && o->router > 0 && o->router <= UINT16_MAX;
-}
 
 /* The thread that takes signals; all others have them blocked. */
 static void *watch_signals(void *ctx)
@@ -85,11 +60,12 @@ static void *watch_signals(void *ctx)
     }
 }
 
-static int run(const struct options *o, const struct cluster_config *config, struct watcher *w)
+static int run(const struct server_options *o, const struct cluster_config *config,
+               struct watcher *w)
 {
     struct error err;
     char who[24];
-    (void)snprintf(who, sizeof who, "router-%ld", o->router);
+    (void)snprintf(who, sizeof who, "router-%ld", o->id);
     if (log_open(o->log, who, log_level_of_start(config->log_level), &w->log, &err) != ERR_OK) {
         (void)fprintf(stderr, "oneid-router: %s\n", err.msg);
         return 1;
@@ -97,7 +73,7 @@ static int run(const struct options *o, const struct cluster_config *config, str
     pthread_t thread;
     w->serve = NULL; /* that of an earlier generation is closed */
     enum error_code rc =
-        serve_open(config, (uint16_t)o->router, w->generation, w->log, &w->serve, &err);
+        serve_open(config, (uint16_t)o->id, w->generation, w->log, &w->serve, &err);
     if (rc == ERR_OK && pthread_create(&thread, NULL, watch_signals, w) != 0)
         rc = error_set(&err, ERR_NOMEM, "starting a thread");
     if (rc != ERR_OK) {
@@ -129,7 +105,7 @@ static int run(const struct options *o, const struct cluster_config *config, str
 }
 
 /* Reads the cluster file each time: a restored cluster may have other nodes. */
-static int run_by_file(const struct options *o, struct watcher *w)
+static int run_by_file(const struct server_options *o, struct watcher *w)
 {
     struct error err;
     struct cluster_config *config = NULL;
@@ -154,8 +130,8 @@ int main(int argc, char **argv)
     core_dump_disable();
     if (argc == 2 && strcmp(argv[1], "--version") == 0)
         return puts("oneid-router " RELEASE) < 0;
-    struct options o = {0};
-    if (!parse_options(argc, argv, &o)) {
+    struct server_options o;
+    if (!server_options_parse(argc, argv, 'r', false, &o)) {
         (void)fputs(USAGE, stderr);
         return 2;
     }

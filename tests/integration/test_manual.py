@@ -44,7 +44,7 @@ class CompletionTest(unittest.TestCase):
             options = set(self.bash(f"{command} --"))
             self.assertLessEqual(described_options(command), options, command)
             offered |= options
-        parsed = re.findall(r'\{"([a-z-]+)", OPTION_', (ROOT / "tools/ctl/options.c").read_text())
+        parsed = re.findall(r'\{"([a-z-]+)", ARGUMENT_', (ROOT / "tools/ctl/options.c").read_text())
         handed_over = described_options("backup") | described_options("restore")
         self.assertEqual(offered, {f"--{name}" for name in parsed} | handed_over)
         theirs = set(re.findall(r"^  (--[a-z-]+)", output("oneid-backup", "--help"), re.M))

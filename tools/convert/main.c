@@ -5,12 +5,12 @@
 #include "lmdb/disk_internal.h"
 
 #include <base/alloc.h>
+#include <base/arguments.h>
 #include <base/core_dump.h>
 #include <base/descriptors.h>
 #include <base/release.h>
 
 #include <errno.h>
-#include <getopt.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -152,18 +152,31 @@ static enum error_code run(const struct cluster_file *file, struct folders *fold
     return ERR_OK;
 }
 
+struct options {
+    const char *path;
+    bool help, version;
+};
+
+#define AT(name) .field = offsetof(struct options, name)
+
+static const struct argument_row ROWS[] = {{NULL, ARGUMENT_TEXT, AT(path), .letter = 'c'},
+                                           {"help", ARGUMENT_FLAG, AT(help), .letter = 'h'},
+                                           {"version", ARGUMENT_FLAG, AT(version)}};
+static const struct argument_table OPTIONS = {ARGUMENTS_GETOPT, ROWS, sizeof ROWS / sizeof *ROWS};
+
 int main(int argc, char **argv)
 {
-    static const struct option OPTIONS[] = {
-        {"help", no_argument, NULL, 'h'}, {"version", no_argument, NULL, 'V'}, {0}};
-    const char *path = NULL;
-    int option;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): before the first thread starts */
-    while ((option = getopt_long(argc, argv, "c:h", OPTIONS, NULL)) == 'c')
-        path = optarg;
-    if (option == 'h' || option == 'V')
-        return fputs(option == 'h' ? USAGE : "oneid-convert " RELEASE "\n", stdout) < 0;
-    if (option != -1 || optind != argc || !path) {
+    struct options o = {0};
+    struct arguments a;
+    enum argument_step step;
+    bool has_word = false;
+    arguments_init(&a, &OPTIONS, argc, argv, &o);
+    while ((step = arguments_next(&a)) == ARGUMENT_OPTION || step == ARGUMENT_WORD) {
+        if (o.help || o.version)
+            return fputs(o.help ? USAGE : "oneid-convert " RELEASE "\n", stdout) < 0;
+        has_word |= step == ARGUMENT_WORD;
+    }
+    if (step != ARGUMENT_END || has_word || !o.path) {
         (void)fputs(USAGE, stderr);
         return 2;
     }
@@ -174,7 +187,7 @@ int main(int argc, char **argv)
     struct cluster_file file;
     struct folders folders = {0};
     struct error err;
-    enum error_code rc = cluster_file_open(&file, path, &err);
+    enum error_code rc = cluster_file_open(&file, o.path, &err);
     if (rc != ERR_OK)
         (void)fprintf(stderr, "oneid-convert: %s\n", err.msg);
     else if ((rc = run(&file, &folders, &err)) != ERR_OK)

@@ -1,11 +1,9 @@
 #include <load/options.h>
 
+#include <base/arguments.h>
 #include <load/histogram.h>
 
-#include <ctype.h>
-#include <errno.h>
 #include <stddef.h>
-#include <stdlib.h>
 #include <string.h>
 
 const char load_usage[] =
@@ -57,75 +55,50 @@ const char load_usage[] =
     "            --all              read every profile and compare the totals\n"
     "            --json\n";
 
-enum kind { KIND_TEXT, KIND_LIST, KIND_FLAG, KIND_U32, KIND_U64, KIND_REAL, KIND_PART, KIND_JSON };
+#define AT(name) .field = offsetof(struct load_options, name)
+#define COUNTED_IN(name) .max = LOAD_LIST_MAX, .count = offsetof(struct load_options, name)
 
-struct row {
-    const char *name;
-    enum kind kind;
-    size_t at;
-    size_t count_at; /* KIND_LIST */
+static const struct argument_row ROWS[] = {
+    {NULL, ARGUMENT_TEXT, AT(config), .letter = 'c'},
+    {"help", ARGUMENT_FLAG, AT(help), .letter = 'h'},
+    {"key", ARGUMENT_TEXT, AT(key)},
+    {"router", ARGUMENT_LIST, AT(routers), COUNTED_IN(n_routers)},
+    {"json", ARGUMENT_TEXT_OPTIONAL, AT(json_file)},
+    {"persons", ARGUMENT_U64, AT(persons)},
+    {"events", ARGUMENT_U64, AT(events)},
+    {"seed", ARGUMENT_U64, AT(seed)},
+    {"shuffle", ARGUMENT_U64, AT(shuffle)},
+    {"today", ARGUMENT_TEXT, AT(today)},
+    {"split", ARGUMENT_REAL, AT(split)},
+    {"never", ARGUMENT_REAL, AT(never)},
+    {"resent", ARGUMENT_REAL, AT(resent)},
+    {"late", ARGUMENT_REAL, AT(late)},
+    {"out", ARGUMENT_TEXT, AT(out)},
+    {"sample", ARGUMENT_U64, AT(samples)},
+    {"parts", ARGUMENT_U32, AT(parts)},
+    {"expected", ARGUMENT_TEXT, AT(expected)},
+    {"all", ARGUMENT_FLAG, AT(all)},
+    {"in-flight", ARGUMENT_U32, AT(in_flight)},
+    {"duration", ARGUMENT_REAL, AT(duration_s)},
+    {"warmup", ARGUMENT_REAL, AT(warmup_s)},
+    {"rate", ARGUMENT_REAL, AT(rate)},
+    {"requests", ARGUMENT_U64, AT(requests)},
+    {"deadline", ARGUMENT_U32, AT(deadline_ms)},
+    {"hist", ARGUMENT_TEXT, AT(hist)},
+    {"mix", ARGUMENT_TEXT, AT(mix_text)},
+    {"skew", ARGUMENT_TEXT, AT(skew_text)},
+    {"processes", ARGUMENT_U32, AT(processes)},
+    {"from", ARGUMENT_U64, AT(from)},
+    {"interval", ARGUMENT_U32, AT(interval_ms)},
+    {"digits", ARGUMENT_U32, AT(digits)},
+    {"csv", ARGUMENT_TEXT, AT(csv)},
+    {"html", ARGUMENT_TEXT, AT(html)},
+    {"hgrm", ARGUMENT_TEXT, AT(hgrm)},
+    {"merge", ARGUMENT_FLAG, AT(merge)},
+    {"part", ARGUMENT_OWN, AT(part)},
+    {"expr", ARGUMENT_LIST, AT(exprs), COUNTED_IN(n_exprs)},
 };
-
-#define AT(field) offsetof(struct load_options, field)
-static const struct row rows[] = {
-    {"-c", KIND_TEXT, AT(config), 0},
-    {"--key", KIND_TEXT, AT(key), 0},
-    {"--router", KIND_LIST, AT(routers), AT(n_routers)},
-    {"--json", KIND_JSON, AT(json_file), 0},
-    {"--persons", KIND_U64, AT(persons), 0},
-    {"--events", KIND_U64, AT(events), 0},
-    {"--seed", KIND_U64, AT(seed), 0},
-    {"--shuffle", KIND_U64, AT(shuffle), 0},
-    {"--today", KIND_TEXT, AT(today), 0},
-    {"--split", KIND_REAL, AT(split), 0},
-    {"--never", KIND_REAL, AT(never), 0},
-    {"--resent", KIND_REAL, AT(resent), 0},
-    {"--late", KIND_REAL, AT(late), 0},
-    {"--out", KIND_TEXT, AT(out), 0},
-    {"--sample", KIND_U64, AT(samples), 0},
-    {"--parts", KIND_U32, AT(parts), 0},
-    {"--expected", KIND_TEXT, AT(expected), 0},
-    {"--all", KIND_FLAG, AT(all), 0},
-    {"--in-flight", KIND_U32, AT(in_flight), 0},
-    {"--duration", KIND_REAL, AT(duration_s), 0},
-    {"--warmup", KIND_REAL, AT(warmup_s), 0},
-    {"--rate", KIND_REAL, AT(rate), 0},
-    {"--requests", KIND_U64, AT(requests), 0},
-    {"--deadline", KIND_U32, AT(deadline_ms), 0},
-    {"--hist", KIND_TEXT, AT(hist), 0},
-    {"--mix", KIND_TEXT, AT(mix_text), 0},
-    {"--skew", KIND_TEXT, AT(skew_text), 0},
-    {"--processes", KIND_U32, AT(processes), 0},
-    {"--from", KIND_U64, AT(from), 0},
-    {"--interval", KIND_U32, AT(interval_ms), 0},
-    {"--digits", KIND_U32, AT(digits), 0},
-    {"--csv", KIND_TEXT, AT(csv), 0},
-    {"--html", KIND_TEXT, AT(html), 0},
-    {"--hgrm", KIND_TEXT, AT(hgrm), 0},
-    {"--merge", KIND_FLAG, AT(merge), 0},
-    {"--part", KIND_PART, AT(part), 0},
-    {"--expr", KIND_LIST, AT(exprs), AT(n_exprs)},
-};
-
-static bool parse_u64(const char *text, uint64_t max, uint64_t *out)
-{
-    char *end;
-    if (!isdigit((unsigned char)*text))
-        return false;
-    errno = 0;
-    unsigned long long v = strtoull(text, &end, 10);
-    *out = v;
-    return !errno && !*end && v <= max;
-}
-
-static bool parse_real(const char *text, double *out)
-{
-    char *end;
-    if (!isdigit((unsigned char)*text) && *text != '.')
-        return false;
-    *out = strtod(text, &end);
-    return !*end && *out < 1e12;
-}
+static const struct argument_table OPTIONS = {ARGUMENTS_PLAIN, ROWS, sizeof ROWS / sizeof *ROWS};
 
 /* "2/4". */
 static bool parse_part(const char *text, struct load_options *out)
@@ -137,50 +110,12 @@ static bool parse_part(const char *text, struct load_options *out)
         return false;
     memcpy(first, text, (size_t)(slash - text));
     first[slash - text] = 0;
-    if (!parse_u64(first, 10000, &part) || !parse_u64(slash + 1, 10000, &of) || part < 1 ||
-        part > of)
+    if (!argument_parse_number(first, 10000, &part) ||
+        !argument_parse_number(slash + 1, 10000, &of) || part < 1 || part > of)
         return false;
     out->part = (uint32_t)part;
     out->of_parts = (uint32_t)of;
     return true;
-}
-
-static bool add_to_list(struct load_options *out, const struct row *row, const char *value)
-{
-    const char **list = (const char **)(void *)((char *)out + row->at);
-    unsigned *n = (unsigned *)(void *)((char *)out + row->count_at);
-    if (*n == LOAD_LIST_MAX)
-        return false;
-    list[(*n)++] = value;
-    return true;
-}
-
-static bool set_value(struct load_options *out, const struct row *row, const char *value)
-{
-    void *field = (char *)out + row->at;
-    uint64_t number;
-    switch (row->kind) {
-    case KIND_TEXT:
-        memcpy(field, &value, sizeof value);
-        return true;
-    case KIND_LIST:
-        return add_to_list(out, row, value);
-    case KIND_U32:
-        if (!parse_u64(value, UINT32_MAX, &number))
-            return false;
-        *(uint32_t *)field = (uint32_t)number;
-        return true;
-    case KIND_U64:
-        return parse_u64(value, UINT64_MAX, (uint64_t *)field);
-    case KIND_REAL:
-        return parse_real(value, (double *)field);
-    case KIND_PART:
-        return parse_part(value, out);
-    case KIND_FLAG:
-    case KIND_JSON:
-        break;
-    }
-    return false;
 }
 
 static const char *const command_names[] = {"gen",   "run",   "ingest", "get",
@@ -200,14 +135,6 @@ static enum error_code parse_command(const char *text, struct load_options *out,
         }
     }
     return error_set(err, ERR_USAGE, "unknown command '%s'", text);
-}
-
-static const struct row *row_of(const char *name)
-{
-    for (unsigned i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (strcmp(rows[i].name, name) == 0)
-            return &rows[i];
-    return NULL;
 }
 
 static bool is_run(const struct load_options *o)
@@ -315,29 +242,18 @@ static enum error_code take_file(struct load_options *out, const char *text, str
     return ERR_OK;
 }
 
-/* Takes the option at argv[*i] and its value. Advances *i to the last argument used. */
-static enum error_code take_option(struct load_options *out, int argc, char **argv, int *i,
-                                   struct error *err)
+static enum error_code take_step(const struct arguments *a, enum argument_step step,
+                                 struct load_options *out, struct error *err)
 {
-    const struct row *row = row_of(argv[*i]);
-    const char *value = *i + 1 < argc ? argv[*i + 1] : NULL;
-    if (!row)
-        return take_file(out, argv[*i], err);
-    if (row->kind == KIND_FLAG) {
-        *(bool *)((char *)out + row->at) = true;
-        return ERR_OK;
-    }
-    if (row->kind == KIND_JSON && (!value || *value == '-')) {
-        out->json = true;
-        return ERR_OK;
-    }
-    if (!value)
-        return error_set(err, ERR_USAGE, "%s: expected a value", row->name);
-    ++*i;
-    if (row->kind == KIND_JSON)
-        out->json_file = value;
-    else if (!set_value(out, row, value))
-        return error_set(err, ERR_USAGE, "%s: unexpected value '%s'", row->name, value);
+    if (!a->row)
+        return take_file(out, a->typed, err);
+    if (out->help)
+        return error_set(err, ERR_USAGE, "%s", "");
+    if (step == ARGUMENT_MISSING_VALUE)
+        return error_set(err, ERR_USAGE, "%s: expected a value", a->typed);
+    if (step != ARGUMENT_OPTION || (a->row->type == ARGUMENT_OWN && !parse_part(a->value, out)))
+        return error_set(err, ERR_USAGE, "%s: unexpected value '%s'", a->typed, a->value);
+    out->json |= a->row->type == ARGUMENT_TEXT_OPTIONAL && !a->value;
     return ERR_OK;
 }
 
@@ -356,23 +272,17 @@ static const struct load_options defaults = {.config = "cluster.yml",
                                              .digits = 2,
                                              .in_flight = 256};
 
-static bool asks_for_help(const char *text)
-{
-    return strcmp(text, "--help") == 0 || strcmp(text, "-h") == 0;
-}
-
 enum error_code load_options_parse(int argc, char **argv, struct load_options *out,
                                    struct error *err)
 {
     *out = defaults;
-    if (argc < 2 || asks_for_help(argv[1]))
+    if (argc < 2 || strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0)
         return error_set(err, ERR_USAGE, "%s", "");
     enum error_code rc = parse_command(argv[1], out, err);
-    for (int i = 2; !rc && i < argc; i++) {
-        if (asks_for_help(argv[i]))
-            return error_set(err, ERR_USAGE, "%s", "");
-        rc = take_option(out, argc, argv, &i, err);
-    }
+    struct arguments a;
+    arguments_init(&a, &OPTIONS, argc - 1, argv + 1, out);
+    for (enum argument_step step; !rc && (step = arguments_next(&a)) != ARGUMENT_END;)
+        rc = take_step(&a, step, out, err);
     if (rc)
         return rc;
     if (!out->events)

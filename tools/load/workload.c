@@ -79,7 +79,7 @@ static enum op make_read(struct workload *w, enum op op)
 static enum op make_count(struct workload *w)
 {
     const struct load_options *o = w->options;
-    unsigned n = o->n_exprs ? o->n_exprs : gen_n_segments;
+    unsigned n = o->n_exprs ? (unsigned)o->n_exprs : gen_n_segments;
     unsigned i = w->next_expr++ % n;
     w->expr = o->n_exprs ? o->exprs[i] : gen_segments[i].text;
     return OP_COUNT;

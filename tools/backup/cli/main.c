@@ -53,13 +53,13 @@ static const char USAGE[] =
     "exit: 0 done, 1 problem, 2 usage\n";
 
 static const struct command_row COMMANDS[] = {
-    {"run", run_command, "key follow every copy-every keep rate"},
-    {"list", list_command, ""},
-    {"salvage", rescue_command, "key rate yes audit-log"},
-    {"verify", verify_command, "deep"},
-    {"plan", plan_command, "at rewind shards audit-log out"},
-    {"restore", restore_command, "at rewind shards audit-log out n yes"},
-    {NULL, NULL, NULL},
+    {"run", run_command, FOR_RUN},
+    {"list", list_command, FOR_LIST},
+    {"salvage", rescue_command, FOR_SALVAGE},
+    {"verify", verify_command, FOR_VERIFY},
+    {"plan", plan_command, FOR_PLAN},
+    {"restore", restore_command, FOR_RESTORE},
+    {NULL, NULL, 0},
 };
 
 static atomic_bool is_stopped;

@@ -2,101 +2,74 @@
 
 #include "rotation.h"
 
+#include <base/arguments.h>
 #include <base/iso_time.h>
 
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum {
-    EVERY_MS = 5000,
-    KEEP_DAYS = 30,
-    RATE_MB = 50,
-    NUMBER_MAX = 1000000,
-    FIRST_LONG = 256 /* getopt's value for a long option: this plus its row */
-};
+enum { EVERY_MS = 5000, KEEP_DAYS = 30, RATE_MB = 50, NUMBER_MAX = 1000000, WORDS_KEPT = 3 };
 
-static const struct option LONG[] = {{"archive-key", required_argument, NULL, FIRST_LONG},
-                                     {"plain", no_argument, NULL, FIRST_LONG + 1},
-                                     {"key", required_argument, NULL, FIRST_LONG + 2},
-                                     {"follow", no_argument, NULL, FIRST_LONG + 3},
-                                     {"every", required_argument, NULL, FIRST_LONG + 4},
-                                     {"copy-every", required_argument, NULL, FIRST_LONG + 5},
-                                     {"keep", required_argument, NULL, FIRST_LONG + 6},
-                                     {"rate", required_argument, NULL, FIRST_LONG + 7},
-                                     {"deep", no_argument, NULL, FIRST_LONG + 8},
-                                     {"at", required_argument, NULL, FIRST_LONG + 9},
-                                     {"rewind", no_argument, NULL, FIRST_LONG + 10},
-                                     {"audit-log", required_argument, NULL, FIRST_LONG + 11},
-                                     {"out", required_argument, NULL, FIRST_LONG + 12},
-                                     {"yes", no_argument, NULL, FIRST_LONG + 13},
-                                     {"json", no_argument, NULL, FIRST_LONG + 14},
-                                     {"shards", required_argument, NULL, FIRST_LONG + 15},
-                                     {0}};
-enum { N_LONG = sizeof LONG / sizeof *LONG - 1 };
-
-/* The command line as it was typed. An option without a value is "". */
+/* The command line as it was typed. */
 struct given {
-    const char *values[N_LONG];
-    const char *config, *log, *node;
+    struct options o; /* the values that need no more reading */
+    const char *config, *log, *node, *every, *copy_every, *keep, *rate, *at, *shards;
+    const char *words[WORDS_KEPT]; /* the command, the URL, and one too many */
+    size_t n_words;
 };
 
-static const char *value_of(const struct given *g, const char *name)
-{
-    for (size_t i = 0; i < N_LONG; i++) {
-        if (strcmp(LONG[i].name, name) == 0)
-            return g->values[i];
-    }
-    return NULL;
-}
+#define AT(name) .field = offsetof(struct given, name)
 
-static enum error_code read_arguments(int argc, char **argv, struct given *g, struct error *err)
+static const struct argument_row ROWS[] = {
+    {"archive-key", ARGUMENT_TEXT_ONCE, AT(o.archive_key)},
+    {"plain", ARGUMENT_FLAG, AT(o.is_plain)},
+    {"key", ARGUMENT_TEXT_ONCE, AT(o.key), FOR_RUN | FOR_SALVAGE},
+    {"follow", ARGUMENT_FLAG, AT(o.is_following), FOR_RUN},
+    {"every", ARGUMENT_TEXT_ONCE, AT(every), FOR_RUN},
+    {"copy-every", ARGUMENT_TEXT_ONCE, AT(copy_every), FOR_RUN},
+    {"keep", ARGUMENT_TEXT_ONCE, AT(keep), FOR_RUN},
+    {"rate", ARGUMENT_TEXT_ONCE, AT(rate), FOR_RUN | FOR_SALVAGE},
+    {"deep", ARGUMENT_FLAG, AT(o.is_deep), FOR_VERIFY},
+    {"at", ARGUMENT_TEXT_ONCE, AT(at), FOR_PLAN | FOR_RESTORE},
+    {"rewind", ARGUMENT_FLAG, AT(o.is_rewind), FOR_PLAN | FOR_RESTORE},
+    {"audit-log", ARGUMENT_TEXT_ONCE, AT(o.audit_log), FOR_SALVAGE | FOR_PLAN | FOR_RESTORE},
+    {"out", ARGUMENT_TEXT_ONCE, AT(o.out), FOR_PLAN | FOR_RESTORE},
+    {"yes", ARGUMENT_FLAG, AT(o.is_confirmed), FOR_SALVAGE | FOR_RESTORE},
+    {"json", ARGUMENT_FLAG, AT(o.is_json)},
+    {"shards", ARGUMENT_TEXT_ONCE, AT(shards), FOR_PLAN | FOR_RESTORE},
+    {NULL, ARGUMENT_TEXT_ONCE, AT(node), FOR_RESTORE, .letter = 'n'},
+    {NULL, ARGUMENT_TEXT, AT(config), .letter = 'c'},
+    {NULL, ARGUMENT_TEXT, AT(log), .letter = 'l'},
+};
+static const struct argument_table OPTIONS = {ARGUMENTS_GETOPT_QUIET, ROWS,
+                                              sizeof ROWS / sizeof *ROWS};
+
+static enum error_code read_arguments(struct arguments *a, struct given *g, struct error *err)
 {
-    opterr = 0;
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): before the first thread starts */
-    for (int c; (c = getopt_long(argc, argv, ":c:l:n:", LONG, NULL)) != -1;) {
-        if (c >= FIRST_LONG && optarg && g->values[c - FIRST_LONG])
-            return error_set(err, ERR_USAGE, "--%s is given twice", LONG[c - FIRST_LONG].name);
-        if (c == 'n' && g->node)
-            return error_set(err, ERR_USAGE, "-n is given twice");
-        if (c >= FIRST_LONG)
-            g->values[c - FIRST_LONG] = optarg ? optarg : "";
-        else if (c == 'c')
-            g->config = optarg;
-        else if (c == 'l')
-            g->log = optarg;
-        else if (c == 'n')
-            g->node = optarg;
-        else if (c == ':')
-            return error_set(err, ERR_USAGE, "%s needs a value", argv[optind - 1]);
-        else
-            return error_set(err, ERR_USAGE, "unknown option %s; see --help", argv[optind - 1]);
+    for (enum argument_step step; (step = arguments_next(a)) != ARGUMENT_END;) {
+        if (step == ARGUMENT_TWICE)
+            return error_set(err, ERR_USAGE, "%s is given twice", argument_name(a->row).text);
+        if (step == ARGUMENT_MISSING_VALUE)
+            return error_set(err, ERR_USAGE, "%s needs a value", a->typed);
+        if (step == ARGUMENT_UNKNOWN)
+            return error_set(err, ERR_USAGE, "unknown option %s; see --help", a->typed);
+        if (step == ARGUMENT_WORD && g->n_words < WORDS_KEPT)
+            g->words[g->n_words++] = a->typed;
     }
     return ERR_OK;
 }
 
-static bool takes(const struct command_row *command, const char *option)
-{
-    char word[32], list[200];
-    (void)snprintf(word, sizeof word, " %s ", option);
-    (void)snprintf(list, sizeof list, " archive-key plain json %s ", command->options);
-    return strstr(list, word) != NULL;
-}
-
 static enum error_code find_command(const struct command_row *commands, const char *name,
-                                    const struct given *g, const struct command_row **out,
+                                    const struct arguments *a, const struct command_row **out,
                                     struct error *err)
 {
     while (commands->name && strcmp(commands->name, name) != 0)
         commands++;
     if (!commands->name)
         return error_set(err, ERR_USAGE, "unknown command '%s'; see --help", name);
-    for (size_t i = 0; i < N_LONG; i++) {
-        if (g->values[i] && !takes(commands, LONG[i].name))
-            return error_set(err, ERR_USAGE, "%s does not take --%s", name, LONG[i].name);
-    }
-    if (g->node && !takes(commands, "n"))
-        return error_set(err, ERR_USAGE, "%s does not take -n", name);
+    const struct argument_row *untaken = arguments_find_untaken(a, commands->bit);
+    if (untaken)
+        return error_set(err, ERR_USAGE, "%s does not take %s", name, argument_name(untaken).text);
     *out = commands;
     return ERR_OK;
 }
@@ -110,14 +83,13 @@ static const char *read_number(const char *text, uint64_t *out)
 }
 
 /* Leaves `out` alone if the option is absent. */
-static enum error_code read_period(const struct given *g, const char *name, msec_t *out,
+static enum error_code read_period(const char *text, const char *name, msec_t *out,
                                    struct error *err)
 {
     static const struct {
         const char *name;
         msec_t ms;
     } UNITS[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", MSEC_PER_DAY}};
-    const char *text = value_of(g, name);
     uint64_t n;
     if (!text)
         return ERR_OK;
@@ -133,42 +105,24 @@ static enum error_code read_period(const struct given *g, const char *name, msec
 
 static enum error_code read_numbers(struct options *o, const struct given *g, struct error *err)
 {
-    const char *keep = value_of(g, "keep"), *rate = value_of(g, "rate"), *rest;
     uint64_t mb = RATE_MB, node = 0;
-    if (rate && (!(rest = read_number(rate, &mb)) || *rest))
+    if (g->rate && !argument_parse_number(g->rate, NUMBER_MAX, &mb))
         return error_set(err, ERR_USAGE, "--rate takes a whole number of megabytes a second");
-    if (g->node && (!(rest = read_number(g->node, &node)) || *rest || !node || node > UINT16_MAX))
+    if (g->node && (!argument_parse_number(g->node, UINT16_MAX, &node) || !node))
         return error_set(err, ERR_USAGE, "-n takes the id of a node in the cluster file");
     o->rate = mb << 20;
     o->node = (node_id)node;
     o->every_ms = EVERY_MS;
     o->copy_every_ms = MSEC_PER_DAY;
     o->keep_ms = (msec_t)KEEP_DAYS * MSEC_PER_DAY;
-    enum error_code rc = read_period(g, "every", &o->every_ms, err);
+    enum error_code rc = read_period(g->every, "every", &o->every_ms, err);
     if (rc == ERR_OK)
-        rc = read_period(g, "copy-every", &o->copy_every_ms, err);
-    if (keep && strcmp(keep, "forever") == 0)
+        rc = read_period(g->copy_every, "copy-every", &o->copy_every_ms, err);
+    if (g->keep && strcmp(g->keep, "forever") == 0)
         o->keep_ms = 0;
     else if (rc == ERR_OK)
-        rc = read_period(g, "keep", &o->keep_ms, err);
+        rc = read_period(g->keep, "keep", &o->keep_ms, err);
     return rc;
-}
-
-static enum error_code read_values(struct options *o, const struct given *g, struct error *err)
-{
-    o->archive_key = value_of(g, "archive-key");
-    o->key = value_of(g, "key");
-    o->out = value_of(g, "out");
-    o->audit_log = value_of(g, "audit-log");
-    o->is_plain = value_of(g, "plain") != NULL;
-    o->is_following = value_of(g, "follow") != NULL;
-    o->is_deep = value_of(g, "deep") != NULL;
-    o->is_rewind = value_of(g, "rewind") != NULL;
-    o->is_confirmed = value_of(g, "yes") != NULL;
-    o->is_json = value_of(g, "json") != NULL;
-    if (o->is_plain && o->archive_key)
-        return error_set(err, ERR_USAGE, "give --plain or --archive-key, not both");
-    return read_numbers(o, g, err);
 }
 
 static enum error_code open_config(struct options *o, const char *path, struct error *err)
@@ -197,8 +151,7 @@ static enum error_code open_config(struct options *o, const char *path, struct e
 static enum error_code read_shards(struct options *o, const char *text, struct error *err)
 {
     uint64_t n;
-    const char *rest = read_number(text, &n);
-    if (!rest || *rest || n == 0 || n > CLUSTER_SHARDS_MAX)
+    if (!argument_parse_number(text, CLUSTER_SHARDS_MAX, &n) || n == 0)
         return error_set(err, ERR_USAGE, "--shards takes a number from 1 to %d",
                          CLUSTER_SHARDS_MAX);
     if (n != o->config->n_shards)
@@ -212,28 +165,33 @@ enum error_code options_open(struct options *o, int argc, char **argv,
                              const struct command_row *commands, const struct command_row **command,
                              struct error *err)
 {
-    struct given g = {0};
-    enum error_code rc = read_arguments(argc, argv, &g, err);
+    struct given g = {.o = *o, .words = {""}};
+    struct arguments a;
+    arguments_init(&a, &OPTIONS, argc, argv, &g);
+    enum error_code rc = read_arguments(&a, &g, err);
     if (rc == ERR_OK)
-        rc = find_command(commands, optind < argc ? argv[optind] : "", &g, command, err);
+        rc = find_command(commands, g.words[0], &a, command, err);
     if (rc != ERR_OK)
         return rc;
-    if (argc - optind > 2)
+    if (g.n_words > 2)
         return error_set(err, ERR_USAGE,
                          "%s takes one URL, not '%s' and '%s'; see --help. A time with a space "
                          "needs quotes",
-                         argv[optind], argv[optind + 1], argv[optind + 2]);
-    if (argc - optind != 2 || !*argv[optind + 1])
+                         g.words[0], g.words[1], g.words[2]);
+    if (g.n_words != 2 || !*g.words[1])
         return error_set(err, ERR_USAGE, "%s takes one URL: a folder, or s3://BUCKET/PREFIX",
-                         argv[optind]);
-    o->target = argv[optind + 1];
-    rc = read_values(o, &g, err);
+                         g.words[0]);
+    *o = g.o;
+    o->target = g.words[1];
+    if (o->is_plain && o->archive_key)
+        return error_set(err, ERR_USAGE, "give --plain or --archive-key, not both");
+    rc = read_numbers(o, &g, err);
     if (rc == ERR_OK)
         rc = open_config(o, g.config, err);
-    if (rc == ERR_OK && value_of(&g, "shards"))
-        rc = read_shards(o, value_of(&g, "shards"), err);
-    const char *at = value_of(&g, "at"); /* needs the cluster's zone */
-    if (rc == ERR_OK && at && (!iso_time_parse(bytes_of_str(at), &o->at_ms) || o->at_ms <= 0))
+    if (rc == ERR_OK && g.shards)
+        rc = read_shards(o, g.shards, err);
+    /* --at needs the cluster's zone. */
+    if (rc == ERR_OK && g.at && (!iso_time_parse(bytes_of_str(g.at), &o->at_ms) || o->at_ms <= 0))
         rc = error_set(err, ERR_USAGE,
                        "--at takes a time such as '2026-12-01 09:30' or 2026-12-01T01:30:00.250Z");
     return rc == ERR_OK ? rotation_open(g.log, LOG_LEVEL_INFO, &o->log, err) : rc;

@@ -30,10 +30,20 @@ struct options {
     char default_key[PATH_MAX];
 };
 
+/* One bit for each command. An option lists the commands that take it. */
+enum {
+    FOR_RUN = 1,
+    FOR_LIST = 2,
+    FOR_SALVAGE = 4,
+    FOR_VERIFY = 8,
+    FOR_PLAN = 16,
+    FOR_RESTORE = 32
+};
+
 struct command_row {
     const char *name; /* NULL ends the list */
     enum error_code (*run)(const struct options *o, struct error *err);
-    const char *options; /* those that not all commands take, between spaces */
+    uint64_t bit;
 };
 
 /* Reads the command line and the cluster file, and sets the time zone. Close `o` in any case. */

@@ -25,9 +25,10 @@ struct load_options {
     enum load_command command;
     const char *config; /* -c; ./cluster.yml */
     const char *routers[LOAD_LIST_MAX];
-    unsigned n_routers;
+    size_t n_routers;
     const char *key; /* the client's key file */
-    bool json;       /* to standard output, when there is no json_file */
+    bool help;
+    bool json; /* to standard output, when there is no json_file */
     /* The population. */
     uint64_t persons, events, seed, shuffle;
     const char *today;                 /* YYYY-MM-DD */
@@ -57,7 +58,7 @@ struct load_options {
     unsigned n_files;
     bool merge;
     const char *exprs[LOAD_LIST_MAX];
-    unsigned n_exprs;
+    size_t n_exprs;
 };
 
 extern const char load_usage[];
