@@ -23,6 +23,30 @@ bool character_is_control(uint32_t code)
            (code >= 0x2066 && code <= 0x2069);
 }
 
+/* wcwidth would depend on the locales of the machine. */
+static bool is_wide(uint32_t code)
+{
+    static const uint16_t BLOCKS[][2] = {{0x1100, 0x115F}, {0x2E80, 0xA4CF}, {0xAC00, 0xD7A3},
+                                         {0xF900, 0xFAFF}, {0xFE30, 0xFE6F}, {0xFF01, 0xFF60},
+                                         {0xFFE0, 0xFFE6}};
+    for (size_t i = 0; i < sizeof BLOCKS / sizeof *BLOCKS; i++) {
+        if (code >= BLOCKS[i][0] && code <= BLOCKS[i][1])
+            return true;
+    }
+    return code > 0xFFFF;
+}
+
+size_t character_count_columns(struct bytes text)
+{
+    struct character c;
+    size_t width = 0;
+    for (size_t at = 0; at < text.len; at += c.len) {
+        c = character_at(text, at);
+        width += is_wide(c.code) ? 2 : 1;
+    }
+    return width;
+}
+
 const char *character_meant(uint32_t code)
 {
 #define FOUR(c)                                                                                    \

@@ -8,8 +8,6 @@
 #include <stdio.h>
 
 void show_text(FILE *out, struct oneid_str s);
-/* The columns that show_text fills. East Asian characters and emoji take two. */
-size_t show_text_width(struct oneid_str s);
 /* "ns:value" */
 void show_identity(FILE *out, const struct oneid_identity *id);
 void show_value(FILE *out, const struct oneid_value *v);

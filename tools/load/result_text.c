@@ -1,5 +1,7 @@
 #include <load/result_text.h>
 
+#include <base/grid.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,37 +42,41 @@ static void print_codes(FILE *out, const struct tally *t)
             (unsigned long long)t->codes[ONEID_ERR_TIMEOUT]);
 }
 
-static void print_row_head(FILE *out)
+static FILE *begin_rows(struct grid *g, FILE *out)
 {
-    fprintf(out, "%-10s %11s %11s %9s", "latency ms", "requests", "per second", "avg");
+    FILE *rows = grid_begin(g, out, "<10 >11 >11 >9 ");
+    fputs("latency ms\trequests\tper second\tavg\t", rows);
     for (unsigned i = 0; i < result_n_quantiles; i++)
-        fprintf(out, " %9s", result_quantiles[i].name);
-    fprintf(out, " %9s %9s\n", "max", "errors");
+        fprintf(rows, "%s\t", result_quantiles[i].name);
+    fputs("max\terrors\t\n", rows);
+    return rows;
 }
 
 static void print_row(FILE *out, const char *name, const struct result *r, const struct tally *t)
 {
     const struct histogram *h = &t->latency_us;
-    fprintf(out, "%-10s %11llu %11.0f %9.3f", name, (unsigned long long)t->answered,
+    fprintf(out, "%s\t%llu\t%.0f\t%.3f\t", name, (unsigned long long)t->answered,
             result_per_second(r, t->answered), histogram_mean(h) / 1000);
     for (unsigned i = 0; i < result_n_quantiles; i++)
-        fprintf(out, " %9.3f", ms(histogram_quantile(h, result_quantiles[i].share)));
-    fprintf(out, " %9.3f %9llu\n", ms(h->max), (unsigned long long)tally_errors(t));
+        fprintf(out, "%.3f\t", ms(histogram_quantile(h, result_quantiles[i].share)));
+    fprintf(out, "%.3f\t%llu\t\n", ms(h->max), (unsigned long long)tally_errors(t));
 }
 
 static void print_rows(FILE *out, const struct result *r, const struct tally *total)
 {
     unsigned n = 0;
-    print_row_head(out);
+    struct grid g = {0};
+    FILE *rows = begin_rows(&g, out);
     for (unsigned i = 0; i < OP_KINDS; i++) {
         const struct tally *t = &r->measure.kinds[i];
         if (!t->answered)
             continue;
-        print_row(out, op_name((enum op)i), r, t);
+        print_row(rows, op_name((enum op)i), r, t);
         n++;
     }
     if (n != 1)
-        print_row(out, "all", r, total);
+        print_row(rows, "all", r, total);
+    grid_end(&g);
 }
 
 static void print_cost(FILE *out, const struct result *r, const struct tally *total)
@@ -112,15 +118,16 @@ bool result_print(const struct result *r, FILE *out)
 bool result_print_comparison(const struct result *results, const char *const *names, unsigned n,
                              FILE *out)
 {
-    print_row_head(out);
-    for (unsigned i = 0; i < n; i++) {
-        struct tally total;
-        if (!measure_total(&results[i].measure, &total))
-            return false;
-        print_row(out, names[i], &results[i], &total);
+    struct grid g = {0};
+    FILE *rows = begin_rows(&g, out);
+    struct tally total;
+    unsigned i = 0;
+    for (; i < n && measure_total(&results[i].measure, &total); i++) {
+        print_row(rows, names[i], &results[i], &total);
         tally_close(&total);
     }
-    return true;
+    grid_end(&g);
+    return i == n;
 }
 
 /* --- CSV --- */

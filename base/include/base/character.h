@@ -14,6 +14,8 @@ struct character {
 struct character character_at(struct bytes text, size_t at);
 /* A control character, or one that changes the direction of text. */
 bool character_is_control(uint32_t code);
+/* The columns that the text fills on a terminal. East Asian characters and emoji take two. */
+size_t character_count_columns(struct bytes text);
 /* The ASCII that was probably meant: "" for an invisible character, NULL for an ordinary one. */
 const char *character_meant(uint32_t code);
 /* The offset of the first one outside of double quotes that was meant as one of `signs`, or is

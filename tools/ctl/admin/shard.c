@@ -3,6 +3,7 @@
 #include "plan.h"
 #include "health/probe.h"
 
+#include <base/grid.h>
 #include <health/amounts.h>
 
 #include <inttypes.h>
@@ -36,24 +37,23 @@ static const char *state_of(const struct survey *v, const struct oneid_placement
     return p->moving ? "moving" : "serving";
 }
 
-static void show_shard(const struct survey *v, const struct oneid_placement *p)
+static void show_shard(FILE *rows, const struct survey *v, const struct oneid_placement *p)
 {
     const struct oneid_replica *r = survey_replica(v, p->shard);
-    char slots[24] = "-", members[24] = "-", rate[24] = "-", parent[8] = "-";
+    const struct planner_shard *s = &v->cluster.shards[p->shard];
     if (p->n_slots)
-        (void)snprintf(slots, sizeof slots, "%u-%u", p->first_slot, p->first_slot + p->n_slots - 1);
-    if (r) {
-        (void)snprintf(members, sizeof members, "%" PRIu64, r->profiles);
-        (void)snprintf(rate, sizeof rate, "%.0f", v->cluster.shards[p->shard].rate);
-    }
-    if (p->is_child)
-        (void)snprintf(parent, sizeof parent, "%u", p->parent);
-    (void)printf("%-5u %-11s %10s %10s %8s  %-10s %-6s", p->shard, slots, members,
-                 r ? amount_bytes(v->cluster.shards[p->shard].disk_bytes).text : "-", rate,
-                 state_of(v, p), parent);
+        (void)fprintf(rows, "%u\t%u-%u\t", p->shard, p->first_slot, p->first_slot + p->n_slots - 1);
+    else
+        (void)fprintf(rows, "%u\t-\t", p->shard);
+    if (r)
+        (void)fprintf(rows, "%" PRIu64 "\t%s\t%.0f\t", r->profiles,
+                      amount_bytes(s->disk_bytes).text, s->rate);
+    else
+        (void)fputs("-\t-\t-\t", rows);
+    (void)fprintf(rows, p->is_child ? "%s\t%u\t" : "%s\t-\t", state_of(v, p), p->parent);
     for (size_t i = 0; i < p->n_holders && p->holders[i]->wanted; i++)
-        (void)printf(" %u%s", p->holders[i]->node, i ? "" : "*");
-    (void)printf("\n");
+        (void)fprintf(rows, i ? " %u" : "%u*", p->holders[i]->node);
+    (void)fputc('\n', rows);
 }
 
 static void emit_shard(struct emit *e, const struct survey *v, const struct oneid_placement *p)
@@ -80,30 +80,32 @@ static void emit_shard(struct emit *e, const struct survey *v, const struct onei
     emit_end(e);
 }
 
-static void print_shards(const struct survey *v, bool json)
+static void show_shards(const struct survey *v)
 {
-    const struct oneid_map *m = v->map;
+    struct grid g = {0};
+    FILE *rows = grid_begin(&g, stdout, "<5 <11 >10 >10 >8  <10 <6 ");
+    (void)fputs("shard\tslots\tmembers\tbytes\tevents/s\tstate\tparent\tnodes\n", rows);
+    for (size_t i = 0; i < v->map->n_shards; i++)
+        show_shard(rows, v, v->map->shards[i]);
+    if (v->map->child)
+        show_shard(rows, v, v->map->child);
+    grid_end(&g);
+}
+
+static void emit_shards(const struct survey *v)
+{
     struct emit e;
-    if (json) {
-        emit_init(&e, stdout);
-        emit_object(&e, NULL);
-        emit_unsigned(&e, "map_epoch", m->epoch);
-        emit_unsigned(&e, "replicas", m->n_replicas);
-        emit_array(&e, "shards");
-    } else {
-        (void)printf("shard slots          members      bytes events/s  state      parent nodes\n");
-    }
-    for (size_t i = 0; i < m->n_shards + (m->child != NULL); i++) {
-        const struct oneid_placement *p = i < m->n_shards ? m->shards[i] : m->child;
-        if (json)
-            emit_shard(&e, v, p);
-        else
-            show_shard(v, p);
-    }
-    if (json) {
-        emit_end(&e);
-        emit_end(&e);
-    }
+    emit_init(&e, stdout);
+    emit_object(&e, NULL);
+    emit_unsigned(&e, "map_epoch", v->map->epoch);
+    emit_unsigned(&e, "replicas", v->map->n_replicas);
+    emit_array(&e, "shards");
+    for (size_t i = 0; i < v->map->n_shards; i++)
+        emit_shard(&e, v, v->map->shards[i]);
+    if (v->map->child)
+        emit_shard(&e, v, v->map->child);
+    emit_end(&e);
+    emit_end(&e);
 }
 
 static int list_shards(struct survey *v, const struct options *o)
@@ -117,7 +119,7 @@ static int list_shards(struct survey *v, const struct options *o)
         rc = survey_read(v, session_wait(oneid_nodes(s.client, true, 0)));
     if (rc == EXIT_OK) {
         survey_measure(v, &s);
-        print_shards(v, o->json);
+        (o->json ? emit_shards : show_shards)(v);
     }
     session_close(&s);
     survey_close(v);

@@ -3,6 +3,8 @@
 #include "session.h"
 #include "show.h"
 
+#include <base/grid.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -81,12 +83,13 @@ static void emit_stats(const struct oneid_figures *f, bool partial)
     emit_end(&e);
 }
 
-static void show_counts(const char *name, const struct oneid_shard *s)
+static void show_counts(FILE *rows, const struct oneid_shard *s)
 {
-    (void)printf("%-8s %12" PRIu64 " %12" PRIu64 " %12" PRIu64 " %10" PRIu64 " %9" PRIu64
-                 " %10" PRIu64 " %8" PRIu64 " %9.1f%s\n",
-                 name, s->profiles, s->identities, s->events, s->merges, s->refused, s->duplicates,
-                 s->merging, (double)s->disk_bytes / (1 << 20), s->is_pruning ? "  pruning" : "");
+    (void)fprintf(rows,
+                  "%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64
+                  "\t%" PRIu64 "\t%.1f\t%s\n",
+                  s->profiles, s->identities, s->events, s->merges, s->refused, s->duplicates,
+                  s->merging, (double)s->disk_bytes / (1 << 20), s->is_pruning ? "pruning" : "");
 }
 
 /* The segment index: its memory, and the instruction sets that nodes count with. */
@@ -107,17 +110,21 @@ static void show_index(const struct oneid_figures *f, const struct oneid_shard *
 static void show_stats(const struct oneid_figures *f)
 {
     struct oneid_shard sum = sum_of(f);
-    (void)printf("%-8s %12s %12s %12s %10s %9s %10s %8s %9s\n", "shard", "profiles", "identities",
-                 "events", "merges", "refused", "duplicates", "merging", "disk MiB");
+    struct grid g = {0};
+    FILE *rows = grid_begin(&g, stdout, "<8 >12 >12 >12 >10 >9 >10 >8 >9  ");
+    (void)fputs(
+        "shard\tprofiles\tidentities\tevents\tmerges\trefused\tduplicates\tmerging\tdisk MiB\t\n",
+        rows);
     for (size_t i = 0; i < f->n_shards; i++) {
-        char name[16];
-        (void)snprintf(name, sizeof name, "%u", f->shards[i]->shard);
+        (void)fprintf(rows, "%u\t", f->shards[i]->shard);
         if (f->shards[i]->reachable)
-            show_counts(name, f->shards[i]);
+            show_counts(rows, f->shards[i]);
         else
-            (void)printf("%-8s node %u does not answer\n", name, f->shards[i]->node);
+            (void)fprintf(rows, "node %u does not answer\n", f->shards[i]->node);
     }
-    show_counts("all", &sum);
+    (void)fputs("all\t", rows);
+    show_counts(rows, &sum);
+    grid_end(&g);
     if (sum.is_pruning)
         (void)printf("profiles and identities are estimates while shards prune after a split\n");
     show_index(f, &sum);

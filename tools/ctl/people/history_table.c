@@ -8,53 +8,22 @@
 #include <stdlib.h>
 
 enum { LINE_COLUMNS_MAX = EVENT_FIELDS_MAX + EVENT_TEXTS_MAX };
+_Static_assert((int)LINE_COLUMNS_MAX <= GRID_COLUMNS_MAX, "a grid holds all fields of a line");
 
 static const char INDENT[] = "                      "; /* beneath the event's name */
 
-/* --- cells --- */
-
-static struct oneid_value text_cell(struct oneid_str text)
+/* `v` NULL: the cell is empty. */
+static void show_cell(FILE *rows, const struct oneid_value *v)
 {
-    return (struct oneid_value){.type = ONEID_TEXT, .text = text};
-}
-
-static struct oneid_value word_cell(const char *word)
-{
-    return text_cell(oneid_str_of(word));
-}
-
-static size_t width_of(const struct oneid_value *v)
-{
-    if (v->type == ONEID_REAL)
-        return (size_t)snprintf(NULL, 0, "%.15g", v->real);
-    return show_text_width(v->text);
-}
-
-static void widen(size_t *width, const struct oneid_value *v)
-{
-    size_t needed = width_of(v);
-    *width = needed > *width ? needed : *width;
-}
-
-/* Blanks are owed until something follows them, so that no row ends with any. */
-static void show_cell(FILE *out, const struct oneid_value *v, size_t width, bool is_number,
-                      size_t *owed)
-{
-    size_t own = width_of(v), padding = width > own ? width - own : 0;
-    *owed += is_number ? padding : 0;
-    if (own > 0) {
-        (void)fprintf(out, "%*s", (int)*owed, "");
-        show_value(out, v);
-        *owed = 0;
-    }
-    *owed += 2 + (is_number ? 0 : padding);
+    if (v)
+        show_value(rows, v);
+    (void)fputc('\t', rows);
 }
 
 /* --- the lines of an item --- */
 
 struct column {
     const char *name;
-    size_t width;
     bool is_number;
 };
 
@@ -82,28 +51,11 @@ static size_t find_columns(const struct oneid_history_item *item, struct column 
             size_t at = 0;
             while (at < n && strcmp(columns[at].name, v->name) != 0)
                 at++;
-            if (at == LINE_COLUMNS_MAX)
-                continue;
-            if (at == n)
-                columns[n++] = (struct column){v->name, strlen(v->name), v->type == ONEID_REAL};
-            widen(&columns[at].width, v);
+            if (at == n && n < LINE_COLUMNS_MAX)
+                columns[n++] = (struct column){v->name, v->type == ONEID_REAL};
         }
     }
     return n;
-}
-
-/* `line` NULL: the heading. */
-static void show_line(FILE *out, const struct column *columns, size_t n,
-                      const struct oneid_line *line)
-{
-    size_t owed = sizeof INDENT + 1;
-    for (const struct column *c = columns; c < columns + n; c++) {
-        struct oneid_value other = word_cell(line ? "" : c->name);
-        const struct oneid_value *v =
-            line ? oneid_find_value(line->fields, line->n_fields, c->name) : NULL;
-        show_cell(out, v ? v : &other, c->width, c->is_number, &owed);
-    }
-    (void)fputc('\n', out);
 }
 
 static void show_lines(FILE *out, const struct oneid_history_item *item)
@@ -113,9 +65,21 @@ static void show_lines(FILE *out, const struct oneid_history_item *item)
     if (n == 0)
         return;
     qsort(columns, n, sizeof *columns, by_rank);
-    show_line(out, columns, n, NULL);
-    for (size_t i = 0; i < item->n_lines; i++)
-        show_line(out, columns, n, &item->lines[i]);
+    char layout[sizeof INDENT + sizeof "<  " * LINE_COLUMNS_MAX];
+    char *end = stpcpy(stpcpy(layout, INDENT), "  ");
+    for (size_t k = 0; k < n; k++)
+        end = stpcpy(end, columns[k].is_number ? ">  " : "<  ");
+    struct grid g = {0};
+    FILE *rows = grid_begin(&g, out, layout);
+    for (size_t k = 0; k < n; k++)
+        (void)fprintf(rows, "%s\t", columns[k].name);
+    (void)fputc('\n', rows);
+    for (const struct oneid_line *l = item->lines; l < item->lines + item->n_lines; l++) {
+        for (size_t k = 0; k < n; k++)
+            show_cell(rows, oneid_find_value(l->fields, l->n_fields, columns[k].name));
+        (void)fputc('\n', rows);
+    }
+    grid_end(&g);
 }
 
 /* --- the details of an item --- */
@@ -182,52 +146,30 @@ static void show_changes(FILE *out, const struct oneid_history_item *item)
 
 /* --- rows --- */
 
-enum { COLUMN_AMOUNT = 2 };
-
-struct row {
-    struct oneid_value cells[HISTORY_COLUMNS + 1];
-};
-
-static struct row row_of(const struct oneid_history_item *item)
+static void show_row(FILE *rows, const struct oneid_history_item *item)
 {
-    const struct oneid_value *amount = amount_of(item);
-    return (struct row){{word_cell(item->event), text_cell(item->key),
-                         amount ? *amount : word_cell(""),
-                         word_cell(history_state_name(item->state)), text_cell(item->source)}};
-}
-
-static void fit_row(struct history_table *t, struct row row)
-{
-    for (size_t i = 0; i < HISTORY_COLUMNS; i++)
-        widen(&t->widths[i], &row.cells[i]);
-}
-
-/* All of it but the time. */
-static void show_row(const struct history_table *t, struct row row)
-{
-    size_t owed = 2;
-    for (size_t i = 0; i <= HISTORY_COLUMNS; i++)
-        show_cell(t->out, &row.cells[i], i < HISTORY_COLUMNS ? t->widths[i] : 0, i == COLUMN_AMOUNT,
-                  &owed);
-    (void)fputc('\n', t->out);
+    show_time(rows, item->ts_ms);
+    (void)fputc('\t', rows);
+    show_text(rows, oneid_str_of(item->event));
+    (void)fputc('\t', rows);
+    show_text(rows, item->key);
+    (void)fputc('\t', rows);
+    show_cell(rows, amount_of(item));
+    (void)fprintf(rows, "%s\t", history_state_name(item->state));
+    show_text(rows, item->source);
+    (void)fputc('\n', rows);
 }
 
 void history_table_show(struct history_table *t, const struct oneid_history_page *page)
 {
-    struct row heading = {{word_cell("event"), word_cell("key"), word_cell("amount"),
-                           word_cell("state"), word_cell("source")}};
-    fit_row(t, heading);
-    for (size_t i = 0; i < page->n_items; i++)
-        fit_row(t, row_of(page->items[i]));
+    FILE *rows = grid_begin(&t->grid, t->out, "<20  <  <  >  <  ");
     for (size_t i = 0; i < page->n_items; i++) {
-        if (t->n_rows++ == 0) {
-            (void)fprintf(t->out, "%-20s", "time");
-            show_row(t, heading);
-        }
-        show_time(t->out, page->items[i]->ts_ms);
-        show_row(t, row_of(page->items[i]));
-        show_details(t->out, page->items[i]);
-        show_lines(t->out, page->items[i]);
-        show_changes(t->out, page->items[i]);
+        if (t->n_rows++ == 0)
+            (void)fputs("time\tevent\tkey\tamount\tstate\tsource\n", rows);
+        show_row(rows, page->items[i]);
+        show_details(rows, page->items[i]);
+        show_lines(rows, page->items[i]);
+        show_changes(rows, page->items[i]);
     }
+    grid_end(&t->grid);
 }

@@ -4,13 +4,12 @@
 #include "session.h"
 #include "show.h"
 
+#include <base/grid.h>
 #include <base/wide.h>
 #include <formats/statement.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
-
-enum { SOURCE_WIDTH = 12 };
 
 /* --- JSON --- */
 
@@ -28,19 +27,17 @@ static void emit_statement(uint64_t person, const struct oneid_statement *s)
 
 static void show_entry(FILE *out, const struct oneid_entry *e, int64_t balance)
 {
-    (void)fprintf(out, "  ");
     if (e->is_expiry)
-        (void)fprintf(out, "%-20s", statement_date(e->date).text);
+        (void)fputs(statement_date(e->date).text, out);
     else
         show_time(out, e->ts_ms);
-    (void)fprintf(out, " %+9" PRId64 " %9" PRId64 "  ", e->amount, balance);
+    (void)fprintf(out, "\t%+" PRId64 "\t%" PRId64 "\t", e->amount, balance);
     if (e->is_expiry) {
         (void)fprintf(out, "(expired)\n");
         return;
     }
     show_text(out, e->source);
-    (void)fprintf(out, "%*s ", e->source.len < SOURCE_WIDTH ? SOURCE_WIDTH - (int)e->source.len : 0,
-                  "");
+    (void)fputc('\t', out);
     show_text(out, e->message_id);
     (void)fprintf(out, "\n");
 }
@@ -54,14 +51,16 @@ static void show_account(FILE *out, const struct oneid_account *a)
                       statement_date(a->lots[i]->last_day).text);
     if (a->n_entries == 0)
         return;
-    (void)fprintf(out, "  %-20s %9s %9s  %-*s message\n", "time", "amount", "balance", SOURCE_WIDTH,
-                  "source");
+    struct grid g = {0};
+    FILE *rows = grid_begin(&g, out, "  <20 >9 >9  <12 ");
+    (void)fputs("time\tamount\tbalance\tsource\tmessage\n", rows);
     if (a->carried != 0)
-        (void)fprintf(out, "  %-30s %9" PRId64 "\n", "carried", a->carried);
+        (void)fprintf(rows, "carried\t\t%" PRId64 "\t\n", a->carried);
     for (size_t i = 0; i < a->n_entries; i++) {
         balance += a->entries[i]->amount;
-        show_entry(out, a->entries[i], wide_bounded(balance));
+        show_entry(rows, a->entries[i], wide_bounded(balance));
     }
+    grid_end(&g);
 }
 
 void statement_show(FILE *out, const struct oneid_statement *s)

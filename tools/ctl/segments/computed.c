@@ -4,6 +4,8 @@
 #include "show.h"
 #include "webhook.h"
 
+#include <base/grid.h>
+
 #include <stdio.h>
 
 static int define(struct session *s, const struct options *o)
@@ -23,19 +25,16 @@ static int drop(struct session *s, const struct options *o)
 
 static void show_table(const struct oneid_computed_traits *all)
 {
-    size_t widest = 0;
-    for (size_t i = 0; i < all->n_traits; i++) {
-        size_t width = show_text_width(all->traits[i]->name);
-        widest = width > widest ? width : widest;
-    }
+    struct grid g = {0};
+    FILE *rows = grid_begin(&g, stdout, "<  <7  ");
     for (size_t i = 0; i < all->n_traits; i++) {
         const struct oneid_computed_trait *t = all->traits[i];
-        show_text(stdout, t->name);
-        (void)printf("%*s  %-7s  ", (int)(widest - show_text_width(t->name)), "",
-                     t->type[0] ? t->type : "-");
-        show_text(stdout, t->measure);
-        (void)printf("%s\n", t->type[0] ? "" : "  (does not fit the schema)");
+        show_text(rows, t->name);
+        (void)fprintf(rows, "\t%s\t", t->type[0] ? t->type : "-");
+        show_text(rows, t->measure);
+        (void)fprintf(rows, "%s\n", t->type[0] ? "" : "  (does not fit the schema)");
     }
+    grid_end(&g);
 }
 
 /* Shows the trait that the argument names, or lists all. */

@@ -3,10 +3,12 @@
 #include "session.h"
 #include "show.h"
 
+#include <base/grid.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { TERM_WIDTH = 44 };
+enum { TERM_BYTES = 44 };
 
 static double ms_of(uint64_t ns)
 {
@@ -75,31 +77,32 @@ static void emit_explain(const struct oneid_result *r, const struct oneid_plan *
 /* --- for people --- */
 
 /* The term, indented; a long one is cut. */
-static void show_term(const struct oneid_term *t)
+static void show_term(FILE *rows, const struct oneid_term *t)
 {
     int indent = (int)(t->depth < 16 ? t->depth : 16) * 2;
-    size_t room = (size_t)(TERM_WIDTH - indent), len = t->term.len < room ? t->term.len : room;
+    size_t room = (size_t)(TERM_BYTES - indent), len = t->term.len < room ? t->term.len : room;
     while (len < t->term.len && len > 0 && ((unsigned char)t->term.data[len] & 0xC0) == 0x80)
         len--;
-    (void)printf("%*s", indent, "");
-    show_text(stdout, (struct oneid_str){t->term.data, len});
-    (void)printf("%*s", (int)(room - len), "");
+    (void)fprintf(rows, "%*s", indent, "");
+    show_text(rows, (struct oneid_str){t->term.data, len});
 }
 
 static void show_shard(const struct oneid_shard_plan *s)
 {
     (void)printf("\nshard %u: %" PRIu64 " members, %.3f ms\n", s->shard, s->count, ms_of(s->ns));
-    (void)printf("  %-*s  %-16s %12s %7s %7s %7s %7s %9s\n", TERM_WIDTH, "term", "strategy",
-                 "estimate", "chunks", "skipped", "emptied", "probed", "ms");
+    struct grid g = {0};
+    FILE *rows = grid_begin(&g, stdout, "  <44  <16 >12 >7 >7 >7 >7 >9");
+    (void)fputs("term\tstrategy\testimate\tchunks\tskipped\temptied\tprobed\tms\t\n", rows);
     for (size_t i = 0; i < s->n_terms; i++) {
         const struct oneid_term *t = s->terms[i];
-        (void)printf("  ");
-        show_term(t);
-        (void)printf("  %-16.*s %12" PRIu64 " %7" PRIu64 " %7" PRIu64 " %7" PRIu64 " %7" PRIu64
-                     " %9.3f\n",
-                     (int)t->strategy.len, t->strategy.data, t->estimate, t->chunks, t->skipped,
-                     t->emptied, t->probed, ms_of(t->ns));
+        show_term(rows, t);
+        (void)fprintf(rows,
+                      "\t%.*s\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64 "\t%" PRIu64
+                      "\t%.3f\t\n",
+                      (int)t->strategy.len, t->strategy.data, t->estimate, t->chunks, t->skipped,
+                      t->emptied, t->probed, ms_of(t->ns));
     }
+    grid_end(&g);
 }
 
 void explain_print(const struct options *o, const struct oneid_result *r,

@@ -5,6 +5,7 @@
 #include "show.h"
 #include "webhook.h"
 
+#include <base/grid.h>
 #include <formats/overlap.h>
 #include <formats/segments.h>
 
@@ -12,8 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum { NAME_WIDTH = 24 };
 
 /* --- define, drop --- */
 
@@ -41,31 +40,28 @@ static void emit_segments(const struct oneid_catalogue *c, const struct oneid_re
     segments_emit_catalogue(&e, c, counts);
 }
 
-static void show_count(const struct oneid_group *g)
+static void show_count(FILE *rows, const struct oneid_group *g)
 {
     if (g && g->code == ONEID_OK)
-        (void)printf("%12" PRIu64 "  ", g->members);
+        (void)fprintf(rows, "%" PRIu64 "\t", g->members);
     else
-        (void)printf("%12s  ", "-");
-}
-
-/* Padded by bytes, as the terminal's width of a character is not known here. */
-static void show_padded(struct oneid_str s)
-{
-    show_text(stdout, s);
-    (void)printf("%*s  ", s.len < NAME_WIDTH ? (int)(NAME_WIDTH - s.len) : 0, "");
+        (void)fputs("-\t", rows);
 }
 
 static void show_segments(const struct oneid_catalogue *c, const struct oneid_result *counts)
 {
+    struct grid g = {0};
+    FILE *rows = grid_begin(&g, stdout, counts ? ">12  <24  " : "<24  ");
     for (size_t i = 0; i < c->n_segments; i++) {
         const struct oneid_segment *s = c->segments[i];
         if (counts)
-            show_count(segments_find_count(oneid_result_groups(counts), s->name));
-        show_padded(s->name);
-        show_text(stdout, s->expr);
-        (void)printf("%s\n", s->usable ? "" : "  (does not fit the cluster file any more)");
+            show_count(rows, segments_find_count(oneid_result_groups(counts), s->name));
+        show_text(rows, s->name);
+        (void)fputc('\t', rows);
+        show_text(rows, s->expr);
+        (void)fprintf(rows, "%s\n", s->usable ? "" : "  (does not fit the cluster file any more)");
     }
+    grid_end(&g);
 }
 
 static int list(struct session *s, const struct options *o)
@@ -109,11 +105,14 @@ static int refresh(struct session *s, const struct options *o)
         emit_init(&e, stdout);
         segments_emit_refresh(&e, r);
     }
+    struct grid g = {0};
+    FILE *rows = grid_begin(&g, stdout, ">12  ");
     for (size_t i = 0; counts && !o->json && i < counts->n_groups; i++) {
-        show_count(counts->groups[i]);
-        show_text(stdout, counts->groups[i]->value);
-        (void)printf("\n");
+        show_count(rows, counts->groups[i]);
+        show_text(rows, counts->groups[i]->value);
+        (void)fputc('\n', rows);
     }
+    grid_end(&g);
     int rc = result_check(r);
     oneid_result_free(r);
     return rc;
@@ -129,13 +128,17 @@ static void show_overlap(const struct overlap *v, const struct oneid_combos *c)
         show_text(stdout, oneid_str_of(v->given[i]));
         (void)printf("\n");
     }
-    (void)printf("\n%-*s %12s %12s\n", (int)(2 * v->n), "in", "exactly", "at least");
+    struct grid g = {0};
+    FILE *rows = grid_begin(&g, stdout, "< >12 >12");
+    (void)fputs("\nin\texactly\tat least\t\n", rows);
     for (size_t mask = 1; mask < c->n_combos; mask++) {
         for (size_t i = 0; i < v->n; i++)
-            (void)printf("%c ", mask >> i & 1 ? (char)('A' + (char)i) : '.');
-        (void)printf(" %12" PRIu64 " %12" PRIu64 "\n", c->members[mask], overlap_at_least(c, mask));
+            (void)fprintf(rows, "%c ", mask >> i & 1 ? (char)('A' + (char)i) : '.');
+        (void)fprintf(rows, "\t%" PRIu64 "\t%" PRIu64 "\t\n", c->members[mask],
+                      overlap_at_least(c, mask));
     }
-    (void)printf("%-*s %12" PRIu64 "\n", (int)(2 * v->n), "-", c->members[0]);
+    (void)fprintf(rows, "-\t%" PRIu64 "\t\n", c->members[0]);
+    grid_end(&g);
 }
 
 static int overlap(struct session *s, const struct options *o)

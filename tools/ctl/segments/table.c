@@ -3,30 +3,19 @@
 #include "session.h"
 #include "show.h"
 
+#include <base/grid.h>
+
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 enum {
-    GAP = 2,
-    ONE_ID_WIDTH = 16,
     COLUMNS_MAX = NAMES_MAX + EXPORT_NAMESPACES_MAX,
     TERMINAL_WIDTH = 80,
     BAR_MIN = 4,
     BAR_MAX = 30
 };
 
-static const char NO_VALUE[] = "(none)";
-
-struct layout {
-    size_t width, decimals;
-    bool has_numbers; /* aligned to the right, and at the point */
-};
-
-/* Padding waits for the next text, so that no line ends with spaces. */
-struct line {
-    FILE *out;
-    size_t spaces;
-};
+_Static_assert(COLUMNS_MAX + 1 <= GRID_COLUMNS_MAX, "a grid holds all columns and the One-ID");
 
 /* --- cells --- */
 
@@ -41,55 +30,33 @@ static size_t whole_digits(struct oneid_str number)
     return point ? (size_t)(point - number.data) : number.len;
 }
 
-static size_t width_of(const struct layout *l, const struct oneid_value *v)
+/* Returns whether the column has numbers. `decimals` becomes the most that one of them has. */
+static bool find_numbers(const struct oneid_table *t, size_t column, size_t *decimals)
 {
-    if (is_number(v))
-        return whole_digits(v->text) + (l->decimals ? 1 + l->decimals : 0);
-    if (v->type != ONEID_LIST)
-        return v->type == ONEID_TEXT ? show_text_width(v->text) : strlen(NO_VALUE);
-    size_t width = 0;
-    for (size_t i = 0; i < v->n_list; i++)
-        width += show_text_width(v->list[i]) + (i ? strlen(", ") : 0);
-    return width;
-}
-
-static struct layout lay_out(const struct oneid_table *t, size_t column)
-{
-    struct layout l = {.width = show_text_width(oneid_str_of(t->names[column]))};
+    bool has_numbers = false;
     for (size_t i = 0; i < t->n_rows; i++) {
         const struct oneid_value *v = &t->rows[i]->values[column];
-        l.has_numbers |= is_number(v);
-        if (is_number(v) && v->text.len > whole_digits(v->text) + 1 + l.decimals)
-            l.decimals = v->text.len - whole_digits(v->text) - 1;
+        has_numbers |= is_number(v);
+        if (is_number(v) && v->text.len > whole_digits(v->text) + 1 + *decimals)
+            *decimals = v->text.len - whole_digits(v->text) - 1;
     }
-    for (size_t i = 0; i < t->n_rows; i++) {
-        size_t width = width_of(&l, &t->rows[i]->values[column]);
-        l.width = width > l.width ? width : l.width;
-    }
-    return l;
+    return has_numbers;
 }
 
-static FILE *padded(struct line *line)
+/* Zeros align the numbers of a column at the point. */
+static void write_cell(FILE *out, const struct oneid_value *v, size_t decimals)
 {
-    (void)fprintf(line->out, "%*s", (int)line->spaces, "");
-    line->spaces = 0;
-    return line->out;
-}
-
-static void write_cell(struct line *line, const struct layout *l, const struct oneid_value *v)
-{
-    size_t width = width_of(l, v);
-    line->spaces += l->has_numbers ? l->width - width : 0;
     if (is_number(v)) {
-        show_text(padded(line), v->text);
-        for (size_t at = v->text.len; at < width; at++)
-            (void)fputc(at == whole_digits(v->text) ? '.' : '0', line->out);
+        size_t point = whole_digits(v->text);
+        show_text(out, v->text);
+        for (size_t at = v->text.len; decimals && at <= point + decimals; at++)
+            (void)fputc(at == point ? '.' : '0', out);
     } else if (v->type == ONEID_NULL) {
-        (void)fputs(NO_VALUE, padded(line));
-    } else if (width > 0) {
-        show_value(padded(line), v);
+        (void)fputs("(none)", out);
+    } else {
+        show_value(out, v);
     }
-    line->spaces += GAP + (l->has_numbers ? 0 : l->width - width);
+    (void)fputc('\t', out);
 }
 
 /* --- bars --- */
@@ -113,56 +80,51 @@ static double scale_of(const struct oneid_table *t, size_t bars, size_t room)
 }
 
 /* Below zero it is shaded. */
-static void write_bar(struct line *line, double length)
+static void write_bar(FILE *out, double length)
 {
     static const char *const EIGHTHS[] = {"", "▏", "▎", "▍", "▌", "▋", "▊", "▉"};
     size_t eighths = (size_t)((length < 0 ? -length : length) + 0.5);
     for (size_t i = 0; i < (length < 0 ? eighths + 7 : eighths) / 8; i++)
-        (void)fputs(length < 0 ? "░" : "█", padded(line));
+        (void)fputs(length < 0 ? "░" : "█", out);
     if (length > 0 && eighths % 8)
-        (void)fputs(EIGHTHS[eighths % 8], padded(line));
+        (void)fputs(EIGHTHS[eighths % 8], out);
 }
 
 /* --- the table --- */
 
-static void write_label(struct line *line, const struct layout *l, const char *text)
+/* Returns the width of the lines without their bars. `out` NULL: prints nothing. */
+static size_t write_rows(FILE *out, const struct oneid_table *t, size_t bars, double scale)
 {
-    write_cell(line, l, &(struct oneid_value){.type = ONEID_TEXT, .text = oneid_str_of(text)});
-}
-
-static void end_line(struct line *line)
-{
-    (void)fputc('\n', line->out);
-    line->spaces = 0;
-}
-
-void table_write_text(FILE *out, const struct oneid_table *t, size_t bars, size_t width)
-{
-    static const struct layout ONE_IDS = {.width = ONE_ID_WIDTH};
-    struct layout layouts[COLUMNS_MAX];
-    struct line line = {out, 0};
-    size_t n = t->n_columns < COLUMNS_MAX ? t->n_columns : COLUMNS_MAX;
-    size_t used = t->has_one_ids ? ONE_ID_WIDTH + GAP : 0;
-    if (t->has_one_ids)
-        write_label(&line, &ONE_IDS, "one_id");
-    for (size_t k = 0; k < n; k++) {
-        layouts[k] = lay_out(t, k);
-        used += layouts[k].width + GAP;
-        write_label(&line, &layouts[k], t->names[k]);
-    }
-    end_line(&line);
-    double scale = scale_of(t, bars, width > used ? width - used : 0);
+    size_t n = t->n_columns < COLUMNS_MAX ? t->n_columns : COLUMNS_MAX, decimals[COLUMNS_MAX] = {0};
+    char layout[sizeof "<16  " * GRID_COLUMNS_MAX],
+        *end = stpcpy(layout, t->has_one_ids ? "<16  " : "");
+    for (size_t k = 0; k < n; k++)
+        end = stpcpy(end, find_numbers(t, k, &decimals[k]) ? ">  " : "<  ");
+    struct grid g = {0};
+    FILE *rows = grid_begin(&g, out, layout);
+    (void)fputs(t->has_one_ids ? "one_id\t" : "", rows);
+    for (size_t k = 0; k < n; k++)
+        write_cell(rows,
+                   &(struct oneid_value){.type = ONEID_TEXT, .text = oneid_str_of(t->names[k])}, 0);
+    (void)fputc('\n', rows);
     for (size_t i = 0; i < t->n_rows; i++) {
         char id[17];
         oneid_format(t->rows[i]->one_id, id);
         if (t->has_one_ids)
-            write_label(&line, &ONE_IDS, id);
+            (void)fprintf(rows, "%s\t", id);
         for (size_t k = 0; k < n; k++)
-            write_cell(&line, &layouts[k], &t->rows[i]->values[k]);
+            write_cell(rows, &t->rows[i]->values[k], decimals[k]);
         if (scale > 0)
-            write_bar(&line, number_of(&t->rows[i]->values[bars]) * scale);
-        end_line(&line);
+            write_bar(rows, number_of(&t->rows[i]->values[bars]) * scale);
+        (void)fputc('\n', rows);
     }
+    return grid_end(&g);
+}
+
+void table_write_text(FILE *out, const struct oneid_table *t, size_t bars, size_t width)
+{
+    size_t used = width ? write_rows(NULL, t, bars, 0) : 0;
+    (void)write_rows(out, t, bars, scale_of(t, bars, width > used ? width - used : 0));
 }
 
 /* 0: standard output is no terminal. */
