@@ -8,9 +8,11 @@ import pathlib
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-COMMITS = {"0.1": "4aba13f", "0.2": "965eb69d"}
+COMMITS = {"0.1": "4aba13f", "0.2": "965eb69d", "0.3": "90c54376"}
 PROGRAMS = {"0.1": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid"],
-            "0.2": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway"]}
+            "0.2": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway"],
+            "0.3": ["oneid-node", "oneid-router", "oneidctl", "oneid-load", "oneid", "oneid-gateway", "oneid-backup"]}
+CONSOLE_LIBRARIES = ROOT / "gateway/console/node_modules"  # tools/packages installs them
 
 
 def run(*command, **options):
@@ -28,8 +30,11 @@ def built(release):
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (folder / "done").exists():
             run("tar", "x", "-C", folder, input=run("git", "-C", ROOT, "archive", COMMITS[release]))
+            for package in folder.glob("**/console/package.json"):
+                (link := package.with_name("node_modules")).unlink(missing_ok=True)
+                link.symlink_to(CONSOLE_LIBRARIES)
             run("cmake", "-G", "Ninja", "-S", folder, "-B", folder / "build", "-DBUILD_TESTING=OFF",
                 "-DCMAKE_C_FLAGS=-O1")
-            run("cmake", "--build", folder / "build", "--target", *PROGRAMS.get(release, PROGRAMS["0.2"]))
+            run("cmake", "--build", folder / "build", "--target", *PROGRAMS[release])
             (folder / "done").touch()
     return folder

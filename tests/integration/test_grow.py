@@ -210,7 +210,12 @@ class Release02Test(unittest.TestCase):
 
 class OldClientLongTest(unittest.TestCase):
     def test_oneidctl_and_library_of_release_0_2_use_a_grown_cluster(self):
-        old = released.built("0.2") / "build/bin"
+        self.use_a_grown_cluster(released.built("0.2") / "build/bin")
+
+    def test_oneidctl_and_library_of_release_0_3_use_a_grown_cluster(self):
+        self.use_a_grown_cluster(released.built("0.3") / "build/bin")
+
+    def use_a_grown_cluster(self, old):
         c = Cluster(nodes=3, shards=1, replicas=1).start()
         self.addCleanup(c.stop)
 

@@ -15,7 +15,7 @@ from released import COMMITS, ROOT
 sys.path.append(str(ROOT / "tests/releases"))
 import answers  # noqa: E402
 import rows  # noqa: E402
-from pinned import HERE, NODES, OPENED_AT, YEARS_LATER, PinnedCluster  # noqa: E402
+from pinned import HERE, NODES, OPENED_AT, REPLAYED_AT, YEARS_LATER, PinnedCluster  # noqa: E402
 
 needs_clock = unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 
@@ -80,32 +80,48 @@ class EachRelease:
 
 
 class EachReleaseAfter01(EachRelease):
+    python_schema = SCHEMA.replace(
+        "points, type: counter}", "points, type: counter, min: 0}\n  - {name: likes, type: set}")
+
     def test_the_killed_folder_ends_its_merges_and_has_all_acknowledged_events(self):
         c = self.thaw("killed")
         c.serve()
         self.expect(c, "killed")
 
     def test_the_killed_log_leads_to_the_recorded_rows(self):
-        c = self.thaw("killed")
+        c = self.thaw("killed", REPLAYED_AT)
         self.assertTrue(any(rows.digests(c.node_folder(i)) != self.recorded("digests") for i in NODES))
         c.replay()
         for i in NODES:
             self.assertEqual(rows.digests(c.node_folder(i)), self.recorded("digests"), f"node {i}")
 
     def test_the_python_package_passes_its_tests(self):
-        c = Cluster(nodes=1, shards=2, secure=False, schema=SCHEMA.replace(
-            "points, type: counter}", "points, type: counter, min: 0}\n  - {name: likes, type: set}"))
+        c = Cluster(nodes=1, shards=2, secure=False, schema=self.python_schema)
         self.addCleanup(c.stop)
         answers.unpack_client(c.start(), self.file("client.tar.xz"))
+        c.ctl("segment", "define", "joined", "tag(joined)")
         done = subprocess.run([*answers.with_library(c), f"ONEID_ROUTER={c.router_ends[0]}", PYTHON, "-B",
                                f"{c.folder}/client/python/tests/test_oneid.py", "ClientTest"],
                               capture_output=True, text=True, timeout=WAIT_S)
         self.assertEqual(done.returncode, 0, done.stderr)
 
 
+class EachReleaseAfter02(EachReleaseAfter01):
+    python_schema = EachReleaseAfter01.python_schema.replace(
+        "events:\n", "events:\n  sale: {key: order_no, fields: {order_no: text, amount: number}, keep_days: 9,\n"
+        "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n")
+
+    def test_the_archive_restores(self):
+        c = self.thaw("archive")
+        self.expect(c, "archive")
+        c.serve()
+        self.expect(c, "restored")
+
+
 for name in COMMITS.keys() - {"0.1"}:
+    cases = EachReleaseAfter01 if name == "0.2" else EachReleaseAfter02
     case = f"Release{name.replace('.', '')}Test"
-    globals()[case] = needs_clock(type(case, (EachReleaseAfter01, unittest.TestCase), {"release": name}))
+    globals()[case] = needs_clock(type(case, (cases, unittest.TestCase), {"release": name}))
 
 
 # All intended differences from release 0.1 (docs/releases/upgrade-from-0.1.md), as changes of the recorded answers' text.

@@ -1,4 +1,4 @@
-"""Rules and releases of running processes. The long tests replace release 0.2 one process at a time, under load."""
+"""Rules and releases of running processes. The long tests replace earlier releases process by process, under load."""
 import glob
 import json
 import os
@@ -104,10 +104,10 @@ class RebuildTest(ClusterTest):
 
 
 class MixedCluster(Cluster):
-    """The processes in `old` run release 0.2."""
+    """The processes in `old` run an earlier release."""
 
-    def __init__(self, **options):
-        self.old_bin = released.built("0.2") / "build/bin"
+    def __init__(self, release="0.2", **options):
+        self.old_bin = released.built(release) / "build/bin"
         self.old = set()
         super().__init__(nodes=3, shards=4, replicas=3, routers=2, secure=True, **options)
         self.keys = ["node-1", "node-2", "node-3", "router-1", "router-2"]
@@ -160,13 +160,14 @@ class RollingLongTest(unittest.TestCase):
             self.assert_no_errors(key)
             self.watcher.catch_up()
 
-    def assert_whole(self):
+    def assert_whole(self, oldest_activity=(None, None, None, None, 1)):
+        """Release 0.2 counts no activity, so the days before the switch are unknown."""
         c = self.cluster
         self.watcher.change()
         self.watcher.catch_up()
         c.wait(lambda: active_rules(c) == {14}, "all replicas have rules 14")
         self.assertIn("nothing to do", c.ctl("upgrade").stdout)
-        self.assertEqual(c.json("activity", "--days", "400")["rows"][0][1:], [None, None, None, None, 1])
+        self.assertEqual(c.json("activity", "--days", "400")["rows"][0][1:], list(oldest_activity))
         end = self.ledger.ask("end")
         self.assertGreater(end["persons"], 0)
         self.assertEqual([end[k] for k in ("client_errors", "stale", "lost", "double", "unread")], [0] * 5, end)
@@ -219,6 +220,14 @@ class RollingLongTest(unittest.TestCase):
         self.assertIn("runs release 0.2 or older", c.ctl("upgrade", check=False).stderr)
         c.wait(lambda: receiver.told.members == self.watcher.told.members, "the webhook has all transitions")
         self.assertEqual(receiver.told.mistakes, [])
+
+    def test_release_0_3_goes_forward_back_and_forward(self):
+        c = self.start(release="0.3", gateways=1)
+        self.assertEqual({node["release"] for node in c.json("status")["nodes"]}, {"0.3.0"})
+        for is_old in (False, True, False):
+            self.replace_all(is_old)
+        self.assertEqual(c.run_old("oneidctl", "count", "-c", c.file, "segment(vips)").returncode, 0)
+        self.assert_whole(oldest_activity=(None, 0, 0, 0, 0))
 
     def test_a_watch_of_orders_notices_no_switch(self):
         c = self.cluster = MixedCluster()

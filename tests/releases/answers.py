@@ -15,7 +15,8 @@ from harness import KEY, PATIENT, WAIT_S, free_ports
 from outsider import BUILD, PYTHON, setting
 
 # The keys of these objects are a person's data, so an added one is a difference too.
-DATA = {"identities", "ids", "current", "traits", "counters", "channels", "metrics", "events", "sums", "last_fields"}
+DATA = {"identities", "ids", "current", "traits", "counters", "channels", "metrics", "events", "sums", "last_fields",
+        "measures"}
 
 
 def parsed(text):
@@ -40,7 +41,7 @@ def by_member(transitions):
 
 
 def ask_ctl(c, q):
-    deadline = () if q["ctl"][0] == "config" else PATIENT
+    deadline = () if q["ctl"][0] in ("config", "account") else PATIENT
     done = c.ctl(*filled(c, q["ctl"]), *deadline, data=q.get("input", ""), check=False)
     out = parsed(done.stdout)
     if q["ctl"][0] == "watch" and "--once" in q["ctl"]:  # the number of batches varies
@@ -49,6 +50,12 @@ def ask_ctl(c, q):
     if q["ctl"][0] == "ignored" and isinstance(out, dict):  # later releases list more kinds of refusals
         out["ignored"] = [row for row in out["ignored"] if not row["what"].startswith("refused")]
     return {"status": done.returncode, "out": out}
+
+
+def ask_backup(c, q):
+    done = subprocess.run(c.backup_command(*q["backup"]), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True,
+                          timeout=WAIT_S)
+    return {"status": done.returncode, "out": parsed(done.stdout)}
 
 
 def ask_file(c, q):
@@ -156,7 +163,8 @@ def ask_service(c, q):
 
 
 ASKERS = {"ctl": ask_ctl, "file": ask_file, "http": ask_http, "stream": ask_stream, "posts": ask_posts,
-          "metrics": ask_metrics, "program": ask_program, "follower": ask_follower, "service": ask_service}
+          "metrics": ask_metrics, "program": ask_program, "follower": ask_follower, "service": ask_service,
+          "backup": ask_backup}
 
 
 def masked(value, varies):

@@ -8,11 +8,13 @@ import shutil
 import threading
 import time
 
-from harness import KEY, Cluster, with_clock, write_clock
+from harness import BIN, KEY, Cluster, with_clock, write_clock
 
 HERE = pathlib.Path(__file__).resolve().parent
 FROZEN_AT = int(datetime.datetime.fromisoformat("2026-06-15T10:00:00+08:00").timestamp())
 OPENED_AT = FROZEN_AT + 3600
+# Before the log's last entry. At a later time, the entry with which a scrub pads the log would move the clock in row S.
+REPLAYED_AT = FROZEN_AT - 3600
 YEARS_LATER = FROZEN_AT + 5 * 365 * 86400
 NODES, SHARDS = (1, 2, 3), 4
 
@@ -32,11 +34,11 @@ class Receiver(http.server.BaseHTTPRequestHandler):
 class PinnedCluster(Cluster):
     """Use it in a `with`. Its webhook posts to `receiver`."""
 
-    def __init__(self, at, gateways=0, **options):
-        super().__init__(nodes=len(NODES), shards=SHARDS, replicas=3, metrics=True, secure=False, gateways=gateways,
+    def __init__(self, at, gateways=0, shards=SHARDS, **options):
+        super().__init__(nodes=len(NODES), shards=shards, replicas=3, metrics=True, secure=False, gateways=gateways,
                          sources={"test": (KEY, "write, read, export, watch, define")}, transport="libzmq", **options)
         self.path = pathlib.Path(self.folder)
-        write_clock(f"{self.folder}/clock", at - int(time.time()))
+        self.set_clock(at)
         (self.path / "hook.secret").write_text("whsec_" + "test" * 11 + "\n")
         self.receiver = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
         self.receiver.posts = {}
@@ -56,8 +58,15 @@ class PinnedCluster(Cluster):
             self.receiver.server_close()
             self.stop()
 
+    def set_clock(self, at):
+        write_clock(f"{self.folder}/clock", at - int(time.time()))
+
     def command(self, key, args):
         return ["env", "no_proxy=127.0.0.1", *with_clock(args, f"{self.folder}/clock")]
+
+    def backup_command(self, verb, *options):
+        return self.command("client", [f"{BIN}/oneid-backup", verb, f"{self.folder}/archive", "-c", self.file,
+                                       "--archive-key", f"{self.folder}/archive.secret", *options])
 
     def use(self, text):
         """Writes a cluster file: `text` with this cluster's ports."""

@@ -6,10 +6,12 @@ import urllib.parse
 import answers
 from harness import KEY
 from pinned import FROZEN_AT
-from story import lines, phone
+from story import CONSOLE, PASSWORD, lines, phone
 
 SIZES = ["disk_bytes", "memtable_bytes", "index_bytes", "index_bytes_a_member", "applied", "kernels"]
-STATUS = ["endpoint", "up_ms", "log_bytes", "disk_free", "disk_total", "term", "match", "lag", "applied"]
+STATUS = ["endpoint", "up_ms", "log_bytes", "disk_free", "disk_total", "term", "match", "lag", "applied",
+          "wall_ms", "requests", "errors", "sum_us", "buckets", "in_flight", "disk_hang_ms", "release", "oldest_rules",
+          "newest_rules", "bytes"]
 TIMES = ["seconds", "rate"]
 CURSORS = ["cursor", "token"]
 EXPRESSIONS = ["true", "tag(vip)", "tag(new)", "channel(pos)", "has(phone)", "exists(city)", 'segment("618 大促")',
@@ -18,6 +20,12 @@ EXPRESSIONS = ["true", "tag(vip)", "tag(new)", "channel(pos)", "has(phone)", "ex
                "count(order) >= 2", "count(view, 90d) = 1", "sum(order.amount, 90d) > 500",
                "count(order where category = 奶粉, 400d) >= 1", "last(order) < 30d ago", "tag("]
 LATER_EXPRESSIONS = ["first(order) < 100d ago", "channel(tmall, 10d)", "expiring(points, next_month) > 0", "size1 = XL"]
+MEASURES = ["avg(order.amount, ever) >= 300", "count(order where amount >= 300, 90d) >= 1",
+            "max(order.amount, 90d) > 400",
+            "sum(order.line.qty where sku = D2, 365d) >= 1", "top(order.line.category by amount, 365d) = 奶粉",
+            "count(order, 30d) at 30d ago < count(order, 30d)", "count(order, 2026-05-01..2026-05-31) >= 1",
+            "anniversary(birth) <= 200", 'bucket("spring") < 50', "sum(meter.line.g, 90d) > 0", "tier1 = silver",
+            "segment(silver1)", "tag(golden1)"]
 FIELDS = "city,gender,birth,birth_year,name,points,growth,interests,level,tags,channels"
 PROFILE_API = "/v1/spaces/any/collections/users/profiles/member:c1-3/"
 
@@ -51,9 +59,12 @@ class Questions:
         self.ctl("check")
         self.ctl("export", "true", "--fields", FIELDS, "--ids", "member,phone,openid,unionid,order,tmall,douyin,device")
         self.ctl("segment", "refresh", **more)
+        if self.story.has_orders:
+            self.ctl("export", "count(order, ever) > 0", "--fields",
+                     "net1,tier1,count(order, ever),sum(order.amount, ever),sum(order.line.qty, 365d)")
 
     def counts(self):
-        for expr in EXPRESSIONS + ([] if self.is_first else LATER_EXPRESSIONS):
+        for expr in EXPRESSIONS + ([] if self.is_first else LATER_EXPRESSIONS) + MEASURES * self.story.has_orders:
             self.ctl("count", expr, status=None)
 
     def people(self):
@@ -65,6 +76,13 @@ class Questions:
             for key in ("member:saver1", "member:c1-3"):
                 self.ctl("points", key)
             self.ctl("erased", "member:erased1-1")
+        if self.story.has_orders:
+            self.ctl("history", "member:buyer1")
+
+    def books(self, n):
+        self.ctl("history", f"member:buyer{n}", "--event", "order")
+        self.ctl("points", f"member:buyer{n}")
+        self.ctl("get", f"member:regular{n}")
 
     def spellings(self):
         for key in self.story.spellings:
@@ -121,6 +139,48 @@ class Questions:
         ctl("erase", "member:c1-3", "--preview")
         ctl("breakdown", "true", "--by", "order.category(90d)")
         ctl("export", "tag(vip)", "--fields", "count(order, 30d),sum(order.amount),first(order),expiring(points, 90d)")
+
+    def figures(self):
+        ctl = self.ctl
+        ctl("shard", "list", varies=["bytes", "index_bytes", "events_per_second"])
+        page = ctl("history", "member:regular1", "--limit", "25")
+        ctl("history", "member:regular1", "--cursor", page["cursor"])
+        ctl("trait", "list")
+        ctl("report", "true", "--by", "tier1,city", "--measure", "count,sum(order.amount, 90d),median(net1)")
+        ctl("report", "true", "--measure", "sum(meter.line.a, 400d),count(meter.line where dial = d7, 10d)")
+        ctl("list", "net1 > 500", "--sort", "net1", "--limit", "5", "--fields", "name,net1")
+        ctl("segment", "sizes", "early")
+        ctl("activity", "--days", "10")
+        ctl("watch", "--fields", "points,tier1", "--once", varies=CURSORS)
+
+    def http_figures(self):
+        http = self.http
+        http("POST", "/v1/profiles", {"key": "member:buyer1",
+                                      "fields": "level, points, tier1, count(order, 30d), segments, history(order, 2)"})
+        for path in ("/v1/profiles/member:buyer1/history?limit=3", "/v1/traits", "/v1/traits/tier1", "/v1/sizes",
+                     "/v1/activity?days=2"):
+            http("GET", path)
+        http("POST", "/v1/segments/report", {"expr": "true", "by": ["tier1"], "measure": ["count", "avg(net1)"]})
+        http("POST", "/v1/segments/top", {"expr": "true", "sort": "net1", "limit": 3})
+
+    def accounts(self):
+        """The session is one that the release has begun."""
+        http, session = self.http, {"key": "", "headers": self.story.session}
+        self.ctl("account", "list", varies=["path"])
+        for password, status in ((PASSWORD, 200), ("another password", 401)):
+            http("POST", "/v1/session", {"name": "anna", "password": password}, status, key="", headers=CONSOLE,
+                 varies=["message"])
+        http("GET", "/v1/session", **session)
+        http("GET", "/v1/profiles/member:c1-3", **session)
+        http("POST", "/v1/export", {"expr": "true"}, 403, varies=["message"], **session)
+
+    def order_writes(self):
+        """Changes orders that the release has stored."""
+        changes = [{"order_no": "week 28", "void": True}, {"order_no": "week 2", "refund": "R9", "amount": 20}]
+        self.ctl("import", "-", "--in-flight", "1", varies=TIMES, input=lines(
+            {"ts": FROZEN_AT * 1000, "ids": {"member": "regular1"}, "event": {"name": "order", **change}}
+            for change in changes))
+        self.ctl("get", "member:regular1")
 
     def http_reads(self, count):
         http, by_phone = self.http, f"phone:{phone(1, 3)}"
@@ -203,6 +263,11 @@ class Questions:
         self.people()
         self.spellings()
         self.reads()
+        if self.story.has_orders:
+            self.books(1)
+            self.figures()
+            self.http_figures()
+            self.accounts()
         if not self.is_first:
             self.later_reads()
             self.http_reads(count)
@@ -211,6 +276,8 @@ class Questions:
             self.library_writes()
         self.again()
         self.writes()
+        if self.story.has_orders:
+            self.order_writes()
         for key in ("node-1", "router-1") + (() if self.is_first else ("gateway-1",)):
             self.ask(metrics=key)
 
@@ -219,11 +286,30 @@ class Questions:
         self.watch(varies=[*CURSORS, "at", "log_index"])
         self.everybody(varies=["catalogue"])  # a switch of the rules raises it
         self.people()
+        if self.story.has_orders:
+            self.books(1)
         self.again()
 
     def killed(self):
         self.everybody()
         self.watch()
+        if self.story.has_orders:
+            self.books(2)
+        self.again()
+
+    def archive(self):
+        """While no process runs. The restore is to a time before the erases, and must repeat them."""
+        for args in (["list"], ["verify", "--deep"], ["restore", "--at", self.story.before_erases, "--yes"]):
+            answer = self.ask(backup=[*args, "--json"], varies=[*TIMES, "affected", "generation"])
+            assert answer["status"] == 0, (args, answer)
+
+    def restored(self):
+        """After `archive`, on the same folder."""
+        self.everybody()
+        self.ctl("get", "member:erased1-0", status=1)
+        self.books(1)
+        self.ctl("trait", "list")
+        self.ctl("segment", "sizes", "early")
         self.again()
 
     def later(self):

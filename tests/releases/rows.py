@@ -1,11 +1,16 @@
 """Reads the files of stopped nodes without any code of oneid, and names the kinds of rows in them."""
 import ctypes
 import hashlib
+import io
+import pathlib
 import re
 import struct
 
-MDB_RDONLY, MDB_NOLOCK, MDB_NEXT, MDB_NOTFOUND = 0x20000, 0x400000, 8, -30798
+MDB_NOSUBDIR, MDB_RDONLY, MDB_NOLOCK, MDB_NEXT, MDB_NOTFOUND = 0x4000, 0x20000, 0x400000, 8, -30798
 CHECKSUM_BYTES, INDEX_HEADER_BYTES = 4, 48
+FORMAT_AT, GENERATION_AT = 8, 38  # in the stamp
+FORMAT_WITH_RUNS, RUN_BYTES = 4, 2
+DELETED, WHOLE = 0, 1
 
 
 class Value(ctypes.Structure):
@@ -15,22 +20,57 @@ class Value(ctypes.Structure):
         return ctypes.string_at(self.data, self.size)
 
 
-def read(shard):
-    """{key: value} of the last checkpoint in the folder `shard`."""
+def database(path, name):
+    """{key: value} of one database in an LMDB file. The name None stands for the main one."""
     lmdb, at = ctypes.CDLL("liblmdb.so.0"), ctypes.byref
-    env, txn, cursor, state = ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_uint()
+    env, txn, cursor, handle = ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_uint()
     code = (lmdb.mdb_env_create(at(env)) or lmdb.mdb_env_set_maxdbs(env, 4)
-            or lmdb.mdb_env_open(env, bytes(shard), MDB_RDONLY | MDB_NOLOCK, 0o600)
-            or lmdb.mdb_txn_begin(env, None, MDB_RDONLY, at(txn)) or lmdb.mdb_dbi_open(txn, b"state", 0, at(state))
-            or lmdb.mdb_cursor_open(txn, state, at(cursor)))
-    assert code == 0, f"{shard}: LMDB error {code}"
+            or lmdb.mdb_env_open(env, bytes(path), MDB_NOSUBDIR | MDB_RDONLY | MDB_NOLOCK, 0o600)
+            or lmdb.mdb_txn_begin(env, None, MDB_RDONLY, at(txn)) or lmdb.mdb_dbi_open(txn, name, 0, at(handle))
+            or lmdb.mdb_cursor_open(txn, handle, at(cursor)))
+    assert code == 0, f"{path}: LMDB error {code}"
     key, value, rows = Value(), Value(), {}
     while (code := lmdb.mdb_cursor_get(cursor, at(key), at(value), MDB_NEXT)) == 0:
-        rows[bytes(key)] = bytes(value)[CHECKSUM_BYTES:]
-    assert code == MDB_NOTFOUND, f"{shard}: LMDB error {code}"
+        rows[bytes(key)] = bytes(value)
+    assert code == MDB_NOTFOUND, f"{path}: LMDB error {code}"
     lmdb.mdb_cursor_close(cursor)
     lmdb.mdb_txn_abort(txn)
     lmdb.mdb_env_close(env)
+    return rows
+
+
+def varint(stream):
+    byte, = stream.read(1)
+    return byte if byte < 0x80 else byte & 0x7f | varint(stream) << 7
+
+
+def patched(old, patch):
+    """node/store/patch.h has the format."""
+    steps, old, new = io.BytesIO(patch), io.BytesIO(old), b""
+    length = varint(steps)
+    while steps.tell() < len(patch):
+        new += steps.read(varint(steps))
+        if steps.tell() < len(patch):
+            old.read(varint(steps))
+            new += old.read(varint(steps))
+    assert len(new) == length, "a patch does not fit its row"
+    return new
+
+
+def read(shard):
+    """{key: value} of the last checkpoint in the folder `shard`: its base with its runs (docs/internals/storage.md)."""
+    rows = {key: value[CHECKSUM_BYTES:] for key, value in database(shard / "data.mdb", b"state").items()}
+    stamp = database(shard / "data.mdb", None)[b"oneid"]
+    if struct.unpack_from("<I", stamp, FORMAT_AT)[0] < FORMAT_WITH_RUNS:
+        return rows
+    generation, = struct.unpack_from("<Q", stamp, GENERATION_AT)
+    for path in filter(pathlib.Path.exists, (shard / f"runs-{generation + i}.mdb" for i in (0, 1))):
+        newest = {key[RUN_BYTES:]: value[CHECKSUM_BYTES:] for key, value in database(path, b"state").items()}
+        for key, change in newest.items():
+            if change[0] == DELETED:
+                rows.pop(key, None)
+            else:
+                rows[key] = change[1:] if change[0] == WHOLE else patched(rows[key], change[1 + CHECKSUM_BYTES:])
     return rows
 
 
@@ -91,11 +131,16 @@ def kinds_in_index(path):
         at += 24 + size
 
 
+def kinds_of_files(node):
+    return {"file " + re.sub(r"\d+", "N", path.name) for path in node.glob("shard-*/*")}
+
+
 def documented_kinds(tree):
     """All kinds that the manual of a release lists. So a new kind of row cannot be left out of its folders."""
     formats, index = (next(tree.glob(f"docs/**/{name}.md")).read_text() for name in ("file-formats", "segment-index"))
     keys, record = (formats.split(f"\n## {title}\n")[1].split("\n## ")[0] for title in ("Keys", "Profile record"))
-    found = {"row " + "".join(re.findall(r"`(\w)`", cell)) for cell in re.findall(r"^\| (`.*?) \|", keys, re.M)}
+    found = {"row " + "".join(re.findall(r"`(\w)`", key))
+             for cell in re.findall(r"^\| (`.*?) \|", keys, re.M) for key in cell.split(";")}
     found |= {f"state {n}" for n in re.findall(r"\d+", re.search(r"u8 state \((.*?)\)", record)[1])}
     found |= {f"section {n}" for n in re.findall(r"^\| (\d+) \|", record, re.M)}
     found |= {f"table entry {letter}" for letter in re.findall(r"u8 `(\w)`", record)}

@@ -2,7 +2,11 @@
 
 The story has two chapters with different people. The stopped folder holds the first. The killed folder also holds
 the second, which at least one replica of each shard has only in its log.
+
+From release 0.3 on, a shard splits in the first chapter, and an archive follows all of it.
 """
+import contextlib
+import datetime
 import json
 import pathlib
 import random
@@ -15,6 +19,16 @@ from harness import BIN, PATIENT
 from pinned import FROZEN_AT, NODES
 
 CROWD = 24
+PASSWORD = "password of the tests"
+CONSOLE = {"Oneid-Console": "1"}
+# Its lines are wide, so that few of them fill a row file of the index.
+METER = """  meter:
+    key: visit
+    fields: {visit: text}
+    lines: {dial: enum, a: number, b: number, c: number, d: number, e: number, f: number, g: number}
+    metrics: [count]
+    keep_days: 400
+"""
 # Each is stored for a person of its own, and later looked up as it was spelled.
 SPELLINGS = ["phone:139 0006 0001", "phone:+86 139-0006-0002", "phone:0086 13900060003", "phone:(139) 0006.0004",
              "phone:+1 415 555 2672", "phone:021-62345679", "phone:95588", "phone:13800000000", "phone:139x",
@@ -37,10 +51,13 @@ def lines(events):
 class Story:
     def __init__(self, c, release):
         self.c, self.is_first = c, release == "0.1"
+        self.has_orders = release not in ("0.1", "0.2")  # and all else that came with 0.3
         self.spellings = SPELLINGS + ([] if self.is_first else LATER_SPELLINGS)
         self.counters = "add" if self.is_first else "counters"
         self.messages = 0
         self.merged_away = None  # a One-ID with a tombstone; freeze finds it
+        self.session = None  # the headers of an account that has signed in
+        self.before_erases = None  # a time that the archive covers
 
     def event(self, ids, days_ago=1, points=None, **parts):
         self.messages += 1
@@ -133,6 +150,8 @@ class Story:
             member, mobile = {"member": f"erased{n}-{i}"}, {"phone": phone(n, 120 + i)}
             self.send(self.event(mobile, points=5), self.event(member, tags=["vip"]),
                       self.event(member | mobile | {"device": f"tablet{n}"}), file="barred.jsonl")
+        if self.has_orders and n == 1:
+            self.before_erases = self.wait_archived()
         self.do("erase", f"member:erased{n}-0", "--yes")
         self.do("erase", f"member:erased{n}-1", "--yes", "--forever")
 
@@ -141,6 +160,94 @@ class Story:
         file.write_text(file.read_text().replace("\ntraits:\n", f"\ntraits:\n  - {{name: size{n}, type: enum}}\n"))
         self.do("schema", "apply", "--yes")
         self.send(self.event({"member": f"c{n}-5"}, traits={f"size{n}": "XL"}))
+
+    def orders(self, n):
+        """Versions, refunds and voids; a book of several blocks; two books that merge."""
+        def order(who, number, days_ago=1, points=None, spend=None, **fields):
+            return self.event(who, days_ago, points, event={"name": "order", "order_no": number, **fields},
+                              **({"spend": {"points": spend}} if spend else {}))
+
+        buyer, guest, regular = {"member": f"buyer{n}"}, {"openid": f"guest{n}"}, {"member": f"regular{n}"}
+        goods = [{"sku": "N1", "category": "奶粉", "qty": 1, "amount": 300},
+                 {"sku": "D2", "category": "尿裤", "qty": 2, "amount": 120}]
+        self.send(order(buyer, "partly", 20, 420, amount=420, lines=goods),
+                  order(buyer, "partly", 19, refund="R1", lines=[{"sku": "D2", "qty": 1}]),
+                  order(buyer, "corrected", 15, 99, amount=99, updated="2026-06-02T12:00:00+08:00"),
+                  order(buyer, "corrected", 15, 9900, amount=9900, updated="2026-06-01T12:00:00+08:00"),
+                  order(buyer, "voided", 10, 50, amount=50), order(buyer, "voided", 9, void=True),
+                  order(buyer, "refunded", 8, 70, amount=70), order(buyer, "refunded", 7, refund="R2"),
+                  order(buyer, "awaited", 6, refund="R3", amount=5),
+                  order(buyer, "abroad", 5, amount=10, currency="USD"),
+                  order(buyer, "redeemed", 4, spend=100, amount=1), order(buyer, "ancient", 1200, amount=8),
+                  order(buyer, "shared", 3, amount=30, original=True), order(guest, "shared", 3, 25, amount=25),
+                  order(guest, "guest's", 2, lines=goods[:1]), self.event(buyer | guest),
+                  *(order(regular, f"week {i}", 7 * i, 10, lines=goods) for i in range(30)))
+
+    def meters(self):
+        dials = [{"dial": f"d{i}"} | dict.fromkeys("abcdefg", 100000000.5) for i in range(100)]
+        self.send(*(self.event({"member": "metered"}, day, event={"name": "meter", "visit": str(day), "lines": dials})
+                    for day in range(2, 50)))
+
+    def definitions(self, n):
+        """Computed traits, a watch on fields, a write by One-ID, a set that shrinks, and a part that is ignored."""
+        self.do("trait", "define", f"net{n}", "sum(order.amount, 365d)")
+        self.do("trait", "define", f"tier{n}", f"case net{n} >= 5000: gold, net{n} >= 400: silver, else none")
+        self.do("segment", "define", f"silver{n}", f"tier{n} = silver")
+        self.do("watch", "--fields", f"points,tier{n}", "--once")
+        self.do("update", f"tier{n} = gold", "--tag", f"golden{n}", "--job", f"job{n}")
+        self.send(self.event({"member": f"c{n}-6"}, 0, traits={"interests": {"remove": ["tea"]}, f"shoe{n}": 40}))
+        self.c.wait(lambda: f"shoe{n}" in self.do("ignored", "--json"), "the ignored trait is listed")
+
+    def eve(self):
+        """The day before: a segment has its size at midnight. The cluster is stopped before and after."""
+        c = self.c
+        c.set_clock(FROZEN_AT - 86400)
+        c.serve()
+        self.send(*(self.event({"member": f"early{i}"}, tags=["early"]) for i in range(5)))
+        self.do("segment", "define", "early", "tag(early)")
+        c.halt()
+        c.set_clock(FROZEN_AT - 10 * 3600 - 15)
+        c.serve()
+        c.wait(lambda: c.json("segment", "sizes", "early")["rows"], "the size is stored")
+        c.halt()
+        c.set_clock(FROZEN_AT)
+
+    def add_accounts(self):
+        for name, *options in (("anna", "--role", "analyst"),
+                               ("guide", "--role", "agent", "--fields", "member,level,points,event:order")):
+            self.c.ctl("account", "add", name, *options, "--password-stdin", data=PASSWORD + "\n")
+
+    def sign_in(self):
+        answer = self.c.http("POST", "/v1/session", {"name": "guide", "password": PASSWORD}, None, CONSOLE)
+        assert answer.status == 200, answer
+        self.session = CONSOLE | {"Cookie": answer.headers["Set-Cookie"].split(";")[0]}
+
+    def backup(self, *args):
+        return subprocess.run(self.c.backup_command(*args), capture_output=True, text=True)
+
+    def wait_archived(self):
+        """Returns a time after all writes so far, once the archive covers it."""
+        offset = int((self.c.path / "clock").read_text())
+        at = datetime.datetime.fromtimestamp(int(time.time()) + offset + 2, datetime.timezone.utc).isoformat()
+        self.c.wait(lambda: self.backup("plan", "--at", at).returncode == 0, f"the archive covers {at}")
+        return at
+
+    @contextlib.contextmanager
+    def archived(self):
+        """The archive gets a copy of the shards, and then their logs."""
+        with subprocess.Popen(self.c.backup_command("run", "--follow", "--every", "2s"),
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as follower:
+            try:
+                self.wait_archived()
+                yield
+                self.wait_archived()
+            finally:
+                follower.terminate()
+        assert follower.returncode == 0, follower
+
+    def split(self):
+        self.do("shard", "split", "0", "--yes", "--wait")
+        self.c.wait(self.c.has_wanted_leaders, "the wanted leaders lead")
 
     def chapter(self, n):
         self.crowd(n)
@@ -153,6 +260,9 @@ class Story:
             self.changed_people(n)
             self.changed_schema(n)
             assert answers.ask(self.c, {"program": ["probe.c", "{router}", f"mark{n}"]})["status"] == 0
+        if self.has_orders:
+            self.orders(n)
+            self.definitions(n)
 
     def has_webhook_delivered(self):
         posts = list(self.c.receiver.posts.values())
@@ -163,6 +273,10 @@ class Story:
         self.define()
         self.cursor("loyal")
         self.chapter(1)
+        if self.has_orders:
+            self.meters()
+            self.split()
+            self.sign_in()
         self.send(*(self.event({"member": f"spelled{i}"} | dict([key.split(":", 1)]))
                     for i, key in enumerate(self.spellings)))
         if self.c.gateway_ports:
