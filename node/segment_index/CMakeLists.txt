@@ -20,8 +20,8 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             query/compile.c query/estimate.c query/eval.c query/explain.c query/field_values.c query/filter.c
             query/hold.c query/kernels.c query/many.c query/match.c query/page.c query/query.c query/reg.c
             query/remembered.c query/rows.c query/session.c
-            report/breakdown.c report/grouping.c report/report.c report/report_columns.c report/report_folds.c
-            report/tally.c report/top.c
+            report/grouping.c report/memberships.c report/report.c report/report_columns.c
+            report/report_folds.c report/top.c
             watch/journal.c watch/journals_file.c watch/watch.c watch/watch_causes.c watch/watch_compare.c
             watch/watch_fields.c watch/watch_file.c watch/watch_keep.c watch/watch_read.c
             ${index_x86}

@@ -329,7 +329,7 @@ static enum error_code check_measure(const struct place *at, const struct measur
         return error_set(
             at->p->err, ERR_INVALID,
             "column %u: set trait '%s' has several values, so it is no measure; compare "
-            "it with texts, or count by its values with 'breakdown'",
+            "it with texts, or group a report or breakdown by it",
             at->column, m->trait->name);
     if (at->is_in_at &&
         (m->kind == MEASURE_TRAIT || m->kind == MEASURE_LEVEL || m->kind == MEASURE_EXPIRING))

@@ -148,26 +148,25 @@ bool expr_is_measure(struct bytes text)
     return text.len > 0 && memchr(text.data, '(', text.len);
 }
 
-bool expr_is_field(struct bytes text)
+enum error_code parse_field_to_end(struct parser *p, struct expr_field *out)
 {
-    return text.len > 0 && memchr(text.data, '.', text.len);
+    struct measure_events e = {0};
+    struct token field;
+    uint32_t days = 0;
+    enum error_code rc = parse_event_field(p, &e, &field);
+    if (!rc)
+        rc = check_enum_field(p, e.field, &field);
+    if (!rc && p->token.kind == TOKEN_OPEN)
+        rc = parse_last_days(p, e.event, &days);
+    *out = (struct expr_field){e.event, e.field, days};
+    return rc ? rc
+              : parser_take(p, TOKEN_END, days ? "the end" : "a window such as (30d), or the end");
 }
 
 enum error_code expr_parse_field(struct bytes text, const struct schema *schema,
                                  struct arena *arena, struct expr_field *out, struct error *err)
 {
     struct parser p = {.schema = schema, .arena = arena, .err = err};
-    struct measure_events e = {0};
-    struct token field;
-    uint32_t days = 0;
     enum error_code rc = begin(&p, text);
-    if (!rc)
-        rc = parse_event_field(&p, &e, &field);
-    if (!rc)
-        rc = check_enum_field(&p, e.field, &field);
-    if (!rc && p.token.kind == TOKEN_OPEN)
-        rc = parse_last_days(&p, e.event, &days);
-    *out = (struct expr_field){e.event, e.field, days};
-    return rc ? rc
-              : parser_take(&p, TOKEN_END, days ? "the end" : "a window such as (30d), or the end");
+    return rc ? rc : parse_field_to_end(&p, out);
 }

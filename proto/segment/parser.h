@@ -131,6 +131,8 @@ enum error_code parser_list_join(struct parser *p, enum expr_kind kind, struct e
 /* A whole condition or measure. `what` names it, if the text has none here. */
 enum error_code parse_expression(struct parser *p, const char *what, struct operand *out);
 enum error_code parse_measure(struct parser *p, struct measure **out);
+/* As expr_parse_field, from the token on. */
+enum error_code parse_field_to_end(struct parser *p, struct expr_field *out);
 
 /* comparison.c */
 /* Makes the operand a condition, if a comparison follows it. */

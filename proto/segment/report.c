@@ -344,18 +344,36 @@ static enum error_code parse_ranges(struct parser *p, struct report_key *key)
     return parse_bounds(p, key);
 }
 
-static enum error_code parse_key(struct reading *r, struct bytes text)
+/* A set trait, the tags or the channels. A trait of the same name wins over the last two. */
+static bool find_set(const struct schema *schema, struct bytes name, struct report_key *key)
+{
+    const struct schema_trait *trait = schema_trait_by_name(schema, name);
+    if (trait && trait->type == TRAIT_SET) {
+        key->by = REPORT_BY_SET;
+        key->trait = trait;
+    } else if (!trait && bytes_equal(name, bytes_of_str("tags"))) {
+        key->by = REPORT_BY_TAGS;
+    } else if (!trait && bytes_equal(name, bytes_of_str("channels"))) {
+        key->by = REPORT_BY_CHANNELS;
+    }
+    return key->by != REPORT_BY_MEASURE;
+}
+
+/* `end` describes what may follow a measure. */
+static enum error_code parse_key(struct reading *r, struct bytes text, const char *end,
+                                 struct report_key *key)
 {
     struct parser *p = &r->parser;
-    struct report_key *key = &r->report->keys[r->report->n_keys++];
     enum token_kind next = lexer_peek(&p->lexer, 1).kind;
     struct measure *m = NULL;
     enum error_code rc;
-    key->text = text;
-    if (next == TOKEN_DOT && schema_event_by_name(p->schema, p->token.text))
-        return parser_invalid(p, p->token.column,
-                              "a member has many values of an event's field; group by "
-                              "top(EVENT.field), or count by each value with 'breakdown'");
+    *key = (struct report_key){.text = text, .type = AS_TEXT};
+    if (next == TOKEN_END && token_is_name(&p->token) && find_set(p->schema, p->token.text, key))
+        return ERR_OK;
+    if (next == TOKEN_DOT) {
+        key->by = REPORT_BY_FIELD;
+        return parse_field_to_end(p, &key->field);
+    }
     if (next == TOKEN_OPEN && token_is_word(&p->token, "ranges")) {
         rc = parse_ranges(p, key);
     } else {
@@ -363,8 +381,46 @@ static enum error_code parse_key(struct reading *r, struct bytes text)
         key->measure = m;
     }
     if (!rc)
-        rc = parser_take(p, TOKEN_END, "an operator, ',' or the end");
-    return rc ? rc : audit_measure(p, &r->audit, key->measure);
+        rc = parser_take(p, TOKEN_END, end);
+    if (rc)
+        return rc;
+    key->type = key->measure->type;
+    return audit_measure(p, &r->audit, key->measure);
+}
+
+static enum error_code read_name(struct parser *p, struct report_key *key)
+{
+    struct measure *m = NULL;
+    enum error_code rc;
+    if (find_set(p->schema, key->text, key))
+        return ERR_OK;
+    if (schema_trait_by_name(p->schema, key->text))
+        rc = measure_of_name(p, &(struct token){.text = key->text, .column = 1}, &m);
+    else
+        rc = parser_new_measure(
+            p, &(struct measure){.kind = MEASURE_LEVEL, .type = AS_TEXT, .number = 1}, &m);
+    key->measure = m;
+    key->type = m ? m->type : AS_TEXT;
+    return rc;
+}
+
+enum error_code report_parse_key(struct bytes text, const struct expr_scope *scope,
+                                 struct arena *arena, struct report_key *out, struct error *err)
+{
+    struct reading r = {.parser = {.schema = scope->schema, .arena = arena, .err = err}};
+    struct parser *p = &r.parser;
+    if (schema_trait_by_name(p->schema, text) ||
+        (p->schema->level_by && bytes_equal(text, bytes_of_str("level")))) {
+        *out = (struct report_key){.text = text, .type = AS_TEXT, .is_name = true};
+        return read_name(p, out);
+    }
+    p->scope = scope;
+    enum error_code rc = parser_begin(p, text);
+    if (!rc)
+        rc = parser_advance(p);
+    if (!rc)
+        rc = parse_key(&r, text, "an operator or the end", out);
+    return parser_end(p, rc);
 }
 
 /* --- lists --- */
@@ -386,7 +442,9 @@ static enum error_code parse_list(struct reading *r, struct bytes text, bool is_
         if (!rc)
             rc = parser_advance(p);
         if (!rc)
-            rc = is_columns ? parse_column(r, parts[i]) : parse_key(r, parts[i]);
+            rc = is_columns ? parse_column(r, parts[i])
+                            : parse_key(r, parts[i], "an operator, ',' or the end",
+                                        &r->report->keys[r->report->n_keys++]);
     }
     if (parser_end(p, rc) && p->err)
         (void)error_wrap(p->err, "%s", is_columns ? "measure" : "by");

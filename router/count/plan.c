@@ -1,5 +1,4 @@
 /* From a request to the commands that go to the shards. */
-#include "notes.h"
 #include "tables.h"
 
 #include <base/hash.h>
@@ -23,38 +22,30 @@ static bool is_tags_or_channels(struct bytes name)
     return bytes_equal(name, bytes_of_str("tags")) || bytes_equal(name, bytes_of_str("channels"));
 }
 
+/* After a failed parse: does the error say no more than that the text is no name? */
+static bool is_unknown_word(const struct gather *g, struct bytes text)
+{
+    return g->err.code != ERR_DENIED && !expr_is_measure(text) &&
+           !memchr(text.data, ' ', text.len) && !strstr(g->err.msg, "did you mean") &&
+           !strstr(g->err.msg, "(U+");
+}
+
 static enum error_code check_by(struct texts *t, struct bytes by)
 {
     struct gather *g = t->g;
-    struct expr_field field;
-    struct measure *m;
-    struct error why;
-    if (schema_trait_by_name(g->schema, by) ||
-        (bytes_equal(by, bytes_of_str("level")) && g->schema->level_by))
-        return permit_column(g->grant, g->schema, by, &g->err);
-    if (expr_parse_field(by, g->schema, &t->scratch, &field, &why) == ERR_OK) {
-        notes_take_field(g, &field);
-        return permit_column(g->grant, g->schema, by, &g->err);
-    }
-    if (is_tags_or_channels(by)) /* shards of a release with older rules would not know them */
-        return texts_require(t, RULES_ACTIVITY, "a breakdown by tags or channels") == ERR_OK
-                   ? permit_column(g->grant, g->schema, by, &g->err)
-                   : g->err.code;
-    bool is_misspelt_field = expr_is_field(by) && why.code != ERR_SYNTAX;
-    enum error_code rc = is_misspelt_field ? why.code : texts_parse_measure(t, by, &m);
-    if (rc == ERR_DENIED)
-        return rc;
-    if (rc == ERR_OK)
-        return error_set(&g->err, ERR_INVALID,
-                         "breakdown: expected a trait, level, or an event's field such as "
-                         "order.category(30d); to group by a computed trait or a measure, ask for "
-                         "a report");
-    if (expr_is_field(by))
-        return error_set(&g->err, why.code, "breakdown: %s", why.msg);
-    return error_set(
-        &g->err, ERR_UNKNOWN_NAME,
-        "breakdown: unknown trait, expected one of the cluster file's, level, tags, channels, or "
-        "an event's field such as order.category(30d)");
+    struct report_key key = {0};
+    arena_reset(&t->scratch);
+    enum error_code rc =
+        texts_parsed(t, report_parse_key(by, &t->scope, &t->scratch, &key, &g->err));
+    /* A constant is a slip, as the second key of `order.category,30d` is. */
+    if (rc == ERR_OK && !(key.measure && key.measure->kind == MEASURE_CONSTANT))
+        return tables_take_key(t, &key);
+    if (rc != ERR_OK && (key.by == REPORT_BY_FIELD || !is_unknown_word(g, by)))
+        return error_wrap(&g->err, "breakdown");
+    return error_set(&g->err, ERR_UNKNOWN_NAME,
+                     "breakdown: unknown trait, expected one of the cluster file's, a computed "
+                     "one, level, tags, channels, a measure, or an event's field such as "
+                     "order.category(30d)");
 }
 
 static bool is_field(const struct schema *s, struct bytes name)
@@ -70,9 +61,7 @@ static enum error_code check_field(struct texts *t, struct bytes text)
     if (is_field(g->schema, text))
         return permit_column(g->grant, g->schema, text, &g->err);
     enum error_code rc = texts_parse_measure(t, text, &m);
-    if (rc != ERR_OK && rc != ERR_DENIED && !expr_is_measure(text) &&
-        !memchr(text.data, ' ', text.len) && !strstr(g->err.msg, "did you mean") &&
-        !strstr(g->err.msg, "(U+"))
+    if (rc != ERR_OK && is_unknown_word(g, text))
         return error_set(&g->err, ERR_UNKNOWN_NAME,
                          "expected a trait of the cluster file, level, tags, channels, or a "
                          "measure such as count(order, 30d) or a computed trait");

@@ -1,11 +1,51 @@
 #include "tables.h"
 
+#include "notes.h"
+
 /* --- planning --- */
 
 static enum error_code take_measure(struct texts *t, const struct measure *m, const char *part)
 {
     enum error_code rc = texts_take_measure(t, m);
     return rc == ERR_OK ? rc : error_wrap(&t->g->err, "%s", part);
+}
+
+static enum error_code permit_key(struct texts *t, const struct report_key *key)
+{
+    struct gather *g = t->g;
+    if (key->by == REPORT_BY_MEASURE && !key->is_name)
+        return texts_take_measure(t, key->measure);
+    struct bytes name = key->by == REPORT_BY_SET        ? bytes_of_str(key->trait->name)
+                        : key->by == REPORT_BY_TAGS     ? bytes_of_str("tags")
+                        : key->by == REPORT_BY_CHANNELS ? bytes_of_str("channels")
+                                                        : key->text;
+    return permit_column(g->grant, g->schema, name, &g->err);
+}
+
+/* Shards of a release with older rules know only some keys in each of the two requests. */
+static enum error_code require_key(struct texts *t, const struct report_key *key)
+{
+    if (t->g->type == REQUEST_REPORT)
+        return key->measure
+                   ? ERR_OK
+                   : texts_require(t, RULES_GROUPING,
+                                   "a report by a set, tags, channels or an event's field");
+    if (key->is_name || key->by == REPORT_BY_FIELD)
+        return ERR_OK;
+    if (bytes_equal(key->text, bytes_of_str("tags")) ||
+        bytes_equal(key->text, bytes_of_str("channels")))
+        return texts_require(t, RULES_ACTIVITY, "a breakdown by tags or channels");
+    return texts_require(t, RULES_GROUPING, "a breakdown by a computed trait or a measure");
+}
+
+enum error_code tables_take_key(struct texts *t, const struct report_key *key)
+{
+    enum error_code rc = require_key(t, key);
+    if (rc == ERR_OK)
+        rc = permit_key(t, key);
+    if (rc == ERR_OK && key->by == REPORT_BY_FIELD)
+        notes_take_field(t->g, &key->field);
+    return rc;
 }
 
 static enum error_code plan_report(struct texts *t)
@@ -17,8 +57,10 @@ static enum error_code plan_report(struct texts *t)
     if (rc != ERR_OK)
         return rc;
     const struct report *r = report_join_report(g->table.join);
-    for (size_t k = 0; k < r->n_keys && rc == ERR_OK; k++)
-        rc = take_measure(t, r->keys[k].measure, "by");
+    for (size_t k = 0; k < r->n_keys && rc == ERR_OK; k++) {
+        if (tables_take_key(t, &r->keys[k]) != ERR_OK)
+            rc = error_wrap(&g->err, "by");
+    }
     for (size_t i = 0; i < r->n_totals && rc == ERR_OK; i++)
         rc = r->totals[i].measure ? take_measure(t, r->totals[i].measure, "measure") : ERR_OK;
     return rc == ERR_OK ? report_join_next_round(g->table.join, &g->command.content, &g->err) : rc;

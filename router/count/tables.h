@@ -9,6 +9,8 @@ static inline bool gather_is_of_table(const struct gather *g)
     return g->type == REQUEST_REPORT || g->type == REQUEST_TOP;
 }
 
+/* Checks the rules and the permissions for a key of a report or a breakdown. */
+enum error_code tables_take_key(struct texts *t, const struct report_key *key);
 /* Checks the query, and begins anew: the command is that of the first round. */
 enum error_code tables_plan(struct texts *t);
 /* True: more rounds will probably follow the first. */

@@ -96,6 +96,7 @@ enum error_code report_join_take(struct report_join *j, struct bytes packed, str
     arena_reset(&j->scratch);
     enum error_code rc = report_share_unpack(r, &j->round, packed, &j->scratch, &share, err);
     j->n_taken += share.n_groups;
+    j->repeats += share.repeats;
     for (size_t i = 0; rc == ERR_OK && i < share.n_groups; i++) {
         uint32_t group = 0;
         rc = find_group(j, &share.labels[i * r->n_keys], &group, err);

@@ -31,6 +31,7 @@ struct report_join {
     uint32_t *rows;  /* the groups that may be shown; NULL in the first round */
     uint32_t n_rows;
     uint64_t n_taken; /* groups, in all shares */
+    uint64_t repeats; /* of all shares */
 
     unsigned n_rounds; /* begun */
     struct report_round round;

@@ -48,9 +48,9 @@ enum error_code order_find_column(struct report_join *j, struct bytes sort, stru
 
 static bool is_level(const struct measure *m)
 {
-    while (m->kind == MEASURE_COMPUTED)
+    while (m && m->kind == MEASURE_COMPUTED)
         m = m->operands[0];
-    return m->kind == MEASURE_LEVEL;
+    return m && m->kind == MEASURE_LEVEL;
 }
 
 /* The default order begins with the keys that have an order of their own. */
@@ -58,7 +58,7 @@ static size_t count_leading_keys(const struct report_join *j)
 {
     const struct report_key *keys = j->report.keys;
     size_t n = 0;
-    while (n < j->report.n_keys && (keys[n].measure->type != AS_TEXT || is_level(keys[n].measure)))
+    while (n < j->report.n_keys && (keys[n].type != AS_TEXT || is_level(keys[n].measure)))
         n++;
     return n;
 }

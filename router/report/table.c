@@ -1,13 +1,11 @@
 /* The columns of a report, from the joined totals. */
 #include "join_internal.h"
 
-#include <base/iso_time.h>
 #include <oneid/v1/report.pb-c.h>
 #include <proto/generated.h>
+#include <segment/report_texts.h>
 
-#include <stdlib.h>
-
-enum { OPERANDS_AT_ONCE = 4, WIDE_TEXT_MAX = 48, DECIMALS = 6 };
+enum { OPERANDS_AT_ONCE = 4 };
 
 /* --- values --- */
 
@@ -65,76 +63,15 @@ struct measure_value table_cell(const struct report_join *j, uint32_t group, siz
     return v;
 }
 
-/* --- texts --- */
-
-static void put_text(struct buf *out, const char *text)
-{
-    buf_put(out, text, strlen(text));
-}
-
-static void put_number(struct buf *out, wide_t v, int decimals)
-{
-    char digits[WIDE_TEXT_MAX], *end = digits + sizeof digits, *at = end;
-    if (v < 0)
-        buf_put_u8(out, '-');
-    for (; v > INT64_MAX || v < INT64_MIN; v /= 10)
-        *--at = (char)('0' + abs((int)(v % 10)));
-    for (int64_t rest = (int64_t)v; rest != 0 || end - at <= decimals; rest /= 10)
-        *--at = (char)('0' + abs((int)(rest % 10)));
-    char *point = end - decimals;
-    while (end > point && end > at && end[-1] == '0')
-        end--;
-    buf_put(out, at, (size_t)(point - at));
-    if (end > point)
-        buf_put_u8(out, '.');
-    buf_put(out, point, (size_t)(end - point));
-}
-
-/* False: a date beyond the calendar. */
-static bool put_shown(struct buf *out, enum measure_type type, wide_t v)
-{
-    enum { FIRST_DAY = -719162, LAST_DAY = 2932896 };
-    if (type != AS_DATE)
-        put_number(out, v, type == AS_DECIMAL ? DECIMALS : 0);
-    else if (v >= FIRST_DAY && v <= LAST_DAY)
-        put_text(out, iso_time_date((int32_t)v).text);
-    else
-        return false;
-    return true;
-}
-
-/* "<0", "0..<1000" or ">=1000". */
-static void put_range(struct buf *out, const struct report_key *key, size_t range)
-{
-    put_text(out, range == 0 ? "<" : range == key->n_bounds ? ">=" : "");
-    (void)put_shown(out, key->measure->type, key->bounds[range ? range - 1 : 0]);
-    if (range == 0 || range == key->n_bounds)
-        return;
-    put_text(out, "..<");
-    (void)put_shown(out, key->measure->type, key->bounds[range]);
-}
-
 /* `column` counts the keys first. False: no value. */
 static bool put_cell(struct buf *out, const struct report_join *j, uint32_t group, size_t column)
 {
     const struct report *r = &j->report;
-    struct measure_value v;
-    enum measure_type type;
-    if (column < r->n_keys) {
-        const struct report_label *l = &labels_of(j, group)[column];
-        if (r->keys[column].n_bounds && !l->is_absent) {
-            put_range(out, &r->keys[column], (size_t)l->number);
-            return true;
-        }
-        v = (struct measure_value){
-            .is_present = !l->is_absent, .above = l->number, .text = l->text};
-        type = r->keys[column].measure->type;
-    } else {
-        v = table_cell(j, group, column - r->n_keys);
-        type = r->columns[column - r->n_keys].formula->type;
-    }
-    buf_put(out, v.text.data, v.text.len);
-    return v.is_present && (type == AS_TEXT || put_shown(out, type, v.above));
+    if (column < r->n_keys)
+        return report_put_label(out, &r->keys[column], &labels_of(j, group)[column]);
+    struct measure_value v = table_cell(j, group, column - r->n_keys);
+    return v.is_present &&
+           report_put_shown(out, r->columns[column - r->n_keys].formula->type, v.above);
 }
 
 /* --- the table --- */
@@ -157,7 +94,7 @@ static bool fill_column(struct report_join *j, size_t column, Oneid__V1__ReportC
         .name = binary_of_bytes(key ? key->text : total->text),
         .kind = KINDS[!key            ? total->formula->type
                       : key->n_bounds ? AS_TEXT
-                                      : key->measure->type],
+                                      : key->type],
         .n_cells = j->n_rows,
         .cells = arena_alloc(&j->scratch, (j->n_rows + 1) * sizeof *out->cells),
         .n_has_value = j->n_rows,
@@ -202,6 +139,7 @@ enum error_code report_join_table(struct report_join *j, struct report_table *ou
                          REPORT_BYTES_MAX >> 20);
     for (uint32_t group = 0; group < j->n_groups; group++)
         out->members += cells_of(j, group)->members;
+    out->members -= j->repeats;
     for (uint32_t i = 0; i < j->n_rows; i++) {
         uint64_t members = cells_of(j, j->rows[i])->members;
         out->n_personal += members > 0 && members < REPORT_ANONYMOUS_MEMBERS;

@@ -8,6 +8,8 @@
  * little. Saving, loading and the changes beside readers use wall-clock time. */
 #include "index_bench.h"
 
+#include <segment_index/report.h>
+
 #include <retail_yaml.h>
 
 #include <pthread.h>
@@ -340,17 +342,23 @@ static void many(struct bench *b)
 static void breakdowns(struct bench *b)
 {
     struct index_query q = parse(b, "tag(t1)");
-    struct index_group *groups = NULL;
+    const struct expr_scope scope = {.schema = &b->config->schema};
+    const char *const by[] = {"city", "level"};
+    struct report r = {.totals = {{.fold = TOTAL_MEMBERS}}, .n_totals = 1};
     struct error err;
-    const struct index_by by[] = {
-        {.trait = schema_trait_by_name(&b->config->schema, bytes_of_str("city"))}, {0}};
     for (size_t n_by = 1; n_by <= 2; n_by++) {
         double best = 1e9;
-        size_t n = 0;
+        if (report_parse_key(bytes_of_str(by[r.n_keys]), &scope, &b->arena, &r.keys[r.n_keys],
+                             &err) != ERR_OK)
+            stop("breakdown", &err);
+        r.n_keys = n_by;
+        const struct arena_mark mark = arena_mark(&b->arena);
         for (int i = 0; i < REPEATS; i++) {
             double begin = cpu_s();
-            if (index_breakdown(b->ix, &q, by, n_by, 10000, &b->arena, &groups, &n, &err) != ERR_OK)
+            if (index_report(b->ix, &q, &r, &(struct report_round){.wants_totals = true}, &b->arena,
+                             &(struct report_share){0}, &(uint64_t){0}, &err) != ERR_OK)
                 stop("breakdown", &err);
+            arena_rewind(&b->arena, mark);
             double took = cpu_s() - begin;
             best = took < best ? took : best;
         }

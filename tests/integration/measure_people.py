@@ -24,6 +24,7 @@ traits:
   - {name: lat, type: number}
   - {name: lon, type: number}
   - {name: points, type: counter}
+  - {name: likes, type: set}
 events:
   order:
     key: order_no
@@ -156,6 +157,7 @@ class People:
     def link(self, p):
         name = f"{p['pid']}-{self.steps}"
         traits = {"number": p["pid"], **sent(p, "city", "home", "score", "lat", "lon"),
+                  **({"likes": [f"likes {tag}" for tag in p["tags"]]} if p["tags"] else {}),
                   **({} if p["birth"] is None else {"birth": str(date_of(p["birth"]))})}
         first = {"traits": traits, "tags": p["tags"], "counters": {"points": p["points"]}}
         return {"message_id": f"link-{name}", "ids": {"member": f"m{p['pid']}", "tmall": name, "douyin": name},

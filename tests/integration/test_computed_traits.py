@@ -87,7 +87,7 @@ class ComputedTraitsTest(ClusterTest):
         self.assertEqual(c.json("breakdown", "net > 500", "--by", "city")["groups"], [{"value": "上海", "count": 5}])
         self.assertEqual(c.json("segment", "overlap", "top", "net < 900")["regions"][2]["exactly"], 2)
         self.assertEqual(c.json("segment", "refresh")["segments"], [{"name": "top", "count": 3}])
-        self.assertIn("ask for a report", c.ctl("breakdown", "true", "--by", "等级", check=False).stderr)
+        self.assertEqual(c.json("breakdown", "true", "--by", "等级")["groups"][0], {"value": "silver", "count": 4})
 
     def check_gateway(self):
         api = Described(self.cluster.gateway_ports[0], KEY)

@@ -115,7 +115,22 @@ class RandomTest(unittest.TestCase):
         return g.one_of(lambda: as_number(g.number(1)), lambda: g.label(1)[0], g.day, lambda: as_truth(g.condition(0)),
                         lambda: g.earlier(lambda depth: g.label(depth)[0], 1))
 
+    def set_key(self):
+        """A person has a row for each text, or one without a text."""
+        table, event = self.rng.choice([("orders", "order"), ("lines", "order.line"), ("views", "view")])
+        days = self.rng.choice([1, 30, 90])
+        text, rows = self.rng.choice([
+            ("tags", lambda m: "select pid, unnest(tags) v from person"),
+            ("likes", lambda m: "select pid, 'likes ' || unnest(tags) v from person"),
+            (f"{event}.category({days}d)",
+             lambda m: f"select distinct pid, category v from {table} where category is not null "
+                       f"and day between {m.today - days + 1} and {m.today}")])
+        own = f" /* {self.rng.random()} */"  # two equal keys are two joins
+        return Term(text, lambda m: m.joined(rows(m) + own))
+
     def key(self):
+        if self.rng.random() < 0.25:
+            return self.set_key(), shown
         if self.rng.random() < 0.8:
             return self.value(), shown
         n = as_number(self.grammar.number(1))
@@ -148,6 +163,8 @@ class RandomTest(unittest.TestCase):
         expected = self.select(m, [t.sql(m) for t in [k for k, _ in keys] + columns], where.sql(m),
                                f"group by {', '.join(str(i + 1) for i in range(len(keys)))}" if keys else "")
         self.assertCountEqual([[form(v) for form, v in zip(forms, row)] for row in table["rows"]], expected, texts)
+        alone = Moment(m.today, m.real_today, m.now)
+        self.assertEqual([[str(table["count"])]], self.select(alone, ["count(*)"], where.sql(alone)), texts)
 
     def check_top(self):
         where, sort, value = self.grammar.condition(0), as_number(self.grammar.number(1)), self.value()

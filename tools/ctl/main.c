@@ -46,8 +46,8 @@ static const char LIST_HELP[] =
     "  --ids NS,NS,...    identities of these namespaces as well\n" TABLE_HELP;
 
 static const char REPORT_HELP[] =
-    "  --by A,B,...       up to 4 measures to group by: city, 'stage at 30d ago',\n"
-    "                     'ranges(net, 0, 1000)' (default: one group)\n"
+    "  --by A,B,...       up to 4 keys to group by: city, tags, 'stage at 30d ago',\n"
+    "                     'order.category(30d)', 'ranges(net, 0, 1000)' (default: one group)\n"
     "  --measure A,B,...  count (default), 'count(COND)', 'sum(order.amount, 90d)', 'avg(M)',\n"
     "                     'min(M)', 'max(M)', 'median(M)', 'percentile(M, 90)', and their ratios\n"
     "  --sort COLUMN      as it is written, or its number; the greatest come first\n"
@@ -330,7 +330,8 @@ static const struct command COMMANDS[] = {
      "Show events, new members and merges by day and channel", ACTIVITY_HELP, run_activity},
     {"breakdown", "EXPR", 1, TAKES_ROUTER | TAKES_BY | TAKES_STALE,
      "Count matching members per value of a trait or event field",
-     "  --by TRAIT[,TRAIT] one or two traits of the cluster file, level, tags, channels, or\n"
+     "  --by TRAIT[,TRAIT] one or two traits, computed traits, measures, level, tags, channels, "
+     "or\n"
      "                     enum fields of events: order.category, or 'order.category(30d)'\n",
      run_breakdown},
     {"export", "EXPR", 1,

@@ -68,8 +68,8 @@ struct oneid_groups {
     size_t n_groups;
 };
 
-/* Counts by a trait, by "level", or by an event's enum field: "order.category(30d)". `by2` may be
- * NULL. */
+/* Counts by any key of a report: a trait, "level", "tags", a computed trait, a measure, or an
+ * event's enum field such as "order.category(30d)". `by2` may be NULL. */
 ONEID_CALL struct oneid_call *oneid_breakdown(struct oneid_client *c, const char *expr,
                                               const char *by, const char *by2,
                                               uint32_t deadline_ms);

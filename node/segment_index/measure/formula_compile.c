@@ -416,7 +416,8 @@ static enum error_code compile_truth(struct compiler *k, const struct measure *m
     return code;
 }
 
-static enum error_code compile_level_name(struct compiler *k, struct step **out)
+static enum error_code compile_level_name(struct compiler *k, const struct measure *m,
+                                          struct step **out)
 {
     const struct schema *schema = k->core->schema;
     if (!schema->level_by)
@@ -426,7 +427,9 @@ static enum error_code compile_level_name(struct compiler *k, struct step **out)
         code = begin_case(k, AS_TEXT, schema->n_levels + 1, out);
     for (size_t i = 0; i <= schema->n_levels && code == ERR_OK; i++) {
         const char *name = i < schema->n_levels ? schema->levels[i].name : "none";
-        code = make_constant(k, AS_TEXT, value_of_text(bytes_of_str(name)), &(*out)->operands[i]);
+        bool has_value = i < schema->n_levels || m->number == 0;
+        code = make_constant(k, AS_TEXT, has_value ? value_of_text(bytes_of_str(name)) : NO_VALUE,
+                             &(*out)->operands[i]);
         if (code == ERR_OK && i < schema->n_levels)
             code = compile_level(k, i, &(*out)->conditions[i]);
     }
@@ -447,7 +450,7 @@ static enum error_code compile_kind(struct compiler *k, const struct measure *m,
     case MEASURE_TRAIT:
         return compile_trait(k, m, out);
     case MEASURE_LEVEL:
-        return compile_level_name(k, out);
+        return compile_level_name(k, m, out);
     case MEASURE_EXPIRING:
     case MEASURE_EVENTS:
         return compile_aggregate(k, m, out);

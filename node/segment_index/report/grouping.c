@@ -1,6 +1,8 @@
 #include "grouping.h"
 
 enum { NEAR_SPAN = 1 << 16, GRID_MAX = 1 << 16, FIRST_ROOM = 256, SLOTS_EACH = 4, FEW_BOUNDS = 4 };
+/* Up to so many members, the hash tables cost less than clearing the dense arrays. */
+enum { HASHED_MAX = 4096 };
 
 static void *allocate(struct grouping *g, size_t n, size_t size)
 {
@@ -110,6 +112,12 @@ static void number_values(struct grouping *g, struct grouping_key *k, struct sli
 {
     if (k->values.n == 0)
         place_near(k, v);
+    if (g->n_hashed <= HASHED_MAX) {
+        SLICE_EACH(v.present, low, { out[low] = number_of(g, &k->values, v.at[low]); })
+        return;
+    }
+    if (!k->near && !(k->near = allocate(g, NEAR_SPAN, sizeof *k->near)))
+        return;
     uint32_t *near = k->near;
     const uint64_t base = (uint64_t)k->base;
     uint64_t left[SLICE_WORDS];
@@ -135,7 +143,7 @@ static void number_key(struct grouping *g, size_t key, struct slice v, uint32_t 
     memset(out, 0, SLICE_SIZE * sizeof *out);
     if (g->report->keys[key].n_bounds)
         number_ranges(&g->report->keys[key], v, out);
-    else if (k->near || (k->near = allocate(g, NEAR_SPAN, sizeof *k->near)))
+    else
         number_values(g, k, v, out);
 }
 
@@ -177,7 +185,7 @@ static void number_pairs(struct grouping *g, size_t key, const uint64_t *among,
     struct grouping_key *k = &g->keys[key];
     uint32_t *groups = g->groups;
     const uint32_t columns = grouping_key_end(g, key);
-    if (fit_grid(g, k, g->end, columns)) {
+    if (g->n_hashed > HASHED_MAX && fit_grid(g, k, g->end, columns)) {
         uint32_t *grid = k->grid;
         SLICE_EACH(among, low, {
             uint32_t *known = &grid[groups[low] * columns + numbers[low]];
@@ -196,6 +204,8 @@ bool grouping_slice(struct grouping *g, const uint64_t *among, const struct slic
 {
     size_t n_keys = g->report->n_keys;
     uint32_t numbers[SLICE_SIZE];
+    for (size_t w = 0; w < SLICE_WORDS && g->n_hashed <= HASHED_MAX; w++)
+        g->n_hashed += among[w] ? (uint32_t)__builtin_popcountll(among[w]) : 0;
     number_key(g, 0, keys[0], g->groups);
     g->end = grouping_key_end(g, 0);
     for (size_t key = 1; key < n_keys; key++) {

@@ -32,7 +32,8 @@ struct grouping {
     struct arena *arena;
     struct grouping_key keys[REPORT_KEYS_MAX];
     uint32_t groups[SLICE_SIZE]; /* by position, of the last slice */
-    uint32_t end; /* all groups are below it, and some of those may have no members */
+    uint32_t end;      /* all groups are below it, and some of those may have no members */
+    uint32_t n_hashed; /* the members so far, until the dense arrays are used */
     bool has_too_many, is_out_of_memory;
 };
 

@@ -1,6 +1,7 @@
 /* One round of a report: a pass over the query's members, chunk by chunk. */
 #include "formula.h"
 #include "grouping.h"
+#include "memberships.h"
 #include "report_columns.h"
 #include "report_folds.h"
 #include "session.h"
@@ -10,6 +11,8 @@
 enum { MEASURES_MAX = REPORT_KEYS_MAX + REPORT_TOTALS_MAX };
 /* The most combinations of arms for which bitmaps are faster, with counts alone and with values. */
 enum { ARMS_COUNTED_MAX = 256, ARMS_FOLDED_MAX = 6 };
+/* Fewer members of a chunk are faster as memberships than by slices, and than by columns. */
+enum { LISTED_MAX = 4096, LISTED_FEW = 768 };
 
 /* One total's part in the round. */
 struct tracked {
@@ -27,10 +30,15 @@ struct pass {
     const struct report_round *round;
     struct arena *arena;
     struct error *err;
-    struct formulas *formulas; /* the keys come first; NULL: there are none */
+    struct formulas *formulas; /* those of keys come first; NULL: there are none */
+    const struct measure *measures[MEASURES_MAX]; /* of the formulas */
     struct values *values[MEASURES_MAX];
     size_t n_values;
-    bool is_by_arms; /* the keys are read as bitmaps, and have no values */
+    size_t key_measures[REPORT_KEYS_MAX]; /* among the formulas, if the key has one */
+    struct memberships *memberships;
+    struct gathered *gathered; /* by formula */
+    uint64_t n_members;        /* of the query, so far */
+    bool is_by_arms;           /* the keys are read as bitmaps, and have no values */
     struct grouping grouping;
     struct tracked totals[REPORT_TOTALS_MAX];
     uint32_t n_groups, room;
@@ -58,8 +66,11 @@ static size_t list_measures(struct pass *p, const struct measure **out)
     uint8_t alike[REPORT_TOTALS_MAX];
     size_t n = 0, place[REPORT_TOTALS_MAX] = {0}; /* 1 + that in `out` */
     report_find_alike(r, alike);
-    for (size_t k = 0; k < r->n_keys; k++)
-        out[n++] = r->keys[k].measure;
+    for (size_t k = 0; k < r->n_keys; k++) {
+        p->key_measures[k] = n;
+        if (r->keys[k].measure)
+            out[n++] = r->keys[k].measure;
+    }
     for (size_t t = 0; t < r->n_totals; t++) {
         struct tracked *total = &p->totals[t];
         while (alike[total->same] != alike[t] ||
@@ -108,18 +119,24 @@ static bool has_few_arms(const struct pass *p)
 
 static enum error_code prepare(struct pass *p, const struct index_query *q)
 {
-    const struct measure *measures[MEASURES_MAX];
     if (!prepare_searches(p))
         return no_room(p);
-    size_t n = p->n_values = list_measures(p, measures);
+    size_t n = p->n_values = list_measures(p, p->measures);
     for (size_t i = 0; i < n; i++) {
         if (!(p->values[i] = values_in_arena(p->arena)))
             return no_room(p);
     }
     enum error_code code =
-        n ? formulas_compile(&p->s.ix->core, q, measures, n, p->arena, &p->formulas, p->err)
+        n ? formulas_compile(&p->s.ix->core, q, p->measures, n, p->arena, &p->formulas, p->err)
           : ERR_OK;
-    p->is_by_arms = code == ERR_OK && has_few_arms(p);
+    if (code != ERR_OK)
+        return code;
+    p->gathered = arena_alloc(p->arena, (n + 1) * sizeof *p->gathered);
+    p->memberships = memberships_new(p->report, &p->s.run, n > 0, p->arena);
+    if (!p->gathered || !p->memberships)
+        return no_room(p);
+    code = memberships_find_keys(p->memberships, q->today, p->err);
+    p->is_by_arms = code == ERR_OK && !memberships_has_sets(p->memberships) && has_few_arms(p);
     return code;
 }
 
@@ -137,8 +154,10 @@ static void label_group(const struct pass *p, uint32_t group, struct report_labe
         if (out[k].is_absent)
             continue;
         int64_t value = grouping_value(&p->grouping, k, numbers[k]);
-        if (r->keys[k].measure->type == AS_TEXT)
-            out[k].text = formulas_text(p->formulas, k, value);
+        if (!r->keys[k].measure)
+            out[k] = memberships_label(p->memberships, k, value);
+        else if (r->keys[k].type == AS_TEXT)
+            out[k].text = formulas_text(p->formulas, p->key_measures[k], value);
         else
             out[k].number = value;
     }
@@ -242,24 +261,89 @@ static bool is_empty(const uint64_t *words)
     return any == 0;
 }
 
+static enum error_code find_groups(struct pass *p, const uint64_t *members,
+                                   const struct slice *keys)
+{
+    bool has_keys = p->report->n_keys > 0;
+    if (has_keys && !grouping_slice(&p->grouping, members, keys))
+        return refuse_groups(p);
+    return add_groups(p, has_keys ? p->grouping.end : 1) ? ERR_OK : no_room(p);
+}
+
+/* After find_groups. `slices` has the values of each formula. */
+static void fold_totals(struct pass *p, const uint64_t *members, const struct slice *slices)
+{
+    for (size_t t = 0; t < p->report->n_totals; t++)
+        fold_total(p, t, members, slices[p->totals[t].measure],
+                   p->report->n_keys > 0 ? p->grouping.groups : NULL, 0);
+}
+
 static enum error_code take_slice(struct pass *p, size_t first_word)
 {
     const uint64_t *members = p->s.run.result->words + first_word;
     struct slice slices[MEASURES_MAX];
-    bool has_keys = p->report->n_keys > 0;
     if (is_empty(members))
         return ERR_OK;
     slices[0] = (struct slice){0};
     for (size_t i = 0; i < p->n_values; i++)
         slices[i] = slice_of(p->values[i], first_word);
-    if (has_keys && !grouping_slice(&p->grouping, members, slices))
-        return refuse_groups(p);
-    if (!add_groups(p, has_keys ? p->grouping.end : 1))
-        return no_room(p);
-    for (size_t t = 0; t < p->report->n_totals; t++)
-        fold_total(p, t, members, slices[p->totals[t].measure],
-                   has_keys ? p->grouping.groups : NULL, 0);
-    return ERR_OK;
+    enum error_code code = find_groups(p, members, slices);
+    if (code == ERR_OK)
+        fold_totals(p, members, slices);
+    return code;
+}
+
+static enum error_code take_memberships(void *ctx, const struct membership_slice *s)
+{
+    struct pass *p = ctx;
+    struct slice slices[MEASURES_MAX], keys[REPORT_KEYS_MAX];
+    slices[0] = (struct slice){0};
+    for (size_t i = 0; i < p->n_values; i++)
+        slices[i] = memberships_gather(s, &p->gathered[i]);
+    for (size_t k = 0; k < p->report->n_keys; k++)
+        keys[k] = p->report->keys[k].measure ? slices[p->key_measures[k]]
+                                             : (struct slice){s->taken, s->codes[k]};
+    enum error_code code = find_groups(p, s->taken, keys);
+    if (code != ERR_OK)
+        return code;
+    if (!s->is_counted)
+        fold_totals(p, s->taken, slices);
+    for (size_t i = 0; s->is_counted && p->totals[0].cells && i < s->n; i++)
+        p->totals[0].cells[p->grouping.groups[i]].members += s->members[i];
+    return run_check(&p->s.run, p->err);
+}
+
+static bool is_level(const struct pass *p, size_t formula)
+{
+    return p->measures[formula]->kind == MEASURE_LEVEL;
+}
+
+/* Says where the members' values of a formula are, and computes them if no column has them. */
+static void find_source(struct pass *p, size_t i, uint32_t chunk, bool is_sparse)
+{
+    struct run *run = &p->s.run;
+    struct gathered *g = &p->gathered[i];
+    if (is_sparse && is_level(p, i)) {
+        memberships_from_levels(g, run->core, chunk, p->formulas, i);
+    } else if (formulas_chunk_column(run, p->formulas, i, chunk, &g->column) &&
+               g->column.unit == 1) {
+        g->from = GATHER_COLUMN;
+    } else {
+        reg_spread(run->result);
+        formulas_chunk_of(run, p->formulas, i, chunk, run->result->words, p->values[i]);
+        g->from = GATHER_VALUES;
+        g->values = p->values[i];
+    }
+}
+
+static enum error_code take_chunk_by_memberships(struct pass *p, uint32_t chunk, uint32_t n_members)
+{
+    struct run *run = &p->s.run;
+    for (size_t i = 0; i < p->n_values; i++)
+        find_source(p, i, chunk, n_members < LISTED_MAX);
+    enum error_code code = run_check(run, p->err);
+    return code == ERR_OK ? memberships_list(p->memberships, chunk, take_memberships, p, p->err)
+                          : code;
 }
 
 /* Adds the members of one group to a total that has a measure. */
@@ -349,10 +433,9 @@ static enum error_code take_chunk_by_columns(struct pass *p, const struct formul
     const uint64_t *members = p->s.run.result->words;
     struct report_places places;
     report_places_find(&columns[0], members, &places);
-    if (!grouping_slice(&p->grouping, places.taken, &(struct slice){places.present, places.at}))
-        return refuse_groups(p);
-    if (!add_groups(p, p->grouping.end))
-        return no_room(p);
+    enum error_code code = find_groups(p, places.taken, &(struct slice){places.present, places.at});
+    if (code != ERR_OK)
+        return code;
     for (size_t t = 0; t < p->report->n_totals; t++) {
         const struct report_total *spec = &p->report->totals[t];
         if (p->totals[t].cells)
@@ -363,16 +446,33 @@ static enum error_code take_chunk_by_columns(struct pass *p, const struct formul
     return run_check(&p->s.run, p->err);
 }
 
+/* The arms of other cases than the level may be remembered, and so cost little. */
+static uint32_t listed_max(const struct pass *p, bool has_columns)
+{
+    if (p->report->n_keys == 0)
+        return 0;
+    if (p->is_by_arms)
+        return p->report->n_keys == 1 && is_level(p, 0) ? LISTED_MAX / 2 : 0;
+    return has_columns ? LISTED_FEW : LISTED_MAX;
+}
+
 static enum error_code take_chunk(struct pass *p, const struct node *root, uint32_t chunk)
 {
     struct run *run = &p->s.run;
     if (!run_chunk(run, root, chunk) || run->stopped != ERR_OK)
         return run_check(run, p->err);
+    uint32_t n_members = reg_count(run->result, run->kernels);
+    p->n_members += n_members;
+    struct formula_column columns[MEASURES_MAX];
+    if (memberships_has_sets(p->memberships))
+        return take_chunk_by_memberships(p, chunk, n_members);
+    bool has_columns = !p->is_by_arms && find_columns(p, chunk, columns);
+    if (n_members < listed_max(p, has_columns))
+        return take_chunk_by_memberships(p, chunk, n_members);
     reg_spread(run->result);
     if (p->is_by_arms)
         return take_chunk_by_arms(p, chunk);
-    struct formula_column columns[MEASURES_MAX];
-    if (find_columns(p, chunk, columns))
+    if (has_columns)
         return take_chunk_by_columns(p, columns);
     if (p->formulas)
         formulas_chunk(run, p->formulas, chunk, run->result->words, p->values);
@@ -417,7 +517,9 @@ static bool share_totals(struct pass *p, struct report_share *out)
             out->totals[out->n_groups * r->n_totals + t] =
                 p->totals[p->totals[t].same].cells[group];
         out->n_groups++;
+        out->repeats += p->totals[0].cells[group].members;
     }
+    out->repeats -= p->n_members;
     return ok;
 }
 
@@ -459,6 +561,7 @@ enum error_code index_report(struct index *ix, const struct index_query *q, cons
         !(share_buckets(&p, out) && (!round->wants_totals || share_totals(&p, out))))
         code = no_room(&p);
     *population = ix->core.ids.n_live;
+    memberships_close(p.memberships);
     session_close(&p.s);
     return code;
 }

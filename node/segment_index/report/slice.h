@@ -37,12 +37,17 @@ static inline struct slice slice_of(const struct values *v, size_t first_word)
         }                                                                                          \
     }
 
-/* NULL: no memory. */
-static inline struct values *values_in_arena(struct arena *arena)
+/* For bitmaps, which the kernels read 64 bytes at a time. NULL: no memory. */
+static inline void *slice_alloc_aligned(struct arena *arena, size_t size)
 {
     enum { ALIGN = _Alignof(struct values) };
-    uint8_t *p = arena_alloc(arena, sizeof(struct values) + ALIGN);
-    return p ? (void *)(p + (0 - (uintptr_t)p) % ALIGN) : NULL;
+    uint8_t *p = arena_alloc(arena, size + ALIGN);
+    return p ? p + (0 - (uintptr_t)p) % ALIGN : NULL;
+}
+
+static inline struct values *values_in_arena(struct arena *arena)
+{
+    return slice_alloc_aligned(arena, sizeof(struct values));
 }
 
 #endif

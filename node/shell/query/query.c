@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-enum { LIST_MAX = 100000, GROUPS_MAX = 100000, ROWS_BYTES_MAX = 8 << 20 };
+enum { LIST_MAX = 100000, ROWS_BYTES_MAX = 8 << 20 };
 
 static enum error_code nomem(struct query_run *r)
 {
@@ -242,51 +242,6 @@ static enum error_code run_rows(struct query_run *r, struct reply *out)
         rc = index_list_rows(r->state->index, &r->query, c->cursor, c->limit, fields, c->n_fields,
                              r->arena, &rows, &r->err);
     return rc == ERR_OK ? pack_rows(r, fields, c->n_fields, &rows, out) : rc;
-}
-
-static enum error_code find_by(struct query_run *r, struct bytes name, struct index_by *out)
-{
-    static const char LEVEL[] = "level";
-    *out = (struct index_by){.trait = schema_trait_by_name(r->schema, name)};
-    if (expr_is_field(name))
-        return expr_parse_field(name, r->schema, r->arena, &out->field, &r->err);
-    out->is_tags = !out->trait && bytes_equal(name, bytes_of_str("tags"));
-    out->is_channels = !out->trait && bytes_equal(name, bytes_of_str("channels"));
-    if (out->trait || out->is_tags || out->is_channels ||
-        (bytes_equal(name, bytes_of_str(LEVEL)) && r->schema->level_by))
-        return ERR_OK;
-    return error_set(&r->err, ERR_UNKNOWN_NAME, "breakdown: there is no such trait");
-}
-
-static enum error_code run_breakdown(struct query_run *r, struct reply *out)
-{
-    const struct command *c = r->command;
-    struct index_by by[INDEX_BREAKDOWN_MAX];
-    size_t n_by = c->by2.len ? 2 : 1, n;
-    struct index_group *groups;
-    enum error_code rc = find_by(r, c->by, &by[0]);
-    if (rc == ERR_OK && n_by == 2)
-        rc = find_by(r, c->by2, &by[1]);
-    if (rc == ERR_OK)
-        rc = index_breakdown(r->state->index, &r->query, by, n_by, GROUPS_MAX, r->arena, &groups,
-                             &n, &r->err);
-    if (rc != ERR_OK)
-        return rc;
-    out->counts = rows_new(r, n);
-    if (!out->counts)
-        return nomem(r);
-    for (size_t i = 0; i < n; i++) {
-        struct count_row *row = &out->counts[i];
-        row->value = groups[i].keys[0].value;
-        row->none = groups[i].keys[0].none;
-        row->members = groups[i].members;
-        if (n_by == 2) {
-            row->value2 = groups[i].keys[1].value;
-            row->none2 = groups[i].keys[1].none;
-        }
-    }
-    out->n_counts = n;
-    return ERR_OK;
 }
 
 /* All saved segments, in the order of the catalogue. */

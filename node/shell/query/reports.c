@@ -3,6 +3,7 @@
 #include <oneid/v1/report.pb-c.h>
 #include <proto/generated.h>
 #include <proto/rows.h>
+#include <segment/report_texts.h>
 #include <segment_index/report.h>
 #include <segment_wire/report.h>
 
@@ -17,6 +18,57 @@ enum error_code reports_run_round(struct query_run *r, struct reply *out)
         rc = index_report(r->state->index, &r->query, &report, &round, r->arena, &share,
                           &out->population, &r->err);
     return rc == ERR_OK ? report_share_pack(&report, &share, r->arena, &out->content, &r->err) : rc;
+}
+
+/* --- breakdowns --- */
+
+/* `text` is scratch. False: no memory. */
+static bool put_value(struct query_run *r, const struct report_key *key,
+                      const struct report_label *label, struct buf *text, struct bytes *value,
+                      bool *is_none)
+{
+    buf_reset(text);
+    *is_none = !report_put_label(text, key, label);
+    *value = *is_none || key->type != AS_TEXT ? arena_copy(r->arena, buf_bytes(text)) : label->text;
+    return value->len == text->len;
+}
+
+/* The router joins equal rows, and sorts them. False: no memory. */
+static bool put_counts(struct query_run *r, const struct report *report,
+                       const struct report_share *share, struct reply *out)
+{
+    struct buf text = {0};
+    out->counts = arena_zalloc(r->arena, (share->n_groups + 1) * sizeof *out->counts);
+    bool ok = out->counts != NULL;
+    for (size_t i = 0; ok && i < share->n_groups; i++) {
+        const struct report_label *labels = &share->labels[i * report->n_keys];
+        struct count_row *row = &out->counts[out->n_counts++];
+        row->members = share->totals[i].members;
+        ok = put_value(r, &report->keys[0], &labels[0], &text, &row->value, &row->none) &&
+             (report->n_keys == 1 ||
+              put_value(r, &report->keys[1], &labels[1], &text, &row->value2, &row->none2));
+    }
+    buf_free(&text);
+    return ok;
+}
+
+enum error_code reports_run_breakdown(struct query_run *r, struct reply *out)
+{
+    const struct bytes by[] = {r->command->by, r->command->by2};
+    struct report report = {
+        .n_keys = by[1].len ? 2 : 1, .totals = {{.fold = TOTAL_MEMBERS}}, .n_totals = 1};
+    struct report_share share;
+    uint64_t population;
+    enum error_code rc = ERR_OK;
+    for (size_t k = 0; k < report.n_keys && rc == ERR_OK; k++)
+        rc = report_parse_key(by[k], &r->scope, r->arena, &report.keys[k], &r->err);
+    if (rc == ERR_OK)
+        rc = index_report(r->state->index, &r->query, &report,
+                          &(struct report_round){.wants_totals = true}, r->arena, &share,
+                          &population, &r->err);
+    if (rc == ERR_OK && !put_counts(r, &report, &share, out))
+        rc = error_set(&r->err, ERR_NOMEM, "no memory left for the answer");
+    return rc;
 }
 
 /* --- top lists --- */

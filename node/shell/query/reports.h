@@ -5,6 +5,7 @@
 #include "query.h"
 
 enum error_code reports_run_round(struct query_run *r, struct reply *out);
+enum error_code reports_run_breakdown(struct query_run *r, struct reply *out);
 enum error_code reports_run_top(struct query_run *r, struct reply *out);
 
 #endif

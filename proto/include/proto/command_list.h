@@ -97,7 +97,7 @@ enum command_flag {
       F(expr), F(explain) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))         \
     X(LIST, 65, QUERY, run_list, IS(PARSED) IS(LISTING) IS(WHOLE), 0, 0,                           \
       F(expr), F(other) F(cursor) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue)) \
-    X(BREAKDOWN, 66, QUERY, run_breakdown, IS(PARSED) IS(WHOLE), 0, 0,                             \
+    X(BREAKDOWN, 66, QUERY, reports_run_breakdown, IS(PARSED) IS(WHOLE), 0, 0,                     \
       F(expr) F(by), F(by2) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))       \
     X(REFRESH, 67, QUERY, run_refresh, IS(WHOLE), 0, 0,                                            \
       F(catalogue), F(version) F(today) F(now) F(limit) F(deadline_ms))                            \

@@ -181,6 +181,7 @@ enum error_code report_share_pack(const struct report *r, const struct report_sh
     Oneid__V1__ReportShare m = {
         GENERATED(report_share),
         .groups = &groups,
+        .repeats = share->repeats,
         .n_totals = n_cells * CELL_NUMBERS,
         .totals = array_of(arena, n_cells, CELL_NUMBERS * sizeof(int64_t)),
         .n_buckets = share->n_buckets * BUCKET_NUMBERS,
@@ -230,7 +231,11 @@ enum error_code report_share_unpack(const struct report *r, const struct report_
     out->buckets = array_of(arena, out->n_buckets, sizeof *out->buckets);
     if (!out->totals || !out->buckets)
         return too_large(err);
+    uint64_t members = 0;
     for (size_t i = 0; i < n_cells; i++)
         out->totals[i] = cell_of(r->totals[i % r->n_totals].fold, &m->totals[i * CELL_NUMBERS]);
-    return take_buckets(round, m->buckets, out) ? ERR_OK : malformed(err);
+    for (size_t i = 0; i < n_cells; i += r->n_totals)
+        members += out->totals[i].members;
+    out->repeats = m->repeats;
+    return m->repeats <= members && take_buckets(round, m->buckets, out) ? ERR_OK : malformed(err);
 }

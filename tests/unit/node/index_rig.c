@@ -2,6 +2,8 @@
 
 #include <retail_yaml.h>
 #include <segment/measure.h>
+#include <segment/report_texts.h>
+#include <segment_index/report.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -206,4 +208,51 @@ uint64_t rig_count(struct rig *r, const char *text)
     if (index_count_members(r->ix, &q, &count, &r->err) != ERR_OK)
         fail_msg("%s: %s", text, r->err.msg);
     return count.members;
+}
+
+static int by_values(const void *a, const void *b)
+{
+    int order = 0;
+    for (size_t k = 0; k < 2 && order == 0; k++) {
+        const char *x = ((const struct rig_group *)a)->values[k];
+        const char *y = ((const struct rig_group *)b)->values[k];
+        order = x && y ? strcmp(x, y) : !x - !y;
+    }
+    return order;
+}
+
+static const char *value_of_label(struct rig *r, const struct report_key *key,
+                                  const struct report_label *label)
+{
+    struct buf text = {0};
+    bool has_value = report_put_label(&text, key, label);
+    buf_put_u8(&text, 0);
+    const char *copy = (const char *)arena_copy(&r->arena, buf_bytes(&text)).data;
+    buf_free(&text);
+    return has_value ? copy : NULL;
+}
+
+enum error_code rig_breakdown(struct rig *r, const struct index_query *q, const char *first,
+                              const char *second, struct rig_group **out, size_t *n)
+{
+    const struct expr_scope scope = {.schema = r->schema};
+    struct report report = {.n_keys = second ? 2 : 1, .n_totals = 1};
+    struct report_share share;
+    for (size_t k = 0; k < report.n_keys; k++)
+        assert_int_equal(report_parse_key(bytes_of_str(k ? second : first), &scope, &r->arena,
+                                          &report.keys[k], &r->err),
+                         ERR_OK);
+    enum error_code code =
+        index_report(r->ix, q, &report, &(struct report_round){.wants_totals = true}, &r->arena,
+                     &share, &(uint64_t){0}, &r->err);
+    *n = share.n_groups;
+    *out = arena_zalloc(&r->arena, (*n + 1) * sizeof **out);
+    for (size_t i = 0; i < *n; i++) {
+        (*out)[i].members = share.totals[i].members;
+        for (size_t k = 0; k < report.n_keys; k++)
+            (*out)[i].values[k] =
+                value_of_label(r, &report.keys[k], &share.labels[i * report.n_keys + k]);
+    }
+    qsort(*out, *n, sizeof **out, by_values);
+    return code;
 }

@@ -48,4 +48,13 @@ void rig_keep(struct index *ix, const struct expr *e);
 struct index_query rig_query(const struct expr *e);
 uint64_t rig_count(struct rig *r, const char *text);
 
+struct rig_group {
+    const char *values[2]; /* NULL: none */
+    uint64_t members;
+};
+/* `second` may be NULL. The groups live in the rig's arena, and are ordered by their values, with
+ * none last. */
+enum error_code rig_breakdown(struct rig *r, const struct index_query *q, const char *first,
+                              const char *second, struct rig_group **out, size_t *n);
+
 #endif

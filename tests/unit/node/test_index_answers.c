@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { GROUPS = 1000 };
+enum { GROUPS = 100000 };
 
 static void test_index_lists_in_pages_and_resumes_over_changes(void **state)
 {
@@ -75,31 +75,29 @@ static const struct schema_trait *trait_of(struct rig *r, const char *name)
 }
 
 static enum error_code breakdown(struct rig *r, const char *text, const char *first,
-                                 const char *second, struct index_group **groups, size_t *n)
+                                 const char *second, struct rig_group **groups, size_t *n)
 {
     struct index_query q = rig_query(rig_parse(r, text));
-    const struct index_by by[] = {{.trait = first ? trait_of(r, first) : NULL},
-                                  {.trait = second ? trait_of(r, second) : NULL}};
-    return index_breakdown(r->ix, &q, by, second ? 2 : 1, GROUPS, &r->arena, groups, n, &r->err);
+    return rig_breakdown(r, &q, first, second, groups, n);
 }
 
-static void check_key(const struct index_key *k, const char *value)
+static void check_key(const char *found, const char *value)
 {
-    assert_int_equal(k->none, value == NULL);
+    assert_int_equal(found == NULL, value == NULL);
     if (value)
-        assert_true(bytes_equal(k->value, bytes_of_str(value)));
+        assert_string_equal(found, value);
 }
 
-static void check_group(const struct index_group *g, const char *value, uint64_t members)
+static void check_group(const struct rig_group *g, const char *value, uint64_t members)
 {
-    check_key(&g->keys[0], value);
+    check_key(g->values[0], value);
     assert_int_equal(g->members, members);
 }
 
-static void check_pair(const struct index_group *g, const char *a, const char *b, uint64_t members)
+static void check_pair(const struct rig_group *g, const char *a, const char *b, uint64_t members)
 {
     check_group(g, a, members);
-    check_key(&g->keys[1], b);
+    check_key(g->values[1], b);
 }
 
 static void put_groups(struct rig *r)
@@ -124,13 +122,13 @@ static void put_groups(struct rig *r)
 static void test_index_breaks_down_by_text(void **state)
 {
     struct rig *r = *state;
-    struct index_group *g = NULL;
+    struct rig_group *g = NULL;
     size_t n = 0;
     put_groups(r);
     assert_int_equal(breakdown(r, "tag(t)", "city", NULL, &g, &n), ERR_OK);
     assert_int_equal(n, 4);
-    check_group(&g[0], "b", 2);
-    check_group(&g[1], "a", 1);
+    check_group(&g[0], "a", 1);
+    check_group(&g[1], "b", 2);
     check_group(&g[2], "c", 1);
     check_group(&g[3], NULL, 1);
     assert_int_equal(breakdown(r, "tag(t)", "interests", NULL, &g, &n), ERR_OK);
@@ -143,7 +141,7 @@ static void test_index_breaks_down_by_text(void **state)
 static void test_index_breaks_down_by_number_date_and_level(void **state)
 {
     struct rig *r = *state;
-    struct index_group *g = NULL;
+    struct rig_group *g = NULL;
     size_t n = 0;
     for (one_id m = 1; m <= 3; m++)
         rig_add(r, m);
@@ -163,26 +161,40 @@ static void test_index_breaks_down_by_number_date_and_level(void **state)
     check_group(&g[1], NULL, 2);
     assert_int_equal(breakdown(r, "true", "birth", NULL, &g, &n), ERR_OK);
     check_group(&g[0], "1990-05-01", 1);
-    assert_int_equal(breakdown(r, "true", NULL, NULL, &g, &n), ERR_OK);
+    assert_int_equal(breakdown(r, "true", "level", NULL, &g, &n), ERR_OK);
     assert_int_equal(n, 2);
     check_group(&g[0], "gold", 1);
     check_group(&g[1], NULL, 2);
 }
 
+static void test_index_breaks_down_by_measures(void **state)
+{
+    struct rig *r = *state;
+    struct rig_group *g = NULL;
+    size_t n = 0;
+    put_groups(r);
+    assert_int_equal(breakdown(r, "tag(t)", "ranges(growth, 0, 10)", "city = b", &g, &n), ERR_OK);
+    assert_int_equal(n, 4);
+    check_pair(&g[0], "0..<10", "0", 2);
+    check_pair(&g[1], "0..<10", "1", 1);
+    check_pair(&g[2], "<0", "0", 1);
+    check_pair(&g[3], ">=10", "1", 1);
+}
+
 static void test_index_breaks_down_by_two(void **state)
 {
     struct rig *r = *state;
-    struct index_group *g = NULL;
+    struct rig_group *g = NULL;
     size_t n = 0;
     put_groups(r);
     assert_int_equal(breakdown(r, "tag(t)", "city", "interests", &g, &n), ERR_OK);
     assert_int_equal(n, 5);
-    check_pair(&g[0], "b", "run", 2);
-    check_pair(&g[1], "b", "tea", 1);
-    check_pair(&g[2], "a", NULL, 1);
+    check_pair(&g[0], "a", NULL, 1);
+    check_pair(&g[1], "b", "run", 2);
+    check_pair(&g[2], "b", "tea", 1);
     check_pair(&g[3], "c", NULL, 1);
     check_pair(&g[4], NULL, NULL, 1);
-    assert_int_equal(breakdown(r, "true", NULL, "growth", &g, &n), ERR_OK);
+    assert_int_equal(breakdown(r, "true", "level", "growth", &g, &n), ERR_OK);
     assert_int_equal(n, 3);
     check_pair(&g[0], "gold", "5000", 1);
     check_pair(&g[1], NULL, "-7", 1);
@@ -192,10 +204,8 @@ static void test_index_breaks_down_by_two(void **state)
 static void test_index_bounds_the_groups_of_a_breakdown(void **state)
 {
     struct rig *r = *state;
-    struct index_group *g = NULL;
+    struct rig_group *g = NULL;
     size_t n = 0;
-    const struct index_by by[] = {{.trait = trait_of(r, "points")}};
-    struct index_query q = rig_query(rig_parse(r, "true"));
     for (one_id m = 1; m <= GROUPS; m++) {
         rig_add(r, m);
         rig_number(r, m, "points", (int64_t)m, true);
@@ -206,9 +216,7 @@ static void test_index_bounds_the_groups_of_a_breakdown(void **state)
     rig_add(r, GROUPS + 1);
     rig_publish(r);
     assert_int_equal(breakdown(r, "true", "points", NULL, &g, &n), ERR_TOO_LARGE);
-    assert_non_null(strstr(r->err.msg, "more than 1000 groups"));
-    assert_int_equal(index_breakdown(r->ix, &q, by, 0, 1, &r->arena, &g, &n, &r->err),
-                     ERR_TOO_LARGE);
+    assert_non_null(strstr(r->err.msg, "more than 100000 groups"));
 }
 
 static void test_index_answers_each_of_many_for_itself(void **state)
@@ -390,6 +398,7 @@ int main(void)
         TEST(test_index_goes_on_with_a_list_on_another_copy),
         TEST(test_index_breaks_down_by_text),
         TEST(test_index_breaks_down_by_number_date_and_level),
+        TEST(test_index_breaks_down_by_measures),
         TEST(test_index_breaks_down_by_two),
         TEST(test_index_bounds_the_groups_of_a_breakdown),
         TEST(test_index_answers_each_of_many_for_itself),

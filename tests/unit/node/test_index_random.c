@@ -113,30 +113,30 @@ static bool value_of(const struct model *m, const struct model_member *x, const 
     return true;
 }
 
-static bool is_key(const struct index_key *k, const char *text)
+static bool is_key(const char *value, const char *text)
 {
-    return k->none ? *text == '\0' : bytes_equal(k->value, bytes_of_str(text));
+    return value ? strcmp(value, text) == 0 : *text == '\0';
 }
 
 /* How often the member is in the group, or in any (NULL). */
 static size_t times_in(const struct model *m, const struct model_member *x,
-                       const char *const *traits, size_t n_by, const struct index_group *g)
+                       const char *const *traits, size_t n_by, const struct rig_group *g)
 {
     char a[32], b[32];
     size_t times = 0;
     for (int i = 0; value_of(m, x, traits[0], i, a, sizeof a); i++) {
-        if (g && !is_key(&g->keys[0], a))
+        if (g && !is_key(g->values[0], a))
             continue;
         if (n_by == 1)
             times++;
         for (int k = 0; n_by > 1 && value_of(m, x, traits[1], k, b, sizeof b); k++)
-            times += !g || is_key(&g->keys[1], b);
+            times += !g || is_key(g->values[1], b);
     }
     return times;
 }
 
 static size_t times_in_all(const struct model *m, const uint8_t *matched, const char *const *traits,
-                           size_t n_by, const struct index_group *g)
+                           size_t n_by, const struct rig_group *g)
 {
     size_t times = 0;
     for (size_t i = 0; i < m->n; i++)
@@ -149,20 +149,12 @@ static void check_breakdown(struct model *m, const struct expr *e, const uint8_t
                             const char *const *traits, size_t n_by)
 {
     struct index_query q = model_query(m, e);
-    struct index_group *groups = NULL;
+    struct rig_group *groups = NULL;
     size_t n = 0, total = 0;
-    struct rig *r = m->rig;
-    struct index_by by[2] = {0};
-    for (size_t i = 0; i < n_by; i++) {
-        struct bytes name = bytes_of_str(traits[i]);
-        if (expr_is_field(name))
-            assert_int_equal(expr_parse_field(name, r->schema, &r->arena, &by[i].field, &r->err),
-                             ERR_OK);
-        else if (traits[i])
-            by[i].trait = schema_trait_by_name(r->schema, name);
-    }
-    assert_int_equal(index_breakdown(r->ix, &q, by, n_by, 1000000, &r->arena, &groups, &n, &r->err),
-                     ERR_OK);
+    const char *by[2] = {0};
+    for (size_t i = 0; i < n_by; i++)
+        by[i] = traits[i] ? traits[i] : "level";
+    assert_int_equal(rig_breakdown(m->rig, &q, by[0], by[1], &groups, &n), ERR_OK);
     for (size_t g = 0; g < n; g++) {
         total += groups[g].members;
         assert_int_not_equal(groups[g].members, 0);

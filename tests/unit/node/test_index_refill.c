@@ -155,12 +155,12 @@ static void test_a_refill_beside_changes_loses_and_doubles_nothing(void **state)
     }
 }
 
-static enum error_code break_down(struct rig *r, struct index_by by)
+static enum error_code break_down(struct rig *r, const char *by)
 {
     struct index_query q = rig_query(rig_parse(r, "true"));
-    struct index_group *groups;
+    struct rig_group *groups;
     size_t n;
-    return index_breakdown(r->ix, &q, &by, 1, 10, &r->arena, &groups, &n, &r->err);
+    return rig_breakdown(r, &q, by, NULL, &groups, &n);
 }
 
 static enum error_code list(struct rig *r, struct index_field field)
@@ -175,9 +175,6 @@ static void test_only_what_reads_the_emptied_parts_is_refused(void **state)
     struct rig *r = *state;
     struct world w;
     const struct schema_trait *city = schema_trait_by_name(r->schema, bytes_of_str("city"));
-    const struct schema_event *order = &r->schema->events[0];
-    struct expr_field category = {.event = order,
-                                  .field = schema_field_by_name(order, bytes_of_str("category"))};
     begin(&w, r, 1, "tag(t)");
     index_allow_row_files(r->ix, 0);
     assert_true(index_switch_schema(r->ix, changed(r->schema, 1)));
@@ -187,8 +184,8 @@ static void test_only_what_reads_the_emptied_parts_is_refused(void **state)
         assert_int_equal(ask(r, "tag(t) or not exists(city)"), code);
         assert_int_equal(ask(r, ORDERS), code);
         assert_int_equal(ask(r, "last(order) > 3d ago"), code);
-        assert_int_equal(break_down(r, (struct index_by){.trait = city}), code);
-        assert_int_equal(break_down(r, (struct index_by){.field = category}), code);
+        assert_int_equal(break_down(r, "city"), code);
+        assert_int_equal(break_down(r, "order.category"), code);
         assert_int_equal(list(r, (struct index_field){INDEX_FIELD_TRAIT, city, NULL}), code);
         assert_int_equal(index_save(r->ix, "/dev/null/index", 1, 2, 0, NULL) == ERR_BUSY, !is_done);
         watch(r, "s", "city = a"); /* a new watch makes one step do it all */

@@ -19,6 +19,7 @@
 #define RICH "points * 2 > growth"
 
 enum { MEMBERS = 1200, SAVED = 7 };
+enum { DENSE = 6000 }; /* a report lists fewer members, and reads no columns or slices */
 
 /* Each is the segment s<its place>. */
 static const struct {
@@ -291,7 +292,12 @@ static void test_reports_by_arms_and_columns_equal_those_by_values(void **state)
     struct world w;
     struct report r;
     world_open(&w, *state, 2);
-    for (one_id id = 1; id <= MEMBERS; id++) { /* narrow columns, in which some have no value */
+    for (one_id id = MEMBERS + 1; id <= DENSE; id++) {
+        rig_add(w.rig, id);
+        rig_has(w.rig, id, "phone", true);
+        rig_value(w.rig, id, "city", id % 2 ? "a" : "b", true);
+    }
+    for (one_id id = 1; id <= DENSE; id++) { /* narrow columns, in which some have no value */
         rig_number(w.rig, id, "score", (int64_t)id * 977 - 50000, id % 5 != 0);
         rig_number(w.rig, id, "points", (int64_t)id % 200 - 70, id % 3 != 0);
     }

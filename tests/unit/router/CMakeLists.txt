@@ -43,6 +43,9 @@ set_tests_properties(router_has_no_io PROPERTIES FAIL_REGULAR_EXPRESSION "${io_s
 oneid_test(NAME test_router_restored SOURCES test_router_restored.c USES oneid_router_core)
 oneid_test(NAME test_reports SOURCES test_reports.c report_rig.c ../node/index_rig.c USES oneid_count oneid_node_shell)
 target_include_directories(test_reports PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
+oneid_test(NAME test_report_sets SOURCES test_report_sets.c report_rig.c ../node/index_rig.c
+    USES oneid_count oneid_node_shell)
+target_include_directories(test_report_sets PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
 oneid_test(NAME test_router_splits SOURCES test_router_splits.c fake_cluster.c USES oneid_router_core)
 oneid_test(NAME test_router_scale SOURCES test_router_scale.c fake_cluster.c USES oneid_router_core)
 oneid_test(NAME test_router_slow SOURCES test_router_slow.c fake_cluster.c USES oneid_router_core)

@@ -167,6 +167,30 @@ static void test_new_forms_wait_for_the_rules(void **state)
     assert_true(got.fetches == 0 && got.catalogue == 0);
 }
 
+static void test_a_breakdown_by_a_measure_waits_for_the_rules(void **state)
+{
+    static const char *const OLD[] = {"city", "interests", "level", "order.category(30d)"};
+    static const char *const NEW[] = {"net", "count(order)", "\"interests\"", "\"tags\"", "(city)"};
+    (void)state;
+    switch_rules(RULES_GROUPING - 1);
+    define(true, "net", "points");
+    refresh_cache();
+    for (size_t i = 0; i < sizeof OLD / sizeof *OLD; i++) {
+        assert_int_equal(breakdown(OLD[i]), ERR_OK);
+        assert_true(got.fetches == 0 && got.catalogue == 0);
+    }
+    assert_int_equal(breakdown("tags"), ERR_OK);
+    for (size_t i = 0; i < sizeof NEW / sizeof *NEW; i++) {
+        assert_int_equal(breakdown(NEW[i]), ERR_CONFLICT);
+        assert_non_null(strstr(got.text, "oneidctl upgrade"));
+    }
+    switch_rules(RULES_GROUPING);
+    for (size_t i = 0; i < sizeof NEW / sizeof *NEW; i++)
+        assert_int_equal(breakdown(NEW[i]), ERR_OK);
+    assert_int_equal(breakdown("net"), ERR_OK);
+    assert_int_equal(got.catalogue, newest->version);
+}
+
 static void test_a_stale_router_finds_new_definitions(void **state)
 {
     (void)state;
@@ -179,8 +203,6 @@ static void test_a_stale_router_finds_new_definitions(void **state)
     assert_int_equal(got.catalogue, newest->version);
     assert_int_equal(export_page("net", ""), ERR_OK);
     assert_int_equal(got.catalogue, newest->version);
-    assert_int_equal(breakdown("net"), ERR_INVALID);
-    assert_non_null(strstr(got.text, "report"));
     refresh_cache();
     define(true, "net", "points");
     assert_int_equal(count("net > 1"), ERR_OK);
@@ -292,6 +314,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(test_new_forms_wait_for_the_rules),
+        TEST(test_a_breakdown_by_a_measure_waits_for_the_rules),
         TEST(test_a_stale_router_finds_new_definitions),
         TEST(test_a_misspelt_trait_does_not_wait_for_shard_0),
         TEST(test_an_export_keeps_one_meaning_of_a_field),

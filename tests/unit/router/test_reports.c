@@ -160,6 +160,11 @@ static void test_totals_equal_the_model(void **state)
     expect_model(w, "city, growth", "cg", -100);
     expect_model(w, "nickname, points", "np", -100);
     expect_model(w, "city, growth, nickname, points", "cgnp", 250);
+    add_random(w, 12000, SHARDS); /* so many are read by slices, and not listed */
+    expect_model(w, "growth", "g", -100);
+    expect_model(w, RANGES, "r", -100);
+    expect_model(w, "coalesce(city, \"c1\")", "w", -100);
+    expect_model(w, "city, growth", "cg", -100);
 }
 
 static void test_groups_go_on_in_the_next_chunk(void **state)

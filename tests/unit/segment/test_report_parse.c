@@ -115,6 +115,18 @@ static void test_groups_are_measures_or_their_ranges(void **state)
     assert_int_equal(report.keys[3].bounds[0], 2);
 }
 
+static void test_groups_may_be_sets(void **state)
+{
+    (void)state;
+    assert_int_equal(try_parse("interests, tags, channels, order.shop(30d)", ""), ERR_OK);
+    assert_int_equal(report.keys[0].by, REPORT_BY_SET);
+    assert_string_equal(report.keys[0].trait->name, "interests");
+    assert_int_equal(report.keys[1].by, REPORT_BY_TAGS);
+    assert_int_equal(report.keys[2].by, REPORT_BY_CHANNELS);
+    assert_int_equal(report.keys[3].by, REPORT_BY_FIELD);
+    assert_int_equal(report.keys[3].field.window_days, 30);
+}
+
 static void test_mistakes_name_their_text_and_column(void **state)
 {
     (void)state;
@@ -122,8 +134,9 @@ static void test_mistakes_name_their_text_and_column(void **state)
         {"city, citi", "", "by: column 7: unknown trait 'citi'"},
         {"消费,,city", "", "by: column 4: expected a measure, found the end"},
         {"city，level", "", "by: column 5: found '，' (U+FF0C); write ','"},
-        {"interests", "", "by: column 1: set trait 'interests' has several values"},
-        {"order.shop", "", "by: column 1: a member has many values of an event's field"},
+        {"coalesce(interests, city)", "",
+         "by: column 10: set trait 'interests' has several values"},
+        {"city, order.amount", "", "by: column 13: expected an enum field"},
         {"1, 2, 3, 4, 5", "", "by: column 13: expected at most 4 measures"},
         {"ranges(city, 1)", "", "by: column 8: expected a number or a date, found a text"},
         {"ranges(net)", "", "by: column 11: expected ',' and the start of a range"},
@@ -183,6 +196,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_columns_are_formulas_of_totals),
         cmocka_unit_test(test_groups_are_measures_or_their_ranges),
+        cmocka_unit_test(test_groups_may_be_sets),
         cmocka_unit_test(test_mistakes_name_their_text_and_column),
         cmocka_unit_test(test_a_report_is_bounded),
     };

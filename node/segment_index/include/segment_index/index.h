@@ -322,33 +322,6 @@ enum error_code index_list_rows(struct index *ix, const struct index_query *q, o
                                 size_t limit, const struct index_field *fields, size_t n_fields,
                                 struct arena *arena, struct index_rows *out, struct error *err);
 
-/* Counts members by the values of one or two dimensions. An event's field counts as a set trait. A
- * member with several values is counted in each of their groups.
- *
- * Order: enum, string and set values by descending member count, then by value; numbers, dates and
- * levels ascending; `none` (no value; an absent counter is 0) last. The second dimension is ordered
- * likewise within the first. Empty groups are omitted. Also ERR_TOO_LARGE: more than
- * `max_groups`. */
-enum { INDEX_BREAKDOWN_MAX = 2 };
-/* A trait of any type, a field of an event, the tags or the channels; with none of them, the level.
- * A member has the value v of a field if `count(event where field = v, window) >= 1`. */
-struct index_by {
-    const struct schema_trait *trait;
-    struct expr_field field;
-    bool is_tags, is_channels;
-};
-struct index_group {
-    struct index_key {
-        struct bytes value; /* in the arena; numbers are formatted */
-        bool none;
-    } keys[INDEX_BREAKDOWN_MAX];
-    uint64_t members;
-};
-enum error_code index_breakdown(struct index *ix, const struct index_query *q,
-                                const struct index_by *by, size_t n_by, size_t max_groups,
-                                struct arena *arena, struct index_group **out, size_t *n_out,
-                                struct error *err);
-
 /* --- saving --- */
 
 /* Lets whole saves move event rows from RAM to mapped files beside the index file, with totals that

@@ -1,6 +1,6 @@
-/* A shard's share of reports and top lists. Both are queries as in index.h, with its errors. Their
- * scratch space and results lie in `arena`, which a thread should keep from one query to the next;
- * its limit gives ERR_TOO_LARGE. */
+/* A shard's share of reports, which also answer breakdowns, and of top lists. Both are queries as
+ * in index.h, with its errors. Their scratch space and results lie in `arena`, which a thread
+ * should keep from one query to the next; its limit gives ERR_TOO_LARGE. */
 #ifndef SEGMENT_INDEX_REPORT_H
 #define SEGMENT_INDEX_REPORT_H
 

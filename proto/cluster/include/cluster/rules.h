@@ -14,7 +14,8 @@
  *  11  measures, computed traits, reports, watches on fields, writes by One-ID
  *  12  replies tell of new members and merges; shard 0 keeps the daily activity
  *  13  shards split; the number of replicas changes
- *  14  the schema's key `unreadable`; the catalogue has its default
+ *  14  the schema's key `unreadable`; the catalogue has its default;
+ *      breakdowns and reports take the same keys
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -37,6 +38,7 @@ enum {
     RULES_ACTIVITY = 12,
     RULES_GROWTH = 13,
     RULES_UNREADABLE = 14,
+    RULES_GROUPING = 14,
     RULES_NEWEST = 14,
 };
 

@@ -140,8 +140,6 @@ struct expr_field {
 /* Errors as with expr_parse; `arena` is scratch. */
 enum error_code expr_parse_field(struct bytes text, const struct schema *schema,
                                  struct arena *arena, struct expr_field *out, struct error *err);
-/* Is the text meant as an event's field, and not as a plain name? */
-bool expr_is_field(struct bytes text);
 
 /* Appends the expression's canonical text. It contains values, so never log it. Parsing it with the
  * same schema gives an equal expression. */

@@ -24,7 +24,7 @@ enum measure_kind {
     MEASURE_TODAY,     /* today + `number` days */
     MEASURE_NOW,       /* now + `number` seconds */
     MEASURE_TRAIT,     /* `trait`, which is no set. An absent counter is 0 */
-    MEASURE_LEVEL,     /* its name; "none" below the first */
+    MEASURE_LEVEL,     /* its name. Below the first: "none", or no value if `number` is 1 */
     MEASURE_EXPIRING,  /* the points that `condition`, an EXPR_EXPIRING with open bounds, adds up */
     MEASURE_EVENTS,    /* `events` */
     MEASURE_BUCKET,    /* value_bucket with the salt `text` */

@@ -12,13 +12,30 @@ enum {
     REPORT_BOUNDS_MAX = 100,
 };
 
-/* Members are grouped by the shown value of a measure, or by the range that has it:
- * `ranges(net, 0, 1000)` has those below 0, from 0 on, and from 1000 on. */
+/* With any but the first, a member is in the group of each of its texts, or else in that of no
+ * value. */
+enum report_by {
+    /* The shown value of `measure`, or the range that has it: `ranges(net, 0, 1000)` has those
+     * below 0, from 0 on, and from 1000 on. */
+    REPORT_BY_MEASURE,
+    REPORT_BY_SET, /* the elements of `trait` */
+    REPORT_BY_TAGS,
+    REPORT_BY_CHANNELS,
+    REPORT_BY_FIELD, /* each value v with `count(event where field = v, window) >= 1` */
+};
+
 struct report_key {
     struct bytes text; /* as it was written */
-    const struct measure *measure;
-    const int64_t *bounds; /* rising, as value_shown gives them */
+    enum report_by by;
+    enum measure_type type;
+    const struct measure *measure; /* NULL unless REPORT_BY_MEASURE */
+    const int64_t *bounds;         /* rising, as value_shown gives them */
     size_t n_bounds;
+    const struct schema_trait *trait;
+    struct expr_field field;
+    /* Only in a breakdown: `text` is exactly the name of a trait, or `level`. Members below the
+     * first level then have no value. */
+    bool is_name;
 };
 
 /* Totals leave out the members whose measure has no value. If none is left, MEMBERS and SUM are 0,
@@ -57,5 +74,9 @@ struct report {
  * Memory and errors as with expr_parse; an error says which of the two texts it is about. */
 enum error_code report_parse(struct bytes by, struct bytes measures, const struct expr_scope *scope,
                              struct arena *arena, struct report *out, struct error *err);
+/* One key of a breakdown, which is a report of counts. The name of a trait needs no quotes, and
+ * wins over a keyword. Memory and errors as with expr_parse. */
+enum error_code report_parse_key(struct bytes text, const struct expr_scope *scope,
+                                 struct arena *arena, struct report_key *out, struct error *err);
 
 #endif

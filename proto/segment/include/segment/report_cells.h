@@ -82,6 +82,7 @@ struct report_share {
     struct report_label *labels; /* n_keys for each group */
     struct report_cell *totals;  /* n_totals for each group */
     size_t n_groups;
+    uint64_t repeats;              /* the members of all groups, less the distinct ones */
     struct report_bucket *buckets; /* those that have members */
     size_t n_buckets;
 };

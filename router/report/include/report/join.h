@@ -39,7 +39,7 @@ enum error_code report_join_take(struct report_join *j, struct bytes share, stru
 enum { REPORT_ANONYMOUS_MEMBERS = 5 };
 struct report_table {
     struct bytes packed; /* a ReportTable; it lives as long as the join */
-    uint64_t members;    /* of all groups */
+    uint64_t members;    /* of all groups, each once */
     uint32_t n_personal; /* rows that have members, but fewer than REPORT_ANONYMOUS_MEMBERS */
 };
 /* ERR_TOO_LARGE. */

@@ -15,12 +15,15 @@ const t = texts({
   computed: ['Computed traits', '计算标签'],
   starters: ['Starters', '常用模板'],
   level: ['Level', '会员等级'],
+  tags: ['Tags', '标签'],
+  channels: ['Channels', '渠道'],
   event: [(e: string) => `Event ${e}`, (e: string) => `${e} 事件`],
   month: [(x: string) => `Month of ${x}`, (x: string) => `${x} 月份`],
   year: [(x: string) => `Year of ${x}`, (x: string) => `${x} 年份`],
   age: ['Age', '年龄段'],
   ranges: [(x: string) => `${x}, in ranges`, (x: string) => `${x} 分段`],
   top: [(x: string) => `Most frequent ${x}`, (x: string) => `最常见的 ${x}`],
+  each: [(x: string) => `Each ${x}`, (x: string) => `各 ${x}`],
   total: [(x: string) => `Total ${x}`, (x: string) => `${x} 合计`],
   average: [(x: string) => `Average ${x}`, (x: string) => `${x} 均值`],
   median: [(x: string) => `Median ${x}`, (x: string) => `${x} 中位数`],
@@ -59,10 +62,10 @@ const pathOf = (event: SchemaEvent, field: string): string => `${quoted(event.na
 
 const rangesOf = (measure: string): string => `ranges(${measure}, 1, 100, 500, 1000, 5000, 10000)`;
 
-/** A string has about one value for each member, and a set several, so neither is a key. */
+/** A string has about one value for each member, so it is no key. */
 function keysOfTrait({ name, type }: { name: string; type?: string }): Pair[] {
   const x = quoted(name);
-  if (type === 'enum' || type === 'text' || type === 'boolean') return [[x, name]];
+  if (type === 'enum' || type === 'set' || type === 'text' || type === 'boolean') return [[x, name]];
   if (type === 'date') {
     const age: Pair[] = isBirthday(name) ? [[`ranges(age(${x}), 18, 25, 35, 45, 60)`, t.age]] : [];
     return [...age, [`month(${x})`, t.month(name)], [`year(${x})`, t.year(name)]];
@@ -80,11 +83,14 @@ function keysOfEvent(event: SchemaEvent): Pair[] {
     rangesOf(`sum(${pathOf(event, field)}, ${days}d)`),
     t.total(`${event.name} ${field}`),
   ]);
-  const tops = event.fields
+  const values = event.fields
     .filter(({ type }) => type === 'enum')
-    .map(({ name }): Pair => [`top(${pathOf(event, name)}, ${days}d)`, t.top(`${event.name} ${name}`)]);
+    .flatMap(({ name }): Pair[] => [
+      [`top(${pathOf(event, name)}, ${days}d)`, t.top(`${event.name} ${name}`)],
+      [`${pathOf(event, name)}(${days}d)`, t.each(`${event.name} ${name}`)],
+    ]);
   const count: Pair = [`ranges(count(${quoted(event.name)}, ${days}d), 1, 2, 3, 6, 11)`, t.count(event.name)];
-  return (event.counted ? [count, ...sums, ...tops] : sums).map(([text, label]) => [text, t.within(label, days)]);
+  return (event.counted ? [count, ...sums, ...values] : sums).map(([text, label]) => [text, t.within(label, days)]);
 }
 
 const levelOf = ({ schema }: Catalogue): Pair[] => (schema.levels.length > 0 ? [['level', t.level]] : []);
@@ -93,6 +99,10 @@ export const keysOf = (c: Catalogue): Choice[] => [
   ...under(t.traits, [...levelOf(c), ...c.schema.traits.flatMap(keysOfTrait)]),
   ...under(t.computed, c.traits.flatMap(keysOfTrait)),
   ...c.schema.events.flatMap((event) => under(t.event(event.name), keysOfEvent(event))),
+  ...under(common.members, [
+    ['tags', t.tags],
+    ['channels', t.channels],
+  ]),
 ];
 
 export function usualKey(c: Catalogue): string {
