@@ -3,15 +3,19 @@
  * Runs seeds; some run twice, and their trace hashes must match. Without arguments, the range comes
  * from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--splits` runs and counts only seeds that split
  * shards. `--mutation` disables one guard (enum mutation).
- * `--mutations` disables each guard in turn and expects the checks to fail. */
+ * `--mutations` disables each guard in turn and expects a check or an assertion to fail. */
 #include "sim.h"
 
 #include <base/heap.h>
 
 #include <inttypes.h>
 #include <malloc.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 enum { MUTATION_SEEDS = 1500 };
 /* Each node has a table for all possible shards. Fresh pages spare clearing it. */
@@ -84,6 +88,14 @@ struct totals {
 
 static enum mutation chosen = MUTATION_NONE;
 static bool only_splits;
+static char abort_line[256];
+
+/* An assertion says where it has failed, and this adds the seed. */
+static void on_abort(int number)
+{
+    (void)number;
+    (void)!write(STDOUT_FILENO, abort_line, strlen(abort_line));
+}
 
 static void add(struct totals *t)
 {
@@ -103,6 +115,14 @@ static bool run(uint64_t seed, enum mutation mutation, bool trace, uint64_t *has
 {
     bool ok;
 
+    if (mutation == chosen)
+        (void)snprintf(abort_line, sizeof abort_line,
+                       "FAILED seed %" PRIu64 ": aborted\n  again: sim --seed %" PRIu64
+                       " --trace\n",
+                       seed, seed);
+    else
+        (void)snprintf(abort_line, sizeof abort_line, "noticed (seed %" PRIu64 "): %s: aborted\n",
+                       seed, mutation_name(mutation));
     world_open(&the_world, seed, mutation, trace);
     world_run(&the_world);
     world_close(&the_world);
@@ -170,20 +190,43 @@ static int run_seeds(uint64_t first, uint64_t n, bool trace)
     return failures;
 }
 
+static bool is_noticed(enum mutation m)
+{
+    uint64_t hash;
+
+    for (uint64_t seed = 1; seed <= 1 + MUTATION_SEEDS; seed++) {
+        if (!run(seed, m, false, &hash, NULL)) {
+            printf("noticed (seed %" PRIu64 "): %s: %s\n", seed, mutation_name(m),
+                   the_world.failure);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A failed assertion ends the process, so each mutation has its own. Other crashes do not count. */
+static bool is_noticed_in_child(enum mutation m)
+{
+    int status;
+    pid_t child = fork();
+
+    if (child == 0) {
+        (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+        exit(!is_noticed(m)); /* NOLINT(concurrency-mt-unsafe) */
+    }
+    if (child < 0 || waitpid(child, &status, 0) != child)
+        return false;
+    return WIFSIGNALED(status) ? WTERMSIG(status) == SIGABRT : WEXITSTATUS(status) == 0;
+}
+
 static int run_mutations(void)
 {
     int failures = 0;
 
     for (enum mutation m = MUTATION_NONE + 1; m < MUTATION_END; m++) {
-        uint64_t seed = 1, last = seed + MUTATION_SEEDS, hash;
-        while (seed <= last && run(seed, m, false, &hash, NULL))
-            seed++;
-        if (seed > last) {
+        if (!is_noticed_in_child(m)) {
             printf("FAILED: not noticed: %s\n", mutation_name(m));
             failures++;
-        } else {
-            printf("noticed (seed %" PRIu64 "): %s: %s\n", seed, mutation_name(m),
-                   the_world.failure);
         }
     }
     return failures;
@@ -201,6 +244,7 @@ int main(int argc, char **argv)
     bool trace = false, mutations = false;
 
     setvbuf(stdout, NULL, _IOLBF, 0);
+    (void)signal(SIGABRT, on_abort);
     heap_keep_while_busy();
     (void)mallopt(M_MMAP_THRESHOLD, FRESH_FROM_BYTES);
     if (clock_set_timezone("UTC") != 0)
