@@ -306,6 +306,8 @@ enum error_code fileset_install(const struct store_options *o, const char *copy,
 static void count_refs(const struct stack *s, int change)
 {
     for (const struct level *l = s->level; l < s->level + LEVELS; l++) {
+        assert(change > 0 || !l->file || l->file->refs > 0);
+        assert(change > 0 || !l->locator || l->locator->refs > 0);
         if (l->file)
             l->file->refs += (unsigned)change;
         if (l->locator)
@@ -379,7 +381,10 @@ static struct locator *take_unused(struct locator *newest)
 
 void fileset_set_young(struct fileset *f, const struct level *young)
 {
+    const struct level *was = &f->now.level[YOUNG];
     (void)pthread_mutex_lock(&f->lock);
+    assert(young->file != f->now.level[OLD].file); /* no fold has begun during the checkpoint */
+    assert(!was->file || (young->file == was->file && young->runs == was->runs + 1));
     if (young->locator != young->file->locator) {
         young->locator->older = young->file->locator;
         young->file->locator = young->locator;
@@ -408,6 +413,7 @@ bool fileset_seal(struct fileset *f)
 static void replace(struct fileset *f, int level, struct level by)
 {
     struct file *file = f->now.level[level].file;
+    assert(file && file != by.file);
     file->next = f->replaced;
     f->replaced = file;
     f->now.level[level] = by;

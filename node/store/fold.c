@@ -2,6 +2,7 @@
 
 #include <base/restart.h>
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <sys/statvfs.h>
@@ -30,6 +31,7 @@ void fold_cancel(struct fold *k)
 
 static enum error_code begin(struct fold *k, uint64_t generation, struct error *err)
 {
+    assert(!k->to.env && !k->rows.sources);
     int rc = merge_open(&k->rows, &k->from, bytes_of(NULL, 0));
     if (rc != 0)
         return reading_error(&k->from, rc, err);
@@ -67,6 +69,7 @@ static enum error_code append_rows(struct fold *k, MDB_txn *txn, uint64_t bytes,
         reading_return(&k->from, NULL);
     }
     *is_whole = read == MDB_NOTFOUND;
+    assert(!*is_whole || k->rows.n_heap == 0); /* the new file lacks no row */
     if (*is_whole)
         read = compare_rows(k);
     if (read != 0)
@@ -122,6 +125,7 @@ enum error_code fold_step(struct fold *k, struct fileset *f, uint64_t bytes, boo
     enum error_code rc = k->from.files ? ERR_OK : reading_open(&k->from, f, OLD, err);
     bool has_runs = k->from.stack.level[OLD].file != NULL;
     *is_done = !has_runs;
+    assert(rc != ERR_OK || (k->from.files == f && k->from.top == OLD));
     k->path = fileset_path(f, FILESET_FOLD);
     restart_on_fault(true);
     if (rc == ERR_OK && has_runs)
@@ -135,6 +139,7 @@ enum error_code fold_step(struct fold *k, struct fileset *f, uint64_t bytes, boo
         rc = has_runs ? fileset_take_fold(f, err) : ERR_OK;
         (void)unlink(k->path.text);
     }
+    assert((k->from.files != NULL) == (rc == ERR_OK && !*is_done)); /* else it starts over */
     return rc;
 }
 

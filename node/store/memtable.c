@@ -116,7 +116,7 @@ static struct memtable_slot *find(const struct memtable *m, uint64_t hash, struc
 
 static void grow(struct memtable *m)
 {
-    uint64_t old = m->mask + 1, mask = 2 * old - 1;
+    uint64_t old = m->mask + 1, mask = 2 * old - 1, moved = 0;
     struct memtable_slot *slots = slots_new(2 * old);
     for (uint64_t i = 0; i < old; i++) {
         if (m->slots[i].place == PLACE_NONE)
@@ -125,7 +125,9 @@ static void grow(struct memtable *m)
         while (slots[j].place != PLACE_NONE)
             j = (j + 1) & mask;
         slots[j] = m->slots[i];
+        moved++;
     }
+    assert(moved == m->count);
     slots_free(m->slots, m->mask);
     m->slots = slots;
     m->mask = mask;
@@ -173,6 +175,7 @@ static uint32_t record_new(struct memtable *m, struct bytes key, size_t value_le
         number = chunk_add(m, size);
     else if (number == 0 || size > chunk_room(&m->chunks[number]))
         number = m->open_chunk = chunk_add_next(m, size);
+    assert(size <= chunk_room(&m->chunks[number]));
     uint32_t place = number << UNIT_BITS | m->chunks[number].used / UNIT_BYTES;
     m->chunks[number].used += (uint32_t)size;
     m->record_bytes += size;

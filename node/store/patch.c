@@ -1,6 +1,8 @@
 #define _GNU_SOURCE /* NOLINT: libc requires it for memmem */
 #include "patch.h"
 
+#include <assert.h>
+
 /* Rows change by small edits, so the old bytes are sought near where they stopped matching. A match
  * is extended backwards, so the search may skip some bytes. */
 enum { MATCH_MIN = 6, NEAR_EVERY = 4, NEAR = 28, FAR_EVERY = 16, FAR_MATCH = 8, FAR = 2048 };
@@ -52,6 +54,7 @@ void patch_make(struct bytes old, struct bytes new, struct buf *out)
             i--;
         size_t most = old.len - from < new.len - i ? old.len - from : new.len - i;
         size_t n = common_length(old.data + from, new.data + i, most);
+        assert(i >= done && from >= at && n >= MATCH_MIN);
         buf_put_bytes(out, bytes_of(new.data + done, i - done));
         buf_put_varint(out, from - at);
         buf_put_varint(out, n);

@@ -6,6 +6,7 @@
 #include <base/alloc.h>
 #include <base/restart.h>
 
+#include <assert.h>
 #include <stdlib.h>
 
 struct loan {
@@ -70,6 +71,7 @@ void reading_return(struct reading *r, const struct loan *until)
 {
     while (r->loans != until) {
         struct loan *l = r->loans;
+        assert(l); /* `until` has not been returned yet */
         r->loans = l->older;
         free(l);
     }
@@ -88,6 +90,7 @@ enum error_code reading_error(const struct reading *r, int rc, struct error *err
 
 struct bytes run_key(uint8_t *room, unsigned run, struct bytes key)
 {
+    assert(run >= 1 && run <= LOCATOR_RUN_MAX && key.len <= STORE_KEY_MAX);
     room[0] = (uint8_t)(run >> 8);
     room[1] = (uint8_t)run;
     if (key.len > 0)

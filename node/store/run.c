@@ -7,6 +7,7 @@
 #include <base/hash.h>
 #include <base/restart.h>
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum { PREFETCH = 8 };
@@ -99,6 +100,7 @@ static enum error_code commit(struct run *w, MDB_txn *txn, struct error *err)
         return rc;
     }
     locator_put(locator, w->entries.data, w->entries.len / sizeof(uint64_t));
+    assert(locator->n <= w->keys); /* so it has room */
     w->young.locator = locator;
     w->young.bytes = disk_bytes(d);
     fileset_set_young(w->below.files, &w->young);

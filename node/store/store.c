@@ -129,6 +129,7 @@ enum error_code store_view_open(struct store *s, struct store **out, struct erro
 
 void store_view_keep(struct store *view)
 {
+    assert(view->is_view);
     reading_copy_locator(&view->reading);
 }
 
@@ -353,6 +354,7 @@ static int by_key(const void *a, const void *b)
 static struct bytes *cut_page(struct paging *p)
 {
     struct bytes *keys = (void *)p->keys.data;
+    assert(p->keys.len == p->n * sizeof *keys);
     if (p->n > 0)
         qsort(keys, p->n, sizeof *keys, by_key);
     if (p->n >= p->limit) {
@@ -505,6 +507,7 @@ void store_refresh(struct store *s)
 void store_release_frozen(struct store *s)
 {
     assert(s->has_frozen && s->frozen_is_written);
+    assert(!s->frozen_is_tainted && s->frozen_index >= s->durable_index);
     if (s->files)
         store_refresh(s);
     else
@@ -526,12 +529,13 @@ bool store_wants_fold(const struct store *s)
 
 bool store_fold_begin(struct store *s)
 {
+    assert(!s->is_view);
     return !s->files || fileset_seal(s->files);
 }
 
 enum error_code store_fold_step(struct store *s, uint64_t bytes, bool *is_done, struct error *err)
 {
-    assert(s->files);
+    assert(s->files && !s->is_view);
     return fold_step(&s->fold, s->files, bytes, is_done, err);
 }
 

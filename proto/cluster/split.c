@@ -2,6 +2,8 @@
 
 #include "placement_internal.h"
 
+#include <assert.h>
+
 /* --- steps --- */
 
 void map_step_encode(const struct map_step *s, struct buf *out)
@@ -88,6 +90,7 @@ bool split_begin(struct cluster_map *m, uint64_t epoch, uint64_t founder)
         return false;
     const struct map_step *step = &m->splits.list[0];
     struct map_shard *child = &m->shards[step->shard];
+    assert(step->shard == m->n_shards);
     m->splits.id = ++m->epoch;
     m->splits.founder = founder;
     child->n_replicas = child->n_holders = step->n_nodes;
@@ -101,6 +104,8 @@ bool split_begin(struct cluster_map *m, uint64_t epoch, uint64_t founder)
 
 void split_keep_first(struct map_splits *s, uint16_t n)
 {
+    assert(n <= s->n);
+    assert(n > 0 || s->id == 0); /* the attempt under way keeps its step */
     memset(&s->list[n], 0, (size_t)(s->n - n) * sizeof s->list[0]);
     s->n = n;
     if (n == 0)
@@ -110,7 +115,10 @@ void split_keep_first(struct map_splits *s, uint16_t n)
 void split_assume_forked(struct cluster_map *m)
 {
     struct map_splits *s = &m->splits;
+    assert(s->n > 0 && s->list[0].shard == m->n_shards); /* shard numbers have no holes */
     give_slots(m->shard_of_slot, &s->list[0]);
+    assert(m->shard_of_slot[s->list[0].border] == s->list[0].shard);
+    assert(m->shard_of_slot[s->list[0].border - 1] == s->list[0].parent);
     m->n_shards++;
     s->id = s->founder = 0;
     s->n_failed = 0;

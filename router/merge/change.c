@@ -1,5 +1,7 @@
 #include "saga_internal.h"
 
+#include <assert.h>
+
 /* An operator's change of one profile. The command names the One-ID and epoch that a preview gave,
  * so no retry can hit the next owner of an identity. */
 
@@ -7,6 +9,7 @@ static void send_change(struct saga *s)
 {
     const struct command *c = s->u.change.in.command;
 
+    assert(!s->answered);
     saga_move(s, STATE_CHANGE);
     saga_send(s, CALL_CHANGE, 0, slot_of_one_id(c->profile), c);
 }

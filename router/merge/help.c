@@ -79,6 +79,7 @@ static void locate(struct saga *s, one_id profile)
 
 static void finish(struct saga *s)
 {
+    assert(s->state == STATE_HELP && s->pending == 0);
     s->help.phase = HELP_IDLE;
     if (s->kind == SAGA_INGEST)
         ingest_after_help(s);
@@ -193,6 +194,7 @@ static void on_forgotten(struct saga *s, uint32_t at, const struct reply *r)
 {
     struct forgetting *f = &s->help.forgetting;
 
+    assert(at < f->sent);
     f->marks[at] = r->cursor;
     if (r->status != REPLY_OK)
         f->leftover = r->other ? r->other : s->help.at;
@@ -204,6 +206,7 @@ static void after_forgets(struct saga *s)
     const struct forgetting *f = &s->help.forgetting;
     struct buf marks = {0};
 
+    assert(f->sent == f->n && s->pending == 0); /* each shard has answered before DONE */
     if (f->leftover == s->help.at) { /* a shard waits for the catalogue, which sweeps carry */
         s->help.result = HELP_GAVE_UP;
         finish(s);
@@ -285,6 +288,7 @@ static void on_absorb(struct saga *s, const struct reply *r)
 
 void help_on_reply(struct saga *s, const struct call *c, const struct reply *r)
 {
+    assert(s->state == STATE_HELP && s->help.phase != HELP_IDLE && s->help.phase != HELP_CLOSE);
     if (s->help.phase == HELP_LOCATE)
         on_located(s, r);
     else if (s->help.phase == HELP_ABSORB)

@@ -53,6 +53,7 @@ enum { SKIP_OTHER = REFUSAL_END }; /* in `skip`: a reason of a later release */
 
 void ingest_skip(struct ingest *g, uint32_t i, enum refusal reason)
 {
+    assert(i > 0 && i < g->in.n_ids); /* the primary is always sent */
     if (reason == REFUSAL_NONE)
         reason = REFUSAL_LIMIT;
     g->skip[i] = refusal_is_other(reason) ? SKIP_OTHER : (uint8_t)reason;
@@ -80,6 +81,7 @@ void ingest_send_apply(struct saga *s)
     struct ingest *g = &s->u.ingest;
     struct command *c = saga_command(s, COMMAND_APPLY, g->profile);
 
+    assert(!s->answered);
     fill_identities(s, c);
     fill_skips(s, c);
     c->message_id = g->in.message_id;
@@ -305,15 +307,19 @@ void ingest_on_reply(struct saga *s, const struct call *c, const struct reply *r
     note_detour(s, c, r);
     switch (c->purpose) {
     case CALL_APPLY:
+        assert(s->state == STATE_APPLY || (s->state == STATE_ABSORB && g->with_apply));
         on_apply(s, r);
         break;
     case CALL_LINK:
+        assert(s->state == STATE_LINK && c->at < g->n_links);
         link_on_reply(s, &g->links[c->at], c->command, r);
         break;
     case CALL_FREEZE:
+        assert(s->state == STATE_FREEZE && g->lower < g->n_links);
         link_on_frozen_self(s, r);
         break;
     case CALL_ABSORB:
+        assert(s->state == STATE_ABSORB && c->at < g->n_losers);
         link_on_absorb(s, &g->losers[c->at], r);
         break;
     case CALL_ABORT:

@@ -101,6 +101,7 @@ static void freeze(struct saga *s, struct link *l)
     struct ingest *g = &s->u.ingest;
     struct command *c = saga_command(s, COMMAND_FREEZE, l->holder);
 
+    assert(is_bridging(g, l->id) && l->holder > g->profile); /* the older One-ID wins */
     c->epoch = l->epoch;
     c->other = g->profile;
     c->gate = g->gate;
@@ -144,6 +145,7 @@ void link_begin(struct saga *s)
         ingest_again(s);
         return;
     }
+    assert(g->profile != 0 && s->pending == 0);
     saga_move(s, STATE_LINK);
     for (uint32_t k = 0; k < n; k++) {
         struct link *l = &g->links[k];
@@ -251,6 +253,7 @@ void link_on_reply(struct saga *s, struct link *l, const struct command *asked,
 
 static void add_loser(struct ingest *g, const struct link *l)
 {
+    assert(g->n_losers < g->in.n_ids);
     g->losers[g->n_losers++] = (struct loser){.profile = l->holder,
                                               .winner = g->profile,
                                               .id = l->id,
@@ -278,6 +281,7 @@ static void absorb_all(struct saga *s, bool with_apply)
 {
     struct ingest *g = &s->u.ingest;
 
+    assert(g->n_losers > 0 && s->pending == 0);
     saga_move(s, STATE_ABSORB);
     g->with_apply = with_apply;
     for (uint32_t k = 0; k < g->n_losers; k++)
@@ -308,6 +312,7 @@ static struct rest rest_of_round(const struct ingest *g)
 
     for (uint32_t k = 0; k < g->n_links; k++) {
         const struct link *l = &g->links[k];
+        assert(l->state != LINK_ASKED);
         if (l->state == LINK_AGAIN)
             rest.again = true;
         else if (l->state == LINK_FROZEN)
@@ -328,6 +333,7 @@ static void freeze_self(struct saga *s)
     const struct link *l = &g->links[g->lower];
     struct command *c = saga_command(s, COMMAND_FREEZE, g->profile);
 
+    assert(l->state == LINK_LOWER && l->holder < g->profile); /* the older One-ID wins */
     saga_move(s, STATE_FREEZE);
     c->epoch = g->epoch;
     c->other = l->holder;

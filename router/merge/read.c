@@ -1,5 +1,7 @@
 #include "saga_internal.h"
 
+#include <assert.h>
+
 /* Reads never write: they follow the index, `moved` and redirects. A merging profile has all data
  * up to its freeze; after ABSORB its target has that and more. So the read keeps the profile's
  * snapshot and asks the target.
@@ -13,6 +15,7 @@ static void ask(struct saga *s)
     struct command *c =
         saga_command(s, d->in.want_profile ? COMMAND_GET : COMMAND_LOCATE, d->profile);
 
+    assert(d->profile != 0 || d->id.value.len > 0);
     if (d->id.value.len > 0) {
         c->ids = saga_alloc(s, (1 + d->in.n_leaving) * sizeof *c->ids);
         c->ids[c->n_ids++] = d->id;

@@ -116,6 +116,7 @@ static struct saga_effect *effect_add(struct saga *s, enum saga_effect_kind kind
 {
     struct saga_effects *fx = s->fx;
 
+    assert(fx && (s->state == STATE_END) == (kind == SAGA_END)); /* END is the last effect */
     if (fx->n == fx->cap) {
         size_t cap = fx->cap ? 2 * fx->cap : 16;
         struct saga_effect *items = realloc(fx->items, cap * sizeof *items);
@@ -192,6 +193,7 @@ void saga_send(struct saga *s, enum purpose purpose, uint32_t at, slot_id slot,
     struct call *c;
 
     assert(saga_has_room(s, 1));
+    assert(s->kind != SAGA_READ || command_is_read(command->type)); /* reads never write */
     calls_make_room(s);
     c = &s->calls[s->n_calls++];
     *c = (struct call){.number = ++s->last_call,
@@ -341,6 +343,7 @@ static void on_start(struct saga *s, const struct saga_start *start)
 
 static void call_drop(struct saga *s, struct call *c)
 {
+    assert(c->live && s->pending > 0);
     c->live = false;
     s->pending--;
 }

@@ -10,6 +10,8 @@
 
 #include <base/decimal.h>
 
+#include <assert.h>
+
 static bool is_side_query(const struct spending *p)
 {
     return p->step == SPEND_ASK || p->step == SPEND_REFUSE;
@@ -31,6 +33,7 @@ void spend_fill(struct saga *s, struct command *c)
     c->spend_step = g->spend.step;
     if (!is_side_query(&g->spend))
         return;
+    assert(g->spend.holders && g->spend.at < g->in.n_ids);
     c->ids[0] = g->in.ids[g->spend.at];
     c->n_ids = 1;
     c->n_skips = 0;

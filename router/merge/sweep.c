@@ -1,5 +1,6 @@
 #include "saga_internal.h"
 
+#include <assert.h>
 #include <string.h>
 
 /* Cleans up one shard: abandoned merges, and tombstones that nothing points to. A tombstone may be
@@ -10,6 +11,7 @@
 
 static struct sweep_row *row_of(struct sweep *w)
 {
+    assert(w->row < w->n_rows);
     return &w->rows[w->row];
 }
 
@@ -114,6 +116,7 @@ static void pump_fixes(struct saga *s)
         struct command *c;
         if (!w->where[w->sent])
             continue;
+        assert(w->found[w->sent].version > row_of(w)->ids[w->sent].version);
         c = saga_command(s, COMMAND_REPAIR, w->where[w->sent]);
         c->version = w->found[w->sent].version;
         c->ids = &w->found[w->sent].id;
@@ -163,8 +166,11 @@ static void next_row(struct saga *s)
 
 static void drop(struct saga *s)
 {
-    one_id profile = row_of(&s->u.sweep)->profile;
+    struct sweep *w = &s->u.sweep;
+    one_id profile = row_of(w)->profile;
 
+    assert(row_of(w)->kind == SWEEP_TOMBSTONE && !w->give_up && !w->help);
+    assert(w->sent == row_of(w)->n_ids && s->pending == 0); /* all index entries are repaired */
     saga_move(s, STATE_DROP);
     saga_send(s, CALL_ROW, 0, slot_of_one_id(profile), saga_command(s, COMMAND_DROP, profile));
 }
@@ -173,6 +179,7 @@ static void after_check(struct saga *s)
 {
     struct sweep *w = &s->u.sweep;
 
+    assert(w->sent == items_of(row_of(w)));
     if (w->help) {
         help_start(s, w->help); /* a later sweep handles the row */
     } else if (w->give_up) {

@@ -43,6 +43,8 @@ static void ask(struct child *c, uint64_t from, uint64_t applied)
 {
     struct group *g = group_of(c);
     struct turn *t = g->turn;
+    assert(is_child(g));
+    assert(from == 0 || from > applied);
     if (!c->source || t->now - c->heard_ms >= t->election_ms)
         change_source(c);
     relay_send(g, c->source,
@@ -87,6 +89,7 @@ static void log_entries(struct child *c, struct bytes entries)
     struct turn *t = group_of(c)->turn;
     struct reader r = reader_of(entries);
     uint64_t n = 0;
+    assert(is_mirroring(c) && c->term == group_of(c)->role.term);
     for (; r.ok && reader_left(&r) > 0; n++)
         (void)reader_bytes(&r);
     if (r.ok && writes_mirror(c->writes, c->next, entries))

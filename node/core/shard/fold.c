@@ -1,5 +1,7 @@
 #include "fold.h"
 
+#include <assert.h>
+
 enum { RETRY_MS = 60000, LOOK_MS = 200 };
 
 static struct turn *turn_of(const struct fold *f)
@@ -19,6 +21,7 @@ static void start_job(struct fold *f, enum mail_kind kind)
     struct mail *m = turn_job(a->group->turn, kind, a->group->shard);
     m->state = a->state;
     m->number = f->wanted > f->folded;
+    assert(!f->is_out);
     f->is_out = true;
 }
 
@@ -26,6 +29,7 @@ void fold_pause(struct fold *f)
 {
     if (f->phase != FOLD_WRITING)
         return;
+    assert(!f->is_out && turn_of(f)->board->is_folding);
     turn_of(f)->board->is_folding = false;
     f->phase = FOLD_IDLE;
 }
@@ -33,6 +37,7 @@ void fold_pause(struct fold *f)
 void fold_job_done(struct fold *f, const struct mail *job)
 {
     const struct turn *t = turn_of(f);
+    assert(f->is_out && (job->kind == MAIL_RETIRE ? f->is_retiring : f->phase == FOLD_WRITING));
     f->is_out = false;
     if (job->kind == MAIL_RETIRE) {
         f->is_retiring = job->code != ERR_OK;
@@ -53,6 +58,7 @@ void fold_job_done(struct fold *f, const struct mail *job)
 static void finish(struct fold *f, struct store *store)
 {
     const struct turn *t = turn_of(f);
+    assert(f->retired <= f->folded && f->folded <= f->covers && f->covers <= f->checkpoint->done);
     store_refresh(store);
     f->phase = FOLD_IDLE;
     f->folded = f->covers;

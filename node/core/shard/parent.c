@@ -3,6 +3,8 @@
 #include "archives.h"
 #include "relay.h"
 
+#include <assert.h>
+
 enum {
     LOAD_ENTRIES = 512, /* commits wait while these are read */
     AGAIN_MS = 200,
@@ -36,6 +38,7 @@ static bool follow_attempt(struct parent *p)
 static Oneid__V1__SplitStepKind step_of(const struct parent *p)
 {
     const struct machine_split *split = &p->writes->applier->split;
+    assert(p->attempt.id != 0);
     return split->id == p->attempt.id ? split->step : STEP(STEP_UNSPECIFIED);
 }
 
@@ -57,6 +60,7 @@ static void put_entry(struct buf *out, const struct replica_entry *e)
 /* Frees the entries. */
 static void send_entries(struct parent *p, struct buf *entries)
 {
+    assert(p->attempt.from != 0);
     answer(p, p->attempt.asker,
            &(Oneid__V1__Relay){GENERATED(relay), .from = p->attempt.from,
                                .entries = binary_of_bytes(buf_bytes(entries))});
@@ -67,6 +71,7 @@ static void send_entries(struct parent *p, struct buf *entries)
 void parent_loaded(struct parent *p, const struct mail *job)
 {
     struct buf entries = {0};
+    assert(p->is_loading);
     p->is_loading = false;
     if (!follow_attempt(p) || job->number != p->attempt.from)
         return;
@@ -82,6 +87,8 @@ static void begin_load(struct parent *p, uint64_t commit)
     m->envelope.type = MESSAGE_RELAY;
     m->number = p->attempt.from;
     m->n = commit - m->number < LOAD_ENTRIES ? (size_t)(commit - m->number) + 1 : LOAD_ENTRIES;
+    assert(!p->is_loading);
+    assert(m->n > 0 && m->number + m->n - 1 <= commit); /* the child gets only committed entries */
     p->is_loading = true;
 }
 
@@ -174,6 +181,10 @@ static void propose(struct parent *p, Oneid__V1__SplitStepKind kind, const char 
     struct group *g = group_of(p);
     struct replica_status st;
     struct buf content = {0};
+    assert(g->role.leader);
+    assert(step_of(p) == STEP(READY) ? kind != STEP(READY) : kind != STEP(FORK));
+    assert(step_of(p) != STEP(FORK) && step_of(p) != STEP(VOID)); /* an attempt ends once */
+    assert(kind != STEP(FORK) || p->attempt.applied >= p->writes->applier->split.kept_from);
     replica_get_status(g->replica, &st);
     Oneid__V1__SplitStep step = {GENERATED(split_step), .split = p->attempt.id, .kind = kind,
                                  .border = relay_split(g)->border, .kept_from = st.last + 1};

@@ -1,5 +1,7 @@
 #include "prune.h"
 
+#include <assert.h>
+
 enum {
     RETRY_MS = 1000,
     GAP_MS = 5 /* between two lists, of which each takes a millisecond or two */
@@ -20,6 +22,7 @@ static void swap(struct buf *a, struct buf *b)
 
 void prune_found(struct prune *p, struct mail *job)
 {
+    assert(p->phase == PRUNE_FINDING);
     p->phase = job->code == ERR_OK ? PRUNE_FOUND : PRUNE_WAITING;
     p->again_ms = p->writes->group->turn->now + RETRY_MS;
     if (job->code != ERR_OK)
@@ -33,6 +36,7 @@ static void find(struct prune *p)
 {
     struct group *g = p->writes->group;
     struct mail *m = turn_job(g->turn, MAIL_FIND_FOREIGN, g->shard);
+    assert(p->checkpoint->done >= p->awaited); /* the files hold the fork */
     buf_put(&m->place, p->place.data, p->place.len);
     p->phase = PRUNE_FINDING;
 }
@@ -46,6 +50,8 @@ static void log_list(struct prune *p)
                         .slots = p->writes->applier->split.range.n,
                         .content = buf_bytes(&p->list),
                         .forever = p->is_last};
+    assert(g->role.leader && p->term == g->role.term);
+    assert(p->forked == p->writes->applier->split.forked && !p->writes->applier->mirror.is_on);
     if (p->writes->applier->state->applied < p->logged)
         return;
     if (g->turn->now < p->logged_ms + GAP_MS) {

@@ -1,5 +1,7 @@
 #include "relay.h"
 
+#include <assert.h>
+
 const struct map_step *relay_split(const struct group *g)
 {
     const struct map_step *s = g->turn->map ? split_under_way(g->turn->map) : NULL;
@@ -23,6 +25,7 @@ void relay_send(struct group *g, node_id to, Oneid__V1__Relay *r)
     struct turn *t = g->turn;
     const struct map_step *s = relay_split(g);
     struct buf message = {0};
+    assert(s && s->parent < s->shard);
     struct envelope e = {.type = MESSAGE_RELAY,
                          .shard = g->shard == s->parent ? s->shard : s->parent,
                          .epoch = t->epoch};

@@ -3,6 +3,8 @@
  * are deleted, so that a busy identity can still be sent in a merge. */
 #include "points.h"
 
+#include <assert.h>
+
 enum { BLOCK_FULL_BYTES = 1024, BLOCKS_KEPT = 512 };
 
 static struct bytes block_key(struct machine *m, uint64_t handle, uint32_t number)
@@ -59,6 +61,7 @@ void ledger_book(struct machine *m, uint64_t handle, struct fragment *f, const s
         if (t && t->has_ledger)
             append(m, handle, f, b.counter, &e);
     }
+    assert(r.ok); /* by bookings_are_valid */
 }
 
 struct bytes ledger_export(struct machine *m, uint64_t handle, const struct fragment *f)
@@ -69,6 +72,7 @@ struct bytes ledger_export(struct machine *m, uint64_t handle, const struct frag
 struct bytes ledger_export_newest(struct machine *m, uint64_t handle, const struct fragment *f,
                                   uint32_t rows)
 {
+    assert(rows <= ledger_rows(f));
     buf_reset(&m->join);
     for (uint32_t i = f->ledger_blocks - rows; i < f->ledger_blocks; i++) {
         struct bytes block = block_get(m, handle, i);
@@ -100,6 +104,7 @@ void ledger_import(struct machine *m, uint64_t handle, struct fragment *f, struc
     struct reader r = reader_of(entries);
     struct statement_entry e;
     name_id counter;
+    assert(f->ledger_blocks == 0);
     for (const uint8_t *start = r.p; ledger_next(&r, &counter, &e);) {
         struct bytes block = bytes_of(start, (size_t)(r.p - start));
         if (block.len < BLOCK_FULL_BYTES && reader_left(&r) > 0)
@@ -108,6 +113,7 @@ void ledger_import(struct machine *m, uint64_t handle, struct fragment *f, struc
         store_put(m->o.store, block_key(m, handle, f->ledger_blocks - 1), block);
         start = r.p;
     }
+    assert(r.ok); /* by ledger_check */
 }
 
 void ledger_drop(struct machine *m, uint64_t handle, const struct fragment *f)

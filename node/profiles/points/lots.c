@@ -1,11 +1,14 @@
 #include "points.h"
 
+#include <assert.h>
+
 /* A lot's sub is its last day plus this, big-endian, so that facts sort by day. */
 #define DAY_BIAS INT64_C(0x80000000)
 
 int32_t lot_last_day(const struct fact *lot)
 {
     int64_t biased = 0;
+    assert(lot->kind == FACT_LOT);
     for (size_t i = 0; i < 4; i++)
         biased = biased << 8 | lot->sub.data[i];
     return (int32_t)(biased - DAY_BIAS);
@@ -70,6 +73,7 @@ static int64_t lasting_debt(struct bytes view, struct bytes cover, name_id count
 static void credit(int64_t debt, const struct schema_trait *t, const struct booking *b, int32_t day,
                    struct facts_builder *out)
 {
+    assert(debt >= 0 && !b->is_spend);
     if (b->amount > debt)
         lots_add(out, t->id, schema_last_day(&t->expires, day), b->amount - debt);
 }
@@ -95,6 +99,7 @@ static void debit(struct bytes view, const struct booking *b, int32_t day,
 {
     struct lots_iter it = lots_of(view, b->counter);
     struct record_take t;
+    assert(b->amount < 0);
     for (int64_t open = wide_bounded(-(wide_t)b->amount); take_next(&it, day, &open, &t);)
         lots_add(out, t.counter, t.last_day, -t.amount);
 }
@@ -150,6 +155,7 @@ struct bytes lots_book(struct machine *m, struct bytes view, struct bytes cover,
         if (reader_left(&r) > 0)
             view = view_after(m, view, &b, lots);
     }
+    assert(r.ok); /* by bookings_are_valid */
     return all;
 }
 
@@ -211,6 +217,8 @@ struct bytes lots_cover(struct machine *m, struct bytes view, struct bytes cover
         if (lot_last_day(&lot.shown) < m->today)
             due = least(open, of_earlier > lot.paid ? of_earlier : lot.paid);
         wide_t pays = lot.amount < 0 ? lot.amount : least(lot.amount, due > 0 ? due : 0);
+        assert(pays <= lot.amount);        /* no lot stays negative */
+        assert(pays <= 0 || pays <= open); /* no debt is paid twice */
         open -= pays > 0 ? pays : 0;
         of_earlier -= pays;
         lot.shown.sum = lot.paid - pays;

@@ -3,6 +3,7 @@
 #include "points.h"
 #include "records.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* The most ledger rows that one statement reads, plus one for each identity. */
@@ -111,6 +112,7 @@ static void fill_entries(const struct lines *l, name_id counter, wide_t balance,
                          struct statement_account *a)
 {
     const struct line *lines = (const void *)l->array.data;
+    assert(lines_count(l) <= STATEMENT_ENTRIES_MAX);
     for (size_t i = lines_count(l); i-- > 0;) {
         if (lines[i].counter != counter)
             continue;

@@ -7,6 +7,8 @@
 #include "book.h"
 #include "machine_internal.h"
 
+#include <assert.h>
+
 enum { BOOK_VERSION = 1, BOUND_SIZE = 20 };
 /* The blocks of a large book are larger, because each change rewrites the directory. */
 enum { BLOCK_BYTES = 1536, BLOCKS_ABOUT = 256 };
@@ -38,6 +40,7 @@ static struct bytes pad_set(struct buf *pad, struct bytes b)
 /* Replaces `n` bytes at `at`. */
 static struct bytes pad_splice(struct buf *pad, size_t at, size_t n, struct bytes fresh)
 {
+    assert(at <= pad->len && n <= pad->len - at);
     (void)buf_reserve(pad, fresh.len + 1);
     memmove(pad->data + at + fresh.len, pad->data + at + n, pad->len - at - n);
     if (fresh.len > 0)
@@ -54,7 +57,10 @@ static struct book_pads *begin_change(struct book *b)
         b->cover = pad_set(&p->cover, b->cover);
         b->directory = pad_set(&p->directory, b->directory);
         b->tail = pad_set(&p->tail, b->tail);
+        p->number = b->number;
     }
+    assert(p->number == b->number); /* no other book has been changed meanwhile */
+    b->changes++;
     b->is_in_pads = b->is_changed = true;
     return p;
 }
@@ -124,6 +130,7 @@ size_t book_blocks(const struct book *b)
 
 static struct bytes block_key(const struct book *b, size_t i)
 {
+    assert(i < book_blocks(b));
     uint32_t number = bytes_load_u32(b->directory.data + i * BOUND_SIZE + 16);
     return key_of_part(b->m, 'F', b->number, 'h', number, 4);
 }
@@ -160,6 +167,7 @@ static void write_held(struct book *b)
     struct book_pads *p = &b->m->pads;
     if (b->held == 0)
         return;
+    assert(b->is_in_pads && p->number == b->number);
     size_t i = b->held - 1;
     b->held = 0;
     if (p->block.len > 0) {
@@ -190,8 +198,10 @@ void book_save(struct book *b)
     struct machine *m = b->m;
     if (!b->is_changed)
         return;
+    assert(!b->is_in_pads || m->pads.number == b->number);
     write_held(b);
     buf_reset(&m->row);
+    assert(b->directory.len % BOUND_SIZE == 0);
     buf_put_u8(&m->row, BOOK_VERSION);
     buf_put_u8(&m->row, b->is_covered);
     buf_put_varint(&m->row, b->bytes);
@@ -329,6 +339,8 @@ static void split(struct book *b, struct buf *pad)
     }
     if (cut == 0)
         return;
+    assert(pad == (b->held ? &m->pads.block : &m->pads.tail));
+    assert(cut < pad->len); /* the newest sheet stays */
     size_t i = b->held ? b->held - 1 : book_blocks(b);
     bytes_store_u32(bound + 16, b->next_block++);
     b->directory = pad_splice(&m->pads.directory, i * BOUND_SIZE, 0, bytes_of(bound, BOUND_SIZE));
@@ -358,6 +370,7 @@ static void replace(struct book *b, const struct sheet *s, struct bytes fresh)
 void book_put(struct book *b, const struct sheet *was, const struct sheet *now)
 {
     struct buf *encoded = &b->m->pads.sheet;
+    assert(!was || !now || was->place.hash == now->place.hash);
     if (was && (!now || sheet_place_compare(was->place, now->place) != 0))
         replace(b, was, bytes_of(NULL, 0));
     if (!now)
@@ -371,7 +384,10 @@ void book_put(struct book *b, const struct sheet *was, const struct sheet *now)
 
 struct book_walk book_older_than(struct book *b, const struct sheet_place *place)
 {
-    struct book_walk w = {b, true, place ? block_of(b, *place) : book_blocks(b), {0}, 0};
+    struct book_walk w = {.book = b,
+                          .is_newest_first = true,
+                          .block = place ? block_of(b, *place) : book_blocks(b),
+                          .changes = b->changes};
     size_t length;
     w.sheets = block_get(b, w.block);
     w.at = place ? seek(b, w.sheets, *place, &length) : w.sheets.len;
@@ -380,7 +396,8 @@ struct book_walk book_older_than(struct book *b, const struct sheet_place *place
 
 struct book_walk book_newer_than(struct book *b, const struct sheet_place *place)
 {
-    struct book_walk w = {b, false, place ? block_of(b, *place) : 0, {0}, 0};
+    struct book_walk w = {
+        .book = b, .block = place ? block_of(b, *place) : 0, .changes = b->changes};
     size_t length = 0;
     w.sheets = block_get(b, w.block);
     w.at = place ? seek(b, w.sheets, *place, &length) : 0;
@@ -402,6 +419,7 @@ static size_t last_of(struct bytes sheets)
 
 bool book_next(struct book_walk *w, struct sheet_head *out)
 {
+    assert(w->changes == w->book->changes);
     while (w->at == (w->is_newest_first ? 0 : w->sheets.len)) {
         if (w->block == (w->is_newest_first ? 0 : book_blocks(w->book)))
             return false;

@@ -12,6 +12,7 @@
 
 struct book_pads {
     struct buf facts, cover, directory, tail, block, sheet;
+    uint64_t number; /* of the book that lives in them */
 };
 void book_pads_free(struct book_pads *p);
 
@@ -27,6 +28,7 @@ struct book {
     uint32_t next_block;
     struct bytes directory, tail;
     bool is_in_pads, is_changed;
+    uint32_t changes;
     size_t held; /* 1 + the index of the block in the pads; 0: none */
 };
 
@@ -62,6 +64,7 @@ struct book_walk {
     size_t block;
     struct bytes sheets;
     size_t at;
+    uint32_t changes; /* the book's, when it began */
 };
 /* Beyond the place, which need not exist; NULL: from the newest or the oldest. */
 struct book_walk book_older_than(struct book *b, const struct sheet_place *place);

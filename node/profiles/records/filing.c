@@ -1,6 +1,8 @@
 #include "filing.h"
 #include "points.h"
 
+#include <assert.h>
+
 /* An import of old orders may be shuffled, so their later versions are awaited. */
 enum { GRACE_DAYS = 7 };
 
@@ -266,6 +268,7 @@ void filing_close(struct filing *f, struct profile *p)
 {
     struct book *b = &f->book;
     struct machine *m = b->m;
+    assert(p->rec.book == b->number);
     if (f->is_stale) {
         book_save(b);
         profile_set_view(p, profile_fold(m, &p->rec));

@@ -3,6 +3,8 @@
 
 #include <base/hash.h>
 
+#include <assert.h>
+
 enum { BOOK_BYTES_MAX = 16 << 20, REFUNDS_MAX = 100 };
 /* Each is compared with each line of its order. */
 enum { REFUND_LINES_MAX = 2 * EVENT_LINES_MAX };
@@ -275,6 +277,8 @@ static void pay_debts(struct machine *m, struct profile *p, uint64_t handle, str
 
 void records_file(struct machine *m, struct profile *p, uint64_t handle, struct records_plan *plan)
 {
+    assert(plan->refusal == ERR_OK && !(plan->is_kept && plan->is_left_out));
+    assert(plan->book.number == p->rec.book); /* the plan is not from before a merge */
     if (!plan->is_kept && !plan->book.is_covered)
         return;
     struct filing f = {.book = plan->book, .member = p->id};

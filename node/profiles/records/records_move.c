@@ -3,6 +3,7 @@
 #include "points.h"
 #include "records.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* Adds the sheets of another book; with `owners`, only their versions. */
@@ -138,10 +139,13 @@ uint64_t records_import(struct machine *m, struct profile *w, const struct recor
     inherit_cover(&f, is_covered, reader_bytes(&r));
     for (struct arena_mark mark = arena_mark(&m->scratch);
          sheet_next(&r, &h) && sheet_decode(&h, &m->scratch, &s); arena_rewind(&m->scratch, mark)) {
-        for (size_t i = 0; i < s.n; i++)
+        for (size_t i = 0; i < s.n; i++) {
+            assert(s.versions[i].owner < loser->n_ids); /* by records_are_valid */
             s.versions[i].owner = loser->ids[s.versions[i].owner].handle;
+        }
         common += filing_add(&f, &s);
     }
+    assert(r.ok && reader_left(&r) == 0); /* no sheet is left behind */
     filing_close(&f, w);
     return common;
 }

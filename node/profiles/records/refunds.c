@@ -3,6 +3,8 @@
 #include "standing.h"
 #include "record.h"
 
+#include <assert.h>
+
 struct refunding {
     struct standing *order;
     name_id amount, qty, sku;
@@ -151,6 +153,7 @@ static void lower_counters(struct refunding *r)
         wide_t left = c->amount;
         if (r->gross > 0)
             left = r->unnamed[i] < r->gross ? left * (r->gross - r->unnamed[i]) / r->gross : 0;
+        assert(left <= c->amount && r->named[i] >= 0); /* a refund adds no points */
         c->amount = left > r->named[i] ? (int64_t)(left - r->named[i]) : 0;
     }
 }

@@ -5,6 +5,7 @@
 
 #include <base/hash.h>
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum { VERSION_BYTES_ABOUT = 48, SPARE_BYTES_MAX = SHEET_BYTES_MAX / 2 };
@@ -82,6 +83,8 @@ bool sheet_check(const struct sheet *s)
 
 void sheet_put(struct buf *out, const struct sheet *s, struct buf *room)
 {
+    assert(s->n > 0 && s->kind <= SHEET_RETIRED); /* else it could not be decoded */
+    assert(out != room);
     buf_reset(room);
     buf_put_u64(room, s->place.hash);
     buf_put_zigzag(room, s->place.ts);
@@ -140,6 +143,15 @@ static int version_compare(const void *x, const void *y)
     return c ? c : COMPARE(a->owner, b->owner);
 }
 
+static bool is_in_order(const struct sheet *s)
+{
+    for (size_t i = 1; i < s->n; i++) {
+        if (version_compare(&s->versions[i - 1], &s->versions[i]) > 0)
+            return false;
+    }
+    return true;
+}
+
 /* --- groups --- */
 
 bool sheet_is_copy(const struct sheet_group *g, const struct sheet_version *v)
@@ -158,6 +170,7 @@ static bool may_revive(const struct sheet_version *v)
 
 struct sheet_group sheet_group_at(const struct sheet *s, size_t *at)
 {
+    assert(*at < s->n);
     struct sheet_group g = {.versions = &s->versions[*at], .n = 1};
     const struct sheet_version *voided = NULL, *revived = NULL;
     while (*at + g.n < s->n && group_compare(g.versions, &g.versions[g.n]) == 0)
@@ -199,6 +212,7 @@ const struct version *sheet_timing(const struct sheet *s)
         earliest = is_earlier(&v->v, earliest) ? &v->v : earliest;
         dated = is(v, VERSION_IS_DATED) && !sheet_is_copy(&all, v) ? &v->v : dated;
     }
+    assert(any);
     return dated ? dated : earliest ? earliest : any;
 }
 
@@ -304,6 +318,7 @@ static bool has_version(const struct sheet *s, const struct sheet_version *v)
 
 struct sheet sheet_unite(const struct sheet *a, const struct sheet *b, struct arena *arena)
 {
+    assert(!a || a->place.hash == b->place.hash);
     struct sheet s = sheet_like(b, (a ? a->n : 0) + b->n, arena);
     for (size_t i = 0; a && i < a->n; i++)
         s.versions[s.n++] = a->versions[i];
@@ -322,6 +337,7 @@ struct sheet sheet_unite(const struct sheet *a, const struct sheet *b, struct ar
         while ((s.n > SHEET_VERSIONS_KEPT || sheet_bytes(&s) > SPARE_BYTES_MAX) && drop_spare(&s))
             ;
     }
+    assert(s.n > 0 && is_in_order(&s));
     place_sheet(&s);
     return s;
 }
@@ -340,6 +356,7 @@ struct sheet sheet_of_owners(const struct sheet *s, const struct number_set *own
 
 struct sheet sheet_retired(const struct sheet *s, struct arena *arena)
 {
+    assert(s->kind != SHEET_PLAIN);
     struct sheet out = sheet_like(s, s->n, arena);
     for (size_t i = 0; i < s->n; i++) {
         struct sheet_version mark = {s->versions[i].owner,
@@ -349,5 +366,6 @@ struct sheet sheet_retired(const struct sheet *s, struct arena *arena)
     }
     out.key = bytes_of(NULL, 0);
     place_sheet(&out);
+    assert(out.kind == SHEET_RETIRED && sheet_place_compare(out.place, s->place) == 0);
     return out;
 }

@@ -1,6 +1,8 @@
 #include "standing.h"
 #include "points.h"
 
+#include <assert.h>
+
 /* --- reading --- */
 
 static struct record_values take_values(struct reader *r, struct arena *arena)
@@ -34,6 +36,7 @@ void standing_read(const struct version *v, struct arena *arena, struct standing
     out->counters = arena_must(arena, v->counters.len / COUNTER_BYTES_MIN * sizeof c);
     while (record_counter_next(&counters, &c))
         out->counters[out->n_counters++] = c;
+    assert(out->n_counters <= v->counters.len / COUNTER_BYTES_MIN);
 }
 
 static bool is_corrected(const struct sheet_group *g)
@@ -81,6 +84,7 @@ struct standing standing_of(const struct sheet *s, struct arena *arena)
     if (s->kind == SHEET_RETIRED)
         return out;
     read_groups(s, arena, &out);
+    assert((out.state == STANDING_AWAITED) == !out.best);
     if (out.best)
         standing_read(&out.best->v, arena, &out);
     if (out.n_refunds > 0) {
@@ -148,6 +152,7 @@ bool standing_counts_the_same(const struct standing *a, const struct standing *b
 struct behaviour standing_behaviour(const struct standing *s, size_t line, int sign)
 {
     struct behaviour b;
+    assert(line <= s->n_lines && (sign == 1 || sign == -1));
     b.event = line ? s->line_event : s->event;
     b.ts = s->ts;
     b.day = s->day;
@@ -213,6 +218,7 @@ static void add_takes(const struct standing *s, const struct record_counter *c, 
 
 void standing_add_sums(const struct standing *s, int sign, struct facts_builder *out)
 {
+    assert(sign == 1 || sign == -1);
     if (s->state != STANDING_STANDS)
         return;
     for (size_t i = 0; i < s->n_counters; i++) {

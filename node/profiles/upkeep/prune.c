@@ -5,6 +5,8 @@
 #include "cross.h"
 #include "erase.h"
 
+#include <assert.h>
+
 /* The work of one PRUNE, in rows. A profile takes several. */
 enum { PRUNE_ROWS = 512, ROWS_A_PROFILE = 4, PAGE_KEYS = 1024 };
 
@@ -96,6 +98,7 @@ static void prune_profile(struct machine *m, one_id id)
 {
     struct arena_mark mark = arena_mark(&m->scratch);
     struct profile p;
+    assert(!machine_owns(m, slot_of_one_id(id)));
     if (!profile_load_any(m, id, &p))
         return;
     if (p.rec.state == PROFILE_LIVE || (p.rec.state == PROFILE_MERGING && !p.rec.born_merging))

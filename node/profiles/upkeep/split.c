@@ -7,6 +7,7 @@
 
 #include <proto/generated.h>
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum { ROW_VERSION = 1 };
@@ -142,6 +143,7 @@ void machine_mirror_applied(struct machine *m, uint64_t index)
 {
     if (!m->mirror.is_on && !m->is_forking)
         return;
+    assert(index - m->mirror.applied <= 1); /* it skips no entry of the parent */
     m->is_forking = false;
     m->mirror.applied = index;
     put_mirror(m->o.store, &m->mirror, &m->row);
@@ -149,6 +151,7 @@ void machine_mirror_applied(struct machine *m, uint64_t index)
 
 void machine_mirror_forked(struct machine *m, uint64_t index)
 {
+    assert(!m->mirror.is_on && !m->is_forking);
     m->mirror.forked_at = index;
     m->mirror.forked_ms = m->clock;
     put_mirror(m->o.store, &m->mirror, &m->row);
@@ -211,6 +214,8 @@ static void fork_at(struct machine *m, slot_id border)
     struct machine_split *s = &m->split;
     struct slot_range was = s->range, lower = {was.first, (uint16_t)(border - was.first)};
     bool is_child = m->mirror.is_on && m->mirror.split == s->id;
+    assert(s->step == ONEID__V1__SPLIT_STEP_KIND__SPLIT_FORK);
+    assert(border > was.first && lower.n < was.n); /* each side has slots */
     give_share(&m->foreign.profiles, m->counters.profiles, was, border, is_child);
     give_share(&m->foreign.identities, m->counters.identities, was, border, is_child);
     give_share(&m->foreign.tombstones, m->counters.tombstones, was, border, is_child);
@@ -279,6 +284,7 @@ void split_step(struct machine *m, const struct command *c, struct arena *arena,
         reply_fail(out, ERR_INVALID, "the border of the split leaves one side without slots");
         return;
     }
+    assert(is_fork ? step->split == s->id : step->split >= s->id);
     if (step->split > s->id)
         s->kept_from = step->kind == ONEID__V1__SPLIT_STEP_KIND__SPLIT_READY ? step->kept_from : 0;
     s->id = step->split;

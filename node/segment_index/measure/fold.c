@@ -3,12 +3,15 @@
 #include "fold_keys.h"
 #include "kernels.h"
 
+#include <assert.h>
+
 enum { MASK_VALUES = 64 }; /* up to this many values of an enum, a word says which ones occur */
 
 wide_t fold_total(const struct fold *f, const struct scan_scope *scope)
 {
     struct scan s;
     wide_t total = 0;
+    assert(fold_is_additive(f->kind));
     for (scan_begin(&s, &f->rows, scope); scan_next(&s);) {
         const int64_t *sums = scan_sums(&s, f->sum);
         for (uint32_t i = 0; i < s.n; i++)
@@ -19,6 +22,7 @@ wide_t fold_total(const struct fold *f, const struct scan_scope *scope)
 
 bool fold_member(struct fold *f, const struct scan_scope *scope, int64_t *out)
 {
+    assert(!scope->among); /* else the rows of others would count */
     if (!fold_is_additive(f->kind))
         return fold_keys_member(f, scope, out);
     *out = wide_bounded(fold_total(f, scope));
@@ -67,6 +71,7 @@ static void keep_extremes(const struct fold *f, struct scan *s, uint64_t *at, ui
             at[s->lows[i]] = at[s->lows[i]] > day ? at[s->lows[i]] : day;
         return;
     }
+    assert((f->kind == FOLD_MIN || f->kind == FOLD_MAX) && f->sum >= 0);
     const int64_t *numbers = scan_numbers(s, f->sum);
     for (size_t i = 0, n = s->n; i < n; i++) {
         uint64_t key = (uint64_t)numbers[i] ^ flip, *best = &at[s->lows[i]];
@@ -129,6 +134,7 @@ static uint64_t finish_word(enum events_fold kind, uint64_t *at)
 void fold_chunk(struct fold *f, const struct scan_scope *scope, struct values *out)
 {
     const uint64_t *among = scope->among;
+    assert(among);
     if (f->kind == FOLD_TOP ||
         (f->kind == FOLD_DISTINCT && f->rows.metric->values[f->place].n > MASK_VALUES)) {
         memset(out->present, 0, sizeof out->present);

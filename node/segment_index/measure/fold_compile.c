@@ -1,6 +1,8 @@
 /* Resolves the fields, the conditions and the period of a measure. */
 #include "fold.h"
 
+#include <assert.h>
+
 /* -1: the field has no such column. */
 static int column_of(const struct metric *x, const int8_t *columns, const struct schema_field *f)
 {
@@ -33,6 +35,7 @@ static enum error_code compile_conditions(const struct measure_events *e, struct
     }
     if (e->fold == FOLD_MIN || e->fold == FOLD_MAX)
         is_known &= add_condition(s, &has_field);
+    assert(s->n_numbers <= e->n_wheres + 1);
     if (!is_known)
         return ERR_UNKNOWN_NAME;
     return has_enums ? filter_new(s->metric, e->wheres, e->n_wheres, arena, &s->filter) : ERR_OK;

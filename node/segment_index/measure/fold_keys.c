@@ -2,6 +2,8 @@
 
 #include "kernels.h"
 
+#include <assert.h>
+
 /* Rows are gathered by groups of neighbouring members, so that a group is sorted within the cache.
  */
 enum {
@@ -159,6 +161,7 @@ static bool judge(struct ledger *l, const struct entry *entries, size_t n, int64
             best = *s;
         *s = (struct slot){0};
     }
+    assert(is_total || keys == 0 || best.count > 0);
     f->has_debts |= debts < 0;
     *out = is_total ? keys : best.key;
     return is_total || keys > 0;
@@ -220,6 +223,7 @@ static void gather(struct ledger *l, const struct scan_scope *scope, struct grou
 /* Takes the last page off a group, and sets `*n` to its number of entries. */
 static const struct page *pop_page(const struct ledger *l, struct group *g, uint32_t *n)
 {
+    assert(g->n > 0 && g->last_page < l->n_pages);
     const struct page *page = (const struct page *)l->pages.at + g->last_page;
     *n = (g->n - 1) % PAGE_ROWS + 1;
     g->n -= *n;
@@ -246,6 +250,7 @@ static const struct entry *sort_group(struct ledger *l, struct group group, uint
         for (size_t i = 0; i < n; i++)
             sorted[--starts[page->members[i]]] = page->entries[i];
     }
+    assert(starts[0] == 0 && starts[GROUP_SIZE] == group.n); /* each entry has one place */
     return sorted;
 }
 

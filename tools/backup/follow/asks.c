@@ -2,6 +2,8 @@
 
 #include <proto/command.h>
 
+#include <assert.h>
+
 enum { ANSWER_MS = 5000 };
 
 /* `body` may be NULL. */
@@ -31,6 +33,7 @@ bool follow_next_message(struct follow *f, node_id *to, struct bytes *message)
 void ask_send(struct follow *f, struct ask *a, node_id to, shard_id shard,
               const Oneid__V1__Pull *pull)
 {
+    assert(a->id == 0);
     *a = (struct ask){
         .id = rng_u64(&f->rng) | 1, .node = to, .sent_ms = f->now, .due_ms = f->now + ANSWER_MS};
     asks_put(f, to, &(struct envelope){.type = MESSAGE_PULL, .shard = shard, .request_id = a->id},

@@ -6,6 +6,7 @@
 #include <base/iso_time.h>
 #include <proto/command.h>
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -56,6 +57,7 @@ static node_id source_of(const struct follow *f)
 static void begin_shard(struct follow *f, shard_id shard)
 {
     struct bases *b = &f->bases;
+    assert(shard < f->n_tails && f->tails[shard].phase == TAIL_FOLLOWING);
     b->phase = BASES_PROBING;
     b->shard = shard;
     b->base.n_shards = f->n_tails;
@@ -113,6 +115,7 @@ void bases_receive(struct follow *f, const struct envelope *e)
 {
     struct bases *b = &f->bases;
     struct error err;
+    assert(b->phase == BASES_PROBING);
     const Oneid__V1__Pulled *p = ask_read_pulled(f, e, &err);
     if (!p) {
         bases_refused(f, &err);
@@ -175,6 +178,7 @@ static void await_cut(struct follow *f)
     struct bases *b = &f->bases;
     struct error err;
     if (rounds_cut_ms(f) >= b->goal_ms) {
+        assert(b->shard + 1U == f->n_tails && b->base.n_shards == f->n_tails); /* each has a copy */
         follow_queue(f, FOLLOW_PUT_BASE)->base = &b->base;
         return;
     }
@@ -191,6 +195,7 @@ static void await_cut(struct follow *f)
 static void on_base_stored(struct follow *f)
 {
     struct bases *b = &f->bases;
+    assert(b->phase == BASES_CUTTING);
     b->newest_id = b->base.id;
     b->phase = BASES_PRUNING;
     f->restorable_ms = rounds_cut_ms(f);
@@ -319,6 +324,8 @@ static void on_failure(struct follow *f, const struct follow_job *job)
 
 void bases_job_done(struct follow *f, struct follow_job *job)
 {
+    assert(job->kind != FOLLOW_COPY || f->bases.phase == BASES_COPYING);
+    assert(job->kind != FOLLOW_LIST || f->bases.phase == BASES_UNKNOWN);
     if (job->error.code != ERR_OK) {
         on_failure(f, job);
         return;

@@ -3,6 +3,7 @@
 #include <base/alloc.h>
 #include <cluster/generation.h>
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum { MAP_MS = 1000, ENDING_MS = 4000, RELEASING_MS = 2000, LOOK_AGAIN_MS = 2000 };
@@ -21,6 +22,11 @@ bool follow_is_due(struct follow *f, msec_t at)
 
 /* --- phases --- */
 
+static bool has_no_job(const struct follow *f)
+{
+    return f->lanes[LANE_LOG] == LANE_FREE && f->lanes[LANE_BASES] == LANE_FREE;
+}
+
 static void free_tails(struct follow *f)
 {
     for (size_t i = 0; i < f->n_tails; i++) {
@@ -37,6 +43,7 @@ static void free_tails(struct follow *f)
  * before the child has a tail. */
 static void fit_tails(struct follow *f)
 {
+    assert(f->n_tails <= f->map.n_shards);
     for (size_t i = f->n_tails; i < f->map.n_shards; i++)
         f->tails[f->n_tails++] =
             (struct tail){.shard = (shard_id)i, .leader = f->map.shards[i].holders[0].node};
@@ -48,6 +55,7 @@ static void begin(struct follow *f)
 {
     struct follow_job *job = &f->jobs[LANE_LOG];
     size_t n = CLUSTER_SHARDS_MAX;
+    assert(has_no_job(f)); /* jobs borrow from the tails */
     free_tails(f);
     f->phase = FOLLOW_CLAIMING;
     f->generation = generation_of_epoch(f->map.epoch);
@@ -66,6 +74,7 @@ static void begin(struct follow *f)
 
 static void move(struct follow *f, enum follow_phase to, msec_t patience_ms)
 {
+    assert(f->phase != FOLLOW_DONE);
     f->phase = to;
     f->end_ms = f->now + patience_ms;
     f->due_ms = f->now;
@@ -170,6 +179,8 @@ struct follow_job *follow_queue(struct follow *f, enum follow_job_kind kind)
 {
     unsigned lane = kind <= FOLLOW_PUT_ROUND ? LANE_LOG : LANE_BASES;
     struct follow_job *job = &f->jobs[lane];
+    assert(f->lanes[lane] == LANE_FREE);
+    assert(kind == FOLLOW_GET_ENDS || f->now < f->lease_end_ms); /* one writer at a time */
     f->lanes[lane] = LANE_QUEUED;
     job->kind = kind;
     job->lane = lane;
@@ -226,6 +237,7 @@ static void note_failed_job(struct follow *f, const struct follow_job *job)
 
 void follow_job_done(struct follow *f, msec_t now, struct follow_job *job)
 {
+    assert(job == &f->jobs[job->lane] && f->lanes[job->lane] == LANE_OUT);
     f->now = now;
     f->lanes[job->lane] = LANE_FREE;
     if (f->phase == FOLLOW_RELEASING && job->lane == LANE_LOG)
@@ -293,11 +305,6 @@ static bool are_all(const struct follow *f, enum tail_phase phase)
             return false;
     }
     return true;
-}
-
-static bool has_no_job(const struct follow *f)
-{
-    return f->lanes[LANE_LOG] == LANE_FREE && f->lanes[LANE_BASES] == LANE_FREE;
 }
 
 /* The archive's ends are read when no earlier writer can move them any more. */

@@ -2,6 +2,8 @@
  * meanwhile, so memory holds two rounds at most; the rest waits in the nodes' logs. */
 #include "follow_internal.h"
 
+#include <assert.h>
+
 enum {
     CYCLE_MS = 5000, /* at most: marks renew the lease */
     LEASE_CYCLES = 3,
@@ -93,9 +95,12 @@ static msec_t next_cycle_ms(const struct follow *f, const struct survey *s)
 static void close_round(struct follow *f)
 {
     struct archive_round *r = &f->jobs[LANE_LOG].round;
+    assert(!f->has_round);
     r->n_shards = f->n_tails;
     for (struct tail *t = f->tails; t < f->tails + f->n_tails; t++) {
         struct archive_part *part = &r->parts[t->shard];
+        assert(t->is_proven && t->storing.len == 0);
+        f->buffered_bytes -= t->entries.len;
         t->storing = t->entries;
         t->entries = (struct buf){0};
         if (t->storing.len > 0)
@@ -107,7 +112,7 @@ static void close_round(struct follow *f)
             *part = (struct archive_part){.first = t->pulled.index + 1, .last = t->pulled};
         part->fork = t->fork;
     }
-    f->buffered_bytes = 0;
+    assert(f->buffered_bytes == 0);
     f->has_round = true;
     if (f->cycle_ms >= f->round_ms)
         f->round_ms = f->cycle_ms + f->o.every_ms;
@@ -142,6 +147,7 @@ void rounds_step(struct follow *f)
 
 void rounds_stored(struct follow *f, const struct follow_job *job)
 {
+    assert(f->has_round && job->round.n_shards <= f->n_tails);
     if (job->error.code != ERR_OK) {
         f->store_ms = f->now + STORE_AGAIN_MS;
         return;

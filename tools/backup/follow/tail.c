@@ -5,6 +5,8 @@
 #include <cluster/generation.h>
 #include <state/batch.h>
 
+#include <assert.h>
+
 enum {
     HINT_MS = 5,         /* before the leader that a node has named is asked */
     RIVAL_MS = 500,      /* between claims, while another writer's lease lasts */
@@ -19,6 +21,7 @@ static const struct map_shard *place_of(const struct follow *f, const struct tai
 
 static void end_ask(struct follow *f, struct tail *t, msec_t pause_ms)
 {
+    assert(t->ask.id != 0 && (t->is_marking || f->n_pulls > 0));
     f->n_pulls -= !t->is_marking;
     ask_end(f, &t->ask, pause_ms);
 }
@@ -240,6 +243,7 @@ static void send_pull(struct follow *f, struct tail *t)
     Oneid__V1__Pull pull = {GENERATED(pull), .slots = t->range.n,
                             .from =
                                 t->phase == TAIL_FOLLOWING ? t->pulled.index + t->is_checked : 0};
+    assert(f->n_pulls < FOLLOW_PULLS_MAX);
     t->is_marking = t->owes_pull = false;
     f->n_pulls++;
     ask_send(f, &t->ask, node, t->shard, &pull);
@@ -252,6 +256,7 @@ static struct archive_point point_of(const Oneid__V1__Pulled *p)
 
 static void begin(struct tail *t, const Oneid__V1__Pulled *p)
 {
+    assert(t->entries.len == 0 && t->storing.len == 0); /* no part of a round spans a gap */
     t->pulled = point_of(p);
     t->begun_at = p->applied;
     t->phase = TAIL_FOLLOWING;
@@ -262,6 +267,7 @@ static void begin(struct tail *t, const Oneid__V1__Pulled *p)
 static void begin_at_fork(const struct follow *f, struct tail *t, const Oneid__V1__Pulled *p)
 {
     const struct map_origin *origin = &place_of(f, t)->origin;
+    assert(t->entries.len == 0 && t->pulled.index == 0);
     t->fork = (struct archive_fork){.split = origin->split,
                                     .parent_index = origin->index,
                                     .index = p->forked_at,
@@ -348,6 +354,7 @@ static void on_pulled(struct follow *f, struct tail *t, const Oneid__V1__Pulled 
             t->wants_mark = true; /* this replica is behind */
         return;
     }
+    assert(t->phase == TAIL_FOLLOWING);
     if (!t->is_checked && !is_same_log(f, t, p, &r)) {
         fail_as_foreign(f, t);
     } else if (p->entries.len == 0 && t->n_trimmed > 0) {
