@@ -1,5 +1,7 @@
 #include <base/clock.h>
 
+#include <base/file.h>
+
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,13 +43,8 @@ usec_t clock_thread_us(void)
 /* A zone file begins with "TZif" (RFC 8536); other files in the tz database do not. */
 static int is_zone_file(const char *path)
 {
-    char magic[4];
-    FILE *f = fopen(path, "rbe");
-    if (!f)
-        return 0;
-    int yes = fread(magic, 1, sizeof magic, f) == sizeof magic && memcmp(magic, "TZif", 4) == 0;
-    (void)fclose(f);
-    return yes;
+    char magic[sizeof "TZif"];
+    return file_read_start(path, magic, sizeof magic, NULL) == 0 && strcmp(magic, "TZif") == 0;
 }
 
 int clock_has_timezone(const char *zone)

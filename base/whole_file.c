@@ -1,6 +1,8 @@
 #define _XOPEN_SOURCE 700 /* NOLINT: libc requires it for realpath */
 #include <base/whole_file.h>
 
+#include <base/file.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -76,14 +78,10 @@ enum error_code whole_file_keep(struct whole_file *f, struct error *err)
         sys = errno;
         ok = false;
     }
-    f->out = NULL;
-    if (ok && f->temporary && rename(f->temporary, f->path) != 0) {
-        sys = errno;
-        ok = false;
-    }
-    enum error_code rc = ok ? ERR_OK : error_set_sys(err, ERR_IO, sys, "writing %s", f->path);
-    if (!ok && f->temporary)
-        (void)unlink(f->temporary);
+    int renaming = f->temporary ? file_replace(f->temporary, f->path, ok) : 0;
+    enum error_code rc =
+        ok && !renaming ? ERR_OK
+                        : error_set_sys(err, ERR_IO, ok ? renaming : sys, "writing %s", f->path);
     clear(f);
     return rc;
 }

@@ -9,6 +9,7 @@
  * before its write, the others from after they saw it. */
 #include "resend.h"
 
+#include <base/file.h>
 #include <begin/begin.h>
 #include <metrics/metrics.h>
 #include <push/push.h>
@@ -353,13 +354,10 @@ static enum error_code read_secrets(struct webhook *w, struct error *err)
     const char *path = w->config->secret_file;
     char text[SECRET_FILE_MAX + 1];
     struct secrets secrets;
-    FILE *f = fopen(path, "re");
-    if (!f)
-        return error_set_sys(err, ERR_IO, errno, "webhook %s: cannot read %s", w->config->name,
-                             path);
-    size_t len = fread(text, 1, SECRET_FILE_MAX, f);
-    (void)fclose(f);
-    text[len] = '\0';
+    size_t len;
+    int sys = file_read_start(path, text, sizeof text, &len);
+    if (sys)
+        return error_set_sys(err, ERR_IO, sys, "webhook %s: cannot read %s", w->config->name, path);
     if (len == SECRET_FILE_MAX || !secrets_parse(text, &secrets))
         return error_set(err, ERR_CONFIG,
                          "webhook %s: %s: expected 1 to 4 lines of whsec_ and 24 to 64 bytes in "

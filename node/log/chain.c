@@ -3,6 +3,8 @@
 #include "frame.h"
 #include "janitor.h"
 
+#include <base/file.h>
+
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -162,11 +164,11 @@ static int write_large(const struct chain_file *file, struct buf *frame, size_t 
     uint8_t *aligned = frame->data + -(uintptr_t)frame->data % FRAME_BLOCK;
     memmove(aligned, frame->data, frame->len);
     (void)fcntl(file->fd, F_SETFL, O_DIRECT);
-    int sys = log_file_write(file->fd, file->end, bytes_of(aligned, frame->len), written);
+    int sys = file_write_at(file->fd, file->end, bytes_of(aligned, frame->len), written);
     (void)fcntl(file->fd, F_SETFL, 0);
     if (sys == EINVAL)
-        sys = log_file_write(file->fd, file->end + *written,
-                             bytes_of(aligned + *written, frame->len - *written), &more);
+        sys = file_write_at(file->fd, file->end + *written,
+                            bytes_of(aligned + *written, frame->len - *written), &more);
     *written += more;
     return sys;
 }
@@ -180,7 +182,7 @@ static enum error_code write_frame(struct chain *c, const struct chain_file *fil
     assert(file->end + frame->len <= file->size);
     int sys = frame->len > frame_round_up(c->least_bytes / LARGE_SHARE)
                   ? write_large(file, frame, &written)
-                  : log_file_write(file->fd, file->end, buf_bytes(frame), &written);
+                  : file_write_at(file->fd, file->end, buf_bytes(frame), &written);
     /* A copy-on-write file system can run out of space inside an allocated file. */
     if (sys != 0 && log_file_zero(file->fd, file->end, written) != 0)
         return log_folder_break(f, sys, "cannot take back a partial write", err);

@@ -1,5 +1,6 @@
 #include "log_folder.h"
 
+#include <base/file.h>
 #include <base/hash.h>
 
 #include <dirent.h>
@@ -25,38 +26,13 @@ struct log_name log_name_of(uint64_t segment)
     return name;
 }
 
-int log_file_read(int fd, uint64_t offset, void *out, size_t len)
-{
-    for (size_t done = 0; done < len;) {
-        ssize_t n = pread(fd, (uint8_t *)out + done, len - done, (off_t)(offset + done));
-        if (n > 0)
-            done += (size_t)n;
-        else if (n == 0 || errno != EINTR)
-            return n == 0 ? ENODATA : errno;
-    }
-    return 0;
-}
-
-int log_file_write(int fd, uint64_t offset, struct bytes data, size_t *written)
-{
-    for (*written = 0; *written < data.len;) {
-        ssize_t n =
-            pwrite(fd, data.data + *written, data.len - *written, (off_t)(offset + *written));
-        if (n > 0)
-            *written += (size_t)n;
-        else if (n == 0 || errno != EINTR)
-            return n == 0 ? ENOSPC : errno;
-    }
-    return 0;
-}
-
 int log_file_zero(int fd, uint64_t offset, uint64_t len)
 {
     static const uint8_t ZEROS[1 << 16];
     int sys = 0;
     for (size_t n = 0; len > 0 && sys == 0; offset += n, len -= n)
-        sys = log_file_write(fd, offset, bytes_of(ZEROS, len < sizeof ZEROS ? len : sizeof ZEROS),
-                             &n);
+        sys =
+            file_write_at(fd, offset, bytes_of(ZEROS, len < sizeof ZEROS ? len : sizeof ZEROS), &n);
     return sys;
 }
 
@@ -97,7 +73,7 @@ enum error_code log_folder_put_span(struct log_folder *f, struct log_span span, 
     buf_put_u64(&b, span.last);
     buf_put_u64(&b, span.sealed);
     buf_put_u64(&b, hash64(buf_bytes(&b)));
-    int sys = log_file_write(f->manifest_fd, 0, buf_bytes(&b), &written);
+    int sys = file_write_at(f->manifest_fd, 0, buf_bytes(&b), &written);
     buf_free(&b);
     if (sys != 0 && written > 0)
         return log_folder_break(f, sys, "cannot write the whole manifest", err);
@@ -112,7 +88,7 @@ enum error_code log_folder_put_span(struct log_folder *f, struct log_span span, 
 static enum error_code read_manifest(struct log_folder *f, struct error *err)
 {
     uint8_t data[MANIFEST_BYTES] = {0};
-    int sys = log_file_read(f->manifest_fd, 0, data, sizeof data);
+    int sys = file_read_at(f->manifest_fd, 0, data, sizeof data);
     if (sys != 0 && sys != ENODATA)
         return log_folder_break(f, sys, "cannot read the manifest", err);
     if (sys != 0 || memcmp(data, MAGIC, MAGIC_BYTES) != 0 ||
@@ -145,8 +121,7 @@ static enum error_code sync_parent(struct log_folder *f, struct error *err)
     int fd = openat(f->fd, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return log_folder_fail(f, errno, "cannot open the parent folder", err);
-    int sys = fsync(fd) == 0 ? 0 : errno;
-    (void)close(fd);
+    int sys = file_sync_and_close(fd);
     return sys ? log_folder_break(f, sys, "cannot sync the parent folder", err) : ERR_OK;
 }
 
@@ -208,7 +183,7 @@ static enum error_code lock_folder(struct log_folder *f, const char *path, struc
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     if (mkdir(path, 0700) != 0 && errno != EEXIST)
         return log_folder_fail(f, errno, "cannot make the folder", err);
-    f->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    f->fd = file_open_folder(path);
     if (f->fd >= 0)
         f->lock_fd = openat(f->fd, "owner.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (f->lock_fd < 0)

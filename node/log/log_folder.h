@@ -46,9 +46,7 @@ enum error_code log_folder_break(struct log_folder *f, int sys, const char *doin
 enum error_code log_folder_fail(struct log_folder *f, int sys, const char *doing,
                                 struct error *err);
 
-/* Any thread. Each returns 0 or an errno. */
-int log_file_read(int fd, uint64_t offset, void *out, size_t len); /* ENODATA: the file ends */
-int log_file_write(int fd, uint64_t offset, struct bytes data, size_t *written);
+/* Any thread. Returns 0 or an errno. */
 int log_file_zero(int fd, uint64_t offset, uint64_t len);
 
 #endif

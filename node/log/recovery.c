@@ -2,6 +2,8 @@
 
 #include "frame.h"
 
+#include <base/file.h>
+
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -28,7 +30,7 @@ static enum error_code load(const struct chain *c, uint64_t segment, int *fd, st
     *fd = openat(c->folder.fd, name.text, O_RDWR | O_CLOEXEC);
     int sys = *fd >= 0 && fstat(*fd, &st) == 0 ? 0 : errno;
     if (sys == 0)
-        sys = log_file_read(*fd, 0, buf_reserve(data, (size_t)st.st_size), (size_t)st.st_size);
+        sys = file_read_at(*fd, 0, buf_reserve(data, (size_t)st.st_size), (size_t)st.st_size);
     if (sys == 0) {
         data->len = (size_t)st.st_size;
         return ERR_OK;
@@ -181,9 +183,9 @@ static int rewrite_last_frame(const struct chain *c, const struct chain_file *he
     size_t written;
     for (uint64_t at = head->end; at > c->folder.span.sealed;) {
         at -= FRAME_BLOCK;
-        int sys = log_file_read(head->fd, at, block, sizeof block);
+        int sys = file_read_at(head->fd, at, block, sizeof block);
         if (sys == 0)
-            sys = log_file_write(head->fd, at, bytes_of(block, sizeof block), &written);
+            sys = file_write_at(head->fd, at, bytes_of(block, sizeof block), &written);
         if (sys != 0 || frame_length(block, frame_key(c->folder.salt, c->folder.span.last, at)) > 0)
             return sys;
     }

@@ -4,6 +4,7 @@
 #include "frame.h"
 #include "recovery.h"
 
+#include <base/file.h>
 #include <base/hash.h>
 
 #include <assert.h>
@@ -120,7 +121,7 @@ static enum error_code fetch(const struct wal *w, uint16_t shard, uint64_t index
         return ERR_OK;
     }
     uint8_t *to = buf_reserve(out, p->size);
-    int sys = log_file_read(chain_file(c, p->segment)->fd, p->offset, to, p->size);
+    int sys = file_read_at(chain_file(c, p->segment)->fd, p->offset, to, p->size);
     if (sys != 0)
         return error_set_sys(err, ERR_IO, sys, "%s/%s: cannot read", c->folder.path,
                              log_name_of(p->segment).text);

@@ -1,5 +1,7 @@
 #include "config_internal.h"
 
+#include <base/file.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -235,21 +237,9 @@ enum error_code config_read_file(const char *path, struct buf *out, struct error
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return error_set_sys(err, ERR_IO, errno, "%s: cannot be opened", path);
-    enum error_code rc = ERR_OK;
-    while (out->len <= CONFIG_FILE_MAX) {
-        size_t room = CONFIG_FILE_MAX + 1 - out->len;
-        ssize_t n = read(fd, buf_reserve(out, room), room);
-        if (n == 0)
-            break;
-        if (n > 0)
-            out->len += (size_t)n;
-        else if (errno != EINTR) {
-            rc = error_set_sys(err, ERR_IO, errno, "%s: cannot be read", path);
-            break;
-        }
-    }
+    int sys = file_read_rest(fd, CONFIG_FILE_MAX + 1, out);
     (void)close(fd);
-    return rc;
+    return sys ? error_set_sys(err, ERR_IO, sys, "%s: cannot be read", path) : ERR_OK;
 }
 
 enum error_code cluster_config_open(const char *path, struct cluster_config **out,

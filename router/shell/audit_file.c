@@ -1,5 +1,7 @@
 #include "audit_file.h"
 
+#include <base/file.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -40,7 +42,7 @@ static void sync_and_close(const struct audit_file *f, int fd)
 static void sync_lines(const struct audit_file *f, int fd)
 {
     sync_and_close(f, fd);
-    int folder = open(f->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int folder = file_open_folder(f->folder);
     if (folder >= 0) /* else it was moved away, or descriptors are short */
         sync_and_close(f, folder);
 }

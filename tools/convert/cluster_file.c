@@ -1,5 +1,7 @@
 #include "cluster_file.h"
 
+#include <base/file.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
@@ -21,12 +23,10 @@ static bool has_key(struct bytes schema)
 /* NULL: the line would not be a key of the file, as after a flow mapping or an end marker. */
 static struct cluster_config *parse_with_line(int fd, const char *path)
 {
-    enum { PIECE_BYTES = 4096 };
     struct cluster_config *config = NULL;
     struct buf text = {0};
     struct error err;
-    for (ssize_t n; (n = read(fd, buf_reserve(&text, PIECE_BYTES), PIECE_BYTES)) > 0;)
-        text.len += (size_t)n;
+    (void)file_read_rest(fd, SIZE_MAX, &text);
     buf_put(&text, LINE, sizeof LINE - 1);
     if (cluster_config_parse(path, buf_bytes(&text), &config, &err) == ERR_OK &&
         !config->is_strict) {

@@ -1,5 +1,6 @@
 #include <load/processes.h>
 
+#include <base/file.h>
 #include <load/result_json.h>
 
 #include <errno.h>
@@ -63,38 +64,6 @@ static void give_signals_back(const struct sigaction before[PASSED_ON + 1])
     sigaction(SIGPIPE, &before[PASSED_ON], NULL);
 }
 
-/* --- whole reads and writes --- */
-
-static bool read_all(int fd, void *out, size_t n)
-{
-    char *at = out;
-    while (n) {
-        ssize_t got = read(fd, at, n);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got <= 0)
-            return false;
-        at += got;
-        n -= (size_t)got;
-    }
-    return true;
-}
-
-static bool write_all(int fd, const void *from, size_t n)
-{
-    const char *at = from;
-    while (n) {
-        ssize_t put = write(fd, at, n);
-        if (put < 0 && errno == EINTR)
-            continue;
-        if (put <= 0)
-            return false;
-        at += put;
-        n -= (size_t)put;
-    }
-    return true;
-}
-
 /* --- in the child --- */
 
 struct pipes {
@@ -105,7 +74,8 @@ static usec_t await_start(void *ctx)
 {
     const struct pipes *p = ctx;
     usec_t start = 0;
-    if (!write_all(p->to_parent, "r", 1) || !read_all(p->from_parent, &start, sizeof start))
+    if (file_write(p->to_parent, bytes_of_str("r")) != 0 ||
+        file_read(p->from_parent, &start, sizeof start) != 0)
         return 0;
     return start;
 }
@@ -194,7 +164,7 @@ static enum error_code start_all(struct driver *driver, struct error *err)
     char ready;
     for (uint32_t i = 0; i < driver->n; i++) {
         char text[sizeof err->msg] = "";
-        if (read_all(driver->children[i].from, &ready, 1) && ready == 'r')
+        if (file_read(driver->children[i].from, &ready, 1) == 0 && ready == 'r')
             continue;
         ssize_t n = read(driver->children[i].from, text, sizeof text - 1);
         text[n > 0 ? n : 0] = 0;
@@ -203,7 +173,7 @@ static enum error_code start_all(struct driver *driver, struct error *err)
     }
     usec_t start = clock_mono_us() + HEAD_START_US;
     for (uint32_t i = 0; i < driver->n; i++)
-        (void)write_all(driver->children[i].to, &start, sizeof start);
+        (void)file_write(driver->children[i].to, bytes_of(&start, sizeof start));
     return ERR_OK;
 }
 

@@ -1,5 +1,6 @@
 #include "fileio.h"
 
+#include <base/file.h>
 #include <base/trickle.h>
 
 #include <errno.h>
@@ -19,26 +20,16 @@ enum error_code fileio_path(const char *path, const char *suffix, char *out, str
 
 enum error_code fileio_read(int fd, uint8_t *out, size_t len, struct error *err)
 {
-    for (size_t done = 0; done < len;) {
-        ssize_t n = read(fd, out + done, len - done);
-        if (n == 0)
-            return error_set(err, ERR_CORRUPT, "a file of the index is cut off");
-        if (n < 0 && errno != EINTR)
-            return error_set_sys(err, ERR_IO, errno, "reading the index");
-        done += n < 0 ? 0 : (size_t)n;
-    }
-    return ERR_OK;
+    int sys = file_read(fd, out, len);
+    if (sys == ENODATA)
+        return error_set(err, ERR_CORRUPT, "a file of the index is cut off");
+    return sys ? error_set_sys(err, ERR_IO, sys, "reading the index") : ERR_OK;
 }
 
 enum error_code fileio_write(int fd, struct bytes data, struct error *err)
 {
-    for (size_t done = 0; done < data.len;) {
-        ssize_t n = write(fd, data.data + done, data.len - done);
-        if (n < 0 && errno != EINTR)
-            return error_set_sys(err, ERR_IO, errno, "writing the index");
-        done += n < 0 ? 0 : (size_t)n;
-    }
-    return ERR_OK;
+    int sys = file_write(fd, data);
+    return sys ? error_set_sys(err, ERR_IO, sys, "writing the index") : ERR_OK;
 }
 
 enum error_code fileio_sync(int fd, const atomic_bool *is_urgent, struct error *err)
@@ -58,14 +49,11 @@ enum error_code fileio_sync_folder(const char *path, struct error *err)
         return error_set(err, ERR_INVALID, "the index file's path is too long");
     memcpy(folder, slash ? path : ".", len);
     folder[len] = '\0';
-    int fd = open(len > 0 ? folder : "/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int fd = file_open_folder(len > 0 ? folder : "/");
     if (fd < 0)
         return error_set_sys(err, ERR_IO, errno, "opening the index's folder");
-    enum error_code code = ERR_OK;
-    if (fsync(fd) != 0)
-        code = error_set_sys(err, ERR_IO, errno, "syncing the index's folder");
-    (void)close(fd);
-    return code;
+    int sys = file_sync_and_close(fd);
+    return sys ? error_set_sys(err, ERR_IO, sys, "syncing the index's folder") : ERR_OK;
 }
 
 int fileio_hold(const char *path)
@@ -110,12 +98,10 @@ enum error_code fileio_draft_close(struct fileio_draft *d, enum error_code code,
         code = fileio_sync(d->fd, is_urgent, err);
     if (close(d->fd) != 0 && code == ERR_OK)
         code = error_set_sys(err, ERR_IO, errno, "closing the index file");
-    if (code == ERR_OK && rename(d->temporary, d->path) != 0)
-        code = error_set_sys(err, ERR_IO, errno, "renaming the index file");
-    if (code == ERR_OK)
-        return fileio_sync_folder(d->path, err);
-    (void)unlink(d->temporary);
-    return code;
+    int sys = file_replace(d->temporary, d->path, code == ERR_OK);
+    if (sys)
+        return error_set_sys(err, ERR_IO, sys, "renaming the index file");
+    return code == ERR_OK ? fileio_sync_folder(d->path, err) : code;
 }
 
 static enum error_code map_all(int fd, struct fileio_map *out, struct error *err)

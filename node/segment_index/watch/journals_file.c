@@ -4,13 +4,15 @@
 #include "index_internal.h"
 #include "watch_keep.h"
 
+#include <base/file.h>
 #include <base/hash.h>
 
 #include <errno.h>
-#include <stdio.h>
+#include <fcntl.h>
+#include <unistd.h>
 
 static const char MAGIC[] = "ONEIDWJ\n";
-enum { MAGIC_BYTES = 8, VERSION = 1, SUM_BYTES = 8, READ_BYTES = 1 << 16 };
+enum { MAGIC_BYTES = 8, VERSION = 1, SUM_BYTES = 8 };
 
 static void put_header(uint64_t cluster_id, uint16_t shard, struct buf *out)
 {
@@ -54,16 +56,13 @@ enum error_code index_save_journals(struct index *ix, const char *path, uint64_t
 
 static enum error_code read_file(const char *path, struct buf *out, struct error *err)
 {
-    FILE *f = fopen(path, "rbe");
-    if (!f)
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
         return error_set_sys(err, errno == ENOENT ? ERR_NOT_FOUND : ERR_IO, errno,
                              "opening the journals");
-    for (size_t n; (n = fread(buf_reserve(out, READ_BYTES), 1, READ_BYTES, f)) > 0;)
-        out->len += n;
-    enum error_code code =
-        ferror(f) ? error_set_sys(err, ERR_IO, errno, "reading the journals") : ERR_OK;
-    (void)fclose(f);
-    return code;
+    int sys = file_read_rest(fd, SIZE_MAX, out);
+    (void)close(fd);
+    return sys ? error_set_sys(err, ERR_IO, sys, "reading the journals") : ERR_OK;
 }
 
 static enum error_code take_file(struct bytes file, struct bytes header, struct buf *kept,

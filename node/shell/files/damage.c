@@ -1,5 +1,6 @@
 #include "damage.h"
 
+#include <base/file.h>
 #include <base/restart.h>
 
 #include <fcntl.h>
@@ -8,25 +9,10 @@
 
 static const char NOTE[] = "damaged";
 
-static void sync_folder(const struct shard_folder *f)
-{
-    int fd = open(f->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0) {
-        (void)fsync(fd);
-        (void)close(fd);
-    }
-}
-
 void damage_note(const struct shard_folder *f, const char *why)
 {
-    int fd = open(shard_folder_file(f, NOTE).text, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return;
-    ssize_t n = write(fd, why, strlen(why));
-    (void)n;
-    (void)fsync(fd);
-    (void)close(fd);
-    sync_folder(f);
+    (void)file_write_synced(shard_folder_file(f, NOTE).text, O_TRUNC, bytes_of_str(why));
+    (void)file_sync_path(f->path);
 }
 
 bool damage_recall(const struct shard_folder *f, struct error *why)
@@ -44,7 +30,7 @@ bool damage_recall(const struct shard_folder *f, struct error *why)
 void damage_forget(const struct shard_folder *f)
 {
     if (unlink(shard_folder_file(f, NOTE).text) == 0)
-        sync_folder(f);
+        (void)file_sync_path(f->path);
 }
 
 void damage_found(struct process *p, const char *event, shard_id shard, const struct error *why)

@@ -1,5 +1,6 @@
 #include "node_folder.h"
 
+#include <base/file.h>
 #include <core/membership/meta.h>
 #include <restored/restored.h>
 
@@ -14,29 +15,13 @@
 static const char MEMBERS_NAME[] = "members", RULES_NAME[] = "rules";
 static const msec_t EPOCH_MS = INT64_C(1577836800000); /* 2020-01-01 */
 
-/* mkdir -p, 0700. */
-static enum error_code make_folder(const char *path, struct error *err)
-{
-    char part[600];
-    size_t n = strlen(path);
-    if (n >= sizeof part)
-        return error_set(err, ERR_USAGE, "the path of the data folder is too long");
-    for (size_t i = 1; i <= n; i++) {
-        if (path[i] != '/' && path[i] != '\0')
-            continue;
-        memcpy(part, path, i);
-        part[i] = '\0';
-        if (mkdir(part, 0700) != 0 && errno != EEXIST)
-            return error_set_sys(err, ERR_IO, errno, "%s", part);
-    }
-    return ERR_OK;
-}
-
 enum error_code node_folder_lock(const char *folder, int *fd, struct error *err)
 {
     char path[600];
     *fd = -1;
-    enum error_code rc = make_folder(folder, err);
+    if (strlen(folder) >= sizeof path)
+        return error_set(err, ERR_USAGE, "the path of the data folder is too long");
+    enum error_code rc = file_make_folders(folder, err);
     if (rc != ERR_OK)
         return rc;
     (void)snprintf(path, sizeof path, "%s/lock", folder);

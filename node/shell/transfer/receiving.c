@@ -1,5 +1,6 @@
 #include "receiving.h"
 
+#include <base/file.h>
 #include <base/trickle.h>
 
 #include <assert.h>
@@ -185,28 +186,11 @@ static void log_disk_full(struct receiving *r, bool full, const char *why)
 
 static void perform(struct receiving *r, const struct fetch_effects *effects);
 
-static bool write_all(int fd, struct bytes data, uint64_t offset)
-{
-    while (data.len > 0) {
-        ssize_t n = pwrite(fd, data.data, data.len, (off_t)offset);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0) {
-            errno = n == 0 ? ENOSPC : errno;
-            return false;
-        }
-        data = bytes_of(data.data + n, data.len - (size_t)n);
-        offset += (uint64_t)n;
-    }
-    return true;
-}
-
 static void write_chunk(struct receiving *r, const struct fetch_effect *e)
 {
-    bool ok = write_all(r->file, e->data, e->offset);
-    if (!ok) {
+    int sys = file_write_at(r->file, e->offset, e->data, NULL);
+    if (sys) {
         struct error why;
-        int sys = errno;
         enum error_code rc = error_set_sys(&why, ERR_IO, sys, "incoming.mdb: cannot write");
         if (rc != ERR_DISK_FULL && sys != EFBIG) {
             fail(r, &why);
@@ -220,7 +204,7 @@ static void write_chunk(struct receiving *r, const struct fetch_effect *e)
         r->sampled += e->data.len;
     }
     struct fetch_effects more;
-    fetch_written(r->fetch, clock_mono_ms(), e->offset, ok, &more);
+    fetch_written(r->fetch, clock_mono_ms(), e->offset, sys == 0, &more);
     perform(r, &more);
 }
 

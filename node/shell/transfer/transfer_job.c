@@ -2,6 +2,7 @@
 
 #include "files/damage.h"
 
+#include <base/file.h>
 #include <base/trickle.h>
 
 #include <errno.h>
@@ -118,24 +119,10 @@ static enum error_code make_copy(struct transfer_job *j, struct state_slot *slot
     if (rc != ERR_OK)
         return rc;
     rc = describe(j, err);
-    if (rc == ERR_OK) {
+    if (rc == ERR_OK)
         copy_files_name(j->kept, sizeof j->kept, j->folder, j->shard, &j->copy);
-        if (rename(j->file, j->kept) != 0)
-            rc = error_set_sys(err, ERR_IO, errno, "%s: cannot be renamed", j->file);
-    }
-    if (rc != ERR_OK)
-        (void)unlink(j->file);
-    return rc;
-}
-
-static int sync_path(const char *path, int flags)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC | flags);
-    if (fd < 0)
-        return errno;
-    int rc = fsync(fd) == 0 ? 0 : errno;
-    (void)close(fd);
-    return rc;
+    int sys = file_replace(j->file, j->kept, rc == ERR_OK);
+    return sys ? error_set_sys(err, ERR_IO, sys, "%s: cannot be renamed", j->file) : rc;
 }
 
 static enum error_code check_received(struct transfer_job *j, struct error *err)
@@ -143,7 +130,7 @@ static enum error_code check_received(struct transfer_job *j, struct error *err)
     struct shard_folder f = shard_folder_of(j->jobs->process, j->shard);
     struct store_options o = shard_folder_store(&f);
     o.shard = j->source;
-    int sys = sync_path(j->file, 0);
+    int sys = file_sync_path(j->file);
     if (sys != 0)
         return error_set_sys(err, ERR_IO, sys, "%s: cannot sync", j->file);
     enum error_code rc = store_check_copy(&o, j->file, &j->copy.applied, err);
@@ -151,9 +138,9 @@ static enum error_code check_received(struct transfer_job *j, struct error *err)
         return rc;
     if (rename(j->file, j->kept) != 0)
         return error_set_sys(err, ERR_IO, errno, "%s: cannot be renamed", j->file);
-    sys = sync_path(j->folder, O_DIRECTORY);
+    sys = file_sync_path(j->folder);
     if (sys == 0) /* the fetch may have made the folder */
-        sys = sync_path(f.process->folder, O_DIRECTORY);
+        sys = file_sync_path(f.process->folder);
     return sys ? error_set_sys(err, ERR_IO, sys, "%s: cannot sync the folder", j->folder) : ERR_OK;
 }
 

@@ -4,6 +4,7 @@
 #include "commit.h"
 #include "disk_internal.h"
 
+#include <base/file.h>
 #include <base/hash.h>
 
 #include <assert.h>
@@ -102,11 +103,8 @@ uint64_t disk_bytes(const struct disk *d)
 
 enum error_code disk_sync_path(const char *path, struct error *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    int rc = fd < 0 || fsync(fd) != 0 ? errno : 0;
-    if (fd >= 0)
-        (void)close(fd);
-    return rc ? error_set_sys(err, ERR_IO, rc, "%s: cannot sync", path) : ERR_OK;
+    int sys = file_sync_path(path);
+    return sys ? error_set_sys(err, ERR_IO, sys, "%s: cannot sync", path) : ERR_OK;
 }
 
 enum error_code disk_make_folder(const char *path, struct error *err)

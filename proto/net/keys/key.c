@@ -3,6 +3,8 @@
 #include "key_access.h"
 #include "zmtp/z85.h"
 
+#include <base/file.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -76,23 +78,6 @@ void key_pair_wipe(struct key_pair *pair)
 
 /* --- files --- */
 
-static enum error_code write_whole(int fd, const char *text, size_t len, const char *path,
-                                   struct error *err)
-{
-    size_t done = 0;
-    while (done < len) {
-        ssize_t n = write(fd, text + done, len - done);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            return error_set_sys(err, ERR_IO, errno, "%s: cannot be written", path);
-        done += (size_t)n;
-    }
-    if (fsync(fd) != 0)
-        return error_set_sys(err, ERR_IO, errno, "%s: cannot be written", path);
-    return ERR_OK;
-}
-
 enum error_code key_pair_save(const struct key_pair *pair, const char *path, struct error *err)
 {
     char text[512];
@@ -106,28 +91,23 @@ enum error_code key_pair_save(const struct key_pair *pair, const char *path, str
                      "# A key pair of oneid. Whoever has this file is %s.\n"
                      "name %s\npublic %s\nsecret %s\n",
                      pair->name, pair->name, pair->public_key, pair->secret_key);
-    enum error_code rc = write_whole(fd, text, (size_t)n, path, err);
-    (void)close(fd);
+    int sys = file_write(fd, bytes_of(text, (size_t)n)), syncing = file_sync_and_close(fd);
     sodium_memzero(text, sizeof text);
-    if (rc != ERR_OK)
-        (void)unlink(path);
-    return rc;
+    if (!sys && !syncing)
+        return ERR_OK;
+    (void)unlink(path);
+    return error_set_sys(err, ERR_IO, sys ? sys : syncing, "%s: cannot be written", path);
 }
 
 static enum error_code read_descriptor(int fd, const char *path, size_t max, struct buf *out,
                                        struct error *err)
 {
-    while (out->len <= max) {
-        size_t room = max + 1 - out->len;
-        ssize_t n = read(fd, buf_reserve(out, room), room);
-        if (n == 0)
-            return ERR_OK;
-        if (n > 0)
-            out->len += (size_t)n;
-        else if (errno != EINTR)
-            return error_set_sys(err, ERR_IO, errno, "%s: cannot be read", path);
-    }
-    return error_set(err, ERR_CONFIG, "%s: has more than %zu bytes", path, max);
+    (void)buf_reserve(out, max + 1); /* a buffer that grows would leave copies of a secret */
+    int sys = file_read_rest(fd, max + 1, out);
+    if (sys)
+        return error_set_sys(err, ERR_IO, sys, "%s: cannot be read", path);
+    return out->len > max ? error_set(err, ERR_CONFIG, "%s: has more than %zu bytes", path, max)
+                          : ERR_OK;
 }
 
 static enum error_code check_access(int fd, const char *path, bool is_secret, struct error *err)

@@ -2,6 +2,8 @@ foreach(name arena arguments bytes clock decimal error grid logger pages rng wid
     oneid_test(NAME test_${name} SOURCES test_${name}.c USES oneid_base)
 endforeach()
 oneid_test(NAME test_compiler SOURCES test_compiler.c USES oneid_base LABELS release)
+oneid_test(NAME test_file SOURCES test_file.c USES oneid_base oneid_test_support)
+target_link_options(test_file PRIVATE LINKER:--wrap=read,--wrap=pread,--wrap=write,--wrap=pwrite,--wrap=fsync)
 oneid_test(NAME test_whole_file SOURCES test_whole_file.c USES oneid_base oneid_test_support)
 oneid_test(NAME test_ram SOURCES test_ram.c USES oneid_base oneid_test_support)
 oneid_test(NAME test_metrics SOURCES test_metrics.c USES oneid_metrics)

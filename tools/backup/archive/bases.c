@@ -1,6 +1,7 @@
 /* Stores and reads bases: the pieces of each copy, and the manifest that makes them visible. */
 #include "ahead.h"
 
+#include <base/file.h>
 #include <base/alloc.h>
 #include <base/trickle.h>
 
@@ -38,14 +39,15 @@ static void set_begun(struct archive *a, struct stem base)
     (void)pthread_mutex_unlock(&a->lock);
 }
 
-static enum error_code put_pieces(struct archive *a, struct stem base, shard_id shard, FILE *f,
+static enum error_code put_pieces(struct archive *a, struct stem base, shard_id shard, int fd,
                                   struct archive_copy *c, _Atomic uint64_t *done, struct error *err)
 {
     crypto_generichash_state state;
     (void)crypto_generichash_init(&state, NULL, 0, sizeof c->hash);
     uint8_t *piece = alloc_or_abort(PIECE_BYTES);
     enum error_code rc = ERR_OK;
-    for (size_t len; !rc && (len = fread(piece, 1, PIECE_BYTES, f)) > 0 && !ferror(f);) {
+    int sys = 0;
+    for (size_t len; !rc && !(sys = file_read_up_to(fd, piece, PIECE_BYTES, &len)) && len > 0;) {
         rc = archive_check_stop(a, err);
         if (!rc)
             rc = archive_store(a, name_of_piece(base, shard, c->token, c->n_pieces++).text,
@@ -55,8 +57,8 @@ static enum error_code put_pieces(struct archive *a, struct stem base, shard_id 
         if (!rc && done)
             atomic_fetch_add(done, len);
     }
-    if (!rc && ferror(f))
-        rc = error_set_sys(err, ERR_IO, errno, "reading the copy of shard %u", shard);
+    if (sys)
+        rc = error_set_sys(err, ERR_IO, sys, "reading the copy of shard %u", shard);
     free(piece);
     (void)crypto_generichash_final(&state, c->hash, sizeof c->hash);
     return rc;
@@ -68,16 +70,16 @@ enum error_code archive_put_copy(struct archive *a, struct archive_base *b, shar
     enum error_code rc = check_base(b, err);
     if (rc)
         return rc;
-    FILE *f = fopen(path, "re");
-    if (!f)
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
         return error_set_sys(err, ERR_IO, errno, "%s", path);
     /* Each attempt has its own names, because objects are never replaced. */
     struct archive_copy c = {.at = b->copies[shard].at, .n_slots = b->copies[shard].n_slots};
     while (c.token == 0)
         randombytes_buf(&c.token, sizeof c.token);
     set_begun(a, stem_of(b));
-    rc = put_pieces(a, stem_of(b), shard, f, &c, done, err);
-    (void)fclose(f);
+    rc = put_pieces(a, stem_of(b), shard, fd, &c, done, err);
+    (void)close(fd);
     if (!rc)
         b->copies[shard] = c;
     return rc;
@@ -142,18 +144,6 @@ enum error_code archive_get_base(struct archive *a, uint32_t generation, msec_t 
     return rc;
 }
 
-static enum error_code write_all(int fd, const char *path, struct bytes data, struct error *err)
-{
-    for (size_t at = 0; at < data.len;) {
-        ssize_t n = write(fd, data.data + at, data.len - at);
-        if (n >= 0)
-            at += (size_t)n;
-        else if (errno != EINTR)
-            return error_set_sys(err, ERR_IO, errno, "writing %s", path);
-    }
-    return ERR_OK;
-}
-
 enum error_code archive_get_copy(struct archive *a, const struct archive_base *b, shard_id shard,
                                  const char *path, _Atomic uint64_t *done, struct error *err)
 {
@@ -176,8 +166,9 @@ enum error_code archive_get_copy(struct archive *a, const struct archive_base *b
         if (rc)
             break;
         hash_piece(&state, piece);
-        if (path)
-            rc = write_all(fd, path, piece, err);
+        int sys = path ? file_write(fd, piece) : 0;
+        if (sys)
+            rc = error_set_sys(err, ERR_IO, sys, "writing %s", path);
         if (path)
             trickle_start_all(fd);
         if (done)

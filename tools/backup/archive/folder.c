@@ -2,6 +2,7 @@
 #define _XOPEN_SOURCE 700 /* NOLINT: libc requires it for realpath */
 #include "bucket.h"
 
+#include <base/file.h>
 #include <base/alloc.h>
 
 #include <dirent.h>
@@ -54,10 +55,7 @@ static struct path parent_of(const char *path)
 /* Some network file systems cannot sync a folder, and need not. */
 static enum error_code sync_folder(const char *path, struct error *err)
 {
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int sys = fd < 0 || fsync(fd) != 0 ? errno : 0;
-    if (fd >= 0)
-        (void)close(fd);
+    int sys = file_sync_path(path);
     if (sys == EINVAL || sys == ENOTSUP)
         return ERR_OK;
     return sys ? error_set_sys(err, ERR_IO, sys, "syncing %s", path) : ERR_OK;
@@ -76,27 +74,6 @@ enum error_code folder_make_parents(const char *path, struct error *err)
     if (mkdir(parent.text, 0700) != 0 && errno != EEXIST)
         return error_set_sys(err, ERR_IO, errno, "making the folder %s", parent.text);
     return sync_folder(parent_of(parent.text).text, err);
-}
-
-/* Returns 0 or an errno. */
-static int write_synced(const char *path, struct bytes data)
-{
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return errno;
-    int sys = 0;
-    for (size_t done = 0; !sys && done < data.len;) {
-        ssize_t n = write(fd, data.data + done, data.len - done);
-        if (n >= 0)
-            done += (size_t)n;
-        else if (errno != EINTR)
-            sys = errno;
-    }
-    if (!sys && fsync(fd) != 0)
-        sys = errno;
-    if (close(fd) != 0 && !sys)
-        sys = errno;
-    return sys;
 }
 
 static bool is_same_file(const char *a, const char *b)
@@ -130,7 +107,7 @@ static enum error_code write_through(const char *staging, const char *path, stru
     randombytes_buf(&token, sizeof token);
     (void)snprintf(name.text, sizeof name.text, TEMPORARY "%016" PRIx64, token);
     struct path temporary = path_of(staging, "", name.text);
-    int sys = write_synced(temporary.text, data);
+    int sys = file_write_synced(temporary.text, O_EXCL, data);
     if (!sys)
         sys = publish(temporary.text, path);
     (void)unlink(temporary.text);
@@ -158,17 +135,8 @@ static enum error_code read_all(int fd, const char *path, struct buf *out, struc
         return error_set(err, ERR_CORRUPT, "%s is not an object of an archive", path);
     size_t size = (size_t)st.st_size;
     buf_reset(out);
-    (void)buf_reserve(out, size);
-    while (out->len < size) {
-        ssize_t n = read(fd, out->data + out->len, size - out->len);
-        if (n == 0)
-            break;
-        if (n > 0)
-            out->len += (size_t)n;
-        else if (errno != EINTR)
-            return error_set_sys(err, ERR_IO, errno, "reading %s", path);
-    }
-    return ERR_OK;
+    int sys = file_read_up_to(fd, buf_reserve(out, size), size, &out->len);
+    return sys ? error_set_sys(err, ERR_IO, sys, "reading %s", path) : ERR_OK;
 }
 
 static bool is_absent(int sys)

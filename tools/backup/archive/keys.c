@@ -2,7 +2,10 @@
 
 #include "bucket.h"
 
+#include <base/file.h>
+
 #include <errno.h>
+#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -69,27 +72,27 @@ enum error_code archive_keys_parse(struct bytes text, struct archive_keys *out, 
 enum error_code archive_keys_read(const char *path, struct log *log, struct archive_keys *out,
                                   struct error *err)
 {
-    FILE *f = fopen(path, "re");
-    if (!f)
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
         return error_set_sys(err, ERR_DENIED, errno,
                              "the archive is encrypted, and needs its key file (--archive-key): %s",
                              path);
-    (void)setvbuf(f, NULL, _IONBF, 0);
     char text[FILE_BYTES_MAX + 1];
-    size_t len = fread(text, 1, sizeof text, f);
+    size_t len;
+    int sys = file_read_up_to(fd, text, sizeof text, &len);
     struct error why = {0};
-    if (ferror(f))
-        (void)error_set_sys(&why, ERR_DENIED, errno, "reading");
+    if (sys)
+        (void)error_set_sys(&why, ERR_DENIED, sys, "reading");
     else if (len > FILE_BYTES_MAX)
         (void)error_set(&why, ERR_DENIED, "more than %d bytes", FILE_BYTES_MAX);
     else
         (void)archive_keys_parse(bytes_of(text, len), out, &why);
     sodium_memzero(text, sizeof text);
     struct stat st;
-    if (fstat(fileno(f), &st) == 0 && S_ISREG(st.st_mode) && st.st_mode & (S_IROTH | S_IWOTH))
+    if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_mode & (S_IROTH | S_IWOTH))
         log_event(log, LOG_LEVEL_WARN, "archive_key_exposed",
                   "file=%s advice=\"every user can open it: chmod 600\"", path);
-    (void)fclose(f);
+    (void)close(fd);
     return why.code ? error_set(err, why.code, "key file %s: %s", path, why.msg) : ERR_OK;
 }
 

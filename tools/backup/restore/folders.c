@@ -1,5 +1,6 @@
 #include <restore/folders.h>
 
+#include <base/file.h>
 #include <base/iso_time.h>
 #include <base/trickle.h>
 #include <cluster/generation.h>
@@ -107,13 +108,8 @@ static enum error_code copy_file(const void *folder, const char *path, const cha
 
 static enum error_code sync_path(const char *path, struct error *err)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    enum error_code rc = fd >= 0 && fsync(fd) == 0
-                             ? ERR_OK
-                             : error_set_sys(err, ERR_IO, errno, "cannot sync %s", path);
-    if (fd >= 0)
-        (void)close(fd);
-    return rc;
+    int sys = file_sync_path(path);
+    return sys ? error_set_sys(err, ERR_IO, sys, "cannot sync %s", path) : ERR_OK;
 }
 
 /* Root may restore for a service that runs as another user. */

@@ -1,12 +1,13 @@
 #include <restore/work.h>
 
+#include <base/file.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -24,14 +25,9 @@ struct work_path work_path(const char *format, ...)
 
 enum error_code work_make_folder(const char *path, struct error *err)
 {
-    for (size_t end = 1; path[end - 1]; end++) {
-        if (path[end] != '/' && path[end] != '\0')
-            continue;
-        struct work_path part = work_path("%.*s", (int)end, path);
-        if (mkdir(part.text, 0700) != 0 && errno != EEXIST)
-            return error_set_sys(err, ERR_IO, errno, "cannot make the folder %s", part.text);
-    }
-    return ERR_OK;
+    struct error why;
+    enum error_code rc = file_make_folders(path, &why);
+    return rc == ERR_OK ? rc : error_set(err, rc, "cannot make the folder %s", why.msg);
 }
 
 static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)
@@ -55,13 +51,11 @@ enum error_code work_open(struct work *w, struct error *err)
     enum error_code rc = work_make_folder(data, err);
     if (rc != ERR_OK)
         return rc;
-    w->lock = open(data, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    w->lock = file_lock_folder(data, false);
+    if (w->lock < 0 && errno == EWOULDBLOCK)
+        return error_set(err, ERR_BUSY, "another restore, plan or verify is at work in %s", data);
     if (w->lock < 0)
         return error_set_sys(err, ERR_IO, errno, "cannot open %s", data);
-    if (flock(w->lock, LOCK_EX | LOCK_NB) != 0) {
-        (void)close(w->lock);
-        return error_set(err, ERR_BUSY, "another restore, plan or verify is at work in %s", data);
-    }
     w->folder = work_path("%s/restoring", data);
     work_remove(w->folder.text);
     return work_make_folder(w->folder.text, err);

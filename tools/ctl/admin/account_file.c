@@ -1,16 +1,13 @@
 #define _XOPEN_SOURCE 700 /* NOLINT: libc requires it for realpath */
 #include "account_file.h"
 
-#include "keygen.h"
-
+#include <base/file.h>
 #include <base/whole_file.h>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,15 +17,12 @@ int account_file_lock(const char *path, struct error *err)
     if (!realpath(path, target))
         (void)snprintf(target, sizeof target, "%s", path);
     const char *folder = dirname(target); /* NOLINT: one thread */
-    if (!keygen_make_folder(folder, err))
+    if (file_make_folders(folder, err) != ERR_OK)
         return -1;
-    int lock = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (lock >= 0 && flock(lock, LOCK_EX) == 0)
-        return lock;
-    (void)error_set_sys(err, ERR_IO, errno, "%s: cannot lock its folder", path);
-    if (lock >= 0)
-        (void)close(lock);
-    return -1;
+    int lock = file_lock_folder(folder, true);
+    if (lock < 0)
+        (void)error_set_sys(err, ERR_IO, errno, "%s: cannot lock its folder", path);
+    return lock;
 }
 
 static enum error_code write_text(const char *path, int lock, struct bytes text, struct error *err)

@@ -1,14 +1,13 @@
 #define _XOPEN_SOURCE 700 /* NOLINT: libc requires it for realpath */
 #include "key_file.h"
 
+#include <base/file.h>
 #include <base/whole_file.h>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,8 +19,8 @@ static enum error_code lock_folder(struct key_file *f, struct error *err)
     char target[PATH_MAX];
     if (!realpath(f->path, target))
         return error_set_sys(err, ERR_IO, errno, "%s", f->path);
-    f->lock = open(dirname(target), O_RDONLY | O_DIRECTORY | O_CLOEXEC); /* NOLINT: one thread */
-    if (f->lock < 0 || flock(f->lock, LOCK_EX) != 0)
+    f->lock = file_lock_folder(dirname(target), true); /* NOLINT: one thread */
+    if (f->lock < 0)
         return error_set_sys(err, ERR_IO, errno, "%s: cannot lock its folder", f->path);
     return ERR_OK;
 }

@@ -4,6 +4,7 @@
 #include "commands.h"
 #include "session.h"
 
+#include <base/file.h>
 #include <base/character.h>
 #include <net/trust.h>
 
@@ -16,27 +17,6 @@
 #include <unistd.h>
 
 enum { PATH_SIZE = 2048, TERMS_SIZE = 16384, LINE_SIZE = TERMS_SIZE + 256 };
-
-bool keygen_make_folder(const char *path, struct error *err)
-{
-    char part[PATH_SIZE];
-    size_t n = strlen(path);
-    if (n >= sizeof part) {
-        (void)error_set(err, ERR_USAGE, "the folder's path is too long");
-        return false;
-    }
-    for (size_t i = 1; i <= n; i++) {
-        if (path[i] != '/' && path[i] != '\0')
-            continue;
-        memcpy(part, path, i);
-        part[i] = '\0';
-        if (mkdir(part, 0700) != 0 && errno != EEXIST) {
-            (void)error_set_sys(err, ERR_IO, errno, "%s", part);
-            return false;
-        }
-    }
-    return true;
-}
 
 /* Some editors leave the last line without its line break. False: see errno. */
 static bool end_last_line(int fd)
@@ -84,7 +64,7 @@ static bool make_one(const char *folder, const char *name, const char *roles, co
 {
     char path[PATH_SIZE];
     struct key_pair pair;
-    if (key_pair_make(name, &pair, err) != ERR_OK || !keygen_make_folder(folder, err))
+    if (key_pair_make(name, &pair, err) != ERR_OK || file_make_folders(folder, err) != ERR_OK)
         return false;
     (void)snprintf(line, LINE_SIZE, "%s%s %s %s%s\n", prefix_of(roles), pair.public_key, roles,
                    name, terms);
@@ -364,7 +344,7 @@ static bool complete_all(const struct cluster_config *c, bool *has_bad_line, str
     *has_bad_line = t && t->n_mistakes > 0;
     if (*has_bad_line)
         (void)error_set(err, ERR_CONFIG, "%s", t->mistakes[0].msg);
-    bool ok = !*has_bad_line && keygen_make_folder(c->security.keys, err);
+    bool ok = !*has_bad_line && file_make_folders(c->security.keys, err) == ERR_OK;
     for (size_t i = 0; i < c->n_nodes && ok; i++) {
         (void)snprintf(name, sizeof name, "node-%u", c->nodes[i].id);
         ok = complete(c, t, name, "node", err);

@@ -11,7 +11,5 @@
 bool keygen_complete(const struct cluster_config *c);
 /* Makes the pair of --name, and appends its line to `line`. Returns the exit status. */
 int keygen_make_named(const struct options *o, const struct cluster_config *c, struct buf *line);
-/* mkdir -p, 0700. */
-bool keygen_make_folder(const char *path, struct error *err);
 
 #endif

@@ -2,10 +2,12 @@
 
 #include "show.h"
 
+#include <base/file.h>
 #include <base/clock.h>
 #include <base/whole_file.h>
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -38,16 +40,15 @@ static int fetch_schema(struct session *s, struct schema_version **out)
 static enum error_code read_map(struct table *t, const struct options *o, struct error *err)
 {
     struct buf text = {0};
-    FILE *f = fopen(o->map, "re");
-    if (!f)
+    int fd = open(o->map, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
         return error_set_sys(err, ERR_IO, errno, "%s", o->map);
-    text.len = fread(buf_reserve(&text, TABLE_MAP_MAX), 1, TABLE_MAP_MAX, f);
-    enum error_code rc = ferror(f) || !feof(f)
+    enum error_code rc = file_read_rest(fd, TABLE_MAP_MAX, &text) != 0 || text.len == TABLE_MAP_MAX
                              ? error_set(err, ERR_IO, "%s: not a file of less than 1 MiB", o->map)
                              : table_take_map(t, o->map, buf_bytes(&text), o->preview, err);
     if (rc != ERR_CONFIG && t->map.warning)
         complain("warning: %s", t->map.warning);
-    (void)fclose(f);
+    (void)close(fd);
     buf_free(&text);
     return rc;
 }

@@ -3,6 +3,7 @@
 
 #include "session.h"
 
+#include <base/file.h>
 #include <base/clock.h>
 #include <base/whole_file.h>
 
@@ -97,23 +98,13 @@ static bool report(int sys, const char *what)
     return false;
 }
 
-/* Reads the start of a file, and ends it with a NUL. -1: see errno. */
-static ssize_t read_start(const char *path, char *text, size_t size)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd < 0 ? -1 : read(fd, text, size - 1);
-    text[n > 0 ? n : 0] = '\0';
-    if (fd >= 0)
-        (void)close(fd);
-    return n;
-}
-
 bool process_read_pid(struct process *p)
 {
     char path[PATH_MAX], text[24], *end;
     process_path(p, "pid", path);
-    if (read_start(path, text, sizeof text) < 0 && errno != ENOENT)
-        return report(errno, path);
+    int sys = file_read_start(path, text, sizeof text, NULL);
+    if (sys && sys != ENOENT)
+        return report(sys, path);
     long pid = strtol(text, &end, 10);
     p->pid = pid > 0 && pid <= INT_MAX && (*end == '\n' || *end == '\0') ? (pid_t)pid : 0;
     return true;
@@ -146,7 +137,7 @@ static bool is_ending(const struct process *p, const char *program)
     char path[64], status[4096], name[PROGRAM_SIZE + 8];
     (void)snprintf(path, sizeof path, "/proc/%ld/status", (long)p->pid);
     (void)snprintf(name, sizeof name, "Name:\t%s\n", program);
-    if (read_start(path, status, sizeof status) <= 0)
+    if (file_read_start(path, status, sizeof status, NULL) != 0)
         return false;
     bool is_ours = strstr(status, name) || strstr(status, "Name:\texe\n"); /* base/restart.h */
     return is_ours && !(strstr(status, "\nState:\tZ") && strstr(status, "\nThreads:\t1\n"));
@@ -161,11 +152,11 @@ enum process_state process_look(struct process *p)
         return p->pid ? PROCESS_RUNS : PROCESS_GONE;
     program_of(p, program);
     (void)snprintf(path, sizeof path, "/proc/%ld/cmdline", (long)p->pid);
-    ssize_t len = read_start(path, args, sizeof args);
-    if (len <= 0)
+    size_t len;
+    if (file_read_start(path, args, sizeof args, &len) != 0 || len == 0)
         return is_ending(p, program) ? PROCESS_ENDING : PROCESS_GONE;
     const char *slash = strrchr(args, '/');
-    if (strcmp(slash ? slash + 1 : args, program) == 0 && has_our_log(p, args, (size_t)len))
+    if (strcmp(slash ? slash + 1 : args, program) == 0 && has_our_log(p, args, len))
         return PROCESS_RUNS;
     return PROCESS_GONE;
 }

@@ -6,6 +6,7 @@
 #include "session.h"
 #include "health/probe.h"
 
+#include <base/file.h>
 #include <base/clock.h>
 #include <health/majority.h>
 
@@ -14,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -36,19 +36,16 @@ struct start {
 static int lock_folder(const char *folder)
 {
     struct error err;
-    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) == 0)
-        return fd;
-    if (fd >= 0 && errno == EWOULDBLOCK) {
+    int fd = file_lock_folder(folder, false);
+    if (fd < 0 && errno == EWOULDBLOCK) {
         complain("waiting for another up or down in %s", folder);
-        if (flock(fd, LOCK_EX) == 0)
-            return fd;
+        fd = file_lock_folder(folder, true);
     }
-    (void)error_set_sys(&err, ERR_IO, errno, "%s", folder);
-    complain("%s", err.msg);
-    if (fd >= 0)
-        (void)close(fd);
-    return -1;
+    if (fd < 0) {
+        (void)error_set_sys(&err, ERR_IO, errno, "%s", folder);
+        complain("%s", err.msg);
+    }
+    return fd;
 }
 
 /* --- logs --- */
@@ -282,7 +279,7 @@ int run_up(const struct options *o)
     (void)umask(S_IRWXG | S_IRWXO); /* only the owner may read logs, keys and data */
     struct start s = {.o = o, .config = c};
     int lock = -1, rc = EXIT_PROBLEM;
-    if (!keygen_make_folder(c->data, &err))
+    if (file_make_folders(c->data, &err) != ERR_OK)
         complain("%s", err.msg);
     else if ((lock = lock_folder(c->data)) >= 0)
         rc = start_all(&s);

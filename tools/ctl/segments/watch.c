@@ -5,6 +5,7 @@
 #include "session.h"
 #include "show.h"
 
+#include <base/file.h>
 #include <base/iso_time.h>
 #include <base/whole_file.h>
 #include <formats/segments.h>
@@ -51,20 +52,15 @@ static bool set_cursor(struct watch *w, const char *cursor)
 /* Returns the file's first line. NULL: the file is missing, or unreadable (*bad). */
 static char *read_cursor_file(const char *path, bool *bad)
 {
-    FILE *f = fopen(path, "re");
-    *bad = !f && errno != ENOENT;
-    if (!f)
-        return NULL;
-    char *text = calloc(1, CURSOR_FILE_MAX + 1);
-    size_t n = text ? fread(text, 1, CURSOR_FILE_MAX, f) : 0;
-    *bad = !text || ferror(f) || n == 0;
-    (void)fclose(f);
-    if (text)
-        text[strcspn(text, "\r\n")] = '\0';
-    if (*bad) {
+    size_t len = 0;
+    char *text = malloc(CURSOR_FILE_MAX + 1);
+    int sys = text ? file_read_start(path, text, CURSOR_FILE_MAX + 1, &len) : ENOMEM;
+    if (sys || len == 0) {
+        *bad = sys != ENOENT;
         free(text);
         return NULL;
     }
+    text[strcspn(text, "\r\n")] = '\0';
     return text;
 }
 

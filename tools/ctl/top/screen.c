@@ -1,6 +1,7 @@
 #include "screen.h"
 
-#include <errno.h>
+#include <base/file.h>
+
 #include <stdlib.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -13,14 +14,7 @@ enum { COLUMNS_DEFAULT = 80, LINES_DEFAULT = 24 };
 
 static void put(struct bytes b)
 {
-    while (b.len > 0) {
-        ssize_t n = write(STDOUT_FILENO, b.data, b.len);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            return;
-        b = bytes_of(b.data + n, b.len - (size_t)n);
-    }
+    (void)file_write(STDOUT_FILENO, b);
 }
 
 bool screen_is_possible(void)

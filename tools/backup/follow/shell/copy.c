@@ -1,5 +1,6 @@
 #include <follow/copy.h>
 
+#include <base/file.h>
 #include <base/alloc.h>
 #include <core/transfer/fetch.h>
 #include <profiles/split.h>
@@ -69,16 +70,11 @@ static void send_ask(struct fetching *g, const struct transfer_ask *ask)
 
 static void write_chunk(struct fetching *g, struct bytes data, uint64_t offset)
 {
-    while (data.len > 0 && g->error.code == ERR_OK) {
-        ssize_t n = pwrite(g->fd, data.data, data.len, (off_t)offset);
-        if (n > 0) {
-            data = bytes_of(data.data + n, data.len - (size_t)n);
-            offset += (uint64_t)n;
-            g->o->progress->fetched += (uint64_t)n;
-        } else if (n == 0 || errno != EINTR) {
-            (void)fail_in_folder(&g->error, n == 0 ? ENOSPC : errno);
-        }
-    }
+    size_t written = 0;
+    int sys = g->error.code == ERR_OK ? file_write_at(g->fd, offset, data, &written) : 0;
+    g->o->progress->fetched += written;
+    if (sys)
+        (void)fail_in_folder(&g->error, sys);
 }
 
 /* The next chunk is asked for only after this. */
