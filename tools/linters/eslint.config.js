@@ -12,6 +12,6 @@ module.exports = [
     {
         files,
         languageOptions: { parserOptions: { projectService: true } },
-        rules: { "max-len": ["error", 120] },
+        rules: { "max-len": ["error", 120], "@typescript-eslint/no-import-type-side-effects": "error" },
     },
 ];

@@ -1,4 +1,5 @@
 /** Calls of the public HTTP API. Identities and expressions go into bodies, never into paths. */
+import type { Error as Failure } from 'openapi';
 import { restart, session } from './session';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -15,7 +16,7 @@ export class ApiError extends Error {
 }
 
 async function errorOf(response: Response): Promise<ApiError> {
-  const body = (await response.json().catch(() => null)) as { error?: { code?: string; message?: string } } | null;
+  const body = (await response.json().catch(() => null)) as Partial<Failure> | null;
   return new ApiError(response.status, body?.error?.code ?? 'http', body?.error?.message ?? `HTTP ${response.status}`);
 }
 

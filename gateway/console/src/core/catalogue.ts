@@ -1,13 +1,16 @@
 /** The schema and the definitions that an expression can name. */
+import type { Catalogue as Segments, ComputedTraits } from 'openapi';
 import { get } from './api';
 import type { Schema } from './schema';
 
-export interface ComputedTrait {
-  name: string;
-  measure: string;
-  /** Absent: it does not fit the schema any more. */
-  type?: string;
-}
+export type ComputedTrait = ComputedTraits['traits'][number];
+
+type Segment = Segments['segments'][number];
+/** GET /v1/segments has expressions, or with counts=true counts. A count is null if it does not fit the schema. */
+export type SegmentDefinitions = { segments: (Segment & Required<Pick<Segment, 'expr'>>)[] };
+export type SegmentCounts = Required<Omit<Segments, 'segments'>> & {
+  segments: Required<Pick<Segment, 'name' | 'count'>>[];
+};
 
 export interface Catalogue {
   schema: Schema;
@@ -17,14 +20,13 @@ export interface Catalogue {
   segments: string[];
 }
 
-export const readTraits = (signal?: AbortSignal): Promise<{ traits: ComputedTrait[]; catalogue: number }> =>
-  get('/v1/traits', signal);
+export const readTraits = (signal?: AbortSignal): Promise<ComputedTraits> => get('/v1/traits', signal);
 
 export async function readCatalogue(signal?: AbortSignal): Promise<Catalogue> {
   const [schema, { traits, catalogue }, { segments }] = await Promise.all([
     get<Schema>('/v1/schema', signal),
     readTraits(signal),
-    get<{ segments: { name: string }[] }>('/v1/segments', signal),
+    get<Segments>('/v1/segments', signal),
   ]);
   return { schema, traits, version: catalogue, segments: segments.map(({ name }) => name) };
 }

@@ -1,4 +1,5 @@
 /** Reads names and values from the cluster. */
+import type { Groups as Breakdown } from 'openapi';
 import { post } from '../core/api';
 import { readCatalogue } from '../core/catalogue';
 import { session } from '../core/session';
@@ -9,11 +10,7 @@ export async function readNames(signal?: AbortSignal): Promise<Names> {
   return { schema, segments, computed: traits.flatMap(({ name, type }) => (type ? [{ name, type }] : [])) };
 }
 
-export interface Groups {
-  /** The largest first. null: the members without a value. */
-  groups: { value: string | null; count: number }[];
-  partial: boolean;
-}
+export type Groups = Pick<Breakdown, 'groups' | 'partial'>;
 
 export async function readGroups(expr: string, { by, isComputed }: Listing, signal?: AbortSignal): Promise<Groups> {
   if (!isComputed) return post<Groups>('/v1/segments/breakdown', { expr, by: [by] }, signal);

@@ -1,5 +1,6 @@
 /** Who the members are: their number, a breakdown, and a few of them. */
 import { UserX } from 'lucide-preact';
+import type { Profile as Member } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ApiError, post } from '../../core/api';
@@ -121,12 +122,6 @@ export function Breakdown({ expr, members, isOld, round, names }: InsightProps):
       </div>
     </Card>
   );
-}
-
-interface Member {
-  one_id: string;
-  level?: string;
-  traits?: Record<string, unknown>;
 }
 
 const NAME = /^(name|full_name|real_name|member_name|nickname|nick|姓名|昵称)$/i;

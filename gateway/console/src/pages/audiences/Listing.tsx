@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
 import { get } from '../../core/api';
+import type { SegmentCounts as Counts, SegmentDefinitions } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
@@ -30,12 +31,6 @@ const t = texts({
   noneHint: ['Build one from rules, or start from a template.', '新建一个人群，或从模板开始。'],
   noMatch: ['No audience matches the filter.', '没有符合筛选条件的人群。'],
 });
-
-interface Counts {
-  segments: { name: string; count: number | null }[];
-  population: number;
-  partial: boolean;
-}
 
 const PAGE = 20;
 
@@ -73,7 +68,7 @@ function SavedTable({ rows, counts }: { rows: Saved[]; counts?: Counts }): JSX.E
 function SavedCard(): JSX.Element {
   const [filter, setFilter] = useState('');
   const [most, setMost] = useState(PAGE);
-  const saved = useLoad((signal) => get<{ segments: Saved[] }>('/v1/segments', signal), []);
+  const saved = useLoad((signal) => get<SegmentDefinitions>('/v1/segments', signal), []);
   const counts = useLoad((signal) => get<Counts>('/v1/segments?counts=true', signal), []);
   const all = saved.data?.segments ?? [];
   const rows = all.filter(({ name, expr }) => `${name}\n${expr}`.toLowerCase().includes(filter.trim().toLowerCase()));

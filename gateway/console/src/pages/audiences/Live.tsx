@@ -1,5 +1,6 @@
 /** The members who enter and exit a saved audience, as it happens. A watch costs the cluster, so a button begins it. */
 import { Play, Square } from 'lucide-preact';
+import type { Transition } from 'openapi';
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { linesOf, send } from '../../core/api';
@@ -39,15 +40,6 @@ const causes = texts({
   free: ['freed identity', '解绑'],
   erase: ['erased', '删除'],
 });
-
-interface Transition {
-  event: 'enter' | 'exit';
-  one_id: string;
-  time?: string;
-  cause?: string;
-  shard: number;
-  log_index: number;
-}
 
 interface Seen {
   hasBegun: boolean;

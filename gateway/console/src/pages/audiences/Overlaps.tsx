@@ -1,4 +1,5 @@
 /** How many members a saved audience shares with others. */
+import type { Overlap } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { post } from '../../core/api';
@@ -26,12 +27,6 @@ const t = texts({
     (n: string) => `${n} 位会员不属于以上任何对比人群。`,
   ],
 });
-
-interface Overlap {
-  segments: string[];
-  regions: { in: string[]; exactly: number }[];
-  partial: boolean;
-}
 
 const OTHERS_MAX = 7;
 

@@ -1,4 +1,5 @@
 /** Adds a tag to all members, or removes one. The job runs while the dialog is open. */
+import type { JobLine } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { linesOf, send } from '../../core/api';
@@ -36,17 +37,6 @@ const t = texts({
   gone: [(n: string) => `${n} were erased meanwhile.`, (n: string) => `${n} 位在此期间已被删除。`],
   failed: [(n: string) => `${n} could not be changed, such as:`, (n: string) => `${n} 位未能修改，例如：`],
 });
-
-interface JobLine {
-  members: number;
-  changed: number;
-  already_done: number;
-  gone: number;
-  failed: number;
-  complete?: boolean;
-  error?: { message: string };
-  failures?: { one_id: string; reason: string }[];
-}
 
 function Summary({ job, isTag }: { job: JobLine; isTag: boolean }): JSX.Element {
   return (

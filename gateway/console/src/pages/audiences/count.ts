@@ -1,13 +1,9 @@
 /** The count that follows the text. */
+import type { Count as Answer } from 'openapi';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, post } from '../../core/api';
 
-export interface Count {
-  count: number;
-  population: number;
-  partial: boolean;
-  notes?: string[];
-}
+export type Count = Omit<Answer, 'in_flight_merges'>;
 
 export interface LiveCount {
   /** The last good answer, and the text that it is for. */

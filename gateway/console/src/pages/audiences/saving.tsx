@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ApiError, call, get } from '../../core/api';
+import type { SegmentDefinitions } from '../../core/catalogue';
 import { useAction } from '../../core/load';
 import { go } from '../../core/route';
 import { common, texts } from '../../core/texts';
@@ -29,19 +30,14 @@ const t = texts({
   deleted: [(name: string) => `Deleted “${name}”`, (name: string) => `已删除“${name}”`],
 });
 
-export interface Saved {
-  name: string;
-  expr: string;
-  /** false: it does not fit the schema. */
-  usable?: boolean;
-}
+export type Saved = SegmentDefinitions['segments'][number];
 
 export const pathOf = (name: string): string => `/v1/segments/${encodeURIComponent(name)}`;
 
 /** null: there is none of this name. */
 export async function readSaved(name: string, signal?: AbortSignal): Promise<Saved | null> {
   try {
-    return (await get<{ segments: Saved[] }>(pathOf(name), signal)).segments[0] ?? null;
+    return (await get<SegmentDefinitions>(pathOf(name), signal)).segments[0] ?? null;
   } catch (error) {
     if (error instanceof ApiError && error.status === 404) return null;
     throw error;

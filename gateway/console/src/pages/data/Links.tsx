@@ -1,5 +1,6 @@
 /** The tab Refused links: identities that were not joined to a person, and those that many people gave. */
 import { CircleCheck, Lock } from 'lucide-preact';
+import type { RefusedLinks as Page, SharedKeys as Keys } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ApiError, get } from '../../core/api';
@@ -89,23 +90,7 @@ const remedies = texts({
   too_large: ['One of the two is probably a shared or a test account.', '其中一方很可能是共用账号或测试账号。'],
 });
 
-interface Refused {
-  id: string | null;
-  reason: string;
-  one_id: string;
-  times: number;
-}
-
-interface Keys {
-  keys: (Refused & { people: number })[];
-  all: number;
-  partial: boolean;
-}
-
-interface Page {
-  refused: (Refused & { with: string | null; source: string; at: number })[];
-  cursor: string;
-}
+type Refused = Keys['keys'][number] | Page['refused'][number];
 
 const KEYS = 10;
 const PAGE = 20;

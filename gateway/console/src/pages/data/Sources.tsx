@@ -1,5 +1,6 @@
 /** The tab By source: what each source sent that was refused or ignored. */
 import { CircleCheck } from 'lucide-preact';
+import type { IgnoredList as List } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { get } from '../../core/api';
@@ -37,17 +38,7 @@ const t = texts({
   others: [(n: string) => `${n} more had rarer reasons.`, (n: string) => `另有 ${n} 次属于其他少见原因。`],
 });
 
-interface Reason {
-  what: string;
-  source: string;
-  count: number;
-  last: number;
-}
-
-interface List {
-  ignored: Reason[];
-  others: number;
-}
+type Reason = List['ignored'][number];
 
 const TONES = { refused: 'bad', request: 'bad', ignored: 'warn' } as const;
 const KINDS = ['refused', 'request', 'ignored'] as const;

@@ -1,4 +1,5 @@
 /** The routes of an import (docs/reference/http-import.md). */
+import type { ImportLine, ImportPreview, ImportRefusal, ImportRow, ImportSummary, Value } from 'openapi';
 import { ApiError, linesOf, post, send } from '../../core/api';
 import { texts } from '../../core/texts';
 
@@ -20,102 +21,17 @@ export interface Upload {
   encoding: string;
 }
 
-export interface Column {
-  name: string;
-  role: string;
-  target: string;
-  note?: string;
-  values: string[];
-}
-
-export interface Options {
-  event?: string;
-  source?: string;
-  currency?: string;
-  dates?: string;
-  decimal?: string;
-  serial_dates?: number;
-  lists?: string;
-  key?: string[];
-  verbatim?: boolean;
-  tags_again?: boolean;
-}
-
-export interface Refusal {
-  line: number;
-  column?: number;
-  reason: string;
-  text?: string;
-}
-
-export type Values = Record<string, string | number | string[] | null>;
-
-export interface Row {
-  line: number;
-  refused?: string;
-  waits?: string;
-  ids?: { id: string; problem?: string }[];
-  traits?: Values;
-  balances?: Values;
-  counters?: Values;
-  tags_add?: string[];
-  tags_remove?: string[];
-  event?: string;
-  fields?: Values;
-  lines?: number;
-  refunded?: string | number;
-  time?: string;
-  left_out?: Refusal[];
-}
-
-export interface Preview {
-  sheets: string[];
-  problem?: string;
-  columns: Column[];
-  options?: Options;
-  notes: string[];
-  rows: Row[];
-  checked?: number;
-  refused?: number;
-  whole?: boolean;
-}
-
-export interface Head {
-  columns: string[];
-  /** JSON has none. */
-  separator?: string;
-}
-
-export interface Progress {
-  bytes: number;
-  rows: number;
-  rejected: number;
-}
-
-export type Count =
-  | 'accepted'
-  | 'duplicates'
-  | 'rejected'
-  | 'refused_links'
-  | 'balances_opened'
-  | 'balances_kept'
-  | 'rows_added'
-  | 'tags_withheld'
-  | 'unpaid'
-  | 'refunds_not_made'
-  | 'rows_unsplit'
-  | 'cells_left_out';
-
-export type Summary = Record<Count | 'seconds', number>;
-
-export interface Line {
-  begun?: Head;
-  progress?: Progress;
-  refused?: Refusal;
-  left_out?: Refusal;
-  error?: { code: string; message: string };
-  summary?: Summary;
-}
+export type Column = Preview['columns'][number];
+export type Options = NonNullable<Preview['options']>;
+export type Refusal = ImportRefusal;
+export type Values = Record<string, Value>;
+export type Row = ImportRow;
+export type Preview = ImportPreview;
+export type Head = NonNullable<Line['begun']>;
+export type Progress = NonNullable<Line['progress']>;
+export type Count = Exclude<keyof Summary, 'lines' | 'sent' | 'short' | 'ignored' | 'seconds' | 'rate' | 'complete'>;
+export type Summary = ImportSummary;
+export type Line = ImportLine;
 
 /** The file's name stays in the browser. */
 function formOf({ sheet, encoding }: Upload, file: Blob, mapping: string, corrects: boolean): FormData {

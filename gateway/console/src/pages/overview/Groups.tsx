@@ -1,7 +1,9 @@
 /** The members at present: by level, and in the largest saved segments. */
 import { Users } from 'lucide-preact';
+import type { Groups as Breakdown } from 'openapi';
 import type { ComponentChildren, JSX } from 'preact';
 import { get, post } from '../../core/api';
+import type { SegmentCounts } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
@@ -46,10 +48,6 @@ function Shares({ shares, whole }: { shares: Share[]; whole: number }): JSX.Elem
   );
 }
 
-interface Breakdown {
-  groups: { value: string | null; count: number }[];
-}
-
 /** The highest level comes first, and one without members is shown too. */
 export function Levels({ levels }: Pick<Schema, 'levels'>): JSX.Element {
   const read = (signal: AbortSignal): Promise<Breakdown> =>
@@ -71,15 +69,9 @@ export function Levels({ levels }: Pick<Schema, 'levels'>): JSX.Element {
   );
 }
 
-interface Counted {
-  /** A count is null if the segment does not fit the schema. */
-  segments: { name: string; count: number | null }[];
-  population: number;
-}
-
 const LARGEST = 6;
 
-const largestOf = ({ segments }: Counted): Share[] =>
+const largestOf = ({ segments }: SegmentCounts): Share[] =>
   segments
     .flatMap(({ name, count }) =>
       count === null ? [] : { count, label: <a href={href('audiences', 'saved', name)}>{name}</a> },
@@ -89,7 +81,7 @@ const largestOf = ({ segments }: Counted): Share[] =>
 
 /** It is read only once, because it counts every saved segment. */
 export function Segments(): JSX.Element {
-  const load = useLoad((signal) => get<Counted>('/v1/segments?counts=true', signal), []);
+  const load = useLoad((signal) => get<SegmentCounts>('/v1/segments?counts=true', signal), []);
   const all = load.data?.segments.length ? <a href={href('audiences')}>{t.all}</a> : undefined;
   return (
     <Card title={t.segments} hint={t.segmentsHint} actions={all}>

@@ -1,5 +1,6 @@
 /** Whether all is well, as a link to the page that has the details. */
 import { CircleAlert, CircleCheck, CircleHelp, type LucideIcon, TriangleAlert } from 'lucide-preact';
+import type { ClusterCheck as Check } from 'openapi';
 import type { JSX } from 'preact';
 import { get } from '../../core/api';
 import { type Load, useLoad } from '../../core/load';
@@ -14,12 +15,6 @@ const t = texts({
   checking: ['Checking…', '检查中…'],
   unknown: ['Health unknown', '运行状态未知'],
 });
-
-interface Check {
-  ok: boolean;
-  cluster: unknown[];
-  warnings: unknown[];
-}
 
 /** After a failure, the answer before it may be untrue. */
 function verdictOf({ data, error }: Load<Check>): [Tone, LucideIcon, string] {

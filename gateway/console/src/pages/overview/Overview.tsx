@@ -1,4 +1,5 @@
 /** The first page: the members, what happened on the last days, and whether all is well. */
+import type { Count } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
@@ -33,11 +34,6 @@ const t = texts({
 });
 
 const PERIODS = [7, 30, 90];
-
-interface Count {
-  count: number;
-  partial: boolean;
-}
 
 const needsUpgrade = (error?: Error): boolean => error instanceof ApiError && error.status === 409;
 

@@ -1,5 +1,6 @@
 /** The balance of a counter, its lots by their last day, and its statement. */
 import { Coins } from 'lucide-preact';
+import type { Statement } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { post } from '../../core/api';
@@ -114,7 +115,7 @@ function Statement({ account }: { account: Account }): JSX.Element {
 
 export function Points({ oneId }: { oneId: string }): JSX.Element {
   const statement = useLoad(
-    (signal) => post<{ counters: Record<string, Account> }>('/v1/people/statement', { key: oneId }, signal),
+    (signal) => post<Statement>('/v1/people/statement', { key: oneId }, signal),
     [oneId],
   );
   const [chosen, setChosen] = useState<string>();

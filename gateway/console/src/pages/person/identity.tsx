@@ -16,6 +16,7 @@ import {
   Unplug,
   UserRound,
 } from 'lucide-preact';
+import type { RevealedId } from 'openapi';
 import { createContext, type JSX } from 'preact';
 import { useContext } from 'preact/hooks';
 import { post } from '../../core/api';
@@ -99,7 +100,7 @@ export function Reveal({ identity }: { identity: Identity }): JSX.Element | null
   const { ref } = identity;
   const isShown = ids[ref] !== undefined;
   const toggle = useAction(async () =>
-    set(ref, isShown ? undefined : (await post<{ id: string }>('/v1/people/reveal', { ref })).id),
+    set(ref, isShown ? undefined : (await post<RevealedId>('/v1/people/reveal', { ref })).id),
   );
   if (!identity.masked || !may('reveal')) return null;
   const label = isShown ? t.mask : t.reveal(labelOf(identity.id));

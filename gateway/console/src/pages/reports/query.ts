@@ -1,4 +1,5 @@
 /** Asks for reports, and tells whose fault a refusal is. */
+import type { Table } from 'openapi';
 import { useRef } from 'preact/hooks';
 import { ApiError, download, post, send } from '../../core/api';
 import { type Load, useLoad, useSettled } from '../../core/load';
@@ -14,15 +15,10 @@ export interface Query {
   ascending?: boolean;
 }
 
-export interface Figures {
+export interface Figures extends Pick<Table, 'columns' | 'count' | 'partial' | 'notes'> {
   query: Query;
-  columns: string[];
   rows: Cell[][];
-  /** The rows before the limit. */
-  groups: number;
-  count: number;
-  partial: boolean;
-  notes?: string[];
+  groups: NonNullable<Table['groups']>;
 }
 
 const bodyOf = (query: Query): Query => ({

@@ -1,4 +1,5 @@
 /** The course of every change: a preview, a reason, and then the change that was shown and no other. */
+import type { Changed, Receipt } from 'openapi';
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { ApiError, post } from '../../../core/api';
@@ -107,7 +108,7 @@ export function ChangeDialog({ plan: { action, body, preview }, ...props }: Chan
   const change = useAction(async () => {
     try {
       const request = { ...body, token: preview.data?.token, reason, ticket };
-      props.onDone({ action, oneId: (await post<{ one_id: string }>(`/v1/people/${action}`, request)).one_id });
+      props.onDone({ action, oneId: (await post<Changed | Receipt>(`/v1/people/${action}`, request)).one_id });
     } catch (error) {
       if (isChanged(error)) preview.reload();
       throw error;
