@@ -1,4 +1,4 @@
-/** The tokens of the segment language, as proto/segment/lexer.c reads them. It refuses nothing: the server does that. */
+/** The tokens of the segment language, as proto/segment/lexer.c reads them. It refuses nothing: the server does. */
 
 export interface Token {
   /** `span` is 30d, 3h or 30min. `open` is a text without its closing quote. */
