@@ -17,15 +17,22 @@ static const struct row {
     const char *name;
     unsigned role;
     enum command_type command;
+    enum request_answer answer;
+    enum request_audit audit;
     unsigned flags;
     uint64_t fields; /* a set of FIELD_BIT */
 } ROWS[REQUEST_TYPE_END] = {
-    {"other", ROLE_ADMIN, 0, REQUEST_IS_AUDITED, 0}, /* any unknown type */
+    {.name = "other", .role = ROLE_ADMIN, .audit = REQUEST_AUDIT_ACTION}, /* any unknown type */
 /* NOLINTBEGIN(bugprone-macro-parentheses) */
 #define IS(flag) | REQUEST_IS_##flag
 #define F(name) | FIELD_BIT(NUMBER_##name)
-#define X(name, wire, text, role, kind, command, check, flags, fields)                             \
-    [wire] = {text, ROLE_##role, command, 0 flags,                                                 \
+#define X(name, wire, text, role, kind, command, check, answer, audit, flags, fields)              \
+    [wire] = {text,                                                                                \
+              ROLE_##role,                                                                         \
+              command,                                                                             \
+              REQUEST_ANSWER_##answer,                                                             \
+              REQUEST_AUDIT_##audit,                                                               \
+              0 flags,                                                                             \
               0 F(type) F(deadline_ms) F(source) F(permissions) fields},
     REQUEST_TYPE_LIST(X)
 #undef X
@@ -57,6 +64,21 @@ bool request_is(enum request_type type, unsigned flags)
     return (row_of(type)->flags & flags) != 0;
 }
 
+enum request_answer request_answer(enum request_type type)
+{
+    return row_of(type)->answer;
+}
+
+enum request_audit request_audit(enum request_type type)
+{
+    return row_of(type)->audit;
+}
+
+bool request_has_event(enum request_type type)
+{
+    return (row_of(type)->fields & FIELD_BIT(NUMBER_event)) != 0;
+}
+
 bool request_may_be_stale(enum request_type type)
 {
     return (row_of(type)->fields & FIELD_BIT(NUMBER_stale_ok)) != 0;
@@ -65,6 +87,12 @@ bool request_may_be_stale(enum request_type type)
 enum command_type request_command(enum request_type type)
 {
     return row_of(type)->command;
+}
+
+enum request_type request_judged_as(const struct request *r)
+{
+    bool is_export = request_answer(r->type) == REQUEST_ANSWER_ROWS && r->n_fields > 0;
+    return is_export ? REQUEST_EXPORT : r->type;
 }
 
 void request_drop_foreign_fields(struct request *r)
@@ -106,7 +134,7 @@ static bool take_request(struct decoder *d, struct pb_reader item, void *out)
         return decoder_fail(d, "the value of a bookmark is in `value`; put it in `change`");
     if (d->present & ~row->fields)
         request_drop_foreign_fields(r);
-    return r->type != REQUEST_INGEST || r->event || decoder_fail(d, "missing event");
+    return !request_has_event(r->type) || r->event || decoder_fail(d, "missing event");
 }
 
 enum error_code request_decode(struct bytes body, uint32_t items, struct arena *arena,

@@ -44,15 +44,25 @@ static bool end_line(const struct turn *t, struct line *l, const char *outcome,
 
 static const char *subject_name(enum request_type type)
 {
-    if (request_changes_person(type))
-        return type == REQUEST_LINK ? "message" : "person";
-    if (type == REQUEST_REVEAL)
+    switch (request_audit(type)) {
+    case REQUEST_AUDIT_PERSON:
+        return "person";
+    case REQUEST_AUDIT_MESSAGE:
+        return "message";
+    case REQUEST_AUDIT_NAMESPACE:
         return "namespace";
-    if (type == REQUEST_UPGRADE)
+    case REQUEST_AUDIT_RULES:
         return "rules";
-    if (type == REQUEST_TRAIT_DEFINE || type == REQUEST_TRAIT_DROP)
+    case REQUEST_AUDIT_TRAIT:
         return "trait";
-    return type == REQUEST_NODE_TASK ? "task" : "segment";
+    case REQUEST_AUDIT_TASK:
+        return "task";
+    case REQUEST_AUDIT_SEGMENT:
+    case REQUEST_AUDIT_ACTION: /* these two have no subject */
+    case REQUEST_AUDIT_NO_LINE:
+        break;
+    }
+    return "segment";
 }
 
 static void emit_subject(struct emit *json, enum request_type type, const char *subject)

@@ -65,14 +65,6 @@ static void describe_node_task(const struct request *q, char *out, size_t size)
         (void)snprintf(out, size, "%s %u", NAMES[c.request.kind], c.request.node);
 }
 
-/* The name in other requests is unchecked: it may be any bytes, and megabytes. */
-static bool names_segment(const struct request *q)
-{
-    return q->type == REQUEST_SEGMENT_DEFINE || q->type == REQUEST_SEGMENT_DROP ||
-           q->type == REQUEST_TRAIT_DEFINE || q->type == REQUEST_TRAIT_DROP ||
-           q->type == REQUEST_UNWATCH;
-}
-
 static char *subject_of_change(const char *what, const struct request *q)
 {
     char text[64 + REASON_MAX + TICKET_MAX];
@@ -86,33 +78,34 @@ static char *subject_of_change(const char *what, const struct request *q)
  * node; NULL: no memory. */
 static char *subject_of(const struct gate *g, const struct request *q)
 {
-    char what[48];
-    if (q->type == REQUEST_REVEAL) {
-        const struct schema_namespace *ns =
-            schema_namespace_by_name(schemas_current(g->schemas), q->id.ns);
-        return strdup(ns ? ns->name : "");
-    }
-    if (q->type == REQUEST_NODE_TASK) {
-        describe_node_task(q, what, sizeof what);
-        return strdup(what);
-    }
-    if (q->type == REQUEST_UPGRADE) {
-        (void)snprintf(what, sizeof what, "%" PRIu32, q->rules);
-        return strdup(what);
-    }
-    if (q->type == REQUEST_LINK)
-        (void)snprintf(what, sizeof what, "link-%016" PRIx64 "%s", q->fingerprint,
-                       q->force ? " forced" : "");
-    else
+    char what[48] = "";
+    const struct schema_namespace *ns;
+    switch (request_audit(q->type)) {
+    case REQUEST_AUDIT_NO_LINE:
+    case REQUEST_AUDIT_ACTION: /* its name is unchecked: it may be any bytes, and megabytes */
+        break;
+    case REQUEST_AUDIT_SEGMENT:
+    case REQUEST_AUDIT_TRAIT:
+        return strndup(q->name.len ? (const char *)q->name.data : "", q->name.len);
+    case REQUEST_AUDIT_PERSON:
         (void)snprintf(what, sizeof what, "%016" PRIx64 "%s", q->profile,
                        q->forever ? " forever" : "");
-    if (request_changes_person(q->type))
         return subject_of_change(what, q);
-    size_t len = names_segment(q) ? q->name.len : 0;
-    char *s = calloc(1, len + 1);
-    if (s && len)
-        memcpy(s, q->name.data, len);
-    return s;
+    case REQUEST_AUDIT_MESSAGE:
+        (void)snprintf(what, sizeof what, "link-%016" PRIx64 "%s", q->fingerprint,
+                       q->force ? " forced" : "");
+        return subject_of_change(what, q);
+    case REQUEST_AUDIT_NAMESPACE:
+        ns = schema_namespace_by_name(schemas_current(g->schemas), q->id.ns);
+        return strdup(ns ? ns->name : "");
+    case REQUEST_AUDIT_RULES:
+        (void)snprintf(what, sizeof what, "%" PRIu32, q->rules);
+        break;
+    case REQUEST_AUDIT_TASK:
+        describe_node_task(q, what, sizeof what);
+        break;
+    }
+    return strdup(what);
 }
 
 /* `role`: the missing one; 0: the grant forbids the request. */
@@ -135,7 +128,7 @@ static enum error_code check_grant(const struct gate *g, const struct caller *c,
         return rc;
     rc = permit_request(c->terms.grant, schema, q, err);
     /* A gateway has a denied event sent again, because its own key may be mended. */
-    if (rc != ERR_OK && q->type == REQUEST_INGEST)
+    if (rc != ERR_OK && request_has_event(q->type))
         rc = err->code = ERR_INVALID;
     return rc;
 }
@@ -143,7 +136,7 @@ static enum error_code check_grant(const struct gate *g, const struct caller *c,
 static bool moves_webhook(const struct request *q)
 {
     size_t len = strlen(WEBHOOK_PREFIX);
-    return q->type == REQUEST_BOOKMARK_SET && q->name.len >= len &&
+    return request_command(q->type) == COMMAND_BOOKMARK_SET && q->name.len >= len &&
            memcmp(q->name.data, WEBHOOK_PREFIX, len) == 0;
 }
 
@@ -182,9 +175,7 @@ static struct caller *caller_of(struct gate *g, struct caller *key, const struct
 static void limit_page(struct request *q, uint32_t rate)
 {
     uint32_t limit = q->limit == 0 && request_reads_watch(q->type) ? WATCH_BATCH_LIMIT : q->limit;
-    bool is_table = q->type == REQUEST_REPORT || q->type == REQUEST_TOP ||
-                    q->type == REQUEST_SIZES || q->type == REQUEST_ACTIVITY;
-    if (rate > 0 && limit > rate && !is_table && q->type != REQUEST_HISTORY)
+    if (rate > 0 && limit > rate && !request_is(q->type, REQUEST_IS_UNCUT))
         q->limit = rate;
 }
 
@@ -192,7 +183,7 @@ enum error_code gate_check(struct gate *g, const struct router_client *who, stru
                            struct caller **caller, char **subject, struct error *err)
 {
     struct caller *key = callers_find(&g->callers, who), *c = caller_of(g, key, q);
-    enum request_type like = q->type == REQUEST_TOP && q->n_fields > 0 ? REQUEST_EXPORT : q->type;
+    enum request_type like = request_judged_as(q);
     bool is_audited = request_is_audited(like);
     *subject = c && is_audited ? subject_of(g, q) : NULL;
     if (!c || (is_audited && !*subject))
@@ -231,7 +222,7 @@ static void withhold(struct response *resp, enum error_code code, const char *te
 
 bool gate_is_read(enum request_type type)
 {
-    return type == REQUEST_EXPORT || request_role(type) == ROLE_READER;
+    return request_answer(type) == REQUEST_ANSWER_ROWS || request_role(type) == ROLE_READER;
 }
 
 static void apply_grant(struct gate *g, const struct caller *c, enum request_type type,
@@ -252,12 +243,12 @@ static void apply_grant(struct gate *g, const struct caller *c, enum request_typ
 static void write_line(struct gate *g, const struct caller *c, enum request_type type,
                        const char *subject, struct response *resp)
 {
-    if ((type == REQUEST_EXPORT || type == REQUEST_TOP) && resp->code == ERR_OK) {
+    if (request_answer(type) == REQUEST_ANSWER_ROWS && resp->code == ERR_OK) {
         if (!audit_page(g->turn, &c->who, resp))
             withhold(resp, ERR_IO,
                      "the page was not exported: the router cannot write its audit log");
     } else if (!audit_note(g->turn, &c->who, type, subject, resp->code, resp->profile) &&
-               type == REQUEST_REVEAL) {
+               request_answer(type) == REQUEST_ANSWER_CLEAR_VALUE) {
         withhold(resp, ERR_IO, "nothing was revealed: the router cannot write its audit log");
     }
 }
@@ -266,7 +257,8 @@ static void write_line(struct gate *g, const struct caller *c, enum request_type
 static uint32_t people_in(enum request_type type, const struct response *resp)
 {
     uint32_t n = (uint32_t)(resp->n_members + resp->n_lines) + resp->n_rows + resp->n_events;
-    for (size_t i = 0; type == REQUEST_BREAKDOWN && i < resp->n_groups; i++)
+    bool has_groups = request_answer(type) == REQUEST_ANSWER_GROUPS;
+    for (size_t i = 0; has_groups && i < resp->n_groups; i++)
         n += resp->groups[i].members < ANONYMOUS_MEMBERS;
     return n;
 }
@@ -274,8 +266,7 @@ static uint32_t people_in(enum request_type type, const struct response *resp)
 static uint32_t count_read(struct gate *g, struct caller *c, enum request_type type,
                            const struct response *resp)
 {
-    bool is_look_up = type == REQUEST_PROFILE || type == REQUEST_RESOLVE ||
-                      type == REQUEST_HISTORY || type == REQUEST_SIDEBAR;
+    bool is_look_up = request_answer(type) == REQUEST_ANSWER_PERSON;
     if (is_look_up && resp->code == ERR_NOT_FOUND)
         callers_count_read(&g->callers, c, type, 0, true);
     if (resp->code != ERR_OK || request_is(type, REQUEST_IS_ABOUT_CLUSTER))
@@ -296,7 +287,7 @@ uint32_t gate_answer(struct gate *g, struct caller *c, enum request_type type, c
         note_denial(g, c, type, subject, 0);
     else if (subject)
         write_line(g, c, type, subject, resp);
-    if (resp->code == ERR_DENIED && type == REQUEST_INGEST && c->who.source)
+    if (resp->code == ERR_DENIED && request_has_event(type) && c->who.source)
         resp->code = ERR_INVALID; /* as in check_grant */
     return gate_is_read(type) ? count_read(g, c, type, resp) : 0;
 }

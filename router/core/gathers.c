@@ -125,7 +125,7 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
     struct gathers *g = owner;
     if (t->share)
         share_note_query_time(t->share, (usec_t)(reply->nanos / 1000), g->turn->now);
-    if (t->share && t->type == REQUEST_REPORT) /* the router joins all groups, whatever the limit */
+    if (t->share && request_answer(t->type) == REQUEST_ANSWER_REPORT)
         share_note_answer(t->share, t->demand, reply->content.len, g->turn->now);
     if (t->share && reply->status == REPLY_ERROR && reply->error == ERR_CANCELLED) {
         give_way(g, t);

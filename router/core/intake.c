@@ -274,7 +274,8 @@ static void bound_for_reader(struct request *q)
 {
     if (q->deadline_ms > READER_DEADLINE_MS)
         q->deadline_ms = READER_DEADLINE_MS;
-    if ((request_reads_watch(q->type) || q->type == REQUEST_REFUSED) && q->limit > READER_ROWS)
+    if ((request_reads_watch(q->type) || request_answer(q->type) == REQUEST_ANSWER_REFUSALS) &&
+        q->limit > READER_ROWS)
         q->limit = READER_ROWS;
     if (q->type == REQUEST_CHECK)
         q->asked_ms = q->asked_ms % INT32_MAX + READER_CHECK_AGE_MS;

@@ -85,7 +85,7 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
     struct router *r = ctx;
     struct caller *caller = NULL;
     char *subject = NULL;
-    if (r->is_stranded && q->type != REQUEST_STATUS) {
+    if (r->is_stranded && !request_is(q->type, REQUEST_IS_WITHOUT_MAP)) {
         /* Clients of all releases take this code to the next router, and stay there. */
         (void)error_set(err, ERR_SHUTDOWN,
                         "the router has no cluster map; oneidctl check says why");
@@ -93,7 +93,7 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
     }
     if (request_check(q, err) != ERR_OK ||
         gate_check(&r->gate, &c->from, q, &caller, &subject, err) != ERR_OK) {
-        if (q->type == REQUEST_INGEST)
+        if (request_has_event(q->type))
             list_refused(r, &c->from, q, err);
         return NULL;
     }

@@ -144,14 +144,14 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
         resp.counter = bytes_of_str(spent->name);
         resp.balance = a->balance;
     }
-    if (t->type == REQUEST_LINK && n > 0) {
+    if (n > 0 && request_is(t->type, REQUEST_IS_ALL_OR_NOTHING)) {
         resp.code = ERR_CONFLICT;
         resp.text = bytes_of_str(refusal_text(refused[0].reason));
     }
     /* A job tries its event on a One-ID that nobody has. */
-    if (t->type == REQUEST_INGEST && resp.code != ERR_OK && resp.code != ERR_NOT_FOUND)
+    if (resp.code != ERR_OK && resp.code != ERR_NOT_FOUND && request_has_event(t->type))
         listing_note_refusal(s->listing, p->source, resp.code, resp.text);
-    if (t->type == REQUEST_SIDEBAR)
+    if (p->sidebar)
         sidebar_finish(p->sidebar, &s->sidebar, &resp);
     tasks_answer(s->tasks, t, &resp);
 }
@@ -220,7 +220,7 @@ static void step_saga(struct sagas *s, struct task *t, const struct saga_event *
         tasks_release(s->tasks, t);
     else
         tasks_wake_at(s->tasks, t, saga_wake_ms(saga));
-    if (t->type == REQUEST_INGEST &&
+    if (request_has_event(t->type) &&
         (!t->client || s->turn->now_us - t->began_us > FIRST_MEETING_US))
         start_waiters(s, t);
 }
@@ -275,7 +275,7 @@ static void start_oldest(struct sagas *s)
     }
     metric_bump(&s->turn->figures.hits, w->n - n);
     metric_bump(&s->turn->figures.misses, n);
-    if (n == 0 || t->type != REQUEST_INGEST || !firsts_enter(&s->firsts, t->number, unknown, n)) {
+    if (n == 0 || !request_has_event(t->type) || !firsts_enter(&s->firsts, t->number, unknown, n)) {
         start_now(s, w);
         return;
     }
@@ -304,6 +304,7 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     }
     saga_reset(p->saga);
     p->n_ignored = 0;
+    p->sidebar = NULL;
     p->activity = (struct saga_activity){.day = INT32_MAX};
     w->task = t;
     w->place = p;
@@ -335,7 +336,7 @@ static void on_start(void *owner, struct task *t, const struct request *q)
         s->n_starting++;
         return;
     }
-    if (q->type == REQUEST_INGEST)
+    if (request_has_event(q->type))
         listing_note_refusal(s->listing, listing_source(q), rc, bytes_of_str(err.msg));
     buf_free(&w->place->ignored);
     tasks_fail(s->tasks, t, rc, err.msg);

@@ -32,25 +32,27 @@ static bool is_point(const struct request *q)
 static size_t answer_bytes(const struct request *q)
 {
     size_t rows = q->limit < ROWS_MAX ? q->limit : ROWS_MAX;
-    if (q->type == REQUEST_LIST)
+    enum request_answer answer = request_answer(q->type);
+    if (answer == REQUEST_ANSWER_MEMBERS)
         return rows * MEMBER_BYTES;
-    if (q->type == REQUEST_EXPORT || q->type == REQUEST_REFUSED || q->type == REQUEST_TOP)
+    if (answer == REQUEST_ANSWER_ROWS || answer == REQUEST_ANSWER_REFUSALS)
         return rows * ROW_BYTES;
-    return q->type == REQUEST_COUNT && !q->explain ? 0 : REPORT_BYTES;
+    return answer == REQUEST_ANSWER_COUNT && !q->explain ? 0 : REPORT_BYTES;
 }
 
 struct demand demand_of(const struct request *q, size_t size, shard_id n_shards)
 {
-    size_t bytes_per_us = q->type == REQUEST_SIDEBAR ? PARSED_BYTES_PER_US : COPIED_BYTES_PER_US;
+    size_t bytes_per_us =
+        request_is(q->type, REQUEST_IS_PARSED) ? PARSED_BYTES_PER_US : COPIED_BYTES_PER_US;
     if (is_point(q))
         return (struct demand){.cost_us = (uint32_t)(SHARE_REQUEST_US + size / bytes_per_us)};
-    uint64_t asked = q->type == REQUEST_PROFILE ? 1 : n_shards;
+    uint64_t asked = request_is(q->type, REQUEST_IS_POINT) ? 1 : n_shards;
     uint32_t cost_us = (uint32_t)(asked * SHARD_US + size / PARSED_BYTES_PER_US);
     if (request_reads_watch(q->type))
         return (struct demand){.kind = DEMAND_WATCH, .cost_us = cost_us};
     uint64_t bytes = asked * (SHARD_BYTES + size) + answer_bytes(q);
     return (struct demand){DEMAND_QUERY, bytes < UINT32_MAX ? (uint32_t)bytes : UINT32_MAX, cost_us,
-                           q->type == REQUEST_REPORT};
+                           request_answer(q->type) == REQUEST_ANSWER_REPORT};
 }
 
 /* --- admission --- */

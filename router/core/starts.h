@@ -26,7 +26,7 @@ struct saga_place {
     struct buf ignored;           /* the text of each */
     struct bytes source;          /* as listing_source says; in the saga's arena */
     struct starting *waiting;     /* while it waits for a first meeting; in the saga's arena */
-    struct sidebar_plan *sidebar; /* of a SIDEBAR; in the saga's arena */
+    struct sidebar_plan *sidebar; /* of a SIDEBAR, in the saga's arena; else NULL */
     struct saga_activity activity;
 };
 

@@ -2,16 +2,15 @@
 
 static const char *const NAMES[TRAFFIC_KINDS] = {"events", "reads", "queries"};
 
-/* Watches and exports are left out: they take long by design. */
-static const struct {
-    enum request_type type;
-    enum traffic_kind kind;
-} COUNTED[] = {{REQUEST_INGEST, TRAFFIC_EVENTS},   {REQUEST_RESOLVE, TRAFFIC_READS},
-               {REQUEST_PROFILE, TRAFFIC_READS},   {REQUEST_HISTORY, TRAFFIC_READS},
-               {REQUEST_SIDEBAR, TRAFFIC_READS},   {REQUEST_COUNT, TRAFFIC_QUERIES},
-               {REQUEST_LIST, TRAFFIC_QUERIES},    {REQUEST_BREAKDOWN, TRAFFIC_QUERIES},
-               {REQUEST_OVERLAP, TRAFFIC_QUERIES}, {REQUEST_REPORT, TRAFFIC_QUERIES},
-               {REQUEST_TOP, TRAFFIC_QUERIES}};
+/* TRAFFIC_KINDS: none. Watches and exports are left out: they take long by design. */
+static enum traffic_kind kind_of(enum request_type type)
+{
+    if (request_has_event(type))
+        return TRAFFIC_EVENTS;
+    if (request_answer(type) == REQUEST_ANSWER_PERSON)
+        return TRAFFIC_READS;
+    return request_is(type, REQUEST_IS_QUERY) ? TRAFFIC_QUERIES : TRAFFIC_KINDS;
+}
 
 /* The cluster has failed, and the request was not at fault. */
 static bool is_failure(enum error_code code)
@@ -49,8 +48,11 @@ void traffic_report(const struct router_figures *f, struct traffic *t,
             .buckets = t->buckets[i],  .n_buckets = LATENCY_BUCKETS};
         t->list[i] = &t->kinds[i];
     }
-    for (size_t i = 0; i < sizeof COUNTED / sizeof *COUNTED; i++)
-        add_type(f, COUNTED[i].type, &t->kinds[COUNTED[i].kind]);
+    for (enum request_type type = 0; type < REQUEST_TYPE_END; type++) {
+        enum traffic_kind kind = kind_of(type);
+        if (kind < TRAFFIC_KINDS)
+            add_type(f, type, &t->kinds[kind]);
+    }
     status->traffic = t->list;
     status->n_traffic = TRAFFIC_KINDS;
 }

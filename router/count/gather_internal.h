@@ -86,18 +86,17 @@ struct gather {
 
 static inline bool gather_has_listings(const struct gather *g)
 {
-    return g->type == REQUEST_LIST || g->type == REQUEST_EXPORT;
+    return request_is(g->type, REQUEST_IS_HELD_LIST);
 }
 
 static inline bool gather_is_paged(const struct gather *g)
 {
-    return gather_has_listings(g) || g->type == REQUEST_REFUSED;
+    return gather_has_listings(g) || request_answer(g->type) == REQUEST_ANSWER_REFUSALS;
 }
 
 static inline bool gather_is_of_traits(const struct gather *g)
 {
-    return g->type == REQUEST_TRAIT_DEFINE || g->type == REQUEST_TRAIT_DROP ||
-           g->type == REQUEST_TRAITS;
+    return request_is(g->type, REQUEST_IS_OF_TRAITS);
 }
 
 static inline const char *gather_not_found_text(const struct gather *g)
@@ -141,17 +140,14 @@ enum error_code activity_answer(struct gather *g);
 /* The request names one shard and one node. */
 static inline bool gather_is_of_replica(const struct gather *g)
 {
-    return g->type == REQUEST_LEAD || g->type == REQUEST_RESYNC;
+    return request_is(g->type, REQUEST_IS_OF_REPLICA);
 }
 
 /* Only shard `at` is asked. Bookmarks, daily figures and the list of ignored parts are at shard 0.
  */
 static inline bool gather_is_of_one_shard(const struct gather *g)
 {
-    return gather_is_of_replica(g) || g->type == REQUEST_BOOKMARKS ||
-           g->type == REQUEST_BOOKMARK_SET || g->type == REQUEST_IGNORED ||
-           g->type == REQUEST_IGNORED_ADD || g->type == REQUEST_IGNORED_CLEAR ||
-           g->type == REQUEST_SIZES || (g->type == REQUEST_ACTIVITY && !g->activity);
+    return gather_is_of_replica(g) || (request_is(g->type, REQUEST_IS_AT_SHARD_0) && !g->activity);
 }
 
 #endif

@@ -181,8 +181,9 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     g->query = command_is_query(c->type);
     if (!c->type)
         return error_set(&g->err, ERR_INTERNAL, "not a query for all shards");
-    g->wanted = r->limit || g->type == REQUEST_REPORT ? r->limit : LIST_DEFAULT;
-    if ((g->type == REQUEST_SIZES || g->type == REQUEST_ACTIVITY) && !r->limit)
+    g->wanted =
+        r->limit || request_answer(g->type) == REQUEST_ANSWER_REPORT ? r->limit : LIST_DEFAULT;
+    if (request_answer(g->type) == REQUEST_ANSWER_DAYS && !r->limit)
         g->wanted = DAYS_DEFAULT;
     if (gather_is_paged(g) && g->wanted > LIST_MAX)
         return error_set(&g->err, ERR_INVALID, "limit: at most %d members a page", LIST_MAX);

@@ -18,21 +18,23 @@ enum request_type {
         REQUEST_TYPE_END
 };
 
-/* The columns of request_list.h. An unknown type needs an admin, is audited, and has no other flag.
- */
+/* The columns of request_list.h. An unknown type needs an admin, is audited, and has no flag. */
 const char *request_name(enum request_type type); /* "segment_define" */
 bool request_is_known(enum request_type type);    /* numbers may be left out */
 unsigned request_role(enum request_type type);
 bool request_is(enum request_type type, unsigned flags); /* any of enum request_flag */
+enum request_answer request_answer(enum request_type type);
+enum request_audit request_audit(enum request_type type);
+bool request_has_event(enum request_type type);
 bool request_may_be_stale(enum request_type type);
 enum command_type request_command(enum request_type type); /* 0: none */
 static inline bool request_is_audited(enum request_type type)
 {
-    return request_is(type, REQUEST_IS_AUDITED);
+    return request_audit(type) != REQUEST_AUDIT_NO_LINE;
 }
 static inline bool request_reads_watch(enum request_type type)
 {
-    return type == REQUEST_WATCH || type == REQUEST_WATCH_FIELDS;
+    return request_answer(type) == REQUEST_ANSWER_TRANSITIONS;
 }
 static inline bool request_changes_person(enum request_type type)
 {
@@ -293,6 +295,9 @@ struct response {
     struct bytes *notes;    /* of a query or a definition: sentences for a person */
     size_t n_notes;
 };
+
+/* The type whose role and audit apply: EXPORT for all rows with fields, else the request's own. */
+enum request_type request_judged_as(const struct request *r);
 
 /* Clears the fields that the request's type does not have. request_decode does this itself. */
 void request_drop_foreign_fields(struct request *r);

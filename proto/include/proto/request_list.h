@@ -1,13 +1,16 @@
 /* One row for each request.
  *
- * X(name, wire number, name in logs, role, task kind, command, check, flags, fields)
+ * X(name, wire number, name in logs, role, task kind, command, check, answer, audit, flags, fields)
  *
  * role       the role that a key needs (trust.h). EXPORT needs ADMIN because it returns all data of
  *            all members; UNWATCH, because it also ends the watches of others. A forced LINK needs
- *            ADMIN as well, and a TOP with fields is an export (router/core/gate.c).
+ *            ADMIN as well, and a TOP with fields is an export (request_judged_as).
  * task kind  the router's handler (router/core/router.c)
  * command    the command that the shards get from a gather
  * check      validates the fields (proto/request_check.c)
+ * answer     enum request_answer: decides what the request costs, and how many people it has read
+ * audit      enum request_audit: its line in the audit log
+ * flags      enum request_flag. A missing one grants nothing
  * fields     the decoder drops all others, except deadline_ms, source and permissions. With
  *            F(stale_ok), any replica may answer.
  *
@@ -15,108 +18,157 @@
 #ifndef PROTO_REQUEST_LIST_H
 #define PROTO_REQUEST_LIST_H
 
+enum request_answer {
+    REQUEST_ANSWER_OTHER,
+    REQUEST_ANSWER_PERSON,      /* the data of one person, or NOT_FOUND */
+    REQUEST_ANSWER_CLEAR_VALUE, /* an unmasked identity: withheld if the audit log fails */
+    REQUEST_ANSWER_COUNT,       /* one number, unless it is explained */
+    REQUEST_ANSWER_MEMBERS,     /* `limit` One-IDs */
+    REQUEST_ANSWER_ROWS,        /* `limit` members; with `fields` the request is an export */
+    REQUEST_ANSWER_REFUSALS,    /* `limit` refused identities */
+    REQUEST_ANSWER_GROUPS,      /* members by value: a small group counts as a person */
+    REQUEST_ANSWER_REPORT,      /* the router joins all groups, whatever the limit */
+    REQUEST_ANSWER_DAYS,        /* figures for `limit` days */
+    REQUEST_ANSWER_TRANSITIONS  /* of a watch, so the request may wait */
+};
+
+enum request_audit {
+    REQUEST_AUDIT_NO_LINE, /* a read still counts in its key's summary */
+    REQUEST_AUDIT_ACTION,  /* a line without a subject. The lines below name ... */
+    REQUEST_AUDIT_SEGMENT, /* `name`, which the check must validate */
+    REQUEST_AUDIT_TRAIT,   /* likewise */
+    REQUEST_AUDIT_PERSON,  /* `profile`, with the reason and the ticket */
+    REQUEST_AUDIT_MESSAGE, /* the message id of a link, likewise */
+    REQUEST_AUDIT_NAMESPACE,
+    REQUEST_AUDIT_RULES,
+    REQUEST_AUDIT_TASK /* the node task in `change` */
+};
+
 enum request_flag {
-    REQUEST_IS_OPEN = 1 << 0,          /* restricted keys may send it (router/permit) */
-    REQUEST_IS_AUDITED = 1 << 1,       /* each one gets a line in the audit log */
-    REQUEST_IS_ABOUT_CLUSTER = 1 << 2, /* says nothing about people, so reads are not counted */
-    REQUEST_IS_POINT = 1 << 3,         /* about one person: cheap in a key's budget */
-    REQUEST_IS_PERSON_CHANGE = 1 << 4, /* an operator's change of a person */
-    REQUEST_IS_ON_CATALOGUE = 1 << 5   /* starts by fetching the catalogue from shard 0 */
+    REQUEST_IS_OPEN = 1 << 0,           /* restricted keys may send it (router/permit) */
+    REQUEST_IS_ABOUT_CLUSTER = 1 << 1,  /* says nothing about people, so reads are not counted */
+    REQUEST_IS_POINT = 1 << 2,          /* about one person: cheap in a key's budget */
+    REQUEST_IS_PARSED = 1 << 3,         /* a POINT whose text costs as much as a query's */
+    REQUEST_IS_UNCUT = 1 << 4,          /* a key's rate does not lower its `limit` */
+    REQUEST_IS_QUERY = 1 << 5,          /* among the queries in the router's status */
+    REQUEST_IS_WITHOUT_MAP = 1 << 6,    /* a router without a cluster map answers it too */
+    REQUEST_IS_PERSON_CHANGE = 1 << 7,  /* an operator's change of a person */
+    REQUEST_IS_ALL_OR_NOTHING = 1 << 8, /* fails if an identity is refused */
+    /* For gathers: */
+    REQUEST_IS_ON_CATALOGUE = 1 << 9, /* starts by fetching the catalogue from shard 0 */
+    REQUEST_IS_OF_TRAITS = 1 << 10,   /* `name` is a computed trait, and no saved segment */
+    REQUEST_IS_HELD_LIST = 1 << 11,   /* pages through a listing that the shards hold */
+    REQUEST_IS_OF_REPLICA = 1 << 12,  /* goes only to `shard`, about `node` */
+    REQUEST_IS_AT_SHARD_0 = 1 << 13   /* goes only to shard 0 */
 };
 
 /* clang-format off */
 #define REQUEST_TYPE_LIST(X)                                                                       \
-    X(INGEST, 1, "ingest", WRITER, SAGAS, 0, check_ingest, IS(OPEN) IS(POINT), F(event))           \
+    X(INGEST, 1, "ingest", WRITER, SAGAS, 0, check_ingest,                                         \
+      OTHER, NO_LINE, IS(OPEN) IS(POINT), F(event))                                                \
     X(RESOLVE, 2, "resolve", READER, SAGAS, 0, check_resolve,                                      \
-      IS(OPEN) IS(POINT), F(ns) F(value) F(stale_ok))                                              \
+      PERSON, NO_LINE, IS(OPEN) IS(POINT), F(ns) F(value) F(stale_ok))                             \
     X(PROFILE, 3, "profile", READER, SAGAS, 0, check_profile,                                      \
-      IS(OPEN) IS(POINT), F(ns) F(value) F(profile) F(aspect) F(ids) F(stale_ok))                  \
+      PERSON, NO_LINE, IS(OPEN) IS(POINT), F(ns) F(value) F(profile) F(aspect) F(ids) F(stale_ok)) \
     X(COUNT, 4, "count", READER, GATHERS, COMMAND_COUNT, check_query,                              \
-      IS(OPEN), F(expr) F(explain) F(stale_ok))                                                    \
+      COUNT, NO_LINE, IS(OPEN) IS(QUERY), F(expr) F(explain) F(stale_ok))                          \
     X(LIST, 5, "list", READER, GATHERS, COMMAND_LIST, check_query,                                 \
-      IS(OPEN), F(expr) F(cursor) F(limit) F(stale_ok))                                            \
+      MEMBERS, NO_LINE, IS(OPEN) IS(QUERY) IS(HELD_LIST), F(expr) F(cursor) F(limit) F(stale_ok))  \
     X(BREAKDOWN, 6, "breakdown", READER, GATHERS, COMMAND_BREAKDOWN, check_breakdown,              \
-      IS(OPEN), F(expr) F(by) F(by2) F(limit) F(stale_ok))                                         \
-    X(STATS, 7, "stats", READER, GATHERS, COMMAND_STATS, check_nothing, IS(ABOUT_CLUSTER), )       \
+      GROUPS, NO_LINE, IS(OPEN) IS(QUERY), F(expr) F(by) F(by2) F(limit) F(stale_ok))              \
+    X(STATS, 7, "stats", READER, GATHERS, COMMAND_STATS, check_nothing,                            \
+      OTHER, NO_LINE, IS(ABOUT_CLUSTER), )                                                         \
     X(REFUSED, 8, "refused", READER, GATHERS, COMMAND_REFUSED, check_nothing,                      \
-      , F(cursor) F(limit))                                                                        \
-    X(STATUS, 9, "status", READER, STATUS_POLLS, 0, check_nothing, IS(ABOUT_CLUSTER), )            \
-    X(CHECK, 10, "check", READER, GATHERS, COMMAND_CHECK, check_nothing, , F(asked_ms))            \
+      REFUSALS, NO_LINE, , F(cursor) F(limit))                                                     \
+    X(STATUS, 9, "status", READER, STATUS_POLLS, 0, check_nothing,                                 \
+      OTHER, NO_LINE, IS(ABOUT_CLUSTER) IS(WITHOUT_MAP), )                                         \
+    X(CHECK, 10, "check", READER, GATHERS, COMMAND_CHECK, check_nothing,                           \
+      OTHER, NO_LINE, , F(asked_ms))                                                               \
     X(SEGMENT_DEFINE, 11, "segment_define", ADMIN, GATHERS, COMMAND_SEGMENT_DEFINE, check_define,  \
-      IS(AUDITED) IS(ON_CATALOGUE), F(name) F(expr))                                               \
+      OTHER, SEGMENT, IS(ON_CATALOGUE), F(name) F(expr))                                           \
     X(SEGMENT_DROP, 12, "segment_drop", ADMIN, GATHERS, COMMAND_SEGMENT_DROP, check_name,          \
-      IS(AUDITED) IS(ON_CATALOGUE), F(name))                                                       \
+      OTHER, SEGMENT, IS(ON_CATALOGUE), F(name))                                                   \
     X(SEGMENTS, 13, "segments", READER, GATHERS, COMMAND_SEGMENTS, check_segments,                 \
-      IS(OPEN) IS(ON_CATALOGUE), F(name))                                                          \
-    X(REFRESH, 14, "refresh", READER, GATHERS, COMMAND_REFRESH, check_nothing, IS(OPEN), )         \
+      OTHER, NO_LINE, IS(OPEN) IS(ON_CATALOGUE), F(name))                                          \
+    X(REFRESH, 14, "refresh", READER, GATHERS, COMMAND_REFRESH, check_nothing,                     \
+      OTHER, NO_LINE, IS(OPEN), )                                                                  \
     X(OVERLAP, 15, "overlap", READER, GATHERS, COMMAND_OVERLAP, check_overlap,                     \
-      IS(OPEN), F(exprs) F(stale_ok))                                                              \
+      OTHER, NO_LINE, IS(OPEN) IS(QUERY), F(exprs) F(stale_ok))                                    \
     X(EXPORT, 16, "export", ADMIN, GATHERS, COMMAND_ROWS, check_export,                            \
-      IS(OPEN) IS(AUDITED), F(expr) F(fields) F(cursor) F(limit) F(stale_ok))                      \
+      ROWS, ACTION, IS(OPEN) IS(HELD_LIST), F(expr) F(fields) F(cursor) F(limit) F(stale_ok))      \
     X(WATCH, 17, "watch", READER, WATCH_BATCHES, 0, check_watch,                                   \
-      IS(OPEN), F(name) F(cursor) F(limit) F(wait_ms))                                             \
-    X(UNWATCH, 18, "unwatch", ADMIN, WATCH_BATCHES, 0, check_name, IS(AUDITED), F(name))           \
-    X(LEAD, 19, "lead", ADMIN, GATHERS, COMMAND_LEAD, check_node, IS(AUDITED), F(shard) F(node))   \
+      TRANSITIONS, NO_LINE, IS(OPEN), F(name) F(cursor) F(limit) F(wait_ms))                       \
+    X(UNWATCH, 18, "unwatch", ADMIN, WATCH_BATCHES, 0, check_name,                                 \
+      OTHER, SEGMENT, , F(name))                                                                   \
+    X(LEAD, 19, "lead", ADMIN, GATHERS, COMMAND_LEAD, check_node,                                  \
+      OTHER, ACTION, IS(OF_REPLICA), F(shard) F(node))                                             \
     X(NODES, 20, "nodes", READER, MAP_REQUESTS, 0, check_nothing,                                  \
-      IS(ABOUT_CLUSTER), F(stale_ok) F(gateway) F(release) F(exposed))                             \
-    X(NODE_TASK, 21, "node_task", ADMIN, MAP_REQUESTS, 0, check_change, IS(AUDITED), F(change))    \
+      OTHER, NO_LINE, IS(ABOUT_CLUSTER), F(stale_ok) F(gateway) F(release) F(exposed))             \
+    X(NODE_TASK, 21, "node_task", ADMIN, MAP_REQUESTS, 0, check_change,                            \
+      OTHER, TASK, , F(change))                                                                    \
     X(SCHEMA, 22, "schema", READER, GATHERS, COMMAND_SEGMENTS, check_nothing,                      \
-      IS(ABOUT_CLUSTER) IS(ON_CATALOGUE), )                                                        \
+      OTHER, NO_LINE, IS(ABOUT_CLUSTER) IS(ON_CATALOGUE), )                                        \
     X(SCHEMA_APPLY, 23, "schema_apply", ADMIN, GATHERS, COMMAND_SCHEMA, check_schema,              \
-      IS(AUDITED) IS(ON_CATALOGUE), F(change) F(replaces) F(convert))                              \
+      OTHER, ACTION, IS(ON_CATALOGUE), F(change) F(replaces) F(convert))                           \
     X(RESYNC, 24, "resync", ADMIN, GATHERS, COMMAND_RESYNC, check_node,                            \
-      IS(AUDITED), F(shard) F(node))                                                               \
+      OTHER, ACTION, IS(OF_REPLICA), F(shard) F(node))                                             \
     X(UNLINK, 25, "unlink", WRITER, SAGAS, 0, check_unlink,                                        \
-      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(ids)           \
-      F(reason) F(ticket))                                                                         \
+      OTHER, PERSON, IS(POINT) IS(PERSON_CHANGE),                                                  \
+      F(profile) F(epoch) F(fingerprint) F(ids) F(reason) F(ticket))                               \
     X(FREE, 26, "free", WRITER, SAGAS, 0, check_free,                                              \
-      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(ids)           \
-      F(reason) F(ticket))                                                                         \
+      OTHER, PERSON, IS(POINT) IS(PERSON_CHANGE),                                                  \
+      F(profile) F(epoch) F(fingerprint) F(ids) F(reason) F(ticket))                               \
     X(ERASE, 27, "erase", ADMIN, SAGAS, 0, check_erase,                                            \
-      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(profile) F(epoch) F(fingerprint) F(forever)       \
-      F(reason) F(ticket))                                                                         \
+      OTHER, PERSON, IS(POINT) IS(PERSON_CHANGE),                                                  \
+      F(profile) F(epoch) F(fingerprint) F(forever) F(reason) F(ticket))                           \
     X(LINK, 28, "link", WRITER, SAGAS, 0, check_link,                                              \
-      IS(AUDITED) IS(POINT) IS(PERSON_CHANGE), F(ids) F(fingerprint) F(force)                      \
-      F(reason) F(ticket))                                                                         \
+      OTHER, MESSAGE, IS(POINT) IS(PERSON_CHANGE) IS(ALL_OR_NOTHING),                              \
+      F(ids) F(fingerprint) F(force) F(reason) F(ticket))                                          \
     X(PING, 29, "ping", READER, GATHERS, COMMAND_PING, check_nothing,                              \
-      IS(OPEN) IS(ABOUT_CLUSTER), F(gateway) F(release) F(exposed))                                \
+      OTHER, NO_LINE, IS(OPEN) IS(ABOUT_CLUSTER), F(gateway) F(release) F(exposed))                \
     X(BOOKMARKS, 30, "bookmarks", READER, GATHERS, COMMAND_BOOKMARKS, check_bookmarks,             \
-      IS(ABOUT_CLUSTER), F(name))                                                                  \
+      OTHER, NO_LINE, IS(ABOUT_CLUSTER) IS(AT_SHARD_0), F(name))                                   \
     X(BOOKMARK_SET, 31, "bookmark_set", WRITER, GATHERS, COMMAND_BOOKMARK_SET, check_bookmark,     \
-      IS(ABOUT_CLUSTER), F(name) F(change) F(replaces))                                            \
+      OTHER, NO_LINE, IS(ABOUT_CLUSTER) IS(AT_SHARD_0), F(name) F(change) F(replaces))             \
     X(UPGRADE, 32, "upgrade", ADMIN, STATUS_POLLS, COMMAND_RULES, check_rules,                     \
-      IS(AUDITED) IS(ON_CATALOGUE), F(rules))                                                      \
-    X(HISTORY, 33, "history", READER, SAGAS, 0, check_history, IS(OPEN) IS(POINT),                 \
+      OTHER, RULES, IS(ON_CATALOGUE), F(rules))                                                    \
+    X(HISTORY, 33, "history", READER, SAGAS, 0, check_history,                                     \
+      PERSON, NO_LINE, IS(OPEN) IS(POINT) IS(UNCUT),                                               \
       F(ns) F(value) F(profile) F(events) F(excluded) F(with_last) F(cursor) F(limit) F(stale_ok)) \
     X(IGNORED, 34, "ignored", READER, LISTING, COMMAND_IGNORED, check_source,                      \
-      IS(ABOUT_CLUSTER), F(name))                                                                  \
+      OTHER, NO_LINE, IS(ABOUT_CLUSTER) IS(AT_SHARD_0), F(name))                                   \
     X(IGNORED_ADD, 35, "ignored_add", WRITER, LISTING, COMMAND_IGNORED_ADD, check_report,          \
-      IS(OPEN) IS(ABOUT_CLUSTER), F(change))                                                       \
+      OTHER, NO_LINE, IS(OPEN) IS(ABOUT_CLUSTER) IS(AT_SHARD_0), F(change))                        \
     X(IGNORED_CLEAR, 36, "ignored_clear", ADMIN, LISTING, COMMAND_IGNORED_CLEAR, check_source,     \
-      IS(AUDITED), F(name))                                                                        \
-    X(LINK_HASHES, 37, "link_hashes", WRITER, SAGAS, 0, check_resolve, IS(POINT), F(ns) F(value)) \
-    X(MEND, 38, "mend", ADMIN, CROSS_CHECKS, 0, check_nothing, IS(AUDITED), F(cursor))           \
+      OTHER, ACTION, IS(AT_SHARD_0), F(name))                                                      \
+    X(LINK_HASHES, 37, "link_hashes", WRITER, SAGAS, 0, check_resolve,                             \
+      OTHER, NO_LINE, IS(POINT), F(ns) F(value))                                                   \
+    X(MEND, 38, "mend", ADMIN, CROSS_CHECKS, 0, check_nothing,                                     \
+      OTHER, ACTION, , F(cursor))                                                                  \
     X(TRAIT_DEFINE, 39, "trait_define", ADMIN, GATHERS, COMMAND_TRAIT_DEFINE, check_trait_define,  \
-      IS(AUDITED) IS(ON_CATALOGUE), F(name) F(expr))                                               \
+      OTHER, TRAIT, IS(ON_CATALOGUE) IS(OF_TRAITS), F(name) F(expr))                               \
     X(TRAIT_DROP, 40, "trait_drop", ADMIN, GATHERS, COMMAND_TRAIT_DROP, check_trait_name,          \
-      IS(AUDITED) IS(ON_CATALOGUE), F(name))                                                       \
+      OTHER, TRAIT, IS(ON_CATALOGUE) IS(OF_TRAITS), F(name))                                       \
     X(TRAITS, 41, "traits", READER, GATHERS, COMMAND_SEGMENTS, check_traits,                       \
-      IS(OPEN) IS(ON_CATALOGUE), F(name))                                                          \
+      OTHER, NO_LINE, IS(OPEN) IS(ON_CATALOGUE) IS(OF_TRAITS), F(name))                            \
     X(REPORT, 42, "report", READER, GATHERS, COMMAND_REPORT, check_figures,                        \
-      IS(OPEN), F(expr) F(change) F(limit) F(stale_ok))                                            \
+      REPORT, NO_LINE, IS(OPEN) IS(QUERY) IS(UNCUT), F(expr) F(change) F(limit) F(stale_ok))       \
     X(TOP, 43, "top", READER, GATHERS, COMMAND_TOP, check_top,                                     \
-      IS(OPEN), F(expr) F(change) F(fields) F(limit) F(stale_ok))                                  \
+      ROWS, NO_LINE, IS(OPEN) IS(QUERY) IS(UNCUT),                                                 \
+      F(expr) F(change) F(fields) F(limit) F(stale_ok))                                            \
     X(WATCH_FIELDS, 44, "watch_fields", READER, WATCH_BATCHES, 0, check_watch_fields,              \
-      IS(OPEN), F(fields) F(cursor) F(limit) F(wait_ms))                                           \
+      TRANSITIONS, NO_LINE, IS(OPEN), F(fields) F(cursor) F(limit) F(wait_ms))                     \
     X(UNWATCH_FIELDS, 45, "unwatch_fields", ADMIN, WATCH_BATCHES, 0, check_watch_fields,           \
-      IS(AUDITED), F(fields))                                                                      \
+      OTHER, ACTION, , F(fields))                                                                  \
     X(SIDEBAR, 46, "sidebar", READER, SAGAS, 0, check_sidebar,                                     \
-      IS(OPEN) IS(POINT), F(ns) F(value) F(profile) F(fields) F(stale_ok))                         \
+      PERSON, NO_LINE, IS(OPEN) IS(POINT) IS(PARSED),                                              \
+      F(ns) F(value) F(profile) F(fields) F(stale_ok))                                             \
     X(SIZES, 47, "sizes", READER, GATHERS, COMMAND_SIZES, check_segments,                          \
-      IS(OPEN) IS(ON_CATALOGUE), F(name) F(limit))                                                 \
+      DAYS, NO_LINE, IS(OPEN) IS(ON_CATALOGUE) IS(UNCUT) IS(AT_SHARD_0), F(name) F(limit))         \
     X(ACTIVITY, 50, "activity", READER, GATHERS, COMMAND_ACTIVITY, check_nothing,                  \
-      IS(OPEN) IS(ON_CATALOGUE), F(limit))                                                         \
-    X(REVEAL, 53, "reveal", WRITER, SAGAS, 0, check_resolve, IS(AUDITED) IS(POINT), F(ns) F(value))
+      DAYS, NO_LINE, IS(OPEN) IS(ON_CATALOGUE) IS(UNCUT) IS(AT_SHARD_0), F(limit))                 \
+    X(REVEAL, 53, "reveal", WRITER, SAGAS, 0, check_resolve,                                       \
+      CLEAR_VALUE, NAMESPACE, IS(POINT), F(ns) F(value))
 /* clang-format on */
 
 #endif

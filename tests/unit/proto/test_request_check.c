@@ -21,6 +21,24 @@ static void test_every_request_has_a_name_and_a_role(void **state)
     assert_int_equal(request_role((enum request_type)250), ROLE_ADMIN);
 }
 
+static void test_the_columns_of_a_row_agree(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < N_TYPES; i++) {
+        enum request_type t = ALL_TYPES[i];
+        enum request_audit audit = request_audit(t);
+        assert_int_equal(request_changes_person(t),
+                         audit == REQUEST_AUDIT_PERSON || audit == REQUEST_AUDIT_MESSAGE);
+        if (request_answer(t) == REQUEST_ANSWER_CLEAR_VALUE)
+            assert_true(request_is_audited(t));
+        if (request_answer(t) != REQUEST_ANSWER_OTHER)
+            assert_false(request_is(t, REQUEST_IS_ABOUT_CLUSTER));
+        /* Otherwise the audit log would count nobody for it. */
+        if (request_role(t) == ROLE_READER && request_is(t, REQUEST_IS_POINT))
+            assert_int_equal(request_answer(t), REQUEST_ANSWER_PERSON);
+    }
+}
+
 /* --- request_check --- */
 
 static void expect_change(const struct map_change *change, enum error_code code)
@@ -201,6 +219,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_request_has_a_name_and_a_role),
+        cmocka_unit_test(test_the_columns_of_a_row_agree),
         cmocka_unit_test(test_check_takes_the_samples),
         cmocka_unit_test(test_check_of_a_change_of_the_map),
         cmocka_unit_test(test_check_of_an_event),

@@ -300,7 +300,7 @@ static struct request own_fields(struct request full)
 #define ns id.ns
 #define value id.value
 #define F(name) r.name = full.name;
-#define X(name, wire, text, role, kind, command, check, flags, fields)                             \
+#define X(name, wire, text, role, kind, command, check, answer, audit, flags, fields)              \
     if (r.type == REQUEST_##name) {                                                                \
         fields                                                                                     \
     }
