@@ -6,6 +6,7 @@
 #include <cluster/schema_version.h>
 #include <proto/grant.h>
 #include <reads/reads.h>
+#include <segment/function_list.h>
 
 static const char *const NORMALIZE_NAMES[] = {[NORMALIZE_NONE] = "none",
                                               [NORMALIZE_LOWER] = "lower",
@@ -98,6 +99,15 @@ static void emit_levels(struct emit *e, const struct schema *s, const struct gra
     emit_end(e);
 }
 
+static void emit_functions(struct emit *e)
+{
+    emit_array(e, "functions");
+#define X(kind, name, ...) emit_string(e, NULL, name);
+    FUNCTION_LIST(X)
+#undef X
+    emit_end(e);
+}
+
 static void write_schema(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
     const struct schema_version *v = a->ctx;
@@ -114,6 +124,7 @@ static void write_schema(struct emit *e, const struct oneid_result *r, const str
     emit_traits(e, s, g);
     emit_events(e, s, g);
     emit_levels(e, s, g);
+    emit_functions(e);
     emit_end(e);
 }
 

@@ -1,5 +1,5 @@
 oneid_layer(segment HEADERS include/segment/catalogue.h include/segment/expand.h include/segment/expr.h
-                            include/segment/measure.h include/segment/period.h
+                            include/segment/function_list.h include/segment/measure.h include/segment/period.h
                             include/segment/report.h include/segment/spelling.h include/segment/value.h
                             include/segment/report_cells.h include/segment/report_texts.h include/segment/suggestion.h
     SOURCES amount.c catalogue.c check.c event_name.c expand.c expiring.c format.c hint.c lexer.c parser.c saved.c

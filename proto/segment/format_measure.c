@@ -129,7 +129,7 @@ static void put_applied(struct buf *out, const struct measure *m, bool in_full)
                                         [MEASURE_SUBTRACT] = " - ",
                                         [MEASURE_MULTIPLY] = " * ",
                                         [MEASURE_DIVIDE] = " / ",
-#define X(kind, name, least, most) [kind] = (name),
+#define X(kind, name, ...) [kind] = (name),
                                         FUNCTION_LIST(X)
 #undef X
     };

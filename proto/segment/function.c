@@ -1,14 +1,12 @@
 /* A name and "(": the functions of conditions and of measures. */
 #include "parser.h"
 
+#include <segment/value.h>
+
 enum { SALT_MAX_LEN = 64 };
 
-static const struct function {
-    enum measure_kind kind;
-    const char *name;
-    size_t least, most;
-} FUNCTIONS[] = {
-#define X(kind, name, least, most) {kind, name, least, most},
+static const enum measure_kind FUNCTIONS[] = {
+#define X(kind, ...) kind,
     FUNCTION_LIST(X)
 #undef X
 };
@@ -105,7 +103,7 @@ static enum error_code parse_expiring_measure(struct parser *p, struct operand *
 
 /* --- functions of measures --- */
 
-static enum error_code parse_arguments(struct parser *p, const struct function *f,
+static enum error_code parse_arguments(struct parser *p, const struct value_function *f,
                                        struct operand_list *args)
 {
     for (;;) {
@@ -141,9 +139,9 @@ static bool is_quoted(const struct operand *o)
     return operand_is_literal(o) && o->token.kind == TOKEN_STRING;
 }
 
-/* coalesce, least and greatest. The first argument that is not quoted gives the type. */
-static enum error_code read_choices(struct parser *p, const struct operand_list *args,
-                                    struct measure *m)
+/* The first argument that is not quoted gives the type. */
+static enum error_code read_choices(struct parser *p, const struct value_function *f,
+                                    const struct operand_list *args, struct measure *m)
 {
     size_t first = 0;
     while (first + 1 < args->n && is_quoted(&args->items[first]))
@@ -152,7 +150,7 @@ static enum error_code read_choices(struct parser *p, const struct operand_list 
     if (rc)
         return rc;
     m->type = args->items[first].measure->type;
-    if (m->kind != MEASURE_COALESCE && m->type != AS_DATE && !type_is_number(m->type))
+    if (f->takes == FUNCTION_TAKES_ORDERED && m->type != AS_DATE && !type_is_number(m->type))
         return type_refuse(p, args->items[first].measure, "a number or a date");
     for (size_t i = 0; !rc && i < args->n; i++) {
         rc = operand_to_value(p, &args->items[i], m->type);
@@ -173,26 +171,26 @@ static enum error_code check_degrees(struct parser *p, const struct measure *m, 
                                       : "expected a longitude from -180 to 180");
 }
 
-static enum error_code read_argument(struct parser *p, struct operand *o, size_t i,
-                                     struct measure *m)
+static enum error_code read_argument(struct parser *p, const struct value_function *f,
+                                     struct operand *o, size_t i, struct measure *m)
 {
-    bool takes_date = m->kind >= MEASURE_YEAR && m->kind <= MEASURE_AGE;
-    enum measure_type type = takes_date ? AS_DATE : AS_WHOLE;
+    enum measure_type type = f->takes == FUNCTION_TAKES_DATES ? AS_DATE : AS_WHOLE;
     enum error_code rc = operand_to_measure(p, o);
     if (!rc)
         rc = type_join(p, o->measure, &type);
     if (rc)
         return rc;
-    m->type = m->kind == MEASURE_ABS ? type : m->kind == MEASURE_DISTANCE ? AS_DECIMAL : AS_WHOLE;
-    return m->kind == MEASURE_DISTANCE ? check_degrees(p, measure_defined(o->measure), i % 2 == 0)
-                                       : ERR_OK;
+    m->type = m->type == AS_DECIMAL ? AS_DECIMAL : type;
+    return f->takes == FUNCTION_TAKES_DEGREES
+               ? check_degrees(p, measure_defined(o->measure), i % 2 == 0)
+               : ERR_OK;
 }
 
-static enum error_code parse_applied(struct parser *p, const struct function *f,
+static enum error_code parse_applied(struct parser *p, const struct value_function *f,
                                      struct operand *out)
 {
     struct operand_list args = {0};
-    bool chooses = f->kind >= MEASURE_COALESCE && f->kind <= MEASURE_GREATEST;
+    bool chooses = value_function_chooses(f);
     enum error_code rc = parser_enter(p, out->token.column);
     if (!rc)
         rc = parse_arguments(p, f, &args);
@@ -205,11 +203,13 @@ static enum error_code parse_applied(struct parser *p, const struct function *f,
         return rc;
     p->depth--;
     if (chooses)
-        rc = read_choices(p, &args, out->measure);
+        rc = read_choices(p, f, &args, out->measure);
     for (size_t i = 0; !rc && i < args.n; i++) {
-        rc = chooses ? ERR_OK : read_argument(p, &args.items[i], i, out->measure);
+        rc = chooses ? ERR_OK : read_argument(p, f, &args.items[i], i, out->measure);
         out->measure->operands[i] = args.items[i].measure;
     }
+    if (f->gives != FUNCTION_GIVES_ALIKE)
+        out->measure->type = f->gives == FUNCTION_GIVES_WHOLE ? AS_WHOLE : AS_DECIMAL;
     return rc;
 }
 
@@ -245,7 +245,7 @@ static enum error_code no_function(struct parser *p, const struct token *name)
     for (size_t i = 0; i < N_OTHERS; i++)
         suggestion_add(&s, bytes_of_str(OTHERS[i].name));
     for (size_t i = 0; i < N_FUNCTIONS; i++)
-        suggestion_add(&s, bytes_of_str(FUNCTIONS[i].name));
+        suggestion_add(&s, bytes_of_str(value_function_of(FUNCTIONS[i])->name));
     return check_unknown_name(p, name, "function", &s);
 }
 
@@ -271,8 +271,8 @@ enum error_code parse_function(struct parser *p, struct operand *out)
             return OTHERS[i].parse(p, out);
     }
     for (size_t i = 0; i < N_FUNCTIONS; i++) {
-        if (token_is_word(name, FUNCTIONS[i].name))
-            return parse_applied(p, &FUNCTIONS[i], out);
+        if (token_is_word(name, value_function_of(FUNCTIONS[i])->name))
+            return parse_applied(p, value_function_of(FUNCTIONS[i]), out);
     }
     return no_function(p, name);
 }

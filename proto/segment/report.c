@@ -2,6 +2,8 @@
  * stand, and is then taken apart into a formula and the totals that it reads. */
 #include "parser.h"
 
+#include <segment/value.h>
+
 /* A total in a column that is not yet taken apart. */
 struct written_total {
     struct measure measure; /* MEASURE_TOTAL; comes first */
@@ -233,8 +235,9 @@ static bool has_total(const struct measure *m, size_t depth)
 /* Arithmetic is between totals. A function of dates or places is so only if it has totals. */
 static bool is_between_totals(const struct measure *m)
 {
-    return m->kind >= MEASURE_ADD && m->type != AS_TEXT &&
-           (m->kind <= MEASURE_GREATEST || has_total(m, 0));
+    const struct value_function *f = value_function_of(m->kind);
+    bool is_arithmetic = !f || f->takes == FUNCTION_TAKES_NUMBERS || value_function_chooses(f);
+    return m->kind >= MEASURE_ADD && m->type != AS_TEXT && (is_arithmetic || has_total(m, 0));
 }
 
 static enum error_code read_formula(struct reading *r, const struct measure *m,

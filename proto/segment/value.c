@@ -6,6 +6,14 @@ __extension__ typedef unsigned __int128 magnitude_t;
 
 static const struct measure_value NO_VALUE;
 
+/* The input of a function's evaluator. All arguments have a value, unless the function chooses. */
+struct call {
+    enum measure_kind kind;
+    const struct measure_value *arguments;
+    size_t n;
+    int32_t today;
+};
+
 /* --- fractions --- */
 
 static magnitude_t magnitude_of(wide_t v)
@@ -173,11 +181,12 @@ int32_t value_anniversary(int32_t date, int32_t today)
 }
 
 /* Only the years 1 to 9999 have a calendar. */
-static struct measure_value of_date(enum measure_kind kind, const struct measure_value *v,
-                                    int32_t today)
+static struct measure_value of_date(const struct call *c)
 {
     enum { FIRST_DAY = -719162, LAST_DAY = 2932896 };
-    int64_t day = value_shown(v, AS_DATE);
+    const enum measure_kind kind = c->kind;
+    const int32_t today = c->today;
+    int64_t day = value_shown(c->arguments, AS_DATE);
     int year, month, mday, this_year, unused;
     if (day < FIRST_DAY || day > LAST_DAY || (kind == MEASURE_AGE && day > today))
         return NO_VALUE;
@@ -191,12 +200,12 @@ static struct measure_value of_date(enum measure_kind kind, const struct measure
 }
 
 /* The haversine formula, on a sphere of the earth's mean radius. */
-static struct measure_value distance(const struct measure_value *degrees)
+static struct measure_value distance(const struct call *c)
 {
     const double radius_metres = 6371008.8, degree = 0.017453292519943295;
     double angle[4];
     for (int i = 0; i < 4; i++) {
-        double d = (double)value_shown(&degrees[i], AS_DECIMAL) / DECIMAL_ONE;
+        double d = (double)value_shown(&c->arguments[i], AS_DECIMAL) / DECIMAL_ONE;
         if (fabs(d) > (i % 2 ? 180 : 90))
             return NO_VALUE;
         angle[i] = d * degree;
@@ -206,43 +215,66 @@ static struct measure_value distance(const struct measure_value *degrees)
     return value_of_millionths(llround(2 * radius_metres * asin(sqrt(fmin(h, 1)))) * 1000);
 }
 
-/* --- operators --- */
+/* --- other functions --- */
 
-static struct measure_value choose(enum measure_kind kind, const struct measure_value *operands,
-                                   size_t n)
+static struct measure_value absolute(const struct call *c)
+{
+    const struct measure_value *a = c->arguments;
+    return fraction(a->above < 0 ? -a->above : a->above, a->below);
+}
+
+static struct measure_value rounded_down(const struct call *c)
+{
+    return fraction(floor_of(c->arguments->above, c->arguments->below), 1);
+}
+
+static struct measure_value choose(const struct call *c)
 {
     const struct measure_value *best = &NO_VALUE;
-    int better = kind == MEASURE_LEAST ? -1 : kind == MEASURE_GREATEST;
-    for (const struct measure_value *v = operands; v < operands + n; v++) {
+    int better = c->kind == MEASURE_LEAST ? -1 : c->kind == MEASURE_GREATEST;
+    for (const struct measure_value *v = c->arguments; v < c->arguments + c->n; v++) {
         if (v->is_present && (!best->is_present || value_compare(v, best) * better > 0))
             best = v;
     }
     return *best;
 }
 
+/* --- operators and functions by their kind --- */
+
+static const struct {
+    struct value_function row;
+    struct measure_value (*evaluate)(const struct call *c);
+} FUNCTIONS[] = {
+#define X(kind, name, least, most, takes, gives, reads_today, evaluate)                            \
+    {{kind, name, least, most, FUNCTION_TAKES_##takes, FUNCTION_GIVES_##gives, reads_today},       \
+     evaluate},
+    FUNCTION_LIST(X)
+#undef X
+};
+enum { FIRST_FUNCTION = MEASURE_DIVIDE + 1, N_FUNCTIONS = sizeof FUNCTIONS / sizeof *FUNCTIONS };
+
+const struct value_function *value_function_of(enum measure_kind kind)
+{
+    size_t i = (size_t)kind - FIRST_FUNCTION;
+    return i < N_FUNCTIONS ? &FUNCTIONS[i].row : NULL;
+}
+
 struct measure_value value_apply(enum measure_kind kind, const struct measure_value *operands,
                                  size_t n, int32_t today)
 {
-    if (kind == MEASURE_COALESCE || kind == MEASURE_LEAST || kind == MEASURE_GREATEST)
-        return choose(kind, operands, n);
-    for (size_t i = 0; i < n; i++) {
+    const struct value_function *f = value_function_of(kind);
+    for (size_t i = 0; i < n && !(f && value_function_chooses(f)); i++) {
         if (!operands[i].is_present)
             return NO_VALUE;
     }
+    if (f)
+        return FUNCTIONS[kind - FIRST_FUNCTION].evaluate(&(struct call){kind, operands, n, today});
     struct measure_value a = operands[0], b = operands[n - 1];
     if (kind == MEASURE_ADD)
         return add(a, b);
     if (kind == MEASURE_SUBTRACT)
         return add(a, fraction(-b.above, b.below));
-    if (kind == MEASURE_MULTIPLY)
-        return multiply(a, b);
-    if (kind == MEASURE_DIVIDE)
-        return divide(a, b);
-    if (kind == MEASURE_ABS)
-        return fraction(a.above < 0 ? -a.above : a.above, a.below);
-    if (kind == MEASURE_FLOOR)
-        return fraction(floor_of(a.above, a.below), 1);
-    return kind == MEASURE_DISTANCE ? distance(operands) : of_date(kind, &a, today);
+    return kind == MEASURE_MULTIPLY ? multiply(a, b) : divide(a, b);
 }
 
 static bool passes(const struct expr *e, const struct measure_value *subject,

@@ -4,20 +4,6 @@
 
 #include <segment/measure.h>
 
-/* X(kind, name, least and most arguments) */
-#define FUNCTION_LIST(X)                                                                           \
-    X(MEASURE_ABS, "abs", 1, 1)                                                                    \
-    X(MEASURE_FLOOR, "floor", 1, 1)                                                                \
-    X(MEASURE_COALESCE, "coalesce", 2, SEGMENT_TERMS_MAX)                                          \
-    X(MEASURE_LEAST, "least", 2, SEGMENT_TERMS_MAX)                                                \
-    X(MEASURE_GREATEST, "greatest", 2, SEGMENT_TERMS_MAX)                                          \
-    X(MEASURE_YEAR, "year", 1, 1)                                                                  \
-    X(MEASURE_MONTH, "month", 1, 1)                                                                \
-    X(MEASURE_DAY, "day", 1, 1)                                                                    \
-    X(MEASURE_ANNIVERSARY, "anniversary", 1, 1)                                                    \
-    X(MEASURE_AGE, "age", 1, 1)                                                                    \
-    X(MEASURE_DISTANCE, "distance", 4, 4)
-
 static inline const char *fold_word(enum events_fold fold)
 {
     static const char *const words[] = {

@@ -235,17 +235,7 @@ static bool sees_part(struct permit_view *v, const struct measure *m)
     case MEASURE_SUBTRACT:
     case MEASURE_MULTIPLY:
     case MEASURE_DIVIDE:
-    case MEASURE_ABS:
-    case MEASURE_FLOOR:
-    case MEASURE_COALESCE:
-    case MEASURE_LEAST:
-    case MEASURE_GREATEST:
-    case MEASURE_YEAR:
-    case MEASURE_MONTH:
-    case MEASURE_DAY:
-    case MEASURE_ANNIVERSARY:
-    case MEASURE_AGE:
-    case MEASURE_DISTANCE:
+        FUNCTION_LIST(FUNCTION_CASE)
         return true;
     }
     return false;

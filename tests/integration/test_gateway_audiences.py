@@ -64,6 +64,10 @@ class AudiencesTest(unittest.TestCase):
         before = str(datetime.datetime.now(zone).date())
         schema = self.api.get("/v1/schema")
         self.assertIn(schema.pop("today"), (before, str(datetime.datetime.now(zone).date())))
+        functions = schema.pop("functions")
+        self.assertLessEqual({"floor", "coalesce", "distance"}, set(functions))
+        for name in functions:  # the parser knows each, and so asks for an argument
+            self.assertIn("expected a measure", self.cluster.ctl("count", f"{name}() > 0", check=False).stderr)
         self.assertEqual(schema, {
             "version": 1, "timezone": "Asia/Shanghai", "currency": "CNY",
             "identities": [{"name": "member", "normalize": "none"}, {"name": "phone", "normalize": "phone"}],

@@ -4,7 +4,7 @@
 #include "watch.h"
 
 #include <base/hash.h>
-#include <segment/measure.h>
+#include <segment/value.h>
 
 enum facet_kind { FACET_TAG = 1, FACET_CHANNEL, FACET_NAMESPACE, FACET_TRAIT, FACET_EVENT };
 enum { FACET_BITS = 63 };
@@ -125,8 +125,9 @@ static bool note_measure(void *ctx, const struct measure *m)
         n->day |= m->events.period.kind != PERIOD_EVER;
         n->minute |= m->events.period.kind == PERIOD_SECONDS;
     }
+    const struct value_function *f = value_function_of(m->kind);
     n->day |= m->kind == MEASURE_TODAY || m->kind == MEASURE_AT || m->kind == MEASURE_EXPIRING ||
-              m->kind == MEASURE_ANNIVERSARY || m->kind == MEASURE_AGE || m->kind == MEASURE_NOW;
+              (f && f->reads_today) || m->kind == MEASURE_NOW;
     n->minute |= m->kind == MEASURE_NOW;
     return true;
 }

@@ -312,8 +312,12 @@ static void plan_function(struct compiler *k, struct step *s)
     } else if (f >= MEASURE_YEAR && f <= MEASURE_AGE) {
         s->is_wide = a->unit != 1 || a->has_below;
         s->calendar = calendar_of(s->today);
-    } else {
+    } else if (f <= MEASURE_SUBTRACT || f == MEASURE_ABS || f == MEASURE_COALESCE ||
+               f == MEASURE_LEAST || f == MEASURE_GREATEST) {
         take_common_unit(s);
+    } else { /* formula_piece.c has no loop for it */
+        s->is_wide = true;
+        s->has_below = s->type == AS_DECIMAL;
     }
 }
 
@@ -470,17 +474,7 @@ static enum error_code compile_kind(struct compiler *k, const struct measure *m,
     case MEASURE_SUBTRACT:
     case MEASURE_MULTIPLY:
     case MEASURE_DIVIDE:
-    case MEASURE_ABS:
-    case MEASURE_FLOOR:
-    case MEASURE_COALESCE:
-    case MEASURE_LEAST:
-    case MEASURE_GREATEST:
-    case MEASURE_YEAR:
-    case MEASURE_MONTH:
-    case MEASURE_DAY:
-    case MEASURE_ANNIVERSARY:
-    case MEASURE_AGE:
-    case MEASURE_DISTANCE:
+        FUNCTION_LIST(FUNCTION_CASE)
         return compile_function(k, m, out);
     }
     return error_set(k->err, ERR_INTERNAL, "a measure that no member has");

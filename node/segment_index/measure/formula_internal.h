@@ -32,7 +32,7 @@ struct step {
     enum node_cost cost;
     int64_t unit;
     bool has_below; /* false: it is 1 */
-    bool is_wide;   /* 64 bits cannot hold its unit: all members are evaluated one by one */
+    bool is_wide;   /* its unit exceeds 64 bits, or it has no loop: members go one by one */
     bool is_shared;
     uint32_t regs, vectors; /* scratch space that it needs at once */
     uint32_t size;          /* steps in its tree, up to STEP_SIZE_MAX */

@@ -23,6 +23,7 @@ const schema = {
   traits: Object.entries(TRAITS).map(([name, type]) => ({ name, type, ledger: name === 'points' })),
   events: ['order', 'view'].map((name) => ({ name, fields: FIELDS, lines: FIELDS, keep_days: 100, history_days: 0 })),
   levels: [{ name: 'silver' }, { name: 'gold' }],
+  functions: ['floor', 'served'],
 };
 const computed = [{ name: 'tier', type: 'text' }, { name: 'loyal', type: 'boolean' }];
 const names = { schema, computed, segments: ['a b'] };
@@ -162,6 +163,7 @@ test('suggestions fit their place', () => {
     'tag("618 ': 'tags', 'channel(': 'channels', 'city not in (a, ': 'city', 'tier = g': 'tier', 'level >= ': 'gold',
     'count(order.line where shop = ': 'order.line.shop', 'top(order.shop) = ': 'order.shop',
     'sum(order.li': 'order.line.amount', 'count(order, ': '90d', 'last(order) > ': '30d ago', 'segment(': '"a b"',
+    'ser': 'served(', 'buc': 'bucket(',
     'has(': 'phone', 'tag(a) a': 'and ', 'tag(a) and not c': '"count"', 'lo': 'loyal', 'count(order where ': 'shop',
   };
   for (const [before, wanted] of Object.entries(expected)) {

@@ -34,9 +34,7 @@ export interface Suggestion {
 
 const FOLDS = 'count sum avg min max days distinct top first last'.split(' ');
 const TESTS = 'tag channel has exists segment'.split(' ');
-const FUNCTIONS = 'anniversary age year month day expiring distance bucket coalesce least greatest abs floor'.split(
-  ' ',
-);
+const OF_NAMES = ['expiring', 'bucket'];
 const TOTALS = ['median', 'percentile', 'ranges'];
 const SIGNS = ['=', '!=', '<', '<=', '>', '>='];
 
@@ -58,7 +56,7 @@ function windowsOf(most: number): Word[] {
 const operandsOf = (names: Names, hasTotals: boolean): Word[] => [
   ...traitWords(traitsOf(names)),
   ...plain('keyword', levelsOf(names).length > 0 ? ['level'] : []),
-  ...plain('function', [...TESTS, ...FOLDS, ...FUNCTIONS, ...(hasTotals ? TOTALS : [])], '('),
+  ...plain('function', [...TESTS, ...FOLDS, ...names.schema.functions, ...OF_NAMES, ...(hasTotals ? TOTALS : [])], '('),
   ...plain('keyword', ['not', 'case', 'else'], ' '),
   ...plain('keyword', ['true', 'false', 'today']),
 ];

@@ -4,6 +4,7 @@
 #define SEGMENT_MEASURE_H
 
 #include <segment/expr.h>
+#include <segment/function_list.h>
 #include <segment/period.h>
 
 /* Different MEASURE_EVENTS in one text or report. */
@@ -41,17 +42,9 @@ enum measure_kind {
     MEASURE_SUBTRACT,
     MEASURE_MULTIPLY,
     MEASURE_DIVIDE, /* no value for a divisor of 0 */
-    MEASURE_ABS,
-    MEASURE_FLOOR,
-    MEASURE_COALESCE, /* the first operand that has a value */
-    MEASURE_LEAST,    /* of the operands that have a value; numbers or dates */
-    MEASURE_GREATEST,
-    MEASURE_YEAR, /* of a date */
-    MEASURE_MONTH,
-    MEASURE_DAY,
-    MEASURE_ANNIVERSARY, /* days until the date's next one; 0 on the day itself */
-    MEASURE_AGE,         /* whole years since the date; no value before it */
-    MEASURE_DISTANCE,    /* latitude, longitude, latitude, longitude: kilometres, to the metre */
+#define X(kind, ...) kind,
+    FUNCTION_LIST(X)
+#undef X
 };
 
 /* A day, value or number "occurs" if the matching events that have it, less their corrections,

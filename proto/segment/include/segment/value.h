@@ -27,6 +27,23 @@ static inline struct measure_value value_of_text(struct bytes text)
     return (struct measure_value){.is_present = true, .below = 1, .text = text};
 }
 
+/* A row of FUNCTION_LIST. */
+struct value_function {
+    enum measure_kind kind;
+    const char *name;
+    size_t least, most; /* arguments */
+    enum function_takes takes;
+    enum function_gives gives;
+    bool reads_today;
+};
+
+/* NULL: the kind is no function. */
+const struct value_function *value_function_of(enum measure_kind kind);
+static inline bool value_function_chooses(const struct value_function *f)
+{
+    return f->takes == FUNCTION_TAKES_CHOICES || f->takes == FUNCTION_TAKES_ORDERED;
+}
+
 /* A kind from MEASURE_ADD on. A result whose fraction needs more than 38 digits has no value. */
 struct measure_value value_apply(enum measure_kind kind, const struct measure_value *operands,
                                  size_t n, int32_t today);
