@@ -21,7 +21,8 @@ def events():
     now = int(datetime.datetime.now().timestamp() * 1000)
     for i in range(MEMBERS):
         ids = {"member": f"m{i}"}
-        yield {"ids": ids, "traits": {"city": CITIES[i % 4]}, "counters": {"growth": 50 * i}}
+        yield {"ids": ids, "traits": {"city": CITIES[i % 4]}, "counters": {"growth": 50 * i},
+               "tags": ["all", "vip"][:1 + i % 2]}
         for k in range(i % 3):
             yield {"ids": ids, "ts": now - (2 * i + 70 * k) * DAY_MS, "event": {"name": "order", "amount": 10.5 * i}}
 
@@ -132,6 +133,10 @@ class ReportsTest(ConsoleTest):
         b.fill("Measures", "count, max(growth)")
         self.see_rows(self.report("city = 上海", "stage", "count, max(growth)"))
         b.choose("Audience", "All members")
+        b.choose("Add to: Group by", "Tags")
+        self.see_rows(self.report("true", "stage, tags", "count, max(growth)"))
+        b.see(f"Members: {MEMBERS} ")
+        b.click("Remove Tags")
 
     def draw_trends(self):
         b, today = self.b, datetime.datetime.now(zoneinfo.ZoneInfo(ZONE)).date()
