@@ -93,8 +93,9 @@ static char abort_line[256];
 /* An assertion says where it has failed, and this adds the seed. */
 static void on_abort(int number)
 {
-    (void)number;
     (void)!write(STDOUT_FILENO, abort_line, strlen(abort_line));
+    (void)signal(number, SIG_DFL);
+    (void)raise(number);
 }
 
 static void add(struct totals *t)
