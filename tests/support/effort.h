@@ -18,11 +18,4 @@ static inline unsigned effort(unsigned usual)
     return effort_is_long() ? 10 * usual : usual;
 }
 
-/* Under the thread sanitizer, only this test of the program runs, but for the long form. */
-#ifdef __SANITIZE_THREAD__
-#define ONLY_THREADED_TEST(test) cmocka_set_test_filter(effort_is_long() ? NULL : #test)
-#else
-#define ONLY_THREADED_TEST(test) (void)(test)
-#endif
-
 #endif

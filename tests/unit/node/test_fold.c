@@ -7,7 +7,6 @@
 #include <store/store.h>
 
 #include <file_search.h>
-#include "effort.h"
 #include <tempdir.h>
 
 #include <dirent.h>
@@ -609,6 +608,5 @@ int main(void)
         TEST(test_keys_that_share_a_slot_keep_their_rows),
         cmocka_unit_test(test_patches_give_the_row_and_stay_in_bounds),
     };
-    ONLY_THREADED_TEST(test_a_fold_runs_beside_checkpoints);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -751,6 +751,5 @@ int main(void)
         SHOP_TEST(test_an_erased_member_leaves_no_kept_value),
         SHOP_TEST(test_queries_share_kept_values_with_the_writer),
     };
-    ONLY_THREADED_TEST(test_queries_share_kept_values_with_the_writer);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,4 @@
 /* The index against the model, over random changes and random expressions. */
-#include "effort.h"
 #include "index_model.h"
 #include "match.h"
 #include "metric_totals.h"
@@ -399,7 +398,7 @@ static void test_index_agrees_with_the_model_under_turnover(void **state)
     struct rig *r = *state;
     struct model m;
     model_init(&m, r, 3000, 1);
-    for (int round = 0; round < (effort_is_long() ? 20 : 8); round++) {
+    for (int round = 0; round < 20; round++) {
         for (int i = 0; i < 3000; i++)
             model_step(&m);
         index_set_applied(r->ix, (uint64_t)round + 1);
@@ -419,11 +418,11 @@ static void test_index_agrees_with_the_model_over_several_chunks(void **state)
         model_fill(&m, &m.members[i]);
     }
     rig_publish(r);
-    check_expressions(&m, effort_is_long() ? 12 : 6, false);
+    check_expressions(&m, 12, false);
     for (int i = 0; i < 40000; i++)
         model_step(&m);
     rig_publish(r);
-    check_expressions(&m, effort_is_long() ? 12 : 6, false);
+    check_expressions(&m, 12, false);
     index_set_today(r->ix, m.today);
     model_windows(&m);
     rig_publish(r);
@@ -438,7 +437,7 @@ static void test_index_saved_and_loaded_agrees_with_the_model(void **state)
     char *dir = tempdir_make();
     const char *path = tempdir_path(dir, "index");
     model_init(&m, r, 3000, 3);
-    for (int round = 0; round < (effort_is_long() ? 8 : 3); round++) {
+    for (int round = 0; round < 8; round++) {
         for (int i = 0; i < 5000; i++)
             model_step(&m);
         index_set_applied(r->ix, (uint64_t)round + 1);

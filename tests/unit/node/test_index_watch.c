@@ -1,6 +1,5 @@
 /* Watched segments: the journals against lists of the same segments, over random changes, days,
  * definitions, saves and rebuilds. */
-#include "effort.h"
 #include "watch_rig.h"
 
 enum { WATCHES = 6, MEMBERS = 400 };
@@ -429,6 +428,5 @@ int main(void)
         TEST(test_watch_rebuilt_goes_on_with_the_same_events),
         TEST(test_watch_read_while_entries_come),
     };
-    ONLY_THREADED_TEST(test_watch_read_while_entries_come);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,4 @@
 /* Points from the event to the index: real preparation, sagas and machines of three shards. */
-#include "effort.h"
 #include "saga_rig.h"
 
 #include <base/rng.h>
@@ -366,7 +365,7 @@ static void test_random_deals_days_and_merges(void **state)
         m.owner[i] = i;
         SEND(w, .who = {i});
     }
-    for (unsigned step = 0; step < (effort_is_long() ? 2500 : 1000); step++) {
+    for (unsigned step = 0; step < 2500; step++) {
         unsigned a = 1 + (unsigned)rng_below(&rng, PEOPLE),
                  b = 1 + (unsigned)rng_below(&rng, PEOPLE);
         uint64_t dice = rng_below(&rng, 70);

@@ -8,7 +8,6 @@
 #include <store/store.h>
 
 #include <base/rng.h>
-#include "effort.h"
 #include <tempdir.h>
 
 #include <pthread.h>
@@ -472,6 +471,5 @@ int main(void)
         cmocka_unit_test(test_store_agrees_with_a_model),
         cmocka_unit_test(test_store_without_file_agrees_with_a_model),
     };
-    ONLY_THREADED_TEST(test_store_checkpoint_on_another_thread);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,7 +7,6 @@
 
 #include <store/store.h>
 
-#include "effort.h"
 #include "store_rig.h"
 
 #include <tempdir.h>
@@ -533,6 +532,5 @@ int main(void)
         cmocka_unit_test(test_install_refuses_a_folder_in_use),
         cmocka_unit_test(test_kill_leaves_one_state_or_the_other),
     };
-    ONLY_THREADED_TEST(test_copies_beside_checkpoints_are_each_of_one_moment);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,6 @@
 #include <base/rng.h>
 #include <store/store.h>
 
-#include "effort.h"
 #include "store_rig.h"
 
 #include <tempdir.h>
@@ -363,6 +362,5 @@ int main(void)
         cmocka_unit_test(test_a_checkpoint_over_damage_is_refused),
         cmocka_unit_test(test_a_damaged_key_never_makes_a_row_absent),
     };
-    ONLY_THREADED_TEST(test_a_look_beside_checkpoints_finds_nothing);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

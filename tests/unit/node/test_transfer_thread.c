@@ -6,7 +6,6 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "effort.h"
 #include "process_rig.h"
 
 #include "files/shard_folder.h"
@@ -549,6 +548,5 @@ int main(void)
         cmocka_unit_test(test_a_full_disk_is_waited_out),
         cmocka_unit_test(test_impossible_fetch_is_answered_with_a_reason),
     };
-    ONLY_THREADED_TEST(test_a_shard_is_fetched_for_itself_and_for_children_at_once);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

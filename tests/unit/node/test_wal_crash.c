@@ -1,6 +1,5 @@
 /* The power fails before each system call that changes the log's folder, and each such call fails.
  * The linker routes these calls through this file, which knows what a sync has made durable. */
-#include "effort.h"
 #include "wal_model.h"
 #include "wal_rig.h"
 
@@ -322,7 +321,7 @@ static void run_history(uint64_t seed, int rounds)
 static void test_power_failure_before_each_call_keeps_all_that_was_told(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= (effort_is_long() ? 2 : 1); seed++) {
+    for (uint64_t seed = 1; seed <= 2; seed++) {
         begin_world(seed);
         world.cut_to = UINT64_MAX;
         run_history(seed, 40);
@@ -339,7 +338,7 @@ static void test_each_call_fails_and_the_power_fails_soon_after(void **state)
         begin_world(++call);
         world.failing_call = call;
         world.cut_from = call + 1;
-        world.cut_to = call + (effort_is_long() ? 12 : 4);
+        world.cut_to = call + 12;
         run_history(3, 10);
     } while (world.calls >= call);
     assert_true(call > 60);

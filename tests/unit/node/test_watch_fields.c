@@ -446,11 +446,11 @@ static void test_consumers_mirror_random_lives_and_restarts_keep_the_journals(vo
 {
     (void)state;
     seen = (struct seen){0};
-    for (unsigned seed = 1; seed <= effort(2); seed++)
+    for (unsigned seed = 1; seed <= effort(8); seed++)
         assert_int_equal(live(seed, 0), live(seed, 8));
-    assert_true(seen.gone > 1 && seen.restarts > 10);
+    assert_true(seen.gone > 10 && seen.restarts > 50);
     for (size_t watch = 1; watch < WATCHES; watch++)
-        assert_true(seen.by_time[watch] > 0);
+        assert_true(seen.by_time[watch] > 10);
 }
 
 /* --- case by case; people 3 and 6 are at the first shard, 4 at the second --- */
