@@ -15,6 +15,7 @@ endif()
 
 # Fakes and helpers that tests of several folders share.
 add_subdirectory(support)
+include(support/cluster_test.cmake)
 
 # protobuf-c judges our codec in tests and fuzzers.
 add_library(oneid_wire_oracle STATIC unit/proto/wire_oracle.c)
@@ -53,3 +54,29 @@ foreach(part sim spin integration fault fuzz bench)
         add_subdirectory(${part})
     endif()
 endforeach()
+
+# All that the tests with the labels `release` and `long` run.
+add_custom_target(release_tests DEPENDS programs bench_programs sim oneid-fault-ledger oneid-fault-wire)
+foreach(target examples test_compiler oneid-test-archive oneid-test-crowd oneid-test-digest)
+    if(TARGET ${target})
+        add_dependencies(release_tests ${target})
+    endif()
+endforeach()
+
+# Each program of the folder and its sub-folders, if its name begins with oneid, reports its crashes.
+function(oneid_witness folder)
+    get_directory_property(targets DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
+    foreach(target ${targets})
+        get_target_property(type ${target} TYPE)
+        if(type STREQUAL EXECUTABLE AND target MATCHES "^oneid")
+            target_sources(${target} PRIVATE $<TARGET_OBJECTS:oneid_test_witness>)
+        endif()
+    endforeach()
+    get_directory_property(parts DIRECTORY ${folder} SUBDIRECTORIES)
+    foreach(part ${parts})
+        oneid_witness(${part})
+    endforeach()
+endfunction()
+if(ONEID_WITNESS)
+    oneid_witness(${PROJECT_SOURCE_DIR})
+endif()

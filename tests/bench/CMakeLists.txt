@@ -42,7 +42,5 @@ endif()
 
 # Tests the benchmark on a tiny data set. It checks answers, not timings.
 if(NOT ONEID_SANITIZE AND NOT ONEID_COVERAGE AND NOT ONEID_FUZZ)
-    add_test(NAME test_bench COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_bench.py)
-    set_tests_properties(test_bench PROPERTIES TIMEOUT 600 LABELS "release;bench" PROCESSORS 2 COST 300 SKIP_RETURN_CODE 77
-        ENVIRONMENT "ONEID_BIN=${CMAKE_BINARY_DIR}/bin;PYTHONDONTWRITEBYTECODE=1")
+    oneid_cluster_test(NAME test_bench LABELS release bench heavy COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_bench.py)
 endif()

@@ -7,8 +7,7 @@ target_link_libraries(oneid-fault-wire PRIVATE oneid_warnings)
 
 # A few rounds of the cheap kinds, in every preset; by hand: tests/fault/run --rounds 300
 if(NOT ONEID_FUZZ)
-    add_test(NAME test_fault COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --rounds 8 --calm-s 1 --rate 400 --in-flight 64
-        --healthy-s 120 --seed 1 --transport mixed --only kill wipe stop rolling router cut split replicas)
-    set_tests_properties(test_fault PROPERTIES TIMEOUT 900 LABELS "integration;release" PROCESSORS 2 COST 300
-        ENVIRONMENT "ONEID_BIN=${CMAKE_BINARY_DIR}/bin;PYTHONDONTWRITEBYTECODE=1")
+    oneid_cluster_test(NAME test_fault LABELS release heavy crowded
+        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --rounds 8 --calm-s 1 --rate 400 --in-flight 64 --healthy-s 120 --seed 1
+                --transport mixed --only kill wipe stop rolling router cut split replicas)
 endif()

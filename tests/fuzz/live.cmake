@@ -12,7 +12,6 @@ if(CMOCKA_FOUND AND NOT ONEID_FUZZ)
     find_package(Python3 REQUIRED COMPONENTS Interpreter)
     add_test(NAME test_live_judge COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/live/test_judge.py)
     set_tests_properties(test_live_judge PROPERTIES TIMEOUT 60 LABELS fuzz ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1")
-    add_test(NAME test_live COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/run_live --minutes 0.4 --seed 1)
-    set_tests_properties(test_live PROPERTIES TIMEOUT 900 LABELS "integration;long" PROCESSORS 2 COST 300
-        ENVIRONMENT "ONEID_BIN=${CMAKE_BINARY_DIR}/bin;PYTHONDONTWRITEBYTECODE=1")
+    oneid_cluster_test(NAME test_live LABELS heavy crowded
+        COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run_live --minutes 0.4 --seed 1)
 endif()

@@ -1,22 +1,4 @@
-# Real processes. Each case of each test_*.py is a test of its own, and tools/test runs it once: under the address
-# sanitizer unless a list below says otherwise (docs/internals/testing.md). The lists are patterns of FILE.CLASS.METHOD.
-
-# Too large for a sanitizer, with a preloaded clock, under valgrind, or with no use for one.
-set(never_sanitized "^test_(stall|retail|retail_orders|retail_questions|random_measures|everyday_cases|generated|days|sizes|figures|abi|install|releases|grow)\\.|LongTest|WrongClockTest|StarvationTest|ValgrindTest|the_wheel")
-# Many processes or much data: they count for two when tests run side by side, and run optimised ...
-set(heavy "${never_sanitized}|^test_split_backup\\.FollowingTest|^test_(join|nodes|check|ops|model)\\.|UnderLoad|the_drills|ReplicatedCrash|Crowd|Rotation|orders_that_name_one_phone|deadline_wins_over|briefly_away_needs_no_copy")
-# ... but for these, so that the sanitizer sees replicas come and go.
-set(heavy_sanitized "shards_without_replicas_move|leadership_goes_elsewhere|briefly_away_needs_no_copy")
-# Small clusters that run optimised too, at under half the cost: unit tests and other clusters show their code to the
-# sanitizer.
-set(optimised "^test_(csv|csv_shops|order_inputs|sdk_updates|load_run|init|top|live_schema|later_server|split_watch|split_backup|split_counts|watch|segments|manual|hashes|history|conditions|points|activity|reports)\\.|^test_console_")
-# Also under the thread sanitizer.
-set(threaded "^test_questions|comes_and_goes_are_told|a_conversion_keeps|drained_node_keeps_nothing|a_sole_node_answers")
-# Its load follows from a maximum that it measures first, so no other test may take the processors afterwards.
-set(alone "half_the_lower_maximum")
-# In `tools/test all` only.
-set(long "one_importer_in_the_generated_order|^test_convert\\.InterruptionTest|^test_(retail|retail_orders|figures)\\.|^test_prometheus\\.RulesTest|ValgrindTest\\.test_python|LongTest")
-
+# Real processes. Each case of each test_*.py is a test of its own. Its decorators (marks.py) say where it runs.
 if(ONEID_FUZZ)
     return()
 endif()
@@ -74,39 +56,19 @@ set_target_properties(oneid-test-grown PROPERTIES OUTPUT_NAME oneid SOVERSION ${
     LIBRARY_OUTPUT_DIRECTORY ${grown} EXPORT_COMPILE_COMMANDS OFF)
 
 file(GLOB files CONFIGURE_DEPENDS test_*.py)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${files})
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${files} cases.py marks.py)
 execute_process(COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/cases.py OUTPUT_VARIABLE cases
     COMMAND_ERROR_IS_FATAL ANY)
 
 foreach(case ${cases})
-    if((ONEID_SANITIZE OR ONEID_COVERAGE) AND case MATCHES "${never_sanitized}")
+    string(REPLACE "," ";" marks ${case})
+    list(POP_FRONT marks name)
+    if((ONEID_SANITIZE OR ONEID_COVERAGE) AND unsanitized IN_LIST marks)
         continue()
     endif()
-    set(labels integration)
-    set(weight 1)
-    if(case MATCHES "${heavy}")
-        set(weight 2)
-        if(NOT case MATCHES "${heavy_sanitized}")
-            list(APPEND labels release)
-        endif()
-    elseif(case MATCHES "${optimised}")
-        list(APPEND labels release)
-    endif()
-    if(case MATCHES "${threaded}")
-        list(APPEND labels threads)
-    endif()
-    if(case MATCHES "${long}")
-        list(APPEND labels long)
-    endif()
+    list(TRANSFORM marks REPLACE "^(optimised|unsanitized)$" release)
+    list(TRANSFORM marks REPLACE "^threaded$" threads)
     # Hundreds of cases share the compiled modules. -E ignores PYTHONDONTWRITEBYTECODE.
-    add_test(NAME ${case} COMMAND Python3::Interpreter -E -X pycache_prefix=${CMAKE_CURRENT_BINARY_DIR}/pycache -m unittest -v ${case}
-        WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-    set_tests_properties(${case} PROPERTIES TIMEOUT 900 LABELS "${labels}" PROCESSORS ${weight} COST ${weight}00
-        SKIP_REGULAR_EXPRESSION "OK \\(skipped=" ENVIRONMENT "ONEID_BIN=${CMAKE_BINARY_DIR}/bin")
-    if(case MATCHES "${alone}")
-        set_property(TEST ${case} PROPERTY RUN_SERIAL ON)
-    endif()
-    if(ONEID_SANITIZE AND case MATCHES "^test_check\\.") # few people take as long as many do in a fast build
-        set_property(TEST ${case} APPEND PROPERTY ENVIRONMENT ONEID_TEST_PEOPLE=5000 ONEID_ELECTION_MS=3000)
-    endif()
+    oneid_cluster_test(NAME ${name} LABELS ${marks} COMMAND ${Python3_EXECUTABLE} -E
+        -X pycache_prefix=${CMAKE_CURRENT_BINARY_DIR}/pycache ${CMAKE_CURRENT_SOURCE_DIR}/cases.py ${name})
 endforeach()

@@ -1,20 +1,49 @@
-"""Prints the cases of all test files here as a CMake list of FILE.CLASS.METHOD; a class that shares a cluster is one."""
+"""Lists the cases of all test files here, or runs one.
+
+    cases.py         prints a CMake list of NAME,MARK,...; a name is FILE.CLASS.METHOD, or FILE.CLASS for a shared cluster
+    cases.py NAME    exits with 0 if the case passed, with 77 if all of it was skipped, and else with 1
+"""
 import os
 import sys
 import unittest
 
-os.environ["ONEID_BIN"] = ""
+os.environ.setdefault("ONEID_BIN", "")
 from harness import SharedClusterTest  # noqa: E402
+from marks import PROMISES, marks_of  # noqa: E402
+
+SKIPPED = 77
 
 
-def names(suite):
+def tests_of(suite):
     for test in suite:
         if isinstance(test, unittest.TestSuite):
-            yield from names(test)
+            yield from tests_of(test)
         else:
-            yield test.id().rpartition(".")[0] if isinstance(test, SharedClusterTest) else test.id()
+            yield test
 
 
-loader = unittest.TestLoader()
-print(";".join(sorted(set(names(loader.discover(os.path.dirname(os.path.abspath(__file__))))))), end="")
-sys.exit("\n".join(loader.errors) or 0)
+def list_cases():
+    loader, cases = unittest.TestLoader(), {}
+    tests = list(tests_of(loader.discover(os.path.dirname(os.path.abspath(__file__)))))
+    if loader.errors:
+        sys.exit("\n".join(loader.errors))
+    for test in tests:
+        name = test.id().rpartition(".")[0] if isinstance(test, SharedClusterTest) else test.id()
+        if cases.setdefault(name, marks_of(test)) != marks_of(test):
+            sys.exit(f"{name} shares one cluster: mark the class, not its methods")
+    proven = set().union(*(marks for marks in cases.values() if not marks & {"optimised", "unsanitized", "long"}))
+    if unproven := [name for name in PROMISES if f"promise:{name}" not in proven]:
+        sys.exit(f"tools/test has no case for these promises: {', '.join(unproven)}. Mark one with @promise")
+    print(";".join(",".join([name, *sorted({mark.partition(":")[0] for mark in marks})])
+                   for name, marks in sorted(cases.items())), end="")
+
+
+def run_case(name):
+    result = unittest.main(module=None, argv=[name, "-v", name], exit=False).result
+    if not result.wasSuccessful() or not (result.testsRun or result.skipped):
+        sys.exit(1)
+    sys.exit(SKIPPED if len(result.skipped) >= result.testsRun else 0)
+
+
+if __name__ == "__main__":
+    run_case(sys.argv[1]) if sys.argv[1:] else list_cases()

@@ -260,7 +260,8 @@ class Cluster:
         """kill -9; the process is expected to be gone."""
         p = self.processes.pop(key)
         p.send_signal(signal.SIGKILL)
-        p.wait()
+        if p.wait() < 0 and p.returncode != -signal.SIGKILL:
+            raise AssertionError(f"{key} had already ended with {p.returncode}\n{self.log_tails()}")
 
     def terminate(self, *keys):
         """Signals all at once; each shuts down cleanly."""
@@ -354,9 +355,7 @@ class Cluster:
         if router:
             cmd += ["--router", self.router_ends[router - 1]]
         cmd = self.command("client", cmd + list(args[1:]))
-        # The search for leaks is half of what a short command costs under the sanitizer.
-        env = None if LONG else {**os.environ, "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":detect_leaks=0"}
-        out = subprocess.run(cmd, input=data, capture_output=True, text=True, timeout=timeout, env=env)
+        out = subprocess.run(cmd, input=data, capture_output=True, text=True, timeout=timeout)
         if check and out.returncode != 0:
             raise AssertionError(f"{cmd} exited with {out.returncode}\n{out.stdout}\n{out.stderr}\n{self.log_tails()}")
         return out

@@ -19,6 +19,11 @@ def setting(name):
     return re.search(rf"^{name}:\w+=(.*)", (BUILD / "CMakeCache.txt").read_text("utf-8"), re.M)[1]
 
 
+def is_sanitized():
+    """False also for programs without their build folder, and while the cases are only listed."""
+    return (BUILD / "CMakeCache.txt").exists() and bool(setting("ONEID_SANITIZE"))
+
+
 def python_environment():
     env = dict(os.environ, PYTHONPATH=f"{ROOT}/client/python/src", LD_LIBRARY_PATH=f"{BUILD}/client",
                PYTHONMALLOC="malloc", PYTHONDONTWRITEBYTECODE="1")

@@ -2,8 +2,10 @@
 import unittest
 
 import abi
+from marks import unsanitized
 
 
+@unsanitized
 class AbiTest(unittest.TestCase):
     def test_the_headers_keep_the_baseline(self):
         old, new = abi.BASELINE.read_text(), abi.declarations()

@@ -16,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from browser import PASSWORD, add_account, session_headers
 from described import Described
 from harness import ALL_RIGHTS, KEY, SECURE, WAIT_S, Cluster
+from marks import heavy, long_form, unsanitized
 
 CONSOLE = {"Oneid-Console": "1"}
 COUNT = ("POST", "/v1/segments/count", {"expr": "true"})
@@ -271,6 +272,9 @@ class ProxyTest(AccountsCase):
             self.assertIn("write admin on the gateway's line", self.ask(EXPORT, own).json["error"]["message"])
 
 
+@unsanitized
+@heavy
+@long_form
 class CrowdLongTest(AccountsCase):
     def guess_at_once(self, forwarded):
         """The statuses of one guess from each X-Forwarded-For, all at different names."""

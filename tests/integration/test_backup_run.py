@@ -10,6 +10,7 @@ import time
 import unittest
 
 from harness import BIN, WAIT_S, Cluster
+from marks import damages_files, heavy, long_form, promise, unsanitized
 from released import ROOT
 
 sys.path.append(str(ROOT / "tests/releases"))
@@ -77,6 +78,7 @@ class BackupCase(unittest.TestCase):
 class FollowTest(BackupCase):
     nodes = 1
 
+    @promise("backed up")
     def test_follows_across_an_erase_and_a_restart_with_the_role_backup_alone(self):
         c = self.start(nodes=self.nodes, replicas=self.nodes, secure=True, transport="mixed")
         keys = os.path.join(c.folder, "keys")
@@ -109,6 +111,9 @@ class FollowTest(BackupCase):
         self.assertEqual([(s["survivors"], s["node"], s["may_lose"]) for s in shards], [(1, 1, self.nodes > 1)] * 2)
 
 
+@unsanitized
+@heavy
+@long_form
 class ReplicatedFollowLongTest(FollowTest):
     nodes = 3
 
@@ -135,6 +140,9 @@ class RunTest(BackupCase):
             self.assertIn("does not continue the archive", self.backup("run", status=1).stderr)
 
 
+@unsanitized
+@heavy
+@long_form
 class BackupRunLongTest(BackupCase):
     def test_follows_an_import_while_a_node_is_drained_and_salvages_after_a_power_cut(self):
         c = self.start(nodes=4, replicas=3, limits="limits: {memtable_mb: 1, log_keep_mb: 1}")
@@ -162,6 +170,7 @@ class BackupRunLongTest(BackupCase):
         c.wait(lambda: c.log("node-1").count(" serving ") == 2, "node 1 is back")
         self.assertEqual(self.backup("salvage").stdout.count("1 of 3 replicas survive; writes after 20"), 2)
 
+    @damages_files
     def test_salvage_ignores_a_lease_and_leaves_out_damaged_replicas(self):
         c = self.start(nodes=3, replicas=3, sections="cluster_network: [127.0.0.1]")
         c.is_damaged = True

@@ -11,6 +11,7 @@ import unittest
 
 import s3_server
 from harness import BIN, WAIT_S, Cluster
+from marks import heavy, long_form, unsanitized
 from s3_fake import FakeS3
 from s3_server import ACCESS_KEY, BUCKET, FULL, SECRET, Proxy, SeaweedFS, environment, refusal, reply
 
@@ -211,6 +212,9 @@ class FakeS3Test(AnyServer, StoreTest):
         self.assertIn("stopped", process.communicate(timeout=WAIT_S)[1])
 
 
+@unsanitized
+@heavy
+@long_form
 class SeaweedLongTest(AnyServer, StoreTest):
     copy_bytes = 9 << 20
 

@@ -4,6 +4,7 @@ import time
 import unittest
 
 from harness import PATIENT, ClusterTest
+from marks import heavy, optimised, promise
 
 
 def now_ms():
@@ -35,6 +36,7 @@ class BasicTest(ClusterTest):
         self.assertEqual((out.returncode, json.loads(out.stdout)["ok"]), (1, False))
         self.assertTrue(out.stderr)
 
+    @promise("identities")
     def test_identities_of_one_person_become_one_profile(self):
         self.link_three()
         by_phone = self.cluster.json("get", "phone:13800138000")
@@ -50,6 +52,7 @@ class BasicTest(ClusterTest):
         self.assertEqual((stats["profiles"], stats["identities"], stats["events"], stats["merges"], stats["refused"]),
                          (1, 3, 3, 1, 0))
 
+    @promise("identities")
     def test_writings_of_a_value_are_one_and_nobody_joins_strangers(self):
         phones = ["13900060001", "+86 139-0006-0001", "0086 13900060001", "１３９０００６０００１", "139\u00a00006\u00a00001",
                   "\u202d139 0006 0001\u202c", "013900060001", "13900060001.0", 13900060001.0]
@@ -68,6 +71,7 @@ class BasicTest(ClusterTest):
         out = self.cluster.ctl("get", "phone:1.39E+10", check=False)
         self.assertIn("rounded number", out.stderr)
 
+    @promise("segments")
     def test_segments_answer_on_live_data(self):
         self.link_three()
         for expr, n in [("true", 1), ("tag(vip) and points = 123", 1), ('city in ("上海","杭州") and not channel(douyin)', 1),
@@ -80,6 +84,7 @@ class BasicTest(ClusterTest):
         groups = self.cluster.json("breakdown", "true", "--by", "city")["groups"]
         self.assertEqual([(g["value"], g["count"]) for g in groups], [("上海", 1)])
 
+    @promise("exact")
     def test_the_same_message_counts_once(self):
         event = {"message_id": "once", "ids": {"openid": "x"}, "add": {"points": 5}}
         for router in [1, 2, 1]:
@@ -87,6 +92,7 @@ class BasicTest(ClusterTest):
         self.assertEqual(self.cluster.json("get", "openid:x")["counters"]["points"], 5)
         self.assertEqual(self.cluster.stats()["events"], 1)
 
+    @promise("exact")
     def test_copies_of_a_message_count_once_for_a_person(self):
         """The mini-program knows the openid, the server the phone as well."""
         event = {"message_id": "buy", "add": {"points": 199}}
@@ -113,6 +119,8 @@ class BasicTest(ClusterTest):
         self.assertEqual((self.cluster.count("true"), self.cluster.count("has(phone)")), (1000, 1))
         self.assertEqual((stats["events"], stats["identities"], stats["refused"]), (1000, 1001, 999))
 
+    @optimised
+    @heavy
     def test_orders_that_name_one_phone_are_one_person(self):
         """New orders, then orders that are older than the phone's person, which moves into them."""
         self.cluster.events([{"message_id": "made", "ids": {"order": f"o{i}"}} for i in range(450)])
@@ -121,11 +129,13 @@ class BasicTest(ClusterTest):
         self.cluster.wait(lambda: self.cluster.stats()["merging"] == 0, "no merge in flight")
         self.assertEqual((self.cluster.count("true"), self.cluster.count("points = 900")), (1, 1))
 
+    @promise("identities")
     def test_a_visit_right_after_a_login_is_the_members(self):
         self.assertEqual(self.cluster.count("true"), 0)  # all shards have the schema now: no event is sent twice
         self.cluster.events([{"ids": ids} for i in range(60) for ids in ({"member": f"M{i}", "device": f"d{i}"}, {"device": f"d{i}"})])
         self.assertEqual((self.cluster.count("true"), self.cluster.stats()["refused"]), (60, 0))
 
+    @promise("identities")
     def test_an_old_one_id_leads_through_a_long_chain_of_merges(self):
         one_by_one = (*PATIENT, "--in-flight", "1")
         self.cluster.events([{"message_id": f"made{i}", "ids": {"order": f"o{i}"}} for i in range(70)], one_by_one)
@@ -133,6 +143,7 @@ class BasicTest(ClusterTest):
         self.cluster.events([{"ids": {"order": [f"o{i}", f"o{i + 1}"]}} for i in reversed(range(69))], one_by_one)
         self.assertEqual(len(self.cluster.json("get", youngest, *PATIENT)["identities"]["order"]), 70)
 
+    @promise("exact")
     def test_restarts_keep_everything(self):
         self.link_three()
         before = self.cluster.json("get", "openid:o2")
@@ -149,6 +160,7 @@ class BasicTest(ClusterTest):
             self.assertEqual(self.cluster.count("points = 123"), 1)
         self.assertEqual(self.cluster.ctl("check", check=False).returncode, 0)
 
+    @promise("identities")
     def test_limits_shared_keys_and_blocked_values_are_recorded(self):
         for event in (
             {"message_id": "1", "ids": {"member": "A", "openid": "oa"}},
@@ -172,6 +184,7 @@ class BasicTest(ClusterTest):
         self.assertNotEqual(self.cluster.json("get", "openid:oa")["one_id"], self.cluster.json("get", "openid:ob")["one_id"])
         self.assertEqual(self.cluster.json("get", "device:tablet")["one_id"], self.cluster.json("get", "openid:oa")["one_id"])
 
+    @promise("segments")
     def test_list_pages_give_each_member_once(self):
         self.cluster.events([{"ids": {"openid": f"p{i}"}, "tags": ["t"]} for i in range(500)])
         seen, cursor = [], ""

@@ -5,10 +5,12 @@ import subprocess
 import unittest
 
 from harness import BIN, Cluster
+from marks import crowded, heavy, optimised
+from outsider import is_sanitized
 
 # So many that a look at all of them takes longer than an election time-out, also in a fast build: a shard's thread that
 # does it itself is taken for dead.
-PEOPLE = int(os.environ.get("ONEID_TEST_PEOPLE", "60000"))
+PEOPLE, ELECTION_MS = (5000, 3000) if is_sanitized() else (60000, 1500)
 
 
 def people(path, first, n, points=1):
@@ -23,7 +25,8 @@ class CheckTest(unittest.TestCase):
     nodes, replicas = 3, 3
 
     def setUp(self):
-        self.cluster = Cluster(nodes=self.nodes, shards=1, replicas=self.replicas, limits="limits: {election_ms: 1500}").start()
+        self.cluster = Cluster(nodes=self.nodes, shards=1, replicas=self.replicas,
+                               limits=f"limits: {{election_ms: {ELECTION_MS}}}").start()
         self.addCleanup(self.cluster.stop)
         path = self.people(0, self.size())
         self.cluster.wait(lambda: self.cluster.ctl("import", path, check=False).returncode == 0, "all people are in")
@@ -55,7 +58,10 @@ class CheckTest(unittest.TestCase):
         return sum(self.cluster.log(f"node-{i + 1}").count(f" {what} ") for i in range(self.nodes))
 
 
+@crowded
+@heavy
 class LargeTest(CheckTest):
+    @optimised
     def test_nobody_is_disturbed(self):
         before = self.shard()
         load = self.cluster.importer(self.people(0, self.size() // 2, 2))
@@ -79,6 +85,7 @@ class LargeTest(CheckTest):
         self.assertEqual((figures["done"], figures["findings"]), ("1", "0"), line)
         self.assertGreaterEqual(int(figures["rows"]), 6 * self.size(), line)  # 2 fragments, 2 entries, a profile, its view
 
+    @optimised
     def test_the_leader_is_killed_in_the_midst(self):
         leader = self.shard()["leader"]
         check = self.begin_check()
@@ -88,6 +95,7 @@ class LargeTest(CheckTest):
         others = "".join(self.cluster.log(f"node-{i}") for i in (1, 2, 3) if i != leader)
         self.assertIn(" check_finished shard=0 done=1 ", others)
 
+    @optimised
     def test_the_leader_stops_in_the_midst(self):
         leader = self.shard()["leader"]
         check = self.begin_check()

@@ -4,6 +4,7 @@ import unittest
 
 from described import Described
 from harness import KEY, ClusterTest
+from marks import promise
 from test_permissions import KeyedTest
 
 PEOPLE = [{"ids": {"member": f"m{i}"}, "traits": {"city": "上海"}, "counters": {"points": i},
@@ -22,6 +23,7 @@ class ComputedTraitsTest(ClusterTest):
     def count(self, expr, router):
         return self.cluster.json("count", expr, router=router)["count"]
 
+    @promise("measures")
     def test_a_definition_from_its_start_to_its_end(self):
         c = self.cluster
         c.events(PEOPLE)

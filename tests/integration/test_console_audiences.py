@@ -5,6 +5,7 @@ import io
 
 import browser
 from harness import SCHEMA
+from marks import promise
 from test_conditions import zone_near_noon
 
 PEOPLE = 60
@@ -40,6 +41,7 @@ class AudiencesTest(browser.ConsoleTest):
         return self.b.script("""return [...document.querySelectorAll('.audiences-row')].map((row) =>
             [...row.querySelectorAll('select, input')].map((e) => e.selectedOptions?.[0].text ?? e.value))""")
 
+    @promise("console")
     def test_an_analyst_builds_saves_exports_and_tags_an_audience(self):
         self.cluster.events([event for i in range(PEOPLE) for event in member(i)])
         self.cluster.ctl("segment", "define", "沪上", "city = 上海")

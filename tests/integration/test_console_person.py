@@ -5,6 +5,7 @@ import time
 from urllib.parse import unquote
 
 from browser import PHONE, WIDE, ConsoleTest
+from marks import promise
 
 SCHEMA = """identities:
   - {name: member, limit: 1}
@@ -72,6 +73,7 @@ class PersonTest(ConsoleTest):
             lines = [line for line in map(json.loads, f) if (line["action"], line["outcome"]) == (action, "OK")]
         return [(line["source"], line.get("reason"), line.get("ticket")) for line in lines]
 
+    @promise("console")
     def test_jobs_of_an_agent_and_of_an_admin(self):
         self.cluster.ctl("import", "-", "--in-flight", "1", data="".join(
             json.dumps({"message_id": f"m{i}", **event}) + "\n" for i, event in enumerate(events())))

@@ -17,7 +17,8 @@ import time
 import unittest
 
 import released
-from harness import BIN, LONG, PATIENT, WAIT_S, Cluster, free_ports
+from harness import BIN, PATIENT, WAIT_S, Cluster, free_ports
+from marks import heavy, long_form, unsanitized
 from outsider import setting
 
 sys.path.append(str(released.ROOT / "tests/releases"))
@@ -227,21 +228,14 @@ def replace_row(shard, key, value):
 
 class InterruptionTest(FrozenTest):
     def sweep(self, variable, status, first, step):
-        """Lets every `step`th change of a folder fail in turn, and converts again. Returns the states it has seen.
-        Before the first folder is renamed, only the long form tries them all."""
+        """Lets every `step`th change of a folder fail in turn, and converts again. Returns the states it has seen."""
         old = {node: contents(self.data / node) for node in NODES}
         self.convert()
         wanted, file, seen = self.new_rows(), self.file.read_text(), set()
-        stride = step if LONG else 4 * step
-        n = first - stride
-        while True:
-            n += stride
+        for n in itertools.count(first, step):
             self.thaw()
             done = convert(self.file, "oneid-test-failing-convert", env=os.environ | {variable: str(n)})
             kept = [node for node in NODES if (self.data / f"{node}.v0.1").exists()]
-            if kept and stride > step:
-                n, stride = n - stride, step
-                continue
             if done.returncode == 0:
                 return seen
             self.assertEqual(done.returncode, status, done.stderr)
@@ -350,6 +344,9 @@ def spelled_today(namespace, value, stored):
     return "78" if value in ("78.0", "78.00") and value not in stored else value
 
 
+@unsanitized
+@heavy
+@long_form
 class ConvertLongTest(unittest.TestCase):
     maxDiff = None
 

@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 from harness import BIN, Cluster
+from marks import heavy, optimised, promise, threaded
 
 PERSONS = int(os.environ.get("ONEID_CRASH_PERSONS", "1500"))
 EVENTS = int(os.environ.get("ONEID_CRASH_EVENTS", "6000"))
@@ -26,6 +27,7 @@ def two_loops(schema):
     return schema.replace("\nlimits:\n", "\nlimits:\n  loops: 2\n")
 
 
+@threaded
 class CrashTest(unittest.TestCase):
     replicas = 1
 
@@ -46,6 +48,7 @@ class CrashTest(unittest.TestCase):
         out = self.cluster.ctl("check", check=False)
         self.assertEqual(out.returncode, 0, out.stdout)
 
+    @promise("exact")
     def test_kills_under_load_lose_and_double_nothing(self):
         parts, expected = self.generate(3)
         rng = random.Random(SEED)
@@ -73,6 +76,8 @@ class CrashTest(unittest.TestCase):
         return json.loads(out.stdout)["events"] if out.returncode == 0 and out.stdout else 0
 
 
+@optimised
+@heavy
 class ReplicatedCrashTest(CrashTest):
     """The same with three replicas of each shard: leaders change meanwhile."""
 

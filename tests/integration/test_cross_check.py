@@ -5,6 +5,7 @@ import shutil
 import unittest
 
 from harness import PATIENT, Cluster
+from marks import heavy, long_form, unsanitized
 
 
 def people(ns, n):
@@ -99,6 +100,9 @@ class UnevenCopiesTest(Base):
         self.mend_uneven_copies(100)
 
 
+@unsanitized
+@heavy
+@long_form
 class CrossCheckLongTest(Base):
     def test_a_shard_that_is_away_leaves_it_out(self):
         c = self.start(nodes=2, shards=2)

@@ -4,6 +4,7 @@ import os
 import unittest
 
 from harness import PATIENT, Cluster
+from marks import promise
 
 CASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../shared/cases")
 SCHEMA = """identities:
@@ -155,6 +156,7 @@ class CsvTest(unittest.TestCase):
                 cluster.ctl("import", path, "--guess", "--yes", *PATIENT)
                 self.assertEqual(people(cluster), before, form)
 
+    @promise("connected")
     def test_the_shared_member_lists(self):
         if not os.path.isdir(CASES):
             self.skipTest("../shared/cases is not there")

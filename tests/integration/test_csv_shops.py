@@ -5,6 +5,7 @@ import re
 import unittest
 
 from harness import PATIENT, Cluster
+from marks import promise
 from shop_exports import DAY, EXPORTS, T
 from test_sdks import CASES, shipped_schema
 
@@ -42,6 +43,7 @@ class ShopTest(unittest.TestCase):
 
 
 class GuessTest(ShopTest):
+    @promise("connected")
     def test_exports_come_in_as_they_are(self):
         self.maxDiff = None
         for name, export in EXPORTS.items():

@@ -8,6 +8,7 @@ import subprocess
 import unittest
 
 from harness import BIN, Cluster
+from marks import damages_files, promise
 from test_check import people
 
 PEOPLE = 3000
@@ -59,7 +60,9 @@ class DamageTest(unittest.TestCase):
         self.assertEqual(self.cluster.json("get", f"member:u{PEOPLE - 1}")["traits"]["city"], "Aix")
 
 
+@damages_files
 class ReplacedTest(DamageTest):
+    @promise("replicated")
     def test_damage_of_a_node_that_is_down_is_found_at_its_start(self):
         node = self.leader() % 3 + 1
         self.cluster.terminate(f"node-{node}")
@@ -77,8 +80,7 @@ class ReplacedTest(DamageTest):
             blows(self.data(node), 60, 10 + node)
             found = self.check()["findings"]
             named = [f for f in found if re.search(rf"node-{node}/shard-0/\S+\.mdb: (page|meta)", f)]
-            is_replaced = " state_installed " in self.cluster.log(f"node-{node}")  # a fold may meet the damage first
-            self.assertTrue(named or is_replaced, found)
+            self.assertTrue(named, found)
             self.wait_replaced(node)
         self.assertIn("ok: nothing is left to fix", self.cluster.ctl("fix").stdout)
         self.assert_all_are_there()
@@ -100,6 +102,7 @@ class ReplacedTest(DamageTest):
         self.assert_all_are_there()
 
 
+@damages_files
 class AloneTest(DamageTest):
     nodes, shards, replicas = 1, 2, 1
 

@@ -6,6 +6,7 @@ import time
 import unittest
 
 from harness import SCHEMA, Cluster, faketime_library, with_clock, write_clock
+from marks import unsanitized
 from test_watch import Consumer, listed, watch_once
 
 DAY_S = 86400
@@ -25,6 +26,7 @@ class ShiftedCluster(Cluster):
         return "clock_off" in self.ctl("check", "--quick", "--json", check=False).stdout
 
 
+@unsanitized
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 class DayTest(unittest.TestCase):
     def setUp(self):
@@ -78,6 +80,7 @@ class DayTest(unittest.TestCase):
         self.expect(active=0, asleep=30)
 
 
+@unsanitized
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 class OldRecordTest(unittest.TestCase):
     def test_a_version_beyond_the_history_is_refused_for_good(self):

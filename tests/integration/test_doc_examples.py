@@ -4,14 +4,17 @@ A recipe consists of steps, and shows all that they print (pages.py). A page of 
 Each line of a block `segment` is a condition. So is code within a sentence or a table, if it looks like one.
 """
 import datetime
+import json
 import os
 import re
 import shlex
 import subprocess
 import sys
+import time
 import unittest
 
 from harness import BIN, WAIT_S
+from marks import promise
 from pages import ROOT, STEP, PageTest, read, with_free_ports
 
 RECIPES = sorted(f"recipes/{page.name}" for page in (ROOT / "docs/recipes").glob("*.md") if page.name != "README.md")
@@ -43,12 +46,20 @@ def expressions_in_prose(page):
 
 class ExamplesTest(PageTest):
     def start(self, replicas):
-        """With one replica, no leader changes after the start, which would end a listing."""
         self.ports, self.top = {}, self.make_repository("cluster.yml")
         shipped = with_free_ports((ROOT / "cluster.yml").read_text(encoding="utf-8"), self.ports)
         self.file = shipped.replace("\nreplicas: 3 ", f"\nreplicas: {replicas} ")
         (self.top / "cluster.yml").write_text(self.file, encoding="utf-8")
         self.shell("oneidctl up\n")
+        end = time.monotonic() + WAIT_S
+        while not self.have_leaders_settled():
+            self.assertLess(time.monotonic(), end, "the leaders do not settle")
+            time.sleep(0.2)
+
+    def have_leaders_settled(self):
+        """A change of leaders would end a listing."""
+        shards = json.loads(self.shell("oneidctl status --json\n")[0])["shards"]
+        return all(shard["leader"] and shard["wanted"] in (0, shard["leader"]) for shard in shards)
 
     def shell(self, *commands):
         return self.run_steps(commands, self.top, {"PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}"})
@@ -97,6 +108,7 @@ class ExamplesTest(PageTest):
         self.assertGreater(len(expressions), 0)
         return {expression: why for expression in sorted(expressions) if (why := self.refusal(expression))}
 
+    @promise("segments")
     def test_the_recipes_after_the_quickstart(self):
         self.start(replicas=3)
         demo = shlex.join([sys.executable, str(ROOT / "tools/demo"), "--persons", "300", "--events", "1500"])

@@ -7,6 +7,7 @@ import shutil
 import unittest
 
 from harness import IDENTITIES, PATIENT, Cluster, read_files
+from marks import heavy, optimised, promise, threaded
 
 SHARDS, OTHERS = 2, 600
 SCHEMA = IDENTITIES + """traits:
@@ -105,6 +106,7 @@ class EraseFilesTest(unittest.TestCase):
     def opened(self, pattern):
         return [self.enterContext(p.open("rb")) for p in self.data.glob(pattern)]
 
+    @heavy
     def test_node_that_is_briefly_away_needs_no_copy_and_kills_do_no_harm(self):
         self.open()
         c = self.cluster
@@ -127,6 +129,8 @@ class EraseFilesTest(unittest.TestCase):
         self.check_clean()
         self.assertNotIn("state_needed", c.log("node-3"))
 
+    @optimised
+    @heavy
     def test_deadline_wins_over_a_node_that_is_away_and_an_empty_node_joins(self):
         self.open(nodes=5, replicas=5, scrub_seconds=2)
         c = self.cluster
@@ -144,6 +148,8 @@ class EraseFilesTest(unittest.TestCase):
         self.check_clean(5)
         self.assertIn("state_installed", c.log("node-4"))
 
+    @promise("reversible")
+    @threaded
     def test_drained_node_keeps_nothing_and_a_failed_scrub_is_reported(self):
         self.open(nodes=2, replicas=1)
         c = self.cluster

@@ -6,10 +6,12 @@ from datetime import datetime, timedelta
 from abi import ROOT
 from clocked import ClockedCluster
 from harness import faketime_library
+from marks import unsanitized
 
 NOW = datetime(2026, 12, 26, 15, 0)
 
 
+@unsanitized
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 class CasesTest(unittest.TestCase):
     def setUp(self):

@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from abi import ROOT
 from harness import BIN, LONG, PATIENT, WAIT_S, ClusterTest, free_ports
+from marks import unsanitized
 from outsider import PYTHON, python_environment
 
 
@@ -184,6 +185,7 @@ class ExamplesTest(ClusterTest):
         self.assertEqual(self.lines(), expected + ["repeat buyers: 10"])
 
 
+@unsanitized
 class ValgrindTest(ExamplesTest):
     wrapper = ("valgrind", "-q", "--error-exitcode=99", "--fair-sched=yes", "--leak-check=full")
     # Python itself computes with undefined bytes, and keeps pointers into the middle of its objects.

@@ -13,6 +13,7 @@ import unittest
 import zlib
 
 from harness import Cluster
+from marks import heavy, unsanitized
 
 DATA = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../shared/data/historical_figures_50k.csv.gz")
 SCHEMA = """identities:
@@ -49,6 +50,8 @@ def json_lines(out):
     return [json.loads(line) for line in out.stdout.splitlines()]
 
 
+@unsanitized
+@heavy
 @unittest.skipUnless(os.path.exists(DATA), "skipped: ../shared/data is not there")
 class Figures(unittest.TestCase):
     def setUp(self):

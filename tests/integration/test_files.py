@@ -10,6 +10,7 @@ import unittest
 import zipfile
 
 from harness import BIN, LONG, PATIENT, WAIT_S, ClusterTest
+from marks import promise
 
 SCHEMA = """identities:
   - {name: member, limit: 1}
@@ -99,6 +100,7 @@ class FilesTest(ClusterTest):
         self.assertNotEqual(status, 0)
         return err
 
+    @promise("connected")
     def test_a_workbook_gives_what_its_cells_show(self):
         head = ["member", "phone", "name", "birth", "score"]
         texts = ("<si><t/></si><si><r><t>山</t></r><r><t>田</t></r><rPh><t>やまだ</t></rPh></si>"

@@ -14,6 +14,7 @@ import tempfile
 import unittest
 
 from harness import KEY, SCHEMA, SOURCES, WAIT_S, Cluster
+from marks import promise
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "../fuzz/live"))
 import http_fuzz  # noqa: E402
@@ -38,6 +39,7 @@ class GatewayTest(unittest.TestCase):
         s.sendall(data)
         return s
 
+    @promise("exact")
     def test_lines_count_once_and_in_order(self):
         c = self.start(secure=True, gateway_role="writer", schema=SCHEMA.replace("points, type: counter", "points, type: counter, min: 0"))
         body = lines(*({"traits": {"city": f"c{2999 - i}"}} for i in range(3000)), {"counters": {"points": 5}},
@@ -53,6 +55,7 @@ class GatewayTest(unittest.TestCase):
         self.assertIn("method=POST route=/v1/events source=test status=200", c.log("gateway-1"))
         self.assertNotRegex(c.log("gateway-1"), f"secret|{KEY}")
 
+    @promise("connected")
     def test_keys_limits_and_reloading(self):
         c = self.start(sources={**SOURCES, "reader": ("r", "read"), "slow": ("s", "write", 1)}, gateway_options="limits: {body_kb: 64}")
         basic = {"Authorization": "Basic " + base64.b64encode(f"{KEY}:".encode()).decode()}

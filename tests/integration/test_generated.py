@@ -5,12 +5,15 @@ import subprocess
 import unittest
 
 from harness import BIN, LONG, Cluster
+from marks import heavy, long_form, unsanitized
 from test_crash import schema_of_default_cluster
 
 PERSONS = int(os.environ.get("ONEID_GENERATED_PERSONS", 300000 if LONG else 30000))
 EVENTS = int(os.environ.get("ONEID_GENERATED_EVENTS", 1000000 if LONG else 100000))
 
 
+@unsanitized
+@heavy
 class GeneratedTest(unittest.TestCase):
     def run_set(self, parts, shuffle):
         cluster = Cluster(routers=2, schema=schema_of_default_cluster())
@@ -28,6 +31,7 @@ class GeneratedTest(unittest.TestCase):
                                capture_output=True, text=True)
         self.assertEqual(check.returncode, 0, check.stdout + check.stderr)
 
+    @long_form
     def test_one_importer_in_the_generated_order(self):
         self.run_set(1, 0)
 

@@ -9,6 +9,7 @@ import unittest
 
 import test_push
 from harness import BIN, PATIENT, WAIT_S, Cluster, free_ports
+from marks import heavy, long_form, unsanitized
 from test_watch import Consumer, event, listed, tagged, watch_once
 
 
@@ -105,6 +106,9 @@ class GenerationTest(Restoring, unittest.TestCase):
         self.assertNotIn("Sanitizer", c.log("router-1"))
 
 
+@unsanitized
+@heavy
+@long_form
 class GenerationLongTest(Restoring, unittest.TestCase):
     def setUp(self):
         c = self.cluster = Cluster(nodes=3, shards=2, replicas=3).start()
@@ -203,6 +207,9 @@ class GenerationLongTest(Restoring, unittest.TestCase):
         self.assertEqual([n["node"] for n in nodes], [2, 3, 4, 5])
 
 
+@unsanitized
+@heavy
+@long_form
 class WebhookLongTest(Restoring, test_push.PushTest):
     def test_a_webhook_stalls_until_it_is_restarted(self):
         receiver = test_push.Receiver()

@@ -3,6 +3,7 @@ import unittest
 
 from described import Described
 from harness import KEY, SCHEMA, ClusterTest
+from marks import heavy, long_form, unsanitized
 from outsider import python_client
 from test_permissions import KeyedTest
 from test_upgrade import MixedCluster
@@ -81,6 +82,9 @@ class PermittedKeysTest(KeyedTest):
                             self.assertEqual(counts_of(self.ask(name, request, "true", "--by", by)), COUNTS[by])
 
 
+@unsanitized
+@heavy
+@long_form
 class MixedKeysLongTest(unittest.TestCase):
     OLD = [*(("breakdown", by) for by in ("city", "level", "points,interests", "birth", "tags,channels",
                                           "order.category(30d),level")),

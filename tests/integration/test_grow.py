@@ -11,6 +11,7 @@ import released
 import test_erase_files
 import test_releases
 from harness import PATIENT, Cluster, read_files
+from marks import alone, heavy, long_form, unsanitized
 from test_erase_files import event, mark, other
 
 sys.path[:0] = [str(released.ROOT / "tests/fault"), str(released.ROOT / "tests/bench")]
@@ -43,6 +44,8 @@ def grow(test, *options):
     return json.loads(file.read_text())
 
 
+@unsanitized
+@heavy
 class MeasureTest(unittest.TestCase):
     def test_a_pause_is_the_wait_of_the_moved_slots_beyond_their_noise(self):
         waits = [(began, 3, 9) for began in range(0, 9000, 10)]
@@ -54,6 +57,8 @@ class MeasureTest(unittest.TestCase):
         self.assertEqual([grow_load.p99_of({900: n, 10: 1000 - n}) for n in (10, 11)], [10, 900])
 
 
+@unsanitized
+@heavy
 class CommandTest(unittest.TestCase):
     def test_a_small_growth_with_kills_and_a_cancel(self):
         result = grow(self, "--kill", "--cancel", "joining", "--members", "2000", "--shards", "2", "--rate", "200",
@@ -63,16 +68,22 @@ class CommandTest(unittest.TestCase):
         self.assertGreater(result["maximum_after"], 0)
 
 
+@unsanitized
+@heavy
+@long_form
 class CommandLongTest(unittest.TestCase):
     def test_a_cancel_at_each_step(self):
         result = grow(self, "--cancel", "--members", "20000", "--rate", "1000", "--seconds", "1")
         self.assertIn("cancelled", {cancel["state"] for cancel in result["cancels"]})
 
+    @alone
     def test_the_load_is_half_the_lower_maximum(self):
         result = grow(self, "--untimed", "--members", "20000", "--nodes", "5", "--seconds", "3")
         self.assertEqual(result["rate"], min(result["maximum"].values()) // 2)
 
 
+@unsanitized
+@heavy
 class EraseTest(unittest.TestCase):
     def erase(self, n):
         self.cluster.ctl("erase", f"member:{mark('member', n)}", "--yes", *PATIENT)
@@ -133,6 +144,8 @@ class EraseTest(unittest.TestCase):
         wait_well(c)
 
 
+@unsanitized
+@heavy
 class ClusterFileTest(unittest.TestCase):
     def set_numbers(self, shards, replicas):
         c = self.cluster
@@ -179,6 +192,8 @@ def unordered(value):
     return value
 
 
+@unsanitized
+@heavy
 @test_releases.needs_clock
 class Release02Test(unittest.TestCase):
     release = "0.2"
@@ -208,6 +223,9 @@ class Release02Test(unittest.TestCase):
         self.expect(self.split("stopped", 1), self.recorded("stopped"))
 
 
+@unsanitized
+@heavy
+@long_form
 class OldClientLongTest(unittest.TestCase):
     def test_oneidctl_and_library_of_release_0_2_use_a_grown_cluster(self):
         self.use_a_grown_cluster(released.built("0.2") / "build/bin")

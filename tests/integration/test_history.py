@@ -8,6 +8,7 @@ from urllib.parse import quote
 import test_gateway_reads
 import test_permissions
 from harness import PATIENT, WAIT_S, ClusterTest
+from marks import promise
 from outsider import PYTHON, python_environment
 
 SCHEMA = """identities:
@@ -60,6 +61,7 @@ def names(page):
     return [item.get("key", item["event"]) for item in page["items"]]
 
 
+@promise("orders")
 class HistoryTest(ClusterTest):
     options = {"nodes": 1, "shards": 4, "schema": SCHEMA}
 

@@ -10,6 +10,7 @@ import urllib.error
 import urllib.request
 
 from harness import WAIT_S, Cluster
+from marks import heavy, unsanitized
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../fuzz/live"))
 from attacker import EVERYBODY, HOUR_MS, Attacker, add_reader, second_page, targets_of  # noqa: E402
@@ -186,6 +187,8 @@ class LargeProfileTest(HostileTest):
         self.assertLess([r.item for r in answers].index(self.GETS), self.GETS // 4)
 
 
+@unsanitized
+@heavy
 class StarvationTest(HostileTest):
     MEMBERS, LISTS = 12000, 2000  # 160 MB of answers
 

@@ -5,6 +5,7 @@ import tempfile
 import unittest
 
 from harness import BIN, Cluster
+from marks import threaded
 
 
 class HangingCluster(Cluster):
@@ -42,25 +43,21 @@ class HangingCluster(Cluster):
             f.writelines(json.dumps(e) + "\n" for e in self.new_events(n))
         return self.importer(path)
 
-    def does_a_loop_sync(self):
-        before = self.metric("oneid_node_loop_commits_total")
-        self.events(self.new_events(8))
-        return self.metric("oneid_node_loop_commits_total") > before
-
     def hang_a_loop(self):
-        """Returns the importers. The log thread may get a sync before a loop does: then it tries again."""
-        importers = []
-        for _ in range(40):
-            self.wait(self.does_a_loop_sync, "commits are quick")
-            stand_ins = self.metric("oneid_node_loop_stand_ins_total")
-            self.wait(lambda: self.metric("oneid_node_queue_bytes") == 0, "no mail waits")
-            open(self.hang, "w", encoding="ascii").close()
-            importers.append(self.begin_import(8))
-            self.wait(lambda: self.metric("oneid_node_disk_hang_seconds") >= 2, "the node notices the hang")
-            if self.metric("oneid_node_loop_stand_ins_total") > stand_ins:
-                return importers
-            self.resume()
-        raise AssertionError("no loop ever syncs")
+        """Writes until a loop takes a sync, and not the log thread. Returns the importers."""
+        self.events(self.new_events(8))
+        stand_ins, importers = self.metric("oneid_node_loop_stand_ins_total"), []
+        open(self.hang, "w", encoding="ascii").close()
+
+        def hangs():
+            if not importers or importers[-1].poll() is not None:
+                importers.append(self.begin_import(8))
+            return self.metric("oneid_node_disk_hang_seconds") >= 2
+
+        self.wait(hangs, "the node notices the hang")
+        if self.metric("oneid_node_loop_stand_ins_total") <= stand_ins:
+            raise AssertionError("nothing stands in for the loop that hangs")
+        return importers
 
     def resume(self):
         if os.path.exists(self.hang):
@@ -98,6 +95,7 @@ class HungDiskTest(unittest.TestCase):
         for event in "disk_hangs", "leader_stuck", "disk_hangs_cleared":
             self.assertIn(f" {event} ", c.log("node-1"))
 
+    @threaded
     def test_a_sole_node_answers_reads_and_loses_no_write(self):
         c = self.start(nodes=1, shards=4, limits="limits: {loops: 2}")
         importers = c.hang_a_loop()

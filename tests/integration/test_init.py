@@ -14,6 +14,7 @@ import time
 import unittest
 
 from harness import BIN, WAIT_S, free_ports, patient
+from marks import promise
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ENV = {**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}:/usr/sbin"}
@@ -127,6 +128,7 @@ class InitTest(FolderTest):
 
 
 class UpTest(FolderTest):
+    @promise("connected")
     def test_import_a_csv_count_and_look_a_person_up(self):
         self.init()
         self.ctl("up")

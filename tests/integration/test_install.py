@@ -9,6 +9,7 @@ import unittest
 
 from abi import ROOT
 from harness import Cluster
+from marks import heavy, long_form, unsanitized
 from outsider import BUILD, PYTHON, setting
 
 COMPONENTS = {"servers": "oneid-servers", "tools": "oneid-tools", "library": "liboneid0.2", "headers": "liboneid-dev"}
@@ -52,6 +53,7 @@ class FolderTest(unittest.TestCase):
         return self.folder / "build"
 
 
+@unsanitized
 class InstallTest(FolderTest):
     def install(self, name, *options):
         run("cmake", "--install", BUILD, "--prefix", self.folder / name, *options)
@@ -114,6 +116,9 @@ class InstallTest(FolderTest):
         self.assertIn("missing: oneid-absent\n", out.stderr)
 
 
+@unsanitized
+@heavy
+@long_form
 class FetchContentLongTest(FolderTest):
     def test_a_program_builds_from_the_git_url_and_runs(self):
         if not (ROOT / ".git").exists():
@@ -124,6 +129,9 @@ class FetchContentLongTest(FolderTest):
         self.assertEqual(run(build / "app"), f"{setting('CMAKE_PROJECT_VERSION')}\n")
 
 
+@unsanitized
+@heavy
+@long_form
 class PackagesLongTest(FolderTest):
     def test_the_packages_are_complete_and_pass_debians_checks(self):
         run(ROOT / "tools/package", self.folder, env=dict(os.environ, DEB_BUILD_OPTIONS="noopt noautodbgsym"))

@@ -10,6 +10,7 @@ import zipfile
 
 import abi
 from harness import SCHEMA, WAIT_S, ClusterTest
+from marks import promise, unsanitized
 from outsider import BUILD, PYTHON, python_environment, setting
 
 CURRENT, GROWN = BUILD / "client", BUILD / "tests/integration/grown"
@@ -75,9 +76,11 @@ class PythonTest(ClusterTest):
         run(PYTHON, abi.ROOT / "client/python/tests/test_oneid.py",
             env=dict(python_environment(), ONEID_ROUTER=self.cluster.router_ends[0], **env))
 
+    @promise("connected")
     def test_the_sources_pass_their_tests(self):
         self.check()
 
+    @unsanitized
     def test_the_wheel_passes_them_too(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(abi.ROOT / "client/python", folder / "source")

@@ -3,6 +3,7 @@ import json
 import unittest
 
 from harness import ClusterTest
+from marks import threaded
 
 T0 = 1700000000000
 
@@ -84,6 +85,7 @@ class SchemaTest(ClusterTest):
         self.cluster.events([{"message_id": "c", "ts": T0, "source": "crm", "ids": {"member": "b"}, "traits": {"shoe": 42}}])
         self.assertEqual(self.cluster.count("shoe = 42"), 1)
 
+    @threaded
     def test_a_conversion_keeps_stored_values(self):
         def say(member, at, city, source="app"):
             self.cluster.events([{"message_id": f"{at}", "ts": T0 + at, "source": source, "ids": {"member": member},

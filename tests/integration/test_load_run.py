@@ -72,8 +72,9 @@ class LoadRunTest(ClusterTest):
         self.check_percentiles(result)
         self.check_cluster()
         self.check_report(result)
-        if self.has_page():
-            self.check_page(result)
+        if not self.has_page():
+            self.skipTest("oneid-load was built without npm, so it has no HTML page; the rest passed")
+        self.check_page(result)
 
     def check_result(self, result):
         self.assertEqual((result["processes"], result["errors"], result["partial"], result["ended"]), (2, 0, 0, True))
@@ -130,7 +131,7 @@ class LoadRunTest(ClusterTest):
     def check_scripts(self, scripts):
         self.assertEqual(len(scripts), 2)  # the library and the page's own
         if not shutil.which("node"):
-            return
+            self.skipTest("Node.js is not installed, so the page's scripts are not checked; the rest passed")
         for text in scripts:
             with open(self.path("script.js"), "w", encoding="utf-8") as f:
                 f.write(text)

@@ -11,6 +11,7 @@ import time
 import unittest
 
 from harness import ClusterTest
+from marks import crowded, heavy, optimised
 from model import FIELDS, LIMITS, SCHEMA, SKUS, SOURCES, TEXTS, Event, Model, day_of, expression
 from model_orders import COUNTERS, EPOCH
 
@@ -143,6 +144,9 @@ def shown(item):
             [(line["sku"], line["qty"], float(line["amount"])) for line in item["lines"]])
 
 
+@optimised
+@crowded
+@heavy
 class ModelTest(ClusterTest):
     options = {"shards": 5, "replicas": 3, "routers": 2, "schema": SCHEMA, "limits": "limits: {checkpoint_seconds: 2}"}
 

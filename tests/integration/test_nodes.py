@@ -11,6 +11,7 @@ import subprocess
 import unittest
 
 from harness import BIN, Cluster, free_ports
+from marks import crowded, heavy, optimised
 from test_crash import schema_of_default_cluster, two_loops
 from test_join import small_logs
 
@@ -18,6 +19,8 @@ PERSONS, EVENTS, PARTS = 2000, 24000, 6
 SEED = int(os.environ.get("ONEID_NODES_SEED", "1"))
 
 
+@crowded
+@heavy
 class NodesTest(unittest.TestCase):
     shards = 4
 
@@ -133,6 +136,7 @@ class NodesTest(unittest.TestCase):
 
     # --- tests ---
 
+    @optimised
     def test_a_node_comes_another_goes_and_comes_back(self):
         self.open()
         self.load(0)
@@ -167,6 +171,7 @@ class NodesTest(unittest.TestCase):
         with open(self.cluster.file, encoding="utf-8") as f:
             return re.search(rf'id: {node}, listen: "(\S+)"', f.read()).group(1)
 
+    @optimised
     def test_a_dead_node_is_replaced(self):
         self.open()
         self.load(0, 1)
@@ -185,6 +190,7 @@ class NodesTest(unittest.TestCase):
         self.cluster.wait_serving()
         self.check_all()
 
+    @optimised
     def test_a_live_node_is_not_removed_while_another_is_lost(self):
         self.open()
         self.load(0)
@@ -205,6 +211,7 @@ class NodesTest(unittest.TestCase):
         self.finish((3, 4, 5), loading)
         self.check_all()
 
+    @optimised
     def test_a_task_is_cancelled(self):
         self.open()
         self.load(0)
@@ -225,6 +232,7 @@ class NodesTest(unittest.TestCase):
         self.assertEqual([n["node"] for n in self.nodes()["nodes"]], [1, 2, 3])
         self.assertEqual(self.check_all(), {s: [1, 2, 3] for s in range(self.shards)})
 
+    @optimised
     def test_a_task_goes_on_whoever_is_killed(self):
         rng = random.Random(SEED)
         self.open(nodes=4)
@@ -246,6 +254,7 @@ class NodesTest(unittest.TestCase):
         held = self.check_all()
         self.assertFalse(any(4 in nodes for nodes in held.values()))
 
+    @optimised
     def test_rebalance_does_what_it_showed(self):
         self.open(nodes=4, replicas=1)
         ctl = self.cluster.ctl
@@ -275,6 +284,7 @@ class NodesTest(unittest.TestCase):
         self.assertIn("nothing to do", ctl("rebalance").stdout)
         self.assertEqual(self.check_all(1)[move["shard"]], [2])
 
+    @optimised
     def test_rebalance_moves_leaders_and_reports_misplaced_ones(self):
         self.open(nodes=4)
 

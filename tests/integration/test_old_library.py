@@ -14,6 +14,7 @@ import released
 from abi import ROOT
 from contract import compile_contract
 from harness import PATIENT, SCHEMA, WAIT_S, Cluster, free_ports
+from marks import heavy, long_form, promise, unsanitized
 from outsider import BUILD, PYTHON, setting
 
 PROGRAMS = ROOT / "tests/integration/old_library"
@@ -112,6 +113,7 @@ class InstalledTest(Case):
         self.assertEqual(re.findall(r"\((\w+)\).*\[(liboneid.*)\]", dynamic), [("SONAME", "liboneid.so.0")])
         self.assertIn("[liboneid.so.0.2]", run("readelf", "-d", self.libraries / "liboneid.so"))
 
+    @promise("upgraded")
     def test_every_call_answers_as_with_the_library_of_0_1(self):
         self.check_all_calls(self.build("calls"), self.libraries)
 
@@ -157,6 +159,9 @@ class InstalledTest(Case):
         self.assertEqual(self.configure("0.1")[1], "0.1")
 
 
+@unsanitized
+@heavy
+@long_form
 class ReleasedLongTest(Case):
     """The header, the library and the programs as 0.1 built them."""
 

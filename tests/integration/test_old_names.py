@@ -10,10 +10,12 @@ import unittest
 
 import released
 from harness import BIN, Cluster, SharedClusterTest
+from marks import promise
 
 PEOPLE = 30
 
 
+@promise("upgraded")
 class OldNamesTest(SharedClusterTest):
     options = {"nodes": 1, "shards": 2, "limits": "limits: {watch_events: 5000}"}
 

@@ -9,6 +9,7 @@ import time
 import unittest
 
 from harness import KEY, PATIENT, WAIT_S
+from marks import promise
 from test_sdks import CASES, MODULES, ROOT, SdkTest
 
 DAY_MS = 86400000
@@ -44,6 +45,7 @@ class OrderTest(SdkTest):
             return summary, {row["line"]: row["reason"] for row in map(json.loads, f)}
 
 
+@promise("orders")
 class CasesTest(OrderTest):
     def play(self, *stages):
         """Sends the stages to one person for each of WAYS. Split, an event with "other" names a second identity,
@@ -168,6 +170,7 @@ class LinesTest(OrderTest):
         self.assertIn("refunds", answer["refusals"][0]["reason"])
 
 
+@promise("connected")
 @unittest.skipUnless(os.path.isdir(MODULES), "the SDKs are not installed: tools/packages test")
 class RealSdkOrderTest(OrderTest):
     def track(self, package, calls):

@@ -7,6 +7,7 @@ import time
 import unittest
 
 from harness import BIN, WAIT_S, ClusterTest, SharedClusterTest
+from marks import promise
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 CASES = os.path.join(ROOT, "..", "shared", "cases")
@@ -41,6 +42,7 @@ class People:
         self.cluster.ctl("check")
 
 
+@promise("reversible")
 @unittest.skipUnless(os.path.isdir(CASES), "skipped: ../shared/cases is not there")
 class Cases(People, SharedClusterTest):
     def load(self, name, lines=slice(None), **kw):
@@ -98,6 +100,7 @@ class Cases(People, SharedClusterTest):
         self.assertEqual((self.points("member:c13b-A"), self.get("member:c13b-B")["channels"]), (300, {}))
 
 
+@promise("reversible")
 class Changes(People, SharedClusterTest):
     def merge_wrongly(self, name, phone):
         self.send(f"{name}1", 500, tmall=f"{name}-a", phone=phone)
@@ -261,6 +264,7 @@ class Roles(People, ClusterTest):
         c.wait(lambda: c.ctl("stats", *key, "--deadline", "1000", check=False).returncode == 0, "the key is allowed")
         return key
 
+    @promise("reversible")
     def test_changes_need_their_roles_and_are_audited(self):
         c, reader, writer = self.cluster, self.key("reader"), self.key("writer")
         a, b = "tmall:secret-a", "openid:secret-b"

@@ -9,6 +9,7 @@ from unittest import mock
 
 import test_security
 from harness import BIN, PATIENT, SCHEMA, WAIT_S
+from marks import promise
 from test_security import read
 
 PHONE = "13912345678"
@@ -41,6 +42,7 @@ class KeyedTest(test_security.SecuredTest):
 
 
 class PermissionsTest(KeyedTest):
+    @promise("secured")
     def test_a_stolen_tablet_gets_only_its_fields(self):
         self.cluster.events([ANN, {"ids": {"member": "bob"}, "traits": {"city": "Wuhan"}}])
         for name, expr in (("local", "city = Wuhan"), ("mothers", "tag(pregnant)"), ("nested", "segment(local) and segment(mothers)")):
@@ -113,6 +115,7 @@ class PermissionsTest(KeyedTest):
 
 
 class HarvestTest(KeyedTest):
+    @promise("secured")
     def test_a_harvest_is_in_the_audit_log(self):
         self.crowd(700)
         self.allow_more(self.make_key("thief", "reader", limits=" requests_per_second=1000000"))

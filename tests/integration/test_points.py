@@ -7,6 +7,7 @@ import time
 import unittest
 
 from harness import BIN, PATIENT, SCHEMA, WAIT_S, Cluster, ClusterTest, SharedClusterTest
+from marks import heavy, optimised, promise
 
 PLAIN = "  - {name: points, type: counter}\n"
 with open(os.path.join(os.path.dirname(__file__), "../../cluster.yml"), encoding="utf-8") as shipped:
@@ -26,6 +27,7 @@ def amounts(rows):
     return [row["amount"] for row in rows]
 
 
+@promise("points")
 class PointsTest(SharedClusterTest):
     """Each test has people of its own."""
 
@@ -100,6 +102,8 @@ class DeclarationTest(ClusterTest):
         self.assertEqual(c.count("points = 100 and expiring(points, 400d) = 30"), 1)
 
 
+@optimised
+@heavy
 class CrowdTest(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(replicas=3, routers=2, schema=POINTS_SCHEMA, secure=False).start()

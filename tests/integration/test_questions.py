@@ -12,6 +12,7 @@ import time
 import unittest
 
 from harness import BIN, SharedClusterTest
+from marks import threaded
 
 SEED = int(os.environ.get("ONEID_QUESTIONS_SEED", "1"))
 CITIES = ["上海", "杭州", 'Aix, "en" Provence', "a;b\\c", None]
@@ -19,6 +20,7 @@ TAGS = ["vip", "new", "x y", "长"]
 DAY_MS = 86400000
 
 
+@threaded
 class QuestionsTest(SharedClusterTest):
     options = {"routers": 2}
 

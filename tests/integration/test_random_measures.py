@@ -10,6 +10,7 @@ from fractions import Fraction
 
 from clocked import ClockedCluster
 from harness import faketime_library
+from marks import heavy, long_form, unsanitized
 from measure_grammar import Grammar, Moment, Term, day_of, millionths
 from measure_people import SCHEMA, DuckDB, People
 from outsider import python_client
@@ -42,6 +43,8 @@ def as_truth(term):
     return Term(f"({term.text})", lambda m: f"({term.sql(m)})::int * 1000000")
 
 
+@unsanitized
+@heavy
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 @unittest.skipUnless(DuckDB.is_installed, "needs DuckDB from tools/packages test: skipped")
 class RandomTest(unittest.TestCase):
@@ -228,6 +231,9 @@ class RandomTest(unittest.TestCase):
         self.assertGreater(sum(0 < n < PEOPLE for n in self.counts), len(self.counts) / 2)
 
 
+@unsanitized
+@heavy
+@long_form
 class RandomLongTest(RandomTest):
     texts = 12600  # four fifths are conditions and reports
 

@@ -7,6 +7,7 @@ import time
 import unittest
 
 from harness import BIN, Cluster
+from marks import promise
 from test_crash import schema_of_default_cluster
 
 
@@ -36,6 +37,7 @@ class Case(unittest.TestCase):
 
 
 class ReplicasTest(Case):
+    @promise("grown")
     def test_replicas_rise_and_fall_under_writes(self):
         self.open(nodes=5, shards=2, schema=schema_of_default_cluster())
         c, out = self.cluster, os.path.join(self.cluster.folder, "gen")

@@ -9,6 +9,7 @@ import sys
 import unittest
 
 from harness import BIN, PATIENT, SCHEMA, WAIT_S, Cluster, faketime_library
+from marks import unsanitized
 from outsider import PYTHON
 from released import COMMITS, ROOT
 
@@ -20,6 +21,7 @@ from pinned import HERE, NODES, OPENED_AT, REPLAYED_AT, YEARS_LATER, PinnedClust
 needs_clock = unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 
 
+@unsanitized
 class ComparisonTest(unittest.TestCase):
     def test_only_added_keys_pass(self):
         recorded = {"count": 1, "cursor": "<any text>", "list": [{"ok": True}], "traits": {"city": "Wuhan"}}
@@ -121,7 +123,7 @@ class EachReleaseAfter02(EachReleaseAfter01):
 for name in COMMITS.keys() - {"0.1"}:
     cases = EachReleaseAfter01 if name == "0.2" else EachReleaseAfter02
     case = f"Release{name.replace('.', '')}Test"
-    globals()[case] = needs_clock(type(case, (cases, unittest.TestCase), {"release": name}))
+    globals()[case] = unsanitized(needs_clock(type(case, (cases, unittest.TestCase), {"release": name})))
 
 
 # All intended differences from release 0.1 (docs/releases/upgrade-from-0.1.md), as changes of the recorded answers' text.
@@ -149,6 +151,7 @@ class AnyOrder:
         return repr(self.items)
 
 
+@unsanitized
 @needs_clock
 class Release01Test(EachRelease, unittest.TestCase):
     release = "0.1"

@@ -6,6 +6,7 @@ from decimal import Decimal
 
 from described import Described
 from harness import BIN, SCHEMA, WAIT_S
+from marks import promise
 from outsider import PYTHON, python_environment
 from test_permissions import KeyedTest
 
@@ -38,6 +39,7 @@ class ReportsTest(KeyedTest):
                "sources": {"all": ("key-of-all", "read, export"),
                            "app": ("key-of-the-app", "read", None, "mask: [birth]")}}
 
+    @promise("measures")
     def test_all_clients_give_the_same_tables(self):
         self.cluster.events(PEOPLE)
         self.cluster.ctl("trait", "define", "net", SPENT)

@@ -21,6 +21,7 @@ import model
 import s3_server
 import test_model
 from harness import BIN, LONG, PATIENT, WAIT_S, Cluster, faketime_library, with_clock, write_clock
+from marks import heavy, long_form, optimised, promise, unsanitized
 from outsider import setting
 
 SEED = int(os.environ.get("ONEID_RESTORE_SEED", "1"))
@@ -108,6 +109,8 @@ class ArchiveCase(unittest.TestCase):
         return collections.Counter(json.loads(row)["growth"] for row in rows)
 
 
+@optimised
+@heavy
 class UnderLoadTest(ArchiveCase):
     """Beside the model's stream, one sender adds a point at a time and notes when, and an operator erases leavers."""
 
@@ -269,6 +272,7 @@ class RestoreTest(ArchiveCase):
         self.assertFalse(os.path.exists(f"{c.folder}/data/restoring"))
         self.assertEqual(self.growth(c.start()), {10: 60})
 
+    @promise("backed up")
     def test_a_plan_restores_one_machine_at_a_time(self):
         old = self.backed_up()
         old.ctl("erase", "member:k0", "--yes")  # after the archive's end
@@ -339,6 +343,7 @@ class RestoreTest(ArchiveCase):
         new.start().events(people(30), check=False)
         self.assertEqual(self.growth(new), {10: 58})
 
+    @promise("backed up")
     def test_a_repeated_erase_covers_hashes_and_the_files(self):
         schema = """identities:
   - {name: phone, limit: 3, normalize: phone}
@@ -365,6 +370,7 @@ traits: [{name: growth, type: counter}]
         new.events(events, check=False)
         self.assertEqual(new.count("true"), 0)
 
+    @promise("upgraded")
     def test_the_archives_of_releases_restore(self):
         frozen = sorted(FROZEN.glob("*.tar.xz"))
         self.assertTrue(frozen)
@@ -380,6 +386,7 @@ traits: [{name: growth, type: counter}]
             self.wipe(c)
 
 
+@unsanitized
 class WrongClockTest(ArchiveCase):
     @unittest.skipUnless(faketime_library(), "libfaketime is not installed")
     def test_the_restoring_machine_does_not_move_the_clusters_time(self):
@@ -396,6 +403,9 @@ class WrongClockTest(ArchiveCase):
         self.assertEqual(self.growth(c), {20: 2})
 
 
+@unsanitized
+@heavy
+@long_form
 class StoreLongTest(ArchiveCase):
     def test_a_backup_and_its_restore_outlast_a_bad_store(self):
         proxy = s3_server.Proxy(s3_server.SeaweedFS.start_for(self).port).start_for(self)

@@ -5,6 +5,7 @@ import unittest
 
 import retail
 from harness import Cluster
+from marks import heavy, long_form, unsanitized
 
 
 def write(path, lines):
@@ -13,6 +14,9 @@ def write(path, lines):
     return path
 
 
+@unsanitized
+@heavy
+@long_form
 @unittest.skipUnless(retail.find(), "the Online Retail data is not here (set ONEID_RETAIL_CSV): skipped")
 class RetailTest(unittest.TestCase):
     @classmethod

@@ -10,6 +10,7 @@ from decimal import Decimal
 import retail
 import retail_invoices
 from harness import IDENTITIES, PATIENT, ClusterTest
+from marks import heavy, long_form, unsanitized
 
 SCHEMA = IDENTITIES + """traits:
   - {name: points, type: counter}
@@ -102,6 +103,8 @@ class Questions:
         self.assertEqual(self.column("last(order.line)"), after)
 
 
+@unsanitized
+@heavy
 @NEEDS_DATA
 class ScatteredTest(Questions, ClusterTest):
     """Each message comes twice, in any order, under either of two identities that are linked at the end."""
@@ -118,6 +121,9 @@ class ScatteredTest(Questions, ClusterTest):
         super().finish()
 
 
+@unsanitized
+@heavy
+@long_form
 @NEEDS_DATA
 class InOrderLongTest(Questions, ClusterTest):
     def send(self, messages):

@@ -10,6 +10,7 @@ import retail
 import retail_invoices
 from clocked import ClockedCluster
 from harness import IDENTITIES, PATIENT, faketime_library
+from marks import heavy, long_form, unsanitized
 
 NOW = datetime(2026, 12, 26, 22, 0)  # the file's last day becomes this one
 SHIFT = NOW.date() - date(2011, 12, 9)
@@ -75,6 +76,8 @@ def traits_of(customer, country):
             "baby_birth": str(NOW.date() - timedelta(days=n % 1000))}
 
 
+@unsanitized
+@heavy
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 @unittest.skipUnless(retail.find(), "the Online Retail data is not here (set ONEID_RETAIL_CSV): skipped")
 class ScatteredTest(unittest.TestCase):
@@ -174,6 +177,9 @@ class ScatteredTest(unittest.TestCase):
         self.assertIn(f"q{list(COUNTS).index('max(order.amount, 90d) >= 1000')}", found["segments"])
 
 
+@unsanitized
+@heavy
+@long_form
 class InOrderLongTest(ScatteredTest):
     def send(self, invoices, part):
         self.put({**m, "ids": {"customer": i.customer}} for i in invoices for m in messages_of(i))

@@ -8,6 +8,7 @@ import time
 import unittest
 
 from harness import BIN, PATIENT, Cluster
+from marks import heavy, optimised, promise
 
 
 def read(path):
@@ -63,6 +64,7 @@ class SecuredTest(unittest.TestCase):
 class SecurityTest(SecuredTest):
     # --- who gets through ---
 
+    @promise("secured")
     def test_strangers_are_refused_logged_and_told(self):
         self.cluster.events([{"ids": {"phone": "13800138000"}, "tags": ["vip"]}])
         self.make_key("mallory", "admin")
@@ -93,6 +95,7 @@ class SecurityTest(SecuredTest):
                                f"{self.keys}/admin.key", router=1)
         self.assertIn("1", out.stdout)
 
+    @promise("secured")
     def test_each_role_may_what_it_may_and_admins_are_noted(self):
         self.allow_more(self.make_key("ann", "reader"), self.make_key("shop", "writer"), self.make_key("boss", "admin"))
         event = json.dumps({"message_id": "m", "ids": {"phone": "13800138000"}, "tags": ["vip"]}) + "\n"
@@ -164,6 +167,7 @@ class SecurityTest(SecuredTest):
 
     # --- limits ---
 
+    @promise("secured")
     def test_a_key_has_its_bounds(self):
         self.allow_more(self.make_key("slow", "writer", limits=" requests_per_second=100 in_flight=30"),
                         self.make_key("small", "writer", limits=" message_kb=1"))
@@ -232,6 +236,8 @@ class SecurityTest(SecuredTest):
             self.assertEqual(out.stdout, "", command)
 
 
+@optimised
+@heavy
 class RotationTest(SecuredTest):
     options = {"nodes": 2, "shards": 2, "routers": 2}
 

@@ -4,6 +4,7 @@ import subprocess
 import unittest
 
 from harness import BIN, ClusterTest
+from marks import promise
 
 
 class SegmentsTest(ClusterTest):
@@ -19,6 +20,7 @@ class SegmentsTest(ClusterTest):
         self.cluster.events([{"ids": {"openid": f"o{i}"}, "tags": [t for t, m in (("a", 2), ("b", 3), ("c", 5)) if i % m == 0],
                               "traits": {"city": ["上海", "杭州", "北京"][i % 3]}, "add": {"points": i}} for i in range(n)])
 
+    @promise("segments")
     def test_definitions_are_seen_through_every_router_at_once(self):
         self.people()
         for i in range(10):

@@ -7,6 +7,7 @@ from urllib.parse import quote
 import test_upgrade
 from described import Described
 from harness import PATIENT, WAIT_S, SharedClusterTest
+from marks import heavy, long_form, promise, unsanitized
 from outsider import PYTHON, python_environment
 from test_history import DAY, NOW, event, names, order, send
 
@@ -32,6 +33,7 @@ SOURCES = {"all": ("key-of-all", "read"), "guide": ("key-of-guide", "read", None
 FIELDS = "level,points,segments,count(order,30d),history(order,2),statement"
 
 
+@promise("measures")
 class SidebarTest(SharedClusterTest):
     options = {"nodes": 1, "shards": 4, "routers": 2, "gateways": 1, "schema": SCHEMA, "sources": SOURCES,
                "secure": False}
@@ -141,6 +143,9 @@ class SidebarTest(SharedClusterTest):
         self.assertEqual([entry["amount"] for entry in sidebar["statement"]["points"]["entries"]], [5, 5])
 
 
+@unsanitized
+@heavy
+@long_form
 class UpgradeLongTest(unittest.TestCase):
     def test_fields_work_with_old_routers_and_before_the_switch(self):
         sources = {"all": SOURCES["all"], "guide": ("key-of-guide", "read", None, "mask: [points]")}

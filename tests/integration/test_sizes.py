@@ -9,6 +9,7 @@ import unittest
 
 from described import Described
 from harness import WAIT_S, Cluster, faketime_library, with_clock, write_clock
+from marks import heavy, long_form, unsanitized
 from outsider import PYTHON, python_environment
 from test_days import DAY_S
 from test_restore import ArchiveCase
@@ -48,6 +49,7 @@ class TravellingCluster(Cluster):
         self.wait(is_counted, f"day {day} is counted")
 
 
+@unsanitized
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 class SizesTest(unittest.TestCase):
     def test_each_segment_gets_its_size_at_midnight(self):
@@ -64,6 +66,8 @@ class SizesTest(unittest.TestCase):
         self.assertEqual(c.sizes(), [[name, c.date(1), size, 0] for name, (_, size) in segments.items()])
 
 
+@unsanitized
+@heavy
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 class SizesLongTest(unittest.TestCase):
     def test_each_day_has_its_size_or_is_unknown(self):
@@ -118,6 +122,9 @@ class SizesLongTest(unittest.TestCase):
                          [{"segment": "vips", "day": c.date(4), "members": 20, "redefined": True}])
 
 
+@unsanitized
+@heavy
+@long_form
 @unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 class RestoredSizesLongTest(ArchiveCase):
     def test_a_restore_brings_the_sizes_back(self):

@@ -7,6 +7,7 @@ import unittest
 
 import test_restore
 from harness import LONG, PATIENT, WAIT_S
+from marks import heavy, optimised
 from test_restore import CLOCK_MS, iso, links, now_ms, people
 
 PEOPLE, WITNESSES, LEAVERS = 200, 16, 8
@@ -35,6 +36,8 @@ class GrownCase(test_restore.ArchiveCase):
         return len(c.json("stats")["shards"])
 
 
+@optimised
+@heavy
 class FollowingTest(GrownCase):
     def send_witnesses(self, c, done):
         while not done.is_set():

@@ -7,6 +7,7 @@ import threading
 import unittest
 
 from harness import LONG, PATIENT, ClusterTest
+from marks import promise
 
 PEOPLE = 20000 if LONG else 900
 CITIES = ("Hefei", "Wuxi", "Xian")
@@ -98,6 +99,7 @@ class SplitCountsTest(ClusterTest):
         self.assertEqual(len(c.json("count", "true", "--explain")["shards"]), shards)
         self.assertEqual(len(set(c.ctl("export", "true", "--fields", "points").stdout.splitlines())), PEOPLE)
 
+    @promise("grown")
     def test_answers_are_exact_through_splits(self):
         c, shards = self.cluster, 12 if LONG else 5
         self.grow_under_load()

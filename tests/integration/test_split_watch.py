@@ -9,6 +9,7 @@ import threading
 import unittest
 
 from harness import KEY, PATIENT
+from marks import heavy, long_form, unsanitized
 from test_push import Members, PushTest, Receiver, Stream
 from test_watch import Consumer, event, listed, tagged, watch_once
 from test_watch_fields import replay
@@ -116,6 +117,9 @@ class SplitWatchTest(SplitWatchCase):
         self.assertIn("begin again", late.stderr)
 
 
+@unsanitized
+@heavy
+@long_form
 class SplitWatchLongTest(SplitWatchCase):
     options = {"nodes": 3, "shards": 2, "replicas": 3}
 

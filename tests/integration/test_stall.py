@@ -7,6 +7,7 @@ import time
 import unittest
 
 from harness import BIN, IDENTITIES, Cluster
+from marks import heavy, unsanitized
 
 TRAITS = 30
 # Together more than a message between router and node may have.
@@ -14,6 +15,8 @@ EVENTS = 3600
 RETRY_S = 2  # oneidctl sends everything again so often while a router is silent
 
 
+@unsanitized
+@heavy
 class StallTest(unittest.TestCase):
     def setUp(self):
         schema = IDENTITIES + "traits:\n" + "".join(f"  - {{name: s{i}, type: string}}\n" for i in range(TRAITS))

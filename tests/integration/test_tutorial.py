@@ -3,13 +3,17 @@ they print with the page. Only the ports are replaced.
 """
 import unittest
 
+from marks import heavy, optimised, promise
 from pages import PageTest, read, with_free_ports
 
 
 class TutorialTest(PageTest):
+    @promise("connected")
     def test_the_commands_print_what_the_page_shows(self):
         self.follow(with_free_ports(read("tutorial.md"), {}), self.make_repository("build/tutorial/cluster.yml"))
 
+    @optimised
+    @heavy
     def test_the_drills_of_recovery(self):
         self.follow(with_free_ports(read("drills.md"), {}), self.make_repository("build/drills/cluster.yml"))
 

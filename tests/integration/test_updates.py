@@ -5,6 +5,7 @@ import subprocess
 
 from described import Described
 from harness import BIN, KEY, PATIENT, SCHEMA, WAIT_S, ClusterTest
+from marks import heavy, long_form, unsanitized
 from outsider import PYTHON, python_environment
 from test_permissions import KeyedTest
 
@@ -179,6 +180,9 @@ class ResumeTest(ClusterTest):
         self.assertEqual(c.count("points = 1"), self.PEOPLE + 1)
 
 
+@unsanitized
+@heavy
+@long_form
 class ResumeLongTest(ResumeTest):
     PEOPLE = 25000
 

@@ -11,6 +11,7 @@ import unittest
 
 import released
 from harness import BIN, Cluster, ClusterTest
+from marks import heavy, long_form, promise, unsanitized
 from test_push import SECRET, Receiver
 from test_watch import Consumer, listed, tagged, watch_once
 
@@ -51,6 +52,7 @@ class Watcher:
 class NewClusterTest(ClusterTest):
     options = {"nodes": 3, "shards": 2, "replicas": 3, "gateways": 2}
 
+    @promise("upgraded")
     def test_a_new_cluster_needs_no_upgrade(self):
         c = self.cluster
         release = subprocess.check_output([f"{BIN}/oneid-node", "--version"], text=True).split()[1]
@@ -134,6 +136,9 @@ class MixedCluster(Cluster):
         return subprocess.run([self.old_bin / program, *args], capture_output=True, text=True, timeout=120)
 
 
+@unsanitized
+@heavy
+@long_form
 class RollingLongTest(unittest.TestCase):
     def start(self, **options):
         self.seed = int(os.environ.get("ONEID_MODEL_SEED", 1))

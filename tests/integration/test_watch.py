@@ -11,6 +11,7 @@ import unittest
 from collections import Counter
 
 from harness import BIN, Cluster, ClusterTest, PATIENT, SCHEMA
+from marks import promise, threaded
 
 
 NUMBERS = itertools.count()
@@ -100,6 +101,8 @@ class WatchTest(ClusterTest):
         self.assertEqual(out.split()[1:], ["exit", first, "openid:o1"])
         self.assertIn("no namespace fax", c.ctl("watch", "vips", "--once", "--ids", "fax", check=False).stderr)
 
+    @promise("segments")
+    @threaded
     def test_comes_and_goes_are_told_from_any_router_and_after_restarts(self):
         c = self.cluster
         c.ctl("segment", "define", "vips", "tag(vip) and not tag(blocked)")
@@ -301,6 +304,7 @@ class ReplicaTest(ClusterTest):
         told = [e for e in map(json.loads, answers[-1].stdout.splitlines()) if "event" in e]
         return sorted(told, key=lambda e: (e["shard"], e["log_index"], e["one_id"]))
 
+    @promise("replicated")
     def test_every_leader_tells_the_same_causes(self):
         """Node 3 misses the merges, and applies them from the log after its start."""
         c, people = self.cluster, range(30)

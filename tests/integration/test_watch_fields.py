@@ -7,6 +7,7 @@ import unittest
 
 import test_upgrade
 from harness import KEY, PATIENT, Cluster
+from marks import heavy, long_form, promise, unsanitized
 from test_push import SECRET, Receiver, Stream
 from test_restore import ArchiveCase
 from test_watch import event
@@ -59,6 +60,7 @@ class FieldWatchCase(unittest.TestCase):
 
 
 class FieldWatchTest(FieldWatchCase):
+    @promise("measures")
     def test_every_channel_gets_the_same_values(self):
         c = self.start()
         c.events([earn("anna", 5), earn(None, 7, tmall="t-anna"), earn("bo", 60), event(ids={"device": "visitor"})])
@@ -107,6 +109,9 @@ class FieldWatchTest(FieldWatchCase):
         self.assertIn("begin again with --from start", resumed.stderr)
 
 
+@unsanitized
+@heavy
+@long_form
 class FieldWatchLongTest(FieldWatchCase):
     def test_a_change_that_was_set_aside_is_sent_again_with_its_values(self):
         c = self.start(set_aside=2, fields=["points", "tier", "level", "orders", "rich"])
@@ -175,6 +180,9 @@ def earn_and_merge(c, step):
              + [earn(f"m{p}", 1, tmall=f"t{step - 1}-{p}") for p in range(4)])
 
 
+@unsanitized
+@heavy
+@long_form
 class LifeLongTest(ArchiveCase):
     def begin(self, c):
         c.ctl("trait", "define", "tier", "case points >= 10: gold, count(order, 30d) = 0: idle")

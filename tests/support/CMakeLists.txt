@@ -9,3 +9,7 @@ target_include_directories(oneid_fake_replica PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}
     PRIVATE ${PROJECT_SOURCE_DIR}/node/raft)
 target_link_libraries(oneid_fake_replica PRIVATE oneid_warnings oneid_test_relaxed PkgConfig::RAFT
     PUBLIC oneid_raft oneid_base)
+
+add_library(oneid_test_witness OBJECT witness.c)
+target_link_libraries(oneid_test_witness PRIVATE oneid_warnings)
+target_compile_definitions(oneid_test_witness PRIVATE _GNU_SOURCE) # program_invocation_short_name

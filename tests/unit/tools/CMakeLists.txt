@@ -26,9 +26,8 @@ if(NOT ONEID_FUZZ AND NOT ONEID_COVERAGE)
             $<TARGET_FILE:oneid>)
         set_tests_properties(test_hardened PROPERTIES TIMEOUT 60 LABELS release)
     endif()
-    add_test(NAME test_cluster_script COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_cluster_script.sh
-        ${CMAKE_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-    set_tests_properties(test_cluster_script PROPERTIES TIMEOUT 300 LABELS integration)
+    oneid_cluster_test(NAME test_cluster_script
+        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_cluster_script.sh ${CMAKE_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 endif()
 
 if(CMAKE_GENERATOR STREQUAL Ninja)
@@ -37,4 +36,5 @@ if(CMAKE_GENERATOR STREQUAL Ninja)
 endif()
 
 add_test(NAME test_lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_lint.py)
-set_tests_properties(test_lint PROPERTIES TIMEOUT 600 LABELS "release;long")
+set_tests_properties(test_lint PROPERTIES TIMEOUT 600 LABELS release)
+add_test(NAME test_planted_list COMMAND ${PROJECT_SOURCE_DIR}/tests/planted --check)

@@ -1,0 +1,31 @@
+# oneid_cluster_test(NAME x COMMAND ... [LABELS ...]): a test that starts oneid's programs. It fails if one of them
+# crashes (launch). Status 77 means skipped. The labels choose the step of tools/test:
+#   promise  `asan`, before each commit
+#   release  `release`
+#   long     the long form
+#   none of these: `clusters`; the test gets the label `land`
+# These change how it runs:
+#   heavy    it takes two places among the tests that run side by side
+#   alone    nothing runs beside it
+#   damages  a node may restart itself
+function(oneid_cluster_test)
+    cmake_parse_arguments(T "" "NAME" "COMMAND;LABELS" ${ARGN})
+    if(long IN_LIST T_LABELS)
+        list(REMOVE_ITEM T_LABELS release)
+    elseif(NOT release IN_LIST T_LABELS AND NOT promise IN_LIST T_LABELS)
+        list(APPEND T_LABELS land)
+    endif()
+    if(damages IN_LIST T_LABELS)
+        list(PREPEND T_COMMAND --damages-files)
+    endif()
+    add_test(NAME ${T_NAME} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+        COMMAND ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/launch ${CMAKE_BINARY_DIR}/times.log ${T_NAME} ${T_COMMAND})
+    set_tests_properties(${T_NAME} PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "integration;${T_LABELS}" COST 100
+        ENVIRONMENT "ONEID_BIN=${CMAKE_BINARY_DIR}/bin;PYTHONDONTWRITEBYTECODE=1")
+    if(heavy IN_LIST T_LABELS)
+        set_tests_properties(${T_NAME} PROPERTIES PROCESSORS 2 COST 200)
+    endif()
+    if(alone IN_LIST T_LABELS)
+        set_tests_properties(${T_NAME} PROPERTIES RUN_SERIAL ON)
+    endif()
+endfunction()
