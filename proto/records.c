@@ -208,6 +208,24 @@ bool version_take(struct reader *r, struct version *out)
     return r->ok;
 }
 
+/* 285 years. */
+#define BACKDATE_US (INT64_C(1) << 53)
+
+void version_backdate(struct version *v)
+{
+    int64_t steps = v->flags & VERSION_IS_ORIGINAL ? 2 : 1;
+    v->updated = (v->updated > 0 ? v->updated : 0) - steps * BACKDATE_US;
+    v->flags = (v->flags | VERSION_IS_ORIGINAL) & ~(unsigned)VERSION_HAS_UPDATED;
+}
+
+int64_t version_updated(const struct version *v)
+{
+    bool is_backdated =
+        v->updated < 0 &&
+        (v->flags & (VERSION_IS_ORIGINAL | VERSION_HAS_UPDATED)) == VERSION_IS_ORIGINAL;
+    return is_backdated ? (v->updated + 2 * BACKDATE_US) % BACKDATE_US : v->updated;
+}
+
 static bool has_values(struct reader r, uint64_t n)
 {
     struct record_value room[RECORD_VALUES_MAX];

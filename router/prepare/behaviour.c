@@ -354,6 +354,14 @@ static enum error_code read_field(struct preparing *r, const struct named_value 
     return prepare_leave_out(r, add_value(r, "event", r->declared, v, &out->fields));
 }
 
+/* Other money, such as a fee, stands for the amount only if the event declares none. */
+static bool has_own_amount(const struct preparing *r, struct record_values fields)
+{
+    const struct schema_field *f = schema_field_by_name(r->declared, bytes_of_str("amount"));
+    return f && f->is_money ? record_values_find(fields, f->id) != NULL
+                            : most_money(&(struct event_values){.fields = fields}) >= 0;
+}
+
 static enum error_code read_values(struct preparing *r, struct event_values *out)
 {
     const struct event_message *e = r->event;
@@ -369,7 +377,7 @@ static enum error_code read_values(struct preparing *r, struct event_values *out
         if (!r->version || !version_has_read(r, v->name))
             rc = read_field(r, v, out);
     }
-    r->is_priced = most_money(&(struct event_values){.fields = out->fields}) >= 0;
+    r->is_priced = e->n_lines > 0 && has_own_amount(r, out->fields);
     if (rc == ERR_OK && e->n_lines > 0)
         rc = read_lines(r, out);
     if (rc == ERR_OK && r->version && (r->version->v.flags & VERSION_IS_REFUND))

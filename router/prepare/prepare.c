@@ -386,14 +386,25 @@ static enum error_code check_message_id(const struct preparing *r)
     return ERR_OK;
 }
 
+/* True if a second copy of the event's facts would add to the first. */
+static bool has_sums(const struct preparing *r)
+{
+    const struct event_message *e = r->event;
+    for (size_t i = 0; i < e->n_traits; i++) {
+        const struct schema_trait *t = schema_trait_by_name(r->schema, e->traits[i].name);
+        if (t && t->merge == MERGE_SUM)
+            return true;
+    }
+    return e->n_counters + e->n_spends > 0;
+}
+
 /* `rc` is the verdict on the event's behaviour. If the sender cannot hear of a refusal, the
- * identities and traits count alone. Counters belong to their behaviour, so they refuse it. */
+ * identities and traits count alone. Sums refuse it: the message may come again and count whole. */
 static enum error_code leave_out_behaviour(struct preparing *r, enum error_code rc)
 {
     const struct event_message *e = r->event;
     if (rc == ERR_OK || rc == ERR_NOMEM || !e->keeps_rest || r->rules->is_strict || e->profile ||
-        e->n_counters + e->n_spends > 0 || e->message_id.len == 0 ||
-        schema_is_junk_message_id(e->message_id))
+        has_sums(r) || e->message_id.len == 0 || schema_is_junk_message_id(e->message_id))
         return rc;
     r->version = NULL;
     r->key = bytes_of(NULL, 0);
@@ -451,6 +462,8 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
         rc = check_message_id(&r);
     if (rc == ERR_OK)
         rc = prepare_parts(&r, out);
+    if (r.has_lost_behaviour) /* the whole message must not be taken for a copy of this part */
+        out->scope = hash64_seed(bytes_of_str("only the person"), out->scope);
     *n_ignored = r.n_ignored;
     return rc;
 }

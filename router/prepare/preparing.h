@@ -29,8 +29,8 @@ struct preparing {
     struct bytes key;                /* of its record; empty: none */
     bool is_whole;                   /* it is no void and no refund */
     bool is_vital;                   /* the part that was just refused cannot be left out */
-    bool is_priced;                  /* it is a refund whose own amount has been read */
-    bool is_incomplete;              /* a counter or money was left out */
+    bool is_priced;                  /* it has its own amount, so it needs none from its lines */
+    bool is_incomplete;              /* a figure of the event itself was left out */
     bool has_lost_behaviour;
     uint32_t n_ignored;
     struct error *err;

@@ -38,7 +38,7 @@ void prepare_lose_figure(struct preparing *r)
     unsigned flags = r->version ? r->version->v.flags : 0;
     bool needs_it = (flags & VERSION_IS_REFUND) && !(flags & VERSION_IS_VOID) && !r->is_priced;
     r->is_vital = needs_it || !(r->rules->ignores_unreadable || r->event->keeps_rest);
-    r->is_incomplete = true;
+    r->is_incomplete |= !r->is_priced;
 }
 
 enum error_code prepare_wrong_type(struct preparing *r, const char *where, const char *name,

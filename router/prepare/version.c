@@ -305,17 +305,21 @@ static void put_parts(struct preparing *r, const struct event_values *values, st
 }
 
 /* A version replaces the whole record, so one that lacks a figure would wipe the stored figure.
- * As the oldest original, it counts only until there is a complete version. */
+ * As a backdated original, it counts only until there is a complete version. Its digest keeps the
+ * flags and the time that it came with. */
 static enum error_code rank_last(struct preparing *r)
 {
-    struct version *v = &r->version->v;
     if (r->n_bookings > 0)
         return error_set(r->err, ERR_INVALID,
                          "spend: its record has a counter or an amount that cannot be read; "
                          "correct that, and send the event again");
-    v->flags = (v->flags | VERSION_IS_ORIGINAL) & ~(unsigned)VERSION_HAS_UPDATED;
-    v->updated = 0;
-    return ERR_OK;
+    version_backdate(&r->version->v);
+    r->version->v.digest = mix(r->version->v.digest, 1);
+    return prepare_leave_out(r,
+                             error_set(r->err, ERR_INVALID,
+                                       "event: this version of '%s' lacks a figure, so it does "
+                                       "not replace a complete one; correct it, and send it again",
+                                       r->declared->name));
 }
 
 enum error_code version_finish(struct preparing *r, const struct event_values *values,
@@ -325,8 +329,7 @@ enum error_code version_finish(struct preparing *r, const struct event_values *v
     struct version *v = &r->version->v;
     struct record_message message = {.event = r->declared->id, .key = r->key};
     struct buf parts = {0}, encoded = {0};
-    if (r->key.len > 0 && r->is_whole && r->is_incomplete && rank_last(r) != ERR_OK)
-        return r->err->code;
+    enum error_code rc = ERR_OK;
     (void)buf_reserve(&parts, USUAL_BYTES);
     (void)buf_reserve(&encoded, USUAL_BYTES);
     put_parts(r, values, &parts);
@@ -338,6 +341,7 @@ enum error_code version_finish(struct preparing *r, const struct event_values *v
     v->rate = values->rate;
     if (r->key.len > 0) {
         v->digest = digest_of_version(r);
+        rc = r->is_whole && r->is_incomplete ? rank_last(r) : ERR_OK;
         message.plain_message = has_message_id(r) ? hash64_seed(out->message_id, out->scope) : 0;
         out->message_id = r->key;
         out->scope = scope_of(r);
@@ -347,5 +351,5 @@ enum error_code version_finish(struct preparing *r, const struct event_values *v
     out->record = arena_copy(r->arena, buf_bytes(&encoded));
     buf_free(&parts);
     buf_free(&encoded);
-    return out->record.data ? ERR_OK : error_set(r->err, ERR_NOMEM, "event");
+    return out->record.data ? rc : error_set(r->err, ERR_NOMEM, "event");
 }

@@ -1,7 +1,9 @@
 """Events with a counter or an amount that cannot be read: from SDKs, and under the schema's key `unreadable`."""
+import itertools
 import json
 import pathlib
 import sys
+import time
 import unittest
 
 from harness import KEY, PATIENT, ClusterTest, faketime_library
@@ -95,6 +97,77 @@ class SdkKeepsTest(SdkTest):
         strict = self.segment("/v1/track", track("s", "Order Completed", total="?"), **{"X-Strict-Mode": "1"})
         self.assertEqual((debug.status, strict.status, orders(self.cluster, "user:s")), (400, 400, (1, 1299.5)))
         self.assertRegex(self.cluster.log("gateway-1"), "events_refused source=shop .*'amount' expects")
+
+
+class SdkCorrectsTest(SdkTest):
+    def send(self, *calls):
+        for call in calls:
+            self.ok(self.segment("/v1/track", call))
+
+    def add_to_schema(self, text):
+        """Restarts the gateway, so that the next call meets the new schema."""
+        file = pathlib.Path(self.cluster.file)
+        file.write_text(f"{file.read_text('utf-8')}\n{text}\n", "utf-8")
+        self.cluster.ctl("schema", "apply", "--yes", *PATIENT)
+        self.cluster.terminate("gateway-1")
+        self.cluster.start_gateway(1)
+        self.cluster.wait_gateway(1)
+
+    def test_a_change_that_kept_only_its_person_can_be_sent_again(self):
+        refunds = [track("u", "Order Refunded", 2, order_id="A", total=5, currency="USD"),
+                   track("u", "Order Refunded", 3, order_id="A", paid_back=10)]
+        self.send(track("u", "Order Completed", order_id="A", total=100), *refunds,
+                  track("u", "Order Cancelled", 4), track("u", "Order Completed", 5, order_id="B", total=1000))
+        self.assertEqual(orders(self.cluster, "user:u"), (2, 1100))
+        self.add_to_schema("rates: {USD: 7}\nmapping: {fields: {paid_back: amount}}")
+        self.send(*refunds, *refunds, track("u", "Order Cancelled", 4, order_id="B"))
+        self.assertEqual(orders(self.cluster, "user:u"), (1, 55))
+
+    def test_an_update_with_a_total_counts_without_a_price(self):
+        gift = [{"sku": "gift", "price": "free"}]
+        for total in (60, 70, 80, 90):
+            for user, first in ((f"gift{total}", gift), (f"plain{total}", [])):
+                self.send(track(user, "Order Completed", order_id="A", total=100, products=first),
+                          track(user, "Order Updated", 2, order_id="A", total=total, products=gift))
+                self.assertEqual(orders(self.cluster, f"user:{user}"), (1, total))
+        self.send(track("plain90", "Order Updated", 3, order_id="A", products=[*gift, {"sku": "a", "price": 5}]))
+        self.assertEqual(orders(self.cluster, "user:plain90"), (1, 90))
+        self.cluster.wait(lambda: any("does not replace a complete one" in what for what in self.ignored()),
+                          "the update without a total is listed")
+
+    def test_a_sign_names_the_currency_of_a_refund(self):
+        self.add_to_schema("rates: {USD: 7}")
+        changes = {"total": ("Order Refunded", {"total": "¥70"}, 630), "bare": ("Order Refunded", {"total": "10"}, 630),
+                   "blank": ("Order Refunded", {"total": "¥70", "currency": " "}, 630),
+                   "line": ("Order Refunded", {"products": [{"sku": "a", "price": "¥70"}]}, 630),
+                   "other": ("Order Refunded", {"total": "$10"}, 700),
+                   "update": ("Order Updated", {"total": "¥70"}, 70)}
+        for user, (event, sent, _) in changes.items():
+            self.send(track(user, "Order Completed", order_id="A", currency="USD",
+                            products=[{"sku": "a", "price": 10, "quantity": 10}]),
+                      track(user, event, 2, order_id="A", **sent))
+        self.assertEqual({user: orders(self.cluster, f"user:{user}")[1] for user in changes},
+                         {user: left for user, (_, _, left) in changes.items()})
+
+
+class IncompleteVersionsTest(ClusterTest):
+    options = {"nodes": 1, "shards": 2, "schema": shipped_schema() + "\nunreadable: ignore\n"}
+
+    def test_the_newest_wins_in_any_order_until_one_is_complete(self):
+        c, now = self.cluster, int(time.time()) * 1000
+
+        def version(member, age, amount, points=1.5, **marks):
+            return {"ids": {"member": member}, "counters": {"points": points}, "ts": now - 9000,
+                    "event": {"name": "order", "order_no": member, "amount": amount, "updated": now - age, **marks}}
+
+        states = [(4000, 60, {}), (3000, 80, {}), (2000, 60, {}), (1000, 100, {"original": True})]
+        arrivals = {f"m{i}": order for i, order in enumerate(itertools.permutations(states))}
+        for turn in range(len(states)):
+            c.events([version(member, *order[turn][:2], **order[turn][2]) for member, order in arrivals.items()])
+        self.assertEqual(c.count("sum(order.amount, 30d) = 60"), len(arrivals))
+        self.assertEqual(c.json("history", "member:m0")["items"][0]["updated"], now - 2000)
+        c.events([version("m0", 8000, 7, points=1, original=True)])
+        self.assertEqual(orders(c, "member:m0"), (1, 7))
 
 
 class NewClusterTest(ClusterTest):

@@ -29,13 +29,42 @@ static bool read_number(struct bytes text, decimal_t *out)
     return !why;
 }
 
+static bool has_sign(struct bytes text)
+{
+    return text.len > 0 && !csv_cell_may_be_in(text, ""); /* no sign is of that currency */
+}
+
 bool sdk_is_figure(const json_t *v)
 {
     struct bytes text = bytes_of(json_string_value(v), json_string_length(v));
     decimal_t unused;
-    bool has_sign = text.len > 0 && !csv_cell_may_be_in(text, ""); /* no sign is of that currency */
     return json_is_number(v) || decimal_parse_grouped(text, &unused) ||
-           (has_sign && read_number(text, &unused));
+           (has_sign(text) && read_number(text, &unused));
+}
+
+static bool lacks_currency(const struct sdk_reader *r)
+{
+    const struct oneid_value *v = oneid_find_value(r->fields.values, r->fields.n, "currency");
+    return !v || (v->type == ONEID_TEXT && csv_cell_trim(bytes_of_str_of(v->text)).len == 0);
+}
+
+/* A refund without a currency is in that of its order, which is unknown here. So a sign that fits
+ * the schema's currency names it. False: the sign also fits a currency with a rate. */
+static bool name_currency(struct sdk_reader *r, struct bytes text)
+{
+    const struct schema *s = r->rules.schema;
+    if (r->effect != EFFECT_REFUND || !has_sign(text) || !lacks_currency(r))
+        return true;
+    for (size_t i = 0; i < s->n_rates; i++) {
+        if (csv_cell_may_be_in(text, s->rates[i].currency))
+            return false;
+    }
+    sdk_put_field(r,
+                  &(struct oneid_value){.name = SDK_CURRENCY.name,
+                                        .type = ONEID_TEXT,
+                                        .text = oneid_str_of(s->currency)},
+                  0);
+    return true;
 }
 
 static void read_value(struct sdk_reader *r, const struct schema_field *f, struct oneid_value *v)
@@ -46,13 +75,17 @@ static void read_value(struct sdk_reader *r, const struct schema_field *f, struc
     if (decimal_parse_grouped(text, &number) || !read_number(text, &number))
         return;
     const char *currency = f->is_money ? currency_of(r, code) : NULL;
-    if (!currency || csv_cell_may_be_in(text, currency))
-        *v = order_line_number(v->name, number);
-    else
+    if (currency && !csv_cell_may_be_in(text, currency))
         sdk_leave_out(r,
                       "event: the sign of '%s' is not that of its currency; send the right one "
                       "as 'currency'",
                       f->name);
+    else if (currency && !name_currency(r, text))
+        sdk_leave_out(
+            r, "event: the sign of the refund's '%s' fits several currencies; send 'currency'",
+            f->name);
+    else
+        *v = order_line_number(v->name, number);
 }
 
 void sdk_read_numbers(struct sdk_reader *r, const struct schema_event *e,

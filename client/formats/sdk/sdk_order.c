@@ -2,6 +2,8 @@
 #include "order_line.h"
 #include "sdk_internal.h"
 
+#include <base/hash.h>
+
 #include <stdio.h>
 
 const struct schema_field SDK_LINES = {.name = "lines"}, SDK_CURRENCY = {.name = "currency"},
@@ -196,8 +198,10 @@ static void list_loss(struct sdk_reader *r, const char *what, const char *why)
     r->event.n_lines = r->lines.len = 0;
 }
 
+/* The person counts under another id, so that the call can be sent again. It has no counters. */
 static bool keep_only_person(struct sdk_reader *r)
 {
+    sdk_set_hashed_id(r, hash64(bytes_of(r->event.message_id.data, r->event.message_id.len)));
     list_loss(r, "only the person counts", r->complaint->reason);
     *r->complaint = (struct complaint){0};
     r->event.name = NULL;

@@ -77,7 +77,7 @@ static void name_counters(const struct schema *schema, const struct standing *s,
 
 static msec_t updated_ms(const struct version *v)
 {
-    return v->updated / 1000;
+    return version_updated(v) / 1000;
 }
 
 static int by_time(const void *x, const void *y)

@@ -93,6 +93,11 @@ void version_put(struct buf *out, const struct version *v);
 bool version_take(struct reader *r, struct version *out);
 /* Checks the rest, for a version from another process. */
 bool version_check(const struct version *v);
+/* Makes it an original from before 1970, which loses to every version that is not backdated. Among
+ * backdated versions the newest wins, and one that was an original loses to the others. */
+void version_backdate(struct version *v);
+/* `updated` as it was before version_backdate. */
+int64_t version_updated(const struct version *v);
 
 /* The `record` of an APPLY. */
 struct record_message {

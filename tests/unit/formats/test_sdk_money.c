@@ -14,7 +14,7 @@ static const char CLUSTER[] =
     "cluster: t\ndata: d\nshards: 1\nsecurity: none\ntimezone: UTC\n"
     "nodes: [{id: 1, listen: 'tcp://127.0.0.1:1'}]\n"
     "routers: [{id: 1, listen: 'tcp://127.0.0.1:2'}]\n"
-    "identities: [{name: user, limit: 1}]\ncurrency: CNY\n"
+    "identities: [{name: user, limit: 1}]\ncurrency: CNY\nrates: {JPY: 0.05}\n"
     "events: {order: {key: no, fields: {no: text, amount: number}, metrics: [count],\n"
     "  lines: {sku: enum, qty: number, amount: number}, keep_days: 9}}\n";
 
@@ -125,6 +125,20 @@ static void test_prices_are_in_a_currency_that_follows_them(void **state)
     assert_int_equal(e->n_ignored, 1);
 }
 
+static void test_a_refund_needs_a_sign_of_one_currency(void **state)
+{
+    (void)state;
+    const struct oneid_event *e = track("Order Refunded", "'order_id':'a','total':'70元'");
+    assert_string_equal(shown(e->fields, e->n_fields, "currency"), "'CNY'");
+    e = track("Order Refunded", "'order_id':'a','total':'70,5'");
+    assert_null(oneid_find_value(e->fields, e->n_fields, "currency"));
+    e = track("Order Refunded", "'order_id':'a','total':'¥70','currency':'JPY'");
+    assert_string_equal(shown(e->fields, e->n_fields, "amount"), "70");
+    e = track("Order Refunded", "'order_id':'a','total':'¥70'");
+    assert_string_equal(shown(e->fields, e->n_fields, "amount"), "'¥70'");
+    assert_non_null(strstr(e->ignored[0].data, "fits several currencies"));
+}
+
 static void test_a_change_that_cannot_count_keeps_its_person(void **state)
 {
     static const char *const CALLS[][2] = {
@@ -142,6 +156,7 @@ static void test_a_change_that_cannot_count_keeps_its_person(void **state)
         assert_non_null(e);
         assert_null(e->name);
         assert_int_equal(e->n_ids, 1);
+        assert_false(bytes_equal(bytes_of_str_of(e->message_id), bytes_of_str("m")));
         assert_int_equal(e->n_fields + e->n_lines, 0);
         assert_string_equal(e->ignored[e->n_ignored - 1].data + strlen("only the person counts: "),
                             refusal.reason);
@@ -168,6 +183,7 @@ int main(void)
     const struct CMUnitTest tests[] = {TEST(test_money_is_read_like_a_cell),
                                        TEST(test_a_sign_must_be_that_of_the_currency),
                                        TEST(test_prices_are_in_a_currency_that_follows_them),
+                                       TEST(test_a_refund_needs_a_sign_of_one_currency),
                                        TEST(test_a_change_that_cannot_count_keeps_its_person),
                                        TEST(test_an_order_counts_without_too_many_products)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -640,6 +640,42 @@ static void test_prepare_identity_says_why_not(void **state)
     assert_int_equal(prepare_identity(&form, &config->schema, &arena, &out, &err), ERR_INVALID);
 }
 
+static void test_a_person_alone_leaves_the_id_free_and_adds_no_sum(void **state)
+{
+    static const char YAML[] =
+        "cluster: t\ndata: d\nshards: 1\nsecurity: none\ntimezone: UTC\n"
+        "nodes: [{id: 1, listen: 'tcp://127.0.0.1:1'}]\n"
+        "routers: [{id: 1, listen: 'tcp://127.0.0.1:2'}]\n"
+        "identities: [{name: user, limit: 1}]\ntraits: [{name: paid, type: number, merge: sum}]\n"
+        "events: {order: {key: no, fields: {no: text}, metrics: [count], keep_days: 9}}\n";
+    (void)state;
+    struct cluster_config *own;
+    struct error err;
+    assert_int_equal(cluster_config_parse("t.yml", str(YAML), &own, &err), ERR_OK);
+    struct prepare_rules rules = {.schema = &own->schema, .now_ms = NOW_MS};
+    struct named_identity id = {str("user"), str("u")};
+    struct named_value cancel = {.name = str("void"), .type = VALUE_INTEGER, .integer = 1},
+                       paid = {.name = str("paid"), .type = VALUE_INTEGER, .integer = 5};
+    struct event_message e = {.message_id = str("m"),
+                              .ids = &id,
+                              .n_ids = 1,
+                              .event = str("order"),
+                              .fields = &cancel,
+                              .n_fields = 1,
+                              .traits = &paid,
+                              .counters = &paid,
+                              .keeps_rest = true};
+    struct saga_ingest in;
+    assert_int_equal(prepare_event(&e, &rules, &arena, &in, &n_ignored, &err), ERR_OK);
+    assert_int_not_equal(in.scope, 0);
+    for (size_t n_traits = 0; n_traits < 2; n_traits++) {
+        e.n_traits = n_traits;
+        e.n_counters = 1 - n_traits;
+        assert_int_equal(prepare_event(&e, &rules, &arena, &in, &n_ignored, &err), ERR_INVALID);
+    }
+    cluster_config_close(own);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -656,6 +692,7 @@ int main(void)
         cmocka_unit_test(test_events_of_one_ms_keep_their_order),
         cmocka_unit_test(test_prepare_identity_says_why_not),
         cmocka_unit_test(test_prepare_scopes_the_ids_of_sources_that_number_their_events),
+        cmocka_unit_test(test_a_person_alone_leaves_the_id_free_and_adds_no_sum),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

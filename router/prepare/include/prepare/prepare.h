@@ -7,7 +7,8 @@
  * or the event has `keeps_rest`. Such an event also counts without money in an unknown currency,
  * without an invalid key of a new record, and at last without its whole behaviour.
  *
- * A version of a record that lacks such a part never replaces a complete one.
+ * A version of a record that lacks a figure of its own never replaces a complete one. A line's
+ * figure is the record's own only if the record has no amount.
  *
  * Pure except for the process's time zone. One thread for each call. */
 #ifndef PREPARE_PREPARE_H
