@@ -280,6 +280,8 @@ class Cluster:
                     text = f.read()
                 if re.search(r"ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|runtime error:", text):
                     raise AssertionError(f"{key}: sanitizer report\n{text[-6000:]}")
+                if re.search(r"Assertion `.*' failed", text):  # glibc's words: a node takes it for a damaged file
+                    raise AssertionError(f"{key}: an assertion failed\n{text[-6000:]}")
                 if " restarted times=" in text and not self.is_damaged:
                     raise AssertionError(f"{key}: crashed and restarted\n{text[-6000:]}")
         finally:
