@@ -352,7 +352,6 @@ class WebhookTest(PushTest):
         self.assertEqual(c.json("webhook", "discard", "crm", "--yes"), {"discarded": 1})
         self.wait_finding()
 
-    @unittest.skipUnless(LONG, "waits for four refusals: tools/test all")
     def test_nothing_is_set_aside_for_a_receiver_that_refuses_everything(self):
         c, r = self.start([self.hook(set_aside=200)], gateways=1), self.receiver
         self.begin()
@@ -398,7 +397,6 @@ class WebhookTest(PushTest):
         with open(self.cluster.file, "w", encoding="utf-8") as f:
             f.write(text)
 
-    @unittest.skipUnless(LONG, "waits for a lease: tools/test all")
     def test_a_frozen_gateway_gives_way(self):
         c, r = self.start([self.hook()]), self.receiver
         self.begin()
