@@ -1,5 +1,5 @@
-"""What a person's messages of the event `order` add up to, written from docs/reference/orders.md alone. Nothing is kept from one
-message to the next: each record is worked out from the list of its messages.
+"""What a person's messages of the event `order` add up to, written from docs/reference/orders.md alone.
+Nothing is kept from one message to the next: each record is worked out from the list of its messages.
 """
 import calendar
 import collections

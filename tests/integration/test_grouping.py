@@ -36,6 +36,7 @@ def of_rows(table):
     return {None if value is None else str(value): n for value, n in table["rows"]}
 
 
+@unsanitized  # it loads liboneid into this process
 class GroupingTest(ClusterTest):
     options = {"nodes": 1, "shards": 3, "gateways": 1, "schema": WITH_SET}
 

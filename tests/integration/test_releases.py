@@ -126,7 +126,8 @@ for name in COMMITS.keys() - {"0.1"}:
     globals()[case] = unsanitized(needs_clock(type(case, (cases, unittest.TestCase), {"release": name})))
 
 
-# All intended differences from release 0.1 (docs/releases/upgrade-from-0.1.md), as changes of the recorded answers' text.
+# All intended differences from release 0.1 (docs/releases/upgrade-from-0.1.md), as changes of the recorded
+# answers' text.
 CHANGED_SINCE_01 = [
     (r'(?<=[":])(139\d{8})"', r'+86\1"'),  # phones are in E.164
     (r'"02162345679"', '"+862162345679"'),

@@ -1,6 +1,7 @@
 """A crash or a lost event fails tools/test, also if it happens only once.
 
-Each test runs the real tools/test in a small project whose only test is a case of `Planted`, with this build's programs.
+Each test runs the real tools/test in a small project whose only test is a case of `Planted`.
+It uses this build's programs.
 """
 import json
 import os
