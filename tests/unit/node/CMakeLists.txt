@@ -160,3 +160,5 @@ oneid_test(NAME test_queues SOURCES test_queues.c node_rig.c process_rig.c USES 
 foreach(test test_queues test_transfer_thread test_shard_install)
     target_include_directories(${test} PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
 endforeach()
+oneid_test(NAME test_sheet SOURCES test_sheet.c USES oneid_profiles)
+target_include_directories(test_sheet PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS>)
