@@ -45,7 +45,6 @@ def grow(test, *options):
 
 
 @unsanitized
-@heavy
 class MeasureTest(unittest.TestCase):
     def test_a_pause_is_the_wait_of_the_moved_slots_beyond_their_noise(self):
         waits = [(began, 3, 9) for began in range(0, 9000, 10)]
@@ -58,7 +57,6 @@ class MeasureTest(unittest.TestCase):
 
 
 @unsanitized
-@heavy
 class CommandTest(unittest.TestCase):
     def test_a_small_growth_with_kills_and_a_cancel(self):
         result = grow(self, "--kill", "--cancel", "joining", "--members", "2000", "--shards", "2", "--rate", "200",
@@ -83,7 +81,6 @@ class CommandLongTest(unittest.TestCase):
 
 
 @unsanitized
-@heavy
 class EraseTest(unittest.TestCase):
     def erase(self, n):
         self.cluster.ctl("erase", f"member:{mark('member', n)}", "--yes", *PATIENT)
@@ -145,7 +142,6 @@ class EraseTest(unittest.TestCase):
 
 
 @unsanitized
-@heavy
 class ClusterFileTest(unittest.TestCase):
     def set_numbers(self, shards, replicas):
         c = self.cluster
@@ -193,7 +189,6 @@ def unordered(value):
 
 
 @unsanitized
-@heavy
 @test_releases.needs_clock
 class Release02Test(unittest.TestCase):
     release = "0.2"

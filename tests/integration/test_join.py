@@ -11,7 +11,7 @@ import subprocess
 import unittest
 
 from harness import BIN, Cluster
-from marks import crowded, heavy, optimised
+from marks import crowded, optimised
 from test_crash import schema_of_default_cluster
 
 PERSONS = int(os.environ.get("ONEID_JOIN_PERSONS", "4000"))
@@ -32,7 +32,6 @@ def small_logs(schema):
 
 @optimised
 @crowded
-@heavy
 class LongHistoryTest(unittest.TestCase):
     def test_empty_replica_gets_the_state_although_the_log_is_within_its_limit(self):
         c = Cluster(nodes=NODES, shards=1, routers=1, replicas=3, schema=schema_of_default_cluster()).start()
@@ -54,7 +53,6 @@ class LongHistoryTest(unittest.TestCase):
 
 @optimised
 @crowded
-@heavy
 class JoinTest(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(nodes=NODES, shards=SHARDS, routers=1, replicas=3, metrics=True,

@@ -11,7 +11,7 @@ import subprocess
 import unittest
 
 from harness import BIN, Cluster, free_ports
-from marks import crowded, heavy, optimised
+from marks import crowded, optimised
 from test_crash import schema_of_default_cluster, two_loops
 from test_join import small_logs
 
@@ -20,7 +20,6 @@ SEED = int(os.environ.get("ONEID_NODES_SEED", "1"))
 
 
 @crowded
-@heavy
 class NodesTest(unittest.TestCase):
     shards = 4
 

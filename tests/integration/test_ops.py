@@ -3,11 +3,10 @@ import json
 import unittest
 
 from harness import Cluster
-from marks import heavy, optimised
+from marks import optimised
 
 
 @optimised
-@heavy
 class OpsTest(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(nodes=3, shards=3, replicas=3, routers=2).start()
