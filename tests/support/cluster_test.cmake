@@ -5,7 +5,7 @@
 #   long     the long form
 #   none of these: `clusters`; the test gets the label `land`
 # These change how it runs:
-#   heavy    it takes two places among the tests that run side by side
+#   heavy    it takes two cores, not one
 #   alone    nothing runs beside it
 #   damages  a node may restart itself
 function(oneid_cluster_test)
@@ -21,9 +21,9 @@ function(oneid_cluster_test)
     add_test(NAME ${T_NAME} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
         COMMAND ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/launch ${CMAKE_BINARY_DIR}/times.log ${T_NAME} ${T_COMMAND})
     set_tests_properties(${T_NAME} PROPERTIES TIMEOUT 1200 SKIP_RETURN_CODE 77 LABELS "integration;${T_LABELS}" COST 100
-        ENVIRONMENT "ONEID_BIN=${CMAKE_BINARY_DIR}/bin;PYTHONDONTWRITEBYTECODE=1")
+        PROCESSORS 2 ENVIRONMENT "ONEID_BIN=${CMAKE_BINARY_DIR}/bin;PYTHONDONTWRITEBYTECODE=1")
     if(heavy IN_LIST T_LABELS)
-        set_tests_properties(${T_NAME} PROPERTIES PROCESSORS 2 COST 200)
+        set_tests_properties(${T_NAME} PROPERTIES PROCESSORS 4 COST 200)
     endif()
     if(alone IN_LIST T_LABELS)
         set_tests_properties(${T_NAME} PROPERTIES RUN_SERIAL ON)
