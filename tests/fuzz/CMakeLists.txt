@@ -19,6 +19,7 @@ function(oneid_fuzz)
     if(ONEID_FUZZ)
         add_test(NAME ${F_NAME} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run $<TARGET_FILE:${F_NAME}>
                  ${CMAKE_CURRENT_SOURCE_DIR}/${F_CORPUS} ${CMAKE_CURRENT_BINARY_DIR}/${F_NAME}-found)
+        set_tests_properties(${F_NAME} PROPERTIES PROCESSORS 2) # a whole core
         add_dependencies(fuzzers ${F_NAME})
     else()
         add_test(NAME ${F_NAME} COMMAND ${F_NAME} ${inputs})
