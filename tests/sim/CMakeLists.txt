@@ -38,6 +38,9 @@ if(ONEID_LTO)
     endforeach()
     list(TRANSFORM callers PREPEND ${PROJECT_SOURCE_DIR}/)
     target_sources(sim PRIVATE ${callers})
+    set(of_index ${callers})
+    list(FILTER of_index INCLUDE REGEX "/node/segment_index/")
+    set_property(SOURCE ${of_index} PROPERTY INCLUDE_DIRECTORIES $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
     set_source_files_properties(${callers} spy.c node_lies.c schema.c book_lies.c causes.c shelf.c split_lies.c watcher.c
         ${PROJECT_SOURCE_DIR}/node/shell/query/range.c ${PROJECT_SOURCE_DIR}/node/shell/query/watch_rows.c
         PROPERTIES COMPILE_OPTIONS -fno-lto)
