@@ -91,7 +91,11 @@ async function miniProgram() {
     if (!isFirst) sa.track('ViewProduct', {category: 'tea'});
     isFirst = false;
     sa.setProfile({city: name});
-    for (let i = 0; i < ORDERS; i++) sa.track('PayOrder', {order_amount: 2.5});
+    for (let i = 0; i < ORDERS; i++) {
+      // Within one millisecond, SDK 1.17.9 may give two calls one _track_id, which makes them copies.
+      for (const then = Date.now(); Date.now() === then;);
+      sa.track('PayOrder', {order_amount: 2.5});
+    }
     sa.logout();
     do await sleep(10); while (sa.store.mem.getLength() > 0);
   };
