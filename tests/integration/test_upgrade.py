@@ -232,6 +232,7 @@ class RollingLongTest(unittest.TestCase):
         for is_old in (False, True, False):
             self.replace_all(is_old)
         self.assertEqual(c.run_old("oneidctl", "count", "-c", c.file, "segment(vips)").returncode, 0)
+        c.ctl("upgrade", "--yes")
         self.assert_whole(oldest_activity=(None, 0, 0, 0, 0))
 
     def test_a_watch_of_orders_notices_no_switch(self):
