@@ -16,6 +16,7 @@
  *  13  shards split; the number of replicas changes
  *  14  the schema's key `unreadable`; the catalogue has its default;
  *      breakdowns and reports take the same keys
+ *  15  schemas have a history; shards keep an archive's troubles
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -39,7 +40,8 @@ enum {
     RULES_GROWTH = 13,
     RULES_UNREADABLE = 14,
     RULES_GROUPING = 14,
-    RULES_NEWEST = 14,
+    RULES_OPERATIONS = 15,
+    RULES_NEWEST = 15,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */
