@@ -2,6 +2,8 @@
  * taken out of the cluster file stops being a finding. */
 #include "health_internal.h"
 
+#include <health/status.h>
+
 enum { RELEASED_MS = 3000, TAKEOVER_MS = 5000 }; /* for the next gateway to take the lease */
 
 bool webhook_is_attended(const struct oneid_bookmark *b, struct webhook_state *s)
@@ -68,7 +70,7 @@ void health_check_webhooks(struct look *l)
     const struct oneid_bookmarks *all = NULL;
     for (size_t i = 0; i < l->v->n_routers && !all; i++)
         all = l->v->routers[i].bookmarks;
-    if (!all)
+    if (!all || status_is_rehearsal(l->v))
         return;
     for (size_t i = 0; i < all->n_bookmarks; i++) {
         const char *name = webhook_of_bookmark(all->bookmarks[i]->name);

@@ -295,6 +295,14 @@ static void emit_generation(struct emit *e, uint32_t generation)
     emit_unsigned(e, "generation", generation);
     if (generation)
         emit_integer(e, "restored_ts", generation_time_ms(generation));
+    if (generation_is_rehearsal(generation))
+        emit_bool(e, "rehearsal", true);
+}
+
+bool status_is_rehearsal(const struct cluster_status *v)
+{
+    const struct oneid_figures *stats = status_best_stats(v);
+    return stats && epoch_is_rehearsal(stats->map_epoch);
 }
 
 void status_emit(struct emit *e, const struct cluster_status *v)

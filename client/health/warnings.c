@@ -1,6 +1,8 @@
 /* Warnings: collecting and printing them. */
 #include "health_internal.h"
 
+#include <health/status.h>
+
 #include <stdio.h>
 
 static const struct {
@@ -10,6 +12,10 @@ static const struct {
         {"source_not_public",
          "browsers use the keys of these sources, so anybody can write for any person: ",
          "give their lines public: true and a list write; see docs/public-keys.md"},
+    [WARNING_REHEARSAL] =
+        {"rehearsal", "this cluster posts no webhooks, and no erase in it reaches production: ",
+         "delete it when the rehearsal is over; only a restore without --rehearse can replace "
+         "production"},
     [WARNING_KEYS_DIFFER] = {"keys_differ",
                              "these have another list of allowed keys than this machine, so they "
                              "may trust a revoked key or lack a new one: ",
@@ -50,6 +56,8 @@ void warning_add(struct findings *f, enum warning_kind kind, struct bytes name)
 
 void warnings_note(const struct cluster_status *v, struct findings *f)
 {
+    if (status_is_rehearsal(v))
+        warning_add(f, WARNING_REHEARSAL, bytes_of_str("it is a rehearsal"));
     health_warn_of_sources(v, f);
     health_warn_of_keys(v, f);
     health_warn_of_layout(v, f);

@@ -1,6 +1,7 @@
 #include "placement_internal.h"
 
 #include <base/hash.h>
+#include <cluster/generation.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -18,8 +19,10 @@
  *                | each later group: varint split, parent, index
  *                | each task: varint rate; RESHAPE: varint shards before, after, replicas before,
  *                  after, since
- *   | u32 checksum of all before it */
-enum { MAP_VERSION_PLAIN = 3, MAP_VERSION = 4 };
+ *   | u32 checksum of all before it
+ * Version 5 is version 4 for a rehearsal. Programs that know no rehearsals cannot read it, so they
+ * neither serve one nor back it up. */
+enum { MAP_VERSION_PLAIN = 3, MAP_VERSION = 4, MAP_VERSION_REHEARSAL = 5 };
 #define MAP_MAGIC UINT32_C(0x504D494F) /* "OIMP" */
 
 static void put_shard(const struct map_shard *s, struct buf *out)
@@ -128,7 +131,7 @@ static void encode(const struct cluster_map *m, uint8_t version, struct buf *out
     put_slots(m, out);
     put_nodes(m, out);
     put_tasks(m, out);
-    if (version == MAP_VERSION)
+    if (version >= MAP_VERSION)
         put_growth(m, out);
     buf_put_u32(out, hash_checksum(bytes_of(out->data + start, out->len - start)));
 }
@@ -144,7 +147,10 @@ bool cluster_map_is_plain(const struct cluster_map *m)
 
 void cluster_map_encode(const struct cluster_map *m, struct buf *out)
 {
-    encode(m, cluster_map_is_plain(m) ? MAP_VERSION_PLAIN : MAP_VERSION, out);
+    if (epoch_is_rehearsal(m->epoch))
+        encode(m, MAP_VERSION_REHEARSAL, out);
+    else
+        encode(m, cluster_map_is_plain(m) ? MAP_VERSION_PLAIN : MAP_VERSION, out);
 }
 
 void cluster_map_encode_plain(const struct cluster_map *m, struct buf *out)
@@ -162,7 +168,7 @@ static enum error_code open_envelope(struct bytes b, struct reader *body, bool *
     uint8_t version = reader_u8(&r);
     if (!r.ok || reader_left(&r) < sum_size || magic != MAP_MAGIC)
         return error_set(err, ERR_CORRUPT, "not a cluster map");
-    if (version != MAP_VERSION && version != MAP_VERSION_PLAIN)
+    if (version < MAP_VERSION_PLAIN || version > MAP_VERSION_REHEARSAL)
         return error_set(err, ERR_MISMATCH, "cluster map of version %u, expected %d", version,
                          MAP_VERSION);
     struct reader sum = reader_of(bytes_of(b.data + b.len - sum_size, sum_size));
@@ -170,7 +176,7 @@ static enum error_code open_envelope(struct bytes b, struct reader *body, bool *
         return error_set(err, ERR_CORRUPT, "checksum of the cluster map does not match");
     r.end -= sum_size;
     *body = r;
-    *has_growth = version == MAP_VERSION;
+    *has_growth = version >= MAP_VERSION;
     return ERR_OK;
 }
 

@@ -25,6 +25,8 @@ static void begin_line(struct line *l, const struct turn *t, const struct router
     emit_string(&l->json, "name", l->key.name);
     if (who->source)
         emit_string(&l->json, "source", who->source);
+    if (t->generation)
+        emit_unsigned(&l->json, "generation", t->generation);
     emit_string(&l->json, "action", action);
 }
 

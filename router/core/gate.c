@@ -1,6 +1,7 @@
 #include "gate.h"
 
 #include <cluster/accounts.h>
+#include <cluster/generation.h>
 #include <cluster/placement.h>
 #include <cluster/webhooks.h>
 #include <watch/watch_batch.h>
@@ -182,6 +183,10 @@ static void limit_page(struct request *q, uint32_t rate)
 enum error_code gate_check(struct gate *g, const struct router_client *who, struct request *q,
                            struct caller **caller, char **subject, struct error *err)
 {
+    *subject = NULL;
+    /* A gateway of any release posts only while it holds the lease in that bookmark. */
+    if (generation_is_rehearsal(g->turn->generation) && moves_webhook(q))
+        return error_set(err, ERR_INVALID, "the cluster is a rehearsal, which posts no webhooks");
     struct caller *key = callers_find(&g->callers, who), *c = caller_of(g, key, q);
     enum request_type like = request_judged_as(q);
     bool is_audited = request_is_audited(like);

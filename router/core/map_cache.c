@@ -148,6 +148,7 @@ static void adopt(struct map_cache *a, const struct cluster_map *map, struct byt
 {
     shard_id n_before = a->map.n_shards;
     a->map = *map;
+    a->turn->generation = generation_of_epoch(map->epoch);
     a->digest = cluster_map_digest(map);
     buf_reset(&a->encoded);
     buf_put(&a->encoded, encoded.data, encoded.len);
@@ -164,9 +165,17 @@ uint32_t map_cache_generation(const struct map_cache *a)
     return a->map.epoch ? generation_of_epoch(a->map.epoch) : a->turn->o.generation;
 }
 
+/* A rehearsal has a later generation than the cluster that it copies, but does not replace it. */
+static bool is_stray_rehearsal(const struct map_cache *a, uint64_t epoch)
+{
+    return epoch_is_rehearsal(epoch) && (a->map.epoch || a->turn->o.generation) &&
+           !generation_is_rehearsal(map_cache_generation(a));
+}
+
 static bool is_outdated(const struct map_cache *a, uint64_t epoch)
 {
-    return epoch && generation_of_epoch(epoch) < map_cache_generation(a);
+    return (epoch && generation_of_epoch(epoch) < map_cache_generation(a)) ||
+           is_stray_rehearsal(a, epoch);
 }
 
 bool map_cache_is_foreign(const struct map_cache *a, uint64_t epoch)
@@ -177,13 +186,18 @@ bool map_cache_is_foreign(const struct map_cache *a, uint64_t epoch)
 
 void map_cache_hear(struct map_cache *a, struct linked_node *node, uint64_t epoch)
 {
-    if (is_outdated(a, epoch) && !node->is_outdated)
+    if (is_stray_rehearsal(a, epoch) && !node->is_outdated)
+        log_event(a->turn->o.log, LOG_LEVEL_ERROR, "generation_differs",
+                  "node=%u text=\"it belongs to a rehearsal, and is not used; stop it, and give "
+                  "the rehearsal addresses of its own\"",
+                  node->id);
+    else if (is_outdated(a, epoch) && !node->is_outdated)
         log_event(a->turn->o.log, LOG_LEVEL_ERROR, "generation_differs",
                   "node=%u text=\"it has a folder from before the cluster's restore, and is not "
                   "used; if the restore was undone on purpose, restart this router\"",
                   node->id);
     node->is_outdated = is_outdated(a, epoch);
-    if (epoch > a->map.epoch)
+    if (epoch > a->map.epoch && !node->is_outdated)
         refresh(a, node->id);
 }
 

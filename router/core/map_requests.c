@@ -1,6 +1,7 @@
 #include "map_requests.h"
 
 #include <base/alloc.h>
+#include <cluster/generation.h>
 #include <cluster/listen.h>
 #include <cluster/placement.h>
 #include <admin/map_request.h>
@@ -21,9 +22,10 @@ static void answer(struct map_requests *e, struct task *t, struct response resp)
     struct cluster_map *map = alloc_or_abort(sizeof *map);
     struct buf plain = {0};
     if (resp.map.len && cluster_map_decode(resp.map, map, NULL) == ERR_OK &&
-        !cluster_map_is_plain(map)) {
+        (!cluster_map_is_plain(map) || epoch_is_rehearsal(map->epoch))) {
+        if (!cluster_map_is_plain(map))
+            resp.whole_map = resp.map;
         put_plain(map, &plain);
-        resp.whole_map = resp.map;
         resp.map = buf_bytes(&plain);
     }
     free(map);

@@ -6,12 +6,13 @@
 
 struct turn {
     struct router_options o;
-    usec_t now_us;     /* monotonic */
-    msec_t now;        /* the same in ms */
-    msec_t wall_ms;    /* this machine's clock, which may be wrong */
-    msec_t time_ahead; /* the cluster's time minus `now` ... */
-    bool has_time;     /* ... once a shard has told it */
-    uint64_t draws;    /* of random numbers */
+    usec_t now_us;       /* monotonic */
+    msec_t now;          /* the same in ms */
+    msec_t wall_ms;      /* this machine's clock, which may be wrong */
+    msec_t time_ahead;   /* the cluster's time minus `now` ... */
+    bool has_time;       /* ... once a shard has told it */
+    uint32_t generation; /* of the map; 0 without one */
+    uint64_t draws;      /* of random numbers */
     struct router_figures figures;
 };
 

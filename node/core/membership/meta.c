@@ -1,6 +1,7 @@
 #include <core/membership/meta.h>
 
 #include <base/hash.h>
+#include <cluster/generation.h>
 
 static const char MAP_NAME[] = "cluster_map";
 
@@ -23,7 +24,8 @@ enum error_code meta_check_map(const struct cluster_map *m, const struct cluster
             "%s says shards: %u, but the data folder was made with %u; restore the old value, "
             "then use 'oneidctl rebalance --shards'",
             c->path, (unsigned)c->n_shards, (unsigned)m->n_shards);
-    if (m->n_replicas != c->n_replicas)
+    /* A restore takes the replicas from its archive. */
+    if (m->n_replicas != c->n_replicas && generation_of_epoch(m->epoch) == 0)
         return error_set(
             err, ERR_MISMATCH,
             "%s says replicas: %u, but the data folder was made with %u; restore the old value, "

@@ -204,7 +204,8 @@ static void test_map_refuses_every_corrupted_byte(void **state)
             struct error err = {0};
             b.data[i] ^= (uint8_t)v;
             enum error_code rc = cluster_map_decode(buf_bytes(&b), &back, &err);
-            assert_int_equal(rc, i == 4 && b.data[i] != 4 ? ERR_MISMATCH : ERR_CORRUPT);
+            assert_int_equal(rc, i == 4 && b.data[i] != 4 && b.data[i] != 5 ? ERR_MISMATCH
+                                                                            : ERR_CORRUPT);
             assert_int_equal(err.code, rc);
             b.data[i] ^= (uint8_t)v;
         }

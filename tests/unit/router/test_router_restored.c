@@ -133,6 +133,16 @@ static void test_a_first_map_may_be_of_any_generation_and_earlier_ones_do_no_har
     assert_true(router_is_listening(rig.router));
 }
 
+static void test_a_rehearsal_does_not_replace_the_routers_cluster(void **state)
+{
+    (void)state;
+    open_router(0);
+    hear_map(0);
+    hear_map(GENERATION | GENERATION_REHEARSAL);
+    assert_int_equal(router_later_generation(rig.router), 0);
+    assert_int_equal(epoch(), 1);
+}
+
 static void test_a_router_that_began_anew_waits_for_its_generation(void **state)
 {
     (void)state;
@@ -246,6 +256,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         IN_RIG(test_a_router_never_sends_with_the_epoch_of_a_later_generation),
         IN_RIG(test_a_first_map_may_be_of_any_generation_and_earlier_ones_do_no_harm),
+        IN_RIG(test_a_rehearsal_does_not_replace_the_routers_cluster),
         IN_RIG(test_a_router_that_began_anew_waits_for_its_generation),
         IN_RIG(test_a_reply_from_before_the_restore_is_dropped),
         IN_RIG(test_a_watch_cursor_counts_only_in_its_generation),

@@ -20,7 +20,8 @@ static void show_generation(uint32_t generation)
 {
     if (generation == 0)
         return;
-    (void)printf("origin  restored at ");
+    (void)printf("origin  %srestored at ",
+                 generation_is_rehearsal(generation) ? "a rehearsal, " : "");
     show_time(stdout, generation_time_ms(generation));
     (void)printf(", generation %u\n", generation);
 }

@@ -90,6 +90,7 @@ struct finding {
 /* Not a finding: the cluster works, and scripts that wait for `check` must go on. */
 enum warning_kind {
     WARNING_SOURCE_NOT_PUBLIC,
+    WARNING_REHEARSAL,
     WARNING_KEYS_DIFFER,
     WARNING_KEY_UNUSED,
     WARNING_SHARD_LARGE,

@@ -3,7 +3,10 @@
  * A cluster that was never restored has generation 0. A restore takes the seconds since 2020, and
  * more than any generation in its archive. The map's epochs and all logs of a generation begin at
  * generation_start, so every epoch and log index names its generation, in formats that have no
- * field for it. */
+ * field for it.
+ *
+ * The generation of a rehearsal (docs/reference/restores.md) also has its highest bit set. So every
+ * map, epoch, cursor and backup of a rehearsal carries that mark. */
 #ifndef CLUSTER_GENERATION_H
 #define CLUSTER_GENERATION_H
 
@@ -17,6 +20,13 @@ enum {
     GENERATION_EPOCHS = (1 << GENERATION_SHIFT) - 1 /* so many maps a generation can have */
 };
 
+#define GENERATION_REHEARSAL (UINT32_C(1) << 31)
+
+static inline bool generation_is_rehearsal(uint32_t generation)
+{
+    return (generation & GENERATION_REHEARSAL) != 0;
+}
+
 /* The log index of the restored states. The first epoch is one more. */
 static inline uint64_t generation_start(uint32_t generation)
 {
@@ -27,6 +37,11 @@ static inline uint64_t generation_start(uint32_t generation)
 static inline uint32_t generation_of_epoch(uint64_t epoch)
 {
     return (uint32_t)(epoch >> GENERATION_SHIFT);
+}
+
+static inline bool epoch_is_rehearsal(uint64_t epoch)
+{
+    return generation_is_rehearsal(generation_of_epoch(epoch));
 }
 
 /* The map's number within its generation, from 1; 0: no map. */
@@ -44,7 +59,7 @@ static inline bool epoch_is_restored(uint64_t epoch)
 /* The time of the restore, in ms since 1970. */
 static inline int64_t generation_time_ms(uint32_t generation)
 {
-    return (INT64_C(1577836800) + generation) * 1000;
+    return (INT64_C(1577836800) + (generation & ~GENERATION_REHEARSAL)) * 1000;
 }
 
 /* ERR_TOO_OLD: the cursor is from before a restore. ERR_UNAVAILABLE: the router is, and another one

@@ -55,4 +55,5 @@ export const kinds = texts({
   zone_shared: ['Replicas share a zone', '多个副本位于同一可用区'],
   keys_differ: ['Lists of allowed keys differ', '各机器的密钥许可名单不一致'],
   key_unused: ['A node key is unused', '存在未使用的节点密钥'],
+  rehearsal: ['This cluster is a rehearsal', '此集群是恢复演练'],
 });
