@@ -1,6 +1,8 @@
 # Tests of tools/backup/.
 oneid_test(NAME test_archive SOURCES test_archive.c archive_rig.c USES oneid_archive_inside THREADS)
 target_link_options(test_archive PRIVATE -Wl,--wrap=link)
+oneid_test(NAME test_archive_stores SOURCES test_archive_stores.c archive_rig.c USES oneid_archive_inside)
+target_link_options(test_archive_stores PRIVATE -Wl,--wrap=link)
 oneid_test(NAME test_archive_history SOURCES test_archive_history.c archive_rig.c USES oneid_archive_inside)
 
 set(node_rigs machine_rig.c records_rig.c saga_rig.c)

@@ -244,6 +244,9 @@ static enum error_code make_new(struct archive *a, const struct archive_options 
         rc = admit_first_key(a, buf_bytes(&label), err);
     if (!rc)
         rc = a->bucket->calls->put(a->bucket, NAME_LABEL, buf_bytes(&sealed), err);
+    if (!rc)
+        log_event(o->log, LOG_LEVEL_INFO, "archive_made",
+                  "text=\"the URL had no archive, so this is a new one\"");
     buf_free(&label);
     buf_free(&sealed);
     return rc;
@@ -292,6 +295,7 @@ enum error_code archive_open(const struct archive_options *o, struct archive **o
     a->may_write = o->may_write;
     a->bytes_per_second = o->bytes_per_second;
     a->is_stopped = o->is_stopped;
+    a->log = o->log;
     (void)pthread_mutex_init(&a->lock, NULL);
     (void)pthread_mutex_init(&a->writing, NULL);
     enum error_code rc = bucket_open(o, &a->bucket, err);
@@ -320,6 +324,11 @@ void archive_close(struct archive *a)
 uint64_t archive_id(const struct archive *a)
 {
     return a->id;
+}
+
+uint64_t archive_place(const struct archive *a)
+{
+    return a->bucket->place;
 }
 
 const char *archive_cluster(const struct archive *a)

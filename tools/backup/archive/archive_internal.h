@@ -8,6 +8,9 @@
 
 #include <pthread.h>
 
+/* The steps of archive_prepare_round. Only a store that overwrites leaves the first. */
+enum fence { FENCE_NONE, FENCE_TAIL_READ, FENCE_SPACED, FENCE_PASSED };
+
 struct archive {
     struct bucket *bucket;
     uint64_t id;
@@ -17,12 +20,15 @@ struct archive {
     bool may_write;
     uint64_t bytes_per_second;
     const atomic_bool *is_stopped;
+    struct log *log;
 
     pthread_mutex_t lock; /* of the next two */
     usec_t free_at_us;    /* when the throttle lets the next object pass */
     struct stem begun;    /* the last base of which a copy was begun; id 0: none */
 
-    pthread_mutex_t writing; /* of the next two; held while a round is stored */
+    pthread_mutex_t writing; /* of the rest; held while a round is stored */
+    bool has_warned;         /* that the store overwrites */
+    enum fence fence;
     struct stem series;
     struct round tail; /* the last round of `series`, without entries; number 0: ask the store */
 };

@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <time.h>
 
@@ -38,7 +39,24 @@ enum error_code bucket_list(struct bucket *b, const char *folder, struct names *
         out->n = 0;
     if (out->n)
         qsort(out->items, out->n, sizeof *out->items, compare_names);
+    size_t n = out->n;
+    out->n = n > 0;
+    for (size_t i = 1; i < n; i++) /* two pages may have the same folder */
+        if (compare_names(&out->items[i], &out->items[out->n - 1]) != 0)
+            out->items[out->n++] = out->items[i];
     return rc;
+}
+
+uint64_t bucket_place_of(const char *address, const char *prefix)
+{
+    struct buf text = {0};
+    uint8_t hash[crypto_generichash_BYTES];
+    buf_put_bytes(&text, bytes_of_str(address));
+    buf_put_bytes(&text, bytes_of_str(prefix));
+    (void)crypto_generichash(hash, sizeof hash, text.data, text.len, NULL, 0);
+    buf_free(&text);
+    struct reader r = reader_of(bytes_of(hash, sizeof hash));
+    return reader_u64(&r) | 1;
 }
 
 enum error_code bucket_wait(const atomic_bool *is_stopped, msec_t until_ms, struct error *err)

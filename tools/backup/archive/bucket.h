@@ -24,14 +24,15 @@ struct bucket;
 struct bucket_calls {
     /* Replaces the content of `out`. ERR_NOT_FOUND. */
     enum error_code (*get)(struct bucket *b, const char *name, struct buf *out, struct error *err);
-    /* Durable, and whole or absent. ERR_CONFLICT: the name is taken. */
+    /* Durable, and whole or absent. ERR_CONFLICT: the name is taken; but see `probe`. */
     enum error_code (*put)(struct bucket *b, const char *name, struct bytes data,
                            struct error *err);
     /* Appends the objects and folders directly in `folder`, without a final `/`, in any order. A
      * listed folder may be empty. */
     enum error_code (*list)(struct bucket *b, const char *folder, struct names *out,
                             struct error *err);
-    /* Deletes these objects of `folder`, in any order. An absent one is no error. */
+    /* Deletes these objects of `folder`, in any order. An absent one is no error. It goes on
+     * after an object that it may not delete. */
     enum error_code (*remove)(struct bucket *b, const char *folder, const struct names *list,
                               struct error *err);
     void (*close)(struct bucket *b);
@@ -39,13 +40,19 @@ struct bucket_calls {
 
 struct bucket {
     const struct bucket_calls *calls;
+    /* Can a put replace an object that came after the put began? NULL: never. One thread
+     * at a time. */
+    enum error_code (*probe)(struct bucket *b, bool *overwrites, struct error *err);
+    uint64_t place;   /* bucket_place_of its address */
     const char *path; /* of a folder; NULL: the store is remote */
     size_t n_readers; /* threads that keep it busy */
 };
 
 enum error_code bucket_open(const struct archive_options *o, struct bucket **out,
                             struct error *err);
-/* Replaces the content of `out`, and sorts it. */
+/* Never 0. Shards store it, so it never changes. */
+uint64_t bucket_place_of(const char *address, const char *prefix);
+/* Replaces the content of `out`, with each name once and in order. */
 enum error_code bucket_list(struct bucket *b, const char *folder, struct names *out,
                             struct error *err);
 /* Sleeps until clock_mono_ms reaches `until_ms`. ERR_CANCELLED: `*is_stopped` came first. */

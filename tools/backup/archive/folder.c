@@ -21,6 +21,7 @@ enum { READERS = 3, TEMPORARY_DIGITS = 16, ABANDONED_S = 3600 };
 
 struct folder {
     struct bucket bucket;
+    bool is_probed, lacks_links;
     char root[];
 };
 
@@ -84,7 +85,7 @@ static bool is_same_file(const char *a, const char *b)
 
 /* A link never replaces a file. NFS may report a failure for a link that it has made. File systems
  * without links get a check and a rename. */
-static int publish(const char *temporary, const char *path)
+static int publish(const char *temporary, const char *path, bool *is_renamed)
 {
     if (link(temporary, path) == 0)
         return 0;
@@ -93,23 +94,29 @@ static int publish(const char *temporary, const char *path)
         return 0;
     if (sys == EEXIST || access(path, F_OK) == 0)
         return EEXIST;
-    return rename(temporary, path) == 0 ? 0 : errno;
+    *is_renamed = rename(temporary, path) == 0;
+    return *is_renamed ? 0 : errno;
 }
 
-static enum error_code write_through(const char *staging, const char *path, struct bytes data,
-                                     struct error *err)
+static struct name temporary_name(void)
 {
-    enum error_code rc = folder_make_parents(path, err);
-    if (rc)
-        return rc;
     uint64_t token;
     struct name name;
     randombytes_buf(&token, sizeof token);
     (void)snprintf(name.text, sizeof name.text, TEMPORARY "%016" PRIx64, token);
-    struct path temporary = path_of(staging, "", name.text);
+    return name;
+}
+
+static enum error_code write_through(const char *staging, const char *path, struct bytes data,
+                                     bool *is_renamed, struct error *err)
+{
+    enum error_code rc = folder_make_parents(path, err);
+    if (rc)
+        return rc;
+    struct path temporary = path_of(staging, "", temporary_name().text);
     int sys = file_write_synced(temporary.text, O_EXCL, data);
     if (!sys)
-        sys = publish(temporary.text, path);
+        sys = publish(temporary.text, path, is_renamed);
     (void)unlink(temporary.text);
     if (sys)
         return error_set_sys(err, sys == EEXIST ? ERR_CONFLICT : ERR_IO, sys, "writing %s", path);
@@ -118,12 +125,29 @@ static enum error_code write_through(const char *staging, const char *path, stru
 
 enum error_code folder_write_file(const char *path, struct bytes data, struct error *err)
 {
-    return write_through(parent_of(path).text, path, data, err);
+    bool is_renamed;
+    return write_through(parent_of(path).text, path, data, &is_renamed, err);
 }
 
 static enum error_code put(struct bucket *b, const char *name, struct bytes data, struct error *err)
 {
-    return write_through(b->path, path_of(b->path, "", name).text, data, err);
+    bool is_renamed;
+    return write_through(b->path, path_of(b->path, "", name).text, data, &is_renamed, err);
+}
+
+/* A rename replaces a file. */
+static enum error_code probe(struct bucket *b, bool *overwrites, struct error *err)
+{
+    struct folder *f = (struct folder *)b;
+    enum error_code rc = ERR_OK;
+    if (!f->is_probed) {
+        struct path path = path_of(b->path, "", temporary_name().text);
+        rc = write_through(b->path, path.text, bytes_of_str("probe"), &f->lacks_links, err);
+        (void)unlink(path.text);
+        f->is_probed = rc == ERR_OK;
+    }
+    *overwrites = f->lacks_links;
+    return rc;
 }
 
 static enum error_code read_all(int fd, const char *path, struct buf *out, struct error *err)
@@ -177,8 +201,15 @@ static enum error_code list(struct bucket *b, const char *folder, struct names *
     return sys ? error_set_sys(err, ERR_IO, sys, "listing %s", path.text) : ERR_OK;
 }
 
+/* Keeps the first failure. */
+static void delete_file(const char *path, struct error *failure)
+{
+    if (unlink(path) != 0 && errno != ENOENT && failure->code == ERR_OK)
+        (void)error_set_sys(failure, ERR_IO, errno, "deleting %s", path);
+}
+
 /* Deletes the temporary files of writers that crashed. */
-static void sweep(struct bucket *b)
+static void sweep(struct bucket *b, struct error *failure)
 {
     struct names all = {0};
     (void)list(b, "", &all, NULL);
@@ -189,7 +220,7 @@ static void sweep(struct bucket *b)
         if (strncmp(name, TEMPORARY, strlen(TEMPORARY)) == 0 &&
             strlen(name) == strlen(TEMPORARY) + TEMPORARY_DIGITS && lstat(path.text, &st) == 0 &&
             st.st_mtime < clock_wall_ms() / 1000 - ABANDONED_S)
-            (void)unlink(path.text);
+            delete_file(path.text, failure);
     }
     free(all.items);
 }
@@ -197,12 +228,10 @@ static void sweep(struct bucket *b)
 static enum error_code remove_objects(struct bucket *b, const char *folder,
                                       const struct names *names, struct error *err)
 {
-    for (size_t i = 0; i < names->n; i++) {
-        struct path path = path_of(b->path, folder, names->items[i].text);
-        if (unlink(path.text) != 0 && errno != ENOENT)
-            return error_set_sys(err, ERR_IO, errno, "deleting %s", path.text);
-    }
-    sweep(b);
+    struct error failure = {0};
+    for (size_t i = 0; i < names->n; i++)
+        delete_file(path_of(b->path, folder, names->items[i].text).text, &failure);
+    sweep(b, &failure);
     /* The next deletion must not reach the disk before this one. */
     struct path path = path_of(b->path, folder, "");
     enum error_code rc = names->n ? sync_folder(path.text, err) : ERR_OK;
@@ -212,24 +241,14 @@ static enum error_code remove_objects(struct bucket *b, const char *folder,
             break;
         path = parent_of(path.text);
     }
-    return rc;
+    if (failure.code != ERR_OK && err)
+        *err = failure;
+    return failure.code != ERR_OK ? failure.code : rc;
 }
 
 static void close_folder(struct bucket *b)
 {
     free(b);
-}
-
-struct bucket *folder_open(const char *path)
-{
-    static const struct bucket_calls calls = {get, put, list, remove_objects, close_folder};
-    size_t size = strlen(path) + 1;
-    struct folder *f = alloc_or_abort(sizeof *f + size);
-    memcpy(f->root, path, size);
-    for (size_t len = size - 1; len > 1 && f->root[len - 1] == '/'; len--)
-        f->root[len - 1] = 0;
-    f->bucket = (struct bucket){.calls = &calls, .path = f->root, .n_readers = READERS};
-    return &f->bucket;
 }
 
 /* The path without links, as far as it exists, and without a final `/`. The root is empty. */
@@ -250,6 +269,22 @@ static struct path resolved(const char *path)
         (void)snprintf(p.text + len, sizeof p.text - len, "/%.*s", (int)(end - start),
                        path + start);
     return p;
+}
+
+struct bucket *folder_open(const char *path)
+{
+    static const struct bucket_calls calls = {get, put, list, remove_objects, close_folder};
+    size_t size = strlen(path) + 1;
+    struct folder *f = zalloc_or_abort(sizeof *f + size);
+    memcpy(f->root, path, size);
+    for (size_t len = size - 1; len > 1 && f->root[len - 1] == '/'; len--)
+        f->root[len - 1] = 0;
+    f->bucket = (struct bucket){.calls = &calls,
+                                .probe = probe,
+                                .place = bucket_place_of(resolved(f->root).text, ""),
+                                .path = f->root,
+                                .n_readers = READERS};
+    return &f->bucket;
 }
 
 bool folder_holds(const char *folder, const char *path)

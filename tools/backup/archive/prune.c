@@ -1,5 +1,6 @@
 /* Deletes old bases, and the copies and rounds that no base needs. Manifests go first, so the rest
- * is unreachable before it goes. Only names of our own shapes are deleted. */
+ * is unreachable before it goes. Only names of our own shapes are deleted. A folder that cannot be
+ * deleted does not stop the others. */
 #include "archive_internal.h"
 
 #include <base/alloc.h>
@@ -10,6 +11,29 @@ struct kept {
     struct archive_span *spans;
     size_t n;
 };
+
+enum { OUTAGES_MAX = 3 }; /* each has waited for all retries of its call */
+
+/* Zero it to start. */
+struct failures {
+    struct error first, last;
+    unsigned n_outages;
+};
+
+static bool may_go_on(const struct failures *f)
+{
+    return f->last.code != ERR_CANCELLED && f->n_outages < OUTAGES_MAX;
+}
+
+/* `rc` is of a call that was given `&f->last`. True: it has succeeded. */
+static bool note(struct failures *f, enum error_code rc)
+{
+    f->last.code = rc;
+    f->n_outages += rc == ERR_UNAVAILABLE;
+    if (f->first.code == ERR_OK)
+        f->first = f->last;
+    return rc == ERR_OK;
+}
 
 static bool is_restorable(const struct archive_span *s)
 {
@@ -52,10 +76,11 @@ static enum error_code remove_names(struct archive *a, const char *folder, const
     return rc ? rc : a->bucket->calls->remove(a->bucket, folder, list, err);
 }
 
-static enum error_code prune_bases(struct archive *a, msec_t since_ms, struct kept *kept,
-                                   struct error *err)
+/* False: it is not known which bases stay. */
+static bool prune_bases(struct archive *a, msec_t since_ms, struct kept *kept, struct failures *f)
 {
-    enum error_code rc = archive_list(a, &kept->spans, &kept->n, err);
+    if (!note(f, archive_list(a, &kept->spans, &kept->n, &f->last)))
+        return false;
     struct names old = {0};
     size_t n = kept->n;
     kept->n = 0;
@@ -67,10 +92,12 @@ static enum error_code prune_bases(struct archive *a, msec_t since_ms, struct ke
         else
             names_add(&old, bytes_of_str(name.text));
     }
-    if (!rc)
-        rc = remove_names(a, NAME_BASES, &old, err);
+    bool is_known = note(f, remove_names(a, NAME_BASES, &old, &f->last));
     free(old.items);
-    return rc;
+    if (is_known || !may_go_on(f))
+        return is_known;
+    free(kept->spans); /* a manifest that stays keeps its rounds */
+    return note(f, archive_list(a, &kept->spans, &kept->n, &f->last));
 }
 
 static enum error_code remove_copies(struct archive *a, struct stem base, struct error *err)
@@ -90,27 +117,25 @@ static enum error_code remove_copies(struct archive *a, struct stem base, struct
 
 /* A base that is finished meanwhile was `begun` before the manifests are listed, or is among them.
  * A later one may be that of another process: a salvage runs beside a following backup. */
-static enum error_code prune_copies(struct archive *a, struct error *err)
+static void prune_copies(struct archive *a, struct failures *f)
 {
     struct stem *copies, *bases = NULL;
     size_t n_copies, n_bases = 0;
-    enum error_code rc = archive_stems(a, NAME_COPIES, &copies, &n_copies, err);
+    bool is_listed = note(f, archive_stems(a, NAME_COPIES, &copies, &n_copies, &f->last));
     (void)pthread_mutex_lock(&a->lock);
     struct stem begun = a->begun;
     (void)pthread_mutex_unlock(&a->lock);
-    if (!rc)
-        rc = archive_stems(a, NAME_BASES, &bases, &n_bases, err);
-    for (size_t i = 0; !rc && i < n_copies; i++) {
+    is_listed = is_listed && note(f, archive_stems(a, NAME_BASES, &bases, &n_bases, &f->last));
+    for (size_t i = 0; is_listed && may_go_on(f) && i < n_copies; i++) {
         bool is_used =
             stem_equal(copies[i], begun) || (i + 1 == n_copies && copies[i].id > begun.id);
         for (size_t k = 0; k < n_bases; k++)
             is_used |= stem_equal(copies[i], bases[k]);
         if (!is_used)
-            rc = remove_copies(a, copies[i], err);
+            (void)note(f, remove_copies(a, copies[i], &f->last));
     }
     free(copies);
     free(bases);
-    return rc;
 }
 
 /* The first round of the series that stays. The round before a base's first one stays too: it may
@@ -133,27 +158,47 @@ static uint64_t first_kept(const struct kept *kept, struct stem series)
     return first == UINT64_MAX && !is_superseded ? 0 : first;
 }
 
-static enum error_code remove_rounds(struct archive *a, struct stem series, uint64_t end,
-                                     struct error *err)
+static enum error_code remove_rounds(struct archive *a, struct stem series, uint64_t first,
+                                     uint64_t end, struct error *err)
 {
-    struct names folders = {0}, rounds = {0};
-    enum error_code rc = bucket_list(a->bucket, name_of_series(series).text, &folders, err);
-    for (size_t i = 0; !rc && i < folders.n; i++) {
-        uint64_t first, offset;
-        if (!name_is_rounds(folders.items[i].text, &first) || first >= end)
-            continue;
-        rc = bucket_list(a->bucket, name_of_rounds(series, first).text, &rounds, err);
-        size_t n = rounds.n;
-        rounds.n = 0;
-        for (size_t k = 0; k < n; k++)
-            if (name_is_round(rounds.items[k].text, &offset) && first + offset < end)
-                rounds.items[rounds.n++] = rounds.items[k];
-        if (!rc)
-            rc = remove_names(a, name_of_rounds(series, first).text, &rounds, err);
+    struct names rounds = {0};
+    enum error_code rc = bucket_list(a->bucket, name_of_rounds(series, first).text, &rounds, err);
+    size_t n = rounds.n;
+    rounds.n = 0;
+    for (size_t k = 0; k < n; k++) {
+        uint64_t offset;
+        if (name_is_round(rounds.items[k].text, &offset) && first + offset < end)
+            rounds.items[rounds.n++] = rounds.items[k];
     }
-    free(folders.items);
+    if (!rc)
+        rc = remove_names(a, name_of_rounds(series, first).text, &rounds, err);
     free(rounds.items);
     return rc;
+}
+
+static void prune_series(struct archive *a, struct stem series, uint64_t end, struct failures *f)
+{
+    struct names folders = {0};
+    (void)note(f, bucket_list(a->bucket, name_of_series(series).text, &folders, &f->last));
+    for (size_t i = 0; may_go_on(f) && i < folders.n; i++) {
+        uint64_t first;
+        if (name_is_rounds(folders.items[i].text, &first) && first < end)
+            (void)note(f, remove_rounds(a, series, first, end, &f->last));
+    }
+    free(folders.items);
+}
+
+static void prune_rounds(struct archive *a, const struct kept *kept, struct failures *f)
+{
+    struct stem *series;
+    size_t n;
+    (void)note(f, archive_stems(a, NAME_ROUNDS, &series, &n, &f->last));
+    for (size_t i = 0; may_go_on(f) && i < n; i++) {
+        uint64_t end = first_kept(kept, series[i]);
+        if (end > 1)
+            prune_series(a, series[i], end, f);
+    }
+    free(series);
 }
 
 enum error_code archive_prune(struct archive *a, msec_t since_ms, struct error *err)
@@ -161,19 +206,14 @@ enum error_code archive_prune(struct archive *a, msec_t since_ms, struct error *
     if (!a->may_write)
         return error_set(err, ERR_USAGE, "the archive is open only for reading");
     struct kept kept = {0};
-    struct stem *series = NULL;
-    size_t n_series = 0;
-    enum error_code rc = prune_bases(a, since_ms, &kept, err);
-    if (!rc)
-        rc = prune_copies(a, err);
-    if (!rc)
-        rc = archive_stems(a, NAME_ROUNDS, &series, &n_series, err);
-    for (size_t i = 0; !rc && i < n_series; i++) {
-        uint64_t end = first_kept(&kept, series[i]);
-        if (end > 1)
-            rc = remove_rounds(a, series[i], end, err);
-    }
-    free(series);
+    struct failures f = {0};
+    bool is_known = prune_bases(a, since_ms, &kept, &f);
+    if (is_known)
+        prune_copies(a, &f);
+    if (is_known && may_go_on(&f))
+        prune_rounds(a, &kept, &f);
     free(kept.spans);
-    return rc;
+    if (f.first.code != ERR_OK && err)
+        *err = f.first;
+    return f.first.code;
 }

@@ -2,6 +2,8 @@
  * missing number is damage. A gap in a shard's log is written down as the start of a new chain. */
 #include "archive_internal.h"
 
+#include <base/alloc.h>
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -86,6 +88,9 @@ enum error_code archive_get_ends(struct archive *a, uint32_t generation, size_t 
 {
     struct round last = {0};
     struct stem series = {generation, 0};
+    (void)pthread_mutex_lock(&a->writing);
+    a->fence = FENCE_NONE; /* another writer may have had the archive */
+    (void)pthread_mutex_unlock(&a->writing);
     enum error_code rc = peek_last(a, series, &last, err);
     if (!rc)
         rc = check_shards(series, &last, n_shards, ERR_MISMATCH, err);
@@ -219,30 +224,62 @@ static enum error_code check_tail(struct archive *a, struct stem series, struct 
     return rc;
 }
 
-static enum error_code append(struct archive *a, const struct archive_round *r, struct error *err)
+static enum error_code read_tail(struct archive *a, const struct archive_round *r,
+                                 struct error *err)
 {
-    struct stem series = {r->generation, r->salvage};
-    enum error_code rc = ERR_OK;
-    if (a->tail.number == 0 || !stem_equal(a->series, series) || a->tail.n_shards != r->n_shards) {
-        rc = peek_last(a, series, &a->tail, err);
-        if (!rc) /* a writer that has taken over may have seen a split */
-            rc = check_shards(series, &a->tail, r->n_shards, ERR_CONFLICT, err);
-        if (!rc)
-            rc = check_tail(a, series, err);
-    }
-    a->series = series;
+    a->series = (struct stem){r->generation, r->salvage};
+    enum error_code rc = peek_last(a, a->series, &a->tail, err);
+    if (!rc) /* a writer that has taken over may have seen a split */
+        rc = check_shards(a->series, &a->tail, r->n_shards, ERR_CONFLICT, err);
+    return rc ? rc : check_tail(a, a->series, err);
+}
+
+static enum error_code store_next(struct archive *a, const struct archive_round *r,
+                                  struct error *err)
+{
     struct round next;
-    if (!rc)
-        rc = follow_tail(&a->tail, r, &next, err);
+    enum error_code rc = follow_tail(&a->tail, r, &next, err);
     if (rc)
         return rc;
+    if (a->fence == FENCE_SPACED) /* it need not continue whatever replaces the spacer */
+        next.chain = next.number;
     struct buf content = {0};
     round_encode(&next, &content);
-    rc = archive_store(a, name_of_round(series, next.number).text, buf_bytes(&content), NULL, err);
+    rc = archive_store(a, name_of_round(a->series, next.number).text, buf_bytes(&content), NULL,
+                       err);
     buf_free(&content);
     drop_entries(&next);
     a->tail = next;
     return rc;
+}
+
+static bool is_fenced(const struct archive *a, const struct archive_round *r)
+{
+    return a->fence != FENCE_NONE && r->n_shards >= a->tail.n_shards &&
+           stem_equal(a->series, (struct stem){r->generation, r->salvage});
+}
+
+static enum error_code append(struct archive *a, const struct archive_round *r, struct error *err)
+{
+    enum error_code rc = ERR_OK;
+    if (!is_fenced(a, r)) {
+        a->fence = FENCE_NONE;
+        if (a->tail.number == 0 || a->tail.n_shards != r->n_shards ||
+            !stem_equal(a->series, (struct stem){r->generation, r->salvage}))
+            rc = read_tail(a, r, err);
+    }
+    if (!rc)
+        rc = store_next(a, r, err);
+    if (a->fence == FENCE_SPACED)
+        a->fence = FENCE_PASSED;
+    return rc;
+}
+
+/* The store may have the round all the same, or get it later. */
+static void forget_tail(struct archive *a)
+{
+    a->tail.number = 0;
+    a->fence = FENCE_NONE;
 }
 
 enum error_code archive_put_round(struct archive *a, const struct archive_round *r,
@@ -250,8 +287,59 @@ enum error_code archive_put_round(struct archive *a, const struct archive_round 
 {
     (void)pthread_mutex_lock(&a->writing);
     enum error_code rc = append(a, r, err);
-    if (rc) /* the store may have the round all the same */
-        a->tail.number = 0;
+    if (rc)
+        forget_tail(a);
+    (void)pthread_mutex_unlock(&a->writing);
+    return rc;
+}
+
+/* A put that is still on its way has the number after the tail's. That number gets a *spacer*, a
+ * round without entries. The late round may replace it: readers skip the entries that they have. */
+static enum error_code put_spacer(struct archive *a, const struct archive_round *r,
+                                  struct error *err)
+{
+    struct archive_round spacer = *r;
+    struct round checked;
+    enum error_code rc = follow_tail(&a->tail, r, &checked, err);
+    spacer.n_shards = a->tail.n_shards ? a->tail.n_shards : r->n_shards;
+    spacer.parts = zalloc_or_abort(spacer.n_shards * sizeof *spacer.parts);
+    if (!rc)
+        rc = store_next(a, &spacer, err);
+    free(spacer.parts);
+    return rc;
+}
+
+/* One step a call: the lease is checked between choosing a round's number and putting it. */
+static enum error_code advance_fence(struct archive *a, const struct archive_round *r,
+                                     bool *is_put_off, struct error *err)
+{
+    if (!a->has_warned)
+        log_event(a->log, LOG_LEVEL_WARN, "store_overwrites",
+                  "text=\"the store cannot refuse a put to a name that is taken, so the backup "
+                  "leaves an empty round for the late put of an earlier one\"");
+    a->has_warned = true;
+    *is_put_off = !is_fenced(a, r) || a->fence == FENCE_TAIL_READ;
+    if (!*is_put_off)
+        return ERR_OK;
+    bool is_read = is_fenced(a, r);
+    enum error_code rc = is_read ? put_spacer(a, r, err) : read_tail(a, r, err);
+    a->fence = is_read ? FENCE_SPACED : FENCE_TAIL_READ;
+    return rc;
+}
+
+enum error_code archive_prepare_round(struct archive *a, const struct archive_round *r,
+                                      bool *is_put_off, struct error *err)
+{
+    bool overwrites = *is_put_off = false;
+    enum error_code rc = a->bucket->probe ? a->bucket->probe(a->bucket, &overwrites, err) : ERR_OK;
+    if (rc || !overwrites)
+        return rc;
+    (void)pthread_mutex_lock(&a->writing);
+    rc = advance_fence(a, r, is_put_off, err);
+    if (rc) {
+        forget_tail(a);
+        *is_put_off = false;
+    }
     (void)pthread_mutex_unlock(&a->writing);
     return rc;
 }

@@ -1,17 +1,20 @@
-/* A bucket on an S3 server: GetObject, PutObject, ListObjectsV2 and DeleteObjects. */
+/* A bucket on an S3 server: GetObject, PutObject, ListObjects of either version, and DeleteObjects.
+ */
 #include "s3.h"
 
 #include <base/alloc.h>
 
 #include <stdlib.h>
 
+#define PROBE_NAME "oneid-probe"
+#define PROBE_TEXT "oneid-backup puts this object twice, to see whether the store refuses that.\n"
 enum { READERS = 8, DELETIONS_MAX = 1000, PAGES_MAX = 100000 };
 
 struct s3 {
     struct bucket bucket;
     struct s3_client client;
-    /* Learnt from the first refusal. */
-    atomic_bool lacks_conditions, lacks_batches;
+    _Atomic enum s3_guard guard; /* the one that the store obeys; S3_GUARDS: not probed yet */
+    atomic_bool lacks_batches;   /* learnt from the first refusal */
 };
 
 static void put_text(struct buf *out, const char *text)
@@ -51,23 +54,62 @@ static enum error_code check_same(struct bucket *b, const char *name, struct byt
     return rc;
 }
 
+/* A store may obey a guard, refuse it, or ignore it. Only a second put tells the last from the
+ * first. The header of another cloud may also spoil the signature. */
+static enum error_code try_guard(struct s3 *s, enum s3_guard guard, bool *is_obeyed,
+                                 struct error *err)
+{
+    struct s3_call call = {
+        .method = "PUT", .name = PROBE_NAME, .body = bytes_of_str(PROBE_TEXT), .guard = guard};
+    enum error_code rc = command(s, &call, err);
+    if (!rc)
+        rc = command(s, &call, err);
+    *is_obeyed = rc == ERR_CONFLICT;
+    bool is_refused = (rc == ERR_IO && (call.is_unsupported || call.status == 400)) ||
+                      (rc == ERR_DENIED && guard != S3_IF_NONE_MATCH);
+    return *is_obeyed || is_refused ? ERR_OK : rc;
+}
+
+static enum error_code find_guard(struct s3 *s, enum s3_guard *out, struct error *err)
+{
+    *out = atomic_load(&s->guard);
+    if (*out != S3_GUARDS)
+        return ERR_OK;
+    *out = S3_UNGUARDED;
+    for (enum s3_guard g = S3_IF_NONE_MATCH; g < S3_GUARDS && *out == S3_UNGUARDED; g++) {
+        bool is_obeyed;
+        enum error_code rc = try_guard(s, g, &is_obeyed, err);
+        if (rc)
+            return rc;
+        *out = is_obeyed ? g : S3_UNGUARDED;
+    }
+    atomic_store(&s->guard, *out);
+    return ERR_OK;
+}
+
+static enum error_code probe(struct bucket *b, bool *overwrites, struct error *err)
+{
+    enum s3_guard guard;
+    enum error_code rc = find_guard((struct s3 *)b, &guard, err);
+    *overwrites = guard == S3_UNGUARDED;
+    return rc;
+}
+
 static enum error_code put(struct bucket *b, const char *name, struct bytes data, struct error *err)
 {
     struct s3 *s = (struct s3 *)b;
-    struct s3_call call = {.method = "PUT", .name = name, .body = data, .is_only_new = true};
-    enum error_code rc;
-    if (!atomic_load(&s->lacks_conditions)) {
-        rc = command(s, &call, err);
-        if (rc == ERR_CONFLICT)
-            rc = check_same(b, name, data, err);
-        if (!call.is_unsupported)
-            return rc == ERR_NOT_FOUND ? error_set(err, ERR_UNAVAILABLE, "%s came and went", name)
-                                       : rc;
-        atomic_store(&s->lacks_conditions, true);
+    struct s3_call call = {.method = "PUT", .name = name, .body = data};
+    enum error_code rc = find_guard(s, &call.guard, err);
+    if (rc)
+        return rc;
+    if (call.guard == S3_UNGUARDED) {
+        rc = check_same(b, name, data, err);
+        return rc == ERR_NOT_FOUND ? command(s, &call, err) : rc;
     }
-    call.is_only_new = false;
-    rc = check_same(b, name, data, err);
-    return rc == ERR_NOT_FOUND ? command(s, &call, err) : rc;
+    rc = command(s, &call, err);
+    if (rc == ERR_CONFLICT)
+        rc = check_same(b, name, data, err);
+    return rc == ERR_NOT_FOUND ? error_set(err, ERR_UNAVAILABLE, "%s came and went", name) : rc;
 }
 
 static void take_keys(struct bytes keys, struct bytes prefix, struct names *out)
@@ -81,18 +123,54 @@ static void take_keys(struct bytes keys, struct bytes prefix, struct names *out)
     }
 }
 
+/* Where a listing goes on. Zeroed: at its start. */
+struct page {
+    bool is_marker; /* of version 1; else a token of version 2 */
+    struct buf after;
+};
+
 /* The parameters are in the order of the alphabet, as the signature needs them. */
-static void make_query(struct bytes prefix, struct bytes token, struct buf *query)
+static void make_query(struct bytes prefix, const struct page *p, struct buf *query)
 {
     buf_reset(query);
-    if (token.len) {
+    if (p->after.len && !p->is_marker) {
         put_text(query, "continuation-token=");
-        s3_escape(query, token, false);
+        s3_escape(query, buf_bytes(&p->after), false);
         put_text(query, "&");
     }
-    put_text(query, "delimiter=%2F&list-type=2&max-keys=1000&prefix=");
+    put_text(query, p->is_marker ? "delimiter=%2F&marker=" : "delimiter=%2F&list-type=2");
+    if (p->is_marker)
+        s3_escape(query, buf_bytes(&p->after), false);
+    put_text(query, "&max-keys=1000&prefix=");
     s3_escape(query, prefix, false);
     buf_put_u8(query, 0);
+}
+
+/* A page has its objects and its folders apart. */
+static struct bytes greatest_key(struct bytes keys)
+{
+    struct bytes greatest = {0};
+    for (struct reader r = reader_of(keys); r.p != r.end;) {
+        struct bytes key = reader_bytes(&r);
+        if (bytes_compare(key, greatest) > 0)
+            greatest = key;
+    }
+    return greatest;
+}
+
+/* Some stores answer in version 1, or give no token. False: the answer leads nowhere new. */
+static bool turn_page(const struct s3_xml *answer, struct page *p)
+{
+    bool is_marker = p->is_marker || answer->token.len == 0;
+    struct bytes next = !is_marker           ? buf_bytes(&answer->token)
+                        : answer->marker.len ? buf_bytes(&answer->marker)
+                                             : greatest_key(buf_bytes(&answer->keys));
+    if (next.len == 0 || (is_marker == p->is_marker && bytes_equal(next, buf_bytes(&p->after))))
+        return false;
+    p->is_marker = is_marker;
+    buf_reset(&p->after);
+    buf_put(&p->after, next.data, next.len);
+    return true;
 }
 
 /* A page may be short, or even empty, and still not be the last. */
@@ -100,21 +178,19 @@ static enum error_code list(struct bucket *b, const char *folder, struct names *
                             struct error *err)
 {
     struct s3 *s = (struct s3 *)b;
-    struct buf prefix = {0}, query = {0}, token = {0}, answer = {0};
+    struct buf prefix = {0}, query = {0}, answer = {0};
+    struct page page = {0};
     struct s3_call call = {
         .method = "GET", .name = folder, .expected = S3_LISTING, .answer = &answer};
     put_text(&prefix, s->client.settings.prefix);
     put_text(&prefix, folder);
     enum error_code rc = ERR_OK;
-    for (size_t page = 0; !rc && (page == 0 || call.xml.is_truncated); page++) {
-        struct bytes next = buf_bytes(&call.xml.token);
-        if (page && (!next.len || bytes_equal(next, buf_bytes(&token)) || page == PAGES_MAX)) {
+    for (size_t n = 0; !rc && (n == 0 || call.xml.is_truncated); n++) {
+        if (n == PAGES_MAX || (n > 0 && !turn_page(&call.xml, &page))) {
             rc = error_set(err, ERR_IO, "the store does not continue its listing of %s", folder);
             break;
         }
-        buf_reset(&token);
-        buf_put(&token, next.data, next.len);
-        make_query(buf_bytes(&prefix), buf_bytes(&token), &query);
+        make_query(buf_bytes(&prefix), &page, &query);
         call.query = (const char *)query.data;
         rc = s3_perform(&s->client, &call, err);
         if (!rc)
@@ -123,27 +199,34 @@ static enum error_code list(struct bucket *b, const char *folder, struct names *
     s3_xml_free(&call.xml);
     buf_free(&prefix);
     buf_free(&query);
-    buf_free(&token);
+    buf_free(&page.after);
     buf_free(&answer);
     return rc;
+}
+
+/* One object may be locked. Any other failure would meet the next object too. */
+static bool may_delete_more(enum error_code rc)
+{
+    return rc == ERR_OK || rc == ERR_DENIED || rc == ERR_IO;
 }
 
 static enum error_code remove_each(struct s3 *s, const char *folder, const struct name *names,
                                    size_t n, struct error *err)
 {
     struct buf name = {0};
-    enum error_code rc = ERR_OK;
-    for (size_t i = 0; !rc && i < n; i++) {
+    enum error_code first = ERR_OK, rc = ERR_OK;
+    for (size_t i = 0; may_delete_more(rc) && i < n; i++) {
         buf_reset(&name);
         put_text(&name, folder);
         buf_put(&name, names[i].text, strlen(names[i].text) + 1);
         struct s3_call call = {.method = "DELETE", .name = (const char *)name.data};
-        rc = command(s, &call, err);
+        rc = command(s, &call, first ? NULL : err);
         if (rc == ERR_NOT_FOUND)
             rc = ERR_OK;
+        first = first ? first : rc;
     }
     buf_free(&name);
-    return rc;
+    return first;
 }
 
 static enum error_code remove_batch(struct s3 *s, const char *folder, const struct name *names,
@@ -178,12 +261,13 @@ static enum error_code remove_batch(struct s3 *s, const char *folder, const stru
 static enum error_code remove_objects(struct bucket *b, const char *folder,
                                       const struct names *names, struct error *err)
 {
-    enum error_code rc = ERR_OK;
-    for (size_t at = 0; !rc && at < names->n; at += DELETIONS_MAX) {
+    enum error_code first = ERR_OK, rc = ERR_OK;
+    for (size_t at = 0; may_delete_more(rc) && at < names->n; at += DELETIONS_MAX) {
         size_t n = names->n - at < DELETIONS_MAX ? names->n - at : DELETIONS_MAX;
-        rc = remove_batch((struct s3 *)b, folder, names->items + at, n, err);
+        rc = remove_batch((struct s3 *)b, folder, names->items + at, n, first ? NULL : err);
+        first = first ? first : rc;
     }
-    return rc;
+    return first;
 }
 
 static void close_s3(struct bucket *b)
@@ -197,10 +281,14 @@ enum error_code s3_open(const char *place, const struct archive_options *o, stru
 {
     static const struct bucket_calls calls = {get, put, list, remove_objects, close_s3};
     struct s3 *s = zalloc_or_abort(sizeof *s);
-    s->bucket = (struct bucket){.calls = &calls, .n_readers = READERS};
+    s->bucket = (struct bucket){.calls = &calls, .probe = probe, .n_readers = READERS};
+    s->guard = S3_GUARDS;
     s->client.is_stopped = o->is_stopped;
     s->client.log = o->log;
+    s->client.on_retry = o->on_retry;
+    s->client.context = o->context;
     enum error_code rc = s3_settings_read(place, &s->client.settings, err);
+    s->bucket.place = bucket_place_of(s->client.settings.url, s->client.settings.prefix);
     if (!rc)
         rc = s3_client_start(&s->client, err);
     if (rc)

@@ -17,6 +17,7 @@ struct s3_settings {
     const char *access_key, *secret, *region;
     const char *token, *ca_file; /* may be NULL */
     long attempts, stall_s;
+    bool is_virtual; /* the bucket is in the host name */
 };
 
 /* `place` is BUCKET/PREFIX. ERR_USAGE names the variable, and never shows a value. */
@@ -26,18 +27,24 @@ enum error_code s3_settings_read(const char *place, struct s3_settings *out, str
 
 enum s3_document { S3_NO_DOCUMENT, S3_ERROR, S3_LISTING, S3_DELETION };
 
+enum { S3_REQUEST_ID_SIZE = 80 };
+
 /* Zero it to start. */
 struct s3_xml {
     enum s3_document document;
     char code[64]; /* of the error, or of the first object that was not deleted; letters only */
     bool is_truncated;
-    struct buf token; /* continues a listing */
-    struct buf keys;  /* of objects and common prefixes: varint length, text */
+    char request_id[S3_REQUEST_ID_SIZE]; /* of an error */
+    struct buf token;                    /* continues a listing of version 2 */
+    struct buf marker;                   /* the same for version 1 */
+    struct buf keys;                     /* of objects and common prefixes: varint length, text */
 };
 
 /* Replaces the content of `out`. An invalid or incomplete text is S3_NO_DOCUMENT. */
 void s3_xml_parse(struct bytes text, struct s3_xml *out);
 void s3_xml_free(struct s3_xml *x);
+/* Keeps only the characters that may go into a message. */
+void s3_take_request_id(struct bytes text, struct s3_xml *out);
 /* Appends the text with XML's escapes. */
 void s3_xml_put(struct buf *out, const char *text);
 
@@ -49,9 +56,20 @@ struct s3_client {
     struct s3_settings settings;
     const atomic_bool *is_stopped;
     struct log *log;
+    void (*on_retry)(void *context, const struct error *why); /* as in archive_options */
+    void *context;
     pthread_mutex_t lock;
     void *idle[S3_IDLE_MAX]; /* libcurl's handles, which keep their connections */
     size_t n_idle;
+};
+
+/* The header that tells a store to refuse a put to a name that is taken. */
+enum s3_guard {
+    S3_UNGUARDED,
+    S3_IF_NONE_MATCH,
+    S3_OSS_FORBID, /* Aliyun's */
+    S3_COS_FORBID, /* Tencent's */
+    S3_GUARDS
 };
 
 struct s3_call {
@@ -59,11 +77,12 @@ struct s3_call {
     const char *name;  /* of the object, or in errors of the folder */
     const char *query; /* sorted and escaped, and then to the bucket; NULL: to the object */
     struct bytes body;
-    bool is_only_new;
+    enum s3_guard guard;
     enum s3_document expected;
 
     struct buf *answer;
     struct s3_xml xml;   /* the caller frees it */
+    long status;         /* of the last answer */
     bool is_unsupported; /* the store does not have this call or one of its headers */
 };
 

@@ -1,5 +1,5 @@
-/* Sends one call, judges its answer, and repeats it. Of an answer, only the status and
- * the code reach a message: the rest may quote the credentials. */
+/* Sends one call, judges its answer, and repeats it. Of an answer, only the status, the code and
+ * the request's id reach a message: the rest may quote the credentials. */
 #include "s3.h"
 
 #include <curl/curl.h>
@@ -17,6 +17,9 @@ enum {
 
 #define ADVICE_REGION "check AWS_REGION and AWS_ENDPOINT_URL"
 #define ADVICE_TOKEN "renew AWS_SESSION_TOKEN"
+#define ADVICE_VIRTUAL                                                                             \
+    "the store wants the bucket in the host name: set AWS_S3_ADDRESSING_STYLE=virtual"
+#define ADVICE_PATH "AWS_S3_ADDRESSING_STYLE=path"
 #define ADVICE_FULL "the store is full: make room, or shorten --keep"
 
 /* The first row that fits decides. ERR_UNAVAILABLE is repeated. */
@@ -28,6 +31,12 @@ static const struct verdict {
 } VERDICTS[] = {
     {"NoSuchKey", 0, 0, ERR_NOT_FOUND, NULL},
     {"NoSuchBucket", 0, 0, ERR_IO, "make the bucket first"},
+    {"InvalidBucketName", 0, 0, ERR_IO, "check the bucket's name"},
+    {"InvalidPathAccess", 0, 0, ERR_DENIED, ADVICE_VIRTUAL},          /* TOS */
+    {"PathStyleDomainForbidden", 0, 0, ERR_DENIED, ADVICE_VIRTUAL},   /* COS */
+    {"SecondLevelDomainForbidden", 0, 0, ERR_DENIED, ADVICE_VIRTUAL}, /* OSS */
+    {"VirtualHostDomainRequired", 0, 0, ERR_DENIED, ADVICE_VIRTUAL},  /* OBS */
+    {"FileAlreadyExists", 0, 0, ERR_CONFLICT, NULL},                  /* OSS and COS */
     {"InternalError", 0, 0, ERR_UNAVAILABLE, NULL},
     {"SlowDown", 0, 0, ERR_UNAVAILABLE, NULL},
     {"RequestTimeout", 0, 0, ERR_UNAVAILABLE, NULL},
@@ -67,6 +76,7 @@ struct transfer {
     struct buf url;
     struct curl_slist *headers;
     msec_t began_ms;
+    bool is_repeated;
 };
 
 enum error_code s3_client_start(struct s3_client *c, struct error *err)
@@ -186,8 +196,12 @@ static bool set_options(struct transfer *t)
 #undef SET
 }
 
-static enum error_code judge_transport(CURLcode code, struct error *why)
+static enum error_code judge_transport(const struct transfer *t, CURLcode code, struct error *why)
 {
+    if (code == CURLE_COULDNT_RESOLVE_HOST && t->client->settings.is_virtual)
+        return error_set(
+            why, ERR_UNAVAILABLE,
+            "the bucket's host name is unknown: check AWS_ENDPOINT_URL, or set " ADVICE_PATH);
     if (code == CURLE_ABORTED_BY_CALLBACK)
         return error_set(why, ERR_CANCELLED, "stopped");
     if (code == CURLE_WRITE_ERROR)
@@ -201,9 +215,30 @@ static enum error_code judge_transport(CURLcode code, struct error *why)
     return error_set(why, ERR_UNAVAILABLE, "%s", curl_easy_strerror(code));
 }
 
-/* A status of 200 may come with an error, or with XML that breaks off. */
-static enum error_code judge_answer(struct s3_call *call, long status, struct error *why)
+/* A store's support asks for it. A failed deletion has it only in a header. */
+static void find_request_id(const struct transfer *t)
 {
+    static const char *const NAMES[] = {"x-amz-request-id", "x-oss-request-id", "x-cos-request-id"};
+    struct s3_xml *xml = &t->call->xml;
+    struct curl_header *header;
+    for (size_t i = 0; !xml->request_id[0] && i < sizeof NAMES / sizeof *NAMES; i++)
+        if (curl_easy_header(t->easy, NAMES[i], 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
+            s3_take_request_id(bytes_of_str(header->value), xml);
+}
+
+/* A store without virtual hosts takes the first part of the path for the bucket. */
+static bool may_want_path(const struct transfer *t)
+{
+    const char *code = t->call->xml.code;
+    return t->client->settings.is_virtual &&
+           (strcmp(code, "NoSuchBucket") == 0 || strcmp(code, "InvalidBucketName") == 0);
+}
+
+/* A status of 200 may come with an error, or with XML that breaks off. */
+static enum error_code judge_answer(const struct transfer *t, long status, struct error *why)
+{
+    struct s3_call *call = t->call;
+    call->status = status;
     bool is_ok = status == 200 || status == 204;
     if (is_ok && call->expected == S3_NO_DOCUMENT && strcmp(call->method, "GET") == 0 &&
         (call->answer->len == 0 || call->answer->data[0] != '<'))
@@ -219,9 +254,12 @@ static enum error_code judge_answer(struct s3_call *call, long status, struct er
            (v->code ? strcmp(v->code, code) != 0 : status < v->from || status > v->to))
         v++;
     call->is_unsupported = status == 501 || status == 405 || strcmp(code, "NotImplemented") == 0;
-    return error_set(why, v->rc == ERR_NOT_FOUND && call->query ? ERR_IO : v->rc, "%ld%s%s%s%s",
-                     status, *code ? " " : "", code, v->advice ? ": " : "",
-                     v->advice ? v->advice : "");
+    find_request_id(t);
+    const char *id = call->xml.request_id;
+    return error_set(why, v->rc == ERR_NOT_FOUND && call->query ? ERR_IO : v->rc,
+                     "%ld%s%s%s%s%s%s%s", status, *code ? " " : "", code, v->advice ? ": " : "",
+                     v->advice ? v->advice : "", may_want_path(t) ? ", or set " ADVICE_PATH : "",
+                     *id ? "; RequestId " : "", id);
 }
 
 static enum error_code attempt(struct transfer *t, struct error *why)
@@ -234,7 +272,7 @@ static enum error_code attempt(struct transfer *t, struct error *why)
     CURLcode code = curl_easy_perform(t->easy);
     if (code == CURLE_OK)
         code = curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
-    return code == CURLE_OK ? judge_answer(t->call, status, why) : judge_transport(code, why);
+    return code == CURLE_OK ? judge_answer(t, status, why) : judge_transport(t, code, why);
 }
 
 static enum error_code repeat(struct transfer *t, struct error *why)
@@ -247,6 +285,9 @@ static enum error_code repeat(struct transfer *t, struct error *why)
             return rc;
         log_event(c->log, LOG_LEVEL_WARN, "s3_retry", "call=%s object=%s attempt=%ld cause=\"%s\"",
                   t->call->method, t->call->name, n, why->msg);
+        t->is_repeated = true;
+        if (c->on_retry)
+            c->on_retry(c->context, why);
         msec_t until_ms = clock_mono_ms() + pause_ms / 2 + randombytes_uniform(pause_ms / 2);
         if (bucket_wait(c->is_stopped, until_ms, why))
             return ERR_CANCELLED;
@@ -262,6 +303,8 @@ enum error_code s3_perform(struct s3_client *c, struct s3_call *call, struct err
     enum error_code rc = t.easy && set_options(&t)
                              ? repeat(&t, &why)
                              : error_set(&why, ERR_INTERNAL, "libcurl refuses the call");
+    if (t.is_repeated && c->on_retry)
+        c->on_retry(c->context, NULL);
     if (t.easy)
         give_handle(c, t.easy);
     curl_slist_free_all(t.headers);

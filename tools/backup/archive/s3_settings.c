@@ -10,8 +10,9 @@
 enum { ATTEMPTS = 7, STALL_S = 30, NUMBER_MAX = 3600, HOST_MAX = 260, LABEL_MAX = 63 };
 
 /* These clouds refuse a bucket in the path, or have announced that they will. */
-static const char *const VIRTUAL_HOSTS[] = {".amazonaws.com", ".amazonaws.com.cn", ".aliyuncs.com",
-                                            ".myqcloud.com", ".myhuaweicloud.com"};
+static const char *const VIRTUAL_HOSTS[] = {".amazonaws.com", ".amazonaws.com.cn",  ".aliyuncs.com",
+                                            ".myqcloud.com",  ".myhuaweicloud.com", ".volces.com",
+                                            ".ivolces.com",   ".bytepluses.com"};
 
 /* The first of the variables that is set and not empty. `older` may be NULL. */
 static const char *variable(const char *name, const char *older)
@@ -138,9 +139,9 @@ static enum error_code read_address(const char *bucket, struct s3_settings *out,
     if (style && strcmp(style, "path") != 0 && strcmp(style, "virtual") != 0 &&
         strcmp(style, "auto") != 0)
         return error_set(err, ERR_USAGE, "AWS_S3_ADDRESSING_STYLE must be path, virtual or auto");
-    bool is_virtual = style && *style != 'a' ? *style == 'v' : wants_virtual_host(host, bucket);
+    out->is_virtual = style && *style != 'a' ? *style == 'v' : wants_virtual_host(host, bucket);
     size_t len = strlen(bucket);
-    if (!is_virtual)
+    if (!out->is_virtual)
         (void)snprintf(out->url, sizeof out->url, "%s%s/%s", scheme, host, bucket);
     else if (strncmp(host, bucket, len) == 0 && host[len] == '.') /* as a console shows it */
         (void)snprintf(out->url, sizeof out->url, "%s%s", scheme, host);

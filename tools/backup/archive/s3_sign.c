@@ -122,12 +122,16 @@ void s3_sign(const struct s3_settings *s, const struct s3_call *call, const char
     if (call->body.len)
         describe_body(&g, call);
     add(&g, "host", bytes_of(host, (size_t)(path - host)));
-    if (call->is_only_new)
+    if (call->guard == S3_IF_NONE_MATCH)
         add(&g, "if-none-match", bytes_of_str("*"));
     add(&g, "x-amz-content-sha256", bytes_of_str(body.text));
     add(&g, "x-amz-date", bytes_of_str(stamp));
     if (s->token)
         add(&g, "x-amz-security-token", bytes_of_str(s->token));
+    if (call->guard == S3_COS_FORBID)
+        add(&g, "x-cos-forbid-overwrite", bytes_of_str("true"));
+    if (call->guard == S3_OSS_FORBID)
+        add(&g, "x-oss-forbid-overwrite", bytes_of_str("true"));
     PUT(&g.canonical, "\n");
     buf_put(&g.canonical, g.names.data, g.names.len);
     PUT(&g.canonical, "\n", body.text);

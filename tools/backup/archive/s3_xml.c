@@ -47,16 +47,22 @@ static void XMLCALL on_text(void *context, const char *text, int len)
         buf_put(&p->text, text, (size_t)len);
 }
 
-/* A code goes into messages, so only letters and digits of it are kept. */
-static void take_code(struct s3_xml *out, struct bytes text)
+/* A word of the store goes into messages, so only letters, digits and `more` are kept. */
+static void take_word(struct bytes text, const char *more, char *out, size_t size)
 {
     size_t n = 0;
-    for (size_t i = 0; i < text.len && n + 1 < sizeof out->code; i++) {
+    for (size_t i = 0; i < text.len && n + 1 < size; i++) {
         uint8_t c = text.data[i];
-        if ((c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z'))
-            out->code[n++] = (char)c;
+        if ((c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') ||
+            (c && strchr(more, c)))
+            out[n++] = (char)c;
     }
-    out->code[n] = 0;
+    out[n] = 0;
+}
+
+void s3_take_request_id(struct bytes text, struct s3_xml *out)
+{
+    take_word(text, "-_+/=", out->request_id, sizeof out->request_id);
 }
 
 static void XMLCALL on_end(void *context, const char *name)
@@ -73,10 +79,15 @@ static void XMLCALL on_end(void *context, const char *name)
     } else if (depth == 2 && is(name, "NextContinuationToken")) {
         buf_reset(&out->token);
         buf_put(&out->token, text.data, text.len);
+    } else if (depth == 2 && is(name, "NextMarker")) {
+        buf_reset(&out->marker);
+        buf_put(&out->marker, text.data, text.len);
+    } else if (depth == 2 && is(name, "RequestId")) {
+        s3_take_request_id(text, out);
     } else if (is(name, "Code") && !out->code[0]) {
         if (out->document == S3_ERROR ||
             (p->is_in_error && !bytes_equal(text, bytes_of_str("NoSuchKey"))))
-            take_code(out, text);
+            take_word(text, "", out->code, sizeof out->code);
     }
     buf_reset(&p->text);
 }
@@ -110,6 +121,7 @@ void s3_xml_parse(struct bytes text, struct s3_xml *out)
 void s3_xml_free(struct s3_xml *x)
 {
     buf_free(&x->token);
+    buf_free(&x->marker);
     buf_free(&x->keys);
     *x = (struct s3_xml){0};
 }

@@ -31,6 +31,9 @@ struct archive_options {
     uint64_t bytes_per_second;     /* of writes to the store; 0: any */
     const atomic_bool *is_stopped; /* ends waits and retries; may be NULL */
     struct log *log;               /* may be NULL */
+    /* Any thread: a call to the store will be repeated. `why` NULL: such a call has ended. */
+    void (*on_retry)(void *context, const struct error *why); /* may be NULL */
+    void *context;
 };
 
 /* ERR_NOT_FOUND: there is no archive. */
@@ -39,6 +42,8 @@ enum error_code archive_open(const struct archive_options *o, struct archive **o
 void archive_close(struct archive *a);
 /* Random, and never 0. */
 uint64_t archive_id(const struct archive *a);
+/* A hash of where it is: another archive at the same URL has the same one. */
+uint64_t archive_place(const struct archive *a);
 const char *archive_cluster(const struct archive *a);
 bool archive_is_encrypted(const struct archive *a);
 /* ERR_UNAVAILABLE: the URL does not have this archive any more. A write would not notice. */
@@ -128,6 +133,11 @@ enum { ARCHIVE_ROUND_BYTES = 16 << 20 };
  * child. */
 enum error_code archive_put_round(struct archive *a, const struct archive_round *r,
                                   struct error *err);
+/* A store that overwrites may let a replaced writer's last put through, at any later time. This
+ * call makes that harmless. A writer with a lease makes it before each archive_put_round.
+ * `*is_put_off`: it has taken a step, so check the lease and call it again. */
+enum error_code archive_prepare_round(struct archive *a, const struct archive_round *r,
+                                      bool *is_put_off, struct error *err);
 /* Fills the last archived point of each shard; zeros for one that no round has. ERR_MISMATCH: the
  * archive has more shards. */
 enum error_code archive_get_ends(struct archive *a, uint32_t generation, size_t n_shards,
@@ -176,7 +186,7 @@ enum error_code archive_list(struct archive *a, struct archive_span **out, size_
                              struct error *err);
 /* Deletes all that no restore to `since_ms` or later needs, and the remains of unfinished bases
  * but for the last one begun. The newest restorable base stays. An interruption leaves a valid
- * archive. */
+ * archive. It goes on after a failure, and returns the first. */
 enum error_code archive_prune(struct archive *a, msec_t since_ms, struct error *err);
 
 /* Both calls come on the caller's thread, and may be NULL. */
