@@ -118,6 +118,8 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
                                   .is_scrub_late = r->is_scrub_late,
                                   .restorable_ms = r->restorable_ms,
                                   .is_followed = r->is_followed,
+                                  .replaced_backup_ms = r->replaced_backup_ms,
+                                  .backup_deletion_fails = r->backup_deletion_fails,
                                   .events = r->events,
                                   .profiles = r->profiles,
                                   .reads = r->reads,

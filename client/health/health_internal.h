@@ -33,6 +33,9 @@ void health_check_links(struct look *l);
 void health_check_keys(struct look *l);
 void health_warn_of_keys(const struct cluster_status *v, struct findings *f);
 
+/* --- health_backups.c --- */
+void health_warn_of_backups(const struct cluster_status *v, struct findings *f);
+
 /* --- health_sources.c --- */
 void health_warn_of_sources(const struct cluster_status *v, struct findings *f);
 

@@ -24,6 +24,20 @@ static const struct {
     [WARNING_KEY_UNUSED] = {"key_unused",
                             "these keys reach all data, but are of no process of the cluster: ",
                             "oneidctl key revoke NAME, and copy the list to all machines"},
+    [WARNING_NO_BACKUP] = {"no_backup", "the cluster has no backup ",
+                           "oneid-backup run URL --follow; see docs/backup.md"},
+    [WARNING_BACKUP_STALE] =
+        {"backup_stale", "a restore would lose all changes since ",
+         "start oneid-backup run again; if it runs, its log says why it waits"},
+    [WARNING_BACKUP_BEGAN_ANEW] =
+        {"backup_began_anew", "the backup's URL has a new archive, which lacks the backups up to ",
+         "if a disk is not mounted there: stop the backup, delete the new archive, mount the disk, "
+         "and start the backup; else this warning ends in 7 days"},
+    [WARNING_BACKUP_DELETION_FAILS] =
+        {"backup_deletion_fails",
+         "old backups are not being deleted, so the archive grows and keeps ",
+         "see \"cannot delete old backups\" in the log of oneid-backup, and let it delete in its "
+         "store; it also waits while a shard is down or its copies are unfinished"},
     [WARNING_SHARD_LARGE] = {"shard_large", "these shards have grown large enough to split: ", ""},
     [WARNING_ZONE_SHARED] = {
         "zone_shared",
@@ -60,6 +74,7 @@ void warnings_note(const struct cluster_status *v, struct findings *f)
         warning_add(f, WARNING_REHEARSAL, bytes_of_str("it is a rehearsal"));
     health_warn_of_sources(v, f);
     health_warn_of_keys(v, f);
+    health_warn_of_backups(v, f);
     health_warn_of_layout(v, f);
 }
 

@@ -63,6 +63,27 @@ groups:
         annotations:
           summary: "the newest backup is {{ $value | humanizeDuration }} old"
           action: "oneid-backup run; see why the last one failed"
+      - alert: OneidNoBackup
+        expr: max(oneid_shard_needs_backup) == 1 unless max(oneid_shard_restorable_timestamp_seconds) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "the cluster has no backup yet, or none since its restore"
+          action: "oneid-backup run URL --follow"
+      - alert: OneidBackupBeganAnew
+        expr: max(oneid_shard_backup_began_anew) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the backup's URL has a new archive, which lacks the earlier backups"
+          action: "see whether the backup's disk is mounted"
+      - alert: OneidBackupDeletionFails
+        expr: max(oneid_shard_backup_deletion_fails) == 1
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "old backups are not being deleted, so erased people stay in the archive"
+          action: "see the log of oneid-backup, and let it delete in its store"
       - alert: OneidDiskNearlyFull
         expr: oneid_node_disk_free_bytes / oneid_node_disk_bytes < 0.1
         for: 5m

@@ -2,6 +2,8 @@
 
 #include "node_status.h"
 
+#include <cluster/generation.h>
+#include <cluster/rules.h>
 #include <net/security.h>
 
 #include <stdio.h>
@@ -71,6 +73,12 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
     X("oneid_shard_restorable_timestamp_seconds", GAUGE,                                           \
       "Newest time that a backup restores; 0: none", x->st.restorable_ms / 1000)                   \
     X("oneid_shard_is_followed", GAUGE, "1: that backup follows the log", x->st.is_followed)       \
+    X("oneid_shard_needs_backup", GAUGE, "1: the cluster can have a backup, and should",           \
+      x->needs_backup)                                                                             \
+    X("oneid_shard_backup_began_anew", GAUGE, "1: a new archive has taken the place of another",   \
+      x->st.replaced_backup_ms != 0)                                                               \
+    X("oneid_shard_backup_deletion_fails", GAUGE, "1: old backups are not being deleted",          \
+      x->st.backup_deletion_fails)                                                                 \
     X("oneid_shard_live_voters", GAUGE, "Voting replicas that answer, at the leader",              \
       x->st.is_leader ? metric_read(&x->f->live_voters) : 0)                                       \
     X("oneid_shard_voters", GAUGE, "Voting replicas, up or down, at the leader", x->voters)        \
@@ -82,7 +90,7 @@ struct sample {
     struct shard_report report; /* `st` points into it */
     const struct shard_metrics *f;
     uint64_t voters;
-    bool is_moving;
+    bool is_moving, needs_backup;
     char labels[24];
 };
 
@@ -160,6 +168,7 @@ static bool take(struct board *b, shard_id shard, msec_t now, struct sample *x)
     const struct cluster_map *map = board_hold_map(b);
     x->is_moving = map && map->shards[shard].is_moving;
     board_release_map(map);
+    x->needs_backup = x->st.rules >= RULES_BACKUP && !epoch_is_rehearsal(atomic_load(&b->epoch));
     x->voters = 0;
     for (size_t i = 0; x->st.is_leader && i < x->st.n_members; i++)
         x->voters += x->report.members[i].role == ONEID__V1__STATUS_ROLE__STATUS_VOTER;

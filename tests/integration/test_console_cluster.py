@@ -35,7 +35,8 @@ class ClusterPageTest(browser.ConsoleTest):
         b.see("All is well", "3 of 3 up")
         b.wait(lambda: "Degraded" not in b.text(), "all shards are whole")
         c.wait(lambda: c.json("check", "--quick", check=False)["ok"], "oneidctl agrees")
-        self.assertNotIn("Warning", b.text())
+        b.see("There is no backup")
+        self.assertEqual(b.text().count("Warning"), 1)
 
         b.resize(browser.PHONE)
         b.wait(lambda: b.script("return document.documentElement.scrollWidth <= innerWidth"), "it fits a phone")

@@ -28,7 +28,7 @@ class OverviewTest(browser.ConsoleTest):
         c = self.cluster
         browser.add_account(c, "shy", "agent", "--mask", "channels,event:order,level")
         b = self.browser("admin")
-        b.see("Welcome to oneid", "All is well")
+        b.see("Welcome to oneid", "1 warning")  # it has no backup
         self.assertTrue(b.find("a", "Import a file").get_attribute("href").endswith("#/data/import"))
 
         c.events([event(10, "shop", {"member": f"old{i}"}) for i in range(4)] +
@@ -56,7 +56,7 @@ class OverviewTest(browser.ConsoleTest):
         self.expect(b, "section", "Levels", "black 00% gold 19.1% silver 436.4% No level yet 654.5%")
         self.expect(b, "section", "Largest audiences", "everybody 11100% 银卡以上 545.5%")
         self.assertTrue(b.find("a", "everybody").get_attribute("href").endswith("#/audiences/saved/everybody"))
-        self.assertTrue(b.find("a", "All is well").get_attribute("href").endswith("#/cluster"))
+        self.assertTrue(b.find("a", "1 warning").get_attribute("href").endswith("#/cluster"))
         b.resize(browser.PHONE)
         b.wait(lambda: b.script("return document.documentElement.scrollWidth <= innerWidth"), "it fits a phone")
         b.resize(browser.WIDE)
@@ -68,5 +68,5 @@ class OverviewTest(browser.ConsoleTest):
         self.expect(b, ".stat", "Events", "Hidden from your account")
         self.expect(b, "table", "Channels", "All channels 12100%")
         b.settle()
-        for hidden in ("shop", "Levels", "All is well"):
+        for hidden in ("shop", "Levels", "1 warning"):
             self.assertNotIn(hidden, b.text())

@@ -46,7 +46,9 @@ class ClusterRoutesTest(unittest.TestCase):
 
     def test_a_cluster_that_is_well(self):
         c, api = self.cluster, self.api
-        self.assertEqual(self.finds(), {"ok": True, "cluster": [], "warnings": []})
+        well = self.finds()
+        self.assertEqual([w["warning"] for w in well.pop("warnings")], ["no_backup"])
+        self.assertEqual(well, {"ok": True, "cluster": []})
         c.events([{"ids": {"member": f"m{i}"}} for i in range(40)])
         api.get("/v1/profiles/member:m1")
         api.get("/v1/profiles/member:nobody", status=404)

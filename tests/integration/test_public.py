@@ -295,7 +295,7 @@ class ConfigurationTest(SourceTest):
         c = self.cluster
 
         def warnings():
-            return c.json("check", "--quick")["warnings"]
+            return [w for w in c.json("check", "--quick")["warnings"] if w["warning"] == "source_not_public"]
 
         self.make_anna()
         for key in WEB, KEY:

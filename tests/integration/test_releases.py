@@ -35,6 +35,11 @@ class ComparisonTest(unittest.TestCase):
                        {"list": [{"ok": 1}]}, {"list": [{"ok": True}] * 2}, {"traits": {"city": "Wuhan", "name": "x"}}):
             self.assertEqual(len(found(answer | change)), 1, change)
 
+    def test_a_warning_may_be_added_but_not_lost(self):
+        old, new = {"warning": "key_unused"}, {"warning": "no_backup"}
+        self.assertEqual(list(answers.differences({"warnings": [old]}, {"warnings": [new, old]})), [])
+        self.assertEqual(len(list(answers.differences({"warnings": [old]}, {"warnings": [new]}))), 1)
+
 
 class EachRelease:
     release = None

@@ -102,6 +102,30 @@ tests:
       - {expr: *firing, eval_time: 61h, exp_samples: []}
       - {expr: *firing, eval_time: 63h, exp_samples: [{labels: '{alertname="OneidBackupOld"}', value: 1}]}
 
+  - name: the first backup comes after two hours, and a restore an hour later
+    interval: 1m
+    input_series:
+      - {series: 'oneid_shard_needs_backup{instance="a",shard="0"}', values: 1x260}
+      - {series: 'oneid_shard_restorable_timestamp_seconds{instance="a",shard="0"}', values: 0x119 7200x59 0x80}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 59m, exp_samples: []}
+      - {expr: *firing, eval_time: 62m, exp_samples: [{labels: '{alertname="OneidNoBackup"}', value: 1}]}
+      - {expr: *firing, eval_time: 122m, exp_samples: []}
+      - {expr: *firing, eval_time: 245m, exp_samples: [{labels: '{alertname="OneidNoBackup"}', value: 1}]}
+
+  - name: a rehearsal has no backup; an archive begins anew, and later a deletion fails for an hour
+    interval: 1m
+    input_series:
+      - {series: 'oneid_shard_needs_backup{instance="a",shard="0"}', values: 0x120}
+      - {series: 'oneid_shard_restorable_timestamp_seconds{instance="a",shard="0"}', values: 0x120}
+      - {series: 'oneid_shard_backup_began_anew{instance="a",shard="0"}', values: 1x19 0x100}
+      - {series: 'oneid_shard_backup_deletion_fails{instance="a",shard="0"}', values: 0x29 1x59 0x30}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m, exp_samples: [{labels: '{alertname="OneidBackupBeganAnew"}', value: 1}]}
+      - {expr: *firing, eval_time: 55m, exp_samples: []}
+      - {expr: *firing, eval_time: 65m, exp_samples: [{labels: '{alertname="OneidBackupDeletionFails"}', value: 1}]}
+      - {expr: *firing, eval_time: 100m, exp_samples: []}
+
   - name: a shard gets more replicas, slowly; then the copy stands still
     interval: 1m
     input_series:

@@ -184,7 +184,10 @@ def ask(c, question):
 
 
 def differences(recorded, answer, path=""):
-    """Yields a line for each missing key and each changed value. Added keys pass."""
+    """Yields a line for each missing key and each changed value. Added keys and added warnings pass."""
+    if path.endswith(".warnings") and isinstance(recorded, list) and isinstance(answer, list):
+        known = [w.get("warning") for w in recorded]
+        answer = [w for w in answer if w.get("warning") in known]
     if isinstance(recorded, dict) and isinstance(answer, dict):
         for key, value in recorded.items():
             if key in answer:

@@ -152,6 +152,8 @@ struct oneid_replica {
     bool is_pruning;              /* it still has rows of the other side of a split */
     bool has_foreign_bytes;       /* its files may have such rows */
     bool awaits_listings;         /* at the leader: a split of the shard waits for open listings */
+    int64_t replaced_backup_ms;   /* an archive began anew: the newest time of the one before it */
+    bool backup_deletion_fails;   /* an archive's old backups are not being deleted */
 };
 
 /* A copy of a state that is on its way to a replica. */

@@ -3,6 +3,11 @@
 #include <cluster/generation.h>
 #include <profiles/split.h>
 
+enum {
+    GIVEN_UP_MS = 26 * 3600000, /* an archive that is silent for so much longer than another */
+    PUT_OFF_MS = 12 * 3600000   /* a prune that has been due for so long counts as failed */
+};
+
 /* A restored state has the marks of the cluster that it came from. */
 static size_t count_valid(const struct group *g, const struct machine_archives *all)
 {
@@ -61,4 +66,23 @@ struct machine_archive archives_newest(const struct group *g, const struct state
             newest = all->list[i];
     }
     return newest;
+}
+
+struct archives_troubles archives_troubles(const struct group *g, const struct state *s)
+{
+    const struct machine_archives *all = machine_archives(s->machine);
+    const struct machine_archive *end = all->list + count_valid(g, all);
+    struct archives_troubles found = {0};
+    msec_t last_ms = 0;
+    for (const struct machine_archive *a = all->list; a < end; a++)
+        last_ms = a->heard_ms > last_ms ? a->heard_ms : last_ms;
+    for (const struct machine_archive *a = all->list; a < end; a++) {
+        if (last_ms - a->heard_ms >= GIVEN_UP_MS)
+            continue;
+        msec_t replaced_ms = machine_archive_replaced_ms(all, a);
+        found.replaced_ms = replaced_ms > found.replaced_ms ? replaced_ms : found.replaced_ms;
+        found.deletion_fails |=
+            a->has_failed || (a->due_ms != 0 && a->heard_ms - a->due_ms >= PUT_OFF_MS);
+    }
+    return found;
 }

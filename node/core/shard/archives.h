@@ -26,4 +26,11 @@ uint64_t archives_forked_at(const struct group *g, const struct state *s);
 /* The archive that restores the newest time; zeros if there is none. */
 struct machine_archive archives_newest(const struct group *g, const struct state *s);
 
+/* Of the archives in use, as in status.proto. */
+struct archives_troubles {
+    msec_t replaced_ms;
+    bool deletion_fails;
+};
+struct archives_troubles archives_troubles(const struct group *g, const struct state *s);
+
 #endif

@@ -73,6 +73,9 @@ static void describe_state(struct report *r, struct state *s)
     struct machine_archive newest = archives_newest(r->group, s);
     out->restorable_ms = newest.restorable_ms;
     out->is_followed = newest.is_following;
+    struct archives_troubles troubles = archives_troubles(r->group, s);
+    out->replaced_backup_ms = troubles.replaced_ms;
+    out->backup_deletion_fails = troubles.deletion_fails;
     memcpy(r->marks, s->marks, sizeof r->marks);
     describe_split(r, s);
     count_stuck(r, s);
@@ -178,6 +181,14 @@ static void put(struct report *r, const struct state_mark *marks, struct shard_r
     turn_due_at_tick(g->turn, g->turn->now + IDLE_MS);
 }
 
+static bool has_backup_news(const struct report *r, const struct state *s)
+{
+    struct archives_troubles troubles = archives_troubles(r->group, s);
+    return r->status.restorable_ms != archives_newest(r->group, s).restorable_ms ||
+           r->status.replaced_backup_ms != troubles.replaced_ms ||
+           (r->status.backup_deletion_fails != 0) != troubles.deletion_fails;
+}
+
 /* A client that has its erase acknowledged asks next whether the files are clean. Likewise
  * after an upgrade or a backup. */
 static bool has_news(const struct report *r, const struct state *s)
@@ -186,8 +197,7 @@ static bool has_news(const struct report *r, const struct state *s)
            (s && (r->status.erasures != machine_erasures(s->machine) ||
                   (r->status.n_slots != machine_split(s->machine)->range.n &&
                    !r->applier->mirror.is_on) ||
-                  r->status.restorable_ms != archives_newest(r->group, s).restorable_ms ||
-                  r->status.rules != machine_rules(s->machine)));
+                  has_backup_news(r, s) || r->status.rules != machine_rules(s->machine)));
 }
 
 void report_step(struct report *r)

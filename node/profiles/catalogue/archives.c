@@ -2,14 +2,15 @@
  *
  * Row 'A': u8 version, varint generation, zigzag first_ms, u8 has_forgotten, then for each archive
  * u64 id, u64 writer, varint index, zigzag restorable_ms, zigzag heard_ms, varint lease_ms, u8
- * flags. */
+ * flags. Version 2 adds to each: u64 place, zigzag began_ms, zigzag due_ms. */
 #include "machine_internal.h"
 
 #include <cluster/rules.h>
 #include <oneid/v1/cluster.pb-c.h>
 #include <proto/generated.h>
 
-enum { ROW_VERSION = 1, IS_HOLDING = 1, IS_FOLLOWING = 2 };
+enum { ROW_VERSION = 2, IS_HOLDING = 1, IS_FOLLOWING = 2, HAS_FAILED = 4 };
+enum { REPLACED_DAYS = 7 }; /* for so long, an archive that began anew is news */
 
 static const char ROW_KEY[] = "A";
 
@@ -17,8 +18,9 @@ static void put_row(struct machine *m)
 {
     const struct machine_archives *all = &m->archives;
     struct buf *row = &m->row;
+    uint8_t version = machine_rules(m) >= RULES_OPERATIONS ? ROW_VERSION : 1;
     buf_reset(row);
-    buf_put_u8(row, ROW_VERSION);
+    buf_put_u8(row, version);
     buf_put_varint(row, all->generation);
     buf_put_zigzag(row, all->first_ms);
     buf_put_u8(row, all->has_forgotten);
@@ -29,12 +31,18 @@ static void put_row(struct machine *m)
         buf_put_zigzag(row, a->restorable_ms);
         buf_put_zigzag(row, a->heard_ms);
         buf_put_varint(row, a->lease_ms);
-        buf_put_u8(row, (a->is_holding ? IS_HOLDING : 0) | (a->is_following ? IS_FOLLOWING : 0));
+        buf_put_u8(row, (a->is_holding ? IS_HOLDING : 0) | (a->is_following ? IS_FOLLOWING : 0) |
+                            (a->has_failed ? HAS_FAILED : 0));
+        if (version == 1)
+            continue;
+        buf_put_u64(row, a->place);
+        buf_put_zigzag(row, a->began_ms);
+        buf_put_zigzag(row, a->due_ms);
     }
     store_put(m->o.store, bytes_of_str(ROW_KEY), buf_bytes(row));
 }
 
-static void take_archive(struct reader *r, struct machine_archive *a)
+static void take_archive(struct reader *r, uint8_t version, struct machine_archive *a)
 {
     a->id = reader_u64(r);
     a->writer = reader_u64(r);
@@ -45,6 +53,10 @@ static void take_archive(struct reader *r, struct machine_archive *a)
     uint8_t flags = reader_u8(r);
     a->is_holding = flags & IS_HOLDING;
     a->is_following = flags & IS_FOLLOWING;
+    a->has_failed = flags & HAS_FAILED;
+    a->place = version > 1 ? reader_u64(r) : 0;
+    a->began_ms = version > 1 ? reader_zigzag(r) : 0;
+    a->due_ms = version > 1 ? reader_zigzag(r) : 0;
 }
 
 void archives_load(struct machine *m)
@@ -60,8 +72,8 @@ void archives_load(struct machine *m)
     all->first_ms = reader_zigzag(&r);
     all->has_forgotten = reader_u8(&r) != 0;
     while (r.ok && reader_left(&r) > 0 && all->n < ARCHIVES_MAX)
-        take_archive(&r, &all->list[all->n++]);
-    if (!r.ok || reader_left(&r) > 0 || version != ROW_VERSION)
+        take_archive(&r, version, &all->list[all->n++]);
+    if (!r.ok || reader_left(&r) > 0 || version == 0)
         machine_damaged(m, "marks of archives");
 }
 
@@ -79,6 +91,23 @@ void archives_inherit(struct machine *m)
 const struct machine_archives *machine_archives(const struct machine *m)
 {
     return &m->archives;
+}
+
+msec_t machine_archive_replaced_ms(const struct machine_archives *all,
+                                   const struct machine_archive *a)
+{
+    msec_t newest_ms = 0;
+    for (const struct machine_archive *o = all->list; a->place && o < all->list + all->n; o++) {
+        if (o == a || o->place != a->place)
+            continue;
+        if (o->heard_ms > a->heard_ms) /* the place is that one's */
+            return 0;
+        if (o->began_ms < a->began_ms && o->restorable_ms > newest_ms &&
+            (a->heard_ms - o->heard_ms < REPLACED_DAYS * (msec_t)MSEC_PER_DAY ||
+             a->heard_ms - a->began_ms < REPLACED_DAYS * (msec_t)MSEC_PER_DAY))
+            newest_ms = o->restorable_ms;
+    }
+    return newest_ms;
 }
 
 static struct machine_archive *find(struct machine_archives *all,
@@ -106,7 +135,24 @@ static struct machine_archive *add(struct machine *m, const Oneid__V1__ArchiveMa
             place = all->list[i].heard_ms < place->heard_ms ? &all->list[i] : place;
     }
     *place = (struct machine_archive){.id = mark->archive, .writer = mark->writer};
+    if (machine_rules(m) >= RULES_OPERATIONS)
+        place->began_ms = m->clock;
     return place;
+}
+
+static void take_troubles(const struct machine *m, struct machine_archive *a,
+                          const Oneid__V1__ArchiveMark *mark)
+{
+    bool has_failed = mark->prune == ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_FAILED;
+    if (mark->place != 0)
+        a->place = mark->place;
+    if (mark->prune == ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_DONE) {
+        a->due_ms = 0;
+        a->has_failed = false;
+    } else if (has_failed || mark->prune == ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_DUE) {
+        a->due_ms = a->due_ms ? a->due_ms : m->clock;
+        a->has_failed |= has_failed;
+    }
 }
 
 static void take_mark(struct machine *m, struct machine_archive *a,
@@ -120,6 +166,8 @@ static void take_mark(struct machine *m, struct machine_archive *a,
     a->lease_ms = mark->lease_ms;
     a->is_holding = mark->is_holding;
     a->is_following = mark->is_following;
+    if (machine_rules(m) >= RULES_OPERATIONS)
+        take_troubles(m, a, mark);
     put_row(m);
 }
 
@@ -141,6 +189,7 @@ static void answer(struct machine *m, const struct machine_archive *a, struct ar
         mark.is_holding = a->is_holding;
         mark.is_following = a->is_following;
         marked.mark = &mark;
+        marked.replaced_ms = machine_archive_replaced_ms(&m->archives, a);
     }
     buf_reset(&m->row);
     generated_pack(&marked.base, &m->row);

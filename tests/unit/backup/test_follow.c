@@ -22,7 +22,7 @@ static struct world {
     bool has_gap;             /* behind it */
     unsigned n_rounds, n_gaps, n_bases, n_prunes, n_from_leaders;
     size_t largest_round;
-    enum error_code store_error;
+    enum error_code store_error, prune_error;
     bool is_full;           /* until a prune */
     unsigned silent_shards; /* a bit for each one whose answers to pulls get lost */
     bool loses_marks;       /* those to marks too */
@@ -141,6 +141,8 @@ static void perform(struct follow_job *job)
         (void)copy(job);
     } else if (job->kind == FOLLOW_PUT_BASE) {
         put_base(job->base);
+    } else if (w.prune_error != ERR_OK) {
+        (void)error_set(&job->error, w.prune_error, "the key may not delete");
     } else {
         bool needs_room = w.is_full || w.failing_source != 0;
         assert_true(job->since_ms + MSEC_PER_DAY <=
@@ -443,6 +445,49 @@ static void test_nothing_is_pruned_while_a_shard_is_down(void **state)
     assert_int_equal(w.n_prunes, 2);
 }
 
+static bool deletion_fails(void)
+{
+    run(1000);
+    return rig_status(1, 0).backup_deletion_fails;
+}
+
+static void test_a_failed_prune_is_known_until_one_succeeds(void **state)
+{
+    (void)state;
+    open_world(1 << 30);
+    w.prune_error = ERR_DENIED;
+    assert_int_equal(run_to_end(start(0, false)), ERR_DENIED);
+    assert_true(deletion_fails());
+    w.store_error = ERR_UNAVAILABLE; /* so the next archiver does not get as far as a prune */
+    struct follow *f = start(0, true);
+    assert_true(deletion_fails());
+    w.store_error = ERR_OK;
+    run(5000);
+    assert_true(deletion_fails());
+    assert_int_equal(follow_get_status(f).delay.code, ERR_DENIED);
+    w.prune_error = ERR_OK;
+    rig.now += 600000;
+    run(12000);
+    assert_false(deletion_fails());
+    assert_int_equal(follow_get_status(f).delay.code, ERR_OK);
+}
+
+static void test_a_prune_that_is_put_off_for_half_a_day_counts_as_failed(void **state)
+{
+    (void)state;
+    open_world(1 << 30);
+    w.store_error = ERR_UNAVAILABLE;
+    for (int hours = 0; hours <= 14; hours += 7) {
+        (void)start(0, true);
+        run(12000);
+        assert_int_equal(deletion_fails(), hours > 12);
+        rig.now += (msec_t)7 * 3600000;
+    }
+    w.store_error = ERR_OK;
+    run(12000);
+    assert_false(deletion_fails());
+}
+
 static void test_a_lease_ends_while_the_clocks_of_the_shards_are_ahead(void **state)
 {
     (void)state;
@@ -575,6 +620,8 @@ int main(void)
         IN_WORLD(test_a_backlog_leaves_room_for_a_shard_that_answers_late),
         IN_WORLD(test_a_full_store_is_pruned),
         IN_WORLD(test_nothing_is_pruned_while_a_shard_is_down),
+        IN_WORLD(test_a_failed_prune_is_known_until_one_succeeds),
+        IN_WORLD(test_a_prune_that_is_put_off_for_half_a_day_counts_as_failed),
         IN_WORLD(test_a_lease_ends_while_the_clocks_of_the_shards_are_ahead),
         IN_WORLD(test_a_gap_is_not_restorable_and_brings_new_copies),
         IN_WORLD(test_a_second_writer_is_refused_and_a_replaced_one_gives_up),

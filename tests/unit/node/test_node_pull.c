@@ -228,6 +228,55 @@ static void test_a_shard_takes_marks_from_one_writer_and_moves_its_clock(void **
     assert_int_equal(rig_status(3, 0).restorable_ms, 7);
 }
 
+/* All archives are at one place. Returns the newest time of the one that this has replaced. */
+static msec_t mark_in_place(uint64_t archive, Oneid__V1__ArchivePrune prune)
+{
+    rig_run(10);
+    return mark((Oneid__V1__ArchiveMark){.archive = archive,
+                                         .writer = 1,
+                                         .is_claim = true,
+                                         .restorable_ms = (msec_t)archive,
+                                         .place = 77,
+                                         .prune = prune})
+        ->replaced_ms;
+}
+
+static void test_troubles_of_archives_need_rules_15(void **state)
+{
+    (void)state;
+    struct bytes row;
+    rig_open_with_rules(1, 3, 1, RULES_OPERATIONS - 1);
+    (void)mark_in_place(5, ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_FAILED);
+    assert_int_equal(mark_in_place(6, ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_FAILED), 0);
+    assert_false(rig_status(1, 0).backup_deletion_fails);
+    assert_true(store_get(rig.nodes[1].states[0]->store, bytes_of_str("A"), &row));
+    assert_int_equal(row.data[0], 1);
+}
+
+static void pass_hours(msec_t hours)
+{
+    rig.now += hours * 3600000;
+    rig_run(12000);
+}
+
+static void test_a_new_archive_is_news_for_a_week_and_the_old_one_is_given_up(void **state)
+{
+    (void)state;
+    const Oneid__V1__ArchivePrune done = ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_DONE;
+    open_cluster(1, 1 << 20);
+    assert_int_equal(mark_in_place(5, ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_FAILED), 0);
+    assert_int_equal(mark_in_place(6, done), 5);
+    assert_true(rig_status(1, 0).backup_deletion_fails && rig_status(1, 0).replaced_backup_ms == 5);
+    pass_hours(27);
+    assert_int_equal(mark_in_place(6, done), 5);
+    assert_false(rig_status(1, 0).backup_deletion_fails);
+    pass_hours((msec_t)6 * 24);
+    assert_int_equal(mark_in_place(6, done), 0);
+    assert_int_equal(mark_in_place(5, done), 0);
+    assert_int_equal(rig_status(1, 0).replaced_backup_ms, 0);
+    assert_int_equal(mark_in_place(6, done), 5); /* the disk is missing once more */
+}
+
 static void test_marks_do_not_drive_the_clock_ahead(void **state)
 {
     (void)state;
@@ -358,6 +407,8 @@ int main(void)
         IN_RIG(test_entries_on_the_disk_come_by_a_job_while_the_shard_serves),
         IN_RIG(test_a_mark_needs_rules_10_and_the_leader),
         IN_RIG(test_a_shard_takes_marks_from_one_writer_and_moves_its_clock),
+        IN_RIG(test_troubles_of_archives_need_rules_15),
+        IN_RIG(test_a_new_archive_is_news_for_a_week_and_the_old_one_is_given_up),
         IN_RIG(test_marks_do_not_drive_the_clock_ahead),
         IN_RIG(test_marks_are_stored_and_the_oldest_makes_room),
         IN_RIG(test_marks_of_another_generation_are_void),

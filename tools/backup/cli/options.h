@@ -26,6 +26,8 @@ struct options {
     bool is_resharded;       /* --shards, which agrees with the cluster file */
     atomic_bool *is_stopped; /* set by SIGINT and SIGTERM */
     struct log *log;
+    void (*on_retry)(void *context, const struct error *why); /* as in archive_options */
+    void *context;
     struct cluster_config *owned_config;
     char default_key[PATH_MAX];
 };
@@ -58,6 +60,8 @@ static inline enum error_code options_open_archive(const struct options *o, bool
     struct archive_options a = {.url = o->target,
                                 .cluster = o->config->name,
                                 .key_file = o->archive_key,
+                                .on_retry = o->on_retry,
+                                .context = o->context,
                                 .is_plain = o->is_plain,
                                 .may_write = may_write,
                                 .bytes_per_second = may_write ? o->rate : 0,

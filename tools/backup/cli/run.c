@@ -9,41 +9,93 @@
 #include <follow/archiver.h>
 
 #include <poll.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 
-enum { NOTIFY_MS = 10000, AGAIN_MS = 1000, NICE = 5 };
+enum { SHOWN_MS = 10000, AGAIN_MS = 1000, NICE = 5, STATE_SIZE = 256 };
 
 struct run {
     const struct options *o;
     struct nodes nodes;
     struct cluster_map map;
     atomic_bool ends_archive;
-    msec_t notified_ms; /* 0: not ready yet */
-    msec_t restorable_ms;
+    bool is_following, has_warned; /* the log has said so */
+    msec_t shown_ms;               /* the restorable time, in steps of SHOWN_MS */
+
+    pthread_mutex_t lock; /* of the rest: the store's calls have threads of their own */
+    char state[STATE_SIZE], told[STATE_SIZE];
+    struct error retry; /* why a call to the store is being repeated; code 0: none is */
 };
 
-static void tell_manager(struct run *r, const struct follow_status *status)
+/* The start is complete at once, so that the manager shows a cause and no time-out. */
+static void tell_manager(struct run *r)
 {
-    char text[80];
-    msec_t now = clock_mono_ms();
-    bool is_news = r->notified_ms == 0 || (r->restorable_ms == 0 && status->restorable_ms != 0);
-    if (!status->is_ready || (!is_news && now - r->notified_ms < NOTIFY_MS))
-        return;
-    if (r->notified_ms == 0 && r->o->is_following)
+    char text[STATE_SIZE];
+    (void)snprintf(text, sizeof text, "%s", r->state);
+    if (r->retry.code != ERR_OK)
+        (void)snprintf(text, sizeof text, "the store fails: %.200s", r->retry.msg);
+    if (strcmp(text, r->told) != 0)
+        notify_send(r->o->log, true, text);
+    memcpy(r->told, text, sizeof text);
+}
+
+static void set_state(struct run *r, const char *text)
+{
+    (void)pthread_mutex_lock(&r->lock);
+    (void)snprintf(r->state, sizeof r->state, "%s", text);
+    tell_manager(r);
+    (void)pthread_mutex_unlock(&r->lock);
+}
+
+/* The end of a call is no news: the next state tells how it ended. */
+static void on_retry(void *run, const struct error *why)
+{
+    struct run *r = run;
+    (void)pthread_mutex_lock(&r->lock);
+    r->retry = why ? *why : (struct error){0};
+    if (why)
+        tell_manager(r);
+    (void)pthread_mutex_unlock(&r->lock);
+}
+
+static void log_news(struct run *r, const struct follow_status *status)
+{
+    if (status->is_ready && !r->is_following && r->o->is_following)
         log_event(r->o->log, LOG_LEVEL_INFO, "following", "shards=%u", r->map.n_shards);
-    r->notified_ms = now;
-    r->restorable_ms = status->restorable_ms;
-    (void)snprintf(text, sizeof text, "restorable to %s",
-                   iso_time_stamp(status->restorable_ms, ISO_SECONDS).text);
-    notify_send(r->o->log, true, status->restorable_ms ? text : "taking the first copies");
+    r->is_following |= status->is_ready;
+    if (status->replaced_ms != 0 && !r->has_warned)
+        log_event(r->o->log, LOG_LEVEL_WARN, "archive_began_anew",
+                  "text=\"this URL had another archive, with the backups up to %s: see whether its "
+                  "disk is mounted\"",
+                  iso_time_stamp(status->replaced_ms, ISO_SECONDS).text);
+    r->has_warned |= status->replaced_ms != 0;
+}
+
+static void describe(struct run *r, const struct follow_status *status)
+{
+    char text[STATE_SIZE];
+    const char *anew = status->replaced_ms ? "; the archive began anew: is its disk mounted?" : "";
+    if (llabs(status->restorable_ms - r->shown_ms) >= SHOWN_MS)
+        r->shown_ms = status->restorable_ms;
+    if (status->delay.code != ERR_OK)
+        (void)snprintf(text, sizeof text, "%s", status->delay.msg);
+    else if (r->shown_ms)
+        (void)snprintf(text, sizeof text, "restorable to %s%s",
+                       iso_time_stamp(r->shown_ms, ISO_SECONDS).text, anew);
+    else
+        (void)snprintf(text, sizeof text, "%s%s",
+                       status->is_ready ? "taking the first copies" : "waiting for the shards",
+                       anew);
+    set_state(r, text);
 }
 
 static void show(void *run, const struct follow_status *status, shard_id shard,
                  const struct copy_progress *copying)
 {
     struct run *r = run;
-    tell_manager(r, status);
+    log_news(r, status);
+    describe(r, status);
     if (copying)
         copying_show(&r->map, shard, copying);
     else
@@ -72,7 +124,7 @@ static enum error_code await_both(struct run *r, struct error *err)
         if (is_first)
             log_event(r->o->log, LOG_LEVEL_WARN, "backup_delayed", "code=%s text=\"%s\"",
                       error_name(rc), err->msg);
-        notify_send(r->o->log, true, err->msg);
+        set_state(r, err->msg);
         (void)poll(NULL, 0, AGAIN_MS);
     }
 }
@@ -112,6 +164,7 @@ static enum error_code back_up(struct run *r, struct error *err)
     struct archiver_options archiver = {.follow = {.map = &r->map,
                                                    .config = o->config,
                                                    .archive = archive_id(archive),
+                                                   .place = archive_place(archive),
                                                    .is_following = o->is_following,
                                                    .every_ms = o->every_ms,
                                                    .copy_every_ms = o->copy_every_ms,
@@ -139,11 +192,19 @@ enum error_code run_command(const struct options *o, struct error *err)
     if (rc != ERR_OK)
         return rc;
     struct run *r = zalloc_or_abort(sizeof *r);
-    r->o = o;
+    struct options own = *o;
+    own.on_retry = on_retry;
+    own.context = r;
+    r->o = &own;
     r->nodes.access = &access;
+    (void)pthread_mutex_init(&r->lock, NULL);
+    set_state(r, "reaching the cluster and the store");
     rc = await_both(r, err);
     if (rc == ERR_OK)
         rc = back_up(r, err);
+    if (rc != ERR_OK)
+        set_state(r, err->msg);
+    (void)pthread_mutex_destroy(&r->lock);
     nodes_close(&r->nodes);
     net_close(access.net);
     free(r);

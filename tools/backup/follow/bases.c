@@ -18,6 +18,7 @@ enum {
     FAILURE_MS = 500, /* doubles with each failure in a row, ... */
     DOUBLINGS_MAX = 10,
     PRUNE_MS = 3600000,
+    PRUNE_AGAIN_MS = 600000, /* after a failure */
     CLOCKS_APART_MS = 120000 /* a run that does not follow waits no longer for its cut */
 };
 
@@ -235,12 +236,21 @@ static void on_pruned(struct follow *f)
 {
     struct bases *b = &f->bases;
     b->needs_room = false;
-    b->prune_ms = f->now + PRUNE_MS;
+    b->prune_ms = f->now + (f->prune_error.code != ERR_OK ? PRUNE_AGAIN_MS : PRUNE_MS);
     if (b->phase != BASES_PRUNING)
         return;
     b->phase = BASES_IDLE;
     if (!f->o.is_following)
         follow_finish(f);
+}
+
+Oneid__V1__ArchivePrune bases_prune_state(const struct follow *f)
+{
+    if (f->prune_error.code != ERR_OK)
+        return ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_FAILED;
+    return f->o.keep_ms != 0 && f->now >= f->bases.prune_ms
+               ? ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_DUE
+               : ONEID__V1__ARCHIVE_PRUNE__ARCHIVE_PRUNE_DONE;
 }
 
 bool bases_make_room(struct follow *f)

@@ -184,7 +184,7 @@ struct follow_job *follow_queue(struct follow *f, enum follow_job_kind kind)
     f->lanes[lane] = LANE_QUEUED;
     job->kind = kind;
     job->lane = lane;
-    job->is_void = false;
+    job->is_void = job->is_put_off = false;
     job->error = (struct error){0};
     return job;
 }
@@ -235,6 +235,19 @@ static void note_failed_job(struct follow *f, const struct follow_job *job)
                   error_name(err.code), err.msg);
 }
 
+/* A prune's failure stays while other jobs succeed. The shards hear of a change at once. */
+static void note_outcome(struct follow *f, const struct follow_job *job)
+{
+    struct error *last = job->kind == FOLLOW_PRUNE ? &f->prune_error : &f->delays[job->lane];
+    if (job->error.code == ERR_CANCELLED || job->is_put_off)
+        return;
+    *last = job->error;
+    if (last->code != ERR_OK)
+        (void)error_wrap(last, "%s", JOB_TEXTS[job->kind]);
+    for (size_t i = 0; i < f->n_tails && job->kind == FOLLOW_PRUNE; i++)
+        f->tails[i].wants_mark = true;
+}
+
 void follow_job_done(struct follow *f, msec_t now, struct follow_job *job)
 {
     assert(job == &f->jobs[job->lane] && f->lanes[job->lane] == LANE_OUT);
@@ -242,6 +255,7 @@ void follow_job_done(struct follow *f, msec_t now, struct follow_job *job)
     f->lanes[job->lane] = LANE_FREE;
     if (f->phase == FOLLOW_RELEASING && job->lane == LANE_LOG)
         f->end_ms = now + RELEASING_MS;
+    note_outcome(f, job);
     if (job->error.code != ERR_OK && !job->is_void && f->phase <= FOLLOW_ENDING)
         note_failed_job(f, job);
     if (job->kind == FOLLOW_PUT_ROUND)
@@ -345,9 +359,14 @@ msec_t follow_step(struct follow *f, msec_t now)
 
 struct follow_status follow_get_status(const struct follow *f)
 {
+    const struct error *delay = f->delays[LANE_LOG].code     ? &f->delays[LANE_LOG]
+                                : f->delays[LANE_BASES].code ? &f->delays[LANE_BASES]
+                                                             : &f->prune_error;
     return (struct follow_status){.is_ready = f->phase == FOLLOW_FOLLOWING,
                                   .is_done = f->phase == FOLLOW_DONE && has_no_job(f),
                                   .restorable_ms = f->restorable_ms,
+                                  .replaced_ms = f->replaced_ms,
+                                  .delay = *delay,
                                   .error = f->error};
 }
 

@@ -130,7 +130,9 @@ struct follow {
     msec_t store_ms;       /* the log's lane pauses until then */
     struct bases bases;
     msec_t claimed_ms, newest_ms; /* the greatest clock at the claims, and of all marks */
-    msec_t restorable_ms;
+    msec_t restorable_ms, replaced_ms;
+    struct error delays[FOLLOW_LANES]; /* of each lane's last job, but for prunes */
+    struct error prune_error;          /* of the last prune */
 
     struct follow_job jobs[FOLLOW_LANES];
     enum lane_state lanes[FOLLOW_LANES];
@@ -187,6 +189,8 @@ void bases_step(struct follow *f);
 void bases_receive(struct follow *f, const struct envelope *e);
 void bases_refused(struct follow *f, const struct error *why);
 void bases_job_done(struct follow *f, struct follow_job *job);
+/* For the marks. */
+Oneid__V1__ArchivePrune bases_prune_state(const struct follow *f);
 /* The store is full. False: no prune will follow. */
 bool bases_make_room(struct follow *f);
 /* The logs continue no base any more, not even one in the making. */

@@ -152,6 +152,8 @@ void rounds_stored(struct follow *f, const struct follow_job *job)
         f->store_ms = f->now + STORE_AGAIN_MS;
         return;
     }
+    if (job->is_put_off)
+        return;
     f->has_round = false;
     for (struct tail *t = f->tails; t < f->tails + job->round.n_shards; t++) {
         t->stored = job->round.parts[t->shard].last;

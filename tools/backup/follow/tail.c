@@ -125,7 +125,9 @@ static void send_mark(struct follow *f, struct tail *t)
                                    .is_following = f->o.is_following,
                                    .lease_ms = is_last ? 0 : (uint32_t)follow_lease_ms(f),
                                    .is_claim = t->phase == TAIL_CLAIMING,
-                                   .replaces = t->rival};
+                                   .replaces = t->rival,
+                                   .place = f->o.place,
+                                   .prune = bases_prune_state(f)};
     t->is_marking = true;
     t->wants_mark = t->has_new_cycle = false;
     t->owes_pull = t->wants_pull;
@@ -174,6 +176,7 @@ static void on_marked(struct follow *f, struct tail *t, const Oneid__V1__Marked 
     } else if (is_taken) {
         t->marked_ms = f->now;
         t->marked_index = m->mark->index;
+        f->replaced_ms = t->shard == 0 ? m->replaced_ms : f->replaced_ms;
         t->forgets_from_ms = m->forgets_from_ms;
         t->phase = t->phase == TAIL_CLAIMING ? TAIL_CLAIMED : t->phase;
         if (t->phase == TAIL_CLAIMED && f->phase > FOLLOW_LOOKING)

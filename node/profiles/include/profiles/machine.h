@@ -161,10 +161,18 @@ struct machine_archives {
         msec_t restorable_ms, heard_ms;
         uint32_t lease_ms;
         bool is_holding, is_following;
+        /* From rules 15 on: */
+        uint64_t place;
+        msec_t began_ms; /* of its first mark; 0: before these rules */
+        msec_t due_ms;   /* since when a prune is due; 0: none is */
+        bool has_failed; /* its last prune */
     } list[ARCHIVES_MAX];
 };
 /* Borrowed; changes with machine_apply. */
 const struct machine_archives *machine_archives(const struct machine *m);
+/* If `a` has lately taken the place of an older archive: the newest time of that one. Else 0. */
+msec_t machine_archive_replaced_ms(const struct machine_archives *all,
+                                   const struct machine_archive *a);
 
 /* Merges in flight: MERGING and ERASING profiles of this shard. */
 uint64_t machine_in_flight(const struct machine *m);

@@ -48,6 +48,12 @@ static enum error_code copy(struct archiver *a, struct follow_job *job)
     return copy_shard(&order, &job->error);
 }
 
+static enum error_code put_round(struct archive *archive, struct follow_job *job)
+{
+    enum error_code rc = archive_prepare_round(archive, &job->round, &job->is_put_off, &job->error);
+    return rc || job->is_put_off ? rc : archive_put_round(archive, &job->round, &job->error);
+}
+
 static enum error_code perform(struct archiver *a, struct follow_job *job)
 {
     struct archive *archive = a->o->archive;
@@ -59,7 +65,7 @@ static enum error_code perform(struct archiver *a, struct follow_job *job)
         return archive_get_ends(archive, job->round.generation, job->round.n_shards, job->ends,
                                 err);
     case FOLLOW_PUT_ROUND:
-        return archive_put_round(archive, &job->round, err);
+        return put_round(archive, job);
     case FOLLOW_LIST:
         return archive_list(archive, &job->spans, &job->n_spans, err);
     case FOLLOW_COPY:

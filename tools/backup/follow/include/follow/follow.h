@@ -17,6 +17,7 @@ struct follow_options {
     const struct cluster_map *map;       /* copied: the newest that is known */
     const struct cluster_config *config; /* kept: more nodes to ask for the map; may be NULL */
     uint64_t archive;                    /* archive_id */
+    uint64_t place;                      /* archive_place */
     uint64_t seed;                       /* differs in each process */
     bool is_following;                   /* else it ends at the first cut after one base */
     msec_t every_ms, copy_every_ms;      /* between rounds, and between bases */
@@ -27,7 +28,7 @@ struct follow_options {
 /* The shell fills the fields behind "→", and `error`. */
 enum follow_job_kind {
     FOLLOW_GET_ENDS,  /* archive_get_ends: round.generation, round.n_shards → ends */
-    FOLLOW_PUT_ROUND, /* round */
+    FOLLOW_PUT_ROUND, /* round → is_put_off */
     FOLLOW_LIST,      /* archive_list → spans, n_spans; the core frees them */
     /* Fetches a state of `shard` from `node` that holds `at_least`, and stores it
      * → base->copies[shard], and base->rules if the copy's are newer. */
@@ -52,6 +53,7 @@ struct follow_job {
     node_id node;
     uint64_t at_least;
     msec_t since_ms;
+    bool is_put_off;     /* archive_prepare_round took this job; the round needs another */
     atomic_bool is_void; /* the core may set it: the result will not be used */
     struct error error;
 };
@@ -60,6 +62,8 @@ struct follow_status {
     bool is_ready;        /* it follows all logs */
     bool is_done;         /* no job is out, and nothing more will happen */
     msec_t restorable_ms; /* 0: none yet */
+    msec_t replaced_ms;   /* the newest time of an older archive at this place; 0: there was none */
+    struct error delay;   /* of a job that will be repeated; ERR_OK: none has failed */
     struct error error;   /* why it ends; ERR_OK: finished, or stopped while it followed */
 };
 
