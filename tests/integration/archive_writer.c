@@ -5,6 +5,7 @@
  *   generation:G       of the next steps
  *   base:INDEX:FILE    the file is the copy, at this index; its id is the clock
  *   log:FIRST:LAST     one round for each entry
+ *   round:FIRST:LAST   one round for all
  *   prune:INDEX
  *   read:INDEX:FILE    fetches that base into the file, and prints the index where its log ends
  *   verify:0           prints the numbers of rounds and of damaged objects */
@@ -33,14 +34,29 @@ static enum error_code put_base(struct archive *a, uint64_t index, const char *p
     return rc ? rc : archive_put_base(a, &b, err);
 }
 
+static enum error_code put_round(struct archive *a, uint64_t first, uint64_t last,
+                                 struct error *err)
+{
+    struct buf entries = {0};
+    for (uint64_t i = first; i <= last; i++)
+        buf_put_bytes(&entries, bytes_of_str("entry"));
+    struct archive_part part = {
+        .first = first, .last = point_at(last), .entries = buf_bytes(&entries)};
+    struct archive_round round = {.generation = generation, .n_shards = 1, .parts = &part};
+    enum error_code rc = ERR_OK;
+    for (bool is_put_off = true; !rc && is_put_off;)
+        rc = archive_prepare_round(a, &round, &is_put_off, err);
+    if (!rc)
+        rc = archive_put_round(a, &round, err);
+    buf_free(&entries);
+    return rc;
+}
+
 static enum error_code put_log(struct archive *a, uint64_t first, uint64_t last, struct error *err)
 {
     enum error_code rc = ERR_OK;
-    for (uint64_t i = first; !rc && i <= last; i++) {
-        struct archive_part part = {
-            .first = i, .last = point_at(i), .entries = bytes_of_str("\5entry")};
-        rc = archive_put_round(a, &(struct archive_round){generation, 0, 1, &part}, err);
-    }
+    for (uint64_t i = first; !rc && i <= last; i++)
+        rc = put_round(a, i, i, err);
     return rc;
 }
 
@@ -84,6 +100,8 @@ static enum error_code run_step(struct archive *a, char *step, struct error *err
         return put_base(a, number, rest, err);
     if (strcmp(step, "log") == 0)
         return put_log(a, number, strtoull(rest, NULL, 10), err);
+    if (strcmp(step, "round") == 0)
+        return put_round(a, number, strtoull(rest, NULL, 10), err);
     if (strcmp(step, "prune") == 0)
         return archive_prune(a, point_at(number).clock_ms, err);
     if (strcmp(step, "read") == 0)

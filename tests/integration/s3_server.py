@@ -1,4 +1,4 @@
-"""A real S3 server on loopback, and a proxy that disturbs it.
+"""Real S3 servers on loopback, and a proxy that disturbs them.
 
     server = SeaweedFS.start_for(self)          # skips the test if there is no `weed`
     proxy = Proxy(server.port).start_for(self)
@@ -26,6 +26,7 @@ BUCKET = "backups"
 ACCESS_KEY = "key-of-the-s3-tests"
 SECRET = "secret/of+the:s3-tests"
 REGION = "cn-test-1"
+REQUEST_ID = "NjM3-b5504b_01=="
 
 
 def environment(port, **more):
@@ -35,46 +36,33 @@ def environment(port, **more):
             "AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET, **more}
 
 
-def find_weed():
-    installed = pathlib.Path(__file__).resolve().parents[2] / "build/seaweedfs/bin/weed"
-    return str(installed) if installed.exists() else shutil.which("weed")
-
-
-class SeaweedFS:
-    """Master, volume server, filer and S3 gateway in one process, with the empty bucket BUCKET."""
+class RealServer:
+    """A process with the empty bucket BUCKET. `tools/packages` installs its `program` in build/`package`."""
+    package = program = None
+    is_any_release = True
 
     @classmethod
     def start_for(cls, test):
         """`test` is a test case, or its class in setUpClass."""
-        weed = find_weed()
-        if not weed:
-            raise unittest.SkipTest("SeaweedFS is not installed: put `weed` into PATH, or have micromamba install it")
-        server = cls(weed)
+        installed = pathlib.Path(__file__).resolve().parents[2] / "build" / cls.package / "bin" / cls.program
+        path = str(installed) if installed.exists() else cls.is_any_release and shutil.which(cls.program)
+        if not path:
+            raise unittest.SkipTest(f"{cls.__name__} is not installed: ONEID_TEST_LONG=1 tools/packages test")
+        server = cls(path)
         (test.addClassCleanup if isinstance(test, type) else test.addCleanup)(server.stop)
         server.wait_until_writable()
         return server
 
-    def __init__(self, weed):
+    def __init__(self):
         self.tmp = tempfile.TemporaryDirectory(prefix="oneid-s3-")
-        self.folder = folder = pathlib.Path(self.tmp.name)
-        names = [f"{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
-        ports = dict(zip(names, free_ports(len(names))))
-        self.port = ports["s3.port"]
-        (folder / "s3.json").write_text(json.dumps({"identities": [{
-            "name": "tests", "credentials": [{"accessKey": ACCESS_KEY, "secretKey": SECRET}],
-            "actions": ["Admin", "Read", "Write", "List"]}]}))
-        options = {**ports, "dir": folder, "ip": "127.0.0.1", "ip.bind": "127.0.0.1", "s3.ip.bind": "127.0.0.1",
-                   "master.telemetry": "false", "s3": "true", "s3.config": folder / "s3.json", "s3.port.iceberg": 0,
-                   "s3.iam": "false", "filer.localSocket": folder / "filer.sock", "s3.localSocket": folder / "s3.sock",
-                   "master.volumeSizeLimitMB": 256, "volume.max": 32, "volume.minFreeSpace": "64MiB",
-                   "master.electionTimeout": "1s"}
-        self.env = {k: v for k, v in environment(self.port).items() if not k.startswith("AWS_")}
-        self.env.update(HOME=str(folder), TMPDIR=str(folder))
-        self.sockets = [f"/tmp/seaweedfs-{part}-grpc-{ports[f'{part}.port.grpc']}.sock"
-                        for part in ("s3", "master", "volume", "filer")]
-        with open(folder / "log", "wb") as log:
-            self.process = subprocess.Popen([weed, "server", *(f"-{k}={v}" for k, v in options.items())], cwd=folder,
-                                            env=self.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.folder = pathlib.Path(self.tmp.name)
+        self.env = {k: v for k, v in environment(0).items() if not k.startswith(("AWS_", "MINIO_"))}
+        self.env.update(HOME=self.tmp.name, TMPDIR=self.tmp.name)
+
+    def launch(self, *args):
+        with open(self.folder / "log", "wb") as log:
+            self.process = subprocess.Popen(args, cwd=self.folder, env=self.env, stdin=subprocess.DEVNULL, stdout=log,
+                                            stderr=log)
 
     def request(self, method, path, body=""):
         """The status of a signed request; 0 without an answer."""
@@ -90,13 +78,58 @@ class SeaweedFS:
         for call in (("PUT", BUCKET), ("PUT", f"{BUCKET}/ready", "x" * 5000)):
             while self.request(*call) not in (200, 409):
                 if self.process.poll() is not None or time.monotonic() > end:
-                    raise AssertionError(f"SeaweedFS does not start:\n{(self.folder / 'log').read_text()[-3000:]}")
+                    raise AssertionError(f"the server does not start:\n{(self.folder / 'log').read_text()[-3000:]}")
                 time.sleep(0.3)
 
     def stop(self):
         self.process.kill()
         self.process.wait()
         self.tmp.cleanup()
+
+
+class MinIO(RealServer):
+    """Without its console, its search for updates and its reports home."""
+    package = program = "minio"
+
+    def __init__(self, minio):
+        super().__init__()
+        self.port, console = free_ports(2)
+        self.env.update(MINIO_ROOT_USER=ACCESS_KEY, MINIO_ROOT_PASSWORD=SECRET, MINIO_SITE_REGION=REGION,
+                        MINIO_UPDATE="off", MINIO_BROWSER="off", MINIO_CALLHOME_ENABLE="off")
+        self.launch(minio, "server", "--quiet", "--address", f"127.0.0.1:{self.port}",
+                    "--console-address", f"127.0.0.1:{console}", self.folder / "data")
+
+
+class OldMinIO(MinIO):
+    """A release from before May 2024, which ignores `If-None-Match: *`."""
+    package = "minio-old"
+    is_any_release = False
+
+
+class SeaweedFS(RealServer):
+    """Master, volume server, filer and S3 gateway in one process."""
+    package, program = "seaweedfs", "weed"
+
+    def __init__(self, weed):
+        super().__init__()
+        folder = self.folder
+        names = [f"{part}.port{kind}" for part in ("s3", "master", "volume", "filer") for kind in ("", ".grpc")]
+        ports = dict(zip(names, free_ports(len(names))))
+        self.port = ports["s3.port"]
+        (folder / "s3.json").write_text(json.dumps({"identities": [{
+            "name": "tests", "credentials": [{"accessKey": ACCESS_KEY, "secretKey": SECRET}],
+            "actions": ["Admin", "Read", "Write", "List"]}]}))
+        options = {**ports, "dir": folder, "ip": "127.0.0.1", "ip.bind": "127.0.0.1", "s3.ip.bind": "127.0.0.1",
+                   "master.telemetry": "false", "s3": "true", "s3.config": folder / "s3.json", "s3.port.iceberg": 0,
+                   "s3.iam": "false", "filer.localSocket": folder / "filer.sock", "s3.localSocket": folder / "s3.sock",
+                   "master.volumeSizeLimitMB": 256, "volume.max": 32, "volume.minFreeSpace": "64MiB",
+                   "master.electionTimeout": "1s"}
+        self.sockets = [f"/tmp/seaweedfs-{part}-grpc-{ports[f'{part}.port.grpc']}.sock"
+                        for part in ("s3", "master", "volume", "filer")]
+        self.launch(weed, "server", *(f"-{k}={v}" for k, v in options.items()))
+
+    def stop(self):
+        super().stop()
         for path in self.sockets:  # no option moves them
             pathlib.Path(path).unlink(missing_ok=True)
 
@@ -119,13 +152,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def answer(self, status, body=b"", length=None):
         self.send_response(status)
         self.send_header("Content-Length", str(len(body) if length is None else length))
+        self.send_header("x-amz-request-id", f"header-{REQUEST_ID}")
         self.end_headers()
         self.wfile.write(body)
 
     def refuse(self, status, code):
         """Like Amazon's, the message quotes the request's credentials."""
         quoted = f"{self.headers['Authorization']} {self.headers['x-amz-security-token']}"
-        self.answer(status, f"<Error><Code>{code}</Code><Message>{quoted}</Message></Error>".encode())
+        self.answer(status, f"<Error><Code>{code}</Code><Message>{quoted}</Message>"
+                            f"<RequestId>{REQUEST_ID}</RequestId></Error>".encode())
 
     def log_message(self, *args):
         pass
@@ -200,6 +235,28 @@ def stall(proxy, request):
     cut_answer(proxy, request)
     request.connection.settimeout(WAIT_S)
     request.rfile.read(1)
+
+
+class Hold:
+    """Keeps a request until `release`, also if its client is gone by then."""
+
+    def __init__(self):
+        self.is_held, self.is_released, self.is_passed = (threading.Event() for _ in range(3))
+        self.status = None
+
+    def __call__(self, proxy, request):
+        body = request.body()
+        self.is_held.set()
+        if self.is_released.wait(4 * WAIT_S):
+            self.status, answer = proxy.forward(request, body)
+            self.is_passed.set()
+            request.answer(self.status, answer)
+
+    def release(self):
+        """Returns the status of the store's answer."""
+        self.is_released.set()
+        self.is_passed.wait(WAIT_S)
+        return self.status
 
 
 @dataclasses.dataclass

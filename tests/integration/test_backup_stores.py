@@ -7,13 +7,15 @@ import shutil
 import signal
 import ssl
 import subprocess
+import time
 import unittest
 
+import s3_fake
 import s3_server
 from harness import BIN, WAIT_S, Cluster
 from marks import heavy, long_form, unsanitized
 from s3_fake import FakeS3
-from s3_server import ACCESS_KEY, BUCKET, FULL, SECRET, Proxy, SeaweedFS, environment, refusal, reply
+from s3_server import ACCESS_KEY, BUCKET, FULL, REQUEST_ID, SECRET, Hold, Proxy, environment, refusal, reply
 
 START_MS = 1796083200000  # of archive_writer.c
 TOKEN = "token/of+the=session"
@@ -22,6 +24,7 @@ PIECE = "/copies/.*-0000000$"
 
 class StoreTest(unittest.TestCase):
     copy_bytes = 50000
+    overwrites = False  # the store has no put that fails if the name is taken
 
     def setUp(self):
         self.cluster = Cluster(nodes=1, shards=1, secure=False)  # only its file
@@ -91,13 +94,13 @@ class ListTest(StoreTest):
 
 
 class AnyServer:
-    """The tests for both the fake and the real server."""
+    """The tests for every fake and every real server."""
 
     def test_an_archive_is_written_read_and_pruned(self):
         self.steps("base:1:copy", "log:2:12", "base:9:copy")
         self.assert_restores(1, 12)
         self.assertEqual(self.ranges(), [(0, 1, 12)])
-        self.assertEqual(self.steps("prune:10", "log:13:13", "verify:0").stdout, "4 0\n")
+        self.assertEqual(self.steps("prune:10", "log:13:13", "verify:0").stdout, f"{4 + self.overwrites} 0\n")
         self.assertEqual(self.ranges(), [(0, 9, 13)])
 
     def test_objects_that_break_off_are_repeated(self):
@@ -114,12 +117,26 @@ class AnyServer:
         self.proxy.disturb(FULL, "PUT", "/bases/|/rounds/", times=2)
         self.refused("DISK_FULL: .* the store is full", "base:3:copy")
         self.refused("DISK_FULL", "log:4:4")
-        self.assertEqual(self.steps("prune:1", "log:4:5", "verify:0").stdout, "4 0\n")
+        self.assertEqual(self.steps("prune:1", "log:4:5", "verify:0").stdout, f"{4 + 2 * self.overwrites} 0\n")
         self.assertEqual(self.ranges(), [(0, 1, 5)])
 
     def test_a_taken_name_is_not_overwritten(self):
         self.steps("base:1:copy")
         self.refused("CONFLICT: bases/.* exists already", "base:1:copy")
+
+    def test_a_late_put_of_a_replaced_writer_loses_nothing(self):
+        made = self.steps("base:1:copy", "log:2:3")
+        self.assertEqual("store_overwrites" in made.stderr, self.overwrites)
+        hold = Hold()
+        self.proxy.disturb(hold, "PUT", f"/rounds/.*00{3 + 2 * self.overwrites}$")
+        with subprocess.Popen([f"{BIN}/oneid-test-archive", self.url, "keys/backup-archive.secret", "log:4:4"],
+                              env=self.env, cwd=self.folder, stderr=subprocess.DEVNULL) as replaced:
+            self.assertTrue(hold.is_held.wait(WAIT_S))
+            replaced.kill()
+        self.steps("round:4:6", "log:7:8")
+        self.assertEqual(hold.release() == 200, self.overwrites)
+        self.assert_restores(1, 8)
+        self.assertEqual(self.ranges(), [(0, 1, 8)])
 
     def test_wrong_settings_are_named(self):
         self.refused("DENIED: .*check AWS_SECRET_ACCESS_KEY", AWS_SECRET_ACCESS_KEY="hunter2")
@@ -129,11 +146,109 @@ class AnyServer:
         self.refused("make the bucket first")
 
 
-class FakeS3Test(AnyServer, StoreTest):
+class WithCluster:
+    """The tests of a store that need a serving cluster."""
+
+    def follow(self, key, *options, **env):
+        settings = [f"{k}={v}" for k, v in {**self.env, **env}.items() if k.startswith("AWS_")]
+        foreign = [f"-u{k}" for k in os.environ if k not in self.env]
+        self.cluster._start(key, ["env", *foreign, *settings, f"{BIN}/oneid-backup", "run", self.url, "--follow",
+                                  "--every", "100ms", "-c", self.cluster.file, *options])
+        return self.cluster.processes[key]
+
+    def promised_ms(self):
+        return (self.cluster.json("status")["backup"] or {}).get("restorable_ms", 0)
+
+    def add_member(self, name):
+        self.cluster.events([{"ids": {"member": name}, "counters": {"points": 1}}])
+        now = time.time() * 1000
+        self.cluster.wait(lambda: self.promised_ms() > now, f"{name} is restorable")
+
+    def test_every_promised_time_is_restored_after_a_takeover_and_a_late_put(self):
+        c, hold = self.cluster.start(), Hold()
+        first = self.follow("first")
+        self.add_member("ann")
+        self.proxy.disturb(hold, "PUT", "/rounds/")
+        self.assertTrue(hold.is_held.wait(WAIT_S))
+        first.send_signal(signal.SIGSTOP)
+        self.addCleanup(first.send_signal, signal.SIGCONT)
+        self.follow("second")
+        self.add_member("bob")
+        self.add_member("cat")
+        self.assertEqual(hold.release() == 200, self.overwrites)
+        first.send_signal(signal.SIGCONT)
+        self.assertEqual(c.processes.pop("first").wait(WAIT_S), 1)
+        self.assertIn("another oneid-backup is writing", c.log("first"))
+        self.add_member("dan")
+        c.terminate("second")
+        promised = self.promised_ms()
+        c.terminate(*c.processes)
+        listed = json.loads(self.run_program(f"{BIN}/oneid-backup", "list", self.url, "--json").stdout)
+        self.assertEqual([r["to_ms"] >= promised for r in listed["ranges"]], [True])
+        self.run_program(f"{BIN}/oneid-backup", "verify", self.url, "--deep")
+        self.run_program(f"{BIN}/oneid-backup", "restore", self.url, "--yes")
+        self.assertEqual(c.start().count("points >= 1"), 4)
+
+
+class AnyFake(AnyServer):
+    kind = FakeS3
+
     def setUp(self):
         super().setUp()
-        self.fake = FakeS3().start_for(self)
+        self.fake = self.kind().start_for(self)
+        self.overwrites = self.kind.guard is None
         self.use(self.fake.port)
+        if self.kind.path_style_code:  # libcurl itself takes *.localhost for loopback
+            self.env.update(AWS_ENDPOINT_URL=f"http://localhost:{self.proxy.port}", AWS_S3_ADDRESSING_STYLE="virtual")
+
+    def folders(self, top):
+        return sorted({key.split(f"/{top}/")[1].partition("/")[0] for key in self.fake.objects if f"/{top}/" in key})
+
+    def test_copies_with_more_pieces_than_a_page_are_deleted_around_a_locked_one(self):
+        self.steps("log:1:9", *(f"base:{i}:copy" for i in range(1, 9)))
+        copies = self.folders("copies")
+        piece = next(key for key in self.fake.objects if f"/copies/{copies[1]}/" in key)
+        self.fake.objects.update({f"{piece[:-7]}{i:07}": b"" for i in range(1, 11)})
+        self.fake.locked = f"/copies/{copies[0]}/"
+        self.refused(f"DENIED: S3 POST copies/{copies[0]}/: 200 AccessDenied: .* delete", "prune:8")
+        self.assertEqual(self.folders("copies"), [copies[0], copies[-1]])
+        self.assertEqual(sum("/rounds/" in key for key in self.fake.objects), 2)
+        self.fake.locked = None
+        self.steps("prune:8")
+        self.assertEqual(self.folders("copies"), copies[-1:])
+        self.assert_restores(8, 9)
+
+
+class AnyCloud(AnyFake):
+    def test_the_wrong_addressing_style_is_named(self):
+        self.refused(f"{self.kind.path_style_code}: .* AWS_S3_ADDRESSING_STYLE=virtual; RequestId {REQUEST_ID}\n",
+                     AWS_S3_ADDRESSING_STYLE="path")
+
+
+class OverwritingTest(WithCluster, AnyFake, StoreTest):
+    kind = s3_fake.FakeOverwriting
+
+
+class OSSTest(AnyCloud, StoreTest):
+    kind = s3_fake.FakeOSS
+
+
+class COSTest(AnyCloud, StoreTest):
+    kind = s3_fake.FakeCOS
+
+
+class OBSTest(AnyCloud, StoreTest):
+    kind = s3_fake.FakeOBS
+
+
+class TOSTest(AnyCloud, StoreTest):
+    kind = s3_fake.FakeTOS
+
+
+class FakeS3Test(AnyFake, StoreTest):
+    def test_a_store_without_virtual_hosts_is_named(self):
+        self.refused("NoSuchBucket: .* or set AWS_S3_ADDRESSING_STYLE=path", AWS_S3_ADDRESSING_STYLE="virtual",
+                     AWS_ENDPOINT_URL=f"http://localhost:{self.proxy.port}")
 
     def test_passing_faults_are_repeated_within_a_bound(self):
         for fault, method, pattern in (
@@ -154,12 +269,17 @@ class FakeS3Test(AnyServer, StoreTest):
         for fault, method, pattern, text in (
                 (reply(b"<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"), "GET", r"\?",
                  "does not continue its listing"),
+                (reply(b"<ListBucketResult><Contents><Key>a</Key></Contents></ListBucketResult>"), "GET", r"\?",
+                 "not valid XML"),
                 (refusal(404, ""), "GET", "/bases/.*3000$", "check AWS_ENDPOINT_URL"),
                 (refusal(301, "PermanentRedirect"), "GET", "", "check AWS_REGION"),
                 (reply(b"<DeleteResult><Error><Code>AccessDenied</Code></Error></DeleteResult>"), "POST", "",
-                 "DENIED")):
+                 f"DENIED: .*; RequestId header-{REQUEST_ID}")):
             self.proxy.disturb(fault, method, pattern)
-            self.refused(text, "prune:3")
+            self.refused(text, "prune:3", AWS_MAX_ATTEMPTS="1")
+        same_page = b"<ListBucketResult><IsTruncated>true</IsTruncated><NextMarker>a</NextMarker></ListBucketResult>"
+        self.proxy.disturb(reply(same_page), "GET", r"\?", times=2)
+        self.refused("does not continue its listing", "prune:3")
         self.assert_restores(1, 4)
 
     def test_a_store_with_virtual_hosts_a_token_and_fewer_calls(self):
@@ -170,7 +290,7 @@ class FakeS3Test(AnyServer, StoreTest):
         self.fake.objects["bases/theirs"] = b""
         self.steps("base:1:copy", "log:2:4", "base:3:copy", "prune:3")
         self.assertEqual(sorted(key.partition("/")[0] for key in self.fake.objects),
-                         ["bases", "bases", "copies", "keys", "oneid-archive", "rounds", "rounds"])
+                         ["bases", "bases", "copies", "keys", "oneid-archive", "oneid-probe", "rounds", "rounds"])
         self.refused("CONFLICT", "base:3:copy")
         self.refused("renew AWS_SESSION_TOKEN", AWS_SESSION_TOKEN="hunter2")
 
@@ -195,7 +315,7 @@ class FakeS3Test(AnyServer, StoreTest):
         self.env["AWS_ENDPOINT_URL"] = f"https://127.0.0.1:{secured.start_for(self).port}"
         self.refused("certificate is not trusted")
         self.steps(AWS_CA_BUNDLE="chain.pem")
-        self.assertEqual(len(secured.objects), 2)
+        self.assertEqual(len(secured.objects), 3)
 
     def test_signals_reopen_the_log_and_end_the_retries(self):
         self.proxy.disturb(refusal(503, "SlowDown"), times=math.inf)
@@ -212,15 +332,12 @@ class FakeS3Test(AnyServer, StoreTest):
         self.assertIn("stopped", process.communicate(timeout=WAIT_S)[1])
 
 
-@unsanitized
-@heavy
-@long_form
-class SeaweedLongTest(AnyServer, StoreTest):
+class AnyRealServer(WithCluster, AnyServer):
     copy_bytes = 9 << 20
 
     def setUp(self):
         super().setUp()
-        self.server = SeaweedFS.start_for(self)
+        self.server = self.kind.start_for(self)
         self.use(self.server.port)
 
     def test_a_cluster_is_backed_up_while_the_store_fails(self):
@@ -253,7 +370,29 @@ class SeaweedLongTest(AnyServer, StoreTest):
         self.assertTrue(any("continuation-token" in path for _, path in self.proxy.requests))
         listed = json.loads(self.run_program(f"{BIN}/oneid-backup", "list", self.url, "--json").stdout)
         self.assertEqual([base["restorable"] for base in listed["bases"]], [True, False])
-        self.assertEqual(self.steps("verify:0").stdout, "1 0\n")
+        self.assertEqual(self.steps("verify:0").stdout, f"{1 + self.overwrites} 0\n")
+
+
+@unsanitized
+@heavy
+@long_form
+class SeaweedLongTest(AnyRealServer, StoreTest):
+    kind = s3_server.SeaweedFS
+
+
+@unsanitized
+@heavy
+@long_form
+class MinIOLongTest(AnyRealServer, StoreTest):
+    kind = s3_server.MinIO
+
+
+@unsanitized
+@heavy
+@long_form
+class OldMinIOLongTest(AnyRealServer, StoreTest):
+    kind = s3_server.OldMinIO
+    overwrites = True
 
 
 if __name__ == "__main__":
