@@ -2,7 +2,7 @@
 oneid_layer(cluster
     HEADERS include/cluster/column_map.h include/cluster/config.h include/cluster/crossings.h
             include/cluster/gateways.h include/cluster/generation.h include/cluster/hashed.h
-            include/cluster/listen.h include/cluster/map.h
+            include/cluster/listen.h include/cluster/map.h include/cluster/outline.h
             include/cluster/accounts.h include/cluster/mapping.h include/cluster/password.h
             include/cluster/placement.h include/cluster/rules.h include/cluster/schema.h include/cluster/schema_change.h
             include/cluster/schema_version.h include/cluster/slot.h include/cluster/split.h include/cluster/subnet.h
@@ -12,7 +12,7 @@ oneid_layer(cluster
             config_hash.c config_suspect.c expiry.c generation.c hashed.c listen.c map.c map_codec.c placement_steps.c split.c
             mapping.c nobody.c normalize.c pattern.c phone.c phone_plans.c placement.c placement_codec.c
             placement_moves.c placement_plan.c plain.c rules.c schema.c schema_change.c schema_version.c slot.c source_key.c
-            account_name.c accounts.c password.c subnet.c walk_in.c webhook_state.c
+            account_name.c accounts.c outline.c password.c subnet.c walk_in.c webhook_state.c
     USES oneid_base
     OWNS PkgConfig::YAML PkgConfig::SODIUM)
 target_include_directories(oneid_cluster PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -8,7 +8,7 @@ file(CONFIGURE OUTPUT shipped.c
     CONTENT "#include \"local/shipped.h\"\nconst unsigned char SHIPPED_CLUSTER_FILE[] = {\n${bytes}0};\n")
 
 add_library(oneid_ctl STATIC
-    complete.c interrupt.c lines.c options.c session.c show.c terminal.c usage.c
+    child.c complete.c interrupt.c lines.c options.c session.c show.c terminal.c usage.c
     admin/account.c admin/account_file.c admin/account_password.c
     admin/backup.c admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
     admin/key.c admin/key_change.c admin/key_file.c admin/key_guard.c
@@ -25,9 +25,10 @@ add_library(oneid_ctl STATIC
     segments/explain.c segments/export.c segments/export_ids.c segments/namespaces.c segments/saved.c
     segments/job.c segments/report.c segments/sizes.c segments/table.c segments/update.c
     segments/other_case.c segments/segment.c segments/watch.c segments/webhook.c segments/webhook_aside.c
+    support/allowed.c support/bundle.c support/logs.c support/scrape.c
     top/frame.c top/frame_show.c top/looks.c top/screen.c top/top.c)
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_hashing oneid_segment
+target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_hashing oneid_segment PkgConfig::JANSSON PkgConfig::ZIP
     PUBLIC oneid_health oneid_planner oneid_client oneid_gateway_begin oneid_formats oneid_importer oneid_cluster oneid_base)
 
 add_executable(oneidctl main.c)

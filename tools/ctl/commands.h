@@ -39,6 +39,7 @@ int run_refused(const struct options *o);
 int run_ignored(const struct options *o);
 int run_check(const struct options *o);
 int run_fix(const struct options *o);
+int run_support_bundle(const struct options *o);
 int run_leader(const struct options *o);
 int run_node(const struct options *o);
 int run_rebalance(const struct options *o);

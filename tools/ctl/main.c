@@ -255,6 +255,11 @@ static const char LINK_HELP[] =
     "  --force            override limits, bridges: false, frees and erasures, and accept\n"
     "                     an unknown B\n" CHANGE_HELP;
 
+static const char SUPPORT_HELP[] =
+    "Writes one zip file with this machine's logs and metrics, also while the cluster is down.\n"
+    "It holds only listed fields, and at most 64 MiB. A request may take 3 s, or --deadline.\n\n"
+    "  --out FILE         the file (default: oneid-support-TIME.zip)\n";
+
 static const char TOP_HELP[] =
     "Troubled nodes and shards come first, then the busiest. q or Ctrl-C quits. Without a\n"
     "terminal, or with --json, it prints one frame after another.\n\n"
@@ -360,6 +365,9 @@ static const struct command COMMANDS[] = {
      CHECK_HELP, run_check},
     {"fix", "", 0, TAKES_ROUTER | TAKES_QUICK,
      "Apply the automatic fixes for the findings of check", NULL, run_fix},
+    {"support-bundle", "", 0, TAKES_ROUTER | TAKES_OUT,
+     "Collect status, configuration and logs, without secrets or personal data", SUPPORT_HELP,
+     run_support_bundle},
     {"leader", "SHARD NODE", 2, TAKES_ROUTER, "Transfer the leadership of a shard to a node", NULL,
      run_leader},
     {"node", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_PLAN,

@@ -7,6 +7,7 @@
 #include <ifaddrs.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 static bool has_key(const struct cluster_config *c, const struct process *p)
@@ -16,6 +17,13 @@ static bool has_key(const struct cluster_config *c, const struct process *p)
         return true;
     (void)snprintf(path, sizeof path, "%s/%s.key", c->security.keys, p->name);
     return access(path, F_OK) == 0;
+}
+
+bool here_has_units(const char *config_path)
+{
+    struct stat ours, theirs;
+    return stat(config_path, &ours) == 0 && stat("/etc/oneid/cluster.yml", &theirs) == 0 &&
+           ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino;
 }
 
 static bool fits_every_machine(const char *listen)
