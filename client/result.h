@@ -43,6 +43,7 @@ enum result_part {
     PART_IGNORED = 1 << 24,
     PART_MENDS = 1 << 25,
     PART_COMPUTED = 1 << 26,
+    PART_SCHEMA_HISTORY = 1 << 27,
     PART_TABLE = 1 << 28
 };
 
@@ -108,6 +109,7 @@ struct oneid_result {
             const struct oneid_findings *findings;
         } stats;
         struct oneid_computed_traits computed;
+        struct oneid_schema_history schema_history;
         struct oneid_bookmarks bookmarks;
         struct oneid_ignored_list ignored;
         struct oneid_mends mends;

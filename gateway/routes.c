@@ -65,6 +65,7 @@ static const struct route ROUTES[] = {
     {"POST", "/v1/segments/overlap", SOURCE_READ, reads_overlap, 0, NULL, NULL},
     {"POST", "/v1/segments/tag", SOURCE_TAG, tag_post, 0, NULL, NULL},
     {"GET", "/v1/schema", SOURCE_SCHEMA, reads_schema, 0, NULL, NULL},
+    {"GET", "/v1/schema/history", SOURCE_SCHEMA, reads_schema_history, 0, NULL, NULL},
     {"POST", "/v1/segments/report", SOURCE_READ, reads_report, 0, NULL, NULL},
     {"POST", "/v1/segments/top", SOURCE_READ, reads_top, 0, NULL, NULL},
     {"GET", "/v1/segments", SOURCE_READ, reads_saved, 0, NULL, NULL},

@@ -4,9 +4,12 @@
 
 #include <base/iso_time.h>
 #include <cluster/schema_version.h>
+#include <formats/schema_history.h>
 #include <proto/grant.h>
 #include <reads/reads.h>
 #include <segment/function_list.h>
+
+enum { HISTORY_DEFAULT = 20 };
 
 static const char *const NORMALIZE_NAMES[] = {[NORMALIZE_NONE] = "none",
                                               [NORMALIZE_LOWER] = "lower",
@@ -151,4 +154,23 @@ void reads_schema(struct exchange *x)
         return;
     a->delay = parse_schema;
     ask_call(a, oneid_schema_get(exchange_gateway(x)->client, 0), write_schema);
+}
+
+static void write_history(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    schema_history_emit(e, oneid_result_schema_history(r),
+                        a->query.limit ? a->query.limit : HISTORY_DEFAULT);
+}
+
+void reads_schema_history(struct exchange *x)
+{
+    if (grant_hides(exchange_limits(x)->grant)) {
+        exchange_fail(x, 403, "forbidden",
+                      "the schema's history names all fields, so it needs a source or an account "
+                      "without `fields` and `mask`");
+        return;
+    }
+    struct ask *a = ask_begin(x, "limit");
+    if (a)
+        ask_call(a, oneid_schema_history(exchange_gateway(x)->client, 0), write_history);
 }

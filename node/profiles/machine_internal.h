@@ -421,8 +421,9 @@ void segments_sync(struct machine *m, const struct command *c, struct arena *are
                    struct reply *out);
 void segments_read(struct machine *m, const struct command *c, struct arena *arena,
                    struct reply *out);
-/* Takes ownership of `next` and makes it the current catalogue, with its schema. */
-void segments_adopt(struct machine *m, struct catalogue *next);
+/* Takes ownership of `next` and makes it the current catalogue, with its schema. `by`: the SCHEMA
+ * that has made it, or NULL. */
+void segments_adopt(struct machine *m, struct catalogue *next, const struct command *by);
 /* Replies with the whole current catalogue. */
 void segments_answer(const struct machine *m, enum reply_status status, struct arena *arena,
                      struct reply *out);
@@ -471,6 +472,13 @@ void schema_set(struct machine *m, const struct command *c, struct arena *arena,
 uint32_t schema_number(const struct machine *m);
 /* Was the event prepared with this shard's schema? If not, fills the reply. */
 bool schema_is_same(const struct machine *m, const struct command *c, struct reply *out);
+/* schema_history.c: the versions of the schema ('v' rows). */
+/* After the catalogue has replaced `was`. `by` as for segments_adopt. */
+void schema_history_adopt(struct machine *m, const struct catalogue *was, const struct command *by);
+/* At the shard's first day. The founders may log their schema before they agree on the time. */
+void schema_history_date(struct machine *m);
+void schema_history_read(struct machine *m, msec_t now_ms, const struct command *c,
+                         struct arena *arena, struct reply *out);
 /* watches.c: which segments and fields are watched ('w' rows). */
 void watch_rows_load(struct machine *m);
 void watch_rows_close(struct machine *m);

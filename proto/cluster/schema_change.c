@@ -10,6 +10,8 @@
 
 enum { TEXT_MAX = 400, HELD_BY_MAX = 96 };
 
+static const char LEAVE_IT[] = "Leave it declared.";
+
 struct comparing {
     schema_change_cb cb;
     void *ctx;
@@ -28,13 +30,12 @@ say(const struct comparing *c, enum schema_effect effect, const char *fmt, ...)
 
 /* `before`, the name and `behind` form the segment expression that finds its holders. */
 static void say_removed(const struct comparing *c, const char *kind, const char *name,
-                        const char *before, const char *behind)
+                        const char *before, const char *behind, const char *advice)
 {
     char text[TEXT_MAX], held_by[HELD_BY_MAX];
     (void)snprintf(text, sizeof text, "%s %s goes.", kind, name);
     (void)snprintf(held_by, sizeof held_by, "%s%s%s", before, name, behind);
-    c->cb(c->ctx,
-          &(struct schema_change){.effect = SCHEMA_REMOVES, .text = text, .held_by = held_by});
+    c->cb(c->ctx, &(struct schema_change){SCHEMA_REMOVES, text, held_by, advice});
 }
 
 /* --- identities --- */
@@ -129,7 +130,7 @@ static void compare_namespaces(const struct comparing *c, const struct schema *w
     size_t k = 0;
     for (size_t i = 0; i < was->n_namespaces; i++) {
         if (!schema_namespace_by_id(now, was->namespaces[i].id))
-            say_removed(c, "identity", was->namespaces[i].name, "has(", ")");
+            say_removed(c, "identity", was->namespaces[i].name, "has(", ")", LEAVE_IT);
     }
     for (size_t i = 0; i < now->n_namespaces; i++) {
         const struct schema_namespace *n = &now->namespaces[i];
@@ -188,6 +189,19 @@ static void compare_counter(const struct comparing *c, const struct schema_trait
             now->has_ledger ? "its changes from now on" : "no new changes. Stored entries stay");
 }
 
+/* Does unsetting, removing and declaring it again leave no old value to be seen? A sum cannot be
+ * unset. `first`, `min` and `max` keep their value beneath a removal. An unlink can uncover a
+ * removed value, and numbers and dates are stored alike. */
+static bool can_redeclare(const struct schema_trait *was, const struct schema_trait *now)
+{
+    bool keeps_value =
+        was->merge == MERGE_FIRST || was->merge == MERGE_MIN || was->merge == MERGE_MAX;
+    bool is_stored_alike = (was->type == TRAIT_NUMBER && now->type == TRAIT_DATE) ||
+                           (was->type == TRAIT_DATE && now->type == TRAIT_NUMBER);
+    return was->merge != MERGE_SUM && !(keeps_value && was->merge == now->merge) &&
+           !is_stored_alike;
+}
+
 static void compare_trait(const struct comparing *c, const struct schema_trait *was,
                           const struct schema_trait *now)
 {
@@ -195,8 +209,10 @@ static void compare_trait(const struct comparing *c, const struct schema_trait *
     if (is_other_type || (was->merge == MERGE_SUM) != (now->merge == MERGE_SUM))
         say(c, SCHEMA_REFUSED,
             "trait %s: '%s' cannot change this way: the stored values cannot be converted. Declare "
-            "a trait of another name, and send its values there.",
-            now->name, is_other_type ? "type" : "merge");
+            "a trait of another name, %s.",
+            now->name, is_other_type ? "type" : "merge",
+            can_redeclare(was, now) ? "or unset this one, remove it and declare it again"
+                                    : "and send its values there");
     else if (was->merge != now->merge)
         say(c, SCHEMA_CONVERTS,
             "trait %s: 'merge' changes. Stored values stay, and compete with new ones by the new "
@@ -211,12 +227,24 @@ static void compare_trait(const struct comparing *c, const struct schema_trait *
         compare_counter(c, was, now);
 }
 
+/* A sum cannot be unset. Only the policy `latest` lets a removal win over all stored values. */
+static void say_trait_removed(const struct comparing *c, const struct schema_trait *t)
+{
+    char advice[TEXT_MAX];
+    bool is_ready = t->merge == MERGE_LATEST || t->type == TRAIT_SET;
+    (void)snprintf(advice, sizeof advice,
+                   "Leave it declared, or %sdelete its values: oneidctl update 'exists(%s)' "
+                   "--unset %s --job NAME",
+                   is_ready ? "" : "convert it to 'merge: latest' and then ", t->name, t->name);
+    say_removed(c, "trait", t->name, "exists(", ")", t->merge == MERGE_SUM ? LEAVE_IT : advice);
+}
+
 static void compare_traits(const struct comparing *c, const struct schema *was,
                            const struct schema *now)
 {
     for (size_t i = 0; i < was->n_traits; i++) {
         if (!schema_trait_by_id(now, was->traits[i].id))
-            say_removed(c, "trait", was->traits[i].name, "exists(", ")");
+            say_trait_removed(c, &was->traits[i]);
     }
     for (size_t i = 0; i < now->n_traits; i++) {
         const struct schema_trait *old = schema_trait_by_id(was, now->traits[i].id);
@@ -314,7 +342,7 @@ static void compare_events(const struct comparing *c, const struct schema *was,
 {
     for (size_t i = 0; i < was->n_events; i++) {
         if (!schema_event_by_id(now, was->events[i].id))
-            say_removed(c, "event", was->events[i].name, "last(", ") >= 1900-01-01");
+            say_removed(c, "event", was->events[i].name, "last(", ") >= 1900-01-01", LEAVE_IT);
     }
     for (size_t i = 0; i < now->n_events; i++) {
         const struct schema_event *old = schema_event_by_id(was, now->events[i].id);

@@ -2,6 +2,8 @@
 
 #include <base/emit.h>
 #include <base/iso_time.h>
+#include <cluster/schema_change.h>
+#include <cluster/schema_version.h>
 
 #include <string.h>
 
@@ -98,6 +100,27 @@ bool audit_note(const struct turn *t, const struct router_client *who, enum requ
     if (result)
         emit_string(&l.json, "result", id);
     return end_line(t, &l, error_name(outcome), AUDIT_SOON);
+}
+
+/* A schema_change_cb. The lines of the schema stay out: they have blocked values. */
+static void emit_change(void *json, const struct schema_change *change)
+{
+    emit_string(json, NULL, change->text);
+}
+
+bool audit_schema(const struct turn *t, const struct router_client *who,
+                  const struct response *answer)
+{
+    struct line l;
+    begin_line(&l, t, who, request_name(REQUEST_SCHEMA_APPLY));
+    emit_unsigned(&l.json, "version", answer->applied->number);
+    if (answer->replaced)
+        emit_unsigned(&l.json, "previous", answer->replaced->number);
+    emit_array(&l.json, "changes");
+    if (answer->replaced)
+        schema_compare(answer->replaced->config, answer->applied->config, emit_change, &l.json);
+    emit_end(&l.json);
+    return end_line(t, &l, error_name(ERR_OK), AUDIT_SOON);
 }
 
 bool audit_page(const struct turn *t, const struct router_client *who, const struct response *page)

@@ -22,6 +22,9 @@ bool audit_begin(const struct turn *t, const struct router_client *who, enum req
                  const char *subject);
 bool audit_note(const struct turn *t, const struct router_client *who, enum request_type type,
                 const char *subject, enum error_code outcome, one_id result);
+/* Notes a SCHEMA_APPLY that has succeeded, with the version and its difference. */
+bool audit_schema(const struct turn *t, const struct router_client *who,
+                  const struct response *answer);
 /* Notes a page of an export before it leaves. */
 bool audit_page(const struct turn *t, const struct router_client *who, const struct response *page);
 bool audit_summary(const struct turn *t, const struct router_client *who, const struct tally *tally,

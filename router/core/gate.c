@@ -252,6 +252,8 @@ static void write_line(struct gate *g, const struct caller *c, enum request_type
         if (!audit_page(g->turn, &c->who, resp))
             withhold(resp, ERR_IO,
                      "the page was not exported: the router cannot write its audit log");
+    } else if (type == REQUEST_SCHEMA_APPLY && resp->applied) {
+        (void)audit_schema(g->turn, &c->who, resp);
     } else if (!audit_note(g->turn, &c->who, type, subject, resp->code, resp->profile) &&
                request_answer(type) == REQUEST_ANSWER_CLEAR_VALUE) {
         withhold(resp, ERR_IO, "nothing was revealed: the router cannot write its audit log");

@@ -104,8 +104,16 @@ static void on_start(void *owner, struct task *t, const struct request *q)
 {
     struct gathers *g = owner;
     struct grant *grant = gate_grant(g->tasks->gate, t->caller);
+    struct gather_start start = {.request = q, .grant = grant};
+    struct router_key_name key = {0};
+    _Static_assert((int)KEY_NAME_MAX <= (int)NAME_MAX_LEN, "an author travels as a name");
+    if (q->type == REQUEST_SCHEMA_APPLY) {
+        g->turn->o.ports->name_key(g->turn->o.ctx, &t->caller->who, &key);
+        start.author = bytes_of_str(key.name);
+        start.source = bytes_of_str(t->caller->who.source);
+    }
     t->asked_ms = g->turn->now - q->asked_ms;
-    begin(g, t, (struct gather_start){.request = q, .grant = grant});
+    begin(g, t, start);
 }
 
 /* A node has stopped the query for another key's. That does not prolong a penalty, which could

@@ -287,6 +287,7 @@ enum error_code fold_reply(struct gather *g, shard_id shard, const struct reply 
     case REQUEST_BOOKMARKS:
     case REQUEST_BOOKMARK_SET:
     case REQUEST_IGNORED:
+    case REQUEST_SCHEMA_HISTORY:
         g->answer.rows = arena_copy(&g->arena, r->rows);
         return g->answer.rows.len == r->rows.len ? ERR_OK : error_set(&g->err, ERR_NOMEM, "answer");
     default: /* the reply says only that the shard has answered */
@@ -327,6 +328,8 @@ void fold_finish(struct gather *g)
         a->schema = schema_version_text(g->catalogue->schema);
         a->schema_number = g->catalogue->schema->number;
         a->rules = g->catalogue->rules;
+        a->replaced = g->replaced;
+        a->applied = g->catalogue->schema;
     }
 }
 

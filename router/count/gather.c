@@ -352,6 +352,8 @@ static void change(struct gather *g, msec_t now, struct gather_effects *fx)
     g->phase = PHASE_CHANGING;
     g->change = g->command;
     g->change.catalogue = g->catalogue->version;
+    schema_version_drop(g->replaced);
+    g->replaced = schema_version_keep(g->catalogue->schema);
     if (++g->rounds > ROUNDS_MAX)
         fail_with(g, ERR_UNAVAILABLE, "schema and saved segments change too fast", fx);
     else
@@ -487,6 +489,7 @@ void gather_free(struct gather *g)
     if (!g)
         return;
     catalogue_drop(g->catalogue);
+    schema_version_drop(g->replaced);
     grant_drop(g->grant);
     tables_close(g);
     buf_free(&g->sync_content);

@@ -75,6 +75,7 @@ struct gather {
     struct bytes given_cursor; /* from the request */
     uint64_t digest;           /* of the expression's meaning */
     struct catalogue *catalogue;
+    struct schema_version *replaced; /* in force when the change was last sent; NULL: it was not */
     const uint64_t *versions;
     struct gather_table table;
     struct activity_reading *activity; /* in the arena; NULL until shard 0 has answered */

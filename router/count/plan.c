@@ -2,6 +2,7 @@
 #include "tables.h"
 
 #include <base/hash.h>
+#include <cluster/rules.h>
 
 /* --- expressions --- */
 
@@ -122,6 +123,8 @@ enum error_code plan_check(struct gather *g)
         rc = sizes_plan(g);
     if (rc == ERR_OK && g->type == REQUEST_ACTIVITY)
         rc = activity_plan(g);
+    if (rc == ERR_OK && g->type == REQUEST_SCHEMA_HISTORY)
+        rc = rules_require(g->catalogue->rules, RULES_OPERATIONS, "the schema's history", &g->err);
     if (rc == ERR_OK && gather_is_of_table(g))
         rc = tables_plan(&texts);
     texts_close(&texts);
@@ -173,6 +176,21 @@ static void copy_arguments(struct arena *a, struct request r, struct command *c)
     c->other = r.node;
 }
 
+/* Shard 0 stores the canonical text. Any other spelling would never equal the schema in force, and
+ * each round would make another version. */
+static enum error_code plan_schema(struct gather *g, const struct gather_start *s)
+{
+    struct command *c = &g->command;
+    struct schema_version *v;
+    if (schema_version_open(0, c->content, &v, &g->err) != ERR_OK)
+        return g->err.code;
+    c->content = arena_copy(&g->arena, schema_version_text(v));
+    c->name = arena_copy(&g->arena, s->author);
+    c->source = arena_copy(&g->arena, s->source);
+    schema_version_drop(v);
+    return c->content.data ? ERR_OK : error_set(&g->err, ERR_NOMEM, "schema");
+}
+
 enum error_code plan_command(struct gather *g, const struct gather_start *s)
 {
     const struct request *r = s->request;
@@ -200,5 +218,5 @@ enum error_code plan_command(struct gather *g, const struct gather_start *s)
     g->name = c->name;
     if ((c->n_exprs && !c->exprs) || (c->n_fields && !c->fields))
         return error_set(&g->err, ERR_NOMEM, "question");
-    return ERR_OK;
+    return g->type == REQUEST_SCHEMA_APPLY ? plan_schema(g, s) : ERR_OK;
 }

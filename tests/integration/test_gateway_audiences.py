@@ -83,6 +83,7 @@ class AudiencesTest(unittest.TestCase):
         self.assertEqual(names, [["member"], ["city"], [], []])
         for source in ("reader", "misspelt"):
             self.api.get("/v1/schema", key=key_of(source), status=403)
+        self.assertEqual([v["version"] for v in self.api.get("/v1/schema/history")["versions"]], [1])
 
     def check_overlap(self):
         url = "/v1/segments/overlap"

@@ -52,7 +52,8 @@ class CompletionTest(unittest.TestCase):
 
     def test_bash_offers_only_what_fits(self):
         for line, words in (("era", "erase erased"), ("-c status --json era", "erase erased"), ("init --p", "--port"),
-                            ("count --p", ""), ("schema ", "show diff apply"), ("node re", "remove replace"),
+                            ("count --p", ""), ("schema ", "show diff apply history revert"),
+                            ("node re", "remove replace"),
                             ("schema show ", ""), ("import ", ""), ("-c ", ""), ("count -- -", ""),
                             ("backup --keep 1d ver", "verify"), ("restore --a", "--at --audit-log --archive-key")):
             self.assertEqual(self.bash(line), words.split(), line)

@@ -70,7 +70,7 @@ class PermissionsTest(KeyedTest):
                      ("breakdown", "true", "--by", "city,order.category"), ("segment", "overlap", "local", "tag(pregnant)"),
                      ("watch", "mothers", "--once"), ("graph", ann), ("why", "member:ann", "member:bob"), ("erased", ann),
                      ("erase", ann, "--preview"), ("free", "member:ann", "--preview"), ("refused",), ("refused", "--keys"),
-                     ("ignored",), ("stats",), ("status",), ("check",), ("schema", "show")):
+                     ("ignored",), ("stats",), ("status",), ("check",), ("schema", "show"), ("schema", "history")):
             with self.subTest(args):
                 out = self.as_key("tablet", *args)
                 self.assertEqual(out.returncode, 1, out.stderr)

@@ -9,6 +9,8 @@
 #include <base/hash.h>
 #include <cluster/rules.h>
 #include <cluster/schema_version.h>
+#include <oneid/v1/schema.pb-c.h>
+#include <proto/generated.h>
 #include <segment/catalogue.h>
 
 #include <stdlib.h>
@@ -202,4 +204,29 @@ bool schema_is_everywhere(const struct world *w)
             return false;
     }
     return newest->schema != NULL;
+}
+
+void schema_check_history(struct world *w)
+{
+    struct machine *m = w->shards[0].machine;
+    const struct schema_version *in_force = machine_catalogue(m)->schema;
+    struct reply r;
+    struct error err;
+
+    if (machine_rules(m) < RULES_OPERATIONS)
+        return;
+    machine_read(m, world_wall(w), &(struct command){.type = COMMAND_SCHEMA_HISTORY}, &w->scratch,
+                 &r);
+    const Oneid__V1__SchemaHistory *h =
+        generated_unpack(&oneid__v1__schema_history__descriptor, r.rows, &w->scratch, &err);
+    bool is_whole =
+        h && h->n_versions == in_force->number &&
+        bytes_equal(bytes_of_binary(h->versions[0]->text), schema_version_text(in_force));
+    for (size_t i = 0; is_whole && i + 1 < h->n_versions; i++) {
+        const Oneid__V1__SchemaVersion *v = h->versions[i], *before = h->versions[i + 1];
+        is_whole = v->author.len > 0 && v->time_ms > 0 && v->time_ms >= before->time_ms &&
+                   !bytes_equal(bytes_of_binary(v->text), bytes_of_binary(before->text));
+    }
+    if (!is_whole)
+        world_fail(w, "the schema's history does not have each change once, with its author");
 }

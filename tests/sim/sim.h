@@ -574,6 +574,8 @@ void schema_visit(struct world *w);
 void schema_put(struct world *w, uint32_t schema, struct buf *out);
 void schema_on_answer(struct world *w, uint32_t schema, const struct response *a);
 bool schema_is_everywhere(const struct world *w);
+/* Each change has made one version, which has its author. */
+void schema_check_history(struct world *w);
 /* Is this packet of a router lost, so that a shard stays behind? */
 bool schema_is_held_back(struct world *w, struct packet *p);
 

@@ -391,6 +391,8 @@ static void heal(struct world *w)
         world_fail(w, "a merge or an erasure was left behind");
     if (!w->failed && !schema_is_everywhere(w))
         world_fail(w, "a shard was left with an old schema");
+    if (!w->failed)
+        schema_check_history(w);
     if (!w->failed && !forks_are_over(w))
         world_fail(w, "a split has not ended, or a shard is not pruned (S9)");
     if (!w->failed && !groups_are_whole(w))

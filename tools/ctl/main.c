@@ -160,10 +160,14 @@ static const char SHARD_HELP[] =
     "  --wait             wait until the task ends\n";
 
 static const char SCHEMA_HELP[] =
-    "  schema show    prints the schema in force, as sections of a cluster file\n"
-    "  schema diff    shows what the cluster file (-c FILE) would change, and the effects\n"
-    "  schema apply   changes the running cluster; refuses changes that alter the meaning of\n"
-    "                 stored data\n\n"
+    "  schema show [VERSION]     prints the schema in force, or that version, as sections of a\n"
+    "                            cluster file\n"
+    "  schema diff [[FROM] TO]   shows what the cluster file (-c FILE) would change, and the\n"
+    "                            effects; or going back to version TO; or compares two versions\n"
+    "  schema apply              changes the running cluster; refuses changes that alter the\n"
+    "                            meaning of stored data\n"
+    "  schema history            lists the versions, with time, author and changes\n"
+    "  schema revert VERSION     applies that version again, with the same preview and refusals\n\n"
     "  --convert      allow a trait's merge policy to change; stored values stay\n"
     "  --yes          do not ask for confirmation\n";
 
@@ -377,8 +381,8 @@ static const struct command COMMANDS[] = {
      run_rebalance},
     {"shard", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_PLAN | TAKES_YES, "Shards: list, split",
      SHARD_HELP, run_shard},
-    {"schema", "VERB", 1, TAKES_ROUTER | TAKES_YES | TAKES_CONVERT,
-     "The running cluster's schema: show, diff, apply", SCHEMA_HELP, run_schema},
+    {"schema", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_YES | TAKES_CONVERT,
+     "The running cluster's schema: show, diff, apply, history, revert", SCHEMA_HELP, run_schema},
     {"hash", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_CURSOR,
      "Hashed identities: key-check, show, link", HASH_HELP, run_hash},
     {"upgrade", "", 0, TAKES_ROUTER | TAKES_YES,

@@ -27,6 +27,25 @@ ONEID_CALL struct oneid_call *oneid_schema_apply(struct oneid_client *c, const c
 /* Of both: the schema in force. */
 ONEID_API const struct oneid_schema *oneid_result_schema(const struct oneid_result *r);
 
+struct oneid_schema_version {
+    uint32_t version;
+    int64_t time_ms;    /* of its log entry; 0: unknown, and so is its author */
+    const char *author; /* the name of the key that applied it; "": there was no key */
+    const char *source; /* that a gateway's key acted for, such as "account:anna"; "": none */
+    const char *text;   /* as in struct oneid_schema */
+};
+
+struct oneid_schema_history {
+    const struct oneid_schema_version *const *versions; /* newest first; the first is in force */
+    size_t n_versions;
+};
+
+/* Gets the versions that the cluster keeps (docs/reference/schema.md). To go back to one, apply its
+ * text. ONEID_ERR_CONFLICT before the cluster has rules 15. */
+ONEID_CALL struct oneid_call *oneid_schema_history(struct oneid_client *c, uint32_t deadline_ms);
+ONEID_API const struct oneid_schema_history *
+oneid_result_schema_history(const struct oneid_result *r);
+
 /* --- statistics and checks --- */
 
 struct oneid_shard {

@@ -66,6 +66,6 @@ void rules_switch(struct machine *m, const struct command *c, struct arena *aren
     if (next && machine_rules(m) < RULES_ACTIVITY && c->rules >= RULES_ACTIVITY)
         activity_rows_begin(m);
     if (next)
-        segments_adopt(m, next);
+        segments_adopt(m, next, NULL);
     segments_answer(m, REPLY_OK, arena, out);
 }

@@ -136,7 +136,7 @@ void schema_set(struct machine *m, const struct command *c, struct arena *arena,
     if (has_rules && c->rules > next->rules)
         next->rules = c->rules;
     if (next != m->catalogue)
-        segments_adopt(m, next);
+        segments_adopt(m, next, c);
     else
         catalogue_drop(next);
     segments_answer(m, REPLY_OK, arena, out);

@@ -47,7 +47,7 @@ static void put_rows(struct machine *m, const struct catalogue *next, bool is_tr
     }
 }
 
-void segments_adopt(struct machine *m, struct catalogue *next)
+void segments_adopt(struct machine *m, struct catalogue *next, const struct command *by)
 {
     struct catalogue *was = m->catalogue;
     sizes_adopt(m, next);
@@ -61,6 +61,7 @@ void segments_adopt(struct machine *m, struct catalogue *next)
         schema_row_put(m);
         schema_adopt(m);
     }
+    schema_history_adopt(m, was, by);
     tombstones_adopt_rules(m, was->rules);
     if (next->rules != was->rules || next->schema != was->schema)
         forgetting_reconsider(m);
@@ -181,7 +182,7 @@ void segments_define(struct machine *m, const struct command *c, struct arena *a
         return;
     }
     if (next != m->catalogue)
-        segments_adopt(m, next);
+        segments_adopt(m, next, NULL);
     else
         catalogue_drop(next);
     segments_answer(m, REPLY_OK, arena, out);
@@ -199,7 +200,7 @@ void segments_drop(struct machine *m, const struct command *c, struct arena *are
         reply_fail_copy(out, err.code, err.msg, arena);
         return;
     }
-    segments_adopt(m, next);
+    segments_adopt(m, next, NULL);
     segments_answer(m, REPLY_OK, arena, out);
 }
 
@@ -219,7 +220,7 @@ void segments_sync(struct machine *m, const struct command *c, struct arena *are
         return;
     }
     if (next->version > m->catalogue->version && next->rules >= m->catalogue->rules)
-        segments_adopt(m, next);
+        segments_adopt(m, next, NULL);
     else
         catalogue_drop(next);
     *out = (struct reply){.status = REPLY_OK, .catalogue = m->catalogue->version};
@@ -240,6 +241,8 @@ void day_set(struct machine *m, const struct command *c, struct arena *arena, st
 {
     (void)arena;
     if (c->today > m->today) {
+        if (m->today == 0)
+            schema_history_date(m);
         m->today = c->today;
         buf_reset(&m->row);
         buf_put_zigzag(&m->row, m->today);

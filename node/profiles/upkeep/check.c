@@ -334,6 +334,7 @@ static void walk_rows(struct checking *c)
                  {"r", visit_row, true},
                  {"s", visit_row, true},
                  {"t", visit_row, true},
+                 {"v", visit_row, true},
                  {"w", visit_row, true}};
     for (size_t i = 0; i < sizeof PARTS / sizeof *PARTS && !c->is_cancelled; i++) {
         if (c->walk || !PARTS[i].of_view)

@@ -411,7 +411,7 @@ static void copy_settings(const struct machine_options *o, struct machine *const
         latest = sources[i]->today > latest->today ? sources[i] : latest;
     copy_kinds(latest->o.store, "CGdgrsw", o->store);
     if (o->shard == MAP_AUTHORITY)
-        copy_kinds(sources[0]->o.store, "Babin", o->store);
+        copy_kinds(sources[0]->o.store, "Babinv", o->store);
 }
 
 static enum error_code error_of(const struct machine *m, struct error *err)

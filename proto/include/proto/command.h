@@ -155,6 +155,8 @@ struct skip {
  *         asker saw; 0: the first one, of a cluster file; convert: traits may change their
  *         policy; version: of the schema that it replaces, 0: any. At shard 0. → as SEGMENT_DEFINE
  *         rules: those of a new cluster, with its first schema.
+ *         name: of the key that applies it; source: that a gateway acts for. Kept from rules 15.
+ * SCHEMA_HISTORY  from rules 15. At shard 0. → OK (rows: a SchemaHistory of schema.proto)
  * RULES   rules, catalogue = the version that the asker saw. At shard 0, once every node has
  *         recorded them. Older rules change nothing. → as SEGMENT_DEFINE
  * SEGMENT_DEFINE  name, expr, catalogue = the version that the asker saw. At shard 0.

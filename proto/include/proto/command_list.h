@@ -64,7 +64,7 @@ enum command_flag {
     X(WATCH_STOP, 25, WRITE, watch_stop, IS(WHOLE), 0, 0, F(name), )                               \
     X(MAP, 26, WRITE, map_change, , 0, 0, F(content), )                                            \
     X(SCHEMA, 27, WRITE, schema_set, IS(SLOW), 0, 0,                                               \
-      F(content), F(catalogue) F(version) F(convert) F(rules))                                     \
+      F(content), F(catalogue) F(version) F(convert) F(rules) F(name) F(source))                   \
     X(BOOKMARK_SET, 28, WRITE, bookmark_set, , 0, 0, F(name), F(content) F(version))               \
     X(RULES, 29, WRITE, rules_switch, IS(SLOW), 0, 0, F(rules) F(catalogue), )                     \
     X(EXPIRE, 30, WRITE, forgetting_step, IS(SLOW), 0, 0, F(limit), )                              \
@@ -92,6 +92,7 @@ enum command_flag {
     X(SPLIT, 49, WRITE, split_step, IS(SLOW), 0, 0, F(content), )                                  \
     X(PRUNE, 50, WRITE, prune_step, IS(SLOW) IS(WHOLE), 0, 0, , F(content) F(forever))             \
     X(MIRROR, 51, WRITE, mirror_ignore, , 0, 0, F(cursor), F(content))                             \
+    X(SCHEMA_HISTORY, 52, READ, schema_history_read, , 0, 0, , )                                   \
     X(ARCHIVE, 60, WRITE, archives_mark, , 0, 0, F(content), )                                     \
     X(COUNT, 64, QUERY, on_count, IS(PARSED) IS(WHOLE), 0, 0,                                      \
       F(expr), F(explain) F(version) F(today) F(now) F(limit) F(deadline_ms) F(catalogue))         \

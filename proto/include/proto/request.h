@@ -236,6 +236,8 @@ struct explain_shard {
     size_t n_rows;
 };
 
+struct schema_version;
+
 /* A router may answer one batch of requests with several batches of responses, as they become
  * ready. */
 struct response {
@@ -294,6 +296,9 @@ struct response {
     uint32_t rules;         /* ... and the active rules */
     struct bytes *notes;    /* of a query or a definition: sentences for a person */
     size_t n_notes;
+    /* SCHEMA_APPLY, for the audit log; not sent. The version that it has replaced, or NULL, and
+     * the one in force. */
+    const struct schema_version *replaced, *applied;
 };
 
 /* The type whose role and audit apply: EXPORT for all rows with fields, else the request's own. */

@@ -168,7 +168,9 @@ enum request_flag {
     X(ACTIVITY, 50, "activity", READER, GATHERS, COMMAND_ACTIVITY, check_nothing,                  \
       DAYS, NO_LINE, IS(OPEN) IS(ON_CATALOGUE) IS(UNCUT) IS(AT_SHARD_0), F(limit))                 \
     X(REVEAL, 53, "reveal", WRITER, SAGAS, 0, check_resolve,                                       \
-      CLEAR_VALUE, NAMESPACE, IS(POINT), F(ns) F(value))
+      CLEAR_VALUE, NAMESPACE, IS(POINT), F(ns) F(value))                                           \
+    X(SCHEMA_HISTORY, 54, "schema_history", READER, GATHERS, COMMAND_SCHEMA_HISTORY, check_nothing,\
+      OTHER, NO_LINE, IS(ABOUT_CLUSTER) IS(ON_CATALOGUE) IS(AT_SHARD_0), )
 /* clang-format on */
 
 #endif

@@ -153,12 +153,45 @@ static void test_schema_changes_are_said(void **state)
     schema_version_drop(was);
 }
 
+static void test_a_wrong_type_is_declared_again_only_where_no_old_value_returns(void **state)
+{
+    static const struct {
+        const char *was, *now;
+        bool is_advised;
+    } CASES[] = {{"string", "number", true},
+                 {"set", "enum", true},
+                 {"string, merge: first", "date, merge: min", true},
+                 {"string, merge: first", "number, merge: first", false},
+                 {"number", "date", false},
+                 {"date", "number", false},
+                 {"counter", "number", false},
+                 {"number, merge: sum", "number", false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        struct schema_version *v[2];
+        struct heard h = {0};
+        for (uint32_t k = 0; k < 2; k++) {
+            char text[128];
+            (void)snprintf(text, sizeof text,
+                           "traits: [{name: growth, type: counter}, {name: size, type: %s}]\n",
+                           k ? CASES[i].now : CASES[i].was);
+            v[k] = version_of(text, k + 1);
+        }
+        schema_compare(v[0]->config, v[1]->config, hear, &h);
+        assert_int_equal(h.effect, SCHEMA_REFUSED);
+        assert_int_equal(strstr(h.text, "declare it again") != NULL, CASES[i].is_advised);
+        schema_version_drop(v[0]);
+        schema_version_drop(v[1]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_schema_text_has_one_form),
         cmocka_unit_test(test_schema_text_keeps_values),
         cmocka_unit_test(test_schema_changes_are_said),
+        cmocka_unit_test(test_a_wrong_type_is_declared_again_only_where_no_old_value_returns),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -155,7 +155,7 @@ static void test_a_mirror_forks_like_its_parent_at_another_split(void **state)
 static bool note_kind(void *found, struct bytes key, struct bytes value)
 {
     (void)value;
-    *(unsigned *)found += strchr("MBbain", key.data[0]) != NULL;
+    *(unsigned *)found += strchr("MBbainv", key.data[0]) != NULL;
     return true;
 }
 
@@ -176,7 +176,10 @@ static void test_shard_0_stays_the_authority(void **state)
     struct command change = {.type = COMMAND_MAP, .content = buf_bytes(&seed)};
     struct command mark = {
         .type = COMMAND_BOOKMARK_SET, .name = bytes_of_str("hook"), .content = bytes_of_str("x")};
+    struct command schema = {
+        .type = COMMAND_SCHEMA, .content = w->config->schema_text, .rules = RULES_OPERATIONS};
     mirror_open(w, &x, 0, 4);
+    assert_int_equal(world_run_at(w, 0, &schema).status, REPLY_OK);
     assert_int_equal(world_run_at(w, 0, &change).status, REPLY_OK);
     assert_int_equal(world_run_at(w, 0, &mark).status, REPLY_OK);
     (void)split_log_step(w, 0, 4, STEP(READY), 0);
@@ -189,7 +192,7 @@ static void test_shard_0_stays_the_authority(void **state)
     world_check(w);
     split_prune(w, 0);
     split_prune(w, 1);
-    assert_int_equal(count_rows_of_shard_0(w->stores[0]), 4); /* M, B, b, a */
+    assert_int_equal(count_rows_of_shard_0(w->stores[0]), 5); /* M, B, b, a, v */
     assert_int_equal(count_rows_of_shard_0(w->stores[1]), 0);
     buf_free(&map);
     buf_free(&seed);

@@ -3,130 +3,25 @@
 
 #include "commands.h"
 #include "people/hash.h"
-#include "show.h"
+#include "schema_history.h"
+#include "schema_preview.h"
 
-#include <cluster/schema_change.h>
-
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { TELL_MS = 2000 };
 
-/* --- the diff --- */
+static const char NOT_UNDONE[] =
+    "Going back changes only the schema. Data that was stored in between stays as it is: points "
+    "keep their expiry day, and merged people stay merged. Deleted days, and parts of events that "
+    "were left out, do not return.";
+static const char FILE_DIFFERS[] =
+    "The cluster file differs from the schema in force, so 'schema apply' would change it again. "
+    "'oneidctl schema show' prints the sections: write them into the file on each machine, and "
+    "keep its other keys of 'limits'.";
 
-struct comparison {
-    struct session *session;
-    struct schema_version *running;
-    const struct cluster_config *file; /* of -c */
-    bool may_convert;
-    size_t n_changes, n_refused;
-    int rc; /* own the query results */
-};
-
-static void refuse(struct comparison *c, const char *why, const char *text)
-{
-    (void)printf("refused%s: %s\n", why, text);
-    c->n_refused++;
-}
-
-/* A name may be removed only while no profile uses it. */
-static void look_for_holders(struct comparison *c, const struct schema_change *change)
-{
-    struct oneid_result *r = session_wait(oneid_count(c->session->client, change->held_by, 0));
-    int rc = result_check(r);
-    if (rc != EXIT_OK) {
-        c->rc = rc;
-    } else if (result_totals(r).count > 0 || result_totals(r).in_flight_merges > 0) {
-        (void)printf("refused: %s But somebody has it: %" PRIu64 " (%s). Leave it declared.\n",
-                     change->text, result_totals(r).count, change->held_by);
-        c->n_refused++;
-    } else {
-        (void)printf("%s Nobody has it.\n", change->text);
-    }
-    oneid_result_free(r);
-}
-
-static void on_change(void *ctx, const struct schema_change *change)
-{
-    struct comparison *c = ctx;
-    c->n_changes++;
-    if (change->effect == SCHEMA_REFUSED)
-        refuse(c, "", change->text);
-    else if (change->effect == SCHEMA_CONVERTS && !c->may_convert)
-        refuse(c, " without --convert", change->text);
-    else if (change->effect == SCHEMA_REMOVES)
-        look_for_holders(c, change);
-    else
-        (void)printf("%s\n", change->text);
-}
-
-/* The next line of `text`, without its end; false: there is none. */
-static bool take_line(struct bytes *text, struct bytes *line)
-{
-    if (text->len == 0)
-        return false;
-    const uint8_t *end = memchr(text->data, '\n', text->len);
-    size_t len = end ? (size_t)(end - text->data) : text->len;
-    *line = bytes_of(text->data, len);
-    len += end != NULL;
-    *text = bytes_of(text->data + len, text->len - len);
-    return true;
-}
-
-static bool has_line(struct bytes text, struct bytes wanted)
-{
-    struct bytes line;
-    while (take_line(&text, &line)) {
-        if (bytes_equal(line, wanted))
-            return true;
-    }
-    return false;
-}
-
-static void print_lines_of_one(struct bytes text, struct bytes other, char sign)
-{
-    struct bytes line;
-    while (take_line(&text, &line)) {
-        if (!has_line(other, line))
-            (void)printf("%c %.*s\n", sign, (int)line.len, (const char *)line.data);
-    }
-}
-
-/* Prints the changed lines, then their effects. */
-static int compare(struct comparison *c)
-{
-    struct bytes was = schema_version_text(c->running), now = c->file->schema_text;
-    if (bytes_equal(was, now)) {
-        (void)printf("%s matches the schema in force (version %u)\n", c->file->path,
-                     c->running->number);
-        return EXIT_OK;
-    }
-    print_lines_of_one(was, now, '-');
-    print_lines_of_one(now, was, '+');
-    (void)printf("\n");
-    if (c->file->warning)
-        complain("warning: %s", c->file->warning);
-    struct schema_version *next; /* as the cluster will read it: its text has the fields sorted */
-    struct error err;
-    if (schema_version_open(c->running->number + 1, now, &next, &err) != ERR_OK) {
-        complain("%s", err.msg);
-        return EXIT_PROBLEM;
-    }
-    schema_compare(c->running->config, next->config, on_change, c);
-    if (c->n_changes == 0)
-        (void)printf("Nothing changes but the way it is written.\n");
-    if (c->n_refused == 0 &&
-        schema_changes_index(schema_version_schema(c->running), schema_version_schema(next), true))
-        (void)printf("The segment index is rebuilt from the profiles for the changed traits and "
-                     "events. Questions about them wait some seconds per million people. If a "
-                     "watch reads them, each shard pauses that long. Listings must restart.\n");
-    schema_version_drop(next);
-    return c->rc;
-}
-
-/* --- the verbs --- */
+/* --- fetching --- */
 
 int schema_fetch(struct session *s, struct schema_version **out)
 {
@@ -143,35 +38,127 @@ int schema_fetch(struct session *s, struct schema_version **out)
     return *out ? rc : EXIT_PROBLEM;
 }
 
-static int run_show(struct session *s, const struct options *o)
+/* 0: the text is no number of a version. */
+static uint32_t version_of(const char *text)
 {
-    struct oneid_result *r = session_wait(oneid_schema_get(s->client, 0));
-    const struct oneid_schema *schema = oneid_result_schema(r);
-    int rc = result_check(r);
-    if (schema && o->json) {
+    size_t len = strspn(text, "0123456789");
+    return len <= 9 && text[len] == '\0' ? (uint32_t)strtoul(text, NULL, 10) : 0;
+}
+
+/* As the cluster will read it: its text has the fields sorted. */
+static int open_file(const struct cluster_config *file, struct schema_version **out)
+{
+    struct error err;
+    if (schema_version_open(0, file->schema_text, out, &err) == ERR_OK)
+        return EXIT_OK;
+    complain("%s", err.msg);
+    return EXIT_PROBLEM;
+}
+
+/* --- show --- */
+
+static void print_schema(const struct options *o, uint32_t number, struct bytes text)
+{
+    if (o->json) {
         struct emit e;
         emit_init(&e, stdout);
         emit_object(&e, NULL);
-        emit_unsigned(&e, "version", schema->version);
-        emit_string(&e, "schema", schema->text);
+        emit_unsigned(&e, "version", number);
+        emit_text(&e, "schema", text);
         emit_end(&e);
-    } else if (schema) {
-        (void)printf("# version %u\n%s", schema->version, schema->text);
+    } else {
+        (void)printf("# version %u\n%.*s", number, (int)text.len, (const char *)text.data);
     }
+}
+
+static int show_version(struct session *s, const struct options *o)
+{
+    struct schema_version *v = NULL;
+    int rc = schema_history_fetch(s, version_of(o->args[1]), &v);
+    if (v)
+        print_schema(o, v->number, schema_version_text(v));
+    schema_version_drop(v);
+    return rc;
+}
+
+static int run_show(struct session *s, const struct options *o)
+{
+    if (o->n_args > 1)
+        return show_version(s, o);
+    struct oneid_result *r = session_wait(oneid_schema_get(s->client, 0));
+    const struct oneid_schema *schema = oneid_result_schema(r);
+    int rc = result_check(r);
+    if (schema)
+        print_schema(o, schema->version, bytes_of_str(schema->text));
     oneid_result_free(r);
     return rc;
 }
 
+/* --- diff --- */
+
+/* Compares two versions of the command line, or else the schema in force with one version or with
+ * the cluster file. */
+static int compare(struct session *s, const struct options *o, struct schema_preview *p)
+{
+    bool has_two = o->n_args == 3;
+    *p = (struct schema_preview){.session = has_two ? NULL : s, .may_convert = o->convert};
+    int rc = has_two ? schema_history_fetch(s, version_of(o->args[1]), &p->from)
+                     : schema_fetch(s, &p->from);
+    if (rc == EXIT_OK)
+        rc = o->n_args > 1 ? schema_history_fetch(s, version_of(o->args[o->n_args - 1]), &p->to)
+                           : open_file(s->config, &p->to);
+    if (rc != EXIT_OK || schema_preview_is_same(p))
+        return rc;
+    if (o->n_args == 1 && s->config->warning)
+        complain("warning: %s", s->config->warning);
+    rc = schema_preview_compare(p);
+    if (o->n_args == 2 && p->n_refused == 0)
+        schema_preview_add_note(p, NOT_UNDONE);
+    return rc;
+}
+
+static void print_preview(const struct session *s, const struct schema_preview *p, FILE *out)
+{
+    uint32_t from = p->from->number, to = p->to->number;
+    const char *in_force = p->session ? ", which is in force," : "";
+    if (!schema_preview_is_same(p)) {
+        if (to)
+            (void)fprintf(out, "from version %u%s to version %u\n", from, in_force, to);
+        schema_preview_print(p, out);
+    } else if (!to) {
+        (void)fprintf(out, "%s matches the schema in force (version %u)\n", s->config->path, from);
+    } else if (p->session) {
+        (void)fprintf(out, "version %u matches the schema in force (version %u)\n", to, from);
+    } else {
+        (void)fprintf(out, "version %u matches version %u\n", to, from);
+    }
+}
+
+/* `in_force` 0: it is left out. */
+static void emit_preview(const struct schema_preview *p, uint32_t in_force)
+{
+    struct emit e;
+    emit_init(&e, stdout);
+    emit_object(&e, NULL);
+    schema_preview_emit(p, &e);
+    if (in_force)
+        emit_unsigned(&e, "version", in_force);
+    emit_end(&e);
+}
+
 static int run_diff(struct session *s, const struct options *o)
 {
-    struct comparison c = {
-        .session = s, .file = s->config, .may_convert = o->convert, .rc = EXIT_OK};
-    int rc = schema_fetch(s, &c.running);
-    if (rc == EXIT_OK)
-        rc = compare(&c);
-    schema_version_drop(c.running);
-    return rc == EXIT_OK && c.n_refused > 0 ? EXIT_PROBLEM : rc;
+    struct schema_preview p;
+    int rc = compare(s, o, &p);
+    if (rc == EXIT_OK && o->json)
+        emit_preview(&p, 0);
+    else if (p.to && !o->json)
+        print_preview(s, &p, stdout);
+    schema_preview_close(&p);
+    return rc == EXIT_OK && p.n_refused > 0 ? EXIT_PROBLEM : rc;
 }
+
+/* --- apply and revert --- */
 
 /* Asking a router for the schema makes it load the newest. Otherwise it would learn of it within a
  * second. */
@@ -189,56 +176,97 @@ static void tell_routers(const struct session *s, const struct options *o)
     }
 }
 
-static int apply(struct session *s, const struct options *o, uint32_t compared)
+static int apply(struct session *s, const struct options *o, const struct schema_preview *p,
+                 uint32_t *in_force)
 {
-    char *text = strndup((const char *)s->config->schema_text.data, s->config->schema_text.len);
+    struct bytes wanted = schema_version_text(p->to);
+    char *text = strndup((const char *)wanted.data, wanted.len);
     if (!text) {
         complain("out of memory");
         return EXIT_PROBLEM;
     }
     struct oneid_result *r =
-        session_wait(oneid_schema_apply(s->client, text, compared, o->convert, 0));
+        session_wait(oneid_schema_apply(s->client, text, p->from->number, o->convert, 0));
     const struct oneid_schema *schema = oneid_result_schema(r);
     int rc = result_check(r);
     if (schema && rc == EXIT_OK) {
         tell_routers(s, o);
-        (void)printf("version %u is in force\n", schema->version);
+        *in_force = schema->version;
     }
     oneid_result_free(r);
     free(text);
     return rc;
 }
 
-static int run_apply(struct session *s, const struct options *o)
+static bool has_new_hash(const struct schema_preview *p)
 {
-    struct comparison c = {
-        .session = s, .file = s->config, .may_convert = o->convert, .rc = EXIT_OK};
-    int rc = schema_fetch(s, &c.running);
-    if (rc == EXIT_OK)
-        rc = compare(&c);
-    bool is_same =
-        rc == EXIT_OK && bytes_equal(schema_version_text(c.running), s->config->schema_text);
-    uint32_t compared = rc == EXIT_OK ? c.running->number : 0;
-    bool has_new_hash =
-        rc == EXIT_OK && hash_is_new(schema_version_schema(c.running), &s->config->schema);
-    schema_version_drop(c.running);
-    if (rc != EXIT_OK || is_same)
-        return rc;
-    if (c.n_refused > 0 || (has_new_hash && !hash_has_keys(s->config))) {
+    return hash_is_new(schema_version_schema(p->from), schema_version_schema(p->to));
+}
+
+/* Guards, asks and applies. `*in_force` stays 0 unless the wanted schema is in force. */
+static int change(struct session *s, const struct options *o, const struct schema_preview *p,
+                  uint32_t *in_force)
+{
+    if (schema_preview_is_same(p)) {
+        *in_force = p->from->number;
+        return EXIT_OK;
+    }
+    if (p->n_refused > 0 ||
+        (has_new_hash(p) && !hash_has_keys(s->config, schema_version_schema(p->to)))) {
         complain("nothing was changed");
         return EXIT_PROBLEM;
     }
-    rc = is_agreed(o, "Change the running cluster?") ? apply(s, o, compared) : EXIT_PROBLEM;
-    return rc == EXIT_OK && has_new_hash ? hash_link(s, o, &s->config->schema) : rc;
+    return is_agreed(o, "Change the running cluster?") ? apply(s, o, p, in_force) : EXIT_PROBLEM;
 }
 
-static const struct verb {
-    const char *name;
-    bool needs_file;
-    int (*run)(struct session *s, const struct options *o);
-} VERBS[] = {{"show", false, run_show}, {"diff", true, run_diff}, {"apply", true, run_apply}};
+static void tell_outcome(const struct session *s, const struct options *o, struct schema_preview *p,
+                         uint32_t in_force)
+{
+    bool differs = in_force && p->to->number &&
+                   !bytes_equal(s->config->schema_text, schema_version_text(p->to));
+    if (o->json) {
+        if (differs)
+            schema_preview_add_note(p, FILE_DIFFERS);
+        emit_preview(p, in_force);
+        return;
+    }
+    if (in_force && !schema_preview_is_same(p))
+        (void)printf("version %u is in force\n", in_force);
+    if (differs)
+        (void)printf("%s\n", FILE_DIFFERS);
+}
 
-int run_schema(const struct options *o)
+static int run_change(struct session *s, const struct options *o)
+{
+    struct schema_preview p;
+    uint32_t in_force = 0;
+    int rc = compare(s, o, &p);
+    if (p.to && !(o->json && o->yes)) /* nobody is asked without a preview */
+        print_preview(s, &p, o->json ? stderr : stdout);
+    if (rc == EXIT_OK) {
+        rc = change(s, o, &p, &in_force);
+        tell_outcome(s, o, &p, in_force);
+    }
+    if (rc == EXIT_OK && has_new_hash(&p))
+        rc = hash_link(s, o, schema_version_schema(p.to));
+    schema_preview_close(&p);
+    return rc;
+}
+
+/* --- the verbs --- */
+
+static const struct verb {
+    const char *name, *usage;
+    size_t fewest, most; /* versions that follow it */
+    int (*run)(struct session *s, const struct options *o);
+} VERBS[] = {{"show", "show [VERSION]", 0, 1, run_show},
+             {"diff", "diff [[FROM] TO]", 0, 2, run_diff},
+             {"apply", "apply", 0, 0, run_change},
+             {"history", "history", 0, 0, schema_history_run},
+             {"revert", "revert VERSION", 1, 1, run_change}};
+
+/* NULL: it has reported the mistake. */
+static const struct verb *find_verb(const struct options *o)
 {
     const struct verb *v = NULL;
     for (size_t i = 0; i < sizeof VERBS / sizeof *VERBS; i++) {
@@ -246,12 +274,32 @@ int run_schema(const struct options *o)
             v = &VERBS[i];
     }
     if (!v) {
-        complain("schema: expected show, diff or apply");
-        return EXIT_USAGE;
+        complain("schema: expected show, diff, apply, history or revert");
+        return NULL;
     }
+    if (o->n_args - 1 < v->fewest || o->n_args - 1 > v->most) {
+        complain("schema: expected 'schema %s'", v->usage);
+        return NULL;
+    }
+    for (size_t i = 1; i < o->n_args; i++) {
+        if (version_of(o->args[i]) == 0) {
+            complain("schema %s: expected the number of a version: see 'oneidctl schema history'",
+                     v->name);
+            return NULL;
+        }
+    }
+    return v;
+}
+
+int run_schema(const struct options *o)
+{
+    const struct verb *v = find_verb(o);
+    if (!v)
+        return EXIT_USAGE;
     struct session s;
+    bool needs_file = v->run == run_change || (v->run == run_diff && o->n_args == 1);
     int rc = session_open_interruptible(&s, o);
-    if (rc == EXIT_OK && v->needs_file && !s.config && !(s.config = session_config(o)))
+    if (rc == EXIT_OK && needs_file && !s.config && !(s.config = session_config(o)))
         rc = EXIT_PROBLEM;
     if (rc == EXIT_OK)
         rc = v->run(&s, o);

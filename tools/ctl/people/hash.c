@@ -26,9 +26,10 @@ static enum error_code read_key(void *ctx, const char *name, struct buf *out, st
     return hash_key_read(*(const struct cluster_config **)ctx, name, out, err);
 }
 
-static bool load_keys(struct hashers *h, const struct cluster_config *file)
+static bool load_keys(struct hashers *h, const struct cluster_config *file,
+                      const struct schema *schema)
 {
-    bool ok = hashers_load(h, &file->schema, read_key, &file);
+    bool ok = hashers_load(h, schema, read_key, &file);
     for (size_t i = 0; i < h->n; i++) {
         if (h->all[i].trouble.code != ERR_OK)
             complain("the key of %s: %s", h->all[i].ns->name, h->all[i].trouble.msg);
@@ -36,10 +37,10 @@ static bool load_keys(struct hashers *h, const struct cluster_config *file)
     return ok;
 }
 
-bool hash_has_keys(const struct cluster_config *file)
+bool hash_has_keys(const struct cluster_config *file, const struct schema *schema)
 {
     struct hashers h = {0};
-    bool ok = load_keys(&h, file);
+    bool ok = load_keys(&h, file, schema);
     hashers_close(&h);
     return ok;
 }
@@ -103,7 +104,7 @@ static int show_hashes(const struct options *o, const struct cluster_config *fil
         schema_normalize(ns, bytes_of_str_of(id->value), &arena, &value);
     if (verdict != IDENTITY_OK)
         complain("the value %s", identity_verdict_text(verdict));
-    else if (load_keys(&h, file))
+    else if (load_keys(&h, file, &file->schema))
         rc = print_hashes(o, &h, ns, value);
     hashers_close(&h);
     arena_close(&arena);

@@ -7,8 +7,8 @@
 /* --- hash.c --- */
 /* Does `now` declare a hash that `was` does not have? */
 bool hash_is_new(const struct schema *was, const struct schema *now);
-/* Has this machine the keys of the file's hashes? */
-bool hash_has_keys(const struct cluster_config *file);
+/* Has this machine, in the file's folder of keys, the keys of the schema's hashes? */
+bool hash_has_keys(const struct cluster_config *file, const struct schema *schema);
 
 /* --- hash_link.c --- */
 /* Links everybody's values with their hashes. `schema` is in force. Returns the exit status. */

@@ -39,6 +39,7 @@ void reads_activity(struct exchange *x);
 
 /* --- schema.c --- */
 void reads_schema(struct exchange *x);
+void reads_schema_history(struct exchange *x);
 
 /* --- refused.c --- */
 void reads_ignored(struct exchange *x);

@@ -31,6 +31,7 @@
  *   'n' name                         the daily sizes of a saved segment; at shard 0 only
  *   'a', 'a' be64 place              the daily activity; at shard 0 only
  *   's'                              the schema, under its number
+ *   'v' be64 number                  a version of the schema; at shard 0 only
  *   'r'                              the active rules
  *   'd'                              the day of the shard's log
  *   'w' name                         a watch, when it was last requested, and its fields

@@ -14,6 +14,7 @@ struct schema_change {
     enum schema_effect effect;
     const char *text;    /* whole sentences; names and numbers, no blocked values */
     const char *held_by; /* REMOVES: a segment expression in the old schema */
+    const char *advice;  /* REMOVES: what to do if somebody has it */
 };
 typedef void (*schema_change_cb)(void *ctx, const struct schema_change *c);
 

@@ -78,7 +78,10 @@ struct gather_start {
      * there is no client; the catalogue is fetched and sent to the shards whose `versions` are
      * behind. */
     const struct request *request;
-    struct grant *grant;          /* of the client, NULL: unrestricted; kept once more */
+    struct grant *grant; /* of the client, NULL: unrestricted; kept once more */
+    /* SCHEMA_APPLY: the name of the client's key, and the source that a gateway acts for, as the
+     * router has verified them; copied. */
+    struct bytes author, source;
     const struct schema *schema;  /* kept: for a catalogue that has none of its own */
     const node_id *node_of_shard; /* kept; for STATS */
     struct catalogue *catalogue;  /* the newest one known, NULL: none; kept once more */
