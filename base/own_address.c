@@ -1,39 +1,43 @@
 #include <base/own_address.h>
 
-#include <ifaddrs.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <stdio.h>
-#include <string.h>
+#include <base/ip.h>
 
-static bool is_own(const struct sockaddr *address, const struct ifaddrs *own)
+#include <ifaddrs.h>
+#include <sys/socket.h>
+
+static bool is_own(struct ip ip, const struct ifaddrs *own)
 {
-    const struct in_addr *v4 = &((const struct sockaddr_in *)address)->sin_addr;
-    const struct in6_addr *v6 = &((const struct sockaddr_in6 *)address)->sin6_addr;
-    bool is_v4 = address->sa_family == AF_INET;
-    if (is_v4 ? v4->s_addr == INADDR_ANY || ntohl(v4->s_addr) >> 24 == 127
-              : IN6_IS_ADDR_UNSPECIFIED(v6))
-        return true;
     for (; own; own = own->ifa_next) {
         const struct sockaddr *a = own->ifa_addr;
-        if (a && a->sa_family == address->sa_family &&
-            (is_v4 ? ((const struct sockaddr_in *)a)->sin_addr.s_addr == v4->s_addr
-                   : IN6_ARE_ADDR_EQUAL(&((const struct sockaddr_in6 *)a)->sin6_addr, v6)))
+        if (a && (a->sa_family == AF_INET || a->sa_family == AF_INET6) &&
+            ip_equal(ip_from_socket(a).ip, ip))
+            return true;
+    }
+    return ip_is_any(ip) || ip_is_loopback(ip);
+}
+
+bool own_address_has(const struct ifaddrs *own, const char *listen)
+{
+    struct ip_host host;
+    struct ip found[IP_LOOKUP_MAX];
+    size_t n = ip_split_url(listen, &host) ? ip_lookup(&host, found) : 0;
+    for (size_t i = 0; i < n; i++) {
+        if (is_own(found[i], own))
             return true;
     }
     return false;
 }
 
-bool own_address_has(const struct ifaddrs *own, const char *listen)
+bool own_address_fits_all(const char *listen)
 {
-    char host[256];
-    const char *from = strstr(listen, "://") + 3, *to = strrchr(from, ':');
-    int brackets = from[0] == '[';
-    (void)snprintf(host, sizeof host, "%.*s", (int)(to - from) - 2 * brackets, from + brackets);
-    struct addrinfo hints = {.ai_family = brackets ? AF_INET6 : AF_INET}, *found;
-    if (getaddrinfo(host, NULL, &hints, &found) != 0)
-        return false;
-    bool is_here = is_own(found->ai_addr, own);
-    freeaddrinfo(found);
-    return is_here;
+    struct ip_host host;
+    return ip_split_url(listen, &host) &&
+           (host.name[0] ? strcmp(host.name, "localhost") == 0
+                         : ip_is_any(host.ip) || ip_is_loopback(host.ip));
+}
+
+bool own_address_runs(const struct ifaddrs *own, const char *listen, const char *bind)
+{
+    return (bind && !own_address_fits_all(bind) && own_address_has(own, bind)) ||
+           own_address_has(own, listen);
 }

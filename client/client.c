@@ -85,6 +85,8 @@ static void take_relay(struct input *in, struct request *q)
     q->source = bytes_of_str(relay.source);
     q->permissions = bytes_of_str(relay.permissions);
     q->exposed = bytes_of_str(relay.exposed);
+    q->valid_from_ms = relay.valid_from_ms;
+    q->valid_until_ms = relay.valid_until_ms;
     q->reason = bytes_of_str(relay.reason);
     q->ticket = bytes_of_str(relay.ticket);
 }

@@ -221,9 +221,11 @@ static const struct oneid_gateway *const *gateways_of(struct builder *b,
 {
     struct oneid_gateway *to = builder_array(b, r->n_gateways, sizeof *to);
     for (size_t i = 0; to && i < r->n_gateways; i++)
-        to[i] = (struct oneid_gateway){(uint16_t)r->gateways[i]->gateway,
-                                       builder_text(b, bytes_of_binary(r->gateways[i]->release)),
-                                       builder_text(b, bytes_of_binary(r->gateways[i]->exposed))};
+        to[i] =
+            (struct oneid_gateway){(uint16_t)r->gateways[i]->gateway,
+                                   builder_text(b, bytes_of_binary(r->gateways[i]->release)),
+                                   builder_text(b, bytes_of_binary(r->gateways[i]->exposed)),
+                                   r->gateways[i]->valid_from_ms, r->gateways[i]->valid_until_ms};
     return POINTERS_TO(b, to, r->n_gateways);
 }
 

@@ -311,6 +311,8 @@
     FIELD(X, 36, BYTES, source, SOURCE_MAX_LEN)                                                    \
     FIELD(X, 37, BYTES, permissions, GRANT_TEXT_MAX)                                               \
     FIELD(X, 38, BYTES, exposed, SOURCES_EXPOSED_MAX)                                              \
+    FIELD(X, 46, S64, valid_from_ms, ANY)                                                          \
+    FIELD(X, 47, S64, valid_until_ms, ANY)                                                         \
     FIELD(X, 60, BYTES, reason, ANY)                                                               \
     FIELD(X, 61, BYTES, ticket, ANY)
 

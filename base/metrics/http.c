@@ -1,10 +1,10 @@
 #include <metrics/http.h>
 
 #include <base/clock.h>
+#include <base/ip.h>
 
 #include <microhttpd.h>
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -12,6 +12,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -19,7 +20,7 @@ enum { CONNECTION_BYTES = 16 * 1024 };
 
 struct connection {
     int fd; /* libmicrohttpd owns it */
-    in_addr_t address;
+    struct ip address;
     msec_t deadline_ms;
 };
 
@@ -94,6 +95,8 @@ static enum MHD_Result on_request(void *ctx, struct MHD_Connection *c, const cha
         *data_len = 0;
         return answer_text(c, MHD_HTTP_METHOD_NOT_ALLOWED, "only GET\n");
     }
+    if (strncasecmp(url, "http://", 7) == 0) /* the absolute form */
+        url += 7 + strcspn(url + 7, "/");
     if (strcmp(url, "/metrics") == 0)
         return show_metrics(s, c);
     if (strcmp(url, "/healthz") == 0)
@@ -126,7 +129,7 @@ static size_t oldest_of_busiest_address(const struct http_server *s)
     for (size_t i = 0; i < s->n_connections; i++) {
         size_t n = 0;
         for (size_t j = i; j < s->n_connections; j++)
-            n += s->connections[j].address == s->connections[i].address;
+            n += ip_equal(s->connections[j].address, s->connections[i].address);
         if (n > most) {
             most = n;
             oldest = i;
@@ -137,13 +140,12 @@ static size_t oldest_of_busiest_address(const struct http_server *s)
 
 static void admit(struct http_server *s, struct MHD_Connection *c, int fd)
 {
-    struct sockaddr_in from;
-    memcpy(&from, MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr,
-           sizeof from);
+    struct ip_port from =
+        ip_from_socket(MHD_get_connection_info(c, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr);
     if (s->n_connections == HTTP_CONNECTIONS_MAX)
         evict(s, oldest_of_busiest_address(s));
     s->connections[s->n_connections++] =
-        (struct connection){fd, from.sin_addr.s_addr, clock_mono_ms() + HTTP_DEADLINE_MS};
+        (struct connection){fd, from.ip, clock_mono_ms() + HTTP_DEADLINE_MS};
 }
 
 /* libmicrohttpd reports the end before it closes the socket, so no entry has a stale fd. */
@@ -190,40 +192,36 @@ static void *run_loop(void *server)
 
 /* --- starting and stopping --- */
 
-static bool parse_address(const char *text, struct sockaddr_in *out)
+static bool parse_address(const char *text, struct ip_port *out)
 {
-    char host[INET_ADDRSTRLEN];
-    const char *colon = strrchr(text, ':');
-    size_t len = colon ? (size_t)(colon - text) : 0;
-    *out = (struct sockaddr_in){.sin_family = AF_INET};
-    if (len == 0 || len >= sizeof host)
-        return false;
-    memcpy(host, text, len);
-    host[len] = '\0';
+    struct ip_host host;
     char *end;
-    long port = strtol(colon + 1, &end, 10);
-    out->sin_port = htons((uint16_t)port);
-    return colon[1] >= '0' && colon[1] <= '9' && *end == '\0' && port <= UINT16_MAX &&
-           inet_pton(AF_INET, host, &out->sin_addr) == 1;
+    if (!ip_split(text, &host) || host.name[0] || !host.port)
+        return false;
+    long port = strtol(host.port, &end, 10);
+    *out = (struct ip_port){host.ip, (uint16_t)port};
+    return host.port[0] >= '0' && host.port[0] <= '9' && *end == '\0' && port <= UINT16_MAX;
 }
 
 /* Sets errno on failure. The daemon's own limit leaves room for evicted connections. */
-static bool start_daemon(struct http_server *s, struct sockaddr_in *at)
+static bool start_daemon(struct http_server *s, struct ip_port at)
 {
-    errno = 0;
-    s->daemon = MHD_start_daemon(MHD_USE_EPOLL, 0, NULL, NULL, on_request, s, MHD_OPTION_SOCK_ADDR,
-                                 at, MHD_OPTION_CONNECTION_LIMIT, 4U * HTTP_CONNECTIONS_MAX,
-                                 MHD_OPTION_NOTIFY_CONNECTION, on_connection, s,
-                                 MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES,
-                                 MHD_OPTION_END);
+    struct sockaddr_storage bound;
+    socklen_t size = sizeof bound;
+    int listener = ip_listen(at), seconds = 1;
+    if (listener < 0 || getsockname(listener, (struct sockaddr *)&bound, &size) != 0)
+        return false;
+    s->daemon = MHD_start_daemon(MHD_USE_EPOLL, 0, NULL, NULL, on_request, s,
+                                 MHD_OPTION_LISTEN_SOCKET, listener, MHD_OPTION_CONNECTION_LIMIT,
+                                 4U * HTTP_CONNECTIONS_MAX, MHD_OPTION_NOTIFY_CONNECTION,
+                                 on_connection, s, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+                                 (size_t)CONNECTION_BYTES, MHD_OPTION_END);
     if (!s->daemon)
         return false;
-    s->port = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_BIND_PORT)->port;
+    s->port = ip_from_socket(&bound).port;
     s->epoll_fd = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     /* Defer the accept until the first bytes arrive. A flood then cannot evict a probe between its
      * connect and its request. */
-    int listener = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_LISTEN_FD)->listen_fd,
-        seconds = 1;
     (void)setsockopt(listener, IPPROTO_TCP, TCP_DEFER_ACCEPT, &seconds, sizeof seconds);
     return true;
 }
@@ -239,7 +237,7 @@ static bool start_thread(struct http_server *s)
 enum error_code http_start(const char *address, const struct http_pages *pages,
                            struct http_server **out, struct error *err)
 {
-    struct sockaddr_in at;
+    struct ip_port at;
     *out = NULL;
     if (!parse_address(address, &at))
         return error_set(err, ERR_CONFIG, "metrics: expected address:port, as in 127.0.0.1:9101");
@@ -248,7 +246,7 @@ enum error_code http_start(const char *address, const struct http_pages *pages,
         return error_set(err, ERR_NOMEM, "metrics");
     s->pages = *pages;
     s->stop_fd = eventfd(0, EFD_CLOEXEC);
-    if (s->stop_fd >= 0 && start_daemon(s, &at) && start_thread(s)) {
+    if (s->stop_fd >= 0 && start_daemon(s, at) && start_thread(s)) {
         *out = s;
         return ERR_OK;
     }

@@ -38,6 +38,7 @@ void health_warn_of_backups(const struct cluster_status *v, struct findings *f);
 
 /* --- health_sources.c --- */
 void health_warn_of_sources(const struct cluster_status *v, struct findings *f);
+void health_warn_of_certificates(const struct cluster_status *v, struct findings *f);
 
 /* --- warnings.c --- */
 /* Adds a name to the warning, once, if it fits. */

@@ -8,23 +8,7 @@
 
 /* --- keys and addresses --- */
 
-/* False also for a host name, which is not looked up here. */
-static bool address_of(const char *endpoint, uint32_t *out)
-{
-    char host[SUBNET_TEXT_SIZE];
-    struct subnet own;
-    const char *from = strstr(endpoint, "://");
-    if (!from)
-        return false;
-    from += strlen("://");
-    (void)snprintf(host, sizeof host, "%.*s", (int)strcspn(from, ":"), from);
-    if (!subnet_parse(listen_is_loopback(endpoint) ? "127.0.0.1" : host, &own))
-        return false;
-    *out = own.address;
-    return true;
-}
-
-static bool network_holds(const char *network, uint32_t address)
+static bool network_holds(const char *network, struct ip address)
 {
     for (size_t n; *network; network += n + (network[n] == ',')) {
         char text[SUBNET_TEXT_SIZE];
@@ -42,8 +26,8 @@ static bool is_outside(const struct look *l, const struct reporter *who, uint16_
 {
     const struct oneid_node *n = cluster_status_heard(l->v, node);
     const struct cluster_config *c = l->v->config;
-    uint32_t address;
-    if (!address_of(who->endpoint, &address))
+    struct ip address;
+    if (!listen_source(who->endpoint, &address))
         return false;
     if (n && n->setup)
         return n->setup->network[0] && !network_holds(n->setup->network, address);

@@ -5,6 +5,9 @@
 
 #include <stdio.h>
 
+static const char RENEW[] = "renew the files of its `tls`, and send it SIGHUP (systemctl reload "
+                            "oneid-gateway@N); see docs/reference/certificates.md";
+
 static const struct {
     const char *name, *text, *remedy;
 } WARNINGS[WARNING_KINDS] = {
@@ -38,6 +41,10 @@ static const struct {
          "old backups are not being deleted, so the archive grows and keeps ",
          "see \"cannot delete old backups\" in the log of oneid-backup, and let it delete in its "
          "store; it also waits while a shard is down or its copies are unfinished"},
+    [WARNING_CERTIFICATE_INVALID] = {"certificate_invalid",
+                                     "clients refuse the certificates of these gateways: ", RENEW},
+    [WARNING_CERTIFICATE_ENDS] = {"certificate_ends",
+                                  "the certificates of these gateways end within 14 days: ", RENEW},
     [WARNING_SHARD_LARGE] = {"shard_large", "these shards have grown large enough to split: ", ""},
     [WARNING_ZONE_SHARED] = {
         "zone_shared",
@@ -75,6 +82,7 @@ void warnings_note(const struct cluster_status *v, struct findings *f)
     health_warn_of_sources(v, f);
     health_warn_of_keys(v, f);
     health_warn_of_backups(v, f);
+    health_warn_of_certificates(v, f);
     health_warn_of_layout(v, f);
 }
 

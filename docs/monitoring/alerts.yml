@@ -247,6 +247,29 @@ groups:
         annotations:
           summary: "gateway {{ $labels.instance }} cannot read its sources or accounts: it keeps the old list, with deleted keys"
           action: "see reload_failed in its log"
+      - alert: OneidCertificateEnds
+        expr: oneid_gateway_certificate_end_timestamp_seconds - time() > 0 < 14 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the certificate of gateway {{ $labels.instance }} ends within 14 days"
+          action: "renew it, and systemctl reload oneid-gateway@N"
+      - alert: OneidCertificateInvalid
+        expr: >-
+          oneid_gateway_certificate_end_timestamp_seconds <= time() or
+          oneid_gateway_certificate_begin_timestamp_seconds > time()
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "the certificate of gateway {{ $labels.instance }} has ended or is not valid yet: clients refuse it"
+          action: "renew it, and systemctl reload oneid-gateway@N"
+      - alert: OneidCertificateNotReloaded
+        expr: oneid_gateway_certificate_stale == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "gateway {{ $labels.instance }} has refused its new certificate, and serves the old one"
+          action: "see certificate_reload_failed in its log; correct the files before it restarts"
       - alert: OneidWebhookStalled
         expr: max by (webhook) (oneid_gateway_webhook_stalled) == 1
         for: 5m

@@ -20,7 +20,8 @@ static const struct refusal
                   "this gateway has no console: set `console: true` on it in the cluster file"},
     NO_HEADER = {403, "forbidden", "expected the header " CONSOLE_HEADER ": 1"},
     FOREIGN = {403, "forbidden",
-               "a page of another origin cannot use an account; a proxy must pass Host on"},
+               "a page of another origin cannot use an account; a proxy must pass Host on "
+               "with its port (nginx: $http_host, not $host), or add X-Forwarded-Port"},
     NO_SESSION = {401, "unauthorized", "there is no session, or it has ended: sign in"},
     NO_ACCOUNT = {403, "no_account",
                   "the proxy's header must name one account; see oneidctl account add"},

@@ -1,4 +1,5 @@
 /* Connections: their deadlines, and who must leave when there are too many. */
+#include "certificate.h"
 #include "shell.h"
 
 #include <base/alloc.h>
@@ -181,14 +182,9 @@ static void pause_handshake(void *ctx)
 /* One IPv6 subscriber has a whole /64. */
 static struct address *address_of(struct server *s, struct MHD_Connection *mhd)
 {
-    const void *from =
-        MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
-    const struct sockaddr_in *v4 = from;
-    struct bytes key = bytes_of(&v4->sin_addr, sizeof v4->sin_addr);
-    if (v4->sin_family == AF_INET6) {
-        const struct in6_addr *v6 = &((const struct sockaddr_in6 *)from)->sin6_addr;
-        key = IN6_IS_ADDR_V4MAPPED(v6) ? bytes_of(v6->s6_addr + 12, 4) : bytes_of(v6->s6_addr, 8);
-    }
+    struct ip_port from = ip_from_socket(
+        MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr);
+    struct bytes key = bytes_of(from.ip.bytes, ip_is_v4(from.ip) ? 16 : 8);
     return &s->addresses[hash64_seed(key, s->seed) % ADDRESS_GROUPS];
 }
 
@@ -220,8 +216,10 @@ static struct connection *admit(struct server *s, struct MHD_Connection *mhd)
     s->n_connections++;
     enqueue(c, &c->address->strangers);
     connection_touch(c, s->limits->request_seconds);
-    if (s->limits->certificate)
+    if (s->certificate) {
+        c->certificate = certificate_serve(s->certificate, session_of(c));
         loop_timer_start(s->gateway->loop, &c->handshake, 1);
+    }
     /* libmicrohttpd does not watch a suspended connection. */
     if (!loop_watch(s->gateway->loop, c->fd, LOOP_HANGUP, on_hangup, c))
         connection_cut(c, CUT_CROWDED);
@@ -242,6 +240,7 @@ static void forget(struct connection *c)
     loop_timer_stop(s->gateway->loop, &c->handshake);
     loop_unwatch(s->gateway->loop, c->fd);
     buf_free(&c->target);
+    certificate_release(c->certificate);
     free(c);
 }
 

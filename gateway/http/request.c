@@ -251,14 +251,29 @@ static size_t dropped_max(const struct exchange *x)
     return x->is_upload ? UPLOAD_MAX : ((size_t)x->server->limits->body_kb << 10) * DROPPED_BODIES;
 }
 
+/* The authority of an absolute target replaces Host (RFC 9112, 3.2.2). Needs room for a header. */
+static void set_host(struct exchange *x, const char *host)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < x->headers.n; i++) {
+        if (strcasecmp(x->headers.items[i].name, "Host") != 0)
+            x->headers.items[kept++] = x->headers.items[i];
+    }
+    x->headers.items[kept] = (struct pair){"Host", host};
+    x->headers.n = kept + 1;
+}
+
 /* False: answer without reading the body, which closes the connection. */
 static bool read_head(struct exchange *x, const char *method)
 {
     struct connection *c = x->connection;
     int n = MHD_get_connection_values(c->mhd, MHD_HEADER_KIND, NULL, NULL);
-    x->headers.items = exchange_alloc(x, (size_t)n * sizeof(struct pair));
+    x->headers.items = exchange_alloc(x, (size_t)(n + 1) * sizeof(struct pair));
     (void)MHD_get_connection_values(c->mhd, MHD_HEADER_KIND, copy_header, x);
     char *path = target_copy(&x->arena, c->target.len ? (char *)c->target.data : "", c->target.len);
+    const char *host = target_take_authority(&x->arena, &path);
+    if (host)
+        set_host(x, host);
     char *mark = strchr(path, '?');
     x->raw_query = mark ? mark + 1 : "";
     if (mark)

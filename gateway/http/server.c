@@ -1,11 +1,13 @@
 /* Starts, drives and stops libmicrohttpd. */
+#include "certificate.h"
 #include "shell.h"
 
 #include <base/alloc.h>
 
+#include <gnutls/abstract.h>
+
 #include <errno.h>
 #include <fcntl.h>
-#include <netdb.h>
 #include <stdlib.h>
 #include <sys/random.h>
 #include <sys/stat.h>
@@ -38,27 +40,24 @@ enum error_code server_read_file(const char *path, bool is_secret, struct buf *o
     return ERR_OK;
 }
 
+/* Binds the first of the host's addresses that this machine has. */
 static enum error_code open_socket(const struct cluster_gateway *g, int *out, struct error *err)
 {
-    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
-                                   .ai_socktype = SOCK_STREAM};
-    struct addrinfo *at = NULL;
-    char port[8];
-    int yes = 1;
-    (void)snprintf(port, sizeof port, "%u", g->port);
-    if (getaddrinfo(g->host, port, &hints, &at) != 0)
-        return error_set(err, ERR_CONFIG, "%s: not an address", g->listen);
-    int fd = socket(at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    bool ok = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
-              bind(fd, at->ai_addr, at->ai_addrlen) == 0 && listen(fd, SOMAXCONN) == 0;
-    int sys = errno;
-    freeaddrinfo(at);
-    *out = fd;
-    if (ok)
-        return ERR_OK;
-    if (fd >= 0)
-        (void)close(fd);
-    return error_set_sys(err, ERR_IO, sys, "cannot listen on %s", g->listen);
+    const char *at = g->bind ? g->bind : g->listen;
+    struct ip_host host;
+    struct ip found[IP_LOOKUP_MAX];
+    size_t n = ip_split_url(at, &host) ? ip_lookup(&host, found) : 0;
+    for (size_t i = 0; i < n; i++) {
+        *out = ip_listen((struct ip_port){found[i], (uint16_t)strtoul(host.port, NULL, 10)});
+        if (*out >= 0)
+            return ERR_OK;
+        if (errno != EADDRNOTAVAIL)
+            return error_set_sys(err, ERR_IO, errno, "cannot listen on %s", at);
+    }
+    return error_set(err, ERR_IO,
+                     "cannot listen on %s: this machine has no such address; correct it, or give "
+                     "one of this machine as `bind`",
+                     at);
 }
 
 static void on_ready(void *ctx, int fd, unsigned events)
@@ -69,22 +68,32 @@ static void on_ready(void *ctx, int fd, unsigned events)
     s->has_work = true;
 }
 
+/* libmicrohttpd cannot change its certificate, so each connection gets its own (certificate.c). */
+static int no_certificate(gnutls_session_t session, const gnutls_datum_t *issuers, int n_issuers,
+                          const gnutls_pk_algorithm_t *algorithms, int n_algorithms,
+                          gnutls_pcert_st **chain, unsigned *length, gnutls_privkey_t *key)
+{
+    (void)session;
+    (void)issuers;
+    (void)n_issuers;
+    (void)algorithms;
+    (void)n_algorithms;
+    *chain = NULL;
+    *length = 0;
+    *key = NULL;
+    return -1;
+}
+
 /* libmicrohttpd logs nothing, because its messages quote URLs. */
 static enum error_code start_daemon(struct server *s, struct error *err)
 {
     static char versions[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
     const struct cluster_gateway *g = s->limits;
-    struct MHD_OptionItem tls[] = {{MHD_OPTION_HTTPS_MEM_CERT, 0, s->certificate.data},
-                                   {MHD_OPTION_HTTPS_MEM_KEY, 0, s->tls_key.data},
-                                   {MHD_OPTION_HTTPS_PRIORITIES, 0, versions},
-                                   {MHD_OPTION_END, 0, NULL}};
     int fd = -1;
     enum error_code rc = open_socket(g, &fd, err);
     if (rc != ERR_OK)
         return rc;
-    unsigned flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
-                     (g->certificate ? MHD_USE_TLS : 0U) |
-                     (strchr(g->host, ':') ? MHD_USE_IPv6 : 0U);
+    unsigned flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (g->certificate ? MHD_USE_TLS : 0U);
     /* clang-format off */
     s->daemon = MHD_start_daemon(flags, 0, NULL, NULL, request_on_data, s,
         MHD_OPTION_LISTEN_SOCKET, fd,
@@ -94,12 +103,11 @@ static enum error_code start_daemon(struct server *s, struct error *err)
         MHD_OPTION_URI_LOG_CALLBACK, request_on_target, s,
         MHD_OPTION_NOTIFY_COMPLETED, request_on_end, s,
         MHD_OPTION_SIGPIPE_HANDLED_BY_APP, 1,
-        MHD_OPTION_ARRAY, g->certificate ? tls : tls + 3,
+        /* Plain HTTP ends the list here. */
+        g->certificate ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END, no_certificate,
+        MHD_OPTION_HTTPS_PRIORITIES, versions,
         MHD_OPTION_END);
     /* clang-format on */
-    if (!s->daemon && g->certificate)
-        return error_set(err, ERR_CONFIG, "%s and %s: expected a PEM certificate and its key",
-                         g->certificate, g->tls_key);
     if (!s->daemon)
         return error_set(err, ERR_IO, "cannot serve HTTP on %s", g->listen);
     s->daemon_fd = MHD_get_daemon_info(s->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
@@ -123,9 +131,7 @@ enum error_code http_open(const struct gateway *g, const struct service *service
     if (rc == ERR_OK && getrandom(&s->seed, sizeof s->seed, 0) < 0)
         rc = error_set_sys(err, ERR_IO, errno, "random numbers");
     if (rc == ERR_OK && g->self->certificate)
-        rc = server_read_file(g->self->certificate, false, &s->certificate, err);
-    if (rc == ERR_OK && g->self->certificate)
-        rc = server_read_file(g->self->tls_key, true, &s->tls_key, err);
+        rc = certificate_open(g->self, &s->certificate, err);
     if (rc == ERR_OK)
         rc = start_daemon(s, err);
     if (rc != ERR_OK)
@@ -234,8 +240,7 @@ void http_close(struct server *s)
     sources_close(&s->sources);
     sources_close(&s->people);
     accounts_close(s->accounts);
-    buf_free(&s->certificate);
-    buf_free(&s->tls_key);
+    certificate_release(s->certificate);
     free(s->tallies);
     free(s);
 }

@@ -44,6 +44,7 @@ enum cut_reason {
 };
 
 struct connection {
+    struct certificate *certificate; /* a hold; NULL: plain HTTP */
     struct server *server;
     struct MHD_Connection *mhd;
     int fd;
@@ -77,7 +78,8 @@ struct server {
     void *const *states;
     struct MHD_Daemon *daemon;
     int daemon_fd;
-    struct buf certificate, tls_key;
+    struct certificate *certificate; /* for new connections; NULL: plain HTTP */
+    bool is_certificate_stale;       /* the last reload failed */
     bool has_work, is_draining;
     struct sources sources;
     struct accounts *accounts; /* NULL: none */

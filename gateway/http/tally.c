@@ -1,4 +1,5 @@
 /* The access log and the metrics. Both name a route by its pattern: paths hold personal data. */
+#include "certificate.h"
 #include "shell.h"
 
 static const char *const REASONS[CUT_REASONS] = {"reason=\"slow\"",     "reason=\"idle\"",
@@ -70,6 +71,7 @@ void server_metrics(const struct server *s, struct buf *out)
                       CUT[] = "oneid_gateway_connections_cut_total";
     put_routes(s, out);
     sources_metrics(&s->sources, out);
+    certificate_put_metrics(s, out);
     metrics_family(out, OPEN, METRIC_GAUGE, "Open connections.");
     metrics_value(out, OPEN, "", server_connections(s));
     metrics_family(out, HELD, METRIC_GAUGE, "Bytes of bodies and unsent answers.");

@@ -50,6 +50,20 @@ static size_t count_of(const char *text, char c)
     return n;
 }
 
+const char *target_take_authority(struct arena *a, char **target)
+{
+    if (strncasecmp(*target, "http://", 7) != 0 && strncasecmp(*target, "https://", 8) != 0)
+        return NULL;
+    char *from = strchr(*target, '/') + 2;
+    size_t len = strcspn(from, "/?");
+    if (len == 0 || memchr(from, '@', len))
+        return NULL;
+    const char *host = target_copy(a, from, len);
+    *target = from + len - (from[len] != '/');
+    **target = '/';
+    return host;
+}
+
 bool target_matches(const char *pattern, const char *path)
 {
     while (*pattern) {

@@ -17,6 +17,8 @@ struct pairs {
 void *target_alloc(struct arena *a, size_t size);
 char *target_copy(struct arena *a, const char *text, size_t len);
 
+/* Turns "http://host/path" into "/path" in place, and returns the host. NULL: another form. */
+const char *target_take_authority(struct arena *a, char **target);
 /* Does the undecoded path fit the pattern of a route? */
 bool target_matches(const char *pattern, const char *path);
 /* These decode; a "%" without two hex digits stays. False: a value has a NUL. */

@@ -40,7 +40,10 @@ static void on_answer(void *ctx, const struct oneid_result *r)
 static void ask(void *ctx)
 {
     struct health *h = ctx;
-    struct oneid_relay relay = {.size = sizeof relay, .exposed = h->gateway->exposed};
+    struct oneid_relay relay = {.size = sizeof relay,
+                                .exposed = h->gateway->exposed,
+                                .valid_from_ms = h->gateway->valid_from_ms,
+                                .valid_until_ms = h->gateway->valid_until_ms};
     struct oneid_client *c = oneid_relay(h->gateway->client, &relay);
     if (oneid_then(h->pings ? oneid_ping(c, DEADLINE_MS) : oneid_nodes(c, true, DEADLINE_MS),
                    on_answer, h) != ONEID_OK)

@@ -137,6 +137,7 @@ static void on_tick(void *ctx)
         reload_accounts(r);
     }
     server_exposed(r->server, r->g.exposed);
+    server_watch_certificate(r->server);
     if (r->metrics && ++r->ticks % TICKS_PER_PAGE == 0)
         write_page(r);
     log_flush(r->g.log);
@@ -156,6 +157,8 @@ static void on_signal(void *ctx, int fd, unsigned events)
             log_event(r->g.log, LOG_LEVEL_ERROR, "log_reopen_failed", "text=\"%s\"", err.msg);
         else
             log_event(r->g.log, LOG_LEVEL_INFO, "log_reopened", "signal=%d", SIGHUP);
+        server_reload_certificate(r->server);
+        server_validity(r->server, &r->g.valid_from_ms, &r->g.valid_until_ms);
     } else if (!r->stop_by) {
         r->stop_by = loop_now(r->g.loop) + DRAIN_MS;
         server_drain(r->server);
@@ -242,8 +245,11 @@ static enum error_code open_ports(struct run *r, struct error *err)
     if (rc != ERR_OK)
         return rc;
     rc = http_open(&r->g, r->service, r->states, &r->server, err);
-    if (rc == ERR_OK)
+    if (rc == ERR_OK) {
+        server_validity(r->server, &r->g.valid_from_ms, &r->g.valid_until_ms);
+        server_watch_certificate(r->server);
         rc = server_set_sources(r->server, c->sources, c->n_sources, err);
+    }
     if (rc == ERR_OK)
         rc = read_accounts(r, err);
     cluster_config_close(c);

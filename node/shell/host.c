@@ -174,7 +174,7 @@ static enum error_code start(struct host *h, const struct cluster_node *self, st
     if (rc == ERR_OK)
         rc = process_open(p, err);
     if (rc == ERR_OK) /* before the long part: a port in use shows at once */
-        rc = open_network(h, self->listen, err);
+        rc = open_network(h, self->bind ? self->bind : self->listen, err);
     if (rc == ERR_OK)
         rc = open_core(h, err);
     if (rc == ERR_OK)

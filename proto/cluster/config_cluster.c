@@ -146,6 +146,19 @@ static const char *read_listen(struct config_node n, const struct cluster_config
     return s;
 }
 
+static const char *read_bind(struct config_node n, const char *listen,
+                             const struct cluster_config *c)
+{
+    char shown[CONFIG_SHOW_MAX];
+    const char *bind = config_read_bind(n, listen);
+    if (bind && c->security.plain && !listen_is_loopback(bind))
+        config_fail(n,
+                    "security: none is for this machine only: expected a loopback address, "
+                    "found %s; or give the cluster keys",
+                    config_show(n, shown));
+    return bind;
+}
+
 const char *config_read_metrics(struct config_node n)
 {
     char shown[CONFIG_SHOW_MAX];
@@ -162,19 +175,19 @@ const char *config_read_metrics(struct config_node n)
         (void)snprintf(with_host, size, "%s%s", METRICS_LOOPBACK, s);
         s = with_host;
     }
-    size_t len = strspn(s, "0123456789.");
-    if (len == 0 || s[len] != ':' || !listen_is_port(s + len + 1)) {
-        config_fail(n, "expected a port, or \"address:port\" with an IPv4 address, found %s",
+    struct ip_host host;
+    if (!ip_split(s, &host) || host.name[0] || !host.port || !listen_is_port(host.port)) {
+        config_fail(n, "expected a port, or \"address:port\" with an IP address, found %s",
                     config_show(n, shown));
         return "";
     }
     return s;
 }
 
-static const struct config_key MEMBER_KEYS[] = {{"id", true},       {"listen", true},
-                                                {"metrics", false}, {"memory_mb", false},
-                                                {"weight", false},  {"zone", false}};
-enum { N_NODE_KEYS = sizeof MEMBER_KEYS / sizeof *MEMBER_KEYS, N_ROUTER_KEYS = 3 };
+static const struct config_key MEMBER_KEYS[] = {
+    {"id", true},         {"listen", true},  {"metrics", false}, {"bind", false},
+    {"memory_mb", false}, {"weight", false}, {"zone", false}};
+enum { N_NODE_KEYS = sizeof MEMBER_KEYS / sizeof *MEMBER_KEYS, N_ROUTER_KEYS = 4 };
 
 static const char *read_zone(struct config_node n)
 {
@@ -197,6 +210,7 @@ void config_read_nodes(struct config_node n, struct cluster_config *c)
         struct cluster_node node = {.id = (node_id)config_int(id, 1, UINT16_MAX, 0),
                                     .listen = read_listen(config_get(item, "listen"), c),
                                     .metrics = config_read_metrics(config_get(item, "metrics"))};
+        node.bind = read_bind(config_get(item, "bind"), node.listen, c);
         node.memory_mb =
             (uint32_t)config_int(config_get(item, "memory_mb"), MEMORY_MB_MIN, MEMORY_MB_MAX, 0);
         node.weight =
@@ -228,6 +242,7 @@ void config_read_routers(struct config_node n, struct cluster_config *c)
                                         .listen = read_listen(config_get(item, "listen"), c),
                                         .metrics =
                                             config_read_metrics(config_get(item, "metrics"))};
+        router.bind = read_bind(config_get(item, "bind"), router.listen, c);
         for (size_t j = 0; j < c->n_routers; j++) {
             if (router.id != 0 && c->routers[j].id == router.id)
                 config_fail(id, "expected another id, router %u is there already", router.id);

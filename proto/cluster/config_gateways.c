@@ -3,29 +3,19 @@
 #include <cluster/accounts.h>
 #include <cluster/listen.h>
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { LISTEN_MAX = 80, FILE_NAME_MAX = 1024 };
+enum {
+    LISTEN_MAX = IP_HOST_SIZE,
+    FILE_NAME_MAX = 1024,
+    PROXY_PREFIX_MIN = 7 /* of IPv6: all private addresses */
+};
 
-/* Splits "ADDRESS:PORT" or "[ADDRESS]:PORT". False: it is neither. */
-static bool read_address(struct config_doc *d, const char *text, struct cluster_gateway *g,
-                         bool *is_loopback)
+static bool has_host_and_port(const char *url)
 {
-    const char *colon = strrchr(text, ':');
-    char *host = config_doc_alloc(d, LISTEN_MAX, 1);
-    if (!host || !colon || !listen_is_port(colon + 1))
-        return false;
-    size_t len = (size_t)(colon - text), brackets = len >= 2 && text[0] == '[' && colon[-1] == ']';
-    struct in6_addr address;
-    memcpy(host, text + brackets, len - 2 * brackets);
-    if (inet_pton(brackets ? AF_INET6 : AF_INET, host, &address) != 1)
-        return false;
-    g->host = host;
-    g->port = (uint16_t)strtoul(colon + 1, NULL, 10);
-    *is_loopback = brackets ? IN6_IS_ADDR_LOOPBACK(&address) : address.s6_addr[0] == 127;
-    return true;
+    struct ip_host host;
+    return ip_split_url(url, &host) && host.port && listen_is_port(host.port);
 }
 
 static void read_listen(struct config_node item, struct cluster_gateway *g)
@@ -33,7 +23,7 @@ static void read_listen(struct config_node item, struct cluster_gateway *g)
     static const struct config_key TLS_KEYS[] = {{"certificate", true}, {"key", true}};
     struct config_node listen = config_get(item, "listen"), tls = config_get(item, "tls");
     char shown[CONFIG_SHOW_MAX];
-    bool is_loopback = false, is_allowed = config_bool(config_get(item, "allow_plain_http"), false);
+    bool is_allowed = config_bool(config_get(item, "allow_plain_http"), false);
     g->listen = config_text(listen, LISTEN_MAX);
     if (config_map(tls, TLS_KEYS, 2)) {
         g->certificate = config_text(config_get(tls, "certificate"), FILE_NAME_MAX);
@@ -42,11 +32,12 @@ static void read_listen(struct config_node item, struct cluster_gateway *g)
     if (g->listen[0] == '\0')
         return;
     bool is_tls = strncmp(g->listen, "https://", 8) == 0;
-    if ((!is_tls && strncmp(g->listen, "http://", 7) != 0) ||
-        !read_address(item.doc, g->listen + 7 + is_tls, g, &is_loopback))
+    g->bind = config_read_bind(config_get(item, "bind"), g->listen);
+    bool is_loopback = listen_is_loopback(g->bind ? g->bind : g->listen);
+    if ((!is_tls && strncmp(g->listen, "http://", 7) != 0) || !has_host_and_port(g->listen))
         config_fail(listen,
-                    "expected \"http://address:port\" or \"https://address:port\" with an "
-                    "IP address, found %s",
+                    "expected \"http://host:port\" or \"https://host:port\", with IPv6 in "
+                    "brackets, found %s",
                     config_show(listen, shown));
     else if (is_tls && !config_exists(tls))
         config_fail(listen, "expected tls: {certificate: FILE, key: FILE} for https");
@@ -98,7 +89,7 @@ static void read_console(struct config_node n, struct cluster_gateway *g)
     if (g->user_header[strspn(g->user_header, SIGNS)] != '\0')
         config_fail(header, "expected the name of a header, such as X-Forwarded-Email");
     for (size_t i = 0; i < g->n_proxies && config_doc_ok(n.doc); i++) {
-        if (g->proxies[i].prefix == 0)
+        if (subnet_has_all_ipv4(g->proxies[i]) || g->proxies[i].prefix < PROXY_PREFIX_MIN)
             config_fail(config_item(proxies, i),
                         "expected the proxies' own addresses: any of these can be any account");
     }
@@ -109,7 +100,7 @@ void config_read_gateways(struct config_node n, struct cluster_config *c)
     static const struct config_key KEYS[] = {
         {"id", true},       {"listen", true},      {"tls", false},    {"allow_plain_http", false},
         {"metrics", false}, {"access_log", false}, {"limits", false}, {"identities_in_urls", false},
-        {"console", false}};
+        {"console", false}, {"bind", false}};
     if (!config_list(n, "gateway", 0, CLUSTER_GATEWAYS_MAX) ||
         !(c->gateways = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *c->gateways)))
         return;

@@ -29,10 +29,12 @@ void config_read_security(struct config_node n, struct cluster_config *c);
 void config_read_nodes(struct config_node n, struct cluster_config *c);
 void config_read_routers(struct config_node n, struct cluster_config *c);
 void config_read_transport(struct config_node n, struct cluster_config *c);
-/* A list of IPv4 subnets, in the document; NULL: there is none. */
+/* A list of subnets, in the document; NULL: there is none. */
 struct subnet *config_read_subnets(struct config_node n, size_t *n_out);
 void config_read_cluster_network(struct config_node n, struct cluster_config *c);
-/* An IPv4 "address:port"; a bare port means loopback. "" if absent or invalid. */
+/* As "tcp://host:port", by default with the port of `listen`. NULL if absent or invalid. */
+const char *config_read_bind(struct config_node n, const char *listen);
+/* An "address:port"; a bare port means loopback. "" if absent or invalid. */
 const char *config_read_metrics(struct config_node n);
 void config_read_gateways(struct config_node n, struct cluster_config *c);
 /* A list, or the name of a file that holds one. */

@@ -1,4 +1,4 @@
-/* The keys `transport` and `cluster_network`. */
+/* The keys `transport`, `bind` and `cluster_network`. */
 #include "config_internal.h"
 
 #include <cluster/listen.h>
@@ -15,19 +15,43 @@ void config_read_transport(struct config_node n, struct cluster_config *c)
     c->transport = (enum cluster_transport)config_choice(n, WORDS, 2, TRANSPORT_LIBZMQ);
 }
 
-/* A node outside the list would be refused by all others. Host names are not looked up here, and
- * the source address of a loopback connection is not the one that its process listens at. */
+const char *config_read_bind(struct config_node n, const char *listen)
+{
+    char shown[CONFIG_SHOW_MAX];
+    struct ip_host own, advertised;
+    const char *s = config_exists(n) ? config_text(n, IP_HOST_SIZE) : "";
+    if (s[0] == '\0' || !ip_split_url(listen, &advertised) || !advertised.port)
+        return NULL;
+    /* A resolver would take a number, such as a bare port, for an address. */
+    if (!ip_split(s, &own) || (own.port && !listen_is_port(own.port)) ||
+        (own.name[0] && own.name[strspn(own.name, "0123456789.")] == '\0')) {
+        config_fail(n,
+                    "expected \"address\" or \"address:port\", such as \"0.0.0.0\" or "
+                    "\"[::]:7101\", found %s",
+                    config_show(n, shown));
+        return NULL;
+    }
+    size_t size = strlen(s) + sizeof "tcp://:" + strlen(advertised.port);
+    char *endpoint = config_doc_alloc(n.doc, size, 1);
+    if (endpoint)
+        (void)snprintf(endpoint, size, "tcp://%s%s%s", s, own.port ? "" : ":",
+                       own.port ? "" : advertised.port);
+    return endpoint;
+}
+
+/* A node outside the list would be refused by all others. With `bind`, its connections may come
+ * from another address than `listen`. */
 static void check_node(struct config_node n, const struct cluster_config *c,
                        const struct cluster_node *node)
 {
-    char host[TEXT_MAX];
-    struct subnet self;
-    const char *from = node->listen + strlen("tcp://");
-    (void)snprintf(host, sizeof host, "%.*s", (int)strcspn(from, ":"), from);
-    if (subnet_parse(listen_is_loopback(node->listen) ? "127.0.0.1" : host, &self) &&
-        !subnets_contain(c->subnets, c->n_subnets, self.address))
-        config_fail(n, "expected the subnets of all nodes and routers, but none holds node %u (%s)",
-                    node->id, host);
+    char host[IP_TEXT_SIZE];
+    struct ip self;
+    if (node->bind || !listen_source(node->listen, &self) ||
+        subnets_contain(c->subnets, c->n_subnets, self))
+        return;
+    ip_format(self, host);
+    config_fail(n, "expected the subnets of all nodes and routers, but none holds node %u (%s)",
+                node->id, host);
 }
 
 struct subnet *config_read_subnets(struct config_node n, size_t *n_out)
@@ -39,7 +63,8 @@ struct subnet *config_read_subnets(struct config_node n, size_t *n_out)
     for (size_t i = 0; list && i < config_count(n); i++) {
         struct config_node item = config_item(n, i);
         if (!subnet_parse(config_text(item, TEXT_MAX), &list[(*n_out)++]))
-            config_fail(item, "expected an IPv4 subnet such as \"10.0.0.0/24\", found %s",
+            config_fail(item,
+                        "expected a subnet such as \"10.0.0.0/24\" or \"fd00::/64\", found %s",
                         config_show(item, shown));
     }
     return list;

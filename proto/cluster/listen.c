@@ -1,6 +1,5 @@
 #include <cluster/listen.h>
 
-#include <arpa/inet.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -20,36 +19,43 @@ bool listen_is_port(const char *s)
     return port <= UINT16_MAX;
 }
 
-static bool is_endpoint(const char *s)
+static bool split_endpoint(const char *s, struct ip_host *host)
 {
-    if (strncmp(s, SCHEME, sizeof SCHEME - 1) != 0)
-        return false;
-    const char *host = s + sizeof SCHEME - 1;
-    size_t len = strspn(host, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-");
-    return len > 0 && host[len] == ':' && listen_is_port(host + len + 1);
+    return strncmp(s, SCHEME, sizeof SCHEME - 1) == 0 && ip_split_url(s, host) &&
+           !strchr(host->name, '_') && host->port && listen_is_port(host->port);
 }
 
 const char *listen_mistake(const char *s)
 {
-    if (!is_endpoint(s))
-        return "\"tcp://host:port\" with a port from 1 to 65535";
-    if (strncmp(s, "tcp://0.0.0.0:", 14) == 0)
+    struct ip_host host;
+    if (!split_endpoint(s, &host))
+        return strchr(s, '[') || strstr(s, "::")
+                   ? "\"tcp://[IPv6 address]:port\" with a port from 1 to 65535"
+                   : "\"tcp://host:port\" with a port from 1 to 65535";
+    if (!host.name[0] && ip_is_any(host.ip))
         return "an address that others can connect to";
     return NULL;
 }
 
 bool listen_is_loopback(const char *s)
 {
-    char host[INET_ADDRSTRLEN] = "";
-    struct in_addr ip;
-    if (!is_endpoint(s))
+    struct ip_host host;
+    return ip_split_url(s, &host) &&
+           (host.name[0] ? strcmp(host.name, "localhost") == 0 : ip_is_loopback(host.ip));
+}
+
+bool listen_is_ipv6(struct bytes s)
+{
+    return s.len >= sizeof SCHEME && s.data[sizeof SCHEME - 1] == '[';
+}
+
+bool listen_source(const char *s, struct ip *out)
+{
+    struct ip_host host;
+    if (!ip_split_url(s, &host))
         return false;
-    s += sizeof SCHEME - 1;
-    size_t len = strcspn(s, ":");
-    if (len >= sizeof host)
-        return false;
-    memcpy(host, s, len);
-    if (inet_pton(AF_INET, host, &ip) == 1)
-        return ntohl(ip.s_addr) >> 24 == 127;
-    return strcmp(host, "localhost") == 0;
+    *out = host.ip;
+    if (listen_is_loopback(s) && (host.name[0] || ip_is_v4(host.ip)))
+        return ip_parse(bytes_of_str("127.0.0.1"), out);
+    return !host.name[0];
 }

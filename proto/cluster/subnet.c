@@ -1,54 +1,63 @@
 #include <cluster/subnet.h>
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
-static uint32_t mask_of(unsigned prefix)
+enum { BITS = 128 };
+
+static struct ip masked(struct ip ip, unsigned prefix)
 {
-    return prefix == 0 ? 0 : UINT32_MAX << (32 - prefix);
+    for (unsigned i = prefix / 8; i < sizeof ip.bytes; i++)
+        ip.bytes[i] &= (uint8_t)(i == prefix / 8 ? 0xFF00U >> prefix % 8 : 0);
+    return ip;
 }
 
 /* `text` is "" or "/N". */
-static bool parse_prefix(const char *text, unsigned *out)
+static bool parse_prefix(const char *text, unsigned max, unsigned *out)
 {
-    *out = text[0] == '\0' ? 32 : 0;
+    *out = text[0] == '\0' ? max : 0;
     if (text[0] == '\0')
         return true;
     size_t digits = strspn(++text, "0123456789");
-    if (digits < 1 || digits > 2 || text[digits] != '\0')
+    if (digits < 1 || digits > 3 || text[digits] != '\0')
         return false;
     for (size_t i = 0; i < digits; i++)
         *out = *out * 10 + (unsigned)(text[i] - '0');
-    return *out <= 32;
+    return *out <= max;
 }
 
 bool subnet_parse(const char *text, struct subnet *out)
 {
-    char host[INET_ADDRSTRLEN] = "";
-    struct in_addr address;
-    unsigned prefix;
+    struct ip address;
+    unsigned prefix, before = strchr(text, ':') ? 0 : IP_V4_BITS_BEFORE;
     size_t len = strcspn(text, "/");
-    if (len >= sizeof host)
+    if (!ip_parse(bytes_of(text, len), &address) ||
+        !parse_prefix(text + len, BITS - before, &prefix))
         return false;
-    memcpy(host, text, len);
-    if (inet_pton(AF_INET, host, &address) != 1 || !parse_prefix(text + len, &prefix))
-        return false;
-    *out = (struct subnet){ntohl(address.s_addr) & mask_of(prefix), (uint8_t)prefix};
+    *out = (struct subnet){masked(address, before + prefix), (uint8_t)(before + prefix)};
     return true;
 }
 
 void subnet_format(struct subnet s, char out[SUBNET_TEXT_SIZE])
 {
-    (void)snprintf(out, SUBNET_TEXT_SIZE, "%u.%u.%u.%u/%u", s.address >> 24, s.address >> 16 & 255,
-                   s.address >> 8 & 255, s.address & 255, s.prefix);
+    char address[IP_TEXT_SIZE];
+    uint8_t bits = (uint8_t)(s.prefix - (ip_is_v4(s.address) ? IP_V4_BITS_BEFORE : 0));
+    ip_format(s.address, address);
+    (void)snprintf(out, SUBNET_TEXT_SIZE, "%s/%u", address, bits);
 }
 
-bool subnets_contain(const struct subnet *list, size_t n, uint32_t address)
+bool subnets_contain(const struct subnet *list, size_t n, struct ip address)
 {
     for (size_t i = 0; i < n; i++) {
-        if ((address & mask_of(list[i].prefix)) == list[i].address)
+        if (ip_equal(masked(address, list[i].prefix), list[i].address))
             return true;
     }
     return false;
+}
+
+bool subnet_has_all_ipv4(struct subnet s)
+{
+    struct ip any;
+    return s.prefix <= IP_V4_BITS_BEFORE && ip_parse(bytes_of_str("0.0.0.0"), &any) &&
+           subnets_contain(&s, 1, any);
 }

@@ -1,7 +1,5 @@
 #include "address.h"
 
-#include <arpa/inet.h>
-#include <netdb.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -15,44 +13,33 @@ struct lookup {
     _Atomic bool one_has_left;
 };
 
-static bool parse_port(const char *text, in_port_t *port)
+static bool parse_port(const char *text, uint16_t *port)
 {
     if (strcmp(text, "*") == 0)
         return true;
     unsigned long number = strtoul(text, NULL, 10);
-    *port = htons((uint16_t)number);
+    *port = (uint16_t)number;
     return text[strspn(text, "0123456789")] == '\0' && number > 0 && number <= UINT16_MAX;
 }
 
 bool address_init(struct address *a, const char *endpoint)
 {
     static const char SCHEME[] = "tcp://";
-    *a = (struct address){.ip.sin_family = AF_INET};
-    if (strncmp(endpoint, SCHEME, sizeof SCHEME - 1) != 0)
+    *a = (struct address){0};
+    if (strncmp(endpoint, SCHEME, sizeof SCHEME - 1) != 0 || !ip_split_url(endpoint, &a->host) ||
+        !a->host.port)
         return false;
-    const char *host = endpoint + sizeof SCHEME - 1;
-    size_t len = strspn(host, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_");
-    if (len == 0 || len >= sizeof a->name || host[len] != ':')
-        return false;
-    memcpy(a->name, host, len);
-    a->is_known = inet_pton(AF_INET, a->name, &a->ip.sin_addr) == 1;
-    if (a->is_known)
-        a->name[0] = '\0';
-    return parse_port(host + len + 1, &a->ip.sin_port);
+    if (!a->host.name[0])
+        a->known[a->n_known++] = a->host.ip;
+    return parse_port(a->host.port, &a->port);
 }
 
 bool address_resolve(struct address *a)
 {
-    const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
-    struct addrinfo *found;
-    struct sockaddr_in first;
-    if (!a->name[0] || getaddrinfo(a->name, NULL, &hints, &found) != 0)
-        return a->is_known;
-    memcpy(&first, found->ai_addr, sizeof first);
-    freeaddrinfo(found);
-    a->ip.sin_addr = first.sin_addr;
-    a->is_known = true;
-    return true;
+    size_t n = ip_lookup(&a->host, a->known);
+    if (n > 0)
+        a->n_known = n;
+    return a->n_known > 0;
 }
 
 static void leave(struct lookup *l)
@@ -85,7 +72,7 @@ static bool start_thread(struct lookup *l)
 
 void address_refresh(struct address *a)
 {
-    struct lookup *l = a->name[0] && !a->lookup ? calloc(1, sizeof *l) : NULL;
+    struct lookup *l = a->host.name[0] && !a->lookup ? calloc(1, sizeof *l) : NULL;
     if (!l)
         return;
     l->result = *a;
@@ -99,8 +86,8 @@ void address_update(struct address *a)
 {
     if (!a->lookup || !atomic_load(&a->lookup->one_has_left))
         return;
-    a->ip = a->lookup->result.ip;
-    a->is_known = a->lookup->result.is_known;
+    memcpy(a->known, a->lookup->result.known, sizeof a->known);
+    a->n_known = a->lookup->result.n_known;
     address_close(a);
 }
 

@@ -7,8 +7,6 @@
 
 #include <net/endpoint.h>
 
-#include <netinet/in.h>
-
 enum {
     HANDSHAKE_MS = 5000,
     INNER_HANDSHAKE_MS = 2000, /* between routers and nodes and among nodes */
@@ -20,7 +18,7 @@ enum {
     KEEPALIVE_IDLE_S = 10,
     KEEPALIVE_EVERY_S = 5,
     KEEPALIVE_COUNT = 3,
-    ENDPOINT_SIZE = sizeof "tcp://:65535" + INET_ADDRSTRLEN
+    ENDPOINT_SIZE = sizeof "tcp://[]:65535" + IP_TEXT_SIZE
 };
 
 /* --- channels: one attempt of a link, and the connection that it becomes --- */
@@ -62,7 +60,7 @@ struct channel_ops {
 
 struct dial {
     struct source *source; /* kept: the link */
-    struct sockaddr_in to;
+    struct ip_port to;
     const char *server_key; /* in Z85; unused on a plain net */
     int unacknowledged_ms;
 };
@@ -98,12 +96,11 @@ bool server_admit(struct server *s, const struct peer *from, uint32_t key, struc
 /* May this key still be connected? */
 bool server_allows(const struct server *s, uint32_t key);
 /* "tcp://ADDRESS:PORT" */
-void endpoint_format(const struct sockaddr_in *at, char out[ENDPOINT_SIZE]);
+void endpoint_format(struct ip_port at, char out[ENDPOINT_SIZE]);
 
 /* --- carriers --- */
 
-typedef struct server *(*listen_cb)(struct net *n, const struct sockaddr_in *at,
-                                    size_t max_message);
+typedef struct server *(*listen_cb)(struct net *n, struct ip_port at, size_t max_message);
 
 /* NULL from `dial` or `listen`: see errno. */
 struct carrier {
@@ -113,8 +110,7 @@ struct carrier {
 };
 
 struct channel *dialer_open(struct net *n, const struct dial *d);
-struct server *listener_open(struct net *n, const struct sockaddr_in *at, size_t max_message);
-struct server *listener_open_bounded(struct net *n, const struct sockaddr_in *at,
-                                     size_t max_message);
+struct server *listener_open(struct net *n, struct ip_port at, size_t max_message);
+struct server *listener_open_bounded(struct net *n, struct ip_port at, size_t max_message);
 
 #endif

@@ -86,18 +86,17 @@ bool connection_has_buffers(const struct connection *c)
 
 /* --- opening and closing --- */
 
-int connection_socket(int unacknowledged_ms)
+int connection_socket(struct ip ip, int unacknowledged_ms)
 {
     const struct {
         int level, name, value;
-    } options[] = {{SOL_SOCKET, SO_REUSEADDR, 1},
-                   {SOL_SOCKET, SO_KEEPALIVE, 1},
+    } options[] = {{SOL_SOCKET, SO_KEEPALIVE, 1},
                    {IPPROTO_TCP, TCP_NODELAY, 1},
                    {IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S},
                    {IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_EVERY_S},
                    {IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_COUNT},
                    {IPPROTO_TCP, TCP_USER_TIMEOUT, unacknowledged_ms}};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = ip_socket(ip);
     for (size_t i = 0; fd >= 0 && i < sizeof options / sizeof *options; i++) {
         if (setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof(int))) {
             (void)close(fd);

@@ -24,7 +24,7 @@ struct connection {
 };
 
 /* A TCP socket with our options, which accepted sockets inherit. -1: see errno. */
-int connection_socket(int unacknowledged_ms);
+int connection_socket(struct ip ip, int unacknowledged_ms);
 
 /* Takes the socket, also on failure. `on_event` must call connection_note. */
 bool connection_init(struct connection *c, int fd, struct source *source,

@@ -107,11 +107,12 @@ static void on_event(void *connection, uint32_t events)
 
 static bool connect_to(struct dialer *d, const struct dial *dial)
 {
-    int fd = connection_socket(dial->unacknowledged_ms);
+    struct sockaddr_storage to;
+    socklen_t size = ip_to_socket(dial->to, &to);
+    int fd = connection_socket(dial->to.ip, dial->unacknowledged_ms);
     if (fd < 0)
         return false;
-    if (connect(fd, (const struct sockaddr *)&dial->to, sizeof dial->to) != 0 &&
-        errno != EINPROGRESS) {
+    if (connect(fd, (const struct sockaddr *)&to, size) != 0 && errno != EINPROGRESS) {
         (void)close(fd);
         return false;
     }

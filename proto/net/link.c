@@ -36,6 +36,12 @@ struct link {
     struct security *security; /* NULL: plain text */
     char *endpoint;
     struct address address;
+    /* A round tries each address once, and says more about trouble than one attempt. */
+    struct round {
+        size_t at; /* in address.known */
+        enum link_trouble trouble;
+        bool has_timed_out;
+    } round;
     enum link_state state;
     struct channel *channel; /* NULL: DOWN */
     struct buf backlog;      /* messages that wait for a connection, each after its length */
@@ -75,6 +81,7 @@ static void disconnect(struct link *l)
     }
     close_channel(l);
     l->state = DOWN;
+    l->round = (struct round){0};
     l->due_ms = l->tried_ms + l->retry_ms;
     msec_t longest = l->policy->retry_max_ms;
     l->retry_ms = 2 * l->retry_ms < longest ? 2 * l->retry_ms : longest;
@@ -130,25 +137,55 @@ static void disconnect_if_revoked(struct link *l)
 
 static bool dial(struct link *l)
 {
-    struct dial d = {&l->source, l->address.ip, l->key, l->policy->unacknowledged_ms};
+    struct ip_port to = {l->address.known[l->round.at], l->address.port};
+    struct dial d = {&l->source, to, l->key, l->policy->unacknowledged_ms};
     l->channel = l->net->carrier->dial(l->net, &d);
     return l->channel != NULL;
 }
 
-/* An attempt uses the last known address while the name is looked up for the next one. */
+/* A late handshake says nothing about keys: the owner itself may have been idle. */
+static void end_round(struct link *l)
+{
+    enum link_trouble trouble = l->round.trouble;
+    if (trouble == LINK_NO_TROUBLE ? !l->round.has_timed_out : l->security != NULL)
+        set_trouble(l, trouble);
+    if (trouble == LINK_KEY_REFUSED)
+        buf_free(&l->backlog);
+    l->key_turn += trouble == LINK_NO_HANDSHAKE;
+    disconnect(l);
+}
+
+/* False: the round is over. */
+static bool try_next_address(struct link *l, msec_t now)
+{
+    if (l->round.at + 1 >= l->address.n_known)
+        return false;
+    close_channel(l);
+    l->round.at++;
+    l->state = DOWN;
+    l->due_ms = now;
+    return true;
+}
+
+/* A round uses the last known addresses while the name is looked up for the next one. */
 static void start_attempt(struct link *l, msec_t now)
 {
-    address_update(&l->address);
+    if (l->round.at == 0)
+        address_update(&l->address);
     if (now >= l->next_lookup_ms) {
         address_refresh(&l->address);
         l->next_lookup_ms = now + LOOKUP_EVERY_MS;
     }
     l->tried_ms = now;
-    if (!l->address.is_known) {
+    if (l->address.n_known == 0) {
         l->due_ms = l->address.lookup ? now + LOOKUP_POLL_MS : l->next_lookup_ms;
     } else if (choose_key(l) && dial(l)) {
         l->state = TRYING;
         l->due_ms = now + l->policy->connect_ms;
+    } else if (try_next_address(l, now)) {
+        return;
+    } else if (l->round.trouble != LINK_NO_TROUBLE) {
+        end_round(l);
     } else {
         if (l->n_troubled == TROUBLE_ATTEMPTS) /* without a key or a socket, nobody refuses it */
             security_note_link(l->security, l->endpoint, LINK_NO_TROUBLE);
@@ -168,17 +205,6 @@ static void come_up(struct link *l, msec_t now)
     buf_free(&l->backlog);
 }
 
-static void fail_handshake(struct link *l, bool is_refused)
-{
-    if (l->security)
-        set_trouble(l, is_refused ? LINK_KEY_REFUSED : LINK_NO_HANDSHAKE);
-    if (is_refused)
-        buf_free(&l->backlog);
-    else
-        l->key_turn++;
-    disconnect(l);
-}
-
 static void drive_attempt(struct link *l, msec_t now)
 {
     l->channel->ops->advance(l->channel);
@@ -187,14 +213,18 @@ static void drive_attempt(struct link *l, msec_t now)
         l->due_ms = l->tried_ms + l->policy->handshake_ms;
     if (state == CHANNEL_OPEN) {
         come_up(l, now);
-    } else if (state == CHANNEL_ENDED || (state == CHANNEL_CONNECTING && now >= l->due_ms)) {
-        set_trouble(l, LINK_NO_TROUBLE);
-        disconnect(l);
-    } else if (now >= l->due_ms) {
-        disconnect(l); /* says nothing about keys: the owner itself may have been idle */
-    } else if (state == CHANNEL_REFUSED || state == CHANNEL_NO_HANDSHAKE) {
-        fail_handshake(l, state == CHANNEL_REFUSED);
+        return;
     }
+    if (state < CHANNEL_OPEN && now < l->due_ms)
+        return;
+    if (state != CHANNEL_CONNECTING && state != CHANNEL_ENDED && now >= l->due_ms)
+        l->round.has_timed_out = true;
+    else if (state == CHANNEL_REFUSED)
+        l->round.trouble = LINK_KEY_REFUSED;
+    else if (state == CHANNEL_NO_HANDSHAKE && l->round.trouble == LINK_NO_TROUBLE)
+        l->round.trouble = LINK_NO_HANDSHAKE;
+    if (!try_next_address(l, now))
+        end_round(l);
 }
 
 /* --- traffic --- */
@@ -289,7 +319,7 @@ static const struct source_ops OPS = {flush, due_ms, drive, is_ready};
 
 static enum error_code init(struct link *l, const char *endpoint, struct error *err)
 {
-    if (!address_init(&l->address, endpoint) || l->address.ip.sin_port == 0)
+    if (!address_init(&l->address, endpoint) || l->address.port == 0)
         return error_set(err, ERR_INVALID, "cannot connect to %s: expected tcp://HOST:PORT",
                          endpoint);
     l->endpoint = strdup(endpoint);
@@ -331,6 +361,7 @@ void link_reset(struct link *l)
     buf_free(&l->backlog);
     frame_close(&l->next);
     l->state = DOWN;
+    l->round = (struct round){0};
     l->due_ms = 0;
     l->retry_ms = RETRY_MS;
 }

@@ -10,8 +10,8 @@
 #include "tarpit.h"
 
 #include <base/alloc.h>
+#include <base/hash.h>
 
-#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
 #include <poll.h>
@@ -38,7 +38,7 @@ struct client {
     uint64_t id;      /* 0: a stranger */
     uint32_t key;     /* its number (keyring.h) */
     bool was_revoked; /* at the last sweep */
-    struct in_addr address;
+    struct ip address;
     msec_t begin_ms, deadline_ms; /* of the handshake */
     size_t siblings;              /* other strangers with this address */
     struct ring in_strangers, in_input, in_output, in_parked;
@@ -113,7 +113,7 @@ static bool has_room(const struct listener *s, const struct client *c, const str
 {
     size_t siblings = 0;
     for (size_t i = 0; s->n_clients >= SERVER_ADDRESS_CONNECTIONS_MAX && i < s->n_clients; i++)
-        siblings += s->clients[i]->address.s_addr == c->address.s_addr;
+        siblings += ip_equal(s->clients[i]->address, c->address);
     return siblings < SERVER_ADDRESS_CONNECTIONS_MAX &&
            (a->connections == 0 || a->connections < a->budget.connections);
 }
@@ -235,10 +235,15 @@ static bool take_closed(struct server *server, struct peer *closed)
 
 /* --- strangers --- */
 
+static uint32_t number_of(struct ip address)
+{
+    return (uint32_t)hash64(bytes_of(address.bytes, sizeof address.bytes));
+}
+
 static void join_strangers(struct listener *s, struct client *c)
 {
     for (struct client *o = ring_next(&s->strangers); o; o = ring_next(&o->in_strangers)) {
-        bool is_sibling = o->address.s_addr == c->address.s_addr;
+        bool is_sibling = ip_equal(o->address, c->address);
         o->siblings += is_sibling;
         c->siblings += is_sibling;
     }
@@ -251,14 +256,14 @@ static void leave_strangers(struct listener *s, struct client *c)
     ring_remove(&c->in_strangers);
     s->n_strangers--;
     for (struct client *o = ring_next(&s->strangers); o; o = ring_next(&o->in_strangers))
-        o->siblings -= o->address.s_addr == c->address.s_addr;
+        o->siblings -= ip_equal(o->address, c->address);
 }
 
 static void end_stranger(struct listener *s, struct client *c, const char *why)
 {
     if (s->server.net->security)
         security_note(s->server.net->security, REFUSED_HANDSHAKE, "", "", why);
-    tarpit_note_failure(&s->tarpit, c->address.s_addr, s->now);
+    tarpit_note_failure(&s->tarpit, number_of(c->address), s->now);
     leave_strangers(s, c);
     free_client(c);
 }
@@ -284,7 +289,7 @@ static bool is_reserved(int fd)
 }
 
 /* Takes the socket. */
-static void add_stranger(struct listener *s, int fd, struct in_addr address, msec_t now)
+static void add_stranger(struct listener *s, int fd, struct ip address, msec_t now)
 {
     bool is_welcome = !is_reserved(fd) && (s->is_bounded || net_accepts(s->server.net, address));
     struct client *c = is_welcome ? malloc(sizeof *c) : NULL;
@@ -298,7 +303,7 @@ static void add_stranger(struct listener *s, int fd, struct in_addr address, mse
         free(c);
         return;
     }
-    c->begin_ms = now + tarpit_delay_ms(&s->tarpit, address.s_addr, now);
+    c->begin_ms = now + tarpit_delay_ms(&s->tarpit, number_of(address), now);
     ring_init(&c->in_strangers, c);
     ring_init(&c->in_input, c);
     ring_init(&c->in_output, c);
@@ -324,12 +329,12 @@ static void on_listener_event(void *server, uint32_t events)
 static void accept_some(struct listener *s, msec_t now)
 {
     for (int i = 0; i < TURN_ACCEPTS && now >= s->accept_ms; i++) {
-        struct sockaddr_in from = {0};
+        struct sockaddr_storage from = {0};
         socklen_t size = sizeof from;
         int fd =
             accept4(s->socket.fd, (struct sockaddr *)&from, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (fd >= 0)
-            add_stranger(s, fd, from.sin_addr, now);
+            add_stranger(s, fd, ip_from_socket(&from).ip, now);
         else if (errno == EAGAIN)
             s->accept_ms = NEVER_MS;
         else if (errno != ECONNABORTED)
@@ -339,9 +344,9 @@ static void accept_some(struct listener *s, msec_t now)
 
 static void check_key(struct listener *s, struct client *c)
 {
-    char address[INET_ADDRSTRLEN] = "";
+    char address[IP_TEXT_SIZE];
     struct zmtp *z = &c->connection.zmtp;
-    (void)inet_ntop(AF_INET, &c->address, address, sizeof address);
+    ip_format(c->address, address);
     if (!security_admit(s->server.net->security, z->curve.peer, s->server.required,
                         s->server.guests, address, &c->key))
         zmtp_judge(z, false, &c->connection.out.buf);
@@ -589,16 +594,17 @@ static const struct source_ops OPS = {flush, due_ms, drive, is_ready};
 /* --- opening and closing --- */
 
 /* False: see errno. */
-static bool listen_at(struct listener *s, struct sockaddr_in at)
+static bool listen_at(struct listener *s, struct ip_port at)
 {
-    socklen_t size = sizeof at;
-    int fd = connection_socket(UNACKNOWLEDGED_MS);
+    struct sockaddr_storage address;
+    socklen_t size = ip_to_socket(at, &address);
+    int fd = connection_socket(at.ip, UNACKNOWLEDGED_MS);
     s->socket =
         (struct watcher){.fd = fd, .events = EPOLLIN, .on_event = on_listener_event, .ctx = s};
-    if (fd < 0 || bind(fd, (struct sockaddr *)&at, size) != 0 || listen(fd, BACKLOG) != 0 ||
-        getsockname(fd, (struct sockaddr *)&at, &size) != 0)
+    if (fd < 0 || bind(fd, (struct sockaddr *)&address, size) != 0 || listen(fd, BACKLOG) != 0 ||
+        getsockname(fd, (struct sockaddr *)&address, &size) != 0)
         return false;
-    endpoint_format(&at, s->server.endpoint);
+    endpoint_format(ip_from_socket(&address), s->server.endpoint);
     return source_init(&s->server.source, &OPS) && watcher_start(&s->socket, &s->server.source);
 }
 
@@ -638,7 +644,7 @@ static void close_listener(struct server *server)
 
 static const struct server_ops SERVER_OPS = {receive, take_closed, send_message, close_listener};
 
-struct server *listener_open(struct net *n, const struct sockaddr_in *at, size_t max_message)
+struct server *listener_open(struct net *n, struct ip_port at, size_t max_message)
 {
     struct listener *s = calloc(1, sizeof *s);
     if (!s)
@@ -650,7 +656,7 @@ struct server *listener_open(struct net *n, const struct sockaddr_in *at, size_t
     ring_init(&s->input, NULL);
     ring_init(&s->output, NULL);
     ring_init(&s->parked, NULL);
-    if (listen_at(s, *at))
+    if (listen_at(s, at))
         return &s->server;
     int sys = errno;
     close_listener(&s->server);
@@ -658,8 +664,7 @@ struct server *listener_open(struct net *n, const struct sockaddr_in *at, size_t
     return NULL;
 }
 
-struct server *listener_open_bounded(struct net *n, const struct sockaddr_in *at,
-                                     size_t max_message)
+struct server *listener_open_bounded(struct net *n, struct ip_port at, size_t max_message)
 {
     struct listener *s = (struct listener *)listener_open(n, at, max_message);
     if (!s)

@@ -36,7 +36,7 @@ void net_accept_only(struct net *n, const struct subnet *subnets, size_t n_subne
     n->n_subnets = n_subnets;
 }
 
-bool net_accepts(const struct net *n, struct in_addr address)
+bool net_accepts(const struct net *n, struct ip address)
 {
-    return n->n_subnets == 0 || subnets_contain(n->subnets, n->n_subnets, ntohl(address.s_addr));
+    return n->n_subnets == 0 || subnets_contain(n->subnets, n->n_subnets, address);
 }

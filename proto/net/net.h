@@ -4,7 +4,6 @@
 
 #include <net/endpoint.h>
 
-#include <netinet/in.h>
 #include <pthread.h>
 
 struct net {
@@ -18,6 +17,6 @@ struct net {
     _Atomic uint64_t last_peer;   /* the highest connection id so far */
 };
 
-bool net_accepts(const struct net *n, struct in_addr address);
+bool net_accepts(const struct net *n, struct ip address);
 
 #endif

@@ -6,15 +6,15 @@
 
 #include <proto/envelope.h>
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 
-void endpoint_format(const struct sockaddr_in *at, char out[ENDPOINT_SIZE])
+void endpoint_format(struct ip_port at, char out[ENDPOINT_SIZE])
 {
-    char host[INET_ADDRSTRLEN] = "";
-    (void)inet_ntop(AF_INET, &at->sin_addr, host, sizeof host);
-    (void)snprintf(out, ENDPOINT_SIZE, "tcp://%s:%u", host, ntohs(at->sin_port));
+    char host[IP_TEXT_SIZE];
+    ip_format(at.ip, host);
+    (void)snprintf(out, ENDPOINT_SIZE, ip_is_v4(at.ip) ? "tcp://%s:%u" : "tcp://[%s]:%u", host,
+                   at.port);
 }
 
 /* --- opening and closing --- */
@@ -38,8 +38,17 @@ static enum error_code open_server(struct net *n, listen_cb listen_at, const cha
         return error_set(err, ERR_IO,
                          "cannot listen at %s: expected tcp://HOST:PORT with a known host",
                          endpoint);
-    *out = listen_at(n, &at.ip, (size_t)max_message);
-    return *out ? ERR_OK : error_set_sys(err, ERR_IO, errno, "cannot listen at %s", endpoint);
+    for (size_t i = 0; i < at.n_known; i++) {
+        *out = listen_at(n, (struct ip_port){at.known[i], at.port}, (size_t)max_message);
+        if (*out)
+            return ERR_OK;
+        if (errno != EADDRNOTAVAIL)
+            return error_set_sys(err, ERR_IO, errno, "cannot listen at %s", endpoint);
+    }
+    return error_set(err, ERR_IO,
+                     "cannot listen at %s: this machine has no such address; correct it, or give "
+                     "one of this machine as `bind`",
+                     endpoint);
 }
 
 enum error_code server_open(struct net *n, const char *endpoint, int64_t max_message,

@@ -5,6 +5,7 @@
 
 #include <base/clock.h>
 #include <cluster/gateways.h>
+#include <proto/request.h>
 #include <proto/status.h>
 
 enum { GATEWAY_RELEASE_MAX = 31, GATEWAY_SILENT_MS = 5000 };
@@ -16,12 +17,12 @@ struct gateways {
         msec_t heard_ms;
         char release[GATEWAY_RELEASE_MAX + 1];
         char exposed[SOURCES_EXPOSED_MAX + 1];
+        int64_t valid_from_ms, valid_until_ms;
     } list[CLUSTER_GATEWAYS_MAX];
 };
 
 /* Ignores a release that is not a short word, and a gateway that finds no place. */
-void gateways_note(struct gateways *g, uint32_t id, struct bytes release, struct bytes exposed,
-                   msec_t now);
+void gateways_note(struct gateways *g, const struct request *q, msec_t now);
 /* Those that were heard within GATEWAY_SILENT_MS. Borrows from `g`. */
 size_t gateways_list(const struct gateways *g, msec_t now,
                      Oneid__V1__StatusGateway out[CLUSTER_GATEWAYS_MAX]);

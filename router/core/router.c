@@ -98,7 +98,7 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
         return NULL;
     }
     if (q->gateway)
-        gateways_note(&r->gateways, q->gateway, q->release, q->exposed, r->turn.now);
+        gateways_note(&r->gateways, q, r->turn.now);
     struct task *t = take_task(r, q, time_ms);
     assert(t); /* the intake has seen a free place */
     t->caller = caller;

@@ -337,11 +337,12 @@ enum error_code serve_open(const struct cluster_config *config, uint16_t id, uin
     s->config = config;
     s->id = id;
     s->generation = generation;
-    enum error_code rc = open_sockets(s, config->routers[at].listen, log, err);
+    const struct cluster_router *self = &config->routers[at];
+    enum error_code rc = open_sockets(s, self->bind ? self->bind : self->listen, log, err);
     if (rc == ERR_OK)
         rc = audit_file_open(config->data, id, log, &s->audit, err);
     if (rc == ERR_OK)
-        rc = open_core(s, config->routers[at].metrics, log, err);
+        rc = open_core(s, self->metrics, log, err);
     if (rc != ERR_OK) {
         serve_close(s);
         return rc;

@@ -105,6 +105,23 @@ class SessionTest(AccountsCase):
                                 ({**own, "Origin": "https://crm.test", "Sec-Fetch-Site": "same-origin"}, 200),
                                 ({**own, "Origin": "http://crm.test", "X-Forwarded-Host": "crm.test"}, 200)]:
             self.assertEqual(self.status(COUNT, headers), status, headers)
+        for origin, host, port, status in [
+                ("http://crm.test:8080", "crm.test", "8080", 200), ("http://crm.test:8081", "crm.test", "8080", 403),
+                ("http://crm.test:8080", "crm.test:81", "8080", 403), ("http://evil.test:81", "crm.test", "81", 403),
+                ("https://crm.test", "CRM.test:443", None, 200), ("http://crm.test", "crm.test:443", None, 403),
+                ("http://[::1]:81", "[::1]", "81", 200), ("http://[::2]:81", "[::1]", "81", 403),
+                (c.url(), "127.0.0.1", None, 200), ("http://crm.test:8080", "crm.test", None, 403)]:
+            answer = self.ask(COUNT, {**own, "Origin": origin, "Host": host,
+                                      **({"X-Forwarded-Port": port} if port else {})})
+            self.assertEqual(answer.status, status, (origin, host, port))
+        self.assertIn("$http_host", answer.json["error"]["message"])
+        absolute = ("GET", "HTTP://crm.test:81/v1/session?a=/b", None)
+        self.assertEqual([self.status(absolute, {**own, "Host": "other.test", "Origin": origin})
+                          for origin in ("http://crm.test:81", "http://other.test")], [200, 403])
+        self.assertEqual([self.status(("GET", target, None), {"Host": "a"})
+                          for target in ("http://a/healthz", "http://a?/healthz", "http:///healthz")],
+                         [200, self.status(("GET", "/", None), {}), 404])
+        self.assertEqual(c.http("GET", "http://a/healthz", port=c.metrics_ports["gateway-1"]).status, 200)
         self.assertEqual(self.ask(SESSION, CONSOLE).headers["WWW-Authenticate"], "Bearer")  # Basic opens a dialog
         self.assertEqual(self.sign_in("a", headers={}).status, 403)
         self.assertEqual(self.sign_in("a", headers={**CONSOLE, "Origin": c.url(2)}).status, 403)

@@ -83,6 +83,24 @@ tests:
           - {labels: '{alertname="OneidWebhookUnattended"}', value: 1}
           - {labels: '{alertname="OneidTransitionsAside"}', value: 1}
 
+  - name: certificates that are good, end soon, have ended, begin later, and were not reloaded
+    interval: 1m
+    input_series:
+      - {series: 'oneid_gateway_certificate_end_timestamp_seconds{instance="good"}', values: 1300000x30}
+      - {series: 'oneid_gateway_certificate_begin_timestamp_seconds{instance="good"}', values: 0x30}
+      - {series: 'oneid_gateway_certificate_stale{instance="good"}', values: 0x30}
+      - {series: 'oneid_gateway_certificate_end_timestamp_seconds{instance="soon"}', values: 1200000x30}
+      - {series: 'oneid_gateway_certificate_stale{instance="soon"}', values: 1x30}
+      - {series: 'oneid_gateway_certificate_end_timestamp_seconds{instance="ended"}', values: 900x30}
+      - {series: 'oneid_gateway_certificate_begin_timestamp_seconds{instance="early"}', values: 9000x30}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="OneidCertificateEnds"}', value: 1}
+          - {labels: '{alertname="OneidCertificateInvalid"}', value: 2}
+          - {labels: '{alertname="OneidCertificateNotReloaded"}', value: 1}
+
   - name: a following backup stops after ten minutes
     interval: 1m
     input_series:

@@ -256,6 +256,9 @@ struct oneid_gateway {
     const char *release;
     const char
         *exposed; /* sources that may write, that browsers use, and that are not public: "a,b" */
+    /* The time in which the whole chain of certificates that it serves is valid. 0: it has no TLS,
+     * or it or the router is of release 0.3. */
+    int64_t valid_from_ms, valid_until_ms;
 };
 
 /* Only for oneid-gateway: what it adds to a call. Any text may be NULL. */
@@ -264,7 +267,8 @@ struct oneid_relay {
     const char *source;      /* that it asks for; the audit log names it */
     const char *permissions; /* of that source; each line is a list, as in "fields=city,level" */
     const char *exposed;     /* for oneid_nodes and oneid_ping, as in struct oneid_gateway */
-    const char *reason, *ticket; /* of a change of a person, for the audit log */
+    const char *reason, *ticket;           /* of a change of a person, for the audit log */
+    int64_t valid_from_ms, valid_until_ms; /* as `exposed` */
 };
 /* Applies to the next operation of this thread, and borrows `relay` until then. Returns `c`:
  *

@@ -2,6 +2,7 @@
  * copy is kept in RAM. */
 #include "machine_internal.h"
 
+#include <cluster/listen.h>
 #include <cluster/placement.h>
 #include <cluster/rules.h>
 
@@ -128,6 +129,8 @@ static enum error_code change(struct machine *m, const struct map_change *c, uin
         rc = rules_require(machine_rules(m), RULES_GROWTH, "a change of shards or replicas", err);
     else if (c->op == MAP_CHANGE_BEGIN && node_task_outgrows_plain(m->map, &c->request))
         rc = rules_require(machine_rules(m), RULES_GROWTH, "more than 256 nodes", err);
+    if (rc == ERR_OK && c->op == MAP_CHANGE_BEGIN && listen_is_ipv6(c->request.listen))
+        rc = rules_require(machine_rules(m), RULES_OPERATIONS, "a node with an IPv6 address", err);
     if (rc != ERR_OK)
         return rc;
     uint64_t epoch = m->map->epoch;

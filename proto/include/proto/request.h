@@ -153,9 +153,10 @@ struct request {
     bool with_last;
     struct bytes *events, *excluded; /* HISTORY: names; without `events`, all but the excluded */
     size_t n_events, n_excluded;
-    struct bytes source;         /* that a gateway asks for */
-    struct bytes permissions;    /* of that source, as grant_parse reads them */
-    struct bytes exposed;        /* NODES, PING: names of that gateway's sources, with commas */
+    struct bytes source;      /* that a gateway asks for */
+    struct bytes permissions; /* of that source, as grant_parse reads them */
+    struct bytes exposed;     /* NODES, PING: names of that gateway's sources, with commas */
+    int64_t valid_from_ms, valid_until_ms; /* NODES, PING: of that gateway's certificates */
     struct bytes reason, ticket; /* of a change of a person (proto/reason.h); empty: none */
 };
 

@@ -103,7 +103,8 @@ enum request_flag {
     X(LEAD, 19, "lead", ADMIN, GATHERS, COMMAND_LEAD, check_node,                                  \
       OTHER, ACTION, IS(OF_REPLICA), F(shard) F(node))                                             \
     X(NODES, 20, "nodes", READER, MAP_REQUESTS, 0, check_nothing,                                  \
-      OTHER, NO_LINE, IS(ABOUT_CLUSTER), F(stale_ok) F(gateway) F(release) F(exposed))             \
+      OTHER, NO_LINE, IS(ABOUT_CLUSTER), F(stale_ok) F(gateway) F(release) F(exposed) \
+      F(valid_from_ms) F(valid_until_ms))             \
     X(NODE_TASK, 21, "node_task", ADMIN, MAP_REQUESTS, 0, check_change,                            \
       OTHER, TASK, , F(change))                                                                    \
     X(SCHEMA, 22, "schema", READER, GATHERS, COMMAND_SEGMENTS, check_nothing,                      \
@@ -125,7 +126,8 @@ enum request_flag {
       OTHER, MESSAGE, IS(POINT) IS(PERSON_CHANGE) IS(ALL_OR_NOTHING),                              \
       F(ids) F(fingerprint) F(force) F(reason) F(ticket))                                          \
     X(PING, 29, "ping", READER, GATHERS, COMMAND_PING, check_nothing,                              \
-      OTHER, NO_LINE, IS(OPEN) IS(ABOUT_CLUSTER), F(gateway) F(release) F(exposed))                \
+      OTHER, NO_LINE, IS(OPEN) IS(ABOUT_CLUSTER), F(gateway) F(release) F(exposed) \
+      F(valid_from_ms) F(valid_until_ms))                \
     X(BOOKMARKS, 30, "bookmarks", READER, GATHERS, COMMAND_BOOKMARKS, check_bookmarks,             \
       OTHER, NO_LINE, IS(ABOUT_CLUSTER) IS(AT_SHARD_0), F(name))                                   \
     X(BOOKMARK_SET, 31, "bookmark_set", WRITER, GATHERS, COMMAND_BOOKMARK_SET, check_bookmark,     \

@@ -113,9 +113,10 @@ struct channel *dealer_open(struct net *n, const struct dial *dial)
     struct dealer *d = zalloc_or_abort(sizeof *d);
     d->channel = (struct channel){&OPS, CHANNEL_CONNECTING};
     d->unsent = unsent_open();
-    endpoint_format(&dial->to, endpoint);
+    endpoint_format(dial->to, endpoint);
     if (sock_open(&d->data, n->carrier_state, ZMQ_DEALER, dial->source) &&
         sock_set_tcp(&d->data, MESSAGE_SIZE_MAX, dial->unacknowledged_ms) &&
+        sock_set(&d->data, ZMQ_IPV6, !ip_is_v4(dial->to.ip)) &&
         sock_set(&d->data, ZMQ_RECONNECT_IVL, RECONNECT_MS) &&
         (!n->security || set_keys(&d->data, &n->security->own, dial->server_key)) &&
         monitor_open(&d->monitor, &d->data, n->carrier_state, EVENTS) &&

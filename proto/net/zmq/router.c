@@ -17,6 +17,7 @@
 #include <base/alloc.h>
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -304,13 +305,29 @@ static void close_rsock(struct server *server)
     free(r);
 }
 
-static bool set_options(struct sock *s, const struct net *n)
+/* libzmq reads a filter in its socket's family: on IPv6 it would map "10.0.0.0/24", and compare
+ * only the first 24 of the 128 bits. Without any filter it accepts all, so a subnet that an IPv4
+ * socket cannot meet becomes one that no peer has. */
+static bool add_filter(struct sock *s, struct subnet subnet, bool is_v4_socket)
+{
+    char text[SUBNET_TEXT_SIZE + sizeof "::ffff:"], address[IP_TEXT_SIZE];
+    ip_format(subnet.address, address);
+    if (ip_is_v4(subnet.address) == is_v4_socket)
+        subnet_format(subnet, text);
+    else if (is_v4_socket)
+        (void)snprintf(text, sizeof text, "0.0.0.0/%d", subnet_has_all_ipv4(subnet) ? 0 : 32);
+    else
+        (void)snprintf(text, sizeof text, "::ffff:%s/%u", address, subnet.prefix);
+    return sock_set_bytes(s, ZMQ_TCP_ACCEPT_FILTER, text, strlen(text));
+}
+
+static bool set_options(struct sock *s, const struct net *n, bool is_v4)
 {
     static const char DOMAIN[] = "oneid"; /* without one, a plain server skips ZAP */
+    if (!sock_set(s, ZMQ_IPV6, !is_v4))
+        return false;
     for (size_t i = 0; i < n->n_subnets; i++) {
-        char subnet[SUBNET_TEXT_SIZE];
-        subnet_format(n->subnets[i], subnet);
-        if (!sock_set_bytes(s, ZMQ_TCP_ACCEPT_FILTER, subnet, strlen(subnet)))
+        if (!add_filter(s, n->subnets[i], is_v4))
             return false;
     }
     return sock_set(s, ZMQ_ROUTER_MANDATORY, 1) && sock_set(s, ZMQ_LINGER, LINGER_MS) &&
@@ -321,7 +338,7 @@ static bool set_options(struct sock *s, const struct net *n)
              sock_set_bytes(s, ZMQ_CURVE_SECRETKEY, n->security->own.secret_key, CURVE_KEY)));
 }
 
-static bool listen_at(struct rsock *r, const struct sockaddr_in *at)
+static bool listen_at(struct rsock *r, struct ip_port at)
 {
     static const struct source_ops OPS = {flush, due_ms, drive, is_ready};
     struct server *s = &r->server;
@@ -332,13 +349,13 @@ static bool listen_at(struct rsock *r, const struct sockaddr_in *at)
            zap_open(&r->zap, r->context, &s->source) &&
            sock_open(&r->data, r->context, ZMQ_ROUTER, &s->source) &&
            sock_set_tcp(&r->data, s->max_message, UNACKNOWLEDGED_MS) &&
-           set_options(&r->data, s->net) &&
+           set_options(&r->data, s->net, ip_is_v4(at.ip)) &&
            monitor_open(&r->monitor, &r->data, r->context, ZMQ_EVENT_DISCONNECTED) &&
            zmq_bind(r->data.zmq, s->endpoint) == 0 &&
            zmq_getsockopt(r->data.zmq, ZMQ_LAST_ENDPOINT, s->endpoint, &size) == 0;
 }
 
-struct server *rsock_open(struct net *n, const struct sockaddr_in *at, size_t max_message)
+struct server *rsock_open(struct net *n, struct ip_port at, size_t max_message)
 {
     static const struct server_ops OPS = {receive, take_closed, send_message, close_rsock};
     struct rsock *r = zalloc_or_abort(sizeof *r);

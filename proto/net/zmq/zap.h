@@ -9,7 +9,7 @@
 struct zap_request {
     uint8_t id[32]; /* libzmq's, for the answer */
     size_t id_len;
-    char address[INET_ADDRSTRLEN];
+    char address[IP_TEXT_SIZE];
     bool has_key; /* CURVE has proved that the client owns `key` */
     uint8_t key[CURVE_KEY];
 };

@@ -173,8 +173,8 @@ static void test_a_trickle_does_not_extend_the_deadline(void **state)
 static void test_addresses_that_cannot_be(void **state)
 {
     static const char *const WRONG[] = {
-        "",           "127.0.0.1",  "127.0.0.1:",      ":9101",        "x:9101",
-        "1.2.3:9101", "[::1]:9101", "127.0.0.1:70000", "127.0.0.1:9x", "127.0.0.1:-1"};
+        "",           "127.0.0.1", "127.0.0.1:",      ":9101",        "x:9101",
+        "1.2.3:9101", "::1:9101",  "127.0.0.1:70000", "127.0.0.1:9x", "127.0.0.1:-1"};
     struct http_pages pages = {show, is_serving, NULL};
     struct http_server *s = NULL;
     struct error err;

@@ -63,8 +63,8 @@ static void test_config_refuses_mistakes_in_the_network(void **state)
     (void)state;
 #define NO_SUBNET(text)                                                                            \
     {                                                                                              \
-        "cluster_network: [" text "]\n",                                                           \
-            "t.yml:15:19: expected an IPv4 subnet such as \"10.0.0.0/24\", found '" text "'"       \
+        "cluster_network: [" text "]\n", "t.yml:15:19: expected a subnet such as \"10.0.0.0/24\" " \
+                                         "or \"fd00::/64\", found '" text "'"                      \
     }
     static const struct mistake M[] = {
         {"transport: tcp\n", "t.yml:15:12: expected one of libzmq, builtin; found 'tcp'"},
@@ -76,12 +76,47 @@ static void test_config_refuses_mistakes_in_the_network(void **state)
         NO_SUBNET("127.0.0.0/"),
         NO_SUBNET("127.0.0/8"),
         NO_SUBNET("127.0.0.0/8x"),
+        NO_SUBNET("127.0.0.0/104"),
         NO_SUBNET("node-1.retail.example"),
         {"cluster_network: [10.0.0.0/8]\n", "t.yml:15:18: expected the subnets of all nodes and "
                                             "routers, but none holds node 1 (127.0.0.1)"},
     };
     EXPECT_MISTAKES(M);
     cluster_config_close(parse_sound(file_with("cluster_network: [10.1.2.3, 0.0.0.0/0]\n")));
+}
+
+static void test_config_reads_bind_and_ipv6(void **state)
+{
+    (void)state;
+#define NO_BIND(text)                                                                              \
+    {                                                                                              \
+        "nodes: [{id: 1, listen: \"tcp://h:1\", bind: \"" text "\"}]\n",                           \
+            "t.yml:5:44: expected \"address\" or \"address:port\", such as \"0.0.0.0\" or "        \
+            "\"[::]:7101\", found '" text "'"                                                      \
+    }
+    static const struct mistake M[] = {
+        NO_BIND("7101"),
+        NO_BIND("::"),
+        NO_BIND("[::"),
+        NO_BIND("[0.0.0.0]"),
+        NO_BIND("0.0.0.0:0"),
+        NO_BIND("tcp://0.0.0.0:1"),
+        {"nodes: [{id: 1, listen: \"tcp://[::]:80\"}]\n",
+         "t.yml:5:25: expected an address that others can connect to, found 'tcp://[::]:80'"},
+        {"nodes: [{id: 1, listen: \"tcp://::1:80\"}]\n",
+         "t.yml:5:25: expected \"tcp://[IPv6 address]:port\" with a port from 1 to 65535, found "
+         "'tcp://::1:80'"},
+    };
+    EXPECT_MISTAKES(M);
+    struct cluster_config *c =
+        parse_sound(file_with("nodes: [{id: 1, listen: \"tcp://h:1\", bind: \"[::]\"}, "
+                              "{id: 2, listen: \"tcp://h:2\", bind: \"0.0.0.0:7\"}, "
+                              "{id: 3, listen: \"tcp://[fd00::3]:3\", metrics: \"[::]:9\"}]\n"));
+    assert_string_equal(c->nodes[0].bind, "tcp://[::]:1");
+    assert_string_equal(c->nodes[1].bind, "tcp://0.0.0.0:7");
+    assert_null(c->nodes[2].bind);
+    assert_string_equal(c->nodes[2].metrics, "[::]:9");
+    cluster_config_close(c);
 }
 
 static void test_config_refuses_mistakes_in_nodes_and_routers(void **state)
@@ -92,12 +127,13 @@ static void test_config_refuses_mistakes_in_nodes_and_routers(void **state)
         {"nodes: 3\n", "t.yml:5:8: expected a list, one item for each node; found '3'"},
         {"nodes:\n  - {id: 1}\n", "t.yml:6:5: expected the key 'listen', which is missing"},
         {"nodes:\n  - {idd: 1, listen: \"tcp://h:1\"}\n",
-         "t.yml:6:6: unknown key 'idd', expected one of id, listen, metrics, memory_mb, weight, "
+         "t.yml:6:6: unknown key 'idd', expected one of id, listen, metrics, bind, memory_mb, "
+         "weight, "
          "zone"},
         {"nodes: [{id: 1, listen: \"tcp://h:1\", metrics: 70000}]\n",
-         "t.yml:5:47: expected a port, or \"address:port\" with an IPv4 address, found '70000'"},
+         "t.yml:5:47: expected a port, or \"address:port\" with an IP address, found '70000'"},
         {"nodes: [{id: 1, listen: \"tcp://h:1\", metrics: \"h:9101\"}]\n",
-         "t.yml:5:47: expected a port, or \"address:port\" with an IPv4 address, found 'h:9101'"},
+         "t.yml:5:47: expected a port, or \"address:port\" with an IP address, found 'h:9101'"},
         {"nodes: [{id: 1, listen: \"tcp://h:1\", metrics: [9101]}]\n",
          "t.yml:5:47: expected text, found a list"},
         {"nodes: [{id: 1, listen: \"tcp://h:1\", weight: 0}]\n",
@@ -134,7 +170,7 @@ static void test_config_refuses_mistakes_in_nodes_and_routers(void **state)
         {"nodes: [{id: 1, listen: \"tcp://0.0.0.0:80\"}]\n",
          "t.yml:5:25: expected an address that others can connect to, found 'tcp://0.0.0.0:80'"},
         {"nodes: [7]\n", "t.yml:5:9: expected a mapping, found '7'; its keys are id, listen, "
-                         "metrics, memory_mb, weight, zone"},
+                         "metrics, bind, memory_mb, weight, zone"},
         {"routers: []\n", "t.yml:6:10: expected 1 to 256 entries, one for each router; found 0"},
         {"routers: [{id: 1, listen: \"tcp://127.0.0.1:7101\"}]\n",
          "t.yml:6:27: expected an endpoint of its own, 'tcp://127.0.0.1:7101' is used twice"},
@@ -467,7 +503,7 @@ static void test_config_reports_the_first_mistake_in_file_order(void **state)
     /* A missing key is detected at the end of its mapping, so errors inside the mapping come
      * first. */
     expect_mistake(bytes_of_str(file_with("nodes: [{id: 1, lisen: \"tcp://h:1\"}]\n")),
-                   "t.yml:5:17: unknown key 'lisen', expected one of id, listen, metrics, "
+                   "t.yml:5:17: unknown key 'lisen', expected one of id, listen, metrics, bind, "
                    "memory_mb, weight, zone");
     /* The consequence of a later error is not reported: there is no trait to level by. */
     expect_mistake(bytes_of_str("levels: {by: growth, steps: {a: 1}}\ntraits: [7]\n"),
@@ -560,6 +596,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_config_refuses_mistakes_in_single_values),
         cmocka_unit_test(test_config_refuses_mistakes_in_the_network),
+        cmocka_unit_test(test_config_reads_bind_and_ipv6),
         cmocka_unit_test(test_config_refuses_mistakes_in_nodes_and_routers),
         cmocka_unit_test(test_config_plain_text_is_for_loopback_only),
         cmocka_unit_test(test_config_refuses_mistakes_in_identities),

@@ -215,6 +215,22 @@ static void test_map_has_the_time_of_the_machine(void **state)
     world_replay(w);
 }
 
+static void test_a_node_on_ipv6_joins_only_after_the_switch(void **state)
+{
+    struct world *w = *state;
+    struct command rules = {.type = COMMAND_RULES,
+                            .rules = RULES_OPERATIONS,
+                            .catalogue = machine_catalogue(w->machines[0])->version};
+    seed(w, w->map);
+    uint64_t digest = store_digest(w->stores[0]);
+    expect_error(begin(w, NODE_TASK_ADD, 77, "tcp://[fd00::7]:1"), ERR_CONFLICT, "IPv6");
+    assert_int_equal(store_digest(w->stores[0]), digest);
+    assert_int_equal(world_run_at(w, 0, &rules).status, REPLY_OK);
+    const struct cluster_map *map =
+        expect_map(w, begin(w, NODE_TASK_ADD, 77, "tcp://[fd00::7]:1"), 1);
+    assert_string_equal(cluster_map_node(map, 77)->listen, "tcp://[fd00::7]:1");
+}
+
 static void test_map_refusals_change_nothing_and_say_why(void **state)
 {
     struct world *w = *state;
@@ -403,6 +419,8 @@ int main(void)
                                         world_teardown),
         cmocka_unit_test_setup_teardown(test_map_has_the_time_of_the_machine, world_setup,
                                         world_teardown),
+        cmocka_unit_test_setup_teardown(test_a_node_on_ipv6_joins_only_after_the_switch,
+                                        world_setup, world_teardown),
         cmocka_unit_test_setup_teardown(test_map_refusals_change_nothing_and_say_why, world_setup,
                                         world_teardown),
         cmocka_unit_test_setup_teardown(test_map_is_at_shard_0_only, world_setup, world_teardown),

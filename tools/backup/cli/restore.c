@@ -153,7 +153,8 @@ enum error_code restore_find_nodes(const struct options *o, node_id *nodes, size
     if (getifaddrs(&own) != 0)
         return error_set_sys(err, ERR_IO, errno, "cannot get this machine's addresses");
     for (size_t i = 0; i < c->n_nodes; i++) {
-        if (o->node ? c->nodes[i].id == o->node : own_address_has(own, c->nodes[i].listen))
+        if (o->node ? c->nodes[i].id == o->node
+                    : own_address_runs(own, c->nodes[i].listen, c->nodes[i].bind))
             nodes[(*n)++] = c->nodes[i].id;
     }
     freeifaddrs(own);

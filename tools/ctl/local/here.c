@@ -26,10 +26,22 @@ bool here_has_units(const char *config_path)
            ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino;
 }
 
-static bool fits_every_machine(const char *listen)
+static const char *bound(const struct process *p)
 {
-    return strstr(listen, "://0.0.0.0:") || strstr(listen, "://127.") ||
-           strstr(listen, "://[::]:") || strstr(listen, "://[::1]:");
+    return p->bind ? p->bind : p->listen;
+}
+
+/* A gateway's `listen` may be that of a load balancer. */
+static bool may_run_here(const struct ifaddrs *own, const struct process *p)
+{
+    return own_address_runs(own, p->listen, p->bind) ||
+           (p->kind == PROCESS_GATEWAY && own_address_fits_all(bound(p)));
+}
+
+static bool names_this_machine(const struct ifaddrs *own, const struct process *g)
+{
+    return !own_address_fits_all(bound(g)) ||
+           (!own_address_fits_all(g->listen) && own_address_has(own, g->listen));
 }
 
 /* If the address fits every machine, the gateway's key decides. If the keys of
@@ -41,20 +53,21 @@ static bool is_our_gateway(const struct cluster_config *c, const struct processe
     for (const struct process *p = here->list; p < here->list + here->n; p++) {
         if (p->kind != PROCESS_GATEWAY)
             has_namesake |= p->id == g->id;
-        else if (p != g && strcmp(p->listen, g->listen) == 0)
+        else if (p != g && strcmp(bound(p), bound(g)) == 0)
             has_rival |= has_key(c, p);
     }
     return has_key(c, g) && (!has_rival || has_namesake);
 }
 
-static void keep_our_gateways(const struct cluster_config *c, struct processes *here)
+static void keep_our_gateways(const struct cluster_config *c, const struct ifaddrs *own,
+                              struct processes *here)
 {
     bool keeps[CLUSTER_NODES_MAX + CLUSTER_ROUTERS_MAX + CLUSTER_GATEWAYS_MAX];
     size_t n = here->n;
     for (size_t i = 0; i < n; i++) {
         const struct process *p = &here->list[i];
-        keeps[i] = p->kind != PROCESS_GATEWAY || !fits_every_machine(p->listen) ||
-                   is_our_gateway(c, here, p);
+        keeps[i] =
+            p->kind != PROCESS_GATEWAY || names_this_machine(own, p) || is_our_gateway(c, here, p);
     }
     here->n = 0;
     for (size_t i = 0; i < n; i++) {
@@ -74,15 +87,17 @@ bool here_find(const struct cluster_config *c, struct processes *out, bool *is_s
     size_t n = out->n;
     out->n = 0;
     for (size_t i = 0; i < n; i++) {
-        if (own_address_has(own, out->list[i].listen))
+        if (may_run_here(own, &out->list[i]))
             out->list[out->n++] = out->list[i];
     }
-    freeifaddrs(own);
     *is_spread = out->n < n;
     if (*is_spread)
-        keep_our_gateways(c, out);
+        keep_our_gateways(c, own, out);
+    freeifaddrs(own);
     if (out->n == 0)
-        complain("%s has no process for this machine: check its `listen` addresses", c->path);
+        complain("%s has no process for this machine: check its `listen` addresses; behind NAT, "
+                 "give this machine's own as `bind`",
+                 c->path);
     bool ok = out->n > 0;
     for (size_t i = 0; ok && i < out->n; i++)
         ok = process_read_pid(&out->list[i]);

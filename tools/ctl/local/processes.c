@@ -28,13 +28,13 @@ static const char *const KINDS[] = {
 /* --- lists --- */
 
 static void add(struct processes *all, const struct cluster_config *c, enum process_kind kind,
-                uint16_t id, const char *listen)
+                uint16_t id, const char *listen, const char *bind)
 {
     all->list = realloc(all->list, (all->n + 1) * sizeof *all->list);
     if (!all->list)
         abort(); /* out of memory */
     struct process *p = &all->list[all->n++];
-    *p = (struct process){.kind = kind, .id = id, .listen = listen, .data = c->data};
+    *p = (struct process){.kind = kind, .id = id, .listen = listen, .bind = bind, .data = c->data};
     (void)snprintf(p->name, sizeof p->name, "%s-%u", KINDS[kind], id);
 }
 
@@ -42,11 +42,11 @@ void processes_of_file(struct processes *out, const struct cluster_config *c)
 {
     *out = (struct processes){0};
     for (size_t i = 0; i < c->n_nodes; i++)
-        add(out, c, PROCESS_NODE, c->nodes[i].id, c->nodes[i].listen);
+        add(out, c, PROCESS_NODE, c->nodes[i].id, c->nodes[i].listen, c->nodes[i].bind);
     for (size_t i = 0; i < c->n_routers; i++)
-        add(out, c, PROCESS_ROUTER, c->routers[i].id, c->routers[i].listen);
+        add(out, c, PROCESS_ROUTER, c->routers[i].id, c->routers[i].listen, c->routers[i].bind);
     for (size_t i = 0; i < c->n_gateways; i++)
-        add(out, c, PROCESS_GATEWAY, c->gateways[i].id, c->gateways[i].listen);
+        add(out, c, PROCESS_GATEWAY, c->gateways[i].id, c->gateways[i].listen, c->gateways[i].bind);
 }
 
 /* The id in a file name such as "node-7.pid"; 0: it has another form. */
@@ -71,7 +71,7 @@ void processes_of_folder(struct processes *out, const struct cluster_config *c)
         for (enum process_kind kind = 0; kind < PROCESS_KINDS; kind++) {
             uint16_t id = id_of_pid_file(e->d_name, KINDS[kind]);
             if (id)
-                add(out, c, kind, id, NULL);
+                add(out, c, kind, id, NULL, NULL);
         }
     }
     (void)closedir(folder);

@@ -21,6 +21,7 @@ struct process {
     uint16_t id;
     char name[16];      /* "node-1" */
     const char *listen; /* NULL: the cluster file does not name it */
+    const char *bind;   /* NULL: none */
     const char *data;   /* the data folder */
     pid_t pid;          /* 0: none is known */
     bool is_child;      /* this command has started it */

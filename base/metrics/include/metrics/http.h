@@ -23,8 +23,8 @@ struct http_pages {
     void *ctx;
 };
 
-/* `address` is "a.b.c.d:port"; port 0 picks a free one. ERR_CONFIG: invalid address. ERR_IO: cannot
- * bind. */
+/* `address` is "a.b.c.d:port" or "[IPv6]:port"; port 0 picks a free one. ERR_CONFIG: invalid
+ * address. ERR_IO: cannot bind. */
 enum error_code http_start(const char *address, const struct http_pages *pages,
                            struct http_server **out, struct error *err);
 /* Joins the thread; no callback runs afterwards. Accepts NULL. */

@@ -14,6 +14,7 @@ struct gateway {
     const struct cluster_gateway *self;
     struct log *log;
     char exposed[SOURCES_EXPOSED_MAX + 1]; /* server_exposed, as of the last tick */
+    int64_t valid_from_ms, valid_until_ms; /* server_validity, as of the last load */
 };
 
 /* Opens a client of these routers with the gateway's key. `o` has the other options. Gateways begin

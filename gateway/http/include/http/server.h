@@ -27,6 +27,12 @@ enum error_code server_set_sources(struct server *s, const struct cluster_source
 enum error_code server_set_accounts(struct server *s, struct accounts *accounts, struct error *err);
 /* Names the sources that may write and are not public, if a browser has used them within a day. */
 void server_exposed(const struct server *s, char out[SOURCES_EXPOSED_MAX + 1]);
+/* Reads the certificate and its key again, for new connections. Logs the outcome. */
+void server_reload_certificate(struct server *s);
+/* Logs a certificate that is not valid or ends soon, when it becomes so and then once a day. */
+void server_watch_certificate(struct server *s);
+/* The wall time in which the whole served chain is valid; 0 without TLS. */
+void server_validity(const struct server *s, int64_t *from_ms, int64_t *until_ms);
 /* Call it after each turn of the loop. True: there is more to do, so the loop must not sleep. */
 bool server_work(struct server *s);
 void server_metrics(const struct server *s, struct buf *out);

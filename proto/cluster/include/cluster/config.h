@@ -30,12 +30,13 @@ struct cluster_node {
     uint32_t memory_mb;  /* 0: that of `limits` */
     uint32_t weight;     /* its share of the replicas, beside the others' */
     const char *zone;    /* nodes that fail together have the same; "": none */
+    const char *bind;    /* the endpoint that it binds in place of `listen`; NULL: none */
 };
 
 struct cluster_router {
     uint16_t id;
     const char *listen;
-    const char *metrics; /* as for a node */
+    const char *metrics, *bind; /* as for a node */
 };
 
 /* Section `security:`. Paths are relative to the file's folder; made absolute. */

@@ -10,10 +10,8 @@ enum { CLUSTER_GATEWAYS_MAX = 256, CLUSTER_SOURCES_MAX = 1024 };
 struct cluster_gateway {
     uint16_t id;
     const char *listen;                  /* "http://host:port" or "https://host:port" */
-    const char *host;                    /* of `listen`: an IPv4 or IPv6 address, no brackets */
-    uint16_t port;                       /* of `listen` */
     const char *certificate, *tls_key;   /* absolute paths of PEM files; NULL: plain HTTP */
-    const char *metrics;                 /* as for a node */
+    const char *metrics, *bind;          /* as for a node */
     uint32_t connections;                /* open at once */
     uint32_t connections_per_address;    /* of these, that have shown no valid key */
     uint32_t body_kb, anonymous_body_kb; /* one body, unpacked: after and before a valid key */
@@ -70,6 +68,7 @@ struct cluster_source {
 };
 
 enum { SOURCES_EXPOSED_MAX = 255 }; /* bytes of the names that a gateway reports to `check` */
+enum { CERTIFICATE_NOTICE_DAYS = 14 };
 
 enum { SOURCE_KEY_SIZE = 41, SOURCE_HASH_TEXT_SIZE = 2 * SOURCE_HASH_SIZE + 1 }; /* with the NUL */
 

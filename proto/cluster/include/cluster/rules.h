@@ -16,7 +16,8 @@
  *  13  shards split; the number of replicas changes
  *  14  the schema's key `unreadable`; the catalogue has its default;
  *      breakdowns and reports take the same keys
- *  15  schemas have a history; shards keep an archive's troubles
+ *  15  schemas have a history; shards keep an archive's troubles;
+ *      a node with an IPv6 address may join
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H

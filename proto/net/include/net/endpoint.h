@@ -8,7 +8,8 @@
  * A forked child may only close the servers and links that it inherits; they do no I/O there.
  * Closing a link there frees only memory: the child may have reused the descriptors' numbers.
  *
- * An endpoint is "tcp://HOST:PORT", with an IPv4 address or a host name. */
+ * An endpoint is "tcp://HOST:PORT", with an IPv4 address, an IPv6 address in brackets, or a host
+ * name. A link tries all addresses of a name. A server binds the first one of this machine. */
 #ifndef PROTO_ENDPOINT_H
 #define PROTO_ENDPOINT_H
 
