@@ -129,6 +129,8 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
                                   .is_pruning = r->is_pruning,
                                   .has_foreign_bytes = r->has_foreign_bytes,
                                   .awaits_listings = r->awaits_listings,
+                                  .rollbacks = r->rollbacks,
+                                  .withholds_vote = r->withholds_vote,
                                   .damage = builder_text(b, bytes_of_binary(r->damage))};
 }
 

@@ -242,6 +242,15 @@ static void check_replica(struct look *l, const struct oneid_node *n, const stru
                            "no other node has a copy: restore the cluster from a backup, never "
                            "node %u alone: " MAJORITY_RESTORE,
                            n->node);
+    } else if (r->withholds_vote) {
+        f = finding_add(l, FINDING_REPLICA_WENT_BACK);
+        finding_says(
+            f,
+            "shard %u on node %u may have lost entries or votes that it had acknowledged, as "
+            "after a disk snapshot: it withholds its vote",
+            r->shard, n->node);
+        finding_remedy(f, "it catches up automatically: check again; if the shard has no leader, "
+                          "start its other nodes (docs/reference/faults.md)");
     } else if (r->checkpoint_fails) {
         f = finding_add(l, FINDING_DISK_FULL);
         finding_says(f, "node %u cannot write the checkpoint of shard %u: its disk is full",

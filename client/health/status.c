@@ -190,6 +190,10 @@ static void emit_replicas(struct emit *e, const struct cluster_status *v,
             emit_unsigned(e, "erasures", r->erasures);
             emit_unsigned(e, "scrubbed", r->scrubbed);
             emit_bool(e, "fetching", r->is_fetching);
+            if (r->rollbacks) {
+                emit_unsigned(e, "rollbacks", r->rollbacks);
+                emit_bool(e, "withholds_vote", r->withholds_vote);
+            }
             if (r->damage[0])
                 emit_string(e, "damage", r->damage);
         }

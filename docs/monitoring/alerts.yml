@@ -42,6 +42,13 @@ groups:
         annotations:
           summary: "the disk of node {{ $labels.instance }} does not answer"
           action: "check the disk (dmesg); the node goes on by itself when it answers"
+      - alert: OneidReplicaWentBack
+        expr: oneid_shard_withholds_vote == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "shard {{ $labels.shard }} on {{ $labels.instance }} came back from a snapshot, and has not caught up"
+          action: "start the shard's other nodes; see oneidctl check"
       - alert: OneidScrubLate
         expr: oneid_shard_scrub_is_late == 1
         for: 15m

@@ -76,7 +76,7 @@ static bool is_needless_snapshot(const struct replica *r, const struct message *
            (r->installing || (r->has_installed && r->now - r->installed_ms < wait));
 }
 
-static bool is_dropped(const struct replica *r, uint64_t from, const struct message *m)
+static bool is_dropped(struct replica *r, uint64_t from, const struct message *m)
 {
     /* The engine casts its state to a candidate's without a check. */
     if (m->type == MESSAGE_VOTE_RESULT && r->raft.state != RAFT_CANDIDATE &&
@@ -87,7 +87,10 @@ static bool is_dropped(const struct replica *r, uint64_t from, const struct mess
     /* A term has only one leader, so this peer is faulty. The engine only asserts that. */
     if (is_from_leader(m) && m->term == r->raft.current_term && replica_is_leader(r))
         return true;
-    return guard_is_on(r, GUARD_REJECTION) && is_outdated_rejection(r, from, m);
+    if (!guard_is_on(r, GUARD_REJECTION) || !is_outdated_rejection(r, from, m))
+        return false;
+    witness_hear_rejection(r, from);
+    return true;
 }
 
 /* D1: the engine answers a leader of an old term with rejected = 0 and an uninitialised index. That
@@ -236,7 +239,10 @@ void guard_receive(struct replica *r, uint64_t from, struct message *m)
         rewrite_trimmed(r, m);
         step_append(r, from, m);
     } else if (m->type == MESSAGE_VOTE) {
-        step_vote(r, from, m);
+        struct message request = *m;
+        if (!witness_allows_vote(r, &m->rm.request_vote)) /* the engine refuses an empty log */
+            request.rm.request_vote.last_log_index = request.rm.request_vote.last_log_term = 0;
+        step_vote(r, from, &request);
         retry_election_if_ahead(r, &m->rm.request_vote);
     } else {
         step_message(r, from, m, 0, 0);

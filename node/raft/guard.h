@@ -23,7 +23,9 @@ enum guard {
     GUARD_READ_FLOOR = 1 << 11,   /* reads wait for an entry of the current term */
     GUARD_READ_QUORUM = 1 << 12,  /* reads ask a majority */
     GUARD_STANDBY = 1 << 13,      /* standbys get only committed entries, see hold.h */
-    GUARD_CONTACT = 1 << 14       /* D9 */
+    GUARD_CONTACT = 1 << 14,      /* D9 */
+    GUARD_WITNESS = 1 << 15,      /* a replica that went back is kept from voting, see witness.h */
+    GUARD_FORGET_MATCH = 1 << 16  /* ... and its leader sends it the lost entries again */
 };
 
 /* Tests only: disables guards (a set of enum guard), to show that they are needed. */

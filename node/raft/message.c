@@ -160,6 +160,36 @@ static void get_timeout_now(struct reader *in, struct message *m)
     t->last_log_term = reader_varint(in);
 }
 
+static void put_testimony(const struct message *m, struct buf *out)
+{
+    const struct message_testimony *t = &m->testimony;
+    buf_put_varint(out, m->term);
+    buf_put_varint(out, m->probe_id);
+    buf_put_varint(out, t->last_index);
+    if (m->type == MESSAGE_QUESTION)
+        return;
+    buf_put_varint(out, t->last_term);
+    buf_put_varint(out, t->least_term);
+    buf_put_varint(out, t->least_index);
+    buf_put_varint(out, t->your_term);
+    buf_put_varint(out, t->your_index);
+}
+
+static void get_testimony(struct reader *in, struct message *m)
+{
+    struct message_testimony *t = &m->testimony;
+    m->term = reader_varint(in);
+    m->probe_id = reader_varint(in);
+    t->last_index = reader_varint(in);
+    if (m->type == MESSAGE_QUESTION)
+        return;
+    t->last_term = reader_varint(in);
+    t->least_term = reader_varint(in);
+    t->least_index = reader_varint(in);
+    t->your_term = reader_varint(in);
+    t->your_index = reader_varint(in);
+}
+
 void message_encode(const struct message *m, struct buf *out)
 {
     buf_put_u8(out, MESSAGE_VERSION);
@@ -192,6 +222,10 @@ void message_encode(const struct message *m, struct buf *out)
         buf_put_varint(out, m->term);
         buf_put_varint(out, m->probe_id);
         break;
+    case MESSAGE_QUESTION:
+    case MESSAGE_TESTIMONY:
+        put_testimony(m, out);
+        break;
     }
 }
 
@@ -219,6 +253,10 @@ static enum error_code get_body(struct reader *in, struct arena *arena, struct m
     case MESSAGE_PROBE_ACK:
         m->term = reader_varint(in);
         m->probe_id = reader_varint(in);
+        return ERR_OK;
+    case MESSAGE_QUESTION:
+    case MESSAGE_TESTIMONY:
+        get_testimony(in, m);
         return ERR_OK;
     case MESSAGE_STALE:
         m->term = reader_varint(in);

@@ -22,7 +22,16 @@ enum message_type {
     MESSAGE_TIMEOUT_NOW = RAFT_TIMEOUT_NOW,
     MESSAGE_STALE = 32, /* "your term is over, mine is `term`" */
     MESSAGE_PROBE = 33, /* read-index: "am I still your leader in `term`?" */
-    MESSAGE_PROBE_ACK = 34
+    MESSAGE_PROBE_ACK = 34,
+    MESSAGE_QUESTION = 35, /* "how far had I come?" (witness.h); from rules 15 */
+    MESSAGE_TESTIMONY = 36
+};
+
+/* A QUESTION has only `last_index`. */
+struct message_testimony {
+    uint64_t last_term, last_index;   /* the end of the sender's log */
+    uint64_t least_term, least_index; /* committed entries have reached each of these */
+    uint64_t your_term, your_index;   /* the receiver's disk has had these */
 };
 
 struct message_entry {
@@ -33,8 +42,9 @@ struct message_entry {
 
 struct message {
     enum message_type type;
-    uint64_t term;                 /* the sender's term as the message states it */
-    uint64_t probe_id;             /* PROBE, PROBE_ACK */
+    uint64_t term;     /* the sender's term as the message states it */
+    uint64_t probe_id; /* PROBE, PROBE_ACK, QUESTION; TESTIMONY: 0 if unasked */
+    struct message_testimony testimony;
     struct raft_message rm;        /* the engine's types; entries, conf and data stay empty */
     struct message_entry *entries; /* APPEND: rm.append_entries.n_entries of them */
     struct bytes conf;             /* SNAPSHOT: a checked configuration */

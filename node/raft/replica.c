@@ -361,7 +361,8 @@ enum error_code replica_tick(struct replica *r, msec_t now, struct replica_effec
     enum error_code code = begin(r, now, out);
     if (code)
         return code;
-    if (raft_timeout(&r->raft) > (raft_time)r->now)
+    witness_advance(r);
+    if (r->witness.is_silent || raft_timeout(&r->raft) > (raft_time)r->now)
         return finish(r, ERR_OK, out);
     guard_before_timeout(r);
     struct raft_event event = {.type = RAFT_TIMEOUT};
@@ -561,9 +562,10 @@ enum error_code replica_receive(struct replica *r, msec_t now, uint64_t from, st
     if (code)
         return finish(r, code, out);
     lag_hear(r, from, &m);
-    if (m.type == MESSAGE_PROBE || m.type == MESSAGE_PROBE_ACK)
+    bool is_taken = witness_receive(r, from, &m);
+    if (!is_taken && (m.type == MESSAGE_PROBE || m.type == MESSAGE_PROBE_ACK))
         readindex_receive(r, from, &m);
-    else
+    else if (!is_taken)
         guard_receive(r, from, &m);
     replica_settle(r);
     return finish(r, ERR_OK, out);
@@ -755,7 +757,7 @@ size_t replica_members(const struct replica *r, struct replica_member *list, siz
 
 msec_t replica_next_timeout(const struct replica *r)
 {
-    msec_t at = (msec_t)raft_timeout(&r->raft);
+    msec_t at = witness_next_timeout(r, (msec_t)raft_timeout(&r->raft));
     return at > r->now ? at : r->now + 1;
 }
 

@@ -11,6 +11,7 @@
 #include "member.h"
 #include "message.h"
 #include "readindex.h"
+#include "witness.h"
 
 #include <raft/replica.h>
 
@@ -72,6 +73,7 @@ struct replica {
     struct holds holds;
     struct joinings joinings;
     struct lags lags;
+    struct witness witness;
     uint64_t kept_from; /* replica_keep_from */
     uint64_t pinned;    /* replica_keep_for_child */
     bool has_child;

@@ -276,7 +276,11 @@ static bool fill_install(const struct replica *r, struct message *m)
 void replica_send(struct replica *r, uint64_t to, const struct message *m)
 {
     size_t before = r->wire.len;
-    message_encode(m, &r->wire);
+    struct message sent = *m;
+    struct raft_append_entries *a = &sent.rm.append_entries;
+    if (m->type == MESSAGE_APPEND)
+        a->leader_commit = witness_commit_to_tell(r, a->leader_commit);
+    message_encode(&sent, &r->wire);
     replica_emit(r, REPLICA_SEND)->send =
         (struct replica_send){.to = to,
                               .after_seq = r->vote_seq > r->durable_seq ? r->vote_seq : 0,
@@ -436,6 +440,7 @@ void replica_settle(struct replica *r)
     age_applied(&r->age, r->applied);
     if (r->dead)
         return;
+    witness_advance(r);
     hold_advance(r);
     readindex_advance(r);
 }

@@ -29,6 +29,10 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
     X("oneid_shard_snapshot_index", GAUGE, "Last index trimmed from the log", x->st.snapshot)      \
     X("oneid_shard_elections_total", COUNTER, "Times that this replica became the leader",         \
       metric_read(&x->f->elections))                                                               \
+    X("oneid_shard_rollbacks_total", COUNTER, "Times that this replica's disk went back",          \
+      x->st.rollbacks)                                                                             \
+    X("oneid_shard_withholds_vote", GAUGE, "1: its disk went back, and it has not caught up",      \
+      x->st.withholds_vote)                                                                        \
     X("oneid_shard_entries_total", COUNTER, "Log entries applied", metric_read(&x->f->entries))    \
     X("oneid_shard_commands_total", COUNTER, "Commands answered through the log by this leader",   \
       metric_read(&x->f->commands))                                                                \

@@ -1,5 +1,7 @@
 """The kinds of faults. Each injects a fault, waits, and heals it; `w` has cluster, wire, rng."""
 import json
+import os
+import shutil
 import signal
 import time
 
@@ -37,6 +39,27 @@ def wipe(w):
     w.cluster.kill(key)
     w.cluster.wipe(key)
     w.cluster.start_key(key)
+
+
+def rollback(w):
+    """A node comes back from a snapshot of its disk. In half of the rounds another node pauses as it returns."""
+    c = w.cluster
+    node, slow_node = w.rng.sample(c.members, 2)
+    key, is_slow = f"node-{node}", w.rng.random() < 0.5
+    w.say(key + (f" slow node-{slow_node}" if is_slow else ""))
+    snapshot = os.path.join(c.folder, "snapshot")
+    c.snapshot(node, snapshot)
+    pause(w, 0.5, 8)
+    c.kill(key)
+    c.wipe(key)
+    shutil.copytree(snapshot, c.node_folder(node), dirs_exist_ok=True)
+    shutil.rmtree(snapshot)
+    if is_slow:
+        c.processes[f"node-{slow_node}"].send_signal(signal.SIGSTOP)
+    c.start_key(key)
+    if is_slow:
+        pause(w, 0.5, 1.8)  # a witness has three election timeouts to answer
+        c.processes[f"node-{slow_node}"].send_signal(signal.SIGCONT)
 
 
 def stop(w):
@@ -218,5 +241,5 @@ NEED_WIRE = {"cut": cut, "cut_peers": cut_peers, "one_way": one_way, "slow": slo
 NEED_DISK = {"disk": disk}
 NEED_CLOCK = {"clock": clock}
 NEED_NOTHING = {"kill": kill, "wipe": wipe, "stop": stop, "rolling": rolling, "replace": replace, "router": router,
-                "split": split, "replicas": replicas}
+                "split": split, "replicas": replicas, "rollback": rollback}
 ALL = NEED_NOTHING | NEED_WIRE | NEED_DISK | NEED_CLOCK

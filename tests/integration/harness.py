@@ -263,6 +263,16 @@ class Cluster:
         if p.wait() < 0 and p.returncode != -signal.SIGKILL:
             raise AssertionError(f"{key} had already ended with {p.returncode}\n{self.log_tails()}")
 
+    def snapshot(self, node, to):
+        """Copies the folder of a running node as it is at one moment, like a snapshot of its disk."""
+        p = self.processes[f"node-{node}"]
+        p.send_signal(signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, p.pid, os.WSTOPPED)
+            subprocess.run(["cp", "-a", os.path.join(self.folder, "data", f"node-{node}"), to], check=True)
+        finally:
+            p.send_signal(signal.SIGCONT)
+
     def terminate(self, *keys):
         """Signals all at once; each shuts down cleanly."""
         for key in keys:

@@ -3,6 +3,7 @@
 
 #include "groups.h"
 #include "hosts.h"
+#include "rollback.h"
 
 #include <string.h>
 
@@ -146,7 +147,7 @@ void chaos_strike_leader(struct world *w, uint32_t shard)
 {
     struct hosted *h = shard < SHARDS_MAX ? groups_leader(w, shard) : NULL;
 
-    if (w->healed || !h)
+    if (w->healed || !h || rollback_is_under_way())
         return;
     if (rng_below(&w->rng, 2))
         hosts_crash(&w->nodes[h->node], world_between(w, 10, 1500));
@@ -200,12 +201,10 @@ static void read_stale(struct world *w)
                  &(struct command){.type = COMMAND_GET, .profile = 1});
 }
 
-void chaos_strike(struct world *w)
+static void strike(struct world *w)
 {
     const struct plan *p = &w->plan;
 
-    if (w->healed)
-        return;
     strike_node(w);
     if (world_chance(w, w->plan.stray))
         read_stale(w);
@@ -217,6 +216,14 @@ void chaos_strike(struct world *w)
         tell_false_end(w);
     if (world_chance(w, p->mend))
         memset(w->cut, 0, sizeof w->cut);
+}
+
+void chaos_strike(struct world *w)
+{
+    if (w->healed)
+        return;
+    if (!rollback_strike(w))
+        strike(w);
     world_schedule(w, world_between(w, 20, 60), EVENT_CHAOS);
 }
 

@@ -5,6 +5,7 @@
 #include "generation.h"
 #include "jobs.h"
 #include "node_lies.h"
+#include "rollback.h"
 
 #include <proto/batch_clock.h>
 
@@ -331,7 +332,7 @@ bool hosts_may_crash(struct sim_node *n, uint32_t weight)
 {
     struct world *w = n->world;
 
-    if (w->plan.crash_within && w->has_begun && !w->healed &&
+    if (w->plan.crash_within && w->has_begun && !w->healed && !rollback_is_under_way() &&
         world_chance(w, weight * w->plan.crash_within))
         hosts_crash(n, world_between(w, 0, 1500));
     return !n->up;

@@ -6,6 +6,8 @@
  * `--mutations` disables each guard in turn and expects a check or an assertion to fail. */
 #include "sim.h"
 
+#include "rollback.h"
+
 #include <base/heap.h>
 
 #include <inttypes.h>
@@ -30,6 +32,15 @@ static const uint64_t KEPT_SEEDS[] = {
     56644,        89940,        16309,   18757,   101972,    123650010189, 190900003941,
     297030015132, 297030017629, 364140,  407349,  452885,    400071,       400477,
     453526,       845852,       712716,  1060124, 777056274, 30240};
+
+bool seed_is_kept(uint64_t seed)
+{
+    for (size_t i = 0; i < sizeof KEPT_SEEDS / sizeof *KEPT_SEEDS; i++) {
+        if (KEPT_SEEDS[i] == seed)
+            return true;
+    }
+    return false;
+}
 
 /* Totals over all seeds. Each of these must have happened. */
 #define COUNTS(X)                                                                                  \
@@ -68,6 +79,7 @@ static const uint64_t KEPT_SEEDS[] = {
     X(open_forks)                                                                                  \
     X(void_splits) X(relayed_twice) X(prunes) X(lost_founders) X(moved_members) X(split_restores)
 #define NODE_COUNTS(X)                                                                             \
+    X(rollbacks)                                                                                   \
     X(installs)                                                                                    \
     X(trims)                                                                                       \
     X(truncations)                                                                                 \
@@ -126,7 +138,9 @@ static bool run(uint64_t seed, enum mutation mutation, bool trace, uint64_t *has
         (void)snprintf(abort_line, sizeof abort_line, "noticed (seed %" PRIu64 "): %s: aborted\n",
                        seed, mutation_name(mutation));
     world_open(&the_world, seed, mutation, trace);
+    rollback_open(&the_world);
     world_run(&the_world);
+    rollback_close();
     world_close(&the_world);
     ok = !the_world.failed;
     *hash = the_world.hash;

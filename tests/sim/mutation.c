@@ -16,6 +16,8 @@ const char *mutation_name(enum mutation m)
         [MUTATION_SEND_EARLY] = "promises before they are durable",
         [MUTATION_LOSE_LOG] = "synced entry lost",
         [MUTATION_OLD_ID] = "wiped replica under its old id",
+        [MUTATION_NO_WITNESSES] = "a replica votes after its disk went back",
+        [MUTATION_MATCH_STAYS] = "a leader trusts the match of a replica that went back",
         [MUTATION_INSTALL_NOTHING] = "snapshot without its state",
         [MUTATION_OWN_CLOCK] = "replicas apply by their own clocks",
         [MUTATION_LEADER_CLOCK] = "a leader's own clock decides the log's time",

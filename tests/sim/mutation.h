@@ -25,6 +25,8 @@ enum mutation {
     MUTATION_INSTALL_NOTHING, /* a snapshot counts as installed without its state */
     MUTATION_OWN_CLOCK,       /* replicas apply by their own clocks */
     MUTATION_LEADER_CLOCK,    /* a leader's own clock decides the log's time */
+    MUTATION_NO_WITNESSES,    /* a replica whose disk went back votes */
+    MUTATION_MATCH_STAYS,     /* its leader never sends it the lost entries again */
     /* Decisions of the router; mutation_name describes these and the following. */
     MUTATION_STALE_LANE,
     MUTATION_STAY_AT_SILENT,

@@ -468,6 +468,9 @@ struct plan {                      /* the seed's choices */
     uint32_t coalesce_ms;
 };
 
+/* True: it once found a bug (main.c), so it must go on playing the same run. */
+bool seed_is_kept(uint64_t seed);
+
 struct world {
     uint64_t seed;
     enum mutation mutation;
@@ -527,7 +530,7 @@ struct world {
         uint64_t elections, referrals, lost, checkpoints, changes, transfers, wipes, cuts, pauses,
             ordered, ends, clocks, counts, bounds, listings, damages, schemas, expiries;
         uint64_t installs, trims, truncations, loads, lendings, stops, scrubs, removals, tasks,
-            cancels, checks, wakings, stale_reads, handovers, reopenings;
+            cancels, checks, wakings, stale_reads, handovers, reopenings, rollbacks;
         uint64_t moves, maps, denials, timeouts, failovers;
         uint64_t unlinks, frees, displaced, erases, relinks, rebirths, replays, spends, shorts,
             old_ids;

@@ -4,6 +4,7 @@
 #include "forks.h"
 #include "generation.h"
 #include "hosts.h"
+#include "rollback.h"
 #include "wrap.h"
 
 #include <base/hash.h>
@@ -64,6 +65,7 @@ static enum error_code see(struct replica *r, struct replica_effects *fx, enum e
     if (!h)
         abort();
     replica_get_status(r, &h->status);
+    rollback_check_loss(h, r);
     if (h->status.commit > forks_model_of(h)->known)
         forks_model_of(h)->known = h->status.commit;
     if (h->status.is_leader && h->status.n_voters == 1)

@@ -4,5 +4,11 @@
 
 void unguard_reads(struct replica *r)
 {
-    guard_switch_off(r, GUARD_READ_QUORUM);
+    guard_switch_off(r, r->guards_off | GUARD_READ_QUORUM);
+}
+
+void unguard_rollbacks(struct replica *r, bool has_no_witnesses, bool keeps_match)
+{
+    guard_switch_off(r, r->guards_off | (has_no_witnesses ? GUARD_WITNESS : 0) |
+                            (keeps_match ? GUARD_FORGET_MATCH : 0));
 }

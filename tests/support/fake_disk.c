@@ -65,6 +65,16 @@ void fake_disk_format(struct fake_disk *d, struct bytes entry_1)
     append(d, &first);
 }
 
+void fake_disk_copy(struct fake_disk *to, const struct fake_disk *from)
+{
+    fake_disk_close(to);
+    *to = (struct fake_disk){
+        .term = from->term, .vote = from->vote, .snapshot = from->snapshot, .first = from->first};
+    to->snapshot.conf = fake_copy(from->snapshot.conf);
+    for (const struct fake_entry *e = from->entries; to->n < from->n; e++)
+        append(to, &(struct replica_entry){.term = e->term, .type = e->type, .data = e->data});
+}
+
 void fake_disk_close(struct fake_disk *d)
 {
     drop_from(d, 0);

@@ -26,6 +26,8 @@ void fake_free(struct bytes b);
 /* Formats an empty disk; with `entry_1`, that of a founding voter. */
 void fake_disk_format(struct fake_disk *d, struct bytes entry_1);
 void fake_disk_close(struct fake_disk *d);
+/* Replaces `to`, which is zeroed or formatted. */
+void fake_disk_copy(struct fake_disk *to, const struct fake_disk *from);
 /* One transaction. Returns NULL, or the reason why a log would refuse it; then no entry is
  * written. */
 const char *fake_disk_write(struct fake_disk *d, const struct replica_write *w);

@@ -226,6 +226,8 @@ void fake_replica_start(struct fake_replica *r)
     }
     guard_switch_off(r->replica,
                      r->env->guards_off | (r->env->reads_alone ? GUARD_READ_QUORUM : 0));
+    if (r->env->has_witnesses)
+        replica_use_witnesses(r->replica, now_of(r));
     replica_start(r->replica, now_of(r), &effects);
     follow(r, &effects);
 }

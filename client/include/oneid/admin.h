@@ -173,6 +173,8 @@ struct oneid_replica {
     bool awaits_listings;         /* at the leader: a split of the shard waits for open listings */
     int64_t replaced_backup_ms;   /* an archive began anew: the newest time of the one before it */
     bool backup_deletion_fails;   /* an archive's old backups are not being deleted */
+    uint64_t rollbacks;  /* times since its node started that its disk proved to be older */
+    bool withholds_vote; /* ... and it has not caught up since */
 };
 
 /* A copy of a state that is on its way to a replica. */

@@ -400,10 +400,48 @@ void group_shed(struct group *g, uint64_t durable)
 
 /* --- events --- */
 
+/* A node records rules only once all nodes support them. */
+static void use_witnesses(struct group *g)
+{
+    if (g->turn->board->rules >= RULES_OPERATIONS)
+        replica_use_witnesses(g->replica, g->turn->now - g->paused_ms);
+}
+
+/* All shards share the disk, and the only witness of this one may be down. */
+static void heed_losses(struct group *g)
+{
+    uint64_t losses = g->turn->board->losses;
+    if (group_board(g)->heeded_losses != losses)
+        replica_assume_loss(g->replica);
+    group_board(g)->heeded_losses = losses;
+}
+
+static void tell_loss(struct group *g)
+{
+    const struct replica_loss *loss = replica_get_loss(g->replica);
+    struct log *log = g->turn->board->log;
+    if (loss->count > g->losses) {
+        g->turn->board->losses += loss->witness != 0;
+        metric_bump(&group_board(g)->metrics.rollbacks, loss->count - g->losses);
+        log_event(log, LOG_LEVEL_WARN, "replica_went_back",
+                  "shard=%u term=%llu index=%llu had_term=%llu had_index=%llu witness=%u "
+                  "text=\"the folder is older than what this node has acknowledged, as after a "
+                  "disk snapshot; the replica withholds its vote and catches up\"",
+                  g->shard, (unsigned long long)loss->term, (unsigned long long)loss->index,
+                  (unsigned long long)loss->had_term, (unsigned long long)loss->had_index,
+                  node_of_replica(loss->witness));
+    }
+    if (!loss->is_open && (g->has_open_loss || loss->count > g->losses))
+        log_event(log, LOG_LEVEL_INFO, "replica_caught_up", "shard=%u", g->shard);
+    g->losses = loss->count;
+    g->has_open_loss = loss->is_open;
+}
+
 void group_start(struct group *g, struct replica *replica)
 {
     struct replica_effects effects;
     g->replica = replica;
+    use_witnesses(g);
     (void)replica_start(replica, group_wake(g), &effects);
     group_perform(g, &effects);
 }
@@ -476,6 +514,10 @@ static msec_t timeout_ms(const struct group *g)
 void group_tick(struct group *g)
 {
     struct replica_effects effects;
+    heed_losses(g);
+    tell_loss(g);
+    if (!g->is_quiet)
+        use_witnesses(g);
     if (g->is_quiet || g->turn->now + 1 < timeout_ms(g))
         return; /* + 1: after an event in this turn, the replica names the next millisecond */
     if (g->role.leader && (!g->turn->is_tick || quiet_leader(g)))

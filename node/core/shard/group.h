@@ -36,6 +36,8 @@ struct group {
     uint64_t written_seq, durable_seq;
     msec_t progress_ms; /* of the log, while writes are pending */
     bool is_loading;
+    bool has_open_loss;  /* as the log has told of replica_loss */
+    uint64_t losses;     /* likewise its count */
     uint64_t shed_index; /* the checkpoint below which group_shed has trimmed */
     uint64_t kept_from;  /* set by archives.c: an archive needs the log from here on; 0: none */
     uint64_t archived;   /* likewise: all archives that hold logs have them up to here */

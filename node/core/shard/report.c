@@ -121,6 +121,8 @@ static void describe_group(const struct group *g, Oneid__V1__StatusReplica *out,
     out->led_ms = g->led_since ? g->turn->now - g->led_since : 0;
     out->is_changing = st.is_changing;
     out->is_fetching = g->state_from != 0;
+    out->rollbacks = metric_read(&group_board(g)->metrics.rollbacks);
+    out->withholds_vote = g->has_open_loss;
     out->term = st.term;
     out->commit = st.commit;
     out->first = st.first;

@@ -52,6 +52,8 @@ void forge_raft_of(struct rng *rng, struct buf *out)
     case MESSAGE_STALE:
     case MESSAGE_PROBE:
     case MESSAGE_PROBE_ACK:
+    case MESSAGE_QUESTION:
+    case MESSAGE_TESTIMONY:
         break;
     }
     message_encode(&m, out);

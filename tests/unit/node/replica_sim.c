@@ -132,7 +132,7 @@ static void partition(struct sim *s)
                                 : sim_below(s, 3);
 }
 
-static void do_chaos(struct sim *s)
+static void strike(struct sim *s)
 {
     struct sim_node *n = &s->nodes[1 + sim_below(s, s->n)];
     if (n->r.replica && !n->r.installing && n->r.state.applied > n->r.saved.applied)
@@ -152,6 +152,13 @@ static void do_chaos(struct sim *s)
         memset(s->part, 0, sizeof s->part);
     if (sim_chance(s, 30))
         s->nodes[1 + sim_below(s, s->n)].r.slow = sim_below(s, 2) ? sim_below(s, 400) : 0;
+}
+
+static void do_chaos(struct sim *s)
+{
+    rollback_step(s);
+    if (!rollback_is_under_way(s))
+        strike(s);
     sim_schedule(s, s->env.now + 20 + sim_below(s, 40), SIM_CHAOS, 0, 0, NULL);
 }
 
@@ -315,7 +322,7 @@ static void draw(struct sim *s)
     if (s->options.replicas)
         s->n = s->options.replicas;
     s->voters_wanted = s->n == 1 ? 3 : s->n;
-    s->has_admin = s->n == 1 || sim_below(s, 3) != 0;
+    s->has_admin = !s->options.rolls_back && (s->n == 1 || sim_below(s, 3) != 0);
     s->ordered = sim_below(s, 2);
     s->drop = PICK(s, 0, 10, 50, 150);
     s->duplicate = PICK(s, 0, 20, 150);
@@ -340,7 +347,8 @@ static void open_world(struct sim *s)
                                .hooks = &sim_hooks,
                                .rng = &s->rng,
                                .now = 1000,
-                               .guards_off = s->options.guards_off};
+                               .guards_off = s->options.guards_off,
+                               .has_witnesses = s->options.has_witnesses};
     s->chaos = true;
     draw(s);
     for (unsigned i = 0; i < s->n; i++)
@@ -372,6 +380,7 @@ static void close_world(struct sim *s)
     for (size_t i = 0; i < s->queued; i++)
         sim_message_free(s->queue[i].message);
     free(s->queue);
+    fake_disk_close(&s->rollback.disk);
     buf_free(&s->bootstrap);
     group_check_close(&s->group);
 }

@@ -11,12 +11,14 @@ struct sim_options {
     uint64_t seed;
     unsigned replicas;   /* 0: the seed picks 1, 3 or 5 */
     unsigned guards_off; /* enum guard */
+    bool has_witnesses;  /* as under rules 15 */
+    bool rolls_back;     /* voters come back from snapshots of their disks; needs witnesses */
 };
 
 /* Event counts, so that a test can tell that it tested something. */
 struct sim_counts {
     uint64_t events, elections, crashes, applies, acknowledged, truncations, installs, trims, loads,
-        reads, changes, transfers;
+        reads, changes, transfers, rollbacks;
 };
 
 struct sim_result {

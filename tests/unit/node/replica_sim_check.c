@@ -36,6 +36,8 @@ static void check_caught_up(struct sim *s, const struct sim_node *leader)
         if (m->r.state.applied + 60 < leader->r.state.applied)
             sim_fail(s, "liveness: node %u is at %" PRIu64 ", the leader at %" PRIu64, m->id,
                      m->r.state.applied, leader->r.state.applied);
+        if (replica_get_loss(m->r.replica)->is_open)
+            sim_fail(s, "liveness: node %u still withholds its vote", m->id);
         uint64_t ours = leader->r.replica->raft.configuration_committed_index;
         if (m->r.replica->raft.configuration_committed_index != ours)
             sim_fail(s, "node %u knows configuration %llu, the leader %" PRIu64, m->id,

@@ -93,7 +93,7 @@ static bool installed(struct fake_replica *r)
 static size_t dies_after(struct fake_replica *r, size_t n)
 {
     struct sim *s = sim_of(r);
-    bool dies = s->chaos && n > 0 && sim_chance(s, s->crash_within);
+    bool dies = s->chaos && !rollback_is_under_way(s) && n > 0 && sim_chance(s, s->crash_within);
     return dies ? sim_below(s, (unsigned)n + 1) : n + 1;
 }
 
@@ -107,6 +107,8 @@ static void after(struct fake_replica *r)
     const struct sim *s = sim_of(r);
     struct replica_status st;
     replica_get_status(r->replica, &st);
+    if (replica_get_loss(r->replica)->count > 0 && !s->nodes[r->id].went_back)
+        sim_fail(sim_of(r), "node %u says that its sound disk went back", (unsigned)r->id);
     if (s->result->failed || r->installing || r->state.applied < st.snapshot + s->checkpoint_every)
         return;
     if (r->replica->trimming || r->state.applied > st.commit)

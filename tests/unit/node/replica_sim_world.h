@@ -46,6 +46,22 @@ struct sim_node {
     struct fake_replica r; /* no state machine: its history stands for one */
     struct sim_read reads[READS_MAX];
     size_t n_reads;
+    bool went_back;
+};
+
+struct sim_rollback {
+    enum {
+        ROLLBACK_NONE,
+        ROLLBACK_AGEING,
+        ROLLBACK_LAGGING,
+        ROLLBACK_SLOW,
+        ROLLBACK_MENDING
+    } stage;
+    uint64_t until;  /* of the stage */
+    uint64_t needed; /* the index at which the node has caught up */
+    unsigned node, cut_off;
+    struct fake_disk disk; /* the snapshot, with `saved` */
+    struct fake_state saved;
 };
 
 struct sim {
@@ -57,6 +73,7 @@ struct sim {
     unsigned n;                           /* nodes that exist; they are numbered as they come */
     struct sim_node nodes[NODES_MAX + 1]; /* by id, from 1 */
     struct buf bootstrap;
+    struct sim_rollback rollback;
 
     /* drawn from the seed */
     unsigned drop, duplicate, crash, crash_within; /* per mille */
@@ -97,6 +114,11 @@ void node_read(struct sim *s, struct sim_node *n);
 /* True when the leader took it up. */
 bool node_change(struct sim *s, struct sim_node *n, unsigned id, enum replica_member_role role);
 void node_transfer(struct sim *s, struct sim_node *n, unsigned to);
+
+/* replica_sim_rollback.c */
+void rollback_step(struct sim *s);
+/* True: no other fault may begin. */
+bool rollback_is_under_way(const struct sim *s);
 
 /* replica_sim_check.c: beside the properties of Raft (group_check.h): reads, and that a group comes
  * back */

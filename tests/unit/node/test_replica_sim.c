@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 #include <effort.h>
@@ -80,6 +81,28 @@ static void test_group_keeps_its_promises_under_faults(void **state)
     assert_true(sum.reads > n && sum.changes > n && sum.transfers > 0);
 }
 
+/* Every second seed has only the other faults, under which no replica may blame its disk. */
+static void test_group_keeps_its_promises_when_a_disk_goes_back(void **state)
+{
+    (void)state;
+    uint64_t first = number_from("ONEID_SIM_FIRST", 1), n = number_from("ONEID_SIM_SEEDS", SEEDS);
+    uint64_t rollbacks = 0, failed = 0;
+    for (uint64_t seed = first; seed < first + 2 * n; seed++) {
+        struct sim_options o = {.seed = seed, .has_witnesses = true, .rolls_back = seed % 2};
+        if (o.rolls_back)
+            o.replicas = seed % 8 == 1 ? 5 : 3;
+        struct sim_result r;
+        sim_run(&o, &r);
+        rollbacks += r.counts.rollbacks;
+        failed += r.failed;
+        if (r.failed)
+            print_error("seed %llu: %s\n", (unsigned long long)seed, r.what);
+    }
+    printf("rollbacks %llu\n", (unsigned long long)rollbacks);
+    assert_int_equal(failed, 0);
+    assert_true(n < SEEDS || rollbacks >= n);
+}
+
 static void test_same_seed_gives_the_same_trace(void **state)
 {
     (void)state;
@@ -134,10 +157,41 @@ static void test_reads_need_the_floor_guard(void **state)
     some_seed_fails_without(GUARD_READ_FLOOR);
 }
 
+static void some_rollback_fails_without(enum guard guard, const char *what)
+{
+    for (uint64_t seed = 1; seed <= SEEDS_WITHOUT_GUARD; seed++) {
+        struct sim_options o = {.seed = seed,
+                                .replicas = 3,
+                                .guards_off = guard,
+                                .has_witnesses = true,
+                                .rolls_back = true};
+        struct sim_result r;
+        sim_run(&o, &r);
+        if (r.failed && strstr(r.what, what))
+            return;
+    }
+    fail_msg("no seed fails with '%s' without guard 0x%x", what, (unsigned)guard);
+}
+
+static void test_a_disk_that_goes_back_loses_entries_without_witnesses(void **state)
+{
+    (void)state;
+    some_rollback_fails_without(GUARD_WITNESS, "leader completeness");
+}
+
+static void test_a_disk_that_goes_back_stays_behind_if_its_match_stays(void **state)
+{
+    (void)state;
+    some_rollback_fails_without(GUARD_FORGET_MATCH, "liveness");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_group_keeps_its_promises_under_faults),
+        cmocka_unit_test(test_group_keeps_its_promises_when_a_disk_goes_back),
+        cmocka_unit_test(test_a_disk_that_goes_back_loses_entries_without_witnesses),
+        cmocka_unit_test(test_a_disk_that_goes_back_stays_behind_if_its_match_stays),
         cmocka_unit_test(test_same_seed_gives_the_same_trace),
         cmocka_unit_test(test_changes_need_the_split_guard),
         cmocka_unit_test(test_reads_need_the_floor_guard),

@@ -157,6 +157,10 @@ static void test_disks_and_checkpoints(void **state)
     w->replicas[2][0].is_scrub_late = true;
     assert_int_equal(found(w, NULL, 1, FINDING_SCRUB_LATE).node, 3);
     w->replicas[2][0].is_scrub_late = false;
+    w->replicas[2][0].rollbacks = 1;
+    w->replicas[2][0].withholds_vote = true;
+    assert_int_equal(found(w, NULL, 1, FINDING_REPLICA_WENT_BACK).node, 3);
+    w->replicas[2][0].withholds_vote = false;
     w->replicas[2][0].damage = "data.mdb: page 7: a row's checksum is wrong";
     struct finding damaged = found(w, NULL, 1, FINDING_REPLICA_DAMAGED);
     assert_true(damaged.node == 3 && damaged.shard == 1);

@@ -68,6 +68,8 @@ static void show_replicas(const struct cluster_status *v, const struct oneid_rep
             (void)printf(" away");
         if (r && r->damage[0])
             (void)printf(" DAMAGED");
+        if (r && r->rollbacks)
+            (void)printf(r->withholds_vote ? " WENT BACK" : " went back and caught up");
         if (r && r->is_fetching)
             (void)printf(" fetches a state");
         if (lag)

@@ -18,6 +18,7 @@
     X(NOT_SERVED, "not_served")                                                                    \
     X(FEW_VOTERS, "few_voters")                                                                    \
     X(REPLICA_LOST, "replica_lost")                                                                \
+    X(REPLICA_WENT_BACK, "replica_went_back")                                                      \
     X(STANDBY, "standby")                                                                          \
     X(REPLICA_LAGS, "replica_lags")                                                                \
     X(LEADER_ELSEWHERE, "leader_elsewhere")                                                        \

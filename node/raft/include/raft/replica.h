@@ -164,6 +164,15 @@ struct replica_status {
     bool is_changing; /* a configuration change is uncommitted, or a promotion is in progress */
 };
 
+/* The last time that another replica proved that this one's disk went back. */
+struct replica_loss {
+    uint64_t count;               /* of such times since replica_open */
+    bool is_open;                 /* it has not caught up yet, and withholds its vote */
+    uint64_t witness;             /* the replica that told it first; 0: replica_assume_loss */
+    uint64_t term, index;         /* what it had then */
+    uint64_t had_term, had_index; /* what it had had before, at least */
+};
+
 struct replica;
 
 /* Entry 1 of a new group (index 1, term 1, REPLICA_CHANGE), identical bytes for all first voters:
@@ -271,6 +280,15 @@ bool replica_age(const struct replica *r, msec_t now, msec_t *out);
 bool replica_peek(const struct replica *r, uint64_t index, struct replica_entry *out);
 /* Term of the entry or of the snapshot at `index`; 0 = not known. */
 uint64_t replica_term_at(const struct replica *r, uint64_t index);
+
+/* Tells the replica that all others understand questions about a disk that went back. One without a
+ * leader asks them before it takes part. Call it before replica_start, or between events; further
+ * calls do nothing. */
+void replica_use_witnesses(struct replica *r, msec_t now);
+/* Another replica on the same disk has a proven loss. If this one still lacks an answer, it acts as
+ * if it had one too. Call it between events. */
+void replica_assume_loss(struct replica *r);
+const struct replica_loss *replica_get_loss(const struct replica *r);
 
 /* The time of the next replica_tick; later than the last event. */
 msec_t replica_next_timeout(const struct replica *r);

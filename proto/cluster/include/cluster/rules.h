@@ -17,7 +17,8 @@
  *  14  the schema's key `unreadable`; the catalogue has its default;
  *      breakdowns and reports take the same keys
  *  15  schemas have a history; shards keep an archive's troubles;
- *      a node with an IPv6 address may join
+ *      a node with an IPv6 address may join;
+ *      a starting replica asks the others whether its disk went back
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H

@@ -14,6 +14,7 @@ export const kinds = texts({
   thread_stuck: ['A shard’s thread is stuck', '分片线程卡住'],
   scrub_late: ['Files may still hold erased people', '文件中可能仍有已删除客户的数据'],
   replica_damaged: ['A replica is damaged', '副本已损坏'],
+  replica_went_back: ['A replica came back from an old snapshot', '副本已回退到旧快照'],
   replica_lost: ['A replica has lost its folder', '副本的数据目录丢失'],
   replica_lags: ['A replica is far behind', '副本严重落后'],
   replica_differs: ['A replica differs from the others', '副本数据不一致'],

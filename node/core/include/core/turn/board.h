@@ -53,6 +53,7 @@ enum refused_for {
 
 struct shard_metrics {
     metric entries, commands, reads, elections, refused[REFUSED_KINDS];
+    metric rollbacks;      /* times that the replica learned that its disk went back */
     struct latency commit; /* from an entry's submission here to its answers */
     metric in_flight;      /* entries submitted and not committed */
     metric sends_held;     /* messages to others that wait for the disk */
@@ -70,6 +71,7 @@ struct board_shard {
     /* For the shard's replies: no entry that a read can see has a later time. It never falls. 0:
      * the shard's rules have no such clock. */
     _Atomic msec_t clock_ms;
+    uint64_t heeded_losses; /* the board's `losses` that its replica was told of */
     struct shard_metrics metrics;
     msec_t reported_ms; /* under the board's lock, like `report`; monotonic; 0: never */
     struct shard_report report;
@@ -97,6 +99,7 @@ struct board {
     _Atomic bool is_starved;   /* the same, and more than once for each command */
     _Atomic bool is_folding;   /* a shard is; a fold needs as much free disk as its shard has */
     _Atomic uint64_t refused;  /* malformed or foreign messages */
+    _Atomic uint64_t losses;   /* proofs, in any shard, that the disk went back */
     _Atomic uint64_t epoch;    /* of `map` */
     _Atomic uint16_t n_groups; /* the most that `slots` or a map has had */
     _Atomic uint16_t founding_shards; /* of `map` */

@@ -1,0 +1,85 @@
+"""A node comes back from a snapshot of its disk (docs/reference/faults.md)."""
+import json
+import os
+import re
+import shutil
+import urllib.request
+
+from harness import PATIENT, ClusterTest, read_files
+
+BRIEF = ("--deadline", "2000")  # for questions to a shard that may have no leader
+
+
+class RollbackTest(ClusterTest):
+    options = {"shards": 2, "replicas": 3, "metrics": True, "limits": "limits: {checkpoint_seconds: 1}"}
+
+    def send(self, name):
+        self.cluster.events([{"message_id": f"{name}{i}", "ids": {"member": f"{name}{i}"}, "add": {"points": 1}}
+                             for i in range(20)])
+
+    def shards(self):
+        out = self.cluster.ctl("status", "--json", *BRIEF, check=False).stdout
+        return json.loads(out or "{}").get("shards", [])
+
+    def wait_level(self):
+        """Each shard has its preferred leader, and its replicas have applied the whole log."""
+        def is_level():
+            shards = self.shards()
+            return len(shards) == 2 and all(
+                s.get("wanted") and s["leader"] == s["wanted"] and len(s["replicas"]) == 3 and
+                all(r["lag"] == 0 and r.get("applied") == r["match"] and not r.get("withholds_vote")
+                    for r in s["replicas"]) for s in shards)
+        self.cluster.wait(is_level, "all replicas are level")
+
+    def take_snapshot(self, node):
+        self.cluster.snapshot(node, os.path.join(self.cluster.folder, "snapshot"))
+
+    def go_back(self, node):
+        c = self.cluster
+        folder = os.path.join(c.folder, "data", f"node-{node}")
+        c.kill(f"node-{node}")
+        shutil.rmtree(folder)
+        os.rename(os.path.join(c.folder, "snapshot"), folder)
+        c.start_node(node)
+
+    def check_mended(self, node, members):
+        c = self.cluster
+        c.wait(lambda: " replica_caught_up " in c.log(f"node-{node}"), "the node has caught up")
+        self.wait_level()
+        self.assertRegex(c.log(f"node-{node}"), r" warn \S+ replica_went_back shard=\d term=\d+ index=\d+ had_term=")
+        with urllib.request.urlopen(f"http://127.0.0.1:{c.metrics_ports[f'node-{node}']}/metrics") as answer:
+            self.assertRegex(answer.read().decode(), r"oneid_shard_rollbacks_total\{.*\} [1-9]")
+        c.wait(lambda: re.search(f"node {node} went back and caught up", c.ctl("status", check=False).stdout),
+               "status tells what happened")
+        c.wait(lambda: c.ctl("check", check=False).returncode == 0, "check finds nothing")
+        self.assertEqual(c.count("points = 1"), members)
+
+    def test_a_follower_catches_up_and_a_leader_waits_for_the_missing_voter(self):
+        c = self.cluster
+        self.send("a")
+        self.wait_level()
+        self.take_snapshot(3)
+        self.send("b")
+        self.wait_level()
+        self.go_back(3)
+        self.send("c")
+        self.check_mended(3, 60)
+
+        c.events([{"message_id": "e", "ids": {"member": "zqx_erased"}}])
+        self.wait_level()
+        self.take_snapshot(1)
+        self.send("d")
+        one_id = c.json("erase", "member:zqx_erased", "--yes", *PATIENT)["one_id"]
+        c.wait(lambda: c.json("erased", one_id, *PATIENT)["files_clean"], "the files are clean")
+        self.wait_level()
+        self.assertEqual(self.shards()[0]["wanted"], 1)
+        c.kill("node-2")
+        self.go_back(1)
+        c.wait(lambda: "shard 0 on node 1 may have lost" in c.ctl("check", "--quick", "--json", *BRIEF, check=False).stdout,
+               "check finds the replica that withholds its vote")
+        self.assertNotIn(" role shard=0 leader=1", c.log("node-1").split(" replica_went_back shard=0")[-1])
+        c.start_node(2)
+        c.wait(lambda: c.json("erased", one_id, *PATIENT)["files_clean"], "the files are clean again")
+        self.assertEqual([path for path, data in read_files(os.path.join(c.folder, "data")) if b"zqx_" in data], [])
+        self.check_mended(1, 80)
+        self.assertNotIn("replica_went_back", c.log("node-2"))
