@@ -16,7 +16,7 @@ static const struct {
          "browsers use the keys of these sources, so anybody can write for any person: ",
          "give their lines public: true and a list write; see docs/public-keys.md"},
     [WARNING_REHEARSAL] =
-        {"rehearsal", "this cluster posts no webhooks, and no erase in it reaches production: ",
+        {"rehearsal", "no webhook is posted, and no erase reaches production: ",
          "delete it when the rehearsal is over; only a restore without --rehearse can replace "
          "production"},
     [WARNING_KEYS_DIFFER] = {"keys_differ",
@@ -78,7 +78,7 @@ void warning_add(struct findings *f, enum warning_kind kind, struct bytes name)
 void warnings_note(const struct cluster_status *v, struct findings *f)
 {
     if (status_is_rehearsal(v))
-        warning_add(f, WARNING_REHEARSAL, bytes_of_str("it is a rehearsal"));
+        warning_add(f, WARNING_REHEARSAL, bytes_of_str("this cluster is a rehearsal"));
     health_warn_of_sources(v, f);
     health_warn_of_keys(v, f);
     health_warn_of_backups(v, f);

@@ -321,7 +321,7 @@ class RestoreTest(ArchiveCase):
         old = self.backed_up()
         old.terminate(*old.processes)
         new = self.new_cluster(nodes=1, shards=2)
-        self.restore(new)
+        generation = self.restore(new)["generation"]
         self.backup(new.start(), "run")
         at = json.loads(self.backup(new, "plan", "--json").stdout)["at"]
         new.terminate(*new.processes)
@@ -329,7 +329,8 @@ class RestoreTest(ArchiveCase):
         old.ctl("erase", "member:k0", "--yes")
         self.backup(old, "run")
         self.assertEqual(json.loads(self.backup(new, "plan", "--json").stdout)["people"], 29)
-        self.assertEqual(json.loads(self.backup(new, "plan", "--at", at, "--json").stdout)["people"], 58)
+        other = json.loads(self.backup(new, "plan", "--at", at, "--generation", str(generation), "--json").stdout)
+        self.assertEqual((other["people"], other["not_erased"]), (60, 1))
 
     def test_an_erase_in_a_later_generation_holds_for_an_earlier_one(self):
         c = self.backed_up()

@@ -88,7 +88,8 @@ enum error_code rig_round(struct rig *r, uint64_t first0, uint64_t last0, uint64
     struct archive_part parts[] = {
         {.first = first0, .last = rig_point(last0), .entries = buf_bytes(&entries[0])},
         {.first = first1, .last = rig_point(last1), .entries = buf_bytes(&entries[1])}};
-    struct archive_round round = {r->generation, r->salvage, RIG_SHARDS, parts};
+    struct archive_round round = {r->generation, r->salvage, RIG_SHARDS, parts,
+                                  ARCHIVE_WRITER_SINGLE};
     enum error_code rc = archive_put_round(r->archive, &round, &r->err);
     buf_free(&entries[0]);
     buf_free(&entries[1]);

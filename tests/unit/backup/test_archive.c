@@ -441,7 +441,7 @@ static void test_a_second_writer_and_another_history_are_refused(void **state)
     expect(r, rig_round(r, 61, 62, 71, 72), ERR_CONFLICT, "only one backup");
 
     struct archive_part parts[] = {{.first = 4, .last = {3, 99999, 0, 0}}, {0}};
-    struct archive_round round = {0, 0, RIG_SHARDS, parts};
+    struct archive_round round = {0, 0, RIG_SHARDS, parts, ARCHIVE_WRITER_SINGLE};
     expect(r, archive_put_round(r->archive, &round, &r->err), ERR_MISMATCH, "founded anew");
     round.n_shards = 1;
     expect(r, archive_put_round(r->archive, &round, &r->err), ERR_CONFLICT, "2 shards, not 1");
@@ -471,6 +471,40 @@ static void test_pruning_leaves_other_files(void **state)
         assert_int_equal(access(rig_file(r, theirs[i]), F_OK), 0);
     assert_int_not_equal(access(rig_file(r, abandoned), F_OK), 0);
     assert_int_not_equal(access(rig_file(r, name_of_round(SERIES, 5).text), F_OK), 0);
+}
+
+static size_t bases_after_pruning(struct rig *r, uint32_t generation)
+{
+    struct archive_span *spans;
+    size_t n, count = 0;
+    assert_int_equal(archive_prune(r->archive, 100000, &r->err), ERR_OK);
+    assert_int_equal(archive_list(r->archive, &spans, &n, &r->err), ERR_OK);
+    for (size_t i = 0; i < n; i++)
+        count += spans[i].generation == generation && spans[i].from_ms <= spans[i].to_ms;
+    free(spans);
+    return count;
+}
+
+static void test_a_side_line_does_not_push_out_the_main_lines_last_backup(void **state)
+{
+    struct rig *r = *state;
+    fill(r);
+    r->generation = 7; /* it ends before generation 0 */
+    assert_int_equal(rig_base(r, 2, 30, 30), ERR_OK);
+    assert_int_equal(rig_round(r, 31, 40, 31, 40), ERR_OK);
+    assert_int_equal(bases_after_pruning(r, 0), 1);
+    assert_int_equal(bases_after_pruning(r, 7), 0);
+    r->generation = 8; /* it outlasts generation 0, and takes another base */
+    assert_int_equal(rig_base(r, 3, 50, 50), ERR_OK);
+    assert_int_equal(rig_round(r, 51, 100, 51, 100), ERR_OK);
+    assert_int_equal(rig_base(r, 900, 90, 90), ERR_OK);
+    assert_int_equal(bases_after_pruning(r, 8), 2);
+    assert_int_equal(bases_after_pruning(r, 0), 1);
+    r->generation = 9; /* it follows both */
+    assert_int_equal(rig_base(r, 2000, 200, 200), ERR_OK);
+    assert_int_equal(rig_round(r, 201, 210, 201, 210), ERR_OK);
+    assert_int_equal(bases_after_pruning(r, 0), 0);
+    assert_int_equal(rig_check_list(r), 1);
 }
 
 static void test_a_failed_write_leaves_nothing(void **state)
@@ -545,6 +579,7 @@ int main(void)
         RIG_TEST(test_a_late_writer_does_not_take_the_logs_back),
         RIG_TEST(test_a_second_writer_and_another_history_are_refused),
         RIG_TEST(test_pruning_leaves_other_files),
+        RIG_TEST(test_a_side_line_does_not_push_out_the_main_lines_last_backup),
         RIG_TEST(test_a_failed_write_leaves_nothing),
         RIG_TEST(test_a_salvage_has_its_own_rounds),
         RIG_TEST(test_a_throttled_write_can_be_stopped),

@@ -30,6 +30,14 @@ static void put_erase(struct buf *log, msec_t at_ms, one_id id, const char *more
     put_text(log, line);
 }
 
+static struct erased *take_all(void *e, one_id person, uint32_t generation, msec_t at_ms)
+{
+    (void)person;
+    (void)generation;
+    (void)at_ms;
+    return e;
+}
+
 /* Frees the log. */
 static enum error_code read_log(struct buf *log, msec_t after_ms, struct erased *e,
                                 struct error *err)
@@ -38,7 +46,7 @@ static enum error_code read_log(struct buf *log, msec_t after_ms, struct erased 
     int fd = mkstemp(path);
     assert_int_equal(write(fd, log->data, log->len), log->len);
     assert_int_equal(close(fd), 0);
-    enum error_code rc = audit_log_read(path, after_ms, e, err);
+    enum error_code rc = audit_log_read(path, &(struct audit_sink){after_ms, take_all, e}, err);
     assert_int_equal(unlink(path), 0);
     buf_free(log);
     return rc;
@@ -99,7 +107,7 @@ static void test_another_file_is_refused(void **state)
         assert_int_equal(read_log(&log, 0, e, &err), ERR_MALFORMED);
         assert_non_null(strstr(err.msg, "line 2"));
     }
-    assert_int_equal(audit_log_read("/tmp", 0, e, &err), ERR_IO);
+    assert_int_equal(audit_log_read("/tmp", &(struct audit_sink){0, take_all, e}, &err), ERR_IO);
     erased_free(e);
 }
 

@@ -1,5 +1,7 @@
 #include <restore/choice.h>
 
+#include <cluster/generation.h>
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -75,14 +77,37 @@ static void generations_rise_whatever_the_clock_says(void **state)
     assert_int_equal(choice_of_generation((struct spans){SPANS, 6}, year_2020 + 9500), 9);
     assert_int_equal(choice_of_generation((struct spans){SPANS, 6}, year_2020 + 7000), 8);
     assert_int_equal(choice_of_generation((struct spans){SPANS, 5}, 0), 1);
+    struct archive_span rehearsed = {.generation = 7 | GENERATION_REHEARSAL};
+    assert_int_equal(choice_of_generation((struct spans){&rehearsed, 1}, year_2020 + 9500),
+                     9 | GENERATION_REHEARSAL);
+}
+
+static void replicas_are_the_archives_as_far_as_the_nodes_allow(void **state)
+{
+    (void)state;
+    static struct cluster_map map;
+    /* In the archive, before it lowered them, in the file; the nodes; the result. */
+    static const uint8_t CASES[][5] = {{3, 0, 1, 3, 3}, {3, 0, 1, 2, 1}, {5, 0, 1, 4, 3},
+                                       {5, 0, 3, 9, 5}, {1, 0, 3, 3, 3}, {1, 3, 3, 3, 1}};
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        struct cluster_config file = {.n_replicas = CASES[i][2], .n_nodes = CASES[i][3]};
+        map.n_replicas = CASES[i][0];
+        map.n_tasks = CASES[i][1] != 0;
+        map.tasks[0] = (struct node_task){.kind = NODE_TASK_RESHAPE,
+                                          .replicas_before = CASES[i][1],
+                                          .replicas_after = CASES[i][0]};
+        assert_int_equal(choice_of_replicas(&map, &file), CASES[i][4]);
+    }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_time_takes_the_latest_base_that_has_it),
-                                       cmocka_unit_test(the_newest_is_by_time_in_any_generation),
-                                       cmocka_unit_test(a_salvage_is_void_if_the_cluster_went_on),
-                                       cmocka_unit_test(a_refusal_names_the_nearest_times),
-                                       cmocka_unit_test(generations_rise_whatever_the_clock_says)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_time_takes_the_latest_base_that_has_it),
+        cmocka_unit_test(the_newest_is_by_time_in_any_generation),
+        cmocka_unit_test(a_salvage_is_void_if_the_cluster_went_on),
+        cmocka_unit_test(a_refusal_names_the_nearest_times),
+        cmocka_unit_test(generations_rise_whatever_the_clock_says),
+        cmocka_unit_test(replicas_are_the_archives_as_far_as_the_nodes_allow)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -163,7 +163,8 @@ static void log_split(shard_id parent, shard_id child, msec_t at_ms, slot_id bor
 
 static void put_round(size_t n_shards)
 {
-    struct archive_round r = {0, t.base.is_salvage ? t.base.id : 0, n_shards, t.parts};
+    struct archive_round r = {0, t.base.is_salvage ? t.base.id : 0, n_shards, t.parts,
+                              ARCHIVE_WRITER_SINGLE};
     for (size_t i = 0; i < n_shards; i++)
         t.parts[i].entries = buf_bytes(&t.entries[i]);
     must(archive_put_round(t.rig->archive, &r, &t.rig->err));

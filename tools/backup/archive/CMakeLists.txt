@@ -1,8 +1,8 @@
 oneid_messages(archive)
 
 oneid_layer(archive
-    HEADERS include/archive/archive.h
-    SOURCES ahead.c archive.c bases.c bucket.c folder.c keys.c log.c manifest.c names.c object.c prune.c rounds.c
+    HEADERS include/archive/archive.h include/archive/lines.h
+    SOURCES ahead.c archive.c bases.c bucket.c folder.c keys.c lines.c log.c manifest.c names.c object.c prune.c rounds.c
             s3.c s3_call.c s3_settings.c s3_sign.c s3_xml.c spans.c verify.c
     USES oneid_base oneid_cluster
     OWNS oneid_archive_generated PkgConfig::CURL PkgConfig::EXPAT PkgConfig::MD PkgConfig::SODIUM PkgConfig::XXHASH

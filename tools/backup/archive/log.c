@@ -73,7 +73,7 @@ enum error_code archive_log_next(struct archive_log *l, struct archive_round *ou
         *err = l->ended;
     if (!l->ended.code)
         *out = (struct archive_round){l->series.generation, l->series.id, l->round.n_shards,
-                                      l->round.parts};
+                                      l->round.parts, l->round.writer};
     return l->ended.code;
 }
 

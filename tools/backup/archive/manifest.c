@@ -202,6 +202,7 @@ void round_encode(const struct round *r, struct buf *out)
     }
     Stored__Round m = STORED__ROUND__INIT;
     m.chain = r->chain;
+    m.writer = r->writer;
     m.n_parts = r->n_shards;
     m.parts = list;
     buf_put_varint(out, stored__round__get_packed_size(&m));
@@ -223,6 +224,7 @@ bool round_decode(struct bytes in, uint64_t number, struct round *out)
         m->n_parts > 0 && m->n_parts <= CLUSTER_SHARDS_MAX && m->chain > 0 && m->chain <= number;
     out->number = number;
     out->chain = m->chain;
+    out->writer = m->writer <= ARCHIVE_WRITER_FOLLOWING ? m->writer : ARCHIVE_WRITER_UNKNOWN;
     out->n_shards = ok ? m->n_parts : 0;
     for (size_t s = 0; ok && s < m->n_parts; s++) {
         struct archive_part *p = &out->parts[s];

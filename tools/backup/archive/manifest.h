@@ -22,6 +22,7 @@ bool base_decode_cluster(struct bytes in, char **cluster);
 struct round {
     uint64_t number; /* from its name; 0: none */
     uint64_t chain;  /* the number of its chain's first round */
+    enum archive_writer writer;
     size_t n_shards;
     struct archive_part parts[CLUSTER_SHARDS_MAX]; /* last.index 0: the shard has not begun */
     uint64_t since[CLUSTER_SHARDS_MAX];            /* the first index after the shard's last gap */

@@ -3,6 +3,7 @@
  * deleted does not stop the others. */
 #include "archive_internal.h"
 
+#include <archive/lines.h>
 #include <base/alloc.h>
 
 #include <stdlib.h>
@@ -49,14 +50,31 @@ static bool is_damaged_needed(const struct archive_span *spans, size_t n, size_t
     return true;
 }
 
-static bool is_needed(const struct archive_span *spans, size_t n, size_t i, msec_t since_ms)
+/* The first base of an undecided generation shows that it has a rival. Without that base it would
+ * pass for the successor. */
+static bool shows_rivalry(struct lines l, const struct archive_span *s)
+{
+    const struct line_generation *g = lines_get(l, s->generation);
+    const struct line_generation *holder = l.list + l.n - 1;
+    while (holder->place != LINE_ON)
+        holder--;
+    return g->place == LINE_UNDECIDED && g->rival == holder->generation && s->base <= g->first_ms;
+}
+
+/* A side line outdates no base of another generation, and keeps none beyond `since_ms`. */
+static bool is_needed(struct lines l, const struct archive_span *spans, size_t n, size_t i,
+                      msec_t since_ms)
 {
     const struct archive_span *s = &spans[i];
     if (s->is_damaged)
         return is_damaged_needed(spans, n, i, since_ms);
-    bool is_newest = true;
+    if (shows_rivalry(l, s))
+        return true;
+    bool is_newest = lines_get(l, s->generation)->place != LINE_SIDE;
     for (size_t k = i + 1; k < n; k++) {
         const struct archive_span *later = &spans[k];
+        if (later->generation != s->generation && lines_get(l, later->generation)->place != LINE_ON)
+            continue;
         if (!is_restorable(s)) { /* the newest may still get its log */
             is_newest &= later->is_salvage && !s->is_salvage;
         } else if (is_restorable(later)) {
@@ -83,17 +101,19 @@ static bool prune_bases(struct archive *a, msec_t since_ms, struct kept *kept, s
         return false;
     struct names old = {0};
     size_t n = kept->n;
+    struct lines lines = lines_find(kept->spans, n, LINES_MAIN);
     kept->n = 0;
     for (size_t i = 0; i < n; i++) {
         struct archive_span s = kept->spans[i];
         struct name name = name_of_stem((struct stem){s.generation, s.base});
-        if (is_needed(kept->spans, n, i, since_ms))
+        if (is_needed(lines, kept->spans, n, i, since_ms))
             kept->spans[kept->n++] = s;
         else
             names_add(&old, bytes_of_str(name.text));
     }
     bool is_known = note(f, remove_names(a, NAME_BASES, &old, &f->last));
     free(old.items);
+    free(lines.list);
     if (is_known || !may_go_on(f))
         return is_known;
     free(kept->spans); /* a manifest that stays keeps its rounds */

@@ -176,6 +176,7 @@ static enum error_code follow_tail(const struct round *tail, const struct archiv
     *out = *tail;
     out->number = tail->number + 1;
     out->n_shards = r->n_shards;
+    out->writer = r->writer;
     if (tail->n_shards < r->n_shards)
         out->chain = out->number;
     for (size_t s = 0; s < r->n_shards; s++) {

@@ -114,6 +114,7 @@ static enum error_code span_of(struct archive *a, const struct archive_base *b, 
     enum error_code rc = follow(a, b, c, &reach, err);
     if (rc)
         return rc;
+    out->writer = n_chains(c) > 0 ? chain_end(c, 0)->writer : ARCHIVE_WRITER_UNKNOWN;
     out->to_ms = INT64_MAX;
     for (size_t s = 0; s < reach.n_shards; s++)
         if (reach.ends[s].clock_ms - 1 < out->to_ms)
@@ -135,6 +136,25 @@ static enum error_code read_span(struct archive *a, struct stem base, struct cha
         archive_get_base(a, base.generation, base.id, &b, NULL) == ERR_NOT_FOUND)
         rc = ERR_NOT_FOUND;
     archive_base_free(&b);
+    return rc;
+}
+
+enum error_code archive_get_generations(struct archive *a, uint32_t own, uint32_t *lowest,
+                                        uint32_t *highest, struct error *err)
+{
+    static const char *const FOLDERS[] = {NAME_BASES, NAME_ROUNDS};
+    enum error_code rc = ERR_OK;
+    *lowest = *highest = own;
+    for (size_t i = 0; !rc && i < sizeof FOLDERS / sizeof *FOLDERS; i++) {
+        struct stem *stems;
+        size_t n;
+        rc = archive_stems(a, FOLDERS[i], &stems, &n, err);
+        if (!rc && n > 0 && stems[0].generation < *lowest)
+            *lowest = stems[0].generation;
+        if (!rc && n > 0 && stems[n - 1].generation > *highest)
+            *highest = stems[n - 1].generation;
+        free(stems);
+    }
     return rc;
 }
 

@@ -18,18 +18,19 @@ struct erase_line {
     one_id person;
     bool forever;
     msec_t at_ms;
+    uint32_t generation;
 };
 
 struct reading {
-    struct erased *e;
-    msec_t after_ms;
+    const struct audit_sink *sink;
     struct buf begun; /* the struct erase_line of each erase without an outcome */
 };
 
 static void add(const struct reading *r, const struct erase_line *l)
 {
-    if (l->at_ms + AUDIT_SLACK_MS > r->after_ms)
-        erased_add(r->e, l->person, l->at_ms, l->forever);
+    struct erased *e = r->sink->choose(r->sink->ctx, l->person, l->generation, l->at_ms);
+    if (e && l->at_ms + AUDIT_SLACK_MS > r->sink->after_ms)
+        erased_add(e, l->person, l->at_ms, l->forever);
 }
 
 static struct erase_line begun_at(const struct reading *r, size_t offset)
@@ -44,7 +45,8 @@ static bool end_begun(struct reading *r, const struct erase_line *l)
 {
     for (size_t end = r->begun.len; end > 0; end -= sizeof *l) {
         struct erase_line begun = begun_at(r, end - sizeof *l);
-        if (begun.person != l->person || begun.forever != l->forever)
+        if (begun.person != l->person || begun.forever != l->forever ||
+            begun.generation != l->generation)
             continue;
         memmove(r->begun.data + end - sizeof *l, r->begun.data + end, r->begun.len - end);
         r->begun.len -= sizeof *l;
@@ -82,6 +84,7 @@ static bool take_erase(struct reading *r, struct bytes text)
     bool is_valid = json_unpack(json, "{s:s, s:s, s:s}", "time", &stamp, "person", &person,
                                 "outcome", &outcome) == 0 &&
                     iso_time_parse(bytes_of_str(stamp), &l.at_ms) && take_person(person, &l);
+    l.generation = (uint32_t)json_integer_value(json_object_get(json, "generation"));
     if (is_valid)
         take_outcome(r, &l, outcome);
     json_decref(json);
@@ -107,10 +110,9 @@ static bool take_line(struct reading *r, struct bytes line)
     return !find(line, 0, ERASE) || line.data[line.len - 1] != '}' || take_erase(r, line);
 }
 
-enum error_code audit_log_read(const char *path, msec_t after_ms, struct erased *e,
-                               struct error *err)
+enum error_code audit_log_read(const char *path, const struct audit_sink *sink, struct error *err)
 {
-    struct reading r = {.e = e, .after_ms = after_ms};
+    struct reading r = {.sink = sink};
     enum error_code rc = ERR_OK;
     char *line = NULL;
     size_t cap = 0, number = 0;

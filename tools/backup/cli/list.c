@@ -4,6 +4,7 @@
 #include <base/alloc.h>
 #include <base/emit.h>
 #include <base/iso_time.h>
+#include <cluster/generation.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -18,6 +19,7 @@ struct listing {
     size_t n_spans;
     struct range *ranges;
     size_t n_ranges;
+    struct lines lines;
 };
 
 struct cell {
@@ -64,6 +66,21 @@ static struct cell size_text(uint64_t bytes)
     return c;
 }
 
+static const char *place_name(const struct line_generation *g)
+{
+    return g->place == LINE_ON ? "main" : g->place == LINE_SIDE ? "side" : "undecided";
+}
+
+static void print_line(const struct line_generation *g)
+{
+    (void)printf("  %s", place_name(g));
+    if (g->place != LINE_ON)
+        (void)printf(": wrote beside generation %u", g->rival);
+    else if (g->until_ms != LINES_NO_END)
+        (void)printf(" until %s, then side", iso_time_local(g->until_ms).text);
+    (void)printf("%s\n", generation_is_rehearsal(g->generation) ? ", a rehearsal" : "");
+}
+
 static void print_text(const struct options *o, const struct archive *a, const struct listing *l)
 {
     (void)printf("archive of cluster %s, %s; times in %s\n\n", archive_cluster(a),
@@ -71,10 +88,12 @@ static void print_text(const struct options *o, const struct archive *a, const s
     if (l->n_ranges == 0)
         (void)printf("no time can be restored\n");
     else
-        (void)printf("%-10s  %-29s  %s\n", "generation", "restorable from", "to");
-    for (const struct range *r = l->ranges; r < l->ranges + l->n_ranges; r++)
-        (void)printf("%-10" PRIu32 "  %s  %s\n", r->generation, iso_time_local(r->from_ms).text,
+        (void)printf("%-10s  %-29s  %-29s  %s\n", "generation", "restorable from", "to", "line");
+    for (const struct range *r = l->ranges; r < l->ranges + l->n_ranges; r++) {
+        (void)printf("%-10" PRIu32 "  %s  %s", r->generation, iso_time_local(r->from_ms).text,
                      iso_time_local(r->to_ms).text);
+        print_line(lines_get(l->lines, r->generation));
+    }
     if (l->n_spans)
         (void)printf("\n%-10s  %-29s  %10s  %10s\n", "generation", "shards copied at", "size",
                      "stored");
@@ -101,6 +120,23 @@ static void emit_range(struct emit *e, msec_t from_ms, msec_t to_ms)
     emit_integer(e, "to_ms", to_ms);
 }
 
+static void emit_lines(struct emit *e, struct lines l)
+{
+    emit_array(e, "generations");
+    for (const struct line_generation *g = l.list; g < l.list + l.n; g++) {
+        emit_object(e, NULL);
+        emit_unsigned(e, "generation", g->generation);
+        emit_string(e, "line", place_name(g));
+        if (g->place != LINE_ON || g->until_ms != LINES_NO_END)
+            emit_unsigned(e, "rival", g->rival);
+        if (g->place == LINE_ON && g->until_ms != LINES_NO_END)
+            emit_time(e, "until", g->until_ms);
+        emit_bool(e, "rehearsal", generation_is_rehearsal(g->generation));
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
 static void print_json(const struct archive *a, const struct listing *l)
 {
     struct emit e;
@@ -116,6 +152,7 @@ static void print_json(const struct archive *a, const struct listing *l)
         emit_end(&e);
     }
     emit_end(&e);
+    emit_lines(&e, l->lines);
     emit_array(&e, "bases");
     for (const struct archive_span *s = l->spans; s < l->spans + l->n_spans; s++) {
         emit_object(&e, NULL);
@@ -143,6 +180,7 @@ enum error_code list_command(const struct options *o, struct error *err)
         rc = archive_list(a, &l.spans, &l.n_spans, err);
     if (!rc) {
         merge_ranges(&l);
+        l.lines = lines_find(l.spans, l.n_spans, LINES_MAIN);
         if (o->is_json)
             print_json(a, &l);
         else
@@ -150,6 +188,7 @@ enum error_code list_command(const struct options *o, struct error *err)
     }
     free(l.spans);
     free(l.ranges);
+    free(l.lines.list);
     archive_close(a);
     return rc;
 }

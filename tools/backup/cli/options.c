@@ -4,6 +4,8 @@
 
 #include <base/arguments.h>
 #include <base/iso_time.h>
+#include <cluster/generation.h>
+#include <follow/admission.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +16,7 @@ enum { EVERY_MS = 5000, KEEP_DAYS = 30, RATE_MB = 50, NUMBER_MAX = 1000000, WORD
 struct given {
     struct options o; /* the values that need no more reading */
     const char *config, *log, *node, *every, *copy_every, *keep, *rate, *at, *shards;
+    const char *replicas, *generation;
     const char *words[WORDS_KEPT]; /* the command, the URL, and one too many */
     size_t n_words;
 };
@@ -32,6 +35,10 @@ static const struct argument_row ROWS[] = {
     {"deep", ARGUMENT_FLAG, AT(o.is_deep), FOR_VERIFY},
     {"at", ARGUMENT_TEXT_ONCE, AT(at), FOR_PLAN | FOR_RESTORE},
     {"rewind", ARGUMENT_FLAG, AT(o.is_rewind), FOR_PLAN | FOR_RESTORE},
+    {"re", ARGUMENT_FLAG, AT(o.is_rewind), FOR_PLAN | FOR_RESTORE}, /* short for --rewind in 0.3 */
+    {"rehearse", ARGUMENT_FLAG, AT(o.is_rehearsal), FOR_PLAN | FOR_RESTORE},
+    {"replicas", ARGUMENT_TEXT_ONCE, AT(replicas), FOR_SALVAGE | FOR_PLAN | FOR_RESTORE},
+    {"generation", ARGUMENT_TEXT_ONCE, AT(generation), FOR_VERIFY | FOR_PLAN | FOR_RESTORE},
     {"audit-log", ARGUMENT_TEXT_ONCE, AT(o.audit_log), FOR_SALVAGE | FOR_PLAN | FOR_RESTORE},
     {"out", ARGUMENT_TEXT_ONCE, AT(o.out), FOR_PLAN | FOR_RESTORE},
     {"yes", ARGUMENT_FLAG, AT(o.is_confirmed), FOR_SALVAGE | FOR_RESTORE},
@@ -161,6 +168,27 @@ static enum error_code read_shards(struct options *o, const char *text, struct e
     return ERR_OK;
 }
 
+static enum error_code read_replicas(struct options *o, const char *text, struct error *err)
+{
+    uint64_t n;
+    if (!argument_parse_number(text, CLUSTER_REPLICAS_MAX, &n) || (n != 1 && n != 3 && n != 5))
+        return error_set(err, ERR_USAGE, "--replicas takes 1, 3 or 5");
+    if (n > o->config->n_nodes)
+        return error_set(err, ERR_USAGE, "--replicas %s needs as many nodes, and %s has %zu", text,
+                         o->config->path, (size_t)o->config->n_nodes);
+    o->replicas = (uint32_t)n;
+    return ERR_OK;
+}
+
+static enum error_code read_generation(struct options *o, const char *text, struct error *err)
+{
+    uint64_t n = 0;
+    if (text && !argument_parse_number(text, UINT32_MAX, &n))
+        return error_set(err, ERR_USAGE, "--generation takes a number that 'list' shows");
+    o->generation = text ? (int64_t)n : LINES_MAIN;
+    return ERR_OK;
+}
+
 enum error_code options_open(struct options *o, int argc, char **argv,
                              const struct command_row *commands, const struct command_row **command,
                              struct error *err)
@@ -190,11 +218,28 @@ enum error_code options_open(struct options *o, int argc, char **argv,
         rc = open_config(o, g.config, err);
     if (rc == ERR_OK && g.shards)
         rc = read_shards(o, g.shards, err);
+    if (rc == ERR_OK && g.replicas)
+        rc = read_replicas(o, g.replicas, err);
+    if (rc == ERR_OK)
+        rc = read_generation(o, g.generation, err);
     /* --at needs the cluster's zone. */
     if (rc == ERR_OK && g.at && (!iso_time_parse(bytes_of_str(g.at), &o->at_ms) || o->at_ms <= 0))
         rc = error_set(err, ERR_USAGE,
                        "--at takes a time such as '2026-12-01 09:30' or 2026-12-01T01:30:00.250Z");
     return rc == ERR_OK ? rotation_open(g.log, LOG_LEVEL_INFO, &o->log, err) : rc;
+}
+
+enum error_code options_check_rehearsal(const struct options *o, uint64_t epoch, struct error *err)
+{
+    struct archive *a;
+    if (!epoch_is_rehearsal(epoch))
+        return ERR_OK;
+    enum error_code rc = options_open_archive(o, false, &a, err);
+    if (rc != ERR_OK)
+        return rc == ERR_NOT_FOUND ? ERR_OK : rc;
+    rc = admission_check_kind(a, generation_of_epoch(epoch), err);
+    archive_close(a);
+    return rc;
 }
 
 void options_close(struct options *o)

@@ -2,7 +2,7 @@
 #ifndef BACKUP_OPTIONS_H
 #define BACKUP_OPTIONS_H
 
-#include <archive/archive.h>
+#include <archive/lines.h>
 #include <cluster/config.h>
 
 #include <limits.h>
@@ -22,6 +22,9 @@ struct options {
     msec_t copy_every_ms;  /* between its bases */
     uint64_t rate;         /* bytes a second; 0: any */
     node_id node;          /* 0: all of this machine */
+    uint32_t replicas;     /* --replicas; 0: not given */
+    int64_t generation;    /* --generation, or LINES_MAIN */
+    bool is_rehearsal;
     bool is_following, is_plain, is_deep, is_json, is_confirmed, is_rewind;
     bool is_resharded;       /* --shards, which agrees with the cluster file */
     atomic_bool *is_stopped; /* set by SIGINT and SIGTERM */
@@ -70,13 +73,17 @@ static inline enum error_code options_open_archive(const struct options *o, bool
     return archive_open(&a, out, err);
 }
 
+/* Before a cluster of that epoch opens the archive for writing, which may store a key or a probe.
+ * ERR_MISMATCH: it is a rehearsal, and the archive is production's. */
+enum error_code options_check_rehearsal(const struct options *o, uint64_t epoch, struct error *err);
+
 /* Shows "what: 40 % of 1.2 GiB" on standard error: on a terminal in place, else every ten seconds.
  * `total` 0: not known. NULL ends the line. One thread. */
 void progress_show(const char *what, uint64_t done, uint64_t total);
 
 /* The commands. main prints the error. */
 enum error_code run_command(const struct options *o, struct error *err);
-enum error_code salvage_command(const struct options *o, struct error *err);
+enum error_code salvage_command(const struct options *o, uint32_t *generation, struct error *err);
 /* A salvage, and with --yes the restore from it. */
 enum error_code rescue_command(const struct options *o, struct error *err);
 enum error_code list_command(const struct options *o, struct error *err);

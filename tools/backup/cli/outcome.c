@@ -90,6 +90,24 @@ void outcome_note_erased(void *outcome, const struct erased_report *r)
     emit_end(&e);
 }
 
+void outcome_note_elsewhere(struct outcome *out, const struct plan *p, const struct erased *e)
+{
+    for (size_t i = 0; i < erased_count(e); i++) {
+        struct emit line;
+        if (plan_has_erase(p, erased_person(e, i)))
+            continue;
+        out->n_elsewhere++;
+        emit_init_buf(&line, &out->affected);
+        emit_object(&line, NULL);
+        emit_string(&line, "kind", "erased_elsewhere");
+        emit_one_id(&line, "one_id", erased_person(e, i));
+        emit_string(&line, "text",
+                    "was erased in another line of history, and is not erased here; erase it if "
+                    "the person has asked");
+        emit_end(&line);
+    }
+}
+
 void outcome_count_people(struct outcome *out, struct offline *o)
 {
     struct arena arena = {0};
@@ -141,7 +159,52 @@ static void show_salvage(const struct outcome *out, const struct plan *p)
                      iso_time_local(p->newest_ms).text);
 }
 
-void outcome_show_plan(const struct outcome *out, const struct plan *p)
+static void show_line(const struct plan *p)
+{
+    struct lines l = p->line.generations;
+    (void)printf("line       generation %u, %s\n", p->message->generation,
+                 p->line.chosen != LINES_MAIN ? "of the chosen line" : "of the main line");
+    for (const struct line_generation *g = l.list; g < l.list + l.n; g++) {
+        if (g->place != LINE_ON || g->until_ms != LINES_NO_END)
+            (void)printf("other line generation %u, %s to %s; --generation %u takes it\n",
+                         g->generation,
+                         iso_time_local(g->place == LINE_ON ? g->until_ms : g->first_ms).text,
+                         iso_time_local(g->last_ms).text, g->generation);
+    }
+}
+
+static void show_replicas(const struct plan *p, const struct cluster_config *c)
+{
+    uint32_t n = p->map.n_replicas, had = p->archived_replicas;
+    if (p->is_made && n != had && p->order.replicas)
+        (void)printf("note       the backup has replicas: %u\n", had);
+    else if (p->is_made && n > had)
+        (void)printf("note       the backup has replicas: %u, and the file asks for more; "
+                     "--replicas %u keeps the backup's\n",
+                     had, had);
+    else if (p->is_made && n < had)
+        (void)printf("note       FEWER REPLICAS than the backup's %u, for lack of nodes; add "
+                     "nodes, then: oneidctl rebalance --replicas %u\n",
+                     had, had);
+    if (n != c->n_replicas)
+        (void)printf("note       the file's replicas: %u counts only with --replicas %u\n",
+                     c->n_replicas, c->n_replicas);
+}
+
+void outcome_show_cluster(const struct plan *p, const struct cluster_config *c)
+{
+    (void)printf("cluster    shards: %u, replicas: %u, nodes: %u\n", p->map.n_shards,
+                 p->map.n_replicas, p->map.n_nodes);
+    if (c->n_shards != p->map.n_shards)
+        (void)printf("note       the file's shards: %u counts only with --shards %u\n", c->n_shards,
+                     c->n_shards);
+    show_replicas(p, c);
+    if (epoch_is_rehearsal(p->map.epoch))
+        (void)printf("rehearsal  posts no webhooks, and cannot back up to production's archive\n");
+}
+
+void outcome_show_plan(const struct outcome *out, const struct plan *p,
+                       const struct cluster_config *c)
 {
     if (p->salvage)
         show_salvage(out, p);
@@ -151,9 +214,15 @@ void outcome_show_plan(const struct outcome *out, const struct plan *p)
     if (!p->salvage && p->newest_ms > p->message->at)
         (void)printf("newest     the archive could restore %s\n",
                      iso_time_local(p->newest_ms).text);
+    show_line(p);
     (void)printf("people     %" PRIu64 "\n", out->people);
     if (out->n_erased)
         (void)printf("erases     %" PRIu64 " profiles again, for later erases\n", out->n_erased);
+    if (out->n_elsewhere)
+        (void)printf("not erased %" PRIu64 " people whom only another line has erased\n",
+                     out->n_elsewhere);
+    if (p->is_elsewhere_unread)
+        (void)printf("not read   the erases of another line; see 'oneid-backup verify'\n");
     if (out->n_to_judge)
         (void)printf(
             "to judge   %" PRIu64
@@ -162,8 +231,7 @@ void outcome_show_plan(const struct outcome *out, const struct plan *p)
     if (!p->salvage)
         (void)printf("audit      erases after %s may be only in audit logs; see --audit-log\n",
                      iso_time_local(p->newest_ms).text);
-    (void)printf("cluster    shards: %u, replicas: %u, nodes: %u\n", p->map.n_shards,
-                 p->map.n_replicas, p->map.n_nodes);
+    outcome_show_cluster(p, c);
 }
 
 /* 0: all events. */
@@ -230,6 +298,8 @@ static void emit_made_plan(struct emit *e, const struct outcome *out, const stru
     emit_unsigned(e, "data_lost", out->n_lost);
     emit_unsigned(e, "erased", out->n_erased);
     emit_unsigned(e, "to_judge", out->n_to_judge);
+    emit_unsigned(e, "not_erased", out->n_elsewhere);
+    emit_unsigned(e, "archived_replicas", p->archived_replicas);
     emit_path(e, "affected", &out->affected_path);
     emit_path(e, "plan", &out->plan_path);
     emit_array(e, "shards");
@@ -251,8 +321,11 @@ static void show_json(const struct outcome *out, const struct plan *p, const str
     emit_time(&e, "at", p->message->at);
     emit_bool(&e, "salvage", p->message->at == 0);
     emit_unsigned(&e, "generation", generation_of_epoch(p->map.epoch));
+    emit_unsigned(&e, "from_generation", p->message->generation);
+    emit_unsigned(&e, "replicas", p->map.n_replicas);
+    emit_bool(&e, "rehearsal", epoch_is_rehearsal(p->map.epoch));
     emit_time(&e, "resend_from", resend_from_ms(p));
-    if (p->spans.n > 0)
+    if (p->is_made)
         emit_made_plan(&e, out, p);
     emit_array(&e, "restored");
     for (size_t i = 0; out->is_restored && i < f->n; i++) {

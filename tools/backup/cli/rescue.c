@@ -59,20 +59,24 @@ static void show_next_steps(const struct options *o)
 {
     (void)printf("\nThe cluster is unchanged. To found a new one from the salvage:\n"
                  "  1. Stop all its processes, and write the machines that you have into %s.\n"
-                 "  2. Run: oneid-backup restore %s\n"
+                 "  2. Run: oneid-backup restore %s%s\n"
                  "     It shows what is lost before it asks, and lists who is affected.\n",
-                 o->config->path, o->target);
+                 o->config->path, o->target,
+                 o->replicas ? work_path(" --replicas %u", o->replicas).text : "");
 }
 
 enum error_code rescue_command(const struct options *o, struct error *err)
 {
-    enum error_code rc = salvage_command(o, err);
+    uint32_t generation;
+    enum error_code rc = salvage_command(o, &generation, err);
     if (rc != ERR_OK)
         return rc;
     if (o->is_confirmed && is_all_here(o)) {
+        struct options salvaged = *o;
+        salvaged.generation = generation;
         rc = run_oneidctl(o, "down", err);
         if (rc == ERR_OK)
-            rc = restore_command(o, err);
+            rc = restore_command(&salvaged, err);
         return rc == ERR_OK ? run_oneidctl(o, "up", err)
                             : error_wrap(err, "the salvage is stored, but not restored");
     }

@@ -60,12 +60,12 @@ static bool was_rotated_before(const char *path, msec_t ms)
 }
 
 /* `path`: one audit log, or a folder with those of routers. */
-static enum error_code read_audit_logs(const char *path, bool may_be_empty, msec_t after_ms,
-                                       struct erased *erased, struct error *err)
+static enum error_code read_audit_logs(const char *path, bool may_be_empty,
+                                       const struct audit_sink *sink, struct error *err)
 {
     DIR *dir = opendir(path);
     if (!dir)
-        return audit_log_read(path, after_ms, erased, err);
+        return audit_log_read(path, sink, err);
     enum error_code rc = ERR_OK;
     bool has_log = false;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the stream is this thread's */
@@ -74,8 +74,8 @@ static enum error_code read_audit_logs(const char *path, bool may_be_empty, msec
             continue;
         struct work_path file = work_path("%s/%s", path, e->d_name);
         has_log = true;
-        if (!was_rotated_before(file.text, after_ms))
-            rc = audit_log_read(file.text, after_ms, erased, err);
+        if (!was_rotated_before(file.text, sink->after_ms))
+            rc = audit_log_read(file.text, sink, err);
     }
     (void)closedir(dir);
     if (!has_log && !may_be_empty)
@@ -84,18 +84,37 @@ static enum error_code read_audit_logs(const char *path, bool may_be_empty, msec
     return rc;
 }
 
+struct audited {
+    const struct plan *plan;
+    struct erased *own, *elsewhere;
+};
+
+static struct erased *place_erase(void *audited, one_id person, uint32_t generation, msec_t at_ms)
+{
+    const struct audited *a = audited;
+    if (plan_owns_erase(a->plan, person, generation, at_ms))
+        return a->own;
+    return generation_is_rehearsal(generation) ? NULL : a->elsewhere;
+}
+
 static enum error_code refound(struct restoring *r, struct error *err)
 {
     struct refounding how = {.erased = erased_new(),
                              .on_finding = outcome_note_finding,
                              .on_erased = outcome_note_erased,
                              .ctx = &r->outcome};
-    msec_t after_ms = r->plan.message->whole_until;
-    enum error_code rc = read_audit_logs(r->o->config->data, true, after_ms, how.erased, err);
+    struct audited audited = {&r->plan, how.erased, erased_new()};
+    struct audit_sink sink = {r->plan.message->whole_until, place_erase, &audited};
+    enum error_code rc = plan_look_elsewhere(&r->plan, &r->work, audited.elsewhere, err);
+    if (rc == ERR_OK)
+        rc = read_audit_logs(r->o->config->data, true, &sink, err);
     if (rc == ERR_OK && r->o->audit_log)
-        rc = read_audit_logs(r->o->audit_log, false, after_ms, how.erased, err);
+        rc = read_audit_logs(r->o->audit_log, false, &sink, err);
     if (rc == ERR_OK)
         rc = plan_finish(&r->plan, &r->work, &how, clock_wall_ms(), err);
+    if (rc == ERR_OK)
+        outcome_note_elsewhere(&r->outcome, &r->plan, audited.elsewhere);
+    erased_free(audited.elsewhere);
     erased_free(how.erased);
     return rc;
 }
@@ -105,22 +124,23 @@ static enum error_code make_plan(struct restoring *r, struct error *err)
     const struct options *o = r->o;
     if (o->at_ms && o->is_rewind)
         return error_set(err, ERR_USAGE, "give --at or --rewind, not both");
-    r->plan.is_resharded = o->is_resharded;
+    struct plan_order order = {.at_ms = o->at_ms,
+                               .is_rewind = o->is_rewind,
+                               .generation = o->generation,
+                               .is_resharded = o->is_resharded,
+                               .replicas = o->replicas,
+                               .is_rehearsal = o->is_rehearsal};
     enum error_code rc = open_work(r, o->target, err);
     if (rc == ERR_OK)
-        rc = plan_cut(&r->plan, &r->work, o->at_ms, o->is_rewind, err);
+        rc = plan_cut(&r->plan, &r->work, &order, err);
     if (rc == ERR_OK)
         rc = refound(r, err);
     if (rc != ERR_OK)
         return rc;
     outcome_count_people(&r->outcome, r->plan.replay->offline);
     progress_show(NULL, 0, 0);
-    if (o->is_json)
-        return ERR_OK;
-    outcome_show_plan(&r->outcome, &r->plan);
-    if (o->config->n_shards != r->plan.map.n_shards)
-        (void)printf("note       the file's shards: %u counts only with --shards %u\n",
-                     o->config->n_shards, o->config->n_shards);
+    if (!o->is_json)
+        outcome_show_plan(&r->outcome, &r->plan, o->config);
     return ERR_OK;
 }
 
@@ -175,6 +195,9 @@ static bool can_go_on(const struct options *o)
 static enum error_code confirm(const struct restoring *r, struct error *err)
 {
     char answer[16];
+    if (epoch_is_rehearsal(r->plan.map.epoch) &&
+        folders_check_rehearsal(&r->folders, r->o->config, err) != ERR_OK)
+        return err->code;
     if (r->o->is_confirmed)
         return ERR_OK;
     (void)fflush(stdout);
@@ -208,25 +231,31 @@ static enum error_code restore_from_archive(struct restoring *r, struct error *e
 /* Only erases after the cut count: the plan does not list those that the cut has. */
 static enum error_code check_age(struct restoring *r, struct error *err)
 {
-    struct erased *audited = erased_new();
-    enum error_code rc = read_audit_logs(
-        r->o->config->data, true, r->plan.message->whole_until + AUDIT_SLACK_MS, audited, err);
+    struct audited audited = {.plan = &r->plan, .own = erased_new()};
+    struct audit_sink sink = {r->plan.message->whole_until + AUDIT_SLACK_MS, place_erase, &audited};
+    enum error_code rc = read_audit_logs(r->o->config->data, true, &sink, err);
     if (rc == ERR_OK)
-        rc = plan_check_age(&r->plan, &r->work, audited, err);
-    erased_free(audited);
+        rc = plan_check_age(&r->plan, &r->work, audited.own, err);
+    erased_free(audited.own);
     return rc;
 }
 
 static enum error_code restore_from_plan(struct restoring *r, const char *url, struct error *err)
 {
     const struct options *o = r->o;
-    if (o->at_ms || o->is_rewind || o->is_resharded || o->audit_log || o->out)
+    if (o->at_ms || o->is_rewind || o->is_resharded || o->audit_log || o->out || o->replicas ||
+        o->generation != LINES_MAIN)
         return error_set(err, ERR_USAGE, "%s is a plan, which has fixed all but -n", o->target);
     enum error_code rc = open_work(r, url, err);
     if (rc == ERR_OK)
         rc = plan_load(&r->plan, &r->work, o->target, err);
+    if (rc == ERR_OK && o->is_rehearsal && !epoch_is_rehearsal(r->plan.map.epoch))
+        rc = error_set(err, ERR_USAGE,
+                       "%s is no plan of a rehearsal; make one with plan --rehearse", o->target);
     if (rc == ERR_OK)
         rc = check_age(r, err);
+    if (rc == ERR_OK && !o->is_json)
+        outcome_show_cluster(&r->plan, o->config);
     if (rc == ERR_OK)
         rc = confirm(r, err);
     return rc == ERR_OK ? plan_repeat(&r->plan, &r->work, r->folders.nodes, r->folders.n, err) : rc;
@@ -238,6 +267,8 @@ enum error_code restore_command(const struct options *o, struct error *err)
     struct work_path url;
     r->o = o;
     enum error_code rc = restore_find_nodes(o, r->folders.nodes, &r->folders.n, err);
+    if (rc == ERR_OK && o->is_rehearsal) /* before the lock, whose refusal advises a stop */
+        rc = folders_check_rehearsal(&r->folders, o->config, err);
     if (rc == ERR_OK && can_go_on(o))
         rc = folders_lock(&r->folders, o->config, err);
     if (rc == ERR_OK)

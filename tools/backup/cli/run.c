@@ -108,6 +108,8 @@ static enum error_code reach_both(struct run *r, struct error *err)
     struct archive *archive;
     enum error_code rc = nodes_find_map(&r->nodes, &r->map, err);
     if (rc == ERR_OK)
+        rc = options_check_rehearsal(r->o, r->map.epoch, err);
+    if (rc == ERR_OK)
         rc = options_open_archive(r->o, true, &archive, err);
     if (rc == ERR_OK)
         archive_close(archive);

@@ -5,6 +5,8 @@
 #include <base/alloc.h>
 #include <base/emit.h>
 #include <base/iso_time.h>
+#include <cluster/generation.h>
+#include <follow/admission.h>
 #include <follow/survivors.h>
 
 #include <stdlib.h>
@@ -68,6 +70,8 @@ static enum error_code salvage(const struct options *o, struct survivors *s, str
 {
     struct survivors_order order = {.rate = o->rate, .show = show, .context = s};
     enum error_code rc = survivors_find(s, err);
+    if (rc == ERR_OK)
+        rc = options_check_rehearsal(o, s->map.epoch, err);
     if (rc != ERR_OK)
         return rc;
     for (shard_id i = 0; i < cluster_map_groups(&s->map) && !o->is_json; i++)
@@ -76,7 +80,9 @@ static enum error_code salvage(const struct options *o, struct survivors *s, str
     rc = options_open_archive(o, true, &order.archive, err);
     if (rc != ERR_OK)
         return rc;
-    rc = survivors_store(s, &order, err);
+    rc = admission_check(order.archive, s->nodes->access, &s->map, o->every_ms, err);
+    if (rc == ERR_OK)
+        rc = survivors_store(s, &order, err);
     archive_close(order.archive);
     progress_show(NULL, 0, 0);
     if (rc == ERR_OK && o->is_json)
@@ -86,7 +92,7 @@ static enum error_code salvage(const struct options *o, struct survivors *s, str
     return rc;
 }
 
-enum error_code salvage_command(const struct options *o, struct error *err)
+enum error_code salvage_command(const struct options *o, uint32_t *generation, struct error *err)
 {
     struct nodes_access access = {.config = o->config, .log = o->log, .is_stopped = o->is_stopped};
     enum error_code rc = nodes_access_open(&access, o->key, err);
@@ -96,6 +102,7 @@ enum error_code salvage_command(const struct options *o, struct error *err)
     s->nodes = zalloc_or_abort(sizeof *s->nodes);
     s->nodes->access = &access;
     rc = salvage(o, s, err);
+    *generation = generation_of_epoch(s->map.epoch);
     nodes_close(s->nodes);
     net_close(access.net);
     free(s->nodes);

@@ -60,7 +60,7 @@ static enum error_code try_restore(struct verifying *v, struct archive *a, struc
                      .progress = progress_show};
     enum error_code rc = work_open(&w, err);
     if (rc == ERR_OK)
-        rc = deep_verify(&w, tell_of_data, v, &v->deep, err);
+        rc = deep_verify(&w, v->o->generation, tell_of_data, v, &v->deep, err);
     work_close(&w);
     return rc;
 }
@@ -95,8 +95,8 @@ static void show_success(const struct verifying *v)
     (void)printf("intact: bases: %" PRIu64 ", rounds of the log: %" PRIu64 ", gaps: %" PRIu64 "\n",
                  v->read.bases, v->read.rounds, v->read.gaps);
     if (v->deep.at_ms)
-        (void)printf("consistent: %" PRIu64 " people at %s%s\n", v->deep.people,
-                     iso_time_local(v->deep.at_ms).text,
+        (void)printf("consistent: %" PRIu64 " people at %s in generation %u%s\n", v->deep.people,
+                     iso_time_local(v->deep.at_ms).text, v->deep.generation,
                      v->deep.has_compared_copies ? "; the replay equals the newest copies" : "");
     else if (v->o->is_deep)
         (void)printf("not replayed: the archive has only a salvage; see 'oneid-backup plan'\n");
@@ -111,6 +111,7 @@ static void end_json(struct verifying *v, bool is_ok)
     emit_unsigned(&v->json, "gaps", v->read.gaps);
     if (v->deep.at_ms) {
         emit_string(&v->json, "at", iso_time_stamp(v->deep.at_ms, ISO_MILLISECONDS).text);
+        emit_unsigned(&v->json, "generation", v->deep.generation);
         emit_unsigned(&v->json, "people", v->deep.people);
         emit_bool(&v->json, "copies_compared", v->deep.has_compared_copies);
     }
@@ -121,6 +122,8 @@ enum error_code verify_command(const struct options *o, struct error *err)
 {
     struct verifying v = {.o = o};
     struct archive *a;
+    if (o->generation != LINES_MAIN && !o->is_deep)
+        return error_set(err, ERR_USAGE, "verify reads all generations; --generation needs --deep");
     enum error_code rc = options_open_archive(o, false, &a, err);
     if (rc != ERR_OK)
         return rc;

@@ -66,6 +66,7 @@ static void begin(struct follow *f)
     job->round = (struct archive_round){.generation = f->generation,
                                         .n_shards = n,
                                         .parts = zalloc_or_abort(n * sizeof *job->round.parts)};
+    job->round.writer = f->o.is_following ? ARCHIVE_WRITER_FOLLOWING : ARCHIVE_WRITER_SINGLE;
     f->bases = (struct bases){.phase = f->o.is_following ? BASES_UNKNOWN : BASES_IDLE};
     f->n_pulls = f->buffered_bytes = 0;
     f->has_round = false;
@@ -158,7 +159,8 @@ static void take_map(struct follow *f, struct bytes encoded)
     struct cluster_map *map = alloc_or_abort(sizeof *map);
     struct error err;
     if (cluster_map_decode(encoded, map, &err) == ERR_OK && map->cluster_id == f->map.cluster_id &&
-        map->epoch > f->map.epoch) {
+        map->epoch > f->map.epoch &&
+        epoch_is_rehearsal(map->epoch) == epoch_is_rehearsal(f->map.epoch)) {
         f->map = *map;
         if (generation_of_epoch(map->epoch) != f->generation || map->n_shards < f->n_tails)
             follow_restart(f, "the cluster was restored or founded anew");

@@ -1,5 +1,6 @@
 #include <offline/refound.h>
 
+#include <cluster/generation.h>
 #include <cluster/placement.h>
 #include <cluster/rules.h>
 #include <offline/settle.h>
@@ -91,10 +92,16 @@ enum error_code offline_put_map(struct offline *o, const struct cluster_map *map
     return rc;
 }
 
+static uint32_t rules_for(const struct cluster_map *map)
+{
+    if (epoch_is_rehearsal(map->epoch))
+        return RULES_OPERATIONS;
+    return map->founding_shards ? RULES_GROWTH : RULES_BACKUP;
+}
+
 enum error_code offline_refound(struct offline *o, const struct refounding *r, struct error *err)
 {
-    enum error_code rc =
-        align_catalogues(o, r->map->founding_shards ? RULES_GROWTH : RULES_BACKUP, err);
+    enum error_code rc = align_catalogues(o, rules_for(r->map), err);
     for (shard_id i = 0; i < o->n_shards && rc == ERR_OK; i++)
         rc = void_split(o, i, err);
     if (rc == ERR_OK && r->is_salvage)

@@ -1,6 +1,7 @@
 #include <restore/choice.h>
 
 #include <base/iso_time.h>
+#include <cluster/generation.h>
 
 static const msec_t YEAR_2020_MS = INT64_C(1577836800000);
 
@@ -14,8 +15,7 @@ msec_t choice_end_of(const struct archive_span *s)
     return s->is_salvage ? s->base : s->to_ms;
 }
 
-/* Of two bases with the same end, the later one has less to replay. The generation does not decide,
- * because an earlier one goes on when a restore is taken back. */
+/* Of two bases with the same end, the later one has less to replay. */
 static const struct archive_span *find_newest(struct spans s, bool is_rewind)
 {
     const struct archive_span *best = NULL;
@@ -75,5 +75,18 @@ uint32_t choice_of_generation(struct spans s, msec_t now_ms)
 {
     uint32_t seconds = now_ms > YEAR_2020_MS ? (uint32_t)((now_ms - YEAR_2020_MS) / 1000) : 0;
     uint32_t newest = s.n > 0 ? s.list[s.n - 1].generation : 0;
+    seconds = (seconds & ~GENERATION_REHEARSAL) | (newest & GENERATION_REHEARSAL);
     return seconds > newest ? seconds : newest + 1;
+}
+
+uint32_t choice_of_replicas(const struct cluster_map *archived, const struct cluster_config *c)
+{
+    bool is_file_stale = false;
+    for (const struct node_task *t = archived->tasks; t < archived->tasks + archived->n_tasks; t++)
+        is_file_stale |= t->kind == NODE_TASK_RESHAPE && t->replicas_before == c->n_replicas &&
+                         t->replicas_after < t->replicas_before;
+    if (c->n_replicas > archived->n_replicas && !is_file_stale)
+        return c->n_replicas;
+    uint32_t most = ((uint32_t)c->n_nodes - 1) | 1;
+    return archived->n_replicas < most ? archived->n_replicas : most;
 }

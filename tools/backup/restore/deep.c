@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 #include <offline/cross_check.h>
+#include <restore/line.h>
 #include <restore/order.h>
 
 #include <inttypes.h>
@@ -93,6 +94,7 @@ static enum error_code replay_newest(struct work *w, struct spans s, struct repl
     struct archive_base later = {0};
     enum error_code rc = order_base(w, before ? before : newest, order, err);
     order->name = "verify";
+    out->generation = newest->generation;
     order->at_ms = out->at_ms = newest->to_ms;
     if (rc == ERR_OK && before) {
         rc = archive_get_base(w->archive, newest->generation, newest->base, &later, err);
@@ -106,15 +108,20 @@ static enum error_code replay_newest(struct work *w, struct spans s, struct repl
     return rc;
 }
 
-enum error_code deep_verify(struct work *w, deep_finding_cb cb, void *ctx, struct deep_result *out,
-                            struct error *err)
+enum error_code deep_verify(struct work *w, int64_t chosen, deep_finding_cb cb, void *ctx,
+                            struct deep_result *out, struct error *err)
 {
     struct spans spans = {0};
+    struct line line = {0};
     struct replay *replay = NULL;
     *out = (struct deep_result){0};
     enum error_code rc = archive_list(w->archive, &spans.list, &spans.n, err);
     if (rc == ERR_OK)
-        rc = replay_newest(w, spans, &replay, out, err);
+        rc = line_open(&line, spans, chosen, err);
+    if (rc == ERR_OK)
+        rc = replay_newest(
+            w, chosen == LINES_MAIN ? line.spans : line_spans_of(line.spans, (uint32_t)chosen),
+            &replay, out, err);
     if (replay) {
         struct checking *k = zalloc_or_abort(sizeof *k);
         k->work = w;
@@ -126,6 +133,6 @@ enum error_code deep_verify(struct work *w, deep_finding_cb cb, void *ctx, struc
         free(k);
     }
     replay_free(replay);
-    free(spans.list);
+    line_close(&line);
     return rc;
 }

@@ -63,6 +63,39 @@ void folders_unlock(struct folders *f)
         (void)close(f->locks[--f->n_locks]);
 }
 
+/* --- rehearsals --- */
+
+/* It only lets the next rehearsal replace the folder. The cluster's mark is its generation. */
+static struct work_path rehearsal_note(const char *parent, node_id node)
+{
+    return work_path("%s/rehearsal", node_folder(parent, node).text);
+}
+
+enum error_code folders_check_rehearsal(const struct folders *f, const struct cluster_config *c,
+                                        struct error *err)
+{
+    for (size_t i = 0; i < f->n; i++) {
+        struct work_path folder = node_folder(c->data, f->nodes[i]);
+        if (access(work_path("%s/log", folder.text).text, F_OK) == 0 &&
+            access(rehearsal_note(c->data, f->nodes[i]).text, F_OK) != 0)
+            return error_set(err, ERR_CONFLICT,
+                             "a rehearsal does not replace %s, which may be production's; let "
+                             "`data` name another folder",
+                             folder.text);
+    }
+    return ERR_OK;
+}
+
+static enum error_code note_rehearsal(const char *parent, node_id node, struct error *err)
+{
+    struct work_path path = rehearsal_note(parent, node);
+    int fd = open(path.text, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return error_set_sys(err, ERR_IO, errno, "cannot write %s", path.text);
+    (void)close(fd);
+    return ERR_OK;
+}
+
 /* --- files --- */
 
 typedef enum error_code (*file_cb)(const void *ctx, const char *path, const char *name,
@@ -180,6 +213,8 @@ static enum error_code finish_node(void *ctx, size_t i, struct error *err)
     node_id node = k->folders->nodes[i];
     struct work_path folder = node_folder(k->work->folder.text, node);
     enum error_code rc = work_make_folder(folder.text, err);
+    if (rc == ERR_OK && epoch_is_rehearsal(k->plan->map.epoch))
+        rc = note_rehearsal(k->work->folder.text, node, err);
     if (rc == ERR_OK)
         rc = restored_log_write(folder.text, &k->plan->map, node, k->plan->digest,
                                 k->plan->message->rules, err);

@@ -6,6 +6,7 @@
 #include <proto/generated.h>
 #include <restore/layout.h>
 #include <restore/order.h>
+#include <restore/rehearsal.h>
 #include <restore/reshard.h>
 
 #include <inttypes.h>
@@ -15,7 +16,7 @@ void plan_close(struct plan *p)
 {
     replay_free(p->replay);
     arena_close(&p->arena);
-    free(p->spans.list);
+    line_close(&p->line);
 }
 
 /* Aborts like a buf when memory is out. */
@@ -35,6 +36,7 @@ static void begin_message(struct plan *p, const struct work *w, const struct rep
     oneid__restore__plan__init(m);
     m->archive = archive_id(w->archive);
     m->generation = order->generation;
+    m->chosen = (uint64_t)(p->line.chosen + 1);
     m->at = order->at_ms;
     m->whole_until = m->at ? m->at : INT64_MAX;
     m->n_shards = p->replay->slots.n_shards;
@@ -51,27 +53,59 @@ static void begin_message(struct plan *p, const struct work *w, const struct rep
     }
 }
 
-enum error_code plan_cut(struct plan *p, struct work *w, msec_t at_ms, bool is_rewind,
+enum error_code plan_read_line(struct plan *p, const struct work *w, int64_t chosen,
+                               struct error *err)
+{
+    struct spans all = {0};
+    enum error_code rc = archive_list(w->archive, &all.list, &all.n, err);
+    return rc == ERR_OK ? line_open(&p->line, all, chosen, err) : rc;
+}
+
+/* The newest base knows best where production runs. */
+static enum error_code check_rehearsal(const struct plan *p, const struct work *w,
+                                       struct error *err)
+{
+    const struct archive_span *newest;
+    struct archive_base base = {0};
+    struct cluster_map *map = alloc_or_abort(sizeof *map);
+    enum error_code rc = choice_of_span(p->line.spans, 0, false, &newest, err);
+    if (rc == ERR_OK)
+        rc = archive_get_base(w->archive, newest->generation, newest->base, &base, err);
+    if (rc == ERR_OK)
+        rc = cluster_map_decode(buf_bytes(&base.map), map, err);
+    if (rc == ERR_OK)
+        rc = rehearsal_check_map(w->config, map, err);
+    archive_base_free(&base);
+    free(map);
+    return rc == ERR_OK ? rehearsal_check_silence(w->config, err) : rc;
+}
+
+enum error_code plan_cut(struct plan *p, struct work *w, const struct plan_order *wish,
                          struct error *err)
 {
     const struct archive_span *span, *newest;
-    enum error_code rc = archive_list(w->archive, &p->spans.list, &p->spans.n, err);
+    p->is_made = true;
+    p->order = *wish;
+    enum error_code rc = plan_read_line(p, w, wish->generation, err);
     if (rc == ERR_OK)
-        rc = choice_of_span(p->spans, at_ms, is_rewind, &span, err);
+        rc = line_choose(&p->line, wish->at_ms, wish->is_rewind, &span, err);
     if (rc != ERR_OK)
         return rc;
-    if (choice_of_span(p->spans, 0, true, &newest, NULL) == ERR_OK)
+    p->order.is_rehearsal |= generation_is_rehearsal(span->generation);
+    if (p->order.is_rehearsal && check_rehearsal(p, w, err) != ERR_OK)
+        return err->code;
+    if (choice_of_span(p->line.spans, 0, true, &newest, NULL) == ERR_OK)
         p->newest_ms = newest->to_ms;
     struct replay_order *order = zalloc_or_abort(sizeof *order);
     order->name = "cut";
     if (span->is_salvage) {
         p->salvage = span->base;
-        rc = order_everything(w, p->spans, span->generation, order, err);
+        rc = order_everything(w, p->line.spans, span->generation, order, err);
     } else {
         rc = order_base(w, span, order, err);
-        order->at_ms = at_ms ? at_ms : span->to_ms;
+        order->at_ms = wish->at_ms ? wish->at_ms : span->to_ms;
     }
-    if (rc == ERR_OK && !p->is_resharded)
+    if (rc == ERR_OK && !wish->is_resharded)
         rc = layout_check(&order->layout, w->config, err);
     if (rc == ERR_OK)
         rc = replay_run(w, order, &p->replay, err);
@@ -82,6 +116,24 @@ enum error_code plan_cut(struct plan *p, struct work *w, msec_t at_ms, bool is_r
 }
 
 /* --- later erases --- */
+
+static one_id *keep_people(struct plan *p, const struct erased *erased, size_t *n)
+{
+    *n = erased_count(erased);
+    one_id *people = take(p, (*n + 1) * sizeof *people);
+    for (size_t i = 0; i < *n; i++)
+        people[i] = erased_person(erased, i);
+    return people;
+}
+
+static bool is_among(const one_id *people, size_t n, one_id person)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (people[i] == person)
+            return true;
+    }
+    return false;
+}
 
 /* Fills the most that each shard has counted in a generation's backups. */
 static enum error_code count_erasures(struct work *w, struct spans spans, uint32_t generation,
@@ -129,8 +181,8 @@ static enum error_code find_later_erasures(const struct plan *p, struct work *w,
 {
     uint32_t generation = p->message->generation;
     uint64_t counts[CLUSTER_SHARDS_MAX];
-    enum error_code rc = count_erasures(w, p->spans, generation, counts, err);
-    *is_found = choice_newest(p->spans, generation, true) != NULL;
+    enum error_code rc = count_erasures(w, p->line.spans, generation, counts, err);
+    *is_found = choice_newest(p->line.spans, generation, true) != NULL;
     for (size_t i = 0; i < CLUSTER_SHARDS_MAX; i++) {
         bool is_in_cut = i < p->message->n_shards;
         *is_found |=
@@ -139,13 +191,17 @@ static enum error_code find_later_erasures(const struct plan *p, struct work *w,
     return rc;
 }
 
-static enum error_code collect_generation(const struct plan *p, struct work *w, uint32_t generation,
-                                          struct erased *erased, struct error *err)
+/* `until`: the span whose end is the last time that counts; NULL: all of the generation does. */
+static enum error_code collect_state(const struct plan *p, struct work *w, uint32_t generation,
+                                     const struct archive_span *until, struct erased *erased,
+                                     struct error *err)
 {
     struct replay_order *order = zalloc_or_abort(sizeof *order);
     struct replay *later = NULL;
     order->name = "later";
-    enum error_code rc = order_everything(w, p->spans, generation, order, err);
+    order->at_ms = until ? until->to_ms : 0;
+    enum error_code rc = until ? order_base(w, until, order, err)
+                               : order_everything(w, p->line.all, generation, order, err);
     if (rc == ERR_OK)
         rc = replay_run(w, order, &later, err);
     if (rc == ERR_OK)
@@ -153,6 +209,16 @@ static enum error_code collect_generation(const struct plan *p, struct work *w, 
     replay_free(later);
     free(order);
     return rc == ERR_OK ? rc : error_wrap(err, "while looking for later erases");
+}
+
+static enum error_code collect_generation(const struct plan *p, struct work *w, uint32_t generation,
+                                          struct erased *erased, struct error *err)
+{
+    const struct archive_span *until = NULL;
+    if (lines_get(p->line.generations, generation)->until_ms != LINES_NO_END &&
+        choice_of_span(line_spans_of(p->line.spans, generation), 0, true, &until, NULL) != ERR_OK)
+        return ERR_OK; /* the archive has nothing of it from before its rival */
+    return collect_state(p, w, generation, until, erased, err);
 }
 
 static enum error_code collect_own(const struct plan *p, struct work *w, struct erased *erased,
@@ -167,27 +233,44 @@ static enum error_code collect_own(const struct plan *p, struct work *w, struct 
     return rc;
 }
 
-/* An earlier generation goes on when a restore is taken back. */
-static bool is_of_later_cluster(const struct plan *p, const struct archive_span *s)
-{
-    if (s->generation >= p->message->generation)
-        return s->generation > p->message->generation;
-    return !p->salvage && choice_end_of(s) > p->message->at;
-}
-
 static enum error_code collect_erases(const struct plan *p, struct work *w, struct erased *erased,
                                       struct error *err)
 {
-    const struct archive_span *last = NULL;
+    struct lines l = p->line.generations;
     enum error_code rc = collect_own(p, w, erased, err);
-    for (size_t i = 0; rc == ERR_OK && i < p->spans.n; i++) {
-        const struct archive_span *s = &p->spans.list[i];
-        if (!is_of_later_cluster(p, s) || (last && last->generation == s->generation))
-            continue;
-        last = s;
-        rc = collect_generation(p, w, s->generation, erased, err);
+    for (const struct line_generation *g = l.list; rc == ERR_OK && g < l.list + l.n; g++) {
+        if (g->place == LINE_ON && g->generation > p->message->generation)
+            rc = collect_generation(p, w, g->generation, erased, err);
     }
     return rc;
+}
+
+enum error_code plan_look_elsewhere(struct plan *p, struct work *w, struct erased *elsewhere,
+                                    struct error *err)
+{
+    struct lines l = p->line.generations;
+    for (const struct line_generation *g = l.list; g < l.list + l.n; g++) {
+        if ((g->place == LINE_ON && g->until_ms == LINES_NO_END) ||
+            g->last_ms <= p->message->whole_until)
+            continue;
+        enum error_code rc = collect_state(p, w, g->generation, NULL, elsewhere, err);
+        if (rc == ERR_CANCELLED)
+            return rc;
+        p->is_elsewhere_unread |= rc != ERR_OK;
+    }
+    p->message->elsewhere = keep_people(p, elsewhere, &p->message->n_elsewhere);
+    return ERR_OK;
+}
+
+/* If the line has erased the person too, the archive shows that up to its newest time. */
+bool plan_owns_erase(const struct plan *p, one_id person, uint32_t generation, msec_t at_ms)
+{
+    const struct archive_span *newest;
+    if (generation != 0)
+        return line_has_erase(&p->line, generation, at_ms);
+    return !is_among(p->message->elsewhere, p->message->n_elsewhere, person) ||
+           choice_of_span(p->line.spans, 0, false, &newest, NULL) != ERR_OK ||
+           at_ms > choice_end_of(newest);
 }
 
 /* --- the new cluster --- */
@@ -223,10 +306,7 @@ static void end_message(struct plan *p, const struct erased *erased)
 {
     struct buf b = {0};
     p->message->map = keep_map(p);
-    p->message->n_erased = erased_count(erased);
-    p->message->erased = take(p, (p->message->n_erased + 1) * sizeof *p->message->erased);
-    for (size_t i = 0; i < p->message->n_erased; i++)
-        p->message->erased[i] = erased_person(erased, i);
+    p->message->erased = keep_people(p, erased, &p->message->n_erased);
     generated_pack(&p->message->base, &b);
     p->digest = hash64(buf_bytes(&b));
     buf_free(&b);
@@ -243,7 +323,8 @@ static enum error_code reshard(struct plan *p, struct work *w, const bool *is_wa
     return rc;
 }
 
-static enum error_code plan_resharding(struct plan *p, struct work *w, struct error *err)
+static enum error_code plan_resharding(struct plan *p, struct work *w,
+                                       const struct cluster_config *planned, struct error *err)
 {
     Oneid__Restore__Resharding *m = p->message->resharding = take(p, sizeof *m);
     bool all[CLUSTER_SHARDS_MAX];
@@ -251,7 +332,7 @@ static enum error_code plan_resharding(struct plan *p, struct work *w, struct er
     oneid__restore__resharding__init(m);
     m->layout = keep_map(p);
     m->now = p->replay->offline->now_ms;
-    cluster_map_restored(&p->map, w->config, generation_of_epoch(p->map.epoch));
+    cluster_map_restored(&p->map, planned, generation_of_epoch(p->map.epoch));
     enum error_code rc = reshard(p, w, all, err);
     m->n_digests = p->map.n_shards;
     m->digests = take(p, m->n_digests * sizeof *m->digests);
@@ -269,23 +350,36 @@ static msec_t latest_log_time_ms(const struct plan *p)
     return latest;
 }
 
+/* A salvage may have an older shard 0 than its map, or none. */
+static const struct cluster_map *archived_map(const struct plan *p)
+{
+    const struct cluster_map *stored = machine_map(p->replay->offline->shards[0].machine);
+    return stored && stored->epoch >= p->replay->slots.epoch ? stored : &p->replay->slots;
+}
+
 enum error_code plan_finish(struct plan *p, struct work *w, struct refounding *r, msec_t now_ms,
                             struct error *err)
 {
-    layout_place(&p->replay->slots, w->config, choice_of_generation(p->spans, now_ms), &p->map);
+    struct cluster_config planned = *w->config;
+    uint32_t generation = choice_of_generation(p->line.all, now_ms) |
+                          (p->order.is_rehearsal ? GENERATION_REHEARSAL : 0);
+    p->archived_replicas = archived_map(p)->n_replicas;
+    planned.n_replicas =
+        p->order.replicas ? p->order.replicas : choice_of_replicas(archived_map(p), w->config);
+    layout_place(&p->replay->slots, &planned, generation, &p->map);
     r->map = &p->map;
     r->is_salvage = p->salvage != 0;
     p->replay->offline->now_ms = latest_log_time_ms(p);
     p->message->edge = take(p, sizeof *p->message->edge);
-    enum error_code rc = find_edge(w, p->spans, p->message->edge, err);
+    enum error_code rc = find_edge(w, p->line.spans, p->message->edge, err);
     if (rc == ERR_OK)
         rc = collect_erases(p, w, r->erased, err);
     if (rc == ERR_OK)
         rc = offline_refound(p->replay->offline, r, err);
     if (rc == ERR_OK)
         note_entries(p);
-    if (rc == ERR_OK && p->is_resharded)
-        rc = plan_resharding(p, w, err);
+    if (rc == ERR_OK && p->order.is_resharded)
+        rc = plan_resharding(p, w, &planned, err);
     if (rc == ERR_OK)
         end_message(p, r->erased);
     return rc;
@@ -293,13 +387,9 @@ enum error_code plan_finish(struct plan *p, struct work *w, struct refounding *r
 
 /* --- on another machine --- */
 
-static bool knows_erase(const struct plan *p, one_id person)
+bool plan_has_erase(const struct plan *p, one_id person)
 {
-    for (size_t i = 0; i < p->message->n_erased; i++) {
-        if (p->message->erased[i] == person)
-            return true;
-    }
-    return false;
+    return is_among(p->message->erased, p->message->n_erased, person);
 }
 
 enum error_code plan_check_age(const struct plan *p, struct work *w, const struct erased *audited,
@@ -307,11 +397,7 @@ enum error_code plan_check_age(const struct plan *p, struct work *w, const struc
 {
     const Oneid__Restore__Edge *was = p->message->edge;
     Oneid__Restore__Edge now;
-    struct spans spans = {0};
-    enum error_code rc = archive_list(w->archive, &spans.list, &spans.n, err);
-    if (rc == ERR_OK)
-        rc = find_edge(w, spans, &now, err);
-    free(spans.list);
+    enum error_code rc = find_edge(w, p->line.spans, &now, err);
     if (rc != ERR_OK)
         return rc;
     if (!was || now.generation != was->generation || now.salvage != was->salvage ||
@@ -320,7 +406,7 @@ enum error_code plan_check_age(const struct plan *p, struct work *w, const struc
                          "the archive may have erases that came after the plan; make a new plan, "
                          "and restore all nodes from it");
     for (size_t i = 0; i < erased_count(audited); i++) {
-        if (!knows_erase(p, erased_person(audited, i)))
+        if (!plan_has_erase(p, erased_person(audited, i)))
             return error_set(err, ERR_TOO_OLD,
                              "the plan lacks the erase of %016" PRIx64
                              ", which an audit log in the "

@@ -79,15 +79,16 @@ static enum error_code check(struct plan *p, const struct work *w, struct error 
     if (rc != ERR_OK)
         return rc;
     struct cluster_map *own = alloc_or_abort(sizeof *own);
-    layout_place(&p->map, w->config, generation_of_epoch(p->map.epoch), own);
+    struct cluster_config planned = *w->config;
+    planned.n_replicas = p->map.n_replicas;
+    layout_place(&p->map, &planned, generation_of_epoch(p->map.epoch), own);
     if (cluster_map_digest(own) != cluster_map_digest(&p->map) ||
         layout_check(&p->map, w->config, NULL) != ERR_OK ||
         (p->message->resharding && p->message->resharding->n_digests != p->map.n_shards))
-        rc = error_set(
-            err, ERR_MISMATCH,
-            "it was made for other nodes, addresses, shards or replicas than %s has; use the "
-            "same cluster file on all machines",
-            w->config->path);
+        rc = error_set(err, ERR_MISMATCH,
+                       "it was made for other nodes, addresses or shards than %s has; use the "
+                       "same cluster file on all machines",
+                       w->config->path);
     free(own);
     return rc;
 }
@@ -106,5 +107,7 @@ enum error_code plan_load(struct plan *p, const struct work *w, const char *path
     }
     buf_free(&sealed);
     buf_free(&packed);
-    return rc == ERR_OK ? rc : error_wrap(err, "the plan %s", path);
+    if (rc != ERR_OK)
+        return error_wrap(err, "the plan %s", path);
+    return plan_read_line(p, w, (int64_t)p->message->chosen - 1, err);
 }

@@ -21,6 +21,9 @@
     "newest)\n"                                                                                    \
     "  --rewind           after a salvage: take the backup's newest time instead\n"                \
     "  --shards N         deal the data out to N even shards, as the cluster file says\n"          \
+    "  --replicas N       1, 3 or 5 (default: the backup's, as far as the nodes allow)\n"          \
+    "  --rehearse         make a copy for a drill: no webhooks, no writes to this archive\n"       \
+    "  --generation G     take the line of history with this generation; see backup list\n"        \
     "  --audit-log FILE   also repeat the erases in this audit log\n"                              \
     "  --yes              do not ask for confirmation\n"
 

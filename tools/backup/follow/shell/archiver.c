@@ -1,6 +1,7 @@
 #include <follow/archiver.h>
 
 #include <base/alloc.h>
+#include <follow/admission.h>
 
 #include <errno.h>
 #include <pthread.h>
@@ -8,7 +9,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-enum { WAIT_MAX_MS = 200, LAST_ROUND_MS = 4000 };
+enum { WAIT_MAX_MS = 200, LAST_ROUND_MS = 4000, AWAY_MS = 30000 };
 
 struct archiver;
 
@@ -16,7 +17,7 @@ struct lane {
     struct archiver *archiver;
     struct follow_job *job; /* NULL: it is free */
     pthread_t thread;
-    bool has_thread;
+    bool has_thread, needs_admission;
     atomic_bool is_done;
 };
 
@@ -29,6 +30,10 @@ struct archiver {
     struct lane lanes[FOLLOW_LANES];
     struct cluster_map copy_map; /* of the job that copies */
     struct copy_progress progress;
+    /* Of the log's lane: */
+    struct cluster_map log_map;
+    msec_t present_ms;    /* when its last job succeeded */
+    struct error refusal; /* by admission_check */
 };
 
 /* --- jobs --- */
@@ -54,11 +59,32 @@ static enum error_code put_round(struct archive *archive, struct follow_job *job
     return rc || job->is_put_off ? rc : archive_put_round(archive, &job->round, &job->error);
 }
 
-static enum error_code perform(struct archiver *a, struct follow_job *job)
+/* Another cluster may have taken the archive while this one could not reach it. */
+static bool needs_admission(const struct archiver *a, const struct follow_job *job)
 {
+    return job->kind == FOLLOW_GET_ENDS ||
+           (job->kind == FOLLOW_PUT_ROUND &&
+            clock_mono_ms() - a->present_ms > a->o->follow.every_ms + AWAY_MS);
+}
+
+static enum error_code admit(struct archiver *a, struct error *err)
+{
+    enum error_code rc = admission_check(a->o->archive, a->o->nodes->access, &a->log_map,
+                                         a->o->follow.every_ms, err);
+    if (rc == ERR_MISMATCH)
+        a->refusal = *err;
+    return rc;
+}
+
+static enum error_code perform(const struct lane *l)
+{
+    struct archiver *a = l->archiver;
+    struct follow_job *job = l->job;
     struct archive *archive = a->o->archive;
     struct error *err = &job->error;
     if (archive_check_presence(archive, err) != ERR_OK)
+        return err->code;
+    if (l->needs_admission && admit(a, err) != ERR_OK)
         return err->code;
     switch (job->kind) {
     case FOLLOW_GET_ENDS:
@@ -87,7 +113,7 @@ static void end_job(struct lane *l)
 static void *run_job(void *lane)
 {
     struct lane *l = lane;
-    l->job->error.code = perform(l->archiver, l->job);
+    l->job->error.code = perform(l);
     end_job(l);
     return NULL;
 }
@@ -100,6 +126,9 @@ static void start_job(struct archiver *a, struct follow_job *job)
     l->is_done = false;
     if (job->kind == FOLLOW_COPY)
         a->copy_map = *follow_map(a->core);
+    l->needs_admission = needs_admission(a, job);
+    if (l->needs_admission)
+        a->log_map = *follow_map(a->core);
     int sys = pthread_create(&l->thread, NULL, run_job, l);
     l->has_thread = sys == 0;
     if (l->has_thread)
@@ -117,6 +146,8 @@ static void finish_jobs(struct archiver *a, msec_t now)
             continue;
         if (l->has_thread)
             (void)pthread_join(l->thread, NULL);
+        if (l->job->kind <= FOLLOW_PUT_ROUND && l->job->error.code == ERR_OK)
+            a->present_ms = now;
         follow_job_done(a->core, now, l->job);
         l->job = NULL;
     }
@@ -210,6 +241,8 @@ enum error_code archiver_run(const struct archiver_options *o, struct follow_sta
     a->wake_fd = fd;
     a->core = follow_open(&follow);
     *out = loop(a);
+    if (a->refusal.code != ERR_OK)
+        out->error = a->refusal;
     follow_close(a->core);
     free(a);
     (void)close(fd);

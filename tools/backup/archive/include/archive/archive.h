@@ -113,11 +113,15 @@ struct archive_part {
     struct archive_fork fork; /* a writer gives it with the shard's first part */
 };
 
+/* Stored numbers. Release 0.3 does not say. */
+enum archive_writer { ARCHIVE_WRITER_UNKNOWN, ARCHIVE_WRITER_SINGLE, ARCHIVE_WRITER_FOLLOWING };
+
 struct archive_round {
     uint32_t generation;
     msec_t salvage; /* the id of the salvage base that it belongs to; 0: none */
     size_t n_shards;
     struct archive_part *parts; /* one for each shard */
+    enum archive_writer writer;
 };
 
 /* A writer ends a round at this size. One more entry fits. */
@@ -173,6 +177,7 @@ struct archive_span {
     uint32_t generation;
     msec_t base;
     bool is_salvage;
+    enum archive_writer writer; /* of the last round of its generation */
     /* Its manifest, or a round that tells its times, cannot be read. It restores no time. Without
      * the manifest, only `generation` and `base` are known. */
     bool is_damaged;
@@ -184,8 +189,11 @@ struct archive_span {
  * Damage to the last base is an error, so that no older time passes for the newest. */
 enum error_code archive_list(struct archive *a, struct archive_span **out, size_t *n,
                              struct error *err);
+/* The range of the archive's generations and `own`, from two listings. */
+enum error_code archive_get_generations(struct archive *a, uint32_t own, uint32_t *lowest,
+                                        uint32_t *highest, struct error *err);
 /* Deletes all that no restore to `since_ms` or later needs, and the remains of unfinished bases
- * but for the last one begun. The newest restorable base stays. An interruption leaves a valid
+ * but for the last one begun. The main line's newest base stays. An interruption leaves a valid
  * archive. It goes on after a failure, and returns the first. */
 enum error_code archive_prune(struct archive *a, msec_t since_ms, struct error *err);
 

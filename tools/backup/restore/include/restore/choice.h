@@ -3,6 +3,7 @@
 #define RESTORE_CHOICE_H
 
 #include <archive/archive.h>
+#include <cluster/map.h>
 
 struct spans {
     struct archive_span *list; /* as archive_list gives them */
@@ -17,7 +18,10 @@ enum error_code choice_of_span(struct spans s, msec_t at_ms, bool is_rewind,
 msec_t choice_end_of(const struct archive_span *s);
 /* The generation's newest base of one kind; NULL: none. */
 const struct archive_span *choice_newest(struct spans s, uint32_t generation, bool is_salvage);
-/* The generation of a restore at `now_ms`. */
+/* The generation of a restore at `now_ms`. It is a rehearsal if the archive is of one. */
 uint32_t choice_of_generation(struct spans s, msec_t now_ms);
+/* The replicas of a restored cluster: those of `archived`, as far as the file's nodes allow. A
+ * greater number in the file counts, unless the cluster has lowered its own since. */
+uint32_t choice_of_replicas(const struct cluster_map *archived, const struct cluster_config *c);
 
 #endif

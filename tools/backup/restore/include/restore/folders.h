@@ -16,6 +16,9 @@ struct folders {
 
 /* Keeps the nodes from starting. ERR_BUSY: one runs. ERR_CONFLICT: a folder cannot be renamed. */
 enum error_code folders_lock(struct folders *f, const struct cluster_config *c, struct error *err);
+/* ERR_CONFLICT: a node has a folder that no rehearsal has made. */
+enum error_code folders_check_rehearsal(const struct folders *f, const struct cluster_config *c,
+                                        struct error *err);
 /* Takes the states of the plan's replay. Until the last step, a failure changes nothing; after it,
  * the restore can be repeated. */
 enum error_code folders_fill(struct folders *f, struct work *w, struct plan *p, struct error *err);
