@@ -75,9 +75,10 @@ class CommandLongTest(unittest.TestCase):
         self.assertIn("cancelled", {cancel["state"] for cancel in result["cancels"]})
 
     @alone
-    def test_the_load_is_half_the_lower_maximum(self):
-        result = grow(self, "--untimed", "--members", "20000", "--nodes", "5", "--seconds", "3")
-        self.assertEqual(result["rate"], min(result["maximum"].values()) // 2)
+    def test_the_load_is_a_quarter_of_the_grown_maximum(self):
+        result = grow(self, "--quick", "--untimed", "--members", "20000", "--nodes", "5", "--seconds", "3")
+        self.assertEqual(result["rate"], min(result["maximum"]["largest"] // 4, result["maximum"]["first"] // 2))
+        self.assertIn("at most 15 minutes", [check["name"] for check in result["checks"]])
 
 
 @unsanitized

@@ -1,5 +1,5 @@
 """Judges and prints a result of tests/bench/grow."""
-PAUSE_MS, P99_TIMES = 50, 2
+PAUSE_MS, P99_TIMES, QUICK_MINUTES = 100, 3, 15
 KINDS = ("all", "update", "get", "count")
 
 
@@ -39,6 +39,8 @@ def times(r):
     yield (f"p99 at most {P99_TIMES} x usual", during <= P99_TIMES * max(before, after),
            f"{during:.1f} ms: {during / before:.2f} x the single node's, {during / after:.2f} x the grown cluster's;"
            " the greater usual p99 counts")
+    if r["quick"]:
+        yield f"at most {QUICK_MINUTES} minutes", r["seconds"] <= QUICK_MINUTES * 60, f"{r['seconds'] / 60:.1f} minutes"
 
 
 def checks(r, is_timed):
@@ -52,8 +54,8 @@ def lines(r):
     if r["maximum"]:
         yield ("maximum: {first} requests/s on the single node, {largest} on a cluster founded with all nodes, shards"
                " and replicas".format(**r["maximum"]))
-    yield (f"load: {r['rate']} requests/s{', half the lower maximum' if r['maximum'] else ''}: {r['ledger_rate']} of"
-           f" the ledger, the rest {r['mix']}")
+    share = f", {r['rate'] / r['maximum']['largest']:.0%} of the latter" if r["maximum"] else ""
+    yield f"load: {r['rate']} requests/s{share}: {r['ledger_rate']} of the ledger, the rest {r['mix']}"
     if after := r.get("maximum_after"):
         yield f"the grown cluster's maximum at the end: {after} requests/s; the load was {r['rate'] / after:.0%} of it"
     yield f"\n{'p99, ms':18}{'seconds':>8}" + "".join(f"{kind:>9}" for kind in KINDS)

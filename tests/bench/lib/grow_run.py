@@ -163,11 +163,13 @@ class Growth:
 
     def grow(self):
         self.idle("usual before")
-        self.kill_at = time.monotonic() if self.args.kill else None
+        first_with_kills = self.split if self.args.quick else self.add_nodes
         with self.period("growth"):
             for name, step in (("add nodes", self.add_nodes), ("split, 1 replica", self.split_alone),
                                ("add replicas", self.add_replicas), (f"split, {REPLICAS} replicas", self.split),
                                ("remove node 1", self.remove_first)):
+                if self.args.kill and step == first_with_kills:
+                    self.kill_at = time.monotonic()
                 with self.period(name):
                     step()
         self.kill_at = None
@@ -218,8 +220,15 @@ def under_load(args, c, rate):
         "refusals": growth.tasks.refusals}
 
 
+def rate_of(maximum):
+    """On a large machine, the single node could not take a quarter of the grown cluster's maximum."""
+    return min(maximum["largest"] // 4, maximum["first"] // 2)
+
+
 def run(args, folder):
-    result = {"machine": machine.description(), "members": args.members, "seed": args.seed, "maximum": None}
+    began = time.monotonic()
+    result = {"machine": machine.description(), "members": args.members, "seed": args.seed, "maximum": None,
+              "quick": args.quick}
     if not args.rate:
         with filled(args, folder / "largest", args.nodes, args.shards, REPLICAS) as c:
             result["maximum"] = {"largest": grow_load.maximum(c, args.members, args.seconds * 4)}
@@ -227,7 +236,7 @@ def run(args, folder):
     with filled(args, folder / "growing", 1, 1, 1) as c:
         if not args.rate:
             result["maximum"]["first"] = grow_load.maximum(c, args.members, args.seconds / 3)
-        result |= under_load(args, c, args.rate or min(result["maximum"].values()) // 2)
+        result |= under_load(args, c, args.rate or rate_of(result["maximum"]))
         if not args.untimed:
             result["maximum_after"] = grow_load.maximum(c, args.members, args.seconds * 2)
-        return result
+        return result | {"seconds": round(time.monotonic() - began)}
