@@ -1,6 +1,8 @@
 #define _GNU_SOURCE /* NOLINT: libc requires it for sync_file_range */
 #include <base/trickle.h>
 
+#include <base/duty.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -23,8 +25,10 @@ void trickle_pause(usec_t began_us)
 {
     usec_t us = clock_mono_us() - began_us;
     struct timespec pause = {.tv_nsec = (long)(us < PAUSE_MAX_US ? us : PAUSE_MAX_US) * 1000};
-    if (us >= PAUSE_MIN_US)
-        (void)nanosleep(&pause, NULL);
+    if (us < PAUSE_MIN_US)
+        return;
+    (void)nanosleep(&pause, NULL);
+    duty_rest(pause.tv_nsec / 1000);
 }
 
 int trickle_write_back(int fd, const atomic_bool *is_urgent)

@@ -131,6 +131,9 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
                                   .awaits_listings = r->awaits_listings,
                                   .rollbacks = r->rollbacks,
                                   .withholds_vote = r->withholds_vote,
+                                  .behind_ms = r->behind_ms,
+                                  .pace = r->pace,
+                                  .holds_copy = r->holds_copy,
                                   .damage = builder_text(b, bytes_of_binary(r->damage))};
 }
 

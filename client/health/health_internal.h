@@ -56,6 +56,7 @@ void health_check_map(struct look *l);
 
 /* --- health_splits.c --- */
 void health_check_splits(struct look *l);
+void health_warn_of_tasks(const struct cluster_status *v, struct findings *f);
 
 /* --- health_layout.c --- */
 void health_warn_of_layout(const struct cluster_status *v, struct findings *f);

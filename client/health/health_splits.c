@@ -1,8 +1,11 @@
-/* Health findings about the split that is under way. */
+/* Health findings about the split that is under way, and the warning about tasks. */
 #include "health_internal.h"
 
 #include <cluster/split.h>
 #include <health/majority.h>
+#include <health/task_progress.h>
+
+#include <stdio.h>
 
 static struct finding *add_about(struct look *l, enum finding_kind kind, const struct oneid_step *s)
 {
@@ -31,8 +34,8 @@ static bool stands_still(const struct look *l, const struct oneid_step *s,
     const struct cluster_status *then = l->before ? l->before : l->v;
     const struct oneid_replica *parent = cluster_status_leader(then, s->parent, &node);
     const struct oneid_replica *was = cluster_status_leader(then, s->shard, &node);
-    return parent && was && child->mirrored && child->mirrored == was->mirrored &&
-           child->mirrored < parent->commit;
+    return parent && !parent->holds_copy && was && child->mirrored &&
+           child->mirrored == was->mirrored && child->mirrored < parent->commit;
 }
 
 static void check_child(struct look *l, const struct oneid_step *s)
@@ -50,6 +53,19 @@ static void check_child(struct look *l, const struct oneid_step *s)
                    "check the nodes of both shards, their disks and the network between them; or "
                    "cancel the task: oneidctl node cancel %u",
                    task);
+}
+
+void health_warn_of_tasks(const struct cluster_status *v, struct findings *f)
+{
+    const struct oneid_map *m = cluster_status_map(v);
+    for (size_t i = 0; m && i < m->n_tasks; i++) {
+        char name[64];
+        struct task_progress p = task_progress_of(v, m->tasks[i]);
+        if (!p.is_behind)
+            continue;
+        (void)snprintf(name, sizeof name, "%u (shard %u)", m->tasks[i]->id, p.shard);
+        warning_add(f, WARNING_TASK_BEHIND, bytes_of_str(name));
+    }
 }
 
 void health_check_splits(struct look *l)

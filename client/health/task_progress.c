@@ -169,6 +169,45 @@ static void add_planned(struct tally *t)
     }
 }
 
+/* --- yielding --- */
+
+static void note_behind(struct tally *t, uint16_t shard, uint16_t node, int64_t lag_ms)
+{
+    if (t->out.is_behind && lag_ms <= t->out.behind_ms)
+        return;
+    t->out.is_behind = true;
+    t->out.behind_ms = lag_ms;
+    t->out.step = STEP_CATCHING_UP;
+    t->out.node = node;
+    t->out.shard = t->out.child ? t->out.shard : shard;
+}
+
+static void add_yielding(struct tally *t, const struct oneid_placement *p)
+{
+    for (size_t i = 0; i < p->n_holders; i++) {
+        uint16_t node = p->holders[i]->node;
+        const struct oneid_replica *r =
+            cluster_status_replica(cluster_status_node(t->v, node), p->shard);
+        if (r && r->pace && r->pace < t->out.pace)
+            t->out.pace = r->pace;
+        if (r && (r->behind_ms > 0 || r->holds_copy))
+            note_behind(t, p->shard, r->behind_ms > 0 ? node : 0, r->behind_ms);
+    }
+}
+
+static void add_all_yielding(struct tally *t)
+{
+    const struct oneid_map *m = t->map;
+    for (size_t i = 0; i < m->n_shards; i++) {
+        if (m->shards[i]->moving && m->shards[i]->task == t->task->id)
+            add_yielding(t, m->shards[i]);
+    }
+    if (m->child && t->out.child == m->child->shard) {
+        add_yielding(t, m->child);
+        add_yielding(t, m->shards[t->out.shard]);
+    }
+}
+
 /* --- the whole --- */
 
 /* Undoes the task's splits, to get the width that each shard had when it was copied. */
@@ -218,18 +257,20 @@ static int64_t time_left(const struct tally *t)
 
 struct task_progress task_progress_of(const struct cluster_status *v, const struct oneid_task *task)
 {
-    struct tally t = {v, cluster_status_map(v), task, .out = {.step = STEP_NONE, .left_ms = -1}};
+    struct tally t = {v, cluster_status_map(v), task,
+                      .out = {.step = STEP_NONE, .left_ms = -1, .pace = 100}};
     if (task->state != ONEID_TASK_RUNNING) {
         t.out.share = task->state == ONEID_TASK_DONE;
         t.out.step = task_is_running(task) ? STEP_REVERTING : STEP_NONE;
         return t.out;
     }
     add_all(&t);
+    add_all_yielding(&t);
     double density = bytes_of_slot(&t);
     t.out.share = t.work > 0 ? t.work_done / t.work : 0;
     t.out.bytes_done = (uint64_t)(t.copies_done * density);
     t.out.bytes_total = (uint64_t)(t.copies * density);
-    t.out.left_ms = time_left(&t);
+    t.out.left_ms = t.out.is_behind ? -1 : time_left(&t);
     return t.out;
 }
 

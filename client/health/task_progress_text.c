@@ -31,9 +31,21 @@ struct task_progress_text task_progress_figures(const struct task_progress *p)
             amount_bytes(p->bytes_total).text);
     if (p->rate)
         say(&out, ", %s/s", amount_bytes(p->rate).text);
+    if (p->pace < 100)
+        say(&out, ", slowed to %u %% for requests", p->pace);
     if (p->left_ms >= 0)
         say(&out, ", %s left", amount_time(p->left_ms).text);
     return out;
+}
+
+static void say_behind(struct task_progress_text *out, const struct task_progress *p)
+{
+    if (p->behind_ms)
+        say(out, ": cannot catch up on node %u, %s behind", p->node,
+            amount_time(p->behind_ms).text);
+    else
+        say(out, ": cannot catch up, and needs another copy");
+    say(out, "; waits for the load to fall");
 }
 
 struct task_progress_text task_step_text(const struct task_progress *p)
@@ -58,6 +70,10 @@ struct task_progress_text task_step_text(const struct task_progress *p)
         say(&out, "shard %u", p->shard);
     if (p->attempt > 1)
         say(&out, ", attempt %u", p->attempt);
+    if (p->is_behind) {
+        say_behind(&out, p);
+        return out;
+    }
     say(&out, ": %s", p->step == STEP_WAITING && !p->node ? "about to begin" : WORDS[p->step]);
     if (p->node)
         say(&out, " node %u", p->node);
@@ -96,6 +112,8 @@ void task_progress_emit(struct emit *e, const struct oneid_task *t, const struct
         emit_integer(e, "left_ms", p->left_ms);
     else
         emit_null(e, "left_ms");
+    emit_unsigned(e, "pace_percent", p->pace);
+    emit_bool(e, "is_behind", p->is_behind);
     emit_step(e, p);
     emit_end(e);
 }

@@ -45,6 +45,9 @@ static const struct {
                                      "clients refuse the certificates of these gateways: ", RENEW},
     [WARNING_CERTIFICATE_ENDS] = {"certificate_ends",
                                   "the certificates of these gateways end within 14 days: ", RENEW},
+    [WARNING_TASK_BEHIND] =
+        {"task_behind", "these tasks cannot catch up with the writes, and wait: ",
+         "they go on when the load falls; pause imports, or oneidctl node cancel ID"},
     [WARNING_SHARD_LARGE] = {"shard_large", "these shards have grown large enough to split: ", ""},
     [WARNING_ZONE_SHARED] = {
         "zone_shared",
@@ -83,6 +86,7 @@ void warnings_note(const struct cluster_status *v, struct findings *f)
     health_warn_of_keys(v, f);
     health_warn_of_backups(v, f);
     health_warn_of_certificates(v, f);
+    health_warn_of_tasks(v, f);
     health_warn_of_layout(v, f);
 }
 

@@ -190,6 +190,7 @@ static void learn(struct peers *p, const struct mail *m, const struct hello *g)
     struct member *sender = members_find(&p->members, from);
     sender->newest_rules = newest_rules_of(m, g);
     sender->has_map = g->epoch > 0;
+    sender->heard_ms = t->now;
     members_raise_rules(&p->members, g->rules);
     board_put_members(t->board, &p->members);
     if (m->envelope.type == MESSAGE_HELLO_REPLY && m->envelope.request_id <= (uint64_t)t->now)

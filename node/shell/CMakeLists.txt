@@ -8,6 +8,7 @@ oneid_layer(node_shell
             query/query.c query/query_pool.c query/query_threads.c query/range.c query/reports.c
             query/watch_rows.c query/watch_thread.c
             threads/mailbox.c threads/pool.c threads/process.c threads/state_slot.c threads/thread.c
+            threads/yielding.c
             transfer/copy_files.c transfer/receiving.c transfer/transfer_job.c transfer/transfer_thread.c
     USES oneid_node_core oneid_restored oneid_segment_wire oneid_net_zmq Threads::Threads)
 target_include_directories(oneid_node_shell PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

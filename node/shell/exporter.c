@@ -63,6 +63,8 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
       x->st.is_fetching)                                                                           \
     X("oneid_shard_is_moving", GAUGE, "1: a node task changes its replicas, or splits it",         \
       x->is_moving)                                                                                \
+    X("oneid_shard_behind_seconds", GAUGE, "Lag of a new replica that cannot catch up; else 0",    \
+      x->st.behind_ms / 1000)                                                                      \
     X("oneid_shard_slots", GAUGE, "Slots that it owns, of 16384", x->st.n_slots)                   \
     X("oneid_shard_is_pruning", GAUGE, "1: it still has rows of the other side of a split",        \
       x->st.is_pruning)                                                                            \
@@ -241,6 +243,9 @@ static void show_node(struct process *p, msec_t now, struct buf *out)
     show_gauge(out, "oneid_node_map_epoch", "Epoch of its cluster map",
                atomic_load(&p->board->epoch));
     show_map(p, out);
+    show_gauge(out, "oneid_node_pace_percent",
+               "Pace of copies, splits, refills and scrubs; below 100 they yield to requests",
+               atomic_load(&p->board->yield_pace));
     show_counter(out, "oneid_node_fetched_bytes_total", "Bytes of other replicas' states received",
                  metric_read(&f->fetched_bytes));
     show_gauge(out, "oneid_node_state_limit_bytes", "Largest state of a shard: map_gb",

@@ -3,6 +3,7 @@
 #include "files/damage.h"
 #include "files/install.h"
 #include "files/opening.h"
+#include "threads/yielding.h"
 #include "transfer/transfer_job.h"
 
 static void open_replica(const struct shard_folder *f, struct shared_log *log, struct mail *m)
@@ -63,8 +64,10 @@ static void run(const struct file_job *j)
 
 static void *run_nicely(void *job)
 {
+    const struct file_job *j = job;
     thread_be_nice(TRANSFER_NICE);
-    run(job);
+    yielding_begin(j->folder.process->board, j->mail->shard);
+    run(j);
     return NULL;
 }
 

@@ -4,6 +4,7 @@
 #include "log_scrub.h"
 
 #include "files/damage.h"
+#include "threads/yielding.h"
 #include "transfer/copy_files.h"
 
 #include <cluster/rules.h>
@@ -13,6 +14,7 @@
 void state_jobs_apply(struct process *p, struct readers *readers, struct mail *m)
 {
     struct arena scratch;
+    usec_t began_us = m->yields ? clock_thread_us() : 0;
     arena_init(&scratch, 0);
     for (struct committed *e = m->committed; e && m->code == ERR_OK; e = e->next) {
         readers_look(readers);
@@ -23,6 +25,7 @@ void state_jobs_apply(struct process *p, struct readers *readers, struct mail *m
     arena_close(&scratch);
     if (m->code == ERR_OK)
         m->code = state_apply_all(m->state, NULL, m->error);
+    m->work_us = m->yields ? clock_thread_us() - began_us : 0;
     process_post(p, m);
 }
 
@@ -57,7 +60,10 @@ void state_jobs_checkpoint(struct process *p, struct mail *m)
 void state_jobs_fold(struct process *p, struct mail *m)
 {
     struct error err;
+    if (m->yields)
+        yielding_begin_for_node(p->board);
     m->code = store_fold_step(m->state->store, STORE_FOLD_STEP_BYTES, &m->flag, &err);
+    yielding_end();
     if (m->code == ERR_CORRUPT)
         damage_found(p, m->number ? "scrub_failed" : "fold_failed", m->shard, &err);
     if (m->code != ERR_OK && m->number)

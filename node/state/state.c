@@ -387,7 +387,7 @@ enum error_code state_apply_all(struct state *s, struct committed *list, struct 
     for (struct committed *e = list; e && rc == ERR_OK; e = e->next)
         rc = state_apply(s, e, &scratch, err);
     arena_close(&scratch);
-    if (rc == ERR_OK && state_is_refilling(s)) {
+    if (rc == ERR_OK && state_is_refilling(s) && !s->is_refill_resting) {
         (void)index_refill(s->index, REFILL_MEMBERS, emit_member, s);
         rc = state_error(s, err);
     }

@@ -1,6 +1,7 @@
 #include "merge.h"
 
 #include <base/alloc.h>
+#include <base/duty.h>
 
 #include <stdlib.h>
 
@@ -121,6 +122,7 @@ int merge_next(struct merge *m, struct bytes *key, struct bytes *value, int *sta
     int rc = 0;
     if (m->n_heap == 0)
         return MDB_NOTFOUND;
+    duty_step();
     *key = m->heap[0]->key;
     *state = MDB_NOTFOUND;
     do {

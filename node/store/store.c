@@ -15,6 +15,7 @@ enum { URGENT_SHARE = 8, URGENT_MIN_BYTES = 512 << 10 };
 /* Runs are folded at half of the base, so a change is written about three times at any size. Every
  * scan seeks in each run, which bounds their number. */
 enum { FOLD_SHARE = 2, FOLD_MIN_BYTES = 4 << 20, FOLD_RUNS = 4096 };
+enum { FOLD_OVERDUE_BYTES = 64 << 20 }; /* more than the base has */
 
 struct store {
     struct fileset *files;  /* NULL: none; a view borrows them */
@@ -519,12 +520,22 @@ void store_release_frozen(struct store *s)
 
 /* --- folds --- */
 
+static bool has_runs_beyond(const struct store *s, uint64_t bytes)
+{
+    const struct level *young = &s->reading.stack.level[YOUNG];
+    return young->runs >= FOLD_RUNS || young->bytes > bytes ||
+           (s->files && young->bytes > s->files->run_options.map_bytes / 2);
+}
+
 bool store_wants_fold(const struct store *s)
 {
     const struct level *level = s->reading.stack.level;
-    return level[OLD].file || level[YOUNG].runs >= FOLD_RUNS ||
-           (s->files && level[YOUNG].bytes > s->files->run_options.map_bytes / 2) ||
-           level[YOUNG].bytes > FOLD_MIN_BYTES + level[BASE].bytes / FOLD_SHARE;
+    return level[OLD].file || has_runs_beyond(s, FOLD_MIN_BYTES + level[BASE].bytes / FOLD_SHARE);
+}
+
+bool store_is_fold_overdue(const struct store *s)
+{
+    return has_runs_beyond(s, FOLD_OVERDUE_BYTES + s->reading.stack.level[BASE].bytes);
 }
 
 bool store_fold_begin(struct store *s)

@@ -7,8 +7,10 @@
 
 enum {
     GATHER_BYTES = 8 << 10,
-    PIECE_TURNS = 2,  /* of a follower's job, which may become a leader's */
-    REPLAY_TURNS = 4, /* a backlog that should not be applied twice */
+    YIELDING_SHARE = 4, /* of a turn, in a job that yields */
+    JOB_US = 100,       /* the least work of a job */
+    PIECE_TURNS = 2,    /* of a follower's job, which may become a leader's */
+    REPLAY_TURNS = 4,   /* a backlog that should not be applied twice */
     BEHIND_TURNS = 256,
     BEHIND_MEMTABLES = 8 /* twice the size at which a leader refuses writes */
 };
@@ -90,6 +92,18 @@ static struct committed *take_piece(struct applier *a, size_t bytes)
     return list;
 }
 
+static void count_wait(struct applier *a, const struct batch *b)
+{
+    struct turn *t = a->group->turn;
+    uint64_t n = 0;
+    for (const struct batch_request *q = b->first; q; q = q->next)
+        n += q->is_own ? 0 : q->n;
+    if (n == 0)
+        return;
+    a->commit_us = t->now_us - b->submitted_us;
+    yield_count(&t->waits, &a->usual_commit, a->commit_us, n, t->now);
+}
+
 static void finish_entry(struct applier *a, struct committed *e)
 {
     struct turn *t = a->group->turn;
@@ -104,6 +118,7 @@ static void finish_entry(struct applier *a, struct committed *e)
         return;
     metric_bump(&metrics->commands, e->batch->n_commands);
     latency_add(&metrics->commit, t->now_us - e->batch->submitted_us);
+    count_wait(a, e->batch);
     turn_answer_batch(t, e->batch, 0);
     e->batch = NULL;
 }
@@ -122,6 +137,22 @@ static void finish(struct applier *a, struct committed *list, enum error_code co
     for (struct committed *e = list; e; e = e->next)
         finish_entry(a, e);
     a->is_published = false;
+}
+
+static unsigned pace_of(const struct applier *a)
+{
+    return board_pace_of(a->group->turn->board, a->group->shard);
+}
+
+/* True: all entries go to a worker, a few at a time. */
+static bool is_yielding(const struct applier *a)
+{
+    return a->group->is_catching_up && pace_of(a) < YIELD_FULL;
+}
+
+static bool is_resting(const struct applier *a)
+{
+    return a->group->turn->now_us < a->rested_us && pace_of(a) < YIELD_FULL;
 }
 
 static bool is_heavy(const struct applier *a)
@@ -166,7 +197,8 @@ void applier_step(struct applier *a, bool is_awaited)
     take_committed(a);
     bool is_due = is_awaited || a->group->role.leader || t->is_tick || t->stopping_ms ||
                   a->backlog_bytes >= GATHER_BYTES;
-    if (a->backlog && applier_state(a) && !is_heavy(a) && (is_due || a->backlog->batch))
+    if (a->backlog && applier_state(a) && !is_heavy(a) && !is_yielding(a) &&
+        (is_due || a->backlog->batch))
         apply_backlog(a);
     replica_set_applied(a->group->replica, a->applied);
     applier_publish(a);
@@ -200,6 +232,8 @@ static struct mail *start_job(struct applier *a, struct committed *list)
 {
     struct mail *m = applier_lend(a, MAIL_APPLY);
     m->committed = list;
+    a->state->is_refill_resting = is_resting(a);
+    m->yields = state_is_refilling(a->state) && !is_resting(a);
     m->error = zalloc_or_abort(sizeof *m->error);
     return m;
 }
@@ -214,9 +248,32 @@ static void start_applying(struct applier *a)
         start_job(a, take_piece(a, PIECE_TURNS * turn))->flag = true;
 }
 
+static void await_rest(struct applier *a)
+{
+    turn_due(a->group->turn, (a->rested_us + 999) / 1000);
+}
+
+static void start_yielding(struct applier *a)
+{
+    struct turn *t = a->group->turn;
+    size_t bytes = t->limits.turn / YIELDING_SHARE;
+    if (is_resting(a)) {
+        await_rest(a);
+    } else if (a->backlog_bytes < bytes && !t->is_tick && !a->backlog->batch) {
+        turn_due_at_tick(t, t->now);
+    } else {
+        struct mail *m = start_job(a, take_piece(a, bytes));
+        m->flag = m->yields = true;
+    }
+}
+
 /* Only a checkpoint after the last step saves the index. */
 static void start_refill(struct applier *a)
 {
+    if (is_resting(a)) {
+        await_rest(a);
+        return;
+    }
     if (a->dirty_since == 0)
         a->dirty_since = a->group->turn->now;
     start_job(a, NULL);
@@ -228,7 +285,9 @@ void applier_plan(struct applier *a)
     struct turn *t = a->group->turn;
     if (!applier_state(a))
         return;
-    if (is_heavy(a) && (!t->stopping_ms || a->group->role.leader))
+    if (a->backlog && is_yielding(a))
+        start_yielding(a);
+    else if (is_heavy(a) && (!t->stopping_ms || a->group->role.leader))
         start_applying(a);
     else if (is_piled(a) && t->now >= a->publish_ms)
         start_job(a, NULL);
@@ -242,6 +301,9 @@ void applier_plan(struct applier *a)
 
 void applier_applied(struct applier *a, struct mail *apply)
 {
+    usec_t work_us = apply->work_us > JOB_US ? apply->work_us : JOB_US;
+    if (apply->yields)
+        a->rested_us = a->group->turn->now_us + yield_rest_us(pace_of(a), work_us);
     a->is_lent = false;
     a->piled_bytes = a->state->is_published ? 0 : SIZE_MAX;
     a->publish_ms = a->group->turn->now + 1;

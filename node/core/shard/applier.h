@@ -2,7 +2,9 @@
  *
  * The loop applies ordinary entries itself. For a slow or cold entry, or more entries than a turn
  * has time for, it lends the state to a worker; the replica goes on voting and storing entries
- * meanwhile. Entries that nobody waits for, as at a follower, gather until the next tick. */
+ * meanwhile. Entries that nobody waits for, as at a follower, gather until the next tick.
+ *
+ * A replica that catches up for a task, and a refill, rest after each job (turn/yield.h). */
 #ifndef SHARD_APPLIER_H
 #define SHARD_APPLIER_H
 
@@ -26,6 +28,9 @@ struct applier {
     uint64_t news;      /* transitions that the shell was told of */
     msec_t dirty_since; /* monotonic: the oldest change that no checkpoint has; 0: none */
     uint64_t log_bytes; /* of the entries since then */
+    struct yield_usual usual_commit;
+    usec_t commit_us; /* the last wait of requests for their entry */
+    usec_t rested_us; /* monotonic: the end of the rest */
     /* Of the state when the loop last had it: */
     uint64_t applied;
     msec_t time_ms;

@@ -2,7 +2,7 @@
 
 #include <assert.h>
 
-enum { RETRY_MS = 60000, LOOK_MS = 200 };
+enum { RETRY_MS = 60000, LOOK_MS = 200, HURRY_MS = 1000 };
 
 static struct turn *turn_of(const struct fold *f)
 {
@@ -15,12 +15,18 @@ void fold_ask(struct fold *f)
     f->again_ms = 0;
 }
 
+void fold_hurry(struct fold *f)
+{
+    turn_of(f)->board->folds_hurried_ms = turn_of(f)->now + HURRY_MS;
+}
+
 static void start_job(struct fold *f, enum mail_kind kind)
 {
     const struct applier *a = f->checkpoint->applier;
     struct mail *m = turn_job(a->group->turn, kind, a->group->shard);
     m->state = a->state;
     m->number = f->wanted > f->folded;
+    m->yields = m->number && turn_of(f)->now >= turn_of(f)->board->folds_hurried_ms;
     assert(!f->is_out);
     f->is_out = true;
 }
@@ -91,6 +97,8 @@ void fold_advance(struct fold *f, bool is_interrupted)
 {
     struct turn *t = turn_of(f);
     struct store *store = f->checkpoint->applier->state->store;
+    if (store_is_fold_overdue(store))
+        fold_hurry(f);
     if (f->is_out)
         return;
     if (f->phase == FOLD_WRITTEN)

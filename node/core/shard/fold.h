@@ -27,6 +27,8 @@ struct fold {
 
 /* Asks for a fold of all checkpoints that are done. A failure withdraws the wish. */
 void fold_ask(struct fold *f);
+/* For a second, no fold of the node yields: the caller cannot wait long for its turn. */
+void fold_hurry(struct fold *f);
 /* Needs the state. `is_interrupted`: no job may begin. */
 void fold_advance(struct fold *f, bool is_interrupted);
 void fold_job_done(struct fold *f, const struct mail *job);

@@ -478,9 +478,18 @@ static void send_held(struct group *g)
     }
 }
 
+/* Requests wait for a follower's writes, unless these are a task's own. */
+static void count_write(struct group *g)
+{
+    struct turn *t = g->turn;
+    if (!g->role.leader && !g->is_catching_up && !g->is_pruning)
+        yield_count(&t->waits, &g->usual_write, (t->now - g->progress_ms) * 1000, 1, t->now);
+}
+
 void group_written(struct group *g, uint64_t seq)
 {
     struct replica_effects effects;
+    count_write(g);
     g->durable_seq = seq;
     g->progress_ms = g->turn->now;
     send_held(g);

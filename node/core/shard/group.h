@@ -20,9 +20,10 @@ struct group {
     struct turn *turn;
     shard_id shard;
     bool is_quiet;
-    bool is_at_rest; /* set by lead.c: replicas and leader match the map */
-    bool is_parent;  /* set by parent.c: the child of a split needs the log */
-    bool is_pruning; /* as prune_is_owed says: the shard must not settle yet */
+    bool is_at_rest;     /* set by lead.c: replicas and leader match the map */
+    bool is_parent;      /* set by parent.c: the child of a split needs the log */
+    bool is_pruning;     /* as prune_is_owed says: the shard must not settle yet */
+    bool is_catching_up; /* set by background.c: a mirror or joiner, which no request waits for */
     uint64_t id;
     uint64_t token; /* while quiet: stands for term, leader and commit index */
     size_t n_peers;
@@ -35,6 +36,7 @@ struct group {
     struct mails held; /* items that wait for write `number` */
     uint64_t written_seq, durable_seq;
     msec_t progress_ms; /* of the log, while writes are pending */
+    struct yield_usual usual_write;
     bool is_loading;
     bool has_open_loss;  /* as the log has told of replica_loss */
     uint64_t losses;     /* likewise its count */

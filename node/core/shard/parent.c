@@ -9,9 +9,10 @@ enum {
     LOAD_ENTRIES = 512, /* commits wait while these are read */
     AGAIN_MS = 200,
     READY_LAG_MS = 1000,
-    FORK_LAG_MS = 5,     /* the moved slots wait for the child's lag */
-    FORK_PATIENCE = 200, /* ms of waiting, after which one more ms of lag is accepted */
-    READY_MS = 60000,    /* the log grows without a limit meanwhile */
+    FORK_LAG_MS = 5,      /* the moved slots wait for the child's lag */
+    FORK_PATIENCE = 200,  /* ms of waiting, after which one more ms of lag is accepted */
+    FORK_LAG_MAX_MS = 50, /* beyond two of the commits that requests wait for anyway */
+    READY_MS = 60000,     /* the log grows without a limit meanwhile */
     LISTINGS_MS = 600000
 };
 
@@ -211,7 +212,7 @@ static const char *why_void(const struct parent *p)
         return "void: the task is cancelled";
     if (founder && founder != t->map->splits.founder)
         return "void: the child's first node has lost its folder";
-    if (p->attempt.is_trimmed)
+    if (p->attempt.is_trimmed && !background_holds_copy(p->background, t->map->splits.n_failed))
         return "void: the log lacks entries that the child needs; raise log_join_mb, or the rate";
     if (p->attempt.ready_ms && t->now - p->attempt.ready_ms >= READY_MS)
         return "void: the child does not keep up";
@@ -222,6 +223,13 @@ static bool keeps_up(const struct parent_attempt *a, msec_t now, msec_t most_ms)
 {
     return a->heard_ms && now - a->heard_ms <= AGAIN_MS && a->lag_ms <= most_ms &&
            (a->applied >= a->probe || now - a->probe_ms <= most_ms);
+}
+
+static msec_t fork_lag_ms(const struct parent *p, msec_t now)
+{
+    msec_t ms = FORK_LAG_MS + (now - p->attempt.ready_ms) / FORK_PATIENCE;
+    msec_t most_ms = FORK_LAG_MAX_MS + 2 * p->writes->applier->commit_us / 1000;
+    return ms < most_ms ? ms : most_ms;
 }
 
 static bool waits_for_listings(struct parent *p, struct state *s, msec_t now)
@@ -251,7 +259,7 @@ static void decide(struct parent *p, struct state *s)
     } else if (step_of(p) == STEP(READY)) {
         bool is_listed = now - a->ready_ms < READY_MS / 2 && waits_for_listings(p, s, now);
         if (!is_listed && a->applied >= machine_split(s->machine)->kept_from &&
-            keeps_up(a, now, FORK_LAG_MS + (now - a->ready_ms) / FORK_PATIENCE))
+            keeps_up(a, now, fork_lag_ms(p, now)))
             propose(p, STEP(FORK), "fork");
     } else if (!g->turn->map->shards[relay_split(g)->shard].is_moving &&
                keeps_up(a, now, READY_LAG_MS) && !waits_for_listings(p, s, now)) {

@@ -3,13 +3,15 @@
 #ifndef SHARD_PARENT_H
 #define SHARD_PARENT_H
 
+#include "background.h"
 #include "checkpoint.h"
 #include "writes.h"
 
-/* Zero it, and set the first two. Times are monotonic. */
+/* Zero it, and set the first three. Times are monotonic. */
 struct parent {
     struct writes *writes;
     struct checkpoint *checkpoint;
+    struct background *background;
     bool is_loading;
     bool has_stepped;
     struct parent_attempt {

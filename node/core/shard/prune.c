@@ -4,7 +4,7 @@
 
 enum {
     RETRY_MS = 1000,
-    GAP_MS = 5 /* between two lists, of which each takes a millisecond or two */
+    GAP_MS = 5 /* between two lists at the full pace; each takes a millisecond or two */
 };
 
 void prune_close(struct prune *p)
@@ -54,8 +54,10 @@ static void log_list(struct prune *p)
     assert(p->forked == p->writes->applier->split.forked && !p->writes->applier->mirror.is_on);
     if (p->writes->applier->state->applied < p->logged)
         return;
-    if (g->turn->now < p->logged_ms + GAP_MS) {
-        turn_due(g->turn, p->logged_ms + GAP_MS);
+    unsigned pace = board_pace_of(g->turn->board, g->shard);
+    msec_t due_ms = p->logged_ms + GAP_MS + yield_rest_us(pace, (usec_t)GAP_MS * 1000) / 1000;
+    if (g->turn->now < due_ms) {
+        turn_due(g->turn, due_ms);
         return;
     }
     if (!writes_propose(p->writes, &c, 1)) {

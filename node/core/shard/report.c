@@ -154,6 +154,9 @@ static void describe_work(struct report *r)
     r->status.memtable_limit = t->limits.memtable;
     r->status.dirty_ms = r->applier->dirty_since ? t->now - r->applier->dirty_since : 0;
     r->status.checkpoint_fails = r->checkpoint->phase == CHECKPOINT_FAILED;
+    r->status.pace = board_pace_of(t->board, r->group->shard);
+    r->status.behind_ms = yield_behind_ms(&r->parent->background->chase, t->now);
+    r->status.holds_copy = background_is_holding(r->parent->background);
     r->status.scrubbed = r->scrub->scrubbed;
     r->status.is_scrub_late = scrub_is_late(r->scrub);
     for (const struct mail *m = r->group->held.first; m; m = m->next)

@@ -238,6 +238,8 @@ void scrub_step(struct scrub *k, bool is_interrupted)
         scrub_abandon(k);
         return;
     }
+    if (scrub_is_urgent(k))
+        fold_hurry(k->fold);
     pad_log(k, k->applier->state->applied);
     if (t->now >= k->again_ms)
         advance(k);
@@ -247,6 +249,12 @@ void scrub_step(struct scrub *k, bool is_interrupted)
 msec_t scrub_age_ms(const struct scrub *k)
 {
     return waits_since(k) ? k->group->turn->now - waits_since(k) : 0;
+}
+
+bool scrub_is_urgent(const struct scrub *k)
+{
+    const struct turn *t = k->group->turn;
+    return waits_since(k) && pace_is_urgent(&t->board->pace, waits_since(k), t->now);
 }
 
 bool scrub_is_late(const struct scrub *k)

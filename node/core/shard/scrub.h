@@ -58,5 +58,7 @@ void scrub_abandon(struct scrub *k);
 /* Age of the oldest erasure that is not scrubbed; 0: none. */
 msec_t scrub_age_ms(const struct scrub *k);
 bool scrub_is_late(const struct scrub *k);
+/* True: an erasure has waited for half of its deadline. */
+bool scrub_is_urgent(const struct scrub *k);
 
 #endif

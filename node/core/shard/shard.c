@@ -2,6 +2,7 @@
 
 #include "ahead.h"
 #include "archives.h"
+#include "background.h"
 #include "check.h"
 #include "child.h"
 #include "duties.h"
@@ -49,6 +50,7 @@ struct shard {
     struct child child;
     struct prune prune;
     struct scrub scrub;
+    struct background background;
     struct report report;
     struct check check;
     bool keeps_files;     /* DROPPING: only the replica in memory goes */
@@ -81,10 +83,11 @@ static void init(struct shard *s, struct turn *t, shard_id id)
         .checkpoint = {.applier = a},
         .fold = {.checkpoint = c},
         .install = {.group = g},
-        .parent = {.writes = w, .checkpoint = c},
+        .parent = {.writes = w, .checkpoint = c, .background = &s->background},
         .child = {.writes = w, .install = &s->install},
         .prune = {.writes = w, .checkpoint = c},
         .scrub = {.group = g, .applier = a, .checkpoint = c, .fold = &s->fold, .writes = w},
+        .background = {.applier = a, .scrub = &s->scrub},
         .report = {.group = g,
                    .applier = a,
                    .writes = w,
@@ -464,6 +467,10 @@ static void answer_read(struct shard *s, struct mail *request)
     if (state_error(s->applier.state, &err) != ERR_OK)
         turn_fatal(t, s->id, "store_failed", &err, err.code == ERR_CORRUPT);
     metric_bump(&group_board(&s->group)->metrics.reads, b->n_commands);
+    if (b->n_commands > 0 &&
+        b->first->commands[0].type == COMMAND_GET) /* an idle cluster has other reads too */
+        yield_count(&t->waits, &s->reads.usual, (t->now - request->received_ms) * 1000,
+                    b->n_commands, t->now);
     turn_answer_batch(t, b, request->age_ms);
     mail_free(request);
 }
@@ -541,6 +548,8 @@ static void take_request(struct shard *s, struct mail *m)
         writes_add(&s->writes, m);
     else if (m->envelope.type == MESSAGE_SHARD_WATCH)
         take_watch(s, m);
+    else if (m->envelope.type == MESSAGE_FETCH && background_holds_fetch(&s->background, m))
+        turn_refuse(s->turn, m, ERR_BUSY, "a further copy waits until the load falls");
     else if (m->envelope.type == MESSAGE_FETCH)
         turn_forward(s->turn, MAIL_SERVE_COPY, m);
     else if (m->envelope.type == MESSAGE_PULL)
@@ -737,6 +746,7 @@ msec_t shard_step(struct shard *s)
         return TURN_NEVER;
     t->due = TURN_NEVER;
     follow_map(s);
+    background_step(&s->background);
     if (s->phase == SHARD_RUNNING && !t->stopping_ms && install_is_orphaned(&s->install))
         give_up_install(s);
     if (s->phase == SHARD_RUNNING && !t->stopping_ms && s->is_unfounded &&

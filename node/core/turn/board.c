@@ -29,6 +29,7 @@ void board_init(struct board *b)
     b->n_groups = b->slots->n_shards;
     b->queues = queues_open(b->queue_bytes);
     b->time_ahead = TIME_UNKNOWN;
+    b->yield_pace = b->yield.pace = YIELD_FULL;
     b->pace.deadline_ms = (msec_t)b->config->scrub_seconds * 1000;
 }
 
@@ -114,6 +115,15 @@ folder_id board_founder_of(struct board *b, node_id node)
     return folder;
 }
 
+msec_t board_heard_ms(struct board *b, node_id node)
+{
+    lock(b);
+    const struct member *m = members_find(&b->members, node);
+    msec_t heard_ms = m ? m->heard_ms : 0;
+    unlock(b);
+    return heard_ms;
+}
+
 void board_put_split_end(struct board *b, struct split_end end)
 {
     if (end.id <= b->ended_split)
@@ -170,6 +180,14 @@ bool board_read_report(struct board *b, shard_id shard, msec_t now, struct shard
     out->status.members = out->member_list;
     out->status.damage = binary_of_bytes(bytes_of_str(out->damage));
     return reported_ms != 0;
+}
+
+void board_hear_waits(struct board *b, struct yield_count waits, msec_t now)
+{
+    lock(b);
+    yield_hear(&b->yield, waits, now);
+    b->yield_pace = b->yield.pace;
+    unlock(b);
 }
 
 bool board_take_scrub_turn(struct board *b, msec_t since, msec_t now)

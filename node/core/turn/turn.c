@@ -53,6 +53,8 @@ void turn_start(struct turn *t, usec_t now_us, struct effects *out)
 msec_t turn_end(struct turn *t)
 {
     if (t->is_tick) {
+        board_hear_waits(t->board, t->waits, t->now);
+        t->waits = (struct yield_count){0};
         bundles_release(&t->bundles);
         arena_reset(&t->scratch);
         arena_shrink(&t->scratch, SCRATCH_KEPT);

@@ -202,6 +202,7 @@ static void write_chunk(struct receiving *r, const struct fetch_effect *e)
         trickle_start_all(r->file); /* else all of it would reach the disk at once */
         metric_add(&r->folder.process->metrics.fetched_bytes, e->data.len);
         r->sampled += e->data.len;
+        transfer_jobs_rest(r->jobs, r->folder.shard, e->data.len);
     }
     struct fetch_effects more;
     fetch_written(r->fetch, clock_mono_ms(), e->offset, sys == 0, &more);

@@ -1,7 +1,9 @@
 #include "transfer_job.h"
 
 #include "files/damage.h"
+#include "threads/yielding.h"
 
+#include <base/duty.h>
 #include <base/file.h>
 #include <base/trickle.h>
 
@@ -17,6 +19,8 @@
 #include <unistd.h>
 
 enum { SPARE_BYTES = 16 << 20, CHECKPOINT_WAIT_MS = 5000, LOOK_MS = 20 };
+/* Most of a chunk's work is that of other threads and of the disk, so it is taken from its size. */
+enum { CHUNK_BYTES_A_US = 100, PRESSING_MS = 1000 };
 
 /* A copy must not take the space that the log needs. */
 static enum error_code check_space(const struct transfer_job *j, uint64_t state_bytes,
@@ -46,6 +50,7 @@ static enum error_code sum_chunks(struct transfer_copy *c, int fd, uint64_t *sum
         if (got != (ssize_t)len)
             return error_set_sys(err, ERR_IO, got < 0 ? errno : EIO, "cannot read a copy");
         sums[i] = transfer_sum_chunk(c->id, at, bytes_of(chunk, len));
+        duty_step();
     }
     c->sum = transfer_sum_whole(c, sums);
     return ERR_OK;
@@ -149,6 +154,8 @@ static void *run(void *job)
     struct transfer_job *j = job;
     struct state_slot *slot = &j->jobs->process->states[j->shard];
     msec_t began = clock_mono_ms();
+    if (j->kind != TRANSFER_JOB_FREE)
+        yielding_begin(j->jobs->process->board, j->shard);
     if (j->kind == TRANSFER_JOB_COPY) {
         (void)atomic_fetch_add(&slot->n_copying, 1);
         j->error.code = make_copy(j, slot, &j->error);
@@ -161,6 +168,20 @@ static void *run(void *job)
     j->took_ms = clock_mono_ms() - began;
     (void)outbox_put(j->jobs->to_done, j); /* the inbox outlives all jobs */
     return NULL;
+}
+
+/* All copies share the thread, so it does not rest while one of them must not wait. */
+void transfer_jobs_rest(struct transfer_jobs *jobs, shard_id shard, size_t bytes)
+{
+    const struct board *b = jobs->process->board;
+    msec_t now = clock_mono_ms();
+    if (!b->shards[shard].yields)
+        jobs->pressing_ms = now + PRESSING_MS;
+    if (now < jobs->pressing_ms)
+        return;
+    yielding_begin(b, shard);
+    duty_rest((usec_t)(bytes / CHUNK_BYTES_A_US));
+    yielding_end();
 }
 
 bool transfer_job_start(struct transfer_jobs *jobs, struct transfer_job *j)

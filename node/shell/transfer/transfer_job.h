@@ -15,6 +15,7 @@ struct transfer_jobs {
     struct inbox *done; /* of struct transfer_job */
     struct outbox *to_done;
     size_t n;
+    msec_t pressing_ms; /* monotonic: until then a copy is under way that does not yield */
 };
 
 enum transfer_job_kind {
@@ -38,6 +39,8 @@ struct transfer_job {
     struct error error; /* ERR_OK: success */
 };
 
+/* After a chunk of so many bytes was sent or received for the shard. */
+void transfer_jobs_rest(struct transfer_jobs *jobs, shard_id shard, size_t bytes);
 /* Takes the job. False: no thread could be made, and the caller keeps it. */
 bool transfer_job_start(struct transfer_jobs *jobs, struct transfer_job *j);
 /* Deletes a large file without a stall of the disk. */

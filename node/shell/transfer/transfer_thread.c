@@ -78,6 +78,7 @@ static void send_chunk(struct transfer_thread *t, const struct mail *m,
                                     .sum = transfer_sum_chunk(e->copy.id, e->offset, data),
                                     .data = data};
         send_reply(t, m, &a);
+        transfer_jobs_rest(&t->jobs, e->shard, e->len);
     } else {
         struct serve_effects more;
         log_event(t->process->log, LOG_LEVEL_WARN, "copy_unreadable",

@@ -2,6 +2,8 @@
 
 #include "disk.h"
 
+#include <base/duty.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -157,6 +159,7 @@ static enum error_code enter(struct walk *w, struct level *l, uint64_t number, b
 {
     if (!mark_pages(w, number, 1))
         return damaged(w, number, "is used twice, or lies outside the file");
+    duty_step();
     if (w->file->go_on && w->n_taken % GO_ON_PAGES == 0 && !w->file->go_on(w->file->ctx))
         return error_set(w->err, ERR_CANCELLED, "%s: the check was cancelled", w->file->path);
     enum error_code rc =

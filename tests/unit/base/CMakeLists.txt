@@ -11,5 +11,6 @@ oneid_test(NAME test_http SOURCES test_http.c USES oneid_metrics THREADS)
 oneid_test(NAME test_restart SOURCES test_restart.c USES oneid_base Threads::Threads)
 oneid_test(NAME test_iso_time SOURCES test_iso_time.c USES oneid_base)
 
+oneid_test(NAME test_duty SOURCES test_duty.c USES oneid_base)
 oneid_test(NAME test_trickle SOURCES test_trickle.c USES oneid_store)
 target_link_options(test_trickle PRIVATE LINKER:--wrap=sync_file_range)

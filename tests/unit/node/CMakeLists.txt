@@ -120,6 +120,7 @@ endforeach()
 
 oneid_test(NAME test_batch SOURCES test_batch.c USES oneid_state)
 oneid_test(NAME test_cold SOURCES test_cold.c USES oneid_node_core)
+oneid_test(NAME test_yield SOURCES test_yield.c USES oneid_node_core)
 oneid_test(NAME test_pace SOURCES test_pace.c USES oneid_node_core)
 foreach(name roster lead prune_owed)
     oneid_test(NAME test_${name} SOURCES test_${name}.c USES oneid_node_core)

@@ -116,6 +116,7 @@ static void do_job(struct rig_node *n, struct mail *m)
         return;
     m->code = n->results[m->kind];
     m->flag = true;
+    m->work_us = n->work_us;
     if (m->kind == MAIL_OPEN && m->code == ERR_OK)
         open_replica(n, m);
     else if (m->kind == MAIL_APPLY)
@@ -225,6 +226,18 @@ void rig_release(node_id node)
 {
     memset(rig.nodes[node].holds, 0, sizeof rig.nodes[node].holds);
     perform(node, &rig.nodes[node].held);
+    rig_run(0);
+}
+
+void rig_pass(node_id node, enum mail_kind kind)
+{
+    struct rig_node *n = &rig.nodes[node];
+    struct mails held = {0};
+    bool was_held = n->holds[kind];
+    mails_append(&held, &n->held);
+    n->holds[kind] = false;
+    perform(node, &held);
+    n->holds[kind] = was_held;
     rig_run(0);
 }
 

@@ -22,6 +22,7 @@ struct rig_node {
     bool is_stalled[RIG_LOOPS_MAX];      /* the loop takes no turns */
     bool holds[MAIL_FATAL];              /* jobs of these kinds wait in `held` */
     enum error_code results[MAIL_FATAL]; /* of checkpoints and scrub jobs */
+    usec_t work_us;                      /* that each job reports */
     struct mails held;
     struct buf log;        /* of shard 0 and its child: each entry as u64 index and a text */
     struct state *fetched; /* the last FETCH of a parent names it */
@@ -57,6 +58,8 @@ void rig_run(msec_t ms);
 void rig_reset_counts(void);
 /* Does the node's held jobs, and holds no more. */
 void rig_release(node_id node);
+/* Does its held jobs of one kind, and goes on holding. */
+void rig_pass(node_id node, enum mail_kind kind);
 
 /* The next rig_run delivers it. */
 void rig_send(node_id node, shard_id shard, uint16_t flags, struct command c);

@@ -235,6 +235,148 @@ static void test_a_child_with_a_damaged_state_reports_foreign_bytes(void **state
     assert_true(s.is_fetching && s.has_foreign_bytes);
 }
 
+/* --- yielding to requests --- */
+
+static unsigned pace_of(node_id node)
+{
+    return node_board(rig.nodes[node].core)->yield_pace;
+}
+
+static void drop_answers(void)
+{
+    while (rig_answer().code != ERR_NOT_FOUND)
+        ;
+}
+
+/* Each write waits 20 ms for the disks, after a first one that does not wait. */
+static void overload(msec_t ms)
+{
+    rig_write(1, 0);
+    rig_run(100);
+    for (msec_t end = rig.now + ms; rig.now < end; drop_answers()) {
+        for (node_id n = 1; n <= RIG_NODES; n++)
+            rig.nodes[n].holds[MAIL_WRITE] = true;
+        rig_write(1, 0);
+        rig_run(20);
+        for (node_id n = 1; n <= RIG_NODES; n++) {
+            rig.nodes[n].holds[MAIL_WRITE] = false;
+            rig_pass(n, MAIL_WRITE);
+        }
+    }
+}
+
+static void open_overloaded(uint64_t memtable, uint64_t log_join)
+{
+    rig_open_with_limits(1, 3,
+                         (struct node_limits){.memtable = memtable,
+                                              .log_keep = 1,
+                                              .log_rest = 1,
+                                              .log_join = log_join,
+                                              .entry_cache = 1 << 20,
+                                              .turn = 200});
+    overload(2000);
+    assert_int_equal(pace_of(1), YIELD_FLOOR);
+    assert_int_equal(pace_of(CHILD_NODE), YIELD_FLOOR);
+    assert_int_equal(rig_status(1, 0).pace, YIELD_FULL); /* it has no task */
+    begin_split();
+}
+
+static void test_a_mirror_that_cannot_catch_up_says_so_and_goes_on_later(void **state)
+{
+    (void)state;
+    struct rig_node *child = &rig.nodes[CHILD_NODE];
+    open_overloaded(1 << 20, 1 << 20);
+    child->work_us = 50000;
+    child->holds[MAIL_APPLY] = true;
+    overload(4000);
+    rig_release(CHILD_NODE);
+    uint64_t attempt = read_map()->splits.id;
+    overload(70000);
+    assert_true(rig_status(CHILD_NODE, 1).behind_ms > 30000);
+    assert_int_equal(rig_status(CHILD_NODE, 1).pace, YIELD_FLOOR);
+    assert_int_equal(split_of(1, 0)->id, 0);
+    rig_run(10000);
+    expect_done();
+    assert_int_equal(map.shards[1].origin.split, attempt);
+    assert_int_equal(rig_status(CHILD_NODE, 1).behind_ms, 0);
+    assert_int_equal(pace_of(1), YIELD_FULL);
+}
+
+/* The child's loop stands still until the parent has trimmed the entries that it needs. */
+static void outrun_child(void)
+{
+    struct rig_node *child = &rig.nodes[CHILD_NODE];
+    child->holds[MAIL_APPLY] = true;
+    overload(2000);
+    child->is_stalled[1] = true;
+    overload(4000);
+    release_child();
+    rig_release(CHILD_NODE);
+}
+
+static void test_a_second_copy_waits_until_the_load_falls(void **state)
+{
+    (void)state;
+    open_overloaded(500, 1000);
+    outrun_child();
+    overload(8000);
+    assert_true(rig_status(1, 0).holds_copy);
+    assert_int_equal(read_map()->splits.n_failed, 0);
+    rig_run(10000);
+    expect_done();
+    assert_false(rig_status(1, 0).holds_copy);
+}
+
+static void test_a_second_copy_does_not_wait_for_ever(void **state)
+{
+    (void)state;
+    open_overloaded(500, 1000);
+    uint64_t epoch = read_map()->epoch;
+    outrun_child();
+    overload(20000);
+    assert_true(read_map()->epoch > epoch + 2);
+    assert_true(map.splits.n_failed == 1 || map.n_shards == 2);
+}
+
+static void test_nothing_yields_while_the_shard_lacks_a_replica(void **state)
+{
+    (void)state;
+    open_overloaded(1 << 20, 1 << 20);
+    rig.nodes[CHILD_NODE].holds[MAIL_FETCH] = true;
+    overload(2000);
+    assert_int_equal(rig_status(1, 0).pace, YIELD_FLOOR);
+    assert_int_equal(rig_status(CHILD_NODE, 0).pace, YIELD_FLOOR);
+    rig.nodes[3].is_cut_off = true;
+    overload(6000);
+    assert_int_equal(pace_of(1), YIELD_FLOOR);
+    assert_int_equal(rig_status(1, 0).pace, YIELD_FULL);
+    assert_int_equal(rig_status(CHILD_NODE, 0).pace, YIELD_FULL);
+}
+
+static void test_a_slow_child_does_not_force_a_pause(void **state)
+{
+    (void)state;
+    rig_open(1, 3, 2);
+    begin_split();
+    stall_child_at_ready();
+    write_entries(1);
+    rig_run(200);
+    release_child();
+    rig.nodes[CHILD_NODE].holds[MAIL_WRITE] = true;
+    for (int i = 0; i < 500; i++) {
+        rig_write(1, 0);
+        rig_run(100);
+        rig_write(1, 0);
+        rig_run(0);
+        rig_pass(CHILD_NODE, MAIL_WRITE);
+        drop_answers();
+    }
+    assert_int_equal(split_of(1, 0)->step, ONEID__V1__SPLIT_STEP_KIND__SPLIT_READY);
+    rig_release(CHILD_NODE);
+    rig_run(10000);
+    expect_done();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -248,6 +390,12 @@ int main(void)
         cmocka_unit_test_teardown(test_a_cancel_before_the_fork_removes_the_child, rig_close),
         cmocka_unit_test_teardown(test_a_child_with_a_damaged_state_reports_foreign_bytes,
                                   rig_close),
+        cmocka_unit_test_teardown(test_a_mirror_that_cannot_catch_up_says_so_and_goes_on_later,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_a_second_copy_waits_until_the_load_falls, rig_close),
+        cmocka_unit_test_teardown(test_a_second_copy_does_not_wait_for_ever, rig_close),
+        cmocka_unit_test_teardown(test_nothing_yields_while_the_shard_lacks_a_replica, rig_close),
+        cmocka_unit_test_teardown(test_a_slow_child_does_not_force_a_pause, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

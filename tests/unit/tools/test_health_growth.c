@@ -275,6 +275,36 @@ static void warns(const struct world *w, enum warning_kind kind, const char *of,
     assert_string_equal(f.advised[kind], advice);
 }
 
+static void test_a_task_that_cannot_catch_up_is_a_warning(void **state)
+{
+    struct growth *g = *state;
+    struct world *w = g->w;
+    double share = 0;
+    begin_split(g);
+    open_child(g, 2, ONEID_VOTER);
+    g->children[1].pace = 20;
+    assert_non_null(
+        strstr(advances(g, &share, "splitting shard 1 into 1 and 3: waiting for node 3"),
+               ", slowed to 20 % for requests, "));
+    warns(w, WARNING_TASK_BEHIND, "", "");
+    g->children[1].behind_ms = 42000;
+    assert_null(strstr(advances(g, &share,
+                                "splitting shard 1 into 1 and 3: cannot catch up on node 2, 42 s "
+                                "behind; waits for the load to fall"),
+                       "left"));
+    warns(w, WARNING_TASK_BEHIND, "4 (shard 1)", "");
+    (void)found(w, NULL, 0, FINDING_SPLIT_STUCK);
+
+    g->children[1].behind_ms = 0;
+    g->children[1].mirrored = LAST - 9;
+    w->replicas[PARENT][PARENT].holds_copy = true;
+    (void)advances(g, &share,
+                   "splitting shard 1 into 1 and 3: cannot catch up, and needs another copy; waits "
+                   "for the load to fall");
+    warns(w, WARNING_TASK_BEHIND, "4 (shard 1)", "");
+    (void)found(w, &w->cluster_status, 0, FINDING_SPLIT_STUCK);
+}
+
 static void test_large_shards_are_named_with_the_bound(void **state)
 {
     struct growth *g = *state;
@@ -325,6 +355,7 @@ int main(void)
         T(test_a_split_advances_without_a_finding),
         T(test_a_split_that_fails_or_stands_still),
         T(test_a_planned_split_waits_for_its_node),
+        T(test_a_task_that_cannot_catch_up_is_a_warning),
         T(test_large_shards_are_named_with_the_bound),
         T(test_a_shared_zone_counts_if_another_is_free),
     };

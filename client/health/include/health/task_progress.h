@@ -33,11 +33,14 @@ struct task_progress {
     enum task_step step;              /* NONE: it has ended, or nothing is known */
     uint16_t shard, node;             /* of the step; node 0: none */
     uint16_t child;                   /* the step belongs to a split of `shard`; 0: it does not */
+    unsigned pace;                    /* the lowest of its shards, in per cent */
+    bool is_behind;                   /* it cannot catch up, at `shard` and `node` */
+    int64_t behind_ms;                /* then the lag; 0: the log has outrun the new replica */
     uint32_t attempt;                 /* at that split, from 1 */
 };
 
 struct task_progress_text {
-    char text[160];
+    char text[200];
 };
 
 /* `v` has the map of the task. Without reports, only whole shards count. */

@@ -46,6 +46,7 @@ struct state {
     uint64_t erased_at;    /* the state at this log index includes all machine_erasures */
     struct state_mark marks[STATUS_MARKS];
     bool is_published;         /* by the last state_apply_all */
+    bool is_refill_resting;    /* state_apply_all makes no step of a refill */
     int32_t index_today;       /* the day last given to the index; 0: none */
     uint64_t watch_generation; /* of the watches last given to the index; 0: none */
     pthread_mutex_t catalogue_lock;

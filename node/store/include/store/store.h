@@ -137,6 +137,8 @@ uint64_t store_rows(const struct store *s);
  * meanwhile. Afterwards no file has a byte that the folded runs deleted. */
 
 bool store_wants_fold(const struct store *s);
+/* True: the runs have grown well beyond the size that starts a fold. */
+bool store_is_fold_overdue(const struct store *s);
 /* Closes the file of runs, or goes back to one whose fold has not ended. True: the fold covers all
  * checkpoints so far. No I/O. store_write_frozen must not be running. */
 bool store_fold_begin(struct store *s);

@@ -21,6 +21,8 @@ const t = texts({
   ],
   copied: [(n: string, all: string) => `${n} of ${all}`, (n: string, all: string) => `${n} / ${all}`],
   left: [(time: string) => `about ${time} left`, (time: string) => `约剩 ${time}`],
+  slowed: [(pace: string) => `slowed to ${pace} for requests`, (pace: string) => `为请求让路，降速至 ${pace}`],
+  behind: ['cannot catch up; waits for the load to fall', '追不上写入，等待负载下降'],
   shard: [(n: number) => `Shard ${n}`, (n: number) => `分片 ${n}`],
   split: [
     (n: number, child: number) => `Splitting shard ${n} into ${n} and ${child}`,
@@ -78,14 +80,15 @@ const figuresOf = (p: TaskProgress): string =>
     format.percent(p.percent, 100),
     p.bytes_total > 0 && t.copied(format.bytes(p.bytes_done), format.bytes(p.bytes_total)),
     p.bytes_per_s > 0 && `${format.bytes(p.bytes_per_s)}/s`,
+    p.pace_percent !== undefined && p.pace_percent < 100 && t.slowed(format.percent(p.pace_percent, 100)),
     p.left_ms !== null && t.left(format.duration(Math.max(p.left_ms, 1000))),
   ]);
 
-const stepOf = ({ step, shard = 0, node, child, attempt = 1 }: TaskProgress): string =>
+const stepOf = ({ step, shard = 0, node, child, attempt = 1, is_behind }: TaskProgress): string =>
   joined([
     child ? t.split(shard, child) : t.shard(shard),
     attempt > 1 && t.attempt(attempt),
-    textOf(steps, step),
+    is_behind ? t.behind : textOf(steps, step),
     node && nodeName(node),
   ]);
 

@@ -9,6 +9,7 @@
 #include <core/turn/memory.h>
 #include <core/turn/mail.h>
 #include <core/turn/pace.h>
+#include <core/turn/yield.h>
 #include <metrics/metrics.h>
 
 #include <pthread.h>
@@ -67,6 +68,7 @@ struct shard_metrics {
 struct board_shard {
     _Atomic int phase; /* enum shard_phase */
     _Atomic bool is_leader;
+    _Atomic bool yields;      /* a task works on it, and that work may wait: shard/background.h */
     _Atomic uint64_t settled; /* the newest map_shard.changed that a leader has fulfilled */
     /* For the shard's replies: no entry that a read can see has a later time. It never falls. 0:
      * the shard's rules have no such clock. */
@@ -108,10 +110,14 @@ struct board {
     _Atomic uint32_t rules;           /* that the folder has recorded, durably */
     _Atomic msec_t time_ahead;        /* the cluster's time minus the monotonic clock */
 
+    _Atomic unsigned yield_pace;     /* of `yield` */
+    _Atomic msec_t folds_hurried_ms; /* monotonic: until then no fold yields, as one cannot wait */
+
     pthread_mutex_t lock; /* of the rest */
     struct board_map *map;
     struct members members;
     struct pace pace;
+    struct yield yield;
     struct split_end split_end;
 };
 
@@ -133,6 +139,9 @@ folder_id board_folder_of(struct board *b, node_id node);
 /* The folder with which a node founded the cluster; 0: this node is no founder. */
 folder_id board_founder_of(struct board *b, node_id node);
 
+/* When the node was last heard; monotonic. 0: never. */
+msec_t board_heard_ms(struct board *b, node_id node);
+
 /* The outcome of the latest split that the node knows of. */
 void board_put_split_end(struct board *b, struct split_end end);
 struct split_end board_split_end(struct board *b);
@@ -144,6 +153,14 @@ msec_t board_time_ms(struct board *b, msec_t now);
 void board_put_report(struct board *b, shard_id shard, msec_t now, const struct shard_report *r);
 /* False: the shard is not here, or has not reported yet. */
 bool board_read_report(struct board *b, shard_id shard, msec_t now, struct shard_report *out);
+
+/* yield_hear, under the lock. */
+void board_hear_waits(struct board *b, struct yield_count waits, msec_t now);
+/* The pace of a task's work on the shard. */
+static inline unsigned board_pace_of(const struct board *b, shard_id shard)
+{
+    return b->shards[shard].yields ? b->yield_pace : YIELD_FULL;
+}
 
 /* The functions of pace.h, under the lock. */
 bool board_take_scrub_turn(struct board *b, msec_t since, msec_t now);

@@ -115,10 +115,12 @@ struct mail {
     node_id node;
     uint16_t age_ms; /* of the state that a query sees; 0: the leader's */
     bool flag;
+    bool yields; /* APPLY, FOLD: it is background work (yield.h) */
     enum error_code code;
     uint32_t rate_kb; /* KiB a second, for all of the node's fetches that have a rate; 0: any */
     uint64_t number;
     size_t n;
+    usec_t work_us;     /* → the CPU time of an APPLY that yields */
     msec_t received_ms; /* monotonic */
     struct peer peer;
     struct buf bytes, place;

@@ -35,10 +35,11 @@ struct turn {
     usec_t now_us;
     bool is_tick;
     msec_t next_tick;
-    msec_t due;         /* the next step of the shard that is being stepped */
-    msec_t stopping_ms; /* when STOP came; 0: not yet */
-    msec_t hurry_until; /* nothing is deferred until then */
-    size_t apply_left;  /* of limits.turn */
+    msec_t due;               /* the next step of the shard that is being stepped */
+    msec_t stopping_ms;       /* when STOP came; 0: not yet */
+    msec_t hurry_until;       /* nothing is deferred until then */
+    size_t apply_left;        /* of limits.turn */
+    struct yield_count waits; /* of requests, since the last tick */
 
     const struct cluster_map *map; /* NULL: the node has none yet, and no shards */
     uint64_t epoch;                /* of it */
