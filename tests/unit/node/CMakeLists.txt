@@ -135,7 +135,7 @@ target_link_options(test_node_memory PRIVATE -Wl,--wrap=store_active_bytes)
 target_link_options(test_node_pull PRIVATE -Wl,--wrap=machine_erasures)
 target_link_options(test_node_rules PRIVATE -Wl,--wrap=index_allow_row_files)
 target_link_options(test_node_scrub PRIVATE -Wl,--wrap=machine_erasures -Wl,--wrap=store_wants_fold
-    -Wl,--wrap=index_has_stale_files)
+    -Wl,--wrap=index_has_stale_files -Wl,--wrap=store_is_fold_overdue -Wl,--wrap=state_is_refilling)
 target_link_options(test_node PRIVATE -Wl,--wrap=index_publish -Wl,--wrap=store_active_bytes)
 target_include_directories(test_node PRIVATE ${PROJECT_SOURCE_DIR}/node/raft)
 target_link_libraries(test_node PRIVATE PkgConfig::RAFT)

@@ -236,7 +236,9 @@ void rig_pass(node_id node, enum mail_kind kind)
     bool was_held = n->holds[kind];
     mails_append(&held, &n->held);
     n->holds[kind] = false;
+    struct rig_counts counts = n->counts; /* these jobs were counted when they were made */
     perform(node, &held);
+    n->counts = counts;
     n->holds[kind] = was_held;
     rig_run(0);
 }

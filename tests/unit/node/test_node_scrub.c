@@ -3,12 +3,26 @@
 
 static struct rig_node *const node = &rig.nodes[1];
 static const struct machine *erased;
-static bool wants_fold;
+static bool wants_fold, is_fold_overdue;
+static const struct state *refilling;
 static unsigned stale_saves; /* so many more leave stale row files */
 
 uint64_t __wrap_machine_erasures(const struct machine *m);
 bool __wrap_store_wants_fold(const struct store *s);
 bool __wrap_index_has_stale_files(const struct index *ix);
+bool __wrap_store_is_fold_overdue(const struct store *s);
+bool __wrap_state_is_refilling(const struct state *s);
+
+bool __wrap_store_is_fold_overdue(const struct store *s)
+{
+    (void)s;
+    return is_fold_overdue;
+}
+
+bool __wrap_state_is_refilling(const struct state *s)
+{
+    return s == refilling;
+}
 
 bool __wrap_index_has_stale_files(const struct index *ix)
 {
@@ -30,7 +44,8 @@ bool __wrap_store_wants_fold(const struct store *s)
 static void open_node(void)
 {
     erased = NULL;
-    wants_fold = false;
+    refilling = NULL;
+    wants_fold = is_fold_overdue = false;
     rig_open(6, 1, 1);
 }
 
@@ -130,6 +145,60 @@ static void test_a_fold_begins_while_checkpoints_fail(void **state)
     assert_int_equal(node->counts.made[MAIL_FOLD], 2);
 }
 
+/* Whether the next step of the fold yields. It comes back unfinished. */
+static bool next_step_yields(void)
+{
+    struct mail *step = mails_pop(&node->held);
+    assert_int_equal(step->kind, MAIL_FOLD);
+    mails_push(&node->events[0], step);
+    rig_run(0);
+    return node->held.first->yields;
+}
+
+static void test_a_scrub_yields_until_it_is_urgent_or_a_fold_is_overdue(void **state)
+{
+    (void)state;
+    open_node();
+    erased = node->states[3]->machine;
+    node->states[3]->erased_at = node->states[3]->applied;
+    node->holds[MAIL_FOLD] = true;
+    rig_run(5000);
+    assert_true(next_step_yields());
+    is_fold_overdue = true;
+    assert_false(next_step_yields());
+    is_fold_overdue = false;
+    rig_run(2000);
+    assert_true(next_step_yields());
+    rig.now += (msec_t)rig.config->scrub_seconds * 1000 / 2;
+    assert_false(next_step_yields());
+}
+
+/* Its steps in a second, of which each takes a millisecond. */
+static unsigned count_refill_steps(bool are_requests_late)
+{
+    rig_reset_counts();
+    for (int ms = 0; ms < 1000; ms++) {
+        board_hear_waits(node_board(node->core), (struct yield_count){1, are_requests_late},
+                         rig.now);
+        rig_run(1);
+        rig_pass(1, MAIL_APPLY);
+    }
+    return node->counts.made[MAIL_APPLY];
+}
+
+static void test_a_refill_rests_while_requests_are_late(void **state)
+{
+    (void)state;
+    open_node();
+    refilling = node->states[3];
+    node->work_us = 1000;
+    node->holds[MAIL_APPLY] = true;
+    rig_run(3000);
+    assert_int_equal(count_refill_steps(false), 1000);
+    (void)count_refill_steps(true);
+    assert_in_range(count_refill_steps(true), 90, 120);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -142,6 +211,9 @@ int main(void)
         cmocka_unit_test_teardown(test_failed_folds_pause_and_leave_the_turn_to_all_shards,
                                   rig_close),
         cmocka_unit_test_teardown(test_a_fold_begins_while_checkpoints_fail, rig_close),
+        cmocka_unit_test_teardown(test_a_scrub_yields_until_it_is_urgent_or_a_fold_is_overdue,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_a_refill_rests_while_requests_are_late, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
