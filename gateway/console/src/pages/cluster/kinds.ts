@@ -56,6 +56,7 @@ export const kinds = texts({
   backup_stale: ['The backup is overdue', '备份滞后'],
   backup_began_anew: ['A new archive has replaced the earlier backups', '备份位置出现新归档，此前的备份不在其中'],
   backup_deletion_fails: ['Old backups are not being deleted', '过期备份未能删除'],
+  task_behind: ['A task cannot catch up with the writes', '任务追不上写入'],
   shard_large: ['A shard is large enough to split', '分片过大，建议拆分'],
   zone_shared: ['Replicas share a zone', '多个副本位于同一可用区'],
   keys_differ: ['Lists of allowed keys differ', '各机器的密钥许可名单不一致'],
