@@ -58,7 +58,7 @@ usec_t yield_rest_us(unsigned pace, usec_t work_us)
 
 static bool is_stale(const struct yield_chase *c, msec_t now)
 {
-    return now - c->looked_ms > 2 * YIELD_CHASE_MS;
+    return now - c->looked_ms > (msec_t)2 * YIELD_CHASE_MS;
 }
 
 void yield_chase(struct yield_chase *c, msec_t lag_ms, msec_t now)
