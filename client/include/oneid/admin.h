@@ -175,9 +175,9 @@ struct oneid_replica {
     bool backup_deletion_fails;   /* an archive's old backups are not being deleted */
     uint64_t rollbacks;  /* times since its node started that its disk proved to be older */
     bool withholds_vote; /* ... and it has not caught up since */
-    int64_t behind_ms;            /* a new replica whose lag does not shrink: that lag; else 0 */
-    uint32_t pace;                /* of a task's work on it, in per cent; 0 from an older node */
-    bool holds_copy;              /* at the leader: a further copy waits until the load falls */
+    int64_t behind_ms;   /* a new replica whose lag does not shrink: that lag; else 0 */
+    uint32_t pace;       /* of a task's work on it, in per cent; 0 from an older node */
+    bool holds_copy;     /* at the leader: a further copy waits until the load falls */
 };
 
 /* A copy of a state that is on its way to a replica. */
