@@ -1,5 +1,6 @@
 #include "plan.h"
 
+#include <cluster/listen.h>
 #include <cluster/rules.h>
 
 #include <stdlib.h>
@@ -80,6 +81,9 @@ int plan_make(struct task_plan *t, struct session *s)
     if (joiner && !survey_add_node(v, joiner)) {
         rc = error_set(&err, ERR_CONFLICT, "the cluster has %d nodes, which is the most",
                        CLUSTER_NODES_MAX);
+    } else if (listen_is_ipv6(bytes_of_str(t->endpoint)) && survey_rules(v) < RULES_OPERATIONS) {
+        /* A node of release 0.3 would call the endpoint malformed. */
+        rc = rules_require(survey_rules(v), RULES_OPERATIONS, "a node with an IPv6 address", &err);
     } else if (plan_has_steps(t)) {
         if (is_busy(v))
             survey_measure(v, s);
