@@ -111,6 +111,9 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
                                   .checkpoint_fails = r->checkpoint_fails,
                                   .merging = r->merging,
                                   .stuck = r->stuck,
+                                  .still_ms = r->still_ms,
+                                  .applied_before = r->applied_before,
+                                  .is_checking = r->is_checking,
                                   .marks = marks_of(b, r),
                                   .n_marks = r->n_marks,
                                   .erasures = r->erasures,
@@ -166,6 +169,7 @@ static void fill_node(struct builder *b, const Oneid__V1__StatusNode *n, struct 
     to->schema_digest = n->schema_digest;
     to->disk_full = n->disk_full;
     to->disk_hang_ms = n->disk_hang_ms;
+    to->check_steps = n->check_steps;
     to->is_stopping = n->is_stopping;
     to->has_remains = n->has_remains;
     to->disk_free = n->disk_free;
@@ -267,6 +271,9 @@ static const struct oneid_router *router_of(struct builder *b,
                               .catalogue = status->catalogue,
                               .refused = status->refused,
                               .in_flight = status->in_flight,
+                              .check_steps = status->check_steps,
+                              .is_comparing = status->is_comparing,
+                              .audit_errno = (int)(status->audit_errno & INT16_MAX),
                               .ignored = status_ignored_rows(b, status->ignored, status->n_ignored),
                               .n_ignored = status->n_ignored,
                               .ignored_others = status->ignored_others,

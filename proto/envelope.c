@@ -54,6 +54,12 @@ void envelope_finish(struct buf *out, size_t offset, const struct envelope *e)
     fill_header(out->data + offset, e, out->len - offset - ENVELOPE_SIZE);
 }
 
+void envelope_set_flags(struct buf *message, uint16_t flags)
+{
+    assert(message->len >= ENVELOPE_SIZE);
+    put_le(message->data + AT_FLAGS, flags, 2);
+}
+
 /* An answer may have the flags of a later release; a question may not. */
 static unsigned flags_of_type(enum message_type type)
 {

@@ -1,11 +1,14 @@
 /* A gateway is healthy while a router answers it. One missing shard must not take all gateways out
- * of a load balancer, so it asks for the router's own copy of the map. */
+ * of a load balancer, so it asks for the router's own copy of the map. Nor must a full disk, with
+ * which reads go on: that is a warning. */
 #include "health.h"
 
 #include <base/alloc.h>
+#include <base/emit.h>
 #include <metrics/metrics.h>
 #include <oneid/admin.h>
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { GOOD_EVERY_MS = 1000, BAD_EVERY_MS = 100, DEADLINE_MS = 5000 };
@@ -15,8 +18,16 @@ struct health {
     struct loop_timer timer;
     atomic_bool is_good;
     bool is_known, is_stopped;
-    bool pings; /* a restricted key may not read the map */
+    char warning[400]; /* the router's notes on full disks; empty: none */
+    bool pings;        /* a restricted key may not read the map */
 };
+
+static void keep_notes(struct health *h, const struct oneid_result *r)
+{
+    const char *first = oneid_result_note(r, 0), *second = first ? oneid_result_note(r, 1) : NULL;
+    (void)snprintf(h->warning, sizeof h->warning, "%s%s%s", first ? first : "", second ? "; " : "",
+                   second ? second : "");
+}
 
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
@@ -24,6 +35,7 @@ static void on_answer(void *ctx, const struct oneid_result *r)
     bool is_good = oneid_result_code(r) == ONEID_OK;
     if (h->is_stopped)
         return;
+    keep_notes(h, r);
     if (oneid_result_code(r) == ONEID_ERR_DENIED && !h->pings) {
         h->pings = true;
     } else if (!h->is_known || is_good != h->is_good) {
@@ -57,11 +69,21 @@ bool health_is_good(const void *state)
 
 void health_get(struct exchange *x)
 {
-    if (!health_is_good(exchange_module(x, &HEALTH_MODULE))) {
+    const struct health *h = exchange_module(x, &HEALTH_MODULE);
+    struct buf json = {0};
+    struct emit e;
+    if (!health_is_good(h)) {
         exchange_fail(x, 503, "unavailable", "no router answers; see the gateway's log");
         return;
     }
-    exchange_write(x, bytes_of_str("{\"status\":\"ok\"}\n"));
+    emit_init_buf(&e, &json);
+    emit_object(&e, NULL);
+    emit_string(&e, "status", "ok");
+    if (h->warning[0])
+        emit_string(&e, "warning", h->warning);
+    emit_end(&e);
+    exchange_write(x, buf_bytes(&json));
+    buf_free(&json);
     exchange_send(x, 200, EXCHANGE_JSON);
 }
 

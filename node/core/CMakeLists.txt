@@ -9,6 +9,7 @@ oneid_layer(node_core
             include/core/turn/memory.h include/core/turn/queues.h include/core/turn/turn.h include/core/turn/yield.h
     SOURCES front.c loop.c node.c peers.c
             membership/clocks.c membership/hello.c membership/members.c membership/meta.c
+            shard/advance.c
             shard/ahead.c shard/applier.c shard/background.c shard/check.c shard/check_peers.c shard/checkpoint.c shard/duties.c
             shard/fold.c shard/group.c shard/install.c shard/lead.c shard/reads.c shard/report.c shard/roster.c
             shard/archives.c shard/child.c shard/parent.c shard/prune.c shard/relay.c shard/pulls.c shard/scrub.c shard/shard.c shard/writes.c

@@ -34,7 +34,10 @@ static bool is_foreign(const struct front *f, uint64_t epoch)
 static void send_map(struct turn *t, const struct peer *to, uint64_t request_id)
 {
     struct buf message = {0};
-    struct envelope e = {.type = MESSAGE_MAP_REPLY, .epoch = t->epoch, .request_id = request_id};
+    struct envelope e = {.type = MESSAGE_MAP_REPLY,
+                         .flags = board_lacks_room(t->board, t->now) ? ENVELOPE_DISK_FULL : 0,
+                         .epoch = t->epoch,
+                         .request_id = request_id};
     (void)envelope_begin(&message);
     cluster_map_encode(t->map, &message);
     turn_forward(t, MAIL_ANSWER, mail_answer(to, &e, &message));

@@ -15,6 +15,7 @@ struct walking {
 static bool is_wanted(void *ctx)
 {
     const struct walking *w = ctx;
+    atomic_fetch_add_explicit(&w->process->board->check_steps, 1, memory_order_relaxed);
     return atomic_load(&w->state->walk) == w->walk && !atomic_load(&w->state->is_file_claimed) &&
            !state_slot_is_closing(&w->process->states[w->shard]) &&
            !atomic_load(&w->process->is_stopping);
@@ -59,6 +60,18 @@ static bool walk_view(struct walking *w, struct store *view, struct arena *arena
     return done;
 }
 
+/* The code tells a router why the sums may be missing. */
+static bool tell_outdated(const struct walking *w, struct reply *r, struct arena *arena)
+{
+    char text[120];
+    (void)snprintf(
+        text, sizeof text,
+        "changes after the last checkpoint were not checked: the disk of node %u is full",
+        w->process->node);
+    r->error = ERR_DISK_FULL;
+    return state_add_finding(r, text, arena);
+}
+
 /* False: no answer. The state is there until it returns. */
 static bool walk_shard(struct walking *w, const struct mail *m, struct arena *arena,
                        struct reply *out)
@@ -92,10 +105,7 @@ static bool walk_shard(struct walking *w, const struct mail *m, struct arena *ar
         return done;
     out->cursor = applied;
     out->population = rows;
-    return m->code == ERR_OK || state_add_finding(out,
-                                                  "changes after the last checkpoint were not "
-                                                  "checked: the disk is too full for the next one",
-                                                  arena);
+    return m->code == ERR_OK || tell_outdated(w, out, arena);
 }
 
 static void answer(struct process *p, struct mail *m, struct arena *arena)

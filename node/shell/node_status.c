@@ -95,6 +95,7 @@ static void encode(struct process *p, struct shared_log *log, struct buf *out)
                                   .schema_digest = atomic_load(&p->schema_digest),
                                   .disk_full = atomic_load(&p->board->disk_full),
                                   .disk_hang_ms = atomic_load(&p->board->disk_hang_ms),
+                                  .check_steps = board_check_steps(p->board),
                                   .is_stopping = atomic_load(&p->is_stopping),
                                   .log_bytes = atomic_load(&p->metrics.log_bytes),
                                   .refused = atomic_load(&p->board->refused),

@@ -5,6 +5,8 @@
 #include <cluster/schema_change.h>
 #include <cluster/schema_version.h>
 
+#include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 struct line {
@@ -44,6 +46,27 @@ static bool end_line(const struct turn *t, struct line *l, const char *outcome,
                   outcome, sys);
     buf_free(&l->text);
     return sys == 0;
+}
+
+int audit_trouble(const struct turn *t)
+{
+    return t->o.ports->audit_trouble ? t->o.ports->audit_trouble(t->o.ctx) : 0;
+}
+
+void audit_describe(const struct turn *t, int sys, char *out, size_t size)
+{
+    const char *why = sys == ENOSPC   ? "its disk is full; free space there"
+                      : sys == EDQUOT ? "its disk quota is full; free space there, or raise it"
+                      : sys == EROFS  ? "its file system is read-only; check that disk (dmesg)"
+                                      : "see audit_write_failed in its log";
+    (void)snprintf(out, size, "router %u cannot write its audit log: %s", t->o.id, why);
+}
+
+enum error_code audit_refuse(const struct turn *t, const char *outcome, struct error *err)
+{
+    char why[160];
+    audit_describe(t, audit_trouble(t), why, sizeof why);
+    return error_set(err, ERR_IO, "%s: %s", outcome, why);
 }
 
 static const char *subject_name(enum request_type type)

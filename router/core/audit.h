@@ -30,4 +30,11 @@ bool audit_page(const struct turn *t, const struct router_client *who, const str
 bool audit_summary(const struct turn *t, const struct router_client *who, const struct tally *tally,
                    const struct grant *grant, const struct schema *schema);
 
+/* 0, or the errno for which lines cannot be written. */
+int audit_trouble(const struct turn *t);
+/* A sentence with the router, the cause and the remedy. `sys` 0: the cause has gone. */
+void audit_describe(const struct turn *t, int sys, char *out, size_t size);
+/* ERR_IO, for a request whose line was not written. `outcome`: as "nothing was changed". */
+enum error_code audit_refuse(const struct turn *t, const char *outcome, struct error *err);
+
 #endif

@@ -130,6 +130,7 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t numbe
         return;
     }
     f->call = NULL;
+    r->gathers->cross_steps++;
     cross_reply(r->pass, number % CROSS_CALLS, reply);
     if (send_new_calls(r) && !r->pass)
         tasks_wake_at(r->gathers->tasks, t, r->pass_ms);
@@ -173,6 +174,7 @@ static void on_released(void *state)
 {
     struct cross_run *r = state;
     r->task = NULL;
+    r->gathers->n_cross_runs--;
 }
 
 struct cross_run *cross_run_start(struct gathers *g, bool mends, msec_t since_ms)
@@ -186,6 +188,7 @@ struct cross_run *cross_run_start(struct gathers *g, bool mends, msec_t since_ms
     }
     r->task->state = r;
     r->gathers = g;
+    g->n_cross_runs++;
     r->id = turn_random(g->turn);
     r->mends = mends;
     r->mode = mends ? CROSS_MEND : CROSS_SCREEN;

@@ -250,13 +250,14 @@ static void write_line(struct gate *g, const struct caller *c, enum request_type
 {
     if (request_answer(type) == REQUEST_ANSWER_ROWS && resp->code == ERR_OK) {
         if (!audit_page(g->turn, &c->who, resp))
-            withhold(resp, ERR_IO,
-                     "the page was not exported: the router cannot write its audit log");
+            withhold(resp, audit_refuse(g->turn, "the page was not exported", &g->unaudited),
+                     g->unaudited.msg);
     } else if (type == REQUEST_SCHEMA_APPLY && resp->applied) {
         (void)audit_schema(g->turn, &c->who, resp);
     } else if (!audit_note(g->turn, &c->who, type, subject, resp->code, resp->profile) &&
                request_answer(type) == REQUEST_ANSWER_CLEAR_VALUE) {
-        withhold(resp, ERR_IO, "nothing was revealed: the router cannot write its audit log");
+        withhold(resp, audit_refuse(g->turn, "nothing was revealed", &g->unaudited),
+                 g->unaudited.msg);
     }
 }
 

@@ -12,6 +12,7 @@ struct gate {
     const struct schemas *schemas;
     struct callers callers;
     struct redactor redactor;
+    struct error unaudited; /* why the last answer was withheld */
 };
 
 void gate_start(struct gate *g, struct turn *turn, const struct schemas *schemas);

@@ -19,6 +19,8 @@ struct gathers {
     void *checked_ctx;
     struct gather_effects effects; /* of one step */
     msec_t mismatch_ms;            /* the next log line about a catalogue of a later release */
+    unsigned n_cross_runs;         /* of the cross-check, under way */
+    uint64_t cross_steps;          /* answers that all runs have got */
 };
 
 extern const struct task_kind GATHERS_KIND;

@@ -14,6 +14,7 @@ struct linked_node {
     char *listen;     /* where the link goes; owned */
     bool is_up;       /* the link has a connection */
     bool is_outdated; /* its last message was from before the cluster's restore */
+    msec_t full_ms;   /* when it last said that its disk is full; 0: it has room */
     msec_t silent_ms; /* since when it owes an answer; 0: it owes none */
 };
 

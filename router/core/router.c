@@ -4,6 +4,7 @@
 #include "cross_checks.h"
 #include "map_requests.h"
 #include "watch_batches.h"
+#include "disks.h"
 #include "gate.h"
 #include "intake.h"
 #include "status_polls.h"
@@ -188,6 +189,7 @@ void router_on_node(struct router *r, node_id from, struct bytes message)
         return;
     }
     node->silent_ms = 0;
+    disks_hear(node, &e, r->turn.now);
     if (e.type == MESSAGE_MAP_REPLY)
         map_cache_take(&r->map_cache, from, e.body);
     else if (status_polls_is_answer(&e))
@@ -353,6 +355,7 @@ static bool init_modules(struct router *r)
     if (!r->shards || !tasks_init(&r->tasks, &r->turn, &r->gate, &r->answers))
         return false;
     intake_init(&r->intake, &r->tasks, &r->map_cache.map, (struct intake_hooks){admit, r});
+    r->tasks.nodes = &r->nodes;
     r->catalogue_sync.gathers = &r->gathers;
     r->sweeps.sagas = &r->sagas;
     return sagas_init(&r->sagas);

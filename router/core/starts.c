@@ -178,6 +178,6 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
         return error_set(err, ERR_INVALID, "unknown type");
     enum error_code rc = start_change(s, w, q, err);
     if (rc == ERR_OK && !audit_begin(s->turn, &w->task->caller->who, q->type, w->task->subject))
-        return error_set(err, ERR_IO, "nothing was changed: the router cannot write its audit log");
+        return audit_refuse(s->turn, "nothing was changed", err);
     return rc;
 }

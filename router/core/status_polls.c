@@ -1,5 +1,6 @@
 #include "status_polls.h"
 
+#include "audit.h"
 #include "traffic.h"
 
 #include <base/hash.h>
@@ -91,6 +92,9 @@ static void put_self(const struct status_polls *s, struct buf *out)
                                     .catalogue = schemas_version(s->schemas),
                                     .refused = metric_read(&s->turn->figures.refused),
                                     .in_flight = s->tasks->n_used,
+                                    .check_steps = s->gathers->cross_steps + 1,
+                                    .is_comparing = s->gathers->n_cross_runs > 0,
+                                    .audit_errno = (uint32_t)audit_trouble(s->turn),
                                     .gateways = gateways,
                                     .n_gateways = gateways_list(s->gateways, s->turn->now, heard)};
     self.waits = binary_of_bytes(bytes_of_str(why_it_waits(s)));

@@ -99,6 +99,8 @@ void tasks_answer(struct tasks *ts, struct task *t, struct response *resp)
     if (log_wants(ts->turn->o.log, LOG_LEVEL_DEBUG))
         log_answer(ts->turn, t, resp);
     resp->item = t->item;
+    if (ts->nodes)
+        disks_explain(ts->nodes, t->type, resp, &ts->words);
     size_t size = answers_add(ts->answers, t->client, t->type, resp);
     share_note_answer(t->share, t->demand, size, ts->turn->now);
     t->client = NULL;

@@ -5,6 +5,7 @@
 #include "timers.h"
 #include "answers.h"
 #include "cancellation.h"
+#include "disks.h"
 #include "gate.h"
 #include "shards.h"
 #include "share.h"
@@ -53,6 +54,8 @@ struct tasks {
     struct turn *turn;
     struct gate *gate;
     struct answers *answers;
+    const struct nodes *nodes; /* set after tasks_init; NULL: answers name no full disk */
+    struct disks_words words;  /* of the last answer */
     struct task *all;
     uint32_t *spare; /* numbers of free places; the last one, which is warmest, is taken first */
     uint32_t n_spare, n_used;

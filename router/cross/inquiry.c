@@ -234,7 +234,10 @@ static void on_mended(struct inquiry *q, const struct reply *r)
 
 static void on_sums(struct inquiry *q, const struct reply *r)
 {
-    if (r->version == 0 || !link_sums_merge(&q->x->sums, r->content))
+    if (r->version == 0 && r->error == ERR_DISK_FULL)
+        (void)error_set(&q->x->outcome.error, ERR_DISK_FULL,
+                        "the leader of shard %u has a full disk", q->shard);
+    else if (r->version == 0 || !link_sums_merge(&q->x->sums, r->content))
         (void)error_set(&q->x->outcome.error, ERR_CONFLICT,
                         "shard %u is damaged, or was checked before the upgrade", q->shard);
     close_inquiry(q);

@@ -16,6 +16,7 @@ struct audit_file {
     const char *folder;
     char path[PATH_SIZE];
     struct log *log;
+    int trouble;    /* errno of the last line; 0: it was written */
     int barrier_fd; /* has lines for the next barrier; -1: none */
     pthread_t thread;
     pthread_mutex_t mutex; /* guards all below */
@@ -104,10 +105,15 @@ static int write_whole(int fd, struct bytes line)
     return ftruncate(fd, lseek(fd, 0, SEEK_END) - written) == 0 ? ENOSPC : errno;
 }
 
-int audit_file_append(struct audit_file *f, struct bytes line, enum audit_sync sync)
+static int open_to_append(const struct audit_file *f, const char *path)
 {
     (void)mkdir(f->folder, 0700);
-    int fd = open(f->path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    return open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+}
+
+static int append(struct audit_file *f, struct bytes line, enum audit_sync sync)
+{
+    int fd = open_to_append(f, f->path);
     if (fd < 0)
         return errno;
     int sys = write_whole(fd, line);
@@ -124,6 +130,38 @@ int audit_file_append(struct audit_file *f, struct bytes line, enum audit_sync s
     (void)pthread_cond_signal(&f->changed);
     (void)pthread_mutex_unlock(&f->mutex);
     return 0;
+}
+
+int audit_file_append(struct audit_file *f, struct bytes line, enum audit_sync sync)
+{
+    f->trouble = append(f, line, sync);
+    return f->trouble;
+}
+
+static int try_append(const struct audit_file *f, const char *path, struct bytes bytes)
+{
+    int fd = open_to_append(f, path);
+    if (fd < 0)
+        return errno;
+    int sys = bytes.len > 0 ? write_whole(fd, bytes) : 0;
+    (void)close(fd);
+    return sys;
+}
+
+/* The log must get no line for this, so a file beside it shows whether there is space. */
+int audit_file_trouble(struct audit_file *f)
+{
+    static const uint8_t BLOCK[4096];
+    char beside[PATH_SIZE + 8];
+    if (f->trouble == 0)
+        return 0;
+    f->trouble = try_append(f, f->path, bytes_of(NULL, 0));
+    if (f->trouble != 0)
+        return f->trouble;
+    (void)snprintf(beside, sizeof beside, "%s.trial", f->path);
+    f->trouble = try_append(f, beside, bytes_of(BLOCK, sizeof BLOCK));
+    (void)unlink(beside);
+    return f->trouble;
 }
 
 /* --- life --- */

@@ -16,6 +16,8 @@ void audit_file_close(struct audit_file *f);
 /* Appends the whole line or nothing, and returns 0 or an errno. Opens the file for each line, so
  * that it can be moved away at any time. */
 int audit_file_append(struct audit_file *f, struct bytes line, enum audit_sync sync);
+/* 0, or the errno for which lines cannot be written. It tries the disk only after a failed line. */
+int audit_file_trouble(struct audit_file *f);
 /* Returns when all AUDIT_BEFORE_SENDING lines are durable: one sync for all, none without them. */
 void audit_file_barrier(struct audit_file *f);
 

@@ -149,6 +149,12 @@ static int audit(void *ctx, struct bytes line, enum audit_sync sync)
     return audit_file_append(s->audit, line, sync);
 }
 
+static int audit_trouble(void *ctx)
+{
+    struct serve *s = ctx;
+    return audit_file_trouble(s->audit);
+}
+
 static enum error_code read_hash_key(void *ctx, const char *name, struct buf *out,
                                      struct error *err)
 {
@@ -176,6 +182,7 @@ static const struct router_ports PORTS = {.send_client = send_client,
                                           .key_terms = key_terms,
                                           .setup = setup,
                                           .audit = audit,
+                                          .audit_trouble = audit_trouble,
                                           .read_hash_key = read_hash_key,
                                           .set_timezone = set_timezone};
 

@@ -173,11 +173,14 @@ struct oneid_replica {
     bool awaits_listings;         /* at the leader: a split of the shard waits for open listings */
     int64_t replaced_backup_ms;   /* an archive began anew: the newest time of the one before it */
     bool backup_deletion_fails;   /* an archive's old backups are not being deleted */
-    uint64_t rollbacks;  /* times since its node started that its disk proved to be older */
-    bool withholds_vote; /* ... and it has not caught up since */
-    int64_t behind_ms;   /* a new replica whose lag does not shrink: that lag; else 0 */
-    uint32_t pace;       /* of a task's work on it, in per cent; 0 from an older node */
-    bool holds_copy;     /* at the leader: a further copy waits until the load falls */
+    uint64_t rollbacks;      /* times since its node started that its disk proved to be older */
+    bool withholds_vote;     /* ... and it has not caught up since */
+    int64_t behind_ms;       /* a new replica whose lag does not shrink: that lag; else 0 */
+    uint32_t pace;           /* of a task's work on it, in per cent; 0 from an older node */
+    bool holds_copy;         /* at the leader: a further copy waits until the load falls */
+    int64_t still_ms;        /* since it last applied an entry; 0 from an older node */
+    uint64_t applied_before; /* what it had applied 10 s or more before this report */
+    bool is_checking;        /* it checks its files or rows, or waits for its turn */
 };
 
 /* A copy of a state that is on its way to a replica. */
@@ -245,6 +248,7 @@ struct oneid_node {
     uint64_t memory_bytes, state_bytes_max; /* its memory budget; its `map_gb` */
     const char *zone;                       /* in its own cluster file; "": none */
     uint32_t weight;                        /* likewise; 0 from an older node */
+    uint64_t check_steps; /* rises while it checks a shard; 0 from an older node */
 };
 
 /* Events that were refused, or parts that were left out; names, never values. */
@@ -312,6 +316,9 @@ struct oneid_router {
     const char *waits;               /* why it answers only oneid_status; "": it serves */
     const struct oneid_traffic *const *traffic; /* none from an older router */
     size_t n_traffic;
+    uint64_t check_steps; /* rises while it compares the shards; 0 from an older router */
+    bool is_comparing;    /* it does so now */
+    int audit_errno;      /* why it cannot write its audit log; 0: it can */
 };
 
 struct oneid_reports {

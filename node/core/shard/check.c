@@ -107,7 +107,11 @@ void check_answer(struct check *k, const struct command *c, struct arena *arena,
     }
     if (!is_found && k->phase == CHECK_NONE)
         begin(k);
+    /* With the findings so far, for a client that cannot wait for the rest. */
     *out = (struct reply){.status = REPLY_BUSY,
+                          .counts = out->counts,
+                          .n_counts = out->n_counts,
+                          .profile = board_check_steps(t->board),
                           .other = k->walk,
                           .cursor = state_of(k)->walked_rows,
                           .population = state_of(k)->walk_rows};

@@ -8,6 +8,9 @@ enum {
     TEXT_BYTES = 400
 };
 
+static const char STALLED[] = "its files were not checked: it has done no work on that for 30 s; "
+                              "see that node's log and disk";
+
 /* A new node takes the place of the one that was asked longest ago. */
 static struct check_peer *peer_of(struct check_peers *k, node_id node)
 {
@@ -42,6 +45,8 @@ static void ask(struct group *g, struct check_peer *p, msec_t since)
 {
     msec_t now = g->turn->now, age = now - since - CHECK_MARGIN_MS;
     struct command c = {.type = COMMAND_CHECK, .age_ms = age > 0 ? (uint32_t)age : 0};
+    if (p->worked_ms == 0 || now - p->asked_ms >= CHECK_STALL_MS)
+        p->worked_ms = now;
     p->asked_ms = now;
     send_command(g, p->node, &c, (uint64_t)(now - (msec_t)c.age_ms));
 }
@@ -57,9 +62,15 @@ void check_peers_answered(struct check_peers *k, const struct mail *reply)
         return; /* forgotten meanwhile */
     p->heard_ms = k->group->turn->now;
     if (e->type != MESSAGE_SHARD_REPLY || (msec_t)e->request_id <= p->since_ms ||
-        reply_decode(e->body, 1, &k->group->turn->scratch, &r, &n, &err) != ERR_OK ||
-        r->status == REPLY_BUSY)
+        reply_decode(e->body, 1, &k->group->turn->scratch, &r, &n, &err) != ERR_OK)
         return;
+    if (r->status == REPLY_BUSY) {
+        if (r->profile == 0 || r->profile != p->steps) /* an earlier release counts no steps */
+            p->worked_ms = p->heard_ms;
+        p->steps = r->profile;
+        return;
+    }
+    p->worked_ms = 0;
     buf_reset(&p->found);
     buf_put(&p->found, e->body.data, e->body.len);
     p->since_ms = (msec_t)e->request_id;
@@ -104,10 +115,15 @@ bool check_peers_collect(struct check_peers *k, msec_t since, struct arena *aren
         if (p->since_ms >= since) {
             add_found(p, out, arena);
         } else if (is_there) { /* a node that is away is a finding of its own */
-            /* A joining replica may fetch its state for hours, and verifies it then. */
-            all &= list[i].role != REPLICA_VOTER && p->heard_ms > since;
             if (now - p->asked_ms >= ASK_MS)
                 ask(g, p, since);
+            /* A joining replica may fetch its state for hours, and verifies it then. */
+            if (list[i].role != REPLICA_VOTER && p->heard_ms > since)
+                continue;
+            if (now - p->worked_ms >= CHECK_STALL_MS)
+                add_of_node(out, p->node, bytes_of_str(STALLED), arena);
+            else
+                all = false;
         }
     }
     return all;

@@ -42,6 +42,8 @@ void checkpoint_written(struct checkpoint *c, const struct mail *job)
 {
     const struct group *g = c->applier->group;
     c->phase = job->code == ERR_OK ? CHECKPOINT_WRITTEN : CHECKPOINT_FAILED;
+    if (job->code != ERR_OK)
+        g->turn->board->no_room_ms = g->turn->now;
     c->is_index_saved = job->flag;
     c->retry_ms = g->turn->now + RETRY_MS;
     /* The log has everything. A follower would never be done, since entries keep coming. */

@@ -6,6 +6,17 @@ static void confirm(struct reads *r, struct mail *m)
     mails_push(&r->confirmed, m);
 }
 
+static bool is_check(struct turn *t, const struct envelope *e)
+{
+    struct command *c;
+    struct error err;
+    size_t n;
+    arena_reset(&t->scratch);
+    return e->type == MESSAGE_SHARD_READ && e->items == 1 &&
+           command_decode(e->body, 1, &t->scratch, &c, &n, &err) == ERR_OK && n == 1 &&
+           c->type == COMMAND_CHECK;
+}
+
 void reads_add(struct reads *r, struct mail *request)
 {
     struct group *g = r->group;
@@ -18,6 +29,9 @@ void reads_add(struct reads *r, struct mail *request)
     } else if (group_age(g, &age_ms) && age_ms < ENVELOPE_AGE_MAX) {
         request->age_ms = (uint16_t)(age_ms ? age_ms : 1);
         confirm(r, request);
+    } else if (is_check(g->turn, &request->envelope)) { /* of its files, however old they are */
+        request->number = 0;
+        mails_push(&r->confirmed, request);
     } else {
         turn_refuse(g->turn, request, ERR_UNAVAILABLE,
                     "this replica does not know the age of its state");

@@ -157,6 +157,7 @@ static void describe_work(struct report *r)
     r->status.pace = board_pace_of(t->board, r->group->shard);
     r->status.behind_ms = yield_behind_ms(&r->parent->background->chase, t->now);
     r->status.holds_copy = background_is_holding(r->parent->background);
+    r->status.is_checking = r->check->phase != CHECK_NONE;
     r->status.scrubbed = r->scrub->scrubbed;
     r->status.is_scrub_late = scrub_is_late(r->scrub);
     for (const struct mail *m = r->group->held.first; m; m = m->next)
@@ -166,6 +167,15 @@ static void describe_work(struct report *r)
     metric_set(&f->live_voters, count_live_voters(r->group));
     metric_set(&f->is_quiet, r->group->is_quiet);
     metric_set(&f->unscrubbed_s, (uint64_t)scrub_age_ms(r->scrub) / 1000);
+}
+
+static void describe_advance(struct report *r)
+{
+    const struct applier *a = r->applier;
+    msec_t now = r->group->turn->now;
+    advance_note(&r->advance, a->applied, now);
+    r->status.still_ms = advance_still_ms(&r->advance, a->is_lent, now);
+    r->status.applied_before = advance_before(&r->advance, now);
 }
 
 static void put(struct report *r, const struct state_mark *marks, struct shard_report *out)
@@ -218,6 +228,7 @@ void report_step(struct report *r)
         describe_state(r, s);
     describe_group(r->group, &r->status, out.members);
     describe_work(r);
+    describe_advance(r);
     out.status = r->status;
     memset(out.damage, 0, sizeof out.damage);
     put(r, r->marks, &out);

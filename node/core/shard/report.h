@@ -3,10 +3,12 @@
 #ifndef SHARD_REPORT_H
 #define SHARD_REPORT_H
 
+#include "advance.h"
+#include "check.h"
 #include "parent.h"
 #include "scrub.h"
 
-/* Zero it, and set the first six. Times are monotonic. */
+/* Zero it, and set the first seven. Times are monotonic. */
 struct report {
     const struct group *group;
     const struct applier *applier;
@@ -14,6 +16,8 @@ struct report {
     const struct checkpoint *checkpoint;
     const struct scrub *scrub;
     const struct parent *parent;
+    const struct check *check;
+    struct advance advance;
     msec_t reported_ms;
     msec_t swept_ms; /* for stuck merges */
     /* Of the last report: the values stay while the state is lent. */

@@ -93,7 +93,8 @@ static void init(struct shard *s, struct turn *t, shard_id id)
                    .writes = w,
                    .checkpoint = c,
                    .scrub = &s->scrub,
-                   .parent = &s->parent},
+                   .parent = &s->parent,
+                   .check = &s->check},
         /* An earlier replica's walk may still come back. */
         .check = {.checkpoint = c, .fold = &s->fold, .peers.group = g, .walk = s->check.walk}};
 }

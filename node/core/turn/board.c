@@ -47,6 +47,13 @@ void board_close(struct board *b)
     (void)pthread_mutex_destroy(&b->lock);
 }
 
+bool board_lacks_room(const struct board *b, msec_t now)
+{
+    enum { RETRIES_MS = 3000 }; /* a failed checkpoint is repeated each second */
+    msec_t failed_ms = b->no_room_ms;
+    return b->disk_full || (failed_ms && now - failed_ms < RETRIES_MS);
+}
+
 void board_put_map(struct board *b, const struct cluster_map *map)
 {
     struct board_map *next = alloc_or_abort(sizeof *next);

@@ -146,7 +146,10 @@ static void refuse(struct turn *t, struct mail *m, enum error_code code, const c
         metric_bump(&t->board->shards[m->shard].metrics.refused[reason_of(code)], 1);
     log_event(t->board->log, LOG_LEVEL_DEBUG, "refused", "type=%u shard=%u code=%s leader=%u",
               (unsigned)m->envelope.type, m->envelope.shard, error_name(code), leader);
-    mails_push(&t->out->network, mail_error(&m->peer, &m->envelope, t->epoch, code, text, leader));
+    struct mail *error = mail_error(&m->peer, &m->envelope, t->epoch, code, text, leader);
+    if (board_lacks_room(t->board, t->now))
+        envelope_set_flags(&error->bytes, ENVELOPE_DISK_FULL);
+    mails_push(&t->out->network, error);
     mail_free(m);
 }
 

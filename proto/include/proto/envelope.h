@@ -35,6 +35,8 @@ enum {
 /* Flag of MAP_REQUEST: subscribe. The node sends another MAP_REPLY with the same request id for
  * each newer map, until the asker disconnects. Asking again renews the subscription. */
 enum { ENVELOPE_MAP_SUBSCRIBE = 2 };
+/* A flag of a node's ERROR and MAP_REPLY: it cannot write its log or a checkpoint. */
+enum { ENVELOPE_DISK_FULL = 1 };
 
 enum message_type {
     MESSAGE_CLIENT_REQUEST = 1, /* client → router: client_request batch */
@@ -80,6 +82,8 @@ void envelope_encode(const struct envelope *e, size_t body_len, struct buf *out)
  * their offset. */
 size_t envelope_begin(struct buf *out);
 void envelope_finish(struct buf *out, size_t offset, const struct envelope *e);
+/* Of a finished message. */
+void envelope_set_flags(struct buf *message, uint16_t flags);
 /* ERR_MALFORMED (magic, sizes, type), ERR_MISMATCH (another version). On an error `request_id` is
  * set where the header could be read, so that an answer can name it. */
 enum error_code envelope_decode(struct bytes frame, struct envelope *out, struct error *err);

@@ -126,6 +126,74 @@ static void test_leader_waits_for_its_followers(void **state)
     assert_int_equal(ask(2500).status, REPLY_OK);
 }
 
+/* Asks for so long, while node 3's check thread does `steps` a second. Returns the last answer. */
+static struct reply ask_for(uint32_t *age_ms, uint32_t ms, uint64_t steps)
+{
+    for (uint32_t end_ms = *age_ms + ms; *age_ms < end_ms; *age_ms += 1000) {
+        assert_int_equal(ask(*age_ms).status, REPLY_BUSY);
+        node_board(rig.nodes[3].core)->check_steps += steps;
+        rig_run(1000);
+    }
+    return ask(*age_ms);
+}
+
+static void test_leader_gives_up_on_a_follower_only_if_it_does_no_work(void **state)
+{
+    uint32_t age_ms = 0;
+    (void)state;
+    rig_open(6, 3, 2);
+    rig.nodes[3].holds[MAIL_CHECK] = true;
+    assert_int_equal(ask_for(&age_ms, 100000, 1).status, REPLY_BUSY);
+    assert_true(rig_status(3, 3).is_checking);
+    assert_false(rig_status(2, 3).is_checking);
+    struct reply r = ask_for(&age_ms, 30000, 0);
+    assert_int_equal(r.status, REPLY_OK);
+    assert_int_equal(r.n_counts, 1);
+    assert_memory_equal(r.counts[0].value.data, "node 3: its files were not checked", 34);
+}
+
+static void test_follower_checks_its_files_without_knowing_their_age(void **state)
+{
+    (void)state;
+    rig_open(6, 3, 2);
+    rig.nodes[3].is_cut_off = true;
+    rig_run(70000);
+    rig_send(3, 3, ENVELOPE_STALE_OK, (struct command){.type = COMMAND_PING});
+    rig_run(0);
+    assert_int_equal(rig_answer().code, ERR_UNAVAILABLE);
+    rig_send(3, 3, ENVELOPE_STALE_OK, (struct command){.type = COMMAND_CHECK});
+    rig_run(0);
+    assert_int_equal(rig_answer().code, ERR_OK);
+}
+
+static bool looks_stuck(node_id follower)
+{
+    Oneid__V1__StatusReplica r = rig_status(follower, 3);
+    return r.still_ms >= 10000 && r.applied < rig_status(1, 3).applied_before;
+}
+
+static void test_reports_show_only_a_replica_that_stands_still(void **state)
+{
+    (void)state;
+    rig_open(6, 3, 2);
+    for (int i = 0; i < 600; i++) { /* the shard falls quiet between its writes */
+        if (i % 200 == 150)
+            rig_write(1, 3);
+        rig_run(100);
+        assert_false(looks_stuck(2) || looks_stuck(3));
+    }
+    rig.nodes[3].is_cut_off = true;
+    rig_write(1, 3);
+    rig_run(9000);
+    assert_false(looks_stuck(3));
+    rig_run(7000);
+    assert_true(looks_stuck(3));
+    assert_false(looks_stuck(2));
+    rig.nodes[3].is_cut_off = false;
+    rig_run(3000);
+    assert_false(looks_stuck(3));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +205,11 @@ int main(void)
         cmocka_unit_test_teardown(test_stop_ends_the_walk, rig_close),
         cmocka_unit_test_teardown(test_findings_are_forgotten_and_files_are_read_daily, rig_close),
         cmocka_unit_test_teardown(test_leader_waits_for_its_followers, rig_close),
+        cmocka_unit_test_teardown(test_leader_gives_up_on_a_follower_only_if_it_does_no_work,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_follower_checks_its_files_without_knowing_their_age,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_reports_show_only_a_replica_that_stands_still, rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

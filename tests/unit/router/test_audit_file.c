@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -100,6 +101,19 @@ static void test_a_full_disk_leaves_no_half_line(void **state)
     assert_int_equal(synced_bytes, 5);
 }
 
+static void test_a_trouble_lasts_as_long_as_its_cause(void **state)
+{
+    (void)state;
+    assert_int_equal(mkdir(tempdir_path(folder, NAME), 0700), 0);
+    assert_int_equal(append(AUDIT_SOON), EISDIR);
+    assert_int_equal(audit_file_trouble(file), EISDIR);
+    assert_int_equal(rmdir(tempdir_path(folder, NAME)), 0);
+    assert_int_equal(audit_file_trouble(file), 0);
+    assert_int_equal(append(AUDIT_BEFORE_SENDING), 0);
+    audit_file_barrier(file);
+    assert_int_equal(synced_bytes, 5);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +121,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_other_lines_are_synced_by_the_thread, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_rotated_file_is_synced_too, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_full_disk_leaves_no_half_line, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_trouble_lasts_as_long_as_its_cause, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

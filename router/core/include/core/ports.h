@@ -62,6 +62,8 @@ struct router_ports {
 
     /* Appends a line to the audit log. Returns 0, or an errno. */
     int (*audit)(void *ctx, struct bytes line, enum audit_sync sync);
+    /* 0, or the errno for which the last line failed, while that lasts. The port may be NULL. */
+    int (*audit_trouble)(void *ctx);
     /* As hash_key_read (net/hash_key.h). */
     enum error_code (*read_hash_key)(void *ctx, const char *name, struct buf *out,
                                      struct error *err);

@@ -94,6 +94,8 @@ struct board {
     struct memory_budget budget;
     /* Set by the shell: the log has waited for the disk for so long. 0: it does not hang. */
     _Atomic msec_t disk_hang_ms;
+    _Atomic msec_t no_room_ms;    /* monotonic: when a checkpoint last failed; 0: never */
+    _Atomic uint64_t check_steps; /* counted by the shell: its work on checks */
 
     _Atomic folder_id folder;  /* may change until the node has founded or joined */
     _Atomic bool disk_full;    /* set by the shell: the log cannot be written */
@@ -124,6 +126,14 @@ struct board {
 /* The caller sets the constant fields but `shards` and `queues`, and zeroes the rest. */
 void board_init(struct board *b);
 void board_close(struct board *b);
+
+/* True while the log or a checkpoint cannot be written. */
+bool board_lacks_room(const struct board *b, msec_t now);
+/* Never 0, which stands for an earlier release. */
+static inline uint64_t board_check_steps(const struct board *b)
+{
+    return b->check_steps + 1;
+}
 
 /* Copies the map. */
 void board_put_map(struct board *b, const struct cluster_map *map);
