@@ -6,5 +6,5 @@ oneid_layer(health
     SOURCES amounts.c health_backups.c health_layout.c health_splits.c task_progress.c task_progress_text.c
         cluster_status.c findings.c health.c health_agreement.c health_keys.c health_links.c health_map.c
         health_nodes.c health_replicas.c health_sources.c health_certificates.c health_webhooks.c majority.c node_set.c releases.c reporters.c
-        status.c tasks.c warnings.c
+        health_stuck.c status.c tasks.c warnings.c
     USES oneid_client oneid_net oneid_cluster oneid_base)

@@ -119,6 +119,10 @@ static void check_lag(struct look *l, const struct oneid_replica *leader,
     if (r && r->is_fetching)
         finding_remedy(f,
                        "it gets another replica's state: check again; see state_needed in its log");
+    else if (cluster_status_node(l->v, m->node)->disk_full)
+        finding_remedy(f, "free space on node %u, whose disk is full", m->node);
+    else if (r && health_is_stuck(leader, r))
+        health_advise_on_stuck(f);
     else if (moves)
         finding_remedy(f, "it is catching up: check again");
     else
@@ -255,7 +259,8 @@ static void check_replica(struct look *l, const struct oneid_node *n, const stru
         f = finding_add(l, FINDING_DISK_FULL);
         finding_says(f, "node %u cannot write the checkpoint of shard %u: its disk is full",
                      n->node, r->shard);
-        finding_remedy(f, "free space on node %u: it resumes automatically", n->node);
+        finding_remedy(f, "free space on node %u, or raise its quota: it resumes automatically",
+                       n->node);
     } else if (r->dirty_ms > limit_ms || r->memtable_bytes > 4 * r->memtable_limit) {
         f = finding_add(l, FINDING_CHECKPOINT_BEHIND);
         finding_says(f,
@@ -284,7 +289,8 @@ static void check_disk(struct look *l, const struct oneid_node *n)
         f = finding_add(l, FINDING_DISK_FULL);
         finding_says(f, "node %u cannot write its log: its disk is full, it refuses writes",
                      n->node);
-        finding_remedy(f, "free space on node %u: it resumes automatically", n->node);
+        finding_remedy(f, "free space on node %u, or raise its quota: it resumes automatically",
+                       n->node);
     } else if (n->disk_hang_ms) {
         f = finding_add(l, FINDING_DISK_HANGS);
         finding_says(f, "the disk of node %u has not answered for %" PRId64 " s: it stores nothing",
@@ -332,6 +338,7 @@ static void check_cluster(struct look *l)
     health_check_webhooks(l);
     health_check_replicas(l);
     health_check_agreement(l);
+    health_check_stuck(l);
 }
 
 void health_check(const struct cluster_status *v, const struct cluster_status *before,
@@ -346,6 +353,7 @@ void health_check(const struct cluster_status *v, const struct cluster_status *b
                      .out = out};
     reporters_list(v, reporters);
     health_check_routers(&l);
+    health_check_audit_logs(&l);
     health_check_keys(&l);
     if (l.any)
         check_cluster(&l);

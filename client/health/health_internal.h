@@ -22,6 +22,8 @@ void finding_remedy(struct finding *f, const char *fmt, ...) __attribute__((form
 /* Routers and nodes that do not answer or do not serve. */
 void health_check_routers(struct look *l);
 void health_check_nodes(struct look *l);
+/* Routers that cannot write their audit log. */
+void health_check_audit_logs(struct look *l);
 /* True if nodes wait to found the cluster, and none serves. */
 bool health_is_forming(const struct look *l);
 
@@ -46,6 +48,13 @@ void warning_add(struct findings *f, enum warning_kind kind, struct bytes name);
 
 /* --- health_replicas.c --- */
 void health_check_replicas(struct look *l);
+
+/* --- health_stuck.c --- */
+/* Replicas that do not advance. Call it last: it leaves out those that other findings explain. */
+void health_check_stuck(struct look *l);
+bool health_is_stuck(const struct oneid_replica *leader, const struct oneid_replica *r);
+/* `f` has its node. */
+void health_advise_on_stuck(struct finding *f);
 
 /* --- health_agreement.c --- */
 void health_check_agreement(struct look *l);

@@ -1,4 +1,5 @@
-/* Warnings about shards that have grown large, and replicas that share a zone. */
+/* Warnings about shards that have grown large or have one replica, and replicas that share a zone.
+ */
 #include "health_internal.h"
 
 #include <health/amounts.h>
@@ -73,6 +74,26 @@ static void warn_of_sizes(const struct cluster_status *v, const struct oneid_map
                        all < CLUSTER_SHARDS_MAX ? all : CLUSTER_SHARDS_MAX);
 }
 
+/* --- replicas --- */
+
+static void warn_of_single_replica(const struct oneid_map *m, struct findings *f)
+{
+    size_t n_in = 0;
+    char name[8];
+    for (size_t i = 0; i < m->n_nodes; i++)
+        n_in += m->nodes[i]->state == ONEID_NODE_IN;
+    if (m->n_replicas != 1 || n_in < 2)
+        return;
+    for (size_t i = 0; i < m->n_nodes; i++) {
+        (void)snprintf(name, sizeof name, "%u", m->nodes[i]->node);
+        if (m->nodes[i]->replicas > 0)
+            warning_add(f, WARNING_SINGLE_REPLICA, bytes_of_str(name));
+    }
+    if (n_in >= 3)
+        (void)snprintf(f->advised[WARNING_SINGLE_REPLICA], sizeof f->advised[0],
+                       "oneidctl rebalance --replicas 3");
+}
+
 /* --- zones --- */
 
 /* The cluster file wins over the node's report, as in a plan. "": it shares one with no other. */
@@ -128,6 +149,7 @@ void health_warn_of_layout(const struct cluster_status *v, struct findings *f)
     const struct oneid_map *m = cluster_status_map(v);
     if (!m)
         return;
+    warn_of_single_replica(m, f);
     warn_of_sizes(v, m, f);
     warn_of_zones(v, m, f);
 }

@@ -2,6 +2,9 @@
 #include "health_internal.h"
 
 #include <health/majority.h>
+#include <health/status.h>
+
+#include <errno.h>
 
 /* --- routers --- */
 
@@ -43,6 +46,25 @@ void health_check_routers(struct look *l)
             continue;
         }
         f->router = (uint16_t)(i + 1);
+    }
+}
+
+void health_check_audit_logs(struct look *l)
+{
+    for (size_t i = 0; i < l->v->n_routers; i++) {
+        const struct router_state *r = &l->v->routers[i];
+        int sys = r->status ? r->status->router->audit_errno : 0;
+        if (sys == 0)
+            continue;
+        bool is_full = sys == ENOSPC || sys == EDQUOT;
+        struct finding *f = finding_add(l, is_full ? FINDING_DISK_FULL : FINDING_AUDIT_FAILS);
+        f->router = (uint16_t)(i + 1);
+        finding_says(
+            f, "router %s cannot write its audit log: %s, it refuses exports and changes of people",
+            r->endpoint, status_audit_trouble(r));
+        finding_remedy(f, "%s: it resumes automatically",
+                       is_full ? "free space in that router's data folder, or raise the quota"
+                               : "make that router's data folder and audit log writable");
     }
 }
 

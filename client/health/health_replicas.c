@@ -59,7 +59,7 @@ static void check_replica(struct look *l, uint16_t node, const struct oneid_repl
                        "oneidctl fix: the node starts again and fetches the state of the others");
     } else {
         finding_remedy(f, "start the shard's other nodes and check again; if several differ, see "
-                          "docs/operations.md");
+                          "docs/recovery.md#replicas-that-differ");
     }
 }
 

@@ -7,6 +7,8 @@
 #include <health/reporters.h>
 #include <health/tasks.h>
 
+#include <errno.h>
+
 const struct oneid_figures *status_best_stats(const struct cluster_status *v)
 {
     const struct oneid_figures *first = NULL;
@@ -25,6 +27,30 @@ bool status_all_serve(const struct cluster_status *v)
             return false;
     }
     return true;
+}
+
+bool status_is_full(const struct oneid_node *n)
+{
+    bool is_full = n->disk_full;
+    for (size_t i = 0; i < n->n_replicas; i++)
+        is_full |= n->replicas[i]->checkpoint_fails;
+    return is_full;
+}
+
+const char *status_audit_trouble(const struct router_state *r)
+{
+    switch (r->status ? r->status->router->audit_errno : 0) {
+    case 0:
+        return NULL;
+    case ENOSPC:
+        return "its disk is full";
+    case EDQUOT:
+        return "its disk quota is full";
+    case EROFS:
+        return "its file system is read-only";
+    default:
+        return "its log has the cause (audit_write_failed)";
+    }
 }
 
 uint64_t status_lag_of(const struct oneid_replica *leader, const struct oneid_peer *m)

@@ -48,6 +48,11 @@ static const struct {
     [WARNING_TASK_BEHIND] =
         {"task_behind", "these tasks cannot catch up with the writes, and wait: ",
          "they go on when the load falls; pause imports, or oneidctl node cancel ID"},
+    [WARNING_SINGLE_REPLICA] =
+        {"single_replica",
+         "each shard has one replica, so the loss of any of these nodes loses data: ",
+         "three replicas need a third node, and two survive no more than one: oneidctl node add ID "
+         "ENDPOINT, then oneidctl rebalance --replicas 3"},
     [WARNING_SHARD_LARGE] = {"shard_large", "these shards have grown large enough to split: ", ""},
     [WARNING_ZONE_SHARED] = {
         "zone_shared",

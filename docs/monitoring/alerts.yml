@@ -114,6 +114,16 @@ groups:
         annotations:
           summary: "shard {{ $labels.shard }} on node {{ $labels.peer }} is far behind its leader"
           action: "start that node, or see its disk and network"
+      - alert: OneidReplicaStuck
+        expr: >-
+          oneid_shard_applied_index < on (shard) group_left () max by (shard) (oneid_shard_applied_index offset 2m)
+          and changes(oneid_shard_applied_index[2m]) == 0
+          unless (oneid_shard_fetches_state == 1 or oneid_shard_is_moving == 1)
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "shard {{ $labels.shard }} on {{ $labels.instance }} lacks entries, and does not advance"
+          action: "oneidctl check names the cause, or the remedy"
       - alert: OneidLeaderElsewhere
         expr: oneid_shard_is_away == 1 unless oneid_shard_is_moving == 1
         for: 5m

@@ -107,7 +107,7 @@ class CrossCheckLongTest(Base):
     def test_a_shard_that_is_away_leaves_it_out(self):
         c = self.start(nodes=2, shards=2)
         c.kill("node-2")
-        found = json.loads(c.ctl("check", "--json", "--deadline", "1000", check=False).stdout)
+        found = json.loads(c.ctl("check", "--json", "--deadline", "15000", check=False).stdout)
         self.assertTrue(found["partial"])
         self.assertEqual(found["cross_check_left_out"], "a shard does not answer")
 

@@ -47,7 +47,7 @@ class ClusterRoutesTest(unittest.TestCase):
     def test_a_cluster_that_is_well(self):
         c, api = self.cluster, self.api
         well = self.finds()
-        self.assertEqual([w["warning"] for w in well.pop("warnings")], ["no_backup"])
+        self.assertEqual([w["warning"] for w in well.pop("warnings")], ["no_backup", "single_replica"])
         self.assertEqual(well, {"ok": True, "cluster": []})
         c.events([{"ids": {"member": f"m{i}"}} for i in range(40)])
         api.get("/v1/profiles/member:m1")

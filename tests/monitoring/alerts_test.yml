@@ -40,6 +40,21 @@ tests:
       - {expr: *firing, eval_time: 2m, exp_samples: []}
       - {expr: *firing, eval_time: 7m, exp_samples: [{labels: '{alertname="OneidTooFewVoters"}', value: 2}]}
 
+  - name: a replica lacks one entry of an idle shard, while others follow late or fetch a state
+    interval: 1m
+    input_series:
+      - {series: 'oneid_shard_applied_index{instance="a",shard="0"}', values: 7x3 8x16}
+      - {series: 'oneid_shard_applied_index{instance="b",shard="0"}', values: 7x4 8x15}
+      - {series: 'oneid_shard_applied_index{instance="c",shard="0"}', values: 7x14 8x5}
+      - {series: 'oneid_shard_applied_index{instance="a",shard="1"}', values: 1000+100x20}
+      - {series: 'oneid_shard_applied_index{instance="b",shard="1"}', values: 0+90x20}
+      - {series: 'oneid_shard_applied_index{instance="c",shard="1"}', values: 5x20}
+      - {series: 'oneid_shard_fetches_state{instance="c",shard="1"}', values: 1x20}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 7m, exp_samples: []}
+      - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="OneidReplicaStuck"}', value: 1}]}
+      - {expr: *firing, eval_time: 17m, exp_samples: []}
+
   - name: gateways with rare failures, of which one delivers the webhook
     interval: 1m
     input_series:

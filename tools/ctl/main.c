@@ -62,6 +62,8 @@ static const char HISTORY_HELP[] =
     "  --all              go on to the oldest item\n";
 
 static const char CHECK_HELP[] =
+    "--deadline limits the whole command. Without it, the command ends when all is checked,\n"
+    "or when nothing has advanced for a minute.\n\n"
     "  --quick            skip the row check, which reads every row at low priority\n";
 static const char EXPORT_HELP[] =
     "  --fields A,B,...   traits, level, tags, channels; one_id always comes first\n"
@@ -368,7 +370,7 @@ static const struct command COMMANDS[] = {
      "fixes",
      CHECK_HELP, run_check},
     {"fix", "", 0, TAKES_ROUTER | TAKES_QUICK,
-     "Apply the automatic fixes for the findings of check", NULL, run_fix},
+     "Apply the automatic fixes for the findings of check", CHECK_HELP, run_fix},
     {"support-bundle", "", 0, TAKES_ROUTER | TAKES_OUT,
      "Collect status, configuration and logs, without secrets or personal data", SUPPORT_HELP,
      run_support_bundle},

@@ -29,7 +29,10 @@ void complain_code(enum oneid_code code, const char *text)
 {
     if (strcmp(text, oneid_code_text(code)) == 0)
         text = "";
-    complain("%s%s%s", oneid_code_text(code), text[0] ? ": " : "", text);
+    if (code == ONEID_ERR_INTERNAL && text[0]) /* also a server's disk; the text has the cause */
+        complain("%s", text);
+    else
+        complain("%s%s%s", oneid_code_text(code), text[0] ? ": " : "", text);
 }
 
 bool is_agreed(const struct options *o, const char *question)

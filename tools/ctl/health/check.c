@@ -2,16 +2,15 @@
 #include "check.h"
 
 #include "commands.h"
+#include "data_check.h"
 #include "probe.h"
 #include "session.h"
 #include "show.h"
 
-#include <base/clock.h>
-
-#include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
-#include <unistd.h>
+
+enum { LOOK_SPARE_MS = 300 }; /* a second look may be so much slower than the first */
 
 static void wait_ms(long ms)
 {
@@ -19,27 +18,38 @@ static void wait_ms(long ms)
     (void)nanosleep(&t, NULL);
 }
 
-int health_look(const struct options *o, struct findings *out)
+int health_look_within(const struct options *o, const struct time_budget *b, struct findings *out)
 {
     static struct cluster_status status_polls[2];
-    int rc = cluster_status_open(&status_polls[0], o, true);
-    bool is_clear = false;
+    uint32_t limit_ms = budget_share_ms(b);
+    msec_t began = clock_mono_ms();
+    ticker_say(b->ticker, "waiting for the status of routers, nodes and shards");
+    int rc = cluster_status_open_within(&status_polls[0], o, budget_request_ms(b, limit_ms));
+    msec_t again_ms = HEALTH_AGAIN_MS + clock_mono_ms() - began + LOOK_SPARE_MS;
+    bool is_clear = false, has_looked_again = false;
     if (rc == EXIT_OK)
         health_check(&status_polls[0], NULL, out);
-    for (int look = 1; look < HEALTH_LOOKS_MAX && rc == EXIT_OK && out->n > 0 && !is_clear;
+    for (int look = 1; look < HEALTH_LOOKS_MAX && rc == EXIT_OK && out->n > 0 && !is_clear &&
+                       budget_left_ms(b) >= again_ms;
          look++) {
         struct cluster_status *before = &status_polls[(look - 1) % 2],
                               *now = &status_polls[look % 2];
         struct findings again = {0};
+        ticker_say(b->ticker, "looking again: %s", out->list[0].what);
         wait_ms(HEALTH_AGAIN_MS);
+        has_looked_again = true;
         cluster_status_close(now); /* the one before the last */
-        rc = cluster_status_open(now, o, true);
+        rc = cluster_status_open_within(now, o, budget_request_ms(b, limit_ms));
         if (rc == EXIT_OK) {
             health_check(now, before, &again);
             is_clear = findings_confirm(out, &again);
         }
         findings_close(&again);
     }
+    ticker_hush(b->ticker);
+    if (rc == EXIT_OK && out->n > 0 && !has_looked_again)
+        complain(
+            "note: --deadline leaves no time for a second look, so a finding may be transient");
     if (rc == EXIT_OK)
         warnings_note(&status_polls[0], out);
     cluster_status_close(&status_polls[0]);
@@ -47,54 +57,28 @@ int health_look(const struct options *o, struct findings *out)
     return rc;
 }
 
+int health_look(const struct options *o, struct findings *out)
+{
+    struct time_budget b = budget_of_options(o);
+    return health_look_within(o, &b, out);
+}
+
 /* --- telling --- */
 
-/* `data` may be NULL. */
-static const struct oneid_findings *findings_of(const struct oneid_result *data)
+static bool is_well(const struct options *o, const struct findings *f, const struct data_check *d)
 {
-    return data ? oneid_result_findings(data) : NULL;
+    return f->n == 0 && (o->quick || data_check_is_consistent(d));
 }
 
-bool is_consistent(const struct oneid_result *data)
-{
-    const struct oneid_findings *f = findings_of(data);
-    return f && f->n_findings == 0 && !oneid_result_is_partial(data);
-}
-
-void data_check_emit(struct emit *e, const struct oneid_result *data)
-{
-    emit_array(e, "findings");
-    const struct oneid_findings *f = findings_of(data);
-    for (size_t i = 0; f && i < f->n_findings; i++)
-        emit_string(e, NULL, f->findings[i]);
-    emit_end(e);
-    if (f && f->left_out[0])
-        emit_string(e, "cross_check_left_out", f->left_out);
-}
-
-void data_check_show(const struct oneid_result *data)
-{
-    const struct oneid_findings *f = findings_of(data);
-    for (size_t i = 0; f && i < f->n_findings; i++)
-        (void)printf("data: %s\n", f->findings[i]);
-    if (f && f->n_across > 0)
-        (void)printf(
-            "    remedy: the shards disagree, as after a lost log or copies of different age. "
-            "`oneidctl fix` mends this; see docs/recovery.md#data-checks\n");
-    if (f && f->left_out[0])
-        (void)printf("note: the check across shards was left out: %s\n", f->left_out);
-}
-
-/* `quick`: the row check was skipped. */
-static void emit_all(const struct findings *f, const struct oneid_result *data, bool quick)
+static void emit_all(const struct options *o, const struct findings *f, const struct data_check *d)
 {
     struct emit e;
     emit_init(&e, stdout);
     emit_object(&e, NULL);
-    emit_bool(&e, "ok", f->n == 0 && (quick || is_consistent(data)));
+    emit_bool(&e, "ok", is_well(o, f, d));
     findings_emit(&e, f);
-    data_check_emit(&e, data);
-    emit_bool(&e, "partial", !quick && (!findings_of(data) || oneid_result_is_partial(data)));
+    data_check_emit(&e, d);
+    emit_bool(&e, "partial", !o->quick && !data_check_is_whole(d));
     emit_end(&e);
 }
 
@@ -105,65 +89,17 @@ void health_show(const struct findings *f)
                      f->list[i].remedy);
 }
 
-static void show_all(const struct findings *f, const struct oneid_result *data)
+/* At once, because the data may take minutes. */
+static void show_cluster(const struct findings *f)
 {
     health_show(f);
     if (f->n == 0)
         (void)printf("ok: routers, nodes and shards are healthy\n");
     warnings_show(stdout, f);
-    data_check_show(data);
-    if (is_consistent(data))
-        (void)printf("ok: the data of all shards is consistent\n");
+    (void)fflush(stdout);
 }
 
-static int check_quickly(const struct options *o)
-{
-    struct findings f = {0};
-    int rc = health_look(o, &f);
-    if (rc == EXIT_OK && o->json)
-        emit_all(&f, NULL, true);
-    else if (rc == EXIT_OK)
-        show_all(&f, NULL);
-    rc = rc == EXIT_OK && f.n > 0 ? EXIT_PROBLEM : rc;
-    findings_close(&f);
-    return rc;
-}
-
-/* --- the data checks --- */
-
-static void show_progress(const struct oneid_findings *f)
-{
-    double part = f->rows ? (double)f->checked_rows / (double)f->rows : 0;
-    (void)fprintf(stderr, "\r%5.1f%%  %" PRIu64 " of %" PRIu64 " rows, %zu shards left\033[K",
-                  part * 100, f->checked_rows, f->rows, f->n_pending);
-}
-
-/* A shard did not answer in time, perhaps during an election. */
-static bool is_unanswered(const struct oneid_result *r)
-{
-    enum oneid_code code = oneid_result_code(r);
-    return code == ONEID_ERR_TIMEOUT || code == ONEID_ERR_UNAVAILABLE || oneid_result_is_partial(r);
-}
-
-/* One timeout after a progress report must not discard minutes of work. */
-struct oneid_result *data_check_run(struct oneid_client *c)
-{
-    bool shows = isatty(STDERR_FILENO) == 1, may_fail = false;
-    msec_t began = clock_mono_ms();
-    for (uint32_t elapsed_ms = 0;; elapsed_ms = (uint32_t)(clock_mono_ms() - began) + 1) {
-        struct oneid_result *r = session_wait(oneid_check(c, elapsed_ms, 0));
-        const struct oneid_findings *f = oneid_result_findings(r);
-        bool is_pending = f && f->n_pending > 0;
-        if (!is_pending && !(may_fail && is_unanswered(r))) {
-            (void)fputs(shows && elapsed_ms ? "\r\033[K" : "", stderr);
-            return r;
-        }
-        may_fail = is_pending;
-        if (is_pending && shows)
-            show_progress(f);
-        oneid_result_free(r);
-    }
-}
+/* --- the command --- */
 
 /* The data check would wait for a checkpoint of that node. */
 static bool has_hanging_disk(const struct findings *f)
@@ -175,35 +111,41 @@ static bool has_hanging_disk(const struct findings *f)
     return false;
 }
 
+static int check_data(const struct options *o, const struct time_budget *b,
+                      const struct findings *f, struct data_check *d)
+{
+    struct session s;
+    if (has_hanging_disk(f)) {
+        data_check_skip(d, "a disk hangs", "check again when the disk answers");
+        return EXIT_OK;
+    }
+    int rc = session_open(&s, o);
+    if (rc == EXIT_OK)
+        data_check_run(d, s.client, b);
+    session_close(&s);
+    return rc;
+}
+
 int run_check(const struct options *o)
 {
-    if (o->quick)
-        return check_quickly(o);
     struct findings f = {0};
-    struct session s = {0};
-    int rc = health_look(o, &f);
-    if (rc == EXIT_OK && has_hanging_disk(&f)) {
-        if (o->json)
-            emit_all(&f, NULL, false);
-        else
-            show_all(&f, NULL);
-        (void)fputs("the data was not checked, because a disk hangs\n", stderr);
-        rc = EXIT_PROBLEM;
-    }
-    if (rc == EXIT_OK)
-        rc = session_open(&s, o);
-    if (rc == EXIT_OK) {
-        struct oneid_result *data = data_check_run(s.client);
-        if (o->json)
-            emit_all(&f, data, false);
-        else
-            show_all(&f, data);
-        rc = result_check(data);
-        if (f.n > 0 || !is_consistent(data))
-            rc = EXIT_PROBLEM;
-        oneid_result_free(data);
-    }
-    session_close(&s);
+    struct data_check d = {0};
+    struct time_budget b = budget_of_options(o);
+    b.ticker = ticker_open("check");
+    int rc = health_look_within(o, &b, &f);
+    if (rc == EXIT_OK && !o->json)
+        show_cluster(&f);
+    if (rc == EXIT_OK && !o->quick)
+        rc = check_data(o, &b, &f, &d);
+    ticker_close(b.ticker);
+    if (rc == EXIT_OK && o->json)
+        emit_all(o, &f, &d);
+    else if (rc == EXIT_OK)
+        data_check_show(&d);
+    if (!o->json && data_check_is_consistent(&d))
+        (void)printf("ok: the data of all shards is consistent\n");
+    rc = rc == EXIT_OK && !is_well(o, &f, &d) ? EXIT_PROBLEM : rc;
+    data_check_close(&d);
     findings_close(&f);
     return rc;
 }

@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* A router that dies takes its run with it, and the next one begins again. */
-enum { RESTARTS_MAX = 3, CURSOR_BYTES = 64 };
+enum { RESTARTS_MAX = 3, CURSOR_BYTES = 64, STATUS_MS = 1500 };
 
 static void emit_profile(struct emit *e, const char *key, uint64_t id)
 {
@@ -52,13 +52,35 @@ static void show_mended(const struct oneid_mended *m)
         (void)puts("  that data was an earlier owner's: send those events without this identity");
 }
 
-size_t mends_run(struct oneid_client *c, struct emit *json)
+/* Asked between two pages. An empty page shows no progress, but the status does. */
+static bool may_go_on(struct oneid_client *c, const struct time_budget *b, struct patience *p,
+                      bool was_empty)
+{
+    if (was_empty) {
+        struct oneid_result *r = session_wait(oneid_status(c, budget_request_ms(b, STATUS_MS)));
+        patience_note(p, NULL, oneid_result_reports(r), clock_mono_ms());
+        oneid_result_free(r);
+    } else {
+        *p = patience_begin(clock_mono_ms(), b->end_ms);
+    }
+    enum patience_verdict verdict = patience_judge(p, clock_mono_ms());
+    if (verdict != PATIENCE_WAIT)
+        complain("mending has stopped: %s; run fix again", patience_reason(p, verdict));
+    return verdict == PATIENCE_WAIT;
+}
+
+size_t mends_run(struct oneid_client *c, const struct time_budget *b, struct emit *json)
 {
     char cursor[CURSOR_BYTES] = "";
     size_t n_mended = 0, n_lost = 0;
+    struct patience patience = patience_begin(clock_mono_ms(), b->end_ms);
     for (int restarts = 0;;) {
-        struct oneid_result *r = session_wait(oneid_mend(c, cursor, 0));
+        ticker_say(b->ticker, "mending across shards; %zu mended", n_mended);
+        struct oneid_result *r =
+            session_wait(oneid_mend(c, cursor, budget_request_ms(b, BUDGET_REQUEST_MS)));
+        ticker_hush(b->ticker);
         const struct oneid_mends *page = oneid_result_mends(r);
+        bool is_empty = !page || page->n_mends == 0;
         bool restarts_now = oneid_result_code(r) == ONEID_ERR_TOO_OLD && restarts++ < RESTARTS_MAX;
         for (size_t i = 0; page && i < page->n_mends; i++) {
             n_mended += page->mends[i]->is_mended;
@@ -75,7 +97,7 @@ size_t mends_run(struct oneid_client *c, struct emit *json)
             complain("mending has stopped: %s", page ? page->left_out : oneid_result_text(r));
         (void)snprintf(cursor, sizeof cursor, "%s", oneid_result_cursor(r));
         oneid_result_free(r);
-        if (!cursor[0] && !restarts_now)
+        if ((!cursor[0] && !restarts_now) || !may_go_on(c, b, &patience, is_empty))
             break;
     }
     if (n_mended > 0 && !json)

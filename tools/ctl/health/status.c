@@ -50,8 +50,8 @@ static void show_node(const struct cluster_status *v, const struct oneid_node *n
         (void)printf(", %s", node_state_name(place->state));
     if (n->disk_hang_ms)
         (void)printf(", DISK HANGS");
-    (void)printf(", release %s%s%s\n", releases_name(n->release), n->disk_full ? ", DISK FULL" : "",
-                 n->is_stopping ? ", shutting down" : "");
+    (void)printf(", release %s%s%s\n", releases_name(n->release),
+                 status_is_full(n) ? ", DISK FULL" : "", n->is_stopping ? ", shutting down" : "");
 }
 
 static void show_replicas(const struct cluster_status *v, const struct oneid_replica *leader)
@@ -200,8 +200,25 @@ static void show_status(const struct cluster_status *v)
     show_rules(v);
 }
 
+/* Reads go on, so a full disk does not change the exit status. */
+static void tell_full_disks(const struct cluster_status *v)
+{
+    const struct oneid_reports *any = cluster_status_any(v);
+    for (size_t i = 0; any && i < any->n_nodes; i++) {
+        const struct oneid_node *n = cluster_status_node(v, any->nodes[i]->node);
+        if (n && status_is_full(n))
+            complain("note: the disk of node %u is full; free space there", n->node);
+    }
+    for (const struct router_state *r = v->routers; r < v->routers + v->n_routers; r++) {
+        if (status_audit_trouble(r))
+            complain("note: router %s cannot write its audit log: %s; see oneidctl check",
+                     r->endpoint, status_audit_trouble(r));
+    }
+}
+
 static int judge(const struct cluster_status *v)
 {
+    tell_full_disks(v);
     if (status_all_serve(v))
         return EXIT_OK;
     for (size_t i = 0; i < v->n_routers; i++) {

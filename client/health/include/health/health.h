@@ -21,10 +21,12 @@
     X(REPLICA_WENT_BACK, "replica_went_back")                                                      \
     X(STANDBY, "standby")                                                                          \
     X(REPLICA_LAGS, "replica_lags")                                                                \
+    X(REPLICA_STUCK, "replica_stuck")                                                              \
     X(LEADER_ELSEWHERE, "leader_elsewhere")                                                        \
     X(DISK_FULL, "disk_full")                                                                      \
     X(DISK_HANGS, "disk_hangs")                                                                    \
     X(DISK_NEARLY_FULL, "disk_nearly_full")                                                        \
+    X(AUDIT_FAILS, "audit_fails")                                                                  \
     X(CHECKPOINT_BEHIND, "checkpoint_behind")                                                      \
     X(REPLICA_DIFFERS, "replica_differs")                                                          \
     X(MERGES_STUCK, "merges_stuck")                                                                \
@@ -66,6 +68,7 @@ const char *finding_name(enum finding_kind kind);
 
 enum {
     HEALTH_LAG_ENTRIES = 1000,    /* allowed replica lag during writes */
+    HEALTH_STILL_MS = 10000,      /* allowed standstill of a replica that lacks entries */
     HEALTH_ELSEWHERE_MS = 30000,  /* allowed time with a misplaced leader */
     HEALTH_SAID_MS = 5000,        /* longest gap between a shard's reports */
     HEALTH_CLOCK_MS = 2000,       /* allowed clock skew */
@@ -101,6 +104,7 @@ enum warning_kind {
     WARNING_CERTIFICATE_INVALID,
     WARNING_CERTIFICATE_ENDS,
     WARNING_TASK_BEHIND,
+    WARNING_SINGLE_REPLICA,
     WARNING_SHARD_LARGE,
     WARNING_ZONE_SHARED,
     WARNING_KINDS

@@ -20,4 +20,9 @@ const struct oneid_replica *status_newest_backup(const struct cluster_status *v)
 /* Writes one object. */
 void status_emit(struct emit *e, const struct cluster_status *v);
 
+/* True if the node cannot write its log or a checkpoint. */
+bool status_is_full(const struct oneid_node *n);
+/* Why the router cannot write its audit log, as "its disk is full"; NULL: it can. */
+const char *status_audit_trouble(const struct router_state *r);
+
 #endif

@@ -1,0 +1,147 @@
+#include "patience.h"
+
+#include <health/cluster_status.h>
+
+#include <stdio.h>
+#include <string.h>
+
+enum { NAMED_SHARDS = 3 };
+
+struct patience patience_begin(msec_t now, msec_t end_ms)
+{
+    return (struct patience){.end_ms = end_ms, .advanced_ms = now};
+}
+
+static bool is_pending(const struct oneid_findings *f, uint16_t shard)
+{
+    for (size_t i = 0; f && i < f->n_pending; i++) {
+        if (f->pending[i] == shard)
+            return true;
+    }
+    return false;
+}
+
+/* A node checks one shard at a time, so its work on another one is progress too. */
+static bool is_awaited(const struct oneid_findings *f, const struct oneid_node *n)
+{
+    for (size_t i = 0; i < n->n_replicas; i++) {
+        if (n->replicas[i]->is_checking && is_pending(f, n->replicas[i]->shard))
+            return true;
+    }
+    return false;
+}
+
+/* The router names shard 0 as pending meanwhile. */
+bool patience_is_across(const struct oneid_findings *f, const struct oneid_reports *reports)
+{
+    return f->n_pending == 1 && f->pending[0] == 0 && f->checked_rows == f->rows && reports &&
+           reports->router->is_comparing;
+}
+
+static void note_steps(struct patience *p, const struct oneid_findings *f,
+                       const struct oneid_reports *reports, msec_t now)
+{
+    uint64_t steps = !f || patience_is_across(f, reports) ? reports->router->check_steps : 0;
+    p->is_blind |= reports->router->check_steps == 0;
+    for (size_t i = 0; i < reports->n_nodes; i++) {
+        const struct oneid_node *n = reports->nodes[i];
+        p->is_blind |= n->answers && n->check_steps == 0;
+        steps += !f || is_awaited(f, n) ? n->check_steps : 0;
+    }
+    if (steps != p->steps)
+        p->advanced_ms = now;
+    p->steps = steps;
+}
+
+void patience_note(struct patience *p, const struct oneid_findings *f,
+                   const struct oneid_reports *reports, msec_t now)
+{
+    if (reports)
+        note_steps(p, f, reports, now);
+    if (!f)
+        return;
+    if (f->checked_rows != p->rows || f->n_pending < p->n_pending)
+        p->advanced_ms = now;
+    p->setbacks += f->checked_rows < p->rows;
+    p->rows = f->checked_rows;
+    p->n_pending = f->n_pending;
+    if (f->n_pending > p->most_pending)
+        p->most_pending = f->n_pending;
+}
+
+enum patience_verdict patience_judge(const struct patience *p, msec_t now)
+{
+    if (now >= p->end_ms)
+        return PATIENCE_DEADLINE;
+    if (now - p->advanced_ms >= (p->is_blind ? PATIENCE_BLIND_MS : PATIENCE_STALL_MS))
+        return PATIENCE_STALLED;
+    return p->setbacks > PATIENCE_SETBACKS + 2 * p->most_pending ? PATIENCE_RESTARTS
+                                                                 : PATIENCE_WAIT;
+}
+
+const char *patience_reason(const struct patience *p, enum patience_verdict verdict)
+{
+    if (verdict == PATIENCE_DEADLINE)
+        return "the deadline has passed";
+    if (verdict == PATIENCE_RESTARTS)
+        return "the shards begin their checks again and again";
+    return p->is_blind ? "nothing has advanced for 30 minutes" : "nothing has advanced for 60 s";
+}
+
+/* --- words --- */
+
+static void add(char *out, size_t size, const char *before, size_t number, const char *after)
+{
+    size_t len = strlen(out);
+    (void)snprintf(out + len, size - len, "%s%zu%s", before, number, after);
+}
+
+static bool has_peer(const struct oneid_replica *leader, uint16_t node)
+{
+    for (size_t i = 0; i < leader->n_peers; i++) {
+        if (leader->peers[i]->node == node)
+            return true;
+    }
+    return false;
+}
+
+/* It checks; or it is silent or lacks entries, and so may not have heard of the check. */
+static bool holds_up(const struct oneid_reports *reports, const struct oneid_node *n,
+                     uint16_t shard)
+{
+    const struct oneid_replica *own = n->answers ? cluster_status_replica(n, shard) : NULL;
+    for (size_t i = 0; i < reports->n_nodes; i++) {
+        const struct oneid_replica *r = cluster_status_replica(reports->nodes[i], shard);
+        if (r && r->is_leader && (own ? own->applied < r->applied_before : has_peer(r, n->node)))
+            return true;
+    }
+    return own && own->is_checking;
+}
+
+static void add_nodes(const struct oneid_reports *reports, uint16_t shard, char *out, size_t size)
+{
+    const char *before = " on node ";
+    for (size_t i = 0; reports && i < reports->n_nodes; i++) {
+        const struct oneid_node *n = reports->nodes[i];
+        if (!holds_up(reports, n, shard))
+            continue;
+        add(out, size, before, n->node, "");
+        before = " and ";
+    }
+}
+
+void patience_name_awaited(const struct oneid_findings *f, const struct oneid_reports *reports,
+                           char *out, size_t size)
+{
+    out[0] = '\0';
+    if (patience_is_across(f, reports)) {
+        (void)snprintf(out, size, "the check across shards");
+        return;
+    }
+    for (size_t i = 0; i < f->n_pending && i < NAMED_SHARDS; i++) {
+        add(out, size, i ? ", shard " : "shard ", f->pending[i], "");
+        add_nodes(reports, f->pending[i], out, size);
+    }
+    if (f->n_pending > NAMED_SHARDS)
+        add(out, size, ", and ", f->n_pending - NAMED_SHARDS, " more");
+}
