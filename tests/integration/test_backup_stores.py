@@ -72,7 +72,7 @@ class ListTest(StoreTest):
         self.assertIn("COPY THIS FILE", made.stderr)
         self.assertEqual(self.ranges(), [(0, 1, 4), (0, 8, 9), (7, 5, 6)])
         text = self.run_program(f"{BIN}/oneid-backup", "list", self.url).stdout
-        self.assertRegex(text, r"\n0 +2026-12-01 08:00:01.000\+08:00  2026-12-01 08:00:03.999\+08:00\n")
+        self.assertRegex(text, r"\n0 +2026-12-01 08:00:01.000\+08:00  2026-12-01 08:00:03.999\+08:00  main\n")
         self.assertRegex(text, r"08:00:20.000\+08:00 +48.8 KiB +4\d.\d KiB  its logs are missing\n")
         min((self.folder / "archive/bases").iterdir()).write_bytes(b"rot")
         self.assertEqual(self.ranges(), [(0, 3, 4), (0, 8, 9), (7, 5, 6)])

@@ -84,6 +84,7 @@ class TwoWritersTest(LinesCase):
         self.wait_stored(real)
         listed = json.loads(self.backup(new, "list", "--json").stdout)["generations"]
         self.assertEqual([(g["generation"], g["line"]) for g in listed], [(0, "main"), (generation, "side")])
+        self.assertRegex(self.backup(new, "list").stdout, "  main\n.*  side: wrote beside generation 0\n")
         self.assertRegex(self.backup(new, "plan").stdout,
                          f"line +generation 0, of the main line\nother line generation {generation}, ")
         for options, wanted in ((("--at", during), (0, 15, 0)), (("--at", early), (0, 10, 0)),

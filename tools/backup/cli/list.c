@@ -71,6 +71,16 @@ static const char *place_name(const struct line_generation *g)
     return g->place == LINE_ON ? "main" : g->place == LINE_SIDE ? "side" : "undecided";
 }
 
+static bool is_one_plain_line(struct lines l)
+{
+    for (const struct line_generation *g = l.list; g < l.list + l.n; g++) {
+        if (g->place != LINE_ON || g->until_ms != LINES_NO_END ||
+            generation_is_rehearsal(g->generation))
+            return false;
+    }
+    return true;
+}
+
 static void print_line(const struct line_generation *g)
 {
     (void)printf("  %s", place_name(g));
@@ -78,21 +88,25 @@ static void print_line(const struct line_generation *g)
         (void)printf(": wrote beside generation %u", g->rival);
     else if (g->until_ms != LINES_NO_END)
         (void)printf(" until %s, then side", iso_time_local(g->until_ms).text);
-    (void)printf("%s\n", generation_is_rehearsal(g->generation) ? ", a rehearsal" : "");
+    (void)printf("%s", generation_is_rehearsal(g->generation) ? ", a rehearsal" : "");
 }
 
 static void print_text(const struct options *o, const struct archive *a, const struct listing *l)
 {
+    bool has_lines = !is_one_plain_line(l->lines);
     (void)printf("archive of cluster %s, %s; times in %s\n\n", archive_cluster(a),
                  archive_is_encrypted(a) ? "encrypted" : "not encrypted", o->config->timezone);
     if (l->n_ranges == 0)
         (void)printf("no time can be restored\n");
     else
-        (void)printf("%-10s  %-29s  %-29s  %s\n", "generation", "restorable from", "to", "line");
+        (void)printf("%-10s  %-29s  %-*s%s\n", "generation", "restorable from", has_lines ? 31 : 0,
+                     "to", has_lines ? "line" : "");
     for (const struct range *r = l->ranges; r < l->ranges + l->n_ranges; r++) {
         (void)printf("%-10" PRIu32 "  %s  %s", r->generation, iso_time_local(r->from_ms).text,
                      iso_time_local(r->to_ms).text);
-        print_line(lines_get(l->lines, r->generation));
+        if (has_lines)
+            print_line(lines_get(l->lines, r->generation));
+        (void)putchar('\n');
     }
     if (l->n_spans)
         (void)printf("\n%-10s  %-29s  %10s  %10s\n", "generation", "shards copied at", "size",
