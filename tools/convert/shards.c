@@ -140,7 +140,7 @@ static enum error_code open_shard(struct conversion *c, shard_id number,
     struct machine_options machine = {.store = s->store, .map = &c->map, .shard = number};
     if (machine_open(&machine, &s->machine, err) != ERR_OK)
         return error_wrap(err, "%s", s->old.disk.file);
-    segments_adopt(s->machine, catalogue_keep(catalogue));
+    segments_adopt(s->machine, catalogue_keep(catalogue), NULL);
     s->counters = take_counters(s->machine, old_file_get(&s->old, OLD_ROWS, bytes_of_str("S")));
     return ERR_OK;
 }
