@@ -74,7 +74,7 @@ class Base(unittest.TestCase):
         self.assertNotRegex(json.dumps(found), "member-|openid-")
         self.assertIn("oneidctl fix", c.ctl("check", check=False).stdout)
 
-        fixed = c.json("fix", *PATIENT)
+        fixed = c.json("fix", "--deadline", "600000")
         self.assertTrue(fixed["ok"] and all(m["mended"] for m in fixed["mended"]))
         self.assertEqual(self.check()["findings"], [])
         self.assertNotIn("mended", c.json("fix"))

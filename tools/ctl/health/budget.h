@@ -11,14 +11,16 @@ enum { BUDGET_REQUEST_MS = 10000 }; /* no request waits longer, whatever --deadl
 enum { BUDGET_LEAST_MS = 1500 };
 
 struct time_budget {
-    msec_t end_ms;         /* monotonic; PATIENCE_NO_END: no --deadline was given */
+    msec_t end_ms;         /* monotonic; far away without an end */
+    bool has_end;          /* --deadline was given */
     struct ticker *ticker; /* may be NULL */
 };
 
 static inline struct time_budget budget_of_options(const struct options *o)
 {
-    return (struct time_budget){
-        o->has_deadline ? clock_mono_ms() + o->deadline_ms : PATIENCE_NO_END, NULL};
+    return (struct time_budget){.end_ms = o->has_deadline ? clock_mono_ms() + o->deadline_ms
+                                                          : PATIENCE_NO_END,
+                                .has_end = o->has_deadline};
 }
 
 static inline msec_t budget_left_ms(const struct time_budget *b)

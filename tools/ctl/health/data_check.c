@@ -115,7 +115,7 @@ static bool take_answer(struct run *r, struct oneid_result *answer, bool may_fai
 /* One timeout after a progress report must not discard minutes of work. */
 static void ask_until_done(struct run *r)
 {
-    bool may_fail = budget_left_ms(r->budget) < 3 * (msec_t)BUDGET_REQUEST_MS; /* see the share */
+    bool may_fail = r->budget->has_end; /* a request gets only a share of that time */
     msec_t began = clock_mono_ms();
     for (uint32_t elapsed_ms = 0;; elapsed_ms = (uint32_t)(clock_mono_ms() - began) + 1) {
         enum patience_verdict verdict = patience_judge(&r->patience, clock_mono_ms());
