@@ -98,10 +98,10 @@ static void names(struct world *w, struct oneid_findings f, const char *expected
 static void test_the_awaited_replicas_are_named(void **state)
 {
     struct world *w = *state;
-    names(NULL, pending(2, 0), "shard 1, shard 0");
+    names(NULL, pending(2, 0), "shard 0, shard 1");
     w->replicas[0][1].is_checking = w->replicas[2][1].is_checking = true;
     w->replicas[0][0].applied = w->replicas[2][0].applied = w->replicas[0][0].applied_before = 9;
-    names(w, pending(5, 0), "shard 1 on node 1 and 3, shard 0 on node 2, shard 2, and 2 more");
+    names(w, pending(5, 0), "shard 0 on node 2, shard 1 on node 1 and 3, shard 2, and 2 more");
     struct oneid_findings f = pending(1, 1000);
     f.pending = &PENDING[1];
     names(w, f, "shard 0 on node 2");

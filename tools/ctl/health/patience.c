@@ -138,9 +138,13 @@ void patience_name_awaited(const struct oneid_findings *f, const struct oneid_re
         (void)snprintf(out, size, "the check across shards");
         return;
     }
-    for (size_t i = 0; i < f->n_pending && i < NAMED_SHARDS; i++) {
-        add(out, size, i ? ", shard " : "shard ", f->pending[i], "");
-        add_nodes(reports, f->pending[i], out, size);
+    /* The router lists them in the order of their answers. */
+    for (size_t shard = 0, n_named = 0; shard < CLUSTER_SHARDS_MAX && n_named < NAMED_SHARDS;
+         shard++) {
+        if (!is_pending(f, (uint16_t)shard))
+            continue;
+        add(out, size, n_named++ ? ", shard " : "shard ", shard, "");
+        add_nodes(reports, (uint16_t)shard, out, size);
     }
     if (f->n_pending > NAMED_SHARDS)
         add(out, size, ", and ", f->n_pending - NAMED_SHARDS, " more");
