@@ -34,7 +34,8 @@ static bool stands_still(const struct look *l, const struct oneid_step *s,
     const struct cluster_status *then = l->before ? l->before : l->v;
     const struct oneid_replica *parent = cluster_status_leader(then, s->parent, &node);
     const struct oneid_replica *was = cluster_status_leader(then, s->shard, &node);
-    return parent && !parent->holds_copy && was && child->mirrored &&
+    bool yields = child->pace && child->pace < 100 && child->applied < child->commit;
+    return parent && !parent->holds_copy && !yields && was && child->mirrored &&
            child->mirrored == was->mirrored && child->mirrored < parent->commit;
 }
 

@@ -9,6 +9,7 @@ static const double INSTALLED_WORK = 0.9;
 static const double SETTLE_WORK = 0.05; /* of any changed shard */
 static const double PRUNE_WORK = 0.5;
 static const double ESTIMATE_FROM = 0.02; /* a smaller share says nothing about the time left */
+enum { WRITING_MS = 2000 };
 
 struct tally {
     const struct cluster_status *v;
@@ -182,15 +183,25 @@ static void note_behind(struct tally *t, uint16_t shard, uint16_t node, int64_t 
     t->out.shard = t->out.child ? t->out.shard : shard;
 }
 
+/* Old entries may take longer to apply than they took to write, so a lag may grow without a load.
+ */
+static bool takes_writes(const struct tally *t, uint16_t shard)
+{
+    uint16_t node;
+    const struct oneid_replica *leader = cluster_status_leader(t->v, shard, &node);
+    return leader && leader->still_ms < WRITING_MS;
+}
+
 static void add_yielding(struct tally *t, const struct oneid_placement *p)
 {
+    bool is_loaded = takes_writes(t, p == t->map->child ? t->out.shard : p->shard);
     for (size_t i = 0; i < p->n_holders; i++) {
         uint16_t node = p->holders[i]->node;
         const struct oneid_replica *r =
             cluster_status_replica(cluster_status_node(t->v, node), p->shard);
         if (r && r->pace && r->pace < t->out.pace)
             t->out.pace = r->pace;
-        if (r && (r->behind_ms > 0 || r->holds_copy))
+        if (r && ((r->behind_ms > 0 && is_loaded) || r->holds_copy))
             note_behind(t, p->shard, r->behind_ms > 0 ? node : 0, r->behind_ms);
     }
 }

@@ -63,7 +63,7 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
       x->st.is_fetching)                                                                           \
     X("oneid_shard_is_moving", GAUGE, "1: a node task changes its replicas, or splits it",         \
       x->is_moving)                                                                                \
-    X("oneid_shard_behind_seconds", GAUGE, "Lag of a new replica that cannot catch up; else 0",    \
+    X("oneid_shard_behind_seconds", GAUGE, "Lag of a new replica that does not shrink; else 0",    \
       x->st.behind_ms / 1000)                                                                      \
     X("oneid_shard_slots", GAUGE, "Slots that it owns, of 16384", x->st.n_slots)                   \
     X("oneid_shard_is_pruning", GAUGE, "1: it still has rows of the other side of a split",        \

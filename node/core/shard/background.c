@@ -51,12 +51,15 @@ static bool lacks_replica(const struct group *g)
     return false;
 }
 
-/* From READY on, the parent's log grows without a limit, and requests will wait for the mirror. */
+/* From READY on, the parent's log grows without a limit, and requests will wait for the mirror. The
+ * fork waits only for the mirror's leader, so its other voters must stay close to that. */
 static bool is_catching_up(const struct applier *a)
 {
     const struct group *g = a->group;
-    if (a->mirror.is_on)
-        return a->split.id != a->mirror.split;
+    if (a->mirror.is_on && a->split.id == a->mirror.split)
+        return false;
+    if (a->mirror.is_on && (g->role.leader || a->backlog_bytes < (size_t)2 * RELAY_BYTES))
+        return true;
     return group_place(g)->is_moving && member_on(g, g->turn->board->node).role != REPLICA_VOTER;
 }
 

@@ -295,8 +295,15 @@ static void test_a_task_that_cannot_catch_up_is_a_warning(void **state)
     warns(w, WARNING_TASK_BEHIND, "4 (shard 1)", "");
     (void)found(w, NULL, 0, FINDING_SPLIT_STUCK);
 
+    w->replicas[PARENT][PARENT].still_ms = 5000; /* the load has ended */
+    warns(w, WARNING_TASK_BEHIND, "", "");
+
     g->children[1].behind_ms = 0;
     g->children[1].mirrored = LAST - 9;
+    g->children[1].applied--; /* it rests between two entries */
+    (void)found(w, &w->cluster_status, 0, FINDING_SPLIT_STUCK);
+    g->children[1].applied++;
+    (void)found(w, &w->cluster_status, 1, FINDING_SPLIT_STUCK);
     w->replicas[PARENT][PARENT].holds_copy = true;
     (void)advances(g, &share,
                    "splitting shard 1 into 1 and 3: cannot catch up, and needs another copy; waits "
