@@ -107,8 +107,8 @@ class AnyServer:
         self.proxy.disturb(s3_server.cut_request, "PUT", PIECE)
         self.proxy.disturb(s3_server.lose_answer, "PUT", "/rounds/.*002$")
         self.proxy.disturb(s3_server.cut_answer, "GET", "prefix=.*copies")
-        self.proxy.disturb(s3_server.cut_answer, "GET", PIECE)
         self.steps("base:1:copy", "log:2:4")
+        self.proxy.disturb(s3_server.cut_answer, "GET", PIECE)
         self.assert_restores(1, 4)
         self.assertEqual([rule.times for rule in self.proxy.rules], [0] * 4)
 
@@ -351,9 +351,11 @@ class AnyRealServer(WithCluster, AnyServer):
         self.assertRegex(self.steps("verify:0").stdout, " 0\n")
 
     def test_a_slow_store_and_a_stalled_one(self):
-        self.proxy.disturb(s3_server.stall, "GET", PIECE)
         self.proxy.disturb(s3_server.slow, times=math.inf)
         self.steps("base:1:copy", "log:2:20")
+        self.proxy.rules.clear()
+        self.proxy.disturb(s3_server.stall, "GET", PIECE)
+        self.proxy.disturb(s3_server.slow, times=math.inf)
         out = self.steps("read:1:first", ONEID_S3_TIMEOUT="3")
         self.assertEqual(out.stdout, "20\n")
         self.assertRegex(out.stderr, "s3_retry .*copies/.*Timeout")
