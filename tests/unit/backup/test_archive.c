@@ -485,6 +485,24 @@ static size_t bases_after_pruning(struct rig *r, uint32_t generation)
     return count;
 }
 
+static bool has_rounds(struct rig *r, uint32_t generation)
+{
+    return access(rig_file(r, name_of_round((struct stem){generation, 0}, 1).text), F_OK) == 0;
+}
+
+static void test_rounds_without_a_base_stay_while_one_may_come(void **state)
+{
+    struct rig *r = *state;
+    fill(r);
+    r->generation = 7;
+    assert_int_equal(rig_round(r, 31, 40, 31, 40), ERR_OK);
+    assert_int_equal(archive_prune(r->archive, rig_point(39).clock_ms, &r->err), ERR_OK);
+    assert_true(has_rounds(r, 7));
+    assert_int_equal(rig_round(r, 41, 100, 41, 100), ERR_OK); /* it outlasts generation 0 */
+    assert_int_equal(archive_prune(r->archive, rig_point(200).clock_ms, &r->err), ERR_OK);
+    assert_true(has_rounds(r, 7));
+}
+
 static void test_a_side_line_does_not_push_out_the_main_lines_last_backup(void **state)
 {
     struct rig *r = *state;
@@ -494,6 +512,7 @@ static void test_a_side_line_does_not_push_out_the_main_lines_last_backup(void *
     assert_int_equal(rig_round(r, 31, 40, 31, 40), ERR_OK);
     assert_int_equal(bases_after_pruning(r, 0), 1);
     assert_int_equal(bases_after_pruning(r, 7), 0);
+    assert_false(has_rounds(r, 7));
     r->generation = 8; /* it outlasts generation 0, and takes another base */
     assert_int_equal(rig_base(r, 3, 50, 50), ERR_OK);
     assert_int_equal(rig_round(r, 51, 100, 51, 100), ERR_OK);
@@ -579,6 +598,7 @@ int main(void)
         RIG_TEST(test_a_late_writer_does_not_take_the_logs_back),
         RIG_TEST(test_a_second_writer_and_another_history_are_refused),
         RIG_TEST(test_pruning_leaves_other_files),
+        RIG_TEST(test_rounds_without_a_base_stay_while_one_may_come),
         RIG_TEST(test_a_side_line_does_not_push_out_the_main_lines_last_backup),
         RIG_TEST(test_a_failed_write_leaves_nothing),
         RIG_TEST(test_a_salvage_has_its_own_rounds),

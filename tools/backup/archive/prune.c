@@ -208,13 +208,37 @@ static void prune_series(struct archive *a, struct stem series, uint64_t end, st
     free(folders.items);
 }
 
-static void prune_rounds(struct archive *a, const struct kept *kept, struct failures *f)
+/* The log of a side line, which no later generation supersedes: it has no base, it ends before
+ * `since_ms`, and another generation has outlasted it. */
+static bool is_abandoned(struct archive *a, const struct kept *kept, struct stem series,
+                         msec_t since_ms, struct failures *f)
+{
+    msec_t newest_ms = 0, end_ms = 0;
+    uint64_t number;
+    struct round last = {0};
+    for (const struct archive_span *s = kept->spans; s < kept->spans + kept->n; s++) {
+        if (s->generation == series.generation)
+            return false;
+        newest_ms = s->to_ms > newest_ms ? s->to_ms : newest_ms;
+    }
+    if (!note(f, rounds_find_last(a, series, &number, &f->last)) || number == 0 ||
+        !note(f, rounds_peek(a, series, number, &last, &f->last)))
+        return false;
+    for (const struct archive_part *p = last.parts; p < last.parts + last.n_shards; p++)
+        end_ms = p->last.clock_ms > end_ms ? p->last.clock_ms : end_ms;
+    return end_ms < since_ms && end_ms < newest_ms;
+}
+
+static void prune_rounds(struct archive *a, const struct kept *kept, msec_t since_ms,
+                         struct failures *f)
 {
     struct stem *series;
     size_t n;
     (void)note(f, archive_stems(a, NAME_ROUNDS, &series, &n, &f->last));
     for (size_t i = 0; may_go_on(f) && i < n; i++) {
         uint64_t end = first_kept(kept, series[i]);
+        if (end == 0 && series[i].id == 0 && is_abandoned(a, kept, series[i], since_ms, f))
+            end = UINT64_MAX;
         if (end > 1)
             prune_series(a, series[i], end, f);
     }
@@ -231,7 +255,7 @@ enum error_code archive_prune(struct archive *a, msec_t since_ms, struct error *
     if (is_known)
         prune_copies(a, &f);
     if (is_known && may_go_on(&f))
-        prune_rounds(a, &kept, &f);
+        prune_rounds(a, &kept, since_ms, &f);
     free(kept.spans);
     if (f.first.code != ERR_OK && err)
         *err = f.first;
