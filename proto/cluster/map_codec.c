@@ -153,6 +153,11 @@ void cluster_map_encode(const struct cluster_map *m, struct buf *out)
         encode(m, cluster_map_is_plain(m) ? MAP_VERSION_PLAIN : MAP_VERSION, out);
 }
 
+void cluster_map_encode_whole(const struct cluster_map *m, struct buf *out)
+{
+    encode(m, MAP_VERSION, out);
+}
+
 void cluster_map_encode_plain(const struct cluster_map *m, struct buf *out)
 {
     encode(m, MAP_VERSION_PLAIN, out);

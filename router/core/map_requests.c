@@ -20,11 +20,12 @@ static void put_plain(struct cluster_map *map, struct buf *out)
 static void answer(struct map_requests *e, struct task *t, struct response resp)
 {
     struct cluster_map *map = alloc_or_abort(sizeof *map);
-    struct buf plain = {0};
+    struct buf plain = {0}, whole = {0};
     if (resp.map.len && cluster_map_decode(resp.map, map, NULL) == ERR_OK &&
         (!cluster_map_is_plain(map) || epoch_is_rehearsal(map->epoch))) {
         if (!cluster_map_is_plain(map))
-            resp.whole_map = resp.map;
+            cluster_map_encode_whole(map, &whole);
+        resp.whole_map = buf_bytes(&whole);
         put_plain(map, &plain);
         resp.map = buf_bytes(&plain);
     }
@@ -32,6 +33,7 @@ static void answer(struct map_requests *e, struct task *t, struct response resp)
     resp.map_epoch = e->map_cache->map.epoch;
     tasks_end(e->tasks, t, &resp);
     buf_free(&plain);
+    buf_free(&whole);
 }
 
 static void perform(struct map_requests *e, struct task *t, enum map_request_step step)

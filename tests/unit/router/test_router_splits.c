@@ -2,6 +2,7 @@
 #include "fake_cluster.h"
 
 #include <base/rng.h>
+#include <cluster/generation.h>
 #include <cluster/placement.h>
 
 #include <stdio.h>
@@ -285,6 +286,19 @@ static void test_clients_get_the_map_in_both_forms(void **state)
     }
 }
 
+static void test_clients_of_release_0_3_read_the_map_of_a_rehearsal(void **state)
+{
+    enum { VERSION_AT = 4 };
+    (void)state;
+    fake_found(2, 4, 3);
+    cluster_map_restored(&fake.map, fake.config, GENERATION_REHEARSAL | 7);
+    fake_start();
+    fake_begin_split(0);
+    const struct response *r = fake_ask((struct request){.type = REQUEST_NODES});
+    assert_int_equal(r->map.data[VERSION_AT], 3);
+    assert_int_equal(r->whole_map.data[VERSION_AT], 4);
+}
+
 static void test_the_longest_plan_passes_and_is_audited_with_its_aim(void **state)
 {
     struct buf steps = {0}, change = {0};
@@ -327,6 +341,8 @@ int main(void)
         IN_RIG(test_a_child_is_swept_and_gets_the_catalogue),
         cmocka_unit_test_teardown(test_the_file_binds_only_a_cluster_as_founded, fake_close),
         IN_RIG(test_clients_get_the_map_in_both_forms),
+        cmocka_unit_test_teardown(test_clients_of_release_0_3_read_the_map_of_a_rehearsal,
+                                  fake_close),
         IN_RIG(test_the_longest_plan_passes_and_is_audited_with_its_aim),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -152,6 +152,8 @@ uint64_t cluster_map_digest(const struct cluster_map *m);
 void cluster_map_encode(const struct cluster_map *m, struct buf *out);
 /* True if cluster_map_encode writes the form that older releases read. */
 bool cluster_map_is_plain(const struct cluster_map *m);
+/* The form with splits that clients read since 0.3, also of a rehearsal. */
+void cluster_map_encode_whole(const struct cluster_map *m, struct buf *out);
 /* The form that every release's clients read. It lacks all about splits. */
 void cluster_map_encode_plain(const struct cluster_map *m, struct buf *out);
 enum error_code cluster_map_decode(struct bytes b, struct cluster_map *out, struct error *err);
