@@ -93,6 +93,8 @@ static void erases_count_from_the_line_and_from_unknown_successors(void **state)
     struct line usual = opened(list, 2, LINES_MAIN), side = opened(list, 2, 5);
     assert_true(line_has_erase(&usual, 1, 950) && line_has_erase(&usual, 7, 950));
     assert_false(line_has_erase(&usual, 5, 400));
+    assert_false(line_has_erase(&usual, 7, 850)); /* its original was still writing */
+    assert_true(line_has_erase(&side, 3, 400));   /* it may have led from 1 to 5 */
     assert_false(line_has_erase(&usual, 7 | GENERATION_REHEARSAL, 950));
     assert_true(line_has_erase(&side, 1, 200) && line_has_erase(&side, 5, 400));
     assert_false(line_has_erase(&side, 1, 400));

@@ -85,5 +85,11 @@ enum error_code line_choose(const struct line *l, msec_t at_ms, bool is_rewind,
 bool line_has_erase(const struct line *l, uint32_t generation, msec_t at_ms)
 {
     const struct line_generation *g = lines_get(l->generations, generation);
-    return g ? g->place == LINE_ON && at_ms <= g->until_ms : !generation_is_rehearsal(generation);
+    if (g)
+        return g->place == LINE_ON && at_ms <= g->until_ms;
+    for (size_t i = 0; i < l->spans.n && l->spans.list[i].generation < generation; i++) {
+        if (l->spans.list[i].to_ms > at_ms)
+            return false;
+    }
+    return !generation_is_rehearsal(generation);
 }

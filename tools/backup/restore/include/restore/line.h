@@ -24,7 +24,7 @@ enum error_code line_choose(const struct line *l, msec_t at_ms, bool is_rewind,
 /* The spans of one generation; they borrow from `s`. */
 struct spans line_spans_of(struct spans s, uint32_t generation);
 /* Does an erase of that generation and time belong to the line? A generation without a backup is
- * taken for a successor, unless it is a rehearsal. */
+ * taken for a successor, unless it is a rehearsal, or an earlier one went on after the erase. */
 bool line_has_erase(const struct line *l, uint32_t generation, msec_t at_ms);
 
 #endif
