@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import signal
 import unittest
 
@@ -76,6 +77,9 @@ class TwoWritersTest(LinesCase):
         real.events(members("real", 5))
         self.assertIn("generation 0, still backs up", self.refusal(drill, "run"))
         self.assertEqual(list(pathlib.Path(self.url).glob(f"*/*{generation}*")), [])
+        self.wait_stored(real)
+        made = self.plan(new, "--at", early, "--audit-log", f"{drill.folder}/data")
+        self.assertEqual((made["people"], made["erased"], made["not_erased"]), (10, 0, 1))
 
         # While the original is silent, the drill passes for its successor.
         follower.send_signal(signal.SIGSTOP)
@@ -168,6 +172,23 @@ class RehearsalTest(LinesCase):
         self.assertEqual((again.start().json("status")["rehearsal"], again.count("true")), (True, 11))
         self.assert_cannot_write(again)
         self.assertEqual(receiver.posts, [])
+
+    def test_a_rehearsal_grows_and_is_salvaged(self):
+        real = self.new_cluster(nodes=1, shards=1).start()
+        real.events(members("m", 10))
+        self.backup(real, "run")
+        real.terminate(*real.processes)
+        copy = self.new_cluster(nodes=2, shards=1)
+        file = pathlib.Path(copy.file)
+        both = file.read_text("utf-8")
+        file.write_text(re.sub(r"  - \{id: 2, .*\n", "", both), "utf-8")
+        self.restore(copy, "--rehearse")
+        file.write_text(both, "utf-8")
+        self.addCleanup(copy.ctl, "down")
+        copy.ctl("up")
+        copy.ctl("node", "add", "2", "--wait", *PATIENT)
+        self.backup(copy, "salvage", "--yes", target=f"{self.top}/own")
+        self.assertEqual((copy.count("true"), copy.json("status")["rehearsal"]), (10, True))
 
 
 if __name__ == "__main__":

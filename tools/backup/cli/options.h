@@ -25,6 +25,7 @@ struct options {
     uint32_t replicas;     /* --replicas; 0: not given */
     int64_t generation;    /* --generation, or LINES_MAIN */
     bool is_rehearsal;
+    bool is_salvaged; /* salvage --yes restores the cluster that has the node folders */
     bool is_following, is_plain, is_deep, is_json, is_confirmed, is_rewind;
     bool is_resharded;       /* --shards, which agrees with the cluster file */
     atomic_bool *is_stopped; /* set by SIGINT and SIGTERM */

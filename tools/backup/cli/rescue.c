@@ -74,6 +74,7 @@ enum error_code rescue_command(const struct options *o, struct error *err)
     if (o->is_confirmed && is_all_here(o)) {
         struct options salvaged = *o;
         salvaged.generation = generation;
+        salvaged.is_salvaged = true;
         rc = run_oneidctl(o, "down", err);
         if (rc == ERR_OK)
             rc = restore_command(&salvaged, err);

@@ -195,7 +195,7 @@ static bool can_go_on(const struct options *o)
 static enum error_code confirm(const struct restoring *r, struct error *err)
 {
     char answer[16];
-    if (epoch_is_rehearsal(r->plan.map.epoch) &&
+    if (epoch_is_rehearsal(r->plan.map.epoch) && !r->o->is_salvaged &&
         folders_check_rehearsal(&r->folders, r->o->config, err) != ERR_OK)
         return err->code;
     if (r->o->is_confirmed)
