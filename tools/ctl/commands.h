@@ -47,6 +47,7 @@ int run_shard(const struct options *o);
 int run_schema(const struct options *o);
 int run_hash(const struct options *o);
 int run_upgrade(const struct options *o);
+int run_resume(const struct options *o);
 int run_config(const struct options *o);
 int run_account(const struct options *o);
 int run_key(const struct options *o);

@@ -261,9 +261,19 @@ static const char LINK_HELP[] =
     "  --force            override limits, bridges: false, frees and erasures, and accept\n"
     "                     an unknown B\n" CHANGE_HELP;
 
+static const char RESUME_HELP[] =
+    "Starts the restored cluster, or waits for it: 120 s, or --deadline. Then it offers the later\n"
+    "schema and definitions, restarts webhooks, takes a backup and checks the cluster. It may be\n"
+    "repeated. Run it on a machine on which the restore has run.\n\n"
+    "  --skip A,B,...     say no to these: schema, definitions, webhooks, backup, check\n"
+    "  --audit-log FILE   also list the later changes in this audit log, or those of this folder\n"
+    "  --delete-old       delete this machine's old folders, if all is well\n"
+    "  --yes              do not ask for confirmation\n";
+
 static const char SUPPORT_HELP[] =
     "Writes one zip file with this machine's logs and metrics, also while the cluster is down.\n"
-    "It holds only listed fields, and at most 64 MiB. A request may take 3 s, or --deadline.\n\n"
+    "It holds only listed fields, and at most 64 MiB. --deadline replaces the 3 s of a request,\n"
+    "and the 45 s of the check.\n\n"
     "  --out FILE         the file (default: oneid-support-TIME.zip)\n";
 
 static const char TOP_HELP[] =
@@ -395,6 +405,8 @@ static const struct command COMMANDS[] = {
      BACKUP_HELP, NULL},
     {"restore", "URL", 1, TAKES_MORE,
      "Found a new cluster from a backup, at any time that it covers", RESTORE_HELP, NULL},
+    {"resume", "", 0, TAKES_ROUTER | TAKES_RESUME | TAKES_YES,
+     "Do the steps that follow a restore, and list what is left", RESUME_HELP, run_resume},
     {"key", "VERB", 1,
      TAKES_ROUTER | TAKES_MORE | TAKES_KEYGEN | TAKES_FIELDS | TAKES_OUT | TAKES_FORCE,
      "The list of allowed keys: list, check, add, revoke", KEY_HELP, run_key},

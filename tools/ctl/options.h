@@ -52,6 +52,7 @@ enum {
 #define TAKES_REPORT (UINT64_C(1) << 41)  /* --measure, and --by as an option */
 #define TAKES_UPDATE (UINT64_C(1) << 46)  /* --job, --dry-run, and the changes */
 #define TAKES_ACCOUNT (UINT64_C(1) << 52) /* --role, permissions, and the password */
+#define TAKES_RESUME (UINT64_C(1) << 44)  /* --skip, --audit-log, --delete-old */
 #define TAKES_RATE (UINT64_C(1) << 56)
 #define TAKES_SHAPE (UINT64_C(1) << 57)  /* --replicas, --shards */
 #define TAKES_FRAMES (UINT64_C(1) << 50) /* --interval, --once */
@@ -110,6 +111,8 @@ struct options {
     uint32_t days;                /* of segment sizes and activity; 0: not given */
     struct edit edits[EDITS_MAX]; /* of update */
     size_t n_edits;
+    const char *skip, *audit_log; /* of resume */
+    bool delete_old;
     const char *job;
     bool dry_run;
     uint32_t in_flight;

@@ -1,5 +1,6 @@
 oneid_test(NAME test_ctl SOURCES test_ctl.c USES oneid_ctl)
 oneid_test(NAME test_ctl_plan SOURCES test_ctl_plan.c USES oneid_ctl)
+oneid_test(NAME test_resume_decide SOURCES test_resume_decide.c USES oneid_ctl)
 oneid_test(NAME test_support_allowed SOURCES test_support_allowed.c USES oneid_ctl)
 oneid_test(NAME test_health SOURCES test_health.c USES oneid_ctl)
 oneid_test(NAME test_health_backups SOURCES test_health_backups.c USES oneid_ctl)

@@ -234,8 +234,7 @@ void outcome_show_plan(const struct outcome *out, const struct plan *p,
     outcome_show_cluster(p, c);
 }
 
-/* 0: all events. */
-static msec_t resend_from_ms(const struct plan *p)
+msec_t outcome_resend_from_ms(const struct plan *p)
 {
     msec_t whole = p->message->whole_until;
     return whole > RESEND_MARGIN_MS ? whole - RESEND_MARGIN_MS : 0;
@@ -248,13 +247,14 @@ static void show_next_steps(const struct outcome *out, const struct plan *p)
                      out->is_restored ? "other " : "", out->plan_path.text);
     if (!out->is_restored)
         return;
-    (void)printf("\nOnce all nodes are restored: start the cluster, run 'oneidctl check', restart "
-                 "the webhooks,\nand take a backup.\n");
-    if (resend_from_ms(p))
-        (void)printf("Send the events since %s again, with the same message ids.\n",
-                     iso_time_local(resend_from_ms(p)).text);
+    (void)printf("\nOnce all nodes are restored, run: oneidctl resume\n");
+    if (epoch_is_rehearsal(p->map.epoch))
+        return;
+    if (outcome_resend_from_ms(p))
+        (void)printf("Then send the events since %s again, with the same message ids.\n",
+                     iso_time_local(outcome_resend_from_ms(p)).text);
     else
-        (void)printf("Send all events again, with the same message ids.\n");
+        (void)printf("Then send all events again, with the same message ids.\n");
 }
 
 static void show_text(const struct outcome *out, const struct plan *p, const struct folders *f)
@@ -324,7 +324,7 @@ static void show_json(const struct outcome *out, const struct plan *p, const str
     emit_unsigned(&e, "from_generation", p->message->generation);
     emit_unsigned(&e, "replicas", p->map.n_replicas);
     emit_bool(&e, "rehearsal", epoch_is_rehearsal(p->map.epoch));
-    emit_time(&e, "resend_from", resend_from_ms(p));
+    emit_time(&e, "resend_from", outcome_resend_from_ms(p));
     if (p->is_made)
         emit_made_plan(&e, out, p);
     emit_array(&e, "restored");

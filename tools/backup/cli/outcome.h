@@ -24,6 +24,9 @@ void outcome_count_people(struct outcome *out, struct offline *o);
 /* Writes the list of affected people to `path` with ".affected.jsonl", if there are any. */
 enum error_code outcome_save_affected(struct outcome *out, const char *path, struct error *err);
 
+/* The events since then must be sent again. 0: all events. */
+msec_t outcome_resend_from_ms(const struct plan *p);
+
 /* Before the question. */
 void outcome_show_plan(const struct outcome *out, const struct plan *p,
                        const struct cluster_config *c);

@@ -1,5 +1,6 @@
 /* plan and restore. */
 #include "audit_log.h"
+#include "handover.h"
 #include "outcome.h"
 
 #include <base/alloc.h>
@@ -265,6 +266,7 @@ enum error_code restore_command(const struct options *o, struct error *err)
 {
     struct restoring *r = zalloc_or_abort(sizeof *r);
     struct work_path url;
+    struct whole_file note = {0};
     r->o = o;
     enum error_code rc = restore_find_nodes(o, r->folders.nodes, &r->folders.n, err);
     if (rc == ERR_OK && o->is_rehearsal) /* before the lock, whose refusal advises a stop */
@@ -275,7 +277,12 @@ enum error_code restore_command(const struct options *o, struct error *err)
         rc = plan_read_url(o->target, &url) ? restore_from_plan(r, url.text, err)
                                             : restore_from_archive(r, err);
     if (rc == ERR_OK)
+        rc = handover_write(o, &r->work, &r->plan, &r->outcome, &note, err);
+    if (rc == ERR_OK)
         rc = folders_fill(&r->folders, &r->work, &r->plan, err);
+    if (rc == ERR_OK)
+        rc = whole_file_keep(&note, err);
+    whole_file_drop(&note);
     r->outcome.is_restored = rc == ERR_OK;
     return finish(r, rc);
 }

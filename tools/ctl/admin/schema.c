@@ -219,6 +219,13 @@ static int change(struct session *s, const struct options *o, const struct schem
     return is_agreed(o, "Change the running cluster?") ? apply(s, o, p, in_force) : EXIT_PROBLEM;
 }
 
+int schema_put(struct session *s, const struct options *o, const struct schema_preview *p)
+{
+    uint32_t in_force = 0;
+    int rc = change(s, o, p, &in_force);
+    return rc == EXIT_OK && has_new_hash(p) ? hash_link(s, o, schema_version_schema(p->to)) : rc;
+}
+
 static void tell_outcome(const struct session *s, const struct options *o, struct schema_preview *p,
                          uint32_t in_force)
 {

@@ -10,4 +10,8 @@
  * status. */
 int schema_fetch(struct session *s, struct schema_version **out);
 
+struct schema_preview;
+/* Guards, asks and applies a preview that the caller has shown, as `schema apply` does. */
+int schema_put(struct session *s, const struct options *o, const struct schema_preview *p);
+
 #endif

@@ -140,9 +140,10 @@ static bool put_new_state(void *ctx, bool exists, struct webhook_state *s, struc
     return r->is_known;
 }
 
-static int restart(const struct options *o, const struct session *s, bool from_start)
+int webhook_restart(const struct options *o, const struct session *s, const char *name,
+                    bool from_start)
 {
-    struct restart r = {.name = o->args[1], .from_start = from_start};
+    struct restart r = {.name = name, .from_start = from_start};
     for (size_t i = 0; s->config && i < s->config->n_webhooks; i++) {
         if (strcmp(s->config->webhooks[i].name, r.name) == 0)
             r.config = &s->config->webhooks[i];
@@ -185,7 +186,7 @@ int run_webhook(const struct options *o)
     if (rc == EXIT_OK)
         rc = lists      ? list(o, s.client)
              : is_aside ? webhook_run_aside(o, s.client)
-                        : restart(o, &s, from_start);
+                        : webhook_restart(o, &s, o->args[1], from_start);
     session_close(&s);
     return rc;
 }

@@ -13,6 +13,10 @@ typedef bool (*webhook_edit_cb)(void *ctx, bool exists, struct webhook_state *s,
 /* Returns the exit status. */
 int webhook_edit(struct oneid_client *c, const char *name, webhook_edit_cb edit, void *ctx);
 
+/* Asks, and drops the webhook's cursor. Returns the exit status. */
+int webhook_restart(const struct options *o, const struct session *s, const char *name,
+                    bool from_start);
+
 /* webhook aside, resend and discard. */
 int webhook_run_aside(const struct options *o, struct oneid_client *c);
 

@@ -16,21 +16,22 @@ enum { WORD_MAX = 64, LINE_SIZE = 1200 };
  * sources. A signed-in account is also a source. */
 static const char FIELDS[] =
     " accounts action applied as attempt bad_lines bytes call check_ms child code count day done "
-    "endpoint epoch erasures errno findings fingerprint folder generation heard identities in "
-    "index keys kind lag_ms leader leader_node lines listen log_index lost mb_per_s method more ms "
-    "node nodes out outcome pid request restorable resumed role route rows rules shard shards "
-    "signal since sources split status term times total type us version webhook what zone ";
+    "endpoint epoch erasures errno findings fingerprint folder generation had_index had_term "
+    "heard identities in index keys kind lag_ms leader leader_node lines listen log_index lost "
+    "mb_per_s method more ms node nodes out outcome pid request restorable resumed role route "
+    "rows rules shard shards signal since sources split status term times total type until us "
+    "version webhook what witness zone ";
 
 /* Events whose whole line is about files, disks, nodes and releases. */
 static const char WHOLE_EVENTS[] =
-    " certificate_ends certificate_invalid certificate_reloaded "
-    "audit_sync_failed checkpoint_failed cluster_file_differs copy_failed copy_folder_failed "
+    " archive_began_anew archive_made audit_sync_failed certificate_ends certificate_invalid "
+    "certificate_reloaded checkpoint_failed cluster_file_differs copy_failed copy_folder_failed "
     "fold_failed fold_postponed generation_differs hello_refused index_damaged index_kernels "
     "index_rebuild index_save_failed journals_lost journals_save_failed link_open_failed "
-    "link_refused log_damaged log_reopen_failed log_write_failed map_refused rules_mismatch "
-    "scrub_failed scrub_postponed shard_delete_failed shard_open_failed shard_unreachable "
-    "split_copy_dropped split_step state_damaged state_fetch_failed state_fetch_started "
-    "state_fetched state_lost store_failed ";
+    "link_refused log_damaged log_reopen_failed log_write_failed map_refused replica_went_back "
+    "rules_mismatch scrub_failed scrub_postponed shard_delete_failed shard_open_failed "
+    "shard_unreachable split_copy_dropped split_step state_damaged state_fetch_failed "
+    "state_fetch_started state_fetched state_lost store_failed store_overwrites ";
 
 /* The text of any other failed start may quote the cluster file or a list of keys. */
 static const char START_CODES[] = " code=BUSY code=CORRUPT code=DISK_FULL code=IO code=MISMATCH ";
@@ -44,12 +45,12 @@ static const char STRINGS[] =
 
 /* Findings whose text is about files, disks, nodes and releases. */
 static const char WHOLE_FINDINGS[] =
-    " catalogue_behind checkpoint_behind clock_off cluster_file_differs cluster_waits disk_full "
-    "disk_hangs disk_nearly_full few_replicas few_voters generation_differs leader_elsewhere "
-    "map_behind map_differs merges_stuck no_leader node_away node_cut_off node_not_added "
-    "node_not_named node_stopping not_served other_cluster release_too_old replica_damaged "
-    "replica_differs replica_lags replica_lost router_away router_waits scrub_late split_fails "
-    "split_stuck standby task_waits thread_stuck ";
+    " audit_fails catalogue_behind checkpoint_behind clock_off cluster_file_differs cluster_waits "
+    "disk_full disk_hangs disk_nearly_full few_replicas few_voters generation_differs "
+    "leader_elsewhere map_behind map_differs merges_stuck no_leader node_away node_cut_off "
+    "node_not_added node_not_named node_stopping not_served other_cluster release_too_old "
+    "replica_damaged replica_differs replica_lags replica_lost replica_stuck replica_went_back "
+    "router_away router_waits scrub_late split_fails split_stuck standby task_waits thread_stuck ";
 
 static bool is_listed(const char *list, const char *word, size_t len)
 {

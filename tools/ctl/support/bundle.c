@@ -24,7 +24,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-enum { REQUEST_MS = 3000, COMMAND_MS = 60000, WORDS_MAX = 16 + 2 * ROUTERS_MAX };
+enum { REQUEST_MS = 3000, CHECK_MS = 45000, COMMAND_MS = 60000, WORDS_MAX = 16 + 2 * ROUTERS_MAX };
 
 static const char *const LEFT_OUT[] = {
     "keys, lists of keys, sources and accounts, and the environment",
@@ -134,9 +134,10 @@ static int ask(const struct bundle *b, const char *command, const char *word, st
     const char *argv[WORDS_MAX] = {self,      command,      "--json", "-c",
                                    o->config, "--deadline", deadline};
     const char *const given[][2] = {{"--key", o->key}, {"--server-key", o->server_key}};
+    uint32_t default_ms = strcmp(command, "check") == 0 ? CHECK_MS : REQUEST_MS; /* of all looks */
     size_t n = 7;
     process_find_program("oneidctl", self);
-    (void)snprintf(deadline, sizeof deadline, "%u", o->has_deadline ? o->deadline_ms : REQUEST_MS);
+    (void)snprintf(deadline, sizeof deadline, "%u", o->has_deadline ? o->deadline_ms : default_ms);
     for (size_t i = 0; i < 2 + o->n_routers; i++) {
         const char *value = i < 2 ? given[i][1] : o->routers[i - 2];
         if (!value)

@@ -1,0 +1,141 @@
+"""oneidctl resume does the steps that follow a restore."""
+import glob
+import json
+import os
+import pathlib
+import pty
+import subprocess
+import unittest
+
+from harness import BIN, WAIT_S
+from test_push import SECRET, Receiver
+from test_restore import ArchiveCase, iso, links, now_ms, people
+
+SCHEMA = """identities: [{name: member, limit: 1}, {name: openid, limit: 5}]
+traits: [{name: growth, type: counter}, {name: old, type: number}]
+"""
+
+
+class ResumeTest(ArchiveCase):
+    def start(self):
+        """A cluster with three people. Its webhook has stored a cursor, because it has fetched a second batch."""
+        self.receiver = Receiver()
+        self.addCleanup(self.receiver.close)
+        c = self.new_cluster(nodes=1, shards=2, gateways=1, schema=SCHEMA, sections="webhooks: [{name: crm, "
+                             f'segment: all, url: "{self.receiver.url}", secret_file: crm.secret, from: start}}]')
+        pathlib.Path(c.folder, "crm.secret").write_text(SECRET, encoding="ascii")
+        self.addCleanup(c.ctl, "down")
+        c.ctl("up")
+        c.events(people(2))
+        c.events(links(2))
+        c.ctl("segment", "define", "all", "true")
+        c.ctl("segment", "define", "stale", "old > 1")
+        c.wait(lambda: len(self.receiver.told.members) == 2, "the webhook delivers")
+        c.events([{"ids": {"member": "third"}}])
+        c.wait(lambda: len(self.receiver.told.members) == 3, "the webhook goes on")
+        return c
+
+    def back_up(self, c):
+        """Returns the newest restorable time, which has all earlier changes."""
+        return json.loads(self.backup(c, "run", "--json").stdout)["restorable_ms"]
+
+    def resume(self, c, *options, status=0, answers=None):
+        terminal, its_end = pty.openpty()
+        self.addCleanup(os.close, terminal)
+        self.addCleanup(os.close, its_end)
+        os.write(terminal, (answers or "").encode())
+        out = subprocess.run([f"{BIN}/oneidctl", "resume", "-c", c.file, "--json", *options], capture_output=True,
+                             stdin=its_end if answers else subprocess.DEVNULL, text=True, timeout=WAIT_S, check=False)
+        self.assertEqual(out.returncode, status, out.stdout + out.stderr)
+        self.assertNotIn("Sanitizer", out.stderr)
+        self.said = out.stderr
+        return json.loads(out.stdout) if out.stdout else None
+
+    def definitions(self, c):
+        return sorted([s["name"] for s in c.json("segment", "list")["segments"]]
+                      + [t["name"] for t in c.json("trait", "list")["traits"]])
+
+    def change_later(self, c):
+        """The schema needs a segment gone. New definitions need the schema, and one that sorts after them."""
+        c.ctl("segment", "drop", "stale")
+        file = pathlib.Path(c.file)
+        file.write_text(file.read_text(encoding="utf-8").replace("name: old,", "name: spent,"), encoding="utf-8")
+        c.ctl("schema", "apply", "--yes")
+        c.ctl("segment", "define", "spenders", "spent > 1")
+        c.ctl("segment", "define", "big", "segment(spenders) and growth > 1")
+        c.ctl("trait", "define", "double", "growth * 2")
+        c.ctl("unlink", "member:k0", "openid:k0", "--yes")
+
+    def test_after_a_restore_to_an_earlier_time(self):
+        c = self.start()
+        self.resume(c, "--yes", status=1)
+        self.assertIn("has no note of a restore", self.said)
+        cut = self.back_up(c)
+        c.wait(lambda: now_ms() > cut + 500, "the cut has passed on every clock")
+        self.change_later(c)
+        end = self.back_up(c)
+        c.wait(lambda: now_ms() > end, "the archive's end has passed")
+        c.ctl("segment", "define", "unarchived", "true")
+        c.ctl("down")
+        os.makedirs(f"{c.folder}/data/node-7/log")
+        self.assertIn("oneidctl resume", self.backup(c, "restore", "--at", iso(cut), "--yes").stdout)
+        old = sorted(glob.glob(f"{c.folder}/data/node-1.before-*") + [f"{c.folder}/data/node-7"])
+
+        unasked = self.resume(c, "--skip", "check", "--delete-old", status=1)
+        self.assertEqual(unasked["steps"], {"schema": "unasked", "definitions": "unasked", "webhooks": "unasked",
+                                            "backup": "unasked", "check": "declined", "old_folders": "failed"})
+        self.assertRegex(self.said, r"(?s)\+ .*name: spent.*drop +segment stale.*define +segment big: segment")
+        self.assertEqual((self.definitions(c), unasked["old_folders"]), (["all", "stale"], old))
+        self.assertEqual([line["action"] for line in unasked["audited"]], ["unlink", "segment_define"])
+        self.assertEqual(unasked["resend_from"], iso(cut - 60000))
+
+        self.resume(c, "--yes", "--skip", "schema,definitions,webhooks,backup,check")
+        posts = len(self.receiver.posts)
+        declined = self.resume(c, "--yes", "--skip", "check")
+        self.assertEqual(declined["steps"], {"schema": "declined", "definitions": "declined", "webhooks": "done",
+                                             "backup": "done", "check": "declined", "old_folders": "declined"})
+        self.assertEqual([left["kind"] for left in declined["left"]],
+                         ["cluster_file", "resend", "audited", "receivers", "watches", "backup", "old_folders"])
+        c.wait(lambda: len(self.receiver.posts) >= posts + 3, "all members enter again")
+        self.assertEqual(len(json.loads(self.backup(c, "list", "--json").stdout)["generations"]), 2)
+
+        agreed = self.resume(c, answers="y\ny\n")
+        self.assertEqual(agreed["steps"], {"schema": "done", "definitions": "done", "webhooks": "needless",
+                                           "backup": "done", "check": "done", "old_folders": "declined"})
+        self.assertEqual(self.definitions(c), ["all", "big", "double", "spenders"])
+        self.assertTrue(all(map(os.path.isdir, old)))
+
+        c.ctl("segment", "drop", "big")
+        self.assertEqual(self.resume(c, "--yes", "--delete-old", "--skip", "check")["old_folders"], [])
+        self.assertEqual(glob.glob(f"{c.folder}/data/node-*/"), [f"{c.folder}/data/node-1/"])
+        self.assertEqual(self.definitions(c), ["all", "double", "spenders"])
+
+    def test_a_rehearsal_from_a_plan_does_nothing_outward(self):
+        c = self.start()
+        cut = self.back_up(c)
+        c.ctl("trait", "define", "double", "growth * 2")
+        self.back_up(c)
+        copy = self.new_cluster(nodes=1, shards=1, gateways=1, schema=SCHEMA, sections="webhooks: [{name: crm, "
+                                f'segment: all, url: "{self.receiver.url}", secret_file: {c.folder}/crm.secret}}]',
+                                secure=False)
+        plan = f"{self.top}/restore.plan"
+        self.backup(copy, "plan", "--rehearse", "--shards", "1", "--at", iso(cut), "--out", plan)
+        self.restore(copy, target=plan)
+        archive = sorted(pathlib.Path(self.url).rglob("*"))
+
+        copy.start_node(1)
+        copy.wait(lambda: " serving pid=" in copy.log("node-1"), "another supervisor runs the node")
+        self.resume(copy, "--yes", "--deadline", "1", status=1)
+        self.assertIn("the cluster does not serve", self.said)
+        copy.start_router(1)
+        done = self.resume(copy, "--yes")
+
+        self.assertEqual(done["steps"], {"schema": "needless", "definitions": "done", "webhooks": "withheld",
+                                         "backup": "withheld", "check": "done", "old_folders": "needless"})
+        self.assertEqual([left["kind"] for left in done["left"]], ["rehearsal"])
+        self.assertEqual(self.definitions(copy), ["all", "double", "stale"])
+        self.assertEqual(sorted(pathlib.Path(self.url).rglob("*")), archive)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,164 @@
+#define _XOPEN_SOURCE 700 /* NOLINT: libc requires it for realpath */
+#include "handover.h"
+
+#include <base/alloc.h>
+#include <base/emit.h>
+#include <cluster/generation.h>
+#include <restore/order.h>
+#include <segment/catalogue.h>
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* --- catalogues --- */
+
+static void emit_definitions(struct emit *e, const struct catalogue_entry *list, size_t n,
+                             bool is_trait)
+{
+    for (size_t i = 0; i < n; i++) {
+        emit_object(e, NULL);
+        emit_bool(e, "trait", is_trait);
+        emit_text(e, "name", segment_name(list[i].segment));
+        emit_text(e, "text", segment_text(list[i].segment));
+        emit_end(e);
+    }
+}
+
+static void emit_catalogue(struct emit *e, const char *key, const struct catalogue *c)
+{
+    emit_object(e, key);
+    emit_text(e, "schema", c && c->schema ? schema_version_text(c->schema) : bytes_of_str(""));
+    emit_array(e, "definitions");
+    if (c) {
+        emit_definitions(e, c->traits, c->n_traits, true);
+        emit_definitions(e, c->entries, c->n, false);
+    }
+    emit_end(e);
+    emit_end(e);
+}
+
+/* That of the first open shard. NULL: this machine gets no shard. */
+static const struct catalogue *catalogue_of(const struct offline *o)
+{
+    for (size_t i = 0; i < o->n_shards; i++) {
+        if (o->shards[i].machine)
+            return machine_catalogue(o->shards[i].machine);
+    }
+    return NULL;
+}
+
+/* The span that has the newest state of the restored line; NULL: that is the restored one. */
+static const struct archive_span *find_later(const struct plan *p)
+{
+    struct spans line = p->line.spans;
+    const struct archive_span *end;
+    if (!p->message->at || line.n == 0 ||
+        choice_of_span(line_spans_of(line, line.list[line.n - 1].generation), 0, false, &end,
+                       NULL) != ERR_OK)
+        return NULL;
+    return choice_end_of(end) > p->message->at ? end : NULL;
+}
+
+/* Shard 0 has each change of the catalogue first. */
+static enum error_code replay_later(struct work *w, const struct plan *p,
+                                    const struct archive_span *end, struct replay **out,
+                                    struct error *err)
+{
+    struct replay_order *order = zalloc_or_abort(sizeof *order);
+    order->name = "catalogue";
+    order->at_ms = end->is_salvage ? 0 : end->to_ms;
+    enum error_code rc = end->is_salvage
+                             ? order_everything(w, p->line.spans, end->generation, order, err)
+                             : order_base(w, end, order, err);
+    for (size_t i = 1; i < order->layout.n_shards; i++)
+        order->sources[i].is_wanted = false;
+    order->n_sure = order->layout.n_shards;
+    if (rc == ERR_OK)
+        rc = replay_run(w, order, out, err);
+    free(order);
+    return rc;
+}
+
+/* A restore goes on without the later catalogue, and the note says why. */
+static enum error_code emit_catalogues(struct emit *e, struct work *w, const struct plan *p,
+                                       struct error *err)
+{
+    const struct catalogue *restored = catalogue_of(p->replay->offline);
+    const struct archive_span *end = find_later(p);
+    struct replay *later = NULL;
+    struct error why;
+    enum error_code rc = ERR_OK;
+    emit_catalogue(e, "restored", restored);
+    emit_integer(e, "later_ms", end ? choice_end_of(end) : p->message->whole_until);
+    if (end && restored)
+        rc = replay_later(w, p, end, &later, &why);
+    else if (end)
+        rc = error_set(&why, ERR_NOT_FOUND, "this machine has no shard; resume on another one");
+    const struct catalogue *found = later ? catalogue_of(later->offline) : NULL;
+    if (found && found->schema)
+        emit_catalogue(e, "later", found);
+    else if (rc != ERR_OK)
+        emit_string(e, "later_error", why.msg);
+    replay_free(later);
+    return work_go_on(w, err);
+}
+
+/* --- the note --- */
+
+/* `oneidctl resume` may run in another folder. */
+static void emit_path(struct emit *e, const char *key, const char *path)
+{
+    char *whole = path && *path ? realpath(path, NULL) : NULL;
+    if (path && *path)
+        emit_string(e, key, whole ? whole : path);
+    free(whole);
+}
+
+static void emit_restore(struct emit *e, const struct options *o, const struct plan *p,
+                         const struct outcome *outcome)
+{
+    struct work_path url;
+    bool is_from_plan = plan_read_url(o->target, &url);
+    emit_bool(e, "rehearsal", epoch_is_rehearsal(p->map.epoch));
+    emit_integer(e, "made_ms", clock_wall_ms());
+    emit_integer(e, "whole_until_ms", p->message->whole_until);
+    emit_integer(e, "resend_from_ms", outcome_resend_from_ms(p));
+    emit_path(e, "url", is_from_plan ? url.text : o->target);
+    emit_path(e, "archive_key", o->archive_key);
+    emit_path(e, "audit_log", o->audit_log);
+    emit_path(e, "plan", is_from_plan ? o->target : outcome->plan_path.text);
+    emit_path(e, "affected",
+              is_from_plan ? work_path("%s.affected.jsonl", o->target).text
+                           : outcome->affected_path.text);
+    bool may_have_affected = p->message->n_erased > 0 || !p->message->at;
+    emit_integer(e, "to_judge",
+                 is_from_plan ? -(int64_t)may_have_affected
+                              : (int64_t)(outcome->n_to_judge + outcome->n_elsewhere));
+    emit_unsigned(e, "data_lost", outcome->n_lost);
+}
+
+enum error_code handover_write(const struct options *o, struct work *w, const struct plan *p,
+                               const struct outcome *outcome, struct whole_file *file,
+                               struct error *err)
+{
+    struct work_path path =
+        work_path("%s/restore-%u.resume.json", o->config->data, generation_of_epoch(p->map.epoch));
+    struct stat data;
+    struct emit e;
+    enum error_code rc = whole_file_open(file, path.text, 0600, err);
+    if (rc != ERR_OK)
+        return rc;
+    emit_init(&e, file->out);
+    emit_object(&e, NULL);
+    emit_restore(&e, o, p, outcome);
+    rc = emit_catalogues(&e, w, p, err);
+    emit_end(&e);
+    if (rc == ERR_OK && (fflush(file->out) != 0 || ferror(file->out)))
+        return error_set_sys(err, ERR_IO, errno, "cannot write %s", path.text);
+    if (rc == ERR_OK && geteuid() == 0 && stat(o->config->data, &data) == 0 &&
+        fchown(fileno(file->out), data.st_uid, data.st_gid) != 0)
+        return error_set_sys(err, ERR_IO, errno, "cannot give %s to the data's owner", path.text);
+    return rc;
+}

@@ -1,0 +1,185 @@
+#define _GNU_SOURCE /* NOLINT: libc requires it for memmem */
+#include "audited.h"
+
+#include "session.h"
+#include "show.h"
+
+#include <base/alloc.h>
+#include <base/iso_time.h>
+#include <cluster/generation.h>
+
+#include <jansson.h>
+
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+static const char LINE_START[] = "{\"time\":\"";
+static const char *const DETAILS[] = {"segment", "trait", "result", "name", "source", "ticket"};
+
+static const char *text_of(const json_t *line, const char *key)
+{
+    const char *text = json_string_value(json_object_get(line, key));
+    return text ? text : "";
+}
+
+static bool is_among(const char *words, const char *word)
+{
+    char spaced[40];
+    (void)snprintf(spaced, sizeof spaced, " %.30s ", word);
+    return strstr(words, spaced) != NULL;
+}
+
+/* A change that timed out may have been made. */
+static bool was_taken_back(const struct resume_note *note, const json_t *line, msec_t at_ms)
+{
+    const char *action = text_of(line, "action");
+    if (!is_among(" OK TIMEOUT UNAVAILABLE ", text_of(line, "outcome")))
+        return false;
+    if (is_among(" unlink free link ", action))
+        return at_ms > note->whole_until_ms;
+    return at_ms > note->later_ms &&
+           is_among(" schema_apply segment_define segment_drop trait_define trait_drop ", action);
+}
+
+/* A torn line has the next one behind it. A log may be read twice, from a copy. */
+void audited_take(struct audited *a, const struct resume_note *note, struct bytes line)
+{
+    for (const uint8_t *next; line.len > 0 && (next = memmem(line.data + 1, line.len - 1,
+                                                             LINE_START, strlen(LINE_START)));)
+        line = bytes_of(next, line.len - (size_t)(next - line.data));
+    json_t *json = json_loadb((const char *)line.data, line.len, 0, NULL);
+    if (!a->lines)
+        a->lines = json_object();
+    msec_t at_ms;
+    bool is_old =
+        iso_time_parse(bytes_of_str(text_of(json, "time")), &at_ms) && at_ms <= note->made_ms &&
+        !generation_is_rehearsal((uint32_t)json_integer_value(json_object_get(json, "generation")));
+    a->has_old_lines |= is_old;
+    if (is_old && was_taken_back(note, json, at_ms))
+        (void)json_object_setn_nocheck(a->lines, (const char *)line.data, line.len, json);
+    json_decref(json);
+}
+
+static bool report(const char *path, int sys)
+{
+    struct error err;
+    (void)error_set_sys(&err, ERR_IO, sys, "cannot read the audit log %s", path);
+    complain("%s", err.msg);
+    return false;
+}
+
+static bool read_file(struct audited *a, const struct resume_note *note, const char *path)
+{
+    char *line = NULL;
+    size_t cap = 0;
+    FILE *file = fopen(path, "re");
+    if (!file)
+        return report(path, errno);
+    int first = fgetc(file);
+    bool ok = first == '{' || first == EOF;
+    (void)ungetc(first, file);
+    if (!ok)
+        complain("%s is no audit log as a router writes it; unpack it, or move it away", path);
+    for (ssize_t n; ok && (n = getline(&line, &cap, file)) >= 0;)
+        audited_take(a, note, bytes_of(line, (size_t)n));
+    ok = ok && (!ferror(file) || report(path, errno));
+    a->n_files += ok;
+    (void)fclose(file);
+    free(line);
+    return ok;
+}
+
+static int is_audit_log(const struct dirent *e)
+{
+    return fnmatch("*audit*.jsonl*", e->d_name, FNM_PERIOD) == 0;
+}
+
+/* An old log that was rotated may be compressed, and need not be read. */
+static bool was_rotated_before(const char *path, msec_t ms)
+{
+    struct stat status;
+    return fnmatch("*.jsonl", path, 0) != 0 && stat(path, &status) == 0 &&
+           (msec_t)status.st_mtime * 1000 < ms - MSEC_PER_DAY;
+}
+
+bool audited_read(struct audited *a, const struct resume_note *note, const char *path)
+{
+    struct dirent **logs;
+    int n = scandir(path, &logs, is_audit_log, alphasort);
+    bool ok = true;
+    if (n < 0)
+        return errno == ENOTDIR ? read_file(a, note, path) : report(path, errno);
+    for (int i = 0; i < n; i++) {
+        char file[PATH_MAX];
+        (void)snprintf(file, sizeof file, "%s/%s", path, logs[i]->d_name);
+        if (!was_rotated_before(file, note->whole_until_ms))
+            ok = read_file(a, note, file) && ok;
+        free(logs[i]);
+    }
+    free((void *)logs);
+    return ok;
+}
+
+size_t audited_count(const struct audited *a)
+{
+    return json_object_size(a->lines);
+}
+
+static int compare_times(const void *a, const void *b)
+{
+    return strcmp(text_of(*(json_t *const *)a, "time"), text_of(*(json_t *const *)b, "time"));
+}
+
+/* Ends with NULL. */
+static json_t **sorted(const struct audited *a)
+{
+    json_t **all = (json_t **)zalloc_or_abort((audited_count(a) + 1) * sizeof(json_t *));
+    size_t n = 0;
+    for (void *at = json_object_iter(a->lines); at; at = json_object_iter_next(a->lines, at))
+        all[n++] = json_object_iter_value(at);
+    qsort((void *)all, n, sizeof(json_t *), compare_times);
+    return all;
+}
+
+void audited_show(const struct audited *a, FILE *out)
+{
+    json_t **all = sorted(a);
+    for (json_t **line = all; *line; line++) {
+        (void)fprintf(out, "  %s  %s", text_of(*line, "time"), text_of(*line, "action"));
+        for (size_t i = 0; i < sizeof DETAILS / sizeof *DETAILS; i++) {
+            if (*text_of(*line, DETAILS[i]))
+                (void)fprintf(out, "  %s ", DETAILS[i]);
+            show_text(out, oneid_str_of(text_of(*line, DETAILS[i])));
+        }
+        (void)fputs(strcmp(text_of(*line, "outcome"), "OK") ? "  (perhaps not made)\n" : "\n", out);
+    }
+    free((void *)all);
+}
+
+void audited_emit(const struct audited *a, struct emit *e, const char *key)
+{
+    json_t **all = sorted(a), *value;
+    const char *name;
+    emit_array(e, key);
+    for (json_t **line = all; *line; line++) {
+        emit_object(e, NULL);
+        json_object_foreach(*line, name, value)
+        {
+            if (json_is_string(value))
+                emit_string(e, name, json_string_value(value));
+        }
+        emit_end(e);
+    }
+    emit_end(e);
+    free((void *)all);
+}
+
+void audited_close(struct audited *a)
+{
+    json_decref(a->lines);
+    *a = (struct audited){0};
+}

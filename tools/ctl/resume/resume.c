@@ -1,0 +1,326 @@
+/* resume: does the steps that follow a restore, and lists what is left to a person. */
+#include "commands.h"
+#include "interrupt.h"
+#include "resume_internal.h"
+
+#include <base/alloc.h>
+#include <base/file.h>
+#include <base/iso_time.h>
+#include <cluster/generation.h>
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { NOTE_MAX = 64 << 20, REQUEST_MS = 60000, CHECK_REQUEST_MS = 10000 };
+
+static const char BOOKMARK[] = "resume";
+
+enum resume_state resume_get_consent(struct resuming *r, enum resume_step step,
+                                     const char *question)
+{
+    struct options asking = r->o;
+    asking.yes = false;
+    switch (resume_consent_to(step, &r->wishes, &r->record)) {
+    case RESUME_GO:
+        return RESUME_OPEN;
+    case RESUME_STAY:
+        return RESUME_DECLINED;
+    case RESUME_CANNOT_ASK:
+        return RESUME_UNASKED;
+    case RESUME_ASK:
+        break;
+    }
+    bool is_yes = is_agreed(&asking, question);
+    return interrupted() || feof(stdin) ? RESUME_UNASKED : is_yes ? RESUME_OPEN : RESUME_DECLINED;
+}
+
+/* --- the note and the record --- */
+
+static int is_note(const struct dirent *e)
+{
+    return fnmatch("restore-*.resume.json", e->d_name, 0) == 0;
+}
+
+/* So that a wrong folder starts no empty cluster. */
+static int require_any_note(const struct cluster_config *c)
+{
+    struct dirent **notes;
+    int n = scandir(c->data, &notes, is_note, NULL), sys = errno;
+    for (int i = 0; i < n; i++)
+        free(notes[i]);
+    if (n >= 0)
+        free((void *)notes);
+    if (n < 0 && sys == EACCES)
+        complain("%s cannot be read; run this as its owner", c->data);
+    else if (n <= 0)
+        complain("%s has no note of a restore; run this where 'oneid-backup restore' has run",
+                 c->data);
+    return n > 0 ? EXIT_OK : EXIT_PROBLEM;
+}
+
+static int read_note(struct resuming *r)
+{
+    struct buf text = {0};
+    struct error err;
+    (void)snprintf(r->note_path, sizeof r->note_path, "%s/restore-%u.resume.json",
+                   r->session.config->data, r->generation);
+    int fd = open(r->note_path, O_RDONLY | O_CLOEXEC);
+    int sys = fd < 0 ? errno : file_read_rest(fd, NOTE_MAX, &text);
+    enum error_code rc = sys ? error_set_sys(&err, ERR_IO, sys, "cannot read it")
+                             : resume_note_parse(buf_bytes(&text), &r->note, &err);
+    if (sys == ENOENT)
+        complain("the cluster that answers, of generation %u, was not restored into %s; nothing "
+                 "was changed. Check the addresses in %s",
+                 r->generation, r->session.config->data, r->o.config);
+    else if (rc != ERR_OK)
+        complain("%s: %s", r->note_path, err.msg);
+    if (fd >= 0)
+        (void)close(fd);
+    buf_free(&text);
+    return rc == ERR_OK ? EXIT_OK : EXIT_PROBLEM;
+}
+
+static int find_note(struct resuming *r)
+{
+    struct oneid_result *answer = session_wait(oneid_nodes(r->session.client, false, 0));
+    int rc = result_check(answer);
+    if (rc == EXIT_OK)
+        r->generation = generation_of_epoch(oneid_result_map(answer)->epoch);
+    oneid_result_free(answer);
+    return rc == EXIT_OK ? read_note(r) : rc;
+}
+
+/* Takes the call, which reads or writes the bookmark. */
+static int take_record(struct resuming *r, struct oneid_call *call)
+{
+    struct oneid_result *answer = session_wait(call);
+    const struct oneid_bookmarks *found = oneid_result_bookmarks(answer);
+    if (found && found->n_bookmarks > 0) {
+        const struct oneid_bookmark *b = found->bookmarks[0];
+        r->record = resume_record_take(bytes_of(b->value.data, b->value.len), r->generation);
+        r->record_version = b->version;
+    }
+    int rc = result_check(answer);
+    oneid_result_free(answer);
+    return rc;
+}
+
+static int save_record(struct resuming *r)
+{
+    struct buf value = {0};
+    bool has_changed = false;
+    for (enum resume_step step = 0; step < RESUME_STEPS; step++)
+        has_changed |= resume_record_note(&r->record, step, r->facts.states[step]);
+    if (!has_changed)
+        return EXIT_OK;
+    resume_record_put(&r->record, r->generation, &value);
+    struct oneid_str text = {(const char *)value.data, value.len};
+    int rc =
+        take_record(r, oneid_bookmark_set(r->session.client, BOOKMARK, text, r->record_version, 0));
+    buf_free(&value);
+    return rc;
+}
+
+/* --- the steps --- */
+
+static enum resume_state check(struct resuming *r)
+{
+    struct options o = r->o;
+    enum resume_state state = resume_get_consent(r, RESUME_CHECK, "");
+    if (state != RESUME_OPEN)
+        return state;
+    o.has_deadline = false; /* ours is for the start */
+    o.deadline_ms = CHECK_REQUEST_MS;
+    (void)printf("\n");
+    return run_check(&o) == EXIT_OK ? RESUME_DONE : RESUME_FAILED;
+}
+
+/* The check comes late, because it would find what the other steps mend. */
+static int run_steps(struct resuming *r)
+{
+    static enum resume_state (*const STEPS[RESUME_STEPS])(struct resuming *) = {
+        [RESUME_WEBHOOKS] = resume_webhooks,
+        [RESUME_BACKUP] = resume_backup,
+        [RESUME_CHECK] = check,
+        [RESUME_OLD_FOLDERS] = resume_old_folders};
+    enum resume_state *states = r->facts.states;
+    for (enum resume_step step = 0; step < RESUME_STEPS; step++)
+        states[step] = resume_state_at_start(step, &r->note, &r->record);
+    resume_catalogue(r);
+    int rc = interrupted() ? EXIT_PROBLEM : save_record(r);
+    for (enum resume_step step = RESUME_WEBHOOKS; step < RESUME_STEPS && rc == EXIT_OK; step++) {
+        interrupt_watch(r->session.client); /* a step's own session ends the watch */
+        if (states[step] == RESUME_OPEN)
+            states[step] = STEPS[step](r);
+        rc = interrupted() ? EXIT_PROBLEM : EXIT_OK;
+    }
+    if (interrupted())
+        complain("interrupted; run this again to go on");
+    return rc;
+}
+
+/* The folder that the restore was given may be gone by now. */
+static int read_audit_logs(struct resuming *r)
+{
+    const char *given = r->o.audit_log ? r->o.audit_log : r->note.audit_log;
+    if (r->note.is_rehearsal)
+        return EXIT_OK;
+    bool ok = audited_read(&r->audited, &r->note, r->session.config->data);
+    size_t n_own = r->audited.n_files;
+    if (given && (r->o.audit_log || access(given, F_OK) == 0))
+        ok = audited_read(&r->audited, &r->note, given) && ok;
+    if (ok && r->o.audit_log && r->audited.n_files == n_own) {
+        complain("%s has no audit log: no file is named *audit*.jsonl*", given);
+        ok = false;
+    }
+    r->facts.n_audited = audited_count(&r->audited);
+    r->facts.has_audit_logs =
+        r->audited.n_files > n_own || (r->audited.has_old_lines && !r->facts.has_other_machines);
+    return ok ? EXIT_OK : EXIT_PROBLEM;
+}
+
+static int resume(struct resuming *r)
+{
+    struct cluster_config *c = session_config(&r->o);
+    int rc = c ? require_any_note(c) : EXIT_PROBLEM;
+    if (rc == EXIT_OK)
+        rc = resume_start(r, c);
+    cluster_config_close(c);
+    if (rc == EXIT_OK)
+        rc = find_note(r);
+    if (rc == EXIT_OK)
+        rc = read_audit_logs(r);
+    if (rc == EXIT_OK)
+        rc = take_record(r, oneid_bookmarks(r->session.client, BOOKMARK, 0));
+    if (rc != EXIT_OK)
+        return rc;
+    r->facts.note_path = r->note_path;
+    r->facts.has_plan = r->note.plan && access(r->note.plan, F_OK) == 0;
+    r->facts.has_affected = r->note.affected && access(r->note.affected, F_OK) == 0;
+    return run_steps(r);
+}
+
+/* --- the result --- */
+
+static const char *words_for(enum resume_step step, enum resume_state state)
+{
+    static const char *const DONE[RESUME_STEPS] = {"brought back", "brought back", "restarted",
+                                                   "taken",        "ok",           "deleted"};
+    static const char *const OTHERS[] = {[RESUME_NEEDLESS] = "nothing to do",
+                                         [RESUME_DECLINED] = "left out",
+                                         [RESUME_FAILED] = "FAILED",
+                                         [RESUME_UNASKED] = "needs a yes",
+                                         [RESUME_WITHHELD] = "not in a rehearsal"};
+    if (step == RESUME_OLD_FOLDERS && state == RESUME_DECLINED)
+        return "kept";
+    return state == RESUME_DONE ? DONE[step] : OTHERS[state];
+}
+
+static void show_left(void *number, const char *kind, const char *text)
+{
+    (void)kind;
+    (void)printf("%2u. %s\n", ++*(unsigned *)number, text);
+}
+
+static void show_result(const struct resuming *r)
+{
+    const char *folders = (const char *)r->old_folders.data;
+    unsigned number = 0;
+    for (enum resume_step step = 0; step < RESUME_STEPS; step++)
+        (void)printf("%-12s %s\n",
+                     step == RESUME_OLD_FOLDERS ? "old folders" : resume_step_name(step),
+                     words_for(step, r->facts.states[step]));
+    for (size_t at = 0; at < r->old_folders.len; at += strlen(folders + at) + 1)
+        (void)printf("  %s\n", folders + at);
+    if (r->facts.n_audited > 0)
+        (void)printf("\nChanges that the restore has taken back, from the audit logs:\n");
+    audited_show(&r->audited, stdout);
+    (void)printf("\nLeft to you:\n");
+    resume_left(&r->note, &r->facts, show_left, &number);
+}
+
+static void emit_left(void *e, const char *kind, const char *text)
+{
+    emit_object(e, NULL);
+    emit_string(e, "kind", kind);
+    emit_string(e, "text", text);
+    emit_end(e);
+}
+
+static void emit_result(const struct resuming *r)
+{
+    const char *folders = (const char *)r->old_folders.data;
+    struct emit e;
+    emit_init(&e, stdout);
+    emit_object(&e, NULL);
+    emit_bool(&e, "ok", resume_is_well_before(RESUME_STEPS, r->facts.states));
+    emit_unsigned(&e, "generation", r->generation);
+    emit_bool(&e, "rehearsal", r->note.is_rehearsal);
+    if (r->note.resend_from_ms)
+        emit_string(&e, "resend_from",
+                    iso_time_stamp(r->note.resend_from_ms, ISO_MILLISECONDS).text);
+    else
+        emit_null(&e, "resend_from");
+    emit_object(&e, "steps");
+    for (enum resume_step step = 0; step < RESUME_STEPS; step++)
+        emit_string(&e, resume_step_name(step), resume_state_name(r->facts.states[step]));
+    emit_end(&e);
+    emit_array(&e, "old_folders");
+    for (size_t at = 0; at < r->old_folders.len; at += strlen(folders + at) + 1)
+        emit_string(&e, NULL, folders + at);
+    emit_end(&e);
+    audited_emit(&r->audited, &e, "audited");
+    emit_array(&e, "left");
+    resume_left(&r->note, &r->facts, emit_left, &e);
+    emit_end(&e);
+    emit_end(&e);
+}
+
+/* The steps print as their commands do. Standard output is kept for the result. */
+static int resume_on_standard_error(struct resuming *r)
+{
+    int output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+    if (output < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0) {
+        complain("standard output or standard error is closed");
+        return EXIT_PROBLEM;
+    }
+    int rc = resume(r);
+    (void)printf("%s", rc == EXIT_OK ? "\n" : "");
+    (void)fflush(stdout);
+    (void)dup2(output, STDOUT_FILENO);
+    (void)close(output);
+    return rc;
+}
+
+int run_resume(const struct options *o)
+{
+    struct resume_wishes wishes = {.is_confirmed = o->yes, .can_ask = isatty(STDIN_FILENO) == 1};
+    if (o->skip && !resume_parse_skips(o->skip, wishes.is_skipped)) {
+        complain("--skip takes some of: schema,definitions,webhooks,backup,check");
+        return EXIT_USAGE;
+    }
+    struct resuming *r = zalloc_or_abort(sizeof *r);
+    r->wishes = wishes;
+    r->o = *o;
+    r->o.json = false;
+    r->o.yes = r->o.convert = true;
+    r->o.deadline_ms = o->has_deadline ? o->deadline_ms : REQUEST_MS;
+    int rc = resume_on_standard_error(r);
+    if (rc == EXIT_OK) {
+        (o->json ? emit_result : show_result)(r);
+        rc = resume_is_well_before(RESUME_STEPS, r->facts.states) ? EXIT_OK : EXIT_PROBLEM;
+    }
+    session_close(&r->session);
+    resume_note_close(&r->note);
+    audited_close(&r->audited);
+    buf_free(&r->facts.webhooks_start);
+    buf_free(&r->facts.webhooks_now);
+    buf_free(&r->old_folders);
+    free(r->changes);
+    free(r);
+    return rc;
+}

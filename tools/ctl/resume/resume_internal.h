@@ -1,0 +1,50 @@
+/* The shell of `oneidctl resume`. A step looks for work, gets consent, acts, and returns its state.
+ * It reports its problems. */
+#ifndef CTL_RESUME_INTERNAL_H
+#define CTL_RESUME_INTERNAL_H
+
+#include "audited.h"
+#include "decide.h"
+#include "session.h"
+
+#include <limits.h>
+
+struct resuming {
+    struct options o; /* for the commands that the steps reuse: with --yes, without --json */
+    struct resume_wishes wishes;
+    struct session session;
+    uint32_t generation;
+    char note_path[PATH_MAX];
+    struct resume_note note;
+    struct resume_record record;
+    uint32_t record_version; /* of its bookmark; 0: there is none */
+    struct resume_facts facts;
+    struct resume_change *changes; /* of definitions that are still to be made */
+    size_t n_changes;
+    struct audited audited;
+    struct buf old_folders; /* paths, each with its NUL */
+};
+
+/* RESUME_OPEN: the step may act. Else its state. */
+enum resume_state resume_get_consent(struct resuming *r, enum resume_step step,
+                                     const char *question);
+
+/* --- start.c --- */
+/* Starts this machine's processes unless something else runs them, and opens the session. Returns
+ * the exit status once all shards answer, or the deadline has passed. */
+int resume_start(struct resuming *r, const struct cluster_config *c);
+/* Does a node run in this folder? */
+bool resume_is_folder_in_use(const char *folder);
+
+/* --- catalogue.c --- */
+/* Sets the states of both steps, which depend on each other. */
+void resume_catalogue(struct resuming *r);
+
+/* --- outward.c --- */
+enum resume_state resume_webhooks(struct resuming *r);
+enum resume_state resume_backup(struct resuming *r);
+
+/* --- old_folders.c --- */
+enum resume_state resume_old_folders(struct resuming *r);
+
+#endif
