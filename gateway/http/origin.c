@@ -56,7 +56,7 @@ bool origin_is_own(const struct exchange *x)
     page.port = page.port ? page.port : usual_port;
     return names_page(x, "Host", usual_port, &page) ||
            names_page(x, "X-Forwarded-Host", usual_port, &page) ||
-           has_value(x, "Origin", x->server->limits->listen);
+           is_place(strstr(x->server->limits->listen, "://") + strlen("://"), usual_port, &page);
 }
 
 /* A client that lies only spoils its own cookie. */

@@ -77,7 +77,10 @@ class AccountsCase(unittest.TestCase):
 
 class SessionTest(AccountsCase):
     def test_a_session_works_at_both_gateways_and_only_for_its_own_page(self):
-        c = self.make().start()  # without the file
+        c = self.make()
+        second = f'127.0.0.1:{c.gateway_ports[1]}"'
+        self.edit_cluster_file(second, f'Front.test:80", bind: "{second}')
+        c.start()  # without the file
         self.assertEqual(self.sign_in("li.na@brand.com").status, 401)
         self.change("add", "Li.Na@brand.com", "--role", "agent", "--password-stdin", data="床前明月光，疑是地上霜\n")
         api = Described(c.gateway_ports[0], "")
@@ -115,6 +118,9 @@ class SessionTest(AccountsCase):
                                       **({"X-Forwarded-Port": port} if port else {})})
             self.assertEqual(answer.status, status, (origin, host, port))
         self.assertIn("$http_host", answer.json["error"]["message"])
+        self.assertEqual([self.status(COUNT, {**own, "Origin": origin}, 2)  # by its `listen`
+                          for origin in ("http://front.test", "https://front.test", "http://front.test:81")],
+                         [200, 403, 403])
         absolute = ("GET", "HTTP://crm.test:81/v1/session?a=/b", None)
         self.assertEqual([self.status(absolute, {**own, "Host": "other.test", "Origin": origin})
                           for origin in ("http://crm.test:81", "http://other.test")], [200, 403])
