@@ -31,6 +31,8 @@ static void test_a_log_keeps_only_listed_fields_and_texts(void **state)
          AT "events_refused count=1 (left out)\n"},
         {AT "state_damaged shard=1 text=\"page 7\"\n",
          AT "state_damaged shard=1 text=\"page 7\"\n"},
+        {AT "certificate_reload_failed text=\"tls.key\"\n",
+         AT "certificate_reload_failed text=\"tls.key\"\n"},
         {AT "start_failed code=IO text=\"port\"\n", AT "start_failed code=IO text=\"port\"\n"},
         {AT "start_failed code=CONFIG text=\"Li\"\n", AT "start_failed code=CONFIG (left out)\n"},
         {AT "request source=li status=503\n", AT "request source=(left out) status=503\n"},

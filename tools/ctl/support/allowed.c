@@ -25,7 +25,8 @@ static const char FIELDS[] =
 /* Events whose whole line is about files, disks, nodes and releases. */
 static const char WHOLE_EVENTS[] =
     " archive_began_anew archive_made audit_sync_failed certificate_ends certificate_invalid "
-    "certificate_reloaded checkpoint_failed cluster_file_differs copy_failed copy_folder_failed "
+    "certificate_reload_failed certificate_reloaded checkpoint_failed cluster_file_differs "
+    "copy_failed copy_folder_failed "
     "fold_failed fold_postponed generation_differs hello_refused index_damaged index_kernels "
     "index_rebuild index_save_failed journals_lost journals_save_failed link_open_failed "
     "link_refused log_damaged log_reopen_failed log_write_failed map_refused replica_went_back "
