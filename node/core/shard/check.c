@@ -5,6 +5,8 @@
 enum { FORGET_MS = 10 * 60 * 1000, WALK_EVERY_MS = 24 * 60 * 60 * 1000 };
 /* After a start, and after a walk that did not end. */
 enum { WALK_FIRST_MS = 60 * 1000, WALK_AGAIN_MS = 60 * 60 * 1000 };
+/* A checkpoint counts no steps itself, so the wait for it counts as work for so long. */
+enum { CHECKPOINT_MS = 10 * 60 * 1000 };
 
 static struct state *state_of(const struct check *k)
 {
@@ -48,6 +50,7 @@ static void begin(struct check *k)
         return;
     }
     k->phase = CHECK_WAITING;
+    k->waits_ms = k->peers.group->turn->now;
     k->awaited = c->applier->dirty_since ? checkpoint_ask(c) : c->begun;
     walk_when_written(k);
 }
@@ -165,6 +168,8 @@ void check_step(struct check *k)
         k->is_leader = g->role.leader;
         check_cancel(k);
     }
+    if (k->phase == CHECK_WAITING && now - k->waits_ms < CHECKPOINT_MS)
+        g->turn->board->check_steps++;
     if (k->phase == CHECK_WAITING)
         walk_when_written(k);
     if (k->due_ms == 0)

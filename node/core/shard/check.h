@@ -21,6 +21,7 @@ struct check {
     enum check_phase phase;
     bool is_leader;   /* the role that the walk and the findings are of */
     uint64_t awaited; /* WAITING: the checkpoint */
+    msec_t waits_ms;  /* WAITING: since when */
     uint64_t walk;    /* number of the newest one */
     msec_t due_ms;    /* of the next unasked one; 0: not planned yet */
     struct buf found; /* by the last whole walk: an encoded reply; empty: none */

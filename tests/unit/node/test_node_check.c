@@ -57,6 +57,26 @@ static void test_sums_go_only_to_those_who_want_them(void **state)
     assert_true(bytes_equal(rig_answer().reply.content, bytes_of_str("sums")));
 }
 
+static bool counts_steps(uint32_t ms)
+{
+    uint64_t steps = ask(ms).profile;
+    rig_run(1000);
+    return ask(ms + 1000).profile != steps;
+}
+
+static void test_a_long_checkpoint_counts_as_work_but_not_for_ever(void **state)
+{
+    (void)state;
+    rig_open(6, 1, 1);
+    node->holds[MAIL_CHECKPOINT] = true;
+    change_state();
+    (void)ask(0);
+    rig_run(120000);
+    assert_true(counts_steps(120000));
+    rig_run(480000);
+    assert_false(counts_steps(601000));
+}
+
 static void test_walk_waits_for_a_checkpoint_of_the_present_state(void **state)
 {
     (void)state;
@@ -202,6 +222,8 @@ int main(void)
         cmocka_unit_test_teardown(test_sums_go_only_to_those_who_want_them, rig_close),
         cmocka_unit_test_teardown(test_walk_waits_for_a_checkpoint_of_the_present_state, rig_close),
         cmocka_unit_test_teardown(test_full_disk_has_the_last_checkpoint_walked, rig_close),
+        cmocka_unit_test_teardown(test_a_long_checkpoint_counts_as_work_but_not_for_ever,
+                                  rig_close),
         cmocka_unit_test_teardown(test_stop_ends_the_walk, rig_close),
         cmocka_unit_test_teardown(test_findings_are_forgotten_and_files_are_read_daily, rig_close),
         cmocka_unit_test_teardown(test_leader_waits_for_its_followers, rig_close),

@@ -95,7 +95,7 @@ struct board {
     /* Set by the shell: the log has waited for the disk for so long. 0: it does not hang. */
     _Atomic msec_t disk_hang_ms;
     _Atomic msec_t no_room_ms;    /* monotonic: when a checkpoint last failed; 0: never */
-    _Atomic uint64_t check_steps; /* counted by the shell: its work on checks */
+    _Atomic uint64_t check_steps; /* rises with the work on checks */
 
     _Atomic folder_id folder;  /* may change until the node has founded or joined */
     _Atomic bool disk_full;    /* set by the shell: the log cannot be written */
