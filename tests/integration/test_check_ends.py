@@ -122,10 +122,10 @@ class CheckEndsTest(unittest.TestCase):
         for key in "node-2", "router-2":
             c.processes[key].send_signal(signal.SIGSTOP)
             self.addCleanup(c.processes[key].send_signal, signal.SIGCONT)
-        # A limit for each request would end neither of these before the test gives up.
-        runs = [subprocess.Popen([f"{BIN}/oneidctl", command, "-c", c.file, "--json", "--deadline", deadline],
+        runs = [subprocess.Popen([f"{BIN}/oneidctl", command, "-c", c.file, "--json", *limits],
                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-                for command, deadline in (("check", "3600000"), ("fix", "3600000"), ("check", "1"))]
+                for command, *limits in (("check",), ("fix", "--deadline", "3600000", "--within", "30000"),
+                                         ("check", "--deadline", "3600000", "--within", "1"))]
         for run in runs:
             self.addCleanup(run.kill)
         (check, progress), (fix, _), (short, _) = [run.communicate(timeout=WAIT_S) for run in runs]
@@ -134,7 +134,7 @@ class CheckEndsTest(unittest.TestCase):
         for answer, key in (json.loads(check), "cluster"), (json.loads(fix), "left"):
             self.assertLessEqual({"node_away", "router_away", "no_leader"}, {f["finding"] for f in answer[key]})
             self.assertIn("do not answer", answer["unchecked"]["text"])
-        self.assertIn("the deadline has passed", json.loads(short)["unchecked"]["text"])
+        self.assertIn("--within has passed", json.loads(short)["unchecked"]["text"])
 
 
 if __name__ == "__main__":

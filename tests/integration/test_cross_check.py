@@ -74,7 +74,7 @@ class Base(unittest.TestCase):
         self.assertNotRegex(json.dumps(found), "member-|openid-")
         self.assertIn("oneidctl fix", c.ctl("check", check=False).stdout)
 
-        fixed = c.json("fix", "--deadline", "600000")
+        fixed = c.json("fix", *PATIENT)
         self.assertTrue(fixed["ok"] and all(m["mended"] for m in fixed["mended"]))
         self.assertEqual(self.check()["findings"], [])
         self.assertNotIn("mended", c.json("fix"))
@@ -107,7 +107,7 @@ class CrossCheckLongTest(Base):
     def test_a_shard_that_is_away_leaves_it_out(self):
         c = self.start(nodes=2, shards=2)
         c.kill("node-2")
-        found = json.loads(c.ctl("check", "--json", "--deadline", "15000", check=False).stdout)
+        found = json.loads(c.ctl("check", "--json", "--deadline", "1000", check=False).stdout)
         self.assertTrue(found["partial"])
         self.assertEqual(found["cross_check_left_out"], "a shard does not answer")
 

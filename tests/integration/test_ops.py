@@ -18,7 +18,7 @@ class OpsTest(unittest.TestCase):
         return json.loads(self.cluster.ctl("status", "--json", "--deadline", "3000", check=False).stdout)
 
     def check(self):
-        return json.loads(self.cluster.ctl("check", "--json", "--deadline", "9000", check=False).stdout)
+        return json.loads(self.cluster.ctl("check", "--json", "--deadline", "3000", check=False).stdout)
 
     def found(self):
         return {(f["finding"], f.get("node"), f.get("shard")) for f in self.check()["cluster"]}
@@ -46,7 +46,7 @@ class OpsTest(unittest.TestCase):
         self.cluster.wait(lambda: ("node_away", 2, None) in self.found() and self.status()["ok"], "check names the node; the others serve")
         for other in ("node-1", "node-3"):
             self.cluster.wait(lambda other=other: "node_lost node=2" in self.cluster.log(other), f"{other} notices that a connection ended")
-        out = self.cluster.ctl("check", "--deadline", "9000", check=False)
+        out = self.cluster.ctl("check", "--deadline", "3000", check=False)
         self.assertEqual(out.returncode, 1)
         self.assertIn("node 2 does not answer", out.stdout)
         self.assertIn("remedy: start it: oneid-node", out.stdout)
@@ -59,7 +59,7 @@ class OpsTest(unittest.TestCase):
         self.cluster.wait(lambda: ("no_leader", None, 0) in self.found(), "check names a shard without a leader")
         out = self.cluster.ctl("status", "--deadline", "1500", check=False)
         self.assertEqual(out.returncode, 1)
-        fix = self.cluster.ctl("fix", "--deadline", "9000", check=False)  # it starts no processes
+        fix = self.cluster.ctl("fix", "--deadline", "1500", check=False)  # it starts no processes
         self.assertEqual(fix.returncode, 1)
         self.assertIn("no_leader", fix.stdout)
         self.cluster.start_node(2)

@@ -62,8 +62,9 @@ static const char HISTORY_HELP[] =
     "  --all              go on to the oldest item\n";
 
 static const char CHECK_HELP[] =
-    "--deadline limits the whole command. Without it, the command ends when all is checked,\n"
-    "or when nothing has advanced for a minute.\n\n"
+    "The command ends when all is checked, or when it is stuck. --deadline limits each request,\n"
+    "and the wait for a replica that does no work.\n\n"
+    "  --within MS        end after this time, and say what is not checked\n"
     "  --quick            skip the row check, which reads every row at low priority\n";
 static const char EXPORT_HELP[] =
     "  --fields A,B,...   traits, level, tags, channels; one_id always comes first\n"

@@ -9,6 +9,7 @@
 enum {
     DEADLINE_MS = 10000,
     DEADLINE_MAX_MS = 3600000,
+    WITHIN_MAX_MS = 86400000,
     LIMIT_MAX = 100000000,
     DAYS_MAX = 400,
     INTERVAL_MAX_S = 3600,
@@ -80,6 +81,7 @@ static const struct argument_row ROWS[] = {
     {"dot", ARGUMENT_FLAG, AT(dot), TAKES_DOT},
     {"to", ARGUMENT_TEXT, AT(to), TAKES_TO},
     {"quick", ARGUMENT_FLAG, AT(quick), TAKES_QUICK},
+    {"within", ARGUMENT_POSITIVE, AT(within_ms), TAKES_QUICK, WITHIN_MAX_MS},
     {"skip", ARGUMENT_TEXT_ONCE, AT(skip), TAKES_RESUME},
     {"audit-log", ARGUMENT_TEXT_ONCE, AT(audit_log), TAKES_RESUME},
     {"delete-old", ARGUMENT_FLAG, AT(delete_old), TAKES_RESUME},

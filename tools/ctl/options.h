@@ -30,7 +30,7 @@ enum {
     TAKES_KEYGEN = 1 << 12, /* --name, --roles, --all, --mask, --write, --watch, --rate */
     TAKES_STALE = 1 << 13,
     TAKES_WAIT = 1 << 14,
-    TAKES_QUICK = 1 << 15,
+    TAKES_QUICK = 1 << 15, /* and --within */
     TAKES_KEYS = 1 << 16,
     TAKES_YES = 1 << 17,
     TAKES_CONVERT = 1 << 18,
@@ -100,7 +100,8 @@ struct options {
     bool excel, bom;
     bool explain, counts, once, stop;
     bool stale;
-    bool quick; /* of check: skip the row check */
+    bool quick;         /* of check: skip the row check */
+    uint32_t within_ms; /* of check and fix; 0: not given */
     bool wait, simulate;
     bool convert; /* of schema: traits may change their policy */
     bool yes;     /* does not ask */

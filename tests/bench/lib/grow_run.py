@@ -201,7 +201,7 @@ def under_load(args, c, rate):
         say("balancing the books")
         books = ledger.ask("end")
     c.wait(lambda: c.stats()["merging"] == 0, "merges end")
-    check = c.ctl("check", "--json", check=False)
+    check = c.ctl("check", "--json", "--deadline", "600000", check=False)
     shards, waits = growth.tasks.shards(), grow_load.waits_of(folder / "waits")
     return {
         "rate": rate, "ledger_rate": ledger_rate, "mix": grow_load.MIX,

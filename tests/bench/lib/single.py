@@ -120,7 +120,7 @@ class Shipped(Oneid):
     def verify(self):
         self.wait_merged()
         compare(self.name, self.stats(), self.expected)
-        check = self.cluster.ctl("check", check=False)
+        check = self.cluster.ctl("check", "--deadline", "120000", check=False)
         if check.returncode != 0:
             raise Mismatch(f"{self.name}: oneidctl check: {check.stdout}{check.stderr}")
 

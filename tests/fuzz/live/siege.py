@@ -178,7 +178,7 @@ class Siege:
         return [k for k, p in self.cluster.processes.items() if p.poll() is not None]
 
     def _unwell(self):
-        out = self.cluster.ctl("check", check=False)
+        out = self.cluster.ctl("check", "--deadline", "5000", check=False)
         return "" if out.returncode == 0 else (out.stdout + out.stderr)[:2000]
 
     def _wait_well(self):

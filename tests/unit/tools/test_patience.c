@@ -22,15 +22,55 @@ static int begin(void **state)
 }
 
 /* Seconds until it gives up, while `counter` rises each second; -1: not within an hour. */
-static int lasts(struct world *w, const struct oneid_findings *f, uint64_t *counter)
+static int lasts_with(struct world *w, const struct oneid_findings *f, uint64_t *counter,
+                      msec_t deadline_ms)
 {
-    struct patience p = patience_begin(0, PATIENCE_NO_END);
+    struct patience p = patience_begin(0, PATIENCE_NO_END, deadline_ms);
     for (int s = 0; s < 3600; s++, ++*counter) {
         patience_note(&p, f, &w->status[0], s * (msec_t)1000);
         if (patience_judge(&p, s * (msec_t)1000) != PATIENCE_WAIT)
             return s;
     }
     return -1;
+}
+
+static int lasts(struct world *w, const struct oneid_findings *f, uint64_t *counter)
+{
+    return lasts_with(w, f, counter, 0);
+}
+
+static void test_a_deadline_ends_only_a_wait_for_which_nobody_works(void **state)
+{
+    struct world *w = *state;
+    struct oneid_findings f = pending(1, 0);
+    uint64_t nothing = 0;
+    assert_int_equal(lasts_with(w, &f, &nothing, 2000), 5);
+    assert_int_equal(lasts_with(w, &f, &nothing, 20000), 20);
+    assert_int_equal(lasts(w, &f, &nothing), 60);
+    assert_int_equal(lasts_with(w, &f, &f.checked_rows, 1), -1);
+    w->replicas[2][1].is_checking = true;
+    assert_int_equal(lasts_with(w, &f, &w->nodes[0][2].check_steps, 1), -1);
+    assert_int_equal(lasts_with(w, &f, &nothing, 1), 60);
+    assert_int_equal(lasts_with(w, &f, &nothing, 90000), 90);
+    w->replicas[2][1].is_checking = false;
+    w->self[0].is_comparing = true;
+    assert_int_equal(lasts_with(w, &f, &nothing, 1), 60);
+    w->self[0].is_comparing = false;
+    w->nodes[0][1].check_steps = 0; /* an earlier release does not say that it works */
+    assert_int_equal(lasts_with(w, &f, &nothing, 1), 1800);
+}
+
+static void test_a_request_without_an_answer_shows_no_standstill(void **state)
+{
+    struct world *w = *state;
+    struct oneid_findings f = pending(1, 0);
+    struct patience p = patience_begin(0, PATIENCE_NO_END, 2000);
+    patience_note(&p, &f, &w->status[0], 1000);
+    assert_int_equal(patience_judge(&p, 100000), PATIENCE_WAIT);
+    patience_note(&p, &f, NULL, 9000);
+    assert_int_equal(patience_judge(&p, 9000), PATIENCE_WAIT);
+    patience_note(&p, &f, &w->status[0], 10000);
+    assert_int_equal(patience_judge(&p, 10000), PATIENCE_WAIT);
 }
 
 static void test_any_work_for_a_pending_shard_is_progress(void **state)
@@ -66,9 +106,9 @@ static void test_an_earlier_release_gets_more_time(void **state)
     assert_int_equal(lasts(w, &f, &nothing), 1800);
 }
 
-static void test_a_deadline_ends_it_despite_progress(void **state)
+static void test_within_ends_it_despite_progress(void **state)
 {
-    struct patience p = patience_begin(0, 500);
+    struct patience p = patience_begin(0, 500, 0);
     struct oneid_findings f = pending(1, 10);
     (void)state;
     patience_note(&p, &f, NULL, 499);
@@ -78,7 +118,7 @@ static void test_a_deadline_ends_it_despite_progress(void **state)
 
 static void test_walks_that_begin_again_for_ever_end_it(void **state)
 {
-    struct patience p = patience_begin(0, PATIENCE_NO_END);
+    struct patience p = patience_begin(0, PATIENCE_NO_END, 0);
     msec_t now = 0;
     (void)state;
     for (; now < 1000000 && patience_judge(&p, now) == PATIENCE_WAIT; now += 1000) {
@@ -119,7 +159,9 @@ int main(void)
         T(test_any_work_for_a_pending_shard_is_progress),
         T(test_the_routers_work_counts_across_shards),
         T(test_an_earlier_release_gets_more_time),
-        T(test_a_deadline_ends_it_despite_progress),
+        T(test_a_deadline_ends_only_a_wait_for_which_nobody_works),
+        T(test_a_request_without_an_answer_shows_no_standstill),
+        T(test_within_ends_it_despite_progress),
         T(test_walks_that_begin_again_for_ever_end_it),
         T(test_the_awaited_replicas_are_named),
     };

@@ -6,21 +6,24 @@
 #include "patience.h"
 #include "ticker.h"
 
-enum { BUDGET_REQUEST_MS = 10000 }; /* no request waits longer, whatever --deadline says */
 /* A router waits a second for a silent node, so a shorter request would blame the router. */
 enum { BUDGET_LEAST_MS = 1500 };
 
 struct time_budget {
     msec_t end_ms;         /* monotonic; far away without an end */
-    bool has_end;          /* --deadline was given */
+    bool has_end;          /* --within was given */
+    uint32_t request_ms;   /* no request waits longer */
+    uint32_t stuck_ms;     /* --deadline; 0: not given */
     struct ticker *ticker; /* may be NULL */
 };
 
 static inline struct time_budget budget_of_options(const struct options *o)
 {
-    return (struct time_budget){.end_ms = o->has_deadline ? clock_mono_ms() + o->deadline_ms
-                                                          : PATIENCE_NO_END,
-                                .has_end = o->has_deadline};
+    return (struct time_budget){.end_ms =
+                                    o->within_ms ? clock_mono_ms() + o->within_ms : PATIENCE_NO_END,
+                                .has_end = o->within_ms > 0,
+                                .request_ms = o->deadline_ms,
+                                .stuck_ms = o->has_deadline ? o->deadline_ms : 0};
 }
 
 static inline msec_t budget_left_ms(const struct time_budget *b)
@@ -39,9 +42,8 @@ static inline uint32_t budget_request_ms(const struct time_budget *b, uint32_t m
 static inline uint32_t budget_share_ms(const struct time_budget *b)
 {
     msec_t share_ms = budget_left_ms(b) / 3;
-    return share_ms < BUDGET_LEAST_MS     ? BUDGET_LEAST_MS
-           : share_ms < BUDGET_REQUEST_MS ? (uint32_t)share_ms
-                                          : BUDGET_REQUEST_MS;
+    share_ms = share_ms > BUDGET_LEAST_MS ? share_ms : BUDGET_LEAST_MS;
+    return share_ms < b->request_ms ? (uint32_t)share_ms : b->request_ms;
 }
 
 #endif

@@ -18,13 +18,21 @@ static void wait_ms(long ms)
     (void)nanosleep(&t, NULL);
 }
 
+/* Without an end, each request of a look has the whole deadline. */
+static int open_look(struct cluster_status *v, const struct options *o, const struct time_budget *b,
+                     uint32_t limit_ms)
+{
+    return b->has_end ? cluster_status_open_within(v, o, budget_request_ms(b, limit_ms))
+                      : cluster_status_open(v, o, true);
+}
+
 int health_look_within(const struct options *o, const struct time_budget *b, struct findings *out)
 {
     static struct cluster_status status_polls[2];
     uint32_t limit_ms = budget_share_ms(b);
     msec_t began = clock_mono_ms();
     ticker_say(b->ticker, "waiting for the status of routers, nodes and shards");
-    int rc = cluster_status_open_within(&status_polls[0], o, budget_request_ms(b, limit_ms));
+    int rc = open_look(&status_polls[0], o, b, limit_ms);
     msec_t again_ms = HEALTH_AGAIN_MS + clock_mono_ms() - began + LOOK_SPARE_MS;
     bool is_clear = false, has_looked_again = false;
     if (rc == EXIT_OK)
@@ -39,7 +47,7 @@ int health_look_within(const struct options *o, const struct time_budget *b, str
         wait_ms(HEALTH_AGAIN_MS);
         has_looked_again = true;
         cluster_status_close(now); /* the one before the last */
-        rc = cluster_status_open_within(now, o, budget_request_ms(b, limit_ms));
+        rc = open_look(now, o, b, limit_ms);
         if (rc == EXIT_OK) {
             health_check(now, before, &again);
             is_clear = findings_confirm(out, &again);
@@ -48,19 +56,12 @@ int health_look_within(const struct options *o, const struct time_budget *b, str
     }
     ticker_hush(b->ticker);
     if (rc == EXIT_OK && out->n > 0 && !has_looked_again)
-        complain(
-            "note: --deadline leaves no time for a second look, so a finding may be transient");
+        complain("note: --within leaves no time for a second look, so a finding may be transient");
     if (rc == EXIT_OK)
         warnings_note(&status_polls[0], out);
     cluster_status_close(&status_polls[0]);
     cluster_status_close(&status_polls[1]);
     return rc;
-}
-
-int health_look(const struct options *o, struct findings *out)
-{
-    struct time_budget b = budget_of_options(o);
-    return health_look_within(o, &b, out);
 }
 
 /* --- telling --- */

@@ -9,8 +9,6 @@
 /* Checks, and rechecks if there are findings and the budget allows it. EXIT_PROBLEM: the cluster
  * cannot be asked. */
 int health_look_within(const struct options *o, const struct time_budget *b, struct findings *out);
-/* The same within --deadline, if that was given. */
-int health_look(const struct options *o, struct findings *out);
 /* Prints the findings as text. */
 void health_show(const struct findings *f);
 

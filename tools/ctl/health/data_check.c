@@ -8,7 +8,7 @@
 enum { STATUS_EVERY_MS = 2000, STATUS_MS = 1500 };
 enum { LAST_MS = 100 }; /* too short for a request: the router answers before its deadline */
 
-static const char MORE_TIME[] = "give a longer --deadline, or none; --quick leaves the data out";
+static const char MORE_TIME[] = "give a longer --within, or none; --quick leaves the data out";
 static const char MEND_FIRST[] = "mend the other findings, or else see the logs and disks of those "
                                  "nodes; then check again";
 
@@ -73,16 +73,16 @@ static void give_up(struct run *r, enum patience_verdict verdict)
 {
     struct data_check *d = r->out;
     const struct oneid_findings *f = data_check_findings(d);
-    const char *why = patience_reason(&r->patience, verdict);
+    struct patience_words why = patience_reason(&r->patience, verdict);
     if (!f && d->unchecked[0])
         return; /* the error of the only request says more */
-    data_check_skip(d, why, verdict == PATIENCE_DEADLINE ? MORE_TIME : MEND_FIRST);
+    data_check_skip(d, why.text, verdict == PATIENCE_DEADLINE ? MORE_TIME : MEND_FIRST);
     if (f && f->n_pending == 0) {
         note_silent_shards(d);
     } else if (f) {
         d->is_across = patience_is_across(f, reports_of(r));
         (void)snprintf(d->unchecked, sizeof d->unchecked, "%s%s did not end, because %s",
-                       d->is_across ? "" : "the check of ", r->awaited, why);
+                       d->is_across ? "" : "the check of ", r->awaited, why.text);
     }
 }
 
@@ -140,7 +140,7 @@ void data_check_run(struct data_check *d, struct oneid_client *c, const struct t
     struct run r = {.out = d,
                     .client = c,
                     .budget = b,
-                    .patience = patience_begin(now, b->end_ms - LAST_MS),
+                    .patience = patience_begin(now, b->end_ms - LAST_MS, b->stuck_ms),
                     .status_ms = now - STATUS_EVERY_MS / 2};
     ticker_say(b->ticker, "waiting for the shards to begin the data check");
     ask_until_done(&r);

@@ -70,7 +70,7 @@ static size_t act_on_all(const struct options *o, const struct time_budget *b,
             if (f->list[i].fix == FIX_RESYNC && restarts++ > 0)
                 continue; /* restarting two nodes at once would cost every majority */
             if (f->list[i].fix == FIX_NONE ||
-                !act(&s, &f->list[i], budget_request_ms(b, BUDGET_REQUEST_MS)))
+                !act(&s, &f->list[i], budget_request_ms(b, b->request_ms)))
                 continue;
             n++;
             if (!o->json)
@@ -110,8 +110,9 @@ static size_t look_at_data(const struct options *o, const struct time_budget *b,
 /* The data comes first, and leaves time for the findings about the cluster. */
 static struct time_budget share_of_data(struct time_budget b)
 {
+    enum { CLUSTER_MS = 10000 };
     msec_t half_ms = budget_left_ms(&b) / 2;
-    b.end_ms -= half_ms < BUDGET_REQUEST_MS ? half_ms : BUDGET_REQUEST_MS;
+    b.end_ms -= half_ms < CLUSTER_MS ? half_ms : CLUSTER_MS;
     return b;
 }
 

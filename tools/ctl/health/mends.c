@@ -61,11 +61,11 @@ static bool may_go_on(struct oneid_client *c, const struct time_budget *b, struc
         patience_note(p, NULL, oneid_result_reports(r), clock_mono_ms());
         oneid_result_free(r);
     } else {
-        *p = patience_begin(clock_mono_ms(), b->end_ms);
+        *p = patience_begin(clock_mono_ms(), b->end_ms, b->stuck_ms);
     }
     enum patience_verdict verdict = patience_judge(p, clock_mono_ms());
     if (verdict != PATIENCE_WAIT)
-        complain("mending has stopped: %s; run fix again", patience_reason(p, verdict));
+        complain("mending has stopped: %s; run fix again", patience_reason(p, verdict).text);
     return verdict == PATIENCE_WAIT;
 }
 
@@ -73,11 +73,11 @@ size_t mends_run(struct oneid_client *c, const struct time_budget *b, struct emi
 {
     char cursor[CURSOR_BYTES] = "";
     size_t n_mended = 0, n_lost = 0;
-    struct patience patience = patience_begin(clock_mono_ms(), b->end_ms);
+    struct patience patience = patience_begin(clock_mono_ms(), b->end_ms, b->stuck_ms);
     for (int restarts = 0;;) {
         ticker_say(b->ticker, "mending across shards; %zu mended", n_mended);
         struct oneid_result *r =
-            session_wait(oneid_mend(c, cursor, budget_request_ms(b, BUDGET_REQUEST_MS)));
+            session_wait(oneid_mend(c, cursor, budget_request_ms(b, b->request_ms)));
         ticker_hush(b->ticker);
         const struct oneid_mends *page = oneid_result_mends(r);
         bool is_empty = !page || page->n_mends == 0;

@@ -2,14 +2,16 @@
 
 #include <health/cluster_status.h>
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 enum { NAMED_SHARDS = 3 };
 
-struct patience patience_begin(msec_t now, msec_t end_ms)
+struct patience patience_begin(msec_t now, msec_t end_ms, msec_t stuck_ms)
 {
-    return (struct patience){.end_ms = end_ms, .advanced_ms = now};
+    return (struct patience){
+        .end_ms = end_ms, .advanced_ms = now, .noted_ms = now, .stuck_ms = stuck_ms};
 }
 
 static bool is_pending(const struct oneid_findings *f, uint16_t shard)
@@ -38,28 +40,27 @@ bool patience_is_across(const struct oneid_findings *f, const struct oneid_repor
            reports->router->is_comparing;
 }
 
-static void note_steps(struct patience *p, const struct oneid_findings *f,
+/* True: a process says that it works on this. */
+static bool note_steps(struct patience *p, const struct oneid_findings *f,
                        const struct oneid_reports *reports, msec_t now)
 {
     uint64_t steps = !f || patience_is_across(f, reports) ? reports->router->check_steps : 0;
+    bool works = !f || reports->router->is_comparing;
     p->is_blind |= reports->router->check_steps == 0;
     for (size_t i = 0; i < reports->n_nodes; i++) {
         const struct oneid_node *n = reports->nodes[i];
         p->is_blind |= n->answers && n->check_steps == 0;
         steps += !f || is_awaited(f, n) ? n->check_steps : 0;
+        works |= is_awaited(f, n);
     }
     if (steps != p->steps)
         p->advanced_ms = now;
     p->steps = steps;
+    return works;
 }
 
-void patience_note(struct patience *p, const struct oneid_findings *f,
-                   const struct oneid_reports *reports, msec_t now)
+static void note_rows(struct patience *p, const struct oneid_findings *f, msec_t now)
 {
-    if (reports)
-        note_steps(p, f, reports, now);
-    if (!f)
-        return;
     if (f->checked_rows != p->rows || f->n_pending < p->n_pending)
         p->advanced_ms = now;
     p->setbacks += f->checked_rows < p->rows;
@@ -69,23 +70,49 @@ void patience_note(struct patience *p, const struct oneid_findings *f,
         p->most_pending = f->n_pending;
 }
 
+void patience_note(struct patience *p, const struct oneid_findings *f,
+                   const struct oneid_reports *reports, msec_t now)
+{
+    bool is_idle = reports && !note_steps(p, f, reports, now) && !p->is_blind;
+    if (f)
+        note_rows(p, f, now);
+    if (!p->is_idle || p->advanced_ms == now)
+        p->idle_ms = now;
+    p->is_idle = is_idle;
+    p->noted_ms = now;
+}
+
+static msec_t limit_ms(const struct patience *p, enum patience_verdict verdict)
+{
+    msec_t least_ms = p->is_blind ? PATIENCE_BLIND_MS : PATIENCE_STALL_MS;
+    if (verdict == PATIENCE_IDLE && p->stuck_ms)
+        least_ms = PATIENCE_IDLE_MS;
+    return p->stuck_ms > least_ms ? p->stuck_ms : least_ms;
+}
+
+/* A standstill counts up to the last note, because a request that has failed shows none. */
 enum patience_verdict patience_judge(const struct patience *p, msec_t now)
 {
     if (now >= p->end_ms)
         return PATIENCE_DEADLINE;
-    if (now - p->advanced_ms >= (p->is_blind ? PATIENCE_BLIND_MS : PATIENCE_STALL_MS))
+    if (p->is_idle && p->noted_ms - p->idle_ms >= limit_ms(p, PATIENCE_IDLE))
+        return PATIENCE_IDLE;
+    if (p->noted_ms - p->advanced_ms >= limit_ms(p, PATIENCE_STALLED))
         return PATIENCE_STALLED;
     return p->setbacks > PATIENCE_SETBACKS + 2 * p->most_pending ? PATIENCE_RESTARTS
                                                                  : PATIENCE_WAIT;
 }
 
-const char *patience_reason(const struct patience *p, enum patience_verdict verdict)
+struct patience_words patience_reason(const struct patience *p, enum patience_verdict verdict)
 {
+    struct patience_words w;
     if (verdict == PATIENCE_DEADLINE)
-        return "the deadline has passed";
+        return (struct patience_words){"the time of --within has passed"};
     if (verdict == PATIENCE_RESTARTS)
-        return "the shards begin their checks again and again";
-    return p->is_blind ? "nothing has advanced for 30 minutes" : "nothing has advanced for 60 s";
+        return (struct patience_words){"the shards begin their checks again and again"};
+    (void)snprintf(w.text, sizeof w.text, "nothing has advanced for %" PRId64 " s",
+                   limit_ms(p, verdict) / 1000);
+    return w;
 }
 
 /* --- words --- */

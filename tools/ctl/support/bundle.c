@@ -131,10 +131,11 @@ static int ask(const struct bundle *b, const char *command, const char *word, st
 {
     const struct options *o = b->o;
     char self[PATH_MAX], deadline[16];
-    const char *argv[WORDS_MAX] = {self,      command,      "--json", "-c",
-                                   o->config, "--deadline", deadline};
+    bool is_check = strcmp(command, "check") == 0;
+    const char *limit = is_check ? "--within" : "--deadline";
+    const char *argv[WORDS_MAX] = {self, command, "--json", "-c", o->config, limit, deadline};
     const char *const given[][2] = {{"--key", o->key}, {"--server-key", o->server_key}};
-    uint32_t default_ms = strcmp(command, "check") == 0 ? CHECK_MS : REQUEST_MS; /* of all looks */
+    uint32_t default_ms = is_check ? CHECK_MS : REQUEST_MS;
     size_t n = 7;
     process_find_program("oneidctl", self);
     (void)snprintf(deadline, sizeof deadline, "%u", o->has_deadline ? o->deadline_ms : default_ms);
