@@ -371,5 +371,7 @@ bool exporter_is_serving(void *process, struct buf *out)
             return false;
         }
     }
+    if (board_lacks_room(p->board, now))
+        say(out, "warning: the disk is full; a checkpoint cannot be written\n");
     return true;
 }

@@ -7,12 +7,15 @@
 
 enum { KNOWN_MS = 12000 }; /* nodes are asked for the map every 5 s */
 
-void disks_hear(struct linked_node *node, const struct envelope *e, msec_t now)
+void disks_hear(struct linked_node *node, const struct envelope *e, struct turn *t)
 {
-    if ((e->type == MESSAGE_MAP_REPLY || e->type == MESSAGE_ERROR) && e->flags & ENVELOPE_DISK_FULL)
-        node->full_ms = now;
-    else if (e->type == MESSAGE_MAP_REPLY)
+    if ((e->type == MESSAGE_MAP_REPLY || e->type == MESSAGE_ERROR) &&
+        e->flags & ENVELOPE_DISK_FULL) {
+        node->full_ms = t->now;
+        metric_set(&t->figures.full_until_ms, (uint64_t)(t->now + KNOWN_MS));
+    } else if (e->type == MESSAGE_MAP_REPLY) {
         node->full_ms = 0;
+    }
 }
 
 /* False: no disk is known to be full. */

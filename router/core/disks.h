@@ -12,7 +12,7 @@ struct disks_words {
 };
 
 /* Takes note of any message of the node. */
-void disks_hear(struct linked_node *node, const struct envelope *e, msec_t now);
+void disks_hear(struct linked_node *node, const struct envelope *e, struct turn *t);
 /* Names a full disk in the text of a timeout, and in notes on PING and NODES, which are the health
  * checks. Changes no code. `resp` then borrows `words`. */
 void disks_explain(const struct nodes *ns, enum request_type type, struct response *resp,

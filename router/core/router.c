@@ -189,7 +189,7 @@ void router_on_node(struct router *r, node_id from, struct bytes message)
         return;
     }
     node->silent_ms = 0;
-    disks_hear(node, &e, r->turn.now);
+    disks_hear(node, &e, &r->turn);
     if (e.type == MESSAGE_MAP_REPLY)
         map_cache_take(&r->map_cache, from, e.body);
     else if (status_polls_is_answer(&e))

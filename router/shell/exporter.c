@@ -154,6 +154,8 @@ static bool is_serving(void *ctx, struct buf *out)
         say(out, "no cluster map that its nodes agree on");
         return false;
     }
+    if (clock_mono_ms() < (msec_t)metric_read(&f->full_until_ms))
+        say(out, "warning: the disk of a node is full; see oneidctl check\n");
     return true;
 }
 

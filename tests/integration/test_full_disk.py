@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import re
 import subprocess
 import tempfile
 import unittest
@@ -97,13 +98,19 @@ class FullDiskWordsTest(unittest.TestCase):
         c.ctl("erase", "member:a", "--yes")
 
     def test_the_disk_of_a_state(self):
-        c = self.prepare(nodes=1, shards=1, limits="limits: {memtable_mb: 1}")
+        c = self.prepare(nodes=1, shards=1, metrics=True, limits="limits: {memtable_mb: 1}")
         disk = self.mount("data/node-1/shard-0", "64m")
         self.start()
         self.fill(disk)
         self.says("the disk of node 1 is full", lambda: self.send(4000, deadline=SHORT, check=False))
         c.wait(lambda: self.found() == {("disk_full", 1)}, "check names the disk")
         self.assertIn("DISK FULL", c.ctl("status").stdout)
+
+        def warns(key):
+            answer = c.http("GET", "/healthz", key=None, port=c.metrics_ports[key])
+            return answer.status == 200 and re.match(b"warning: the disk .*is full", answer.body)
+
+        c.wait(lambda: warns("node-1") and warns("router-1"), "/healthz warns")
 
     def test_the_leader_of_three_and_then_both_followers(self):
         c = self.prepare(nodes=3, shards=1, replicas=3)

@@ -18,7 +18,8 @@ struct http_server;
 /* Both run on the server's thread and append to `out`. */
 struct http_pages {
     void (*metrics)(void *ctx, struct buf *out);
-    /* Is the process serving? If not, appends the reason to `out`. */
+    /* Is the process serving? If not, appends the reason to `out`; else perhaps a line that warns.
+     */
     bool (*is_serving)(void *ctx, struct buf *out);
     void *ctx;
 };

@@ -27,8 +27,9 @@ struct router_figures {
     metric batches[LANES], batches_lost;
     metric helped, dropped; /* by sweeps: merges finished, tombstones dropped */
     metric is_serving, in_flight, map_epoch, shards, refused, maps_refused;
-    metric waiting;   /* requests that have not started */
-    metric turned_ms; /* monotonic: the last turn of its loop */
+    metric waiting;       /* requests that have not started */
+    metric turned_ms;     /* monotonic: the last turn of its loop */
+    metric full_until_ms; /* monotonic: a node's disk counts as full until then */
 };
 
 #endif
