@@ -30,6 +30,7 @@ void reads_add(struct reads *r, struct mail *request)
         request->age_ms = (uint16_t)(age_ms ? age_ms : 1);
         confirm(r, request);
     } else if (is_check(g->turn, &request->envelope)) { /* of its files, however old they are */
+        request->age_ms = ENVELOPE_AGE_MAX;
         request->number = 0;
         mails_push(&r->confirmed, request);
     } else {
