@@ -41,6 +41,7 @@ class FakeS3(Server):
         self.objects = {}
         self.token = None
         self.locked = None  # a pattern of the keys that it does not delete
+        self.retention = None  # its refusal of any put to a name that is taken, before it looks at headers
         self.is_limited = False  # only virtual hosts, no conditions, no batches of deletions
 
     def fault_of(self, request, path, query, body):
@@ -103,6 +104,8 @@ class FakeS3(Server):
             request.answer(200, self.objects[key])
         elif request.command == "GET":
             request.refuse(404, "NoSuchKey")
+        elif self.retention and key in self.objects:
+            request.refuse(*self.retention)
         elif self.guard and request.headers[self.guard] and key in self.objects:
             request.refuse(*self.taken)
         else:

@@ -250,6 +250,12 @@ class FakeS3Test(AnyFake, StoreTest):
         self.refused("NoSuchBucket: .* or set AWS_S3_ADDRESSING_STYLE=path", AWS_S3_ADDRESSING_STYLE="virtual",
                      AWS_ENDPOINT_URL=f"http://localhost:{self.proxy.port}")
 
+    def test_a_bucket_whose_lock_refuses_the_probe_takes_backups(self):
+        self.steps("base:1:copy")
+        for i, self.fake.retention in enumerate(((403, "AccessDenied"), (409, "FileImmutable")), 2):
+            self.steps(f"log:{i}:{i}")
+            self.assert_restores(1, i)
+
     def test_passing_faults_are_repeated_within_a_bound(self):
         for fault, method, pattern in (
                 (refusal(503, "SlowDown"), "PUT", "/keys/"), (refusal(400, "RequestTimeout"), "PUT", PIECE),

@@ -88,7 +88,11 @@ class BackupWarningsTest(unittest.TestCase):
         self.expect("backup_deletion_fails")
         self.expect_metric("backup_deletion_fails", 1)
         fake.locked = None
+        proxy.requests.clear()
+        proxy.disturb(refusal(403, "AccessDenied"), "PUT", "/oneid-probe$", times=3)
+        proxy.disturb(refusal(403, "AccessDenied"), "PUT", "/rounds/")
         follow()
+        c.wait(lambda: proxy.requests.count(("PUT", f"/{BUCKET}/shop/oneid-probe")) > 3, "it probes again")
         self.expect_status("restorable to")
         self.expect_metric("backup_deletion_fails", 0)
         self.expect()

@@ -54,8 +54,14 @@ static enum error_code check_same(struct bucket *b, const char *name, struct byt
     return rc;
 }
 
+/* The store has said no to this call, and may take another. */
+static bool is_refusal(enum error_code rc)
+{
+    return rc == ERR_DENIED || rc == ERR_IO;
+}
+
 /* A store may obey a guard, refuse it, or ignore it. Only a second put tells the last from the
- * first. The header of another cloud may also spoil the signature. */
+ * first. A bucket's lock may refuse the probe itself, and take new objects all the same. */
 static enum error_code try_guard(struct s3 *s, enum s3_guard guard, bool *is_obeyed,
                                  struct error *err)
 {
@@ -65,9 +71,7 @@ static enum error_code try_guard(struct s3 *s, enum s3_guard guard, bool *is_obe
     if (!rc)
         rc = command(s, &call, err);
     *is_obeyed = rc == ERR_CONFLICT;
-    bool is_refused = (rc == ERR_IO && (call.is_unsupported || call.status == 400)) ||
-                      (rc == ERR_DENIED && guard != S3_IF_NONE_MATCH);
-    return *is_obeyed || is_refused ? ERR_OK : rc;
+    return *is_obeyed || is_refusal(rc) ? ERR_OK : rc;
 }
 
 static enum error_code find_guard(struct s3 *s, enum s3_guard *out, struct error *err)
@@ -104,9 +108,12 @@ static enum error_code put(struct bucket *b, const char *name, struct bytes data
         return rc;
     if (call.guard == S3_UNGUARDED) {
         rc = check_same(b, name, data, err);
-        return rc == ERR_NOT_FOUND ? command(s, &call, err) : rc;
+        if (rc != ERR_NOT_FOUND)
+            return rc;
     }
     rc = command(s, &call, err);
+    if (is_refusal(rc)) /* the same cause may have spoilt the probe */
+        atomic_store(&s->guard, S3_GUARDS);
     if (rc == ERR_CONFLICT)
         rc = check_same(b, name, data, err);
     return rc == ERR_NOT_FOUND ? error_set(err, ERR_UNAVAILABLE, "%s came and went", name) : rc;
@@ -207,7 +214,7 @@ static enum error_code list(struct bucket *b, const char *folder, struct names *
 /* One object may be locked. Any other failure would meet the next object too. */
 static bool may_delete_more(enum error_code rc)
 {
-    return rc == ERR_OK || rc == ERR_DENIED || rc == ERR_IO;
+    return rc == ERR_OK || is_refusal(rc);
 }
 
 static enum error_code remove_each(struct s3 *s, const char *folder, const struct name *names,

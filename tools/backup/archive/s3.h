@@ -82,7 +82,6 @@ struct s3_call {
 
     struct buf *answer;
     struct s3_xml xml;   /* the caller frees it */
-    long status;         /* of the last answer */
     bool is_unsupported; /* the store does not have this call or one of its headers */
 };
 

@@ -238,7 +238,6 @@ static bool may_want_path(const struct transfer *t)
 static enum error_code judge_answer(const struct transfer *t, long status, struct error *why)
 {
     struct s3_call *call = t->call;
-    call->status = status;
     bool is_ok = status == 200 || status == 204;
     if (is_ok && call->expected == S3_NO_DOCUMENT && strcmp(call->method, "GET") == 0 &&
         (call->answer->len == 0 || call->answer->data[0] != '<'))
