@@ -102,6 +102,8 @@ msec_t machine_archive_replaced_ms(const struct machine_archives *all,
             continue;
         if (o->heard_ms > a->heard_ms) /* the place is that one's */
             return 0;
+        if (o->heard_ms + o->lease_ms > a->heard_ms) /* it is written too, on another machine */
+            continue;
         if (o->began_ms < a->began_ms && o->restorable_ms > newest_ms &&
             (a->heard_ms - o->heard_ms < REPLACED_DAYS * (msec_t)MSEC_PER_DAY ||
              a->heard_ms - a->began_ms < REPLACED_DAYS * (msec_t)MSEC_PER_DAY))

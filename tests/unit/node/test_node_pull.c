@@ -277,6 +277,21 @@ static void test_a_new_archive_is_news_for_a_week_and_the_old_one_is_given_up(vo
     assert_int_equal(mark_in_place(6, done), 5); /* the disk is missing once more */
 }
 
+static void test_two_machines_may_follow_into_folders_of_one_name(void **state)
+{
+    (void)state;
+    Oneid__V1__ArchiveMark m = {
+        .writer = 1, .is_claim = true, .restorable_ms = 7, .lease_ms = 15000, .place = 77};
+    open_cluster(1, 1 << 20);
+    for (uint64_t turn = 0; turn < 4; turn++) {
+        rig_run(10);
+        m.archive = 5 + turn % 2;
+        assert_int_equal(mark(m)->replaced_ms, 0);
+    }
+    pass_hours(1); /* the first has stopped, as after a crash */
+    assert_int_equal(mark(m)->replaced_ms, 7);
+}
+
 static void test_marks_do_not_drive_the_clock_ahead(void **state)
 {
     (void)state;
@@ -409,6 +424,7 @@ int main(void)
         IN_RIG(test_a_shard_takes_marks_from_one_writer_and_moves_its_clock),
         IN_RIG(test_troubles_of_archives_need_rules_15),
         IN_RIG(test_a_new_archive_is_news_for_a_week_and_the_old_one_is_given_up),
+        IN_RIG(test_two_machines_may_follow_into_folders_of_one_name),
         IN_RIG(test_marks_do_not_drive_the_clock_ahead),
         IN_RIG(test_marks_are_stored_and_the_oldest_makes_room),
         IN_RIG(test_marks_of_another_generation_are_void),
