@@ -107,6 +107,19 @@ static void test_a_file_that_stays_does_not_stop_the_prune(void **state)
     assert_int_equal(archive_prune(r->archive, rig_point(45).clock_ms, &r->err), ERR_OK);
 }
 
+static void test_a_generation_that_has_only_its_spacer_is_not_abandoned(void **state)
+{
+    struct rig *r = *state;
+    struct archive_part parts[RIG_SHARDS] = {0};
+    struct archive_round round = {.generation = 7, .n_shards = RIG_SHARDS, .parts = parts};
+    assert_int_equal(rig_base(r, 1, 10, 10), ERR_OK);
+    put(r, 11, 20);
+    for (bool is_put_off = true; is_put_off;)
+        assert_int_equal(archive_prepare_round(r->archive, &round, &is_put_off, &r->err), ERR_OK);
+    assert_int_equal(archive_prune(r->archive, rig_point(15).clock_ms, &r->err), ERR_OK);
+    assert_true(has(r, name_of_round((struct stem){7, 0}, 1).text));
+}
+
 /* NOLINTBEGIN(concurrency-mt-unsafe): one thread */
 static void test_tos_gets_the_bucket_in_the_host_name(void **state)
 {
@@ -127,6 +140,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         RIG_TEST(test_a_late_round_of_any_length_loses_nothing),
         RIG_TEST(test_a_file_that_stays_does_not_stop_the_prune),
+        RIG_TEST(test_a_generation_that_has_only_its_spacer_is_not_abandoned),
         cmocka_unit_test(test_tos_gets_the_bucket_in_the_host_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -226,7 +226,7 @@ static bool is_abandoned(struct archive *a, const struct kept *kept, struct stem
         return false;
     for (const struct archive_part *p = last.parts; p < last.parts + last.n_shards; p++)
         end_ms = p->last.clock_ms > end_ms ? p->last.clock_ms : end_ms;
-    return end_ms < since_ms && end_ms < newest_ms;
+    return end_ms != 0 && end_ms < since_ms && end_ms < newest_ms; /* a spacer may have no time */
 }
 
 static void prune_rounds(struct archive *a, const struct kept *kept, msec_t since_ms,
