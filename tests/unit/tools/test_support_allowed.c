@@ -2,10 +2,15 @@
 #include "support/allowed.h"
 
 #include <cluster/outline.h>
+#include <health/health.h>
 
+#include <jansson.h>
+
+#include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -116,6 +121,130 @@ static void test_an_outline_has_only_listed_settings(void **state)
     assert_int_equal(out.len, 0);
 }
 
+/* --- whatever is new must be judged --- */
+
+static void assert_judged(const char *name, bool is_shown, const char *others)
+{
+    char spaced[80];
+    (void)snprintf(spaced, sizeof spaced, " %s ", name);
+    if (is_shown == (strstr(others, spaced) != NULL))
+        fail_msg("%s must be either on a list of the bundle, or on that of this test", name);
+}
+
+static void assert_texts_judged(const json_t *list, const char *key, const char *withheld)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        assert_judged(json_string_value(json_object_get(item, key)),
+                      strstr(json_string_value(json_object_get(item, "text")), "seen"), withheld);
+    }
+}
+
+static void test_each_finding_and_warning_is_shown_or_withheld(void **state)
+{
+    (void)state;
+    static const char WITHHELD[] =
+        " handshake_fails key_not_listed key_refused key_unused keys_damaged router_refuses "
+        "schema_differs source_not_public webhook_fails webhook_refused webhook_set_aside "
+        "webhook_too_old webhook_unattended ";
+#define X(name, text) {.kind = FINDING_##name, .what = "seen"},
+    static struct finding all[] = {FINDING_LIST(X)};
+#undef X
+    static struct findings f = {.list = all, .n = sizeof all / sizeof *all};
+    struct buf out = {0};
+    struct emit e;
+    char *text;
+    size_t len;
+    for (size_t i = 0; i < WARNING_KINDS; i++)
+        memcpy(f.warned[i], "seen", sizeof "seen");
+    FILE *answer = open_memstream(&text, &len);
+    emit_init(&e, answer);
+    emit_object(&e, NULL);
+    findings_emit(&e, &f);
+    emit_end(&e);
+    assert_int_equal(fclose(answer), 0);
+    assert_true(allowed_of_json(bytes_of(text, len), &out));
+    json_t *kept = json_loadb((const char *)out.data, out.len, 0, NULL);
+    assert_int_equal(json_array_size(json_object_get(kept, "cluster")), f.n);
+    assert_int_equal(json_array_size(json_object_get(kept, "warnings")), WARNING_KINDS);
+    assert_texts_judged(json_object_get(kept, "cluster"), "finding", WITHHELD);
+    assert_texts_judged(json_object_get(kept, "warnings"), "warning", WITHHELD);
+    json_decref(kept);
+    buf_free(&out);
+    free(text);
+}
+
+static bool is_shown_somewhere(const char *key)
+{
+    static const char *const PLACES[][2] = {{"{", "}"},
+                                            {"security: {", "}"},
+                                            {"nodes: [{", "}]"},
+                                            {"gateways: [{", "}]"},
+                                            {"gateways: [{console: {", "}}]"},
+                                            {"gateways: [{tls: {", "}}]"},
+                                            {"sources: [{", "}]"},
+                                            {"webhooks: [{", "}]"},
+                                            {"identities: [{", "}]"},
+                                            {"identities: [{hash: {", "}}]"},
+                                            {"traits: [{", "}]"},
+                                            {"tags: {", "}"},
+                                            {"events: {order: {", "}}"},
+                                            {"levels: {", "}"}};
+    struct buf out = {0};
+    for (size_t i = 0; i < sizeof PLACES / sizeof *PLACES; i++) {
+        char text[160];
+        (void)snprintf(text, sizeof text, "%s%s: seen%s", PLACES[i][0], key, PLACES[i][1]);
+        assert_true(cluster_outline(bytes_of_str(text), &out));
+    }
+    buf_put_u8(&out, 0);
+    bool is_shown = strstr((const char *)out.data, "seen") != NULL;
+    buf_free(&out);
+    return is_shown;
+}
+
+/* Finds each {"KEY", true} and {"KEY", false}. Returns their number. */
+static size_t assert_keys_judged(const char *source, const char *others)
+{
+    char line[256], key[64], required[8];
+    size_t n = 0;
+    FILE *file = fopen(source, "re");
+    assert_non_null(file);
+    while (fgets(line, sizeof line, file)) {
+        for (const char *at = line; (at = strstr(at, "{\"")) != NULL; at++) {
+            if (sscanf(at, "{\"%63[a-z0-9_]\", %7[a-z}]", key, required) != 2 ||
+                (strncmp(required, "true}", 5) != 0 && strncmp(required, "false}", 6) != 0))
+                continue;
+            assert_judged(key, is_shown_somewhere(key), others);
+            n++;
+        }
+    }
+    assert_int_equal(fclose(file), 0);
+    return n;
+}
+
+static void test_each_key_of_the_cluster_file_is_shown_or_withheld(void **state)
+{
+    (void)state;
+    static const char OTHERS[] =
+        /* withheld */
+        " anonymous block ca_file key_check key_sha256 mapping mask own_message_ids rates recipe "
+        "secret_file segment steps token_secret_file url watch write "
+        /* mappings, whose own keys are judged */
+        "events expires gateways hash identities levels limits lines nodes routers tags tls "
+        "traits webhooks "
+        /* in a mapping that is shown whole */
+        "anonymous_body_kb at body_kb buffer_mb connections connections_per_address idle_seconds "
+        "months request_seconds ";
+    glob_t sources;
+    size_t n = 0;
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): one thread */
+    assert_int_equal(glob(CONFIG_SOURCES "/config*.c", 0, NULL, &sources), 0);
+    for (size_t i = 0; i < sources.gl_pathc; i++)
+        n += assert_keys_judged(sources.gl_pathv[i], OTHERS);
+    globfree(&sources);
+    assert_true(n > 100);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -124,6 +253,8 @@ int main(void)
         cmocka_unit_test(test_unlisted_labels_become_numbers),
         cmocka_unit_test(test_an_answer_keeps_numbers_and_listed_texts),
         cmocka_unit_test(test_an_outline_has_only_listed_settings),
+        cmocka_unit_test(test_each_finding_and_warning_is_shown_or_withheld),
+        cmocka_unit_test(test_each_key_of_the_cluster_file_is_shown_or_withheld),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,9 +44,15 @@ static const char LABELS[] =
 static const char STRINGS[] =
     " damage endpoint finding kind release role state step waits warning ";
 
+/* Warnings whose text names no key and no source. */
+static const char WHOLE_WARNINGS[] =
+    " backup_began_anew backup_deletion_fails backup_stale certificate_ends certificate_invalid "
+    "keys_differ no_backup rehearsal shard_large single_replica task_behind zone_shared ";
+
 /* Findings whose text is about files, disks, nodes and releases. */
 static const char WHOLE_FINDINGS[] =
-    " audit_fails catalogue_behind checkpoint_behind clock_off cluster_file_differs cluster_waits "
+    " address_refused audit_fails catalogue_behind checkpoint_behind clock_off "
+    "cluster_file_differs cluster_waits "
     "disk_full disk_hangs disk_nearly_full few_replicas few_voters generation_differs "
     "leader_elsewhere map_behind map_differs merges_stuck no_leader node_away node_cut_off "
     "node_not_added node_not_named node_stopping not_served other_cluster release_too_old "
@@ -237,8 +243,11 @@ void allowed_of_metrics(struct bytes text, struct buf *out)
 static bool has_allowed_text(const json_t *object)
 {
     const char *finding = json_string_value(json_object_get(object, "finding"));
+    const char *warning = json_string_value(json_object_get(object, "warning"));
     if (finding)
         return is_listed(WHOLE_FINDINGS, finding, strlen(finding));
+    if (warning)
+        return is_listed(WHOLE_WARNINGS, warning, strlen(warning));
     return json_object_get(object, "up") || json_object_get(object, "step");
 }
 
