@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import pty
+import signal
 import subprocess
 import unittest
 
@@ -51,6 +52,21 @@ class ResumeTest(ArchiveCase):
         self.said = out.stderr
         return json.loads(out.stdout) if out.stdout else None
 
+    def decline_the_schema_and_interrupt(self, c):
+        terminal, its_end = pty.openpty()
+        self.addCleanup(os.close, terminal)
+        self.addCleanup(os.close, its_end)
+        os.write(terminal, b"n\n")
+        said = pathlib.Path(self.top, "said")
+        with said.open("w") as log, subprocess.Popen([f"{BIN}/oneidctl", "resume", "-c", c.file], stdin=its_end,
+                                                     stdout=log, stderr=log) as process:
+            try:
+                c.wait(lambda: "Repeat these changes?" in said.read_text(encoding="utf-8"), "the second question")
+            finally:
+                process.send_signal(signal.SIGINT)
+                os.write(terminal, b"\n")  # the signal may come before the read
+        self.assertEqual(process.returncode, 1, said.read_text(encoding="utf-8"))
+
     def definitions(self, c):
         return sorted([s["name"] for s in c.json("segment", "list")["segments"]]
                       + [t["name"] for t in c.json("trait", "list")["traits"]])
@@ -78,8 +94,11 @@ class ResumeTest(ArchiveCase):
         c.ctl("segment", "define", "unarchived", "true")
         c.ctl("down")
         os.makedirs(f"{c.folder}/data/node-7/log")
+        own_copy = f"{c.folder}/data/node-1.before-upgrade"
+        os.makedirs(f"{own_copy}/log")
+        os.symlink(own_copy, f"{c.folder}/data/node-7/link")
         self.assertIn("oneidctl resume", self.backup(c, "restore", "--at", iso(cut), "--yes").stdout)
-        old = sorted(glob.glob(f"{c.folder}/data/node-1.before-*") + [f"{c.folder}/data/node-7"])
+        old = sorted(glob.glob(f"{c.folder}/data/node-1.before-2*") + [f"{c.folder}/data/node-7"])
 
         unasked = self.resume(c, "--skip", "check", "--delete-old", status=1)
         self.assertEqual(unasked["steps"], {"schema": "unasked", "definitions": "unasked", "webhooks": "unasked",
@@ -89,25 +108,29 @@ class ResumeTest(ArchiveCase):
         self.assertEqual([line["action"] for line in unasked["audited"]], ["unlink", "segment_define"])
         self.assertEqual(unasked["resend_from"], iso(cut - 60000))
 
-        self.resume(c, "--yes", "--skip", "schema,definitions,webhooks,backup,check")
+        self.decline_the_schema_and_interrupt(c)
+        self.resume(c, "--yes", "--skip", "definitions,webhooks,backup,check")
         posts = len(self.receiver.posts)
         declined = self.resume(c, "--yes", "--skip", "check")
         self.assertEqual(declined["steps"], {"schema": "declined", "definitions": "declined", "webhooks": "done",
                                              "backup": "done", "check": "declined", "old_folders": "declined"})
         self.assertEqual([left["kind"] for left in declined["left"]],
-                         ["cluster_file", "resend", "audited", "receivers", "watches", "backup", "old_folders"])
+                         ["cluster_file", "resend", "audited", "receivers", "watches", "backup", "old_folders",
+                          "note"])
         c.wait(lambda: len(self.receiver.posts) >= posts + 3, "all members enter again")
         self.assertEqual(len(json.loads(self.backup(c, "list", "--json").stdout)["generations"]), 2)
 
         agreed = self.resume(c, answers="y\ny\n")
         self.assertEqual(agreed["steps"], {"schema": "done", "definitions": "done", "webhooks": "needless",
                                            "backup": "done", "check": "done", "old_folders": "declined"})
+        self.assertIn("receivers", [left["kind"] for left in agreed["left"]])
         self.assertEqual(self.definitions(c), ["all", "big", "double", "spenders"])
         self.assertTrue(all(map(os.path.isdir, old)))
 
         c.ctl("segment", "drop", "big")
         self.assertEqual(self.resume(c, "--yes", "--delete-old", "--skip", "check")["old_folders"], [])
-        self.assertEqual(glob.glob(f"{c.folder}/data/node-*/"), [f"{c.folder}/data/node-1/"])
+        self.assertEqual(sorted(glob.glob(f"{c.folder}/data/node-*/log")),
+                         [f"{own_copy}/log", f"{c.folder}/data/node-1/log"])
         self.assertEqual(self.definitions(c), ["all", "double", "spenders"])
 
     def test_a_rehearsal_from_a_plan_does_nothing_outward(self):
@@ -128,7 +151,8 @@ class ResumeTest(ArchiveCase):
         self.resume(copy, "--yes", "--deadline", "1", status=1)
         self.assertIn("the cluster does not serve", self.said)
         copy.start_router(1)
-        done = self.resume(copy, "--yes")
+        os.makedirs(f"{copy.folder}/data/node-2.before-2026-01-31/log")  # production's
+        done = self.resume(copy, "--yes", "--delete-old")
 
         self.assertEqual(done["steps"], {"schema": "needless", "definitions": "done", "webhooks": "withheld",
                                          "backup": "withheld", "check": "done", "old_folders": "needless"})

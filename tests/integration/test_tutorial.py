@@ -15,7 +15,9 @@ class TutorialTest(PageTest):
     @optimised
     @heavy
     def test_the_drills_of_recovery(self):
-        self.follow(with_free_ports(read("drills.md"), {}), self.make_repository("build/drills/cluster.yml"))
+        top = self.make_repository("build/drills/cluster.yml")
+        self.addCleanup(self.stop_cluster, top / "build/drills/copy.yml")
+        self.follow(with_free_ports(read("drills.md"), {}), top)
 
 
 if __name__ == "__main__":

@@ -153,8 +153,9 @@ static void test_erases_come_before_the_events_and_unlinks_after_them(void **sta
     char kinds[400] = "";
     n.n_to_judge = 1;
     n.affected = "list";
+    f.note_path = "note";
     resume_left(&n, &f, note_kind, kinds);
-    assert_string_equal(kinds, "erases resend audited watches backup old_folders ");
+    assert_string_equal(kinds, "erases resend audited watches backup old_folders note ");
     n.is_rehearsal = true;
     kinds[0] = '\0';
     resume_left(&n, &f, note_kind, kinds);

@@ -247,7 +247,9 @@ static void add_outward(const struct listing *l)
     if (l->f->has_units)
         add(l, "backup", "Start the backup: 'systemctl start oneid-backup'.");
     else
-        add(l, "backup", "Start %s backup again: 'oneid-backup run %s --follow'.",
+        add(l, "backup",
+            "Start %s backup again, with its former --keep and other options: 'oneid-backup run "
+            "%s --follow'. Until then the archive deletes nothing.",
             backup == RESUME_DONE ? "the following" : "the", l->note->url);
 }
 
@@ -263,6 +265,10 @@ static void add_remains(const struct listing *l)
             "check' on each.");
     if (l->f->has_plan)
         add(l, "plan", "Delete %s on each machine. It may name erased people.", l->note->plan);
+    add(l, "note",
+        "After the last run of resume, delete %s on each machine. Its saved segments and blocked "
+        "values may name people.",
+        l->f->note_path);
     if (l->f->has_affected)
         add(l, "affected", "Last, delete %s. It has personal data.", l->note->affected);
 }

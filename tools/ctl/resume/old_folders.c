@@ -7,6 +7,7 @@
 #include <ftw.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum { FOLDERS_OPEN_MAX = 16 };
 
@@ -23,15 +24,31 @@ static bool is_member(const struct cluster_config *c, const struct oneid_map *ma
     return false;
 }
 
+/* As a restore names it: ".before-DATE" or ".before-DATE.2". Another name is a person's. */
+static bool is_suffix_of_restore(const char *suffix)
+{
+    int date = 0, all = 0;
+    (void)sscanf(suffix, ".before-%*4[0-9]-%*2[0-9]-%*2[0-9]%n.%*[0-9]%n", &date, &all);
+    return date > 0 && suffix[all ? all : date] == '\0';
+}
+
+/* A rehearsal may have been given production's data folder. The restore marks its own folders. */
+static bool is_of_rehearsal(const char *folder)
+{
+    char path[PATH_MAX + sizeof "/rehearsal"];
+    (void)snprintf(path, sizeof path, "%s/rehearsal", folder);
+    return access(path, F_OK) == 0;
+}
+
 /* "node-1.before-DATE", or the folder of a node that neither the map nor the file has. */
 static bool is_old(const struct cluster_config *c, const struct oneid_map *map, const char *name)
 {
-    static const char STEM[] = "node-", BEFORE[] = ".before-";
+    static const char STEM[] = "node-";
     char *end;
     if (strncmp(name, STEM, strlen(STEM)) != 0)
         return false;
     unsigned long id = strtoul(name + strlen(STEM), &end, 10);
-    return id > 0 && (*end ? strncmp(end, BEFORE, strlen(BEFORE)) == 0 : !is_member(c, map, id));
+    return id > 0 && (*end ? is_suffix_of_restore(end) : !is_member(c, map, id));
 }
 
 static bool report(const char *what, const char *path)
@@ -56,7 +73,8 @@ static bool list(struct resuming *r, const struct oneid_map *map)
         struct stat status;
         (void)snprintf(path, sizeof path, "%s/%s", c->data, all[i]->d_name);
         if (is_old(c, map, all[i]->d_name) && lstat(path, &status) == 0 &&
-            S_ISDIR(status.st_mode) && !resume_is_folder_in_use(path)) {
+            S_ISDIR(status.st_mode) && !resume_is_folder_in_use(path) &&
+            (!r->note.is_rehearsal || is_of_rehearsal(path))) {
             buf_put(&r->old_folders, path, strlen(path) + 1);
             r->facts.n_old_folders++;
         }
@@ -93,7 +111,8 @@ static enum resume_state delete_all(struct resuming *r)
         return state;
     for (size_t at = 0; at < r->old_folders.len; at += strlen(path_at(r, at)) + 1) {
         /* NOLINTNEXTLINE(concurrency-mt-unsafe): safe without FTW_CHDIR */
-        if (nftw(path_at(r, at), remove_one, FOLDERS_OPEN_MAX, FTW_DEPTH | FTW_PHYS) != 0)
+        if (nftw(path_at(r, at), remove_one, FOLDERS_OPEN_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) !=
+            0)
             ok = report("delete", path_at(r, at));
     }
     return ok ? RESUME_DONE : RESUME_FAILED;

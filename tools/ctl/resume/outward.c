@@ -41,15 +41,13 @@ static int look_at(struct oneid_client *c, const struct cluster_webhook *w, bool
     return rc;
 }
 
-static bool restart(struct resuming *r, const struct cluster_webhook *w)
+/* Also of those that an earlier run has restarted: it may have ended before its list. */
+static void note_receiver(struct resuming *r, const struct cluster_webhook *w)
 {
     struct buf *names = w->from_start ? &r->facts.webhooks_start : &r->facts.webhooks_now;
-    if (webhook_restart(&r->o, &r->session, w->name, w->from_start) != EXIT_OK)
-        return false;
     if (names->len > 0)
         buf_put(names, ", ", 2);
     buf_put(names, w->name, strlen(w->name));
-    return true;
 }
 
 enum resume_state resume_webhooks(struct resuming *r)
@@ -68,11 +66,16 @@ enum resume_state resume_webhooks(struct resuming *r)
     }
     enum resume_state state =
         has_any ? resume_get_consent(r, RESUME_WEBHOOKS, "Restart them?") : RESUME_NEEDLESS;
-    if (state != RESUME_OPEN)
+    if (has_any && state != RESUME_OPEN)
         return state;
-    for (size_t i = 0; i < c->n_webhooks; i++)
-        ok = (!is_too_old[i] || restart(r, &c->webhooks[i])) && ok;
-    return ok ? RESUME_DONE : RESUME_FAILED;
+    for (size_t i = 0; i < c->n_webhooks; i++) {
+        const struct cluster_webhook *w = &c->webhooks[i];
+        if (is_too_old[i] && webhook_restart(&r->o, &r->session, w->name, w->from_start) != EXIT_OK)
+            ok = false;
+        else
+            note_receiver(r, w);
+    }
+    return !has_any ? RESUME_NEEDLESS : ok ? RESUME_DONE : RESUME_FAILED;
 }
 
 /* --- the backup --- */

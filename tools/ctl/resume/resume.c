@@ -19,25 +19,6 @@ enum { NOTE_MAX = 64 << 20, REQUEST_MS = 60000, CHECK_REQUEST_MS = 10000 };
 
 static const char BOOKMARK[] = "resume";
 
-enum resume_state resume_get_consent(struct resuming *r, enum resume_step step,
-                                     const char *question)
-{
-    struct options asking = r->o;
-    asking.yes = false;
-    switch (resume_consent_to(step, &r->wishes, &r->record)) {
-    case RESUME_GO:
-        return RESUME_OPEN;
-    case RESUME_STAY:
-        return RESUME_DECLINED;
-    case RESUME_CANNOT_ASK:
-        return RESUME_UNASKED;
-    case RESUME_ASK:
-        break;
-    }
-    bool is_yes = is_agreed(&asking, question);
-    return interrupted() || feof(stdin) ? RESUME_UNASKED : is_yes ? RESUME_OPEN : RESUME_DECLINED;
-}
-
 /* --- the note and the record --- */
 
 static int is_note(const struct dirent *e)
@@ -126,6 +107,35 @@ static int save_record(struct resuming *r)
 }
 
 /* --- the steps --- */
+
+static enum resume_state consent(struct resuming *r, enum resume_step step, const char *question)
+{
+    struct options asking = r->o;
+    asking.yes = false;
+    switch (resume_consent_to(step, &r->wishes, &r->record)) {
+    case RESUME_GO:
+        return RESUME_OPEN;
+    case RESUME_STAY:
+        return RESUME_DECLINED;
+    case RESUME_CANNOT_ASK:
+        return RESUME_UNASKED;
+    case RESUME_ASK:
+        break;
+    }
+    bool is_yes = is_agreed(&asking, question);
+    return interrupted() || feof(stdin) ? RESUME_UNASKED : is_yes ? RESUME_OPEN : RESUME_DECLINED;
+}
+
+/* A no is stored at once, because the next question may be interrupted. */
+enum resume_state resume_get_consent(struct resuming *r, enum resume_step step,
+                                     const char *question)
+{
+    enum resume_state state = consent(r, step, question);
+    if (state != RESUME_DECLINED)
+        return state;
+    r->facts.states[step] = state;
+    return save_record(r) == EXIT_OK ? state : RESUME_FAILED;
+}
 
 static enum resume_state check(struct resuming *r)
 {
