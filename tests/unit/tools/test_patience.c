@@ -53,6 +53,10 @@ static void test_a_deadline_ends_only_a_wait_for_which_nobody_works(void **state
     assert_int_equal(lasts_with(w, &f, &nothing, 1), 60);
     assert_int_equal(lasts_with(w, &f, &nothing, 90000), 90);
     w->replicas[2][1].is_checking = false;
+    w->replicas[2][1].commit = w->replicas[2][1].applied + 1;
+    assert_int_equal(lasts_with(w, &f, &nothing, 1), 60);
+    w->replicas[2][1].still_ms = 5000;
+    assert_int_equal(lasts_with(w, &f, &nothing, 1), 5);
     w->self[0].is_comparing = true;
     assert_int_equal(lasts_with(w, &f, &nothing, 1), 60);
     w->self[0].is_comparing = false;

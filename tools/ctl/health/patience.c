@@ -33,6 +33,17 @@ static bool is_awaited(const struct oneid_findings *f, const struct oneid_node *
     return false;
 }
 
+/* A replica begins its check when it has applied what is committed. */
+static bool catches_up(const struct oneid_findings *f, const struct oneid_node *n)
+{
+    for (size_t i = 0; i < n->n_replicas; i++) {
+        const struct oneid_replica *r = n->replicas[i];
+        if (r->applied < r->commit && r->still_ms < PATIENCE_IDLE_MS && is_pending(f, r->shard))
+            return true;
+    }
+    return false;
+}
+
 /* The router names shard 0 as pending meanwhile. */
 bool patience_is_across(const struct oneid_findings *f, const struct oneid_reports *reports)
 {
@@ -51,7 +62,7 @@ static bool note_steps(struct patience *p, const struct oneid_findings *f,
         const struct oneid_node *n = reports->nodes[i];
         p->is_blind |= n->answers && n->check_steps == 0;
         steps += !f || is_awaited(f, n) ? n->check_steps : 0;
-        works |= is_awaited(f, n);
+        works |= is_awaited(f, n) || catches_up(f, n);
     }
     if (steps != p->steps)
         p->advanced_ms = now;
