@@ -2,19 +2,9 @@
 
 #include "replica_internal.h"
 #include "guard.h"
+#include "progress.h"
 
 #include <assert.h>
-
-/* The layout of the engine's private struct (progress.h of 0.22.1). The engine has no event that
- * lowers a match index. */
-struct raft_progress {
-    unsigned short state, catch_up, features, capacity;
-    raft_index next_index, match_index;
-    raft_time last_send, last_recv;
-    raft_index snapshot_index;
-    raft_time snapshot_last_send;
-};
-enum { PROGRESS_PROBE = 0 };
 
 static uint64_t larger(uint64_t a, uint64_t b)
 {

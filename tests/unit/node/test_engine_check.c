@@ -1,4 +1,5 @@
-/* A node refuses a libraft with other rules of ownership; the linker routes raft_step here. */
+/* A node refuses a libraft with other rules of ownership, or another layout; the linker routes
+ * raft_step here. */
 #include <raft/replica.h>
 
 #include <raft.h>
@@ -8,7 +9,7 @@
 
 #include <cmocka.h>
 
-static bool copies;
+static bool copies, shifts;
 
 int real_step(struct raft *r, struct raft_event *e,
               struct raft_update *u) __asm__("__real_raft_step");
@@ -17,8 +18,13 @@ int later_step(struct raft *r, struct raft_event *e,
 
 int later_step(struct raft *r, struct raft_event *e, struct raft_update *u)
 {
-    if (!copies)
-        return real_step(r, e, u);
+    if (!copies) {
+        int rv = real_step(r, e, u);
+        char *progress = (char *)r->leader_state.progress;
+        if (shifts) /* as if the struct had lost its first fields */
+            memmove(progress, progress + 8, 48);
+        return rv;
+    }
     struct raft_snapshot_metadata copy = *e->start.metadata;
     const struct raft_server *s = copy.configuration.servers;
     struct raft_event event = *e;
@@ -33,6 +39,8 @@ static void test_only_the_release_passes(void **state)
     (void)state;
     struct error err;
     assert_int_equal(replica_check_engine(&err), ERR_OK);
+    shifts = true;
+    assert_int_equal(replica_check_engine(&err), ERR_MISMATCH);
     copies = true;
     assert_int_equal(replica_check_engine(&err), ERR_MISMATCH);
     assert_non_null(strstr(err.msg, "0.22.1"));
