@@ -55,6 +55,16 @@ tests:
       - {expr: *firing, eval_time: 12m, exp_samples: [{labels: '{alertname="OneidReplicaStuck"}', value: 1}]}
       - {expr: *firing, eval_time: 17m, exp_samples: []}
 
+  - name: two replicas went back, and one of them catches up at once
+    interval: 1m
+    input_series:
+      - {series: 'oneid_shard_withholds_vote{instance="a",shard="0"}', values: 0 1x8 0x5}
+      - {series: 'oneid_shard_withholds_vote{instance="a",shard="1"}', values: 0 1x1 0x12}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m, exp_samples: []}
+      - {expr: *firing, eval_time: 7m, exp_samples: [{labels: '{alertname="OneidReplicaWentBack"}', value: 1}]}
+      - {expr: *firing, eval_time: 11m, exp_samples: []}
+
   - name: gateways with rare failures, of which one delivers the webhook
     interval: 1m
     input_series:
