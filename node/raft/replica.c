@@ -345,7 +345,7 @@ enum error_code replica_start(struct replica *r, msec_t now, struct replica_effe
     r->started = true;
     r->commit = r->snapshot.index > 0 ? r->snapshot.index : r->entries.n > 0 ? 1 : 0;
     r->conf_cursor = r->commit;
-    if (is_sole_voter && guard_is_on(r, GUARD_SOLE_VOTER))
+    if (!witness_is_retired(r) && is_sole_voter && guard_is_on(r, GUARD_SOLE_VOTER))
         replica_write_vote(r, r->persisted_term + 1, r->options.id); /* D3, see guard.h */
     if (!r->dead)
         step_start(r);

@@ -228,6 +228,7 @@ static void hear_testimony(struct replica *r, struct witness_peer *p, const stru
 {
     struct witness *w = &r->witness;
     const struct message_testimony *t = &m->testimony;
+    p->has_testified = true;
     note_commit(w, t->least_term, t->least_index);
     if (t->your_term > r->raft.current_term || t->your_index > entries_last(&r->entries))
         note_loss(r, p->id, t);
@@ -268,11 +269,63 @@ static bool would_lead_unfit(const struct replica *r, const struct message *m)
                         !is_fit(r, replica_term_at(r, stored), stored));
 }
 
+/* --- as the only voter --- */
+
+static bool is_sole_voter(const struct replica *r)
+{
+    const struct raft_configuration *c = &r->raft.configuration;
+    return configuration_voters(c) == 1 && configuration_is_voter(c, r->options.id) &&
+           !r->installing && guard_is_on(r, GUARD_WITNESS);
+}
+
+bool witness_asks_first(struct replica *r, uint64_t to)
+{
+    if (!r->witness.is_on || !is_sole_voter(r) || peer_of(r, to)->has_testified)
+        return false;
+    ask(r, to);
+    return true;
+}
+
+/* No election since this configuration can do without its only voter. */
+static bool is_from_rival(const struct replica *r, uint64_t from, const struct message *m)
+{
+    return m->type == MESSAGE_APPEND && m->term >= r->raft.current_term && is_sole_voter(r) &&
+           r->raft.voted_for != from;
+}
+
+/* It has committed entries of its own where the group has others, so it cannot catch up. The mark
+ * is on the disk, because each further start would lead alone again, in a higher term. */
+static void retire(struct replica *r)
+{
+    r->witness.is_silent = true;
+    r->raft.voted_for = WITNESS_RETIRED;
+    replica_write_vote(r, r->raft.current_term, WITNESS_RETIRED);
+}
+
+bool witness_is_retired(struct replica *r)
+{
+    if (r->persisted_vote != WITNESS_RETIRED)
+        return false;
+    r->witness.ask_ms = r->now + r->options.heartbeat_ms;
+    if (r->durable_seq >= r->vote_seq)
+        replica_die(r,
+                    "the folder is from when this node had the shard's only replica, and other "
+                    "nodes have gone on; move it away, and start with the present cluster file",
+                    0);
+    return true;
+}
+
+/* --- events --- */
+
 bool witness_receive(struct replica *r, uint64_t from, const struct message *m)
 {
     struct witness *w = &r->witness;
     struct witness_peer *p = peer_of(r, from);
     const struct raft_append_entries_result *result = &m->rm.append_entries_result;
+    if (r->persisted_vote != WITNESS_RETIRED && is_from_rival(r, from, m))
+        retire(r);
+    if (r->persisted_vote == WITNESS_RETIRED)
+        return true;
     if (proves_term(m))
         p->term = larger(p->term, m->term);
     if (m->type == MESSAGE_QUESTION)
@@ -337,9 +390,13 @@ static void advance_question(struct replica *r)
 void witness_advance(struct replica *r)
 {
     struct witness *w = &r->witness;
-    if (!w->is_on)
+    if (witness_is_retired(r) || !w->is_on)
         return;
-    note_commit(w, replica_term_at(r, r->commit), r->commit);
+    note_commit(w, replica_term_at(r, r->commit), larger(r->commit, r->applied));
+    if (w->least_index > entries_last(&r->entries) && is_sole_voter(r)) {
+        retire(r);
+        return;
+    }
     if (replica_is_leader(r))
         note_matches(r);
     if (w->is_asking)

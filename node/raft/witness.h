@@ -2,8 +2,8 @@
  * replica that went back"). Each replica remembers how far the others had come. One that starts
  * asks all voters, and votes as if its own log were the best of theirs.
  *
- * All of it is in memory. It only withholds votes, drops messages and lowers a match index, and
- * Raft is safe under each of these. */
+ * It only withholds votes, drops messages, lowers a match index and stops a replica, and Raft is
+ * safe under each of these. All but WITNESS_RETIRED is in memory. */
 #ifndef RAFT_WITNESS_H
 #define RAFT_WITNESS_H
 
@@ -17,10 +17,14 @@ enum {
     WITNESS_DOUBT_TIMEOUTS = 10  /* ... and that their logs count, unless a loss is proven */
 };
 
+/* In place of the vote: the only voter of its log has learned that the group went on without it. */
+#define WITNESS_RETIRED UINT64_MAX
+
 struct witness_peer {
     uint64_t id;
     uint64_t term, kept; /* its disk has had this term, and the committed entries up to `kept` */
     bool has_answered;   /* the current question */
+    bool has_testified;  /* at any time */
     uint64_t rejects_in; /* the term in which it rejects what it has acknowledged; 0: it does not */
     msec_t rejects_ms;   /* since when */
 };
@@ -49,6 +53,10 @@ bool witness_allows_vote(const struct replica *r, const struct raft_request_vote
 void witness_hear_rejection(struct replica *r, uint64_t from);
 /* The commit index for an append: never beyond the leader's own disk, so that it proves a loss. */
 uint64_t witness_commit_to_tell(const struct replica *r, uint64_t commit);
+/* Before an append. True: it must not leave yet, and a question has left instead. */
+bool witness_asks_first(struct replica *r, uint64_t to);
+/* True: the replica must do nothing more. It dies as soon as that is durable. */
+bool witness_is_retired(struct replica *r);
 /* After each event. */
 void witness_advance(struct replica *r);
 /* The time of the next tick, if the engine wants its own at `engine_ms`. */

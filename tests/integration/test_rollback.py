@@ -5,7 +5,7 @@ import re
 import shutil
 import urllib.request
 
-from harness import PATIENT, ClusterTest, read_files
+from harness import PATIENT, WAIT_S, ClusterTest, read_files
 
 BRIEF = ("--deadline", "2000")  # for questions to a shard that may have no leader
 
@@ -83,3 +83,33 @@ class RollbackTest(ClusterTest):
         self.assertEqual([path for path, data in read_files(os.path.join(c.folder, "data")) if b"zqx_" in data], [])
         self.check_mended(1, 80)
         self.assertNotIn("replica_went_back", c.log("node-2"))
+
+
+class GrownTest(ClusterTest):
+    options = {"shards": 1, "replicas": 1}
+
+    def test_a_snapshot_of_the_only_replica_stops_for_good(self):
+        c = self.cluster
+        folder, snapshot = os.path.join(c.folder, "data", "node-1"), os.path.join(c.folder, "snapshot")
+        c.events([{"message_id": "a", "ids": {"member": "a"}, "add": {"points": 1}}])
+        c.snapshot(1, snapshot)
+        c.ctl("rebalance", "--replicas", "3", "--yes", "--wait", "--force")
+        c.events([{"message_id": "b", "ids": {"member": "b"}, "add": {"points": 1}}])
+        c.kill("node-1")
+        c.events([{"message_id": "c", "ids": {"member": "c"}, "add": {"points": 1}}])
+        shutil.rmtree(folder)
+        os.rename(snapshot, folder)
+
+        def fails(times):
+            c.start_node(1)
+            self.assertNotEqual(c.processes["node-1"].wait(WAIT_S), 0)
+            del c.processes["node-1"]
+            self.assertEqual(len(re.findall("replica_failed .* only replica", c.log("node-1"))), times)
+        fails(1)
+        c.terminate("node-2", "node-3")
+        fails(2)  # also without a witness
+        shutil.rmtree(folder)
+        for node in (1, 2, 3):
+            c.start_node(node)
+        c.wait_serving()
+        self.assertEqual(c.count("points = 1"), 3)

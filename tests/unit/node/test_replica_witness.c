@@ -217,6 +217,56 @@ static void test_lasting_rejections_lower_the_match(void **state)
     assert_int_equal(sent.rm.append_entries.prev_log_index, 1);
 }
 
+static enum error_code persist(struct rig *g)
+{
+    return replica_persisted(g->replica, g->now, g->replica->last_seq, &g->effects);
+}
+
+/* It leads term 2, and has a standby. */
+static void open_sole(struct rig *g)
+{
+    const struct member members[] = {{1, RAFT_VOTER}, {2, RAFT_STANDBY}};
+    rig_open(g, members, 2, 1, 0);
+    replica_use_witnesses(g->replica, g->now);
+    rig_persist(g);
+}
+
+static void test_a_sole_voter_asks_before_it_sends_entries(void **state)
+{
+    struct rig *g = *state;
+    struct message sent;
+    open_sole(g);
+    rig_tick(g);
+    assert_true(rig_find_sent(g, MESSAGE_QUESTION, &sent));
+    assert_int_equal(rig_appended_to(g, 2, &sent), -1);
+    testify(g, 2, 1, (struct message_testimony){.last_term = 1, .last_index = 2, .least_index = 1});
+    rig_tick(g);
+    assert_int_equal(rig_appended_to(g, 2, &sent), 0);
+}
+
+static void test_a_sole_voter_that_lacks_a_commit_retires(void **state)
+{
+    struct rig *g = *state;
+    open_sole(g);
+    testify(g, 2, 1, (struct message_testimony){.last_term = 1, .last_index = 2, .least_index = 2});
+    assert_true(g->replica->persisted_vote == WITNESS_RETIRED);
+    rig_tick(g);
+    assert_int_equal(g->effects.n, 0);
+    assert_int_equal(persist(g), ERR_INTERNAL);
+}
+
+/* Also before rules 15. */
+static void test_a_sole_voter_that_meets_a_leader_retires(void **state)
+{
+    struct rig *g = *state;
+    struct message former = rig_append(1, 1, 1), rival = rig_append(2, 1, 1);
+    rig_open(g, rig_sole, 1, 1, 0);
+    rig_receive(g, 2, &former);
+    assert_int_equal(persist(g), ERR_OK);
+    rig_receive(g, 2, &rival);
+    assert_int_equal(persist(g), ERR_INTERNAL);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, rig_setup, rig_teardown)
 
 int main(void)
@@ -232,6 +282,9 @@ int main(void)
         TEST(test_a_leader_whose_memory_went_back_is_not_followed),
         TEST(test_a_leader_tells_a_follower_what_it_had),
         TEST(test_lasting_rejections_lower_the_match),
+        TEST(test_a_sole_voter_asks_before_it_sends_entries),
+        TEST(test_a_sole_voter_that_lacks_a_commit_retires),
+        TEST(test_a_sole_voter_that_meets_a_leader_retires),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
