@@ -75,7 +75,8 @@ class RollbackTest(ClusterTest):
         self.assertEqual(self.shards()[0]["wanted"], 1)
         c.kill("node-2")
         self.go_back(1)
-        c.wait(lambda: "shard 0 on node 1 may have lost" in c.ctl("check", "--quick", "--json", *BRIEF, check=False).stdout,
+        quick = ("check", "--quick", "--json", *BRIEF)
+        c.wait(lambda: "shard 0 on node 1 may have lost" in c.ctl(*quick, check=False).stdout,
                "check finds the replica that withholds its vote")
         self.assertNotIn(" role shard=0 leader=1", c.log("node-1").split(" replica_went_back shard=0")[-1])
         c.start_node(2)
