@@ -1,15 +1,25 @@
 # All oneid programs, from the Debian packages. In the checkout:
 #   docker build -f tools/packaging/docker/Dockerfile -t oneid .
-FROM debian:13-slim AS build
+# BASE may be any image of Debian 13. DEB_BUILD_OPTIONS=noopt builds faster, for trials.
+ARG BASE=debian:13-slim
+
+FROM $BASE AS build
+# The compilers and libraries are a layer of their own, which a change of the sources keeps.
+COPY tools/packages /src/tools/
+COPY gateway/console/package*.json /src/gateway/console/
+RUN /src/tools/packages package
+ARG DEB_BUILD_OPTIONS=noautodbgsym
 COPY . /src
 RUN /src/tools/package /packages
 
-FROM debian:13-slim
+FROM $BASE
 COPY --from=build /packages/oneid-servers_*.deb /packages/oneid-tools_*.deb /tmp/packages/
 RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates /tmp/packages/*.deb \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates curl /tmp/packages/*.deb \
     && rm -r /tmp/packages /var/lib/apt/lists/* \
-    && install -d -m 700 -o oneid -g oneid /etc/oneid/keys
+    && install -d -m 700 -o oneid -g oneid /etc/oneid/keys /etc/oneid/trust /etc/oneid/access
+# Imports and backups need temporary files, also where the root is read-only.
+VOLUME /var/tmp
 USER oneid
 WORKDIR /etc/oneid
 CMD ["oneidctl", "--help"]

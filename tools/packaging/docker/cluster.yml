@@ -3,17 +3,17 @@ cluster: compose
 data: /var/lib/oneid
 shards: 6
 replicas: 3
-security: {keys: ./keys}
-sources: ./keys/sources.yml
-accounts: ./keys/accounts.yml
+security: {keys: ./keys, allowed: ./trust/allowed}
+sources: ./access/sources.yml
+accounts: ./access/accounts.yml
 nodes:
-  - {id: 1, listen: "tcp://node-1:7101"}
-  - {id: 2, listen: "tcp://node-2:7101"}
-  - {id: 3, listen: "tcp://node-3:7101"}
+  - {id: 1, listen: "tcp://node-1:7101", bind: "0.0.0.0", metrics: "0.0.0.0:9100"}
+  - {id: 2, listen: "tcp://node-2:7101", bind: "0.0.0.0", metrics: "0.0.0.0:9100"}
+  - {id: 3, listen: "tcp://node-3:7101", bind: "0.0.0.0", metrics: "0.0.0.0:9100"}
 routers:
-  - {id: 1, listen: "tcp://router-1:7001"}
-gateways:
-  - {id: 1, listen: "http://0.0.0.0:7080", allow_plain_http: true, console: true}   # published on loopback only
+  - {id: 1, listen: "tcp://router-1:7001", bind: "0.0.0.0", metrics: "0.0.0.0:9100"}
+gateways:   # published on loopback only
+  - {id: 1, listen: "http://0.0.0.0:7080", metrics: "0.0.0.0:9100", allow_plain_http: true, console: true}
 
 timezone: Asia/Shanghai
 strict: false

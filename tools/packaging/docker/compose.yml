@@ -1,49 +1,135 @@
-# Three nodes, a router and a gateway on one machine (docs/install.md). All containers share one volume of keys.
+# Three nodes, a router, a gateway and a backup on one machine (docs/containers.md).
+# The volume `keys` has all secret keys. Each server mounts a volume that has only its own.
 name: oneid
 
 x-volumes:
   - &cluster ./cluster.yml:/etc/oneid/cluster.yml:ro
-  - &keys keys:/etc/oneid/keys:ro
+  - &trust trust:/etc/oneid/trust:ro
 
-x-server: &server
-  image: oneid
+x-image: &image
+  image: ${ONEID_IMAGE:-oneid}
   pull_policy: never
   init: true
-  restart: unless-stopped
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+
+x-server: &server
+  <<: *image
+  restart: unless-stopped
   stop_grace_period: 2m
   depends_on:
-    keygen: {condition: service_completed_successfully}
+    deal: {condition: service_completed_successfully}
+
+x-admin: &admin
+  <<: *image
+  volumes:
+    - *cluster
+    - keys:/etc/oneid/keys
+    - trust:/etc/oneid/trust
+    - access:/etc/oneid/access
+    - archive:/var/backups/oneid
+    - router-1:/audit:ro
+    - /var/lib/oneid # room for a restore's plan
+
+x-healthy: &healthy
+  healthcheck: {test: [CMD, curl, -fsS, "http://127.0.0.1:9100/healthz"], interval: 10s, start_period: 1m}
 
 services:
-  keygen:
-    image: oneid
-    pull_policy: never
-    command: oneidctl keygen --all
-    volumes: [*cluster, "keys:/etc/oneid/keys"]
-  node-1:
-    <<: *server
-    command: oneid-node -c cluster.yml -n 1
-    volumes: [*cluster, *keys, "node-1:/var/lib/oneid"]
-  node-2:
-    <<: *server
-    command: oneid-node -c cluster.yml -n 2
-    volumes: [*cluster, *keys, "node-2:/var/lib/oneid"]
-  node-3:
-    <<: *server
-    command: oneid-node -c cluster.yml -n 3
-    volumes: [*cluster, *keys, "node-3:/var/lib/oneid"]
-  router-1:
-    <<: *server
-    command: oneid-router -c cluster.yml -r 1
-    volumes: [*cluster, *keys, "router-1:/var/lib/oneid"]
-    healthcheck: {test: [CMD, oneidctl, status], interval: 10s, start_period: 1m}
-  gateway-1:
-    <<: *server
-    command: oneid-gateway -c cluster.yml -g 1
-    volumes: [*cluster, *keys]
-    ports: ["127.0.0.1:7080:7080"]
+  # docker compose run --rm admin oneidctl status
+  admin:
+    <<: *admin
+    profiles: [admin]
 
-volumes: {keys: {}, node-1: {}, node-2: {}, node-3: {}, router-1: {}}
+  # Makes the missing keys. A volume of release 0.3 has the three lists among them.
+  keygen:
+    <<: *admin
+    command:
+      - sh
+      - -ec
+      - |
+        umask 077
+        for list in trust/allowed access/sources.yml access/accounts.yml; do
+            [ ! -e "keys/$${list#*/}" ] || mv -n "keys/$${list#*/}" "$$list"
+        done
+        oneidctl keygen --all
+        [ -e keys/backup-archive.secret ] || openssl rand -hex 32 >keys/backup-archive.secret
+
+  # Copies each server's keys into its volume. Only root can take over a new volume.
+  deal:
+    <<: *image
+    user: root
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    network_mode: none
+    depends_on:
+      keygen: {condition: service_completed_successfully}
+    command:
+      - sh
+      - -ec
+      - |
+        give() { install -m 600 -o oneid -g oneid "$$1" "$$2"; }
+        for folder in /deal/*; do
+            install -d -m 700 -o oneid -g oneid "$$folder"
+            give "keys/$${folder##*/}.key" "$$folder"
+        done
+        for secret in keys/*.secret; do
+            case $$secret in
+            keys/backup-archive.secret) give "$$secret" /deal/backup ;;
+            *) for folder in /deal/router-*; do give "$$secret" "$$folder"; done ;;
+            esac
+        done
+    volumes:
+      - keys:/etc/oneid/keys:ro
+      - node-1-keys:/deal/node-1
+      - node-2-keys:/deal/node-2
+      - node-3-keys:/deal/node-3
+      - router-1-keys:/deal/router-1
+      - gateway-1-keys:/deal/gateway-1
+      - backup-keys:/deal/backup
+
+  node-1:
+    <<: [*server, *healthy]
+    command: oneid-node -c cluster.yml -n 1
+    volumes: [*cluster, *trust, "node-1-keys:/etc/oneid/keys:ro", "node-1:/var/lib/oneid"]
+    ports: ["127.0.0.1:9101:9100"]
+  node-2:
+    <<: [*server, *healthy]
+    command: oneid-node -c cluster.yml -n 2
+    volumes: [*cluster, *trust, "node-2-keys:/etc/oneid/keys:ro", "node-2:/var/lib/oneid"]
+    ports: ["127.0.0.1:9102:9100"]
+  node-3:
+    <<: [*server, *healthy]
+    command: oneid-node -c cluster.yml -n 3
+    volumes: [*cluster, *trust, "node-3-keys:/etc/oneid/keys:ro", "node-3:/var/lib/oneid"]
+    ports: ["127.0.0.1:9103:9100"]
+  router-1:
+    <<: [*server, *healthy]
+    command: oneid-router -c cluster.yml -r 1
+    volumes: [*cluster, *trust, "router-1-keys:/etc/oneid/keys:ro", "router-1:/var/lib/oneid"]
+    ports: ["127.0.0.1:9001:9100"]
+  gateway-1:
+    <<: [*server, *healthy]
+    command: oneid-gateway -c cluster.yml -g 1
+    volumes: [*cluster, *trust, "gateway-1-keys:/etc/oneid/keys:ro", "access:/etc/oneid/access:ro"]
+    ports: ["127.0.0.1:7080:7080", "127.0.0.1:9080:9100"]
+  backup:
+    <<: *server
+    command: oneid-backup run ${ONEID_BACKUP_URL:-/var/backups/oneid} --follow
+    environment: [AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_S3_ADDRESSING_STYLE]
+    volumes: [*cluster, *trust, "backup-keys:/etc/oneid/keys:ro", "archive:/var/backups/oneid"]
+
+volumes:
+  keys:
+  trust:
+  access:
+  archive:
+  node-1:
+  node-2:
+  node-3:
+  router-1:
+  node-1-keys:
+  node-2-keys:
+  node-3-keys:
+  router-1-keys:
+  gateway-1-keys:
+  backup-keys:
