@@ -31,7 +31,7 @@ class CertificateTest(unittest.TestCase):
 
         before = len(lines())
         unit = (ROOT / "tools/packaging/systemd/oneid-gateway@.service").read_text()
-        subprocess.run(re.search(r"^ExecReload=(.*)", unit, re.M)[1], shell=True, check=True,
+        subprocess.run(re.search(r"^ExecReload=(/bin/sh .*)", unit, re.M)[1], shell=True, check=True,
                        env={**os.environ, "MAINPID": str(self.c.processes["gateway-1"].pid)})
         self.c.wait(lambda: len(lines()) > before, "the reload is logged")
         self.assertRegex(lines()[-1], expected)

@@ -153,7 +153,7 @@ class PackagesLongTest(FolderTest):
         for name in SERVERS:
             self.assertEqual(run(root / "usr/bin" / name, "--version").split()[0], name)
             (unit,) = root.rglob(f"{name}@.service")
-            (self.folder / unit.name).write_text(unit.read_text().replace("=/usr/bin/", f"={root}/usr/bin/"))
+            (self.folder / unit.name).write_text(re.sub(r"=(\+?)/usr/", rf"=\1{root}/usr/", unit.read_text()))
         for name in SERVERS:
             out = subprocess.run(["systemd-analyze", "verify", "--man=no", self.folder / f"{name}@1.service"],
                                  capture_output=True, text=True)

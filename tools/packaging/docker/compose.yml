@@ -6,6 +6,8 @@ x-volumes:
   - &cluster ./cluster.yml:/etc/oneid/cluster.yml:ro
   - &trust trust:/etc/oneid/trust:ro
 
+x-store: &store [AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_S3_ADDRESSING_STYLE]
+
 x-image: &image
   image: ${ONEID_IMAGE:-oneid}
   pull_policy: never
@@ -23,6 +25,7 @@ x-server: &server
 
 x-admin: &admin
   <<: *image
+  environment: *store
   volumes:
     - *cluster
     - keys:/etc/oneid/keys
@@ -115,7 +118,7 @@ services:
   backup:
     <<: *server
     command: oneid-backup run ${ONEID_BACKUP_URL:-/var/backups/oneid} --follow
-    environment: [AWS_ENDPOINT_URL, AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_S3_ADDRESSING_STYLE]
+    environment: *store
     volumes: [*cluster, *trust, "backup-keys:/etc/oneid/keys:ro", "archive:/var/backups/oneid"]
 
 volumes:
