@@ -101,7 +101,7 @@ static void count_wait(struct applier *a, const struct batch *b)
     if (n == 0)
         return;
     a->commit_us = t->now_us - b->submitted_us;
-    yield_count(&t->waits, &a->usual_commit, a->commit_us, n, t->now);
+    yield_count(&t->waits, &a->group->usual_commit, a->commit_us, n, t->now);
 }
 
 static void finish_entry(struct applier *a, struct committed *e)

@@ -28,9 +28,8 @@ struct applier {
     uint64_t news;      /* transitions that the shell was told of */
     msec_t dirty_since; /* monotonic: the oldest change that no checkpoint has; 0: none */
     uint64_t log_bytes; /* of the entries since then */
-    struct yield_usual usual_commit;
-    usec_t commit_us; /* the last wait of requests for their entry */
-    usec_t rested_us; /* monotonic: the end of the rest */
+    usec_t commit_us;   /* the last wait of requests for their entry */
+    usec_t rested_us;   /* monotonic: the end of the rest */
     /* Of the state when the loop last had it: */
     uint64_t applied;
     msec_t time_ms;

@@ -63,6 +63,18 @@ static bool is_catching_up(const struct applier *a)
     return group_place(g)->is_moving && member_on(g, g->turn->board->node).role != REPLICA_VOTER;
 }
 
+/* With a second voter, requests begin to wait for the network. That is no queue. */
+static void follow_voters(struct background *b)
+{
+    struct group *g = group_of(b);
+    struct replica_status st = {0};
+    if (g->replica)
+        replica_get_status(g->replica, &st);
+    if (b->is_alone && st.n_voters > 1)
+        g->usual_commit = g->usual_read = (struct yield_usual){0};
+    b->is_alone = st.n_voters == 1;
+}
+
 static void follow_lag(struct background *b)
 {
     const struct turn *t = group_of(b)->turn;
@@ -86,6 +98,7 @@ void background_step(struct background *b)
     if (has_task && t->now - b->looked_ms >= LOOK_MS) {
         b->looked_ms = t->now;
         b->lacks_replica = lacks_replica(g);
+        follow_voters(b);
     }
     if (!has_task)
         b->hold = (struct background_hold){0};

@@ -14,6 +14,7 @@ struct background {
     const struct scrub *scrub;
     bool is_refilling;  /* when the loop last had the state */
     bool lacks_replica; /* at `looked_ms` */
+    bool is_alone;      /* likewise: it is the only voter */
     msec_t looked_ms;
     struct yield_chase chase;
     msec_t time_ms; /* of the state, as `chase` last heard it */

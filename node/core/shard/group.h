@@ -36,7 +36,7 @@ struct group {
     struct mails held; /* items that wait for write `number` */
     uint64_t written_seq, durable_seq;
     msec_t progress_ms; /* of the log, while writes are pending */
-    struct yield_usual usual_write;
+    struct yield_usual usual_write, usual_commit, usual_read;
     bool is_loading;
     bool has_open_loss;  /* as the log has told of replica_loss */
     uint64_t losses;     /* likewise its count */

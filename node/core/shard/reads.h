@@ -9,7 +9,6 @@
 /* Zero it, and set `group`. */
 struct reads {
     struct group *group;
-    struct yield_usual usual;
     uint64_t token;         /* of the last round */
     struct mails waiting;   /* `number`: the token of their round */
     struct mails confirmed; /* `number`: the log index that the state must have */

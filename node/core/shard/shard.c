@@ -470,7 +470,7 @@ static void answer_read(struct shard *s, struct mail *request)
     metric_bump(&group_board(&s->group)->metrics.reads, b->n_commands);
     if (b->n_commands > 0 &&
         b->first->commands[0].type == COMMAND_GET) /* an idle cluster has other reads too */
-        yield_count(&t->waits, &s->reads.usual, (t->now - request->received_ms) * 1000,
+        yield_count(&t->waits, &s->group.usual_read, (t->now - request->received_ms) * 1000,
                     b->n_commands, t->now);
     turn_answer_batch(t, b, request->age_ms);
     mail_free(request);

@@ -5,6 +5,7 @@
 enum {
     LATE_TIMES = 3, /* a request may find one sync under way, and another one waiting */
     LATE_US = 5000,
+    SMOOTH_WAITS = 32, /* a few lucky requests do not set the standard */
     LATE_PERCENT = 2,
     ROUND_MS = 100,
     ROUND_WAITS = 8,
@@ -15,11 +16,12 @@ enum {
 
 static usec_t usual_us(struct yield_usual *u, usec_t wait_us, msec_t now)
 {
-    if (now >= u->until_ms) {
-        bool is_recent = u->until_ms && now < u->until_ms + YIELD_USUAL_MS;
-        *u = (struct yield_usual){wait_us, is_recent ? u->least_us : wait_us, now + YIELD_USUAL_MS};
-    }
-    u->least_us = wait_us < u->least_us ? wait_us : u->least_us;
+    if (!u->until_ms || now >= u->until_ms + YIELD_USUAL_MS)
+        *u = (struct yield_usual){wait_us, wait_us, wait_us, now + YIELD_USUAL_MS};
+    else if (now >= u->until_ms)
+        *u = (struct yield_usual){u->smooth_us, u->smooth_us, u->least_us, now + YIELD_USUAL_MS};
+    u->smooth_us += (wait_us - u->smooth_us) / SMOOTH_WAITS;
+    u->least_us = u->smooth_us < u->least_us ? u->smooth_us : u->least_us;
     return u->least_us < u->before_us ? u->least_us : u->before_us;
 }
 

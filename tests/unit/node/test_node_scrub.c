@@ -196,7 +196,7 @@ static void test_a_refill_rests_while_requests_are_late(void **state)
     rig_run(3000);
     assert_int_equal(count_refill_steps(false), 1000);
     (void)count_refill_steps(true);
-    assert_in_range(count_refill_steps(true), 90, 120);
+    assert_in_range(count_refill_steps(true), 190, 220);
 }
 
 int main(void)

@@ -286,7 +286,7 @@ static void test_a_mirror_that_cannot_catch_up_says_so_and_goes_on_later(void **
     (void)state;
     struct rig_node *child = &rig.nodes[CHILD_NODE];
     open_overloaded(1 << 20, 1 << 20);
-    child->work_us = 50000;
+    child->work_us = 70000;
     child->holds[MAIL_APPLY] = true;
     overload(4000);
     rig_release(CHILD_NODE);

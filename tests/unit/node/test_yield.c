@@ -58,6 +58,14 @@ static void test_a_slow_disk_is_no_queue(void **state)
     assert_int_equal(run(1000, 30000, 50, 100000), YIELD_FLOOR);
 }
 
+static void test_a_lucky_request_does_not_set_the_standard(void **state)
+{
+    (void)state;
+    (void)run(1000, 8000, 0, 8000);
+    yield_count(&(struct yield_count){0}, &w.usual, 100, 1, w.now);
+    assert_int_equal(run(10000, 8000, 50, 20000), YIELD_FULL);
+}
+
 static void test_a_lasting_change_becomes_the_usual_wait(void **state)
 {
     (void)state;
@@ -82,7 +90,7 @@ static void test_rests_give_work_its_share_of_the_time(void **state)
     (void)state;
     assert_int_equal(yield_rest_us(YIELD_FULL, 1000), 0);
     assert_int_equal(yield_rest_us(50, 1000), 1000);
-    assert_int_equal(yield_rest_us(YIELD_FLOOR, 1000), 9000);
+    assert_int_equal(yield_rest_us(YIELD_FLOOR, 1000), 4000);
     assert_int_equal(yield_rest_us(YIELD_FLOOR, 60000000), YIELD_REST_MAX_US);
 }
 
@@ -115,6 +123,7 @@ int main(void)
         TEST(test_the_pace_falls_quickly_to_its_floor_and_rises_slowly),
         TEST(test_a_single_slow_request_is_no_queue),
         TEST(test_a_slow_disk_is_no_queue),
+        TEST(test_a_lucky_request_does_not_set_the_standard),
         TEST(test_a_lasting_change_becomes_the_usual_wait),
         TEST(test_an_idle_node_has_the_full_pace_at_once),
         TEST(test_rests_give_work_its_share_of_the_time),

@@ -3,7 +3,7 @@
  *
  * The *pace* is the share of the time, in per cent, for which such work may run. It falls quickly
  * while requests are late, and rises slowly while they are not. As in LEDBAT (RFC 6817), a wait is
- * compared with the shortest recent one, so a slow disk or a far follower is no queue. */
+ * compared with the least of the recent past, so a slow disk or a far follower is no queue. */
 #ifndef TURN_YIELD_H
 #define TURN_YIELD_H
 
@@ -15,16 +15,17 @@
 enum {
     YIELD_FULL = 100,
     YIELD_CALM = 50, /* from this pace on, the load leaves room for a task */
-    YIELD_FLOOR = 10,
+    YIELD_FLOOR = 20,
     YIELD_REST_MAX_US = 250000,
-    YIELD_USUAL_MS = 300000, /* a shortest wait is kept for one to two such periods */
+    YIELD_USUAL_MS = 300000, /* a least wait is kept for one to two such periods */
     YIELD_CHASE_MS = 5000,   /* between two looks at a lag */
     YIELD_CAUGHT_MS = 1000   /* a smaller lag is none */
 };
 
-/* The shortest waits of one kind. Begins zeroed. */
+/* The waits of one kind. Begins zeroed. */
 struct yield_usual {
-    usec_t least_us, before_us; /* of this period and of the last */
+    usec_t smooth_us;           /* their moving average */
+    usec_t least_us, before_us; /* its least in this period and in the last */
     msec_t until_ms;
 };
 
