@@ -173,7 +173,7 @@ static void test_a_scrub_yields_until_it_is_urgent_or_a_fold_is_overdue(void **s
     assert_false(next_step_yields());
 }
 
-/* Its steps in a second, of which each takes a millisecond. */
+/* Its steps in a second, of which each reports a millisecond of work. */
 static unsigned count_refill_steps(bool are_requests_late)
 {
     rig_reset_counts();
@@ -196,7 +196,7 @@ static void test_a_refill_rests_while_requests_are_late(void **state)
     rig_run(3000);
     assert_int_equal(count_refill_steps(false), 1000);
     (void)count_refill_steps(true);
-    assert_in_range(count_refill_steps(true), 190, 220);
+    assert_int_equal(count_refill_steps(true), 250);
 }
 
 int main(void)
