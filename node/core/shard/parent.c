@@ -9,10 +9,11 @@ enum {
     LOAD_ENTRIES = 512, /* commits wait while these are read */
     AGAIN_MS = 200,
     READY_LAG_MS = 1000,
-    FORK_LAG_MS = 5,      /* the moved slots wait for the child's lag */
-    FORK_PATIENCE = 200,  /* ms of waiting, after which one more ms of lag is accepted */
-    FORK_LAG_MAX_MS = 50, /* beyond two of the commits that requests wait for anyway */
-    READY_MS = 60000,     /* the log grows without a limit meanwhile */
+    FORK_LAG_MS = 5,       /* the moved slots wait for the child's lag */
+    FORK_PATIENCE = 200,   /* ms of waiting, after which one more ms of lag is accepted */
+    FORK_LAG_MAX_MS = 50,  /* beyond two of the commits that requests wait for anyway */
+    READY_MS = 60000,      /* the log grows without a limit meanwhile */
+    LAST_CHANCE_MS = 5000, /* the end of that time: one longer pause beats another copy */
     LISTINGS_MS = 600000
 };
 
@@ -229,7 +230,8 @@ static msec_t fork_lag_ms(const struct parent *p, msec_t now)
 {
     msec_t ms = FORK_LAG_MS + (now - p->attempt.ready_ms) / FORK_PATIENCE;
     msec_t most_ms = FORK_LAG_MAX_MS + 2 * p->writes->applier->commit_us / 1000;
-    return ms < most_ms ? ms : most_ms;
+    bool is_last_chance = now - p->attempt.ready_ms >= READY_MS - LAST_CHANCE_MS;
+    return ms < most_ms || is_last_chance ? ms : most_ms;
 }
 
 static bool waits_for_listings(struct parent *p, struct state *s, msec_t now)

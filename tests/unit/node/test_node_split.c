@@ -353,9 +353,9 @@ static void test_nothing_yields_while_the_shard_lacks_a_replica(void **state)
     assert_int_equal(rig_status(CHILD_NODE, 0).pace, YIELD_FULL);
 }
 
-static void test_a_slow_child_does_not_force_a_pause(void **state)
+/* From READY on, the child is 100 ms behind for this long. */
+static void lag_after_ready(msec_t ms)
 {
-    (void)state;
     rig_open(1, 3, 2);
     begin_split();
     stall_child_at_ready();
@@ -363,7 +363,8 @@ static void test_a_slow_child_does_not_force_a_pause(void **state)
     rig_run(200);
     release_child();
     rig.nodes[CHILD_NODE].holds[MAIL_WRITE] = true;
-    for (int i = 0; i < 500; i++) {
+    for (msec_t end = rig.now + ms;
+         rig.now < end && split_of(1, 0)->step == ONEID__V1__SPLIT_STEP_KIND__SPLIT_READY;) {
         rig_write(1, 0);
         rig_run(100);
         rig_write(1, 0);
@@ -371,7 +372,23 @@ static void test_a_slow_child_does_not_force_a_pause(void **state)
         rig_pass(CHILD_NODE, MAIL_WRITE);
         drop_answers();
     }
+}
+
+static void test_a_slow_child_does_not_force_a_pause(void **state)
+{
+    (void)state;
+    lag_after_ready(50000);
     assert_int_equal(split_of(1, 0)->step, ONEID__V1__SPLIT_STEP_KIND__SPLIT_READY);
+    rig_release(CHILD_NODE);
+    rig_run(10000);
+    expect_done();
+}
+
+static void test_a_child_that_stays_a_little_behind_forks_in_the_end(void **state)
+{
+    (void)state;
+    lag_after_ready(70000);
+    assert_int_equal(split_of(1, 0)->step, ONEID__V1__SPLIT_STEP_KIND__SPLIT_FORK);
     rig_release(CHILD_NODE);
     rig_run(10000);
     expect_done();
@@ -396,6 +413,8 @@ int main(void)
         cmocka_unit_test_teardown(test_a_second_copy_does_not_wait_for_ever, rig_close),
         cmocka_unit_test_teardown(test_nothing_yields_while_the_shard_lacks_a_replica, rig_close),
         cmocka_unit_test_teardown(test_a_slow_child_does_not_force_a_pause, rig_close),
+        cmocka_unit_test_teardown(test_a_child_that_stays_a_little_behind_forks_in_the_end,
+                                  rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
