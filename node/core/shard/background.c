@@ -95,7 +95,8 @@ void background_step(struct background *b)
     bool has_task = is_placed && (group_place(g)->is_moving || relay_split(g));
     if (s)
         b->is_refilling = state_is_refilling(s);
-    if (has_task && t->now - b->looked_ms >= LOOK_MS) {
+    bool has_work = has_task || (is_placed && b->is_refilling);
+    if (has_work && t->now - b->looked_ms >= LOOK_MS) {
         b->looked_ms = t->now;
         b->lacks_replica = lacks_replica(g);
         follow_voters(b);
@@ -104,8 +105,7 @@ void background_step(struct background *b)
         b->hold = (struct background_hold){0};
     g->is_catching_up = has_task && is_catching_up(b->applier);
     follow_lag(b);
-    bool yields = (has_task ? !b->lacks_replica : is_placed && b->is_refilling) &&
-                  !t->stopping_ms && !scrub_is_urgent(b->scrub);
+    bool yields = has_work && !b->lacks_replica && !t->stopping_ms && !scrub_is_urgent(b->scrub);
     if (group_board(g)->yields != yields)
         group_board(g)->yields = yields;
 }

@@ -199,6 +199,26 @@ static void test_a_refill_rests_while_requests_are_late(void **state)
     assert_int_equal(count_refill_steps(true), 250);
 }
 
+/* A copy for the missing replica would rest too. */
+static void test_a_refilling_shard_does_not_yield_while_it_lacks_a_replica(void **state)
+{
+    (void)state;
+    erased = NULL;
+    refilling = NULL;
+    wants_fold = is_fold_overdue = false;
+    rig_open(1, 3, 1);
+    refilling = node->states[0];
+    node->work_us = 1000;
+    node->holds[MAIL_APPLY] = true;
+    rig_run(3000);
+    (void)count_refill_steps(true);
+    assert_int_equal(count_refill_steps(true), 250);
+    rig.nodes[3].is_cut_off = true;
+    for (int second = 0; second < 7; second++)
+        (void)count_refill_steps(true);
+    assert_int_equal(count_refill_steps(true), 1000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -214,6 +234,8 @@ int main(void)
         cmocka_unit_test_teardown(test_a_scrub_yields_until_it_is_urgent_or_a_fold_is_overdue,
                                   rig_close),
         cmocka_unit_test_teardown(test_a_refill_rests_while_requests_are_late, rig_close),
+        cmocka_unit_test_teardown(test_a_refilling_shard_does_not_yield_while_it_lacks_a_replica,
+                                  rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
