@@ -30,7 +30,7 @@ static const struct {
     [WARNING_NO_BACKUP] = {"no_backup", "the cluster has no backup ",
                            "oneid-backup run URL --follow; see docs/backup.md"},
     [WARNING_BACKUP_STALE] =
-        {"backup_stale", "a restore would lose all changes since ",
+        {"backup_stale", "a restore would lose at least all changes since ",
          "start oneid-backup run again; if it runs, its log says why it waits"},
     [WARNING_BACKUP_BEGAN_ANEW] =
         {"backup_began_anew", "the backup's URL has a new archive, which lacks the backups up to ",

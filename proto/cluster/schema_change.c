@@ -57,10 +57,9 @@ static void compare_limit(const struct comparing *c, const struct schema_namespa
             "event shows it again.",
             now->name, now->limit, was->limit);
     if (now->limit < was->limit)
-        say(c, SCHEMA_CHANGES,
-            "identity %s: a person may hold %u, not %u. People who hold more keep them and get no "
-            "new ones.",
-            now->name, now->limit, was->limit);
+        say(c, SCHEMA_CHANGES, "identity %s: a person may hold %u, not %u.%s", now->name,
+            now->limit, was->limit,
+            now->keeps_newest ? "" : " People who hold more keep them and get no new ones.");
 }
 
 /* `was` NULL: the namespace is new. */
