@@ -2,6 +2,7 @@
 #include "health_internal.h"
 
 #include <base/alloc.h>
+#include <health/status.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -89,6 +90,8 @@ void health_warn_of_keys(const struct cluster_status *v, struct findings *f)
             warning_add(f, WARNING_KEYS_DIFFER, bytes_of_str(r->name));
     }
     free(all);
+    if (status_is_rehearsal(v)) /* it may share its list with production */
+        return;
     for (const struct trusted *t = v->allowed->keys; t < v->allowed->keys + v->allowed->n; t++) {
         if ((t->roles & ROLE_NODE) && is_unused(v, t))
             warning_add(f, WARNING_KEY_UNUSED, bytes_of_str(t->name));

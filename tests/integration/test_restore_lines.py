@@ -157,7 +157,11 @@ class RehearsalTest(LinesCase):
         copy.ctl("erase", "member:m1", "--yes", *PATIENT)
         copy.wait(lambda: "is a rehearsal" in copy.log("gateway-1"), "the gateway is refused the webhook")
         self.assertIn("a rehearsal, restored at", copy.ctl("status").stdout)
-        self.assertIn("warning: rehearsal", copy.ctl("check", "--quick").stdout)
+        copy.ctl("key", "add", "--name", "node-9")  # one of production's, on a shared list
+        checked = copy.ctl("check", "--quick").stdout
+        self.assertIn("warning: rehearsal", checked)
+        self.assertNotIn("key_unused", checked)
+        self.assertIn("production may need", copy.ctl("key", "revoke", "node-9", check=False).stderr)
         self.assert_cannot_write(copy)
         made = self.plan(real, "--audit-log", f"{copy.folder}/data")
         self.assertEqual((made["people"], made["erased"], made["not_erased"]), (10, 0, 0))

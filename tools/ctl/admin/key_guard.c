@@ -3,6 +3,7 @@
 
 #include <base/alloc.h>
 #include <health/reporters.h>
+#include <health/status.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -88,6 +89,10 @@ static enum error_code check_key(const struct trusted *t, const struct trust_lis
                                  struct error *err)
 {
     uint16_t node = (uint16_t)trust_node_of_name(t->name);
+    if ((t->roles & ROLE_NODE) && cluster_status_map(v) && status_is_rehearsal(v))
+        return error_set(err, ERR_CONFLICT,
+                         "this cluster is a rehearsal, and production may need the key of %s",
+                         t->name);
     if (key_is_operator(t) && !key_list_has_operator(after))
         return error_set(err, ERR_CONFLICT, "%s is the last admin: add another one first", t->name);
     if ((t->roles & ROLE_BACKUP) && !has_backup_key(after))

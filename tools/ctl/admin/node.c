@@ -9,6 +9,7 @@
 #include "health/probe.h"
 
 #include <base/clock.h>
+#include <health/status.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -138,7 +139,9 @@ static bool may_leave(struct node_args *w, enum caution caution)
     if (caution == CAUTION_NONE)
         return cluster_status_open(v, w->o, false) == EXIT_OK;
     bool ok = look(v, w), warns = caution == CAUTION_WARN;
-    w->is_lost = cluster_status_place(v, w->node) && !cluster_status_heard(v, w->node);
+    /* A rehearsal may share its list of keys with production, whose node is not lost. */
+    w->is_lost = cluster_status_place(v, w->node) && !cluster_status_heard(v, w->node) &&
+                 !status_is_rehearsal(v);
     if (ok && !guard_removal(v, w->node, &g)) {
         complain("%s%s", warns ? "note: " : "", g.what);
         complain(
