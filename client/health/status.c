@@ -332,7 +332,8 @@ static void emit_generation(struct emit *e, uint32_t generation)
 bool status_is_rehearsal(const struct cluster_status *v)
 {
     const struct oneid_figures *stats = status_best_stats(v);
-    return stats && epoch_is_rehearsal(stats->map_epoch);
+    const struct oneid_map *map = cluster_status_map(v);
+    return map ? epoch_is_rehearsal(map->epoch) : stats && epoch_is_rehearsal(stats->map_epoch);
 }
 
 void status_emit(struct emit *e, const struct cluster_status *v)

@@ -125,7 +125,7 @@ class RehearsalTest(LinesCase):
         receiver = Receiver()
         self.addCleanup(receiver.close)
         hook = {"name": "crm", "fields": ["growth"], "url": receiver.url, "secret_file": "secret", "from": "start"}
-        c = self.new_cluster(nodes=1, shards=1, gateways=1, sections=f"webhooks: {json.dumps([hook])}")
+        c = self.new_cluster(nodes=1, shards=1, gateways=1, secure=True, sections=f"webhooks: {json.dumps([hook])}")
         pathlib.Path(c.folder, "secret").write_text(SECRET, encoding="ascii")
         return c, receiver
 

@@ -89,7 +89,7 @@ static enum error_code check_key(const struct trusted *t, const struct trust_lis
                                  struct error *err)
 {
     uint16_t node = (uint16_t)trust_node_of_name(t->name);
-    if ((t->roles & ROLE_NODE) && cluster_status_map(v) && status_is_rehearsal(v))
+    if ((t->roles & ROLE_NODE) && status_is_rehearsal(v))
         return error_set(err, ERR_CONFLICT,
                          "this cluster is a rehearsal, and production may need the key of %s",
                          t->name);
