@@ -37,7 +37,7 @@ struct answer {
     struct sockaddr_storage addresses[RECORDS_MAX];
 };
 
-/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTBEGIN(*-reserved-identifier): the linker's names */
 int __wrap_getaddrinfo(const char *name, const char *port, const struct addrinfo *hints,
                        struct addrinfo **out);
 void __wrap_freeaddrinfo(struct addrinfo *found);
@@ -69,7 +69,7 @@ void __wrap_freeaddrinfo(struct addrinfo *found)
 {
     free(found);
 }
-/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+/* NOLINTEND(*-reserved-identifier) */
 
 /* --- the rig --- */
 

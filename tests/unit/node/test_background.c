@@ -21,6 +21,7 @@ static struct world {
     struct replica_member joiner;
 } w;
 
+/* NOLINTNEXTLINE(*-reserved-identifier): the linker's name */
 size_t __wrap_replica_members(const struct replica *r, struct replica_member *out, size_t n);
 size_t __wrap_replica_members(const struct replica *r, struct replica_member *out, size_t n)
 {

@@ -254,13 +254,13 @@ static void overload(msec_t ms)
     rig_write(1, 0);
     rig_run(100);
     for (msec_t end = rig.now + ms; rig.now < end; drop_answers()) {
-        for (node_id n = 1; n <= RIG_NODES; n++)
+        for (int n = 1; n <= RIG_NODES; n++)
             rig.nodes[n].holds[MAIL_WRITE] = true;
         rig_write(1, 0);
         rig_run(20);
-        for (node_id n = 1; n <= RIG_NODES; n++) {
+        for (int n = 1; n <= RIG_NODES; n++) {
             rig.nodes[n].holds[MAIL_WRITE] = false;
-            rig_pass(n, MAIL_WRITE);
+            rig_pass((node_id)n, MAIL_WRITE);
         }
     }
 }
