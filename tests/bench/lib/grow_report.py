@@ -36,9 +36,9 @@ def times(r):
            f"{pause:g} ms, the longest of {len(seen)} splits; with the noise {longest} ms")
     p99 = {p["name"]: p["p99_ms"]["all"] for p in r["periods"] if p["p99_ms"]}
     during, before, after = p99["growth"], p99["usual before"], p99["usual after"]
-    yield (f"p99 at most {P99_TIMES} x usual", during <= P99_TIMES * max(before, after),
+    yield (f"p99 at most {P99_TIMES} x usual", during <= P99_TIMES * after,
            f"{during:.1f} ms: {during / before:.2f} x the single node's, {during / after:.2f} x the grown cluster's;"
-           " the greater usual p99 counts")
+           " the latter counts")
     if r["quick"]:
         yield f"at most {QUICK_MINUTES} minutes", r["seconds"] <= QUICK_MINUTES * 60, f"{r['seconds'] / 60:.1f} minutes"
 
