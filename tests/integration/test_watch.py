@@ -289,6 +289,11 @@ class WatchTest(ClusterTest):
         self.assertEqual(len(self.told.members), 20)
 
 
+def is_whole(c):
+    replicas = [r for shard in c.json("status")["shards"] for r in shard["replicas"]]
+    return all(r["up"] and r["lag"] == 0 and not r.get("fetching") for r in replicas)
+
+
 class ReplicaTest(ClusterTest):
     options = {"nodes": 3, "shards": 3, "replicas": 3, "limits": "limits: {checkpoint_seconds: 1}\n"}
 
@@ -324,6 +329,7 @@ class ReplicaTest(ClusterTest):
         for back, gone in ((3, 1), (1, 2)):
             c.start_node(back)
             c.wait_serving()
+            c.wait(lambda: is_whole(c), "the node has caught up")
             c.kill(f"node-{gone}")
             self.assertEqual(self.replay(cursor), first)
 
