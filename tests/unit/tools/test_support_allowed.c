@@ -1,4 +1,4 @@
-/* What a support bundle keeps of logs, metrics, answers and the cluster file. */
+/* Tests the filters of a support bundle: for logs, metrics, answers and the cluster file. */
 #include "support/allowed.h"
 
 #include <cluster/outline.h>
