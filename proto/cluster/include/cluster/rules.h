@@ -21,6 +21,9 @@
  *      a starting replica asks the others whether its disk went back
  *  16  events wait in an inbox; leaders hold leases; links take two rounds
  *  17  replies tell the effect of an event that asks for it; imports can be undone
+ *  18  orders earn by rules, and have exchanges, charges and `seq`; refunds are events;
+ *      pending points and own last days; consent; the words of lists;
+ *      watches on identities; birthdays without a year, and lunar ones
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -47,7 +50,8 @@ enum {
     RULES_OPERATIONS = 15,
     RULES_SPEED = 16,
     RULES_IMPORTS = 17,
-    RULES_NEWEST = 17,
+    RULES_PROGRAMME = 18,
+    RULES_NEWEST = 18,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */
