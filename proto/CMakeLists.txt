@@ -35,3 +35,4 @@ oneid_layer(proto
             nearest.c reason.c sidebar.c
     USES oneid_base oneid_cluster oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+oneid_parts()

@@ -41,3 +41,4 @@ oneid_layer(unpack
     USES oneid_formats
     OWNS PkgConfig::ZIP PkgConfig::EXPAT)
 set_source_files_properties(multipart.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # memmem
+oneid_parts()

@@ -21,3 +21,4 @@ oneid_layer(profiles
             upkeep/ahead.c upkeep/check.c upkeep/forgetting.c upkeep/inspect.c upkeep/mend.c upkeep/prune.c
             upkeep/reshard.c upkeep/split.c upkeep/walk.c
     USES oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)
+oneid_parts()

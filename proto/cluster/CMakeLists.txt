@@ -17,3 +17,4 @@ oneid_layer(cluster
     USES oneid_base
     OWNS PkgConfig::YAML PkgConfig::SODIUM)
 target_include_directories(oneid_cluster PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
+oneid_parts()

@@ -3,3 +3,4 @@ oneid_layer(prepare
             include/prepare/sidebar.h
     SOURCES behaviour.c hashes.c history.c lists.c people.c prepare.c sidebar.c sidebar_names.c time.c values.c version.c
     USES oneid_base oneid_cluster oneid_proto oneid_hashing oneid_merge oneid_permit oneid_segment OWNS m)
+oneid_parts()

@@ -39,3 +39,4 @@ target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_hashing oneid_segme
 
 add_executable(oneidctl main.c)
 target_link_libraries(oneidctl PRIVATE oneid_warnings oneid_ctl)
+oneid_parts()

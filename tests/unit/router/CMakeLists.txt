@@ -53,3 +53,4 @@ oneid_test(NAME test_peeks SOURCES test_peeks.c fake_cluster.c USES oneid_router
 target_include_directories(test_peeks PRIVATE $<TARGET_PROPERTY:oneid_router_core,SOURCE_DIR>)
 oneid_test(NAME test_router_scale SOURCES test_router_scale.c fake_cluster.c USES oneid_router_core)
 oneid_test(NAME test_router_slow SOURCES test_router_slow.c fake_cluster.c USES oneid_router_core)
+oneid_parts()
