@@ -47,6 +47,7 @@
     M(named_identity, NamedIdentity)                                                               \
     M(named_value, NamedValue)                                                                     \
     M(line_message, EventLine)                                                                     \
+    M(consent_message, EventConsent)                                                               \
     M(event_message, Event)                                                                        \
     M(request, Request)                                                                            \
     M(profile_identity, ProfileIdentity)                                                           \
@@ -117,6 +118,7 @@
     FIELD(X, 40, BYTES, barred, ANY)                                                               \
     FIELD(X, 41, BOOL, is_opening, ANY)                                                            \
     FIELD(X, 42, BOOL, is_relink, ANY)                                                             \
+    FIELD(X, 43, BOOL, spares_erased, ANY)                                                         \
     FIELD(X, 45, BYTES, origins, EVENT_IDENTITIES_MAX)                                             \
     FIELD(X, 50, BYTES, bookings, ANY)                                                             \
     FIELD(X, 51, ENUM, spend_step, ANY, spend_step)                                                \
@@ -254,6 +256,12 @@
 #define FIELDS_line_message(X)                                                                     \
     FIELD(X, 1, LIST, fields, ANY, named_value)
 
+#define FIELDS_consent_message(X)                                                                  \
+    FIELD(X, 1, BYTES, name, ANY)                                                                  \
+    FIELD(X, 2, BOOL, is_given, ANY)                                                               \
+    FIELD(X, 3, BYTES, at, ANY)                                                                    \
+    FIELD(X, 4, BYTES, proof, ANY)
+
 #define FIELDS_event_message(X)                                                                    \
     FIELD(X, 1, BYTES, message_id, ANY)                                                            \
     FIELD(X, 2, S64, ts, ANY)                                                                      \
@@ -279,6 +287,11 @@
     FIELD(X, 22, BOOL, want_effect, ANY)                                                           \
     FIELD(X, 23, U32, import, ANY)                                                                 \
     FIELD(X, 24, BOOL, is_opening, ANY)                                                            \
+    FIELD(X, 25, LIST, consents, ANY, consent_message)                                             \
+    FIELD(X, 26, BYTES, last_day, ANY)                                                             \
+    FIELD(X, 27, BOOL, is_listed, ANY)                                                             \
+    FIELD(X, 28, BOOL, spares_erased, ANY)                                                         \
+    FIELD(X, 29, BOOL, is_public, ANY)                                                             \
     FIELD(X, 50, LIST, spends, ANY, named_value)
 
 #define FIELDS_request(X)                                                                          \

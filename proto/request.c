@@ -107,9 +107,14 @@ void request_drop_foreign_fields(struct request *r)
 /* Added to the type of a request with fields that an older router must not skip. */
 static unsigned type_offset(const struct request *r)
 {
-    enum { NARROWED = 1000, IMPORTED = 2000 };
-    return (r->permissions.len > 0 ? NARROWED : 0U) +
-           (r->event && (r->event->import || r->event->is_opening) ? IMPORTED : 0U);
+    enum { NARROWED = 1000, IMPORTED = 2000, PROGRAMME = 4000 };
+    const struct event_message *e = r->event;
+    unsigned offset = r->permissions.len > 0 ? NARROWED : 0U;
+    if (e && (e->import || e->is_opening))
+        offset += IMPORTED;
+    if (e && (e->n_consents || e->last_day.len || e->is_listed || e->spares_erased))
+        offset += PROGRAMME;
+    return offset;
 }
 
 void request_encode(const struct request *r, struct buf *out)

@@ -168,7 +168,9 @@ static bool check_event(struct checker *c, const struct event_message *e)
         count_part(c, e->current[i].ns.len + e->current[i].value.len);
     count_list(c, e->tags_add, e->n_tags_add);
     count_list(c, e->tags_remove, e->n_tags_remove);
-    c->bytes += e->event.len + e->time.len;
+    for (size_t i = 0; i < e->n_consents; i++)
+        count_part(c, e->consents[i].name.len + e->consents[i].at.len + e->consents[i].proof.len);
+    c->bytes += e->event.len + e->time.len + e->last_day.len;
     if (c->bytes > EVENT_MAX_SIZE)
         return fail(c, ERR_TOO_LARGE, "the event has more than 32 KiB");
     return check_lines(c, e);

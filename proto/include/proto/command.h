@@ -123,6 +123,7 @@ struct skip {
  *           is. CLAIM, FREEZE, ABSORB and OPEN carry it too. is_opening: DUP if the person has one
  *           of its counters. is_relink: it opens no profile, counts nothing and leaves no message.
  *           Its CLAIM says so too, and takes no erased identity.
+ *         From rules 18, spares_erased, also in CLAIM and OPEN: an erase's barrier refuses it.
  *         With spends among its bookings, and spend_step, also → SHORT (profile, 0: nobody; counter,
  *           balance): refused for good; BALANCE (the same fields): nothing is decided or changed
  * UPDATE  an event by One-ID, from rules 11. As APPLY, but only at `profile` itself, and for its
@@ -341,7 +342,7 @@ struct command {
     size_t n_fields;
     bool want_effect;
     uint32_t import; /* proto/imports.h; 0: none */
-    bool is_opening, is_relink;
+    bool is_opening, is_relink, spares_erased;
     bool convert;
     bool explain;
 };

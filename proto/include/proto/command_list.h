@@ -29,10 +29,10 @@ enum command_flag {
     X(APPLY, 1, WRITE, apply_event, IS(AT_PROFILE) IS(AT_IDENTITY) IS(LINKING), 1, EVENT_IDENTITIES_MAX,\
       F(message_id), F(profile) F(version) F(scope) F(ts) F(day) F(source) F(mandate) F(facts)     \
       F(behaviour) F(bookings) F(record) F(barred) F(spend_step) F(skips) F(origins)               \
-      F(want_effect) F(import) F(is_opening) F(is_relink))                                         \
+      F(want_effect) F(import) F(is_opening) F(is_relink) F(spares_erased))                        \
     X(CLAIM, 2, WRITE, merge_claim, IS(AT_IDENTITY) IS(LINKING), 2, 2,                             \
       F(profile), F(gate) F(held) F(message_id) F(scope) F(ts) F(source) F(mandate) F(record)      \
-      F(origins) F(import) F(is_relink))                                                           \
+      F(origins) F(import) F(is_relink) F(spares_erased))                                          \
     X(FREEZE, 3, WRITE, merge_freeze, IS(AT_PROFILE) IS(LINKING), 2, 2,                            \
       F(profile) F(other), F(epoch) F(gate) F(held) F(message_id) F(scope) F(ts) F(source)         \
       F(mandate) F(origins) F(import))                                                             \
@@ -97,7 +97,7 @@ enum command_flag {
     X(PEEK, 53, READ, peek_read, IS(AT_PROFILE) IS(AT_IDENTITY) IS(LINKING),                       \
       2, EVENT_IDENTITIES_MAX, , F(profile) F(version) F(origins) F(now))                          \
     X(OPEN, 54, WRITE, peek_open, IS(AT_PROFILE) IS(LINKING), 2, EVENT_IDENTITIES_MAX,             \
-      F(profile) F(message_id), F(version) F(ts) F(source) F(origins) F(import))                   \
+      F(profile) F(message_id), F(version) F(ts) F(source) F(origins) F(import) F(spares_erased))  \
     X(IMPORT_BEGIN, 55, WRITE, import_list_begin, IS(SLOW), 0, 0, F(cursor) F(limit), F(content))  \
     X(IMPORT_END, 56, WRITE, import_list_end, , 0, 0, F(import), F(content))                       \
     X(IMPORT_UNDO, 57, WRITE, import_list_undo, IS(SLOW), 0, 0, F(import), F(content) F(forever))  \

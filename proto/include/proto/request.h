@@ -68,6 +68,14 @@ struct line_message {
     size_t n_fields;
 };
 
+/* A yes or a no (docs/reference/consent.md). */
+struct consent_message {
+    struct bytes name; /* `marketing`, or `marketing.sms` */
+    bool is_given;
+    struct bytes at; /* written like an event's `time`; empty: undated */
+    struct bytes proof;
+};
+
 struct event_message {
     struct bytes message_id;
     msec_t ts;      /* 0: `time`, or else the cluster's time at receipt */
@@ -108,6 +116,12 @@ struct event_message {
     bool want_effect; /* see `effect` of the response */
     bool is_opening;  /* it is a duplicate if the person has one of its counters */
     uint32_t import;  /* with which it can be undone; 0: none */
+    struct consent_message *consents;
+    size_t n_consents;
+    struct bytes last_day; /* YYYY-MM-DD, of the points in `counters`; empty: by their rule */
+    bool is_listed;        /* a row without a time: its tags are the word of its source's lists */
+    bool spares_erased;    /* it brings no erased person back */
+    bool is_public;        /* of a public source: it earns nothing, and cannot say yes */
 };
 
 struct request {
