@@ -108,6 +108,7 @@ static void test_enums_agree(void **state)
 /* --- messages --- */
 
 #define oneid__v1__line_message__descriptor oneid__v1__event_line__descriptor
+#define oneid__v1__consent_message__descriptor oneid__v1__event_consent__descriptor
 #define oneid__v1__event_message__descriptor oneid__v1__event__descriptor
 #define oneid__v1__profile_view__descriptor oneid__v1__profile__descriptor
 

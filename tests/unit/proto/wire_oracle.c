@@ -18,6 +18,7 @@ static void require(bool holds, const char *name, const char *what)
 }
 
 #define oneid__v1__line_message__descriptor oneid__v1__event_line__descriptor
+#define oneid__v1__consent_message__descriptor oneid__v1__event_consent__descriptor
 #define oneid__v1__event_message__descriptor oneid__v1__event__descriptor
 #define oneid__v1__profile_view__descriptor oneid__v1__profile__descriptor
 
