@@ -119,18 +119,59 @@ const struct schema_event *schema_event_by_id(const struct schema *s, name_id id
     return at < s->n_events ? &s->events[at] : NULL;
 }
 
+name_id schema_reversal_id(name_id parent, enum reversal kind)
+{
+    name_id id = (name_id)hash_u64((uint64_t)kind << 32 | parent);
+    return id ? id : 1;
+}
+
+static bool has_suffix(struct bytes name, const char *suffix)
+{
+    size_t n = strlen(suffix);
+    return name.len > n && memcmp(name.data + name.len - n, suffix, n) == 0;
+}
+
+static const struct schema_event *reversal_by_name(const struct schema *s, struct bytes name)
+{
+    bool is_refund = has_suffix(name, REFUND_SUFFIX);
+    if (!is_refund && !has_suffix(name, VOID_SUFFIX))
+        return NULL;
+    name_id parent = name_id_of(NAME_EVENT, schema_event_stem(name));
+    const struct schema_event *e = schema_event_by_id(
+        s, schema_reversal_id(parent, is_refund ? REVERSAL_REFUND : REVERSAL_VOID));
+    return e && name_is(e->name, name) ? e : NULL;
+}
+
 const struct schema_event *schema_event_by_name(const struct schema *s, struct bytes name)
 {
     const struct schema_event *e = schema_event_by_id(s, name_id_of(NAME_EVENT, name));
-    return e && name_is(e->name, name) ? e : NULL;
+    return e && name_is(e->name, name) ? e : reversal_by_name(s, name);
 }
 
 struct bytes schema_event_stem(struct bytes name)
 {
-    const size_t n = sizeof LINE_SUFFIX - 1;
-    if (name.len > n && memcmp(name.data + name.len - n, LINE_SUFFIX, n) == 0)
-        name.len -= n;
+    if (has_suffix(name, LINE_SUFFIX))
+        name.len -= strlen(LINE_SUFFIX);
+    else if (has_suffix(name, REFUND_SUFFIX))
+        name.len -= strlen(REFUND_SUFFIX);
+    else if (has_suffix(name, VOID_SUFFIX))
+        name.len -= strlen(VOID_SUFFIX);
     return name;
+}
+
+const struct schema_consent *schema_consent_by_id(const struct schema *s, name_id id)
+{
+    for (size_t i = 0; i < s->n_consents; i++) {
+        if (s->consents[i].id == id)
+            return &s->consents[i];
+    }
+    return NULL;
+}
+
+const struct schema_consent *schema_consent_by_name(const struct schema *s, struct bytes name)
+{
+    const struct schema_consent *c = schema_consent_by_id(s, name_id_of(NAME_CONSENT, name));
+    return c && name_is(c->name, name) ? c : NULL;
 }
 
 const struct schema_field *schema_field_by_name(const struct schema_event *e, struct bytes name)

@@ -1,4 +1,4 @@
-/* The schema of a cluster: its identities, traits, tags, events and levels.
+/* The schema of a cluster: its identities, traits, tags, events, levels and consents.
  *
  * Immutable after loading; shared by any number of threads. Internally a name is its 32-bit
  * name_id, a hash of kind and name that is the same in every process and file. The cluster file is
@@ -21,7 +21,15 @@ typedef uint32_t name_id; /* never 0 */
 #define NAMESPACE_DIGEST UINT32_C(0xFFFFFFFF) /* cluster/slot.h */
 
 /* The kind of a name; part of its hash. */
-enum name_kind { NAME_NAMESPACE = 1, NAME_TRAIT, NAME_EVENT, NAME_FIELD, NAME_LEVEL, NAME_SOURCE };
+enum name_kind {
+    NAME_NAMESPACE = 1,
+    NAME_TRAIT,
+    NAME_EVENT,
+    NAME_FIELD,
+    NAME_LEVEL,
+    NAME_SOURCE,
+    NAME_CONSENT
+};
 
 /* The low 32 bits of XXH3-64 over the kind's byte and the name; 0 becomes 1. Only the first
  * NAME_MAX_LEN bytes count; no declared name is longer. */
@@ -41,6 +49,11 @@ enum {
     EVENT_LINES_MAX_SIZE = 256 * 1024, /* bytes of all their names and values */
     EVENT_IDENTITIES_MAX = 64,
     RECORD_KEY_MAX = 100, /* bytes of a key, and of a refund's id */
+    RECORD_KEY_PARTS_MAX = 4,
+    EARN_RULES_MAX = 32, /* of one event */
+    SCHEMA_LEVELS_MAX = 64,
+    SCHEMA_CONSENTS_MAX = 64, /* purposes and channels together */
+    PENDING_DAYS_MAX = 366,
 };
 
 /* How different spellings of a value become one. Every namespace first trims white space and
@@ -103,8 +116,10 @@ struct schema_trait {
     size_t n_sources;
     /* Counters only (docs/reference/points.md). */
     struct schema_expiry expires;
-    bool has_min;    /* a negative number in `counters` is a spend */
-    bool has_ledger; /* each change is kept for statements */
+    bool has_min;          /* a negative number in `counters` is a spend */
+    bool has_ledger;       /* each change is kept for statements */
+    uint32_t pending_days; /* the points of a record begin this many days after its day */
+    bool is_birthday;      /* a date that may be lunar, or lack its year */
 };
 
 /* FIELD_TEXT is only kept in the history: indexes and behaviour never have it. */
@@ -114,14 +129,52 @@ struct schema_field {
     const char *name;
     name_id id;
     enum field_type type;
-    bool summed;   /* a metric sum(field) is kept */
-    bool is_money; /* a number of type `money`, or one that is called `amount` */
+    bool summed;    /* a metric sum(field) is kept */
+    bool is_money;  /* a number of type `money`, or one that is called `amount` */
+    bool is_charge; /* a part of `amount` that is not goods, such as shipping */
 };
 
 /* The lines of `order` are the event `order.line`. It follows its parent in the schema's array. */
 #define LINE_SUFFIX ".line"
-/* `order` for both `order` and `order.line`. */
+/* An event with a key has two reversals: the events `order.refund` and `order.void`. They are
+ * counted, and sum their only field `amount` if the parent has it. They come after all other
+ * events in the schema's array, and have rows only under RULES_PROGRAMME. */
+#define REFUND_SUFFIX ".refund"
+#define VOID_SUFFIX ".void"
+enum reversal { REVERSAL_NONE, REVERSAL_REFUND, REVERSAL_VOID };
+/* A reversal's id is not the hash of its name, so a shard finds it without the schema. */
+name_id schema_reversal_id(name_id parent, enum reversal kind);
+/* `order` for `order`, `order.line`, `order.refund` and `order.void`. */
 struct bytes schema_event_stem(struct bytes name);
+
+/* A part of a key before its last one: the `shop` of `key: [shop, order_no]`. */
+struct schema_key_scope {
+    const struct schema_field *field; /* an enum or a text */
+    struct bytes fallback;            /* its `key_default`; empty: a message must have the part */
+};
+
+enum earn_basis {
+    EARN_FIXED, /* `gives` */
+    EARN_FIELD, /* `of: amount` */
+    EARN_LINES, /* `of: line.amount` */
+};
+enum earn_birthday { EARN_ANY_DAY, EARN_BIRTH_DAY, EARN_BIRTH_MONTH };
+struct earn_test; /* cluster/earn_where.h */
+
+/* One rule of `earn` (docs/reference/earning.md). */
+struct schema_earn {
+    const struct schema_trait *counter;
+    enum earn_basis basis;
+    const struct schema_field *of; /* a number of the event or of its lines; NULL: EARN_FIXED */
+    decimal_t rate;                /* points for one unit; with EARN_FIXED, the points. Positive */
+    int32_t from, until;           /* days, both inclusive; INT32_MAX: no end */
+    const struct earn_test *where; /* all must hold */
+    size_t n_where;
+    const name_id *levels; /* of kind NAME_LEVEL, sorted; none: the rule is for everybody */
+    size_t n_levels;
+    enum earn_birthday birthday;
+    const struct schema_trait *birthday_of; /* the same in all of an event's rules that have one */
+};
 
 struct schema_event {
     const char *name;
@@ -135,7 +188,31 @@ struct schema_event {
     uint32_t history_days; /* 0: none. With a key, at least keep_days */
     name_id key;           /* the text that names a record (docs/reference/orders.md); 0: none */
     name_id lines;         /* the event of its lines; 0: none */
-    name_id parent;        /* set in such an event, which no message may name */
+    name_id parent;        /* set in lines and reversals, which no message may name */
+    enum reversal reversal;
+    struct schema_key_scope scopes[RECORD_KEY_PARTS_MAX - 1]; /* `key` is the last part */
+    size_t n_scopes;
+    bool has_charges;
+    const struct schema_earn *earn; /* by the id of their counter, then as in the file */
+    size_t n_earn;
+};
+
+/* Joins the parts of a key (docs/reference/orders.md). `scopes` has the trimmed value of each of
+ * the event's scopes; an empty one stands for its default. If all have their default, the result
+ * is `number`. Otherwise it lives in `room`, which holds RECORD_KEY_MAX bytes. Empty: a part
+ * without a default is missing, a part has KEY_SEPARATOR, or the key is too long. */
+struct bytes schema_key_join(const struct schema_event *e, const struct bytes *scopes,
+                             struct bytes number, uint8_t *room);
+enum { KEY_SEPARATOR = 0x1F };
+/* The last part of a key. */
+struct bytes schema_key_number(struct bytes key);
+
+/* A purpose, such as `marketing`, or one of its channels, such as `marketing.sms`. */
+struct schema_consent {
+    const char *name;  /* in full; at most NAME_MAX_LEN bytes */
+    name_id id;        /* of kind NAME_CONSENT, from the full name */
+    name_id purpose;   /* of a channel; 0: this is a purpose */
+    size_t n_channels; /* of a purpose; they follow it in the schema's array */
 };
 
 enum { CURRENCY_LEN = 3 };
@@ -167,7 +244,10 @@ struct schema {
     const struct schema_trait *level_by; /* NULL: no levels */
     struct schema_level *levels;         /* by rising `at_least` */
     size_t n_levels;
-    const char *currency; /* of all money, such as "CNY"; NULL: none is named */
+    struct schema_consent *consents; /* as in the file */
+    size_t n_consents;
+    const char *programme_key; /* a key in use that needs RULES_PROGRAMME; NULL: none */
+    const char *currency;      /* of all money, such as "CNY"; NULL: none is named */
     struct schema_rate *rates;
     size_t n_rates;
     bool has_records;  /* it uses a key of the cluster file that needs RULES_RECORDS */
@@ -191,6 +271,9 @@ const struct schema_trait *schema_trait_by_id(const struct schema *s, name_id id
 const struct schema_event *schema_event_by_name(const struct schema *s, struct bytes name);
 const struct schema_event *schema_event_by_id(const struct schema *s, name_id id);
 const struct schema_field *schema_field_by_name(const struct schema_event *e, struct bytes name);
+/* These two scan. */
+const struct schema_consent *schema_consent_by_name(const struct schema *s, struct bytes name);
+const struct schema_consent *schema_consent_by_id(const struct schema *s, name_id id);
 /* These also find texts. */
 const struct schema_field *schema_any_field_by_name(const struct schema_event *e,
                                                     struct bytes name);

@@ -1,0 +1,1 @@
+target_sources(oneid_cluster PRIVATE schema_key.c)
