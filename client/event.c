@@ -10,7 +10,7 @@
 
 enum { EVENT_ROOM = 4096 }; /* bytes; the arrays of most events fit */
 
-ASSERT_ENDS_WITH(struct oneid_event, is_opening);
+ASSERT_ENDS_WITH(struct oneid_event, is_public);
 
 static const struct oneid_refusal *const *refused_of(struct builder *b, const struct response *r)
 {
@@ -80,6 +80,21 @@ static struct line_message *input_lines(struct input *in, const struct oneid_lin
     return to;
 }
 
+static struct consent_message *input_consents(struct input *in, const struct oneid_consent *from,
+                                              size_t n)
+{
+    struct consent_message *to = input_array(in, "consents", from, n, sizeof *to);
+    for (size_t i = 0; to && i < n; i++) {
+        if (!from[i].name)
+            input_refuse(in, "consents", "a name is NULL");
+        to[i] = (struct consent_message){.name = bytes_of_str(from[i].name),
+                                         .is_given = from[i].is_given,
+                                         .at = input_str(in, "consents", from[i].at),
+                                         .proof = input_str(in, "consents", from[i].proof)};
+    }
+    return to;
+}
+
 static struct event_message message_of(struct input *in, const struct oneid_event *e)
 {
     return (struct event_message){
@@ -120,6 +135,12 @@ static struct event_message message_of(struct input *in, const struct oneid_even
         .want_effect = e->want_effect != 0,
         .import = e->import_id < UINT32_MAX ? (uint32_t)e->import_id : UINT32_MAX,
         .is_opening = e->is_opening != 0,
+        .consents = e->n_consents ? input_consents(in, e->consents, e->n_consents) : NULL,
+        .n_consents = e->n_consents,
+        .last_day = input_str(in, "last_day", e->last_day),
+        .is_listed = e->is_listed != 0,
+        .spares_erased = e->spares_erased != 0,
+        .is_public = e->is_public != 0,
     };
 }
 
@@ -143,6 +164,16 @@ static struct oneid_line *lines_of(struct builder *b, const struct line_message 
     for (size_t i = 0; to && i < n; i++)
         to[i] = (struct oneid_line){builder_values(b, from[i].fields, from[i].n_fields),
                                     from[i].n_fields};
+    return to;
+}
+
+static struct oneid_consent *consents_of(struct builder *b, const struct consent_message *from,
+                                         size_t n)
+{
+    struct oneid_consent *to = builder_array(b, n, sizeof *to);
+    for (size_t i = 0; to && i < n; i++)
+        to[i] = (struct oneid_consent){builder_text(b, from[i].name), from[i].is_given,
+                                       builder_str(b, from[i].at), builder_str(b, from[i].proof)};
     return to;
 }
 
@@ -187,6 +218,12 @@ static struct oneid_event event_of(struct builder *b, const struct event_message
         .want_effect = m->want_effect,
         .import_id = m->import,
         .is_opening = m->is_opening,
+        .consents = consents_of(b, m->consents, m->n_consents),
+        .n_consents = m->n_consents,
+        .last_day = builder_str(b, m->last_day),
+        .is_listed = m->is_listed,
+        .spares_erased = m->spares_erased,
+        .is_public = m->is_public,
     };
 }
 

@@ -365,6 +365,8 @@ struct exchange *transport_start(struct transport *c, struct request *r, uint32_
     /* A later type is unknown also to some routers that know permissions. */
     x->is_narrowed = r->permissions.len > 0 && r->type <= REQUEST_MEND;
     x->is_imported = r->event && (r->event->import || r->event->is_opening);
+    x->is_of_programme = r->event && (r->event->n_consents || r->event->last_day.len ||
+                                      r->event->is_listed || r->event->spares_erased);
     x->slot = steering_slot(&c->steering, r);
     x->start_ms = now;
     x->deadline_ms = deadline_ms;
@@ -448,7 +450,7 @@ static void rest(struct transport *c, struct exchange *x, const struct response 
 /* Such a router calls the request malformed, and a gateway would give the event up. */
 static bool lacks_fields(const struct exchange *x, const struct response *r)
 {
-    return (x->is_narrowed || x->is_imported) && r->code == ERR_MALFORMED &&
+    return (x->is_narrowed || x->is_imported || x->is_of_programme) && r->code == ERR_MALFORMED &&
            bytes_equal(r->text, bytes_of_str("request 0: unknown type"));
 }
 
@@ -480,7 +482,9 @@ static void take_answer(struct transport *c, struct exchange *x, const struct re
         too_old = (struct response){
             .code = ERR_UNAVAILABLE,
             .text = bytes_of_str(
-                x->is_imported
+                x->is_of_programme ? "the router's release is too old for consent, last_day or the "
+                                     "rows of a list; upgrade it"
+                : x->is_imported
                     ? "the router's release is too old for an import that can be undone; upgrade it"
                     : "the router's release is too old for a source's permissions")};
         r = &too_old;

@@ -29,6 +29,11 @@
     ONE(u64, event.want_effect)                                                                    \
     ONE(u64, event.import_id)                                                                      \
     ONE(u64, event.is_opening)                                                                     \
+    MANY(consent, event.consents, event.n_consents)                                                \
+    ONE(str, event.last_day)                                                                       \
+    ONE(u64, event.is_listed)                                                                      \
+    ONE(u64, event.spares_erased)                                                                  \
+    ONE(u64, event.is_public)                                                                      \
     MANY(value, sequel.balances, sequel.n_balances)                                                \
     MANY(str, sequel.tags, sequel.n_tags)                                                          \
     MANY(value, sequel.sets, sequel.n_sets)                                                        \
@@ -42,7 +47,7 @@
     ONE(signed, sequel.sent_us)
 
 #define ENDS_WITH(type, member) (sizeof(type) == offsetof(type, member) + sizeof(uint64_t))
-_Static_assert(ENDS_WITH(struct oneid_event, is_opening) && ENDS_WITH(struct sequel_plan, sent_us),
+_Static_assert(ENDS_WITH(struct oneid_event, is_public) && ENDS_WITH(struct sequel_plan, sent_us),
                "add the new member to PARTS");
 
 struct unpacking {
@@ -165,6 +170,25 @@ static struct oneid_line take_line(struct unpacking *u)
 }
 
 ARRAY_OF(line, struct oneid_line)
+
+static void put_consent(struct buf *b, struct oneid_consent c)
+{
+    put_name(b, c.name);
+    put_flag(b, c.is_given);
+    put_str(b, c.at);
+    put_str(b, c.proof);
+}
+
+static struct oneid_consent take_consent(struct unpacking *u)
+{
+    struct oneid_consent c = {.name = take_name(u)};
+    c.is_given = take_flag(u);
+    c.at = take_str(u);
+    c.proof = take_str(u);
+    return c;
+}
+
+ARRAY_OF(consent, struct oneid_consent)
 
 void parcel_pack(const struct parcel *p, struct buf *out)
 {

@@ -309,6 +309,7 @@ static const struct command COMMANDS[] = {
      "  --out FILE         with --guess: save the mapping there\n"
      "  --encoding NAME    utf-8, gbk, big5, windows-1252, ... (default: detected)\n"
      "  --sheet NAME       the sheet of a workbook that has several\n"
+     "  --as-of TIME       when the table was exported: the `updated` of orders that have none\n"
      "  --correct          after a wrong mapping: the rows replace what their orders are now\n"
      "  --group            for a large first import: read all files, then send person by person.\n"
      "                     It needs about 400 bytes a row in $TMPDIR or /var/tmp\n"

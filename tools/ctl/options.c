@@ -43,6 +43,7 @@ static const struct argument_row ROWS[] = {
     {"no-undo", ARGUMENT_FLAG, AT(no_undo), TAKES_TABLE},
     {"encoding", ARGUMENT_TEXT, AT(encoding), TAKES_TABLE | TAKES_EXPORT},
     {"sheet", ARGUMENT_TEXT_ONCE, AT(sheet), TAKES_TABLE},
+    {"as-of", ARGUMENT_TEXT_ONCE, AT(as_of), TAKES_TABLE},
     {"explain", ARGUMENT_FLAG, AT(explain), TAKES_EXPLAIN},
     {"counts", ARGUMENT_FLAG, AT(counts), TAKES_COUNTS},
     {"fields", ARGUMENT_TEXT, AT(fields), TAKES_FIELDS},

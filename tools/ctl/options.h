@@ -44,19 +44,20 @@ enum {
     TAKES_INIT = 1 << 27,     /* --port, --nodes */
     TAKES_DEADLINE = 1 << 28, /* without the other options of TAKES_ROUTER */
     TAKES_HISTORY = 1 << 29,  /* --event, --all */
-    TAKES_TABLE = 1 << 30, /* --map, --guess, --encoding, --sheet, --correct, --group, --no-undo */
+    TAKES_TABLE = 1 << 30,    /* --map, --guess, and the other options for importing a table */
     TAKES_SIMULATE = 1 << 26
 };
 /* An enum has no room for more. */
 #define TAKES_SORT (UINT64_C(1) << 40)    /* --sort, --ascending */
 #define TAKES_REPORT (UINT64_C(1) << 41)  /* --measure, and --by as an option */
-#define TAKES_UPDATE (UINT64_C(1) << 46)  /* --job, --dry-run, and the changes */
+#define TAKES_UPDATE (UINT64_C(1) << 46)  /* --job, --last-day, --dry-run, and the changes */
 #define TAKES_ACCOUNT (UINT64_C(1) << 52) /* --role, permissions, and the password */
 #define TAKES_RESUME (UINT64_C(1) << 44)  /* --skip, --audit-log, --delete-old */
 #define TAKES_RATE (UINT64_C(1) << 56)
 #define TAKES_SHAPE (UINT64_C(1) << 57)  /* --replicas, --shards */
 #define TAKES_FRAMES (UINT64_C(1) << 50) /* --interval, --once */
 #define TAKES_DAYS (UINT64_C(1) << 47)
+#define TAKES_CONSENT (UINT64_C(1) << 48)
 
 struct options;
 
@@ -83,8 +84,9 @@ struct options {
     size_t n_args;
     const char *cursor, *by, *rejects; /* NULL: not given */
     const char *fields, *ids, *format, *out;
-    const char *event;       /* of history */
-    const char *map, *sheet; /* of import */
+    const char *event;               /* of history */
+    const char *map, *sheet, *as_of; /* of import */
+    const char *consent;             /* of export */
     const char *encoding;
     const char *measure, *sort; /* of report and list */
     bool ascending;
@@ -114,7 +116,7 @@ struct options {
     size_t n_edits;
     const char *skip, *audit_log; /* of resume */
     bool delete_old;
-    const char *job;
+    const char *job, *last_day;
     bool dry_run;
     uint32_t in_flight;
     uint32_t interval;         /* of top, in seconds; 0: not given */

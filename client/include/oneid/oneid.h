@@ -20,8 +20,8 @@
  *
  * Compatibility. Libraries with the same soname only add functions, enum values, and fields at the
  * end of structs. So structs that the caller fills begin with their size, and results have arrays
- * of pointers. Only oneid_str, oneid_identity, oneid_value, oneid_line and oneid_date never change.
- * Expect codes and types that your header does not name. */
+ * of pointers. Only oneid_str, oneid_identity, oneid_value, oneid_line, oneid_consent and
+ * oneid_date never change. Expect codes and types that your header does not name. */
 #ifndef ONEID_ONEID_H
 #define ONEID_ONEID_H
 
@@ -244,6 +244,16 @@ struct oneid_line {
     size_t n_fields;
 };
 
+/* A person's yes or no (docs/reference/consent.md). */
+struct oneid_consent {
+    const char *name; /* such as "marketing.sms"; "": a statement that could not be read */
+    bool is_given;
+    /* When the person said it: ISO 8601, or ms since 1970 in digits. Empty: a no is as of now, and
+     * a yes lifts no withdrawal. */
+    struct oneid_str at;
+    struct oneid_str proof; /* such as the name of a form; may be empty */
+};
+
 struct oneid_event {
     size_t size; /* sizeof(struct oneid_event) */
     /* At most 128 bytes; it counts once for a person. Only a record may have none. */
@@ -269,8 +279,8 @@ struct oneid_event {
     size_t n_spends;
     const char *name; /* such as "order"; NULL: the event only updates the profile */
     /* With its key among them, the event is a version of a record (docs/reference/orders.md). They
-     * may then have `updated` (ms, or ISO 8601), `void` and `original` (the integer 1), and
-     * `refund` (its id as a text, or the integer 1). */
+     * may then have `updated` (ms, or ISO 8601), `void` and `original` (the integer 1),
+     * `refund` or `exchange` (its id as a text, or the integer 1), and `seq` (an integer). */
     const struct oneid_value *fields;
     size_t n_fields;
     /* Parts that the application has left out, as "part: reason" without values. `oneidctl ignored`
@@ -307,6 +317,18 @@ struct oneid_event {
     uint64_t import_id;
     /* 1: the counters are opening balances. The event is a duplicate if the person has one. */
     uint64_t is_opening;
+    /* These and the next three need rules 18. A router that does not know them refuses them. */
+    const struct oneid_consent *consents;
+    size_t n_consents;
+    /* "YYYY-MM-DD": the last day of the points in `counters`. Empty: by the counter's rule. */
+    struct oneid_str last_day;
+    /* 1, for a row of a list without a time: its tags are the word of its source's lists, and do
+     * not undo the removals of others. */
+    uint64_t is_listed;
+    uint64_t spares_erased; /* 1: ONEID_ERR_ERASED for an erased person, whatever the time */
+    /* 1, for a program that passes on events which anybody can send: the event earns no points,
+     * and gives no consent. */
+    uint64_t is_public;
 };
 
 /* An identity that was not linked. docs/reference/events.md lists the reasons. A reason of a later

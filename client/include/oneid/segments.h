@@ -189,6 +189,14 @@ enum oneid_cause {
 /* "merge", "unlink", "free", "erase", "undo" or "other". NULL for ONEID_CAUSE_NONE. */
 ONEID_API const char *oneid_cause_name(enum oneid_cause cause);
 
+/* The value of a watched field such as "id(phone)". */
+struct oneid_watched_ids {
+    const char *field;
+    struct oneid_str current; /* empty: none is, as in a namespace without `over_limit: newest` */
+    const struct oneid_str *others;
+    size_t n_others;
+};
+
 /* A member entered or left. A repeated delivery has the same shard, log_index and one_id. */
 struct oneid_transition {
     uint64_t one_id;
@@ -212,6 +220,9 @@ struct oneid_transition {
     const struct oneid_value *values;
     size_t n_values;
     bool is_gone;
+    /* One for each field such as "id(phone)". Among `values`, that field is ONEID_NULL. */
+    const struct oneid_watched_ids *const *watched_ids;
+    size_t n_watched_ids;
 };
 
 struct oneid_transitions {
@@ -250,8 +261,9 @@ ONEID_API const struct oneid_transitions *oneid_result_transitions(const struct 
 ONEID_CALL struct oneid_call *oneid_unwatch(struct oneid_client *c, const char *segment,
                                             uint32_t deadline_ms);
 
-/* As oneid_watch, for the changes of 1 to 16 fields: traits, counters, "level" or computed
- * traits. Their order does not matter. A batch has at most 8,000 values. A One-ID that was merged
+/* As oneid_watch, for the changes of 1 to 16 fields: traits, counters, "level", computed traits,
+ * "consent(NAME)" or "id(NAMESPACE)". For the last, the library reads profiles as for `namespaces`.
+ * Their order does not matter. A batch has at most 8,000 values. A One-ID that was merged
  * away has no identities. ONEID_ERR_CONFLICT: the cluster lacks rules 11. */
 ONEID_CALL struct oneid_call *oneid_watch_fields(struct oneid_client *c, const char *const *fields,
                                                  size_t n_fields, const char *cursor,
