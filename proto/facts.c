@@ -3,10 +3,11 @@
  *   LATEST, FIRST, SOURCE   z ts, value
  *   FIELDS                  z ts, value (a text: u8 order, then fields as in a behaviour)
  *   MIN, MAX                value
- *   SUM, HAS, TOTAL, LOT    z number, of up to 128 bits
+ *   SUM, HAS, TOTAL, LOT    z number, of up to 128 bits; also PENDING
  *   UNION                   z ts
- *   TAG                     z ts, u8 on
- *   CHANNEL, EVENT          z ts, z (number - ts), z first_day, z (last_day - first_day)
+ *   TAG                     z ts, u8 on; also ELEMENT, LISTED, CONSENT
+ *   CHANNEL, EVENT          z ts, z (number - ts), z first_day, z (last_day - first_day); also
+ *                           STATEMENT
  *
  * where value is u8 type (enum fact_value), then nothing for NULL, z number, or varint length +
  * text.
@@ -88,8 +89,10 @@ static bool key_is_valid(const struct fact *f)
     case FACT_HAS:
     case FACT_EVENT:
     case FACT_FIELDS:
+    case FACT_CONSENT:
         return f->name && f->sub.len == 0;
     case FACT_UNION:
+    case FACT_STATEMENT:
         return f->name && f->sub.len > 0;
     case FACT_SOURCE:
         return f->name && f->sub.len == sizeof(struct facts_source);
@@ -102,6 +105,10 @@ static bool key_is_valid(const struct fact *f)
         return f->name && f->sub.len == 4;
     case FACT_ELEMENT:
         return f->name != 0;
+    case FACT_PENDING:
+        return f->name && f->sub.len == 8;
+    case FACT_LISTED:
+        return !f->name && f->sub.len > LISTED_TAIL && f->sub.data[f->sub.len - LISTED_TAIL] == 0;
     case FACT_KIND_END:
         break;
     }
@@ -118,7 +125,8 @@ static bool kind_has_value(enum fact_kind k)
 /* Does the value suit the kind? A removal only has a meaning where a later value can undo it. */
 static bool value_is_valid(const struct fact *f)
 {
-    if (f->kind == FACT_TAG || f->kind == FACT_ELEMENT)
+    if (f->kind == FACT_TAG || f->kind == FACT_ELEMENT || f->kind == FACT_LISTED ||
+        f->kind == FACT_CONSENT)
         return f->number == 0 || f->number == 1;
     if (f->kind == FACT_LATEST || f->kind == FACT_SOURCE)
         return f->type <= FACT_TEXT;
@@ -167,6 +175,7 @@ static void take_by_kind(struct reader *r, struct fact *out)
     case FACT_HAS:
     case FACT_TOTAL:
     case FACT_LOT:
+    case FACT_PENDING:
         take_sum(r, out);
         return;
     case FACT_UNION:
@@ -174,12 +183,15 @@ static void take_by_kind(struct reader *r, struct fact *out)
         return;
     case FACT_TAG:
     case FACT_ELEMENT:
+    case FACT_LISTED:
+    case FACT_CONSENT:
         out->ts = take_zigzag(r);
         out->type = FACT_NUMBER;
         out->number = take_u8(r);
         return;
     case FACT_CHANNEL:
     case FACT_EVENT:
+    case FACT_STATEMENT:
         out->ts = take_zigzag(r);
         out->type = FACT_NUMBER;
         out->number = span_end(out->ts, take_zigzag(r));

@@ -109,9 +109,12 @@ ITEM_INLINE const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, const
     switch (kind) {
     case FACT_TAG:
     case FACT_ELEMENT:
+    case FACT_LISTED:
+    case FACT_CONSENT:
         return item_skip_varint(p, end) + 1;
     case FACT_CHANNEL:
     case FACT_EVENT:
+    case FACT_STATEMENT:
         p = item_skip_varint(item_skip_varint(p, end), end);
         return item_skip_varint(item_skip_varint(p, end), end);
     case FACT_LATEST:
@@ -127,6 +130,7 @@ ITEM_INLINE const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, const
     case FACT_HAS:
     case FACT_TOTAL:
     case FACT_LOT:
+    case FACT_PENDING:
     case FACT_UNION:
         return item_skip_varint(p, end);
     default:
@@ -241,6 +245,7 @@ ITEM_INLINE struct fact item_decode(const struct item *i)
     case FACT_HAS:
     case FACT_TOTAL:
     case FACT_LOT:
+    case FACT_PENDING:
         item_read_sum(p, end, &f);
         break;
     case FACT_UNION:
@@ -248,11 +253,14 @@ ITEM_INLINE struct fact item_decode(const struct item *i)
         break;
     case FACT_TAG:
     case FACT_ELEMENT:
+    case FACT_LISTED:
+    case FACT_CONSENT:
         f.type = FACT_NUMBER;
         f.number = *item_take_zigzag(p, end, &f.ts);
         break;
     case FACT_CHANNEL:
     case FACT_EVENT:
+    case FACT_STATEMENT:
         f.type = FACT_NUMBER;
         p = item_take_span(p, end, &f.ts, &f.number);
         (void)item_take_span(p, end, &f.first_day, &f.last_day);

@@ -34,6 +34,8 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
     case FACT_SOURCE:
     case FACT_TAG:
     case FACT_ELEMENT:
+    case FACT_LISTED:
+    case FACT_CONSENT:
     case FACT_FIELDS:
         return moment_compare(a, b) >= 0 ? *a : *b;
     case FACT_FIRST:
@@ -46,6 +48,7 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
     case FACT_HAS:
     case FACT_TOTAL:
     case FACT_LOT:
+    case FACT_PENDING:
         f.sum = sum_of(a) + sum_of(b);
         f.number = wide_bounded(f.sum);
         return f;
@@ -53,6 +56,7 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
         return a->ts <= b->ts ? *a : *b;
     case FACT_CHANNEL:
     case FACT_EVENT:
+    case FACT_STATEMENT:
         f.ts = a->ts < b->ts ? a->ts : b->ts;
         f.number = a->number > b->number ? a->number : b->number;
         f.first_day = a->first_day < b->first_day ? a->first_day : b->first_day;
@@ -110,16 +114,20 @@ static uint8_t *write_by_kind(uint8_t *p, const struct fact *f)
     case FACT_HAS:
     case FACT_TOTAL:
     case FACT_LOT:
+    case FACT_PENDING:
         return wide_store(p, sum_of(f));
     case FACT_UNION:
         return write_zigzag(p, f->ts);
     case FACT_TAG:
     case FACT_ELEMENT:
+    case FACT_LISTED:
+    case FACT_CONSENT:
         p = write_zigzag(p, f->ts);
         *p++ = (uint8_t)f->number;
         return p;
     case FACT_CHANNEL:
     case FACT_EVENT:
+    case FACT_STATEMENT:
         return write_span(write_span(p, f->ts, f->number), f->first_day, f->last_day);
     case FACT_KIND_END:
         break;

@@ -9,8 +9,11 @@
 /* A name without a prefix may be of any kind that a schema declares. */
 enum { DECLARED = 1U << DATUM_ID | 1U << DATUM_TRAIT | 1U << DATUM_EVENT };
 
-static const char *const PREFIXES[DATA] = {
-    [DATUM_ID] = "id:", [DATUM_TRAIT] = "trait:", [DATUM_EVENT] = "event:", [DATUM_TAG] = "tag:"};
+static const char *const PREFIXES[DATA] = {[DATUM_ID] = "id:",
+                                           [DATUM_TRAIT] = "trait:",
+                                           [DATUM_EVENT] = "event:",
+                                           [DATUM_CONSENT] = "consent:",
+                                           [DATUM_TAG] = "tag:"};
 static const char *const WORDS[DATA] = {
     [DATUM_TAG] = "tags", [DATUM_LEVEL] = "level", [DATUM_CHANNELS] = "channels"};
 
@@ -101,6 +104,10 @@ static enum error_code add_rule(struct grant *g, enum grant_list list, struct by
         return error_set(err, ERR_CONFIG,
                          "mask=tags, or the visible tags in fields: tags are not declared, so a "
                          "misspelt one would stay visible");
+    if (list == GRANT_MASK && r.kinds == 1U << DATUM_CONSENT && strchr(r.name, '.'))
+        return error_set(err, ERR_CONFIG,
+                         "a whole purpose in mask, or the visible channels in fields: a purpose "
+                         "tells of its channels");
     struct rule *all = realloc(l->all, (l->n + 1) * sizeof *all);
     if (!all)
         return error_set(err, ERR_NOMEM, "permissions");
@@ -210,6 +217,10 @@ static enum error_code check_list(const struct grant *g, enum grant_list list,
     for (size_t i = 0; i < g->lists[list].n; i++) {
         const struct rule *r = &g->lists[list].all[i];
         int meanings = __builtin_popcount(r->kinds & declared_kinds(schema, name_of(r)));
+        if (r->kinds == 1U << DATUM_CONSENT && !schema_consent_by_name(schema, name_of(r)))
+            return error_set(err, ERR_DENIED,
+                             "'consent:%s' in the key's %s is not in the schema; correct the name",
+                             r->name, grant_list_name(list));
         if ((r->kinds & DECLARED) && meanings == 0)
             return error_set(err, ERR_DENIED,
                              "'%s' in the key's %s is not in the schema; correct the name. A "
@@ -240,11 +251,18 @@ enum error_code grant_check(const struct grant *g, const struct schema *schema, 
 
 /* --- decisions --- */
 
+static bool is_purpose_of(const struct rule *r, struct bytes channel)
+{
+    return r->kinds == 1U << DATUM_CONSENT && channel.len > r->len && channel.data[r->len] == '.' &&
+           memcmp(channel.data, r->name, r->len) == 0;
+}
+
 static bool is_listed(const struct rules *l, unsigned kinds, struct bytes name)
 {
     for (size_t i = 0; i < l->n; i++) {
         const struct rule *r = &l->all[i];
-        if ((r->kinds & kinds) && (r->len == 0 || bytes_equal(name_of(r), name)))
+        if ((r->kinds & kinds) &&
+            (r->len == 0 || bytes_equal(name_of(r), name) || is_purpose_of(r, name)))
             return true;
     }
     return false;
@@ -345,6 +363,8 @@ void grant_list_visible(const struct grant *g, const struct schema *schema, gran
         if (!schema->events[i].parent)
             tell_visible(g, DATUM_EVENT, schema->events[i].name, cb, ctx);
     }
+    for (size_t i = 0; i < schema->n_consents; i++)
+        tell_visible(g, DATUM_CONSENT, schema->consents[i].name, cb, ctx);
     const struct rules *tags = list_of_tags(g);
     for (size_t i = 0; tags && i < tags->n; i++) {
         const struct rule *r = &tags->all[i];

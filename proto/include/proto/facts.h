@@ -37,6 +37,15 @@ enum fact_kind {
     /* From rules 9. name: a set, sub: an element; or name: a namespace, sub: facts_mark of an
      * identity that was called current. As FACT_TAG. With an empty sub: all older ones are gone. */
     FACT_ELEMENT,
+    /* The rest is from rules 18. name: counter, sub: 8 bytes, a first and a last day. Points that
+     * cannot be used before the first. Adds up, as FACT_LOT. */
+    FACT_PENDING,
+    /* name 0, sub: facts_listed_sub. The last word of one source's lists on a tag. As FACT_TAG. */
+    FACT_LISTED,
+    /* name: consent. number 1 no / 0 yes. Greatest ts wins; ties: no. See proto/consent.h. */
+    FACT_CONSENT,
+    /* name: consent, sub: one yes or no. The span of its receipts, as FACT_CHANNEL without days. */
+    FACT_STATEMENT,
     FACT_KIND_END
 };
 
@@ -165,6 +174,33 @@ struct facts_mark {
     uint8_t bytes[3];
 };
 struct facts_mark facts_mark_of(struct bytes identity);
+
+/* --- tags --- */
+
+/* A tag is off after an event's removal, and while any source's lists say no, unless an event has
+ * added it since. Otherwise it is on, if anybody has named it. */
+bool facts_tag_is_on(struct bytes view, struct bytes tag);
+/* False: each FACT_TAG alone tells whether its tag is on. Cheaper than facts_has_kind. */
+bool facts_has_listed(struct bytes view);
+
+/* All tags that a view names, on or off, by their bytes. */
+struct facts_tags {
+    struct facts_iter events, lists;
+    struct fact event, list; /* the next of each; kind 0: none */
+};
+struct facts_tags facts_tags_of(struct bytes view);
+/* Gives a FACT_TAG, whose `ts` is that of the last word. */
+bool facts_tags_next(struct facts_tags *tags, struct fact *out);
+
+/* The tag, a zero byte and the source. The tag has no zero byte, so these sort as tags do. Empty:
+ * the arena has no room. */
+enum { LISTED_TAIL = 1 + sizeof(struct facts_source) };
+struct bytes facts_listed_sub(struct bytes tag, struct bytes source, struct arena *arena);
+/* Of a FACT_TAG or a FACT_LISTED. */
+static inline struct bytes facts_tag_of(const struct fact *f)
+{
+    return bytes_of(f->sub.data, f->sub.len - (f->kind == FACT_LISTED ? LISTED_TAIL : 0));
+}
 
 /* --- behaviour: one event of a person --- */
 

@@ -17,8 +17,17 @@ enum { GRANT_TEXT_MAX = 80 << 10 }; /* of grant_parse; four full lists fit */
 enum grant_list { GRANT_FIELDS, GRANT_MASK, GRANT_WRITE, GRANT_WATCH, GRANT_LISTS };
 
 /* The kinds of a person's data. The level and the channels have the empty name; for tags it means
- * all of them. */
-enum datum { DATUM_ID, DATUM_TRAIT, DATUM_EVENT, DATUM_TAG, DATUM_LEVEL, DATUM_CHANNELS, DATA };
+ * all of them. A consent has its full name; a rule for a purpose covers its channels. */
+enum datum {
+    DATUM_ID,
+    DATUM_TRAIT,
+    DATUM_EVENT,
+    DATUM_CONSENT,
+    DATUM_TAG,
+    DATUM_LEVEL,
+    DATUM_CHANNELS,
+    DATA
+};
 
 struct grant;
 

@@ -214,11 +214,16 @@ static struct fact random_fact(struct rng *r)
     case FACT_CHANNEL:
     case FACT_TAG:
     case FACT_ELEMENT:
+    case FACT_STATEMENT:
         f.sub = bytes_of_str(words[rng_below(r, 5)]);
         break;
     case FACT_SOURCE:
     case FACT_LOT:
         f.sub = bytes_of_str(words[5 + rng_below(r, 2)]);
+        break;
+    case FACT_PENDING:
+    case FACT_LISTED:
+        f.sub = bytes_of(rng_below(r, 2) ? "vip\0src1" : "vip\0src2", 8);
         break;
     case FACT_TOTAL:
         f.sub = rng_below(r, 2) ? bytes_of("\1\0\0\0", 4) : bytes_of(NULL, 0);
@@ -226,13 +231,14 @@ static struct fact random_fact(struct rng *r)
     default:
         break;
     }
-    if (f.kind == FACT_TAG || f.kind == FACT_CHANNEL)
+    if (f.kind == FACT_TAG || f.kind == FACT_CHANNEL || f.kind == FACT_LISTED)
         f.name = 0;
     if (f.kind == FACT_CHANNEL || f.kind == FACT_EVENT) {
         f.first_day = (int64_t)rng_below(r, 3) - 1;
         f.last_day = (int64_t)rng_below(r, 3) - 1;
     }
-    if (f.kind == FACT_TAG || f.kind == FACT_ELEMENT)
+    if (f.kind == FACT_TAG || f.kind == FACT_ELEMENT || f.kind == FACT_LISTED ||
+        f.kind == FACT_CONSENT)
         f.number = (int64_t)rng_below(r, 2);
     if (f.kind <= FACT_MAX || f.kind == FACT_SOURCE) {
         bool removable = f.kind == FACT_LATEST || f.kind == FACT_SOURCE;

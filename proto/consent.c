@@ -1,0 +1,79 @@
+/* The sub of a FACT_STATEMENT: u8 flags, zigzag at, bytes source, bytes proof. */
+#include "facts_item.h"
+
+#include <proto/consent.h>
+
+enum { IS_GIVEN = 1, IS_DATED = 2 };
+
+struct bytes consent_facts_of(struct bytes view)
+{
+    struct fact none;
+    (void)facts_seek(&view, FACT_CONSENT, 0, bytes_of(NULL, 0), &none);
+    return view;
+}
+
+static enum consent_state latest_word(struct bytes facts, const struct schema_consent *c)
+{
+    struct fact own, wider;
+    bool has_own = facts_find(facts, FACT_CONSENT, c->id, bytes_of(NULL, 0), &own);
+    if (facts_find(facts, FACT_CONSENT, c->purpose, bytes_of(NULL, 0), &wider))
+        own = has_own ? fact_join(&own, &wider) : wider;
+    else if (!has_own)
+        return CONSENT_UNSTATED;
+    return own.number ? CONSENT_WITHDRAWN : CONSENT_GIVEN;
+}
+
+enum consent_state consent_state_of(struct bytes view, const struct schema_consent *c)
+{
+    struct bytes facts = consent_facts_of(view);
+    enum consent_state all = CONSENT_GIVEN;
+    if (c->n_channels == 0)
+        return latest_word(facts, c);
+    for (size_t i = 1; i <= c->n_channels && all != CONSENT_WITHDRAWN; i++) {
+        assert(c[i].purpose == c->id);
+        enum consent_state one = latest_word(facts, &c[i]);
+        all = one == CONSENT_GIVEN ? all : one;
+    }
+    return all;
+}
+
+void consent_statement_add(struct facts_builder *b, const struct consent_statement *s)
+{
+    struct buf sub = {0};
+    buf_put_u8(&sub, (uint8_t)((s->is_given ? IS_GIVEN : 0) | (s->is_dated ? IS_DATED : 0)));
+    buf_put_zigzag(&sub, s->at);
+    buf_put_bytes(&sub, s->source);
+    buf_put_bytes(&sub, s->proof);
+    facts_builder_add(b, &(struct fact){.kind = FACT_STATEMENT,
+                                        .name = s->name,
+                                        .sub = arena_copy(b->arena, buf_bytes(&sub)),
+                                        .ts = s->first_received,
+                                        .number = s->last_received});
+    buf_free(&sub);
+}
+
+bool consent_statement_take(const struct fact *f, struct consent_statement *out)
+{
+    struct reader r = reader_of(f->sub);
+    uint8_t flags = reader_u8(&r);
+    *out = (struct consent_statement){.name = f->name,
+                                      .is_given = flags & IS_GIVEN,
+                                      .is_dated = flags & IS_DATED,
+                                      .first_received = f->ts,
+                                      .last_received = f->number};
+    out->at = reader_zigzag(&r);
+    out->source = reader_bytes(&r);
+    out->proof = reader_bytes(&r);
+    return r.ok && reader_left(&r) == 0 && flags <= (IS_GIVEN | IS_DATED);
+}
+
+struct fact consent_fact_of(const struct consent_statement *s)
+{
+    struct fact f = {
+        .kind = FACT_CONSENT, .name = s->name, .type = FACT_NUMBER, .number = !s->is_given};
+    if (!s->is_dated)
+        f.ts = s->is_given ? INT64_MIN : s->last_received;
+    else
+        f.ts = s->is_given && s->first_received < s->at ? s->first_received : s->at;
+    return f;
+}
