@@ -25,7 +25,7 @@ foreach(name replica_start replica_tick replica_submit replica_persisted replica
         content_encode inbox_join inbox_drain
         undo_first apply_spare copies_keep memory_add marks_name marks_link marks_begin notes_import
         sheet_borrows_digest import_queue_admits merge_absorb marks_has_undone marks_has_import
-        layers_settle behaviour_remove ledger_remove regroup machine_imports_due
+        layers_settle behaviour_remove ledger_remove regroup machine_imports_due records_plan
         schema_number board_time_ms bucket_open replica_keep_for_child check_step pulls_step
         board_put_report watch_splits_is_early clock_mono_ms)
     target_link_options(sim PRIVATE -Wl,--wrap=${name})

@@ -4,6 +4,7 @@
 
 #include <copies.h>
 #include <points.h>
+#include <records.h>
 #include <undo.h>
 
 static bool lacks(enum mutation m)
@@ -25,14 +26,26 @@ WRAP(void, undo_first, struct machine *m, const struct command *c)
         model_on_undo_first(&the_world, shard, c);
 }
 
+static bool is_record_refused;
+
+WRAP(struct records_plan, records_plan, struct machine *m, const struct profile *p,
+     const struct command *c, const struct record_message *r)
+{
+    struct records_plan plan = __real_records_plan(m, p, c, r);
+
+    is_record_refused = plan.refusal != ERR_OK;
+    return plan;
+}
+
 WRAP(void, apply_spare, struct machine *m, const struct command *c)
 {
     uint64_t events = m->counters.events;
 
+    is_record_refused = false;
     if (!lacks(MUTATION_PREVIEW_NO_SPARES) || m->imports.tried == 0)
         __real_apply_spare(m, c);
     if (undos_watched(&the_world, m) < SHARDS_MAX)
-        undos_on_spare(&the_world, c, m->counters.events > events);
+        undos_on_spare(&the_world, c, m->counters.events > events, is_record_refused);
 }
 
 WRAP(msec_t, machine_imports_due, const struct machine *m)

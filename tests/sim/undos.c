@@ -29,7 +29,7 @@ struct spare {
     struct bytes facts;
     uint64_t digest;
     uint32_t import;
-    bool has_counted;
+    bool has_counted, is_refused;
 };
 
 struct undos {
@@ -65,7 +65,7 @@ uint32_t undos_watched(const struct world *w, const struct machine *m)
     return shard < SHARDS_MAX && w->shards[shard].machine == m ? shard : SHARDS_MAX;
 }
 
-void undos_on_spare(struct world *w, const struct command *c, bool has_counted)
+void undos_on_spare(struct world *w, const struct command *c, bool has_counted, bool is_refused)
 {
     struct undos *u = w->undos;
 
@@ -73,7 +73,7 @@ void undos_on_spare(struct world *w, const struct command *c, bool has_counted)
         abort();
     u->spares[u->n_spares++] =
         (struct spare){arena_copy(&w->scratch, c->facts), identity_digest(c->ids[0]),
-                       imports_find(w, c->import), has_counted};
+                       imports_find(w, c->import), has_counted, is_refused};
 }
 
 static sender_set undone_at(const struct world *w, uint32_t shard)
@@ -205,6 +205,23 @@ static struct message *message_of_spare(struct world *w, const struct spare *s, 
     return found;
 }
 
+/* One spare stands for the later copies that no undo can part from it. They are the same version
+ * under the same identity, so they share its refusal. */
+static void refuse_spare(struct world *w, const struct message *m, bool is_firm)
+{
+    const struct copy first = w->undos->copies[m - w->messages];
+
+    for (uint32_t k = 0; k < w->plan.n_messages; k++) {
+        const struct message *o = &w->messages[k];
+        struct copy *c = &w->undos->copies[k];
+        if (c->waits_under != first.waits_under || c->waits_since < first.waits_since ||
+            !is_copy(o, m) || !(is_firm || o->import == m->import))
+            continue;
+        c->is_barred = c->waits_under->is_former;
+        c->waits_under = NULL;
+    }
+}
+
 static void count_spare(struct world *w, uint32_t shard, const struct spare *s)
 {
     sender_set firm = FIRM | imports_closed_at(w, w->shards[0].machine);
@@ -217,7 +234,8 @@ static void count_spare(struct world *w, uint32_t shard, const struct spare *s)
     }
     if (!m)
         return;
-    world_trace(w, "the spare of m%td is due", m - w->messages);
+    world_trace(w, "the spare of m%td is due%s%s", m - w->messages, s->import ? "" : ", firm",
+                s->is_refused ? ", refused" : "");
     struct copy *c = &w->undos->copies[m - w->messages];
     const struct ghost *g = ghost_find(w, c->waits_under->holder);
     if (!g) {
@@ -230,9 +248,10 @@ static void count_spare(struct world *w, uint32_t shard, const struct spare *s)
         note_counted(w, m, g);
         if (m->sale)
             till_count_spare(w, m, g);
-    } else if (m->sale && till_may_refuse(w, m, g)) {
-        c->is_barred = c->waits_under->is_former;
-        c->waits_under = NULL;
+    } else if (s->is_refused) {
+        if (!m->sale || !till_may_refuse(w, m, g))
+            world_fail(w, "the spare of %s is refused without a reason (U4)", m->text);
+        refuse_spare(w, m, s->import == 0);
     }
 }
 

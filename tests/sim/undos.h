@@ -1,6 +1,6 @@
 /* A model of undos, on the lives of people.c. It takes only two things from the machine: which
- * people a step has undone, and which spares it has counted. It judges both. Numbers such as (U3)
- * are the invariants of imports in docs/internals/protocol.md.
+ * people a step has undone, and which spares it has counted or refused. It judges both. Numbers
+ * such as (U3) are the invariants of imports in docs/internals/protocol.md.
  *
  * All functions do nothing in a seed without imports. */
 #ifndef SIM_UNDOS_H
@@ -14,8 +14,8 @@ void undos_open(struct world *w);
 void undos_watch(struct world *w, uint32_t shard);
 /* The shard of the machine if it is that model, else SHARDS_MAX. */
 uint32_t undos_watched(const struct world *w, const struct machine *m);
-/* That model has tried a spare. */
-void undos_on_spare(struct world *w, const struct command *c, bool has_counted);
+/* That model has tried a spare. One that neither counts nor is refused is a duplicate again. */
+void undos_on_spare(struct world *w, const struct command *c, bool has_counted, bool is_refused);
 
 /* For people_note, in this order. The first runs before the lives that the command ends do so, and
  * the second once all lives have their new holders. `m` is the message that the command has
