@@ -41,6 +41,7 @@ static const struct section {
     {{"rates", false}, config_read_rates, true},
     {{"unreadable", false}, config_read_unreadable, true},
     {{"own_message_ids", false}, config_read_own_message_ids, true},
+    {{"consents", false}, config_read_consents, true},
     {{"levels", false}, config_read_levels, true},
     {{"transport", false}, config_read_transport, false},
     {{"cluster_network", false}, config_read_cluster_network, false},
@@ -65,6 +66,7 @@ static void read_sections(struct config_doc *d, bool only_schema, struct cluster
         if (SECTIONS[i].is_of_schema || !only_schema)
             SECTIONS[i].read(config_get(root, SECTIONS[i].key.name), c);
     }
+    config_read_earning(config_get(root, "events"), c);
 }
 
 /* Call only for valid sections. */

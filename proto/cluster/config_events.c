@@ -9,9 +9,10 @@ enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN
 /* Levels are whole units of a decimal (base/decimal.h); this is safely inside its range. */
 #define LEVEL_MAX INT64_C(9000000000000)
 
-static const struct config_key EVENT_KEYS[] = {{"fields", false},       {"metrics", true},
-                                               {"keep_days", true},     {"key", false},
-                                               {"history_days", false}, {"lines", false}};
+static const struct config_key EVENT_KEYS[] = {
+    {"fields", false},      {"metrics", true},       {"keep_days", true},
+    {"key", false},         {"history_days", false}, {"lines", false},
+    {"key_default", false}, {"charges", false},      {"earn", false}};
 enum { N_EVENT_KEYS = sizeof EVENT_KEYS / sizeof *EVENT_KEYS };
 
 struct events_reading {
@@ -93,10 +94,62 @@ static void refuse_reserved(struct config_node fields, const char *const *names,
     }
 }
 
-static void read_key(struct config_node n, struct schema_event *e)
+static struct schema_key_scope *scope_named(struct schema_event *e, const char *name)
+{
+    for (size_t i = 0; i < e->n_scopes; i++) {
+        if (strcmp(e->scopes[i].field->name, name) == 0)
+            return &e->scopes[i];
+    }
+    return NULL;
+}
+
+/* Reads all parts of the key but the last, and returns that. */
+static struct config_node read_scopes(struct config_node key, struct schema_event *e)
+{
+    if (!config_list(key, "field", 1, RECORD_KEY_PARTS_MAX))
+        return key;
+    struct config_node last = config_item(key, config_count(key) - 1);
+    for (size_t i = 0; i + 1 < config_count(key); i++) {
+        struct config_node part = config_item(key, i);
+        const char *name = config_name(part);
+        const struct schema_field *f = schema_any_field_by_name(e, bytes_of_str(name));
+        if (scope_named(e, name) || strcmp(name, config_name(last)) == 0)
+            config_fail(part, "expected '%s' once in the key", name);
+        else if (f && f->type != FIELD_NUMBER)
+            e->scopes[e->n_scopes++].field = f;
+        else if (config_doc_ok(key.doc))
+            config_fail(part, "expected a field of type enum or text: add '%s: enum' to the fields",
+                        name);
+    }
+    return last;
+}
+
+static void read_key_defaults(struct config_node n, struct schema_event *e)
+{
+    if (!config_free_map(n, "field", 1, RECORD_KEY_PARTS_MAX - 1))
+        return;
+    for (size_t i = 0; i < config_count(n) && config_doc_ok(n.doc); i++) {
+        struct config_node name = config_pair_key(n, i), value = config_pair_value(n, i);
+        struct schema_key_scope *scope = scope_named(e, config_name(name));
+        struct bytes fallback = schema_trimmed(bytes_of_str(config_text(value, RECORD_KEY_MAX)));
+        if (!scope)
+            config_fail(name, "expected a part of the key before its last, such as shop in 'key: "
+                              "[shop, order_no]'");
+        else if (fallback.len == 0)
+            config_fail(value, "expected a value that is not blank");
+        else
+            scope->fallback = fallback;
+    }
+}
+
+static void read_key(struct events_reading *r, struct config_node n, struct schema_event *e)
 {
     static const char *const RESERVED[] = {"updated", "void", "refund", "original", NULL};
     struct config_node key = config_get(n, "key");
+    if (config_is_list(key)) {
+        r->schema->programme_key = "a schema with a list as 'key'";
+        key = read_scopes(key, e);
+    }
     const char *name = config_name(key);
     const struct schema_field *f = schema_any_field_by_name(e, bytes_of_str(name));
     refuse_reserved(config_get(n, "fields"), RESERVED, "a key");
@@ -110,7 +163,8 @@ static void read_history(struct events_reading *r, struct config_node n, struct 
 {
     struct config_node days = config_get(n, "history_days");
     if (config_exists(config_get(n, "key")))
-        read_key(n, e);
+        read_key(r, n, e);
+    read_key_defaults(config_get(n, "key_default"), e);
     e->history_days = (uint32_t)config_int(days, 1, HISTORY_DAYS_MAX, e->key ? e->keep_days : 0);
     if (e->key && e->history_days < e->keep_days && config_doc_ok(n.doc))
         config_fail(days,
@@ -118,6 +172,28 @@ static void read_history(struct events_reading *r, struct config_node n, struct 
                     "its history",
                     e->keep_days);
     r->schema->has_records = r->schema->has_records || e->history_days > 0;
+}
+
+static void read_charges(struct events_reading *r, struct config_node n, struct schema_event *e)
+{
+    const struct schema_field *amount = schema_field_by_name(e, bytes_of_str("amount"));
+    if (!config_list(n, "field", 0, EVENT_FIELDS_MAX - 1) || !config_doc_ok(n.doc))
+        return;
+    r->schema->programme_key = "a schema with the key 'charges'";
+    if (!amount || !amount->is_money)
+        config_fail(n, "expected the field 'amount: money' too: charges are a part of it");
+    for (size_t i = 0; i < config_count(n); i++) {
+        struct config_node item = config_item(n, i);
+        const char *name = config_name(item);
+        const struct schema_field *f = schema_field_by_name(e, bytes_of_str(name));
+        if (!f || !f->is_money)
+            config_fail(item, "expected a field of type money: add '%s: money' to the fields",
+                        name);
+        else if (f == amount || f->is_charge)
+            config_fail(item, "expected each charge once, and not 'amount' itself");
+        else
+            e->has_charges = e->fields[f - e->fields].is_charge = true;
+    }
 }
 
 static const char *name_of_lines(struct config_node key, const char *parent)
@@ -168,6 +244,7 @@ static void read_event(struct events_reading *r, struct config_node key, struct 
             read_metric(config_item(metrics, i), e);
     }
     read_history(r, n, e);
+    read_charges(r, config_get(n, "charges"), e);
     if (config_exists(config_get(n, "lines")))
         read_lines(r, key, n, e);
     bool has_texts = e->n_texts > 0 || (e->lines && e[1].n_texts > 0);
@@ -175,23 +252,57 @@ static void read_event(struct events_reading *r, struct config_node key, struct 
         config_fail(key, "expected history_days in '%s': only the history keeps texts", e->name);
 }
 
+/* Nobody declares a reversal, so it must never make a stored schema invalid. It counts towards no
+ * limit, and is left out if its name is too long or its id is taken. */
+static void add_reversal(struct config_doc *d, struct schema *s, const struct schema_event *parent,
+                         enum reversal kind)
+{
+    const struct schema_field *amount = schema_field_by_name(parent, bytes_of_str("amount"));
+    const char *suffix = kind == REVERSAL_REFUND ? REFUND_SUFFIX : VOID_SUFFIX;
+    char *name = config_doc_alloc(d, NAME_MAX_LEN + 1, 1);
+    name_id id = schema_reversal_id(parent->id, kind);
+    if (!name || snprintf(name, NAME_MAX_LEN + 1, "%s%s", parent->name, suffix) > NAME_MAX_LEN ||
+        schema_event_by_id(s, id))
+        return;
+    struct schema_event *e = &s->events[s->n_events++];
+    *e = (struct schema_event){.name = name,
+                               .id = id,
+                               .counted = true,
+                               .keep_days = parent->keep_days,
+                               .history_days = parent->history_days,
+                               .parent = parent->id,
+                               .reversal = kind};
+    if (amount && amount->is_money) {
+        e->fields[e->n_fields++] = *amount;
+        e->fields[0].summed = true;
+    }
+}
+
 void config_read_events(struct config_node n, struct cluster_config *c)
 {
     struct schema *s = &c->schema;
     if (!config_free_map(n, "event", 0, CONFIG_EVENTS_MAX))
         return;
-    size_t most = config_count(n);
-    for (size_t i = 0; i < config_count(n); i++)
+    size_t most = config_count(n), n_keyed = 0;
+    for (size_t i = 0; i < config_count(n); i++) {
         most += config_exists(config_get(config_pair_value(n, i), "lines"));
+        n_keyed += config_exists(config_get(config_pair_value(n, i), "key"));
+    }
     if (most > CONFIG_EVENTS_MAX)
         config_fail(n, "expected at most %d events; one with lines counts twice",
                     CONFIG_EVENTS_MAX);
-    s->events = config_doc_alloc(n.doc, most + 1, sizeof *s->events);
+    s->events = config_doc_alloc(n.doc, most + 2 * n_keyed + 1, sizeof *s->events);
     struct events_reading r = {
         s, config_names_of(n.doc, NAME_EVENT, most),
         config_names_of(n.doc, NAME_FIELD, most * (EVENT_FIELDS_MAX + EVENT_TEXTS_MAX))};
     for (size_t i = 0; s->events && i < config_count(n); i++)
         read_event(&r, config_pair_key(n, i), config_pair_value(n, i));
+    for (size_t i = 0; s->events && i < most; i++) {
+        if (!s->events[i].key)
+            continue;
+        add_reversal(n.doc, s, &s->events[i], REVERSAL_REFUND);
+        add_reversal(n.doc, s, &s->events[i], REVERSAL_VOID);
+    }
 }
 
 static const struct schema_trait *read_level_by(struct config_node n, const struct schema *s)
@@ -217,7 +328,7 @@ static int compare_level(const void *a, const void *b)
 
 static void read_steps(struct config_node n, struct schema *s)
 {
-    if (!config_free_map(n, "level", 1, CONFIG_LEVELS_MAX) ||
+    if (!config_free_map(n, "level", 1, SCHEMA_LEVELS_MAX) ||
         !(s->levels = config_doc_alloc(n.doc, config_count(n), sizeof *s->levels)))
         return;
     struct config_names names = config_names_of(n.doc, NAME_LEVEL, config_count(n));

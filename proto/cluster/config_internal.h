@@ -12,7 +12,6 @@ enum {
     CONFIG_NAMESPACES_MAX = 256,
     CONFIG_TRAITS_MAX = 1024,
     CONFIG_EVENTS_MAX = 256,
-    CONFIG_LEVELS_MAX = 64,
     CONFIG_BLOCK_MAX = 256,
     CONFIG_SOURCES_MAX = 64,
 };
@@ -59,12 +58,21 @@ void config_read_traits(struct config_node n, struct cluster_config *c);
 void config_read_tags(struct config_node n, struct cluster_config *c);
 void config_read_events(struct config_node n, struct cluster_config *c);
 void config_read_currency(struct config_node n, struct cluster_config *c);
+/* A positive decimal of at most a million. */
+decimal_t config_read_rate(struct config_node n);
 /* Call after reading the currency. */
 void config_read_rates(struct config_node n, struct cluster_config *c);
 void config_read_own_message_ids(struct config_node n, struct cluster_config *c);
 void config_read_mapping(struct config_node n, struct cluster_config *c);
 /* Call after reading the traits. */
 void config_read_levels(struct config_node n, struct cluster_config *c);
+/* The `earn` of each event. Call after reading the traits, events and levels. */
+void config_read_earning(struct config_node events, struct cluster_config *c);
+#define EARN_LINE_PREFIX "line."
+/* The condition of a rule of `e` whose basis is read. */
+void config_read_where(struct config_node n, const struct schema_event *e,
+                       struct schema_earn *rule);
+void config_read_consents(struct config_node n, struct cluster_config *c);
 /* Call after reading the identities. */
 void config_read_webhooks(struct config_node n, struct cluster_config *c);
 

@@ -24,7 +24,7 @@ void config_read_currency(struct config_node n, struct cluster_config *c)
     c->schema.has_records = true;
 }
 
-static decimal_t read_rate(struct config_node n)
+decimal_t config_read_rate(struct config_node n)
 {
     char shown[CONFIG_SHOW_MAX];
     struct bytes text;
@@ -49,7 +49,7 @@ void config_read_rates(struct config_node n, struct cluster_config *c)
     s->rates = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *s->rates);
     for (size_t i = 0; s->rates && i < config_count(n); i++) {
         struct schema_rate r = {read_code(config_pair_key(n, i)),
-                                read_rate(config_pair_value(n, i))};
+                                config_read_rate(config_pair_value(n, i))};
         if (strcmp(r.currency, s->currency) == 0)
             config_fail(config_pair_key(n, i), "expected no rate for %s, the schema's own currency",
                         r.currency);

@@ -3,8 +3,9 @@
 #include <string.h>
 
 static const struct config_key TRAIT_KEYS[] = {
-    {"name", true}, {"type", true},     {"merge", false}, {"sources", false},
-    {"min", false}, {"expires", false}, {"ledger", false}};
+    {"name", true},     {"type", true},          {"merge", false},
+    {"sources", false}, {"min", false},          {"expires", false},
+    {"ledger", false},  {"pending_days", false}, {"birthday", false}};
 enum { N_TRAIT_KEYS = sizeof TRAIT_KEYS / sizeof *TRAIT_KEYS };
 
 static const char *const TYPE_WORDS[] = {
@@ -131,7 +132,35 @@ static void read_counter(struct config_node n, struct schema_trait *t)
     t->has_ledger = config_bool(counter_key(n, t, "ledger"), false);
 }
 
-static struct schema_trait read_trait(struct config_node n, struct config_names *names)
+static void read_pending(struct config_node n, struct schema_trait *t, struct schema *s)
+{
+    enum { SHORTEST_MONTH = 28 };
+    struct config_node days = counter_key(n, t, "pending_days");
+    if (!config_exists(days))
+        return;
+    s->programme_key = "a schema with the key 'pending_days'";
+    t->pending_days = (uint32_t)config_int(days, 0, PENDING_DAYS_MAX, 0);
+    if (t->expires.months && t->pending_days >= t->expires.months * SHORTEST_MONTH &&
+        config_doc_ok(n.doc))
+        config_fail(days, "expected fewer than %u days: points could expire before they begin",
+                    t->expires.months * SHORTEST_MONTH);
+}
+
+static void read_birthday(struct config_node n, struct schema_trait *t, struct schema *s)
+{
+    if (!config_exists(n))
+        return;
+    s->programme_key = "a schema with the key 'birthday'";
+    t->is_birthday = config_bool(n, false);
+    if (t->type != TRAIT_DATE && config_doc_ok(n.doc))
+        config_fail(n, "expected no 'birthday': only a date has it");
+    else if (t->is_birthday && (t->merge == MERGE_MIN || t->merge == MERGE_MAX))
+        config_fail(n, "expected merge by latest, first or source_priority: lunar birthdays and "
+                       "those without a year have no order");
+}
+
+static struct schema_trait read_trait(struct config_node n, struct config_names *names,
+                                      struct schema *s)
 {
     struct config_node name = config_get(n, "name"), type = config_get(n, "type");
     config_map(n, TRAIT_KEYS, N_TRAIT_KEYS);
@@ -146,6 +175,8 @@ static struct schema_trait read_trait(struct config_node n, struct config_names 
         config_fail(name, "expected another name: '%s' is a word of the segment language", t.name);
     config_read_sources(config_get(n, "sources"), &t.sources, &t.n_sources);
     read_counter(n, &t);
+    read_pending(n, &t, s);
+    read_birthday(config_get(n, "birthday"), &t, s);
     if (config_doc_ok(n.doc))
         check_merge(n, &t);
     return t;
@@ -159,5 +190,5 @@ void config_read_traits(struct config_node n, struct cluster_config *c)
         return;
     struct config_names names = config_names_of(n.doc, NAME_TRAIT, config_count(n));
     for (size_t i = 0; i < config_count(n); i++)
-        s->traits[s->n_traits++] = read_trait(config_item(n, i), &names);
+        s->traits[s->n_traits++] = read_trait(config_item(n, i), &names, s);
 }

@@ -2,6 +2,8 @@
 
 #include "config_internal.h"
 
+#include <base/iso_time.h>
+#include <cluster/earn_where.h>
 #include <cluster/hashed.h>
 
 #include <stdarg.h>
@@ -186,6 +188,26 @@ static void compare_counter(const struct comparing *c, const struct schema_trait
     if (was->has_ledger != now->has_ledger)
         say(c, SCHEMA_CHANGES, "trait %s: statements list %s.", now->name,
             now->has_ledger ? "its changes from now on" : "no new changes. Stored entries stay");
+    if (was->pending_days != now->pending_days)
+        say(c, SCHEMA_CHANGES,
+            "trait %s: the points of new records are pending for %u days, not %u. Present ones "
+            "keep their first day.",
+            now->name, now->pending_days, was->pending_days);
+}
+
+static void compare_birthday(const struct comparing *c, const struct schema_trait *was,
+                             const struct schema_trait *now)
+{
+    if (was->is_birthday && !now->is_birthday)
+        say(c, SCHEMA_REFUSED,
+            "trait %s: 'birthday' cannot go: lunar birthdays and those without a year are no "
+            "dates. Declare a trait of another name.",
+            now->name);
+    else if (now->is_birthday && !was->is_birthday)
+        say(c, SCHEMA_CHANGES,
+            "trait %s: it also takes lunar birthdays and those without a year. Programs that read "
+            "it may get lunar:1990-08-15 or --12-31. This cannot be taken back.",
+            now->name);
 }
 
 /* Does unsetting, removing and declaring it again leave no old value to be seen? A sum cannot be
@@ -222,8 +244,10 @@ static void compare_trait(const struct comparing *c, const struct schema_trait *
     else if (!is_same_list(was->sources, was->n_sources, now->sources, now->n_sources))
         say(c, SCHEMA_CHANGES,
             "trait %s: the ranking of its sources changes, also for stored values.", now->name);
-    if (!is_other_type)
-        compare_counter(c, was, now);
+    if (is_other_type)
+        return;
+    compare_counter(c, was, now);
+    compare_birthday(c, was, now);
 }
 
 /* A sum cannot be unset. Only the policy `latest` lets a removal win over all stored values. */
@@ -251,6 +275,84 @@ static void compare_traits(const struct comparing *c, const struct schema *was,
             compare_trait(c, old, &now->traits[i]);
         else
             say(c, SCHEMA_CHANGES, "trait %s is new.", now->traits[i].name);
+    }
+}
+
+/* --- earning --- */
+
+static bool is_same_test(const struct earn_test *a, const struct earn_test *b)
+{
+    return a->field->id == b->field->id && a->is_of_line == b->is_of_line &&
+           a->accepts == b->accepts && a->number == b->number &&
+           is_same_list(a->texts, a->n_texts, b->texts, b->n_texts);
+}
+
+/* Compares all but `until`. */
+static bool is_same_rule(const struct schema_earn *a, const struct schema_earn *b)
+{
+    bool same = a->counter->id == b->counter->id && a->basis == b->basis &&
+                (a->basis == EARN_FIXED || a->of->id == b->of->id) && a->rate == b->rate &&
+                a->from == b->from && a->n_where == b->n_where && a->n_levels == b->n_levels &&
+                a->birthday == b->birthday &&
+                (a->birthday == EARN_ANY_DAY || a->birthday_of->id == b->birthday_of->id);
+    for (size_t i = 0; i < a->n_where && same; i++)
+        same = is_same_test(&a->where[i], &b->where[i]);
+    for (size_t i = 0; i < a->n_levels && same; i++)
+        same = a->levels[i] == b->levels[i];
+    return same;
+}
+
+struct rule_pairs {
+    const struct schema_earn *old_of[EARN_RULES_MAX]; /* for each new rule; NULL: none */
+    bool stays[EARN_RULES_MAX];                       /* for each old one */
+};
+
+static void pair_rules(const struct schema_event *was, const struct schema_event *now,
+                       bool needs_same_end, struct rule_pairs *p)
+{
+    for (size_t i = 0; i < now->n_earn; i++) {
+        for (size_t k = 0; k < was->n_earn && !p->old_of[i]; k++) {
+            if (p->stays[k] || !is_same_rule(&was->earn[k], &now->earn[i]) ||
+                (needs_same_end && was->earn[k].until != now->earn[i].until))
+                continue;
+            p->stays[k] = true;
+            p->old_of[i] = &was->earn[k];
+        }
+    }
+}
+
+/* `for_records` says what happens to stored records. */
+static void say_rule(const struct comparing *c, const struct schema_event *e,
+                     const struct schema_earn *rule, const char *change, const char *for_records)
+{
+    bool ends = rule->until != INT32_MAX;
+    say(c, SCHEMA_CHANGES, "event %s: a rule that earns %s from %s%s%s %s. %s", e->name,
+        rule->counter->name, iso_time_date(rule->from).text, ends ? " until " : "",
+        ends ? iso_time_date(rule->until).text : "", change,
+        e->key ? for_records : "Stored events stay as they are.");
+}
+
+static void compare_earning(const struct comparing *c, const struct schema_event *was,
+                            const struct schema_event *now)
+{
+    struct rule_pairs p = {0};
+    pair_rules(was, now, true, &p);
+    pair_rules(was, now, false, &p);
+    for (size_t i = 0; i < was->n_earn; i++) {
+        if (!p.stays[i])
+            say_rule(c, was, &was->earn[i], "goes",
+                     "A stored record of those days loses these points with its next version. To "
+                     "end a rule, keep it and give it 'until'.");
+    }
+    for (size_t i = 0; i < now->n_earn; i++) {
+        if (!p.old_of[i])
+            say_rule(c, now, &now->earn[i], "is new",
+                     "If it is backdated, it reaches a stored record only with its next version, "
+                     "or with 'oneidctl import --correct'.");
+        else if (p.old_of[i]->until != now->earn[i].until)
+            say_rule(c, now, &now->earn[i], "had another end",
+                     "A stored record between the two ends changes only with its next version, or "
+                     "with 'oneidctl import --correct'.");
     }
 }
 
@@ -286,6 +388,11 @@ static void compare_fields(const struct comparing *c, const struct schema_event 
                 now->name, f->name, f->is_money ? "money" : "no money");
         else if (!old && f->type == FIELD_TEXT)
             say(c, SCHEMA_CHANGES, "event %s: text %s is new.", now->name, f->name);
+        if (f->is_charge != (old && old->is_charge))
+            say(c, SCHEMA_CHANGES,
+                "event %s: field %s is %s from now on. A stored record changes only with its next "
+                "version.",
+                now->name, f->name, f->is_charge ? "a charge" : "no charge");
     }
     for (size_t i = 0; i < was->n_fields + was->n_texts; i++) {
         if (!schema_any_field_by_id(now, field_at(was, i)->id))
@@ -294,6 +401,41 @@ static void compare_fields(const struct comparing *c, const struct schema_event 
                 "again.",
                 now->name, field_at(was, i)->name);
     }
+}
+
+/* True if schema_key_join gives each stored record its present key. */
+static bool keeps_keys(const struct schema_event *was, const struct schema_event *now)
+{
+    if (now->n_scopes < was->n_scopes)
+        return false;
+    size_t n_new = now->n_scopes - was->n_scopes;
+    bool keeps = true;
+    for (size_t i = 0; i < n_new && keeps; i++)
+        keeps = now->scopes[i].fallback.len > 0;
+    for (size_t i = 0; i < was->n_scopes && keeps; i++) {
+        const struct schema_key_scope *a = &was->scopes[i], *b = &now->scopes[n_new + i];
+        keeps = a->field->id == b->field->id && bytes_equal(a->fallback, b->fallback);
+    }
+    return keeps;
+}
+
+static void compare_scopes(const struct comparing *c, const struct schema_event *was,
+                           const struct schema_event *now)
+{
+    if (!keeps_keys(was, now)) {
+        say(c, SCHEMA_REFUSED,
+            "event %s: 'key' and 'key_default' cannot change this way: stored records would count "
+            "again. A key can only gain first parts, each with the 'key_default' that stored "
+            "records get.",
+            now->name);
+        return;
+    }
+    for (size_t i = 0; i < now->n_scopes - was->n_scopes; i++)
+        say(c, SCHEMA_CHANGES,
+            "event %s: its key gains %s, and all stored records belong to its 'key_default'. One "
+            "that is sent again with another %s counts again, and such a refund or void does not "
+            "find it.",
+            now->name, now->scopes[i].field->name, now->scopes[i].field->name);
 }
 
 static void compare_history(const struct comparing *c, const struct schema_event *was,
@@ -309,6 +451,8 @@ static void compare_history(const struct comparing *c, const struct schema_event
             "event %s: messages with %s can be corrected from now on. Earlier ones stay as they "
             "are; they count again if they are sent with another message_id.",
             now->name, schema_any_field_by_id(now, now->key)->name);
+    else
+        compare_scopes(c, was, now);
     if (now->history_days > was->history_days)
         say(c, SCHEMA_CHANGES,
             "event %s: its history grows to %u days, from now on. min(), max(), conditions on "
@@ -323,6 +467,7 @@ static void compare_event(const struct comparing *c, const struct schema_event *
                           const struct schema_event *now)
 {
     compare_fields(c, was, now);
+    compare_earning(c, was, now);
     if (!now->parent)
         compare_history(c, was, now);
     if (now->keep_days > was->keep_days && !now->parent)
@@ -340,10 +485,10 @@ static void compare_events(const struct comparing *c, const struct schema *was,
                            const struct schema *now)
 {
     for (size_t i = 0; i < was->n_events; i++) {
-        if (!schema_event_by_id(now, was->events[i].id))
+        if (!was->events[i].reversal && !schema_event_by_id(now, was->events[i].id))
             say_removed(c, "event", was->events[i].name, "last(", ") >= 1900-01-01", LEAVE_IT);
     }
-    for (size_t i = 0; i < now->n_events; i++) {
+    for (size_t i = 0; i < now->n_events && !now->events[i].reversal; i++) {
         const struct schema_event *old = schema_event_by_id(was, now->events[i].id);
         if (old)
             compare_event(c, old, &now->events[i]);
@@ -353,6 +498,24 @@ static void compare_events(const struct comparing *c, const struct schema *was,
 }
 
 /* --- the rest --- */
+
+/* Shards keep the statements of a consent that is not declared, so it may go while people hold it.
+ */
+static void compare_consents(const struct comparing *c, const struct schema *was,
+                             const struct schema *now)
+{
+    for (size_t i = 0; i < was->n_consents; i++) {
+        if (!schema_consent_by_id(now, was->consents[i].id))
+            say(c, SCHEMA_CHANGES,
+                "consent %s goes, and takes no more statements. Each stored yes and no holds again "
+                "if it is declared again; none passes to another name.",
+                was->consents[i].name);
+    }
+    for (size_t i = 0; i < now->n_consents; i++) {
+        if (!schema_consent_by_id(was, now->consents[i].id))
+            say(c, SCHEMA_CHANGES, "consent %s is new.", now->consents[i].name);
+    }
+}
 
 static bool has_same_levels(const struct schema *a, const struct schema *b)
 {
@@ -431,6 +594,7 @@ void schema_compare(const struct cluster_config *was, const struct cluster_confi
     compare_namespaces(&c, &was->schema, &now->schema);
     compare_traits(&c, &was->schema, &now->schema);
     compare_events(&c, &was->schema, &now->schema);
+    compare_consents(&c, &was->schema, &now->schema);
     compare_money(&c, &was->schema, &now->schema);
     if (!has_same_levels(&was->schema, &now->schema))
         say(&c, SCHEMA_CHANGES, "The levels change: each person's level follows the new steps.");

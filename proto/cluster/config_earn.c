@@ -1,0 +1,166 @@
+/* The `earn` rules of events. */
+#include "config_internal.h"
+
+#include <base/clock.h>
+
+enum { GIVES_MAX = 1000000 };
+
+static const struct config_key RULE_KEYS[] = {
+    {"counter", true}, {"of", false},    {"rate", false},  {"gives", false},   {"from", false},
+    {"until", false},  {"where", false}, {"level", false}, {"birthday", false}};
+
+static const struct schema_trait *read_trait(struct config_node n, const struct schema *s,
+                                             enum trait_type type)
+{
+    const char *name = config_name(n);
+    const struct schema_trait *t = schema_trait_by_name(s, bytes_of_str(name));
+    if (name[0] && (!t || t->type != type))
+        config_fail(n, "expected a trait of type %s, '%s' is %s",
+                    type == TRAIT_DATE ? "date" : "counter", name,
+                    t ? "of another type" : "not declared");
+    return t;
+}
+
+static void read_of(struct config_node n, const struct schema_event *e, struct schema_earn *rule)
+{
+    char shown[CONFIG_SHOW_MAX];
+    const size_t prefix = strlen(EARN_LINE_PREFIX);
+    const char *name = config_text(n, NAME_MAX_LEN + prefix);
+    bool is_of_lines = e->lines && strncmp(name, EARN_LINE_PREFIX, prefix) == 0;
+    rule->basis = is_of_lines ? EARN_LINES : EARN_FIELD;
+    rule->of = is_of_lines ? schema_field_by_name(e + 1, bytes_of_str(name + prefix))
+                           : schema_field_by_name(e, bytes_of_str(name));
+    if (!rule->of || rule->of->type != FIELD_NUMBER)
+        config_fail(n, "expected a number field of '%s'%s; found %s", e->name,
+                    e->lines ? ", or line.FIELD for one of its lines" : "", config_show(n, shown));
+}
+
+static void read_basis(struct config_node n, const struct schema_event *e, struct schema_earn *rule)
+{
+    struct config_node of = config_get(n, "of"), rate = config_get(n, "rate"),
+                       gives = config_get(n, "gives");
+    if (config_exists(of) != config_exists(rate) || config_exists(of) == config_exists(gives)) {
+        config_fail(n, "expected either 'of' with 'rate', or 'gives'");
+    } else if (config_exists(gives)) {
+        rule->rate = config_int(gives, 1, GIVES_MAX, 1) * DECIMAL_ONE;
+    } else {
+        read_of(of, e, rule);
+        rule->rate = config_read_rate(rate);
+    }
+}
+
+static int32_t read_day(struct config_node n)
+{
+    char shown[CONFIG_SHOW_MAX];
+    const char *text = config_text(n, NAME_MAX_LEN);
+    int32_t day = 0;
+    if (strlen(text) != strlen("YYYY-MM-DD") || clock_parse_date(text, &day) != 0)
+        config_fail(n, "expected a date YYYY-MM-DD, found %s", config_show(n, shown));
+    return day;
+}
+
+static void read_days(struct config_node n, struct schema_earn *rule)
+{
+    struct config_node from = config_get(n, "from"), until = config_get(n, "until");
+    if (!config_exists(from)) {
+        config_fail(n, "expected the key 'from', the rule's first day: older orders must not earn "
+                       "on top of an opening balance");
+        return;
+    }
+    rule->from = read_day(from);
+    rule->until = config_exists(until) ? read_day(until) : INT32_MAX;
+    if (rule->until < rule->from && config_doc_ok(n.doc))
+        config_fail(until, "expected a day that is not before 'from'");
+}
+
+static name_id read_level(struct config_node n, const struct schema *s)
+{
+    const char *name = config_name(n);
+    size_t i = 0;
+    while (i < s->n_levels && strcmp(s->levels[i].name, name) != 0)
+        i++;
+    if (i == s->n_levels)
+        config_fail(n, "expected one of the steps of 'levels', '%s' is not declared", name);
+    return name_id_of(NAME_LEVEL, bytes_of_str(name));
+}
+
+static void read_levels(struct config_node n, const struct schema *s, struct schema_earn *rule)
+{
+    if (!config_list(n, "level", 1, SCHEMA_LEVELS_MAX))
+        return;
+    name_id *ids = config_doc_alloc(n.doc, config_count(n), sizeof *ids);
+    rule->levels = ids;
+    for (size_t i = 0; ids && i < config_count(n); i++) {
+        name_id id = read_level(config_item(n, i), s);
+        size_t at = rule->n_levels++;
+        for (; at > 0 && ids[at - 1] > id; at--)
+            ids[at] = ids[at - 1];
+        ids[at] = id;
+        if (at > 0 && ids[at - 1] == id)
+            config_fail(config_item(n, i), "expected each level once");
+    }
+}
+
+static void read_birthday(struct config_node n, const struct schema *s,
+                          const struct schema_event *e, struct schema_earn *rule)
+{
+    static const struct config_key KEYS[] = {{"of", true}, {"in", true}};
+    static const char *const SPANS[] = {"day", "month"};
+    if (!config_map(n, KEYS, 2))
+        return;
+    rule->birthday_of = read_trait(config_get(n, "of"), s, TRAIT_DATE);
+    rule->birthday =
+        config_choice(config_get(n, "in"), SPANS, 2, 0) ? EARN_BIRTH_MONTH : EARN_BIRTH_DAY;
+    for (size_t i = 0; i < e->n_earn && config_doc_ok(n.doc); i++) {
+        const struct schema_trait *other = e->earn[i].birthday_of;
+        if (other && other != rule->birthday_of)
+            config_fail(config_get(n, "of"),
+                        "expected '%s': the rules of an event share one birthday", other->name);
+    }
+}
+
+/* False: the rule is invalid. */
+static bool read_rule(struct config_node n, const struct schema *s, const struct schema_event *e,
+                      struct schema_earn *rule)
+{
+    if (!config_map(n, RULE_KEYS, sizeof RULE_KEYS / sizeof *RULE_KEYS) || !config_doc_ok(n.doc))
+        return false;
+    rule->counter = read_trait(config_get(n, "counter"), s, TRAIT_COUNTER);
+    read_basis(n, e, rule);
+    read_days(n, rule);
+    if (config_doc_ok(n.doc))
+        config_read_where(config_get(n, "where"), e, rule);
+    read_levels(config_get(n, "level"), s, rule);
+    read_birthday(config_get(n, "birthday"), s, e, rule);
+    if (!e->key && (rule->n_levels > 0 || rule->birthday_of))
+        config_fail(config_get(n, rule->birthday_of ? "birthday" : "level"),
+                    "expected a 'key' in '%s': only a record earns by level or birthday", e->name);
+    return rule->counter && config_doc_ok(n.doc);
+}
+
+static void read_rules(struct config_node n, struct schema *s, struct schema_event *e)
+{
+    if (!config_list(n, "rule", 0, EARN_RULES_MAX))
+        return;
+    struct schema_earn *rules = config_doc_alloc(n.doc, config_count(n) + 1, sizeof *rules);
+    s->programme_key = "a schema with the key 'earn'";
+    e->earn = rules;
+    for (size_t i = 0; rules && i < config_count(n); i++) {
+        struct schema_earn rule = {.basis = EARN_FIXED};
+        if (!read_rule(config_item(n, i), s, e, &rule))
+            return;
+        size_t at = e->n_earn++;
+        for (; at > 0 && rules[at - 1].counter->id > rule.counter->id; at--)
+            rules[at] = rules[at - 1];
+        rules[at] = rule;
+    }
+}
+
+void config_read_earning(struct config_node events, struct cluster_config *c)
+{
+    struct schema *s = &c->schema;
+    for (size_t i = 0; i < s->n_events && config_doc_ok(events.doc); i++) {
+        if (!s->events[i].parent)
+            read_rules(config_get(config_get(events, s->events[i].name), "earn"), s, &s->events[i]);
+    }
+}

@@ -1,0 +1,207 @@
+/* where = test { "and" test }
+ * test  = field ( "=" | "!=" | "<" | "<=" | ">" | ">=" ) value
+ *       | field [ "not" ] "in" "(" value { "," value } ")" */
+#include <cluster/earn_where.h>
+
+#include "config_internal.h"
+
+#include <stdlib.h>
+
+static int compare_texts(const void *a, const void *b)
+{
+    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+bool earn_test_number(const struct earn_test *t, decimal_t number)
+{
+    return t->accepts & (number < t->number   ? EARN_BELOW
+                         : number > t->number ? EARN_ABOVE
+                                              : EARN_SAME);
+}
+
+bool earn_test_text(const struct earn_test *t, struct bytes text)
+{
+    bool is_listed = t->n_texts == 1
+                         ? bytes_equal(text, t->texts[0])
+                         : bsearch(&text, t->texts, t->n_texts, sizeof text, compare_texts) != NULL;
+    return t->accepts & (is_listed ? EARN_SAME : EARN_OTHER);
+}
+
+bool earn_test_missing(const struct earn_test *t)
+{
+    return t->accepts == EARN_OTHER;
+}
+
+/* --- reading --- */
+
+struct where_reading {
+    struct config_node node;
+    const char *text, *at;
+    const struct schema_event *event, *lines;
+    struct bytes *texts; /* room for the values that are still to come */
+};
+
+#define SPACES " \t\r\n"
+
+static bool expected(const struct where_reading *r, const char *what)
+{
+    unsigned column = 1;
+    for (const char *p = r->text; p < r->at; p++)
+        column += (*p & 0xC0) != 0x80;
+    config_fail(r->node, "expected %s at character %u of the condition", what, column);
+    return false;
+}
+
+static void skip(struct where_reading *r, size_t n)
+{
+    r->at += n + strspn(r->at + n, SPACES);
+}
+
+/* A Chinese keyboard's comma or quote ends a word, or the value would silently match nothing. */
+static bool ends_word(const char *at)
+{
+    static const char *const WIDE[] = {"，", "、", "“", "”", "‘", "’", "\u3000"};
+    for (size_t i = 0; i < sizeof WIDE / sizeof *WIDE; i++) {
+        if (strncmp(at, WIDE[i], strlen(WIDE[i])) == 0)
+            return true;
+    }
+    return *at == '\0' || strchr(SPACES "=!<>()[],'\"", *at);
+}
+
+static struct bytes next_word(const struct where_reading *r)
+{
+    size_t n = 0;
+    while (!ends_word(r->at + n))
+        n++;
+    return bytes_of(r->at, n);
+}
+
+static bool take_sign(struct where_reading *r, const char *sign)
+{
+    if (strncmp(r->at, sign, strlen(sign)) != 0)
+        return false;
+    skip(r, strlen(sign));
+    return true;
+}
+
+static bool take_word(struct where_reading *r, const char *word)
+{
+    return bytes_equal(next_word(r), bytes_of_str(word)) && take_sign(r, word);
+}
+
+static bool read_field(struct where_reading *r, struct earn_test *t)
+{
+    bool names_line = r->lines && take_sign(r, EARN_LINE_PREFIX);
+    struct bytes name = next_word(r);
+    t->field = r->lines ? schema_any_field_by_name(r->lines, name) : NULL;
+    t->is_of_line = t->field != NULL;
+    if (!t->field && !names_line)
+        t->field = schema_any_field_by_name(r->event, name);
+    if (!t->field)
+        return expected(r, r->lines ? "a field of the lines or of the event"
+                           : r->event->lines
+                               ? "a field of the event (one of the lines needs 'of: line.FIELD')"
+                               : "a field of the event");
+    if (!t->is_of_line && t->field->id == r->event->key)
+        return expected(r, "another field than the record's number");
+    skip(r, name.len);
+    return true;
+}
+
+static bool read_text(struct where_reading *r, struct earn_test *t)
+{
+    struct bytes text = next_word(r);
+    size_t len = text.len;
+    if (*r->at == '"' || *r->at == '\'') {
+        const char *end = strchr(r->at + 1, *r->at);
+        if (!end)
+            return expected(r, "a closing quote for the one");
+        text = bytes_of(r->at + 1, (size_t)(end - r->at) - 1);
+        len = text.len + 2;
+    }
+    text = schema_trimmed(text);
+    if (text.len == 0)
+        return expected(r, "a value");
+    r->texts[t->n_texts++] = text;
+    skip(r, len);
+    return true;
+}
+
+static bool read_list(struct where_reading *r, struct earn_test *t)
+{
+    if (!take_sign(r, "("))
+        return expected(r, "'('");
+    do {
+        if (!read_text(r, t))
+            return false;
+    } while (take_sign(r, ","));
+    qsort(r->texts, t->n_texts, sizeof *r->texts, compare_texts);
+    return take_sign(r, ")") || expected(r, "',' or ')'");
+}
+
+static bool read_text_test(struct where_reading *r, struct earn_test *t)
+{
+    bool is_other = take_sign(r, "!="), is_single = is_other || take_sign(r, "=");
+    t->accepts = is_other || (!is_single && take_word(r, "not")) ? EARN_OTHER : EARN_SAME;
+    if (!is_single && !take_word(r, "in"))
+        return expected(r, "=, !=, in or not in");
+    bool ok = is_single ? read_text(r, t) : read_list(r, t);
+    t->texts = r->texts;
+    r->texts += t->n_texts;
+    return ok;
+}
+
+static bool read_number_test(struct where_reading *r, struct earn_test *t)
+{
+    static const struct {
+        const char *sign;
+        unsigned accepts;
+    } SIGNS[] = {{"<=", EARN_BELOW | EARN_SAME},
+                 {">=", EARN_ABOVE | EARN_SAME},
+                 {"!=", EARN_OTHER},
+                 {"<", EARN_BELOW},
+                 {">", EARN_ABOVE},
+                 {"=", EARN_SAME}};
+    for (size_t i = 0; !t->accepts && i < sizeof SIGNS / sizeof *SIGNS; i++)
+        t->accepts = take_sign(r, SIGNS[i].sign) ? SIGNS[i].accepts : 0;
+    if (!t->accepts)
+        return expected(r, "=, !=, <, <=, > or >=");
+    if (!decimal_parse(next_word(r), &t->number))
+        return expected(r, "a number");
+    skip(r, next_word(r).len);
+    return true;
+}
+
+void config_read_where(struct config_node n, const struct schema_event *e, struct schema_earn *rule)
+{
+    const char *text = config_text(n, EARN_WHERE_MAX);
+    size_t most = EARN_TESTS_MAX;
+    if (!text[0])
+        return;
+    for (const char *p = text; *p; p++)
+        most += *p == ',';
+    struct earn_test *tests = config_doc_alloc(n.doc, EARN_TESTS_MAX, sizeof *tests);
+    struct where_reading r = {.node = n,
+                              .text = text,
+                              .at = text,
+                              .event = e,
+                              .lines = rule->basis == EARN_LINES ? e + 1 : NULL,
+                              .texts = config_doc_alloc(n.doc, most, sizeof *r.texts)};
+    if (!tests || !r.texts)
+        return;
+    rule->where = tests;
+    skip(&r, 0);
+    do {
+        if (rule->n_where == EARN_TESTS_MAX) {
+            config_fail(n, "expected at most %d tests in a condition", EARN_TESTS_MAX);
+            return;
+        }
+        struct earn_test *t = &tests[rule->n_where++];
+        if (!read_field(&r, t) ||
+            !(t->field->type == FIELD_NUMBER ? read_number_test : read_text_test)(&r, t))
+            return;
+    } while (take_word(&r, "and"));
+    if (*r.at)
+        (void)expected(&r,
+                       "'and' or the end (quote a value with spaces; for 'or', write 'in (a, b)')");
+}
