@@ -140,6 +140,7 @@ static void read_pending(struct config_node n, struct schema_trait *t, struct sc
         return;
     s->programme_key = "a schema with the key 'pending_days'";
     t->pending_days = (uint32_t)config_int(days, 0, PENDING_DAYS_MAX, 0);
+    s->has_pending = s->has_pending || t->pending_days > 0;
     if (t->expires.months && t->pending_days >= t->expires.months * SHORTEST_MONTH &&
         config_doc_ok(n.doc))
         config_fail(days, "expected fewer than %u days: points could expire before they begin",

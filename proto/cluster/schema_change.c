@@ -188,11 +188,13 @@ static void compare_counter(const struct comparing *c, const struct schema_trait
     if (was->has_ledger != now->has_ledger)
         say(c, SCHEMA_CHANGES, "trait %s: statements list %s.", now->name,
             now->has_ledger ? "its changes from now on" : "no new changes. Stored entries stay");
-    if (was->pending_days != now->pending_days)
+    if (was->pending_days && !now->pending_days)
+        say(c, SCHEMA_CHANGES, "trait %s: pending points can be spent at once.", now->name);
+    else if (was->pending_days != now->pending_days)
         say(c, SCHEMA_CHANGES,
-            "trait %s: the points of new records are pending for %u days, not %u. Present ones "
+            "trait %s: points that are added from now on are pending for %u days. Present ones "
             "keep their first day.",
-            now->name, now->pending_days, was->pending_days);
+            now->name, now->pending_days);
 }
 
 static void compare_birthday(const struct comparing *c, const struct schema_trait *was,
@@ -638,6 +640,7 @@ bool schema_changes_trait(const struct schema *was, const struct schema_trait *t
 {
     const struct schema_trait *old = schema_trait_by_id(was, t->id);
     return old && (old->type != t->type || old->merge != t->merge ||
+                   (old->pending_days > 0) != (t->pending_days > 0) ||
                    !is_same_list(old->sources, old->n_sources, t->sources, t->n_sources));
 }
 

@@ -21,7 +21,8 @@ struct preparing {
     struct arena *arena;
     msec_t ts;
     int32_t day;
-    int64_t moment; /* of its traits and tags (proto/facts.h) */
+    int32_t last_day; /* of the points in `counters`; 0: by their rule */
+    int64_t moment;   /* of its traits and tags (proto/facts.h) */
     struct facts_builder builder;
     struct buf bookings;
     uint32_t n_bookings;

@@ -188,8 +188,10 @@ enum error_code version_add_counter(struct preparing *r, const struct schema_tra
 {
     struct drafted_version *d = r->version;
     bool is_spent = is_in_spend || (amount < 0 && !(d->v.flags & VERSION_IS_REFUND));
-    struct record_counter c = {t->id, is_spent, wide_bounded(amount < 0 ? -(wide_t)amount : amount),
-                               t->expires};
+    struct record_counter c = {.id = t->id,
+                               .is_spent = is_spent,
+                               .amount = wide_bounded(amount < 0 ? -(wide_t)amount : amount),
+                               .expires = t->expires};
     size_t at = 0;
     while (at < d->n_counters &&
            (d->counters[at].id < c.id ||

@@ -118,7 +118,7 @@ struct schema_trait {
     struct schema_expiry expires;
     bool has_min;          /* a negative number in `counters` is a spend */
     bool has_ledger;       /* each change is kept for statements */
-    uint32_t pending_days; /* the points of a record begin this many days after its day */
+    uint32_t pending_days; /* points begin this many days after their event's day */
     bool is_birthday;      /* a date that may be lunar, or lack its year */
 };
 
@@ -251,6 +251,7 @@ struct schema {
     struct schema_rate *rates;
     size_t n_rates;
     bool has_records;  /* it uses a key of the cluster file that needs RULES_RECORDS */
+    bool has_pending;  /* a counter has pending_days */
     uint32_t tags_max; /* tags a profile may hold */
     /* Sources that number their own events; a trailing * matches any suffix. */
     struct bytes *own_message_ids;
