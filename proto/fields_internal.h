@@ -53,6 +53,7 @@
     M(profile_identity, ProfileIdentity)                                                           \
     M(profile_channel, ProfileChannel)                                                             \
     M(profile_event, ProfileEvent)                                                                 \
+    M(profile_consent, ProfileConsent)                                                             \
     M(profile_view, Profile)                                                                       \
     M(history_query, HistoryQuery)                                                                 \
     M(history_refund, HistoryRefund)                                                               \
@@ -356,6 +357,10 @@
     FIELD(X, 5, LIST, last_fields, ANY, named_value)                                               \
     FIELD(X, 60, S64, first, ANY)
 
+#define FIELDS_profile_consent(X)                                                                  \
+    FIELD(X, 1, BYTES, name, ANY)                                                                  \
+    FIELD(X, 2, BOOL, is_given, ANY)
+
 #define FIELDS_profile_view(X)                                                                     \
     FIELD(X, 1, FIXED64, id, ANY)                                                                  \
     FIELD(X, 2, LIST, ids, ANY, profile_identity)                                                  \
@@ -365,7 +370,8 @@
     FIELD(X, 6, LIST, channels, ANY, profile_channel)                                              \
     FIELD(X, 7, LIST, events, ANY, profile_event)                                                  \
     FIELD(X, 8, BYTES, level, ANY)                                                                 \
-    FIELD(X, 9, LIST, current, ANY, named_identity)
+    FIELD(X, 9, LIST, current, ANY, named_identity)                                                \
+    FIELD(X, 10, LIST, consents, ANY, profile_consent)
 
 #define FIELDS_history_query(X)                                                                    \
     FIELD(X, 1, U32, limit, HISTORY_LIMIT_MAX)                                                     \
@@ -376,7 +382,8 @@
 #define FIELDS_history_refund(X)                                                                   \
     FIELD(X, 1, BYTES, id, ANY)                                                                    \
     FIELD(X, 2, S64, ts, ANY)                                                                      \
-    FIELD(X, 3, DOUBLE, amount, ANY)
+    FIELD(X, 3, DOUBLE, amount, ANY)                                                               \
+    FIELD(X, 4, BOOL, is_exchange, ANY)
 
 #define FIELDS_history_item(X)                                                                     \
     FIELD(X, 1, BYTES, event, ANY)                                                                 \

@@ -88,6 +88,7 @@ enum aspect {
     ASPECT_STATEMENT, /* proto/points.h */
     ASPECT_HISTORY,   /* proto/history.h; only for a HISTORY request */
     ASPECT_SIDEBAR,   /* proto/sidebar.h; only for a SIDEBAR request */
+    ASPECT_CONSENT,   /* Consents of client.proto */
     ASPECT_END
 };
 

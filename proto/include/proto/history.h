@@ -39,6 +39,7 @@ struct history_refund {
     struct bytes id;
     msec_t ts;
     double amount;
+    bool is_exchange; /* then `amount` is negative if the customer paid more */
 };
 
 struct history_item {

@@ -197,6 +197,10 @@ struct profile_event {
     struct named_value *last_fields;
     size_t n_last_fields;
 };
+struct profile_consent {
+    struct bytes name;
+    bool is_given;
+};
 struct profile_view {
     one_id id;
     struct profile_identity *ids;
@@ -215,6 +219,8 @@ struct profile_view {
     struct bytes level;             /* empty: none */
     struct named_identity *current; /* the newest of each namespace with `over_limit: newest` */
     size_t n_current;
+    struct profile_consent *consents; /* those that hold or are withdrawn */
+    size_t n_consents;
 };
 
 struct named_refusal {
