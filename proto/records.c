@@ -1,18 +1,35 @@
 /* z is a zigzag varint.
  *
  *   values   u8 n, n times (u32 field, u8 type + 4 if it is money, z number or bytes text)
- *   counter  u32 id, u8 is_spent, varint amount, varint months, u8 at
+ *   counter  u32 id, u8 flags, varint amount, varint months, u8 at; by its flags varint pending
+ *            days, z last day
  *   take     u32 counter, z last day, varint amount
  *   version  u8 flags, z ts; unless it is retired: z day, u8 order, z updated - 1000 ts, u64
  *            digest, bytes source, in a refund bytes id, bytes currency, with one varint rate,
- *            bytes fields, bytes lines, bytes counters, bytes takes
+ *            bytes fields, bytes lines, bytes counters, bytes takes; if it is extended: u8 flags of
+ *            its parts, and of these varint seq, varint charges, varint from_lines, in a void
+ *            z void_day - day, bytes terms, bytes stamp
  *   message  u32 event, bytes key, u64 plain message, version
  */
 #include <proto/records.h>
 
+#include <proto/earning.h>
 #include <proto/points.h>
 
 enum { TYPE_IS_MONEY = 4 };
+enum { IS_SPENT = 1, IS_EARNED = 2, HAS_PENDING = 4, HAS_LAST_DAY = 8, COUNTER_FLAGS_END = 16 };
+/* In a sheet, the last flag alone announces an import. A retired version is never extended. */
+enum { IS_EXTENDED = VERSION_FLAGS_END | VERSION_IS_RETIRED };
+enum {
+    IS_EXCHANGE = 1 << 0,
+    HAS_SEQ = 1 << 1,
+    HAS_CHARGES = 1 << 2,
+    HAS_FROM_LINES = 1 << 3,
+    HAS_TERMS = 1 << 4,
+    HAS_STAMP = 1 << 5,
+    PARTS_END = 1 << 6
+};
+_Static_assert(RECORD_VALUES_MAX <= 32, "each field of a version has a bit in a uint32_t");
 /* Microseconds of such a time, and their differences, fit 64 bits. */
 #define TS_MAX INT64_C(1000000000000000)
 
@@ -94,6 +111,14 @@ void record_values_convert(struct record_values v, decimal_t times, decimal_t ov
     }
 }
 
+decimal_t record_values_charges(struct record_values v, uint32_t charges)
+{
+    wide_t sum = 0;
+    for (size_t i = 0; i < v.n && charges >> i; i++)
+        sum += (charges >> i & 1) && v.items[i].number > 0 ? v.items[i].number : 0;
+    return wide_bounded(sum);
+}
+
 /* --- counters --- */
 
 static int64_t take_amount(struct reader *r)
@@ -113,23 +138,38 @@ static int32_t take_day(struct reader *r)
 void record_counter_put(struct buf *out, const struct record_counter *c)
 {
     buf_put_u32(out, c->id);
-    buf_put_u8(out, c->is_spent);
+    buf_put_u8(out, (uint8_t)((c->is_spent ? IS_SPENT : 0) | (c->is_earned ? IS_EARNED : 0) |
+                              (c->pending_days ? HAS_PENDING : 0) |
+                              (c->has_last_day ? HAS_LAST_DAY : 0)));
     buf_put_varint(out, (uint64_t)c->amount);
     buf_put_varint(out, c->expires.months);
     buf_put_u8(out, (uint8_t)c->expires.at);
+    if (c->pending_days)
+        buf_put_varint(out, c->pending_days);
+    if (c->has_last_day)
+        buf_put_zigzag(out, c->last_day);
 }
 
 bool record_counter_next(struct reader *r, struct record_counter *out)
 {
     if (reader_left(r) == 0)
         return false;
-    out->id = reader_u32(r);
-    out->is_spent = reader_u8(r) != 0;
+    *out = (struct record_counter){.id = reader_u32(r)};
+    uint8_t flags = reader_u8(r);
+    out->is_spent = (flags & IS_SPENT) != 0;
     out->amount = take_amount(r);
     uint64_t months = reader_varint(r);
     uint8_t at = reader_u8(r);
     out->expires = (struct schema_expiry){(uint32_t)months, (enum expiry_at)at};
     r->ok = r->ok && out->id != 0 && months <= EXPIRY_MONTHS_MAX && at <= EXPIRY_YEAR_END;
+    if (flags <= IS_SPENT)
+        return r->ok;
+    uint64_t pending_days = flags & HAS_PENDING ? reader_varint(r) : 0;
+    out->is_earned = (flags & IS_EARNED) != 0;
+    out->has_last_day = (flags & HAS_LAST_DAY) != 0;
+    out->pending_days = (uint16_t)pending_days;
+    out->last_day = out->has_last_day ? take_day(r) : 0;
+    r->ok = r->ok && flags < COUNTER_FLAGS_END && !out->is_spent && pending_days <= UINT16_MAX;
     return r->ok;
 }
 
@@ -154,9 +194,29 @@ bool record_take_next(struct reader *r, struct record_take *out)
 
 /* --- versions --- */
 
+static void put_extension(struct buf *out, const struct version *v)
+{
+    buf_put_u8(out,
+               (uint8_t)((v->is_exchange ? IS_EXCHANGE : 0) | (v->seq ? HAS_SEQ : 0) |
+                         (v->charges ? HAS_CHARGES : 0) | (v->from_lines ? HAS_FROM_LINES : 0) |
+                         (v->terms.len ? HAS_TERMS : 0) | (v->stamp.len ? HAS_STAMP : 0)));
+    if (v->seq)
+        buf_put_varint(out, v->seq);
+    if (v->charges)
+        buf_put_varint(out, v->charges);
+    if (v->from_lines)
+        buf_put_varint(out, v->from_lines);
+    if (v->flags & VERSION_IS_VOID)
+        buf_put_zigzag(out, (int64_t)v->void_day - v->day);
+    if (v->terms.len)
+        buf_put_bytes(out, v->terms);
+    if (v->stamp.len)
+        buf_put_bytes(out, v->stamp);
+}
+
 void version_put(struct buf *out, const struct version *v)
 {
-    buf_put_u8(out, (uint8_t)v->flags);
+    buf_put_u8(out, (uint8_t)(v->flags | (v->is_extended ? IS_EXTENDED : 0U)));
     buf_put_zigzag(out, v->ts);
     if (v->flags & VERSION_IS_RETIRED)
         return;
@@ -174,6 +234,8 @@ void version_put(struct buf *out, const struct version *v)
     buf_put_bytes(out, v->lines);
     buf_put_bytes(out, v->counters);
     buf_put_bytes(out, v->takes);
+    if (v->is_extended)
+        put_extension(out, v);
 }
 
 static int64_t take_within(struct reader *r, int64_t most)
@@ -183,10 +245,31 @@ static int64_t take_within(struct reader *r, int64_t most)
     return r->ok ? v : 0;
 }
 
+static void take_extension(struct reader *r, struct version *out)
+{
+    uint8_t parts = reader_u8(r);
+    out->is_exchange = (parts & IS_EXCHANGE) != 0;
+    if (parts & HAS_SEQ)
+        out->seq = reader_varint(r);
+    if (parts & HAS_CHARGES)
+        out->charges = (uint32_t)reader_varint(r);
+    if (parts & HAS_FROM_LINES)
+        out->from_lines = (uint32_t)reader_varint(r);
+    if (out->flags & VERSION_IS_VOID)
+        out->void_day = out->day + (int32_t)take_within(r, BOOKING_DAY_MAX);
+    if (parts & HAS_TERMS)
+        out->terms = reader_bytes(r);
+    if (parts & HAS_STAMP)
+        out->stamp = reader_bytes(r);
+    r->ok = r->ok && parts < PARTS_END;
+}
+
 bool version_take(struct reader *r, struct version *out)
 {
     *out = (struct version){.flags = reader_u8(r), .rate = DECIMAL_ONE};
     out->ts = take_within(r, TS_MAX);
+    out->is_extended = out->flags >= IS_EXTENDED;
+    out->flags -= out->is_extended ? IS_EXTENDED : 0U;
     r->ok = r->ok && out->flags < VERSION_FLAGS_END;
     if (out->flags & VERSION_IS_RETIRED)
         return r->ok;
@@ -204,6 +287,8 @@ bool version_take(struct reader *r, struct version *out)
     out->lines = reader_bytes(r);
     out->counters = reader_bytes(r);
     out->takes = reader_bytes(r);
+    if (out->is_extended)
+        take_extension(r, out);
     r->ok = r->ok && out->rate > 0;
     return r->ok;
 }
@@ -265,7 +350,9 @@ bool version_check(const struct version *v)
     return v->order < MOMENTS_A_MS && v->source.len <= SOURCE_MAX_LEN &&
            v->refund_id.len <= MESSAGE_ID_MAX && v->currency.len <= CURRENCY_LEN &&
            has_values(reader_of(v->fields), v->fields.len > 0) &&
-           (v->lines.len == 0 || lines_check(v->lines)) && counters_check(v);
+           (v->lines.len == 0 || lines_check(v->lines)) && counters_check(v) &&
+           (!v->is_exchange || (v->flags & VERSION_IS_REFUND)) &&
+           (v->terms.len + v->stamp.len == 0 || earning_check(v));
 }
 
 /* --- the message --- */
@@ -301,5 +388,5 @@ bool record_message_decode(struct bytes in, struct record_message *out)
     if (is_plain ? out->key.len > 0 || (v->flags & ~(unsigned)VERSION_IS_DATED) != VERSION_IS_PLAIN
                  : out->key.len == 0 || out->key.len > RECORD_KEY_MAX)
         return false;
-    return !(v->flags & VERSION_IS_RETIRED) && v->takes.len == 0 && version_check(v);
+    return !(v->flags & VERSION_IS_RETIRED) && v->takes.len + v->stamp.len == 0 && version_check(v);
 }

@@ -35,6 +35,8 @@ void record_values_fill(struct record_values v, struct behaviour *b);
 decimal_t record_share(decimal_t value, int64_t times, int64_t over);
 /* Multiplies the money by times / over. */
 void record_values_convert(struct record_values v, decimal_t times, decimal_t over);
+/* The sum of the positive numbers at the places that `charges` has as bits. */
+decimal_t record_values_charges(struct record_values v, uint32_t charges);
 
 /* --- counters --- */
 
@@ -43,6 +45,13 @@ struct record_counter {
     bool is_spent;
     int64_t amount; /* not negative; in a refund, what it takes or gives back */
     struct schema_expiry expires;
+    /* The rest needs RULES_PROGRAMME, and is never set in a spend. */
+    /* The message did not name it: the version's terms give its amount, and the digest leaves it
+     * out. `amount` is 0 until a shard takes the data out of the version. */
+    bool is_earned;
+    bool has_last_day;     /* `last_day` chooses the lot, instead of `expires` */
+    uint16_t pending_days; /* the points count from this many days after the record's day */
+    int32_t last_day;
 };
 void record_counter_put(struct buf *out, const struct record_counter *c);
 /* False at the end, and at an invalid one (then `r->ok` is false). */
@@ -86,6 +95,18 @@ struct version {
     struct bytes lines;    /* u32 their event, varint n, n times values; empty: none */
     struct bytes counters; /* sorted by id, earned before spent */
     struct bytes takes;    /* set by shards */
+
+    /* The version was made under RULES_PROGRAMME, and has its arithmetic. Without this, all below
+     * is zero. Of these, the digest has only `is_exchange` and `seq`, and only if they are set. */
+    bool is_extended;
+    bool is_exchange; /* a refund whose numbers keep their signs: negative ones leave */
+    /* Bit i stands for the i-th of `fields`. */
+    uint32_t charges;    /* money within `amount` that is not goods */
+    uint32_t from_lines; /* enums that were taken from the greatest line */
+    int32_t void_day;    /* of `updated`, in a void */
+    uint64_t seq;        /* ranks after `updated` */
+    struct bytes terms;  /* see proto/earning.h */
+    struct bytes stamp;  /* likewise; set by shards */
 };
 
 void version_put(struct buf *out, const struct version *v);

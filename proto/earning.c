@@ -1,0 +1,228 @@
+/* z is a zigzag varint.
+ *
+ *   term   u8 base + the flags of its parts, u8 counter, varint rate; then the parts: u8 rule, u32
+ * field, z from, z until, bytes lines, bytes levels, (u8 birthday, u32 its trait) stamp  each u8
+ * match of a birthday and u32 its trait, or u8 3 and u32 level
+ */
+#include <proto/earning.h>
+
+#include <proto/points.h>
+
+enum {
+    BASE_MASK = 3,
+    HAS_FIELD = 1 << 2,
+    HAS_FROM = 1 << 3,
+    HAS_UNTIL = 1 << 4,
+    HAS_LINES = 1 << 5,
+    HAS_LEVELS = 1 << 6,
+    HAS_BIRTHDAY = 1 << 7
+};
+enum { ANSWER_IS_LEVEL = EARNING_ON_DAY + 1, ANSWER_BYTES = 5 };
+
+#define ONE_POINT ((wide_t)DECIMAL_ONE * DECIMAL_ONE)
+#define SUM_MAX (ONE_POINT * BOOKING_AMOUNT_MAX)
+
+/* --- terms --- */
+
+void earning_term_put(struct buf *out, const struct earning_term *t)
+{
+    buf_put_u8(out,
+               (uint8_t)((int)t->base | (t->field ? HAS_FIELD : 0) | (t->has_from ? HAS_FROM : 0) |
+                         (t->has_until ? HAS_UNTIL : 0) | (t->lines.len ? HAS_LINES : 0) |
+                         (t->levels.len ? HAS_LEVELS : 0) | (t->birthday ? HAS_BIRTHDAY : 0)));
+    buf_put_u8(out, t->counter);
+    buf_put_varint(out, (uint64_t)t->rate);
+    if (t->base == EARNING_OF_LINES)
+        buf_put_u8(out, t->rule);
+    if (t->field)
+        buf_put_u32(out, t->field);
+    if (t->has_from)
+        buf_put_zigzag(out, t->from);
+    if (t->has_until)
+        buf_put_zigzag(out, t->until);
+    if (t->lines.len)
+        buf_put_bytes(out, t->lines);
+    if (t->levels.len)
+        buf_put_bytes(out, t->levels);
+    if (t->birthday) {
+        buf_put_u8(out, (uint8_t)t->birthday);
+        buf_put_u32(out, t->birthday_of);
+    }
+}
+
+bool earning_term_next(struct reader *r, struct earning_term *out)
+{
+    if (!r->ok || reader_left(r) == 0)
+        return false;
+    uint8_t flags = reader_u8(r);
+    out->base = (enum earning_base)(flags & BASE_MASK);
+    out->counter = reader_u8(r);
+    out->rate = (decimal_t)reader_varint(r);
+    out->rule = out->base == EARNING_OF_LINES ? reader_u8(r) : 0;
+    out->field = flags & HAS_FIELD ? reader_u32(r) : 0;
+    out->has_from = (flags & HAS_FROM) != 0;
+    out->has_until = (flags & HAS_UNTIL) != 0;
+    out->from = out->has_from ? (int32_t)reader_zigzag(r) : 0;
+    out->until = out->has_until ? (int32_t)reader_zigzag(r) : 0;
+    out->lines = flags & HAS_LINES ? reader_bytes(r) : bytes_of(NULL, 0);
+    out->levels = flags & HAS_LEVELS ? reader_bytes(r) : bytes_of(NULL, 0);
+    out->birthday = flags & HAS_BIRTHDAY ? (enum earning_birthday)reader_u8(r) : EARNING_ANY_DAY;
+    out->birthday_of = flags & HAS_BIRTHDAY ? reader_u32(r) : 0;
+    r->ok = r->ok && out->base <= EARNING_OF_LINES && out->rate >= 0 &&
+            out->rule < EARN_RULES_MAX && out->birthday <= EARNING_ON_DAY &&
+            out->levels.len % sizeof(uint32_t) == 0;
+    return r->ok;
+}
+
+/* --- stamps --- */
+
+void earning_stamp_level(struct buf *stamp, name_id level)
+{
+    buf_put_u8(stamp, ANSWER_IS_LEVEL);
+    buf_put_u32(stamp, level);
+}
+
+void earning_stamp_birthday(struct buf *stamp, name_id trait, enum earning_birthday match)
+{
+    buf_put_u8(stamp, (uint8_t)match);
+    buf_put_u32(stamp, trait);
+}
+
+bool earning_stamped_level(struct bytes stamp, name_id *level)
+{
+    for (struct reader r = reader_of(stamp); reader_left(&r) >= ANSWER_BYTES;) {
+        uint8_t answer = reader_u8(&r);
+        *level = reader_u32(&r);
+        if (answer == ANSWER_IS_LEVEL)
+            return true;
+    }
+    return false;
+}
+
+bool earning_stamped_birthday(struct bytes stamp, name_id trait, enum earning_birthday *match)
+{
+    for (struct reader r = reader_of(stamp); reader_left(&r) >= ANSWER_BYTES;) {
+        uint8_t answer = reader_u8(&r);
+        if (reader_u32(&r) == trait && answer <= EARNING_ON_DAY) {
+            *match = (enum earning_birthday)answer;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool earning_check(const struct version *v)
+{
+    struct reader r = reader_of(v->terms);
+    struct earning_term t;
+    size_t n = 0;
+    while (earning_term_next(&r, &t))
+        n++;
+    return r.ok && n <= EARN_RULES_MAX && v->stamp.len % ANSWER_BYTES == 0;
+}
+
+/* --- points --- */
+
+static bool has_level(struct bytes levels, struct bytes stamp)
+{
+    name_id level;
+    if (!earning_stamped_level(stamp, &level))
+        return false;
+    for (struct reader r = reader_of(levels); reader_left(&r) > 0;) {
+        if (reader_u32(&r) == level)
+            return true;
+    }
+    return false;
+}
+
+static bool applies(const struct earning_term *t, const struct earning_basis *b)
+{
+    enum earning_birthday match;
+    return (!t->has_from || b->day >= t->from) && (!t->has_until || b->day <= t->until) &&
+           (t->levels.len == 0 || has_level(t->levels, b->stamp)) &&
+           (!t->birthday ||
+            (earning_stamped_birthday(b->stamp, t->birthday_of, &match) && match >= t->birthday));
+}
+
+static decimal_t number_of(struct record_values v, name_id field)
+{
+    const struct record_value *found = record_values_find(v, field);
+    return found && found->type == FIELD_NUMBER ? found->number : 0;
+}
+
+static decimal_t sum_of_lines(struct bytes matches, name_id field, const struct earning_basis *b)
+{
+    wide_t sum = 0;
+    for (size_t i = 0; i < b->n_lines; i++) {
+        if (matches.len == 0 || (i / 8 < matches.len && (matches.data[i / 8] >> i % 8 & 1)))
+            sum += number_of(b->lines[i], field);
+    }
+    return wide_bounded(sum);
+}
+
+static decimal_t units_of(const struct earning_term *t, const struct earning_basis *b,
+                          name_id amount)
+{
+    if (t->base == EARNING_FIXED)
+        return DECIMAL_ONE;
+    if (t->field && t->field != amount)
+        return t->base == EARNING_OF_LINES ? sum_of_lines(t->lines, t->field, b)
+                                           : number_of(b->fields, t->field);
+    decimal_t goods = wide_bounded(number_of(b->fields, amount) -
+                                   (wide_t)record_values_charges(b->fields, b->charges));
+    if (t->base == EARNING_OF_FIELD)
+        return goods;
+    decimal_t listed = sum_of_lines(t->lines, amount, b);
+    if (!record_values_find(b->fields, amount))
+        return listed;
+    decimal_t open = b->used ? goods - b->used[t->rule] : goods;
+    decimal_t units = open < listed ? open : listed;
+    if (b->used && units > 0)
+        b->used[t->rule] += units;
+    return units;
+}
+
+wide_t earning_sum(struct bytes terms, size_t counter, const struct earning_basis *b)
+{
+    name_id amount = name_id_of(NAME_FIELD, bytes_of_str("amount"));
+    struct earning_term t;
+    wide_t sum = 0;
+    for (struct reader r = reader_of(terms); sum < SUM_MAX && earning_term_next(&r, &t);) {
+        decimal_t units = t.counter == counter && applies(&t, b) ? units_of(&t, b, amount) : 0;
+        sum += units > 0 ? (wide_t)units * t.rate : 0;
+    }
+    return sum < SUM_MAX ? sum : SUM_MAX;
+}
+
+int64_t earning_points(wide_t sum)
+{
+    return sum < SUM_MAX ? (int64_t)(sum / ONE_POINT) : BOOKING_AMOUNT_MAX;
+}
+
+static bool take_converted(struct reader *r, decimal_t rate, struct arena *arena,
+                           struct record_values *out)
+{
+    *out = (struct record_values){0};
+    if (reader_left(r) == 0)
+        return true;
+    struct record_value *room = arena_alloc(arena, (*r->p + 1U) * sizeof *room);
+    if (room && record_values_take(r, room, out))
+        record_values_convert(*out, rate, DECIMAL_ONE);
+    return room != NULL;
+}
+
+int64_t earning_of_version(const struct version *v, size_t counter, int32_t day,
+                           struct arena *arena)
+{
+    struct earning_basis b = {.day = day, .stamp = v->stamp, .charges = v->charges};
+    struct reader fields = reader_of(v->fields), of_lines = reader_of(v->lines);
+    decimal_t rate = v->currency.len > 0 ? v->rate : DECIMAL_ONE;
+    (void)reader_u32(&of_lines);
+    b.n_lines = (size_t)reader_varint(&of_lines);
+    struct record_values *lines = arena_alloc(arena, (b.n_lines + 1) * sizeof *lines);
+    bool has_room = lines && take_converted(&fields, rate, arena, &b.fields);
+    for (size_t i = 0; i < b.n_lines && has_room; i++)
+        has_room = take_converted(&of_lines, rate, arena, &lines[i]);
+    b.lines = lines;
+    return has_room ? earning_points(earning_sum(v->terms, counter, &b)) : -1;
+}

@@ -1,0 +1,73 @@
+/* The points that an event earns by the schema's rules (docs/reference/earning.md).
+ *
+ * A router turns each rule into a term, which travels in the version. A shard adds a stamp, which
+ * says what the terms ask about the person. The points are a function of these, of the record's day
+ * and of the values that its refunds have left. No I/O. */
+#ifndef PROTO_EARNING_H
+#define PROTO_EARNING_H
+
+#include <proto/records.h>
+
+enum earning_base {
+    EARNING_FIXED,    /* `gives` */
+    EARNING_OF_FIELD, /* a number of the event */
+    EARNING_OF_LINES  /* the sum of a number of its lines */
+};
+/* How near a day is to a birthday. A nearer one also meets a term that asks for less. */
+enum earning_birthday { EARNING_ANY_DAY, EARNING_IN_MONTH, EARNING_ON_DAY };
+
+struct earning_term {
+    uint8_t counter; /* its place among the version's counters; that one has `is_earned` */
+    enum earning_base base;
+    uint8_t rule;   /* with EARNING_OF_LINES: its place among the event's rules */
+    name_id field;  /* 0: `amount`, which counts without the charges */
+    decimal_t rate; /* points for each unit, or the fixed points; not negative */
+    /* Inclusive days. A dated version needs neither, and no term whose days exclude its own. */
+    bool has_from, has_until;
+    int32_t from, until;
+    struct bytes lines;  /* line i matches if bit i % 8 of byte i / 8 is set; empty: all do */
+    struct bytes levels; /* each the u32 id of its name; empty: any level, or none */
+    enum earning_birthday birthday;
+    name_id birthday_of; /* the trait, unless EARNING_ANY_DAY */
+};
+
+void earning_term_put(struct buf *out, const struct earning_term *t);
+/* False at the end, and at an invalid one (then `r->ok` is false). Borrows. */
+bool earning_term_next(struct reader *r, struct earning_term *out);
+
+/* --- stamps: a list of answers --- */
+
+/* `level` 0: the person has none. */
+void earning_stamp_level(struct buf *stamp, name_id level);
+void earning_stamp_birthday(struct buf *stamp, name_id trait, enum earning_birthday match);
+/* False: the stamp does not say. */
+bool earning_stamped_level(struct bytes stamp, name_id *level);
+bool earning_stamped_birthday(struct bytes stamp, name_id trait, enum earning_birthday *match);
+
+/* Checks the terms and the stamp of a version from another process. */
+bool earning_check(const struct version *v);
+
+/* --- points --- */
+
+/* What terms are applied to. Money is in the schema's currency. */
+struct earning_basis {
+    int32_t day;
+    struct bytes stamp; /* empty: terms with a level or a birthday give nothing */
+    struct record_values fields;
+    uint32_t charges;                  /* as in struct version */
+    const struct record_values *lines; /* in the version's places; one that is gone is empty */
+    size_t n_lines;
+    /* By rule: the `amount` of the record's other lines that has earned. It grows. May be NULL. */
+    decimal_t *used;
+};
+/* The exact sum of the terms of the counter at that place, in 10^-12 points. Lines earn on no more
+ * `amount` than the event's goods are worth. */
+wide_t earning_sum(struct bytes terms, size_t counter, const struct earning_basis *b);
+/* Rounds such sums down, to at most BOOKING_AMOUNT_MAX. */
+int64_t earning_points(wide_t sum);
+/* What a version without refunds earns on that day, with its own stamp: for previews. -1: `arena`
+ * is full. */
+int64_t earning_of_version(const struct version *v, size_t counter, int32_t day,
+                           struct arena *arena);
+
+#endif
