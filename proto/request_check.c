@@ -410,6 +410,14 @@ static bool check_watch(struct checker *c, const struct request *r)
     return check_name(c, r) && check_watch_cursor(c, r);
 }
 
+static bool check_watch_consenting(struct checker *c, const struct request *r)
+{
+    if (r->by.len == 0)
+        return fail(c, ERR_INVALID, "missing name of a consent");
+    return check_text(c, r->by, 2 * NAME_MAX_LEN + 1, "name of a consent: too long") &&
+           check_watch(c, r);
+}
+
 static bool check_watch_fields(struct checker *c, const struct request *r)
 {
     if (r->n_fields == 0)

@@ -185,7 +185,9 @@ enum request_flag {
     X(UNDO, 59, "undo", ADMIN, GATHERS, COMMAND_IMPORT_UNDO, check_import,                         \
       OTHER, IMPORT, IS(ON_CATALOGUE), F(import))                                                  \
     X(UNDO_PROGRESS, 60, "undo_progress", READER, IMPORTS, 0, check_import,                        \
-      OTHER, NO_LINE, IS(ABOUT_CLUSTER), F(import))
+      OTHER, NO_LINE, IS(ABOUT_CLUSTER), F(import))                                                \
+    X(WATCH_CONSENTING, 61, "watch_consenting", READER, WATCH_BATCHES, 0, check_watch_consenting,  \
+      TRANSITIONS, NO_LINE, , F(name) F(by) F(cursor) F(limit) F(wait_ms))
 /* clang-format on */
 
 #endif
