@@ -2,6 +2,7 @@
  * last: "the message is recorded" means "its links are settled". */
 #include "points.h"
 #include "apply_internal.h"
+#include "consents.h"
 #include "copies.h"
 #include "effect.h"
 #include "erase.h"
@@ -272,6 +273,10 @@ static void count_event(struct applying *a, struct records_plan *plan)
     size_t offered = a->facts.len;
     a->facts = bounds_admit(m, p->view, a->facts, on_left_out, a);
     bool is_whole = a->facts.len == offered;
+    if (facts_has_kind(a->c->facts, FACT_STATEMENT)) {
+        a->facts = consents_admit(m, p->view, a->facts, on_left_out, a);
+        is_whole = false; /* the inbox would keep the facts as they arrived */
+    }
     if (a->c->bookings.len && !records_is_keyed(a->record)) {
         struct bytes cover = plan ? plan->book.cover : bytes_of(NULL, 0);
         struct bytes lots = lots_book(m, p->view, cover, a->c);

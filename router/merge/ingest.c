@@ -97,6 +97,7 @@ void ingest_send_apply(struct saga *s)
     c->import = g->in.import;
     c->is_opening = g->in.is_opening;
     c->is_relink = g->in.is_relink;
+    c->spares_erased = g->in.spares_erased && !g->in.profile;
     c->mandate = (uint8_t)g->in.mandate;
     c->version = g->in.schema;
     if (g->in.profile)
@@ -181,6 +182,23 @@ void ingest_start(struct saga *s, const struct saga_ingest *in)
         ingest_apply(s);
 }
 
+void ingest_conclude(struct saga *s, one_id erasing)
+{
+    struct ingest *g = &s->u.ingest;
+
+    if (s->answer.code != ERR_OK && withdraw_begin(s))
+        return; /* a sweep finishes `erasing` */
+    if (g->in.refusal && s->answer.code != ERR_ERASED) {
+        struct saga_answer own = s->answer;
+        s->answer = *g->in.refusal;
+        s->answer.refused = own.refused;
+        s->answer.n_refused = own.n_refused;
+    }
+    saga_answer(s);
+    g->help = erasing;
+    g->next = NEXT_TAIL;
+}
+
 static void answer_ok(struct saga *s, const struct reply *r)
 {
     struct ingest *g = &s->u.ingest;
@@ -205,7 +223,7 @@ static void answer_ok(struct saga *s, const struct reply *r)
         if (!is_refused && !(g->in.hints && g->in.hints[i] == profile))
             saga_learn(s, g->in.ids[i], profile);
     }
-    saga_answer(s);
+    ingest_conclude(s, r->other);
 }
 
 static void skip_identity(struct ingest *g, struct identity id, enum refusal reason)
@@ -260,14 +278,10 @@ static void on_apply(struct saga *s, const struct reply *r)
         return;
     if (r->status == REPLY_OK || r->status == REPLY_DUP) {
         answer_ok(s, r);
-        g->help = r->other;
-        g->next = NEXT_TAIL;
     } else if (r->status == REPLY_REFUSED) {
         s->answer = (struct saga_answer){.code = r->error != ERR_OK ? r->error : ERR_ERASED,
                                          .text = saga_copy(s, r->text)};
-        saga_answer(s);
-        g->help = r->other;
-        g->next = NEXT_TAIL;
+        ingest_conclude(s, r->other);
     } else if (r->status == REPLY_ERASING) {
         g->help = r->profile;
         g->next = NEXT_HELP;

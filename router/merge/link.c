@@ -81,6 +81,7 @@ static void claim(struct saga *s, struct link *l)
     put_evidence(s, c, l->id, g->in.ids[l->id], anchor_of(g, l->id));
     put_record(s, c);
     c->is_relink = g->in.is_relink;
+    c->spares_erased = g->in.spares_erased;
     saga_send(s, CALL_LINK, link_number(g, l), slot_of_identity(g->in.ids[l->id]), c);
 }
 

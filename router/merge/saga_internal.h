@@ -307,6 +307,10 @@ void ingest_skip(struct ingest *g, uint32_t i, enum refusal reason);
 /* A shard refused to link this pair. If it is one of the event's links, skips it. */
 void ingest_on_refusal(struct saga *s, const struct identity pair[2], enum refusal reason);
 void ingest_apply(struct saga *s);
+/* Gives `s->answer` as the event's outcome, and goes on to the tail. `erasing` as `help` there. */
+void ingest_conclude(struct saga *s, one_id erasing);
+/* withdraw.c: `s->answer` is a refusal. True: it must wait for the event's withdrawals. */
+bool withdraw_begin(struct saga *s);
 void ingest_again(struct saga *s);
 void ingest_go_on(struct saga *s);
 void ingest_send_apply(struct saga *s);

@@ -45,9 +45,7 @@ static void answer_short(struct saga *s, const struct reply *r, int64_t balance)
 {
     s->answer = (struct saga_answer){
         .code = ERR_SHORT, .profile = r->profile, .counter = r->counter, .balance = balance};
-    saga_answer(s);
-    s->u.ingest.help = r->other;
-    s->u.ingest.next = NEXT_TAIL;
+    ingest_conclude(s, r->other);
 }
 
 static void begin_asking(struct saga *s, name_id counter)

@@ -23,9 +23,7 @@ void update_fill(struct saga *s, struct command *c)
 static void refuse(struct saga *s, enum error_code code, const char *text)
 {
     s->answer = (struct saga_answer){.code = code, .text = bytes_of_str(text)};
-    saga_answer(s);
-    s->u.ingest.help = 0;
-    s->u.ingest.next = NEXT_TAIL;
+    ingest_conclude(s, 0);
 }
 
 /* The data of a freed witness has stayed with the profile that freed it. */

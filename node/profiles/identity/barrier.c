@@ -190,8 +190,9 @@ bool barrier_has_message(struct machine *m, const struct barrier *b, const struc
 enum refusal barrier_refusal(struct machine *m, const struct barrier *b, const struct command *c)
 {
     bool is_old = b->erased && c->ts <= b->until && c->mandate != MANDATE_FORCE;
-    /* A relink lacks the id and the key by which the barrier would know its message. */
-    is_old = is_old || (c->is_relink && b->erased && b->owner == b->erased);
+    /* A relink lacks the id and the key by which the barrier would know its message. A list's
+     * row lacks a time. */
+    is_old = is_old || ((c->is_relink || c->spares_erased) && b->erased && b->owner == b->erased);
     if (!is_old && !barrier_has_message(m, b, c))
         return REFUSAL_NONE;
     if (b->erased)

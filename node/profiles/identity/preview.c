@@ -1,4 +1,5 @@
 /* The graph of a profile, and the preview of a change. Writes nothing. */
+#include "consents.h"
 #include "layers.h"
 #include "part.h"
 #include "person.h"
@@ -140,6 +141,7 @@ static bool shape_preview(struct machine *m, const struct profile *p, const stru
     } else if (c->aspect == ASPECT_UNLINK) {
         *stays = side_of(m, p, plan.leaves, false);
         *leaves = side_of(m, p, plan.leaves, true);
+        consents_shape_lost(m, p->view, stays->view, leaves->view, g);
     }
     shape_segments(m, people, now_ms, g);
     return pack_person(m, stays, &g->stays) &&

@@ -1,5 +1,6 @@
 /* The read commands: LOCATE, GET, SWEEP and REFUSED. */
 #include "points.h"
+#include "consents.h"
 #include "erase.h"
 #include "history.h"
 #include "part.h"
@@ -185,6 +186,8 @@ static bool pack_aspect(struct machine *m, msec_t now_ms, struct profile *p,
         return preview_pack(m, now_ms, p, c, arena, out);
     case ASPECT_STATEMENT:
         return statement_pack(m, p, arena, out);
+    case ASPECT_CONSENT:
+        return consents_pack(m, p, arena, out);
     case ASPECT_HISTORY:
     case ASPECT_SIDEBAR:
     case ASPECT_RECEIPT:

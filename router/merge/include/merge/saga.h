@@ -59,8 +59,11 @@ struct saga_ingest {
     bool want_effect;           /* needs rules 17 */
     bool is_opening, is_relink; /* likewise; as in a command */
     uint32_t import;            /* likewise; 0: none */
+    bool spares_erased;         /* needs rules 18; as in a command */
     bool peeks;                 /* begin with reads; needs rules 16 and saga_may_peek */
     msec_t clock_ms;            /* with `peeks`: the greatest that a shard has told */
+    /* Not NULL: these are only the withdrawals of a refused event, and this is its answer. */
+    const struct saga_answer *refusal;
 };
 
 /* True for an event with several identities, and without a spend or a mandate. */

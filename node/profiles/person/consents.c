@@ -1,0 +1,243 @@
+#include "consents.h"
+#include "erase.h"
+#include "layers.h"
+
+#include <proto/consent.h>
+#include <proto/request.h>
+
+#include <stdlib.h>
+
+_Static_assert(FACT_STATEMENT + 1 == FACT_KIND_END, "statements are the end of a view");
+
+static struct bytes statements_of(struct bytes facts)
+{
+    struct fact none;
+    (void)facts_seek(&facts, FACT_STATEMENT, 0, bytes_of(NULL, 0), &none);
+    return facts;
+}
+
+static bool next_statement(struct facts_iter *it, struct consent_statement *out)
+{
+    struct fact f;
+    while (facts_next(it, &f)) {
+        if (consent_statement_take(&f, out))
+            return true;
+    }
+    return false;
+}
+
+/* --- taking statements --- */
+
+static bool overlap(const struct schema *schema, name_id a, name_id b)
+{
+    const struct schema_consent *x = schema_consent_by_id(schema, a);
+    const struct schema_consent *y = schema_consent_by_id(schema, b);
+    return a == b || (x && x->purpose == b) || (y && y->purpose == a);
+}
+
+/* A list repeats its undated no each day, and that is one statement. But after a dated yes it is a
+ * new withdrawal, so it names the last of those. */
+static msec_t yes_before(const struct schema *schema, struct bytes stored,
+                         const struct consent_statement *no)
+{
+    struct consent_statement s;
+    msec_t last = 0;
+    for (struct facts_iter it = facts_iter_of(stored); next_statement(&it, &s);) {
+        if (s.is_given && s.at > last && s.first_received <= no->first_received &&
+            overlap(schema, s.name, no->name))
+            last = s.at;
+    }
+    return last;
+}
+
+static struct bytes facts_of_one(struct machine *m, struct fact f)
+{
+    return facts_built(m, &(struct facts_builder){.items = &f, .n = 1});
+}
+
+static bool changes_state(struct machine *m, struct bytes words, struct fact word)
+{
+    const struct schema *schema = m->o.schema;
+    struct bytes after = facts_joined(m, words, facts_of_one(m, word));
+    for (size_t i = 0; i < schema->n_consents; i++) {
+        const struct schema_consent *c = &schema->consents[i];
+        if (consent_state_of(words, c) != consent_state_of(after, c))
+            return true;
+    }
+    return false;
+}
+
+struct admitting {
+    struct machine *m;
+    struct bytes words, stored; /* the view's FACT_CONSENT and FACT_STATEMENT */
+    size_t used_bytes;
+    struct facts_builder kept;
+};
+
+/* False: there is no room for it. */
+static bool admit(struct admitting *a, struct consent_statement s)
+{
+    struct fact known;
+    if (!s.is_given && !s.is_dated)
+        s.at = yes_before(a->m->o.schema, a->stored, &s);
+    consent_statement_add(&a->kept, &s);
+    if (a->kept.failed)
+        return true;
+    struct fact f = a->kept.items[a->kept.n - 1];
+    bool is_known = facts_find(a->stored, f.kind, f.name, f.sub, &known);
+    if (is_known && known.ts < s.first_received) /* a yes from a fast clock must not move on */
+        s.first_received = known.ts;
+    struct fact word = consent_fact_of(&s);
+    bool is_kept =
+        is_known || a->used_bytes < CONSENTS_ROOM_BYTES ||
+        (a->used_bytes < 2 * (size_t)CONSENTS_ROOM_BYTES && changes_state(a->m, a->words, word));
+    if (!is_kept)
+        a->kept.n--;
+    else if (!is_known)
+        a->used_bytes += facts_of_one(a->m, f).len;
+    if (is_kept || !s.is_given)
+        facts_builder_add(&a->kept, &word);
+    return is_kept;
+}
+
+struct bytes consents_admit(struct machine *m, struct bytes view, struct bytes event,
+                            bounds_left_out_cb left_out, void *ctx)
+{
+    struct admitting a = {.m = m, .words = consent_facts_of(view)};
+    struct bytes said = statements_of(event);
+    struct consent_statement s;
+    bool is_whole = true;
+    a.stored = statements_of(a.words);
+    a.words.len -= a.stored.len;
+    a.used_bytes = a.stored.len;
+    facts_builder_init(&a.kept, &m->scratch);
+    for (struct facts_iter it = facts_iter_of(said); next_statement(&it, &s);)
+        is_whole = admit(&a, s) && is_whole;
+    if (!is_whole)
+        left_out(ctx, bytes_of_str("consent"), REFUSAL_VALUE_LIMIT);
+    return facts_joined(m, bytes_of(event.data, event.len - said.len), facts_built(m, &a.kept));
+}
+
+/* --- answers --- */
+
+static void *keep(struct machine *m, const void *part, size_t size)
+{
+    return memcpy(arena_must(&m->scratch, size), part, size);
+}
+
+static ProtobufCBinaryData name_of(const struct schema_consent *c)
+{
+    return binary_of_bytes(bytes_of_str(c->name));
+}
+
+void consents_shape(struct machine *m, struct bytes view, struct profile_view *out)
+{
+    const struct schema *schema = m->o.schema;
+    if (schema->n_consents == 0)
+        return;
+    view = consent_facts_of(view);
+    out->consents = arena_must(&m->scratch, schema->n_consents * sizeof *out->consents);
+    for (size_t i = 0; i < schema->n_consents; i++) {
+        enum consent_state state = consent_state_of(view, &schema->consents[i]);
+        if (state != CONSENT_UNSTATED)
+            out->consents[out->n_consents++] = (struct profile_consent){
+                bytes_of_str(schema->consents[i].name), state == CONSENT_GIVEN};
+    }
+}
+
+void consents_shape_lost(struct machine *m, struct bytes whole, struct bytes stays,
+                         struct bytes leaves, Oneid__V1__Graph *out)
+{
+    const struct schema *schema = m->o.schema;
+    out->lost_withdrawals =
+        arena_must(&m->scratch, 2 * schema->n_consents * sizeof *out->lost_withdrawals);
+    for (size_t i = 0; i < schema->n_consents; i++) {
+        const struct schema_consent *c = &schema->consents[i];
+        if (c->n_channels > 0 || consent_state_of(whole, c) != CONSENT_WITHDRAWN)
+            continue;
+        for (int side = 0; side < 2; side++) {
+            enum consent_state state = consent_state_of(side ? leaves : stays, c);
+            Oneid__V1__GraphWithdrawal lost = {GENERATED(graph_withdrawal), .name = name_of(c),
+                                               .leaves = side, .is_given = state == CONSENT_GIVEN};
+            if (state != CONSENT_WITHDRAWN)
+                out->lost_withdrawals[out->n_lost_withdrawals++] = keep(m, &lost, sizeof lost);
+        }
+    }
+}
+
+static void shape_states(struct machine *m, struct bytes view, Oneid__V1__Consents *out)
+{
+    const struct schema *schema = m->o.schema;
+    out->states = arena_must(&m->scratch, schema->n_consents * sizeof *out->states);
+    for (size_t i = 0; i < schema->n_consents; i++) {
+        enum consent_state state = consent_state_of(view, &schema->consents[i]);
+        Oneid__V1__ConsentState one = {
+            GENERATED(consent_state), .name = name_of(&schema->consents[i]),
+            .is_given = state == CONSENT_GIVEN, .is_withdrawn = state == CONSENT_WITHDRAWN};
+        out->states[out->n_states++] = keep(m, &one, sizeof one);
+    }
+}
+
+/* Appends a ConsentStatement for each that lies under the identity. */
+static void list_statements(struct machine *m, const struct record_id *id, struct buf *out)
+{
+    struct consent_statement s;
+    struct fragment f;
+    if (!fragment_get(m, id->handle, &f))
+        return;
+    bool is_freed = id->id.ns == NAMESPACE_FORMER;
+    struct bytes ns =
+        is_freed ? former_namespace(id->id) : bytes_of_str(view_namespace(m, id->id.ns));
+    struct bytes stored = arena_must_copy(&m->scratch, statements_of(layers_whole(m, &f)));
+    for (struct facts_iter it = facts_iter_of(stored); next_statement(&it, &s);) {
+        const struct schema_consent *c = schema_consent_by_id(m->o.schema, s.name);
+        if (!c)
+            continue;
+        Oneid__V1__ConsentStatement one = {
+            GENERATED(consent_statement),
+            .name = name_of(c),
+            .is_given = s.is_given,
+            .is_dated = s.is_dated,
+            .at = s.is_dated ? s.at : 0,
+            .received = s.first_received,
+            .last_received = s.last_received,
+            .source = binary_of_bytes(s.source),
+            .ns = binary_of_bytes(ns),
+            .value = binary_of_bytes(is_freed ? bytes_of(NULL, 0) : id->id.value),
+            .proof = binary_of_bytes(s.proof)};
+        buf_put(out, &one, sizeof one);
+    }
+}
+
+/* Both point into one array, which settles ties. */
+static int newest_first(const void *a, const void *b)
+{
+    const Oneid__V1__ConsentStatement *x = *(Oneid__V1__ConsentStatement *const *)a;
+    const Oneid__V1__ConsentStatement *y = *(Oneid__V1__ConsentStatement *const *)b;
+    if (x->last_received != y->last_received)
+        return x->last_received > y->last_received ? -1 : 1;
+    if (x->at != y->at)
+        return x->at > y->at ? -1 : 1;
+    return (x > y) - (x < y);
+}
+
+bool consents_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out)
+{
+    Oneid__V1__Consents all = {GENERATED(consents)};
+    struct buf list = {0};
+    shape_states(m, consent_facts_of(p->view), &all);
+    overflow_fetch_ids(m, &p->rec);
+    for (size_t i = 0; i < p->rec.n_ids; i++)
+        list_statements(m, &p->rec.ids[i], &list);
+    Oneid__V1__ConsentStatement *statements = (void *)list.data;
+    all.n_statements = list.len / sizeof *statements;
+    all.statements = arena_must(&m->scratch, all.n_statements * sizeof *all.statements);
+    for (size_t i = 0; i < all.n_statements; i++)
+        all.statements[i] = &statements[i];
+    qsort(all.statements, all.n_statements, sizeof *all.statements, newest_first);
+    buf_reset(&m->row);
+    generated_pack(&all.base, &m->row);
+    buf_free(&list);
+    *out = arena_copy(arena, buf_bytes(&m->row));
+    return out->len == m->row.len;
+}

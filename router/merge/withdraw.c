@@ -1,0 +1,43 @@
+/* A refused event still withdraws consent. Its saga keeps the refusal, applies the event again with
+ * nothing but its identities and its withdrawals, and then answers with the refusal. */
+#include "saga_internal.h"
+
+#include <base/hash.h>
+#include <proto/consent.h>
+
+static struct bytes withdrawals_of(struct saga *s, struct bytes facts)
+{
+    struct facts_iter it = facts_iter_of(facts);
+    struct consent_statement said;
+    struct buf out = {0};
+    struct fact f;
+
+    for (const uint8_t *at = it.r.p; facts_next(&it, &f); at = it.r.p) {
+        if (f.kind == FACT_STATEMENT && consent_statement_take(&f, &said) && !said.is_given)
+            buf_put(&out, at, (size_t)(it.r.p - at));
+    }
+    struct bytes kept = saga_copy(s, buf_bytes(&out));
+    buf_free(&out);
+    return kept;
+}
+
+bool withdraw_begin(struct saga *s)
+{
+    struct ingest *g = &s->u.ingest;
+
+    if (g->in.refusal || s->answer.code == ERR_ERASED)
+        return false;
+    struct bytes facts = withdrawals_of(s, g->in.facts);
+    if (facts.len == 0)
+        return false;
+    g->in.refusal = memcpy(saga_alloc(s, sizeof s->answer), &s->answer, sizeof s->answer);
+    s->answer = (struct saga_answer){0};
+    g->in.facts = facts;
+    g->in.behaviour = g->in.bookings = g->in.record = g->in.barred = bytes_of(NULL, 0);
+    g->in.scope = hash64_seed(bytes_of_str("withdrawal"), g->in.scope);
+    g->in.is_opening = g->in.want_effect = false;
+    if (g->spend.at > 0) /* another identity's holder has answered */
+        g->profile = 0;
+    g->next = NEXT_AGAIN;
+    return true;
+}
