@@ -278,6 +278,10 @@ static void on_difference(void *ctx, const struct fact *before, const struct fac
         diff_lot(d, before, after);
         return;
     case FACT_FIELDS:
+    case FACT_PENDING:
+    case FACT_LISTED:
+    case FACT_CONSENT:
+    case FACT_STATEMENT:
     case FACT_KIND_END:
     default:
         return;
