@@ -265,7 +265,8 @@ static enum error_code book(struct preparing *r, const struct schema_trait *t, i
         if (r->n_bookings == BOOKINGS_MAX)
             return error_set(r->err, ERR_TOO_LARGE, "%s: an event takes at most %d bookings", where,
                              BOOKINGS_MAX);
-        booking_put(&r->bookings, &(struct booking){t->id, is_spend, amount});
+        booking_put(&r->bookings,
+                    &(struct booking){.counter = t->id, .is_spend = is_spend, .amount = amount});
         r->n_bookings++;
     }
     return add_sum(r, t, amount, is_in_spend);
