@@ -1,11 +1,13 @@
 /* z is a zigzag varint.
  *
- *   booking  u32 counter, u8 is_spend, z amount
+ *   booking  u32 counter, u8 flags, z amount, and with HAS_DAYS z pending days, z last day
  *   entry    u8 is_expiry, z day, z ts, z amount, bytes source, bytes message id
  *   account  bytes name, z balance, z carried, varint n, n lots (z day, z amount), varint k, k
  *            entries
  */
 #include <proto/points.h>
+
+#include <base/wide.h>
 
 static int32_t take_day(struct reader *r)
 {
@@ -16,11 +18,18 @@ static int32_t take_day(struct reader *r)
 
 /* --- bookings --- */
 
+enum { IS_SPEND = 1, HAS_DAYS = 2 };
+
 void booking_put(struct buf *out, const struct booking *b)
 {
+    bool has_days = b->pending_days || b->last_day;
     buf_put_u32(out, b->counter);
-    buf_put_u8(out, b->is_spend);
+    buf_put_u8(out, (uint8_t)((b->is_spend ? IS_SPEND : 0) | (has_days ? HAS_DAYS : 0)));
     buf_put_zigzag(out, b->amount);
+    if (has_days) {
+        buf_put_zigzag(out, b->pending_days);
+        buf_put_zigzag(out, b->last_day);
+    }
 }
 
 bool booking_next(struct reader *r, struct booking *out)
@@ -28,8 +37,12 @@ bool booking_next(struct reader *r, struct booking *out)
     if (reader_left(r) == 0)
         return false;
     out->counter = reader_u32(r);
-    out->is_spend = reader_u8(r) != 0;
+    uint8_t flags = reader_u8(r);
+    out->is_spend = flags & IS_SPEND;
     out->amount = reader_zigzag(r);
+    out->pending_days = flags & HAS_DAYS ? (uint32_t)take_day(r) : 0;
+    out->last_day = flags & HAS_DAYS ? take_day(r) : 0;
+    r->ok = r->ok && flags <= HAS_DAYS && out->pending_days <= BOOKING_DAY_MAX;
     bool may_spend = out->amount < 0 && out->amount >= -BOOKING_AMOUNT_MAX;
     r->ok = r->ok && out->counter != 0 && (out->is_spend ? may_spend : out->amount != 0);
     return r->ok;
@@ -58,6 +71,19 @@ int64_t bookings_spent(struct bytes bookings, name_id counter)
 }
 
 /* --- statements --- */
+
+struct statement_entry statement_hold(int32_t first_day, int64_t pending)
+{
+    return (struct statement_entry){.day = first_day,
+                                    .amount = wide_bounded(-(wide_t)pending),
+                                    .message_id = bytes_of_str("(pending)")};
+}
+
+/* An event at the time 0 has the day 0 or -1, by the time zone. */
+bool statement_is_hold(const struct statement_entry *e)
+{
+    return !e->is_expiry && e->ts == 0 && e->day > 0;
+}
 
 void statement_entry_put(struct buf *out, const struct statement_entry *e)
 {

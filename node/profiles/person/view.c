@@ -2,7 +2,7 @@
 #include "points.h"
 #include "machine_internal.h"
 
-#include <base/iso_time.h>
+#include <base/birthday.h>
 #include <proto/request.h>
 
 #include <stdio.h>
@@ -40,7 +40,7 @@ static const struct fact *find_fact(const struct shaping *s, enum fact_kind kind
 static struct fact find_trait(const struct shaping *s, const struct schema_trait *t)
 {
     const struct fact *only = NULL;
-    if (t->expires.months)
+    if (t->expires.months || t->pending_days)
         return lots_trait(s->m, s->view, t);
     for (size_t i = 0; i < s->n_facts && s->facts[i].kind <= FACT_SOURCE; i++) {
         if (s->facts[i].name != t->id)
@@ -61,7 +61,7 @@ static struct bytes text_of_day(struct shaping *s, int64_t day)
 {
     if (day < INT32_MIN || day > INT32_MAX)
         return bytes_of(NULL, 0);
-    return arena_copy(s->arena, bytes_of_str(iso_time_date((int32_t)day).text));
+    return arena_copy(s->arena, bytes_of_str(birthday_text((int32_t)day).text));
 }
 
 /* False if the fact is not a value of the trait's type. */

@@ -1,27 +1,39 @@
+#include "day_key.h"
 #include "layers.h"
 #include "points.h"
 
 #include <assert.h>
 
-/* A lot's sub is its last day plus this, big-endian, so that facts sort by day. */
-#define DAY_BIAS INT64_C(0x80000000)
-
 int32_t lot_last_day(const struct fact *lot)
 {
-    int64_t biased = 0;
     assert(lot->kind == FACT_LOT);
-    for (size_t i = 0; i < 4; i++)
-        biased = biased << 8 | lot->sub.data[i];
-    return (int32_t)(biased - DAY_BIAS);
+    return day_key_load(lot->sub.data);
 }
 
 void lots_add(struct facts_builder *b, name_id counter, int32_t last_day, int64_t amount)
 {
-    uint8_t *sub = arena_must(b->arena, 4);
-    for (size_t i = 0; i < 4; i++)
-        sub[i] = (uint8_t)((last_day + DAY_BIAS) >> 8 * (3 - i));
-    struct fact f = {.kind = FACT_LOT, .name = counter, .sub = bytes_of(sub, 4), .number = amount};
+    uint8_t *sub = arena_must(b->arena, DAY_KEY_SIZE);
+    day_key_store(sub, last_day);
+    struct fact f = {
+        .kind = FACT_LOT, .name = counter, .sub = bytes_of(sub, DAY_KEY_SIZE), .number = amount};
     facts_builder_add(b, &f);
+}
+
+static int32_t last_day_of(const struct schema_expiry *rule, int32_t own, int32_t earned)
+{
+    if (own)
+        return own;
+    return rule->months ? schema_last_day(rule, earned) : PENDING_NO_LOT;
+}
+
+void lots_add_earned(struct facts_builder *b, const struct record_counter *c, int32_t day,
+                     int64_t amount)
+{
+    int32_t last_day = last_day_of(&c->expires, c->last_day, day);
+    if (last_day != PENDING_NO_LOT)
+        lots_add(b, c->id, last_day, amount);
+    if (c->pending_days)
+        pending_add(b, c->id, day + (int32_t)c->pending_days, last_day, amount);
 }
 
 struct lots_iter lots_of(struct bytes view, name_id counter)
@@ -56,7 +68,14 @@ static struct fact balance_on(struct bytes view, name_id counter, int32_t day)
 
 struct fact lots_trait(const struct machine *m, struct bytes view, const struct schema_trait *t)
 {
-    return t->expires.months ? balance_on(view, t->id, m->today) : facts_trait(view, t);
+    struct fact f = t->expires.months ? balance_on(view, t->id, m->today) : facts_trait(view, t);
+    struct fact waiting;
+    if (!t->pending_days || f.type == FACT_NULL)
+        return f;
+    for (struct pending_iter it = pending_of(m, view, t); pending_next(&it, &waiting);)
+        f.sum -= waiting.sum;
+    f.number = wide_bounded(f.sum);
+    return f;
 }
 
 /* The debt that no lot has. One that the cover has moved beyond the lots does not count: the cover
@@ -71,12 +90,16 @@ static int64_t lasting_debt(struct bytes view, struct bytes cover, name_id count
 }
 
 /* New points pay a debt first: else the debt would come back when they expire. */
-static void credit(int64_t debt, const struct schema_trait *t, const struct booking *b, int32_t day,
-                   struct facts_builder *out)
+static void credit(const struct machine *m, int64_t debt, const struct schema_trait *t,
+                   const struct booking *b, int32_t day, struct facts_builder *out)
 {
     assert(debt >= 0 && !b->is_spend);
-    if (b->amount > debt)
-        lots_add(out, t->id, schema_last_day(&t->expires, day), b->amount - debt);
+    int32_t first_day = day + (int32_t)b->pending_days;
+    int32_t last_day = last_day_of(&t->expires, b->last_day, day);
+    if (last_day != PENDING_NO_LOT && b->amount > debt)
+        lots_add(out, t->id, last_day, b->amount - debt);
+    if (b->pending_days && first_day > m->today)
+        pending_add(out, t->id, first_day, last_day, b->amount);
 }
 
 /* Takes from the next lot that lasts until `day`, and lowers `open` by that. */
@@ -124,9 +147,11 @@ static struct bytes book(struct machine *m, struct bytes view, struct bytes cove
     struct facts_builder lots;
     facts_builder_init(&lots, &m->scratch);
     if (b->amount > 0)
-        credit(lasting_debt(view, cover, t->id), t, b, day, &lots);
+        credit(m, lasting_debt(view, cover, t->id), t, b, day, &lots);
+    else if (b->is_spend)
+        debit(pending_left_out(m, view), b, m->today, &lots);
     else
-        debit(view, b, b->is_spend ? m->today : day, &lots);
+        debit(view, b, day, &lots);
     return facts_built(m, &lots);
 }
 
@@ -149,7 +174,7 @@ struct bytes lots_book(struct machine *m, struct bytes view, struct bytes cover,
     struct booking b;
     while (booking_next(&r, &b)) {
         const struct schema_trait *t = schema_trait_by_id(m->o.schema, b.counter);
-        if (!t || !t->expires.months)
+        if (!t || !(t->expires.months || b.pending_days))
             continue;
         struct bytes lots = book(m, view, cover, t, &b, (int32_t)c->day);
         all = all.len ? facts_joined(m, all, lots) : lots;
@@ -281,8 +306,9 @@ static struct bytes settle_facts(void *ctx, struct bytes facts)
     struct profile *p = ((struct settling *)ctx)->p;
     struct fact taken;
     for (struct facts_iter it = facts_iter_of(facts); facts_next(&it, &taken);) {
-        struct booking b = {taken.name, true,
-                            taken.kind == FACT_LOT ? misplaced(p->view, &taken) : 0};
+        struct booking b = {.counter = taken.name,
+                            .is_spend = true,
+                            .amount = taken.kind == FACT_LOT ? misplaced(p->view, &taken) : 0};
         struct facts_builder lots;
         if (b.amount == 0)
             continue;

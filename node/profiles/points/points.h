@@ -2,13 +2,18 @@
  *
  * A counter's FACT_SUM is the total of all additions and spends. A FACT_LOT is the part of it that
  * is valid until one day. The balance is the sum minus the expired lots, so expiry writes nothing.
- * Both add up, so merges add balances and unlinks split them. */
+ * Both add up, so merges add balances and unlinks split them.
+ *
+ * A FACT_PENDING is the part of the sum, and of one lot, that cannot be spent before a first day.
+ * From that day on it means nothing, so a beginning writes nothing either. Each row may then drop
+ * it alone. */
 #ifndef PROFILES_POINTS_H
 #define PROFILES_POINTS_H
 
 #include "machine_internal.h"
 
 #include <proto/points.h>
+#include <proto/records.h>
 
 /* --- lots.c --- */
 
@@ -21,9 +26,13 @@ struct lots_iter lots_of(struct bytes view, name_id counter);
 bool lots_next(struct lots_iter *it, struct statement_lot *out);
 int32_t lot_last_day(const struct fact *lot);
 
-/* As facts_trait; a counter that expires gives its balance on the day of the log. */
+/* As facts_trait; a counter that expires or waits gives its balance on the day of the log. */
 struct fact lots_trait(const struct machine *m, struct bytes view, const struct schema_trait *t);
 void lots_add(struct facts_builder *b, name_id counter, int32_t last_day, int64_t amount);
+/* The lot and the pending part of points that were earned on `day`. A negative amount takes them
+ * back. */
+void lots_add_earned(struct facts_builder *b, const struct record_counter *c, int32_t day,
+                     int64_t amount);
 /* The changes to the lots of `view` that the bookings make: facts in the scratch arena. */
 struct bytes lots_book(struct machine *m, struct bytes view, struct bytes cover,
                        const struct command *c);
@@ -35,7 +44,7 @@ void lots_take(struct bytes view, name_id counter, int64_t amount, int32_t day, 
  * cover moves such debts to the other lots, those that end first before the others, and then to the
  * points that never expire. A lot that has expired pays only the debts of earlier lots, or what it
  * paid while it was valid. The cover is made anew after each change, so it follows corrections,
- * merges and unlinks.
+ * merges and unlinks. Pending points pay like others, since nothing is written when they begin.
  *
  * Returns the change to `cover`, which `view` contains. */
 struct bytes lots_cover(struct machine *m, struct bytes view, struct bytes cover);
@@ -46,6 +55,43 @@ struct bytes lots_pay_debts(struct machine *m, struct bytes view, struct bytes c
  * instead, as far as possible. Changes the view, and with `writes` the fragments. All identities
  * must be fetched. */
 void lots_settle(struct machine *m, struct profile *p, bool writes);
+
+/* --- pending.c --- */
+
+/* The last day of points that never expire. */
+enum { PENDING_NO_LOT = INT32_MAX };
+
+/* Adds nothing for points that would expire before they begin: those do not wait. */
+void pending_add(struct facts_builder *b, name_id counter, int32_t first_day, int32_t last_day,
+                 int64_t amount);
+int32_t pending_first_day(const struct fact *pending);
+/* Is it a FACT_PENDING that has lost its meaning? */
+static inline bool pending_has_begun(const struct machine *m, const struct fact *f)
+{
+    return f->kind == FACT_PENDING && pending_first_day(f) <= m->today;
+}
+
+/* The facts of one counter that still wait, by first day. None if the schema lets it wait no more.
+ */
+struct pending_iter {
+    struct facts_iter facts;
+    name_id counter;
+    int32_t today;
+};
+struct pending_iter pending_of(const struct machine *m, struct bytes view,
+                               const struct schema_trait *t);
+bool pending_next(struct pending_iter *it, struct fact *out);
+
+/* The view as a spend sees it: pending points are out of its sums and lots. A lot is negative there
+ * if its pending points have paid a debt. */
+struct bytes pending_left_out(struct machine *m, struct bytes view);
+/* The facts without those that have begun. Uses only the scratch arena. */
+struct bytes pending_without_begun(struct machine *m, struct bytes facts);
+/* The same for a row that is written. It costs nothing under a schema that adds no such facts. */
+static inline struct bytes pending_pruned(struct machine *m, struct bytes facts)
+{
+    return m->o.schema->has_pending ? pending_without_begun(m, facts) : facts;
+}
 
 /* --- spend.c --- */
 

@@ -1,5 +1,5 @@
-/* A person's statement: the ledgers of all fragments, the records, and the lots that have expired,
- * by time. */
+/* A person's statement: the ledgers of all fragments, the records, the lots that have expired and
+ * the points that are pending, by time. */
 #include "points.h"
 #include "records.h"
 
@@ -29,6 +29,8 @@ static size_t lines_count(const struct lines *l)
 static int newest_first(const void *a, const void *b)
 {
     const struct line *x = a, *y = b;
+    if (statement_is_hold(&x->entry) != statement_is_hold(&y->entry))
+        return statement_is_hold(&x->entry) ? -1 : 1;
     if (x->entry.day != y->entry.day)
         return x->entry.day > y->entry.day ? -1 : 1;
     if (x->entry.is_expiry != y->entry.is_expiry)
@@ -94,6 +96,23 @@ static void add_expiries(const struct machine *m, struct bytes view, name_id cou
     }
 }
 
+/* One line for each first day. */
+static void add_holds(const struct machine *m, struct bytes view, const struct schema_trait *t,
+                      struct lines *l)
+{
+    struct pending_iter it = pending_of(m, view, t);
+    struct fact f;
+    for (bool has_more = pending_next(&it, &f); has_more;) {
+        int32_t day = pending_first_day(&f);
+        wide_t sum = 0;
+        for (; has_more && pending_first_day(&f) == day; has_more = pending_next(&it, &f))
+            sum += f.sum;
+        struct statement_entry e = statement_hold(day, wide_bounded(sum));
+        if (e.amount != 0)
+            add_line(l, t->id, &e);
+    }
+}
+
 static void fill_lots(struct machine *m, struct bytes view, name_id counter,
                       struct statement_account *a)
 {
@@ -126,6 +145,7 @@ static void put_accounts(struct machine *m, struct bytes view, const struct line
                          struct buf *out)
 {
     struct statement_entry *room = arena_must(&m->scratch, (lines_count(l) + 1) * sizeof *room);
+    struct bytes usable = pending_left_out(m, view);
     for (size_t i = 0; i < m->o.schema->n_traits; i++) {
         const struct schema_trait *t = &m->o.schema->traits[i];
         if (t->type != TRAIT_COUNTER)
@@ -135,7 +155,7 @@ static void put_accounts(struct machine *m, struct bytes view, const struct line
             continue;
         struct statement_account a = {
             .counter = bytes_of_str(t->name), .balance = balance.number, .entries = room};
-        fill_lots(m, view, t->id, &a);
+        fill_lots(m, usable, t->id, &a);
         fill_entries(l, t->id, balance.sum, &a);
         statement_put(out, &a);
     }
@@ -155,6 +175,7 @@ bool statement_pack(struct machine *m, struct profile *p, struct arena *arena, s
     for (size_t i = 0; i < s->n_traits; i++) {
         if (s->traits[i].expires.months)
             add_expiries(m, p->view, s->traits[i].id, &l);
+        add_holds(m, p->view, &s->traits[i], &l);
     }
     keep_newest(&l);
     buf_reset(&m->row);

@@ -22,6 +22,9 @@ struct booking {
     name_id counter;
     bool is_spend;  /* the balance must cover it; the amount is negative */
     int64_t amount; /* never 0 */
+    /* Of a positive amount, from rules 18. */
+    uint32_t pending_days;
+    int32_t last_day; /* 0: by the counter's rule */
 };
 
 void booking_put(struct buf *out, const struct booking *b);
@@ -53,11 +56,16 @@ struct statement_entry {
     int64_t amount;
     struct bytes source, message_id;
 };
+/* An entry that holds pending points back until its day. It has no mark of its own, so that earlier
+ * clients read it as an ordinary entry, and their sums agree. */
+struct statement_entry statement_hold(int32_t first_day, int64_t pending);
+bool statement_is_hold(const struct statement_entry *e);
+
 struct statement_account {
     struct bytes counter; /* its name */
     int64_t balance;
     int64_t carried;            /* the part of the balance that no listed entry explains */
-    struct statement_lot *lots; /* that are still valid, by day */
+    struct statement_lot *lots; /* that can be spent, by day */
     size_t n_lots;
     struct statement_entry *entries; /* oldest first */
     size_t n_entries;

@@ -1,0 +1,1 @@
+target_sources(profiles PRIVATE points/pending.c)

@@ -1,0 +1,1 @@
+target_sources(prepare PRIVATE points.c)
