@@ -16,8 +16,9 @@ YEARS = range(1900, 2101)
 EPOCH = datetime.date(1970, 1, 1)
 DAY = datetime.timedelta(days=1)
 
-# New moons within minutes of midnight, which the published calendar has on the neighbouring day.
-PUBLISHED: dict[datetime.date, datetime.date] = {}
+# New moons within minutes of midnight, which published calendars have on the next day. That of 2057
+# is seconds away, so it depends on a forecast of the earth's rotation.
+A_DAY_LATER = {datetime.date(1906, 4, 23), datetime.date(2057, 9, 28)}
 
 
 def zone(year: int) -> datetime.timedelta:
@@ -45,7 +46,7 @@ def month_starts() -> list[datetime.date]:
     while not starts or starts[-1].year <= YEARS.stop + 1:
         moon = ephem.next_new_moon(moon + 1)
         day = day_of(moon.datetime())
-        starts.append(PUBLISHED.get(day, day))
+        starts.append(day + DAY if day in A_DAY_LATER else day)
     return starts
 
 

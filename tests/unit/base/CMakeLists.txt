@@ -1,4 +1,4 @@
-foreach(name arena arguments bytes clock decimal error grid logger pages rng wide)
+foreach(name arena arguments birthday bytes clock decimal error grid logger pages rng wide)
     oneid_test(NAME test_${name} SOURCES test_${name}.c USES oneid_base)
 endforeach()
 oneid_test(NAME test_compiler SOURCES test_compiler.c USES oneid_base LABELS release)
