@@ -1,1 +1,1 @@
-target_sources(profiles PRIVATE points/pending.c)
+target_sources(oneid_profiles PRIVATE points/pending.c)

@@ -1,1 +1,1 @@
-target_sources(prepare PRIVATE points.c)
+target_sources(oneid_prepare PRIVATE points.c)

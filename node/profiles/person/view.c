@@ -154,18 +154,31 @@ static size_t count_kind(const struct shaping *s, enum fact_kind kind)
     return n;
 }
 
+/* With the words of lists, several facts decide a tag. */
+static void shape_listed_tags(struct shaping *s)
+{
+    struct fact f;
+    for (struct facts_tags tags = facts_tags_of(s->view); facts_tags_next(&tags, &f);) {
+        if (f.number)
+            s->v->tags[s->v->n_tags++] = f.sub;
+    }
+}
+
 static void shape_tags_and_channels(struct shaping *s)
 {
-    s->v->tags = take(s, count_kind(s, FACT_TAG), sizeof *s->v->tags);
+    size_t n_listed = count_kind(s, FACT_LISTED);
+    s->v->tags = take(s, count_kind(s, FACT_TAG) + n_listed, sizeof *s->v->tags);
     s->v->channels = take(s, count_kind(s, FACT_CHANNEL), sizeof *s->v->channels);
     for (size_t i = 0; i < s->n_facts && !s->failed; i++) {
         const struct fact *f = &s->facts[i];
-        if (f->kind == FACT_TAG && f->number)
+        if (f->kind == FACT_TAG && f->number && n_listed == 0)
             s->v->tags[s->v->n_tags++] = f->sub;
         else if (f->kind == FACT_CHANNEL)
             s->v->channels[s->v->n_channels++] =
                 (struct profile_channel){.source = f->sub, .first = f->ts, .last = f->number};
     }
+    if (n_listed > 0 && !s->failed)
+        shape_listed_tags(s);
 }
 
 static void shape_sums(struct shaping *s, const struct schema_event *e, struct profile_event *out)

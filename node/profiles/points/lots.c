@@ -29,7 +29,7 @@ static int32_t last_day_of(const struct schema_expiry *rule, int32_t own, int32_
 void lots_add_earned(struct facts_builder *b, const struct record_counter *c, int32_t day,
                      int64_t amount)
 {
-    int32_t last_day = last_day_of(&c->expires, c->last_day, day);
+    int32_t last_day = last_day_of(&c->expires, c->has_last_day ? c->last_day : 0, day);
     if (last_day != PENDING_NO_LOT)
         lots_add(b, c->id, last_day, amount);
     if (c->pending_days)

@@ -3,6 +3,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdlib.h>
 
 #include <cmocka.h>
 
@@ -118,7 +119,7 @@ static void test_lunar_months_follow_the_moon(void **state)
         assert_true(gap == 29 || gap == 30 || (gap >= 58 && gap <= 60));
         day += gap;
         moons += gap / 29;
-        assert_float_equal(day - first, moons * 29.5306, 1.6);
+        assert_true(abs(day - first - moons * 295306 / 10000) <= 2);
     }
     assert_int_equal(moons + 1 - months, 201 * 7 / 19);
 }

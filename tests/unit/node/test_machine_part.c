@@ -226,8 +226,9 @@ static void test_a_spend_that_was_refused_is_no_other_message(void **state)
     struct world *w = *state;
     struct couple c = make_couple(w);
     struct buf spend = {0};
-    booking_put(&spend,
-                &(struct booking){name_id_of(NAME_TRAIT, bytes_of_str("points")), true, -1000});
+    booking_put(&spend, &(struct booking){.counter = name_id_of(NAME_TRAIT, bytes_of_str("points")),
+                                          .is_spend = true,
+                                          .amount = -1000});
     for (unsigned message = 10; message < 100; message++) {
         struct command e = world_event(w, 0, message, c.ids, 1, -1000);
         e.bookings = buf_bytes(&spend);
