@@ -27,11 +27,6 @@ bool earn_test_text(const struct earn_test *t, struct bytes text)
     return t->accepts & (is_listed ? EARN_SAME : EARN_OTHER);
 }
 
-bool earn_test_missing(const struct earn_test *t)
-{
-    return t->accepts == EARN_OTHER;
-}
-
 /* --- reading --- */
 
 struct where_reading {
@@ -172,6 +167,16 @@ static bool read_number_test(struct where_reading *r, struct earn_test *t)
     return true;
 }
 
+/* A missing part of the key has its default. Another missing field differs from every value. */
+static bool passes_missing(const struct schema_event *e, const struct earn_test *t)
+{
+    for (size_t i = 0; i < e->n_scopes; i++) {
+        if (e->scopes[i].field == t->field)
+            return earn_test_text(t, e->scopes[i].fallback);
+    }
+    return t->accepts == EARN_OTHER;
+}
+
 void config_read_where(struct config_node n, const struct schema_event *e, struct schema_earn *rule)
 {
     const char *text = config_text(n, EARN_WHERE_MAX);
@@ -200,6 +205,7 @@ void config_read_where(struct config_node n, const struct schema_event *e, struc
         if (!read_field(&r, t) ||
             !(t->field->type == FIELD_NUMBER ? read_number_test : read_text_test)(&r, t))
             return;
+        t->passes_missing = passes_missing(e, t);
     } while (take_word(&r, "and"));
     if (*r.at)
         (void)expected(&r,

@@ -2,6 +2,7 @@
 #include "preparing.h"
 
 #include <base/hash.h>
+#include <proto/earn_rules.h>
 
 enum { REPORTED_MAX = 16 };
 #define MONEY_MAX (INT64_C(9000000000000) * DECIMAL_ONE)
@@ -17,6 +18,15 @@ static void *take(struct preparing *r, size_t n, size_t size)
     if (!p)
         (void)error_set(r->err, ERR_NOMEM, "event");
     return p;
+}
+
+static bool is_in_key(const struct schema_event *e, name_id field)
+{
+    for (size_t i = 0; i < e->n_scopes; i++) {
+        if (e->scopes[i].field->id == field)
+            return true;
+    }
+    return false;
 }
 
 /* False: it has that field already. */
@@ -39,7 +49,8 @@ static enum error_code add_value(struct preparing *r, const char *where,
                                  struct record_values *values)
 {
     const struct schema_field *field = schema_any_field_by_name(ev, v->name);
-    if (v->type == VALUE_NULL || (field && field->type == FIELD_TEXT && value_is_blank(v)))
+    if (v->type == VALUE_NULL ||
+        (field && (field->type == FIELD_TEXT || is_in_key(ev, field->id)) && value_is_blank(v)))
         return ERR_OK;
     if (!field)
         return error_set(r->err, ERR_UNKNOWN_NAME, "event: '%s' has no field '%s'", ev->name,
@@ -143,13 +154,16 @@ static enum error_code lines_of_list(struct preparing *r, const struct schema_fi
     return ERR_OK;
 }
 
-/* An order that lacks its amount gets that of its lines, and its enums from the greatest line. */
+/* An order that lacks its amount gets that of its lines and charges, and its enums from the
+ * greatest line. */
 static enum error_code complete_from_lines(struct preparing *r, struct event_values *v)
 {
     name_id amount = name_id_of(NAME_FIELD, bytes_of_str("amount"));
     struct record_values greatest = v->lines[0];
     const struct record_value *most = NULL;
-    wide_t sum = 0;
+    wide_t sum = r->declared->has_charges
+                     ? record_values_charges(v->fields, earn_rules_charges(r->declared, v->fields))
+                     : 0;
     for (size_t i = 0; i < v->n_lines; i++) {
         const struct record_value *own = record_values_find(v->lines[i], amount);
         if (!own || !own->is_money)
@@ -163,8 +177,9 @@ static enum error_code complete_from_lines(struct preparing *r, struct event_val
     for (size_t i = 0; i < r->declared->n_fields; i++) {
         const struct schema_field *f = &r->declared->fields[i];
         const struct record_value *of_line = record_values_find(greatest, f->id);
-        if (of_line && of_line->type == FIELD_ENUM && f->type == FIELD_ENUM)
-            (void)insert(&v->fields, of_line);
+        if (of_line && of_line->type == FIELD_ENUM && f->type == FIELD_ENUM &&
+            !is_in_key(r->declared, f->id) && insert(&v->fields, of_line))
+            v->derived |= 1U << i;
         if (f->id != amount || !f->is_money || !most || record_values_find(v->fields, amount))
             continue;
         if (sum > MONEY_MAX || sum < -MONEY_MAX)
@@ -306,7 +321,9 @@ static enum error_code check_refund(struct preparing *r, const struct event_valu
     const struct event_message *e = r->event;
     const struct schema_event *of_lines = schema_event_by_id(r->schema, r->declared->lines);
     bool has_number = has_type(v->fields, true);
-    enum error_code rc = ERR_OK;
+    enum error_code rc = r->version->v.is_exchange ? prepare_check_exchange(r, v) : ERR_OK;
+    if (rc != ERR_OK)
+        return rc;
     if (!has_number && e->n_lines > v->n_lines)
         return error_set(r->err, ERR_UNKNOWN_NAME,
                          "event: '%s' has no lines, so a refund in part needs its 'amount'",
@@ -321,16 +338,27 @@ static enum error_code check_refund(struct preparing *r, const struct event_valu
             rc = error_set(r->err, ERR_INVALID,
                            "lines: line %zu of the refund needs its 'sku' or its 'amount'", i + 1);
     }
+    if (rc == ERR_OK && r->version->v.is_extended && !r->version->v.is_exchange)
+        prepare_note_mixed_signs(r, v);
     return rc;
 }
 
 /* --- the event --- */
 
+static bool has_more_than_key(const struct schema_event *e, struct record_values fields)
+{
+    for (size_t i = 0; i < fields.n; i++) {
+        if (!is_in_key(e, fields.items[i].id))
+            return true;
+    }
+    return false;
+}
+
 /* A version replaces the whole record, so a message about its status must not pass for one. */
 static enum error_code check_not_empty(struct preparing *r, const struct event_values *v)
 {
     const struct event_message *e = r->event;
-    if (v->fields.n > 0 || v->n_lines > 0 || r->version->n_counters > 0 ||
+    if (has_more_than_key(r->declared, v->fields) || v->n_lines > 0 || r->version->n_counters > 0 ||
         r->declared->n_fields == 0 || (r->version->v.flags & VERSION_IS_ORIGINAL) ||
         r->is_incomplete)
         return ERR_OK;
@@ -400,6 +428,8 @@ enum error_code prepare_behaviour(struct preparing *r, struct saga_ingest *out)
     if (r->version)
         r->version->v.order = b.order;
     enum error_code rc = read_values(r, &values);
+    if (rc == ERR_OK && ev->n_earn > 0 && r->key.len == 0)
+        rc = prepare_earned(r, &values);
     if (rc == ERR_OK && r->version && (ev->history_days || values.n_lines > 0))
         rc = version_finish(r, &values, out);
     if (rc != ERR_OK || r->key.len > 0)

@@ -1,5 +1,7 @@
+#include "points.h"
 #include "preparing.h"
 
+#include <base/birthday.h>
 #include <base/hash.h>
 #include <base/iso_time.h>
 #include <cluster/rules.h>
@@ -174,10 +176,13 @@ enum error_code prepare_identity(const struct named_identity *i, const struct sc
 
 /* --- facts --- */
 
-static bool day_of(const struct named_value *v, int64_t *out)
+static bool day_of(const struct schema_trait *t, const struct named_value *v, int64_t *out)
 {
     int32_t day;
-    if (v->type != VALUE_TEXT || !iso_time_parse_day(value_trimmed(v->text), &day))
+    if (v->type != VALUE_TEXT)
+        return false;
+    struct bytes text = value_trimmed(v->text);
+    if (!iso_time_parse_day(text, &day) && !(t->is_birthday && birthday_parse(text, &day)))
         return false;
     *out = day;
     return true;
@@ -201,9 +206,13 @@ static enum error_code set_value(struct preparing *r, const struct schema_trait 
                    ? ERR_OK
                    : prepare_wrong_type(r, "traits", t->name, "a text of 1 to 1024 bytes of UTF-8");
     case TRAIT_DATE:
-        return day_of(v, &f->number)
+        return day_of(t, v, &f->number)
                    ? ERR_OK
-                   : prepare_wrong_type(r, "traits", t->name, "a date \"YYYY-MM-DD\"");
+                   : prepare_wrong_type(r, "traits", t->name,
+                                        t->is_birthday
+                                            ? "a birthday \"YYYY-MM-DD\" or \"--MM-DD\", which may "
+                                              "begin with \"lunar:\""
+                                            : "a date \"YYYY-MM-DD\"");
     case TRAIT_NUMBER:
         return value_number(r, v, &f->number) ? ERR_OK : prepare_no_number(r, "traits", t->name, v);
     case TRAIT_COUNTER:
@@ -253,20 +262,20 @@ static enum error_code add_sum(struct preparing *r, const struct schema_trait *t
     return r->version ? version_add_counter(r, t, amount, is_in_spend) : ERR_OK;
 }
 
-static enum error_code book(struct preparing *r, const struct schema_trait *t, int64_t amount,
-                            bool is_in_spend)
+enum error_code prepare_book(struct preparing *r, const struct schema_trait *t, int64_t amount,
+                             bool is_in_spend)
 {
     const char *where = is_in_spend ? "spend" : "counters";
     bool is_spend = is_in_spend || (t->has_min && amount < 0);
-    bool is_bounded = is_spend || t->expires.months;
+    bool is_bounded = is_spend || t->expires.months || t->pending_days;
     if (is_bounded && (amount > BOOKING_AMOUNT_MAX || amount < -BOOKING_AMOUNT_MAX))
         return prepare_wrong_type(r, where, t->name, "at most 1e12 points at a time");
     if (amount != 0 && (r->key.len ? is_spend && r->is_whole : is_bounded || t->has_ledger)) {
         if (r->n_bookings == BOOKINGS_MAX)
             return error_set(r->err, ERR_TOO_LARGE, "%s: an event takes at most %d bookings", where,
                              BOOKINGS_MAX);
-        booking_put(&r->bookings,
-                    &(struct booking){.counter = t->id, .is_spend = is_spend, .amount = amount});
+        struct booking b = points_booking(r, t, amount, is_spend);
+        booking_put(&r->bookings, &b);
         r->n_bookings++;
     }
     return add_sum(r, t, amount, is_in_spend);
@@ -283,7 +292,7 @@ static enum error_code add_spend(struct preparing *r, const struct named_value *
         return error_set(r->err, ERR_INVALID, "spend: '%s' is not a counter", t->name);
     if (!value_whole(r, v, &amount) || (amount < 0 && r->is_whole))
         return prepare_wrong_type(r, "spend", t->name, "a whole number that is not negative");
-    return book(r, t, amount < 0 ? amount : -amount, true);
+    return prepare_book(r, t, amount < 0 ? amount : -amount, true);
 }
 
 /* Also works on a value that is not a valid number. */
@@ -307,7 +316,7 @@ static enum error_code add_counter(struct preparing *r, const struct named_value
     enum error_code rc;
     if (t->type == TRAIT_COUNTER)
         rc = value_whole(r, v, &amount)
-                 ? book(r, t, amount, false)
+                 ? prepare_book(r, t, amount, false)
                  : prepare_wrong_type(r, "counters", t->name, "a whole number");
     else
         rc = value_number(r, v, &amount) ? add_sum(r, t, amount, false)
@@ -331,20 +340,21 @@ static enum error_code finish_bookings(struct preparing *r, enum error_code rc, 
     return out->data ? rc : error_set(r->err, ERR_NOMEM, "event");
 }
 
-static enum error_code prepare_facts(struct preparing *r, struct bytes *out)
+static enum error_code prepare_facts(struct preparing *r)
 {
     const struct event_message *e = r->event;
-    enum error_code rc = ERR_OK;
+    enum error_code rc = e->last_day.len > 0 ? points_read_last_day(r) : ERR_OK;
     for (size_t i = 0; i < e->n_traits && rc == ERR_OK; i++)
         rc = prepare_leave_out(r, add_trait(r, &e->traits[i]));
     for (size_t i = 0; i < e->n_spends && rc == ERR_OK; i++)
         rc = add_spend(r, &e->spends[i]);
     for (size_t i = 0; i < e->n_counters && rc == ERR_OK; i++)
         rc = prepare_leave_out(r, add_counter(r, &e->counters[i]));
-    if (rc == ERR_OK)
-        rc = lists_add_changes(r);
-    if (rc != ERR_OK)
-        return rc;
+    return rc == ERR_OK ? lists_add_changes(r) : rc;
+}
+
+static enum error_code finish_facts(struct preparing *r, struct bytes *out)
+{
     struct buf b = {0};
     (void)buf_reserve(&b, FACTS_USUAL_BYTES);
     if (!facts_builder_finish(&r->builder, &b)) {
@@ -422,14 +432,14 @@ static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *ou
     else if (rc == ERR_OK)
         rc = prepare_ids(r, out);
     if (rc == ERR_OK)
-        rc = prepare_facts(r, &out->facts);
-    rc = finish_bookings(r, rc, &out->bookings);
-    if (rc != ERR_OK || r->event->event.len == 0 || r->has_lost_behaviour)
-        return rc;
-    if (!r->declared)
-        return error_set(r->err, ERR_UNKNOWN_NAME, "event: unknown event '%s'",
-                         prepare_show(r->event->event).text);
-    return leave_out_behaviour(r, prepare_behaviour(r, out));
+        rc = prepare_facts(r);
+    if (rc == ERR_OK && r->event->event.len > 0 && !r->has_lost_behaviour)
+        rc = r->declared ? leave_out_behaviour(r, prepare_behaviour(r, out))
+                         : error_set(r->err, ERR_UNKNOWN_NAME, "event: unknown event '%s'",
+                                     prepare_show(r->event->event).text);
+    if (rc == ERR_OK) /* only now, because the behaviour may earn points */
+        rc = finish_facts(r, &out->facts);
+    return finish_bookings(r, rc, &out->bookings);
 }
 
 enum error_code prepare_event(const struct event_message *e, const struct prepare_rules *rules,

@@ -8,6 +8,7 @@
 /* The version of an event with history or lines, while it is being made. */
 struct drafted_version {
     struct version v;
+    struct bytes key_name; /* of the last part of the key */
     struct record_counter counters[RECORD_COUNTERS_MAX];
     size_t n_counters;
 };
@@ -37,6 +38,12 @@ struct preparing {
     struct error *err;
 };
 
+/* --- prepare.c --- */
+
+/* Adds to a counter. `is_in_spend`: the event has it in `spend`. */
+enum error_code prepare_book(struct preparing *r, const struct schema_trait *t, int64_t amount,
+                             bool is_in_spend);
+
 /* --- values.c --- */
 
 /* An external name, made safe for messages: names are not personal data, but may hold any byte. */
@@ -44,6 +51,8 @@ struct shown {
     char text[48];
 };
 struct shown prepare_show(struct bytes name);
+/* Lists a part as ignored, also under strict rules. */
+void prepare_note(struct preparing *r, const char *what);
 /* `rc` is the verdict on one part of the event. A part that is refused is left out, unless the
  * rules are strict, or it is vital: without its points or its amount an order would count wrongly,
  * and the corrected message would be a duplicate. The same holds for all parts of an event by
@@ -80,6 +89,13 @@ enum error_code lists_clear(struct preparing *r, const struct schema_trait *t);
 /* All that is not in `traits`. */
 enum error_code lists_add_changes(struct preparing *r);
 
+/* --- consent.c --- */
+
+/* For an event that has any. */
+enum error_code consent_add_statements(struct preparing *r);
+/* The last step. A record's version with other statements gets another scope, so it is no copy. */
+enum error_code consent_finish(const struct preparing *r, struct saga_ingest *out);
+
 /* --- time.c --- */
 
 /* True if `ts` is from the client's clock, not from the application. */
@@ -99,9 +115,24 @@ struct event_values {
     size_t n_lines;
     struct bytes currency; /* empty: none was named */
     decimal_t rate;
+    uint32_t derived; /* bit i: the i-th declared field is an enum of the greatest line */
 };
 /* Sets `behaviour` and `record`; for a record also `message_id` and `scope`. */
 enum error_code prepare_behaviour(struct preparing *r, struct saga_ingest *out);
+
+/* --- earning.c --- */
+
+/* For a record: appends its terms, and adds their counters to its version. */
+enum error_code prepare_terms(struct preparing *r, const struct event_values *values,
+                              struct buf *out);
+/* For a plain event: books its points. */
+enum error_code prepare_earned(struct preparing *r, const struct event_values *values);
+
+/* --- exchange.c --- */
+
+/* Also drops counters of 0, which say nothing in an exchange. */
+enum error_code prepare_check_exchange(struct preparing *r, const struct event_values *v);
+void prepare_note_mixed_signs(struct preparing *r, const struct event_values *v);
 
 /* --- version.c --- */
 
@@ -111,6 +142,9 @@ enum error_code version_begin(struct preparing *r);
 bool version_has_read(const struct preparing *r, struct bytes name);
 enum error_code version_add_counter(struct preparing *r, const struct schema_trait *t,
                                     int64_t amount, bool is_in_spend);
+/* A counter whose amount follows from the terms. The message must not have named it. */
+enum error_code version_add_earned(struct preparing *r, const struct schema_trait *t,
+                                   size_t *place);
 enum error_code version_finish(struct preparing *r, const struct event_values *values,
                                struct saga_ingest *out);
 

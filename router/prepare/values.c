@@ -23,13 +23,18 @@ struct shown prepare_show(struct bytes name)
     return s;
 }
 
+void prepare_note(struct preparing *r, const char *what)
+{
+    r->n_ignored++;
+    if (r->rules->on_ignored)
+        r->rules->on_ignored(r->rules->ctx, r->event->source, what);
+}
+
 enum error_code prepare_leave_out(struct preparing *r, enum error_code rc)
 {
     if (rc == ERR_OK || rc == ERR_NOMEM || r->rules->is_strict || r->is_vital || r->event->profile)
         return rc;
-    r->n_ignored++;
-    if (r->rules->on_ignored)
-        r->rules->on_ignored(r->rules->ctx, r->event->source, r->err->msg);
+    prepare_note(r, r->err->msg);
     return ERR_OK;
 }
 

@@ -1,26 +1,46 @@
 /* Makes the version of a record, or of a plain event that has history or lines. */
+#include "points.h"
 #include "preparing.h"
 
 #include <base/hash.h>
+#include <cluster/rules.h>
+#include <proto/earn_rules.h>
 
+#include <assert.h>
 #include <math.h>
 
-enum mark { MARK_KEY, MARK_UPDATED, MARK_VOID, MARK_REFUND, MARK_ORIGINAL, MARKS };
+enum mark {
+    MARK_KEY,
+    MARK_UPDATED,
+    MARK_VOID,
+    MARK_REFUND,
+    MARK_ORIGINAL,
+    MARK_EXCHANGE,
+    MARK_SEQ,
+    MARKS
+};
+
+static const char *const MARK_NAMES[MARKS] = {NULL,       "updated",  "void", "refund",
+                                              "original", "exchange", "seq"};
 
 static const char *name_of_mark(const struct preparing *r, enum mark mark)
 {
-    static const char *const NAMES[MARKS] = {NULL, "updated", "void", "refund", "original"};
-    return mark == MARK_KEY ? schema_any_field_by_id(r->declared, r->declared->key)->name
-                            : NAMES[mark];
+    return mark == MARK_KEY ? (const char *)r->version->key_name.data : MARK_NAMES[mark];
 }
 
-/* MARKS: none. */
+/* MARKS: none. A schema may declare a field `exchange` or `seq`, and then that wins. */
 static enum mark mark_of(const struct preparing *r, struct bytes name)
 {
-    enum mark mark = r->declared->key ? MARK_KEY : MARKS;
-    while (mark < MARKS && !bytes_equal(name, bytes_of_str(name_of_mark(r, mark))))
+    enum mark mark = MARK_UPDATED;
+    if (!r->declared->key || name.len == 0)
+        return MARKS;
+    if (bytes_equal(name, r->version->key_name))
+        return MARK_KEY;
+    while (mark < MARKS && (name.data[0] != (uint8_t)MARK_NAMES[mark][0] ||
+                            !bytes_equal(name, bytes_of_str(MARK_NAMES[mark]))))
         mark++;
-    return mark;
+    bool may_be_field = mark == MARK_EXCHANGE || mark == MARK_SEQ;
+    return may_be_field && schema_any_field_by_name(r->declared, name) ? MARKS : mark;
 }
 
 bool version_has_read(const struct preparing *r, struct bytes name)
@@ -107,6 +127,52 @@ static enum error_code read_refund(struct preparing *r, const struct named_value
     return ERR_OK;
 }
 
+/* Unlike in `refund`, the number 1 is an id. */
+static enum error_code read_exchange(struct preparing *r, const struct named_value *v)
+{
+    struct version *out = &r->version->v;
+    if (is_false(v))
+        return ERR_OK;
+    enum error_code rc =
+        rules_require(r->rules->active_rules, RULES_PROGRAMME, "an exchange", r->err);
+    if (rc != ERR_OK)
+        return rc;
+    if (out->flags & VERSION_IS_REFUND)
+        return error_set(r->err, ERR_INVALID,
+                         "event: it has both 'refund' and 'exchange'; send one of them");
+    if (v->type == VALUE_LIST || is_word(v, "true")) /* a boolean arrives as an empty list */
+        return prepare_wrong_type(r, "event", "exchange", "its id, such as \"E1\"");
+    out->is_exchange = true;
+    out->flags = (out->flags | VERSION_IS_REFUND) & ~(unsigned)VERSION_IS_ORIGINAL;
+    return read_id(r, MARK_EXCHANGE, v, &out->refund_id);
+}
+
+/* Tables and JavaScript write a long number as text. */
+static bool read_whole(const struct preparing *r, const struct named_value *v, int64_t *out)
+{
+    struct bytes text = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
+    size_t n = 0;
+    for (*out = 0; n < text.len && text.data[n] >= '0' && text.data[n] <= '9'; n++) {
+        if (__builtin_mul_overflow(*out, 10, out) ||
+            __builtin_add_overflow(*out, text.data[n] - '0', out))
+            return false;
+    }
+    return (n > 0 && n == text.len) || value_whole(r, v, out);
+}
+
+static enum error_code read_seq(struct preparing *r, const struct named_value *v)
+{
+    int64_t seq;
+    enum error_code rc =
+        rules_require(r->rules->active_rules, RULES_PROGRAMME, "event: 'seq'", r->err);
+    if (rc != ERR_OK)
+        return rc;
+    if (!read_whole(r, v, &seq) || seq < 0)
+        return prepare_wrong_type(r, "event", "seq", "a whole number that is not negative");
+    r->version->v.seq = (uint64_t)seq;
+    return ERR_OK;
+}
+
 static enum error_code read_updated(struct preparing *r, const struct named_value *v)
 {
     struct version *out = &r->version->v;
@@ -125,10 +191,50 @@ static enum error_code read_updated(struct preparing *r, const struct named_valu
     return ERR_OK;
 }
 
+/* `out` is empty for the default. */
+static enum error_code read_scope(struct preparing *r, const struct schema_key_scope *scope,
+                                  struct bytes *out)
+{
+    const char *name = scope->field->name;
+    *out = bytes_of(NULL, 0);
+    for (size_t i = 0; i < r->event->n_fields; i++) {
+        const struct named_value *v = &r->event->fields[i];
+        if (bytes_equal(v->name, bytes_of_str(name)) && !value_is_blank(v))
+            return value_label(r, v, out)
+                       ? ERR_OK
+                       : prepare_wrong_type(r, "event", name, "a text: it is a part of the key");
+    }
+    if (scope->fallback.len == 0)
+        return error_set(r->err, ERR_INVALID,
+                         "event: '%s' is a part of the key, and is missing; send it with '%s'",
+                         name, name_of_mark(r, MARK_KEY));
+    return ERR_OK;
+}
+
+static enum error_code join_key(struct preparing *r)
+{
+    struct bytes scopes[RECORD_KEY_PARTS_MAX - 1];
+    uint8_t *room = arena_alloc(r->arena, RECORD_KEY_MAX);
+    enum error_code rc = room ? ERR_OK : error_set(r->err, ERR_NOMEM, "event");
+    for (size_t i = 0; i < r->declared->n_scopes && rc == ERR_OK; i++)
+        rc = read_scope(r, &r->declared->scopes[i], &scopes[i]);
+    if (rc != ERR_OK)
+        return rc;
+    r->key = schema_key_join(r->declared, scopes, r->key, room);
+    if (r->key.len == 0)
+        return error_set(r->err, ERR_INVALID,
+                         "event: the parts of its key have more than %d bytes together, or the "
+                         "character U+001F; send shorter ones, such as the shop's code",
+                         RECORD_KEY_MAX);
+    return ERR_OK;
+}
+
 /* A new record whose key is of no use can count as a plain event. A change cannot. */
 static enum error_code read_key(struct preparing *r, const struct named_value *v)
 {
     enum error_code rc = read_id(r, MARK_KEY, v, &r->key);
+    if (rc == ERR_OK && r->declared->n_scopes > 0)
+        rc = join_key(r);
     bool is_new = r->is_whole && (r->version->v.flags & VERSION_IS_ORIGINAL);
     if (rc == ERR_OK || !is_new || !r->event->keeps_rest)
         return rc;
@@ -144,15 +250,20 @@ static enum error_code read_marks(struct preparing *r, const struct named_value 
         rc = read_flag(r, MARK_ORIGINAL, marks[MARK_ORIGINAL], VERSION_IS_ORIGINAL);
     if (rc == ERR_OK)
         rc = read_refund(r, marks[MARK_REFUND]);
+    if (rc == ERR_OK)
+        rc = read_exchange(r, marks[MARK_EXCHANGE]);
     r->is_whole = !(v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND));
     if (rc != ERR_OK || (!marks[MARK_KEY] && r->is_whole))
         return rc;
     if (!marks[MARK_KEY])
-        return error_set(r->err, ERR_INVALID, "event: a void or a refund needs '%s'",
+        return error_set(r->err, ERR_INVALID, "event: %s needs '%s'",
+                         v->is_exchange ? "an exchange" : "a void or a refund",
                          name_of_mark(r, MARK_KEY));
     v->updated = prepare_sent(r->event, r->rules);
     if (marks[MARK_UPDATED])
         rc = read_updated(r, marks[MARK_UPDATED]);
+    if (rc == ERR_OK && marks[MARK_SEQ])
+        rc = prepare_leave_out(r, read_seq(r, marks[MARK_SEQ]));
     return rc == ERR_OK ? read_key(r, marks[MARK_KEY]) : rc;
 }
 
@@ -165,6 +276,9 @@ enum error_code version_begin(struct preparing *r)
     if (!r->version)
         return error_set(r->err, ERR_NOMEM, "event");
     r->version->n_counters = 0;
+    if (r->declared->key)
+        r->version->key_name =
+            bytes_of_str(schema_any_field_by_id(r->declared, r->declared->key)->name);
     r->version->v = (struct version){.flags = has_ts ? VERSION_IS_DATED : 0,
                                      .ts = r->ts,
                                      .day = r->day,
@@ -177,37 +291,62 @@ enum error_code version_begin(struct preparing *r)
     if (r->key.len == 0) {
         r->version->v.flags = VERSION_IS_PLAIN;
         r->version->v.updated = r->ts * 1000;
+        r->version->v.seq = 0;
     }
+    r->version->v.is_extended = r->key.len > 0 && r->rules->active_rules >= RULES_PROGRAMME;
     return rc;
 }
 
 /* --- counters --- */
 
-enum error_code version_add_counter(struct preparing *r, const struct schema_trait *t,
-                                    int64_t amount, bool is_in_spend)
+static enum error_code add_counter(struct preparing *r, const struct record_counter *c,
+                                   size_t *place)
 {
     struct drafted_version *d = r->version;
-    bool is_spent = is_in_spend || (amount < 0 && !(d->v.flags & VERSION_IS_REFUND));
-    struct record_counter c = {.id = t->id,
-                               .is_spent = is_spent,
-                               .amount = wide_bounded(amount < 0 ? -(wide_t)amount : amount),
-                               .expires = t->expires};
     size_t at = 0;
     while (at < d->n_counters &&
-           (d->counters[at].id < c.id ||
-            (d->counters[at].id == c.id && d->counters[at].is_spent < c.is_spent)))
+           (d->counters[at].id < c->id ||
+            (d->counters[at].id == c->id && d->counters[at].is_spent < c->is_spent)))
         at++;
     struct record_counter *next = &d->counters[at];
-    if (at < d->n_counters && next->id == c.id && next->is_spent == c.is_spent) {
-        next->amount = int64_add_saturating(next->amount, c.amount);
+    *place = at;
+    if (at < d->n_counters && next->id == c->id && next->is_spent == c->is_spent) {
+        assert(!c->is_earned && !next->is_earned);
+        next->amount = int64_add_saturating(next->amount, c->amount);
         return ERR_OK;
     }
     if (d->n_counters == RECORD_COUNTERS_MAX)
         return error_set(r->err, ERR_TOO_LARGE, "counters: an event with history takes at most %d",
                          RECORD_COUNTERS_MAX);
-    memmove(next + 1, next, (d->n_counters++ - at) * sizeof c);
-    *next = c;
+    memmove(next + 1, next, (d->n_counters++ - at) * sizeof *c);
+    *next = *c;
     return ERR_OK;
+}
+
+enum error_code version_add_counter(struct preparing *r, const struct schema_trait *t,
+                                    int64_t amount, bool is_in_spend)
+{
+    size_t place;
+    struct record_counter c = {
+        .id = t->id,
+        .is_spent = is_in_spend || (amount < 0 && !(r->version->v.flags & VERSION_IS_REFUND)),
+        .amount = wide_bounded(amount < 0 ? -(wide_t)amount : amount),
+        .expires = t->expires};
+    if (!c.is_spent && r->is_whole && r->version->v.is_extended) {
+        c.pending_days = (uint16_t)points_pending_days(r, t);
+        c.last_day = points_last_day(r, t);
+        c.has_last_day = c.last_day != 0;
+    }
+    return add_counter(r, &c, &place);
+}
+
+enum error_code version_add_earned(struct preparing *r, const struct schema_trait *t, size_t *place)
+{
+    struct record_counter c = {.id = t->id,
+                               .expires = t->expires,
+                               .is_earned = true,
+                               .pending_days = (uint16_t)t->pending_days};
+    return add_counter(r, &c, place);
 }
 
 /* --- digests --- */
@@ -224,7 +363,7 @@ static uint64_t as_sent(const struct preparing *r, msec_t ms)
 }
 
 /* Leaves out what a copy may differ in: its source, its time of sending, and the schema's rates
- * and rules of expiry. */
+ * and rules. A public source's copy earns nothing, so it must not make the shop's a duplicate. */
 static uint64_t digest_of_version(const struct preparing *r)
 {
     const struct version *v = &r->version->v;
@@ -236,8 +375,14 @@ static uint64_t digest_of_version(const struct preparing *r)
         hash = mix(hash, hash64(parts[i]));
     for (size_t i = 0; i < r->version->n_counters; i++) {
         const struct record_counter *c = &r->version->counters[i];
-        hash = mix(mix(hash, (uint64_t)c->id << 1 | c->is_spent), (uint64_t)c->amount);
+        if (!c->is_earned)
+            hash = mix(mix(hash, (uint64_t)c->id << 1 | c->is_spent), (uint64_t)c->amount);
+        if (c->has_last_day)
+            hash = mix(hash, (uint64_t)c->last_day);
     }
+    bool is_unearned = r->event->is_public && r->is_whole && r->declared->n_earn > 0;
+    if (v->seq || v->is_exchange || is_unearned)
+        hash = mix(mix(hash, v->seq), (uint64_t)v->is_exchange << 1 | is_unearned);
     return hash;
 }
 
@@ -285,11 +430,34 @@ static void drop_signs(struct record_values v)
         v.items[i].number = v.items[i].number < 0 ? -v.items[i].number : v.items[i].number;
 }
 
-/* The version borrows from `parts`. */
+/* Adds what the arithmetic of RULES_PROGRAMME needs. None of it is in the digest. */
+static void extend(struct preparing *r, const struct event_values *values)
+{
+    struct version *v = &r->version->v;
+    if (v->flags & VERSION_IS_VOID)
+        v->void_day = clock_day_of_ms(v->updated / 1000);
+    if ((v->flags & VERSION_IS_REFUND) && (v->flags & VERSION_HAS_UPDATED) &&
+        !(v->flags & VERSION_IS_DATED)) {
+        v->ts = v->updated / 1000; /* or an old refund would count on the day of its import */
+        v->day = clock_day_of_ms(v->ts);
+    }
+    if (!r->is_whole)
+        return;
+    v->charges = earn_rules_charges(r->declared, values->fields);
+    for (size_t i = 0; values->derived >> i; i++) {
+        if (values->derived >> i & 1)
+            v->from_lines |= 1U << (record_values_find(values->fields, r->declared->fields[i].id) -
+                                    values->fields.items);
+    }
+}
+
+/* `parts` has the terms so far. The version borrows from it. */
 static void put_parts(struct preparing *r, const struct event_values *values, struct buf *parts)
 {
     struct version *v = &r->version->v;
-    for (size_t i = 0; i <= values->n_lines && (v->flags & VERSION_IS_REFUND); i++)
+    bool is_unsigned = (v->flags & VERSION_IS_REFUND) && !v->is_exchange;
+    size_t fields_at = parts->len;
+    for (size_t i = 0; i <= values->n_lines && is_unsigned; i++)
         drop_signs(i ? values->lines[i - 1] : values->fields);
     if (values->fields.n > 0)
         record_values_put(parts, values->fields);
@@ -303,7 +471,8 @@ static void put_parts(struct preparing *r, const struct event_values *values, st
     size_t counters_at = parts->len;
     for (size_t i = 0; i < r->version->n_counters; i++)
         record_counter_put(parts, &r->version->counters[i]);
-    v->fields = bytes_of(parts->data, lines_at);
+    v->terms = bytes_of(parts->data, fields_at);
+    v->fields = bytes_of(parts->data + fields_at, lines_at - fields_at);
     v->lines = bytes_of(parts->data + lines_at, counters_at - lines_at);
     v->counters = bytes_of(parts->data + counters_at, parts->len - counters_at);
 }
@@ -336,6 +505,10 @@ enum error_code version_finish(struct preparing *r, const struct event_values *v
     enum error_code rc = ERR_OK;
     (void)buf_reserve(&parts, USUAL_BYTES);
     (void)buf_reserve(&encoded, USUAL_BYTES);
+    if (v->is_extended)
+        extend(r, values);
+    if (v->is_extended && r->declared->n_earn > 0)
+        rc = prepare_terms(r, values, &parts);
     put_parts(r, values, &parts);
     /* A refund without a currency is in that of its order, so it must say if it has the schema's.
      */
@@ -343,7 +516,7 @@ enum error_code version_finish(struct preparing *r, const struct event_values *v
         !bytes_equal(values->currency, bytes_of_str(r->schema->currency)))
         v->currency = values->currency;
     v->rate = values->rate;
-    if (r->key.len > 0) {
+    if (rc == ERR_OK && r->key.len > 0) {
         v->digest = digest_of_version(r);
         rc = r->is_whole && r->is_incomplete ? rank_last(r) : ERR_OK;
         message.plain_message = has_message_id(r) ? hash64_seed(out->message_id, out->scope) : 0;

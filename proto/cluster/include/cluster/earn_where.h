@@ -12,6 +12,7 @@ enum { EARN_BELOW = 1, EARN_SAME = 2, EARN_ABOVE = 4, EARN_OTHER = EARN_BELOW | 
 struct earn_test {
     const struct schema_field *field;
     bool is_of_line;
+    bool passes_missing;       /* it holds for a message without the field */
     unsigned accepts;          /* the outcomes with which it holds */
     decimal_t number;          /* for a number; money is in the schema's currency */
     const struct bytes *texts; /* for an enum or a text; sorted */
@@ -20,7 +21,5 @@ struct earn_test {
 
 bool earn_test_number(const struct earn_test *t, decimal_t number);
 bool earn_test_text(const struct earn_test *t, struct bytes text);
-/* A missing field passes only `!=` and `not in`. */
-bool earn_test_missing(const struct earn_test *t);
 
 #endif

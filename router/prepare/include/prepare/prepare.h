@@ -51,6 +51,10 @@ struct prepare_rules {
 enum error_code prepare_event(const struct event_message *e, const struct prepare_rules *rules,
                               struct arena *arena, struct saga_ingest *out, uint32_t *n_ignored,
                               struct error *err);
+/* For an event that prepare_event has refused: prepares its identities and its withdrawals of
+ * consent alone, in a scope of their own. False: it has none, or names nobody. */
+bool prepare_withdrawal(const struct event_message *e, const struct prepare_rules *rules,
+                        struct arena *arena, struct saga_ingest *out);
 
 /* An error's text for the list of refusals: without the time that it quotes. The result is `text`,
  * or lives in `room`. */

@@ -1,0 +1,65 @@
+/* The signs of returned lines: they count in an exchange, and not in a refund. */
+#include "preparing.h"
+
+/* -1: the line has a negative number, and leaves. 1: it arrives. 0: no number says. */
+static int direction_of(struct record_values line)
+{
+    int direction = 0;
+    for (size_t i = 0; i < line.n; i++) {
+        if (line.items[i].number < 0)
+            return -1;
+        direction |= line.items[i].number > 0;
+    }
+    return direction;
+}
+
+static enum error_code check_lines(struct preparing *r, const struct event_values *v)
+{
+    const struct schema_field *amount = schema_field_by_name(
+        schema_event_by_id(r->schema, r->declared->lines), bytes_of_str("amount"));
+    for (size_t i = 0; i < v->n_lines; i++) {
+        int direction = direction_of(v->lines[i]);
+        if (direction == 0)
+            return error_set(r->err, ERR_INVALID,
+                             "lines: line %zu of the exchange needs a number, such as 'qty': "
+                             "negative if it leaves, positive if it arrives",
+                             i + 1);
+        if (direction > 0 && amount && !r->is_priced &&
+            !record_values_find(v->lines[i], amount->id))
+            return error_set(r->err, ERR_INVALID,
+                             "lines: line %zu of the exchange arrives without 'amount', so it "
+                             "would be free; send it, or the exchange's own 'amount'",
+                             i + 1);
+    }
+    return ERR_OK;
+}
+
+enum error_code prepare_check_exchange(struct preparing *r, const struct event_values *v)
+{
+    if (v->n_lines == 0)
+        return error_set(r->err, ERR_INVALID,
+                         "event: an exchange needs 'lines'; without them, send a refund or the "
+                         "record's new state");
+    for (size_t i = 0; i < r->version->n_counters; i++) {
+        if (r->version->counters[i].amount != 0)
+            return error_set(
+                r->err, ERR_INVALID,
+                "event: an exchange takes no 'counters' or 'spend', because the points follow its "
+                "lines; leave them out, or send the record's new state");
+    }
+    r->version->n_counters = 0;
+    return check_lines(r, v);
+}
+
+void prepare_note_mixed_signs(struct preparing *r, const struct event_values *v)
+{
+    bool leaves = false, arrives = false;
+    for (size_t i = 0; i < v->n_lines; i++) {
+        int direction = direction_of(v->lines[i]);
+        leaves |= direction < 0;
+        arrives |= direction > 0;
+    }
+    if (leaves && arrives)
+        prepare_note(r, "lines: a refund has lines of both signs, and all count as returned; if "
+                        "some arrive, send 'exchange' in place of 'refund'");
+}
