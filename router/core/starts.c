@@ -18,6 +18,22 @@ static void on_ignored(void *ctx, struct bytes source, const char *what)
         buf_put_bytes(&p->ignored, bytes_of_str(what));
 }
 
+/* A refused event still withdraws consent, and gets its refusal afterwards. */
+static bool start_withdrawal(struct starts *s, struct starting *w, const struct event_message *e,
+                             const struct prepare_rules *rules, const struct error *why)
+{
+    struct arena *arena = saga_arena(w->place->saga);
+    struct saga_answer *refusal = arena_alloc(arena, sizeof *refusal);
+    if (!refusal || !prepare_withdrawal(e, rules, &s->scratch, &w->start.in.ingest))
+        return false;
+    *refusal =
+        (struct saga_answer){.code = why->code, .text = arena_copy(arena, bytes_of_str(why->msg))};
+    w->start.in.ingest.refusal = refusal;
+    w->place->n_ignored = 0;
+    buf_free(&w->place->ignored);
+    return true;
+}
+
 /* Decoded fields live only as long as the message's arena: the saga keeps its own copy. */
 static enum error_code start_event(struct starts *s, struct starting *w, const struct request *q,
                                    struct error *err)
@@ -41,7 +57,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
                                         .ctx = w->place};
     enum error_code rc =
         prepare_event(q->event, &rules, &s->scratch, in, &w->place->n_ignored, err);
-    if (rc != ERR_OK)
+    if (rc != ERR_OK && !start_withdrawal(s, w, q->event, &rules, err))
         return rc;
     if (in->import && catalogue_has_undone(s->schemas->catalogue, in->import))
         return error_set(err, ERR_UNDONE, "its import was undone: begin a new import");
@@ -56,7 +72,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
                                                 .is_event = !in->profile || in->behaviour.len > 0 ||
                                                             in->record.len > 0};
     if (in->record.len > 0 && s->schemas->catalogue->rules >= RULES_BARRED &&
-        !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema,
+        !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema, q->event->is_public,
                        saga_arena(w->place->saga), &in->barred))
         return error_set(err, ERR_NOMEM, "event");
     if (in->profile && !permit_namespaces(gate_grant(s->gate, w->task->caller), rules.schema,
@@ -70,6 +86,13 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     return ERR_OK;
 }
 
+static enum error_code require_consent(const struct starts *s, struct error *err)
+{
+    if (schemas_number(s->schemas) == 0)
+        return error_set(err, ERR_BUSY, "the router has not got the cluster's schema yet");
+    return rules_require(s->schemas->catalogue->rules, RULES_PROGRAMME, "a person's consent", err);
+}
+
 static enum error_code start_read(struct starts *s, struct starting *w, const struct request *q,
                                   struct error *err)
 {
@@ -77,6 +100,8 @@ static enum error_code start_read(struct starts *s, struct starting *w, const st
     w->start.kind = SAGA_READ;
     enum error_code rc =
         prepare_read(q, schemas_current(s->schemas), saga_arena(w->place->saga), in, err);
+    if (rc == ERR_OK && in->aspect == ASPECT_CONSENT)
+        rc = require_consent(s, err);
     if (rc == ERR_OK)
         rc = hashes_add_to_read(hash_keys_get(&s->keys, s->schemas), saga_arena(w->place->saga), in,
                                 err);

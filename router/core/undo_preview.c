@@ -142,6 +142,7 @@ static void add_counts(Oneid__V1__UndoFigures *to, const Oneid__V1__UndoFigures 
     ADD(with_operators);
     ADD(with_writes);
     ADD(with_limits);
+    ADD(lost_withdrawals);
     ADD(overdrawn);
 #undef ADD
 }

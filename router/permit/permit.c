@@ -52,6 +52,18 @@ static bool writes_names(const struct grant *g, enum datum kind, const struct by
     return true;
 }
 
+/* An unknown name writes nothing, and has its own refusal. */
+static bool writes_consents(const struct grant *g, const struct schema *schema,
+                            const struct event_message *e)
+{
+    for (size_t i = 0; i < e->n_consents; i++) {
+        struct bytes name = e->consents[i].name;
+        if (schema_consent_by_name(schema, name) && !grant_may_write(g, DATUM_CONSENT, name))
+            return false;
+    }
+    return true;
+}
+
 /* NULL: none. */
 static const char *forbidden_part(const struct grant *g, const struct schema *schema,
                                   const struct event_message *e)
@@ -70,6 +82,8 @@ static const char *forbidden_part(const struct grant *g, const struct schema *sc
     if (!writes_names(g, DATUM_TAG, e->tags_add, e->n_tags_add) ||
         !writes_names(g, DATUM_TAG, e->tags_remove, e->n_tags_remove))
         return "tags";
+    if (!writes_consents(g, schema, e))
+        return "consent";
     return e->event.len == 0 || grant_may_write(g, DATUM_EVENT, e->event) ? NULL : "event";
 }
 
@@ -106,10 +120,12 @@ static enum error_code check_event(const struct grant *g, const struct schema *s
     return ERR_OK;
 }
 
-bool permit_barred(const struct grant *g, const struct schema *schema, struct arena *arena,
-                   struct bytes *out)
+bool permit_barred(const struct grant *g, const struct schema *schema, bool bars_earned,
+                   struct arena *arena, struct bytes *out)
 {
     struct buf ids = {0};
+    if (bars_earned)
+        buf_put_u32(&ids, 0);
     for (size_t i = 0; g && i < schema->n_traits; i++) {
         const struct schema_trait *t = &schema->traits[i];
         if (t->merge == MERGE_SUM && !grant_may_write(g, DATUM_TRAIT, bytes_of_str(t->name)))
@@ -178,7 +194,8 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
     case REQUEST_INGEST:
         return check_event(g, schema, q->event, err);
     case REQUEST_PROFILE:
-        if (q->aspect == ASPECT_PROFILE || q->aspect == ASPECT_STATEMENT)
+        if (q->aspect == ASPECT_PROFILE || q->aspect == ASPECT_STATEMENT ||
+            q->aspect == ASPECT_CONSENT)
             return ERR_OK;
         return error_set(err, ERR_DENIED, "links, previews and receipts need an unrestricted key");
     case REQUEST_HISTORY:

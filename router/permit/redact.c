@@ -1,5 +1,6 @@
 #include <permit/redact.h>
 
+#include <oneid/v1/client.pb-c.h>
 #include <proto/history.h>
 #include <proto/points.h>
 #include <proto/sidebar.h>
@@ -42,6 +43,7 @@ static struct profile_view visible_part(const struct grant *g, const struct sche
                              .traits = all->traits,
                              .counters = all->counters,
                              .tags = all->tags,
+                             .consents = all->consents,
                              .events = all->events,
                              .channels = all->channels};
     for (size_t i = 0; i < all->n_ids; i++) {
@@ -59,6 +61,10 @@ static struct profile_view visible_part(const struct grant *g, const struct sche
     for (size_t i = 0; i < all->n_events; i++) {
         if (grant_may_see(g, DATUM_EVENT, all->events[i].name))
             v.events[v.n_events++] = all->events[i];
+    }
+    for (size_t i = 0; i < all->n_consents; i++) {
+        if (grant_may_see(g, DATUM_CONSENT, all->consents[i].name))
+            v.consents[v.n_consents++] = all->consents[i];
     }
     v.n_traits = keep_traits(g, v.traits, all->n_traits);
     v.n_counters = keep_traits(g, v.counters, all->n_counters);
@@ -152,6 +158,46 @@ static enum error_code put_history(struct redactor *r, const struct grant *g, st
     return ERR_OK;
 }
 
+/* Starts from an empty statement, as visible_part does. A proof may name anything. */
+static Oneid__V1__ConsentStatement visible_statement(const struct grant *g,
+                                                     const struct schema *schema,
+                                                     const Oneid__V1__ConsentStatement *all)
+{
+    Oneid__V1__ConsentStatement v = {
+        GENERATED(consent_statement),       .name = all->name, .is_given = all->is_given,
+        .is_dated = all->is_dated,          .at = all->at,     .received = all->received,
+        .last_received = all->last_received};
+    if (grant_may_see(g, DATUM_CHANNELS, NO_NAME))
+        v.source = all->source;
+    if (sees_id(g, schema, bytes_of_binary(all->ns))) {
+        v.ns = all->ns;
+        v.value = all->value;
+    }
+    return v;
+}
+
+static enum error_code put_consents(struct redactor *r, const struct grant *g,
+                                    const struct schema *schema, struct bytes packed)
+{
+    struct error err;
+    const Oneid__V1__Consents *all =
+        generated_unpack(&oneid__v1__consents__descriptor, packed, &r->arena, &err);
+    if (!all)
+        return err.code;
+    Oneid__V1__Consents v = {GENERATED(consents), .states = all->states,
+                             .statements = all->statements};
+    for (size_t i = 0; i < all->n_states; i++) {
+        if (grant_may_see(g, DATUM_CONSENT, bytes_of_binary(all->states[i]->name)))
+            v.states[v.n_states++] = all->states[i];
+    }
+    for (size_t i = 0; i < all->n_statements; i++) {
+        if (grant_may_see(g, DATUM_CONSENT, bytes_of_binary(all->statements[i]->name)))
+            *v.statements[v.n_statements++] = visible_statement(g, schema, all->statements[i]);
+    }
+    generated_pack(&v.base, &r->view);
+    return ERR_OK;
+}
+
 /* Moves the part that has just been rewritten out of `r->view`. */
 static enum error_code keep_part(struct redactor *r, enum error_code rc, ProtobufCBinaryData *out)
 {
@@ -230,6 +276,8 @@ enum error_code redact_answer(struct redactor *r, const struct grant *g,
         rc = put_profile(r, g, schema, resp->view);
     else if (resp->aspect == ASPECT_STATEMENT)
         rc = put_statement(r, g, resp->view);
+    else if (resp->aspect == ASPECT_CONSENT)
+        rc = put_consents(r, g, schema, resp->view);
     else if (resp->aspect == ASPECT_HISTORY)
         rc = put_history(r, g, resp->view);
     else if (resp->aspect == ASPECT_SIDEBAR)

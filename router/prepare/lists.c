@@ -111,11 +111,22 @@ static enum error_code replace_set(struct preparing *r, struct bytes name)
 
 /* --- tags --- */
 
+static enum error_code add_listed(struct preparing *r, struct bytes tag, bool on)
+{
+    struct bytes source = schema_trimmed(r->event->source);
+    if (memchr(tag.data, 0, tag.len))
+        return error_set(r->err, ERR_INVALID, "tags: a list's tag cannot have a zero byte");
+    add_fact(r, FACT_LISTED, 0, facts_listed_sub(schema_trimmed(tag), source, r->arena), on);
+    return ERR_OK;
+}
+
 static enum error_code add_tag(struct preparing *r, struct bytes tag, bool on)
 {
     if (!value_is_label(tag, TAG_MAX_LEN))
         return error_set(r->err, ERR_INVALID, "tags: a tag is a text of 1 to %d bytes of UTF-8",
                          TAG_MAX_LEN);
+    if (r->event->is_listed)
+        return add_listed(r, tag, on);
     add_label(r, FACT_TAG, 0, tag, TAG_MAX_LEN, on);
     return ERR_OK;
 }
@@ -170,5 +181,5 @@ enum error_code lists_add_changes(struct preparing *r)
         rc = prepare_leave_out(r, add_tag(r, e->tags_add[i], true));
     for (size_t i = 0; i < e->n_current && rc == ERR_OK; i++)
         rc = prepare_leave_out(r, add_current(r, &e->current[i]));
-    return rc;
+    return rc == ERR_OK && e->n_consents > 0 ? consent_add_statements(r) : rc;
 }

@@ -1,0 +1,1 @@
+target_sources(oneid_prepare PRIVATE consent.c)
