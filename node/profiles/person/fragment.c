@@ -97,8 +97,10 @@ void fragment_put(struct machine *m, uint64_t handle, const struct fragment *f)
         else
             store_put(m->o.store, part->key, part->value);
     }
+    struct fragment pruned = *f;
+    pruned.facts = pending_pruned(m, f->facts);
     buf_reset(&m->row);
-    fragment_encode(f, &m->row);
+    fragment_encode(&pruned, &m->row);
     store_put(m->o.store, key_of_number(m, 'F', handle), buf_bytes(&m->row));
 }
 

@@ -314,7 +314,8 @@ void profile_save(struct machine *m, struct profile *p)
         p->changed = false;
     }
     if (p->view_changed && has_content(p->rec.state) && record_has_view(&p->rec)) {
-        struct view_row v = {p->memory, p->view, inbox_desk_take(m, p), p->has_no_cover};
+        struct view_row v = {p->memory, pending_pruned(m, p->view), inbox_desk_take(m, p),
+                             p->has_no_cover};
         buf_reset(&m->row);
         view_row_put(&m->row, &v);
         store_put(m->o.store, view_key(m, p->id), buf_bytes(&m->row));

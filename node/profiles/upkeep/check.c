@@ -185,7 +185,8 @@ static void check_view(struct checking *c, struct profile *p)
         return;
     check_imports(c, p);
     profile_load_view(c->m, p);
-    struct bytes view = p->view, fold = profile_fold(c->m, &p->rec);
+    struct bytes view = pending_pruned(c->m, p->view);
+    struct bytes fold = pending_pruned(c->m, profile_fold(c->m, &p->rec));
     if (p->rec.book) { /* a sum that has become 0 may be kept or not */
         view = facts_without_zeros(c->m, view);
         fold = facts_without_zeros(c->m, fold);
