@@ -71,23 +71,33 @@ static decimal_t amount_of(const struct schema *schema, const struct standing *s
     return v && v->type == FIELD_NUMBER ? v->number : 0;
 }
 
-/* The rules of expiry are the schema's, so they are not compared. */
+static bool next_named(struct reader *counters, struct record_counter *out)
+{
+    while (record_counter_next(counters, out)) {
+        if (!out->is_earned)
+            return true;
+    }
+    return false;
+}
+
+/* The rules of earning and of expiry are the schema's, so they are not compared. */
 static bool has_same_counters(const struct version *a, const struct version *b)
 {
     struct reader of_a = reader_of(a->counters), of_b = reader_of(b->counters);
     struct record_counter x, y;
-    while (record_counter_next(&of_a, &x)) {
-        if (!record_counter_next(&of_b, &y) || x.id != y.id || x.is_spent != y.is_spent ||
-            x.amount != y.amount)
+    while (next_named(&of_a, &x)) {
+        if (!next_named(&of_b, &y) || x.id != y.id || x.is_spent != y.is_spent ||
+            x.amount != y.amount || x.last_day != y.last_day)
             return false;
     }
-    return reader_left(&of_b) == 0;
+    return !next_named(&of_b, &y);
 }
 
 static bool says_the_same(const struct version *a, const struct version *b)
 {
     return bytes_equal(a->fields, b->fields) && bytes_equal(a->lines, b->lines) &&
-           bytes_equal(a->currency, b->currency) && has_same_counters(a, b);
+           bytes_equal(a->currency, b->currency) && a->is_exchange == b->is_exchange &&
+           has_same_counters(a, b);
 }
 
 /* A version is compared with its rivals alone, so refunds do not make an order differ. */

@@ -19,7 +19,7 @@ void book_pads_free(struct book_pads *p);
 struct book {
     struct machine *m;
     uint64_t number;    /* a handle */
-    struct bytes facts; /* of the records that stand, without zero sums */
+    struct bytes facts; /* of the records that stand and of reversals, without zero sums */
     struct bytes cover; /* lots_cover of the person */
     bool is_covered;    /* a record has had points that expire */
     uint64_t bytes;     /* of all sheets */

@@ -1,5 +1,6 @@
 #include "filing.h"
 #include "points.h"
+#include "reversals.h"
 
 #include <assert.h>
 
@@ -22,8 +23,8 @@ struct filing filing_open(struct machine *m, struct profile *p)
 int64_t filing_expiry_day(const struct schema *schema, const struct sheet *s)
 {
     const struct schema_event *e = schema_event_by_id(schema, s->event);
-    const struct version *timing = sheet_timing(s);
-    int64_t of_cells = behaviour_expiry_day(schema, s->event, timing->day);
+    int32_t last = reversals_last_day(s, sheet_timing(s)->day);
+    int64_t of_cells = behaviour_expiry_day(schema, s->event, last);
     int64_t day = e ? of_cells - e->keep_days + e->history_days : of_cells;
     if (s->kind == SHEET_PLAIN)
         return day;
@@ -62,18 +63,18 @@ struct bytes facts_without_zeros(struct machine *m, struct bytes facts)
     return facts_without(m, facts, 0, 0);
 }
 
-/* False: it does not stand. */
+/* False: it neither stands nor has reversals. */
 static bool read_standing(struct book *b, const struct sheet_head *h,
                           const struct number_set *owners, struct standing *out)
 {
     struct sheet s;
-    if (h->kind == SHEET_PLAIN || (!owners && h->kind != SHEET_COUNTS) || !book_read(b, h, &s))
+    if (h->kind == SHEET_PLAIN || (!owners && h->kind == SHEET_RETIRED) || !book_read(b, h, &s))
         return false;
     if (owners)
         s = sheet_of_owners(&s, owners, &b->m->scratch);
     if (s.n > 0)
         *out = standing_of(&s, &b->m->scratch);
-    return s.n > 0 && out->state == STANDING_STANDS;
+    return s.n > 0 && (out->state == STANDING_STANDS || out->n_reversals > 0);
 }
 
 /* Joins to `all`, which outlives the scratch arena. */
@@ -127,7 +128,7 @@ static void gather_end(struct book_walk w, name_id event, bool of_lines, struct 
     while (book_next(&w, &h) && (!has_event || of_lines || h.place.ts == found)) {
         struct facts_builder facts;
         struct standing s;
-        if (h.event == event && read_standing(w.book, &h, NULL, &s)) {
+        if (h.event == event && h.kind == SHEET_COUNTS && read_standing(w.book, &h, NULL, &s)) {
             facts_builder_init(&facts, &m->scratch);
             standing_add_spans(&s, &facts);
             gather(m, all, &facts);
@@ -154,12 +155,52 @@ static struct bytes facts_respanned(struct book *b, struct bytes facts, const st
     return facts;
 }
 
+static bool loses_end_reversal(struct bytes facts, const struct standing *was,
+                               const struct standing *now)
+{
+    for (size_t i = 0; i < was->n_reversals; i++) {
+        const struct standing_reversal *r = &was->reversals[i];
+        if (!reversals_have_moment(now, r) && ends_span(facts, r->event, r->ts))
+            return true;
+    }
+    return false;
+}
+
+/* The first and the last reversal may belong to any record, so this walks the whole book. */
+static struct bytes reversals_respanned(struct book *b, struct bytes facts, name_id event)
+{
+    struct machine *m = b->m;
+    struct arena_mark mark = arena_mark(&m->scratch);
+    struct buf spans = {0};
+    struct sheet_head h;
+    struct sheet sheet;
+    for (struct book_walk w = book_newer_than(b, NULL); book_next(&w, &h);
+         arena_rewind(&m->scratch, mark)) {
+        if (h.event != event || h.kind == SHEET_PLAIN || !book_read(b, &h, &sheet) || sheet.n < 2)
+            continue;
+        struct standing s = standing_of(&sheet, &m->scratch);
+        struct facts_builder more;
+        facts_builder_init(&more, &m->scratch);
+        reversals_add_spans(&s, &more);
+        gather(m, &spans, &more);
+    }
+    facts = facts_without(m, facts, schema_reversal_id(event, REVERSAL_REFUND),
+                          schema_reversal_id(event, REVERSAL_VOID));
+    facts = facts_joined(m, facts, buf_bytes(&spans));
+    buf_free(&spans);
+    return facts;
+}
+
 /* --- the index --- */
 
 static void emit_standing(struct machine *m, one_id member, const struct standing *s, int sign)
 {
     for (size_t i = 0; member && m->o.emit && s->state == STANDING_STANDS && i <= s->n_lines; i++) {
         struct behaviour b = standing_behaviour(s, i, sign);
+        emit_behaviour(m, member, &b, true);
+    }
+    for (size_t i = 0; member && i < s->n_reversals; i++) {
+        struct behaviour b = reversals_behaviour(&s->reversals[i], sign);
         emit_behaviour(m, member, &b, true);
     }
 }
@@ -183,7 +224,8 @@ struct bytes filing_emit_sheets(struct machine *m, struct reader *sheets, one_id
     struct sheet_head h;
     struct sheet sheet;
     for (; sheet_next(sheets, &h); arena_rewind(&m->scratch, mark)) {
-        if (h.kind != SHEET_COUNTS || !sheet_decode(&h, &m->scratch, &sheet))
+        if (h.kind == SHEET_PLAIN || h.kind == SHEET_RETIRED ||
+            !sheet_decode(&h, &m->scratch, &sheet))
             continue;
         struct standing s = standing_of(&sheet, &m->scratch);
         struct facts_builder facts;
@@ -203,7 +245,7 @@ struct bytes filing_emit_sheets(struct machine *m, struct reader *sheets, one_id
 static bool has_lots(const struct standing *s)
 {
     for (size_t i = 0; i < s->n_counters; i++) {
-        if (s->counters[i].expires.months)
+        if (s->counters[i].expires.months || s->counters[i].has_last_day)
             return true;
     }
     return false;
@@ -225,6 +267,10 @@ static struct bytes count_change(struct filing *f, const struct standing *was,
         (ends_span(b->facts, was->event, was->ts) ||
          (was->n_lines > 0 && ends_span(b->facts, was->line_event, was->ts)))) {
         facts = facts_respanned(b, facts, was);
+        f->is_stale = true;
+    }
+    if (loses_end_reversal(b->facts, was, now)) {
+        facts = reversals_respanned(b, facts, was->event);
         f->is_stale = true;
     }
     book_set_facts(b, facts);

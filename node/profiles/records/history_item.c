@@ -64,7 +64,7 @@ static void name_counters(const struct schema *schema, const struct standing *s,
     out->spends = out->counters + s->n_counters;
     for (const struct record_counter *c = s->counters; c < s->counters + s->n_counters; c++) {
         const struct schema_trait *t = schema_trait_by_id(schema, c->id);
-        if (!t || t->type != TRAIT_COUNTER)
+        if (!t || t->type != TRAIT_COUNTER || (c->is_earned && c->amount == 0))
             continue;
         struct named_value *v =
             c->is_spent ? &out->spends[out->n_spends++] : &out->counters[out->n_counters++];
@@ -98,7 +98,8 @@ static void list_refunds(const struct standing *s, struct arena *arena, struct h
         out->refunds[i] =
             (struct history_refund){.id = v->refund_id,
                                     .ts = v->flags & VERSION_HAS_UPDATED ? updated_ms(v) : v->ts,
-                                    .amount = real_of(s->refunds[i].amount)};
+                                    .amount = real_of(s->refunds[i].amount),
+                                    .is_exchange = v->is_exchange};
     }
     qsort(out->refunds, out->n_refunds, sizeof *out->refunds, by_time);
 }
@@ -134,9 +135,10 @@ struct history_item history_item_of(const struct schema *schema, const struct sc
 {
     struct standing standing = standing_of(s, arena);
     const struct version *best = standing.best ? &standing.best->v : NULL;
-    struct line_message own = name_fields(e, s->key, standing.fields, arena);
+    struct bytes key = e->n_scopes > 0 ? schema_key_number(s->key) : s->key;
+    struct line_message own = name_fields(e, key, standing.fields, arena);
     struct history_item out = {.event = bytes_of_str(e->name),
-                               .key = s->key,
+                               .key = key,
                                .ts = standing.ts,
                                .source = (best ? best : sheet_timing(s))->source,
                                .state = state_of(standing.state),

@@ -1,6 +1,7 @@
 #include "layers.h"
 #include "points.h"
 #include "records.h"
+#include "stamp.h"
 
 #include <base/hash.h>
 
@@ -148,13 +149,15 @@ static void keep_rule(const struct sheet *was, struct record_counter *c)
         struct reader r = reader_of(v->v.counters);
         while (!(v->v.flags & (VERSION_IS_VOID | VERSION_IS_REFUND)) &&
                record_counter_next(&r, &earlier)) {
-            if (earlier.id == c->id && !earlier.is_spent && !c->is_spent)
-                c->expires = earlier.expires;
+            if (earlier.id != c->id || earlier.is_spent || c->is_spent)
+                continue;
+            c->expires = earlier.expires;
+            c->pending_days = earlier.pending_days;
         }
     }
 }
 
-/* Points expire by the rule that the schema had when their record first earned any. */
+/* Points begin and expire by the rule that the schema had when their record first earned any. */
 static struct bytes with_first_rules(struct machine *m, const struct sheet *was,
                                      struct bytes counters)
 {
@@ -182,7 +185,7 @@ static bool has_barred_counter(const struct sheet *s, struct bytes barred)
     struct record_counter c;
     for (size_t i = 0; i < s->n && barred.len > 0; i++) {
         for (struct reader r = reader_of(s->versions[i].v.counters); record_counter_next(&r, &c);) {
-            if (c.amount != 0 && is_barred(barred, c.id))
+            if ((c.amount != 0 || c.is_earned) && is_barred(barred, c.id))
                 return true;
         }
     }
@@ -204,6 +207,9 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
     }
     if (plan->has_was)
         s->versions->v.counters = with_first_rules(m, &plan->was, s->versions->v.counters);
+    if (s->versions->v.is_extended)
+        s->versions->v.stamp = stamp_make(m, &s->versions->v, plan->has_was ? &plan->was : NULL,
+                                          p ? p->view : bytes_of(NULL, 0), c->facts);
     s->versions->v.takes = takes_of(m, p ? p->view : bytes_of(NULL, 0), c, plan);
     plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
     plan->is_kept = true;

@@ -11,7 +11,8 @@ static bool retire_facts(struct machine *m, const struct sheet *s)
     struct standing standing = standing_of(s, &m->scratch);
     struct facts_builder facts;
     struct fragment f;
-    if (standing.state != STANDING_STANDS || !fragment_get(m, standing.best->owner, &f))
+    if ((standing.state != STANDING_STANDS && standing.n_reversals == 0) ||
+        !fragment_get(m, standing.best->owner, &f))
         return true;
     if (fragment_has_foreign_events(m, &f))
         return false;
@@ -53,7 +54,7 @@ size_t records_expire(struct machine *m, uint64_t handle)
             forgetting_expect(m, day);
             continue;
         }
-        has_moved_facts = has_moved_facts || s.kind == SHEET_COUNTS;
+        has_moved_facts = has_moved_facts || s.kind != SHEET_PLAIN;
         w = book_newer_than(&b, &h.place);
     }
     if (has_moved_facts)

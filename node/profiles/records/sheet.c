@@ -5,6 +5,7 @@
 #include "record.h"
 
 #include <base/hash.h>
+#include <proto/earning.h>
 
 #include <assert.h>
 #include <stdlib.h>
@@ -133,18 +134,51 @@ static int class_of(const struct sheet_version *v)
     return is(v, VERSION_IS_VOID) ? 0 : is(v, VERSION_IS_ORIGINAL) ? 1 : 2;
 }
 
+static int change_compare(const struct sheet_version *a, const struct sheet_version *b)
+{
+    return a->v.updated != b->v.updated ? COMPARE(a->v.updated, b->v.updated)
+                                        : COMPARE(a->v.seq, b->v.seq);
+}
+
+/* Of the counters that the message named. */
+static size_t named_bytes(const struct version *v)
+{
+    struct reader r = reader_of(v->counters);
+    struct record_counter c;
+    size_t bytes = 0;
+    for (const uint8_t *at = r.p; record_counter_next(&r, &c); at = r.p)
+        bytes += c.is_earned ? 0 : (size_t)(r.p - at);
+    return bytes;
+}
+
+/* Orders copies by the parts that their digest leaves out. The first one counts. */
+static int copy_compare(const struct version *a, const struct version *b)
+{
+    if (!a->is_extended || !b->is_extended)
+        return COMPARE(a->is_extended, b->is_extended);
+    int c = COMPARE(a->terms.len, b->terms.len);
+    c = c ? c : bytes_compare(a->terms, b->terms);
+    c = c ? c : bytes_compare(a->stamp, b->stamp);
+    c = c ? c : bytes_compare(a->counters, b->counters);
+    c = c ? c : COMPARE(a->charges, b->charges);
+    c = c ? c : COMPARE(a->from_lines, b->from_lines);
+    return c ? c : COMPARE(a->rate, b->rate);
+}
+
 /* Whose content is better. Whether the record is cancelled is another question. */
 static int rank_compare(const struct sheet_version *a, const struct sheet_version *b)
 {
     if (class_of(a) != class_of(b))
         return COMPARE(class_of(a), class_of(b));
-    if (a->v.updated != b->v.updated)
-        return COMPARE(a->v.updated, b->v.updated);
+    if (change_compare(a, b) != 0)
+        return change_compare(a, b);
     if (data_bytes(a) != data_bytes(b))
         return COMPARE(data_bytes(a), data_bytes(b));
-    if (a->v.counters.len != b->v.counters.len)
-        return COMPARE(a->v.counters.len, b->v.counters.len);
-    return COMPARE(a->v.digest, b->v.digest);
+    size_t of_a = named_bytes(&a->v), of_b = named_bytes(&b->v);
+    if (of_a != of_b)
+        return COMPARE(of_a, of_b);
+    return a->v.digest != b->v.digest ? COMPARE(a->v.digest, b->v.digest)
+                                      : copy_compare(&a->v, &b->v);
 }
 
 static int order_compare(const struct sheet_version *a, const struct sheet_version *b)
@@ -204,8 +238,20 @@ struct sheet_group sheet_group_at(const struct sheet *s, size_t *at)
         voided = is(v, VERSION_IS_VOID) ? v : voided;
         revived = may_revive(v) ? v : revived;
     }
-    g.is_cancelled = voided && (!revived || revived->v.updated <= voided->v.updated);
+    g.is_cancelled = voided && (!revived || change_compare(revived, voided) <= 0);
     return g;
+}
+
+const struct version *sheet_first_void(const struct sheet_group *g)
+{
+    const struct sheet_version *revived = NULL, *v;
+    assert(g->is_cancelled);
+    for (v = g->versions; v < g->versions + g->n; v++)
+        revived = may_revive(v) && !sheet_is_copy(g, v) ? v : revived;
+    for (v = g->versions; !is(v, VERSION_IS_VOID) || sheet_is_copy(g, v) ||
+                          (revived && change_compare(revived, v) > 0);)
+        v++;
+    return &v->v;
 }
 
 bool sheet_find_group(const struct sheet *s, const struct version *v, struct sheet_group *out)
@@ -272,11 +318,25 @@ const struct version *sheet_timing(const struct sheet *s)
     return dated ? dated : earliest ? earliest : any;
 }
 
+const struct version *sheet_refund_timing(const struct sheet_group *g)
+{
+    const struct version *dated = NULL, *earliest = NULL;
+    for (const struct sheet_version *v = g->versions; v < g->versions + g->n; v++) {
+        if (is(v, VERSION_IS_VOID))
+            continue;
+        earliest = is_earlier(&v->v, earliest) ? &v->v : earliest;
+        dated = is(v, VERSION_IS_DATED) && !sheet_is_copy(g, v) ? &v->v : dated;
+    }
+    assert(earliest);
+    return dated ? dated : earliest;
+}
+
 static size_t sheet_bytes(const struct sheet *s)
 {
     size_t bytes = 0;
     for (size_t i = 0; i < s->n; i++)
-        bytes += data_bytes(&s->versions[i]) + s->versions[i].v.counters.len + VERSION_BYTES_ABOUT;
+        bytes += data_bytes(&s->versions[i]) + s->versions[i].v.counters.len +
+                 s->versions[i].v.terms.len + VERSION_BYTES_ABOUT;
     return bytes;
 }
 
@@ -327,16 +387,34 @@ static bool has_better(const struct sheet *s, size_t at, unsigned mask, unsigned
     return false;
 }
 
+/* The version's counters with the points that it has earned, which the statement still needs. */
+static struct bytes with_earned(const struct version *v, int32_t day, struct arena *arena)
+{
+    struct reader r = reader_of(v->counters);
+    struct record_counter c;
+    struct buf out = {0};
+    for (size_t place = 0; record_counter_next(&r, &c); place++) {
+        c.amount = c.is_earned ? earning_of_version(v, place, day, arena) : c.amount;
+        assert(c.amount >= 0); /* as arena_must */
+        record_counter_put(&out, &c);
+    }
+    struct bytes counters = arena_must_copy(arena, buf_bytes(&out));
+    buf_free(&out);
+    return counters;
+}
+
 /* A better version without `updated` is not enough: a merge may show that it is a late copy. */
-static bool strip_outdone(struct sheet *s)
+static bool strip_outdone(struct sheet *s, struct arena *arena)
 {
     bool has_stripped = false;
     for (size_t i = 0; i + 1 < s->n; i++) {
         struct version *v = &s->versions[i].v;
-        if (data_bytes(&s->versions[i]) + v->takes.len == 0 ||
+        if (data_bytes(&s->versions[i]) + v->takes.len + v->terms.len == 0 ||
             !has_better(s, i, VERSION_HAS_UPDATED, VERSION_HAS_UPDATED))
             continue;
-        v->fields = v->lines = v->takes = bytes_of(NULL, 0);
+        if (v->terms.len > 0)
+            v->counters = with_earned(v, sheet_timing(s)->day, arena);
+        v->fields = v->lines = v->takes = v->terms = bytes_of(NULL, 0);
         has_stripped = true;
     }
     return has_stripped;
@@ -391,7 +469,7 @@ struct sheet sheet_unite(const struct sheet *a, const struct sheet *b, struct ar
         s.key = a->key;
     if (s.n > 1) {
         qsort(s.versions, s.n, sizeof *s.versions, version_compare);
-        if (strip_outdone(&s))
+        if (strip_outdone(&s, arena))
             qsort(s.versions, s.n, sizeof *s.versions, version_compare);
         while ((s.n > SHEET_VERSIONS_KEPT || sheet_bytes(&s) > SPARE_BYTES_MAX) && drop_spare(&s))
             ;

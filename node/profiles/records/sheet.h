@@ -75,6 +75,10 @@ struct sheet_group sheet_group_at(const struct sheet *s, size_t *at);
 bool sheet_find_group(const struct sheet *s, const struct version *v, struct sheet_group *out);
 /* Another identity had the same version earlier, so this one does not count. */
 bool sheet_is_copy(const struct sheet_group *g, const struct sheet_version *v);
+/* The void since which a cancelled group has been so. Daily files repeat it with later times. */
+const struct version *sheet_first_void(const struct sheet_group *g);
+/* The version whose time is that of a refund that is not withdrawn. */
+const struct version *sheet_refund_timing(const struct sheet_group *g);
 bool sheet_has_digest(const struct sheet *s, uint64_t digest);
 /* Has the sheet the digest only through imports other than `import`? */
 bool sheet_borrows_digest(const struct sheet *s, uint64_t digest, uint32_t import);

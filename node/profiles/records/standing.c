@@ -1,5 +1,9 @@
 #include "standing.h"
 #include "points.h"
+#include "refunds.h"
+#include "reversals.h"
+
+#include <proto/earning.h>
 
 #include <assert.h>
 
@@ -30,6 +34,7 @@ void standing_read(const struct version *v, struct arena *arena, struct standing
     struct reader fields = reader_of(v->fields), counters = reader_of(v->counters);
     struct record_counter c;
     out->fields = take_values(&fields, arena);
+    out->n_lines = 0;
     if (v->lines.len > 0)
         read_lines(v->lines, arena, out);
     out->n_counters = 0;
@@ -48,29 +53,147 @@ static bool is_corrected(const struct sheet_group *g)
     return false;
 }
 
-static void read_groups(const struct sheet *s, struct arena *arena, struct standing *out)
+/* Returns the void that has cancelled the record; NULL: none. */
+static const struct version *read_groups(const struct sheet *s, struct arena *arena,
+                                         struct standing *out)
 {
+    const struct version *voided = NULL;
     for (size_t at = 0; at < s->n;) {
         struct sheet_group g = sheet_group_at(s, &at);
         if (!(g.best->v.flags & VERSION_IS_REFUND)) {
             out->best = g.best;
             out->is_corrected = is_corrected(&g);
             out->state = g.is_cancelled ? STANDING_VOID : STANDING_STANDS;
+            voided = g.is_cancelled ? sheet_first_void(&g) : NULL;
         } else if (!g.is_cancelled) {
             if (!out->refunds)
                 out->refunds = arena_must(arena, s->n * sizeof *out->refunds);
-            out->refunds[out->n_refunds++] = (struct standing_refund){.version = &g.best->v};
+            out->refunds[out->n_refunds++] =
+                (struct standing_refund){.version = &g.best->v, .timing = sheet_refund_timing(&g)};
         }
+    }
+    return voided;
+}
+
+static void convert_values(struct standing *s)
+{
+    if (s->best->v.currency.len == 0)
+        return;
+    record_values_convert(s->fields, s->best->v.rate, DECIMAL_ONE);
+    for (size_t i = 0; i < s->n_lines; i++)
+        record_values_convert(s->lines[i], s->best->v.rate, DECIMAL_ONE);
+}
+
+/* Gives `s` the values that its refunds leave of its best version. */
+static struct refunds_result read_net(struct standing *s, struct arena *arena)
+{
+    const struct version *v = &s->best->v;
+    standing_read(v, arena, s);
+    struct refunds_result left = refunds_apply(s, arena);
+    convert_values(s);
+    for (size_t i = 0; i < s->n_refunds && v->currency.len > 0; i++) {
+        s->refunds[i].amount = record_share(s->refunds[i].amount, v->rate, DECIMAL_ONE);
+        s->refunds[i].taken = record_share(s->refunds[i].taken, v->rate, DECIMAL_ONE);
+    }
+    return left;
+}
+
+/* --- earning --- */
+
+static struct earning_basis basis_of(const struct standing *s)
+{
+    return (struct earning_basis){.day = s->day,
+                                  .stamp = s->best->v.stamp,
+                                  .fields = s->fields,
+                                  .charges = s->best->v.charges,
+                                  .lines = s->lines,
+                                  .n_lines = s->n_lines};
+}
+
+/* Finds a counter that the version earns by its terms, or one that it names outside `spend`. */
+static bool find_counter(const struct version *v, name_id id, bool is_earned, size_t *place)
+{
+    struct reader r = reader_of(v->counters);
+    struct record_counter c;
+    for (*place = 0; record_counter_next(&r, &c); ++*place) {
+        if (c.id == id && !c.is_spent && c.is_earned == is_earned)
+            return true;
+    }
+    return false;
+}
+
+/* The lines of an exchange earn by its own terms, which say which of them match. */
+static int64_t earned_on_rest(const struct standing *s, const struct refunds_result *left,
+                              size_t counter)
+{
+    decimal_t used[EARN_RULES_MAX] = {0};
+    struct earning_basis b = basis_of(s);
+    if (left->has_no_goods)
+        return 0;
+    b.used = used;
+    b.lines = left->lines;
+    b.n_lines = left->n_own_lines;
+    wide_t sum = earning_sum(s->best->v.terms, counter, &b);
+    for (size_t i = 0, place; i < s->n_refunds; i++) {
+        const struct version *v = s->refunds[i].version;
+        b.lines += b.n_lines;
+        b.n_lines = s->refunds[i].n_lines;
+        if (v->is_exchange && find_counter(v, s->counters[counter].id, true, &place))
+            sum += earning_sum(v->terms, place, &b);
+    }
+    return earning_points(sum);
+}
+
+/* A refund that names the counter takes that number, and not its share as well. */
+static int64_t earned_less_named(const struct standing *s, size_t counter, wide_t named,
+                                 struct arena *arena)
+{
+    struct arena_mark mark = arena_mark(arena);
+    struct standing other = *s;
+    other.refunds = arena_must(arena, s->n_refunds * sizeof *other.refunds);
+    other.n_refunds = 0;
+    for (size_t i = 0, place; i < s->n_refunds; i++) {
+        if (!find_counter(s->refunds[i].version, s->counters[counter].id, false, &place))
+            other.refunds[other.n_refunds++] = s->refunds[i];
+    }
+    struct refunds_result left = read_net(&other, arena);
+    int64_t earned = earned_on_rest(&other, &left, counter);
+    arena_rewind(arena, mark);
+    return earned > named ? (int64_t)(earned - named) : 0;
+}
+
+/* --- the standing --- */
+
+static void settle_gross(struct standing *s, struct arena *arena)
+{
+    standing_read(&s->best->v, arena, s);
+    convert_values(s);
+    if (s->best->v.terms.len == 0)
+        return;
+    struct earning_basis b = basis_of(s);
+    for (size_t i = 0; i < s->n_counters; i++) {
+        if (s->counters[i].is_earned)
+            s->counters[i].amount = earning_points(earning_sum(s->best->v.terms, i, &b));
     }
 }
 
-static void convert(struct standing *s, decimal_t rate)
+static void settle_net(struct standing *s, const struct version *voided, struct arena *arena)
 {
-    record_values_convert(s->fields, rate, DECIMAL_ONE);
-    for (size_t i = 0; i < s->n_lines; i++)
-        record_values_convert(s->lines[i], rate, DECIMAL_ONE);
-    for (size_t i = 0; i < s->n_refunds; i++)
-        s->refunds[i].amount = record_share(s->refunds[i].amount, rate, DECIMAL_ONE);
+    struct refunds_result left = read_net(s, arena);
+    reversals_list(s, voided, arena);
+    if (left.is_whole && s->state == STANDING_STANDS)
+        s->state = STANDING_REFUNDED;
+    if (s->state != STANDING_STANDS) {
+        settle_gross(s, arena);
+        return;
+    }
+    for (size_t i = 0; i < s->n_counters; i++) {
+        if (s->counters[i].is_earned)
+            s->counters[i].amount = left.named[i] < 0
+                                        ? earned_on_rest(s, &left, i)
+                                        : earned_less_named(s, i, left.named[i], arena);
+    }
+    refunds_derive_fields(s);
 }
 
 struct standing standing_of(const struct sheet *s, struct arena *arena)
@@ -83,18 +206,14 @@ struct standing standing_of(const struct sheet *s, struct arena *arena)
                            .order = timing->order};
     if (s->kind == SHEET_RETIRED)
         return out;
-    read_groups(s, arena, &out);
+    const struct version *voided = read_groups(s, arena, &out);
     assert((out.state == STANDING_AWAITED) == !out.best);
-    if (out.best)
-        standing_read(&out.best->v, arena, &out);
-    if (out.n_refunds > 0) {
-        if (refunds_apply(&out, arena) && out.state == STANDING_STANDS)
-            out.state = STANDING_REFUNDED;
-        if (out.best && out.state != STANDING_STANDS)
-            standing_read(&out.best->v, arena, &out);
-    }
-    if (out.best && out.best->v.currency.len > 0)
-        convert(&out, out.best->v.rate);
+    if (!out.best)
+        (void)refunds_apply(&out, arena);
+    else if (out.n_refunds > 0 || voided)
+        settle_net(&out, voided, arena);
+    else
+        settle_gross(&out, arena);
     return out;
 }
 
@@ -129,11 +248,15 @@ static bool values_equal(struct record_values a, struct record_values b)
 static bool counters_equal(const struct record_counter *a, const struct record_counter *b)
 {
     return a->id == b->id && a->is_spent == b->is_spent && a->amount == b->amount &&
-           a->expires.months == b->expires.months && a->expires.at == b->expires.at;
+           a->expires.months == b->expires.months && a->expires.at == b->expires.at &&
+           a->pending_days == b->pending_days && a->has_last_day == b->has_last_day &&
+           a->last_day == b->last_day;
 }
 
 bool standing_counts_the_same(const struct standing *a, const struct standing *b)
 {
+    if (a->n_reversals + b->n_reversals > 0 && !reversals_are_equal(a, b))
+        return false;
     if (a->state != STANDING_STANDS || b->state != STANDING_STANDS)
         return a->state != STANDING_STANDS && b->state != STANDING_STANDS;
     bool same = a->ts == b->ts && a->day == b->day && a->order == b->order &&
@@ -219,6 +342,7 @@ static void add_takes(const struct standing *s, const struct record_counter *c, 
 void standing_add_sums(const struct standing *s, int sign, struct facts_builder *out)
 {
     assert(sign == 1 || sign == -1);
+    reversals_add_sums(s, sign, out);
     if (s->state != STANDING_STANDS)
         return;
     for (size_t i = 0; i < s->n_counters; i++) {
@@ -235,14 +359,14 @@ void standing_add_sums(const struct standing *s, int sign, struct facts_builder 
         add_totals(out, s->line_event, s->lines, s->n_lines, sign);
 }
 
-static void add_span(const struct standing *s, name_id event, struct facts_builder *out)
+void standing_add_span(struct facts_builder *out, name_id event, msec_t ts, int32_t day)
 {
     struct fact span = {.kind = FACT_EVENT,
                         .name = event,
-                        .ts = s->ts,
-                        .number = s->ts,
-                        .first_day = s->day,
-                        .last_day = s->day};
+                        .ts = ts,
+                        .number = ts,
+                        .first_day = day,
+                        .last_day = day};
     facts_builder_add(out, &span);
 }
 
@@ -255,11 +379,12 @@ void standing_add_spans(const struct standing *s, struct facts_builder *out)
                           .ts = s->ts,
                           .type = FACT_TEXT,
                           .text = {NO_FIELDS, sizeof NO_FIELDS}};
+    reversals_add_spans(s, out);
     if (s->state != STANDING_STANDS)
         return;
-    add_span(s, s->event, out);
+    standing_add_span(out, s->event, s->ts, s->day);
     if (s->n_lines > 0)
-        add_span(s, s->line_event, out);
+        standing_add_span(out, s->line_event, s->ts, s->day);
     struct behaviour b = standing_behaviour(s, 0, 1);
     /* Even without fields, so that the book's last fields are always of the end of its span. */
     if (behaviour_fields_fact(&b, &text, &fields))
@@ -272,6 +397,6 @@ void standing_add_lines(const struct standing *s, struct facts_builder *out)
 {
     if (s->n_lines == 0)
         return;
-    add_span(s, s->line_event, out);
+    standing_add_span(out, s->line_event, s->ts, s->day);
     add_totals(out, s->line_event, s->lines, s->n_lines, 1);
 }

@@ -15,7 +15,20 @@ enum standing_state {
 
 struct standing_refund {
     const struct version *version;
-    decimal_t amount; /* what it is worth */
+    const struct version *timing; /* the one of its versions that gives its time */
+    decimal_t amount; /* what it is worth; negative if the customer paid for an exchange */
+    decimal_t taken;  /* the part of that which earlier refunds had left of the order */
+    bool is_for_all;  /* it names no part of the order */
+    size_t n_lines;   /* of an exchange */
+};
+
+/* See reversals.h. */
+struct standing_reversal {
+    name_id event;
+    int32_t day;
+    msec_t ts;
+    decimal_t amount;
+    bool has_amount;
 };
 
 /* One that does not stand has the values from before it was cancelled or refunded. */
@@ -35,6 +48,8 @@ struct standing {
     size_t n_counters;
     struct standing_refund *refunds; /* that are not withdrawn, by their ids */
     size_t n_refunds;
+    struct standing_reversal *reversals;
+    size_t n_reversals;
 };
 
 /* The result borrows from the sheet and lives in `arena`. */
@@ -46,11 +61,14 @@ bool standing_counts_the_same(const struct standing *a, const struct standing *b
 
 /* The event (`line` 0) or one of its lines (from 1). `sign` is 1, or -1 to take it back. */
 struct behaviour standing_behaviour(const struct standing *s, size_t line, int sign);
-/* These add nothing unless it stands. Sums, totals and lots can be taken back; spans cannot. */
+/* Unless it stands, these add only its reversals. Sums, totals and lots can be taken back; spans
+ * cannot. */
 void standing_add_sums(const struct standing *s, int sign, struct facts_builder *out);
 void standing_add_spans(const struct standing *s, struct facts_builder *out);
 /* A FACT_TOTAL; `field` 0: the count. */
 void standing_add_total(struct facts_builder *out, name_id event, name_id field, wide_t sum);
+/* A FACT_EVENT of one moment. */
+void standing_add_span(struct facts_builder *out, name_id event, msec_t ts, int32_t day);
 /* The totals and the span of its lines alone. */
 void standing_add_lines(const struct standing *s, struct facts_builder *out);
 
@@ -58,8 +76,5 @@ void standing_add_lines(const struct standing *s, struct facts_builder *out);
 
 /* Sets fields, lines and counters as the version has them. */
 void standing_read(const struct version *v, struct arena *arena, struct standing *out);
-/* Lowers `s`, whose money is in its own currency, by its refunds, and sets their amounts. True:
- * nothing is left. */
-bool refunds_apply(struct standing *s, struct arena *arena);
 
 #endif

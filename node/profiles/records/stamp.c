@@ -1,0 +1,95 @@
+#include "stamp.h"
+#include "points.h"
+#include "standing.h"
+
+#include <base/birthday.h>
+#include <proto/earning.h>
+
+static struct bytes best_stamp(const struct sheet *s)
+{
+    size_t at = 0;
+    struct sheet_group g = sheet_group_at(s, &at);
+    for (size_t i = g.n; i-- > 0;) {
+        if (g.versions[i].v.stamp.len > 0 && !sheet_is_copy(&g, &g.versions[i]))
+            return g.versions[i].v.stamp;
+    }
+    return bytes_of(NULL, 0);
+}
+
+static struct bytes view_without(struct machine *m, struct bytes view, const struct sheet *s)
+{
+    struct standing standing = standing_of(s, &m->scratch);
+    struct facts_builder facts;
+    facts_builder_init(&facts, &m->scratch);
+    standing_add_sums(&standing, -1, &facts);
+    return facts_joined(m, view, facts_built(m, &facts));
+}
+
+/* No value counts as 0, so that a first order earns at the rate of a level that begins there. */
+static name_id level_of(struct machine *m, struct bytes view)
+{
+    const struct schema *schema = m->o.schema;
+    struct fact f = lots_trait(m, view, schema->level_by);
+    int64_t value = f.type == FACT_NUMBER ? f.number : 0;
+    wide_t unit = schema->level_by->type == TRAIT_NUMBER ? DECIMAL_ONE : 1;
+    for (size_t i = schema->n_levels; i-- > 0;) {
+        if (value >= schema->levels[i].at_least * unit)
+            return name_id_of(NAME_LEVEL, bytes_of_str(schema->levels[i].name));
+    }
+    return 0;
+}
+
+/* 0: none. All rules of an event name the same trait. */
+static name_id birthday_asked(struct bytes terms)
+{
+    struct earning_term t;
+    for (struct reader r = reader_of(terms); earning_term_next(&r, &t);) {
+        if (t.birthday != EARNING_ANY_DAY)
+            return t.birthday_of;
+    }
+    return 0;
+}
+
+static int32_t day_of_record(const struct version *v, const struct sheet *was)
+{
+    const struct version *timing = was && !(v->flags & VERSION_IS_DATED) ? sheet_timing(was) : v;
+    return timing->flags & (VERSION_IS_VOID | VERSION_IS_REFUND) ? v->day : timing->day;
+}
+
+static enum earning_birthday match_of(const struct schema_trait *t, struct bytes view, int32_t day)
+{
+    struct fact f = t ? facts_trait(view, t) : (struct fact){.type = FACT_NULL};
+    if (f.type != FACT_NUMBER)
+        return EARNING_ANY_DAY;
+    return birthday_is_on(f.number, day)         ? EARNING_ON_DAY
+           : birthday_is_in_month(f.number, day) ? EARNING_IN_MONTH
+                                                 : EARNING_ANY_DAY;
+}
+
+/* The level is stamped even if no term asks for it, since a backdated rule may. */
+struct bytes stamp_make(struct machine *m, const struct version *v, const struct sheet *was,
+                        struct bytes view, struct bytes facts)
+{
+    if (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND))
+        return bytes_of(NULL, 0);
+    struct bytes kept = was ? best_stamp(was) : bytes_of(NULL, 0);
+    if (v->terms.len == 0)
+        return kept;
+    name_id level = 0, birth = birthday_asked(v->terms);
+    enum earning_birthday match = EARNING_ANY_DAY;
+    bool lacks_level = m->o.schema->level_by && !earning_stamped_level(kept, &level);
+    bool lacks_birthday = birth && !earning_stamped_birthday(kept, birth, &match);
+    if (lacks_level)
+        level = level_of(m, was ? view_without(m, view, was) : view);
+    if (lacks_birthday)
+        match =
+            match_of(schema_trait_by_id(m->o.schema, birth),
+                     facts.len > 0 ? facts_joined(m, view, facts) : view, day_of_record(v, was));
+    buf_reset(&m->row);
+    buf_put(&m->row, kept.data, kept.len);
+    if (lacks_level)
+        earning_stamp_level(&m->row, level);
+    if (lacks_birthday)
+        earning_stamp_birthday(&m->row, birth, match);
+    return arena_must_copy(&m->scratch, buf_bytes(&m->row));
+}
