@@ -40,10 +40,12 @@ int64_t filing_expiry_day(const struct schema *schema, const struct sheet *s)
 
 static bool is_sum(const struct fact *f)
 {
-    return f->kind == FACT_SUM || f->kind == FACT_TOTAL || f->kind == FACT_LOT;
+    return f->kind == FACT_SUM || f->kind == FACT_TOTAL || f->kind == FACT_LOT ||
+           f->kind == FACT_PENDING;
 }
 
-/* Leaves out zero sums, and the spans and last fields of the two events, which may be 0. */
+/* Leaves out zero sums, pending points that have begun, and the spans and last fields of the two
+ * events, which may be 0. */
 static struct bytes facts_without(struct machine *m, struct bytes facts, name_id event,
                                   name_id line_event)
 {
@@ -51,6 +53,8 @@ static struct bytes facts_without(struct machine *m, struct bytes facts, name_id
     struct fact f;
     buf_reset(&m->join);
     for (const uint8_t *at = it.r.p; facts_next(&it, &f); at = it.r.p) {
+        if (f.kind == FACT_PENDING && pending_has_begun(m, &f))
+            continue;
         bool is_span = f.kind == FACT_EVENT || f.kind == FACT_FIELDS;
         if (is_span ? f.name != event && f.name != line_event : !is_sum(&f) || f.sum != 0)
             buf_put(&m->join, at, (size_t)(it.r.p - at));

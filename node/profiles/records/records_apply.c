@@ -110,7 +110,7 @@ static struct bytes takes_of(struct machine *m, struct bytes view, const struct 
         if (plan->has_was)
             was = standing_of(&plan->was, &m->scratch);
         int32_t day = bookings_spent(c->bookings, spent.id) > 0 ? m->today : v->day;
-        lots_take(view, spent.id, keep_takes(&was, &spent, &out), day, &out);
+        lots_take(pending_left_out(m, view), spent.id, keep_takes(&was, &spent, &out), day, &out);
     }
     struct bytes takes = arena_must_copy(&m->scratch, buf_bytes(&out));
     buf_free(&out);
@@ -179,13 +179,14 @@ static bool is_barred(struct bytes barred, name_id counter)
     return false;
 }
 
-/* Of any version: a change may also bring an earlier one's counters back. */
+/* Of any version: a change may also bring an earlier one's counters back. The id 0 bars the points
+ * that rules give. */
 static bool has_barred_counter(const struct sheet *s, struct bytes barred)
 {
     struct record_counter c;
     for (size_t i = 0; i < s->n && barred.len > 0; i++) {
         for (struct reader r = reader_of(s->versions[i].v.counters); record_counter_next(&r, &c);) {
-            if ((c.amount != 0 || c.is_earned) && is_barred(barred, c.id))
+            if (c.is_earned ? is_barred(barred, 0) : c.amount != 0 && is_barred(barred, c.id))
                 return true;
         }
     }

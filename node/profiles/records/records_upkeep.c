@@ -117,7 +117,7 @@ const char *records_finding(struct machine *m, const struct record *r, struct re
     rows->books += 1 + book_blocks(&b);
     rows->table_entries += b.keys.n;
     const char *finding = finding_of_sheets(&b, r, &owners);
-    if (!finding && !bytes_equal(b.facts, filing_facts(&b, NULL)))
+    if (!finding && !bytes_equal(facts_without_zeros(m, b.facts), filing_facts(&b, NULL)))
         return "the sums of its book are not those of its records";
     return finding;
 }

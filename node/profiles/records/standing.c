@@ -351,8 +351,8 @@ void standing_add_sums(const struct standing *s, int sign, struct facts_builder 
         facts_builder_add(out, &(struct fact){.kind = FACT_SUM, .name = c->id, .number = amount});
         if (c->is_spent)
             add_takes(s, c, sign, out);
-        else if (c->expires.months && amount != 0)
-            lots_add(out, c->id, schema_last_day(&c->expires, s->day), amount);
+        else if (amount != 0)
+            lots_add_earned(out, c, s->day, amount);
     }
     add_totals(out, s->event, &s->fields, 1, sign);
     if (s->n_lines > 0)
