@@ -15,6 +15,7 @@ struct index *index_new(const struct schema *schema)
     if (!ix)
         return NULL;
     core_init(&ix->core, schema, true);
+    ix->core.has_programme = true;
     holds_init(&ix->holds);
     ix->core.holds = &ix->holds;
     gate_init(&ix->gate);
@@ -76,13 +77,16 @@ bool index_switch_schema(struct index *ix, const struct schema *schema)
 
 bool index_switch_rules(struct index *ix, uint32_t rules)
 {
-    if (ix->core.has_measures == (rules >= RULES_MEASURES))
+    bool crosses_measures = ix->core.has_measures != (rules >= RULES_MEASURES);
+    if (!crosses_measures && ix->core.has_programme == (rules >= RULES_PROGRAMME))
         return true;
     if (!writer_catch_up(ix))
         return false;
     stop_recording(ix);
     remembered_forget(ix->core.remembered);
-    refill_switch_measures(&ix->core);
+    ix->core.has_programme = rules >= RULES_PROGRAMME;
+    if (crosses_measures)
+        refill_switch_measures(&ix->core);
     ix->core.is_torn = ix->is_in_entry;
     return index_publish(ix);
 }

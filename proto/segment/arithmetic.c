@@ -153,6 +153,8 @@ enum error_code arithmetic_of(struct parser *p, enum measure_kind kind, const st
     bool has_date = left->type == AS_DATE || right->type == AS_DATE;
     enum error_code rc =
         has_date && kind <= MEASURE_SUBTRACT ? type_of_dates(p, &m) : type_of_numbers(p, &m);
+    for (size_t i = 0; !rc && i < m.n_operands; i++)
+        rc = birthday_to_solar(p, &operands[i]);
     return rc ? rc : parser_new_measure(p, &m, out);
 }
 

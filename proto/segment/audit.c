@@ -178,6 +178,8 @@ static enum error_code visit_past_term(const struct place *at, const struct expr
         .event = e->event, .field = e->field, .wheres = e->wheres, .n_wheres = e->n_wheres};
     if (e->kind == EXPR_SEGMENT)
         return has_no_past(at, "a saved segment; write its condition out");
+    if (e->kind == EXPR_CONSENT)
+        return has_no_past(at, "a consent, whose past only each person's history has");
     if (!e->event)
         return has_no_past(at, "a trait, tag, channel or identity, whose past is not kept");
     events.fold = e->kind == EXPR_COUNT   ? FOLD_COUNT

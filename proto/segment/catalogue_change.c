@@ -235,7 +235,8 @@ static enum error_code check_parsed(const struct catalogue *c, const struct segm
                          s->error.msg);
     if (segment_code(s) != ERR_OK)
         return segment_error(s, err);
-    enum error_code rc = s->is_trait ? ERR_OK : catalogue_require_rules(c->rules, s->expr, err);
+    enum error_code rc = s->is_trait ? catalogue_require_measure_rules(c->rules, s->measure, err)
+                                     : catalogue_require_rules(c->rules, s->expr, err);
     return rc == ERR_OK ? check_references(c, s, err) : rc;
 }
 

@@ -90,6 +90,11 @@ enum error_code check_trait(struct parser *p, const struct token *name,
                          "column %u: expected a trait, found an identity; write has(%s), or get "
                          "one person by the key %s:VALUE",
                          name->column, ns->name, ns->name);
+    const struct schema_consent *consent = schema_consent_by_name(p->schema, name->text);
+    if (consent)
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         "column %u: expected a trait, found a consent; write consent(%s)",
+                         name->column, consent[consent->n_channels > 0].name);
     struct suggestion s = check_similar_trait(p, name->text);
     return check_unknown_name(p, name, "trait", &s);
 }
@@ -100,6 +105,9 @@ enum error_code check_event(struct parser *p, const struct token *name,
     *out = schema_event_by_name(p->schema, name->text);
     if (*out)
         return ERR_OK;
+    enum error_code rc = check_bare_reversal(p, name);
+    if (rc)
+        return rc;
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < p->schema->n_events; i++)
         suggest(&s, p->schema->events[i].name);

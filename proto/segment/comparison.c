@@ -314,19 +314,27 @@ static enum error_code compare_measures(struct parser *p, struct measure *subjec
         return parser_nomem(p);
     for (; e->n_others < cmp->values.n; e->n_others++)
         e->others[e->n_others] = cmp->values.items[e->n_others].measure;
-    rc = check_constants(p, e);
+    rc = birthday_to_solar(p, &e->subject);
+    for (size_t i = 0; !rc && i < e->n_others; i++)
+        rc = birthday_to_solar(p, &e->others[i]);
+    if (!rc)
+        rc = check_constants(p, e);
     if (rc || subject->kind == MEASURE_COMPUTED || e->others[0]->kind == MEASURE_COMPUTED ||
         !comparison_reads_as_last(e))
         return rc;
     return count_by_last(p, subject, cmp->values.items[0].measure, out);
 }
 
-/* A measure equals itself exactly if it has a value. */
+/* A measure equals itself exactly if it has a value. Not every birthday compares, but each has an
+ * anniversary. */
 enum error_code comparison_of_presence(struct parser *p, struct measure *m, struct expr **out)
 {
     struct operand same = {0};
     const struct comparison cmp = {.kind = COMPARE_IN, .values = {.items = &same, .n = 1}};
-    enum error_code rc = parser_new_measure(p, m, &same.measure);
+    enum error_code rc =
+        measure_is_birthday(m) ? birthday_wrap(p, MEASURE_ANNIVERSARY, m, &m) : ERR_OK;
+    if (!rc)
+        rc = parser_new_measure(p, m, &same.measure);
     return rc ? rc : compare_measures(p, m, &cmp, out);
 }
 

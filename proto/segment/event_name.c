@@ -1,4 +1,4 @@
-/* An event or its lines, and one of their fields. */
+/* An event, its lines or its reversals, and one of their fields. */
 #include "parser.h"
 
 static bool is_spelt(const struct token *t, const char *name)
@@ -7,31 +7,70 @@ static bool is_spelt(const struct token *t, const char *name)
            bytes_equal(t->text, bytes_of_str(name));
 }
 
-/* An event may have a field that is called `line`. Where a field follows, the word means the lines
- * only if another dot comes, or if it cannot be the field. */
-static bool means_lines(const struct parser *p, const struct schema_event *e, bool before_field)
+static enum reversal reversal_of(const struct token *word)
 {
-    return !before_field || lexer_peek(&p->lexer, 2).kind == TOKEN_DOT ||
-           (e->lines && !schema_any_field_by_name(e, bytes_of_str("line")));
+    return is_spelt(word, "refund") ? REVERSAL_REFUND
+           : is_spelt(word, "void") ? REVERSAL_VOID
+                                    : REVERSAL_NONE;
 }
 
-enum error_code parse_lines(struct parser *p, bool before_field, const struct schema_event **event)
+enum error_code check_bare_reversal(struct parser *p, const struct token *name)
+{
+    enum reversal kind = is_spelt(name, "refunds") ? REVERSAL_REFUND : reversal_of(name);
+    for (size_t i = 0; kind != REVERSAL_NONE && i < p->schema->n_events; i++) {
+        const struct schema_event *e = &p->schema->events[i];
+        struct bytes stem = schema_event_stem(bytes_of_str(e->name));
+        if (e->reversal == kind)
+            return error_set(p->err, ERR_UNKNOWN_NAME,
+                             "column %u: unknown event '%.*s'; did you mean '%s'? Sums of '%.*s' "
+                             "are net of it already",
+                             name->column, (int)name->text.len, (const char *)name->text.data,
+                             e->name, (int)stem.len, (const char *)stem.data);
+    }
+    return ERR_OK;
+}
+
+/* An event may have a field that is called `line` or `refund`. Where a field follows, the word
+ * means the derived event only if another dot comes, or if it cannot be the field. */
+static bool means_field(const struct parser *p, const struct schema_event *e,
+                        const struct token *word, bool has_derived)
+{
+    return lexer_peek(&p->lexer, 2).kind != TOKEN_DOT &&
+           (!has_derived || schema_any_field_by_name(e, word->text));
+}
+
+static enum error_code check_plural(struct parser *p, const struct schema_event *e,
+                                    const struct token *word)
+{
+    if (!(e->lines && is_spelt(word, "lines")) &&
+        !(e->key && (is_spelt(word, "refunds") || is_spelt(word, "voids")) &&
+          !schema_any_field_by_name(e, word->text)))
+        return ERR_OK;
+    const char *text = (const char *)word->text.data;
+    return error_set(p->err, ERR_UNKNOWN_NAME,
+                     "column %u: unknown name '%.*s'; did you mean '%s.%.*s'?", word->column,
+                     (int)word->text.len, text, e->name, (int)word->text.len - 1, text);
+}
+
+enum error_code parse_derived(struct parser *p, bool before_field,
+                              const struct schema_event **event)
 {
     const struct schema_event *e = *event;
     if (p->token.kind != TOKEN_DOT)
         return ERR_OK;
     struct token word = lexer_peek(&p->lexer, 1);
-    if (e->lines && is_spelt(&word, "lines"))
-        return error_set(p->err, ERR_UNKNOWN_NAME,
-                         "column %u: unknown name 'lines'; did you mean '%s" LINE_SUFFIX "'?",
-                         word.column, e->name);
-    if (!is_spelt(&word, "line") || !means_lines(p, e, before_field))
+    enum reversal kind = reversal_of(&word);
+    if (!kind && !is_spelt(&word, "line"))
+        return check_plural(p, e, &word);
+    const struct schema_event *derived =
+        schema_event_by_id(p->schema, kind ? schema_reversal_id(e->id, kind) : e->lines);
+    if (before_field && means_field(p, e, &word, derived != NULL))
         return ERR_OK;
-    if (!e->lines)
+    if (!derived)
         return error_set(p->err, ERR_INVALID,
-                         "column %u: expected an event with lines; '%s' declares none", word.column,
-                         e->name);
-    *event = schema_event_by_id(p->schema, e->lines);
+                         "column %u: expected an event with %s; '%s' declares none", word.column,
+                         kind ? "a key" : "lines", e->name);
+    *event = derived;
     enum error_code rc = lexer_next(&p->lexer, &p->token, p->err);
     return rc ? rc : lexer_next(&p->lexer, &p->token, p->err);
 }

@@ -7,7 +7,7 @@ static enum error_code parse_event(struct parser *p, bool before_field, struct m
     enum error_code rc = parser_take_name(p, "an event", &name);
     if (!rc)
         rc = check_event(p, &name, &e->event);
-    return rc ? rc : parse_lines(p, before_field, &e->event);
+    return rc ? rc : parse_derived(p, before_field, &e->event);
 }
 
 enum error_code parse_event_field(struct parser *p, struct measure_events *e, struct token *name)

@@ -98,7 +98,8 @@ static bool format(struct expansion *x, const struct expr *e, const struct measu
     arena_reset(&x->arena);
     if (e)
         return expr_parse_in(buf_bytes(text), &scope, &x->arena, &again, NULL) == ERR_OK;
-    return measure_parse(buf_bytes(text), &scope, &x->arena, &measure_again, NULL) == ERR_OK;
+    return measure_parse_watched(buf_bytes(text), &scope, &x->arena, &measure_again, NULL) ==
+           ERR_OK;
 }
 
 static enum error_code write_out(const struct catalogue *c, const struct expr *e,
@@ -142,7 +143,7 @@ enum error_code catalogue_expand_measure(const struct catalogue *c, struct bytes
     struct arena scratch;
     struct measure *m = NULL;
     arena_init(&scratch, SCRATCH_MAX);
-    enum error_code code = measure_parse(text, &scope, &scratch, &m, err);
+    enum error_code code = measure_parse_watched(text, &scope, &scratch, &m, err);
     if (code == ERR_OK)
         code = catalogue_check_measure(c, m, err);
     if (code == ERR_OK)

@@ -1,4 +1,4 @@
-/* The arguments of expiring(counter, period). */
+/* The arguments of expiring(counter, period) and pending(counter). */
 #include "parser.h"
 
 enum { PERIOD_DAYS_MAX = 36600 };
@@ -39,5 +39,17 @@ enum error_code parse_expiring(struct parser *p, struct expr *term)
         rc = check_period(p, &p->token, term);
     if (!rc)
         rc = parser_advance(p);
+    return rc ? rc : parser_take(p, TOKEN_CLOSE, "')'");
+}
+
+enum error_code parse_pending(struct parser *p, struct expr *term)
+{
+    struct token name;
+    term->is_pending = true;
+    enum error_code rc = parser_take_name(p, "a counter", &name);
+    if (!rc)
+        rc = check_trait(p, &name, &term->trait);
+    if (!rc && !term->trait->pending_days)
+        rc = parser_refuse(p, ERR_INVALID, &name, "a counter that is declared with 'pending_days'");
     return rc ? rc : parser_take(p, TOKEN_CLOSE, "')'");
 }

@@ -114,8 +114,9 @@ void format_wheres(struct buf *out, const struct expr_where *wheres, size_t n)
 void format_event(struct buf *out, const struct schema_event *event,
                   const struct schema_field *field)
 {
-    format_name(out, schema_event_stem(bytes_of_str(event->name)));
-    put(out, event->parent ? LINE_SUFFIX : "");
+    struct bytes stem = schema_event_stem(bytes_of_str(event->name));
+    format_name(out, stem);
+    put(out, event->name + stem.len);
     if (field) {
         put(out, ".");
         format_name(out, bytes_of_str(field->name));
@@ -167,9 +168,9 @@ static void put_trait_term(struct buf *out, const struct expr *e)
 
 void format_expiring(struct buf *out, const struct expr *e)
 {
-    put(out, "expiring(");
+    put(out, e->is_pending ? "pending(" : "expiring(");
     format_name(out, bytes_of_str(e->trait->name));
-    if (!e->window_days)
+    if (!e->window_days && !e->is_pending)
         put(out, e->is_next_month ? ", next_month" : ", this_month");
     put_metric_rest(out, e);
 }
@@ -225,6 +226,11 @@ void format_condition(struct buf *out, const struct expr *e, bool in_full)
         break;
     case EXPR_HAS:
         put_call(out, "has", bytes_of_str(e->ns->name));
+        break;
+    case EXPR_CONSENT:
+        put(out, "consent(");
+        put(out, e->consent->name);
+        put(out, ")");
         break;
     case EXPR_EXISTS:
         put_call(out, "exists", bytes_of_str(e->trait->name));

@@ -186,6 +186,11 @@ static void put_plain(struct buf *out, const struct measure *m, bool in_full)
     case MEASURE_CASE:
         put_case(out, m, in_full);
         break;
+    case MEASURE_IDS:
+        put(out, "id(");
+        put(out, m->ns->name);
+        put(out, ")");
+        break;
     case MEASURE_TOTAL: /* only for people: a report's formulas are not parsed again */
         put(out, "#");
         format_amount(out, UNIT_WHOLE, m->number);

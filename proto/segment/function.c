@@ -97,7 +97,7 @@ static enum error_code parse_expiring_measure(struct parser *p, struct operand *
     term->lo = INT64_MIN;
     term->hi = INT64_MAX;
     m.condition = term;
-    rc = parse_expiring(p, term);
+    rc = token_is_word(&out->token, "pending") ? parse_pending(p, term) : parse_expiring(p, term);
     return rc ? rc : parser_new_measure(p, &m, &out->measure);
 }
 
@@ -181,6 +181,7 @@ static enum error_code read_argument(struct parser *p, const struct value_functi
     if (rc)
         return rc;
     m->type = m->type == AS_DECIMAL ? AS_DECIMAL : type;
+    m->is_of_birthday = measure_is_birthday(o->measure);
     return f->takes == FUNCTION_TAKES_DEGREES
                ? check_degrees(p, measure_defined(o->measure), i % 2 == 0)
                : ERR_OK;
@@ -207,6 +208,8 @@ static enum error_code parse_applied(struct parser *p, const struct value_functi
     for (size_t i = 0; !rc && i < args.n; i++) {
         rc = chooses ? ERR_OK : read_argument(p, f, &args.items[i], i, out->measure);
         out->measure->operands[i] = args.items[i].measure;
+        if (!rc && f->takes == FUNCTION_TAKES_ORDERED)
+            rc = birthday_to_solar(p, &out->measure->operands[i]);
     }
     if (f->gives != FUNCTION_GIVES_ALIKE)
         out->measure->type = f->gives == FUNCTION_GIVES_WHOLE ? AS_WHOLE : AS_DECIMAL;
@@ -219,6 +222,8 @@ static const struct {
     const char *name;
     enum error_code (*parse)(struct parser *p, struct operand *out);
 } OTHERS[] = {{"expiring", parse_expiring_measure},
+              {"pending", parse_expiring_measure},
+              {"consent", parse_consent},
               {"avg", parse_average},
               {"bucket", parse_bucket},
               {"trait", parse_trait}};
@@ -231,6 +236,10 @@ static enum error_code no_function(struct parser *p, const struct token *name)
         return parser_invalid(p, name->column,
                               "a percentile is a column of a report; compare with the number that "
                               "the report gives");
+    if (token_is_word(name, "id"))
+        return parser_invalid(p, name->column,
+                              "id() stands only as a whole field of a watch, written as id(phone); "
+                              "elsewhere write has(phone), or export with --ids");
     if (token_is_word(name, "ranges"))
         return parser_invalid(p, name->column, "ranges() stands only as a whole group of a report");
     if (token_is_word(name, "round") || token_is_word(name, "ceil"))

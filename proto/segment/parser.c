@@ -143,6 +143,20 @@ enum error_code measure_parse(struct bytes text, const struct expr_scope *scope,
     return rc;
 }
 
+enum error_code measure_parse_watched(struct bytes text, const struct expr_scope *scope,
+                                      struct arena *arena, struct measure **out, struct error *err)
+{
+    struct parser p = {.schema = scope->schema, .arena = arena, .err = err};
+    struct measure m = {.kind = MEASURE_IDS, .type = AS_WHOLE, .column = 1};
+    struct token name = {.column = sizeof "id("};
+    if (!measure_names_ids(text, &name.text))
+        return measure_parse(text, scope, arena, out, err);
+    *out = NULL;
+    name.kind = lexer_is_plain_name(name.text) ? TOKEN_WORD : TOKEN_STRING; /* errors echo words */
+    enum error_code rc = check_namespace(&p, &name, &m.ns);
+    return rc ? rc : parser_new_measure(&p, &m, out);
+}
+
 bool expr_is_measure(struct bytes text)
 {
     return text.len > 0 && memchr(text.data, '(', text.len);

@@ -225,8 +225,11 @@ enum error_code audit_measure(struct parser *p, struct audit *a, const struct me
 void parser_add_hint(const struct parser *p);
 
 /* event_name.c */
-/* Takes ".line" after an event, if it is there, and then gives the event of the lines. */
-enum error_code parse_lines(struct parser *p, bool before_field, const struct schema_event **event);
+/* For a name that is no event: an error if it is "refund" or "void", which need their event. */
+enum error_code check_bare_reversal(struct parser *p, const struct token *name);
+/* Takes ".line", ".refund" or ".void" after an event, if it is there, and gives that event. */
+enum error_code parse_derived(struct parser *p, bool before_field,
+                              const struct schema_event **event);
 /* For a name that is no number or enum of the event: an error if it is one of its texts, or a field
  * of its lines or its parent. */
 enum error_code check_misplaced_field(struct parser *p, const struct schema_event *event,
@@ -235,6 +238,18 @@ enum error_code check_misplaced_field(struct parser *p, const struct schema_even
 /* expiring.c */
 /* After the "(". */
 enum error_code parse_expiring(struct parser *p, struct expr *term);
+enum error_code parse_pending(struct parser *p, struct expr *term);
+
+/* consent.c */
+/* After the "(". */
+enum error_code parse_consent(struct parser *p, struct operand *out);
+
+/* solar.c */
+/* A function of a date, around a measure_is_birthday. */
+enum error_code birthday_wrap(struct parser *p, enum measure_kind function,
+                              const struct measure *birthday, struct measure **out);
+/* Puts solar() around `*m`, if it is a birthday. */
+enum error_code birthday_to_solar(struct parser *p, const struct measure **m);
 
 /* check.c. `name` is the token that has the name. */
 enum error_code check_unknown_name(struct parser *p, const struct token *name, const char *what,

@@ -195,6 +195,8 @@ static enum error_code read_total(struct reading *r, struct report_total t, cons
         return parser_invalid(
             p, column, "'at' cannot move the number of members; count a condition on events");
     enum error_code rc = check_total(p, &t);
+    if (!rc && t.fold != TOTAL_MEMBERS)
+        rc = birthday_to_solar(p, &t.measure);
     if (!rc)
         rc = move(p, at, &t.measure);
     if (!rc && t.measure)
@@ -344,7 +346,8 @@ static enum error_code parse_ranges(struct parser *p, struct report_key *key)
     key->measure = m;
     if (!type_is_number(m->type) && m->type != AS_DATE)
         return type_refuse(p, m, "a number or a date");
-    return parse_bounds(p, key);
+    rc = birthday_to_solar(p, &key->measure);
+    return rc ? rc : parse_bounds(p, key);
 }
 
 /* A set trait, the tags or the channels. A trait of the same name wins over the last two. */

@@ -1,6 +1,6 @@
 #include <segment/report_texts.h>
 
-#include <base/iso_time.h>
+#include <base/birthday.h>
 
 #include <stdlib.h>
 
@@ -61,6 +61,8 @@ bool report_put_label(struct buf *out, const struct report_key *key,
         put_range(out, key, (size_t)label->number);
     else if (key->type == AS_TEXT)
         buf_put(out, label->text.data, label->text.len);
+    else if (birthday_is_reserved(label->number) && measure_is_birthday(key->measure))
+        put_text(out, birthday_text((int32_t)label->number).text);
     else
         return report_put_shown(out, key->type, label->number);
     return true;

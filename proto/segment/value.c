@@ -181,9 +181,10 @@ int32_t value_anniversary(int32_t date, int32_t today)
 }
 
 /* Only the years 1 to 9999 have a calendar. */
+enum { FIRST_DAY = -719162, LAST_DAY = 2932896 };
+
 static struct measure_value of_date(const struct call *c)
 {
-    enum { FIRST_DAY = -719162, LAST_DAY = 2932896 };
     const enum measure_kind kind = c->kind;
     const int32_t today = c->today;
     int64_t day = value_shown(c->arguments, AS_DATE);
@@ -197,6 +198,38 @@ static struct measure_value of_date(const struct call *c)
         return value_of_whole(kind == MEASURE_YEAR ? year : kind == MEASURE_MONTH ? month : mday);
     clock_date_of_day(today, &this_year, &unused, &unused);
     return value_of_whole(this_year - year - (day_in_year(this_year, month, mday) > today));
+}
+
+static struct measure_value solar(const struct call *c)
+{
+    return value_shown(c->arguments, AS_DATE) < BIRTHDAY_RESERVED_FIRST ? *c->arguments : NO_VALUE;
+}
+
+struct measure_value value_of_birthday(enum measure_kind kind, const struct measure_value *birthday,
+                                       int32_t today)
+{
+    const int64_t value = birthday->is_present ? value_shown(birthday, AS_DATE) : 0;
+    struct birthday parts;
+    int32_t n;
+    if (!birthday_is_reserved(value) || kind == MEASURE_SOLAR)
+        return value_apply(kind, birthday, 1, today);
+    if (kind == MEASURE_ANNIVERSARY)
+        return birthday_days_until(value, today, &n) ? value_of_whole(n) : NO_VALUE;
+    if (kind == MEASURE_AGE)
+        return birthday_age(value, today, &n) ? value_of_whole(n) : NO_VALUE;
+    if (!birthday_split(value, &parts) || (kind == MEASURE_YEAR ? !parts.year : parts.is_lunar))
+        return NO_VALUE;
+    return value_of_whole(kind == MEASURE_YEAR    ? parts.year
+                          : kind == MEASURE_MONTH ? parts.month
+                                                  : parts.mday);
+}
+
+bool value_date_text(const struct measure *m, int64_t day, struct iso_text *out)
+{
+    if (birthday_is_reserved(day) ? !measure_is_birthday(m) : day < FIRST_DAY || day > LAST_DAY)
+        return false;
+    *out = birthday_text((int32_t)day);
+    return true;
 }
 
 /* The haversine formula, on a sphere of the earth's mean radius. */

@@ -33,3 +33,32 @@ bool measure_walk(const struct measure *m, const struct measure_walk *w)
     }
     return true;
 }
+
+static const char *feature_of_event(const struct schema_event *event)
+{
+    return event && event->reversal ? "a measure of refunds or voids" : NULL;
+}
+
+static bool is_older_term(void *ctx, const struct expr *e)
+{
+    const char **feature = ctx;
+    *feature = feature_of_event(e->event);
+    return !*feature;
+}
+
+static bool is_older_measure(void *ctx, const struct measure *m)
+{
+    const char **feature = ctx;
+    *feature = m->kind == MEASURE_IDS     ? "a watch on identities"
+               : m->kind == MEASURE_SOLAR ? "solar()"
+                                          : feature_of_event(m->events.event);
+    return !*feature;
+}
+
+const char *measure_programme_feature(const struct expr *e, const struct measure *m)
+{
+    const char *feature = NULL;
+    const struct measure_walk w = {is_older_term, is_older_measure, (void *)&feature, false};
+    (void)(e ? expr_walk(e, &w) : measure_walk(m, &w));
+    return feature;
+}

@@ -63,6 +63,8 @@ static enum error_code plan_report(struct texts *t)
     }
     for (size_t i = 0; i < r->n_totals && rc == ERR_OK; i++)
         rc = r->totals[i].measure ? take_measure(t, r->totals[i].measure, "measure") : ERR_OK;
+    for (size_t i = 0; i < r->n_columns && rc == ERR_OK; i++)
+        rc = texts_require_programme(t, NULL, r->columns[i].formula);
     return rc == ERR_OK ? report_join_next_round(g->table.join, &g->command.content, &g->err) : rc;
 }
 

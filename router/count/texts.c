@@ -49,6 +49,13 @@ enum error_code texts_require_rules(struct texts *t, const char *feature)
     return texts_require(t, RULES_MEASURES, feature);
 }
 
+enum error_code texts_require_programme(struct texts *t, const struct expr *e,
+                                        const struct measure *m)
+{
+    const char *feature = measure_programme_feature(e, m);
+    return feature ? texts_require(t, RULES_PROGRAMME, feature) : ERR_OK;
+}
+
 enum error_code texts_parsed(struct texts *t, enum error_code code)
 {
     return permit_parsed(&t->view, code, &t->g->err);
@@ -60,6 +67,8 @@ enum error_code texts_take_expr(struct texts *t, struct bytes text)
     struct expr *e = NULL;
     arena_reset(&t->scratch);
     enum error_code rc = texts_parsed(t, expr_parse_in(text, &t->scope, &t->scratch, &e, &g->err));
+    if (rc == ERR_OK)
+        rc = texts_require_programme(t, e, NULL);
     if (rc == ERR_OK && expr_is_new(e))
         rc = texts_require_rules(t, "an expression with measures");
     if (rc != ERR_OK)
@@ -89,7 +98,9 @@ enum error_code texts_parse_measure(struct texts *t, struct bytes text, struct m
 enum error_code texts_take_measure(struct texts *t, const struct measure *m)
 {
     struct gather *g = t->g;
-    enum error_code rc = measure_is_new(m) ? texts_require_rules(t, "this measure") : ERR_OK;
+    enum error_code rc = texts_require_programme(t, NULL, m);
+    if (rc == ERR_OK && measure_is_new(m))
+        rc = texts_require_rules(t, "this measure");
     bool asked = catalogue_is_needed_by_measure(m);
     g->names_segments |= asked;
     if (rc != ERR_OK || (asked && !g->catalogue))

@@ -29,5 +29,8 @@ enum error_code texts_take_measure(struct texts *t, const struct measure *m);
 enum error_code texts_require(struct texts *t, uint32_t rules, const char *feature);
 /* The same for RULES_MEASURES. */
 enum error_code texts_require_rules(struct texts *t, const char *feature);
+/* RULES_PROGRAMME, if `e` needs them, or `m` where that is NULL. */
+enum error_code texts_require_programme(struct texts *t, const struct expr *e,
+                                        const struct measure *m);
 
 #endif

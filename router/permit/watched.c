@@ -10,17 +10,24 @@ static bool sees_field(struct permit_view *v, const struct schema *fallback, str
     struct measure *m;
     struct error err;
     arena_init(&scratch, PARSE_ARENA_MAX);
-    bool is_visible = measure_parse(text, &scope, &scratch, &m, &err) == ERR_OK &&
+    bool is_visible = measure_parse_watched(text, &scope, &scratch, &m, &err) == ERR_OK &&
                       permit_measure(v, m, &err) == ERR_OK;
     arena_close(&scratch);
     return is_visible;
+}
+
+/* `watch=phone` is enough for id(phone). */
+static bool may_watch(const struct grant *g, struct bytes field)
+{
+    struct bytes ns;
+    return grant_may_watch(g, field) || (measure_names_ids(field, &ns) && grant_may_watch(g, ns));
 }
 
 enum error_code permit_watched(struct permit_view *v, const struct schema *fallback,
                                const struct bytes *fields, size_t n, struct error *err)
 {
     for (size_t i = 0; i < n; i++) {
-        if (!grant_may_watch(v->grant, fields[i]))
+        if (!may_watch(v->grant, fields[i]))
             return error_set(err, ERR_DENIED,
                              "the key may not watch one of the fields; add it to the key's watch=");
         if (grant_hides(v->grant) && !sees_field(v, fallback, fields[i]))

@@ -33,8 +33,9 @@ bool sidebar_visible_schema(const struct grant *g, const struct schema *schema, 
     *out = (struct schema){
         .namespaces = arena_alloc(arena, (schema->n_namespaces + 1) * sizeof *out->namespaces),
         .traits = arena_alloc(arena, (schema->n_traits + 1) * sizeof *out->traits),
-        .events = arena_alloc(arena, (schema->n_events + 1) * sizeof *out->events)};
-    if (!out->namespaces || !out->traits || !out->events)
+        .events = arena_alloc(arena, (schema->n_events + 1) * sizeof *out->events),
+        .consents = arena_alloc(arena, (schema->n_consents + 1) * sizeof *out->consents)};
+    if (!out->namespaces || !out->traits || !out->events || !out->consents)
         return false;
     for (size_t i = 0; i < schema->n_namespaces; i++) {
         if (grant_may_see_ids(g, &schema->namespaces[i]))
@@ -47,6 +48,12 @@ bool sidebar_visible_schema(const struct grant *g, const struct schema *schema, 
     for (size_t i = 0; i < schema->n_events; i++) {
         if (sees(g, DATUM_EVENT, schema->events[i].name))
             out->events[out->n_events++] = schema->events[i];
+    }
+    for (size_t i = 0; i < schema->n_consents; i++) {
+        if (!sees(g, DATUM_CONSENT, schema->consents[i].name))
+            continue;
+        out->consents[out->n_consents] = schema->consents[i];
+        out->consents[out->n_consents++].n_channels = 0; /* some may be hidden */
     }
     if (sees(g, DATUM_LEVEL, "")) {
         out->level_by = schema->level_by;

@@ -95,6 +95,9 @@ static enum error_code expand_fields(const struct machine *m, struct bytes field
     for (struct reader r = reader_of(fields); code == ERR_OK && r.ok && reader_left(&r) > 0;) {
         struct bytes field = reader_bytes(&r), text;
         code = catalogue_expand_measure(m->catalogue, field, m->o.schema, &arena, &text, &why);
+        if (code == ERR_UNKNOWN_NAME && schema_namespace_by_name(m->o.schema, field))
+            (void)error_set(&why, code, "expected a trait, found an identity; write id(%.*s)",
+                            (int)field.len, (const char *)field.data);
         if (code != ERR_OK)
             (void)error_set(err, code, "field '%.*s': %s", word_length(field),
                             field.len ? (const char *)field.data : "", why.msg);
@@ -117,6 +120,15 @@ static enum error_code try_fields(const struct machine *m, struct bytes fields, 
     return code;
 }
 
+static bool is_name(const struct measure *m)
+{
+    if (m->condition)
+        return m->kind == MEASURE_EXPIRING ? m->condition->is_pending
+                                           : m->condition->kind == EXPR_CONSENT;
+    return m->kind == MEASURE_TRAIT || m->kind == MEASURE_LEVEL || m->kind == MEASURE_COMPUTED ||
+           m->kind == MEASURE_IDS;
+}
+
 /* The shard's writer evaluates a watch, and no limit of a query's cost holds there. So any reader
  * may watch a name, but only an admin gives it a meaning. */
 static enum error_code check_names(const struct machine *m, const struct command *c,
@@ -127,12 +139,14 @@ static enum error_code check_names(const struct machine *m, const struct command
     enum error_code code = ERR_OK;
     for (size_t i = 0; code == ERR_OK && i < c->n_fields; i++) {
         struct measure *field;
-        code = measure_parse(c->fields[i], &scope, &arena, &field, err);
-        if (code == ERR_OK && field->kind != MEASURE_TRAIT && field->kind != MEASURE_LEVEL &&
-            field->kind != MEASURE_COMPUTED)
+        code = measure_parse_watched(c->fields[i], &scope, &arena, &field, err);
+        if (code == ERR_OK)
+            code = catalogue_require_measure_rules(machine_rules(m), field, err);
+        if (code == ERR_OK && !is_name(field))
             code = error_set(err, ERR_INVALID,
                              "a watched field must be a trait, a counter, level or a computed "
-                             "trait: name the measure with `oneidctl trait define`");
+                             "trait, or id(), consent() or pending(): name the measure with "
+                             "`oneidctl trait define`");
     }
     arena_close(&arena);
     return code;

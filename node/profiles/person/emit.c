@@ -3,6 +3,8 @@
 #include "points.h"
 #include "records.h"
 
+#include <proto/consent.h>
+
 static void emit(struct machine *m, const struct index_op *op)
 {
     m->o.emit(m->o.emit_ctx, op);
@@ -70,8 +72,12 @@ struct waiting {
 
 struct view_diff {
     struct machine *m;
-    const struct profile *p;
+    struct profile *p;
+    struct bytes joined; /* facts that are on their way into the view */
     struct waiting *waiting;
+    /* Beside the words of lists, a tag depends on several facts, and waits too. */
+    enum { TAGS_UNCHANGED, TAGS_PLAIN, TAGS_WAITING } tags;
+    bool has_consents_waiting;
 };
 
 static bool is_number(const struct schema_trait *t)
@@ -143,8 +149,52 @@ static void emit_set(const struct view_diff *d, const struct schema_trait *t)
     }
 }
 
+static bool next_tag(struct facts_tags *tags, struct fact *out)
+{
+    while (facts_tags_next(tags, out)) {
+        if (out->number)
+            return true;
+    }
+    return false;
+}
+
+static void emit_tags(const struct view_diff *d)
+{
+    struct facts_tags before = facts_tags_of(d->p->shown), after = facts_tags_of(d->p->view);
+    struct index_op op = {.kind = INDEX_TAG, .member = d->p->id};
+    struct fact was, is;
+    bool has_was = next_tag(&before, &was), has_is = next_tag(&after, &is);
+    while (has_was || has_is) {
+        int c = !has_is ? -1 : !has_was ? 1 : bytes_compare(was.sub, is.sub);
+        op.on = c > 0;
+        op.text = op.on ? is.sub : was.sub;
+        if (c != 0)
+            emit(d->m, &op);
+        has_was = c <= 0 ? next_tag(&before, &was) : has_was;
+        has_is = c >= 0 ? next_tag(&after, &is) : has_is;
+    }
+}
+
+/* A word on a purpose reaches its channels, and the other way round, so all are compared. */
+static void emit_consents(const struct view_diff *d)
+{
+    const struct schema *s = d->m->o.schema;
+    struct bytes before = consent_facts_of(d->p->shown), after = consent_facts_of(d->p->view);
+    for (size_t i = 0; i < s->n_consents; i++) {
+        const struct schema_consent *c = &s->consents[i];
+        struct index_op op = {.kind = INDEX_CONSENT, .member = d->p->id, .name = c->id};
+        op.on = consent_holds(after, c);
+        if (op.on != consent_holds(before, c))
+            emit(d->m, &op);
+    }
+}
+
 static void emit_deferred(const struct view_diff *d)
 {
+    if (d->tags == TAGS_WAITING)
+        emit_tags(d);
+    if (d->has_consents_waiting)
+        emit_consents(d);
     for (const struct waiting *w = d->waiting; w; w = w->next) {
         if (w->trait->merge == MERGE_UNION) {
             emit_set(d, w->trait);
@@ -160,10 +210,12 @@ static void diff_trait(struct view_diff *d, const struct fact *before, const str
 {
     const struct fact *f = after ? after : before;
     const struct schema_trait *t = schema_trait_by_id(d->m->o.schema, f->name);
-    if (!t)
+    if (!t) {
+        d->p->has_new_current |= f->kind == FACT_ELEMENT;
         return;
+    }
     if (facts_kind_of_merge(t->merge) != f->kind || f->kind == FACT_UNION ||
-        f->kind == FACT_SOURCE || t->expires.months ||
+        f->kind == FACT_SOURCE || t->expires.months || t->pending_days ||
         (f->kind != FACT_SUM && facts_trait_is_mixed(d->p->view, t)))
         defer_trait(d, t);
     else
@@ -236,6 +288,28 @@ static void diff_lot(struct view_diff *d, const struct fact *before, const struc
     defer_trait(d, t);
 }
 
+/* The same for the points that have yet to begin; the others are in the balance already. */
+static void diff_pending(struct view_diff *d, const struct fact *before, const struct fact *after)
+{
+    const struct fact *f = after ? after : before;
+    const struct schema_trait *t = schema_trait_by_id(d->m->o.schema, f->name);
+    if (!t || !t->pending_days)
+        return;
+    struct index_event first = {.day = pending_first_day(f)};
+    struct index_op op = {
+        .kind = INDEX_PENDING, .member = d->p->id, .name = t->id, .event = &first};
+    op.number = wide_bounded((after ? after->sum : 0) - (before ? before->sum : 0));
+    if (first.day > d->m->today)
+        emit(d->m, &op);
+    defer_trait(d, t);
+}
+
+static bool has_listed(const struct view_diff *d)
+{
+    return facts_has_listed(d->p->shown) ||
+           facts_has_listed(d->joined.len ? d->joined : d->p->view);
+}
+
 static void on_difference(void *ctx, const struct fact *before, const struct fact *after)
 {
     struct view_diff *d = ctx;
@@ -244,6 +318,10 @@ static void on_difference(void *ctx, const struct fact *before, const struct fac
     bool was = false;
     switch (f->kind) {
     case FACT_TAG:
+        if (d->tags == TAGS_UNCHANGED)
+            d->tags = has_listed(d) ? TAGS_WAITING : TAGS_PLAIN;
+        if (d->tags == TAGS_WAITING)
+            return;
         op.kind = INDEX_TAG;
         was = before && before->number;
         op.on = after && after->number;
@@ -277,10 +355,16 @@ static void on_difference(void *ctx, const struct fact *before, const struct fac
     case FACT_LOT:
         diff_lot(d, before, after);
         return;
-    case FACT_FIELDS:
     case FACT_PENDING:
+        diff_pending(d, before, after);
+        return;
     case FACT_LISTED:
+        d->tags = TAGS_WAITING;
+        return;
     case FACT_CONSENT:
+        d->has_consents_waiting = true;
+        return;
+    case FACT_FIELDS:
     case FACT_STATEMENT:
     case FACT_KIND_END:
     default:
@@ -301,7 +385,7 @@ void emit_view(struct machine *m, struct profile *p)
 
 void emit_join(struct machine *m, struct profile *p, struct bytes facts)
 {
-    struct view_diff d = {.m = m, .p = p};
+    struct view_diff d = {.m = m, .p = p, .joined = facts};
     emit_view(m, p);
     buf_reset(&m->join);
     facts_join_diff(p->view, facts, &m->join, m->o.emit ? on_difference : NULL, &d);

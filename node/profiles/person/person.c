@@ -43,16 +43,24 @@ static struct bytes level_of(struct person *p)
     return bytes_of_str("none");
 }
 
+/* The lots or the pending points of the days from `from` until before `end`. */
+static int64_t points_between(struct person *p, enum index_op_kind kind, name_id counter,
+                              int64_t from, int64_t end)
+{
+    wide_t total = 0;
+    for (const struct person_fact *f = person_first(p, kind, counter); f; f = person_next(p, f))
+        total += from <= f->second && f->second < end ? f->number : 0;
+    return wide_bounded(total);
+}
+
 static int64_t expiring(struct person *p, const struct expr *e, int32_t today)
 {
+    if (e->is_pending)
+        return points_between(p, INDEX_PENDING, e->trait->id, INT64_MIN, INT64_MAX);
     int64_t from = e->is_next_month ? clock_month_start(today, 1) : today;
     int64_t end = e->window_days ? (int64_t)today + e->window_days
                                  : clock_month_start(today, e->is_next_month ? 2 : 1);
-    wide_t total = 0;
-    for (const struct person_fact *lot = person_first(p, INDEX_LOT, e->trait->id); lot;
-         lot = person_next(p, lot))
-        total += from <= lot->second && lot->second < end ? lot->number : 0;
-    return wide_bounded(total);
+    return points_between(p, INDEX_LOT, e->trait->id, from, end);
 }
 
 /* --- conditions --- */
@@ -88,6 +96,12 @@ static bool holds_channel(struct person *p, const struct expr *e, int32_t today)
 static bool is_within(const struct expr *e, struct measure_value v)
 {
     return v.is_present && (e->lo <= v.above && v.above <= e->hi) != e->negate;
+}
+
+static bool holds_range(struct person *p, const struct expr *e)
+{
+    struct measure_value v = trait_value(p, e->trait);
+    return is_within(e, e->trait->is_birthday ? value_apply(MEASURE_SOLAR, &v, 1, 0) : v);
 }
 
 static bool holds_total(struct person *p, const struct expr *e, const struct moment *at)
@@ -200,6 +214,8 @@ static bool holds(struct person *p, const struct expr *e, const struct moment *a
         return holds_channel(p, e, at->today);
     case EXPR_HAS:
         return person_first(p, INDEX_HAS, e->ns->id) != NULL;
+    case EXPR_CONSENT:
+        return person_first(p, INDEX_CONSENT, e->consent->id) != NULL;
     case EXPR_EXISTS:
         return fact_of_trait(p, e->trait) != NULL;
     case EXPR_SEGMENT:
@@ -209,7 +225,7 @@ static bool holds(struct person *p, const struct expr *e, const struct moment *a
     case EXPR_VALUES:
         return holds_values(p, e);
     case EXPR_RANGE:
-        return is_within(e, trait_value(p, e->trait));
+        return holds_range(p, e);
     case EXPR_COUNT:
     case EXPR_SUM:
         return holds_total(p, e, at);
@@ -266,8 +282,9 @@ static struct measure_value operation(struct person *p, const struct measure *m,
                                       const struct moment *at)
 {
     struct measure_value few[FEW_OPERANDS];
-    return value_apply(m->kind, values_of(p, m->operands, m->n_operands, at, few), m->n_operands,
-                       at->today);
+    const struct measure_value *operands = values_of(p, m->operands, m->n_operands, at, few);
+    return m->is_of_birthday ? value_of_birthday(m->kind, operands, at->today)
+                             : value_apply(m->kind, operands, m->n_operands, at->today);
 }
 
 static struct measure_value value_of(struct person *p, const struct measure *m,
@@ -301,6 +318,7 @@ static struct measure_value value_of(struct person *p, const struct measure *m,
     case MEASURE_CASE:
         return first_case(p, m, at);
     case MEASURE_TOTAL: /* only reports have it */
+    case MEASURE_IDS:   /* only watches */
         return NO_VALUE;
     default:
         return operation(p, m, at);

@@ -52,7 +52,7 @@ static const struct person_fact **list_of(struct person *p, enum index_op_kind k
 static void take_fact(void *person, const struct index_op *op)
 {
     struct person *p = person;
-    bool is_lot = op->kind == INDEX_LOT;
+    bool is_lot = op->kind == INDEX_LOT || op->kind == INDEX_PENDING;
     if (!op->on && !is_lot && op->kind != INDEX_TOTAL)
         return;
     name_id name = op->kind == INDEX_TAG || op->kind == INDEX_CHANNEL ? 0 : op->name;

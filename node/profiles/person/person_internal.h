@@ -4,7 +4,7 @@
 
 #include "person.h"
 
-/* An index_op that sets something. Of INDEX_LOT, `second` is the lot's last day. */
+/* An index_op that sets something. Of INDEX_LOT and INDEX_PENDING, `second` is the day. */
 struct person_fact {
     const struct person_fact *next;
     enum index_op_kind kind;

@@ -46,10 +46,11 @@ static Oneid__V1__SidebarNote *note_of(struct answering *a, struct bytes name,
 
 /* --- measures --- */
 
-static void set_value(struct answering *a, enum measure_type type, const struct measure_value *v,
+static void set_value(struct answering *a, const struct measure *m, const struct measure_value *v,
                       Oneid__V1__SidebarValue *out)
 {
-    enum { FIRST_DAY = -719162, LAST_DAY = 2932896 }; /* the years 1 to 9999 */
+    const enum measure_type type = m->type;
+    struct iso_text date;
     if (!v->is_present)
         return;
     int64_t number = value_shown(v, type);
@@ -61,9 +62,9 @@ static void set_value(struct answering *a, enum measure_type type, const struct 
                     : type == AS_TRUTH ? ONEID__V1__SIDEBAR_TYPE__SIDEBAR_TRUTH
                                        : ONEID__V1__SIDEBAR_TYPE__SIDEBAR_WHOLE;
         out->number = number;
-    } else if (number >= FIRST_DAY && number <= LAST_DAY) {
+    } else if (value_date_text(m, number, &date)) {
         out->type = ONEID__V1__SIDEBAR_TYPE__SIDEBAR_TEXT;
-        out->text = copy_of(a, bytes_of_str(iso_time_date((int32_t)number).text));
+        out->text = copy_of(a, bytes_of_str(date.text));
     }
 }
 
@@ -83,7 +84,7 @@ static void add_value(struct answering *a, struct person *person,
     }
     Oneid__V1__SidebarValue *value = arena_must(&m->scratch, sizeof *value);
     *value = (Oneid__V1__SidebarValue){GENERATED(sidebar_value), .field = field};
-    set_value(a, measure->type, &v, value);
+    set_value(a, measure, &v, value);
     a->out.values[a->out.n_values++] = value;
 }
 

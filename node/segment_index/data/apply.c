@@ -47,8 +47,12 @@ void core_clean_chunk(struct core *c, uint32_t chunk)
     clean_dict(c, &c->channels, chunk, gone);
     for (uint32_t i = 0; i < c->n_seen; i++)
         recency_drop_chunk(&c->mem, &c->seen[i], chunk, gone);
-    for (size_t i = 0; i < c->schema->n_namespaces; i++)
+    for (size_t i = 0; i < c->schema->n_namespaces; i++) {
         set_remove_chunk(&c->mem, &c->namespaces[i], chunk, gone);
+        column_drop_chunk(&c->mem, &c->id_digests[i], chunk, gone);
+    }
+    for (size_t i = 0; i < c->schema->n_consents; i++)
+        set_remove_chunk(&c->mem, &c->consents[i].members, chunk, gone);
     for (size_t i = 0; i < c->schema->n_traits; i++) {
         struct trait_index *t = &c->traits[i];
         if (trait_is_single_text(t->schema->type))
@@ -57,6 +61,7 @@ void core_clean_chunk(struct core *c, uint32_t chunk)
             clean_dict(c, &t->dict, chunk, gone);
         column_drop_chunk(&c->mem, &t->column, chunk, gone);
         metric_drop_chunk(&c->mem, &t->lots, chunk, gone);
+        metric_drop_chunk(&c->mem, &t->pending, chunk, gone);
     }
     for (size_t i = 0; i < c->schema->n_events; i++) {
         for (uint32_t k = 0; k < EVENT_COLUMNS; k++)
@@ -273,6 +278,35 @@ static void apply_event(struct core *c, const struct index_op *op, uint32_t ordi
         kept_add(c, e, chunk_of(ordinal), op->event->day, &row);
 }
 
+static void apply_consent(struct core *c, const struct index_op *op, uint32_t ordinal)
+{
+    struct consent_index *consent = core_consent(c, op->name);
+    if (consent)
+        (void)(op->on ? set_add : set_remove)(&c->mem, &consent->members, ordinal);
+}
+
+static void apply_pending(struct core *c, const struct index_op *op, uint32_t ordinal)
+{
+    struct trait_index *t = core_trait(c, op->name);
+    if (t && t->schema->type == TRAIT_COUNTER && op->event)
+        metric_add(&c->mem, &t->pending, ordinal, op->event->day,
+                   &(struct metric_row){.sums = {op->number}});
+}
+
+static void apply_ids(struct core *c, const struct index_op *op, uint32_t ordinal)
+{
+    struct column *digests = core_id_digests(c, op->name);
+    if (digests)
+        apply_number(c, digests, ordinal, op->on, op->number);
+}
+
+static void drop_id_digests(struct core *c, name_id ns)
+{
+    struct column *digests = core_id_digests(c, ns);
+    if (digests)
+        column_close(&c->mem, digests);
+}
+
 static void apply_to_member(struct core *c, const struct index_op *op, uint32_t ordinal)
 {
     struct trait_index *t;
@@ -312,6 +346,15 @@ static void apply_to_member(struct core *c, const struct index_op *op, uint32_t 
         return;
     case INDEX_LOT:
         expiry_add(c, op, ordinal);
+        return;
+    case INDEX_CONSENT:
+        apply_consent(c, op, ordinal);
+        return;
+    case INDEX_PENDING:
+        apply_pending(c, op, ordinal);
+        return;
+    case INDEX_IDS:
+        apply_ids(c, op, ordinal);
         return;
     case INDEX_AWAY:
     case INDEX_GUEST:
@@ -363,6 +406,10 @@ void core_apply(struct core *c, const struct index_op *op)
     }
     if (op->kind == INDEX_NARROW) {
         narrow_begin(c, op);
+        return;
+    }
+    if (op->kind == INDEX_IDS && op->member == 0) {
+        drop_id_digests(c, op->name);
         return;
     }
     c->watches.is_changed = true;

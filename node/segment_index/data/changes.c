@@ -13,7 +13,7 @@ enum {
     BATCH = 32, /* changes whose members are prefetched together */
 };
 
-_Static_assert((int)INDEX_NARROW < (int)CHANGE_END_ENTRY, "the kinds share five bits");
+_Static_assert((int)INDEX_IDS < (int)CHANGE_END_ENTRY, "the kinds share five bits");
 _Static_assert(EVENT_FIELDS_MAX <= 8, "one byte says which fields are present");
 
 static void apply_watches(struct core *c, struct bytes text)
@@ -104,7 +104,8 @@ static bool is_end(const struct index_op *op)
 void changes_put(struct changes *list, const struct index_op *op)
 {
     struct buf *b = &list->bytes;
-    bool has_event = (op->kind == INDEX_EVENT || op->kind == INDEX_LOT) && op->event;
+    bool has_event = op->event && (op->kind == INDEX_EVENT || op->kind == INDEX_LOT ||
+                                   op->kind == INDEX_PENDING);
     if (op->kind == INDEX_TOTAL) {
         put_total(list, op);
         return;

@@ -8,11 +8,14 @@ static void open_columns(struct core *c, const struct schema *schema)
     struct mem *m = &c->mem;
     c->schema = schema;
     c->namespaces = mem_resize_zero(m, NULL, 0, schema->n_namespaces * sizeof *c->namespaces);
+    c->id_digests = mem_resize_zero(m, NULL, 0, schema->n_namespaces * sizeof *c->id_digests);
+    c->consents = mem_resize_zero(m, NULL, 0, schema->n_consents * sizeof *c->consents);
     c->traits = mem_resize_zero(m, NULL, 0, schema->n_traits * sizeof *c->traits);
     c->events = mem_resize_zero(m, NULL, 0, schema->n_events * sizeof *c->events);
     for (size_t i = 0; i < schema->n_traits; i++) {
         c->traits[i].schema = &schema->traits[i];
         expiry_init(&c->traits[i].lots);
+        expiry_init(&c->traits[i].pending);
     }
     for (size_t i = 0; i < schema->n_events; i++) {
         c->events[i].schema = &schema->events[i];
@@ -31,18 +34,25 @@ void core_close_event_columns(struct mem *m, struct event_index *e)
 static void close_columns(struct core *c, struct mem *m)
 {
     const struct schema *s = c->schema;
-    for (size_t i = 0; i < s->n_namespaces; i++)
+    for (size_t i = 0; i < s->n_namespaces; i++) {
         set_close(m, &c->namespaces[i]);
+        column_close(m, &c->id_digests[i]);
+    }
+    for (size_t i = 0; i < s->n_consents; i++)
+        set_close(m, &c->consents[i].members);
     for (size_t i = 0; i < s->n_traits; i++) {
         dict_close(m, &c->traits[i].dict);
         column_close(m, &c->traits[i].column);
         metric_close(m, &c->traits[i].lots);
+        metric_close(m, &c->traits[i].pending);
     }
     for (size_t i = 0; i < s->n_events; i++) {
         core_close_event_columns(m, &c->events[i]);
         metric_close(m, &c->events[i].metric);
     }
     (void)mem_resize(m, c->namespaces, s->n_namespaces * sizeof *c->namespaces, 0);
+    (void)mem_resize(m, c->id_digests, s->n_namespaces * sizeof *c->id_digests, 0);
+    (void)mem_resize(m, c->consents, s->n_consents * sizeof *c->consents, 0);
     (void)mem_resize(m, c->traits, s->n_traits * sizeof *c->traits, 0);
     (void)mem_resize(m, c->events, s->n_events * sizeof *c->events, 0);
 }
@@ -79,7 +89,17 @@ static void move_columns(const struct core *from, struct core *to)
         if (old) {
             to->namespaces[i] = *old;
             *old = (struct set){0};
+            to->id_digests[i] = from->id_digests[old - from->namespaces];
+            from->id_digests[old - from->namespaces] = (struct column){0};
         }
+    }
+    for (size_t i = 0; i < to->schema->n_consents; i++) {
+        const struct schema_consent *now = &to->schema->consents[i];
+        struct consent_index *old =
+            refill_keeps_consent(from->schema, now) ? core_consent(from, now->id) : NULL;
+        to->consents[i] = old ? *old : (struct consent_index){.is_refilling = to->is_refilling};
+        if (old)
+            *old = (struct consent_index){0};
     }
     for (size_t i = 0; i < to->schema->n_traits; i++) {
         struct trait_index *old = core_trait(from, to->schema->traits[i].id);
@@ -147,6 +167,18 @@ struct set *core_namespace(const struct core *c, name_id id)
         if (c->schema->namespaces[i].id == id)
             return &c->namespaces[i];
     return NULL;
+}
+
+struct column *core_id_digests(const struct core *c, name_id ns)
+{
+    const struct set *members = core_namespace(c, ns);
+    return members ? &c->id_digests[members - c->namespaces] : NULL;
+}
+
+struct consent_index *core_consent(const struct core *c, name_id id)
+{
+    const struct schema_consent *consent = schema_consent_by_id(c->schema, id);
+    return consent ? &c->consents[consent - c->schema->consents] : NULL;
 }
 
 static bool sweep_a_step(struct core *c)

@@ -22,8 +22,14 @@ struct trait_index {
     const struct schema_trait *schema;
     struct dict dict;
     struct column column;
-    struct metric lots; /* expiry.h */
-    bool is_refilling;  /* refill.h */
+    struct metric lots;    /* expiry.h */
+    struct metric pending; /* likewise, with a row on the first day of pending points */
+    bool is_refilling;     /* refill.h */
+};
+
+struct consent_index {
+    struct set members; /* for whom it holds */
+    bool is_refilling;
 };
 
 struct event_index {
@@ -54,15 +60,18 @@ struct core {
     struct dict tags, channels;
     struct recency *seen; /* by a channel's number; only members of its set have a day */
     uint32_t n_seen;
-    struct set *namespaces; /* in schema order, like the next two */
+    struct set *namespaces;    /* in schema order, like the next four */
+    struct column *id_digests; /* by namespace; empty unless its identities are watched */
+    struct consent_index *consents;
     struct trait_index *traits;
     struct event_index *events;
     struct kept_list *kept; /* NULL: no aggregate is kept */
     size_t kept_bytes_max;  /* 0: the bound follows the number of members; tests set it */
     uint64_t applied;       /* 0: being rebuilt */
     bool is_torn;           /* published with a part of the next entry, so it must not be saved */
-    bool is_refilling;      /* a trait or an event is, or is upgrading */
+    bool is_refilling;      /* a trait, a consent or an event is, or is upgrading */
     bool has_measures;      /* the rules are RULES_MEASURES or newer */
+    bool has_programme;     /* likewise RULES_PROGRAMME */
     bool may_sweep;         /* an event may have a step of metric_sweep_step left */
     uint32_t refilled;      /* the ordinals below it are done */
     struct remembered *remembered;
@@ -110,6 +119,8 @@ struct recency *core_ensure_seen(struct core *c, uint32_t channel);
 struct trait_index *core_trait(const struct core *c, name_id id);
 struct event_index *core_event(const struct core *c, name_id id);
 struct set *core_namespace(const struct core *c, name_id id);
+struct column *core_id_digests(const struct core *c, name_id ns);
+struct consent_index *core_consent(const struct core *c, name_id id);
 /* The level index for a value of the schema's level_by trait; n_levels if below the first. */
 size_t core_level_of(const struct schema *s, int64_t value);
 

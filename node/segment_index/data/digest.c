@@ -138,14 +138,19 @@ static uint64_t digest_core(const struct core *c)
     for (uint32_t ordinal = 0; ordinal < c->ids.next; ordinal++)
         if (is_live(c, ordinal))
             sum += mix(3, ids_member(&c->ids, ordinal));
-    for (size_t i = 0; i < s->n_namespaces; i++)
+    for (size_t i = 0; i < s->n_namespaces; i++) {
         sum += digest_set(c, &c->namespaces[i], mix(4, s->namespaces[i].id));
+        sum += digest_column(c, &c->id_digests[i], NULL, mix(22, s->namespaces[i].id));
+    }
+    for (size_t i = 0; i < s->n_consents; i++)
+        sum += digest_set(c, &c->consents[i].members, mix(23, s->consents[i].id));
     for (size_t i = 0; i < s->n_traits; i++) {
         const struct trait_index *t = &c->traits[i];
         const struct dict *texts = trait_is_single_text(t->schema->type) ? &t->dict : NULL;
         sum += digest_dict(c, &t->dict, mix(5, t->schema->id));
         sum += digest_column(c, &t->column, texts, mix(6, t->schema->id));
         sum += digest_metric(c, &t->lots, mix(20, t->schema->id));
+        sum += digest_metric(c, &t->pending, mix(21, t->schema->id));
     }
     for (size_t i = 0; i < s->n_events; i++) {
         struct event_index *e = &c->events[i];

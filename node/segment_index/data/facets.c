@@ -6,7 +6,14 @@
 #include <base/hash.h>
 #include <segment/value.h>
 
-enum facet_kind { FACET_TAG = 1, FACET_CHANNEL, FACET_NAMESPACE, FACET_TRAIT, FACET_EVENT };
+enum facet_kind {
+    FACET_TAG = 1,
+    FACET_CHANNEL,
+    FACET_NAMESPACE,
+    FACET_TRAIT,
+    FACET_EVENT,
+    FACET_CONSENT
+};
 enum { FACET_BITS = 63 };
 
 static uint64_t facet_of_hash(uint64_t hash)
@@ -35,11 +42,15 @@ uint64_t facets_of_op(const struct index_op *op)
         return facet_of_text(FACET_TAG, op->text);
     case INDEX_CHANNEL:
         return facet_of_text(FACET_CHANNEL, op->text);
+    case INDEX_CONSENT:
+        return facet_of_name(FACET_CONSENT, op->name);
     case INDEX_HAS:
+    case INDEX_IDS:
         return facet_of_name(FACET_NAMESPACE, op->name);
     case INDEX_VALUE:
     case INDEX_NUMBER:
     case INDEX_LOT:
+    case INDEX_PENDING:
         return facet_of_name(FACET_TRAIT, op->name);
     case INDEX_FIRST:
     case INDEX_LAST:
@@ -71,6 +82,8 @@ static uint64_t facets_of_term(const struct expr *e, const struct schema *s)
         return facet_of_text(FACET_CHANNEL, e->name);
     case EXPR_HAS:
         return e->ns ? facet_of_name(FACET_NAMESPACE, e->ns->id) : 0;
+    case EXPR_CONSENT:
+        return facet_of_name(FACET_CONSENT, e->consent->id);
     case EXPR_VALUES:
         if (!trait)
             trait = s->level_by;
@@ -120,6 +133,7 @@ static bool note_measure(void *ctx, const struct measure *m)
     if (m->kind == MEASURE_EXPIRING)
         trait = m->condition->trait;
     n->facets |= trait ? facet_of_name(FACET_TRAIT, trait->id) : 0;
+    n->facets |= m->kind == MEASURE_IDS ? facet_of_name(FACET_NAMESPACE, m->ns->id) : 0;
     if (m->kind == MEASURE_EVENTS) {
         n->facets |= facet_of_name(FACET_EVENT, m->events.event->id);
         n->day |= m->events.period.kind != PERIOD_EVER;

@@ -76,12 +76,17 @@ void index_get_memory(const struct index *ix, struct index_memory *out)
     add_dict(&c->channels, out);
     for (uint32_t i = 0; i < c->n_seen; i++)
         out->columns += sizeof *c->seen + recency_bytes(&c->seen[i]);
-    for (size_t i = 0; i < c->schema->n_namespaces; i++)
+    for (size_t i = 0; i < c->schema->n_namespaces; i++) {
         out->sets += bytes_of_set(&c->namespaces[i]);
+        add_column(&c->id_digests[i], out);
+    }
+    for (size_t i = 0; i < c->schema->n_consents; i++)
+        out->sets += bytes_of_set(&c->consents[i].members);
     for (size_t i = 0; i < c->schema->n_traits; i++) {
         add_dict(&c->traits[i].dict, out);
         add_column(&c->traits[i].column, out);
         add_metric(&c->traits[i].lots, out);
+        add_metric(&c->traits[i].pending, out);
     }
     for (size_t i = 0; i < c->schema->n_events; i++) {
         for (uint32_t k = 0; k < EVENT_COLUMNS; k++)

@@ -10,8 +10,10 @@ static void empty_trait(struct core *c, struct trait_index *t)
     dict_close(&c->mem, &t->dict);
     column_close(&c->mem, &t->column);
     metric_close(&c->mem, &t->lots);
+    metric_close(&c->mem, &t->pending);
     *t = (struct trait_index){.schema = t->schema, .is_refilling = true};
     expiry_init(&t->lots);
+    expiry_init(&t->pending);
 }
 
 static void empty_event(struct core *c, struct event_index *e, const struct schema_event *as)
@@ -34,6 +36,10 @@ static void restart(struct core *c)
         if (c->events[i].is_refilling)
             empty_event(c, &c->events[i], c->events[i].schema);
     }
+    for (size_t i = 0; i < c->schema->n_consents; i++) {
+        if (c->consents[i].is_refilling)
+            set_close(&c->mem, &c->consents[i].members);
+    }
     holds_clear(c->holds);
     c->is_refilling = true;
     c->refilled = 0;
@@ -45,12 +51,34 @@ static void end_refill(struct core *c)
         c->traits[i].is_refilling = false;
     for (size_t i = 0; i < c->schema->n_events; i++)
         c->events[i].is_refilling = c->events[i].is_upgrading = false;
+    for (size_t i = 0; i < c->schema->n_consents; i++)
+        c->consents[i].is_refilling = false;
     c->is_refilling = false;
+}
+
+/* Profiles may have facts of a new consent from an earlier schema, or those of its purpose. And a
+ * purpose depends on all its channels. */
+bool refill_keeps_consent(const struct schema *was, const struct schema_consent *now)
+{
+    const struct schema_consent *old = schema_consent_by_id(was, now->id);
+    bool is_same = old && old->n_channels == now->n_channels;
+    for (size_t i = 1; is_same && i <= now->n_channels; i++)
+        is_same = schema_consent_by_id(was, now[i].id) != NULL;
+    return is_same;
+}
+
+static bool has_new_consent(const struct core *c, const struct schema *next)
+{
+    for (size_t i = 0; c->ids.next > 0 && i < next->n_consents; i++) {
+        if (!refill_keeps_consent(c->schema, &next->consents[i]))
+            return true;
+    }
+    return false;
 }
 
 void refill_begin(struct core *c, const struct schema *next)
 {
-    if (!schema_changes_index(c->schema, next, c->has_measures))
+    if (!schema_changes_index(c->schema, next, c->has_measures) && !has_new_consent(c, next))
         return;
     restart(c);
     for (size_t i = 0; i < next->n_traits; i++) {
@@ -101,7 +129,12 @@ static const struct event_index *event_of(const struct core *c, const struct ind
 
 bool refill_covers(const struct core *c, const struct index_op *op)
 {
-    if (op->kind == INDEX_VALUE || op->kind == INDEX_NUMBER || op->kind == INDEX_LOT) {
+    if (op->kind == INDEX_CONSENT) {
+        const struct consent_index *consent = core_consent(c, op->name);
+        return consent && consent->is_refilling;
+    }
+    if (op->kind == INDEX_VALUE || op->kind == INDEX_NUMBER || op->kind == INDEX_LOT ||
+        op->kind == INDEX_PENDING) {
         const struct trait_index *t = core_trait(c, op->name);
         return t && t->is_refilling;
     }

@@ -16,8 +16,8 @@ uint64_t file_schema_digest(const struct core *c)
         buf_put_u32(&b, s->traits[i].id);
         buf_put_u8(&b, (uint8_t)s->traits[i].type);
     }
-    buf_put_varint(&b, s->n_events);
-    for (size_t i = 0; i < s->n_events; i++) {
+    buf_put_varint(&b, file_n_events(c));
+    for (size_t i = 0; i < file_n_events(c); i++) {
         const struct schema_event *e = &s->events[i];
         buf_put_u32(&b, e->id);
         buf_put_u32(&b, e->keep_days);
@@ -30,6 +30,8 @@ uint64_t file_schema_digest(const struct core *c)
             buf_put_u8(&b, e->fields[k].summed);
         }
     }
+    for (size_t i = 0; i < s->n_consents; i++)
+        buf_put_u32(&b, s->consents[i].id);
     uint64_t digest = hash64(buf_bytes(&b));
     buf_free(&b);
     return digest;
@@ -154,11 +156,13 @@ static void save_dicts(struct saver *s)
         save_dict(s, DICT_TRAIT, i, &c->traits[i].dict);
 }
 
-static void save_namespaces(struct saver *s)
+static void save_sets(struct saver *s)
 {
-    for (uint32_t i = 0; i < s->core->schema->n_namespaces; i++) {
+    const struct core *c = s->core;
+    const size_t n = c->schema->n_namespaces;
+    for (uint32_t i = 0; i < n + c->schema->n_consents; i++) {
         buf_put_u32(&s->part, i);
-        put_set(&s->part, &s->core->namespaces[i], s->core->ids.n_chunks);
+        put_set(&s->part, i < n ? &c->namespaces[i] : &c->consents[i - n].members, c->ids.n_chunks);
         end_part(s, PART_SET);
     }
 }
@@ -238,6 +242,8 @@ static void save_columns(struct saver *s)
         for (uint32_t k = 0; k < EVENT_COLUMNS; k++)
             save_column(s, COLUMN_EVENT + k, i, event_column(&s->core->events[i], k));
     }
+    for (uint32_t i = 0; i < schema->n_namespaces; i++)
+        save_column(s, COLUMN_IDS, i, &s->core->id_digests[i]);
 }
 
 /* Writes the values without gaps. Returns the new number in a tuple for each old one. */
@@ -306,12 +312,14 @@ static void save_metric(struct saver *s, enum part_kind kind, uint32_t place,
 
 static void save_metrics(struct saver *s)
 {
-    for (uint32_t i = 0; i < s->core->schema->n_events; i++) {
+    for (uint32_t i = 0; i < file_n_events(s->core); i++) {
         save_event(s, i, &s->core->events[i].metric);
         save_metric(s, PART_METRIC, i, &s->core->events[i].metric);
     }
     for (uint32_t i = 0; i < s->core->schema->n_traits; i++)
         save_metric(s, PART_LOTS, i, &s->core->traits[i].lots);
+    for (uint32_t i = 0, n = (uint32_t)s->core->schema->n_traits; i < n; i++)
+        save_metric(s, PART_LOTS, n + i, &s->core->traits[i].pending);
 }
 
 static void save_recency(struct saver *s)
@@ -359,7 +367,7 @@ void draft_make(struct draft *d, const struct core *c, const struct row_files *r
     save_meta(s);
     save_ids(s);
     save_dicts(s);
-    save_namespaces(s);
+    save_sets(s);
     save_columns(s);
     save_metrics(s);
     save_recency(s);

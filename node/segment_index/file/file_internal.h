@@ -10,6 +10,7 @@
 
 enum {
     FILE_VERSION_BEFORE_MEASURES = 4,
+    FILE_VERSION_BEFORE_PROGRAMME = 5,
     FILE_HEADER_BYTES = 48,
     FILE_PART_HEADER_BYTES = 24,
     FILE_PART_TARGET_BYTES = 4 << 20, /* a splittable part ends after this size */
@@ -20,11 +21,11 @@ enum part_kind {
     PART_META = 1, /* once, first */
     PART_IDS,      /* per chunk */
     PART_DICT,     /* tags, channels or a text trait; may be split */
-    PART_SET,      /* per namespace */
+    PART_SET,      /* per namespace, and then per consent */
     PART_COLUMN,   /* per column and chunk */
     PART_EVENT,    /* per event: its values and combinations */
     PART_METRIC,   /* per event and chunk: the rows in RAM */
-    PART_LOTS,     /* per counter that has lots, and chunk */
+    PART_LOTS,     /* per counter that has lots, and chunk; then the same of pending points */
     PART_RECENCY,  /* last-seen days of channels; may be split */
     PART_WATCH,    /* per watched segment */
     PART_JOURNAL,  /* transitions of a watched segment; may be split */
@@ -39,7 +40,11 @@ enum { FILE_HAS_DEAD = 1, FILE_HAS_AWAY = 2 };
 #define FILE_FREE_COMBO UINT32_MAX
 
 enum dict_family { DICT_TAGS, DICT_CHANNELS, DICT_TRAIT };
-enum column_family { COLUMN_TRAIT, COLUMN_EVENT /* plus the number for event_column */ };
+enum column_family {
+    COLUMN_TRAIT,
+    COLUMN_EVENT, /* plus the number for event_column */
+    COLUMN_IDS = COLUMN_EVENT + EVENT_COLUMNS,
+};
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
                "the file holds arrays as they lie in RAM");
@@ -64,7 +69,17 @@ static inline uint64_t file_chain(uint64_t checksum, uint64_t part_checksum)
 uint64_t file_schema_digest(const struct core *c);
 static inline uint32_t file_version(const struct core *c)
 {
-    return c->has_measures ? INDEX_FORMAT_VERSION : FILE_VERSION_BEFORE_MEASURES;
+    if (c->has_programme)
+        return INDEX_FORMAT_VERSION;
+    return c->has_measures ? FILE_VERSION_BEFORE_PROGRAMME : FILE_VERSION_BEFORE_MEASURES;
+}
+/* The files of older rules lack the reversals, which are the schema's last events, and empty. */
+static inline size_t file_n_events(const struct core *c)
+{
+    size_t n = c->schema->n_events;
+    while (!c->has_programme && n > 0 && c->schema->events[n - 1].reversal)
+        n--;
+    return n;
 }
 static inline uint64_t file_part_seed(uint32_t kind, uint32_t place)
 {

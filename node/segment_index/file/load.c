@@ -178,15 +178,20 @@ static bool load_dict(struct loader *l, struct reader *r)
 static bool load_set(struct loader *l, struct reader *r)
 {
     uint32_t place = reader_u32(r);
-    if (!r->ok || place >= l->core->schema->n_namespaces || l->core->namespaces[place].n > 0)
+    const struct core *c = l->core;
+    const size_t n = c->schema->n_namespaces;
+    if (!r->ok || place >= n + c->schema->n_consents)
         return false;
-    return get_set(l, r, &l->core->namespaces[place]);
+    struct set *s = place < n ? &c->namespaces[place] : &c->consents[place - n].members;
+    return s->n == 0 && get_set(l, r, s);
 }
 
 static struct column *column_of(const struct loader *l, uint8_t family, uint32_t place)
 {
     if (family == COLUMN_TRAIT && place < l->core->schema->n_traits)
         return &l->core->traits[place].column;
+    if (family == COLUMN_IDS && place < l->core->schema->n_namespaces)
+        return &l->core->id_digests[place];
     if (family >= COLUMN_EVENT && family < COLUMN_EVENT + EVENT_COLUMNS &&
         place < l->core->schema->n_events)
         return event_column(&l->core->events[place], (uint32_t)family - COLUMN_EVENT);
@@ -370,13 +375,17 @@ static bool load_lots(struct loader *l, struct reader *r)
 {
     const struct schema *s = l->core->schema;
     uint32_t place = reader_u32(r);
-    return place < s->n_traits && s->traits[place].type == TRAIT_COUNTER &&
-           load_blocks(l, r, &l->core->traits[place].lots);
+    if (place >= 2 * s->n_traits)
+        return false;
+    bool is_pending = place >= s->n_traits;
+    struct trait_index *t = &l->core->traits[is_pending ? place - s->n_traits : place];
+    return t->schema->type == TRAIT_COUNTER &&
+           load_blocks(l, r, is_pending ? &t->pending : &t->lots);
 }
 
 static bool load_end(const struct loader *l, struct reader *r)
 {
-    for (size_t i = 0; i < l->core->schema->n_events; i++)
+    for (size_t i = 0; i < file_n_events(l->core); i++)
         if (!l->events[i])
             return false;
     return reader_u32(r) == l->place && l->left == 0 && l->core->ids.n_chunks == l->n_chunks;
@@ -542,6 +551,7 @@ enum error_code index_load(struct index *ix, const char *path, uint64_t cluster_
     if (ix->mode != WRITER_IDLE || ix->core.ids.n_chunks != 0)
         return error_set(err, ERR_INVALID, "cannot load: the index is not empty");
     core_init(&fresh, ix->core.schema, ix->core.has_measures);
+    fresh.has_programme = ix->core.has_programme;
     saved.rows = row_files_new();
     enum error_code code = load_core(&fresh, &saved, path, cluster_id, shard, store_index, err);
     if (code == ERR_NOT_FOUND) { /* they may hold people whom a copied state has erased */

@@ -92,7 +92,10 @@ static enum error_code compile_expiring(struct aggregate *a, const struct expr *
     if (!t)
         return unknown(err, "trait");
     a->fold = (struct fold){.kind = FOLD_SUM, .rows = {.metric = &t->lots, .span = SPAN_OPEN}};
-    expiry_period(e, today, &a->fold.rows.span.day_from, &a->fold.rows.span.day_to);
+    if (e->is_pending) /* its rows leave when they join the balance, by the day of the log */
+        a->fold.rows.metric = &t->pending;
+    else
+        expiry_period(e, today, &a->fold.rows.span.day_from, &a->fold.rows.span.day_to);
     return refill_check(a->core, e->trait, NULL, err);
 }
 

@@ -208,6 +208,9 @@ static enum error_code lower(struct compiler *k, const struct measure_test *t, s
     const struct step *s = t->subject;
     if (s->text_trait)
         return lower_texts(k, t, out);
+    if (t->n_ranges == 1 && s->kind == STEP_APPLY && s->function == MEASURE_SOLAR &&
+        s->operands[0]->kind == STEP_COLUMN)
+        return compile_solar_range(k, s->operands[0]->column, t->ranges[0], t->test.negate, out);
     if (t->n_ranges != 1 || (s->kind != STEP_COLUMN && s->kind != STEP_AGGREGATE))
         return ERR_OK;
     if (s->kind == STEP_AGGREGATE)

@@ -129,6 +129,17 @@ static enum error_code compile_trait(struct compiler *k, const struct measure *m
     return ERR_OK;
 }
 
+static enum error_code compile_ids(struct compiler *k, const struct measure *m, struct step **out)
+{
+    const struct column *digests = core_id_digests(k->core, m->ns->id);
+    if (!digests)
+        return error_set(k->err, ERR_UNKNOWN_NAME, "the index has no such namespace");
+    if (!(*out = step_new(k, STEP_COLUMN, m->type, 0)))
+        return compiler_nomem(k);
+    (*out)->column = digests;
+    return ERR_OK;
+}
+
 static enum error_code compile_bucket(struct compiler *k, const struct measure *m,
                                       struct step **out)
 {
@@ -161,6 +172,7 @@ static bool aggregates_equal(const struct measure *a, const struct measure *b)
         return false;
     if (a->kind == MEASURE_EXPIRING)
         return a->condition->trait == b->condition->trait &&
+               a->condition->is_pending == b->condition->is_pending &&
                a->condition->window_days == b->condition->window_days &&
                a->condition->is_next_month == b->condition->is_next_month;
     const struct measure_events *x = &a->events, *y = &b->events;
@@ -309,7 +321,7 @@ static void plan_function(struct compiler *k, struct step *s)
     } else if (f == MEASURE_FLOOR || f == MEASURE_DISTANCE) {
         s->unit = f == MEASURE_FLOOR ? 1 : 1000;
         s->has_below = false;
-    } else if (f >= MEASURE_YEAR && f <= MEASURE_AGE) {
+    } else if (f >= MEASURE_YEAR && f <= MEASURE_SOLAR) {
         s->is_wide = a->unit != 1 || a->has_below;
         s->calendar = calendar_of(s->today);
     } else if (f <= MEASURE_SUBTRACT || f == MEASURE_ABS || f == MEASURE_COALESCE ||
@@ -339,6 +351,7 @@ static enum error_code compile_function(struct compiler *k, const struct measure
     if (!s || !(s->arguments = arena_alloc(k->arena, m->n_operands * sizeof *s->arguments)))
         return compiler_nomem(k);
     s->function = m->kind;
+    s->is_of_birthday = m->is_of_birthday;
     s->today = k->moment.today;
     bool is_constant = true;
     for (size_t i = 0; i < m->n_operands; i++) {
@@ -458,6 +471,8 @@ static enum error_code compile_kind(struct compiler *k, const struct measure *m,
     case MEASURE_EXPIRING:
     case MEASURE_EVENTS:
         return compile_aggregate(k, m, out);
+    case MEASURE_IDS:
+        return compile_ids(k, m, out);
     case MEASURE_BUCKET:
         return compile_bucket(k, m, out);
     case MEASURE_CONDITION:

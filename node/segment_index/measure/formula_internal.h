@@ -48,6 +48,7 @@ struct step {
     size_t n_arms_used;         /* CASE: the later arms matter to nobody */
     uint32_t first_bitmap;      /* CASE: the evaluated positions; then those of each arm */
     enum measure_kind function; /* APPLY */
+    bool is_of_birthday;        /* APPLY: as in its measure */
     int32_t today;
     struct calendar calendar;  /* of a function of a date */
     const struct rings *rings; /* of a distance that is only compared with constants, or NULL */

@@ -39,6 +39,8 @@ static struct measure_value apply(struct step *s, const struct member *m)
         if (s->function == MEASURE_COALESCE && s->arguments[i].is_present)
             return s->arguments[i];
     }
+    if (s->is_of_birthday)
+        return value_of_birthday(s->function, s->arguments, s->today);
     return value_apply(s->function, s->arguments, s->n_operands, s->today);
 }
 

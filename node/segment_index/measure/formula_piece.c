@@ -225,15 +225,35 @@ static void choose_extreme(struct piece *p, const struct step *s, struct mask am
 
 /* --- dates and places --- */
 
+/* The results for the lanes with reserved numbers, which the loop cannot read. Returns those that
+ * have one. */
+static struct mask of_birthdays(struct piece *p, const struct step *s, const struct vector *v,
+                                int64_t *out)
+{
+    struct mask valid = NO_LANES;
+    struct mask reserved = lanes_within(&p->lanes, v->above, BIRTHDAY_RESERVED_FIRST,
+                                        BIRTHDAY_RESERVED_END - 1, v->present);
+    MASK_EACH (reserved, i) {
+        const struct measure_value birthday = value_of_whole(numbers_get(v->above, i));
+        const struct measure_value result = value_of_birthday(s->function, &birthday, s->today);
+        out[i] = (int64_t)result.above;
+        valid.words[i / 64] |= (uint64_t)result.is_present << i % 64;
+    }
+    return valid;
+}
+
 static void of_date(struct piece *p, const struct step *s, struct mask among, struct vector *v)
 {
     enum { FIRST_DAY = -719162, LAST_DAY = 2932896, YEAR_MAX = 9999 };
     evaluate(p, s->operands[0], among, v);
     struct mask valid = lanes_within(&p->lanes, v->above, FIRST_DAY,
                                      s->function == MEASURE_AGE ? s->today : LAST_DAY, v->present);
+    struct mask birthdays = s->is_of_birthday ? of_birthdays(p, s, v, v->room[1]) : NO_LANES;
     p->lanes.loops->date(s->function, &s->calendar, lanes_spread(&p->lanes, v->above, v->room[0]),
                          v->room[0]);
-    set_whole(v, (struct numbers){.at = v->room[0], .most = YEAR_MAX}, valid);
+    MASK_EACH (birthdays, i)
+        v->room[0][i] = v->room[1][i];
+    set_whole(v, (struct numbers){.at = v->room[0], .most = YEAR_MAX}, mask_or(valid, birthdays));
 }
 
 /* In metres. */
@@ -290,6 +310,10 @@ static void apply(struct piece *p, const struct step *s, struct mask among, stru
         coalesce(p, s, among, v);
     } else if (f == MEASURE_LEAST || f == MEASURE_GREATEST) {
         choose_extreme(p, s, among, v);
+    } else if (f == MEASURE_SOLAR) {
+        evaluate(p, s->operands[0], among, v);
+        v->present =
+            lanes_within(&p->lanes, v->above, INT64_MIN, BIRTHDAY_RESERVED_FIRST - 1, v->present);
     } else if (f == MEASURE_DISTANCE) {
         distance(p, s, among, v);
     } else {

@@ -195,6 +195,19 @@ enum error_code compile_column_range(struct compiler *k, const struct column *co
     return ERR_OK;
 }
 
+enum error_code compile_solar_range(struct compiler *k, const struct column *column,
+                                    struct range range, bool negate, struct node **out)
+{
+    const int64_t last = BIRTHDAY_RESERVED_FIRST - 1;
+    struct node *solar = NULL;
+    enum error_code code = compile_column_range(
+        k, column, range.lo, range.hi < last ? range.hi : last, negate, false, out);
+    if (code != ERR_OK || !negate)
+        return code;
+    code = compile_column_range(k, column, INT64_MIN, last, false, false, &solar);
+    return code == ERR_OK ? make_pair(k, solar, *out, out) : code;
+}
+
 static enum error_code unknown(struct compiler *k, const char *what)
 {
     return error_set(k->err, ERR_UNKNOWN_NAME, "the index has no such %s", what);
@@ -314,11 +327,24 @@ static enum error_code compile_channel(struct compiler *k, const struct expr *e,
     return ERR_OK;
 }
 
+static enum error_code compile_consent(struct compiler *k, const struct expr *e, struct node **out)
+{
+    const struct consent_index *consent = core_consent(k->core, e->consent->id);
+    if (!consent)
+        return unknown(k, "consent");
+    if (consent->is_refilling)
+        return error_set(k->err, ERR_BUSY, "the index of consent %s is being built",
+                         e->consent->name);
+    return make_set(k, &consent->members, out);
+}
+
 static enum error_code compile_range(struct compiler *k, const struct expr *e, struct node **out)
 {
     const struct trait_index *t = e->trait ? core_trait(k->core, e->trait->id) : NULL;
     if (!t || trait_is_text(t->schema->type))
         return unknown(k, "trait");
+    if (t->schema->is_birthday)
+        return compile_solar_range(k, &t->column, (struct range){e->lo, e->hi}, e->negate, out);
     bool absent = t->schema->type == TRAIT_COUNTER && in_range(0, e->lo, e->hi, e->negate);
     return compile_column_range(k, &t->column, e->lo, e->hi, e->negate, absent, out);
 }
@@ -507,6 +533,8 @@ static enum error_code compile_term(struct compiler *k, const struct expr *e, st
         return compile_channel(k, e, out);
     case EXPR_HAS:
         return make_set(k, e->ns ? core_namespace(k->core, e->ns->id) : NULL, out);
+    case EXPR_CONSENT:
+        return compile_consent(k, e, out);
     case EXPR_EXISTS:
         t = e->trait ? core_trait(k->core, e->trait->id) : NULL;
         return t ? make_exists(k, &t->column, out) : unknown(k, "trait");

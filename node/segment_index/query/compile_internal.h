@@ -37,6 +37,9 @@ struct node *compile_node(struct compiler *k, enum node_kind kind);
 enum error_code compile_level(struct compiler *k, size_t i, struct node **out);
 enum error_code compile_column_range(struct compiler *k, const struct column *column, int64_t lo,
                                      int64_t hi, bool negate, bool absent, struct node **out);
+/* The same for a column of birthdays: reserved numbers are neither inside nor outside. */
+enum error_code compile_solar_range(struct compiler *k, const struct column *column,
+                                    struct range range, bool negate, struct node **out);
 enum error_code compile_aggregate_range(struct compiler *k, struct aggregate *a, struct range range,
                                         bool negate, struct node **out);
 /* The members whose value of a text trait is (negate: is another one than) one of `texts`. */

@@ -88,7 +88,7 @@ static void parse_fields(const struct core *c, struct watch *w)
         struct bytes text = reader_bytes(&r);
         struct measure *m;
         if (!r.ok || n == INDEX_WATCH_FIELDS_MAX ||
-            measure_parse(text, &scope, &w->arena, &m, NULL) != ERR_OK)
+            measure_parse_watched(text, &scope, &w->arena, &m, NULL) != ERR_OK)
             return;
         w->fields[n] = m;
     }

@@ -375,6 +375,10 @@ enum error_code index_watch_values(struct index *ix, struct bytes name,
         if (!list[i].enter)
             continue;
         watch_fields_read(w, formulas, ordinal, values, &rows_read);
+        for (size_t k = 0; k < w->n_fields; k++) {
+            if (w->fields[k]->kind == MEASURE_IDS) /* the consumer reads them from the profile */
+                values[k] = (struct index_watch_value){0};
+        }
         cb(ctx, values, w->n_fields);
     }
     gate_read_end(&ix->gate);

@@ -2,7 +2,8 @@
 
 #include "reports.h"
 
-#include <base/iso_time.h>
+#include <base/birthday.h>
+#include <segment/value.h>
 #include <proto/rows.h>
 #include <segment_index/channels.h>
 
@@ -156,7 +157,7 @@ enum error_code query_find_field(struct query_run *r, struct bytes name, struct 
 
 static void put_date(struct buf *out, int64_t day)
 {
-    rows_put_text(out, bytes_of_str(iso_time_date((int32_t)day).text));
+    rows_put_text(out, bytes_of_str(birthday_text((int32_t)day).text));
 }
 
 static void put_trait(struct buf *out, enum trait_type type, const struct index_cell *c)
@@ -181,15 +182,16 @@ static void put_trait(struct buf *out, enum trait_type type, const struct index_
     }
 }
 
-static void put_measure(struct buf *out, enum measure_type type, const struct index_cell *c)
+static void put_measure(struct buf *out, const struct measure *m, const struct index_cell *c)
 {
-    enum { FIRST_DAY = -719162, LAST_DAY = 2932896 }; /* the years 1 to 9999 */
+    const enum measure_type type = m->type;
+    struct iso_text date;
     if (type == AS_TEXT)
         rows_put_text(out, c->text);
-    else if (type == AS_DATE && (c->number < FIRST_DAY || c->number > LAST_DAY))
-        rows_put_none(out);
+    else if (type == AS_DATE && value_date_text(m, c->number, &date))
+        rows_put_text(out, bytes_of_str(date.text));
     else if (type == AS_DATE)
-        put_date(out, c->number);
+        rows_put_none(out);
     else if (type == AS_DECIMAL)
         rows_put_decimal(out, c->number);
     else
@@ -204,7 +206,7 @@ void query_put_cell(struct buf *out, const struct index_field *f, const struct i
     else if (!c->present)
         rows_put_none(out);
     else if (f->kind == INDEX_FIELD_MEASURE)
-        put_measure(out, f->measure->type, c);
+        put_measure(out, f->measure, c);
     else if (f->kind == INDEX_FIELD_LEVEL)
         rows_put_text(out, c->text);
     else

@@ -89,6 +89,8 @@ static enum error_code read_top(struct query_run *r, struct index_field *fields,
     for (size_t i = 0; i < c->n_fields && rc == ERR_OK; i++)
         rc = query_find_field(r, c->fields[i], &fields[i]);
     *out = (struct index_top_query){measure, m->ascending, c->limit, fields, c->n_fields};
+    if (rc == ERR_OK && !(out->measure = measure_solar(measure, r->arena)))
+        return error_set(&r->err, ERR_NOMEM, "no memory left for the query");
     return rc;
 }
 

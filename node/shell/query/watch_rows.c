@@ -1,7 +1,7 @@
 #include "watch_rows.h"
 
+#include <base/birthday.h>
 #include <base/clock.h>
-#include <base/iso_time.h>
 #include <oneid/v1/client.pb-c.h>
 #include <proto/generated.h>
 #include <proto/rows.h>
@@ -58,7 +58,7 @@ static void put_value(struct buf *out, const struct index_watch_value *v)
     else if (v->type == AS_TEXT)
         rows_put_text(out, v->text);
     else if (v->type == AS_DATE)
-        rows_put_text(out, bytes_of_str(iso_time_date((int32_t)v->number).text));
+        rows_put_text(out, bytes_of_str(birthday_text((int32_t)v->number).text));
     else if (v->type == AS_DECIMAL)
         rows_put_decimal(out, v->number);
     else

@@ -641,6 +641,7 @@ bool model_matches(const struct model *m, const struct model_member *x, const st
         return matches_measure(m, x, e);
     case EXPR_SEGMENT:
     case EXPR_EXPIRING:
+    case EXPR_CONSENT:
     case EXPR_COMPARE:
         break;
     }

@@ -26,7 +26,7 @@
 
 struct index;
 
-enum { INDEX_FORMAT_VERSION = 5, INDEX_CHUNK_BITS = 16 };
+enum { INDEX_FORMAT_VERSION = 6, INDEX_CHUNK_BITS = 16 };
 
 /* Borrows the schema until index_switch_schema gives it another. NULL: out of memory. */
 struct index *index_new(const struct schema *schema);
@@ -45,7 +45,8 @@ void index_free(struct index *ix);
  * index_keep again. False: queries are running; retry. */
 bool index_switch_schema(struct index *ix, const struct schema *schema);
 /* The same for the shard's rules; a new index has the newest. Before RULES_MEASURES it keeps no
- * single events, and its files are those of older releases. Crossing that refills the events. */
+ * single events, and its files are those of older releases. Crossing that refills the events.
+ * RULES_PROGRAMME change only the files: no older data has what they add. */
 bool index_switch_rules(struct index *ix, uint32_t rules);
 
 /* True: traits or events wait for index_refill, after a schema change or damage to the file.
@@ -90,6 +91,12 @@ enum index_op_kind {
      * and begin at split_first_index, so its entry must have no changes of its own. The rebuild of
      * a shard that has ever forked reports the last fork too, without `on`. */
     INDEX_NARROW,
+    /* From rules 18. */
+    INDEX_CONSENT, /* name: consent; on = it holds */
+    INDEX_PENDING, /* name: counter; number: an addition to its points that begin on event->day */
+    /* name: a watched namespace; number: a digest of the member's identities in it; on = there are
+     * some. For member 0: drops the digests of all members. */
+    INDEX_IDS,
 };
 
 enum index_cause {
@@ -127,8 +134,8 @@ struct index_op {
     struct crossings crossings;
 };
 
-/* Idempotent except for INDEX_EVENT and INDEX_LOT. ADD of an existing member empties it. Changes to
- * unknown members or names are ignored. */
+/* Idempotent except for INDEX_EVENT, INDEX_LOT and INDEX_PENDING. ADD of an existing member empties
+ * it. Changes to unknown members or names are ignored. */
 void index_apply(struct index *ix, const struct index_op *op);
 /* Prefetches a member that will soon be changed: call it about eight changes ahead, and again about
  * four ahead. With members in random order, the lookup is most of a change's cost. */

@@ -33,7 +33,8 @@ enum expr_kind {
     EXPR_HAS,     /* ns */
     EXPR_EXISTS,  /* trait */
     EXPR_SEGMENT, /* name: a saved segment; the evaluator resolves it */
-    /* lo <= the points of `trait` that expire <= hi: within window_days, or else in a month. */
+    /* lo <= the points of `trait` that expire <= hi: within window_days, or else in a month.
+     * With `is_pending`: the points that do not count yet. */
     EXPR_EXPIRING,
     /* The trait is (negate: is not) one of `values`, which is not empty; for enum, string and set
      * traits. A NULL trait means the level: "none" stands for below the first level, and `negate`
@@ -46,6 +47,7 @@ enum expr_kind {
     EXPR_LAST,  /* lo <= day of last(event) <= hi; days relative to today or absolute */
     /* `subject` passes (negate: fails) `test` with `others`. False if one of them has no value. */
     EXPR_COMPARE,
+    EXPR_CONSENT, /* consent */
 };
 
 enum expr_test {
@@ -77,11 +79,13 @@ struct expr {
      * number or last day is not outside either; an absent counter, count or sum is 0. */
     bool negate;
     bool is_next_month; /* EXPR_EXPIRING without window_days; false: this month */
+    bool is_pending;    /* EXPR_EXPIRING: pending(), which has no period */
     bool is_new;        /* only in the root: expr_is_new */
     struct expr **children;
     size_t n_children;
     struct bytes name; /* EXPR_TAG, EXPR_CHANNEL, EXPR_SEGMENT */
     const struct schema_namespace *ns;
+    const struct schema_consent *consent;
     const struct schema_trait *trait; /* NULL in EXPR_VALUES: the level */
     struct bytes *values;             /* sorted, distinct; in EXPR_VALUES */
     size_t n_values;

@@ -24,6 +24,8 @@
     X(MEASURE_ANNIVERSARY, "anniversary", 1, 1, DATES, WHOLE, true, of_date)                       \
     /* Whole years since the date; no value before it. */                                          \
     X(MEASURE_AGE, "age", 1, 1, DATES, WHOLE, true, of_date)                                       \
+    /* The date itself; no value for a lunar birthday, or one without a year. */                   \
+    X(MEASURE_SOLAR, "solar", 1, 1, DATES, ALIKE, false, solar)                                    \
     /* Kilometres, to the metre. */                                                                \
     X(MEASURE_DISTANCE, "distance", 4, 4, DEGREES, DECIMAL, false, distance)
 /* clang-format on */

@@ -36,6 +36,7 @@ enum measure_kind {
      * holds, or if the operand is NULL. */
     MEASURE_CASE,
     MEASURE_TOTAL, /* only in a report: the result of its total `number` (segment/report.h) */
+    MEASURE_IDS,   /* only in a watch: a digest of the identities of `ns` */
 
     /* The rest depend on their operands alone: value_apply. */
     MEASURE_ADD, /* of two numbers, or of a date and whole days */
@@ -82,8 +83,9 @@ struct measure_events {
 struct measure {
     enum measure_kind kind;
     enum measure_type type;
-    uint32_t column; /* where it begins, from 1 */
-    bool is_new;     /* only in the root: measure_is_new */
+    uint32_t column;     /* where it begins, from 1 */
+    bool is_new;         /* only in the root: measure_is_new */
+    bool is_of_birthday; /* a function of a date, whose operand is measure_is_birthday */
     const struct measure **operands;
     size_t n_operands;
     const struct expr **conditions; /* MEASURE_CASE: one for each operand */
@@ -91,6 +93,7 @@ struct measure {
     int64_t number;
     struct bytes text;
     const struct schema_trait *trait;
+    const struct schema_namespace *ns;
     struct measure_events events;
     struct period_day day;
 };
@@ -109,6 +112,28 @@ static inline bool measure_is_new(const struct measure *m)
 {
     return m->is_new;
 }
+
+/* The first form in `e`, or in `m` if that is NULL, that needs RULES_PROGRAMME; NULL: none.
+ * It leaves out consent() and pending(), which no schema of older rules lets parse. */
+const char *measure_programme_feature(const struct expr *e, const struct measure *m);
+
+/* Can its value be a reserved number (base/birthday.h)? The parser puts solar() around such a
+ * measure wherever dates are compared, ordered or added. */
+bool measure_is_birthday(const struct measure *m);
+/* `m`, or solar() of a birthday, in `arena`. NULL: no memory. */
+const struct measure *measure_solar(const struct measure *m, struct arena *arena);
+
+/* Is it `id(NAME)`, a field that only watches have? `ns` gets the name. */
+static inline bool measure_names_ids(struct bytes field, struct bytes *ns)
+{
+    if (field.len < 5 || memcmp(field.data, "id(", 3) != 0 || field.data[field.len - 1] != ')')
+        return false;
+    *ns = bytes_of(field.data + 3, field.len - 4);
+    return true;
+}
+/* measure_parse that also takes such a field, as MEASURE_IDS. */
+enum error_code measure_parse_watched(struct bytes text, const struct expr_scope *scope,
+                                      struct arena *arena, struct measure **out, struct error *err);
 
 /* A walk over all terms and measures, parents first. Either callback may be NULL. One that returns
  * false ends the walk, which then returns false. It does not enter saved segments. */

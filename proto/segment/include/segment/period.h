@@ -62,7 +62,7 @@ struct period_span {
 /* Lines have the history of their parent, which precedes them in the schema. */
 static inline uint32_t period_history_days(const struct schema_event *event)
 {
-    return event->parent ? event[-1].history_days : event->history_days;
+    return event->parent && !event->reversal ? event[-1].history_days : event->history_days;
 }
 
 /* ERR_INVALID, with the column: the period begins before the days that the cluster keeps of the

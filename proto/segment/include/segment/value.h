@@ -3,6 +3,7 @@
 #ifndef SEGMENT_VALUE_H
 #define SEGMENT_VALUE_H
 
+#include <base/birthday.h>
 #include <base/hash.h>
 #include <base/wide.h>
 #include <segment/measure.h>
@@ -55,6 +56,12 @@ bool value_passes(const struct expr *e, const struct measure_value *subject,
 /* A present number as it is shown, grouped, sorted and added up in reports. AS_DECIMAL gives
  * millionths, rounded half away from zero. Clamped to 64 bits. */
 int64_t value_shown(const struct measure_value *v, enum measure_type type);
+
+/* In place of value_apply for a function with `is_of_birthday`. */
+struct measure_value value_of_birthday(enum measure_kind kind, const struct measure_value *birthday,
+                                       int32_t today);
+/* A value of the date `m` as it is shown. False: it is no birthday, nor of the years 1 to 9999. */
+bool value_date_text(const struct measure *m, int64_t day, struct iso_text *out);
 
 /* 29 February falls on 1 March in other years. */
 int32_t value_anniversary(int32_t date, int32_t today);

@@ -1,0 +1,1 @@
+target_sources(oneid_profiles PRIVATE identity/followed.c)
