@@ -15,7 +15,9 @@ static void test_unknown_types_and_aspects_are_denied(void **state)
     assert_int_equal(ask("mask=phone", (struct request){.type = REQUEST_TYPE_END}), ERR_DENIED);
     for (enum aspect a = ASPECT_PROFILE; a <= ASPECT_END; a++)
         assert_int_equal(ask("mask=phone", (struct request){.type = REQUEST_PROFILE, .aspect = a}),
-                         a == ASPECT_PROFILE || a == ASPECT_STATEMENT ? ERR_OK : ERR_DENIED);
+                         a == ASPECT_PROFILE || a == ASPECT_STATEMENT || a == ASPECT_CONSENT
+                             ? ERR_OK
+                             : ERR_DENIED);
 }
 
 static enum error_code judge(const char *list, const char *name, const char *text)
