@@ -8,6 +8,7 @@ enum {
     LIST_ENTRIES_MAX = 1000,
     LIST_BYTES_MAX = 64 << 10,
     REMOVED_KEPT = 1000,   /* by weight_of; twice as much at most */
+    WORDS_SPARE = 4000,    /* words of lists, beyond one for each tag */
     TAGS_REPORTED_MAX = 8, /* per event; more would evict real refusals from the log */
     VIEW_MAX = 1 << 20,
     VIEW_SMALL = 64, /* one identity and almost no facts */
@@ -23,10 +24,15 @@ struct list {
     size_t entries, bytes;
 };
 
+static bool is_tag(const struct fact *f)
+{
+    return f->kind == FACT_TAG || f->kind == FACT_LISTED;
+}
+
 static bool is_entry(const struct fact *f)
 {
     return f->kind == FACT_UNION || f->kind == FACT_SOURCE || f->kind == FACT_CHANNEL ||
-           ((f->kind == FACT_TAG || f->kind == FACT_ELEMENT) && f->number);
+           ((is_tag(f) || f->kind == FACT_ELEMENT) && f->number);
 }
 
 static void list_add(struct list *l, const struct fact *f)
@@ -56,20 +62,35 @@ static struct list list_of_set(struct bytes view, struct bytes event, name_id na
     return l;
 }
 
+static struct list list_of_tags(struct bytes view, struct bytes event)
+{
+    struct list l = {.kind = FACT_TAG};
+    struct facts_tags changes = facts_tags_of(event);
+    struct fact f, next;
+    bool has_next = facts_tags_next(&changes, &next);
+    for (struct facts_tags tags = facts_tags_of(view); facts_tags_next(&tags, &f);) {
+        while (has_next && bytes_compare(next.sub, f.sub) < 0)
+            has_next = facts_tags_next(&changes, &next);
+        bool is_removed =
+            has_next && bytes_equal(next.sub, f.sub) && !next.number && next.ts > f.ts;
+        if (f.number && !is_removed)
+            list_add(&l, &f);
+    }
+    return l;
+}
+
 /* Measures the list that `like` belongs to, without what the event removes. */
 static struct list list_of(struct bytes view, struct bytes event, const struct fact *like)
 {
     struct list l = {.kind = like->kind, .name = like->name};
     struct facts_iter it = facts_iter_of(view);
-    struct fact f, next;
+    struct fact f;
+    if (is_tag(like))
+        return list_of_tags(view, event);
     if (like->kind == FACT_ELEMENT)
         return list_of_set(view, event, like->name);
     while (facts_next(&it, &f) && f.kind <= l.kind) {
-        if (f.kind != l.kind || f.name != l.name || !is_entry(&f))
-            continue;
-        bool is_removed = f.kind == FACT_TAG && facts_seek(&event, FACT_TAG, 0, f.sub, &next) &&
-                          !next.number && next.ts > f.ts;
-        if (!is_removed)
+        if (f.kind == l.kind && f.name == l.name && is_entry(&f))
             list_add(&l, &f);
     }
     return l;
@@ -121,6 +142,37 @@ static struct bytes name_of_list(const struct schema *schema, const struct list 
     return bytes_of_str(t ? t->name : "source");
 }
 
+static size_t count_words(struct bytes view)
+{
+    struct fact f;
+    size_t n = 0;
+    for (struct facts_iter it = facts_iter_of(view); facts_next(&it, &f);)
+        n += f.kind == FACT_LISTED;
+    return n;
+}
+
+/* Each source has its own word on a tag. Beyond the bound, a new no counts as an event's removal.
+ */
+static struct bytes admit_words(struct machine *m, struct bytes view, struct bytes event,
+                                bounds_left_out_cb left_out, void *ctx)
+{
+    struct facts_builder kept;
+    struct fact f, old;
+    size_t n = count_words(view), n_left_out = 0;
+    facts_builder_init(&kept, &m->scratch);
+    for (struct facts_iter it = facts_iter_of(event); facts_next(&it, &f);) {
+        if (f.kind != FACT_LISTED || facts_seek(&view, f.kind, 0, f.sub, &old) ||
+            n++ < (size_t)m->o.schema->tags_max + WORDS_SPARE)
+            facts_builder_add(&kept, &f);
+        else if (!f.number)
+            facts_builder_add(
+                &kept, &(struct fact){.kind = FACT_TAG, .sub = facts_tag_of(&f), .ts = f.ts});
+        else if (n_left_out++ == 0)
+            left_out(ctx, bytes_of_str("tags of lists"), REFUSAL_VALUE_LIMIT);
+    }
+    return facts_built(m, &kept);
+}
+
 struct bytes bounds_admit(struct machine *m, struct bytes view, struct bytes event,
                           bounds_left_out_cb left_out, void *ctx)
 {
@@ -128,6 +180,9 @@ struct bytes bounds_admit(struct machine *m, struct bytes view, struct bytes eve
     size_t most = (view.len + event.len) / FACT_SIZE_MIN;
     if (most <= schema->tags_max && most <= LIST_ENTRIES_MAX) /* the common case */
         return event;
+    if (facts_has_listed(event))
+        event = admit_words(m, view, event, left_out, ctx);
+    bool has_words = facts_has_listed(event) || facts_has_listed(view);
     struct facts_builder kept;
     struct facts_iter it = facts_iter_of(event);
     struct fact f;
@@ -137,21 +192,25 @@ struct bytes bounds_admit(struct machine *m, struct bytes view, struct bytes eve
     size_t n_left_out = 0; /* of this list */
     facts_builder_init(&kept, &m->scratch);
     while (facts_next(&it, &f)) {
-        if (f.kind == FACT_ELEMENT ? !is_new_element(&cursor, view, event, &f)
-                                   : !is_new_entry(&rest, &f)) {
+        bool is_new = f.kind == FACT_ELEMENT ? is_new_element(&cursor, view, event, &f)
+                      : is_tag(&f) && has_words
+                          ? f.number && !facts_tag_is_on(view, facts_tag_of(&f))
+                          : is_new_entry(&rest, &f);
+        if (!is_new) {
             facts_builder_add(&kept, &f);
             continue;
         }
-        if (l.kind != f.kind || l.name != f.name) {
+        if (l.kind != (is_tag(&f) ? FACT_TAG : f.kind) || l.name != f.name) {
             l = list_of(view, event, &f);
             n_left_out = 0;
         }
         if (has_room(schema, &l, &f)) {
             list_add(&l, &f);
             facts_builder_add(&kept, &f);
-        } else if (f.kind == FACT_TAG && n_left_out++ < TAGS_REPORTED_MAX) {
-            size_t len = f.sub.len < IDENTITY_VALUE_MAX ? f.sub.len : IDENTITY_VALUE_MAX;
-            left_out(ctx, bytes_of(f.sub.data, len), REFUSAL_TAG_LIMIT);
+        } else if (is_tag(&f) && n_left_out++ < TAGS_REPORTED_MAX) {
+            struct bytes tag = facts_tag_of(&f);
+            size_t len = tag.len < IDENTITY_VALUE_MAX ? tag.len : IDENTITY_VALUE_MAX;
+            left_out(ctx, bytes_of(tag.data, len), REFUSAL_TAG_LIMIT);
         } else if (n_left_out++ == 0) {
             left_out(ctx, name_of_list(schema, &l), REFUSAL_VALUE_LIMIT);
         }
@@ -176,23 +235,32 @@ struct removed {
     size_t n, weight;
 };
 
+static void removed_add(struct removed *all, const struct fact *f, struct fact *out)
+{
+    if (out)
+        out[all->n] = *f;
+    all->n++;
+    all->weight += weight_of(f);
+}
+
 /* Measures the removed tags and elements, and lists them in `out` unless that is NULL. */
 static struct removed list_removed(struct bytes facts, struct fact *out)
 {
     struct facts_iter it = facts_iter_of(facts);
     struct fact f, cleared = {0};
     struct removed all = {0};
+    for (struct facts_tags tags = facts_tags_of(facts); facts_tags_next(&tags, &f);) {
+        if (!f.number)
+            removed_add(&all, &f, out);
+    }
     while (facts_next(&it, &f)) {
         if (f.kind == FACT_ELEMENT && f.sub.len == 0)
             cleared = f;
-        if ((f.kind != FACT_TAG && f.kind != FACT_ELEMENT) || f.sub.len == 0)
+        if (f.kind != FACT_ELEMENT || f.sub.len == 0)
             continue;
         if (f.number && !(f.kind == cleared.kind && f.name == cleared.name && f.ts < cleared.ts))
             continue;
-        if (out)
-            out[all.n] = f;
-        all.n++;
-        all.weight += weight_of(&f);
+        removed_add(&all, &f, out);
     }
     return all;
 }
@@ -218,7 +286,9 @@ static struct bytes without(struct machine *m, struct bytes facts, const struct 
     struct fact f;
     buf_reset(&m->join);
     for (const uint8_t *at = it.r.p; at && facts_next(&it, &f); at = it.r.p) {
-        bool may_go = f.kind == FACT_TAG || f.kind == FACT_ELEMENT || f.kind == FACT_UNION;
+        if (f.kind == FACT_LISTED) /* or a list's yes would outlive the removal that hides it */
+            f.sub = facts_tag_of(&f);
+        bool may_go = is_tag(&f) || f.kind == FACT_ELEMENT || f.kind == FACT_UNION;
         const struct fact *removed = may_go ? bsearch(&f, gone, n, sizeof *gone, by_name) : NULL;
         if (!removed || (f.kind == FACT_UNION && f.ts >= removed->ts))
             buf_put(&m->join, at, (size_t)(it.r.p - at));

@@ -1,4 +1,5 @@
 /* Builds GET's answer: the unified view, with the schema's names. */
+#include "consents.h"
 #include "points.h"
 #include "machine_internal.h"
 
@@ -299,6 +300,7 @@ bool view_pack(struct machine *m, struct profile *p, struct arena *arena, struct
     shape_level(&s);
     shape_tags_and_channels(&s);
     shape_events(&s);
+    consents_shape(m, p->view, &v);
     if (s.failed)
         return false;
     buf_reset(&m->row);
