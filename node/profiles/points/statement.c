@@ -113,15 +113,21 @@ static void add_holds(const struct machine *m, struct bytes view, const struct s
     }
 }
 
-static void fill_lots(struct machine *m, struct bytes view, name_id counter,
+/* `usable` is the view without its pending points. It has all the lots of `view`. */
+static void fill_lots(struct machine *m, struct bytes view, struct bytes usable, name_id counter,
                       struct statement_account *a)
 {
-    struct statement_lot lot;
+    struct lots_iter parts = lots_of(usable, counter);
+    struct statement_lot lot, part = {0};
     size_t n = 0;
     for (struct lots_iter it = lots_of(view, counter); lots_next(&it, &lot);)
         n++;
     a->lots = arena_must(&m->scratch, (n + 1) * sizeof lot);
     for (struct lots_iter it = lots_of(view, counter); lots_next(&it, &lot);) {
+        while (lots_next(&parts, &part) && part.last_day < lot.last_day)
+            ;
+        if (lot.amount > 0)
+            lot.amount = part.amount > 0 ? part.amount : 0;
         if (lot.last_day >= m->today && lot.amount != 0)
             a->lots[a->n_lots++] = lot;
     }
@@ -155,7 +161,7 @@ static void put_accounts(struct machine *m, struct bytes view, const struct line
             continue;
         struct statement_account a = {
             .counter = bytes_of_str(t->name), .balance = balance.number, .entries = room};
-        fill_lots(m, usable, t->id, &a);
+        fill_lots(m, view, usable, t->id, &a);
         fill_entries(l, t->id, balance.sum, &a);
         statement_put(out, &a);
     }

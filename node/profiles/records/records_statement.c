@@ -2,6 +2,8 @@
  * order of arrival. All have the record's time. */
 #include "records.h"
 
+#include <proto/earning.h>
+
 enum { BYTES_READ_MAX = 4 << 20 };
 
 struct telling {
@@ -19,7 +21,7 @@ static void tell(struct telling *t, const struct record_counter *c, int64_t chan
                  const struct version *by, const char *remark)
 {
     _Static_assert(RECORD_KEY_MAX + sizeof " (corrected)" <= MESSAGE_ID_MAX, "entries are bounded");
-    struct bytes key = t->sheet->key, suffix = bytes_of_str(remark);
+    struct bytes key = schema_key_number(t->sheet->key), suffix = bytes_of_str(remark);
     if (change == 0)
         return;
     uint8_t *id = arena_must(&t->m->scratch, key.len + suffix.len);
@@ -34,15 +36,26 @@ static void tell(struct telling *t, const struct record_counter *c, int64_t chan
     t->n_entries++;
 }
 
-/* -1: the version does not name it. */
-static int64_t amount_in(const struct version *v, const struct record_counter *like)
+/* Returns its place among the version's counters; -1: it has none like it. */
+static ptrdiff_t find_counter(const struct version *v, const struct record_counter *like,
+                              struct record_counter *out)
 {
-    struct record_counter c;
-    for (struct reader r = reader_of(v->counters); record_counter_next(&r, &c);) {
-        if (c.id == like->id && c.is_spent == like->is_spent)
-            return c.amount;
+    ptrdiff_t place = 0;
+    for (struct reader r = reader_of(v->counters); record_counter_next(&r, out); place++) {
+        if (out->id == like->id && out->is_spent == like->is_spent)
+            return place;
     }
     return -1;
+}
+
+static int64_t amount_in(const struct telling *t, const struct version *v,
+                         const struct record_counter *like)
+{
+    struct record_counter c;
+    ptrdiff_t place = find_counter(v, like, &c);
+    if (place >= 0 && c.is_earned && v->terms.len > 0)
+        c.amount = earning_of_version(v, (size_t)place, t->standing->day, &t->m->scratch);
+    return place >= 0 && c.amount > 0 ? c.amount : 0;
 }
 
 static void tell_counter(struct telling *t, const struct sheet_group *g,
@@ -57,23 +70,25 @@ static void tell_counter(struct telling *t, const struct sheet_group *g,
             voided = &v->v;
         if ((v->v.flags & VERSION_IS_VOID) || sheet_is_copy(g, v))
             continue;
-        int64_t amount = amount_in(&v->v, c) > 0 ? amount_in(&v->v, c) : 0;
+        int64_t amount = amount_in(t, &v->v, c);
         tell(t, c, amount - told, &v->v, remark);
         told = amount;
         remark = told != 0 || remark[0] ? " (corrected)" : "";
     }
     int64_t left = standing_amount(s, c->id, c->is_spent);
+    const struct version *refund = s->n_refunds > 0 ? s->refunds[s->n_refunds - 1].version : NULL;
     if (s->state == STANDING_VOID && voided)
         tell(t, c, left - told, voided, " (void)");
-    else if (s->n_refunds > 0)
-        tell(t, c, left - told, s->refunds[s->n_refunds - 1].version, " (refund)");
+    else if (refund)
+        tell(t, c, left - told, refund, refund->is_exchange ? " (exchange)" : " (refund)");
 }
 
 static bool is_first_mention(const struct sheet_group *g, const struct sheet_version *v,
                              const struct record_counter *c)
 {
+    struct record_counter found;
     for (const struct sheet_version *earlier = g->versions; earlier < v; earlier++) {
-        if (amount_in(&earlier->v, c) >= 0)
+        if (find_counter(&earlier->v, c, &found) >= 0)
             return false;
     }
     return true;

@@ -17,29 +17,32 @@ void expiry_add(struct core *c, const struct index_op *op, uint32_t ordinal)
                    &(struct metric_row){.sums = {op->number}});
 }
 
-static void lapse_block(struct mem *m, struct column *balances, uint32_t chunk,
-                        const struct metric_block *b)
+static void settle_block(struct mem *m, struct column *balances, uint32_t chunk,
+                         const struct metric_block *b, int sign)
 {
     for (uint32_t i = 0; i < b->n; i++) {
         uint32_t ordinal = chunk << CHUNK_BITS | metric_positions(b)[i];
         int64_t was;
         if (column_get(balances, ordinal, &was))
-            column_put(m, balances, ordinal, wide_bounded((wide_t)was - metric_sum_at(b, 0, i)));
+            column_put(m, balances, ordinal,
+                       wide_bounded((wide_t)was + sign * (wide_t)metric_sum_at(b, 0, i)));
     }
 }
 
-/* True: a balance may have changed. */
-static bool lapse_counter(struct mem *m, struct trait_index *t, int32_t today)
+/* Adds the rows of the days before `end` to the balances, `sign` times, and drops them. True: a
+ * balance may have changed. */
+static bool settle_days(struct mem *m, struct column *balances, struct metric *rows, int32_t end,
+                        int sign)
 {
     bool any = false;
-    for (uint32_t chunk = 0; chunk < t->lots.n_chunks; chunk++) {
-        const struct metric_chunk *days = &t->lots.chunks[chunk];
-        for (uint32_t i = 0; i < days->n && days->blocks[i].day < today; i++) {
-            lapse_block(m, &t->column, chunk, &days->blocks[i]);
+    for (uint32_t chunk = 0; chunk < rows->n_chunks; chunk++) {
+        const struct metric_chunk *days = &rows->chunks[chunk];
+        for (uint32_t i = 0; i < days->n && days->blocks[i].day < end; i++) {
+            settle_block(m, balances, chunk, &days->blocks[i], sign);
             any = true;
         }
     }
-    metric_expire(m, &t->lots, today);
+    metric_expire(m, rows, end);
     return any;
 }
 
@@ -57,7 +60,10 @@ static void wake_watches(struct core *c, name_id counter)
 void expiry_lapse(struct core *c, int32_t today)
 {
     for (size_t i = 0; i < c->schema->n_traits; i++) {
-        if (!lapse_counter(&c->mem, &c->traits[i], today))
+        struct trait_index *t = &c->traits[i];
+        bool has_begun = settle_days(&c->mem, &t->column, &t->pending, today + 1, 1);
+        bool has_ended = settle_days(&c->mem, &t->column, &t->lots, today, -1);
+        if (!has_begun && !has_ended)
             continue;
         remembered_forget(c->remembered);
         wake_watches(c, c->schema->traits[i].id);
