@@ -127,6 +127,7 @@ static enum error_code load(struct machine *m, struct error *err)
     if (rc != ERR_OK)
         return rc;
     watch_rows_load(m);
+    followed_load(m);
     tombstones_load(m);
     forgetting_load(m);
     archives_load(m);
@@ -175,6 +176,7 @@ void machine_close(struct machine *m)
     if (!m)
         return;
     watch_rows_close(m);
+    followed_close(m);
     catalogue_drop(m->catalogue);
     free(m->map);
     machine_free_parts(m);
@@ -411,6 +413,7 @@ void machine_prefetch(struct machine *m, const struct command *c, enum store_hin
 
 void machine_end_entry(struct machine *m)
 {
+    followed_end_entry(m);
     uint64_t written = store_take_written(m->o.store);
     if (m->dirty || written != 0)
         put_state(m, written);

@@ -4,6 +4,7 @@
 
 #include "book.h"
 #include "flight.h"
+#include "followed.h"
 #include "forgetting.h"
 #include "import_queue.h"
 #include "inbox.h"
@@ -57,6 +58,7 @@ struct machine {
     bool takes_events; /* there is a schema */
     int32_t today;     /* never goes back; 0: none yet */
     struct machine_watches watches;
+    struct followed followed;
     struct cluster_map *map; /* shard 0: its epoch is 0 before there is one. NULL at the others */
     struct table_memo table_memo;
     struct tombstones tombstones;
@@ -219,6 +221,7 @@ struct profile {
     struct bytes view;    /* profile_fold, as of now; in the scratch arena */
     struct bytes shown;   /* the view as last emitted to the segment index */
     bool view_changed;
+    bool has_new_current; /* an identity may have been called current; for followed_note */
     /* Its book's cover is known to be empty, as loaded and as it will be saved. Only an event sets
      * the second, so every other change of the view ends that knowledge. */
     bool had_no_cover, has_no_cover;

@@ -229,6 +229,8 @@ static bool sees_term(struct permit_view *v, const struct expr *e)
         return sees(g, DATUM_CHANNELS, "");
     case EXPR_HAS:
         return grant_may_see_ids(g, e->ns);
+    case EXPR_CONSENT:
+        return sees(g, DATUM_CONSENT, e->consent->name);
     case EXPR_SEGMENT:
         return permit_segment(v, e->name);
     case EXPR_EXISTS:
@@ -257,6 +259,8 @@ static bool sees_part(struct permit_view *v, const struct measure *m)
         return sees_term(v, m->condition);
     case MEASURE_EVENTS:
         return sees(v->grant, DATUM_EVENT, m->events.event->name);
+    case MEASURE_IDS:
+        return grant_may_see_ids(v->grant, m->ns);
     case MEASURE_COMPUTED:
         return permit_trait(v, m->text);
     case MEASURE_BUCKET: /* a hash of the One-ID, which every key sees */

@@ -299,6 +299,8 @@ void profile_set_view(struct profile *p, struct bytes view)
 
 void profile_save(struct machine *m, struct profile *p)
 {
+    if (m->followed.n > 0)
+        followed_note(m, p);
     if (p->rec.state == PROFILE_ABSENT) {
         table_delete(m, &p->rec.more);
         store_del(m->o.store, key_of_number(m, 'P', p->id));

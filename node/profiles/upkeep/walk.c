@@ -16,6 +16,7 @@ void machine_emit_member(struct machine *m, one_id member)
         return;
     profile_load_view(m, &p);
     emit_profile(m, &p);
+    followed_emit(m, &p);
     if (is_away)
         emit_away(m, p.id);
 }
