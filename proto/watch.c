@@ -31,6 +31,22 @@ struct watch_name watch_name_of_fields(const struct bytes *sorted, size_t n)
     return name;
 }
 
+bool watch_field_names_ids(struct bytes field, struct bytes *ns)
+{
+    if (field.len <= strlen("id()") || memcmp(field.data, "id(", strlen("id(")) != 0 ||
+        field.data[field.len - 1] != ')')
+        return false;
+    *ns = bytes_of(field.data + strlen("id("), field.len - strlen("id()"));
+    return true;
+}
+
+struct watch_name watch_name_of_consenting(struct bytes segment, struct bytes consent)
+{
+    struct watch_name name = watch_name_of_fields((const struct bytes[]){segment, consent}, 2);
+    name.bytes[0] = WATCH_CONSENTING_MARK;
+    return name;
+}
+
 void watch_row_put(struct buf *out, const struct watch_row *row)
 {
     buf_put_varint(out, row->shard);

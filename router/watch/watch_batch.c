@@ -50,6 +50,7 @@ struct watch_batch {
     struct bytes name;
     struct bytes fields[WATCH_FIELDS_MAX]; /* sorted */
     size_t n_fields;
+    struct bytes consenting[2]; /* the segment and the consent of such a watch; else empty */
     uint64_t catalogue;
     uint32_t most;  /* transitions of the batch */
     uint32_t limit; /* of one shard's read */
@@ -194,6 +195,9 @@ static void send_part(struct watch_batch *f, shard_id shard, msec_t now,
     p->asked_ms = now;
     if (p->state == PART_STARTING && f->stops)
         p->command = (struct command){.type = COMMAND_WATCH_STOP, .name = f->name};
+    else if (p->state == PART_STARTING && f->consenting[0].len > 0)
+        p->command = (struct command){
+            .type = COMMAND_WATCH_START, .name = f->name, .fields = f->consenting, .n_fields = 2};
     else if (p->state == PART_STARTING)
         p->command = (struct command){.type = COMMAND_WATCH_START,
                                       .name = f->name,
@@ -268,6 +272,13 @@ static bool take_subject(struct watch_batch *f, const struct request *r)
         f->name = arena_copy(&f->arena, r->name);
         return f->name.len == r->name.len;
     }
+    if (r->type == REQUEST_WATCH_CONSENTING) {
+        struct watch_name name = watch_name_of_consenting(r->name, r->by);
+        f->consenting[0] = arena_copy(&f->arena, r->name);
+        f->consenting[1] = arena_copy(&f->arena, r->by);
+        f->name = arena_copy(&f->arena, bytes_of(name.bytes, sizeof name.bytes));
+        return f->consenting[0].data && f->consenting[1].data && f->name.data;
+    }
     for (; f->n_fields < r->n_fields && f->n_fields < WATCH_FIELDS_MAX; f->n_fields++) {
         f->fields[f->n_fields] = arena_copy(&f->arena, r->fields[f->n_fields]);
         if (!f->fields[f->n_fields].data)
@@ -300,7 +311,9 @@ static enum error_code old_places(struct watch_batch *f, struct bytes text,
         return error_set(&f->err, ERR_INVALID, "cursor: of another cluster");
     if (f->given.segment != mine->segment)
         return error_set(&f->err, ERR_INVALID, "cursor: of %s",
-                         f->n_fields ? "a watch on other fields" : "another segment");
+                         f->n_fields            ? "a watch on other fields"
+                         : f->consenting[0].len ? "another segment or consent"
+                                                : "another segment");
     return generation_check_cursor(f->given.generation, mine->generation, &f->err);
 }
 

@@ -7,7 +7,8 @@
 
 #include <ctype.h>
 
-/* Only a watch on fields has the second version, in which they follow. */
+/* In the second version the fields follow. A watch on consenting members has its segment and its
+ * consent in their place. */
 enum { ROW_VERSION = 1, ROW_VERSION_FIELDS = 2 };
 enum { LISTED_BYTES = 120 }; /* of fields in an error */
 
@@ -26,6 +27,11 @@ static struct bytes key_of_watch(struct machine *m, struct bytes name)
 static struct bytes name_of(const struct machine_watch *w)
 {
     return bytes_of(w->name, w->len);
+}
+
+static bool is_of_consenting(struct bytes name)
+{
+    return name.len > 0 && name.data[0] == WATCH_CONSENTING_MARK;
 }
 
 static void put_row(struct machine *m, const struct machine_watch *w)
@@ -69,7 +75,7 @@ size_t watch_rows_count_segments(const struct machine *m)
 {
     size_t n = 0;
     for (size_t i = 0; i < m->watches.n; i++)
-        n += m->watches.list[i].fields.len == 0;
+        n += !index_watch_is_of_fields(name_of(&m->watches.list[i]));
     return n;
 }
 
@@ -161,7 +167,7 @@ static bool load_row(void *ctx, struct bytes key, struct bytes value)
     uint8_t form = reader_u8(&r);
     int64_t asked = reader_zigzag(&r);
     struct bytes name = bytes_of(key.data + 1, key.len - 1);
-    bool has_fields = index_watch_is_of_fields(name);
+    bool has_fields = index_watch_is_of_fields(name) || is_of_consenting(name);
     uint8_t version = has_fields ? ROW_VERSION_FIELDS : ROW_VERSION;
     struct bytes fields = reader_take(&r, has_fields ? reader_left(&r) : 0);
     if (!machine_knows_row(m, value, version, "watch") || !r.ok || form != version ||
@@ -215,6 +221,26 @@ static enum error_code check_fields(const struct machine *m, const struct comman
     return code;
 }
 
+static enum error_code check_consenting(struct machine *m, const struct command *c,
+                                        struct error *err)
+{
+    struct watch_name name = {0};
+    if (c->n_fields == 2)
+        name = watch_name_of_consenting(c->fields[0], c->fields[1]);
+    if (!bytes_equal(c->name, bytes_of(name.bytes, sizeof name.bytes)))
+        return error_set(err, ERR_MALFORMED, "the name of the watch is not that of its consent");
+    enum error_code code =
+        rules_require(machine_rules(m), RULES_PROGRAMME, "a watch with a consent", err);
+    if (code == ERR_OK)
+        code = check_segment(m, c->fields[0], err);
+    if (code == ERR_OK && !schema_consent_by_name(m->o.schema, c->fields[1]))
+        code = error_set(err, ERR_INVALID,
+                         "the cluster's schema lacks this consent; see `oneidctl schema apply`");
+    if (code != ERR_OK && m->o.shard != SEGMENTS_AUTHORITY)
+        return error_set(err, ERR_BUSY, "this shard has no such segment or consent yet");
+    return code;
+}
+
 /* A watch is stopped by its fields, and nothing else lists them. */
 static enum error_code refuse_fields(const struct machine *m, struct error *err)
 {
@@ -222,7 +248,7 @@ static enum error_code refuse_fields(const struct machine *m, struct error *err)
     struct buf list = {0};
     int32_t asked = INT32_MAX;
     for (const struct machine_watch *w = m->watches.list; w < m->watches.list + m->watches.n; w++) {
-        if (w->fields.len > 0 && w->asked < asked) {
+        if (index_watch_is_of_fields(name_of(w)) && w->asked < asked) {
             fields = buf_bytes(&w->fields);
             asked = w->asked;
         }
@@ -258,12 +284,13 @@ void watch_start(struct machine *m, const struct command *c, struct arena *arena
     struct buf fields = {0};
     for (size_t i = 0; i < c->n_fields; i++)
         buf_put_bytes(&fields, c->fields[i]);
-    enum error_code code = c->n_fields > 0 ? check_fields(m, c, buf_bytes(&fields), &err)
-                                           : check_segment(m, c->name, &err);
+    enum error_code code = is_of_consenting(c->name) ? check_consenting(m, c, &err)
+                           : c->n_fields > 0         ? check_fields(m, c, buf_bytes(&fields), &err)
+                                                     : check_segment(m, c->name, &err);
     struct machine_watch *w = find(m, c->name);
     bool is_new = !w;
     if (code == ERR_OK && is_new)
-        code = check_room(m, c->n_fields > 0, &err);
+        code = check_room(m, index_watch_is_of_fields(c->name), &err);
     if (code == ERR_OK && is_new)
         w = add(m, c->name, buf_bytes(&fields));
     buf_free(&fields);
@@ -291,6 +318,10 @@ void watch_stop(struct machine *m, const struct command *c, struct arena *arena,
 
 static bool has_lost_subject(const struct machine *m, const struct machine_watch *w)
 {
+    struct reader parts = reader_of(buf_bytes(&w->fields));
+    if (is_of_consenting(name_of(w)))
+        return !catalogue_find(m->catalogue, reader_bytes(&parts)) ||
+               !schema_consent_by_name(m->o.schema, reader_bytes(&parts));
     if (w->fields.len > 0)
         return try_fields(m, buf_bytes(&w->fields), NULL) == ERR_UNKNOWN_NAME;
     return !catalogue_find(m->catalogue, name_of(w));
@@ -348,13 +379,33 @@ static struct bytes text_of_fields(const struct machine *m, struct bytes fields,
     return text;
 }
 
+static struct bytes text_of_consenting(const struct machine *m, struct bytes parts,
+                                       struct arena *arena)
+{
+    struct reader r = reader_of(parts);
+    struct bytes segment = text_of_segment(m, reader_bytes(&r), arena), consent = reader_bytes(&r);
+    struct buf both = {0};
+    buf_put_u8(&both, '(');
+    buf_put(&both, segment.data, segment.len);
+    buf_put(&both, ") and consent(", strlen(") and consent("));
+    buf_put(&both, consent.data, consent.len);
+    buf_put_u8(&both, ')');
+    struct bytes text = arena_must_copy(arena, buf_bytes(&both));
+    buf_free(&both);
+    return text;
+}
+
 size_t machine_watched(struct machine *m, struct arena *arena, struct index_watch *out)
 {
     for (size_t i = 0; i < m->watches.n; i++) {
         const struct machine_watch *w = &m->watches.list[i];
         out[i].name = name_of(w);
-        out[i].text = w->fields.len > 0 ? text_of_fields(m, buf_bytes(&w->fields), arena)
-                                        : text_of_segment(m, name_of(w), arena);
+        if (is_of_consenting(name_of(w)))
+            out[i].text = text_of_consenting(m, buf_bytes(&w->fields), arena);
+        else if (w->fields.len > 0)
+            out[i].text = text_of_fields(m, buf_bytes(&w->fields), arena);
+        else
+            out[i].text = text_of_segment(m, name_of(w), arena);
     }
     return m->watches.n;
 }

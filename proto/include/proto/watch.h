@@ -17,6 +17,12 @@ struct watch_name {
 /* Sorts the fields and drops repeats, so that equal sets share a watch. Returns their number. */
 size_t watch_sort_fields(struct bytes *fields, size_t n);
 struct watch_name watch_name_of_fields(const struct bytes *sorted, size_t n);
+/* Is the field one such as id(phone)? `ns` borrows from it. */
+bool watch_field_names_ids(struct bytes field, struct bytes *ns);
+
+/* Likewise the name of a watch on a segment's members who have a consent. */
+enum { WATCH_CONSENTING_MARK = 0xFE };
+struct watch_name watch_name_of_consenting(struct bytes segment, struct bytes consent);
 
 /* The position where a read continues: segment_index/watch.h says what they mean. */
 enum watch_from { WATCH_NOW, WATCH_ALL, WATCH_LISTING, WATCH_AFTER };
