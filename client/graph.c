@@ -48,6 +48,18 @@ static const struct oneid_graph *graph_of(struct builder *b, const Oneid__V1__Gr
     return to;
 }
 
+static const struct oneid_lost_withdrawal *const *withdrawals_of(struct builder *b,
+                                                                 const Oneid__V1__Graph *g)
+{
+    struct oneid_lost_withdrawal *to = builder_array(b, g->n_lost_withdrawals, sizeof *to);
+    for (size_t i = 0; to && i < g->n_lost_withdrawals; i++) {
+        const Oneid__V1__GraphWithdrawal *w = g->lost_withdrawals[i];
+        to[i] = (struct oneid_lost_withdrawal){builder_text(b, bytes_of_binary(w->name)), w->leaves,
+                                               w->is_given};
+    }
+    return POINTERS_TO(b, to, g->n_lost_withdrawals);
+}
+
 static enum error_code add_preview(struct oneid_result *out, const Oneid__V1__Graph *g,
                                    struct arena *scratch)
 {
@@ -73,7 +85,9 @@ static enum error_code add_preview(struct oneid_result *out, const Oneid__V1__Gr
                                .n_segments = g->n_segments,
                                .one_id = out->one_id,
                                .fingerprint = g->fingerprint,
-                               .epoch = g->epoch};
+                               .epoch = g->epoch,
+                               .lost_withdrawals = withdrawals_of(b, g),
+                               .n_lost_withdrawals = g->n_lost_withdrawals};
     return ERR_OK;
 }
 

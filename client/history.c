@@ -37,8 +37,8 @@ refunds_of(struct builder *b, const struct history_refund *from, size_t n)
 {
     struct oneid_history_refund *to = builder_array(b, n, sizeof *to);
     for (size_t i = 0; to && i < n; i++)
-        to[i] =
-            (struct oneid_history_refund){builder_str(b, from[i].id), from[i].ts, from[i].amount};
+        to[i] = (struct oneid_history_refund){builder_str(b, from[i].id), from[i].ts,
+                                              from[i].amount, from[i].is_exchange};
     return POINTERS_TO(b, to, n);
 }
 

@@ -172,7 +172,8 @@ static enum error_code read_preview(struct oneid_result *out, const struct respo
         .with_operators = f->with_operators,
         .with_writes = f->with_writes,
         .with_limits = f->with_limits,
-        .overdrawn = f->overdrawn};
+        .overdrawn = f->overdrawn,
+        .lost_withdrawals = f->lost_withdrawals};
     out->imports.list = NULL;
     out->imports.preview = builder_copy(b, &preview, 1, sizeof preview);
     return ERR_OK;

@@ -22,6 +22,16 @@ static const struct oneid_metric *const *metrics_of(struct builder *b,
     return POINTERS_TO(b, to, n);
 }
 
+static const struct oneid_consent_state *const *
+consents_of(struct builder *b, const struct profile_consent *from, size_t n)
+{
+    struct oneid_consent_state *to = builder_array(b, n, sizeof *to);
+    for (size_t i = 0; to && i < n; i++)
+        to[i] = (struct oneid_consent_state){builder_text(b, from[i].name), from[i].is_given,
+                                             !from[i].is_given};
+    return POINTERS_TO(b, to, n);
+}
+
 static struct oneid_profile *profile_of(struct builder *b, const struct profile_view *v)
 {
     struct oneid_profile *p = builder_array(b, 1, sizeof *p);
@@ -51,6 +61,8 @@ static struct oneid_profile *profile_of(struct builder *b, const struct profile_
         .metrics = metrics_of(b, v->events, v->n_events),
         .n_metrics = v->n_events,
         .level = v->level.len ? builder_text(b, v->level) : NULL,
+        .consents = consents_of(b, v->consents, v->n_consents),
+        .n_consents = v->n_consents,
     };
     return p;
 }
@@ -140,4 +152,13 @@ const struct oneid_metric *oneid_profile_metric(const struct oneid_profile *p, c
             found = m;
     }
     return found;
+}
+
+bool oneid_profile_has_consent(const struct oneid_profile *p, const char *name)
+{
+    for (size_t i = 0; p && name && i < p->n_consents; i++) {
+        if (strcmp(p->consents[i]->name, name) == 0)
+            return p->consents[i]->is_given;
+    }
+    return false;
 }

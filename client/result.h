@@ -7,6 +7,7 @@
 #include "builder.h"
 
 #include <oneid/admin.h>
+#include <oneid/consent.h>
 #include <oneid/history.h>
 #include <oneid/imports.h>
 #include <oneid/people.h>
@@ -48,6 +49,7 @@ enum result_part {
     PART_TABLE = 1 << 28,
     PART_IMPORTS = 1 << 29
 };
+#define PART_CONSENTS (1U << 31) /* an enum has no room for it */
 
 /* An ingest's event, decoded on demand. */
 struct decoded_event {
@@ -76,6 +78,7 @@ struct oneid_result {
         } ingest;
         const struct oneid_profile *profile;
         struct oneid_statement statement;
+        struct oneid_consents consents;
         struct oneid_history_page history;
         struct oneid_sidebar sidebar;
         struct {
@@ -153,7 +156,7 @@ struct oneid_result *result_explain(struct oneid_result *r, enum oneid_code code
 /* Replaces it with ONEID_ERR_NOMEM if its builder has failed. */
 struct oneid_result *result_finish(struct oneid_result *r);
 
-static inline bool result_has(const struct oneid_result *r, enum result_part part)
+static inline bool result_has(const struct oneid_result *r, unsigned part)
 {
     return r && (r->parts & part);
 }

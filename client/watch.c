@@ -1,6 +1,6 @@
-/* Watching a saved segment or fields (segments.h). With namespaces, the call goes on to read the
- * profile of each member. If one read fails, the batch fails without a cursor, so the application
- * loses nothing. */
+/* Watching a saved segment or fields (segments.h). With namespaces, or a field such as id(phone),
+ * the call goes on to read the profile of each member. If one read fails, the batch fails without a
+ * cursor, so the application loses nothing. */
 #include "client.h"
 #include "profile.h"
 
@@ -25,6 +25,7 @@ ASSERT_ENDS_WITH(struct oneid_watch_options, n_namespaces);
 struct lookup {
     const struct bytes *namespaces;
     size_t n_namespaces;
+    bool has_id_fields;
     struct oneid_transition **by_member; /* sorted; a read's tag is its member's first index */
     size_t n, next;                      /* transitions; the first one without a read */
     size_t open;                         /* reads */
@@ -201,6 +202,41 @@ static void add_identities(struct builder *b, const struct lookup *l, size_t fir
     }
 }
 
+static struct oneid_watched_ids watched_ids_of(struct builder *b, const char *field,
+                                               struct bytes ns, const struct oneid_profile *p)
+{
+    struct oneid_str *others = builder_array(b, p->n_ids, sizeof *others);
+    struct oneid_watched_ids to = {field, builder_text(b, ns), oneid_str_of(""), others, 0};
+    for (size_t i = 0; others && i < p->n_ids; i++) {
+        if (strcmp(p->ids[i].ns, to.ns) != 0)
+            continue;
+        if (is_current(p, &p->ids[i]))
+            to.current = builder_str(b, value_of(&p->ids[i]));
+        else
+            others[to.n_others++] = builder_str(b, value_of(&p->ids[i]));
+    }
+    return to;
+}
+
+/* The One-ID may be gone since the shard's answer. `p` is then NULL, or the merged person. */
+static void add_watched_ids(struct builder *b, struct oneid_transition *t,
+                            const struct oneid_profile *p)
+{
+    if (!p || p->one_id != t->one_id) {
+        t->is_gone = true;
+        t->enter = false;
+        t->n_values = 0;
+        return;
+    }
+    struct oneid_watched_ids *all = builder_array(b, t->n_values, sizeof *all);
+    struct bytes ns;
+    for (size_t i = 0; all && i < t->n_values; i++) {
+        if (watch_field_names_ids(bytes_of_str(t->values[i].name), &ns))
+            all[t->n_watched_ids++] = watched_ids_of(b, t->values[i].name, ns, p);
+    }
+    t->watched_ids = POINTERS_TO(b, all, t->n_watched_ids);
+}
+
 static struct oneid_result *on_profile(struct oneid_call *call, struct oneid_result *r);
 
 /* A stale replica might not know a new member yet, so the reads go to the leaders. */
@@ -230,6 +266,8 @@ static struct oneid_result *on_profile(struct oneid_call *call, struct oneid_res
         return r;
     if (r->code == ONEID_OK)
         add_identities(&call->kept->memory, l, call->tag, r->profile);
+    for (size_t i = call->tag, end = end_of_member(l, i); l->has_id_fields && i < end; i++)
+        add_watched_ids(&call->kept->memory, l->by_member[i], oneid_result_profile(r));
     oneid_result_free(r);
     l->open--;
     return read_more(call);
@@ -281,6 +319,16 @@ static uint32_t default_deadline_ms(const struct oneid_client *c, const struct s
                    UINT32_MAX);
 }
 
+static bool has_id_fields(const struct request *r)
+{
+    struct bytes ns;
+    for (size_t i = 0; r->fields && i < r->n_fields; i++) {
+        if (watch_field_names_ids(r->fields[i], &ns))
+            return true;
+    }
+    return false;
+}
+
 /* The router shortens the wait to fit the request's deadline. */
 static struct oneid_call *start(struct oneid_client *c, struct input *in, struct request request,
                                 const struct oneid_watch_options *options, uint32_t deadline_ms)
@@ -294,10 +342,11 @@ static struct oneid_call *start(struct oneid_client *c, struct input *in, struct
     s.request.limit = o.limit;
     if (!o.no_wait)
         s.request.wait_ms = o.wait_ms ? o.wait_ms : WAIT_DEFAULT_MS;
-    if (o.n_namespaces > 0) {
+    if (o.n_namespaces > 0 || has_id_fields(&request)) {
         struct lookup l = {.namespaces =
                                input_texts(in, "namespaces", o.namespaces, o.n_namespaces),
-                           .n_namespaces = o.n_namespaces};
+                           .n_namespaces = o.n_namespaces,
+                           .has_id_fields = has_id_fields(&request)};
         state = builder_copy(&in->memory, &l, 1, sizeof l);
         plan_reads(&s, deadline_ms);
     }
@@ -311,6 +360,19 @@ struct oneid_call *oneid_watch(struct oneid_client *c, const char *segment, cons
     struct input in = {.copies = true};
     struct request r = {
         .type = REQUEST_WATCH, .name = bytes_of_str(segment), .cursor = bytes_of_str(cursor)};
+    return start(c, &in, r, options, deadline_ms);
+}
+
+struct oneid_call *oneid_watch_consenting(struct oneid_client *c, const char *segment,
+                                          const char *consent, const char *cursor,
+                                          const struct oneid_watch_options *options,
+                                          uint32_t deadline_ms)
+{
+    struct input in = {.copies = true};
+    struct request r = {.type = REQUEST_WATCH_CONSENTING,
+                        .name = bytes_of_str(segment),
+                        .by = bytes_of_str(consent),
+                        .cursor = bytes_of_str(cursor)};
     return start(c, &in, r, options, deadline_ms);
 }
 

@@ -43,6 +43,7 @@ static const struct route ROUTES[] = {
     {"GET", "/v1/profiles/{key}", SOURCE_READ, reads_profile, 0, NULL, NULL},
     {"POST", "/v1/profiles/{key}", SOURCE_READ, reads_profile, 0, NULL, NULL},
     {"GET", "/v1/profiles/{key}/history", SOURCE_READ, reads_history, 0, NULL, NULL},
+    {"GET", "/v1/profiles/{key}/consent", SOURCE_READ, reads_consent, 0, NULL, NULL},
     {"GET", PROFILE_API "traits", SOURCE_READ, reads_traits, 0, NULL, NULL},
     {"GET", PROFILE_API "external_ids", SOURCE_READ, reads_external_ids, 0, NULL, NULL},
     {"GET", PROFILE_API "events", SOURCE_READ, reads_events, 0, NULL, NULL},

@@ -301,6 +301,12 @@ static bool is_nothing(const struct tree *v)
     return tree_is_null(v) || (tree_is_string(v) && tree_string_length(v) == 0);
 }
 
+/* PHP writes an empty object as []. */
+static bool is_empty(const struct tree *v)
+{
+    return is_nothing(v) || (tree_is_array(v) && tree_array_size(v) == 0);
+}
+
 /* "add" is an older name of "counters". */
 static bool read_counters(struct event_line *l, const char *key, struct tree *v)
 {
@@ -309,8 +315,7 @@ static bool read_counters(struct event_line *l, const char *key, struct tree *v)
         return true;
     if (e->counters)
         return refuse(l, "counters and add mean the same: give only counters");
-    bool is_empty = is_nothing(v) || (tree_is_array(v) && tree_array_size(v) == 0); /* PHP's {} */
-    if (!tree_is_object(v) && !is_empty)
+    if (!tree_is_object(v) && !is_empty(v))
         return refuse(l, "%s: an object of counters and whole numbers is expected", key);
     return read_values(l, key, v, true, &e->counters, &e->n_counters);
 }
@@ -344,6 +349,62 @@ static bool read_tags(struct event_line *l, struct tree *v)
                       document_show(key).text);
         if (!ok)
             return false;
+    }
+    return true;
+}
+
+/* --- consent and the last day ---
+ *
+ * Only the router knows whether these keys mean anything in its schema. So a value that cannot be
+ * read is passed on as one that the router cannot read either. */
+
+static struct oneid_str word_for_router(struct event_line *l, const struct tree *v)
+{
+    struct oneid_str word = {0};
+    return !v || is_nothing(v) || document_word(&l->doc, v, &word) ? word : oneid_str_of("?");
+}
+
+/* `true` and `false` are short for an object with only `given`. */
+static struct oneid_consent statement_of(struct event_line *l, const char *name, struct tree *v)
+{
+    const struct tree *given = tree_is_object(v) ? tree_object_get(v, "given") : v;
+    struct oneid_consent c = {.name = name, .is_given = tree_is_true(given)};
+    const char *key;
+    struct tree *part;
+    if (!tree_is_boolean(given))
+        return (struct oneid_consent){.name = ""};
+    tree_object_foreach(v, key, part)
+    {
+        if (tree_key_is(key, "at")) {
+            c.at = word_for_router(l, part);
+        } else if (tree_key_is(key, "proof")) {
+            if (!is_nothing(part) && !document_word(&l->doc, part, &c.proof))
+                leave_out(l, "consent: proof: a text is expected");
+        } else if (!tree_key_is(key, "given")) {
+            leave_out(l, "consent: unknown key '%s'; given, at or proof is expected",
+                      document_show(key).text);
+        }
+    }
+    return c;
+}
+
+static bool read_consents(struct event_line *l, struct tree *object)
+{
+    struct oneid_consent *to = array(l, tree_object_size(object), sizeof *to);
+    const char *name;
+    struct tree *v;
+    if (!to)
+        return false;
+    l->event.consents = to;
+    if (!tree_is_object(object) && !is_empty(object))
+        to[l->event.n_consents++] = (struct oneid_consent){.name = ""};
+    tree_object_foreach(object, name, v)
+    {
+        if (tree_is_null(v))
+            leave_out(l, "consent.%s: null says nothing; a withdrawal is false",
+                      document_show(name).text);
+        else
+            to[l->event.n_consents++] = statement_of(l, name, v);
     }
     return true;
 }
@@ -388,6 +449,8 @@ static bool add_field(struct event_line *l, const char *name, struct tree *v,
         *to = (struct oneid_value){.name = name, .type = ONEID_INTEGER, .integer = tree_is_true(v)};
     else if (is_refund && tree_integer_value(v) == 1)
         *to = (struct oneid_value){.name = name, .type = ONEID_TEXT, .text = oneid_str_of("1")};
+    else if (v->kind == TREE_FALSE && tree_key_is(name, "exchange"))
+        to->type = ONEID_NULL;
     return true;
 }
 
@@ -440,6 +503,17 @@ static bool read_time(struct event_line *l, const struct tree *v)
     return true;
 }
 
+static bool read_rare_key(struct event_line *l, const char *key, struct tree *v)
+{
+    if (tree_key_is(key, "consent"))
+        return read_consents(l, v);
+    if (tree_key_is(key, "last_day"))
+        l->event.last_day = word_for_router(l, v);
+    else
+        leave_out(l, "unknown key '%s'", document_show(key).text);
+    return true;
+}
+
 static bool read_key(struct event_line *l, const char *key, struct tree *v)
 {
     struct oneid_event *e = &l->event;
@@ -463,8 +537,8 @@ static bool read_key(struct event_line *l, const char *key, struct tree *v)
     if (tree_key_is(key, "spend"))
         return read_spends(l, v);
     if (!tree_key_is(key, "source"))
-        leave_out(l, "unknown key '%s'", document_show(key).text);
-    else if (!tree_is_null(v) && !document_word(&l->doc, v, &e->source))
+        return read_rare_key(l, key, v);
+    if (!tree_is_null(v) && !document_word(&l->doc, v, &e->source))
         leave_out(l, "source: a text is expected");
     if (e->source.len > SOURCE_MAX_LEN) {
         e->source.len = 0;

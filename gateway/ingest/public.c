@@ -264,6 +264,34 @@ static void admit_traits(struct public_call *c, const struct public_rules *rules
         admit_names(c, rules, DATUM_TAG, e->tags_remove, e->n_tags_remove, &to->n_tags_remove);
     if (e->n_counters + e->n_spends > 0)
         note(c, "counters: a public source never adds or spends");
+    if (e->last_day.len > 0)
+        note(c, "last_day: a public source has no points to choose it for");
+}
+
+/* A no counts, as of now. Its proof would be a stranger's text among the
+ * evidence, and many different ones would fill the person's room for statements. */
+static void admit_consents(struct public_call *c, const struct public_rules *rules,
+                           const struct oneid_event *e)
+{
+    struct oneid_consent *kept = allocate(c, e->n_consents, sizeof *kept);
+    c->event.consents = kept;
+    for (size_t i = 0; kept && i < e->n_consents; i++) {
+        const struct oneid_consent *said = &e->consents[i];
+        struct bytes name = bytes_of_str(said->name);
+        if (name.len == 0) {
+            note(c, "consent: expected {\"NAME\": {\"given\": false}}");
+        } else if (!schema_consent_by_name(rules->sdk.schema, name)) {
+            note(c, "consent: unknown consent '%s'", show(name).text);
+        } else if (said->is_given) {
+            note(c, "consent: a public source cannot say yes; send it from your server");
+        } else if (!grant_may_write(rules->limits->grant, DATUM_CONSENT, name)) {
+            note(c, "consent: 'consent:%s' is not in the source's write", said->name);
+        } else {
+            kept[c->event.n_consents++] = (struct oneid_consent){.name = said->name};
+            if (said->at.len + said->proof.len > 0)
+                note(c, "consent: the no of a public source is as of now, and has no proof");
+        }
+    }
 }
 
 /* Any version of a record may replace one that has earned points. */
@@ -356,6 +384,7 @@ bool public_admit(struct public_call *c, const struct public_rules *rules,
     c->ids = allocate(c, e->n_ids, sizeof *c->ids);
     c->event = (struct oneid_event){.size = sizeof c->event,
                                     .keeps_rest = e->keeps_rest,
+                                    .is_public = 1,
                                     .source = oneid_str_of(rules->source->name),
                                     .ids = c->ids,
                                     .ignored = e->ignored,
@@ -376,6 +405,8 @@ bool public_admit(struct public_call *c, const struct public_rules *rules,
         note(c, "source: a public source has its own name");
     admit_current(c, rules, e);
     admit_traits(c, rules, e);
+    if (e->n_consents > 0)
+        admit_consents(c, rules, e);
     if (e->name)
         admit_behaviour(c, rules, e);
     for (size_t i = 0; i < c->event.n_ids; i++)
@@ -436,7 +467,7 @@ const char *public_settle(struct public_call *c, const struct schema *schema,
         id.value = oneid_str_of(NOBODY);
         (void)drop_traits(e);
         e->name = NULL;
-        e->n_fields = e->n_lines = 0;
+        e->n_fields = e->n_lines = e->n_consents = 0;
     } else if (has_owner && drop_traits(e)) {
         text = "traits and tags: the anonymous id is a known person's, so they need a token";
     }

@@ -271,3 +271,68 @@ struct oneid_sidebar mask_sidebar(struct mask m, const struct oneid_sidebar *s)
     }
     return to;
 }
+
+static const struct oneid_watched_ids *mask_watched_ids(struct mask m,
+                                                        const struct oneid_watched_ids *ids)
+{
+    struct oneid_watched_ids *to = room(m, 1, sizeof *to);
+    struct oneid_str *others = room(m, ids->n_others, sizeof *others);
+    *to = *ids;
+    to->others = others;
+    if (ids->current.len > 0)
+        to->current = mask_value(m, (struct oneid_identity){ids->ns, ids->current});
+    for (size_t i = 0; i < ids->n_others; i++)
+        others[i] = mask_value(m, (struct oneid_identity){ids->ns, ids->others[i]});
+    return to;
+}
+
+struct oneid_transition mask_transition(struct mask m, const struct oneid_transition *t)
+{
+    struct oneid_transition to = *t;
+    if (!m.schema)
+        return to;
+    const struct oneid_watched_ids **list =
+        room(m, t->n_watched_ids, sizeof(struct oneid_watched_ids *));
+    for (size_t i = 0; i < t->n_watched_ids; i++)
+        list[i] = mask_watched_ids(m, t->watched_ids[i]);
+    to.watched_ids = list;
+    to.ids = mask_identities(m, t->ids, t->n_ids);
+    return to;
+}
+
+static bool is_in_address(char c)
+{
+    return isalnum((unsigned char)c) || (c && strchr(".+-_%'", c));
+}
+
+/* A proof often quotes the phone or the address that has answered. */
+static struct oneid_str mask_proof(struct mask m, struct oneid_str text)
+{
+    for (size_t at = text.len; at-- > 0;) {
+        size_t start = at;
+        while (text.data[at] == '@' && start > 0 && is_in_address(text.data[start - 1]))
+            start--;
+        if (start < at)
+            text = starred(m, text, start, text.len - at);
+        at = start;
+    }
+    return mask_text(m, text);
+}
+
+struct oneid_consents mask_consents(struct mask m, const struct oneid_consents *c)
+{
+    struct oneid_consents to = *c;
+    if (!m.schema)
+        return to;
+    struct oneid_consent_statement *all = room(m, c->n_statements, sizeof *all);
+    const struct oneid_consent_statement **list =
+        room(m, c->n_statements, sizeof(struct oneid_consent_statement *));
+    for (size_t i = 0; i < c->n_statements; i++) {
+        all[i] = *c->statements[i];
+        all[i].id = mask_identity(m, all[i].id);
+        all[i].proof = mask_proof(m, all[i].proof);
+        list[i] = &all[i];
+    }
+    to.statements = list;
+    return to;
+}

@@ -166,6 +166,20 @@ keep_metrics(const struct job *j, const struct oneid_metric *const *all, size_t 
     return kept;
 }
 
+static const struct oneid_consent_state *const *
+keep_consents(const struct job *j, const struct oneid_consent_state *const *all, size_t *n)
+{
+    const struct oneid_consent_state **kept =
+        exchange_alloc(j->x, (*n + 1) * sizeof(struct oneid_consent_state *));
+    size_t n_kept = 0;
+    for (size_t i = 0; i < *n; i++) {
+        if (sees(j, DATUM_CONSENT, all[i]->name))
+            kept[n_kept++] = all[i];
+    }
+    *n = n_kept;
+    return kept;
+}
+
 /* Starts from an empty profile, so that a part that is added later stays hidden. */
 const struct oneid_profile *sight_profile(const struct job *j, const struct oneid_profile *p)
 {
@@ -179,6 +193,7 @@ const struct oneid_profile *sight_profile(const struct job *j, const struct onei
                                 .n_counters = p->n_counters,
                                 .n_tags = p->n_tags,
                                 .n_metrics = p->n_metrics,
+                                .n_consents = p->n_consents,
                                 .channels = p->channels,
                                 .n_channels = sees(j, DATUM_CHANNELS, "") ? p->n_channels : 0,
                                 .level = sees(j, DATUM_LEVEL, "") ? p->level : NULL};
@@ -188,6 +203,7 @@ const struct oneid_profile *sight_profile(const struct job *j, const struct onei
     v->counters = keep_traits(j, p->counters, &v->n_counters);
     v->tags = keep_tags(j, p->tags, &v->n_tags);
     v->metrics = keep_metrics(j, p->metrics, &v->n_metrics);
+    v->consents = keep_consents(j, p->consents, &v->n_consents);
     *v = mask_profile(mask_of(j->x), v);
     return v;
 }
@@ -213,8 +229,17 @@ struct oneid_preview sight_preview(const struct job *j, const struct oneid_previ
         if (!visible || has_segment(visible, p->segments[i]->name))
             kept[n++] = p->segments[i];
     }
+    const struct oneid_lost_withdrawal **lost =
+        exchange_alloc(j->x, (p->n_lost_withdrawals + 1) * sizeof(struct oneid_lost_withdrawal *));
+    size_t n_lost = 0;
+    for (size_t i = 0; i < p->n_lost_withdrawals; i++) {
+        if (sees(j, DATUM_CONSENT, p->lost_withdrawals[i]->consent))
+            lost[n_lost++] = p->lost_withdrawals[i];
+    }
     return (struct oneid_preview){.stays = sight_profile(j, p->stays),
                                   .leaves = sight_profile(j, p->leaves),
                                   .segments = kept,
-                                  .n_segments = n};
+                                  .n_segments = n,
+                                  .lost_withdrawals = lost,
+                                  .n_lost_withdrawals = n_lost};
 }

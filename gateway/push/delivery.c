@@ -35,9 +35,16 @@ struct parcel {
     msec_t due_ms; /* after a refusal */
 };
 
+/* It belongs to its call, which may outlast the delivery. */
+struct inquiry {
+    struct lane *lane; /* NULL: the delivery has stopped */
+    struct parcel *parcel;
+};
+
 /* --- sending --- */
 
 static void on_answer(void *ctx, const struct post_outcome *outcome);
+static void on_consent(void *ctx, const struct oneid_result *r);
 
 /* NULL: no memory. */
 static struct post *post_parcel(struct lane *l, const struct parcel *p)
@@ -77,23 +84,47 @@ static struct parcel *choose(const struct lane *l)
     return best;
 }
 
-static void pump(void *lane)
+static void begin_post(struct lane *l, struct parcel *p)
 {
-    struct lane *l = lane;
     struct delivery *d = l->delivery;
-    struct parcel *p = l->post ? NULL : choose(l);
-    if (!p)
-        return;
-    msec_t at_ms = ready_ms(d, p) > l->paused_ms ? ready_ms(d, p) : l->paused_ms;
-    msec_t wait_ms = at_ms - loop_now(d->loop);
-    l->post = wait_ms <= 0 && clock_mono_ms() < d->until_ms ? post_parcel(l, p) : NULL;
+    l->post = clock_mono_ms() < d->until_ms ? post_parcel(l, p) : NULL;
     if (!l->post) {
-        loop_timer_start(d->loop, &l->retry, wait_ms > 0 ? wait_ms : RETRY_FIRST_MS);
+        loop_timer_start(d->loop, &l->retry, RETRY_FIRST_MS);
         return;
     }
     l->sent = p;
     l->number = ++d->begun;
     l->had_witness = trial_has_witness(&p->trial, d->last_accepted);
+}
+
+static void ask_consent(struct lane *l, struct parcel *p)
+{
+    const struct delivery *d = l->delivery;
+    struct inquiry *q = zalloc_or_abort(sizeof *q);
+    *q = (struct inquiry){l, p};
+    if (oneid_then(oneid_get(d->client, NULL, p->about.one_id, 0), on_consent, q) == ONEID_OK) {
+        l->inquiry = q;
+        return;
+    }
+    free(q);
+    loop_timer_start(d->loop, &l->retry, RETRY_FIRST_MS);
+}
+
+static void pump(void *lane)
+{
+    struct lane *l = lane;
+    struct delivery *d = l->delivery;
+    struct parcel *p = l->post || l->inquiry ? NULL : choose(l);
+    if (!p)
+        return;
+    msec_t at_ms = ready_ms(d, p) > l->paused_ms ? ready_ms(d, p) : l->paused_ms;
+    msec_t wait_ms = at_ms - loop_now(d->loop);
+    if (wait_ms > 0)
+        loop_timer_start(d->loop, &l->retry, wait_ms);
+    else if (d->config->consent && p->about.enter)
+        ask_consent(l, p);
+    else
+        begin_post(l, p);
 }
 
 static void pump_all(struct delivery *d)
@@ -156,17 +187,23 @@ static void finish(struct lane *l, struct parcel *p)
 
 /* --- answers --- */
 
-static void take_acceptance(struct lane *l, struct parcel *p)
+static void finish_for_good(struct lane *l, struct parcel *p)
 {
     struct delivery *d = l->delivery;
     struct webhook_aside *a = webhook_aside_find(d->state, p->about.one_id, p->about.log_index);
-    d->accepted++;
-    d->last_accepted = l->number > d->last_accepted ? l->number : d->last_accepted;
     if (a) {
         webhook_aside_remove(d->state, a);
         d->on_aside(d->ctx, NULL);
     }
     finish(l, p);
+}
+
+static void take_acceptance(struct lane *l, struct parcel *p)
+{
+    struct delivery *d = l->delivery;
+    d->accepted++;
+    d->last_accepted = l->number > d->last_accepted ? l->number : d->last_accepted;
+    finish_for_good(l, p);
 }
 
 static bool has_room(const struct delivery *d)
@@ -246,6 +283,31 @@ static void on_answer(void *ctx, const struct post_outcome *outcome)
     d->on_answer(d->ctx);
 }
 
+/* Without an answer the attempt fails, as if the receiver were away. */
+static void on_consent(void *ctx, const struct oneid_result *r)
+{
+    struct inquiry q = *(struct inquiry *)ctx;
+    free(ctx);
+    if (!q.lane)
+        return;
+    struct delivery *d = q.lane->delivery;
+    enum oneid_code code = oneid_result_code(r);
+    q.lane->inquiry = NULL;
+    if (oneid_profile_has_consent(oneid_result_profile(r), d->config->consent)) {
+        begin_post(q.lane, q.parcel);
+        return;
+    }
+    if (code == ONEID_OK || code == ONEID_ERR_NOT_FOUND || code == ONEID_ERR_ERASED) {
+        d->withheld++;
+        finish_for_good(q.lane, q.parcel);
+    } else {
+        take_failure(q.lane, q.parcel,
+                     &(struct post_outcome){.failure = "the cluster cannot confirm the consent"});
+    }
+    pump(q.lane);
+    d->on_answer(d->ctx);
+}
+
 /* --- batches --- */
 
 /* A batch that is done only carries its cursor, so the one before it takes that over. */
@@ -263,9 +325,31 @@ static struct batch *add_batch(struct delivery *d, bool is_empty, const char *cu
     return b;
 }
 
+/* Is it a change of the fields of somebody who lacks the webhook's consent? */
+static bool lacks_consent(const struct cluster_webhook *w, const struct oneid_transition *t)
+{
+    if (!w->consent_field || t->is_gone)
+        return false;
+    const struct oneid_value *v = oneid_find_value(t->values, t->n_values, w->consent_field);
+    return !v || v->integer != 1;
+}
+
+/* It has only the position, because the person may never have said yes. */
+static struct oneid_transition removal_of(const struct oneid_transition *t)
+{
+    return (struct oneid_transition){.one_id = t->one_id,
+                                     .at_ms = t->at_ms,
+                                     .shard = t->shard,
+                                     .log_index = t->log_index,
+                                     .is_gone = true};
+}
+
 static struct parcel *add_parcel(struct delivery *d, struct batch *b,
                                  const struct oneid_transition *t)
 {
+    const struct oneid_transition removal = removal_of(t);
+    if (lacks_consent(d->config, t))
+        t = &removal;
     struct lane *l = &d->lanes[hash_u64(t->one_id) % d->config->parallel];
     struct parcel *p = zalloc_or_abort(sizeof *p);
     p->batch = b;
@@ -298,6 +382,8 @@ void delivery_add(struct delivery *d, const struct oneid_transitions *all, const
     struct batch *b = add_batch(d, all->n_transitions == 0, cursor);
     for (size_t i = 0; i < all->n_transitions; i++) {
         const struct oneid_transition *t = all->transitions[i];
+        if (t->at_ms == 0 && lacks_consent(d->config, t))
+            continue; /* an initial member, whom the receiver does not have */
         if (!webhook_aside_find(d->state, t->one_id, t->log_index))
             (void)add_parcel(d, b, t);
     }
@@ -349,6 +435,8 @@ void delivery_init(struct delivery *d)
 void delivery_stop(struct delivery *d)
 {
     for (struct lane *l = d->lanes; l < d->lanes + d->config->parallel; l++) {
+        if (l->inquiry)
+            l->inquiry->lane = NULL;
         post_cancel(l->post);
         loop_timer_stop(d->loop, &l->retry);
         for (struct parcel *p = TAILQ_FIRST(&l->parcels), *next; p; p = next) {

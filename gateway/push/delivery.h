@@ -4,7 +4,11 @@
  * A member belongs to one lane, a lane has one post open, and a transition waits for the earlier
  * ones of its member. So a member's transitions keep their order. If transitions may be set aside,
  * those of other members pass one that is refused, even from later batches: they are its witnesses
- * (trial.h). */
+ * (trial.h).
+ *
+ * If the webhook requires a consent, a lane asks the cluster before each attempt of an enter or a
+ * change. Without the consent it drops the transition: the watch has the withdrawal as a later one.
+ */
 #ifndef PUSH_DELIVERY_H
 #define PUSH_DELIVERY_H
 
@@ -18,6 +22,7 @@
 struct lane {
     struct delivery *delivery;
     TAILQ_HEAD(, parcel) parcels;
+    struct inquiry *inquiry; /* the open question about a consent, before a post */
     struct post *post;
     struct parcel *sent; /* of that post */
     uint64_t number;     /* of that post */
@@ -32,6 +37,7 @@ struct lane {
 struct delivery {
     struct loop *loop;
     struct poster *poster;
+    struct oneid_client *client;
     const struct cluster_webhook *config;
     struct webhook_state *state; /* its run is read, and what is set aside is changed */
     struct secrets secrets;
@@ -45,8 +51,8 @@ struct delivery {
     void (*on_answer)(void *ctx); /* after the other callbacks; it may add a batch */
     void *ctx;
 
-    uint64_t accepted, failed;     /* posts */
-    uint64_t begun, last_accepted; /* numbers of posts */
+    uint64_t accepted, failed, withheld; /* posts */
+    uint64_t begun, last_accepted;       /* numbers of posts */
     TAILQ_HEAD(batches, batch) batches;
     size_t n_batches, n_held; /* n_held: their transitions, also those that are done */
     size_t n_failing, n_resent;

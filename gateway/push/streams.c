@@ -95,9 +95,7 @@ static void write_batch(struct stream *s, const struct oneid_result *r)
     struct arena scratch = {0}; /* the exchange's would grow for as long as the stream lasts */
     struct mask mask = {mask_of(s->x).schema, &scratch};
     for (size_t i = 0; i < all->n_transitions; i++) {
-        struct oneid_transition t = *all->transitions[i];
-        if (mask.schema)
-            t.ids = mask_identities(mask, t.ids, t.n_ids);
+        struct oneid_transition t = mask_transition(mask, all->transitions[i]);
         message_write_event(out, &t, s->namespaces, s->n_namespaces);
     }
     arena_close(&scratch);

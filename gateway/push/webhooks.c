@@ -399,6 +399,7 @@ static void webhook_init(struct webhook *w, const struct gateway *g, struct post
                           .token = random_number(),
                           .delivery = {.loop = g->loop,
                                        .poster = poster,
+                                       .client = g->client,
                                        .config = config,
                                        .state = &w->state,
                                        .on_passed = on_passed,
@@ -486,6 +487,8 @@ static void put_metrics(void *state, struct buf *out)
     for (const struct webhook *w = all->list; w < end; w++) {
         put_value(out, POSTS, w, ",result=\"accepted\"", w->delivery.accepted);
         put_value(out, POSTS, w, ",result=\"failed\"", w->delivery.failed);
+        if (w->config->consent)
+            put_value(out, POSTS, w, ",result=\"withheld\"", w->delivery.withheld);
     }
     metrics_family(out, LEASE, METRIC_GAUGE, "1: this gateway delivers the webhook.");
     for (const struct webhook *w = all->list; w < end; w++)

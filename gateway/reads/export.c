@@ -25,10 +25,11 @@ struct stream {
     char source[SOURCE_NAME_MAX + 1];
     struct ask *ask;
     struct export_plan plan;
-    struct oneid_result *page;    /* the latest; NULL: none yet */
-    struct arena arena;           /* of the page's identities */
-    struct export_id_list *lists; /* by row and namespace */
-    size_t open;                  /* calls in flight */
+    struct oneid_result *page;      /* the latest; NULL: none yet */
+    struct arena arena;             /* of the page's identities */
+    struct export_id_list *lists;   /* by row and namespace */
+    const struct oneid_row **found; /* for export_keep_consenting */
+    size_t open;                    /* calls in flight */
     bool has_begun;
     enum oneid_code code; /* the first error */
     char text[240];
@@ -38,6 +39,7 @@ struct stream {
 struct member {
     struct stream *stream;
     struct export_id_list *lists;
+    const struct oneid_row *row, **found;
 };
 
 /* --- ending --- */
@@ -127,7 +129,9 @@ static void write_page(struct stream *s)
         return;
     if (!s->has_begun)
         begin_answer(s, &text);
-    export_write_page(&text, &s->plan, oneid_result_rows(s->page), s->lists);
+    struct oneid_rows kept =
+        export_keep_consenting(&s->plan, oneid_result_rows(s->page), s->found, s->lists);
+    export_write_page(&text, &s->plan, &kept, s->lists);
     exchange_write(s->ask->x, buf_bytes(&text));
     buf_free(&text);
     if (*oneid_result_cursor(s->page))
@@ -152,6 +156,8 @@ static void on_profile(void *ctx, const struct oneid_result *r)
     struct stream *s = m->stream;
     const struct oneid_profile *p = oneid_result_profile(r);
     s->open--;
+    if (oneid_profile_has_consent(p, s->plan.consent))
+        *m->found = m->row;
     if (p && !export_take_ids(m->lists, &s->plan, p, &s->arena))
         note_error(s, ONEID_ERR_NOMEM, "out of memory");
     else if (!p && oneid_result_code(r) != ONEID_ERR_NOT_FOUND)
@@ -165,12 +171,13 @@ static void ask_profiles(struct stream *s, const struct oneid_rows *page)
     arena_reset(&s->arena);
     s->lists = arena_zalloc(&s->arena, (n * width + 1) * sizeof *s->lists);
     struct member *members = arena_alloc(&s->arena, (n + 1) * sizeof *members);
-    if (!s->lists || !members) {
+    s->found = arena_zalloc(&s->arena, (n + 1) * sizeof(struct oneid_row *));
+    if (!s->lists || !s->found || !members) {
         note_error(s, ONEID_ERR_NOMEM, "out of memory");
         return;
     }
     for (size_t i = 0; i < n && s->code == ONEID_OK; i++) {
-        members[i] = (struct member){s, &s->lists[i * width]};
+        members[i] = (struct member){s, &s->lists[i * width], page->rows[i], &s->found[i]};
         start_call(s, oneid_get(exchange_client(s->ask->x), NULL, page->rows[i]->one_id, 0),
                    on_profile, &members[i]);
     }
@@ -188,7 +195,7 @@ static void on_page(void *ctx, const struct oneid_result *r)
         note_error(s, oneid_result_code(r), oneid_result_text(r));
     else if (oneid_result_is_partial(r) && page->n_rows == 0)
         note_error(s, ONEID_ERR_UNAVAILABLE, "not every shard answered within the deadline");
-    else if (s->plan.ids.n > 0 && !exchange_is_gone(s->ask->x))
+    else if (export_reads_members(&s->plan) && !exchange_is_gone(s->ask->x))
         ask_profiles(s, page);
     write_page(s);
 }
@@ -199,7 +206,7 @@ static void ask_page(void *ctx)
     struct oneid_call *call =
         oneid_export(exchange_client(s->ask->x), s->ask->query.expr, s->plan.fields.names,
                      s->plan.fields.n, s->page ? oneid_result_cursor(s->page) : NULL,
-                     s->plan.ids.n ? PAGE_ROWS_WITH_IDS : PAGE_ROWS, 0);
+                     export_reads_members(&s->plan) ? PAGE_ROWS_WITH_IDS : PAGE_ROWS, 0);
     s->ask->call = oneid_call_number(call);
     start_call(s, call, on_page, s);
     if (s->open == 0)
@@ -231,16 +238,18 @@ static bool has_room(const struct exports *all, const char *source)
 void reads_export(struct exchange *x)
 {
     struct exports *all = exchange_module(x, &EXPORT_MODULE);
-    struct ask *a = ask_begin(x, "expr, fields, ids, format, raw, excel, bom, encoding");
+    struct ask *a = ask_begin(x, "expr, fields, ids, format, raw, excel, bom, encoding, consent");
     if (!a || !ask_require(a, "expr", a->query.expr))
         return;
     const struct query *q = &a->query;
     struct error err;
     struct export_plan plan = {.fields = q->fields, .ids = q->ids};
     struct export_form form = {q->format, q->encoding, q->raw, q->excel, q->bom};
-    const char *mistake = export_set_form(&plan, &form, &err) != ERR_OK
-                              ? err.msg
-                              : find_mistake(q, &exchange_gateway(x)->config->schema);
+    enum error_code rc = export_set_form(&plan, &form, &err);
+    if (rc == ERR_OK)
+        rc = export_set_consent(&plan, q->consent, &a->query.expr, exchange_arena(x), &err);
+    const char *mistake =
+        rc != ERR_OK ? err.msg : find_mistake(q, &exchange_gateway(x)->config->schema);
     if (mistake) {
         exchange_fail(x, 400, "invalid", "%s", mistake);
         return;

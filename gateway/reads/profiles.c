@@ -2,6 +2,7 @@
  * Profile API. */
 #include "ask.h"
 
+#include <formats/consents.h>
 #include <formats/history.h>
 #include <formats/profile_api.h>
 #include <formats/sdk.h>
@@ -141,6 +142,28 @@ void reads_history(struct exchange *x)
                                         .limit = a->query.limit,
                                         .cursor = a->query.cursor};
     ask_call(a, start_history(a, &person, &query), write_history);
+}
+
+/* --- consent --- */
+
+static void write_consents(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    struct oneid_consents shown = mask_consents(mask_of(a->x), oneid_result_consents(r));
+    consents_emit(e, oneid_result_one_id(r), &shown);
+}
+
+static void get_consents(struct exchange *x)
+{
+    struct person p;
+    struct ask *a = ask_begin(x, "");
+    if (a && find_person(a, &p))
+        ask_call(a, oneid_get_consents(exchange_client(x), p.id.ns ? &p.id : NULL, p.one_id, 0),
+                 write_consents);
+}
+
+void reads_consent(struct exchange *x)
+{
+    mask_then(x, get_consents);
 }
 
 /* --- Segment's Profile API --- */

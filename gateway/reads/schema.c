@@ -47,6 +47,10 @@ static void emit_traits(struct emit *e, const struct schema *s, const struct gra
         emit_string(e, "name", t->name);
         emit_string(e, "type", TRAIT_TYPES[t->type]);
         emit_bool(e, "ledger", t->has_ledger);
+        if (t->is_birthday)
+            emit_bool(e, "birthday", true);
+        if (t->pending_days)
+            emit_unsigned(e, "pending_days", t->pending_days);
         emit_end(e);
     }
     emit_end(e);
@@ -63,7 +67,38 @@ static void emit_fields(struct emit *e, const char *key, const struct schema_eve
         emit_string(e, "name", f->name);
         emit_string(e, "type", FIELD_TYPES[f->type]);
         emit_bool(e, "summed", f->summed);
+        if (f->is_charge)
+            emit_bool(e, "charge", true);
         emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_key_parts(struct emit *e, const struct schema_event *event)
+{
+    emit_array(e, "key_parts");
+    for (size_t i = 0; i < event->n_scopes; i++)
+        emit_string(e, NULL, event->scopes[i].field->name);
+    emit_string(e, NULL, schema_any_field_by_id(event, event->key)->name);
+    emit_end(e);
+}
+
+static bool earns(const struct schema_event *event, const struct schema_trait *t)
+{
+    for (size_t i = 0; i < event->n_earn; i++) {
+        if (event->earn[i].counter->id == t->id)
+            return true;
+    }
+    return false;
+}
+
+static void emit_earns(struct emit *e, const struct schema *s, const struct schema_event *event,
+                       const struct grant *g)
+{
+    emit_array(e, "earns");
+    for (const struct schema_trait *t = s->traits; t < s->traits + s->n_traits; t++) {
+        if (earns(event, t) && grant_may_see(g, DATUM_TRAIT, bytes_of_str(t->name)))
+            emit_string(e, NULL, t->name);
     }
     emit_end(e);
 }
@@ -84,6 +119,10 @@ static void emit_events(struct emit *e, const struct schema *s, const struct gra
         emit_unsigned(e, "history_days", event->history_days);
         if (event->key)
             emit_string(e, "key", schema_any_field_by_id(event, event->key)->name);
+        if (event->n_scopes > 0)
+            emit_key_parts(e, event);
+        if (event->n_earn > 0)
+            emit_earns(e, s, event, g);
         emit_end(e);
     }
     emit_end(e);
@@ -98,6 +137,16 @@ static void emit_levels(struct emit *e, const struct schema *s, const struct gra
         emit_string(e, "name", s->levels[i].name);
         emit_integer(e, "from", s->levels[i].at_least);
         emit_end(e);
+    }
+    emit_end(e);
+}
+
+static void emit_consents(struct emit *e, const struct schema *s, const struct grant *g)
+{
+    emit_array(e, "consents");
+    for (size_t i = 0; i < s->n_consents; i++) {
+        if (grant_may_see(g, DATUM_CONSENT, bytes_of_str(s->consents[i].name)))
+            emit_string(e, NULL, s->consents[i].name);
     }
     emit_end(e);
 }
@@ -127,6 +176,8 @@ static void write_schema(struct emit *e, const struct oneid_result *r, const str
     emit_traits(e, s, g);
     emit_events(e, s, g);
     emit_levels(e, s, g);
+    if (s->n_consents > 0)
+        emit_consents(e, s, g);
     emit_functions(e);
     emit_end(e);
 }

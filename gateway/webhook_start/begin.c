@@ -22,6 +22,8 @@ struct oneid_call *begin_watch(struct oneid_client *client, const struct cluster
                                const char *cursor, const struct oneid_watch_options *options,
                                uint32_t deadline_ms)
 {
+    if (w->segment && w->consent)
+        return oneid_watch_consenting(client, w->segment, w->consent, cursor, options, deadline_ms);
     if (w->segment)
         return oneid_watch(client, w->segment, cursor, options, deadline_ms);
     return oneid_watch_fields(client, w->fields, w->n_fields, cursor, options, deadline_ms);

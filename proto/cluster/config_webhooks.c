@@ -1,6 +1,8 @@
 /* The section `webhooks:`. */
 #include "config_internal.h"
 
+#include <stdio.h>
+
 enum { URL_MAX = 2048, PATH_LEN_MAX = 4000, FIELD_LEN_MAX = 1000 };
 
 /* The error does not show the URL, which may hold a token. */
@@ -59,13 +61,53 @@ static void read_subject(struct config_node n, struct cluster_webhook *w)
     }
 }
 
+static bool is_consent(const struct schema *s, const char *name)
+{
+    for (size_t i = 0; i < s->n_consents; i++) {
+        if (strcmp(s->consents[i].name, name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* With the consent among the fields, a withdrawal and a later yes are changes too. */
+static void watch_consent(struct config_node n, struct cluster_webhook *w)
+{
+    size_t size = sizeof "consent()" + strlen(w->consent);
+    char *field = config_doc_alloc(n.doc, size, 1);
+    if (!field)
+        return;
+    (void)snprintf(field, size, "consent(%s)", w->consent);
+    w->consent_field = field;
+    for (size_t i = 0; i < w->n_fields; i++) {
+        if (strcmp(w->fields[i], field) == 0)
+            return;
+    }
+    if (w->n_fields == WEBHOOK_FIELDS_MAX)
+        config_fail(n, "it counts as one of the %d fields: list fewer", WEBHOOK_FIELDS_MAX);
+    else
+        w->fields[w->n_fields++] = field;
+}
+
+static void read_consent(struct config_node n, const struct cluster_config *c,
+                         struct cluster_webhook *w)
+{
+    if (!config_exists(n))
+        return;
+    w->consent = config_text(n, FIELD_LEN_MAX);
+    if (config_doc_ok(n.doc) && !is_consent(&c->schema, w->consent))
+        config_fail(n, "unknown consent, expected one of consents, such as marketing.sms");
+    if (w->n_fields > 0)
+        watch_consent(n, w);
+}
+
 static void read_webhook(struct config_node n, struct cluster_config *c)
 {
     static const struct config_key KEYS[] = {
         {"name", true},        {"segment", false},  {"url", true},
         {"secret_file", true}, {"ca_file", false},  {"ids", false},
         {"from", false},       {"parallel", false}, {"timeout_seconds", false},
-        {"set_aside", false},  {"fields", false}};
+        {"set_aside", false},  {"fields", false},   {"consent", false}};
     static const char *const FROM[] = {"now", "start"};
     struct cluster_webhook *w = &c->webhooks[c->n_webhooks++];
     config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
@@ -78,6 +120,7 @@ static void read_webhook(struct config_node n, struct cluster_config *c)
             config_fail(name, "webhook %s is declared twice", w->name);
     }
     read_subject(n, w);
+    read_consent(config_get(n, "consent"), c, w);
     w->url = read_url(config_get(n, "url"));
     w->secret_file = config_text(config_get(n, "secret_file"), PATH_LEN_MAX);
     w->ca_file = config_exists(ca) ? config_text(ca, PATH_LEN_MAX) : NULL;

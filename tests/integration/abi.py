@@ -17,7 +17,7 @@ from xml.etree import ElementTree
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 INCLUDE = ROOT / "client/include"
 BASELINE = ROOT / "client/oneid.abi"
-FROZEN = {"oneid_str", "oneid_identity", "oneid_value", "oneid_line", "oneid_date"}
+FROZEN = {"oneid_str", "oneid_identity", "oneid_value", "oneid_line", "oneid_consent", "oneid_date"}
 
 
 def declarations(include=INCLUDE):

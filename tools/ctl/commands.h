@@ -14,6 +14,7 @@ int run_live_top(const struct options *o);
 int run_stats(const struct options *o);
 int run_import(const struct options *o);
 int run_imports(const struct options *o);
+int run_consent(const struct options *o);
 int run_points(const struct options *o);
 int run_history(const struct options *o);
 int run_get(const struct options *o);

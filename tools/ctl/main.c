@@ -70,6 +70,7 @@ static const char EXPORT_HELP[] =
     "  --fields A,B,...   traits, level, tags, channels; one_id always comes first\n"
     "                     Also computed traits, and measures such as count(order, 30d)\n"
     "  --ids NS,NS,...    identities of these namespaces as well (slower: they are not indexed)\n"
+    "  --consent NAME     only members with this consent; it is tested again for each page\n"
     "  --format FORMAT    jsonl or csv (default: csv if --out ends in .csv, else jsonl)\n"
     "  --excel            csv that Excel opens as it is: Chinese, phones and long ids stay whole\n"
     "  --bom              csv: begin with a byte order mark, as --excel does\n"
@@ -100,6 +101,7 @@ static const char UPDATE_HELP[] =
     "  --set TRAIT=VALUE  set a trait, or add an element to a set\n"
     "  --unset TRAIT      remove a trait\n"
     "  --add COUNTER=N    add to a counter; N may be negative\n"
+    "  --last-day DATE    the last day of the points that --add gives, as YYYY-MM-DD\n"
     "  --job NAME         the job's name; with other changes it is another job\n"
     "  --dry-run          check the changes and count the members, but change nobody\n"
     "  --in-flight N      maximum members in flight (default: 1024)\n";
@@ -181,7 +183,8 @@ static const char HASH_HELP[] =
     "  --cursor C         continue where an interrupted link ended\n";
 
 static const char WATCH_HELP[] =
-    "  --fields A,B,...   in place of NAME: changes of traits, counters, level or computed traits\n"
+    "  --fields A,B,...   in place of NAME: changes of traits, counters, level, computed traits,\n"
+    "                     'consent(NAME)', 'pending(COUNTER)' or 'id(NS)'\n"
     "  --from WHERE       now (default): new transitions; start: all members first;\n"
     "                     or a cursor from an earlier watch\n"
     "  --cursor-file FILE save the cursor there after each printed batch; a watch\n"
@@ -236,7 +239,7 @@ static const char KEYGEN_HELP[] =
     "  --roles ROLE,...   the key's roles: reader, writer, admin, node, backup\n"
     "                     (default: node for node-N and router-N, else reader)\n"
     "  --fields A,B,...   the key sees only these: namespaces, traits, events, tag:NAME, tags,\n"
-    "                     level, channels\n"
+    "                     level, channels, consent:NAME\n"
     "  --mask A,B,...     the key never sees these\n"
     "  --write A,B,...    its events may name only these (default: all that it sees)\n"
     "  --watch A,B,...    the saved segments and fields that a restricted key may watch\n"
@@ -345,6 +348,8 @@ static const struct command COMMANDS[] = {
      "Show the receipt of an erase, and which nodes' files are clean", NULL, run_erased},
     {"points", "KEY", 1, TAKES_ROUTER,
      "Show a person's balances, ledger entries and expiring points", NULL, run_points},
+    {"consent", "KEY", 1, TAKES_ROUTER,
+     "Show what a person has agreed to, and each yes and no with its proof", NULL, run_consent},
     {"history", "KEY", 1, TAKES_ROUTER | TAKES_HISTORY | TAKES_LIMIT | TAKES_CURSOR | TAKES_STALE,
      "Show a person's orders and other events, newest first", HISTORY_HELP, run_history},
     {"count", "EXPR", 1, TAKES_ROUTER | TAKES_EXPLAIN | TAKES_STALE,
@@ -367,7 +372,7 @@ static const struct command COMMANDS[] = {
      run_breakdown},
     {"export", "EXPR", 1,
      TAKES_ROUTER | TAKES_CURSOR | TAKES_FIELDS | TAKES_EXPORT | TAKES_IDS | TAKES_OUT |
-         TAKES_STALE,
+         TAKES_CONSENT | TAKES_STALE,
      "Export matching members with chosen fields, as JSON lines or CSV", EXPORT_HELP, run_export},
     {"update", "EXPR", 1, TAKES_ROUTER | TAKES_UPDATE | TAKES_IN_FLIGHT,
      "Change the tags, traits or counters of matching members, once each", UPDATE_HELP, run_update},

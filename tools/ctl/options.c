@@ -98,6 +98,8 @@ static const struct argument_row ROWS[] = {
     {"unset", ARGUMENT_OWN, AT(edits), TAKES_UPDATE},
     {"add", ARGUMENT_OWN, AT(edits), TAKES_UPDATE},
     {"job", ARGUMENT_TEXT_ONCE, AT(job), TAKES_UPDATE},
+    {"last-day", ARGUMENT_TEXT_ONCE, AT(last_day), TAKES_UPDATE},
+    {"consent", ARGUMENT_TEXT_ONCE, AT(consent), TAKES_CONSENT},
     {"dry-run", ARGUMENT_FLAG, AT(dry_run), TAKES_UPDATE},
     {"days", ARGUMENT_POSITIVE, AT(days), TAKES_DAYS, DAYS_MAX},
     {"port", ARGUMENT_POSITIVE, AT(port), TAKES_INIT, UINT16_MAX},

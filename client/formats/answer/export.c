@@ -37,6 +37,47 @@ enum error_code export_set_form(struct export_plan *plan, const struct export_fo
     return ERR_OK;
 }
 
+enum error_code export_set_consent(struct export_plan *plan, const char *consent, const char **expr,
+                                   struct arena *arena, struct error *err)
+{
+    if (!consent)
+        return ERR_OK;
+    if (!consent[0] || consent[strspn(consent, "abcdefghijklmnopqrstuvwxyz0123456789_.")])
+        return error_set(err, ERR_USAGE, "consent: expected one name, such as marketing.sms");
+    size_t size = strlen(*expr) + strlen(consent) + sizeof "() and consent()";
+    char *text = arena_alloc(arena, size);
+    if (!text)
+        return error_set(err, ERR_NOMEM, "consent: out of memory");
+    (void)snprintf(text, size, "(%s) and consent(%s)", *expr, consent);
+    plan->consent = consent;
+    *expr = text;
+    return ERR_OK;
+}
+
+/* --- reading each member --- */
+
+bool export_reads_members(const struct export_plan *plan)
+{
+    return plan->ids.n > 0 || plan->consent;
+}
+
+struct oneid_rows export_keep_consenting(const struct export_plan *plan,
+                                         const struct oneid_rows *page,
+                                         const struct oneid_row **found,
+                                         struct export_id_list *lists)
+{
+    size_t n = 0, width = plan->ids.n;
+    if (!plan->consent)
+        return *page;
+    for (size_t i = 0; i < page->n_rows; i++) {
+        if (!found[i])
+            continue;
+        memmove(&lists[n * width], &lists[i * width], width * sizeof *lists);
+        found[n++] = found[i];
+    }
+    return (struct oneid_rows){found, n, page->n_fields};
+}
+
 /* --- identities --- */
 
 static bool take_namespace(struct export_id_list *list, const char *ns,

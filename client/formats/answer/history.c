@@ -41,6 +41,8 @@ static void emit_refunds(struct emit *e, const struct oneid_history_item *item)
         emit_text(e, "id", bytes_of_str_of(item->refunds[i]->id));
         emit_integer(e, "ts", item->refunds[i]->ts_ms);
         emit_real(e, "amount", item->refunds[i]->amount);
+        if (item->refunds[i]->is_exchange)
+            emit_bool(e, "exchange", true);
         emit_end(e);
     }
     emit_end(e);

@@ -133,6 +133,8 @@ void imports_emit_preview(struct emit *e, const char *key, const struct oneid_un
     emit_unsigned(e, "people_changed", p->people_changed);
     emit_unsigned(e, "identities", p->identities);
     emit_unsigned(e, "links", p->links);
+    if (p->lost_withdrawals > 0)
+        emit_unsigned(e, "lost_withdrawals", p->lost_withdrawals);
     emit_amounts(e, p);
     emit_unsigned(e, "copies", p->copies);
     emit_array(e, "copying_imports");

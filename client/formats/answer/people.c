@@ -177,6 +177,20 @@ static void emit_refs(struct emit *e, const struct graph_view *v, const bool *sh
     emit_end(e);
 }
 
+static void emit_lost_withdrawals(struct emit *e, const struct oneid_preview *p)
+{
+    emit_array(e, "lost_withdrawals");
+    for (size_t i = 0; i < p->n_lost_withdrawals; i++) {
+        const struct oneid_lost_withdrawal *w = p->lost_withdrawals[i];
+        emit_object(e, NULL);
+        emit_string(e, "name", w->consent);
+        emit_string(e, "side", w->leaves ? "leaves" : "stays");
+        emit_bool(e, "given", w->is_given);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
 void people_emit_preview(struct emit *e, const struct oneid_preview *p, const struct graph_view *v)
 {
     const struct oneid_graph *g = v->graph;
@@ -201,6 +215,8 @@ void people_emit_preview(struct emit *e, const struct oneid_preview *p, const st
         emit_refs(e, v, shared);
     free(shared);
     emit_bool(e, "founder_leaves", people_founder_leaves(g));
+    if (p->n_lost_withdrawals > 0)
+        emit_lost_withdrawals(e, p);
 }
 
 /* --- receipts --- */

@@ -1,5 +1,7 @@
 #include <formats/profile.h>
 
+#include <formats/consents.h>
+
 #include <stdlib.h>
 
 /* --- order that does not depend on how the shards keep it --- */
@@ -186,6 +188,8 @@ void profile_emit(struct emit *e, const struct oneid_profile *p, const struct na
     if (is_wanted(fields, "channels"))
         emit_channels(e, p);
     emit_metrics(e, "metrics", p, fields);
+    if (p->n_consents > 0 && is_wanted(fields, "consents"))
+        consents_emit_states(e, p->consents, p->n_consents);
     if (!is_wanted(fields, "level"))
         return;
     if (p->level)

@@ -196,13 +196,39 @@ const char *segments_transition_name(const struct oneid_transition *t)
     return t->enter ? "enter" : "exit";
 }
 
+const struct oneid_watched_ids *segments_find_ids(const struct oneid_transition *t,
+                                                  const char *field)
+{
+    for (size_t i = 0; i < t->n_watched_ids; i++) {
+        if (strcmp(t->watched_ids[i]->field, field) == 0)
+            return t->watched_ids[i];
+    }
+    return NULL;
+}
+
+static void emit_watched_ids(struct emit *e, const struct oneid_watched_ids *ids)
+{
+    emit_object(e, ids->field);
+    emit_group_value(e, "current", ids->current, ids->current.len == 0);
+    emit_array(e, "others");
+    for (size_t i = 0; i < ids->n_others; i++)
+        emit_text(e, NULL, bytes_of_str_of(ids->others[i]));
+    emit_end(e);
+    emit_end(e);
+}
+
 void segments_emit_values(struct emit *e, const char *key, const struct oneid_transition *t)
 {
     if (t->n_values == 0)
         return;
     emit_object(e, key);
-    for (size_t i = 0; i < t->n_values; i++)
-        emit_value(e, t->values[i].name, &t->values[i]);
+    for (size_t i = 0; i < t->n_values; i++) {
+        const struct oneid_watched_ids *ids = segments_find_ids(t, t->values[i].name);
+        if (ids)
+            emit_watched_ids(e, ids);
+        else
+            emit_value(e, t->values[i].name, &t->values[i]);
+    }
     emit_end(e);
 }
 

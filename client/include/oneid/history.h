@@ -35,7 +35,8 @@ enum oneid_history_state {
 struct oneid_history_refund {
     struct oneid_str id;
     int64_t ts_ms;
-    double amount; /* what it is worth */
+    double amount;    /* what it is worth */
+    bool is_exchange; /* then `amount` is negative if the customer paid more */
 };
 
 /* An event, or a record as it is now. Fields, lines and counters are net of refunds. A record that

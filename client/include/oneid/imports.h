@@ -82,6 +82,7 @@ struct oneid_undo_preview {
     uint64_t with_writes;        /* a write by One-ID */
     uint64_t with_limits;        /* a size limit has kept something out */
     uint64_t overdrawn;          /* people of whom a balance turns negative */
+    uint64_t lost_withdrawals;   /* people who lose a no to a consent */
 };
 
 /* Role admin. Changes nothing. Begin with the cursor NULL, and repeat the call with

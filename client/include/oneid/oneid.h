@@ -1,5 +1,5 @@
 /* liboneid: the client of a oneid cluster. docs/reference/client.md is the tour. This header has
- * the client, events and profiles; see also history.h, segments.h, people.h and admin.h.
+ * the client, events and profiles; see also history.h, consent.h, segments.h, people.h and admin.h.
  *
  * Calls. Each operation starts a call and returns at once. Pass the call to oneid_wait, which
  * blocks, or to oneid_then, which sets a callback:
@@ -280,7 +280,8 @@ struct oneid_event {
     const char *name; /* such as "order"; NULL: the event only updates the profile */
     /* With its key among them, the event is a version of a record (docs/reference/orders.md). They
      * may then have `updated` (ms, or ISO 8601), `void` and `original` (the integer 1),
-     * `refund` or `exchange` (its id as a text, or the integer 1), and `seq` (an integer). */
+     * `refund` (its id as a text, or the integer 1), `exchange` (its id), and `seq` (an integer).
+     */
     const struct oneid_value *fields;
     size_t n_fields;
     /* Parts that the application has left out, as "part: reason" without values. `oneidctl ignored`
@@ -391,6 +392,12 @@ struct oneid_metric {
     size_t n_last_fields;
 };
 
+/* A purpose, or one of its channels. With neither flag, the person has not said yes. */
+struct oneid_consent_state {
+    const char *name;
+    bool is_given, is_withdrawn;
+};
+
 struct oneid_profile {
     uint64_t one_id;
     const struct oneid_identity *ids;
@@ -407,6 +414,9 @@ struct oneid_profile {
     const struct oneid_metric *const *metrics;
     size_t n_metrics;
     const char *level; /* NULL: none */
+    /* Only those that hold or are withdrawn. */
+    const struct oneid_consent_state *const *consents;
+    size_t n_consents;
 };
 
 /* Finds only the One-ID. ONEID_ERR_NOT_FOUND. */
@@ -422,6 +432,8 @@ ONEID_API const struct oneid_value *oneid_profile_value(const struct oneid_profi
 /* The metric of that event; `event` NULL: of the person's last event. NULL as above. */
 ONEID_API const struct oneid_metric *oneid_profile_metric(const struct oneid_profile *p,
                                                           const char *event);
+/* Does the consent hold? False also if the key may not see it, or an argument is NULL. */
+ONEID_API bool oneid_profile_has_consent(const struct oneid_profile *p, const char *name);
 
 /* --- points (docs/reference/points.md) --- */
 
@@ -435,6 +447,7 @@ struct oneid_entry {
     struct oneid_date date;
     int64_t ts_ms, amount;
     struct oneid_str source, message_id;
+    bool is_pending; /* a negative amount that holds points back until `date`; ts_ms is 0 */
 };
 
 /* One counter of a statement. `carried` plus the entries is the balance. */
@@ -445,6 +458,7 @@ struct oneid_account {
     size_t n_lots;
     const struct oneid_entry *const *entries; /* oldest first */
     size_t n_entries;
+    int64_t pending; /* cannot be spent yet; not in `balance` or `lots` */
 };
 
 struct oneid_statement {

@@ -121,6 +121,13 @@ struct oneid_segment_change {
     bool now, stays, leaves;
 };
 
+/* A no that one side of an unlink would lose, because it lies under an identity of the other. */
+struct oneid_lost_withdrawal {
+    const char *consent;
+    bool leaves;   /* the side that loses it */
+    bool is_given; /* that side's consent would then hold */
+};
+
 struct oneid_preview {
     /* As they would be. UNLINK: both; `leaves` has no One-ID yet (0). FREE: `stays` only. ERASE:
      * `leaves` only. */
@@ -131,6 +138,8 @@ struct oneid_preview {
     uint32_t epoch;
     uint64_t
         change_digest; /* of the kind and the ids or One-ID; 0: oneid_make_change cannot check */
+    const struct oneid_lost_withdrawal *const *lost_withdrawals;
+    size_t n_lost_withdrawals;
 };
 
 struct oneid_receipt_node {

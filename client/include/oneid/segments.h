@@ -191,7 +191,7 @@ ONEID_API const char *oneid_cause_name(enum oneid_cause cause);
 
 /* The value of a watched field such as "id(phone)". */
 struct oneid_watched_ids {
-    const char *field;
+    const char *field, *ns;
     struct oneid_str current; /* empty: none is, as in a namespace without `over_limit: newest` */
     const struct oneid_str *others;
     size_t n_others;
@@ -220,7 +220,8 @@ struct oneid_transition {
     const struct oneid_value *values;
     size_t n_values;
     bool is_gone;
-    /* One for each field such as "id(phone)". Among `values`, that field is ONEID_NULL. */
+    /* One for each field such as "id(phone)". Among `values`, that field is 1 or 0, as has(phone).
+     */
     const struct oneid_watched_ids *const *watched_ids;
     size_t n_watched_ids;
 };
@@ -257,6 +258,14 @@ ONEID_CALL struct oneid_call *oneid_watch(struct oneid_client *c, const char *se
                                           const struct oneid_watch_options *options,
                                           uint32_t deadline_ms);
 ONEID_API const struct oneid_transitions *oneid_result_transitions(const struct oneid_result *r);
+/* As oneid_watch, for the segment's members who have a consent such as "marketing.sms". A
+ * withdrawal is an exit, and a later yes an enter. It is a watch of its own, with its own cursors,
+ * and ends with the segment or after `watch_idle_days`. It needs an unrestricted key, and rules 18.
+ */
+ONEID_CALL struct oneid_call *oneid_watch_consenting(struct oneid_client *c, const char *segment,
+                                                     const char *consent, const char *cursor,
+                                                     const struct oneid_watch_options *options,
+                                                     uint32_t deadline_ms);
 /* Role admin. Ends the recording for all watchers. */
 ONEID_CALL struct oneid_call *oneid_unwatch(struct oneid_client *c, const char *segment,
                                             uint32_t deadline_ms);

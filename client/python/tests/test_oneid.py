@@ -24,7 +24,7 @@ def mismatches(declarations):
             facts.append(f"offsetof(struct {name}, {field}) == offsetof(struct py_{name}, {field})")
             facts.append(f"__builtin_types_compatible_p(typeof(((struct {name} *)0)->{field}),"
                          f" typeof(((struct py_{name} *)0)->{field}))")
-    headers = "".join(f"#include <oneid/{name}.h>\n" for name in ("sidebar", "report", "segments", "imports"))
+    headers = "".join(f"#include <oneid/{name}.h>\n" for name in ("sidebar", "report", "segments", "imports", "consent"))
     source = headers + text + "".join(f'_Static_assert({f}, "{f}");\n' for f in facts)
     include = pathlib.Path(__file__).resolve().parents[2] / "include"
     return subprocess.run(["gcc", "-fsyntax-only", f"-I{include}", "-xc", "-"], input=source, text=True,

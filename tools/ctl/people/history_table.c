@@ -131,10 +131,12 @@ static void show_changes(FILE *out, const struct oneid_history_item *item)
     }
     for (size_t i = 0; i < item->n_refunds; i++) {
         const struct oneid_history_refund *r = item->refunds[i];
-        (void)fprintf(out, "%srefunded  ", INDENT);
+        (void)fprintf(out, "%s%-10s", INDENT, r->is_exchange ? "exchanged" : "refunded");
         show_time(out, r->ts_ms);
         if (r->amount > 0)
             (void)fprintf(out, "  %.15g", r->amount);
+        else if (r->is_exchange && r->amount < 0)
+            (void)fprintf(out, "  paid %.15g more", -r->amount);
         if (r->id.len > 0) {
             (void)fputs("  (", out);
             show_text(out, r->id);

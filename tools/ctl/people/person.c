@@ -76,6 +76,7 @@ void person_show(FILE *out, const struct oneid_profile *p)
     show_values(out, "counters", p->counters, p->n_counters);
     show_channels(out, p);
     show_metrics(out, p);
+    consent_show_states(out, p->consents, p->n_consents);
     if (p->level)
         (void)fprintf(out, "%-10s %s\n", "level", p->level);
     free(ids);

@@ -39,6 +39,9 @@ void preview_show(FILE *out, const struct oneid_preview *p, const struct oneid_g
 /* --- points.c --- */
 void statement_show(FILE *out, const struct oneid_statement *s);
 
+/* --- consent.c --- */
+void consent_show_states(FILE *out, const struct oneid_consent_state *const *states, size_t n);
+
 /* --- erased.c --- */
 void receipt_print(const struct options *o, uint64_t person, const struct oneid_receipt *r);
 

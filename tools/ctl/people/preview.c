@@ -72,6 +72,18 @@ static void show_doubts(FILE *out, const struct oneid_preview *p, const struct o
             out, "\nNote: one side gets no data. To part two people, name an account of each.\n");
 }
 
+static void show_lost_withdrawals(FILE *out, const struct oneid_preview *p)
+{
+    (void)fprintf(out, "\nWITHDRAWALS LEFT BEHIND\n");
+    for (size_t i = 0; i < p->n_lost_withdrawals; i++) {
+        const struct oneid_lost_withdrawal *w = p->lost_withdrawals[i];
+        (void)fprintf(out, "  %s: the person who %s loses the no%s\n", w->consent,
+                      w->leaves ? "leaves" : "stays",
+                      w->is_given ? ", and may be reached again" : "");
+    }
+    (void)fprintf(out, "  If that person said it, send the no again after the unlink.\n");
+}
+
 static void show_freed(FILE *out, const struct oneid_graph *g)
 {
     size_t n_users = 0;
@@ -99,4 +111,6 @@ void preview_show(FILE *out, const struct oneid_preview *p, const struct oneid_g
         show_doubts(out, p, g);
     else if (p->stays)
         show_freed(out, g);
+    if (p->n_lost_withdrawals > 0)
+        show_lost_withdrawals(out, p);
 }

@@ -80,6 +80,7 @@ static void show_profile(FILE *out, struct oneid_profile p, const struct names *
     p.counters =
         choose(&c, "counters", p.counters, &p.n_counters, sizeof *p.counters, name_of_value);
     p.metrics = choose(&c, "metrics", p.metrics, &p.n_metrics, sizeof(void *), name_of_metric);
+    p.n_consents = names_has(fields, "consents") ? p.n_consents : 0;
     p.n_tags = names_has(fields, "tags") ? p.n_tags : 0;
     p.n_channels = names_has(fields, "channels") ? p.n_channels : 0;
     p.level = names_has(fields, "level") ? p.level : NULL;

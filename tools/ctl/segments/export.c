@@ -22,11 +22,13 @@
 #include <unistd.h>
 
 enum { EXPORT_PAGE = 10000, BEGUN_MAX = 5, PROGRESS_MS = 500 };
+enum { CONSENT_PAGE = 500 }; /* a page may wait for a slow reader after its test */
 
 struct export
 {
     const struct options *o;
     struct session session;
+    const char *expr;
     struct export_plan plan;
     struct arena names; /* of the plan */
     struct buf text;    /* of a page */
@@ -71,7 +73,13 @@ static int make_plan(struct export *x)
         complain("--out: an export is not a workbook; for Excel give --excel --out FILE.csv");
     if (!o->format && ends_with(o->out, ".csv"))
         form.format = "csv";
-    if (export_set_form(p, &form, &err) != ERR_OK) {
+    if (o->consent && o->stale) {
+        complain("--consent: a stale replica may lack a withdrawal; leave --stale out");
+        return EXIT_USAGE;
+    }
+    x->expr = o->args[0];
+    if (export_set_form(p, &form, &err) != ERR_OK ||
+        export_set_consent(p, o->consent, &x->expr, &x->names, &err) != ERR_OK) {
         complain("--%s", err.msg);
         return EXIT_USAGE;
     }
@@ -147,22 +155,23 @@ static void show_progress(struct export *x, bool last)
 
 static struct oneid_call *start_page(const struct export *x, const char *cursor)
 {
-    return oneid_export(x->session.client, x->o->args[0], x->plan.fields.names, x->plan.fields.n,
-                        cursor, EXPORT_PAGE, 0);
+    return oneid_export(x->session.client, x->expr, x->plan.fields.names, x->plan.fields.n, cursor,
+                        x->plan.consent ? CONSENT_PAGE : EXPORT_PAGE, 0);
 }
 
 static void write_page(struct export *x, const struct oneid_rows *page, const char *cursor)
 {
     bool ids = x->plan.ids.n > 0;
+    struct oneid_rows kept = export_keep_consenting(&x->plan, page, x->ids.found, x->ids.lists);
     if (x->written == 0 && !(x->o->cursor && x->o->cursor[0]) && !x->cursor)
         export_write_head(&x->text, &x->plan);
-    export_write_page(&x->text, &x->plan, page, ids ? x->ids.lists : NULL);
+    export_write_page(&x->text, &x->plan, &kept, ids ? x->ids.lists : NULL);
     if (x->text.len > 0)
         (void)fwrite(x->text.data, 1, x->text.len, x->out);
     buf_reset(&x->text);
     if (!settle(x))
         return;
-    x->written += page->n_rows;
+    x->written += kept.n_rows;
     x->at_end = cursor[0] == '\0';
     buf_reset(&x->last);
     buf_put(&x->last, cursor, strlen(cursor) + 1);
@@ -191,20 +200,21 @@ static const struct oneid_rows *check_page(struct export *x, const struct oneid_
     return NULL;
 }
 
-/* With identities a page waits for its profiles, and the next page is not requested early. */
+/* If a page waits for its profiles, the next page is not requested early. */
 static void run_pages(struct export *x)
 {
     struct oneid_client *client = x->session.client;
     struct oneid_call *next = NULL;
+    bool reads_members = export_reads_members(&x->plan);
     while (!x->at_end && !x->failed && !interrupted()) {
         struct oneid_result *r =
             session_wait(next ? next : start_page(x, x->cursor ? x->cursor : x->o->cursor));
         const struct oneid_rows *page = check_page(x, r);
         const char *cursor = oneid_result_cursor(r);
-        next = page && cursor[0] && x->plan.ids.n == 0 ? start_page(x, cursor) : NULL;
+        next = page && cursor[0] && !reads_members ? start_page(x, cursor) : NULL;
         if (next)
             (void)oneid_poll(client, 0); /* sends the request */
-        if (page && x->plan.ids.n > 0 && !export_ids_load(&x->ids, client, &x->plan, page))
+        if (page && reads_members && !export_ids_load(&x->ids, client, &x->plan, page))
             fail(x, x->ids.text);
         else if (page)
             write_page(x, page, cursor);

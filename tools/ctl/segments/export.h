@@ -10,9 +10,10 @@
 /* The identities of the members of one page: by row and namespace. */
 struct export_ids {
     struct arena arena;
-    struct export_id_list *lists; /* n_rows * n_namespaces */
-    size_t open;                  /* requests in flight */
-    enum oneid_code code;         /* the first error */
+    struct export_id_list *lists;   /* n_rows * n_namespaces */
+    const struct oneid_row **found; /* for export_keep_consenting */
+    size_t open;                    /* requests in flight */
+    enum oneid_code code;           /* the first error */
     char text[240];
 };
 

@@ -4,13 +4,24 @@
 
 #include <string.h>
 
+/* The day is no part of the message id. A script that computes it from today's date may be resumed
+ * tomorrow, and must not give the points twice. */
+static enum error_code set_last_day(struct job *j, const char *day, struct error *err)
+{
+    if (j->event.n_counters == 0 || day[0] == '\0')
+        return error_set(err, ERR_USAGE, "--last-day: expected YYYY-MM-DD, and --add COUNTER=N");
+    j->event.last_day = oneid_str_of(day);
+    return ERR_OK;
+}
+
 enum error_code job_read_options(struct job *j, const struct options *o, struct error *err)
 {
     if (o->n_edits == 0)
         return error_set(err, ERR_USAGE, "give a change: --tag, --untag, --set, --unset or --add");
     if (!o->job && !o->dry_run)
         return error_set(err, ERR_USAGE, "--job NAME is missing; by it, each member counts once");
-    return job_read(j, &(struct job_order){o->job, o->edits, o->n_edits, "--"}, err);
+    enum error_code rc = job_read(j, &(struct job_order){o->job, o->edits, o->n_edits, "--"}, err);
+    return rc == ERR_OK && o->last_day ? set_last_day(j, o->last_day, err) : rc;
 }
 
 void job_note_merges(const struct job *j, const struct schema *schema)

@@ -9,6 +9,7 @@
 #include <base/iso_time.h>
 #include <base/whole_file.h>
 #include <formats/segments.h>
+#include <proto/watch.h>
 
 #include <errno.h>
 #include <inttypes.h>
@@ -121,6 +122,16 @@ static void print_cause(const struct oneid_transition *v)
     (void)printf("%s)", v->handover ? ", handover" : "");
 }
 
+static void print_watched_ids(const struct oneid_watched_ids *ids)
+{
+    show_text(stdout, ids->current.len ? ids->current : oneid_str_of("-"));
+    for (size_t i = 0; i < ids->n_others; i++) {
+        (void)fputs(i ? ", " : " (others: ", stdout);
+        show_text(stdout, ids->others[i]);
+    }
+    (void)fputs(ids->n_others ? ")" : "", stdout);
+}
+
 static void print_values(const struct names *fields, const struct oneid_transition *v)
 {
     for (size_t i = 0; i < fields->n; i++) {
@@ -131,7 +142,11 @@ static void print_values(const struct names *fields, const struct oneid_transiti
         (void)printf("  ");
         show_text(stdout, oneid_str_of(value->name));
         (void)printf("=");
-        show_value(stdout, value);
+        const struct oneid_watched_ids *ids = segments_find_ids(v, value->name);
+        if (ids)
+            print_watched_ids(ids);
+        else
+            show_value(stdout, value);
     }
 }
 
@@ -251,10 +266,20 @@ static struct oneid_call *fetch(const struct watch *w, const struct oneid_watch_
     /* NOLINTEND(clang-analyzer-unix.Malloc) */
 }
 
+static bool reads_profiles(const struct watch *w)
+{
+    struct bytes ns;
+    for (size_t i = 0; i < w->fields.n; i++) {
+        if (watch_field_names_ids(bytes_of_str(w->fields.names[i]), &ns))
+            return true;
+    }
+    return w->ids->n > 0;
+}
+
 static int stream(struct watch *w)
 {
     const struct oneid_watch_options options = {.size = sizeof options,
-                                                .limit = w->ids->n ? LIMIT_WITH_IDS : LIMIT,
+                                                .limit = reads_profiles(w) ? LIMIT_WITH_IDS : LIMIT,
                                                 .wait_ms = WAIT_MS,
                                                 .no_wait = w->o->once,
                                                 .namespaces = w->ids->names,

@@ -11,6 +11,7 @@ enum { EXPORT_NAMESPACES_MAX = 16 };
 struct export_plan {
     struct names fields; /* without one_id */
     struct names ids;    /* namespaces */
+    const char *consent; /* that each member must have; NULL: none */
     bool csv;
     bool is_raw;    /* CSV: formulas are not escaped */
     bool for_excel; /* CSV: text that Excel would take for a number is marked, too */
@@ -28,6 +29,11 @@ struct export_form {
 enum error_code export_set_form(struct export_plan *plan, const struct export_form *form,
                                 struct error *err);
 
+/* Requires a consent, unless it is NULL, and narrows `*expr` to those who have it. The new text
+ * lies in `arena`. ERR_USAGE begins with the option's name. ERR_NOMEM. */
+enum error_code export_set_consent(struct export_plan *plan, const char *consent, const char **expr,
+                                   struct arena *arena, struct error *err);
+
 /* One member's identities in one namespace. */
 struct export_id_list {
     struct oneid_str *values;
@@ -39,6 +45,16 @@ struct export_id_list {
  * out of memory. */
 bool export_take_ids(struct export_id_list *lists, const struct export_plan *plan,
                      const struct oneid_profile *p, struct arena *arena);
+
+/* Must each member's profile be read before a page is written? A listing has no identities. And it
+ * shows a member that has merged away as it was, without the other side's withdrawal. */
+bool export_reads_members(const struct export_plan *plan);
+/* Returns the page without the members who lack the plan's consent, and moves `lists` to match.
+ * `found` has the rows whose profiles have it, and NULL for the others. The result borrows it. */
+struct oneid_rows export_keep_consenting(const struct export_plan *plan,
+                                         const struct oneid_rows *page,
+                                         const struct oneid_row **found,
+                                         struct export_id_list *lists);
 
 /* Appends one cell of CSV, in UTF-8. */
 void export_put_value(struct buf *out, const struct export_plan *plan, const struct oneid_value *v);

@@ -42,5 +42,8 @@ void segments_emit_cause(struct emit *e, const struct oneid_transition *t);
 struct webhook_aside;
 /* Without identities. */
 struct oneid_transition segments_transition_of(const struct webhook_aside *a);
+/* NULL: the field is not one such as id(phone). */
+const struct oneid_watched_ids *segments_find_ids(const struct oneid_transition *t,
+                                                  const char *field);
 
 #endif

@@ -1,5 +1,6 @@
 """A client of a oneid cluster: events, profiles, histories, counts and transitions. See docs/reference/client.md."""
 import contextlib
+import datetime
 import logging
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -7,14 +8,15 @@ from typing import Any
 
 from ._changes import Change, Changes, change_of
 from ._computed import ComputedTrait, computed_traits_of
-from ._ffi import ARRAYS, CODES, STATES, ffi, lib
+from ._consents import Consents, consents_of, parts_of, states_of, time_text
+from ._ffi import ARRAYS, CODES, HAS_PROGRAMME, STATES, ffi, lib
 from ._imports import Import, UndoPreview, imports_of, preview_of
 from ._reports import Activity, SegmentSize, Table, activity_of, joined, sizes_of, table_of
 from ._sidebar import Sidebar, sidebar_of
 from ._updates import LISTINGS_MAX, NOBODY, PAGE, Summary, message_id_of, new_summary, send_page
 
-__all__ = ["Activity", "Change", "Changes", "Client", "ComputedTrait", "Error", "Import", "SegmentSize", "Sidebar",
-           "Summary", "Table", "UndoPreview"]
+__all__ = ["Activity", "Change", "Changes", "Client", "ComputedTrait", "Consents", "Error", "Import", "SegmentSize",
+           "Sidebar", "Summary", "Table", "UndoPreview"]
 
 _HAS_NOTES = hasattr(lib, "oneid_result_note")
 
@@ -47,6 +49,8 @@ def _stamp(event: Any) -> _Stamp:
 
 def _field(name: str, value: object) -> object:
     """The library has no booleans. They are 1 and 0, so a refund's id must be a text."""
+    if name == "exchange" and value is False:
+        return None
     if isinstance(value, bool):
         return int(value) if name in ("void", "original", "refund") else value
     return "1" if name == "refund" and isinstance(value, int) and value == 1 else value
@@ -83,6 +87,17 @@ class _Arguments:
 
     def identity(self, namespace, value):
         return {"ns": self.name(namespace), "value": self.text(value)}
+
+    def consent(self, name: str, said: bool | Mapping[str, Any]) -> dict[str, Any]:
+        is_given, at, proof = parts_of(said)
+        return {"name": self.name(name), "is_given": is_given, "at": self.text(at), "proof": self.text(proof)}
+
+    def programme(self, consent: Mapping[str, Any] | None, last_day: str | datetime.date | None) -> dict[str, Any]:
+        """Leaves the unused fields of an event zero, as an older library needs them."""
+        fields = {} if last_day is None else {"last_day": self.text(time_text(last_day))}
+        if consent is not None and (said := [self.consent(*item) for item in dict(consent).items()]):
+            fields.update(self.counted("consents", "consent", said))
+        return fields
 
     def texts(self, field, texts):
         return self.counted(field, "str", [self.text(t) for t in _many(texts)])
@@ -150,6 +165,7 @@ def _profile(p):
                                      "sums": _values(m, "sums"), "last_fields": _values(m, "last_fields")}
                     for m in _items(p, "metrics")},
         "level": _name(p.level),
+        **({"consents": states_of(p, "consents")} if HAS_PROGRAMME and p.n_consents else {}),
     }
 
 
@@ -166,7 +182,9 @@ def _history_item(item: Any) -> dict[str, Any]:
         "lines": [_values(line, "fields") for line in _items(item, "lines")],
         "counters": _values(item, "counters"),
         "spends": _values(item, "spends"),
-        "refunds": [{"id": _text(r.id), "ts_ms": r.ts_ms, "amount": r.amount} for r in _items(item, "refunds")],
+        "refunds": [{"id": _text(r.id), "ts_ms": r.ts_ms, "amount": r.amount,
+                     **({"exchange": True} if HAS_PROGRAMME and r.is_exchange else {})}
+                    for r in _items(item, "refunds")],
         "converted": {"from": _name(item.currency), "rate": item.rate} if item.currency else None,
     }
 
@@ -192,6 +210,12 @@ def _transition(t: Any) -> dict[str, Any]:
         "to_one_id": t.to_one_id or None,
         "handover": t.handover,
     }
+
+
+def _watched_values(t: Any) -> dict[str, Any]:
+    ids = {_name(w.field): {"current": _text(w.current) or None, "others": [_text(v) for v in _items(w, "others")]}
+           for w in (_items(t, "watched_ids") if HAS_PROGRAMME else [])}
+    return {**_values(t, "values"), **ids}
 
 
 class Client:
@@ -268,20 +292,21 @@ class Client:
 
     def ingest(self, message_id, ids=None, *, source="", traits=(), tags_add=(), tags_remove=(), counters=(), spends=(),
                name=None, fields=(), ts_ms=0, stamp=None, deadline_ms=0, lines=(), traits_remove=(), traits_replace=(),
-               current=(), one_id=0, import_id=None, is_opening=False):
+               current=(), one_id=0, import_id=None, is_opening=False, consent=None, last_day=None):
         """Sends a struct oneid_event. `ids` maps namespaces to a string, several or None. A trait of None is removed.
 
         `lines` is a list of dicts. A version of a record (docs/reference/orders.md) may have None as its `message_id`.
         `traits_remove` maps sets to elements that leave them, and `traits_replace` names sets that keep only those
         in `traits`. `current` maps namespaces to one of `ids`, or to None. `one_id` stands in place of `ids`.
-        `import_id` is that of begin_import.
+        `import_id` is that of begin_import. `consent` maps names to True, False, or a dict with "given", "at" and
+        "proof". `last_day` is that of the points in `counters`.
         """
         a = _Arguments()
         ts_ms, order = stamp or (ts_ms, 0)
         event = a.sized(
             "event", message_id=a.text("" if message_id is None else message_id), source=a.text(source),
             name=a.name(name), ts_ms=ts_ms, order=order, sent_us=getattr(stamp, "sent_us", 0), one_id=one_id,
-            import_id=import_id or 0, is_opening=is_opening,
+            import_id=import_id or 0, is_opening=is_opening, **a.programme(consent, last_day),
             **a.counted("ids", "identity", [a.identity(ns, v) for ns, vs in (ids or {}).items() for v in _many(vs)]),
             **a.texts("tags_add", tags_add), **a.texts("tags_remove", tags_remove), **a.values("traits", traits),
             **a.values("counters", counters), **a.values("spends", spends),
@@ -349,6 +374,21 @@ class Client:
                 raise
             return None
 
+    def consents(self, namespace: str | None = None, value: str | None = None, *, one_id: int = 0,
+                 deadline_ms: int = 0) -> Consents | None:
+        """Returns a person's "consents" and the "statements" behind them, or None if there is no such person."""
+        if not HAS_PROGRAMME:
+            raise Error(lib.ONEID_ERR_USAGE, "consents need liboneid 0.11 or later")
+        a = _Arguments()
+        identity = ffi.NULL if one_id else a.array("identity", [a.identity(namespace, value)])
+        try:
+            with self._call(lib.oneid_get_consents, identity, one_id, deadline_ms) as r:
+                return consents_of(r)
+        except Error as error:
+            if error.code != "NOT_FOUND":
+                raise
+            return None
+
     def count(self, expression, *, deadline_ms=0):
         """Counts the members of a segment. A partial answer raises UNAVAILABLE."""
         a = _Arguments()
@@ -377,7 +417,7 @@ class Client:
     def update(self, expression: str, *, job: str, tags_add: str | Iterable[str] = (),
                tags_remove: str | Iterable[str] = (), traits: Mapping[str, Any] | None = None,
                counters: Mapping[str, float] | None = None, progress: Callable[[Summary], object] | None = None,
-               deadline_ms: int = 0) -> Summary:
+               last_day: str | datetime.date | None = None, deadline_ms: int = 0) -> Summary:
         """Changes each member of a segment once (docs/reference/updates.md). After an Error, the same call goes on.
 
         A trait of None is removed. `progress` gets the summary after each page. The deadline is that of each request.
@@ -387,7 +427,7 @@ class Client:
         a = _Arguments()
         tags_add, tags_remove, traits, counters = _many(tags_add), _many(tags_remove), traits or {}, counters or {}
         summary = new_summary(message_id_of(job, tags_add, tags_remove, traits, counters))
-        event = a.sized("event", message_id=a.text(summary["message_id"]), one_id=NOBODY,
+        event = a.sized("event", message_id=a.text(summary["message_id"]), one_id=NOBODY, **a.programme(None, last_day),
                         **a.texts("tags_add", tags_add), **a.texts("tags_remove", tags_remove),
                         **a.values("traits", traits), **a.values("counters", counters))
         try:
@@ -536,9 +576,12 @@ class Client:
         if not hasattr(lib, "oneid_watch_fields"):
             raise Error(lib.ONEID_ERR_USAGE, "a watch on fields needs liboneid 0.5 or later")
         a = _Arguments()
-        names = [a.name(field) for field in _many(fields)]
+        fields = _many(fields)
+        names = [a.name(field) for field in fields]
+        if not HAS_PROGRAMME and any(field.startswith("id(") for field in fields):
+            raise Error(lib.ONEID_ERR_USAGE, "a watch on identities needs liboneid 0.11 or later")
         with self._call(lib.oneid_watch_fields, a.array("char *", names), len(names), a.name(cursor),
                         _watch_options(a, ids, limit, wait_ms), deadline_ms) as r:
             batch = _items(lib.oneid_result_transitions(r), "transitions")
-            return {"transitions": [change_of(_transition(t), _values(t, "values")) for t in batch],
+            return {"transitions": [change_of(_transition(t), _watched_values(t)) for t in batch],
                     "cursor": _name(lib.oneid_result_cursor(r)), "partial": lib.oneid_result_is_partial(r)}

@@ -1,7 +1,15 @@
 """The results of a watch on fields. See docs/reference/watch.md."""
 from typing import Any, Literal, TypedDict
 
-Value = int | float | str | None
+
+class WatchedIds(TypedDict):
+    """The value of a field such as "id(phone)"."""
+
+    current: str | None
+    others: list[str]
+
+
+Value = int | float | str | WatchedIds | None
 
 
 class Change(TypedDict):

@@ -5,7 +5,8 @@ import types
 
 import cffi
 
-HEADERS = ("oneid.h", "segments.h", "history.h", "report.h", "sidebar.h", "imports.h")  # each after its includes
+# Each after its includes.
+HEADERS = ("oneid.h", "segments.h", "history.h", "report.h", "sidebar.h", "imports.h", "consent.h")
 # cffi has no preprocessor. It needs neither comments, nor the parts for C++, nor directives, nor our attributes.
 NOT_FOR_CFFI = re.compile(r"/\*.*?\*/|^#ifdef __cplusplus.*?^#endif|^#[^\n]*|\bONEID_(?:API|CALL|MUST_USE)\b",
                           re.DOTALL | re.MULTILINE)
@@ -24,9 +25,10 @@ except OSError as error:
 # cffi resolves names on first use, under a lock that a forked child could inherit locked. So resolve them all now.
 # The library of an earlier release lacks some.
 lib = types.SimpleNamespace(**{name: getattr(_library, name) for name in dir(_library) if hasattr(_library, name)})
+HAS_PROGRAMME = hasattr(lib, "oneid_get_consents")  # otherwise its structs end before the fields that came with it
 ARRAYS = {name: ffi.typeof(f"struct oneid_{name}[]")
           for name in ("str", "identity", "value", "line", "options", "event", "history_query", "watch_options",
-                       "report_query", "top_query", "client *")}
+                       "report_query", "top_query", "consent", "client *")}
 ARRAYS.update({name: ffi.typeof(f"{name}[]") for name in ("char", "char *")})
 CODES = {number: name.removeprefix("ONEID_ERR_") for number, name in ffi.typeof("enum oneid_code").elements.items()}
 STATES = {number: name.removeprefix("ONEID_HISTORY_").lower()

@@ -2,7 +2,7 @@
 import datetime
 from typing import Any, TypedDict
 
-from ._ffi import ffi, lib
+from ._ffi import HAS_PROGRAMME, ffi, lib
 
 
 class Import(TypedDict):
@@ -39,6 +39,7 @@ class UndoPreview(TypedDict):
     with_writes: int
     with_limits: int
     overdrawn: int
+    lost_withdrawals: int
 
 
 def _name(pointer: Any) -> str:
@@ -70,4 +71,4 @@ def preview_of(result: Any) -> UndoPreview:
             "copies": p.copies, "copying_imports": [p.copying_imports[i] for i in range(p.n_copying_imports)],
             "with_spends": p.with_spends, "with_refused_links": p.with_refused_links,
             "with_operators": p.with_operators, "with_writes": p.with_writes, "with_limits": p.with_limits,
-            "overdrawn": p.overdrawn}
+            "overdrawn": p.overdrawn, "lost_withdrawals": p.lost_withdrawals if HAS_PROGRAMME else 0}

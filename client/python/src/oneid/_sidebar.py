@@ -2,7 +2,7 @@
 from collections.abc import Callable
 from typing import Any, TypedDict
 
-from ._ffi import ffi, lib
+from ._ffi import HAS_PROGRAMME, ffi, lib
 
 Measure = bool | int | float | str | None
 Converter = Callable[[Any], dict[str, Any]]
@@ -53,7 +53,10 @@ def _account(account: Any) -> dict[str, Any]:
         "carried": account.carried,
         "lots": [{"last_day": _day(lot.last_day), "amount": lot.amount} for lot in _all(account, "lots")],
         "entries": [{"day": _day(e.date), "amount": e.amount, "expired": e.is_expiry, "ts_ms": e.ts_ms or None,
-                     "source": _text(e.source), "message_id": _text(e.message_id)} for e in _all(account, "entries")],
+                     "source": _text(e.source), "message_id": _text(e.message_id),
+                     **({"pending": True} if HAS_PROGRAMME and e.is_pending else {})}
+                    for e in _all(account, "entries")],
+        **({"pending": account.pending} if HAS_PROGRAMME and account.pending else {}),
     }
 
 

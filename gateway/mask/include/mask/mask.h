@@ -10,6 +10,8 @@
 #define MASK_MASK_H
 
 #include <http/exchange.h>
+#include <oneid/consent.h>
+#include <oneid/segments.h>
 #include <oneid/sidebar.h>
 
 struct mask {
@@ -32,5 +34,7 @@ struct oneid_profile mask_profile(struct mask m, const struct oneid_profile *p);
 struct oneid_statement mask_statement(struct mask m, const struct oneid_statement *s);
 const struct oneid_history_page *mask_history(struct mask m, const struct oneid_history_page *page);
 struct oneid_sidebar mask_sidebar(struct mask m, const struct oneid_sidebar *s);
+struct oneid_transition mask_transition(struct mask m, const struct oneid_transition *t);
+struct oneid_consents mask_consents(struct mask m, const struct oneid_consents *c);
 
 #endif

@@ -8,6 +8,7 @@
 /* Of the path's {key}, or without one of the body's. */
 void reads_profile(struct exchange *x);
 void reads_history(struct exchange *x);
+void reads_consent(struct exchange *x);
 /* Segment's Profile API. */
 void reads_traits(struct exchange *x);
 void reads_external_ids(struct exchange *x);

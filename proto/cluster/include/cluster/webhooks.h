@@ -24,6 +24,8 @@ struct cluster_webhook {
     const char *segment; /* NULL: it watches `fields` */
     const char *fields[WEBHOOK_FIELDS_MAX];
     size_t n_fields;
+    const char *consent;              /* that its members must have; NULL: none */
+    const char *consent_field;        /* that consent among `fields`; NULL: it lacks either */
     const char *secret_file;          /* absolute */
     const char *ca_file;              /* absolute; NULL: the system's authorities */
     const char *ids[WEBHOOK_IDS_MAX]; /* namespaces */

@@ -1,0 +1,1 @@
+target_sources(oneid_formats PRIVATE answer/consents.c)

@@ -1,0 +1,1 @@
+target_sources(oneid_ctl PRIVATE people/consent.c)
