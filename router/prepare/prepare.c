@@ -483,7 +483,7 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
     if (r.has_lost_behaviour) /* the whole message must not be taken for a copy of this part */
         out->scope = hash64_seed(bytes_of_str("only the person"), out->scope);
     *n_ignored = r.n_ignored;
-    return rc;
+    return rc == ERR_OK ? consent_finish(&r, out) : rc;
 }
 
 /* --- keeping --- */
