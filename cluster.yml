@@ -105,11 +105,13 @@ identities:
 #            latest (default) or first by time of the event, min, max, sum,
 #            union (set, its only one), source_priority; a counter is always a sum
 #   sources  source_priority only: best first; others come after all of them
+#   birthday date only. true: it also takes --12-31, lunar:1990-08-15 and lunar:--08-15
 # A counter may have (docs/reference/points.md):
 #   min      0: a negative number in "counters" is a "spend", refused where the balance is too small
 #   expires  points last `months` months, and then until the end of the period `at`: day (default),
 #            month_end or year_end
 #   ledger   true: each change is kept for `oneidctl points`; such an event writes one more row
+#   pending_days  new points count only after so many days, such as the return period
 traits:
   - {name: city,       type: enum}
   - {name: gender,     type: enum}
@@ -130,9 +132,13 @@ tags:
 #   metrics       count and sum(field), kept per day and answered at once
 #   keep_days     the longest window, 1 to 3660
 # Optional (docs/reference/orders.md):
-#   key           a text field. A later message with the same value corrects, refunds or voids the event
+#   key           a text field. A later message with the same value corrects, refunds or voids the event.
+#                 Where shops share numbers, a list such as [shop, order_no]
+#   key_default   the shop of messages that name none, and of stored orders: {shop: main}
 #   history_days  how long each event is kept for `oneidctl history`, and can be changed
 #   lines         the fields of its lines, which segments know as order.line
+#   charges       money fields within `amount` that are not goods, and earn nothing: [shipping, tax]
+#   earn          rules that give points, unless the message brings its own (docs/reference/earning.md)
 events:
   order:
     key: order_no
@@ -141,6 +147,7 @@ events:
     lines: {sku: enum, category: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 1100
+    # earn: [{counter: points, of: amount, rate: 1, from: 2025-01-01}]
   view:
     fields: {category: enum}
     metrics: [count]
@@ -155,6 +162,9 @@ currency: CNY
 # a prefix match). Everywhere else a message_id names one event, whichever source sends it.
 # Let them send `ts`: without it, the same file imported on the next day is taken for new receipts.
 # own_message_ids: ["till-*"]
+
+# Optional. The purposes that people say yes or no to, each with its channels (docs/reference/consent.md).
+# consents: {marketing: [email, sms], profiling: []}
 
 # The level of a person is the highest step that the trait `by` (counter or number) has reached.
 levels:
