@@ -1,6 +1,7 @@
 /* The sub of a FACT_STATEMENT: u8 flags, zigzag at, bytes source, bytes proof. */
 #include "facts_item.h"
 
+#include <base/decimal.h>
 #include <proto/consent.h>
 
 enum { IS_GIVEN = 1, IS_DATED = 2 };
@@ -71,9 +72,11 @@ struct fact consent_fact_of(const struct consent_statement *s)
 {
     struct fact f = {
         .kind = FACT_CONSENT, .name = s->name, .type = FACT_NUMBER, .number = !s->is_given};
-    if (!s->is_dated)
-        f.ts = s->is_given ? INT64_MIN : s->last_received;
+    if (!s->is_given)
+        f.ts = s->is_dated ? s->at : s->last_received;
+    else if (!s->is_dated || s->at > int64_add_saturating(s->first_received, CONSENT_AHEAD_MS))
+        f.ts = INT64_MIN;
     else
-        f.ts = s->is_given && s->first_received < s->at ? s->first_received : s->at;
+        f.ts = s->first_received < s->at ? s->first_received : s->at;
     return f;
 }

@@ -6,6 +6,7 @@
 #include <proto/consent.h>
 
 enum { DATE_LEN = 10 };
+#define LAST_MS INT64_C(253402300799999) /* of the year 9999 */
 
 /* A bare day does not tell whether the no came before that day's yes. */
 static msec_t time_of_no(struct bytes text, msec_t at)
@@ -23,14 +24,20 @@ static enum error_code take_time(struct preparing *r, const struct consent_messa
                                  struct consent_statement *out)
 {
     struct bytes text = value_trimmed(c->at);
-    msec_t at;
+    msec_t at = 0;
     if (text.len == 0 || r->event->is_public)
         return ERR_OK;
     enum error_code rc = prepare_moment("consent.at", text, r->rules, &at, r->err);
-    if (rc != ERR_OK)
+    /* Such a yes is kept, or a list that repeats it would lift a no once its time has come. */
+    bool is_ahead = c->is_given && at > r->rules->now_ms + CONSENT_AHEAD_MS && at <= LAST_MS;
+    if (rc != ERR_OK && !is_ahead)
         return rc;
     out->is_dated = true;
     out->at = c->is_given ? at : time_of_no(text, at);
+    if (is_ahead)
+        return error_set(r->err, ERR_INVALID,
+                         "consent.at: a yes that is dated in the future lifts no withdrawal; check "
+                         "the sender's clock and time zone");
     return ERR_OK;
 }
 
@@ -77,7 +84,7 @@ static enum error_code add_statement(struct preparing *r, const struct consent_m
                                   .first_received = r->rules->now_ms,
                                   .last_received = r->rules->now_ms};
     enum error_code of_time = take_time(r, c, &s), rc = prepare_leave_out(r, of_time);
-    if (rc != ERR_OK || (of_time != ERR_OK && c->is_given))
+    if (rc != ERR_OK || (of_time != ERR_OK && c->is_given && !s.is_dated))
         return rc;
     rc = prepare_leave_out(r, take_proof(r, c->proof, &s.proof));
     consent_statement_add(&r->builder, &s);

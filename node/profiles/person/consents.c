@@ -43,9 +43,10 @@ static msec_t yes_before(const struct schema *schema, struct bytes stored,
     struct consent_statement s;
     msec_t last = 0;
     for (struct facts_iter it = facts_iter_of(stored); next_statement(&it, &s);) {
-        if (s.is_given && s.at > last && s.first_received <= no->first_received &&
+        msec_t at = consent_fact_of(&s).ts;
+        if (s.is_given && at > last && s.first_received <= no->first_received &&
             overlap(schema, s.name, no->name))
-            last = s.at;
+            last = at;
     }
     return last;
 }

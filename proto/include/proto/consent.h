@@ -9,6 +9,8 @@
 #include <proto/facts.h>
 
 enum { CONSENT_PROOF_BYTES = 256 };
+/* A yes that is further ahead of its first receipt has a wrong date. */
+enum { CONSENT_AHEAD_MS = 5 * 60000 };
 
 enum consent_state { CONSENT_UNSTATED, CONSENT_GIVEN, CONSENT_WITHDRAWN };
 
@@ -35,7 +37,7 @@ struct consent_statement {
 void consent_statement_add(struct facts_builder *b, const struct consent_statement *s);
 /* Borrows from a FACT_STATEMENT. False: it is malformed. */
 bool consent_statement_take(const struct fact *f, struct consent_statement *out);
-/* Its FACT_CONSENT. A yes is never later than its first receipt, and without a date it is the
+/* Its FACT_CONSENT. A yes is never later than its first receipt, and without a sound date it is the
  * oldest. A no without a date is as of its last receipt. */
 struct fact consent_fact_of(const struct consent_statement *s);
 

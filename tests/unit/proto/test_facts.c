@@ -237,8 +237,9 @@ static struct fact random_fact(struct rng *r)
         f.first_day = (int64_t)rng_below(r, 3) - 1;
         f.last_day = (int64_t)rng_below(r, 3) - 1;
     }
-    if (f.kind == FACT_TAG || f.kind == FACT_ELEMENT || f.kind == FACT_LISTED ||
-        f.kind == FACT_CONSENT)
+    bool is_switch = f.kind == FACT_TAG || f.kind == FACT_ELEMENT || f.kind == FACT_LISTED ||
+                     f.kind == FACT_CONSENT;
+    if (is_switch)
         f.number = (int64_t)rng_below(r, 2);
     if (f.kind <= FACT_MAX || f.kind == FACT_SOURCE) {
         bool removable = f.kind == FACT_LATEST || f.kind == FACT_SOURCE;
@@ -250,9 +251,7 @@ static struct fact random_fact(struct rng *r)
         f.text = bytes_of_str(words[rng_below(r, 5)]);
     }
     if (rng_below(r, 50) == 0)
-        f.number = f.kind == FACT_TAG || f.kind == FACT_ELEMENT ? 1
-                   : rng_below(r, 2)                            ? INT64_MAX
-                                                                : INT64_MIN;
+        f.number = is_switch ? 1 : rng_below(r, 2) ? INT64_MAX : INT64_MIN;
     return f;
 }
 
