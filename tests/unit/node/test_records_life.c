@@ -83,7 +83,7 @@ static void test_old_records_stay_in_the_totals(void **state)
         SEND("1 ago=%d points=1 | order_no=A%d amount=10 | sku=a", 200 + i, i);
         SEND("1 id=plain%d ago=115 | amount=1", i);
     }
-    SEND("1 | order_no=A0 void=1");
+    SEND("1 | order_no=A0 void=1 updated=2026-05-01T10:00:00"); /* a recent void would keep it */
     SEND("2 1 ago=1 points=5 | order_no=B amount=1000");
     size_t rows = book_rows(w);
     pass_days(w, 6);
