@@ -3,7 +3,7 @@
 #include <segment/suggestion.h>
 
 static const char *const PARTS[] = {"one_id",   "identities", "current", "traits", "tags",
-                                    "counters", "channels",   "metrics", "level"};
+                                    "counters", "channels",   "metrics", "level",  "consents"};
 static const char *const SECTIONS[] = {"segments", "history", "statement"};
 
 static bool sees(const struct grant *g, enum datum kind, const char *name)

@@ -24,7 +24,7 @@ static const char YAML[] =
     "timezone: Asia/Shanghai\nidentities: [{name: member, limit: 1}]\n"
     "traits:\n"
     "  - {name: city, type: enum}\n  - {name: nickname, type: string}\n"
-    "  - {name: birth, type: date}\n  - {name: joined, type: date}\n"
+    "  - {name: birth, type: date, birthday: true}\n  - {name: joined, type: date}\n"
     "  - {name: score, type: number}\n  - {name: rate, type: number}\n"
     "  - {name: lat, type: number}\n  - {name: lon, type: number}\n"
     "  - {name: points, type: counter}\n  - {name: growth, type: counter}\n"
@@ -57,9 +57,23 @@ static int64_t random_number(struct formula_model *m, int64_t unit, bool may_be_
     return below(m, 2) ? around(m, 2, 5) * unit : around(m, 0, 6000 * unit);
 }
 
+static int64_t random_reserved(struct formula_model *m)
+{
+    struct birthday b = {.is_lunar = below(m, 3) > 0};
+    int32_t value;
+    b.year = b.is_lunar && below(m, 2) ? (int)around(m, 2000, 40) : 0;
+    do {
+        b.month = 1 + (int)below(m, 12);
+        b.mday = below(m, 2) ? 1 + (int)below(m, 31) : (int)around(m, 30, 1);
+    } while (!birthday_join(b, &value));
+    return value;
+}
+
 static int64_t random_trait(struct formula_model *m, const struct schema_trait *t, bool is_extreme)
 {
     bool is_lat = strcmp(t->name, "lat") == 0;
+    if (t->is_birthday && below(m, 4) == 0)
+        return random_reserved(m);
     if (t->type == TRAIT_DATE) /* 11016 is 29 February 2000 */
         return is_extreme && below(m, 4) == 0 ? around(m, 1106867, 1826029)
                : below(m, 3)                  ? around(m, 15000, 6000)
@@ -387,6 +401,18 @@ static bool orders_hold(const struct scene *s, const struct expr *e)
     return is_present && (e->lo <= n && n <= e->hi) != e->negate;
 }
 
+/* The model goes by the number itself, and not by what the parser has marked. */
+static bool is_reserved(enum measure_type type, const struct measure_value *v)
+{
+    return type == AS_DATE && v->is_present && birthday_is_reserved((int64_t)v->above);
+}
+
+static struct measure_value ordinary_of(const struct scene *s, const struct measure *x)
+{
+    struct measure_value v = value_of(s, x);
+    return is_reserved(x->type, &v) ? NO_VALUE : v;
+}
+
 static bool holds(const struct scene *s, const struct expr *e)
 {
     struct measure_value v[4];
@@ -404,12 +430,14 @@ static bool holds(const struct scene *s, const struct expr *e)
         return orders_hold(s, e);
     if (e->kind == EXPR_RANGE) {
         v[0] = trait_of(s, e->trait);
+        if (e->trait->type == TRAIT_DATE && is_reserved(AS_DATE, v))
+            return false;
         return v[0].is_present && (e->lo <= v[0].above && v[0].above <= e->hi) != e->negate;
     }
     assert_int_equal(e->kind, EXPR_COMPARE);
-    v[0] = value_of(s, e->subject);
+    v[0] = ordinary_of(s, e->subject);
     for (size_t i = 0; i < e->n_others; i++)
-        v[i + 1] = value_of(s, e->others[i]);
+        v[i + 1] = ordinary_of(s, e->others[i]);
     return value_passes(e, v, v + 1);
 }
 
@@ -438,16 +466,20 @@ static struct measure_value of_operands(const struct scene *s, const struct meas
 {
     struct measure_value v[4];
     struct scene then = *s;
+    bool is_of_date = x->kind >= MEASURE_YEAR && x->kind <= MEASURE_AGE;
+    bool takes_reserved = is_of_date || x->kind < MEASURE_ADD || x->kind == MEASURE_COALESCE;
     if (x->kind == MEASURE_AT)
         then.moment.today = period_day_at(x->day, &s->moment);
     for (size_t i = 0; i < x->n_operands; i++) {
         if (x->kind != MEASURE_CASE)
-            v[i] = value_of(&then, x->operands[i]);
+            v[i] = (takes_reserved ? value_of : ordinary_of)(&then, x->operands[i]);
         else if (!x->conditions[i] || holds(s, x->conditions[i]))
             return x->operands[i] ? value_of(s, x->operands[i]) : NO_VALUE;
     }
     if (x->kind == MEASURE_CASE || x->n_operands == 0)
         return NO_VALUE;
+    if (is_of_date && is_reserved(AS_DATE, v))
+        return value_of_birthday(x->kind, v, s->moment.today);
     return x->kind < MEASURE_ADD ? v[0] : value_apply(x->kind, v, x->n_operands, s->moment.today);
 }
 

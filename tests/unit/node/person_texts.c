@@ -13,6 +13,7 @@ static const struct symbol {
      "tag($l)|channel($s)|channel($s, $w)|has(mail)|exists(city)|exists(likes)|exists(score)|"
      "exists(points)|city $m|likes $m|nick $m|level $o $v|score $r|points $r|growth $r|"
      "birth $o 1992-02-29|expiring(points, $x) $r|segment(s$z)|stage $m|$b|$b|$b|$b|"
+     "consent($c)|pending(points) $r|"
      "last(order) $o last(view)|first(visit) $o $h ago|last(visit) between 30h ago and $h ago",
      "$C and $C|$C or $C|not ($C)|($C or $C) and $C|$N $o $N|$N $o $N|$N $r|$D $o $D|$T $m|"
      "$T = $T|$N between $N and $N|(($b) at $a)"},
@@ -23,6 +24,7 @@ static const struct symbol {
      NULL},
     {'N',
      "$k|score|points|growth|net|expiring(points, $x)|bucket(\"a\")|anniversary(birth)|age(birth)|"
+     "pending(points)|"
      "distance(score, 121, 31.23, 121.47)|$A|$A|$A|$A|$A|($A at $a)|(net at $a)",
      "($N + $N)|($N - $N)|$N * $N|($N / $N)|abs($N)|floor($N)|coalesce($N, $N)|least($N, $N)|"
      "greatest($N, $N, $N, $N, $N)|($D - $D)|month($D)|(case $C: $N, $C: $N)|(case $C: $N, else "
@@ -42,9 +44,11 @@ static const struct symbol {
      "city|nick|level|stage|(stage at $a)|top($f)|top($f, $W)|top(order.line.sku by amount)|"
      "top(visit.shop by minutes, $H)",
      "coalesce($T, $T)|(case $C: $T, else \"b\")"},
-    {'e', "order|order.line|visit|view", NULL},
-    {'n', "order.amount|order.line.amount|visit.minutes|view.seconds", NULL},
-    {'u', "order.amount|order.line.qty|visit.minutes", NULL},
+    {'e', "order|order.line|visit|view|$R", NULL},
+    {'n', "order.amount|order.line.amount|visit.minutes|view.seconds|$R.amount", NULL},
+    {'u', "order.amount|order.line.qty|visit.minutes|$R.amount", NULL},
+    {'R', "order.refund|order.void", NULL},
+    {'c', "news|news.sms|news.mail|profiling", NULL},
     {'f', "order.shop|order.line.sku|visit.shop|view.sku", NULL},
     {'w', "1d|2d|7d|30d|60d", NULL},
     {'W',

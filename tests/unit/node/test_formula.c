@@ -194,6 +194,20 @@ static void test_dates_around_leap_days(void **state)
     }
 }
 
+static void test_only_whole_solar_birthdays_compare(void **state)
+{
+    struct formula_model *m = *state;
+    begin_anew(m);
+    formula_model_define(m, "born", "coalesce(birth, joined)");
+    check_values(m, "year(born)", "month(birth)", "day(case tag(vip): (birth), else today)");
+    check_values(m, "born", "greatest(born, joined)", "today - birth");
+    check_condition(m, "birth > 2000-01-01");
+    check_condition(m, "birth != 2000-02-29");
+    check_condition(m, "birth not between 9000d ago and today");
+    check_condition(m, "joined < birth or born = birth");
+    check_condition(m, "anniversary(born) < 100 and age(born) > 10");
+}
+
 /* Each bound is one that somebody is exactly on. */
 static void test_rings_never_change_an_answer(void **state)
 {
@@ -482,6 +496,7 @@ int main(void)
         cmocka_unit_test(test_random_measures_equal_the_model),
         cmocka_unit_test(test_fractions_beyond_64_bits_stay_exact),
         cmocka_unit_test(test_dates_around_leap_days),
+        cmocka_unit_test(test_only_whole_solar_birthdays_compare),
         cmocka_unit_test(test_rings_never_change_an_answer),
         cmocka_unit_test(test_series_give_exact_metres_or_none),
         cmocka_unit_test(test_times_compare_by_the_second),

@@ -21,10 +21,10 @@ static const char YAML[] =
     "routers: [{id: 1, listen: \"tcp://127.0.0.1:7001\"}]\n"
     "identities: [{name: order, limit: 1000}, {name: mail, limit: 9}]\n"
     "traits:\n"
-    "  - {name: points, type: counter, expires: {months: 2}}\n"
+    "  - {name: points, type: counter, expires: {months: 2}, pending_days: 2}\n"
     "  - {name: growth, type: counter}\n"
     "  - {name: score, type: number}\n"
-    "  - {name: birth, type: date}\n"
+    "  - {name: birth, type: date, birthday: true}\n"
     "  - {name: city, type: enum}\n"
     "  - {name: nick, type: string}\n"
     "  - {name: likes, type: set}\n"
@@ -36,6 +36,7 @@ static const char YAML[] =
     "          fields: {shop: enum, minutes: number}}\n"
     "  view: {keep_days: 75, metrics: [count, sum(seconds)], fields: {sku: enum, seconds: "
     "number}}\n"
+    "consents: {news: [sms, mail], profiling: []}\n"
     "levels: {by: growth, steps: {silver: 0, gold: 50}}\n";
 
 static struct rng rng;
@@ -115,18 +116,30 @@ static void perhaps(struct named_value *values, size_t *n, int64_t percent, stru
 
 static void add_traits(struct event_message *e, struct bytes *tag)
 {
-    static const char *const BIRTHS[] = {"1992-02-29", "1980-11-10", "2001-12-31"};
+    static const char *const BIRTHS[] = {"1992-02-29", "1980-11-10",       "2001-12-31",
+                                         "--11-11",    "lunar:1990-10-30", "lunar:--10-02"};
     perhaps(e->traits, &e->n_traits, 6, text_value("city", label()));
     perhaps(e->traits, &e->n_traits, 6,
             text_value("nick", below(3) ? label() : bytes_of_str(" a")));
     perhaps(e->traits, &e->n_traits, 8, text_value("likes", label()));
-    perhaps(e->traits, &e->n_traits, 6, text_value("birth", bytes_of_str(BIRTHS[below(3)])));
+    perhaps(e->traits, &e->n_traits, 6, text_value("birth", bytes_of_str(BIRTHS[below(6)])));
     perhaps(e->traits, &e->n_traits, 6, amount_value("score"));
     perhaps(e->counters, &e->n_counters, 15, whole_value("points", 1 + below(30)));
     perhaps(e->counters, &e->n_counters, 10, whole_value("growth", below(70)));
     *tag = label();
     e->tags_add = e->tags_remove = tag;
     *(below(4) ? &e->n_tags_add : &e->n_tags_remove) = below(8) == 0;
+}
+
+static void add_consent(struct event_message *e, struct consent_message *room)
+{
+    static const char *const NAMES[] = {"news", "news.sms", "news.mail", "profiling"};
+    static const char *const TIMES[] = {"", "2026-09-01", "2026-10-01", "2026-11-01"};
+    *room = (struct consent_message){.name = bytes_of_str(NAMES[below(4)])};
+    room->is_given = below(4) > 0;
+    room->at = bytes_of_str(TIMES[below(4)]);
+    e->consents = room;
+    e->n_consents = below(4) == 0;
 }
 
 /* Keys repeat, so orders are corrected, refunded and voided. */
@@ -155,6 +168,13 @@ static void add_plain(struct event_message *e, bool is_visit)
     perhaps(e->fields, &e->n_fields, 80, amount_value(is_visit ? "minutes" : "seconds"));
 }
 
+static void add_word_of_list(struct event_message *e)
+{
+    e->ts = 0;
+    e->is_listed = true;
+    *(below(3) ? &e->n_tags_add : &e->n_tags_remove) = 1;
+}
+
 /* The router or the shard may refuse it. */
 static bool send(struct world *w, struct event_message *e)
 {
@@ -173,6 +193,7 @@ static bool send_random(struct world *w)
     struct named_value traits[VALUES_MAX], counters[VALUES_MAX], fields[VALUES_MAX];
     struct line_message lines[VALUES_MAX];
     struct bytes tag;
+    struct consent_message consent;
     int64_t person = 1 + below((uint64_t)(1 + below(PEOPLE))), kind = below(7);
     struct named_identity ids[] = {
         {bytes_of_str("order"), id_of(w, (unsigned)person).value},
@@ -187,10 +208,13 @@ static bool send_random(struct world *w)
                               .fields = fields,
                               .lines = lines};
     add_traits(&e, &tag);
+    add_consent(&e, &consent);
     if (kind < 2)
         add_order(w, &e);
     else if (kind < 6)
         add_plain(&e, kind < 4);
+    else if (e.n_tags_add + e.n_tags_remove == 0)
+        add_word_of_list(&e);
     return send(w, &e);
 }
 
@@ -329,6 +353,49 @@ static void test_results_equal_the_index(void **state)
     assert_in_range(t.varied, TEXTS / 2, TEXTS);
 }
 
+/* Each text must tell some people apart. The days let pending points begin. */
+static void test_the_programme_equals_the_index_day_after_day(void **state)
+{
+    static const char *const FIELDS[] = {"consent(news)",
+                                         "consent(news.sms)",
+                                         "consent(profiling)",
+                                         "tag(a)",
+                                         "tag(b)",
+                                         "points",
+                                         "pending(points)",
+                                         "pending(points) > 5",
+                                         "birth",
+                                         "birth != 1992-02-29",
+                                         "anniversary(birth)",
+                                         "age(birth)",
+                                         "sum(order.refund.amount, 60d)",
+                                         "last(order.refund)",
+                                         "count(order.void, ever)",
+                                         "max(order.void.amount, 60d)"};
+    enum { N = sizeof FIELDS / sizeof *FIELDS, DAYS = 4 };
+    struct world *w = *state;
+    struct trial t = {.w = w};
+    unsigned varied[N] = {0};
+    for (int day = 0; day < DAYS; day++) {
+        for (int i = 0; i < MESSAGES / 2; i++)
+            (void)send_random(w);
+        go_to_day(w, today(w) + 1);
+        world_check(w);
+        t.moment = moment_of(today(w), moment_now_of_ms(w->now));
+        for (size_t i = 0; i < N; i++) {
+            t.varied = 0;
+            compare(&t, FIELDS[i]);
+            varied[i] += t.varied;
+        }
+    }
+    buf_free(&t.text);
+    assert_int_equal(t.compared, N * DAYS);
+    for (size_t i = 0; i < N; i++) {
+        if (varied[i] == 0)
+            fail_msg("%s is the same for all", FIELDS[i]);
+    }
+}
+
 /* --- bounds and catalogues --- */
 
 /* With a view of another article in each message. */
@@ -452,6 +519,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
     const struct CMUnitTest tests[] = {
         TEST(test_results_equal_the_index),
+        TEST(test_the_programme_equals_the_index_day_after_day),
         TEST(test_a_bound_fails_only_what_needs_more),
         TEST(test_a_shard_checks_the_catalogue_and_spares_a_long_batch),
         TEST(test_a_segment_that_fails_is_named_unless_it_is_hidden),

@@ -609,6 +609,116 @@ static void test_rules_10_refuse_fields(void **state)
     assert_int_equal(world_teardown(&world), 0);
 }
 
+/* --- identities: `mail` keeps the newest three --- */
+
+static void watch_identities(const char *field)
+{
+    for (unsigned i = 0; i < WORLD_SHARDS; i++) {
+        assert_int_equal(start_fields(i, field).status, REPLY_OK);
+        run.places[i][OF_FIELDS].from = INDEX_WATCH_ALL;
+    }
+}
+
+static void test_a_change_of_identities_is_reported_without_a_value(void **state)
+{
+    struct world *w = begin(*state);
+    SEND("3 id=known mail=a");
+    SEND("6 id=visit");
+    uint64_t unwatched = index_digest(w->indexes[0]);
+    watch_identities("id(mail)");
+    assert_string_equal(news(), "[-|]");
+    struct command stop = {.type = COMMAND_WATCH_STOP, .name = name_of(OF_FIELDS)};
+    assert_int_equal(world_run_at(w, 0, &stop).status, REPLY_OK);
+    assert_int_equal(index_digest(w->indexes[0]), unwatched);
+    end_entries();
+    watch_identities("id(mail)");
+    (void)news();
+    SEND("3 id=same !mail=a points=4");
+    assert_string_equal(news(), "");
+    SEND("3 id=link mail=b");
+    assert_non_null(strstr(news(), "-|]"));
+    SEND("3 id=back !mail=a");
+    assert_string_equal(news(), "[-|]");
+    SEND("3 id=again !mail=a");
+    assert_string_equal(news(), "");
+    SEND("3 id=none !mail=");
+    assert_string_equal(news(), "[-|]");
+    world_check(w);
+}
+
+static uint64_t mails_of(const struct profile_view *v)
+{
+    uint64_t sum = v->n_current ? hash64_seed(v->current[0].value, 1) : 0;
+    for (size_t i = 0; i < v->n_ids; i++)
+        sum += bytes_equal(v->ids[i].ns, bytes_of_str("mail")) ? hash64(v->ids[i].value) : 0;
+    return sum;
+}
+
+static void change_mails(struct world *w, unsigned step)
+{
+    unsigned a = 1 + (unsigned)rng_below(&run.life, 6), b = 1 + a % 6;
+    unsigned mail = a * 4 + (unsigned)rng_below(&run.life, 4),
+             n = (unsigned)rng_below(&run.life, 14);
+    const struct profile_view *x = world_view(w, 0, id_of(w, a)),
+                              *y = world_view(w, 0, id_of(w, b));
+    if (n < 2 && x && y && x->id == y->id)
+        unlink_people(w, a, b);
+    else if (n < 2)
+        SEND("%u %u id=m%u", a, b, step);
+    else if (n == 2)
+        SEND("%u id=m%u !mail=", a, step);
+    else
+        SEND("%u id=m%u %s%smail=x%u", a, step, n % 3 ? "" : "ago=9 ", n % 2 ? "!" : "", mail);
+}
+
+/* The consumer reads a profile only after a transition. Person 1 has an overflow table. */
+static void test_consumers_of_identities_miss_no_change(void **state)
+{
+    (void)state;
+    for (unsigned seed = 1; seed <= effort(4); seed++) {
+        uint64_t known[IDS_MAX] = {0};
+        void *world;
+        assert_int_equal(records_setup(&world), 0);
+        struct world *w = begin(world);
+        run.life = run.chance = rng_of_seed(seed);
+        for (unsigned step = 0; step < 20; step++)
+            SEND("1 %u id=m%u", 100 + step, step);
+        for (unsigned step = 20; step < 30; step++)
+            change_mails(w, step);
+        watch_identities("id(mail)");
+        run.ends_in_100 = seed % 3 * 40;
+        run.restarts_in_100 = 3;
+        for (unsigned step = 30; step < 30 + STEPS; step++) {
+            change_mails(w, step);
+            (void)news();
+            for (unsigned person = 1; person <= 6; person++) {
+                const struct profile_view *v = world_view(w, 0, id_of(w, person));
+                if (!v)
+                    continue;
+                struct held *h = held_of(v->id);
+                if (h->row[0])
+                    known[h - run.held] = mails_of(v);
+                h->row[0] = '\0';
+                assert_int_equal(known[h - run.held], mails_of(v));
+            }
+        }
+        world_check(w);
+        assert_int_equal(teardown(&world), 0);
+    }
+}
+
+static void test_rules_17_refuse_identities(void **state)
+{
+    void *world;
+    (void)state;
+    assert_int_equal(records_setup_with(&world, RULES_IMPORTS), 0);
+    run = (struct run){.w = world};
+    assert_int_equal(start_fields(0, "id(mail)").error, ERR_CONFLICT);
+    assert_int_equal(start_fields(0, "id(male)").error, ERR_UNKNOWN_NAME);
+    assert_int_equal(count_watches(0), 0);
+    assert_int_equal(world_teardown(&world), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, records_setup, teardown)
 
 int main(void)
@@ -621,6 +731,9 @@ int main(void)
         TEST(test_dates_that_age_out_stop_a_watch_until_it_is_redefined),
         TEST(test_fields_are_checked_and_bounded),
         cmocka_unit_test(test_rules_10_refuse_fields),
+        TEST(test_a_change_of_identities_is_reported_without_a_value),
+        cmocka_unit_test(test_consumers_of_identities_miss_no_change),
+        cmocka_unit_test(test_rules_17_refuse_identities),
         cmocka_unit_test(test_consumers_mirror_random_lives_and_restarts_keep_the_journals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
