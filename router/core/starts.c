@@ -72,7 +72,7 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
                                                 .is_event = !in->profile || in->behaviour.len > 0 ||
                                                             in->record.len > 0};
     if (in->record.len > 0 && s->schemas->catalogue->rules >= RULES_BARRED &&
-        !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema, q->event->is_public,
+        !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema,
                        saga_arena(w->place->saga), &in->barred))
         return error_set(err, ERR_NOMEM, "event");
     if (in->profile && !permit_namespaces(gate_grant(s->gate, w->task->caller), rules.schema,

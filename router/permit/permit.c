@@ -120,12 +120,10 @@ static enum error_code check_event(const struct grant *g, const struct schema *s
     return ERR_OK;
 }
 
-bool permit_barred(const struct grant *g, const struct schema *schema, bool bars_earned,
-                   struct arena *arena, struct bytes *out)
+bool permit_barred(const struct grant *g, const struct schema *schema, struct arena *arena,
+                   struct bytes *out)
 {
     struct buf ids = {0};
-    if (bars_earned)
-        buf_put_u32(&ids, 0);
     for (size_t i = 0; g && i < schema->n_traits; i++) {
         const struct schema_trait *t = &schema->traits[i];
         if (t->merge == MERGE_SUM && !grant_may_write(g, DATUM_TRAIT, bytes_of_str(t->name)))

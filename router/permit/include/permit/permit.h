@@ -15,10 +15,9 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
                                const struct request *q, struct error *err);
 
 /* The counters that the key may not write, for a command's `barred`: a version replaces or takes
- * back all counters of its record. False: no memory. `bars_earned` adds the id 0, which stands for
- * all points that rules give. */
-bool permit_barred(const struct grant *g, const struct schema *schema, bool bars_earned,
-                   struct arena *arena, struct bytes *out);
+ * back all counters of its record. False: no memory. */
+bool permit_barred(const struct grant *g, const struct schema *schema, struct arena *arena,
+                   struct bytes *out);
 /* For an event by One-ID that permit_request has passed: the u32 ids of the namespaces that the key
  * may write. Empty: all. False: no memory. */
 bool permit_namespaces(const struct grant *g, const struct schema *schema, struct arena *arena,
