@@ -1,0 +1,1 @@
+oneid_test(NAME test_schema_programme SOURCES test_schema_programme.c USES oneid_cluster)

@@ -1,0 +1,1 @@
+oneid_test(NAME test_prepare_orders SOURCES test_prepare_orders.c USES oneid_prepare)
