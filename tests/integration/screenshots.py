@@ -28,10 +28,13 @@ SEGMENTS = {
 }
 
 
+def demo(*args):
+    return subprocess.run([ROOT / "tools/demo", *args], capture_output=True, encoding="utf-8", check=True).stdout
+
+
 def fill(cluster):
-    demo = subprocess.run([ROOT / "tools/demo", "--persons", "20000", "--events", "100000"], capture_output=True,
-                          text=True, check=True)
-    cluster.ctl("import", "-", "--deadline", "60000", data=demo.stdout)
+    events = demo("--programme", "--persons", "20000", "--events", "100000")
+    cluster.ctl("import", "-", "--deadline", "60000", data=events)
     cluster.ctl("trait", "define", "stage", STAGE)
     for name, expr in SEGMENTS.items():
         cluster.ctl("segment", "define", name, expr)
@@ -64,7 +67,7 @@ def take_for_readmes(browser, pages):
 
 
 def main():
-    shipped = (ROOT / "cluster.yml").read_text(encoding="utf-8")
+    shipped = demo("--cluster-file", ROOT / "cluster.yml")
     cluster = Cluster(name="retail-demo", replicas=3, gateways=1, gateway_options="console: true",
                       sections="accounts: ./accounts.yml", schema=shipped[shipped.index("\nidentities:"):])
     browser = None
