@@ -363,7 +363,7 @@ static uint64_t as_sent(const struct preparing *r, msec_t ms)
 }
 
 /* Leaves out what a copy may differ in: its source, its time of sending, and the schema's rates
- * and rules. A public source's copy earns nothing, so it must not make the shop's a duplicate. */
+ * and rules. */
 static uint64_t digest_of_version(const struct preparing *r)
 {
     const struct version *v = &r->version->v;
@@ -380,9 +380,8 @@ static uint64_t digest_of_version(const struct preparing *r)
         if (c->has_last_day)
             hash = mix(hash, (uint64_t)c->last_day);
     }
-    bool is_unearned = r->event->is_public && r->is_whole && r->declared->n_earn > 0;
-    if (v->seq || v->is_exchange || is_unearned)
-        hash = mix(mix(hash, v->seq), (uint64_t)v->is_exchange << 1 | is_unearned);
+    if (v->seq || v->is_exchange)
+        hash = mix(mix(hash, v->seq), v->is_exchange);
     return hash;
 }
 

@@ -175,8 +175,6 @@ static void test_a_copy_stays_one_under_new_rules_and_a_grown_key(void **state)
     assert_true(now.record.version.is_extended && !was.record.version.is_extended);
     assert_true(bytes_equal(was.record.key, now.record.key));
     assert_int_equal(was.in.scope, now.in.scope);
-    e.is_public = true;
-    assert_int_not_equal(prepared(e).in.scope, now.in.scope);
 }
 
 static void test_a_key_needs_its_parts(void **state)
