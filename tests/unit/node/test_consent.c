@@ -153,7 +153,7 @@ static void test_a_daily_list_makes_one_statement(void **state)
     const Oneid__V1__Consents *all = consents_of(w, "a1");
     assert_int_equal(all->n_statements, 1);
     assert_int_equal(all->statements[0]->received, first);
-    assert_true(all->statements[0]->last_received > first + 3 * MSEC_PER_DAY);
+    assert_true(all->statements[0]->last_received > first + INT64_C(3) * MSEC_PER_DAY);
     assert_true(is(all->statements[0]->source, "till") && is(all->statements[0]->proof, "list"));
     TELL("a1 yes:ads.sms@%lld", (long long)w->now);
     TELL("a1 listed from:till no:ads#list");
