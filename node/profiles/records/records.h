@@ -30,6 +30,8 @@ static inline bool records_adds_version(const struct records_plan *plan)
 {
     return plan && plan->is_kept && plan->now.n > (plan->has_was ? plan->was.n : 0);
 }
+/* The shard must first hear of RULES_PROGRAMME: until then its index file holds no reversals. */
+bool records_is_early(const struct machine *m, struct bytes record);
 /* Adds the facts that the message gives its fragment. */
 void records_add_facts(struct machine *m, const struct record_message *r,
                        struct facts_builder *out);
@@ -57,6 +59,8 @@ void records_export(struct machine *m, const struct record *r, struct buf *out);
 /* The sheets of such a book, which may be empty. */
 struct bytes records_sheets_of(struct bytes book);
 bool records_are_valid(struct machine *m, struct bytes book, size_t n_ids);
+/* As records_is_early, for such a book that is valid. */
+bool records_are_early(struct machine *m, struct bytes book);
 /* Gives each side of an unlink its part of the book that `stays` has. Then it settles the lots of
  * both. Their identities must be fully fetched, and their views loaded. */
 void records_part(struct machine *m, struct profile *stays, struct profile *leaves);

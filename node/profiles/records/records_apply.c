@@ -4,6 +4,7 @@
 #include "stamp.h"
 
 #include <base/hash.h>
+#include <cluster/rules.h>
 
 #include <assert.h>
 
@@ -77,6 +78,13 @@ bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct
 }
 
 /* --- plans --- */
+
+bool records_is_early(const struct machine *m, struct bytes record)
+{
+    struct record_message r;
+    return record.len > 0 && machine_rules(m) < RULES_PROGRAMME &&
+           record_message_decode(record, &r) && r.version.is_extended;
+}
 
 /* A spend keeps the lots that the record has taken so far. Returns what those do not cover. */
 static int64_t keep_takes(const struct standing *was, const struct record_counter *c,
@@ -179,14 +187,14 @@ static bool is_barred(struct bytes barred, name_id counter)
     return false;
 }
 
-/* Of any version: a change may also bring an earlier one's counters back. The id 0 bars the points
- * that rules give. */
+/* Of any version: a change may also bring an earlier one's counters back. Points that rules give
+ * are the schema's, and need no right. */
 static bool has_barred_counter(const struct sheet *s, struct bytes barred)
 {
     struct record_counter c;
     for (size_t i = 0; i < s->n && barred.len > 0; i++) {
         for (struct reader r = reader_of(s->versions[i].v.counters); record_counter_next(&r, &c);) {
-            if (c.is_earned ? is_barred(barred, 0) : c.amount != 0 && is_barred(barred, c.id))
+            if (!c.is_earned && c.amount != 0 && is_barred(barred, c.id))
                 return true;
         }
     }

@@ -4,6 +4,8 @@
 #include "points.h"
 #include "records.h"
 
+#include <cluster/rules.h>
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -124,6 +126,23 @@ bool records_are_valid(struct machine *m, struct bytes book, size_t n_ids)
             ok = s.versions[i].owner < n_ids;
     }
     return ok && r.ok;
+}
+
+bool records_are_early(struct machine *m, struct bytes book)
+{
+    if (machine_rules(m) >= RULES_PROGRAMME)
+        return false;
+    struct arena_mark mark = arena_mark(&m->scratch);
+    struct reader r = reader_of(records_sheets_of(book));
+    struct sheet_head h;
+    struct sheet s;
+    bool is_early = false;
+    while (!is_early && sheet_next(&r, &h) && sheet_decode(&h, &m->scratch, &s)) {
+        for (size_t i = 0; i < s.n; i++)
+            is_early = is_early || s.versions[i].v.is_extended;
+        arena_rewind(&m->scratch, mark);
+    }
+    return is_early;
 }
 
 uint64_t records_import(struct machine *m, struct profile *w, const struct record *loser,

@@ -173,17 +173,19 @@ static void test_an_order_keeps_the_birthday_that_it_found(void **state)
     assert_points(1, 52);
 }
 
-static void test_only_public_sources_are_barred_from_earned_points(void **state)
+static void test_earned_points_need_no_right_to_the_counter(void **state)
 {
     struct world *w = *state;
-    uint8_t ids[8] = {0};
+    uint8_t ids[4];
     bytes_store_u32(ids, name_id_of(NAME_TRAIT, bytes_of_str("points")));
-    SEND("1 | no=A amount=100");
-    struct saga_start refund = event_start(w, "1 | no=A refund=R amount=10");
-    refund.in.ingest.barred = bytes_of(ids, 8);
-    assert_int_equal(run_saga(w, &refund).code, ERR_DENIED);
-    refund.in.ingest.barred.len = 4;
-    assert_int_equal(run_saga(w, &refund).code, ERR_OK);
+    SEND("1 | no=A amount=50 updated=1");
+    SEND("1 | no=A amount=100 updated=2");
+    SEND("2 points=100 | no=A amount=100");
+    for (unsigned person = 1; person <= 2; person++) {
+        struct saga_start refund = event_start(w, "%u | no=A refund=R amount=10", person);
+        refund.in.ingest.barred = bytes_of(ids, sizeof ids);
+        assert_int_equal(run_saga(w, &refund).code, person == 1 ? ERR_OK : ERR_DENIED);
+    }
     assert_points(1, 90);
 }
 
@@ -458,7 +460,7 @@ int main(void)
         TEST(test_a_backdated_rule_waits_for_the_next_version),
         TEST(test_an_order_keeps_the_level_that_it_found),
         TEST(test_an_order_keeps_the_birthday_that_it_found),
-        TEST(test_only_public_sources_are_barred_from_earned_points),
+        TEST(test_earned_points_need_no_right_to_the_counter),
         TEST(test_an_exchange_replaces_lines),
         TEST(test_an_exchange_keeps_the_discount),
         TEST(test_a_returned_line_goes_by_its_price),
