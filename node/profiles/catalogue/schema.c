@@ -3,6 +3,7 @@
  *
  * Row 's': u8 version, varint number, the text (cluster/schema_version.h). */
 #include "machine_internal.h"
+#include "records.h"
 
 #include <cluster/schema_change.h>
 
@@ -78,7 +79,7 @@ bool schema_is_same(const struct machine *m, const struct command *c, struct rep
 {
     bool needs_imports = c->import || c->is_opening || c->is_relink;
     if (m->takes_events && c->version == schema_number(m) &&
-        (!needs_imports || machine_rules(m) >= RULES_IMPORTS))
+        (!needs_imports || machine_rules(m) >= RULES_IMPORTS) && !records_is_early(m, c->record))
         return true;
     *out = (struct reply){.status = REPLY_STALE, .catalogue = m->catalogue->version};
     return false;

@@ -394,10 +394,11 @@ static void fetch_holders(struct machine *m, struct profile *w, const struct con
 
 /* An older schema would not index new traits or lines, and might retire records. An undone import
  * must not reach a shard that may have finished its undo: the loser's own shard takes it out. */
-static bool must_wait(const struct machine *m, const struct content *content)
+static bool must_wait(struct machine *m, const struct content *content)
 {
     return content->schema > schema_number(m) || marks_has_undone(m, content->imports) ||
-           import_fate(m, content->evidence.import) == IMPORT_UNDONE;
+           import_fate(m, content->evidence.import) == IMPORT_UNDONE ||
+           records_are_early(m, content->book);
 }
 
 struct bytes merge_open_copy(struct machine *m, one_id id, const struct content *content)
