@@ -148,10 +148,10 @@ enum error_code measure_parse_watched(struct bytes text, const struct expr_scope
 {
     struct parser p = {.schema = scope->schema, .arena = arena, .err = err};
     struct measure m = {.kind = MEASURE_IDS, .type = AS_WHOLE, .column = 1};
-    struct token name = {.column = sizeof "id("};
-    if (!measure_names_ids(text, &name.text))
+    if (text.len < 5 || memcmp(text.data, "id(", 3) != 0 || text.data[text.len - 1] != ')')
         return measure_parse(text, scope, arena, out, err);
     *out = NULL;
+    struct token name = {.text = bytes_of(text.data + 3, text.len - 4), .column = 4};
     name.kind = lexer_is_plain_name(name.text) ? TOKEN_WORD : TOKEN_STRING; /* errors echo words */
     enum error_code rc = check_namespace(&p, &name, &m.ns);
     return rc ? rc : parser_new_measure(&p, &m, out);

@@ -1,6 +1,8 @@
 /* The fields of a watch. */
 #include <permit/permit.h>
 
+#include <proto/watch.h>
+
 enum { PARSE_ARENA_MAX = 16 << 20 };
 
 static bool sees_field(struct permit_view *v, const struct schema *fallback, struct bytes text)
@@ -20,7 +22,8 @@ static bool sees_field(struct permit_view *v, const struct schema *fallback, str
 static bool may_watch(const struct grant *g, struct bytes field)
 {
     struct bytes ns;
-    return grant_may_watch(g, field) || (measure_names_ids(field, &ns) && grant_may_watch(g, ns));
+    return grant_may_watch(g, field) ||
+           (watch_field_names_ids(field, &ns) && grant_may_watch(g, ns));
 }
 
 enum error_code permit_watched(struct permit_view *v, const struct schema *fallback,

@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 #include <base/hash.h>
+#include <proto/watch.h>
 
 #include <assert.h>
 #include <stdlib.h>
@@ -94,7 +95,7 @@ static bool is_watched(const struct machine *m, const struct schema_namespace *n
     for (size_t i = 0; i < m->watches.n; i++) {
         struct reader r = reader_of(buf_bytes(&m->watches.list[i].fields));
         for (struct bytes name; r.ok && reader_left(&r) > 0;) {
-            if (measure_names_ids(reader_bytes(&r), &name) &&
+            if (watch_field_names_ids(reader_bytes(&r), &name) &&
                 bytes_equal(name, bytes_of_str(ns->name)))
                 return true;
         }

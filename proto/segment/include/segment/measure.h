@@ -123,15 +123,8 @@ bool measure_is_birthday(const struct measure *m);
 /* `m`, or solar() of a birthday, in `arena`. NULL: no memory. */
 const struct measure *measure_solar(const struct measure *m, struct arena *arena);
 
-/* Is it `id(NAME)`, a field that only watches have? `ns` gets the name. */
-static inline bool measure_names_ids(struct bytes field, struct bytes *ns)
-{
-    if (field.len < 5 || memcmp(field.data, "id(", 3) != 0 || field.data[field.len - 1] != ')')
-        return false;
-    *ns = bytes_of(field.data + 3, field.len - 4);
-    return true;
-}
-/* measure_parse that also takes such a field, as MEASURE_IDS. */
+/* measure_parse that also takes `id(NAME)`, as MEASURE_IDS. Only that exact spelling, by which
+ * clients know the field (watch_field_names_ids). */
 enum error_code measure_parse_watched(struct bytes text, const struct expr_scope *scope,
                                       struct arena *arena, struct measure **out, struct error *err);
 
