@@ -7,7 +7,8 @@ oneid_layer(importer
             include/importer/reconcile.h include/importer/reconciliation.h
     PARTS reconcile
     SOURCES effects.c feeder.c groups.c lanes.c parcel.c pause.c preview.c scratch.c sequel.c sorter.c table.c tally.c
+            preview_points.c
             reconcile/cells.c reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c
             reconcile/people.c reconcile/reconcile.c reconcile/reconciliation.c reconcile/refusals.c
-            reconcile/seen.c reconcile/stop.c
+            reconcile/answers.c reconcile/seen.c reconcile/stop.c
     USES oneid_client oneid_formats oneid_unpack)

@@ -21,6 +21,8 @@ void effects_row_begin(struct effects_row *row, uint64_t line, const struct onei
     if (len > 0)
         memcpy(row->order.key, e->key.data, len);
     row->order.key[len] = '\0';
+    for (char *at = row->order.key; (at = strchr(at, KEY_SEPARATOR));)
+        *at = ' ';
     row->order.line = line;
     row->order.before = e->amount_before;
     row->order.after = e->amount_after;
@@ -69,6 +71,11 @@ static void add(struct effects_tally *t, const struct effects_example *x)
     t->n_first += t->n_first < EFFECTS_EXAMPLES_MAX;
     memmove(t->first + at + 1, t->first + at, (t->n_first - 1 - at) * sizeof *x);
     t->first[at] = *x;
+}
+
+void effects_tally_line(struct effects_tally *t, uint64_t line)
+{
+    add(t, &(struct effects_example){.line = line});
 }
 
 const struct effects_trait *effects_traits(const struct effects *all, size_t *n)

@@ -15,6 +15,7 @@ struct pending {
     uint64_t line;
     void *tag;
     size_t weight;
+    bool spares_erased;
     struct buf text; /* kept for the rejects file until the answer arrives */
     struct sequel sequel;
     struct effects_row effects;
@@ -109,7 +110,10 @@ static void on_end(void *ctx, const struct oneid_result *r, enum oneid_code code
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct pending *p = ctx;
-    settle(p->feeder, p, r);
+    if (p->spares_erased && oneid_result_code(r) == ONEID_ERR_ERASED)
+        effects_tally_line(&p->feeder->erased, p->line);
+    else
+        settle(p->feeder, p, r);
     if (oneid_result_code(r) != ONEID_OK) {
         release(p);
         return;
@@ -161,6 +165,7 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
         buf_put(&p->text, text.data, text.len);
     e.want_effect = f->plan.wants_effects;
     e.import_id = f->import.id;
+    p->spares_erased = e.spares_erased;
     enum oneid_code rc = oneid_then(oneid_ingest(writer_of(p), &e, 0), on_answer, p);
     if (rc == ONEID_OK) {
         f->sent++;
@@ -382,6 +387,8 @@ void feeder_emit_counts(struct emit *e, const struct feeder *f, struct feeder_su
         emit_unsigned(e, "balances_kept", f->sequels.balances_kept);
         emit_unsigned(e, "rows_added", f->sequels.added);
         emit_unsigned(e, "tags_withheld", f->sequels.tags_withheld);
+        emit_unsigned(e, "consents_withheld", f->sequels.consents_withheld);
+        emit_unsigned(e, "erased", f->erased.rows);
         emit_unsigned(e, "unpaid", f->unpaid);
         emit_unsigned(e, "refunds_not_made", f->refunds_not_made);
         emit_unsigned(e, "rows_unsplit", f->unsplit);

@@ -40,8 +40,16 @@
     ONE(u64, sequel.mapping)                                                                       \
     ONE(u64, sequel.row)                                                                           \
     ONE(flag, sequel.counts)                                                                       \
+    ONE(flag, sequel.has_seq)                                                                      \
+    ONE(flag, sequel.has_words)                                                                    \
     ONE(flag, sequel.adds)                                                                         \
     ONE(value, sequel.refunded)                                                                    \
+    ONE(u64, sequel.n_expiring)                                                                    \
+    ONE(str, sequel.last_day)                                                                      \
+    ONE(u64, sequel.restating)                                                                     \
+    ONE(name, sequel.scopes[0])                                                                    \
+    ONE(name, sequel.scopes[1])                                                                    \
+    ONE(name, sequel.scopes[2])                                                                    \
     ONE(name, sequel.key)                                                                          \
     ONE(signed, sequel.moment)                                                                     \
     ONE(signed, sequel.sent_us)
@@ -49,6 +57,8 @@
 #define ENDS_WITH(type, member) (sizeof(type) == offsetof(type, member) + sizeof(uint64_t))
 _Static_assert(ENDS_WITH(struct oneid_event, is_public) && ENDS_WITH(struct sequel_plan, sent_us),
                "add the new member to PARTS");
+
+_Static_assert(RECORD_KEY_PARTS_MAX == 4, "PARTS has a row for each scope");
 
 struct unpacking {
     struct reader in;

@@ -31,10 +31,18 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->mapping = plan->mapping;
     s->counts = plan->counts;
     s->adds = plan->adds;
+    s->has_seq = plan->has_seq;
     s->tests_balances = !all->shard_tests_balances;
     s->row_name = plan->row;
     s->refunded = plan->refunded;
     s->key = plan->key;
+    memcpy((void *)s->scopes, (const void *)plan->scopes, sizeof s->scopes);
+    s->restating = plan->restating;
+    s->has_words = plan->has_words;
+    s->n_expiring = plan->n_expiring;
+    if (plan->n_expiring > 0)
+        (void)snprintf(s->last_day, sizeof s->last_day, "%.*s", (int)plan->last_day.len,
+                       plan->last_day.data);
     s->moment = plan->moment;
     s->sent_us = plan->sent_us;
     buf_put(&s->balances, plan->balances, plan->n_balances * sizeof *plan->balances);
@@ -99,6 +107,8 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
     part.size = sizeof part;
     part.message_id = oneid_str_of(id);
     part.import_id = row->import_id;
+    part.spares_erased = row->spares_erased;
+    part.is_listed = row->is_listed && part.n_tags_add + part.n_tags_remove > 0;
     part.ids = part.n_ids ? ids : row->ids;
     part.n_ids = part.n_ids ? part.n_ids : row->n_ids;
     if (part.n_counters == 0) { /* a balance opens today */
@@ -115,6 +125,7 @@ static void go_on(struct sequel *s);
  *
  * A list without times repeats its "yes" long after the person has unsubscribed. So a tag has one
  * message id for all lists. It has no source, because some sources begin their ids anew each day.
+ * Under RULES_PROGRAMME the shard guards tags, and only elements come here.
  */
 
 static void on_tag(void *ctx, const struct oneid_result *r)
@@ -174,6 +185,72 @@ static void give_listed(struct sequel *s)
         give_tag(s, text);
 }
 
+/* --- a list's yes and no, under RULES_PROGRAMME ---
+ *
+ * A list that says yes, no and yes may repeat its first file, whose rows are then duplicates. So
+ * their tags and consents follow under an id of this reading of the file.
+ *
+ * A row whose id lasts must not speak twice. Its words always follow, under an id of their own
+ * text, so that they count again only if they have changed. */
+
+static uint64_t hash_words(const struct oneid_event *e, uint64_t hash)
+{
+    for (size_t i = 0; i < e->n_tags_add; i++)
+        hash = hash64_seed(bytes_of_str_of(e->tags_add[i]), hash + 1);
+    for (size_t i = 0; i < e->n_tags_remove; i++)
+        hash = hash64_seed(bytes_of_str_of(e->tags_remove[i]), hash);
+    for (size_t i = 0; i < e->n_consents; i++) {
+        const struct oneid_consent *c = &e->consents[i];
+        hash = hash64_seed(bytes_of_str_of(c->at),
+                           hash64_seed(bytes_of_str(c->name), hash + c->is_given));
+    }
+    return hash;
+}
+
+static void on_part(void *ctx, const struct oneid_result *r)
+{
+    if (outcome_of(ctx, r))
+        go_on(ctx);
+}
+
+static void restate(struct sequel *s)
+{
+    const struct oneid_event *row = oneid_result_event(s->row);
+    struct oneid_event part = {.source = row->source,
+                               .tags_add = row->tags_add,
+                               .n_tags_add = row->n_tags_add,
+                               .tags_remove = row->tags_remove,
+                               .n_tags_remove = row->n_tags_remove,
+                               .consents = row->consents,
+                               .n_consents = row->n_consents};
+    char id[MESSAGE_ID_MAX];
+    (void)snprintf(id, sizeof id, "csv-words-%016" PRIx64,
+                   hash_words(row, hash64_seed(bytes_of_str_of(row->message_id), s->restating)));
+    s->restating = 0;
+    send_part(s, part, id, on_part);
+}
+
+static bool says_yes(const struct oneid_event *row)
+{
+    for (size_t i = 0; i < row->n_consents; i++) {
+        if (row->consents[i].is_given)
+            return true;
+    }
+    return row->is_listed && row->n_tags_add > 0;
+}
+
+static void count_withheld(struct sequel *s)
+{
+    const struct oneid_event *row = oneid_result_event(s->row);
+    const struct oneid_profile *p = oneid_result_profile(s->profile);
+    s->checks_words = false;
+    for (size_t i = 0; row->is_listed && i < row->n_tags_add; i++)
+        s->all->tags_withheld += lacks(p->tags, p->n_tags, row->tags_add[i]);
+    for (size_t i = 0; i < row->n_consents; i++)
+        s->all->consents_withheld +=
+            row->consents[i].is_given && !oneid_profile_has_consent(p, row->consents[i].name);
+}
+
 /* --- balances ---
  *
  * A balance is a total, and counters only add. So it is added only if the person lacks the counter,
@@ -216,6 +293,8 @@ static bool open_balance(struct sequel *s)
                                .is_opening = !s->tests_balances,
                                .ts_ms = s->moment / MOMENTS_A_MS,
                                .order = s->moment ? 1 + (uint32_t)(s->moment % MOMENTS_A_MS) : 0};
+    if (s->balances.len / sizeof balance < s->n_expiring)
+        part.last_day = oneid_str_of(s->last_day);
     send_part(s, part, id, on_balance);
     return true;
 }
@@ -224,17 +303,13 @@ static bool open_balance(struct sequel *s)
  *
  * It is one refund, which the sum of a later file replaces. So points follow it, too. */
 
-static void on_part(void *ctx, const struct oneid_result *r)
-{
-    if (outcome_of(ctx, r))
-        go_on(ctx);
-}
-
 static void send_refund(struct sequel *s)
 {
     const struct oneid_event *row = oneid_result_event(s->row);
-    const char *const repeated[] = {s->key, "updated", "currency"};
-    struct oneid_value fields[5] = {
+    const char *const repeated[] = {s->key,       s->scopes[0], s->scopes[1],
+                                    s->scopes[2], "updated",    s->has_seq ? "seq" : NULL,
+                                    "currency"};
+    struct oneid_value fields[2 + sizeof repeated / sizeof *repeated] = {
         s->refunded, {.name = "refund", .type = ONEID_TEXT, .text = oneid_str_of("total")}};
     struct oneid_event part = {.source = row->source,
                                .name = row->name,
@@ -243,7 +318,8 @@ static void send_refund(struct sequel *s)
                                .sent_us = s->sent_us,
                                .want_effect = row->want_effect};
     for (size_t i = 0; i < sizeof repeated / sizeof *repeated; i++) {
-        const struct oneid_value *v = oneid_find_value(row->fields, row->n_fields, repeated[i]);
+        const struct oneid_value *v =
+            repeated[i] ? oneid_find_value(row->fields, row->n_fields, repeated[i]) : NULL;
         if (v)
             fields[part.n_fields++] = *v;
     }
@@ -273,10 +349,17 @@ static void go_on(struct sequel *s)
         send_refund(s);
         return;
     }
-    if (!s->profile && (s->tags.len > 0 || (s->tests_balances && s->balances.len > 0))) {
+    if (s->restating) {
+        restate(s);
+        return;
+    }
+    if (!s->profile &&
+        (s->checks_words || s->tags.len > 0 || (s->tests_balances && s->balances.len > 0))) {
         follow(s, oneid_get(s->all->client, NULL, oneid_result_one_id(s->row), 0), on_profile);
         return;
     }
+    if (s->checks_words)
+        count_withheld(s);
     for (; s->balances.len > 0; s->all->balances_kept++) {
         if (open_balance(s))
             return;
@@ -358,7 +441,10 @@ void sequel_run(struct sequel *s, const struct oneid_result *r)
     bool sends_values = (is_ranked || s->mapping) && has_values(oneid_result_event(r));
     s->all->counted += s->counts && is_duplicate;
     s->all->added += s->adds && !is_duplicate;
-    if (!sends_values && !s->refunded.name && s->balances.len + s->tags.len == 0) {
+    s->restating = is_duplicate || s->mapping ? s->restating : 0;
+    s->checks_words = s->has_words && oneid_result_event(r) && says_yes(oneid_result_event(r));
+    if (!sends_values && !s->refunded.name && !s->restating && !s->checks_words &&
+        s->balances.len + s->tags.len == 0) {
         end(s, NULL, ONEID_OK);
         return;
     }

@@ -4,6 +4,8 @@
 
 #include <base/clock.h>
 #include <base/hash.h>
+#include <base/iso_time.h>
+#include <cluster/rules.h>
 #include <formats/value.h>
 #include <importer/preview.h>
 #include <importer/reconcile.h>
@@ -103,9 +105,13 @@ static enum error_code name_event(struct table *t, const struct csv_event *row,
 static void hold_back_listed(struct table *t, struct table_event *out)
 {
     struct oneid_event *e = &out->event;
-    out->sequel.tags = e->tags_add;
-    out->sequel.n_tags = e->n_tags_add;
-    e->n_tags_add = 0;
+    if (t->rules >= RULES_PROGRAMME) {
+        e->is_listed = true;
+    } else {
+        out->sequel.tags = e->tags_add;
+        out->sequel.n_tags = e->n_tags_add;
+        e->n_tags_add = 0;
+    }
     t->traits.len = t->sets.len = 0;
     for (size_t i = 0; i < e->n_traits; i++)
         buf_put(e->traits[i].type == ONEID_LIST ? &t->sets : &t->traits, &e->traits[i],
@@ -130,6 +136,39 @@ static void rank_version(struct table *t, struct oneid_event *e, const char *nam
     e->fields = (const void *)t->fields.data;
 }
 
+/* An original lacks a figure, and must go on losing to complete versions. */
+static void date_version(struct table *t, struct oneid_event *e)
+{
+    struct oneid_value updated = {
+        .name = "updated", .type = ONEID_TEXT, .text = oneid_str_of(t->as_of)};
+    if (oneid_find_value(e->fields, e->n_fields, "updated") ||
+        oneid_find_value(e->fields, e->n_fields, "original"))
+        return;
+    t->fields.len = 0;
+    buf_put(&t->fields, e->fields, e->n_fields++ * sizeof updated);
+    buf_put(&t->fields, &updated, sizeof updated);
+    e->fields = (const void *)t->fields.data;
+}
+
+static void plan_refund(const struct column_map *m, struct sequel_plan *plan)
+{
+    plan->key = schema_any_field_by_id(m->event, m->event->key)->name;
+    plan->has_seq = column_map_find(m, COLUMN_SEQ) != NULL;
+    for (size_t k = 0; k < m->event->n_scopes; k++)
+        plan->scopes[k] = m->event->scopes[k].field->name;
+}
+
+/* Call it once the row has its id. sequel.c has the reasons. */
+static void plan_words(const struct table *t, struct table_event *out)
+{
+    struct oneid_event *e = &out->event;
+    bool is_list = e->time.len == 0;
+    e->spares_erased = is_list && !t->map.revives_erased;
+    out->sequel.has_words = e->n_consents > 0 || (is_list && e->n_tags_add + e->n_tags_remove > 0);
+    if (out->sequel.has_words)
+        out->sequel.restating = out->sequel.mapping ? out->sequel.mapping : is_list ? t->run : 0;
+}
+
 enum csv_status table_next(struct table *t, struct csv_row *row, struct table_event *out,
                            struct complaint *why)
 {
@@ -143,6 +182,8 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
     *out = (struct table_event){.event = e->event,
                                 .sequel = {.balances = e->balances,
                                            .n_balances = e->n_balances,
+                                           .n_expiring = e->n_expiring,
+                                           .last_day = e->last_day,
                                            .refunded = e->refunded,
                                            .mapping = t->map_hash | 1,
                                            .counts = e->event.name || e->event.n_counters > 0},
@@ -157,7 +198,7 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
     if (e->is_unpaid)
         return CSV_ROW;
     if (e->refunded.name)
-        out->sequel.key = schema_any_field_by_id(t->map.event, t->map.event->key)->name;
+        plan_refund(&t->map, &out->sequel);
     out->sequel.row =
         e->event.time.len > 0 ? hash64_seed(bytes_of_str_of(e->event.time), e->hash) | 1 : 0;
     if (e->event.time.len == 0 && !t->map.tags_again)
@@ -166,8 +207,12 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
         rank_version(t, &out->event, "original", 1);
     else if (e->record && t->corrected_ms) /* new whatever its content, and undoes a void */
         rank_version(t, &out->event, "updated", t->corrected_ms);
+    else if (e->record && t->as_of)
+        date_version(t, &out->event);
     if (e->event.message_id.len == 0 && name_event(t, e, out, &err) != ERR_OK)
         return fail(&err, why);
+    if (t->rules >= RULES_PROGRAMME)
+        plan_words(t, out);
     return CSV_ROW;
 }
 
@@ -235,7 +280,7 @@ static enum error_code guess(struct table *t, bool is_whole, struct buf *text, c
     struct csv_sample *sample = csv_sample_open(&t->head);
     enum error_code rc =
         sample ? draw_sample(t, is_whole, sample, err) : error_set(err, ERR_NOMEM, "out of memory");
-    if (rc == ERR_OK && !csv_guess(sample, schema, t->known, text, notes, problem))
+    if (rc == ERR_OK && !csv_guess(sample, schema, t->rules, t->known, text, notes, problem))
         rc = error_set(err, ERR_NOMEM, "out of memory");
     csv_sample_close(sample);
     return rc;
@@ -263,14 +308,45 @@ enum error_code table_take_map(struct table *t, const char *name, struct bytes t
     return find_head(t, for_preview ? TABLE_SAMPLE : 0, csv_is_mapped, &t->map, err);
 }
 
+/* The router reads the time, in the cluster's zone. */
+static enum error_code check_as_of(const struct table *t, bool corrects, struct error *err)
+{
+    msec_t ms;
+    if (!iso_time_parse(bytes_of_str(t->as_of), &ms))
+        return error_set(err, ERR_USAGE, "--as-of: expected a time such as 2024-01-31T06:00:00");
+    if (ms < t->schema->config->earliest_ms || ms > clock_wall_ms() + MSEC_PER_DAY)
+        return error_set(err, ERR_USAGE,
+                         "--as-of is in the future, or before the schema's `earliest`; give the "
+                         "time of the export");
+    if (corrects)
+        return error_set(err, ERR_USAGE, "--correct dates the rows itself; leave out --as-of");
+    if (!column_map_has_key(&t->map))
+        return error_set(err, ERR_USAGE,
+                         "--as-of dates only orders with a key; map their number, or leave it out");
+    return ERR_OK;
+}
+
+static enum error_code check_rules(const struct table *t, struct error *err)
+{
+    const char *word = column_map_programme_word(&t->map);
+    char feature[64];
+    if (!word)
+        return ERR_OK;
+    (void)snprintf(feature, sizeof feature, "a mapping with '%s'", word);
+    return rules_require(t->rules, RULES_PROGRAMME, feature, err);
+}
+
 enum error_code table_begin(struct table *t, bool corrects, struct error *err)
 {
     if (csv_events_open(&t->map, &t->head, &t->events, err) != ERR_OK)
+        return err->code;
+    if (check_rules(t, err) != ERR_OK || (t->as_of && check_as_of(t, corrects, err) != ERR_OK))
         return err->code;
     if (corrects && column_map_find(&t->map, COLUMN_UPDATED))
         return error_set(err, ERR_USAGE,
                          "--correct takes the place of 'updated'; skip that column for this "
                          "import, and give it only the newest version of each order");
+    t->run = hash_u64((uint64_t)clock_wall_us()) | 1;
     t->corrected_ms = corrects ? clock_wall_ms() : 0;
     t->map_hash = column_map_hash(&t->map) + (uint64_t)t->corrected_ms; /* a new mapping */
     return ERR_OK;

@@ -76,14 +76,19 @@ static enum error_code take_flag(const char *name, struct bytes value, bool *to,
 
 static enum error_code read_form(struct errand *a, struct error *err)
 {
-    struct bytes sheet = {0}, encoding = {0}, correct = {0}, undo = {0};
-    const struct multipart_field fields[] = {
-        {"file", &a->file, &a->file_name}, {"mapping", &a->mapping, NULL}, {"sheet", &sheet, NULL},
-        {"encoding", &encoding, NULL},     {"correct", &correct, NULL},    {"undo", &undo, NULL}};
+    struct bytes sheet = {0}, encoding = {0}, correct = {0}, undo = {0}, as_of = {0};
+    const struct multipart_field fields[] = {{"file", &a->file, &a->file_name},
+                                             {"mapping", &a->mapping, NULL},
+                                             {"sheet", &sheet, NULL},
+                                             {"encoding", &encoding, NULL},
+                                             {"correct", &correct, NULL},
+                                             {"undo", &undo, NULL},
+                                             {"as_of", &as_of, NULL}};
     a->keeps_undo = true;
     if (multipart_read(a->type, a->body, fields, sizeof fields / sizeof *fields, err) ||
         take_text("sheet", sheet, a->sheet, sizeof a->sheet, err) ||
         take_text("encoding", encoding, a->encoding, sizeof a->encoding, err) ||
+        take_text("as_of", as_of, a->as_of, sizeof a->as_of, err) ||
         take_flag("correct", correct, &a->corrects, err) ||
         take_flag("undo", undo, &a->keeps_undo, err))
         return ERR_INVALID;
@@ -125,6 +130,8 @@ enum error_code errand_reopen(struct errand *a)
 {
     table_close(&a->table);
     a->table.tally.memory_max = TALLY_MAX;
+    a->table.rules = a->rules;
+    a->table.as_of = a->as_of[0] ? a->as_of : NULL;
     enum error_code rc = open_input(a, &a->err);
     if (rc == ERR_OK)
         rc = table_open(&a->table, a->unpack, a->encoding[0] != '\0', a->version, &a->err);
@@ -151,6 +158,8 @@ static bool may_write(const struct grant *g, const struct column *c)
         return grant_may_write_ids(g, c->ns);
     if (c->trait)
         return grant_may_write(g, DATUM_TRAIT, bytes_of_str(c->target));
+    if (column_role_is_of_consent(c->role))
+        return grant_may_write(g, DATUM_CONSENT, bytes_of_str(c->target));
     return c->role != COLUMN_TAG || grant_may_write(g, DATUM_TAG, bytes_of_str(c->target));
 }
 

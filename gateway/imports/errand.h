@@ -52,7 +52,7 @@ struct errand {
     struct bytes body, unread;
     const char *type;
     struct oneid_result *schema;
-    char sheet[256], encoding[64];
+    char sheet[256], encoding[64], as_of[64];
     struct schema_version *version;
     struct unpack *unpack;
     pthread_t thread;

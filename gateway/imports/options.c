@@ -110,6 +110,8 @@ void options_emit(struct emit *e, const struct column_map *m, const struct csv_r
         emit_bool(e, "verbatim", true);
     if (m->tags_again)
         emit_bool(e, "tags_again", true);
+    if (m->revives_erased)
+        emit_bool(e, "revive_erased", true);
     if (m->leaves_out_negative)
         emit_string(e, "negative", "leave_out");
     if (m->reconciles)

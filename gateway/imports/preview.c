@@ -151,6 +151,21 @@ static void emit_ids(struct preview *p, const struct oneid_event *event)
     emit_end(e);
 }
 
+static void emit_consents(struct emit *e, const struct oneid_event *event)
+{
+    if (event->n_consents == 0)
+        return;
+    emit_array(e, "consents");
+    for (size_t i = 0; i < event->n_consents; i++) {
+        emit_object(e, NULL);
+        emit_string(e, "name", event->consents[i].name);
+        emit_bool(e, "given", event->consents[i].is_given);
+        emit_unless_empty(e, "at", event->consents[i].at);
+        emit_end(e);
+    }
+    emit_end(e);
+}
+
 static void emit_event(struct preview *p, uint64_t line, const struct csv_event *row)
 {
     const struct oneid_event *event = &row->event;
@@ -159,6 +174,10 @@ static void emit_event(struct preview *p, uint64_t line, const struct csv_event 
     emit_values(e, "traits", event->traits, event->n_traits);
     emit_values(e, "balances", row->balances, row->n_balances);
     emit_values(e, "counters", event->counters, event->n_counters);
+    struct oneid_value earned[EARN_RULES_MAX];
+    emit_values(e, "earned", earned, table_foresees_points(&p->errand.table, row, earned));
+    emit_unless_empty(e, "last_day", row->n_expiring > 0 ? row->last_day : event->last_day);
+    emit_consents(e, event);
     emit_texts(e, "tags_add", event->tags_add, event->n_tags_add);
     emit_texts(e, "tags_remove", event->tags_remove, event->n_tags_remove);
     if (event->name)

@@ -7,11 +7,12 @@
 
 #include <ctype.h>
 
-static const char *const ROLES[] = {"skip", "id",         "trait",    "balance",   "add",
-                                    "tag",  "line",       "field",    "tags",      "event",
-                                    "time", "message_id", "source",   "currency",  "updated",
-                                    "void", "refund",     "refunded", "refund_of", "refund_amount"};
-enum { N_ROLES = sizeof ROLES / sizeof *ROLES };
+static const char *const ROLES[] = {
+    "skip",    "id",       "trait",   "balance",    "add",        "tag",           "line",
+    "field",   "tags",     "event",   "time",       "message_id", "source",        "currency",
+    "updated", "void",     "refund",  "refunded",   "refund_of",  "refund_amount", "exchange",
+    "seq",     "last_day", "consent", "consent_at", "optout",     "calendar"};
+_Static_assert(sizeof ROLES / sizeof *ROLES == COLUMN_ROLES, "each role has a name");
 
 const char *column_role_name(enum column_role role)
 {
@@ -41,18 +42,16 @@ static bool read_role(struct config_node n, struct column *c)
     c->target = text + len + strspn(text + len, " ");
     c->is_per_line = bytes_equal(bytes_of(text, len), bytes_of_str(LINE_ADD));
     struct bytes word = c->is_per_line ? bytes_of_str(ROLES[COLUMN_ADD]) : bytes_of(text, len);
-    for (size_t i = 0; i < N_ROLES; i++) {
-        bool takes_target = i >= COLUMN_ID && i <= COLUMN_FIELD;
+    for (size_t i = 0; i < COLUMN_ROLES; i++) {
+        bool takes_target = (i >= COLUMN_ID && i <= COLUMN_FIELD) || i >= COLUMN_CONSENT;
         if (bytes_equal(word, bytes_of_str(ROLES[i])) &&
             (i == COLUMN_VOID || takes_target == (c->target[0] != '\0'))) {
             c->role = (enum column_role)i;
             return true;
         }
     }
-    config_fail(
-        n, "expected id, trait, balance, add, line_add, tag, field or line with a name, or tags, "
-           "event, time, message_id, source, currency, updated, void, refund, refunded, refund_of, "
-           "refund_amount or skip");
+    config_fail(n, "expected id, trait, balance, add, line_add, tag, field or line with a name, or "
+                   "another role of docs/reference/csv-mapping.md, such as time or skip");
     return false;
 }
 
@@ -155,7 +154,7 @@ static void check_order_column(struct config_node n, const struct column_map *m,
                                const struct column *c)
 {
     bool needs_key =
-        c->role == COLUMN_UPDATED || c->role >= COLUMN_REFUND ||
+        c->role == COLUMN_UPDATED || (c->role >= COLUMN_REFUND && c->role <= COLUMN_SEQ) ||
         (c->role == COLUMN_VOID && (c->n_values == 0 || column_reads(c, READING_VOID)));
     if (c->role == COLUMN_LINE && !find_field(m, c, false)) {
         const struct schema_trait *t = schema_trait_by_name(m->schema, bytes_of_str(c->target));
@@ -177,10 +176,73 @@ static void check_order_column(struct config_node n, const struct column_map *m,
         config_fail(n, "the schema names no currency; add it there, or skip the column");
 }
 
+const char *column_map_programme_word(const struct column_map *m)
+{
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (c->role >= COLUMN_EXCHANGE)
+            return ROLES[c->role];
+        if (column_marks_exchanges(c))
+            return ROLES[COLUMN_EXCHANGE];
+    }
+    return NULL;
+}
+
+static bool has_column(const struct column_map *m, enum column_role role, const char *target)
+{
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (c->role == role && strcmp(c->target, target) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool has_expiring_counter(const struct column_map *m)
+{
+    const struct schema *s = m->schema;
+    for (const struct schema_trait *t = s->traits; t < s->traits + s->n_traits; t++) {
+        if (t->expires.months > 0 &&
+            (has_column(m, COLUMN_BALANCE, t->name) || has_column(m, COLUMN_ADD, t->name)))
+            return true;
+    }
+    return false;
+}
+
+/* These roles describe another column. */
+static void check_companion(struct config_node n, const struct column_map *m,
+                            const struct column *c)
+{
+    if (c->role == COLUMN_CONSENT_AT && !has_column(m, COLUMN_CONSENT, c->target))
+        config_fail(n,
+                    "'consent_at' dates a yes or a no; map a column or a constant to 'consent %s'",
+                    c->target);
+    if (c->role == COLUMN_LAST_DAY && !has_expiring_counter(m))
+        config_fail(n, "'last_day' needs a 'balance' or an 'add' of a counter with 'expires'");
+    if (c->role != COLUMN_CALENDAR)
+        return;
+    const struct schema_trait *t = schema_trait_by_name(m->schema, bytes_of_str(c->target));
+    if (!t || t->type != TRAIT_DATE || !has_column(m, COLUMN_TRAIT, c->target))
+        config_fail(n, "'calendar' needs a column of dates that is mapped to 'trait %s'",
+                    c->target);
+}
+
+/* In an event, a declared field wins over the keys `exchange` and `seq`. */
+static void check_event_key(struct config_node n, const struct column_map *m,
+                            const struct column *c)
+{
+    bool is_exchange = column_marks_exchanges(c);
+    struct column field = {.role = COLUMN_FIELD,
+                           .target = ROLES[is_exchange ? COLUMN_EXCHANGE : COLUMN_SEQ]};
+    if ((is_exchange || c->role == COLUMN_SEQ) && find_field(m, &field, false))
+        config_fail(n, "the event has a field '%s' of its own; write 'field %s'", field.target,
+                    field.target);
+    if (is_exchange && !column_map_find(m, COLUMN_LINE))
+        config_fail(n, "'exchange' needs the lines that leave and arrive; map them as 'line NAME'");
+}
+
 static bool may_repeat(const struct column *c)
 {
     return c->role == COLUMN_SKIP || c->role == COLUMN_ID || c->role == COLUMN_TAGS ||
-           c->role == COLUMN_VOID;
+           c->role == COLUMN_VOID || c->role == COLUMN_OPTOUT;
 }
 
 static void check_column(struct config_node n, const struct column_map *m, struct column *c)
@@ -196,7 +258,12 @@ static void check_column(struct config_node n, const struct column_map *m, struc
         config_fail(n, "a tag has at most %d bytes", TAG_MAX_LEN);
     if (c->role == COLUMN_FIELD && !find_field(m, c, false))
         config_fail(n, "'%s' is not a field of the event that 'event:' names", c->target);
+    if (column_role_is_of_consent(c->role) &&
+        !schema_consent_by_name(m->schema, bytes_of_str(c->target)))
+        config_fail(n, "the schema has no consent '%s'; declare it under 'consents'", c->target);
     check_order_column(n, m, c);
+    check_companion(n, m, c);
+    check_event_key(n, m, c);
     for (const struct column *other = m->columns; other < c && !may_repeat(c); other++) {
         if ((other->role == c->role && strcmp(other->target, c->target) == 0) ||
             (c->trait && other->trait == c->trait))
@@ -383,11 +450,11 @@ static struct notation read_notation(struct config_node root)
 static void read_map(struct config_node root, struct column_map *m)
 {
     static const struct config_key KEYS[] = {
-        {"columns", true},   {"joined", false},   {"constants", false},    {"values", false},
-        {"accept", false},   {"event", false},    {"source", false},       {"key", false},
-        {"dates", false},    {"decimal", false},  {"serial_dates", false}, {"lists", false},
-        {"verbatim", false}, {"currency", false}, {"tags_again", false},   {"reconcile", false},
-        {"negative", false}};
+        {"columns", true},   {"joined", false},       {"constants", false},    {"values", false},
+        {"accept", false},   {"event", false},        {"source", false},       {"key", false},
+        {"dates", false},    {"decimal", false},      {"serial_dates", false}, {"lists", false},
+        {"verbatim", false}, {"currency", false},     {"tags_again", false},   {"reconcile", false},
+        {"negative", false}, {"revive_erased", false}};
     if (!config_map_repeating(root, KEYS, sizeof KEYS / sizeof *KEYS, N_SECTIONS))
         return;
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
@@ -403,6 +470,7 @@ static void read_map(struct config_node root, struct column_map *m)
     m->lists = config_exists(lists) ? config_text_or_empty(lists, 16) : ";";
     m->is_verbatim = config_bool(config_get(root, "verbatim"), false);
     m->tags_again = config_bool(config_get(root, "tags_again"), false);
+    m->revives_erased = config_bool(config_get(root, "revive_erased"), false);
     m->reconciles = config_bool(config_get(root, "reconcile"), false);
     static const char *const NEGATIVE[] = {"stands", "leave_out"};
     m->leaves_out_negative = config_choice(config_get(root, "negative"), NEGATIVE, 2, 0) == 1;

@@ -3,7 +3,9 @@
 #include <assert.h>
 #include <strings.h>
 
-static const char *const READINGS[] = {"stands", "unpaid", "void", "leave_out", "refund", "known"};
+static const char *const READINGS[] = {"stands", "unpaid", "void",    "leave_out",
+                                       "refund", "known",  "exchange"};
+enum { N_READINGS = sizeof READINGS / sizeof *READINGS, EXCHANGE = N_READINGS - 1 };
 
 const char *column_reading_name(enum column_reading reading)
 {
@@ -18,6 +20,15 @@ bool column_reads(const struct column *c, enum column_reading reading)
             return true;
     }
     return false;
+}
+
+bool column_marks_exchanges(const struct column *c)
+{
+    for (size_t i = 0; i < c->n_values; i++) {
+        if (c->values[i].is_exchange)
+            return true;
+    }
+    return c->role == COLUMN_EXCHANGE;
 }
 
 const struct column_value *column_value_find(const struct column *c, struct bytes cell)
@@ -40,11 +51,14 @@ static struct column_value read_value(struct config_node cell, struct config_nod
 {
     const char *text = config_text_or_empty(to, COLUMN_NAME_MAX);
     struct column_value v = {bytes_of_str(config_text_or_empty(cell, COLUMN_NAME_MAX)),
-                             bytes_of_str(text), READING_TEXT};
-    if (is_status)
-        v.reading = (enum column_reading)config_choice(to, READINGS, READING_TEXT, 0);
-    else if (strcmp(text, READINGS[READING_LEAVE_OUT]) == 0)
+                             bytes_of_str(text), READING_TEXT, false};
+    if (is_status) {
+        size_t word = (size_t)config_choice(to, READINGS, N_READINGS, 0);
+        v.is_exchange = word == EXCHANGE;
+        v.reading = v.is_exchange ? READING_REFUND : (enum column_reading)word;
+    } else if (strcmp(text, READINGS[READING_LEAVE_OUT]) == 0) {
         v.reading = READING_LEAVE_OUT;
+    }
     return v;
 }
 

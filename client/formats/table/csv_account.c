@@ -12,12 +12,8 @@ static decimal_t times(decimal_t a, decimal_t b)
     return wide_bounded((product + (product < 0 ? -DECIMAL_ONE : DECIMAL_ONE) / 2) / DECIMAL_ONE);
 }
 
-/* 0: the schema has none. */
-static decimal_t rate_of(const struct csv_events *e, const struct csv_row *rows)
+decimal_t csv_rate_of(const struct schema *s, struct bytes code)
 {
-    const struct schema *s = e->map->schema;
-    struct bytes code = csv_role_value(e, rows, COLUMN_CURRENCY);
-    code = code.len > 0 ? code : bytes_of_str(e->map->currency);
     if (csv_cell_is_among(code, "rmb|人民币|"))
         code = bytes_of_str("CNY");
     if (code.len == 0 || !s->currency ||
@@ -28,6 +24,12 @@ static decimal_t rate_of(const struct csv_events *e, const struct csv_row *rows)
             return s->rates[i].rate;
     }
     return 0;
+}
+
+static decimal_t rate_of(const struct csv_events *e, const struct csv_row *rows)
+{
+    struct bytes code = csv_role_value(e, rows, COLUMN_CURRENCY);
+    return csv_rate_of(e->map->schema, code.len > 0 ? code : bytes_of_str(e->map->currency));
 }
 
 static bool number_of(const struct csv_events *e, struct bytes text, decimal_t *out)
@@ -57,17 +59,31 @@ static bool line_money(const struct csv_events *e, const struct csv_row *row, de
     return true;
 }
 
+bool csv_line_leaves(const struct csv_events *e, const struct csv_row *row)
+{
+    static const char *const NAMES[] = {"qty", "quantity", "amount", "price"};
+    for (size_t i = 0; i < sizeof NAMES / sizeof *NAMES; i++) {
+        decimal_t number;
+        if (number_of(e, line_value(e, row, NAMES[i]), &number) && number < 0)
+            return true;
+    }
+    return false;
+}
+
 /* The parts that all of an order's rows share. */
 struct pricing {
     struct bytes own; /* the amount of the order itself */
     decimal_t rate;
-    bool is_refund;
+    bool is_refund, is_exchange;
 };
 
 static struct pricing pricing_of(const struct csv_events *e, const struct csv_row *rows)
 {
     struct pricing p = {.rate = rate_of(e, rows), .is_refund = csv_refund_of(e, rows).len > 0};
     size_t i = e->first_of[COLUMN_REFUND_AMOUNT];
+    p.is_exchange = p.is_refund && csv_is_exchange(e, rows);
+    if (p.is_exchange)
+        return p;
     p.own = csv_first_value(
         e, rows, p.is_refund && i < e->n_places ? i : csv_place_of(e, COLUMN_FIELD, "amount"));
     return p;
@@ -82,6 +98,8 @@ static bool share_of(const struct csv_events *e, const struct pricing *p, bool i
         !(p->own.len > 0 ? !is_first || number_of(e, p->own, &money) : line_money(e, row, &money)))
         return false;
     *out = times(money, p->is_refund && money < 0 ? -p->rate : p->rate);
+    if (p->is_exchange && !csv_line_leaves(e, row))
+        *out = -*out;
     return true;
 }
 
@@ -95,7 +113,10 @@ bool csv_events_money(const struct csv_events *e, const struct csv_row *rows,
 static struct csv_account account_for(struct csv_events *e, const struct csv_row *rows,
                                       enum csv_outcome outcome)
 {
-    struct csv_account a = {.outcome = outcome, .key = csv_key_of(e, csv_event_of(e, rows), rows)};
+    const struct schema_event *event = csv_event_of(e, rows);
+    struct csv_account a = {.outcome = outcome,
+                            .key = csv_key_of(e, event, rows),
+                            .scope = csv_scope_hash(e, event, rows)};
     struct pricing p = pricing_of(e, rows);
     bool drops_lines =
         rows->next && p.own.len == 0 && (a.outcome == CSV_COUNTED || a.outcome == CSV_REFUND);

@@ -84,5 +84,8 @@ enum { CSV_TIME_MAX = 48 };
  * day of iso_time_parse_day. */
 const char *csv_cell_time(struct bytes text, const struct notation *n, bool is_date,
                           char out[CSV_TIME_MAX]);
+/* Writes a text of base/birthday.h. The cell may lack its year, or name its own calendar. */
+const char *csv_cell_birthday(struct bytes text, const struct notation *n, bool is_lunar,
+                              char out[CSV_TIME_MAX]);
 
 #endif

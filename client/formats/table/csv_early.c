@@ -29,7 +29,7 @@ static bool may_gain(const struct csv_events *e, const struct csv_row *rows)
  * wins against both, and a later line may stand. */
 enum csv_early csv_events_judge_early(const struct csv_events *e, const struct csv_row *rows)
 {
-    if (e->out.is_unpaid || (e->out.record && e->is_void && e->has_lines))
+    if (e->out.is_unpaid || e->out.is_exchange || (e->out.record && e->is_void && e->has_lines))
         return CSV_EARLY_NOT;
     if (!e->out.record || e->is_void || !may_gain(e, rows) ||
         csv_role_value(e, rows, COLUMN_UPDATED).len > 0)

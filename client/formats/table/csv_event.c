@@ -11,6 +11,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+enum { SEQ_DIGITS_MAX = 18 };
+
 static const char NO_MEMORY[] = "out of memory";
 
 enum error_code csv_events_open(const struct column_map *map, const struct csv_row *head,
@@ -49,6 +51,7 @@ void csv_events_close(struct csv_events *e)
     buf_free(&e->tags_remove);
     buf_free(&e->ignored);
     buf_free(&e->left_out);
+    buf_free(&e->consents);
     free(e);
 }
 
@@ -149,6 +152,43 @@ static bool is_no_day(struct oneid_str day)
                              "0001-01-01|1753-01-01|1899-12-30|1899-12-31|1900-01-01|");
 }
 
+const char *csv_read_optional_time(struct csv_events *e, struct bytes text, bool is_date,
+                                   struct oneid_str *out)
+{
+    enum { DAY_LEN = 10 };
+    struct oneid_str time;
+    *out = (struct oneid_str){0};
+    if (text.len == 0 || csv_cell_is_no_value(text) || csv_cell_is_among(text, "0|"))
+        return NULL;
+    const char *why = read_time(e, text, is_date, &time);
+    if (!why && !is_no_day((struct oneid_str){time.data, DAY_LEN}) &&
+        !csv_cell_is_among(bytes_of(time.data, DAY_LEN), "1969-12-31|1970-01-01|"))
+        *out = time;
+    return why;
+}
+
+static const char *read_date(struct csv_events *e, const struct csv_row *row,
+                             const struct column *c, struct bytes text, struct oneid_str *out)
+{
+    const char *why = read_time(e, text, true, out);
+    enum csv_answer lunar = csv_answer_of(
+        COLUMN_CALENDAR, csv_first_value(e, row, csv_place_of(e, COLUMN_CALENDAR, c->target)));
+    if (!why && (lunar == CSV_ANSWER_NONE || lunar == CSV_ANSWER_NO || is_no_day(*out)))
+        return NULL;
+    if (lunar == CSV_ANSWER_UNKNOWN)
+        return "its calendar is not understood; translate it to lunar or solar under 'values'";
+    if (!c->trait->is_birthday)
+        return lunar == CSV_ANSWER_YES
+                   ? "a lunar date needs 'birthday: true' on the trait; add that to the schema"
+                   : why;
+    char *day = arena_alloc(&e->arena, CSV_TIME_MAX);
+    why =
+        day ? csv_cell_birthday(text, &e->map->notation, lunar == CSV_ANSWER_YES, day) : NO_MEMORY;
+    if (!why)
+        *out = oneid_str_of(day);
+    return why;
+}
+
 /* For other traits, such as an allergy, 无 is an answer. */
 static bool is_no_answer(const struct csv_events *e, const struct column *c, struct bytes text)
 {
@@ -157,7 +197,8 @@ static bool is_no_answer(const struct csv_events *e, const struct column *c, str
                              "city|province|district|region|state|country|address|gender|sex|");
 }
 
-static const char *read_trait(struct csv_events *e, const struct column *c, struct bytes text)
+static const char *read_trait(struct csv_events *e, const struct csv_row *row,
+                              const struct column *c, struct bytes text)
 {
     struct oneid_value v = {.name = c->target, .type = ONEID_TEXT, .text = str_of(text)};
     enum trait_type type = c->trait->type;
@@ -167,7 +208,7 @@ static const char *read_trait(struct csv_events *e, const struct column *c, stru
     if (is_no_answer(e, c, text))
         return NULL;
     if (type == TRAIT_DATE)
-        why = read_time(e, text, true, &v.text);
+        why = read_date(e, row, c, text, &v.text);
     else if (type == TRAIT_SET)
         why = split(e, text, &v);
     else if (type == TRAIT_NUMBER || type == TRAIT_COUNTER)
@@ -241,6 +282,21 @@ static const char *read_updated(struct csv_events *e, struct bytes text)
     return why;
 }
 
+static const char *read_seq(struct csv_events *e, struct bytes text)
+{
+    struct oneid_value v = {.name = "seq", .type = ONEID_INTEGER};
+    if (!e->out.record)
+        return NULL;
+    text = plain_digits(e, text);
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] < '0' || text.data[i] > '9' || i == SEQ_DIGITS_MAX)
+            return "expected a whole number from 0, with at most 18 digits; correct the cell";
+        v.integer = 10 * v.integer + (text.data[i] - '0');
+    }
+    buf_put(&e->fields, &v, sizeof v);
+    return NULL;
+}
+
 static const char *read_refunded(struct csv_events *e, const struct csv_row *row, struct bytes text)
 {
     struct oneid_value v = {.name = "amount"};
@@ -253,14 +309,19 @@ static const char *read_refunded(struct csv_events *e, const struct csv_row *row
     return e->out.record ? NULL : "a refund needs its order's number; fill it in";
 }
 
+static const char *refund_word(const struct csv_events *e)
+{
+    return e->out.is_exchange ? "exchange" : "refund";
+}
+
 /* Its time names it. The row's message id would change with any cell of the next export. */
 static void put_unnamed_refund(struct csv_events *e, const struct csv_row *row)
 {
     struct bytes time = csv_role_value(e, row, COLUMN_TIME);
     if (time.len > 0 && time.len <= RECORD_KEY_MAX)
-        put_text(e, "refund", str_of(time));
+        put_text(e, refund_word(e), str_of(time));
     else
-        put_flag(e, "refund");
+        put_flag(e, refund_word(e));
 }
 
 static void put_order_fields(struct csv_events *e, const struct csv_row *row)
@@ -275,7 +336,7 @@ static void put_order_fields(struct csv_events *e, const struct csv_row *row)
     if (csv_cell_is_among(refund, CSV_YES))
         put_unnamed_refund(e, row);
     else if (refund.len > 0)
-        put_text(e, "refund", str_of(plain_digits(e, refund)));
+        put_text(e, refund_word(e), str_of(plain_digits(e, refund)));
 }
 
 static const char *read_tag(struct csv_events *e, const struct column *c, struct bytes text)
@@ -298,11 +359,16 @@ static const char *read_tags(struct csv_events *e, struct bytes text)
     return why;
 }
 
-/* Beside `refund_amount`, the amount in a refund's row is that of its order. */
+/* Beside `refund_amount`, the amount and the charges in a refund's row are those of its order. An
+ * exchange is priced from its lines. */
 static bool gives_way(const struct csv_events *e, const struct column *c)
 {
-    return e->out.is_refund && e->first_of[COLUMN_REFUND_AMOUNT] < e->n_places &&
-           strcmp(c->target, "amount") == 0;
+    if (!e->out.is_refund ||
+        (!e->out.is_exchange && e->first_of[COLUMN_REFUND_AMOUNT] == e->n_places))
+        return false;
+    const struct schema_field *f =
+        e->behaviour ? schema_field_by_name(e->behaviour, bytes_of_str(c->target)) : NULL;
+    return strcmp(c->target, "amount") == 0 || (f && f->is_charge);
 }
 
 static const char *read_cell(struct csv_events *e, const struct csv_row *row,
@@ -315,7 +381,7 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
     case COLUMN_TRAIT:
     case COLUMN_BALANCE:
     case COLUMN_ADD:
-        return read_trait(e, c, text);
+        return read_trait(e, row, c, text);
     case COLUMN_TAG:
         return read_tag(e, c, text);
     case COLUMN_TAGS:
@@ -323,10 +389,15 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
     case COLUMN_FIELD:
         return gives_way(e, c) ? NULL : read_field(e, row, c, text);
     case COLUMN_REFUND_AMOUNT:
-        return e->out.is_refund ? read_field(e, row, &(struct column){.target = "amount"}, text)
-                                : NULL;
+        return e->out.is_refund && !e->out.is_exchange
+                   ? read_field(e, row, &(struct column){.target = "amount"}, text)
+                   : NULL;
     case COLUMN_UPDATED:
         return read_updated(e, text);
+    case COLUMN_SEQ:
+        return read_seq(e, text);
+    case COLUMN_LAST_DAY:
+        return csv_read_optional_time(e, text, true, &e->out.last_day);
     case COLUMN_REFUNDED:
         return read_refunded(e, row, text);
     case COLUMN_TIME:
@@ -347,6 +418,11 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
     case COLUMN_VOID:
     case COLUMN_REFUND:
     case COLUMN_REFUND_OF:
+    case COLUMN_EXCHANGE:
+    case COLUMN_CONSENT: /* these are read together with other columns */
+    case COLUMN_CONSENT_AT:
+    case COLUMN_OPTOUT:
+    case COLUMN_CALENDAR:
     case COLUMN_SKIP:
         break;
     }
@@ -530,9 +606,34 @@ static const void *items(struct buf *b, size_t size, size_t *n)
     return b->data;
 }
 
+/* Moves the positive values of counters that expire to the front, and counts them. */
+static size_t gather_expiring(const struct schema *s, struct buf *values)
+{
+    struct oneid_value *all = (void *)values->data;
+    size_t n = 0;
+    for (size_t i = 0; i < values->len / sizeof *all; i++) {
+        struct oneid_value v = all[i];
+        const struct schema_trait *t = schema_trait_by_name(s, bytes_of_str(v.name));
+        if (v.integer <= 0 || t->expires.months == 0)
+            continue;
+        all[i] = all[n];
+        all[n++] = v;
+    }
+    return n;
+}
+
+static void give_last_day(struct csv_events *e)
+{
+    e->out.n_expiring = gather_expiring(e->map->schema, &e->balances);
+    if (!e->out.is_refund && !e->is_void && gather_expiring(e->map->schema, &e->counters) > 0)
+        e->out.event.last_day = e->out.last_day;
+}
+
 static void finish(struct csv_events *e)
 {
     struct oneid_event *to = &e->out.event;
+    if (e->out.last_day.len > 0)
+        give_last_day(e);
     to->traits = items(&e->traits, sizeof *to->traits, &to->n_traits);
     to->counters = items(&e->counters, sizeof *to->counters, &to->n_counters);
     to->fields = items(&e->fields, sizeof *to->fields, &to->n_fields);
@@ -583,12 +684,14 @@ struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *ro
     if (!csv_sheet_check(e, row, why))
         return NULL;
     e->out.hash = row->hash_shift;
+    e->out.is_exchange = e->out.is_refund && csv_is_exchange(e, row);
     if (!read_places(e, row, true, why) || /* the event first: it decides the fields' types */
         !csv_check_statuses(e, row, why))
         return NULL;
     if (e->out.is_unpaid)
         return &e->out;
-    if (!csv_order_read(e, row, why) || !read_places(e, row, false, why))
+    if (!csv_order_read(e, row, why) || !read_places(e, row, false, why) ||
+        (e->has_consents && !csv_consents_read(e, row, why)))
         return NULL;
     if (e->behaviour)
         put_order_fields(e, row);

@@ -5,6 +5,7 @@
 #include "csv_cell.h"
 #include "csv_internal.h"
 
+#include <cluster/rules.h>
 #include <formats/csv_look.h>
 
 #include <assert.h>
@@ -156,6 +157,14 @@ bool guess_is_time(struct bytes cell)
 }
 
 /* --- names --- */
+
+bool guess_head_mentions(struct bytes head, const char *words)
+{
+    char text[COLUMN_NAME_MAX + 1] = "";
+    for (size_t i = 0; i < head.len && i < COLUMN_NAME_MAX; i++)
+        text[i] = (char)csv_cell_lower(head.data[i]);
+    return csv_cell_mentions(text, words);
+}
 
 /* A name of the schema itself wins over a synonym. */
 static bool find_in_schema(const struct schema *s, struct bytes text, const struct csv_name *name,
@@ -342,8 +351,10 @@ static void choose_event(struct guess *g)
             g->event = e;
         }
     }
-    if (g->event)
+    if (g->event) {
+        guess_scopes(g);
         take_fields(g, g->event);
+    }
     g->has_events = has_column || g->event || (g->has_time && guess_find_role(g, COLUMN_ADD, NULL));
 }
 
@@ -418,7 +429,9 @@ static const char *note_on_skipped(const struct guess *g, size_t i)
     if (csv_cell_mentions(name, "consent|marketing|optin|optout|subscri|newsletter|sms|"
                                 "营销|订阅|退订|短信|推送|打扰|") &&
         guess_fit(g, i, is_yes_or_no) == FIT_WELL)
-        return "a consent? write tag NAME to keep it: yes adds that tag, and no removes it";
+        return g->schema->n_consents
+                   ? "a declared consent? write consent NAME, or optout NAME if a yes withdraws"
+                   : "a consent? write tag NAME to keep it: yes adds that tag, and no removes it";
     if (csv_cell_mentions(name, "hash|md5|sha256|encrypt|加密|混淆|密文|") &&
         csv_cell_mentions(name, "phone|mobile|mail|手机|电话|邮箱|"))
         return "a hash? write id NAMESPACE if it is the person's own, and the schema has its "
@@ -430,7 +443,7 @@ static bool is_taken(const struct guess *g, size_t i)
 {
     const struct column *c = &g->columns[i].column;
     if (c->role == COLUMN_SKIP || c->role == COLUMN_ID || c->role == COLUMN_TAGS ||
-        c->role == COLUMN_VOID)
+        c->role == COLUMN_VOID || c->role == COLUMN_OPTOUT)
         return false;
     for (size_t k = 0; k < i; k++) {
         const struct column *other = &g->columns[k].column;
@@ -482,6 +495,7 @@ static void propose(struct guess *g)
     if (g->event)
         guess_order(g);
     if (!g->has_events && !g->number) {
+        guess_consents(g);
         take_consent(g, "email consent", is_yes_or_no, "newsletter");
         take_consent(g, "status", is_subscription, "newsletter");
         take_consent(g, "sms consent", is_yes_or_no, "sms");
@@ -493,6 +507,8 @@ static void propose(struct guess *g)
     for (size_t i = 0; i < g->n_columns; i++)
         check_column(g, i);
     translate_genders(g);
+    if (g->has_programme && !g->is_export)
+        guess_companions(g);
 }
 
 /* NULL: the mapping is of use. */
@@ -610,8 +626,9 @@ const struct schema_trait *csv_guess_trait(const struct schema *schema)
     return NULL;
 }
 
-bool csv_guess(const struct csv_sample *sample, const struct schema *schema, struct bytes known,
-               struct buf *out, const char **notes, char problem[CSV_PROBLEM_MAX])
+bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uint32_t rules,
+               struct bytes known, struct buf *out, const char **notes,
+               char problem[CSV_PROBLEM_MAX])
 {
     struct guess *g = calloc(1, sizeof *g);
     if (!g)
@@ -619,6 +636,7 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, str
     g->schema = schema;
     g->head = sample->head;
     g->known = known;
+    g->has_programme = rules >= RULES_PROGRAMME;
     g->rows = sample->rows;
     g->n_rows = sample->n_rows;
     propose(g);

@@ -69,11 +69,14 @@ struct guess {
     const struct proposal *key; /* of the event */
     struct proposal *account;   /* the buyer's, on the platform */
     const char *platform;
-    const char *problem; /* as in csv_guess */
+    const char *problem;                           /* as in csv_guess */
+    size_t scopes[RECORD_KEY_PARTS_MAX], n_scopes; /* the columns of the key's other parts */
     struct join joins[JOINS_MAX];
     size_t n_joins;
-    char genders[2][8]; /* the file's first word for each */
-    bool is_of_refunds; /* each row is one */
+    char genders[2][8];      /* the file's first word for each */
+    bool is_of_refunds;      /* each row is one */
+    bool has_programme;      /* the cluster has RULES_PROGRAMME */
+    const char *lunar_trait; /* its column's name says that all dates are lunar; may be NULL */
     bool has_time, has_events, has_person, is_export;
 };
 
@@ -115,6 +118,9 @@ size_t guess_words(const struct guess *g, const struct proposal *p, struct bytes
 /* Keeps `cell` and `to`. The first translation of a cell stands. */
 void guess_translate(struct proposal *p, struct bytes cell, const char *to);
 
+/* As csv_cell_mentions, for a cell of the head with its remark. */
+bool guess_head_mentions(struct bytes head, const char *words);
+
 /* Gets cells that are not empty. NULL stands for one that accepts all. */
 typedef bool (*guess_cell_cb)(struct bytes cell);
 bool guess_is_number(struct bytes cell);
@@ -141,6 +147,8 @@ struct proposal *guess_order_number(struct guess *g);
 /* Proposes the key of g->event, its lines, and the columns that make versions. */
 void guess_order(struct guess *g);
 
+/* Do the rows of an order have different numbers there? */
+bool guess_varies_in_order(const struct guess *g, const struct proposal *p);
 /* Makes the column a status. `words`: as in csv_status_read. */
 void guess_void(struct proposal *p, const char *words, const char *note);
 bool guess_is_status_code(struct bytes cell);
@@ -153,6 +161,21 @@ bool guess_lists_refunds(struct guess *g);
  * tell returns from sales; true: the file has returns. */
 void guess_refunds(struct guess *g);
 bool guess_returns(struct guess *g);
+
+/* --- csv_guess_programme.c --- */
+
+/* Proposes the parts of g->event's key before its number. */
+void guess_scopes(struct guess *g);
+/* Does a row name another shop than the row above? `row` is above 0. */
+bool guess_changes_scope(const struct guess *g, size_t row);
+/* Proposes charges, `seq` and `exchange`, after the order's amount and lines. */
+void guess_order_details(struct guess *g);
+/* Proposes `last_day` and `calendar`, after the counters and dates. */
+void guess_companions(struct guess *g);
+
+/* --- csv_guess_consent.c --- */
+
+void guess_consents(struct guess *g);
 
 /* --- csv_guess_ledger.c --- */
 

@@ -124,7 +124,8 @@ static struct pairs compare_neighbours(const struct guess *g, const struct propo
     size_t key = guess_place(g, g->key), i = guess_place(g, column);
     for (size_t r = 1; r < g->n_rows; r++) {
         const struct bytes *a = g->rows[r - 1], *b = g->rows[r];
-        if (a[key].len == 0 || !(b[key].len > 0 ? bytes_equal(a[key], b[key]) : has_item(g, b)))
+        if (a[key].len == 0 || !(b[key].len > 0 ? bytes_equal(a[key], b[key]) : has_item(g, b)) ||
+            guess_changes_scope(g, r))
             continue;
         p.all++;
         if (a[i].len == 0 || b[i].len == 0)
@@ -134,6 +135,11 @@ static struct pairs compare_neighbours(const struct guess *g, const struct propo
                  (is_price_of_row(g, r - 1, i) && is_price_of_row(g, r, i));
     }
     return p;
+}
+
+bool guess_varies_in_order(const struct guess *g, const struct proposal *p)
+{
+    return compare_neighbours(g, p).own > 0;
 }
 
 /* The order's own number stands in its first row, or alike in all of them. */
@@ -383,6 +389,8 @@ void guess_order(struct guess *g)
     if (is_of_lines)
         find_line_counters(g);
     guess_take(g, "updated", guess_is_time, COLUMN_UPDATED, "");
+    if (g->has_programme)
+        guess_order_details(g);
     if (g->is_of_refunds)
         guess_refunds(g);
     else

@@ -44,7 +44,7 @@ static bool is_further_line(const struct guess *g, size_t row)
 {
     size_t i = g->key ? (size_t)(g->key - g->columns) : 0;
     return g->key && row > 0 && g->rows[row][i].len > 0 &&
-           bytes_equal(g->rows[row][i], g->rows[row - 1][i]);
+           bytes_equal(g->rows[row][i], g->rows[row - 1][i]) && !guess_changes_scope(g, row);
 }
 
 /* The owners of column `i` are the values of column `by`; if that is `i`, the rows. */

@@ -52,7 +52,10 @@ static void list_types(const struct guess *g, struct proposal *p, enum column_re
 {
     struct bytes words[WORDS_MAX];
     for (size_t i = 0, n = guess_words(g, p, words); i < n; i++) {
-        if (means(words[i], a) || means(words[i], b))
+        if (csv_cell_is_among(words[i], "换货|换货单|exchange|") &&
+            guess_find_role(g, COLUMN_EXCHANGE, NULL))
+            guess_translate(p, words[i], column_role_name(COLUMN_EXCHANGE));
+        else if (means(words[i], a) || means(words[i], b))
             guess_translate(p, words[i], column_reading_name(means(words[i], a) ? a : b));
     }
 }
@@ -161,8 +164,10 @@ static struct proposal *find_type(struct guess *g)
 static bool marks_returns(struct guess *g, const struct proposal *p, guess_cell_cb is_no_sale)
 {
     const struct proposal *amount = amount_of(g);
+    const struct proposal *exchange = guess_with_role(g, COLUMN_EXCHANGE, NULL);
     for (size_t r = 0; p && amount && r < g->n_rows; r++) {
-        if (is_id(cell_of(g, r, p)) && !is_no_sale(cell_of(g, r, amount)))
+        if (is_id(cell_of(g, r, p)) && !is_no_sale(cell_of(g, r, amount)) &&
+            is_no_id(cell_of(g, r, exchange)))
             return false;
     }
     return p && amount && guess_any(g, p, is_id);

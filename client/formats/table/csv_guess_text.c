@@ -4,6 +4,7 @@
 #include "csv_list.h"
 
 #include <ctype.h>
+#include <stdio.h>
 
 /* --- notation --- */
 
@@ -38,6 +39,21 @@ static void survey_time(struct survey *s, struct bytes cell, bool is_date)
     vote(&s->dates, dmy, mdy, strcmp(a, b) != 0);
     s->has_serials |=
         !dmy && !mdy && !csv_cell_time(cell, &(struct notation){.serial_dates = 1900}, is_date, a);
+}
+
+/* 12/31 proves an order as a whole date does. 12-31 proves none: it may be ISO 8601. */
+static void survey_birthday(struct survey *s, struct bytes cell)
+{
+    enum { YEARLESS_MAX = 6 }; /* bytes of 31.12. */
+    char dated[YEARLESS_MAX + sizeof "/2000"];
+    if (cell.len > YEARLESS_MAX)
+        return;
+    bool is_iso = memchr(cell.data, '-', cell.len) &&
+                  (cell.len < 3 || cell.data[2] != '-' || memcmp(cell.data, "12", 2) <= 0);
+    (void)csv_cell_take_last(&cell, ".");
+    (void)snprintf(dated, sizeof dated, "%.*s/2000", (int)cell.len, (const char *)cell.data);
+    if (!is_iso)
+        survey_time(s, bytes_of_str(dated), true);
 }
 
 static void survey_number(struct survey *s, struct bytes cell, bool is_whole)
@@ -108,7 +124,10 @@ static struct survey survey(struct guess *g)
         for (size_t r = 0; r < g->n_rows; r++) {
             if (g->rows[r][i].len == 0)
                 continue;
-            if (c->role == COLUMN_TIME || c->role == COLUMN_UPDATED ||
+            if (c->trait && c->trait->is_birthday)
+                survey_birthday(&s, g->rows[r][i]);
+            if (c->role == COLUMN_TIME || c->role == COLUMN_UPDATED || c->role == COLUMN_LAST_DAY ||
+                c->role == COLUMN_CONSENT_AT || c->role == COLUMN_OPTOUT ||
                 (c->trait && c->trait->type == TRAIT_DATE))
                 survey_time(&s, g->rows[r][i], c->trait != NULL);
             else if (c->role == COLUMN_TAGS || (c->trait && c->trait->type == TRAIT_SET))
@@ -238,6 +257,8 @@ void guess_write(struct guess *g, struct buf *out)
     put_joins(g, out);
     if (g->is_of_refunds && g->key && !guess_find_role(g, COLUMN_REFUND, NULL))
         put(out, "constants: {refund: yes}", "  # each row is a refund", "\n");
+    if (g->lunar_trait)
+        put(out, "constants: {calendar ", g->lunar_trait, ": lunar}\n");
     if (g->event)
         put(out, "event: ", g->event->name, "\n");
     if (g->is_export)

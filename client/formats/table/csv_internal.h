@@ -19,12 +19,13 @@ struct held_rows {
 struct csv_events {
     const struct column_map *map;
     struct csv_place places[COLUMNS_MAX];
-    size_t n_places, n_cells;                  /* with and without the made columns */
-    size_t first_of[COLUMN_REFUND_AMOUNT + 1]; /* the first place of each role; n_places: none */
-    size_t *parts;                             /* COLUMN_PARTS_MAX places for each made column */
-    struct arena made;                         /* the cells of the last row, if columns are made */
-    bool has_types;                            /* `values` reads something as a refund */
-    bool leaves_out;                           /* or as to be left out */
+    size_t n_places, n_cells;      /* with and without the made columns */
+    size_t first_of[COLUMN_ROLES]; /* the first place of each role; n_places: none */
+    size_t *parts;                 /* COLUMN_PARTS_MAX places for each made column */
+    struct arena made;             /* the cells of the last row, if columns are made */
+    bool has_types;                /* `values` reads something as a refund */
+    bool leaves_out;               /* or as to be left out */
+    bool has_exchanges, has_consents;
     bool has_keys, has_lines; /* a column is the key of an event; a field of its lines */
     struct held_rows open, given;
     bool follows_bad_row;
@@ -45,6 +46,7 @@ struct csv_events {
     struct buf left_out;                           /* struct complaint */
     struct buf tags_add, tags_remove, ignored;     /* struct oneid_str */
     struct buf lines;                              /* struct oneid_line */
+    struct buf consents;                           /* struct oneid_consent */
 };
 
 #define CSV_YES "1|1.0|y|yes|t|true|x|是|有|√|✓|"
@@ -68,6 +70,12 @@ const struct column_value *csv_listed(const struct csv_events *e, const struct c
 size_t csv_place_of(const struct csv_events *e, enum column_role role, const char *target);
 /* `event` may be NULL. n_places: there is none. */
 size_t csv_key_place(const struct csv_events *e, const struct schema_event *event);
+/* The cell of a part of the key, such as the shop, or else its default. May be empty. */
+struct bytes csv_scope_value(const struct csv_events *e, const struct schema_key_scope *scope,
+                             const struct csv_row *rows);
+/* Of all such parts. `event` may be NULL. */
+uint64_t csv_scope_hash(const struct csv_events *e, const struct schema_event *event,
+                        const struct csv_row *rows);
 /* The value in the first of the rows that has one. `i` may be n_places. */
 struct bytes csv_first_value(const struct csv_events *e, const struct csv_row *rows, size_t i);
 /* That of the first column of the role. */
@@ -85,6 +93,7 @@ static inline enum column_role csv_role_at(const struct csv_events *e, size_t i)
 
 /* Is it a receipt of its own that gives something back? */
 bool csv_is_return(const struct csv_events *e, const struct csv_row *rows);
+bool csv_is_exchange(const struct csv_events *e, const struct csv_row *rows);
 /* The refund's id, or a word for yes. Empty: the rows are no refund. */
 struct bytes csv_refund_of(const struct csv_events *e, const struct csv_row *rows);
 /* The value of `refund_of`; may be empty. */
@@ -105,8 +114,19 @@ bool csv_check_statuses(struct csv_events *e, const struct csv_row *rows, struct
 /* Is the money of an order that stands below 0? */
 bool csv_is_negative(struct csv_events *e, const struct csv_row *rows);
 
+/* Is its quantity or its money below 0? */
+bool csv_line_leaves(const struct csv_events *e, const struct csv_row *row);
+
+/* --- csv_consent.c --- */
+
+/* Gives the event its statements. False: refused. */
+bool csv_consents_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why);
+
 /* --- csv_event.c --- */
 
+/* As csv_cell_time, into the row's arena. A placeholder, such as 1900-01-01, leaves `out` empty. */
+const char *csv_read_optional_time(struct csv_events *e, struct bytes text, bool is_date,
+                                   struct oneid_str *out);
 /* What `cell` in column `i` adds to its row's hash. */
 uint64_t csv_hash_cell(const struct csv_events *e, size_t i, struct bytes cell);
 bool csv_is_total(const struct csv_row *row);

@@ -240,6 +240,13 @@ uint32_t csv_look_name(struct bytes name)
     return hints;
 }
 
+bool csv_look_is_circumstance(struct bytes name)
+{
+    struct csv_name n;
+    csv_name_read(name, &n);
+    return csv_cell_mentions(n.text, "reason|campaign|method|source|原因|理由|活动|方式|来源|");
+}
+
 /* --- values --- */
 
 /* In lower case. Each ASCII word stands between spaces, also in SalesReturn, and other ASCII is

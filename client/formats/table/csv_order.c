@@ -80,6 +80,8 @@ static uint64_t hash_message(const struct csv_events *e, const struct csv_row *r
     uint64_t hash = hash64(refund);
     if (csv_cell_is_among(refund, CSV_YES))
         hash = hash64_seed(csv_role_value(e, row, COLUMN_TIME), hash);
+    if (!e->has_lines && e->first_of[COLUMN_SEQ] < e->n_places)
+        hash = hash64_seed(csv_role_value(e, row, COLUMN_SEQ), hash);
     return e->has_lines ? hash : hash64_seed(csv_role_value(e, row, COLUMN_UPDATED), hash);
 }
 
@@ -99,6 +101,19 @@ static bool is_same_message(const struct csv_events *e, const struct csv_row *fi
            hash_message(e, first) == hash_message(e, row);
 }
 
+/* Like an order's other cells, its shop may be empty after the first row. */
+static bool is_other_scope(const struct csv_events *e, const struct schema_event *event,
+                           const struct csv_row *first, const struct csv_row *row)
+{
+    for (const struct schema_key_scope *s = event->scopes; s < event->scopes + event->n_scopes;
+         s++) {
+        size_t i = csv_place_of(e, COLUMN_FIELD, s->field->name);
+        if (differ(csv_scope_value(e, s, first), csv_first_value(e, row, i)))
+            return true;
+    }
+    return false;
+}
+
 static bool continues(const struct csv_events *e, const struct csv_row *row)
 {
     struct csv_row first = *e->open.first;
@@ -111,7 +126,7 @@ static bool continues(const struct csv_events *e, const struct csv_row *row)
     if (own.len == 0)
         return is_bare_line(e, event, row);
     return bytes_equal(key, own) && !is_other_person(e, &first, row) &&
-           is_same_message(e, &first, row);
+           !is_other_scope(e, event, &first, row) && is_same_message(e, &first, row);
 }
 
 /* False: out of memory. */
@@ -240,7 +255,8 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
     enum column_role role = csv_role_at(e, i);
     struct bytes known = {0};
     if (!is_figure(e, i) && role != COLUMN_FIELD && role != COLUMN_CURRENCY &&
-        role != COLUMN_UPDATED && role != COLUMN_REFUNDED)
+        role != COLUMN_UPDATED && role != COLUMN_REFUNDED && role != COLUMN_SEQ &&
+        role != COLUMN_LAST_DAY)
         return true;
     for (; rows; rows = rows->next) {
         struct bytes text = csv_value(e, rows, i);
@@ -388,6 +404,37 @@ static bool check_dropped(struct csv_events *e, const struct csv_row *rows, stru
                        why);
 }
 
+/* A list without signs would add the goods that came back. */
+static bool check_exchange(const struct csv_events *e, const struct csv_row *rows,
+                           struct complaint *why)
+{
+    for (const struct csv_row *row = rows; row; row = row->next) {
+        if (csv_line_leaves(e, row))
+            return true;
+    }
+    return refuse_role(
+        e, COLUMN_LINE,
+        "nothing comes back in this exchange; give the returned lines a negative quantity", why);
+}
+
+static bool check_scopes(const struct csv_events *e, const struct csv_row *rows,
+                         struct complaint *why)
+{
+    for (size_t k = 0; k < e->behaviour->n_scopes; k++) {
+        const struct schema_key_scope *s = &e->behaviour->scopes[k];
+        char reason[NAME_MAX_LEN + 80];
+        if (csv_scope_value(e, s, rows).len > 0)
+            continue;
+        size_t i = csv_place_of(e, COLUMN_FIELD, s->field->name);
+        (void)snprintf(reason, sizeof reason,
+                       "a part of the order's key is missing; give each row its 'field %s'",
+                       s->field->name);
+        return csv_refuse_cell(e, i < e->n_places ? i : csv_key_place(e, e->behaviour), reason,
+                               why);
+    }
+    return true;
+}
+
 bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why)
 {
     if (!e->behaviour)
@@ -407,10 +454,16 @@ bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct com
     if (key.len == 0 && (e->is_void || e->out.is_refund))
         return refuse_role(e, e->is_void ? COLUMN_VOID : COLUMN_REFUND,
                            "a cancellation or a refund needs its order's number; fill it in", why);
+    if (key.len > 0 && !check_scopes(e, rows, why))
+        return false;
     if (key.len > 0)
-        e->out.record = hash64_seed(key, hash_message(e, rows) + e->behaviour->id) | 1;
+        e->out.record = hash64_seed(key, hash_message(e, rows) + e->behaviour->id +
+                                             csv_scope_hash(e, e->behaviour, rows)) |
+                        1;
     if (!read_lines(e, rows, why))
         return false;
+    if (e->out.is_exchange && !e->is_void)
+        return check_exchange(e, rows, why);
     return key.len == 0 || e->is_void ||
            (e->out.is_refund ? check_refund(e, rows, why) : check_figures(e, rows, why));
 }

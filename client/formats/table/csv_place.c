@@ -2,6 +2,7 @@
 #include "csv_cell.h"
 #include "csv_internal.h"
 
+#include <base/hash.h>
 #include <cluster/walk_in.h>
 
 #include <stdlib.h>
@@ -120,6 +121,8 @@ enum error_code csv_places_bind(struct csv_events *e, const struct csv_row *head
         if (c->role != COLUMN_SKIP && !bind_column(e, c, err))
             return ERR_CONFIG;
         e->has_types |= column_reads(c, READING_REFUND);
+        e->has_exchanges |= column_marks_exchanges(c);
+        e->has_consents |= column_role_is_of_consent(c->role);
         e->leaves_out |= column_reads(c, READING_LEAVE_OUT);
     }
     for (size_t i = 0; i < m->n_key; i++) {
@@ -233,6 +236,22 @@ const struct schema_event *csv_event_of(const struct csv_events *e, const struct
     return name.len ? schema_event_by_name(e->map->schema, name) : e->map->event;
 }
 
+struct bytes csv_scope_value(const struct csv_events *e, const struct schema_key_scope *scope,
+                             const struct csv_row *rows)
+{
+    struct bytes own = csv_first_value(e, rows, csv_place_of(e, COLUMN_FIELD, scope->field->name));
+    return own.len > 0 ? own : scope->fallback;
+}
+
+uint64_t csv_scope_hash(const struct csv_events *e, const struct schema_event *event,
+                        const struct csv_row *rows)
+{
+    uint64_t hash = 0;
+    for (size_t k = 0; event && k < event->n_scopes; k++)
+        hash = hash64_seed(csv_scope_value(e, &event->scopes[k], rows), hash);
+    return hash;
+}
+
 /* --- made cells --- */
 
 /* A shop without its order's number names no order, and a country's code no phone. */
@@ -241,7 +260,7 @@ static bool needs_all_parts(const struct csv_events *e, const struct csv_row *ro
     enum column_role role = csv_role_at(e, i);
     if (role != COLUMN_FIELD)
         return role == COLUMN_ID || role == COLUMN_MESSAGE_ID || role == COLUMN_REFUND ||
-               role == COLUMN_REFUND_OF;
+               role == COLUMN_REFUND_OF || role == COLUMN_EXCHANGE;
     return i == csv_key_place(e, csv_event_of(e, row));
 }
 
@@ -276,7 +295,8 @@ static struct bytes join(struct csv_events *e, const struct csv_row *row, size_t
             parts[k] = csv_cell_digits(parts[k], e->map->notation.decimal, &e->made);
         if (is_name && schema_is_junk_message_id(parts[k])) /* alone, it is refused as rounded */
             return parts[k];
-        if (c->role == COLUMN_TIME || c->role == COLUMN_UPDATED)
+        if (c->role == COLUMN_TIME || c->role == COLUMN_UPDATED || c->role == COLUMN_CONSENT_AT ||
+            c->role == COLUMN_OPTOUT)
             parts[k] = part_of_time(parts[k], k == 0);
         room += parts[k].len + 1;
     }

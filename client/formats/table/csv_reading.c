@@ -47,6 +47,28 @@ static struct bytes own_key(const struct csv_events *e, const struct csv_row *ro
     return csv_first_value(e, rows, csv_key_place(e, csv_event_of(e, rows)));
 }
 
+bool csv_is_exchange(const struct csv_events *e, const struct csv_row *rows)
+{
+    if (!e->has_exchanges)
+        return false;
+    for (size_t i = e->first_of[COLUMN_VOID]; i < e->n_places; i++) {
+        const struct column_value *v = csv_listed(e, rows, i);
+        if (v && v->is_exchange)
+            return true;
+    }
+    return unless_no(csv_role_value(e, rows, COLUMN_EXCHANGE)).len > 0;
+}
+
+/* The cell of `exchange` or of `refund`. An id comes before a plain yes. */
+static struct bytes named_refund(const struct csv_events *e, const struct csv_row *rows)
+{
+    struct bytes id = unless_no(csv_role_value(e, rows, COLUMN_REFUND));
+    if (!e->has_exchanges)
+        return id;
+    struct bytes own = unless_no(csv_role_value(e, rows, COLUMN_EXCHANGE));
+    return own.len == 0 || (id.len > 0 && csv_cell_is_among(own, CSV_YES)) ? id : own;
+}
+
 /* Some tills repeat a sale's own number as its original. */
 bool csv_is_return(const struct csv_events *e, const struct csv_row *rows)
 {
@@ -58,7 +80,7 @@ bool csv_is_return(const struct csv_events *e, const struct csv_row *rows)
 
 struct bytes csv_refund_of(const struct csv_events *e, const struct csv_row *rows)
 {
-    struct bytes id = unless_no(csv_role_value(e, rows, COLUMN_REFUND));
+    struct bytes id = named_refund(e, rows);
     if (id.len > 0 || !csv_is_return(e, rows))
         return id;
     id = own_key(e, rows);
@@ -79,14 +101,15 @@ struct bytes csv_key_of(const struct csv_events *e, const struct schema_event *e
 static bool lacks_sale(const struct csv_events *e, const struct csv_row *rows)
 {
     return csv_is_return(e, rows) && csv_sale_of(e, rows).len == 0 &&
-           (e->first_of[COLUMN_REFUND_OF] < e->n_places ||
-            unless_no(csv_role_value(e, rows, COLUMN_REFUND)).len == 0);
+           (e->first_of[COLUMN_REFUND_OF] < e->n_places || named_refund(e, rows).len == 0);
 }
 
 /* --- statuses --- */
 
 static enum csv_subject subject_of(const struct csv_events *e, const struct csv_row *rows)
 {
+    if (csv_is_exchange(e, rows))
+        return CSV_OF_EXCHANGE;
     if (unless_no(csv_role_value(e, rows, COLUMN_REFUND)).len > 0)
         return CSV_OF_REFUND;
     return csv_is_return(e, rows) ? CSV_OF_RETURN : CSV_OF_ORDER;
@@ -105,7 +128,7 @@ static struct csv_reading read_status(struct csv_events *e, enum csv_subject sub
         return (struct csv_reading){is_named ? READING_VOID : READING_STANDS,
                                     is_named ? CSV_LISTED : CSV_UNKNOWN, subject != CSV_OF_ORDER};
     }
-    uint64_t hash = hash64_seed(text, 3 * i + subject);
+    uint64_t hash = hash64_seed(text, CSV_SUBJECTS * i + subject);
     struct known_status *known = &e->statuses[hash % (sizeof e->statuses / sizeof *known)];
     bool is_saved = !e->map->reconciles && c->n_values == 0 && subject != CSV_OF_RETURN;
     if (known->hash != hash)

@@ -145,6 +145,11 @@ static bool overrules_parts(struct csv_reading known, const char *folded, bool h
 struct csv_reading csv_status_read(const char *words, struct bytes text, enum csv_subject subject,
                                    bool is_saved)
 {
+    if (subject == CSV_OF_EXCHANGE) { /* as a return, but 换货成功 says that it was made */
+        struct csv_reading said = csv_status_read(words, text, CSV_OF_RETURN, false);
+        said.reading = said.reading == READING_LEAVE_OUT ? READING_STANDS : said.reading;
+        return said;
+    }
     char folded[STATUS_MAX];
     bool is_refund = subject != CSV_OF_ORDER, has_own_words = words[0] != '\0';
     if (csv_status_is_named(words, text))

@@ -9,7 +9,8 @@
 
 /* Whose status it is. A return is a receipt, so a word for a finished sale says that it was made.
  */
-enum csv_subject { CSV_OF_ORDER, CSV_OF_REFUND, CSV_OF_RETURN };
+enum csv_subject { CSV_OF_ORDER, CSV_OF_REFUND, CSV_OF_RETURN, CSV_OF_EXCHANGE };
+enum { CSV_SUBJECTS = CSV_OF_EXCHANGE + 1 };
 
 /* `words`: those that cancel, separated by semicolons; "*": any text; "": the usual ones.
  * `is_saved`: the reading of a mapping without `reconcile`, which goes by parts of the text. */

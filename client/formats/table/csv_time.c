@@ -1,6 +1,7 @@
 /* Dates and times in cells. */
 #include "csv_cell.h"
 
+#include <base/birthday.h>
 #include <base/clock.h>
 #include <base/iso_time.h>
 
@@ -268,5 +269,71 @@ const char *csv_cell_time(struct bytes text, const struct notation *n, bool is_d
         return NOT_A_DATE;
     if (is_date)
         (void)snprintf(out, CSV_TIME_MAX, "%s", iso_time_date(day).text);
+    return NULL;
+}
+
+/* --- birthdays --- */
+
+/* 12-31 has the order of ISO 8601, unless the mapping has another. 12.1 may have been 12.10. */
+static const char *read_yearless(struct bytes t, const struct notation *n, struct moment *m)
+{
+    struct part a, b;
+    bool is_ordered = csv_cell_take(&t, "--") || csv_cell_take(&t, "0000-");
+    if (!take_part(&t, &a))
+        return NOT_A_DATE;
+    uint8_t mark = t.len > 0 ? t.data[0] : 0;
+    if (TAKE(&t, "月"))
+        is_ordered = true;
+    else if (!TAKE(&t, "-", "/", ".", " "))
+        return NOT_A_DATE;
+    skip_spaces(&t);
+    if (!take_part(&t, &b))
+        return NOT_A_DATE;
+    bool is_closed = TAKE(&t, "日", "号", ".");
+    if (t.len > 0 || a.digits > 2 || b.digits > 2 || a.digits + b.digits == 0 ||
+        (mark == '.' && b.digits == 1 && !is_closed))
+        return NOT_A_DATE;
+    bool is_month_first = is_ordered || a.digits == 0 || b.value > 12;
+    if (!is_month_first && b.digits > 0 && a.value <= 12) {
+        if (!n->dates && mark != '-' && a.value != b.value)
+            return CSV_UNCLEAR_ORDER;
+        is_month_first = n->dates != DATES_DMY;
+    }
+    *m = (struct moment){.month = (is_month_first ? a : b).value,
+                         .day = (is_month_first ? b : a).value};
+    return NULL;
+}
+
+/* A lunar 30 February is no solar date, so the cell's numbers are taken as they stand. */
+static const char *read_lunar(struct bytes t, const struct notation *n, struct moment *m)
+{
+    char day[CSV_TIME_MAX];
+    const char *why = csv_cell_time(t, n, true, day);
+    if (why && why != NOT_A_DATE)
+        return why;
+    t = why ? t : bytes_of_str(day);
+    why = take_date(&t, n, true, m);
+    return !why && t.len > 0 && (!take_clock(&t, m) || t.len > 0) ? NOT_A_DATE : why;
+}
+
+const char *csv_cell_birthday(struct bytes text, const struct notation *n, bool is_lunar,
+                              char out[CSV_TIME_MAX])
+{
+    struct moment m = {0};
+    int32_t value;
+    text = csv_cell_trim(text);
+    is_lunar =
+        TAKE(&text, "lunar:", "农历", "阴历", "農曆") || (!TAKE(&text, "公历", "阳历") && is_lunar);
+    skip_spaces(&text);
+    const char *why = read_yearless(text, n, &m);
+    if (why == NOT_A_DATE && !is_lunar)
+        return csv_cell_time(text, n, true, out);
+    if (why == NOT_A_DATE)
+        why = read_lunar(text, n, &m);
+    if (why)
+        return why;
+    if (!birthday_join((struct birthday){is_lunar, m.year, m.month, m.day}, &value))
+        return "the calendar has no such day; correct the cell";
+    (void)snprintf(out, CSV_TIME_MAX, "%s", birthday_text(value).text);
     return NULL;
 }

@@ -123,6 +123,8 @@ static void add_cell(struct reconcile *r, struct evidence *c, const struct order
     struct csv_reading status = {0};
     if (c->is_status)
         status = csv_events_status(r->events, o->rows, row, (size_t)(c - r->columns));
+    else if (c->has_answers && (o->e || o->why) && answers_is_unknown(r, c, text))
+        status.certainty = CSV_UNKNOWN;
     if (text.len == 0 && status.certainty < CSV_UNKNOWN) {
         c->kinds[CSV_KIND_EMPTY]++;
         return;
@@ -165,7 +167,7 @@ static void add_time(struct evidence *c, const struct order *o)
     if (role_of(c) == COLUMN_TRAIT) {
         const struct oneid_event *e = &o->e->event;
         const struct oneid_value *v = oneid_find_value(e->traits, e->n_traits, c->column->target);
-        if (!v)
+        if (!v || v->text.data[0] == '-' || v->text.data[0] == 'l') /* yearless, or lunar */
             return;
         seconds = csv_look_seconds(bytes_of_str_of(v->text));
     }

@@ -83,6 +83,9 @@ enum doubt meanings_doubt(const struct reconcile *r, const struct evidence *c, s
 {
     bool is_trade = r->sale || r->amount;
     bool is_prose = c->has_more || (c->hints & CSV_NAME_REMARK);
+    if (c->may_withdraw && look->kind != CSV_KIND_DAY && look->kind != CSV_KIND_MOMENT &&
+        csv_answer_of(COLUMN_OPTOUT, text) == CSV_ANSWER_UNKNOWN)
+        return DOUBT_OPT_OUT;
     if ((c->hints & CSV_NAME_THING) || text.len == 0 || is_listed(c, text) ||
         (is_prose && look->kind != CSV_KIND_WORDS && text.data[0] < 0x80))
         return DOUBT_NONE;
@@ -116,7 +119,7 @@ bool meanings_contradict(enum doubt doubt, const struct order *o)
     if (!o->counts || doubt == DOUBT_NONE)
         return false;
     if (o->outcome == RECONCILED_REFUNDS)
-        return doubt == DOUBT_EXCHANGE || doubt == DOUBT_OPT_OUT;
+        return (doubt == DOUBT_EXCHANGE && !o->e->is_exchange) || doubt == DOUBT_OPT_OUT;
     return doubt != DOUBT_REFUND || o->account.refunded == 0;
 }
 
@@ -477,7 +480,11 @@ static void judge_opt_outs(struct reconcile *r, const struct evidence *c)
     if (all.rows == 0)
         return;
     stop_begin(r, "skipped_opt_out", c, (struct bytes){0}, &all,
-               "is skipped, but says who does not want messages; keep it as a tag");
+               r->map->schema->n_consents > 0
+                   ? "is skipped, but says who does not want messages; map it as 'optout NAME' or "
+                     "'consent NAME'"
+                   : "is skipped, but says who does not want messages; keep it as a tag");
+    answers_choose_consents(r, c);
     if (!c->has_more && c->is_skipped && !cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT))
         choose_tag(r, c);
     stop_end(r, true);
@@ -578,6 +585,10 @@ void meanings_judge(struct reconcile *r)
     bool asks_refunds = lacks_refund_states(r);
     r->is_net = is_net(r);
     for (struct evidence *c = r->columns; c < r->end; c++) {
+        if (c->has_answers) {
+            answers_judge(r, c);
+            continue;
+        }
         c->ordinary = weigh_kinds(r, c);
         if (asks_refunds)
             doubt_refunds(c);

@@ -17,7 +17,8 @@ enum {
 /* The newest version of an order, or a message. */
 struct record {
     struct seen_entry seen; /* its weight is 1 + its outcome */
-    uint32_t rows;
+    uint16_t rows;
+    uint16_t seq;              /* its low bits */
     uint32_t seconds, updated; /* their low bits */
     decimal_t money, refunded;
 };
@@ -57,9 +58,10 @@ void orders_name(struct reconcile *r, struct order *o)
     const struct oneid_event *e = &o->e->event;
     bool is_keyed = o->e->record != 0;
     uint64_t hash = hash64_seed(is_keyed ? o->account.key : bytes_of_str_of(e->message_id),
-                                o->person + (e->name ? hash64(bytes_of_str(e->name)) : 0));
+                                o->person + (is_keyed ? o->account.scope : 0) +
+                                    (e->name ? hash64(bytes_of_str(e->name)) : 0));
     if (o->e->is_refund)
-        hash = hash64_seed(field_text(e, "refund"), hash);
+        hash = hash64_seed(field_text(e, o->e->is_exchange ? "exchange" : "refund"), hash);
     o->record = hash | UINT64_C(1) << 63;
     seen_expect(&r->records, o->record);
 }
@@ -75,6 +77,11 @@ void orders_compare(struct reconcile *r, struct order *o)
         return;
     uint32_t seconds = (uint32_t)o->seconds;
     uint32_t updated = (uint32_t)csv_look_seconds(field_text(e, "updated"));
+    const struct oneid_value *rank =
+        r->seq ? oneid_find_value(e->fields, e->n_fields, "seq") : NULL;
+    uint16_t seq = rank ? (uint16_t)rank->integer : 0;
+    bool is_older =
+        updated < old->updated || (updated == old->updated && (int16_t)(seq - old->seq) < 0);
     bool is_new = old->seen.weight == 0;
     /* A refusal of a sound event says that its key came before, also if that is forgotten here. */
     if (is_keyed && !o->e->is_refund &&
@@ -83,14 +90,15 @@ void orders_compare(struct reconcile *r, struct order *o)
         share_add(&r->reused, o->n_rows, o->account.money, o->rows->line);
     if (o->why)
         return;
-    if (!is_new && (!is_keyed || r->has_lines || updated < old->updated)) {
+    if (!is_new && (!is_keyed || r->has_lines || is_older)) {
         o->outcome = RECONCILED_DUPLICATE;
         return;
     }
     if (!is_new)
         outdo(r, old);
     old->seen.weight = 1 + o->outcome;
-    old->rows = (uint32_t)o->n_rows;
+    old->rows = (uint16_t)o->n_rows;
+    old->seq = seq;
     old->money = o->account.money;
     old->refunded = o->account.refunded;
     old->seconds = seconds;

@@ -334,16 +334,58 @@ static void judge_reused_key(struct reconcile *r, const char *role)
         rows = !rows && is_shop(c) && c->split.rows ? &c->split : rows;
     if (!rows)
         return;
-    stop_begin(r, "reused_key", r->key, NO_VALUE, rows,
-               "has one number with several times or shops, so different orders would become "
-               "one; join it with a column that tells them apart");
+    stop_begin(
+        r, "reused_key", r->key, NO_VALUE, rows,
+        "has one number with several times or shops, so different orders would become "
+        "one; join it with a column that tells them apart, or add the shop to the schema's key");
     bool may_join = role_of(r->key) == COLUMN_FIELD && r->key < r->columns + r->n_cells;
     for (struct evidence *c = r->columns; c < r->end; c++) {
-        if (may_join && is_shop(c) && c->n_values > 1 && c->name.len > 0)
+        if (may_join && !(r->map->event && r->map->event->n_scopes) && is_shop(c) &&
+            c->n_values > 1 && c->name.len > 0)
             stop_choose_join(r, c, r->key, role, r->key);
     }
     if (may_join && r->reused.rows && r->time)
         stop_choose_join(r, r->time, r->key, role, r->key);
+    stop_end(r, true);
+}
+
+static bool names_shops(const struct reconcile *r, const struct evidence *c)
+{
+    return is_shop(c) && cells_filled(c) > 0 && !(c->hints & CSV_NAME_ASIDE) && !is_time(r, c);
+}
+
+static bool is_mapped(const struct reconcile *r, const struct schema_field *f)
+{
+    for (const struct evidence *c = r->columns; c < r->end; c++) {
+        if (role_of(c) == COLUMN_FIELD && strcmp(c->column->target, f->name) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* A file of the default shop alone is right without its column. */
+static bool may_have_other_shops(const struct reconcile *r, const struct schema_key_scope *s)
+{
+    for (const struct evidence *c = r->columns; c < r->end; c++) {
+        if (is_shop(c) && c->n_values == 1 && bytes_equal(c->values[0]->text, s->fallback))
+            return false;
+    }
+    return find_skipped(r, names_shops) != NULL;
+}
+
+static void judge_scope(struct reconcile *r, const struct schema_key_scope *s)
+{
+    if (r->file.rows == 0 || is_mapped(r, s->field) ||
+        (s->fallback.len > 0 && !may_have_other_shops(r, s)))
+        return;
+    const char *role = reconcile_print(r, "field %s", s->field->name);
+    stop_begin(
+        r, "no_shop", r->key, NO_VALUE, &r->file,
+        reconcile_print(
+            r,
+            "is only a part of the orders' key; map a column to '%s', or add constants: {%s: NAME}",
+            role, role));
+    choose_each(r, names_shops, role, NULL);
     stop_end(r, true);
 }
 
@@ -503,6 +545,8 @@ static void judge_totals(struct reconcile *r)
 void orders_judge(struct reconcile *r)
 {
     judge_totals(r);
+    for (size_t k = 0; r->key && r->map->event && k < r->map->event->n_scopes; k++)
+        judge_scope(r, &r->map->event->scopes[k]);
     if (r->sale && r->amount)
         judge_repeated_amount(r);
     if (r->sales.rows == 0)

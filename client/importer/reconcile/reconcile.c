@@ -85,8 +85,11 @@ static void open_column(struct reconcile *r, struct evidence *c, const struct cs
     c->is_enum = role_of(c) == COLUMN_TRAIT && c->column->trait->type == TRAIT_ENUM;
     c->is_figure = role_of(c) == COLUMN_BALANCE || role_of(c) == COLUMN_ADD;
     c->is_date = role_of(c) == COLUMN_TRAIT && c->column->trait->type == TRAIT_DATE;
-    c->values_max =
-        c->is_enum || c->is_date || (c->is_status && !c->is_unread) ? VALUES_MANY : VALUES_USUAL;
+    c->has_answers = role_of(c) == COLUMN_CONSENT || role_of(c) == COLUMN_OPTOUT ||
+                     role_of(c) == COLUMN_CALENDAR;
+    c->values_max = c->is_enum || c->has_answers || c->is_date || (c->is_status && !c->is_unread)
+                        ? VALUES_MANY
+                        : VALUES_USUAL;
     c->values = reconcile_alloc(r, 2 * c->values_max * sizeof(struct value *));
     c->slots = reconcile_alloc(r, 4 * c->values_max * sizeof(struct value *));
     c->shortest = UINT64_MAX;
@@ -102,6 +105,7 @@ static void find_roles(struct reconcile *r)
     r->qty = r->qty ? r->qty : find(r, COLUMN_LINE, "quantity");
     r->time = find(r, COLUMN_TIME, NULL);
     r->key = find_key(r);
+    r->seq = find(r, COLUMN_SEQ, NULL);
     r->refunded = find(r, COLUMN_REFUNDED, NULL);
     r->balance = find(r, COLUMN_BALANCE, NULL);
     r->name = find(r, COLUMN_TRAIT, "name");
@@ -137,6 +141,7 @@ struct reconcile *reconcile_open(const struct column_map *map, const struct csv_
         return NULL;
     }
     find_roles(r);
+    answers_open(r);
     people_open(r, memory);
     return r;
 }

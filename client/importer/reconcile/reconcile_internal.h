@@ -115,9 +115,11 @@ struct evidence {
     uint32_t hints;              /* of csv_look_name */
     bool is_skipped;             /* also by the joined columns */
     bool is_status, is_figure, is_enum, is_date;
-    bool is_unread;   /* the mapping would not notice a value that says "return" */
-    bool was_told;    /* by reconcile_know */
-    struct buf known; /* struct bytes: what it was told */
+    bool may_withdraw; /* it is skipped and named like an opt-out, while another gives consent */
+    bool has_answers;  /* see csv_answer_of */
+    bool is_unread;    /* the mapping would not notice a value that says "return" */
+    bool was_told;     /* by reconcile_know */
+    struct buf known;  /* struct bytes: what it was told */
 
     struct value **slots; /* a hash table, twice as large as `values` can get */
     struct value **values;
@@ -237,7 +239,7 @@ struct reconcile {
     struct evidence *columns, *end;
     size_t n_columns, n_cells; /* with the made ones; of the file */
     /* Each may be NULL. `amount`: the order's own, or else that of its lines. */
-    struct evidence *amount, *price, *qty, *time, *key, *refunded, *balance, *adds, *name;
+    struct evidence *amount, *price, *qty, *time, *key, *refunded, *balance, *adds, *name, *seq;
     const struct schema_event *sale; /* of all rows, if it has an amount */
     bool has_events, has_lines;
     bool is_net; /* the amount has lost its refunds; known at the end */
@@ -331,6 +333,15 @@ bool meanings_contradict(enum doubt doubt, const struct order *o);
 void meanings_choose(struct reconcile *r, const struct evidence *c, struct bytes value,
                      enum column_reading reading);
 void meanings_judge(struct reconcile *r);
+
+/* --- answers.c --- */
+
+/* Once the columns are open. */
+void answers_open(struct reconcile *r);
+bool answers_is_unknown(const struct reconcile *r, const struct evidence *c, struct bytes text);
+void answers_judge(struct reconcile *r, const struct evidence *c);
+/* For a skipped column of opt-outs: adds a choice for each declared consent. */
+void answers_choose_consents(struct reconcile *r, const struct evidence *c);
 
 /* --- orders.c and orders_judge.c --- */
 

@@ -82,7 +82,8 @@ static void judge_cause(struct reconcile *r, const struct cause *cause)
     const char *reason = cause->why.reason;
     size_t cell = cause->why.column;
     const struct evidence *c = cell > 0 && cell <= r->n_cells ? &r->columns[cell - 1] : NULL;
-    if (c && has_stop(r, c, "unknown_status"))
+    if (c && (has_stop(r, c, "unknown_status") || has_stop(r, c, "unknown_word") ||
+              has_stop(r, c, "no_shop")))
         return;
     if (c && strncmp(reason, (const char *)c->name.data, c->name.len) == 0 &&
         strncmp(reason + c->name.len, ": ", 2) == 0)

@@ -1,3 +1,4 @@
+#include <cluster/rules.h>
 #include <formats/csv_event.h>
 
 #include <base/hash.h>
@@ -72,7 +73,7 @@ static void guess_bytes(struct bytes file)
         feed(csv, &file);
     assert_int_equal(status, CSV_END);
     buf_reset(&mapping);
-    assert_true(csv_guess(sample, schema, known, &mapping, NULL, text));
+    assert_true(csv_guess(sample, schema, RULES_NEWEST, known, &mapping, NULL, text));
     problem = text[0] ? text : NULL;
     if (column_map_parse("guess", buf_bytes(&mapping), schema, &map, &err) != ERR_OK && !problem)
         fail_msg("%s\n%.*s", err.msg, (int)mapping.len, (const char *)mapping.data);

@@ -13,6 +13,7 @@
 #include "table_setup.h"
 #include "undo.h"
 
+#include <cluster/rules.h>
 #include <cluster/schema.h>
 #include <formats/event_line.h>
 #include <importer/feeder.h>
@@ -358,9 +359,17 @@ static void print_notes(const struct import *m)
                      s->balances_opened, s->balances_kept);
     if (s->tags_withheld > 0)
         (void)printf("tags and elements: %" PRIu64
-                     " not given again, because the person has lost them since an "
-                     "earlier list; tags_again: true in the mapping gives them\n",
-                     s->tags_withheld);
+                     " not given again, because the person has lost them %s; tags_again: true in "
+                     "the mapping gives them\n",
+                     s->tags_withheld,
+                     m->setup.rules >= RULES_PROGRAMME ? "by an event or another list"
+                                                       : "since an earlier list");
+    if (s->consents_withheld > 0)
+        (void)printf(
+            "consents: %" PRIu64
+            " not given, because the person has said no; only a later, dated yes lifts that\n",
+            s->consents_withheld);
+    show_effects_erased(&m->feeder.erased, show_place, m);
     if (m->feeder.unsplit > 0)
         (void)printf("lists: %" PRIu64 " rows have one of ;；，、 within an element; if it "
                      "separates elements, add it to lists: in the mapping\n",
@@ -604,7 +613,8 @@ static const char *find_misuse(const struct options *o)
 {
     if (o->map && o->guess)
         return "give --map or --guess, not both";
-    if (!o->map && !o->guess && (names_table(o) || o->sheet || o->preview || o->correct))
+    if (!o->map && !o->guess &&
+        (names_table(o) || o->sheet || o->preview || o->correct || o->as_of))
         return NEEDS_MAPPING;
     if (o->out && !o->guess)
         return "--out saves the mapping of --guess";

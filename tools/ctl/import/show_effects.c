@@ -81,7 +81,7 @@ void show_effects(const struct effects *all, show_effects_line_cb show_line, con
     show_doubt(&s, "differs", &all->orders[EFFECTS_DIFFERS],
                "not taken, and the stored order says something else",
                "If the file is right, give the time of each change as 'updated'; or, for a table, "
-               "add --correct");
+               "add --correct, or always --as-of with the time of its export");
     for (size_t i = 0; i < n_traits; i++) {
         (void)fputs("overruled: ", stdout);
         show_text(stdout, oneid_str_of(traits[i].name));
@@ -95,4 +95,13 @@ void show_effects(const struct effects *all, show_effects_line_cb show_line, con
     if (all->told > 0 && all->untold > 0)
         (void)printf("untold: %" PRIu64 " with an unknown effect (docs/reference/effects.md)\n",
                      all->untold);
+}
+
+void show_effects_erased(const struct effects_tally *rows, show_effects_line_cb show_line,
+                         const void *ctx)
+{
+    show_doubt(&(struct showing){show_line, ctx}, "erased", rows,
+               "left out, because the person was erased",
+               "Remove them at the source. If they have joined again, add revive_erased: true to "
+               "the mapping");
 }

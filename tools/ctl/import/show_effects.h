@@ -8,5 +8,8 @@
 typedef void (*show_effects_line_cb)(const void *ctx, uint64_t line);
 /* To standard output. Nothing unless an effect was told. */
 void show_effects(const struct effects *all, show_effects_line_cb show_line, const void *ctx);
+/* The rows of a list that name erased people. */
+void show_effects_erased(const struct effects_tally *rows, show_effects_line_cb show_line,
+                         const void *ctx);
 
 #endif

@@ -45,6 +45,16 @@ static void show_event(const struct table *t, const struct csv_event *row)
     show_values("", e->traits, e->n_traits, "=");
     show_values("balance ", row->balances, row->n_balances, "=");
     show_values("", e->counters, e->n_counters, "+=");
+    struct oneid_value earned[EARN_RULES_MAX];
+    show_values("earns ", earned, table_foresees_points(t, row, earned), "+=");
+    if (row->n_expiring > 0 || e->last_day.len > 0)
+        show_part("last day ", "", row->last_day);
+    for (size_t i = 0; i < e->n_consents; i++) {
+        const struct oneid_consent *c = &e->consents[i];
+        show_part("consent ", c->name, oneid_str_of(c->is_given ? "=yes" : "=no"));
+        if (c->at.len > 0)
+            (void)printf(" (%.*s)", (int)c->at.len, c->at.data);
+    }
     for (size_t i = 0; i < e->n_tags_add; i++)
         show_part("tag ", "+", e->tags_add[i]);
     for (size_t i = 0; i < e->n_tags_remove; i++)

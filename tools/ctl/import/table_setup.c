@@ -92,6 +92,8 @@ static enum error_code open_table(struct table_setup *s, size_t file, struct tab
                                   struct input *in, struct error *err)
 {
     const struct options *o = s->options;
+    t->rules = s->rules;
+    t->as_of = o->as_of;
     in->seal = s->files[file].seal.path ? &s->files[file].seal : NULL;
     enum error_code rc = input_open(in, o->args[file], o, err);
     return rc == ERR_OK ? table_open(t, in->unpack, o->encoding != NULL, s->schema, err) : rc;

@@ -155,7 +155,7 @@ void undo_show_preview(FILE *out, const struct oneid_undo_preview *p)
         return;
     }
     uint64_t n_changes = p->people_gone + p->people_parted + p->people_changed + p->identities +
-                         p->links + p->n_amounts;
+                         p->links + p->n_amounts + p->lost_withdrawals;
     (void)fprintf(out, "People who have something of it: %" PRIu64 ". The undo changes%s\n",
                   p->people, n_changes > 0 ? ":" : " none of their data.");
     if (p->people_parted > 0)
@@ -166,6 +166,8 @@ void undo_show_preview(FILE *out, const struct oneid_undo_preview *p)
     show_count(out, "people parted", p->people_parted,
                " more, with new One-IDs; only this import has merged them");
     show_count(out, "people with other traits or tags", p->people_changed, "");
+    show_count(out, "people who lose an opt-out", p->lost_withdrawals,
+               "; import it again if it was true");
     show_count(out, "identities removed", p->identities, "");
     show_count(out, "links removed", p->links, "");
     show_amounts(out, p);

@@ -9,11 +9,14 @@ struct csv_event {
     struct oneid_event event;           /* message_id is empty unless the row has one */
     const struct oneid_value *balances; /* totals of counters; not part of the event */
     size_t n_balances;
+    size_t n_expiring;           /* so many of the balances, from the first, have `last_day` */
+    struct oneid_str last_day;   /* may be empty */
     struct oneid_value refunded; /* the `amount` that the order has lost; no name: none */
     uint64_t hash;   /* of the key columns' text, in any order, and of the event's name */
     uint64_t record; /* 0: no key. Two events with one value here would replace each other */
     const struct complaint *left_out; /* the cells that event.ignored stands for, as many */
     bool is_refund;
+    bool is_exchange; /* a refund whose lines have signs */
     bool is_unpaid;   /* nothing is sent, and only the flags are set: it does not count yet, or */
     bool is_left_out; /* `values` leaves it out, or it is a return that names no sale */
     bool is_footer;   /* it is left out, as a row of totals or a footer */
@@ -88,6 +91,10 @@ struct csv_reading csv_status_of(struct bytes text, bool is_refund);
  * exchange is left out. */
 struct csv_reading csv_type_of(struct bytes text);
 
+/* A cell of a `consent`, an `optout` or a `calendar`. A yes consents, withdraws, or is lunar. */
+enum csv_answer { CSV_ANSWER_NONE, CSV_ANSWER_YES, CSV_ANSWER_NO, CSV_ANSWER_UNKNOWN };
+enum csv_answer csv_answer_of(enum column_role role, struct bytes text);
+
 enum csv_outcome {
     CSV_COUNTED,
     CSV_CANCELLED,
@@ -98,7 +105,7 @@ enum csv_outcome {
     CSV_REFUND_WITHDRAWN
 };
 
-/* Money is in the schema's currency. A refund's is positive. */
+/* Money is in the schema's currency. A refund's is positive, unless an exchange costs more. */
 struct csv_account {
     enum csv_outcome outcome; /* unless csv_events_read refuses the rows */
     bool has_money;
@@ -106,10 +113,13 @@ struct csv_account {
     decimal_t cancelled; /* lines that are cancelled or left out; not part of `money` */
     decimal_t refunded;  /* the column `refunded` */
     struct bytes key;    /* of the order; for a return, of its sale */
+    uint64_t scope;      /* a hash of the key's other parts, such as the shop */
     size_t n_rows;
 };
 
 struct csv_account csv_events_account(struct csv_events *e, const struct csv_row *rows);
+/* Converts from that currency; an empty code is the schema's own. 0: the schema has no rate. */
+decimal_t csv_rate_of(const struct schema *s, struct bytes code);
 /* Does the row count for nothing, even if others of its order do? */
 bool csv_is_dropped(struct csv_events *e, const struct csv_row *rows, const struct csv_row *row);
 /* One row's share: the amount of its line. An order's own amount is all the first row's. False:
@@ -145,10 +155,12 @@ const struct schema_trait *csv_guess_trait(const struct schema *schema);
 enum { CSV_PROBLEM_MAX = 500 };
 /* Appends the text of a mapping file to `out`. Of the cells, it has only known words for types and
  * enums. `known`: the cluster's values of csv_guess_trait, each with a NUL; may be empty.
+ * `rules`: the cluster's active ones.
  * `problem`: empty, or why the file must not be imported like this, and what to do. `notes`
  * may be NULL; else it gets a static text or NULL for each cell of the head. False: out of memory.
  */
-bool csv_guess(const struct csv_sample *sample, const struct schema *schema, struct bytes known,
-               struct buf *out, const char **notes, char problem[CSV_PROBLEM_MAX]);
+bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uint32_t rules,
+               struct bytes known, struct buf *out, const char **notes,
+               char problem[CSV_PROBLEM_MAX]);
 
 #endif

@@ -66,6 +66,8 @@ enum {
     CSV_NAME_REASON = 1 << 29,   /* why or by whom something was done to the row */
 };
 uint32_t csv_look_name(struct bytes name);
+/* Does the name speak of the reason, the campaign or the method of something? */
+bool csv_look_is_circumstance(struct bytes name);
 
 /* The subjects of a value. */
 enum csv_sense {

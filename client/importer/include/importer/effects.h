@@ -63,6 +63,8 @@ void effects_row_begin(struct effects_row *row, uint64_t line, const struct onei
 void effects_row_add(struct effects_row *row, const struct oneid_effect *e);
 void effects_row_close(struct effects_row *row);
 
+/* Adds a row of which only the line is told. */
+void effects_tally_line(struct effects_tally *t, uint64_t line);
 /* Counts the row if it has begun, and makes it ready for the next. */
 void effects_count(struct effects *all, struct effects_row *row);
 /* The traits with overruled values, by name. */

@@ -53,7 +53,8 @@ struct feeder {
     struct pending *pool, *free_pending;
     size_t n_pending, pending_weight;
     uint64_t sent, accepted, duplicates, rejected, refused_links, ignored, left_out;
-    uint64_t short_spends; /* among the rejected lines */
+    uint64_t short_spends;       /* among the rejected lines */
+    struct effects_tally erased; /* rows of a list that are left out, and not rejected */
     struct sequels sequels;
     struct effects effects;
     struct feeder_import import;

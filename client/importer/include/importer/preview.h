@@ -12,6 +12,11 @@ struct preview_count {
 bool table_foresees_refusal(const struct table *t, const struct csv_event *e,
                             struct complaint *why);
 
+/* The points that the schema's `earn` gives an order, before its refunds, and without the rules
+ * for levels and birthdays. Returns the number of counters. */
+size_t table_foresees_points(const struct table *t, const struct csv_event *e,
+                             struct oneid_value out[EARN_RULES_MAX]);
+
 /* `e` NULL: the row would be refused, and `why` says why. */
 typedef void (*preview_row_cb)(void *ctx, uint64_t line, const struct csv_event *e,
                                const struct complaint *why);

@@ -4,23 +4,30 @@
 #define IMPORTER_SEQUEL_H
 
 #include <base/bytes.h>
+#include <cluster/schema.h>
 #include <oneid/oneid.h>
 
 /* Of one row. */
 struct sequel_plan {
     const struct oneid_value *balances; /* their names must outlive the sequel */
     size_t n_balances;
+    size_t n_expiring; /* these two are as in struct csv_event */
+    struct oneid_str last_day;
     const struct oneid_str *tags; /* a person gets each of them from one list only */
     size_t n_tags;
     const struct oneid_value *sets; /* and each of their elements; names as for balances */
     size_t n_sets;
     /* Of the mapping, if the row's message id stays when that is corrected; else 0. */
     uint64_t mapping;
-    uint64_t row; /* names it under every mapping, if it has a time; else 0 */
-    bool counts;  /* the row has a plain event or a counter */
-    bool adds;    /* it has a counter, and a message id that `event` or `key` would change */
+    uint64_t row;   /* names it under every mapping, if it has a time; else 0 */
+    bool counts;    /* the row has a plain event or a counter */
+    bool adds;      /* it has a counter, and a message id that `event` or `key` would change */
+    bool has_seq;   /* its `seq` is the key of events, not a declared field */
+    bool has_words; /* it has consents, or is a list's row with tags under RULES_PROGRAMME */
     struct oneid_value refunded; /* as in struct csv_event */
     const char *key; /* the name of the event's key, with `refunded`; it must outlive the sequel */
+    const char *scopes[RECORD_KEY_PARTS_MAX - 1]; /* and of its other parts, or NULL */
+    uint64_t restating; /* salts the id under which its tags and consents follow; 0: they do not */
     /* Stamps for the balances (proto/facts.h) and for the refund; 0: the client stamps them. */
     int64_t moment, sent_us;
 };
@@ -37,9 +44,10 @@ struct sequels {
     void (*on_effect)(void *ctx, const struct oneid_effect *e);
     bool shard_tests_balances; /* the cluster's rules know `is_opening` */
     uint64_t balances_opened, balances_kept;
-    uint64_t tags_withheld; /* or elements: the person has lost them since an earlier list */
-    uint64_t counted;       /* duplicates with an event or a counter, which no mapping changes */
-    uint64_t added;         /* rows that have added to a counter, under an id of their cells */
+    uint64_t tags_withheld;     /* or elements: the person has lost them in another way */
+    uint64_t consents_withheld; /* a yes that has not lifted a no */
+    uint64_t counted; /* duplicates with an event or a counter, which no mapping changes */
+    uint64_t added;   /* rows that have added to a counter, under an id of their cells */
     uint64_t ignored, refused;
 };
 
@@ -52,9 +60,13 @@ struct sequel {
     uint64_t mapping, row_name;
     uint32_t rank; /* of the mapping among those that the row has come with */
     struct oneid_value refunded;
-    const char *key;
+    const char *key, *scopes[RECORD_KEY_PARTS_MAX - 1];
+    size_t n_expiring;
+    char last_day[sizeof "2024-01-31"];
+    uint64_t restating;
+    bool checks_words; /* a look-up is to tell whether the row's yes has counted */
     int64_t moment, sent_us;
-    bool counts, adds, lacks_tag;
+    bool counts, adds, has_seq, has_words, lacks_tag;
     bool tests_balances; /* by a look-up, and not at the shard */
     struct oneid_result *row, *profile;
 };

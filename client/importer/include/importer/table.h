@@ -32,6 +32,8 @@ struct table {
     bool at_end;
     struct schema_version *schema; /* of the running cluster */
     struct bytes known;            /* the caller may lend it to a guess; see csv_guess */
+    uint32_t rules;    /* the cluster's active ones; the caller sets them. 0: the oldest */
+    const char *as_of; /* the caller may lend it: the `updated` of records that have none */
     struct csv *csv;
     struct csv_row head; /* `cells` NULL: not found yet */
     struct column_map map;
@@ -41,6 +43,7 @@ struct table {
     struct reconcile
         *reconcile;          /* sees each row that is read; may be NULL (importer/reconcile.h) */
     uint64_t map_hash, salt; /* of the message ids of rows that only set values */
+    uint64_t run;            /* differs with each reading of the file */
     msec_t corrected_ms;     /* the `updated` of all records with --correct; else 0 */
     /* Of the current row. */
     char message_id[48];
@@ -75,7 +78,8 @@ enum error_code table_guess_whole(struct table *t, struct buf *text, const char 
 enum error_code table_take_map(struct table *t, const char *name, struct bytes text,
                                bool for_preview, struct error *err);
 /* `corrects`: the rows replace what their orders are. ERR_CONFIG: the mapping does not fit the
- * head. ERR_USAGE: it does not go with `corrects`. */
+ * head. ERR_USAGE: it does not go with `corrects` or `as_of`. ERR_CONFLICT: it needs newer rules.
+ */
 enum error_code table_begin(struct table *t, bool corrects, struct error *err);
 void table_close(struct table *t);
 /* Reads once, waiting if there is nothing. */

@@ -25,10 +25,24 @@ enum column_role {
     COLUMN_UPDATED,
     COLUMN_VOID, /* its target may list the words that cancel */
     COLUMN_REFUND,
-    COLUMN_REFUNDED,     /* the sum of the order's refunds so far */
-    COLUMN_REFUND_OF,    /* the sale that a return names */
-    COLUMN_REFUND_AMOUNT /* the `amount` of a refund's row */
+    COLUMN_REFUNDED,      /* the sum of the order's refunds so far */
+    COLUMN_REFUND_OF,     /* the sale that a return names */
+    COLUMN_REFUND_AMOUNT, /* the `amount` of a refund's row */
+    /* These need RULES_PROGRAMME. */
+    COLUMN_EXCHANGE,
+    COLUMN_SEQ,
+    COLUMN_LAST_DAY, /* of the row's points */
+    COLUMN_CONSENT,
+    COLUMN_CONSENT_AT,
+    COLUMN_OPTOUT,
+    COLUMN_CALENDAR /* of a date trait */
 };
+enum { COLUMN_ROLES = COLUMN_CALENDAR + 1 };
+
+static inline bool column_role_is_of_consent(enum column_role role)
+{
+    return role == COLUMN_CONSENT || role == COLUMN_CONSENT_AT || role == COLUMN_OPTOUT;
+}
 
 /* What a status or a type says of its row. Of the first four, a later one overrules an earlier. */
 enum column_reading {
@@ -45,6 +59,7 @@ enum column_reading {
 struct column_value {
     struct bytes cell, to;
     enum column_reading reading;
+    bool is_exchange; /* READING_REFUND, written as `exchange` */
 };
 
 struct column {
@@ -93,7 +108,8 @@ struct column_map {
     struct notation notation;
     bool is_verbatim; /* text keeps its spaces, and NULL or N/A are texts */
     bool tags_again;  /* a list gives a tag also to those who have lost it since an earlier list */
-    bool reconciles;  /* what is not understood stops the import */
+    bool revives_erased;      /* a row without a time may bring an erased person back */
+    bool reconciles;          /* what is not understood stops the import */
     bool leaves_out_negative; /* an order with money below 0 is a return that names no sale */
     const char **accepted;    /* the stops that `accept` calls false alarms */
     size_t n_accepted;
@@ -110,6 +126,8 @@ const struct column *column_map_find(const struct column_map *m, enum column_rol
 bool column_map_has_key(const struct column_map *m);
 /* The number `amount` of the event that all rows have, or NULL. */
 const struct schema_field *column_map_amount(const struct column_map *m);
+/* The first of its words that needs RULES_PROGRAMME, or NULL. */
+const char *column_map_programme_word(const struct column_map *m);
 /* Changes with all that decides which values a row sets. */
 uint64_t column_map_hash(const struct column_map *m);
 /* "id", "trait", ... */
@@ -120,6 +138,8 @@ const char *column_role_word(const struct column *c);
 const char *column_reading_name(enum column_reading reading);
 /* Does an entry of its `values` have that reading? */
 bool column_reads(const struct column *c, enum column_reading reading);
+/* May it call a row an exchange, by its role or by its `values`? */
+bool column_marks_exchanges(const struct column *c);
 /* The entry for a cell, in any case of ASCII letters, or NULL. "*" is a cell like any other. */
 const struct column_value *column_value_find(const struct column *c, struct bytes cell);
 

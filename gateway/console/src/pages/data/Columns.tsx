@@ -4,7 +4,7 @@ import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { menuName } from '../../core/words';
 import { Additions, Values } from './Additions';
-import { type Mapping, meaningOf, valuesOf, withEvent, withMeaning } from './mapping';
+import { type Mapping, meaningOf, OF_RECORD, valuesOf, withEvent, withMeaning } from './mapping';
 import { meaningName } from './meanings';
 import type { Column } from './routes';
 import { Choice } from './Settings';
@@ -16,6 +16,7 @@ const t = texts({
   event: [(name: string) => `An event: ${name}`, (name: string) => `一条事件：${name}`],
   people: ['The person', '客户'],
   counters: ['Points and other counters', '积分等累计值'],
+  consents: ['Consent', '客户授权'],
   order: ['The order or event', '订单或事件'],
   others: ['Others', '其他'],
   empty: ['No values in the first rows', '前几行没有值'],
@@ -27,7 +28,8 @@ const t = texts({
 const isTyped = (role: string): boolean => role === 'tag' || role === 'void';
 const named = (role: string, things: { name: string }[]): string[] => things.map(({ name }) => `${role} ${name}`);
 
-function groupsOf({ identities, traits, events, currency }: Schema, mapping: Mapping): [string, string[]][] {
+function groupsOf(schema: Schema, mapping: Mapping): [string, string[]][] {
+  const { identities, traits, events, currency, consents = [] } = schema;
   const counters = traits.filter(({ type }) => type === 'counter');
   const isOpen = mapping.columns.some(({ role }) => role === 'event');
   const ofEvents = events
@@ -37,13 +39,16 @@ function groupsOf({ identities, traits, events, currency }: Schema, mapping: Map
       ...named('line', lines),
       ...(lines.some(({ name }) => name === 'amount') ? ['line qty', 'line price'] : []),
       ...(key ? named('line_add', counters) : []),
-      ...(key ? ['void', 'updated', 'refund', 'refunded', 'refund_of', 'refund_amount'] : []),
+      ...(key ? OF_RECORD : []),
       ...(currency ? ['currency'] : []),
     ]);
   const plainTraits = traits.filter(({ type }) => type !== 'counter');
+  const birthdays = traits.filter(({ birthday }) => birthday);
+  const ofPeople = [...named('id', identities), ...named('trait', plainTraits), ...named('calendar', birthdays)];
   return [
-    [t.people, [...named('id', identities), ...named('trait', plainTraits), 'tags', 'tag']],
-    [t.counters, [...named('balance', counters), ...named('add', counters)]],
+    [t.people, [...ofPeople, 'tags', 'tag']],
+    [t.consents, consents.flatMap((name) => ['consent', 'consent_at', 'optout'].map((role) => `${role} ${name}`))],
+    [t.counters, [...named('balance', counters), ...named('add', counters), ...(counters.length ? ['last_day'] : [])]],
     [t.order, [...new Set(ofEvents)]],
     [t.others, ['time', 'event', 'message_id', 'source']],
   ];

@@ -70,6 +70,8 @@ const notes = texts({
   rows_added: ['Events that changed points or other counters', '变动了积分等累计值的事件'],
   refused_links: ['Identities that were not linked: see “Refused links”', '未能关联的身份标识，详见“未关联的身份”'],
   tags_withheld: ['Tags not given again to people who have lost them', '客户已移除、未重新添加的标签'],
+  consents_withheld: ['Consents not given, because the person has said no', '客户此前已拒绝、未重新生效的授权'],
+  erased: ['Rows left out, because the person was erased', '客户已被删除、未导入的行'],
   unpaid: ['Unpaid orders, left out until a file says they are paid', '未付款订单，付款后再次导入即可计入'],
   refunds_not_made: ['Refunds left out until they are made', '尚未完成的退款，暂不计入'],
   rows_unsplit: ['Rows whose list may have another separator', '列表中可能含有其他分隔符的行'],

@@ -18,6 +18,9 @@ const t = texts({
   leftOut: ['Left out', '暂不导入'],
   notLinked: ['Not linked', '不关联'],
   tag: ['Tag', '标签'],
+  earned: [(name: string) => `${name} by the rules`, (name: string) => `${name}（按规则）`],
+  given: ['Yes', '同意'],
+  withdrawn: ['No', '不同意'],
   items: ['Items', '商品数'],
   unpaid: ['The order is not paid.', '订单尚未付款。'],
   left_out: [
@@ -38,6 +41,12 @@ function partsOf(row: Row): [name: string, value: string][] {
     ...listed(row.traits),
     ...listed(row.balances),
     ...listed(row.counters, '+'),
+    ...listed(row.earned, '+').map(([name, value]): [string, string] => [t.earned(name), value]),
+    ...listed(row.last_day ? { [roles.last_day]: row.last_day } : {}),
+    ...(row.consents ?? []).map(({ name, given, at }): [string, string] => [
+      name,
+      [given ? t.given : t.withdrawn, at].filter(Boolean).join(' · '),
+    ]),
     ...(row.tags_add ?? []).map((tag): [string, string] => [t.tag, `+${tag}`]),
     ...(row.tags_remove ?? []).map((tag): [string, string] => [t.tag, `−${tag}`]),
     ...listed(row.fields),

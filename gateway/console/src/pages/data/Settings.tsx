@@ -19,6 +19,8 @@ const t = texts({
   lists: ['Separators within lists', '列表分隔符'],
   currency: ['Currency of all rows', '所有行的币种'],
   again: ['Give tags again to people who have lost them', '对已移除标签的客户重新打标签'],
+  revive: ['Bring erased people back', '允许重新导入已删除的客户'],
+  asOf: ['When the orders were exported, in the cluster’s time', '订单的导出时刻（集群时区）'],
   negative: ['Leave out orders with a negative amount or quantity', '不导入金额或数量为负的订单'],
   correct: [
     'Correct an earlier import: these rows replace their orders, also newer changes',
@@ -105,6 +107,18 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
         />
         {text('lists', ';')}
         {text('currency', '')}
+        <Field label={t.asOf}>
+          <input
+            type="datetime-local"
+            value={at.asOf ?? ''}
+            onInput={(event) => work.set({ ...at, asOf: event.currentTarget.value })}
+          />
+        </Field>
+        <Check
+          label={t.revive}
+          checked={options.revive_erased ?? false}
+          onChange={(on) => set({ revive_erased: on })}
+        />
         <Check label={t.again} checked={options.tags_again ?? false} onChange={(on) => set({ tags_again: on })} />
         <Check
           label={t.negative}

@@ -27,6 +27,10 @@ const t = texts({
     (n: string) => `Some of this data was sent again later, and stays. Such messages: ${n}.`,
     (n: string) => `部分数据之后又被发送过（${n} 条消息），这些内容会保留。`,
   ],
+  lost: [
+    (n: string) => `People who lose an opt-out: ${n}. Import it again if it was true.`,
+    (n: string) => `${n} 位客户的退订记录将被撤回。如果退订属实，请重新导入。`,
+  ],
   copying: ['To remove that data, undo these imports too:', '如需一并移除，请同时撤销以下导入：'],
   stays: ['Not taken back', '无法撤回'],
   always: [
@@ -84,6 +88,7 @@ export function UndoPreview({ preview, imports }: { preview: Preview; imports: I
   const standing = (Object.keys(stays) as (keyof typeof stays)[]).map(
     (name): Figure => [stays[name], preview.stays[name]],
   );
+  const lost = preview.lost_withdrawals ?? 0;
   const after = preview.people + preview.people_parted - preview.people_gone;
   const isSame = [...people, ...amounts].every(([, amount]) => !amount) && !preview.identities && !preview.links;
   const nameOf = (id: string): string => {
@@ -95,11 +100,12 @@ export function UndoPreview({ preview, imports }: { preview: Preview; imports: I
       <p role="status">
         {preview.people > 0 ? t.people(format.number(preview.people)) : t.nobody}{' '}
         {preview.people_parted > 0 && t.become(format.number(after))}
-        {preview.people > 0 && isSame && t.same}
+        {preview.people > 0 && isSame && !lost && t.same}
       </p>
       <Figures title={t.peopleTitle} of={people} />
       <Figures title={t.goes} of={[...amounts, [t.identities, preview.identities], [t.links, preview.links]]} />
       <Figures title={t.returns} of={amounts.map(([name, amount]) => [name, -amount])} />
+      {lost > 0 && <Notice tone="warn">{t.lost(format.number(lost))}</Notice>}
       {preview.copies > 0 && (
         <Notice tone="warn">
           {t.copies(format.number(preview.copies))} {preview.copying_imports.length > 0 && t.copying}

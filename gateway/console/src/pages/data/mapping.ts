@@ -88,7 +88,9 @@ export function placeOf(problem: string, { columns }: Mapping): { column?: Colum
   return { column: isOfColumn ? columns[Number(line) - 2] : undefined, text: problem.slice(place.length) };
 }
 
-const OF_EVENT = ['field', 'line', 'updated', 'void', 'refund', 'refunded', 'refund_of', 'refund_amount'];
+/** The roles that need an event's key. */
+export const OF_RECORD = ['void', 'updated', 'seq', 'refund', 'refunded', 'refund_of', 'refund_amount', 'exchange'];
+const OF_EVENT = ['field', 'line', ...OF_RECORD];
 const isOfEvent = (meaning: string): boolean => OF_EVENT.includes(meaning.split(' ')[0] ?? '');
 
 /** The columns of the earlier event are skipped, and those that the mapping made for it go. */

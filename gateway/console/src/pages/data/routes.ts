@@ -45,9 +45,16 @@ export type Edit = StopChoice['edits'][number];
 export type Summary = ImportSummary;
 export type Line = ImportLine;
 
-function formOf({ file, sheet, encoding }: Upload, content: Blob, mapping: string, corrects: boolean): FormData {
+/** How the rows rank against their stored orders. */
+interface Rank {
+  corrects?: boolean;
+  asOf?: string;
+}
+
+function formOf({ file, sheet, encoding }: Upload, content: Blob, mapping: string, rank: Rank = {}): FormData {
+  const parts = { mapping, sheet, encoding, correct: rank.corrects ? 'true' : '', as_of: rank.asOf };
   const form = new FormData();
-  for (const [name, value] of Object.entries({ mapping, sheet, encoding, correct: corrects ? 'true' : '' })) {
+  for (const [name, value] of Object.entries(parts)) {
     if (value) form.set(name, value);
   }
   form.set('file', content, file.name);
@@ -69,22 +76,22 @@ export const isWorkbook = async (file: File): Promise<boolean> =>
 /** Without a mapping, the answer has a guess. */
 export async function preview(upload: Upload, mapping: string, signal?: AbortSignal): Promise<Preview> {
   await magicOf(upload.file);
-  return post('/v1/imports/preview', formOf(upload, upload.file, mapping, false), signal);
+  return post('/v1/imports/preview', formOf(upload, upload.file, mapping), signal);
 }
 
 /** Its reconciliation is not that of the file. A workbook goes whole: it has its directory at the end. */
 export async function previewBeginning(upload: Upload, mapping: string, signal?: AbortSignal): Promise<Preview> {
   const part = (await isWorkbook(upload.file)) ? upload.file : upload.file.slice(0, BEGINNING);
-  return post('/v1/imports/preview', formOf(upload, part, mapping, false), signal);
+  return post('/v1/imports/preview', formOf(upload, part, mapping), signal);
 }
 
 export async function* importFile(
   upload: Upload,
   mapping: string,
-  corrects: boolean,
+  rank: Rank,
   signal: AbortSignal,
 ): AsyncGenerator<Line> {
   await magicOf(upload.file);
-  const response = await send('POST', '/v1/imports', formOf(upload, upload.file, mapping, corrects), signal);
+  const response = await send('POST', '/v1/imports', formOf(upload, upload.file, mapping, rank), signal);
   for await (const line of linesOf(response)) yield JSON.parse(line) as Line;
 }

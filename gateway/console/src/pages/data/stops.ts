@@ -11,6 +11,8 @@ const kinds = texts({
   ],
   skipped_opt_out: ['A skipped column says who wants no messages', '被跳过的列中含有退订信息'],
   skipped_refund: ['A skipped column has money that was paid back', '被跳过的列中含有退款金额'],
+  unknown_word: ['A word that is not understood', '无法识别的取值'],
+  no_shop: ['Orders are known by shop and number, but no column is the shop', '订单按店铺和订单号区分，但未指定店铺列'],
   no_amount: ['The orders have no amount', '订单没有金额'],
   no_time: ['The rows have no time, and would count as today’s', '没有时间，将按今天计入'],
   no_time_of_day: ['The time of day is in another column', '具体时刻在另一列中'],
@@ -62,6 +64,7 @@ const advice = texts({
     'Also choose the columns of their time, and of their amount or change of points.',
     '同时请指定时间列，以及金额或积分变动列。',
   ],
+  no_shop: ['Add a column with the shop’s name to the file.', '请在文件中增加一列店铺名称。'],
   empty_key: ['Fill in the order numbers in the file.', '请在文件中补全订单号。'],
   reused_key: ['Give each order a number of its own in the file.', '请在文件中为不同的订单使用不同的订单号。'],
   empty_amount: ['Fill in the amounts in the file.', '请在文件中补全金额。'],
@@ -94,6 +97,13 @@ const codes = texts({
   ignore: ['Ignore this column, also in later files', '忽略此列，今后的文件也不再检查'],
 });
 
+const words = texts({
+  yes: ['Yes', '是'],
+  no: ['No', '否'],
+  lunar: ['Lunar', '农历'],
+  solar: ['Solar', '公历'],
+});
+
 export const kindName = (kind: string): string => textOf(kinds, kind);
 
 export const causeOf = ({ kind, text }: Stop): string => (Object.hasOwn(kinds, kind) ? kindName(kind) : text);
@@ -115,6 +125,7 @@ export function choiceName({ code, column, yaml, edits }: StopChoice, { kind }: 
     return `${[parts].flat().join(' + ')} → ${meaningName(String(last.value))}`;
   }
   if (code === 'accept' && kind === 'skipped_status') return codes.ignore;
+  if (code === 'translate' && kind === 'unknown_word') return `→ ${textOf(words, String(edits[0]?.value))}`;
   if (code === 'translate') return `→ ${String(edits[0]?.value)}`;
   if (code === 'currency') return `${codes.currency} ${String(edits[0]?.value)}`;
   const table = [readings, codes].find((one) => Object.hasOwn(one, code));

@@ -13,6 +13,8 @@ export interface Work {
   /** They lie on top of the mapping. */
   decisions?: Decision[];
   corrects: boolean;
+  /** The time of change of orders that have none. */
+  asOf?: string;
 }
 
 export interface Run {
@@ -52,7 +54,7 @@ function take({ begun, progress, refused, left_out, error, summary }: Line): voi
   else change({ summary, stage: run.value?.error ? 'failed' : 'done' });
 }
 
-export async function start({ upload, corrects }: Work, mapping: Mapping): Promise<void> {
+export async function start({ upload, corrects, asOf }: Work, mapping: Mapping): Promise<void> {
   if (isRunning(run.value)) return;
   const { signal } = (control = new AbortController());
   const progress = { bytes: 0, rows: 0, rejected: 0 };
@@ -60,7 +62,7 @@ export async function start({ upload, corrects }: Work, mapping: Mapping): Promi
   const isContinued = Boolean(run.value?.head?.import ?? run.value?.isContinued);
   run.set({ stage: 'sending', mapping, isContinued, begunAt: 0, progress, refused: [], leftOut: [] });
   try {
-    for await (const line of importFile(upload, fileOf(mapping), corrects, signal)) {
+    for await (const line of importFile(upload, fileOf(mapping), { corrects, asOf }, signal)) {
       if (!signal.aborted) take(line);
     }
   } catch (thrown) {

@@ -1,0 +1,76 @@
+/* Stops and choices for the columns of consents, opt-outs and calendars. */
+#include "reconcile_internal.h"
+
+enum { CONSENTS_OFFERED = 8 };
+
+/* Beside an opt-out that is read, its reason or its campaign needs no stop. Beside a consent, any
+ * text in a skipped column of opt-outs needs one. */
+void answers_open(struct reconcile *r)
+{
+    bool reads_optouts = column_map_find(r->map, COLUMN_OPTOUT);
+    bool reads_consents = column_map_find(r->map, COLUMN_CONSENT);
+    for (struct evidence *c = r->columns; c < r->end; c++) {
+        if (reads_optouts && c->is_skipped && (c->hints & CSV_NAME_OPT_OUT) &&
+            !(c->hints & CSV_NAME_FLAG) && csv_look_is_circumstance(c->name))
+            c->hints = CSV_NAME_THING | CSV_NAME_DETAIL;
+        c->may_withdraw = reads_consents && c->is_skipped && (c->hints & CSV_NAME_OPT_OUT);
+    }
+}
+
+/* Any text withdraws. But a code, or a word under a name that asks for yes or no, may be a no. */
+bool answers_is_unknown(const struct reconcile *r, const struct evidence *c, struct bytes text)
+{
+    enum { CODE_MAX = 2 }; /* bytes */
+    if (csv_answer_of(role_of(c), text) != CSV_ANSWER_UNKNOWN)
+        return false;
+    return role_of(c) != COLUMN_OPTOUT ||
+           ((text.len <= CODE_MAX || (c->hints & (CSV_NAME_FLAG | CSV_NAME_STATE))) &&
+            csv_look_cell_seconds(text, &r->map->notation) == 0);
+}
+
+static void choose_word(struct reconcile *r, const struct evidence *c, struct bytes value,
+                        const char *word)
+{
+    if (value.len > COLUMN_NAME_MAX || c->column->constant) /* `values` cannot name it */
+        return;
+    stop_choose(r, word[0] ? "translate" : "no_value", NULL);
+    stop_edit_value(r, c, value, word);
+}
+
+void answers_judge(struct reconcile *r, const struct evidence *c)
+{
+    bool is_calendar = role_of(c) == COLUMN_CALENDAR;
+    for (size_t i = 0, n = 0; i < c->n_values && n < FEW_VALUES; i++) {
+        const struct value *v = c->values[i];
+        if (v->unknown.rows == 0)
+            continue;
+        n++;
+        stop_begin(
+            r, "unknown_word", c, v->text, &v->unknown,
+            is_calendar ? "has a word that is not understood; say whether it means lunar or solar"
+            : role_of(c) == COLUMN_OPTOUT
+                ? "has a word that is not understood; say yes if such people have opted out"
+                : "has a word that is not understood; say yes if such people have consented");
+        choose_word(r, c, v->text, is_calendar ? "solar" : "no");
+        choose_word(r, c, v->text, is_calendar ? "lunar" : "yes");
+        if (role_of(c) == COLUMN_CONSENT)
+            choose_word(r, c, v->text, "");
+        stop_end(r, true);
+    }
+}
+
+/* As `optout`, a column cannot give a consent by mistake. */
+void answers_choose_consents(struct reconcile *r, const struct evidence *c)
+{
+    const struct schema *s = r->map->schema;
+    bool are_times = cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT);
+    if (!c->is_skipped || (c->has_more && !are_times) || (c->hints & CSV_NAME_REMARK))
+        return;
+    for (size_t k = 0; k < s->n_consents && k < CONSENTS_OFFERED; k++) {
+        stop_choose_column(r, "use_column", c, reconcile_print(r, "optout %s", s->consents[k].name),
+                           NULL);
+        for (size_t i = 0; !are_times && i < c->n_values; i++)
+            stop_edit_value(r, c, c->values[i]->text,
+                            c->values[i]->doubt == DOUBT_OPT_OUT ? "yes" : "no");
+    }
+}

@@ -1,0 +1,1 @@
+oneid_test(NAME test_table_programme SOURCES test_table_programme.c USES oneid_importer)
