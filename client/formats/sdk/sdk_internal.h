@@ -211,6 +211,11 @@ extern const struct schema_field SDK_LINES, SDK_CURRENCY, SDK_REFUND;
 
 /* A field of r->declared, or one of those if it applies. */
 const struct schema_field *sdk_order_field(const struct sdk_reader *r, const char *name);
+/* The same for the target of a mapping, which may also be `seq` or `exchange`. A property that
+ * merely has such a name may mean anything. */
+const struct schema_field *sdk_mapped_field(const struct sdk_reader *r, const char *name);
+/* Such a call takes no place in its millisecond, because that would outrank its `seq`. */
+bool sdk_has_seq(const struct sdk_reader *r);
 /* `key` is the SDK's name of the list. */
 void sdk_add_lines(struct sdk_reader *r, const char *key, struct tree *items);
 /* The event must have lines. Keeps nothing of `item`. */

@@ -175,6 +175,8 @@ struct sdk_target sdk_find_target(const struct sdk_reader *r, enum mapping_kind 
         to = mapping_find(m, kind, sdk_join(r->declared->name, name).text);
     if (!to)
         to = mapping_find(m, kind, name);
+    if (to && kind == MAPPING_FIELDS)
+        return (struct sdk_target){sdk_mapped_field(r, to), to, RANK_MAPPED};
     return to ? (struct sdk_target){sdk_find(r, kind, to), to, RANK_MAPPED}
               : sdk_find_by_default(r, kind, name);
 }

@@ -3,11 +3,15 @@
 #include "sdk_internal.h"
 
 #include <base/hash.h>
+#include <cluster/rules.h>
 
 #include <stdio.h>
 
 const struct schema_field SDK_LINES = {.name = "lines"}, SDK_CURRENCY = {.name = "currency"},
                           SDK_REFUND = {.name = "refund", .type = FIELD_TEXT};
+static const char SEQ_NAME[] = "seq"; /* its address tells it from a declared field */
+static const struct schema_field SEQ = {.name = SEQ_NAME, .type = FIELD_NUMBER},
+                                 EXCHANGE = {.name = "exchange", .type = FIELD_TEXT};
 
 static const struct schema_event *lines_of(const struct sdk_reader *r)
 {
@@ -40,9 +44,28 @@ const struct schema_field *sdk_order_field(const struct sdk_reader *r, const cha
     return converts && (has_money(e) || has_money(lines_of(r))) ? &SDK_CURRENCY : NULL;
 }
 
+const struct schema_field *sdk_mapped_field(const struct sdk_reader *r, const char *name)
+{
+    const struct schema_field *f = sdk_order_field(r, name);
+    if (f || !r->declared->key || r->rules.active_rules < RULES_PROGRAMME)
+        return f;
+    if (strcmp(name, SEQ.name) == 0)
+        return &SEQ;
+    return strcmp(name, EXCHANGE.name) == 0 && r->effect == EFFECT_REFUND ? &EXCHANGE : NULL;
+}
+
 static bool has_field(const struct sdk_reader *r, const char *name)
 {
     return oneid_find_value(r->fields.values, r->fields.n, name) != NULL;
+}
+
+bool sdk_has_seq(const struct sdk_reader *r)
+{
+    for (size_t i = 0; i < r->fields.n; i++) {
+        if (r->fields.values[i].name == SEQ_NAME)
+            return true;
+    }
+    return false;
 }
 
 /* True if the call has a number, or the event declares none. */
@@ -159,6 +182,20 @@ static void put_updated(struct sdk_reader *r)
         sdk_put_field(r, &v, 0);
 }
 
+/* An exchange has its own id in place of the refund's. */
+static void put_refund(struct sdk_reader *r)
+{
+    if (has_field(r, EXCHANGE.name) && sdk_mapped_field(r, EXCHANGE.name) == &EXCHANGE) {
+        for (size_t i = 0; i < r->fields.n; i++) {
+            if (r->fields.values[i].name == SDK_REFUND.name)
+                r->fields.values[i] =
+                    (struct oneid_value){.name = SDK_REFUND.name, .type = ONEID_NULL};
+        }
+    } else if (!has_field(r, SDK_REFUND.name)) {
+        put_flag(r, SDK_REFUND.name);
+    }
+}
+
 static bool finish_record(struct sdk_reader *r)
 {
     bool has_key = has_field(r, schema_any_field_by_id(r->declared, r->declared->key)->name);
@@ -181,8 +218,8 @@ static bool finish_record(struct sdk_reader *r)
         put_flag(r, "original");
     else if (r->effect == EFFECT_VOID)
         put_flag(r, "void");
-    else if (r->effect == EFFECT_REFUND && !has_field(r, SDK_REFUND.name))
-        put_flag(r, SDK_REFUND.name);
+    else if (r->effect == EFFECT_REFUND)
+        put_refund(r);
     put_updated(r);
     return true;
 }

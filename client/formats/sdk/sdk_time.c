@@ -66,7 +66,7 @@ static struct sdk_moment find_moment(struct sdk_reader *r)
     const struct oneid_event *e = &r->event;
     uint64_t people[EVENT_IDENTITIES_MAX];
     bool has_values = r->traits.n > 0 || r->fields.n > 0 || e->n_current > 0;
-    if (!r->rules.places || !has_values || e->n_ids == 0 || r->corrected_ms <= 0)
+    if (!r->rules.places || !has_values || e->n_ids == 0 || r->corrected_ms <= 0 || sdk_has_seq(r))
         return (struct sdk_moment){r->corrected_ms, 0};
     for (size_t i = 0; i < e->n_ids; i++)
         people[i] = hash_of(e->ids[i].value, 0);

@@ -8,7 +8,8 @@
 
 enum {
     DEPTH_MAX = 3,
-    FIELDS_MAX = EVENT_FIELDS_MAX + EVENT_TEXTS_MAX + 3, /* with currency, updated and a flag */
+    /* With currency, updated, seq, exchange and a flag. */
+    FIELDS_MAX = EVENT_FIELDS_MAX + EVENT_TEXTS_MAX + 5,
     RANK_BLANK = 1000 /* added to a rank, so that any other name's value wins */
 };
 
