@@ -54,7 +54,7 @@ static const struct result_type CONSENTS = {PART_CONSENTS, read_consents};
 static struct oneid_result *on_consents(struct oneid_call *call, struct oneid_result *r)
 {
     (void)call;
-    if (r->code != ONEID_ERR_INVALID || strncmp(r->text, "request 0: ", strlen("request 0: ")) != 0)
+    if (r->code != ONEID_ERR_INVALID || strcmp(r->text, "unknown aspect") != 0)
         return r;
     return result_fail(r, ONEID_ERR_CONFLICT,
                        "the router's release is too old for consent; upgrade it");

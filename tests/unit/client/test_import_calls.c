@@ -69,6 +69,28 @@ static void test_an_old_router_cannot_take_an_imported_event(void **state)
     assert_true(ends_with(oneid_ingest(g->client, &e, 0), ONEID_ERR_USAGE, "import"));
 }
 
+static void test_an_old_router_cannot_drop_a_withdrawal(void **state)
+{
+    struct rig *g = *state;
+    struct oneid_identity id = {"member", oneid_str_of("a")};
+    struct oneid_consent no = {.name = "ads", .proof = oneid_str_of("call")};
+    struct oneid_event e = {.size = sizeof e,
+                            .message_id = oneid_str_of("m"),
+                            .ids = &id,
+                            .n_ids = 1,
+                            .consents = &no,
+                            .n_consents = 1};
+    rig_start(g, oneid_ingest(g->client, &e, 0));
+    (void)rig_serve(g, REQUEST_INGEST, of_old_router());
+    (void)rig_serve(g, REQUEST_INGEST, (struct response){0});
+    const struct oneid_event *sent = oneid_result_event(rig_finish(g, ONEID_OK));
+    assert_int_equal(sent->n_consents, 1);
+    assert_string_equal(sent->consents[0].name, "ads");
+    assert_string_equal(sent->consents[0].proof.data, "call");
+    no.name = NULL;
+    assert_true(ends_with(oneid_ingest(g->client, &e, 0), ONEID_ERR_USAGE, "consents"));
+}
+
 static void test_the_progress_of_a_later_router(void **state)
 {
     struct rig *g = *state;
@@ -103,6 +125,7 @@ int main(void)
         TEST(test_a_retry_of_a_beginning_keeps_its_token),
         TEST(test_an_old_router_begins_no_import),
         TEST(test_an_old_router_cannot_take_an_imported_event),
+        TEST(test_an_old_router_cannot_drop_a_withdrawal),
         TEST(test_the_progress_of_a_later_router),
         cmocka_unit_test(test_the_cause_of_an_undo_has_a_name),
     };

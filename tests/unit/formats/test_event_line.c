@@ -398,6 +398,40 @@ static void test_line_changes_sets_and_names_current_identities(void **state)
     assert_true(e && e->n_traits_replace == 0 && e->n_ignored == 1);
 }
 
+#define LINE(keys) "{\"message_id\":\"m\",\"ids\":{\"member\":\"a\"}," keys "}"
+
+static void test_consent_and_last_day(void **state)
+{
+    const struct oneid_event *e = read_text(
+        *state, LINE("\"last_day\":\"2027-01-19\",\"consent\":{\"a\":false,\"b.c\":"
+                     "{\"given\":true,\"at\":1700000000123,\"proof\":\"form 3\"},"
+                     "\"d\":{\"given\":false,\"at\":[],\"proof\":{},\"when\":1},\"e\":null}"));
+    assert_str(e->last_day, "2027-01-19");
+    assert_int_equal(e->n_consents, 3);
+    assert_true(!e->consents[0].is_given && e->consents[0].at.len == 0 && e->consents[1].is_given);
+    assert_string_equal(e->consents[1].name, "b.c");
+    assert_str(e->consents[1].at, "1700000000123");
+    assert_str(e->consents[1].proof, "form 3");
+    assert_string_equal(e->consents[2].name, "d");
+    assert_str(e->consents[2].at, "?");
+    assert_int_equal(e->n_ignored, 3);
+    e = read_text(*state, LINE("\"consent\":[],\"last_day\":null"));
+    assert_int_equal(e->n_consents + e->last_day.len + e->n_ignored, 0);
+}
+
+static void test_an_unreadable_consent_reaches_the_router(void **state)
+{
+    static const char *const LINES[] = {
+        LINE("\"consent\":false"), LINE("\"consent\":[\"a\"]"), LINE("\"consent\":{\"a\":\"no\"}"),
+        LINE("\"consent\":{\"a\":{}}"), LINE("\"consent\":{\"a\":{\"given\":1}}")};
+    for (size_t i = 0; i < sizeof LINES / sizeof *LINES; i++) {
+        const struct oneid_event *e = read_text(*state, LINES[i]);
+        assert_int_equal(e->n_consents, 1);
+        assert_string_equal(e->consents[0].name, "");
+        assert_false(e->consents[0].is_given);
+    }
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -419,6 +453,8 @@ int main(void)
         T(test_long_numbers_keep_their_digits),
         T(test_a_flood_of_values_is_not_parsed),
         T(test_broken_json_names_the_column),
+        T(test_consent_and_last_day),
+        T(test_an_unreadable_consent_reaches_the_router),
         T(test_deep_nesting_is_refused),
         T(test_reader_goes_on_after_a_bad_line),
     };

@@ -120,10 +120,30 @@ static void test_spellings(void **state)
     assert_int_equal(s.one_id, UINT64_C(0x15ed2506966f3000));
 }
 
+static void test_masks_of_statements_and_watched_identities(void **state)
+{
+    const struct mask m = {&SCHEMA, &arena};
+    const struct oneid_str phone = oneid_str_of("+8613900015678");
+    const struct oneid_consent_statement *said = &(struct oneid_consent_statement){
+        .id = {"phone", phone}, .proof = oneid_str_of("anna.li@a.cn @ 13900015678, cc <b@b.cn>")};
+    const struct oneid_watched_ids *ids =
+        &(struct oneid_watched_ids){"id(phone)", "phone", phone, &phone, 1};
+    (void)state;
+    said = mask_consents(m, &(struct oneid_consents){.statements = &said, .n_statements = 1})
+               .statements[0];
+    assert_string_equal(said->id.value.data, "+86139****5678");
+    assert_string_equal(said->proof.data, "****@a.cn @ 139****5678, cc <****@b.cn>");
+    ids = mask_transition(m, &(struct oneid_transition){.watched_ids = &ids, .n_watched_ids = 1})
+              .watched_ids[0];
+    assert_string_equal(ids->current.data, "+86139****5678");
+    assert_string_equal(ids->others[0].data, "+86139****5678");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_masks),
+        cmocka_unit_test(test_masks_of_statements_and_watched_identities),
         cmocka_unit_test(test_seals),
         cmocka_unit_test(test_reasons_and_tickets),
         cmocka_unit_test(test_spellings),

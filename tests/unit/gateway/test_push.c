@@ -12,6 +12,8 @@
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <netinet/in.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -60,8 +62,9 @@ static void test_an_identity_cannot_end_an_event(void **state)
 {
     (void)state;
     struct oneid_identity id = {"member", oneid_str_of("a\r\n\nid: x")};
-    struct oneid_transition t = {0xab, false, 1614265330007, 3,    44, &id,  1, ONEID_CAUSE_MERGE,
-                                 0xab, 0xaa,  true,          NULL, 0,  false};
+    struct oneid_transition t = {
+        0xab, false, 1614265330007, 3,    44, &id,   1,    ONEID_CAUSE_MERGE,
+        0xab, 0xaa,  true,          NULL, 0,  false, NULL, 0};
     char *text = NULL;
     size_t len;
     FILE *out = open_memstream(&text, &len);
@@ -217,12 +220,13 @@ static void test_only_a_receiver_that_accepts_others_refuses_one(void **state)
 static enum error_code parse(const char *webhooks, struct cluster_config **c, struct error *err)
 {
     char text[1024];
-    (void)snprintf(text, sizeof text,
-                   "cluster: t\ndata: d\nshards: 1\nsecurity: none\ntimezone: UTC\n"
-                   "nodes: [{id: 1, listen: 'tcp://127.0.0.1:1'}]\n"
-                   "routers: [{id: 1, listen: 'tcp://127.0.0.1:2'}]\n"
-                   "identities: [{name: phone, limit: 1}]\nwebhooks: [%s]\n",
-                   webhooks);
+    (void)snprintf(
+        text, sizeof text,
+        "cluster: t\ndata: d\nshards: 1\nsecurity: none\ntimezone: UTC\n"
+        "nodes: [{id: 1, listen: 'tcp://127.0.0.1:1'}]\n"
+        "routers: [{id: 1, listen: 'tcp://127.0.0.1:2'}]\n"
+        "identities: [{name: phone, limit: 1}]\nconsents: {ads: [sms]}\nwebhooks: [%s]\n",
+        webhooks);
     return cluster_config_parse("/etc/oneid/cluster.yml", bytes_of_str(text), c, err);
 }
 
@@ -237,6 +241,11 @@ static void test_webhooks_of_the_cluster_file(void **state)
         {HOOK "'http://a', ids: [mail]}", "unknown namespace mail"},
         {HOOK "'http://a'}, " HOOK "'http://b'}", "declared twice"},
         {HOOK "'http://a', set_aside: 201}", "200"},
+        {HOOK "'http://a', consent: ads.fax}", "unknown consent"},
+        {HOOK "'http://a', consent: }", "found nothing"},
+        {"{name: a, fields: [a,b,c,d,e,f,g,h,i,j,k,l,m,o,p,q], consent: ads, secret_file: k, "
+         "url: 'http://a'}",
+         "list fewer"},
         {"{name: a, segment: s, url: 'http://a'}", "secret_file"}};
     struct cluster_config *c = NULL;
     struct error err;
@@ -251,6 +260,55 @@ static void test_webhooks_of_the_cluster_file(void **state)
     cluster_config_close(c);
 }
 
+/* Its router never answers. Returns the router's socket. */
+static int open_unanswered_client(struct oneid_client **out)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof address;
+    char text[32];
+    const char *router = text;
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&address, len), 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &len), 0);
+    (void)snprintf(text, sizeof text, "tcp://127.0.0.1:%u", ntohs(address.sin_port));
+    struct oneid_options o = {
+        .size = sizeof o, .routers = &router, .n_routers = 1, .deadline_ms = 1};
+    assert_int_equal(oneid_open(&o, out), ONEID_OK);
+    return fd;
+}
+
+static void count_answer(void *ctx)
+{
+    ++*(unsigned *)ctx;
+}
+
+static void test_an_unconfirmed_consent_neither_sends_nor_drops_an_enter(void **state)
+{
+    static struct webhook_state stored;
+    const struct cluster_webhook config = {.segment = "s", .consent = "ads", .parallel = 1};
+    const struct oneid_transition *enter = &(struct oneid_transition){.one_id = 7, .enter = true};
+    unsigned answers = 0;
+    struct delivery d = {
+        .config = &config, .state = &stored, .on_answer = count_answer, .ctx = &answers};
+    struct error err;
+    (void)state;
+    int fd = open_unanswered_client(&d.client);
+    assert_int_equal(loop_open(&d.loop, &err), ERR_OK);
+    delivery_init(&d);
+    delivery_add(&d, &(struct oneid_transitions){&enter, 1}, "c");
+    while (oneid_in_flight(d.client) > 0)
+        (void)oneid_poll(d.client, -1);
+    assert_true(d.failed == 1 && d.begun == 0 && d.withheld == 0 && d.n_held == 1);
+
+    delivery_stop(&d);
+    delivery_add(&d, &(struct oneid_transitions){&enter, 1}, "c");
+    delivery_stop(&d); /* while it asks */
+    assert_int_equal(oneid_close(d.client), ONEID_OK);
+    assert_int_equal(answers, 1);
+    loop_close(d.loop);
+    (void)close(fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -263,6 +321,7 @@ int main(void)
         cmocka_unit_test(test_the_largest_state_fits_a_bookmark),
         cmocka_unit_test(test_a_full_list_fits_a_bookmark_too),
         cmocka_unit_test(test_only_a_receiver_that_accepts_others_refuses_one),
+        cmocka_unit_test(test_an_unconfirmed_consent_neither_sends_nor_drops_an_enter),
         cmocka_unit_test(test_webhooks_of_the_cluster_file)};
     return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,13 +6,25 @@
 #include <base/grid.h>
 #include <formats/consents.h>
 
+/* A purpose counts as withdrawn if any of its channels is. These follow it in the list. */
+static const char *word_of(const struct oneid_consent_state *const *rest, size_t n)
+{
+    size_t len = strlen(rest[0]->name);
+    if (!rest[0]->is_withdrawn)
+        return rest[0]->is_given ? "given" : "not given";
+    for (size_t i = 1; i < n; i++) {
+        if (strncmp(rest[i]->name, rest[0]->name, len) == 0 && rest[i]->name[len] == '.' &&
+            !rest[i]->is_withdrawn)
+            return "withdrawn in part";
+    }
+    return "withdrawn";
+}
+
 void consent_show_states(FILE *out, const struct oneid_consent_state *const *states, size_t n)
 {
-    for (size_t i = 0; i < n; i++) {
-        const char *otherwise = states[i]->is_withdrawn ? "withdrawn" : "not given";
+    for (size_t i = 0; i < n; i++)
         (void)fprintf(out, "%-10s %s: %s\n", i ? "" : "consents", states[i]->name,
-                      states[i]->is_given ? "given" : otherwise);
-    }
+                      word_of(states + i, n - i));
 }
 
 static void show_statement(FILE *row, const struct oneid_consent_statement *s)
@@ -43,7 +55,7 @@ static void show_consents(uint64_t person, const struct oneid_consents *c)
     if (c->n_statements == 0)
         return;
     (void)putchar('\n');
-    FILE *rows = grid_begin(&g, stdout, "<20  <7  <4  <7  <6  <8  ");
+    FILE *rows = grid_begin(&g, stdout, "<  <  <  <  <  <  ");
     (void)fputs("received\tconsent\tsaid\tat\tsource\tidentity\tproof\n", rows);
     for (size_t i = 0; i < c->n_statements; i++)
         show_statement(rows, c->statements[i]);
