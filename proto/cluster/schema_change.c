@@ -657,6 +657,15 @@ bool schema_changes_event(const struct schema *was, const struct schema_event *e
                    (has_singles && changes_singles(old, e)));
 }
 
+bool schema_changes_consent(const struct schema *was, const struct schema_consent *c)
+{
+    const struct schema_consent *old = schema_consent_by_id(was, c->id);
+    bool changes = !old || old->n_channels != c->n_channels;
+    for (size_t i = 1; i <= c->n_channels && !changes; i++)
+        changes = !schema_consent_by_id(was, c[i].id);
+    return changes;
+}
+
 bool schema_changes_index(const struct schema *was, const struct schema *now, bool has_singles)
 {
     bool changes = false;

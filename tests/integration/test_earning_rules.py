@@ -93,7 +93,7 @@ class EarningRulesTest(SharedClusterTest):
                              says("c3", {"member": "m6"}, True)])
         self.change("consents:", "# consents:")
         self.cluster.events([{"ids": {"member": "m5", "anon": "a5"}}])
-        self.change("# consents:", "consents:")
+        self.assertIn("Listings must restart", self.change("# consents:", "consents:"))
         self.cluster.events([says("c4", {"member": "m5"}, True)])
         self.assertIs(self.value("member:m5", "consent(marketing.sms)"), False)
         self.assertEqual(self.cluster.count("consent(marketing.sms)"), 1)

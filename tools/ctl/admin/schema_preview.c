@@ -64,6 +64,14 @@ bool schema_preview_is_same(const struct schema_preview *p)
     return bytes_equal(schema_version_text(p->from), schema_version_text(p->to));
 }
 
+static bool changes_consents(const struct schema *was, const struct schema *now)
+{
+    bool changes = false;
+    for (size_t i = 0; i < now->n_consents && !changes; i++)
+        changes = schema_changes_consent(was, &now->consents[i]);
+    return changes;
+}
+
 int schema_preview_compare(struct schema_preview *p)
 {
     if (schema_preview_is_same(p))
@@ -77,6 +85,10 @@ int schema_preview_compare(struct schema_preview *p)
             p, "The segment index is rebuilt from the profiles for the changed traits and events. "
                "Questions about them wait some seconds per million people. If a watch reads them, "
                "each shard pauses that long. Listings must restart.");
+    if (p->session && p->n_refused == 0 &&
+        changes_consents(schema_version_schema(p->from), schema_version_schema(p->to)))
+        schema_preview_add_note(p, "The segment index reads these consents from the profiles. "
+                                   "Questions about them wait for that. Listings must restart.");
     return p->rc;
 }
 

@@ -31,5 +31,8 @@ bool schema_changes_index(const struct schema *was, const struct schema *now, bo
 /* The same for one trait or event of the new schema. */
 bool schema_changes_trait(const struct schema *was, const struct schema_trait *t);
 bool schema_changes_event(const struct schema *was, const struct schema_event *e, bool has_singles);
+/* The same for a consent, which schema_changes_index leaves out. Profiles may have statements of a
+ * new one from an earlier schema, and a purpose depends on all its channels. */
+bool schema_changes_consent(const struct schema *was, const struct schema_consent *c);
 
 #endif
