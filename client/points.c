@@ -2,6 +2,7 @@
 #include "client.h"
 #include "profile.h"
 
+#include <base/wide.h>
 #include <proto/points.h>
 
 static struct oneid_date date_of(int32_t day)
@@ -18,7 +19,8 @@ static struct oneid_entry entry_of(struct builder *b, const struct statement_ent
                                 .ts_ms = e->ts,
                                 .amount = e->amount,
                                 .source = builder_str(b, e->source),
-                                .message_id = builder_str(b, e->message_id)};
+                                .message_id = builder_str(b, e->message_id),
+                                .is_pending = statement_is_hold(e)};
 }
 
 static struct oneid_account account_of(struct builder *b, const struct statement_account *a)
@@ -27,15 +29,19 @@ static struct oneid_account account_of(struct builder *b, const struct statement
     struct oneid_entry *entries = builder_array(b, a->n_entries, sizeof *entries);
     for (size_t i = 0; lots && i < a->n_lots; i++)
         lots[i] = (struct oneid_lot){date_of(a->lots[i].last_day), a->lots[i].amount};
-    for (size_t i = 0; entries && i < a->n_entries; i++)
+    wide_t pending = 0;
+    for (size_t i = 0; entries && i < a->n_entries; i++) {
         entries[i] = entry_of(b, &a->entries[i]);
+        pending -= entries[i].is_pending ? entries[i].amount : 0;
+    }
     return (struct oneid_account){.counter = builder_text(b, a->counter),
                                   .balance = a->balance,
                                   .carried = a->carried,
                                   .lots = POINTERS_TO(b, lots, a->n_lots),
                                   .n_lots = a->n_lots,
                                   .entries = POINTERS_TO(b, entries, a->n_entries),
-                                  .n_entries = a->n_entries};
+                                  .n_entries = a->n_entries,
+                                  .pending = wide_bounded(pending)};
 }
 
 /* Appends struct oneid_account to `list`. */

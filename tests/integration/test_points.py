@@ -101,6 +101,31 @@ class DeclarationTest(ClusterTest):
         self.assertEqual((got["balance"], got["carried"], amounts(got["entries"]), amounts(got["lots"])), (100, 70, [50, -20], [30]))
         self.assertEqual(c.count("points = 100 and expiring(points, 400d) = 30"), 1)
 
+    def test_points_wait_while_the_schema_says_so(self):
+        c, ids = self.cluster, {"member": "a"}
+        waiting = SHIPPED.replace("ledger: true", "ledger: true, pending_days: 14")
+
+        def counts(text):
+            c.wait(lambda: c.ctl("count", text, check=False).returncode == 0, "the index is rebuilt")
+            self.assertEqual(c.count(text), 1)
+
+        c.events([{"message_id": "old", "ids": ids, "add": {"points": 70}}])
+        self.assertEqual(self.declare(PLAIN, waiting).returncode, 0)
+        c.events([{"message_id": "new", "ids": ids, "add": {"points": 50}, "last_day": "9999-12-31"}])
+        counts("points = 70 and pending(points) = 50")
+        c.terminate("node-1")
+        c.start_node(1)
+        c.wait_serving()
+        counts("points = 70 and pending(points) = 50")
+        got = account(c, "member:a")
+        self.assertEqual((got["balance"], got["pending"], got["carried"], got["lots"]), (70, 50, 70, []))
+        self.assertEqual([(e["amount"], e.get("pending")) for e in got["entries"]], [(50, None), (-50, True)])
+        self.assertIn(f"50 pending, usable from {got['entries'][1]['day']}\n", c.ctl("points", "member:a").stdout)
+        self.assertEqual(self.declare(waiting, SHIPPED).returncode, 0)
+        counts("points = 120")
+        self.assertEqual(account(c, "member:a")["lots"], [{"last_day": "9999-12-31", "amount": 50}])
+        c.ctl("check")
+
 
 @optimised
 @heavy

@@ -11,6 +11,8 @@ static void emit_entry(struct emit *e, const struct oneid_entry *entry)
     emit_string(e, "day", statement_date(entry->date).text);
     emit_integer(e, "amount", entry->amount);
     emit_bool(e, "expired", entry->is_expiry);
+    if (entry->is_pending)
+        emit_bool(e, "pending", true);
     if (!entry->is_expiry) {
         emit_integer(e, "ts", entry->ts_ms);
         emit_text(e, "source", bytes_of_str_of(entry->source));
@@ -23,6 +25,8 @@ static void emit_account(struct emit *e, const struct oneid_account *a)
 {
     emit_object(e, a->counter);
     emit_integer(e, "balance", a->balance);
+    if (a->pending != 0)
+        emit_integer(e, "pending", a->pending);
     emit_integer(e, "carried", a->carried);
     emit_array(e, "lots");
     for (size_t i = 0; i < a->n_lots; i++) {

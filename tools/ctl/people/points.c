@@ -27,13 +27,13 @@ static void emit_statement(uint64_t person, const struct oneid_statement *s)
 
 static void show_entry(FILE *out, const struct oneid_entry *e, int64_t balance)
 {
-    if (e->is_expiry)
+    if (e->is_expiry || e->is_pending)
         (void)fputs(statement_date(e->date).text, out);
     else
         show_time(out, e->ts_ms);
     (void)fprintf(out, "\t%+" PRId64 "\t%" PRId64 "\t", e->amount, balance);
-    if (e->is_expiry) {
-        (void)fprintf(out, "(expired)\n");
+    if (e->is_expiry || e->is_pending) {
+        (void)fputs(e->is_expiry ? "(expired)\n" : "(pending)\n", out);
         return;
     }
     show_text(out, e->source);
@@ -49,6 +49,12 @@ static void show_account(FILE *out, const struct oneid_account *a)
     for (size_t i = 0; i < a->n_lots; i++)
         (void)fprintf(out, "  %" PRId64 " valid until %s\n", a->lots[i]->amount,
                       statement_date(a->lots[i]->last_day).text);
+    for (size_t i = 0; i < a->n_entries; i++) {
+        const struct oneid_entry *e = a->entries[i];
+        if (e->is_pending)
+            (void)fprintf(out, "  %" PRId64 " pending, usable from %s\n",
+                          wide_bounded(-(wide_t)e->amount), statement_date(e->date).text);
+    }
     if (a->n_entries == 0)
         return;
     struct grid g = {0};
