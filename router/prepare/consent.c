@@ -113,9 +113,23 @@ static uint64_t digest_of(const struct event_message *e)
     return sum;
 }
 
+/* Earlier releases leave the key out of a line, with this note. */
+static bool has_lost_statements(const struct event_message *e)
+{
+    for (size_t i = 0; i < e->n_ignored; i++) {
+        if (bytes_equal(e->ignored[i], bytes_of_str("unknown key 'consent'")))
+            return true;
+    }
+    return false;
+}
+
 enum error_code consent_finish(const struct preparing *r, struct saga_ingest *out)
 {
     const struct event_message *e = r->event;
+    if (r->schema->n_consents > 0 && has_lost_statements(e))
+        return error_set(r->err, ERR_INVALID,
+                         "consent: the program that read this line is of an earlier release, and "
+                         "left it out; upgrade the gateway or oneidctl");
     if (e->n_consents > 0 && r->key.len > 0 && r->schema->n_consents > 0)
         out->scope += digest_of(e);
     out->spares_erased = e->spares_erased;

@@ -2,6 +2,7 @@
 #include "consent_rig.h"
 
 #include <cluster/rules.h>
+#include <prepare/prepare.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -312,6 +313,25 @@ static void test_a_list_needs_the_rules(void **state)
     world_check(w);
 }
 
+static void test_a_line_that_has_lost_its_consent_is_refused(void **state)
+{
+    struct world *w = *state;
+    char text[] = "1 id=x";
+    struct bytes note = bytes_of_str("unknown key 'consent'");
+    struct event_message e = read_event(w, text);
+    struct schema schema = *w->schema;
+    struct prepare_rules rules = {
+        .schema = &schema, .active_rules = RULES_NEWEST, .now_ms = w->now};
+    struct saga_ingest in;
+    struct error err;
+    e.ignored = &note;
+    e.n_ignored = 1;
+    assert_int_equal(prepare_event(&e, &rules, &w->arena, &in, &records_ignored, &err),
+                     ERR_INVALID);
+    schema.n_consents = 0;
+    assert_int_equal(prepare_event(&e, &rules, &w->arena, &in, &records_ignored, &err), ERR_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -334,6 +354,7 @@ int main(void)
         CONSENT_TEST(test_a_forgotten_removal_takes_the_yes_of_lists_along),
         CONSENT_TEST(test_words_of_many_sources_are_bounded),
         CONSENT_TEST(test_a_list_needs_the_rules),
+        CONSENT_TEST(test_a_line_that_has_lost_its_consent_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
