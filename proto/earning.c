@@ -1,8 +1,8 @@
 /* z is a zigzag varint.
  *
- *   term   u8 base + the flags of its parts, u8 counter, varint rate; then the parts: u8 rule, u32
- * field, z from, z until, bytes lines, bytes levels, (u8 birthday, u32 its trait) stamp  each u8
- * match of a birthday and u32 its trait, or u8 3 and u32 level
+ *   term   u8 base + the flags of its parts, u8 counter, varint rate; then the parts: u8 rule,
+ *          u32 field, z from, z until, bytes lines, bytes levels, (u8 birthday, u32 its trait)
+ *   stamp  each u8 match of a birthday and u32 its trait, or u8 3 and u32 level
  */
 #include <proto/earning.h>
 

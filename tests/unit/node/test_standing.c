@@ -3,6 +3,7 @@
 
 #include <base/rng.h>
 #include <cluster/rules.h>
+#include <segment/catalogue.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -360,6 +361,34 @@ static void test_an_undo_takes_reversals_and_points_back(void **state)
     assert_one("sum(order.refund.amount, 30d) = 10 and points = 90");
 }
 
+static int setup_before(void **state)
+{
+    return records_setup_with(state, RULES_PROGRAMME - 1);
+}
+
+static void test_a_shard_waits_for_the_rules_of_a_version(void **state)
+{
+    struct world *w = *state;
+    struct identity ids[] = {id_of(w, WORLD_SHARDS), id_of(w, 1), id_of(w, WORLD_SHARDS)};
+    one_id winner = send_event(w, "1 | order_no=A amount=5").profile;
+    struct command c = {.type = COMMAND_RULES,
+                        .rules = RULES_PROGRAMME,
+                        .catalogue = machine_catalogue(w->machines[0])->version};
+    struct command sync = {.type = COMMAND_SEGMENT_SYNC, .content = world_run_at(w, 0, &c).content};
+    records_rules = RULES_PROGRAMME;
+    assert_int_not_equal(send_event(w, "1 | order_no=A void=1").code, ERR_OK);
+    one_id loser = send_event(w, "%d | order_no=A refund=R", WORLD_SHARDS).profile;
+    c = world_pair(COMMAND_FREEZE, loser, winner, 0, ids);
+    struct bytes content = world_run(w, &c).content;
+    c = world_pair(COMMAND_ABSORB, winner, loser, 1, ids + 1);
+    c.content = content;
+    assert_int_equal(world_run(w, &c).status, REPLY_STALE);
+    c.gate++;
+    (void)world_run_at(w, shard_of_profile(w, winner), &sync);
+    assert_int_equal(world_run(w, &c).status, REPLY_ABSORBED);
+    assert_one("sum(order.refund.amount, 7d) = 5");
+}
+
 /* --- any order of arrival --- */
 
 enum { MESSAGES = 12, MESSAGE_LEN = 256, SEEDS = 25 };
@@ -370,7 +399,7 @@ static void draw_message(struct rng *rng, char *out)
         "amount=470 shipping=20 " MILK NAPPIES,
         "amount=99",
         NAPPIES MILK "| sku=M qty=1 amount=0",
-        "currency=USD " MILK,
+        ("currency=USD " MILK),
         "void=1",
         "refund=R1 amount=120",
         "refund=R1 void=1",
@@ -472,6 +501,8 @@ int main(void)
         TEST(test_the_last_refund_may_lie_anywhere_in_the_book),
         TEST(test_a_record_retires_after_its_reversals),
         TEST(test_an_undo_takes_reversals_and_points_back),
+        cmocka_unit_test_setup_teardown(test_a_shard_waits_for_the_rules_of_a_version, setup_before,
+                                        world_teardown),
         TEST(test_arrival_merges_and_unlinks_change_no_total),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
