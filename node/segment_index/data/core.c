@@ -3,6 +3,8 @@
 #include "narrow.h"
 #include "refill.h"
 
+#include <cluster/schema_change.h>
+
 static void open_columns(struct core *c, const struct schema *schema)
 {
     struct mem *m = &c->mem;
@@ -96,7 +98,7 @@ static void move_columns(const struct core *from, struct core *to)
     for (size_t i = 0; i < to->schema->n_consents; i++) {
         const struct schema_consent *now = &to->schema->consents[i];
         struct consent_index *old =
-            refill_keeps_consent(from->schema, now) ? core_consent(from, now->id) : NULL;
+            schema_changes_consent(from->schema, now) ? NULL : core_consent(from, now->id);
         to->consents[i] = old ? *old : (struct consent_index){.is_refilling = to->is_refilling};
         if (old)
             *old = (struct consent_index){0};

@@ -56,21 +56,11 @@ static void end_refill(struct core *c)
     c->is_refilling = false;
 }
 
-/* Profiles may have facts of a new consent from an earlier schema, or those of its purpose. And a
- * purpose depends on all its channels. */
-bool refill_keeps_consent(const struct schema *was, const struct schema_consent *now)
-{
-    const struct schema_consent *old = schema_consent_by_id(was, now->id);
-    bool is_same = old && old->n_channels == now->n_channels;
-    for (size_t i = 1; is_same && i <= now->n_channels; i++)
-        is_same = schema_consent_by_id(was, now[i].id) != NULL;
-    return is_same;
-}
-
+/* core_switch_schema gives such a consent an empty set. */
 static bool has_new_consent(const struct core *c, const struct schema *next)
 {
     for (size_t i = 0; c->ids.next > 0 && i < next->n_consents; i++) {
-        if (!refill_keeps_consent(c->schema, &next->consents[i]))
+        if (schema_changes_consent(c->schema, &next->consents[i]))
             return true;
     }
     return false;

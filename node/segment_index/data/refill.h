@@ -11,8 +11,6 @@
 
 /* Empties what has another meaning in `next`, before the core switches to it. */
 void refill_begin(struct core *c, const struct schema *next);
-/* False: the consent of the next schema begins empty, and is refilled. */
-bool refill_keeps_consent(const struct schema *was, const struct schema_consent *now);
 /* Empties all events. */
 void refill_begin_events(struct core *c);
 /* Flips `has_measures`. Setting it begins to upgrade the events; clear it only in an empty core. */

@@ -208,6 +208,7 @@ static void check_files(struct world *w, const char *path)
     struct index *live = w->indexes[0], *loaded = index_new(w->schema);
     index_freeze(live, false);
     assert_int_equal(index_save_frozen(live, path, 1, 0, NULL, NULL), ERR_OK);
+    assert_true(index_switch_rules(loaded, machine_rules(w->machines[0])));
     assert_int_equal(index_load(loaded, path, 1, 0, 0, NULL), ERR_OK);
     assert_int_equal(index_digest(loaded), index_digest(live));
     index_free(loaded);

@@ -37,7 +37,8 @@ static const char *const RULES[128] = {
              "|~distance(lat, $n + 0, 31.23, 121.47)|~(case ($c): ($n), $c: none, else $n + 1)"
              "|(case ($c): 1, else $n)|(!$n) at $a|@net|@消费"),
     ['d'] = ("2026-01-31|30d ago|yesterday|~birth|first($e$h, $w)|last($e where amount > 1)"
-             "|$d + 7d|$d - ($i)|least($d, \"2026-01-31\")|(case ($c): ($d))|(!$d) at $a"),
+             "|$d + 7d|$d - ($i)|least($d, \"2026-01-31\")|(case ($c): ($d))|(!$d) at $a"
+             "|solar($d)|~coalesce(birth, $d)"),
     ['t'] = ("(\"a b\")|~city|~level|top(order.line.sku by amount, $w)|top(view.page)"
              "|coalesce($t, \"city\")|(case ($c): x, $c: ($t), else none)|(!$t) at $a|@stage"
              "|~@owner|@east"),
@@ -161,7 +162,8 @@ static bool dump_measure(void *ctx, const struct measure *m)
     d->kinds |= UINT64_C(1) << m->kind;
     DUMP(d, m->kind, m->type, (int64_t)m->n_operands, m->number, ID(m->trait), m->day.is_relative,
          m->day.day, e->fold, ID(e->event), ID(e->field), ID(e->by), e->needs_history, p->kind,
-         p->from.is_relative, p->from.day, p->to.is_relative, p->to.day, p->back, p->back_to);
+         p->from.is_relative, p->from.day, p->to.is_relative, p->to.day, p->back, p->back_to,
+         m->is_of_birthday);
     for (size_t i = 0; m->conditions && i < m->n_operands; i++)
         DUMP(d, m->conditions[i] != NULL, m->operands[i] != NULL);
     dump_texts(d, &m->text, 1);
@@ -237,7 +239,8 @@ static void check_texts(const char *yaml, uint64_t first_seed)
                     parsed(seed, formatted(by_hand, true, &arena), &bare, &arena));
     }
     assert_true(n_refused < effort(N_TEXTS) / 20);
-    assert_int_equal(kinds | UINT64_C(1) << MEASURE_TOTAL, (UINT64_C(2) << MEASURE_DISTANCE) - 1);
+    kinds |= UINT64_C(1) << MEASURE_TOTAL | UINT64_C(1) << MEASURE_IDS; /* of reports and watches */
+    assert_int_equal(kinds, (UINT64_C(2) << MEASURE_DISTANCE) - 1);
     arena_close(&arena);
     measures_close(&s);
 }
@@ -254,10 +257,21 @@ static void test_they_do_so_beside_traits_that_are_called_like_words(void **stat
     check_texts(AWKWARD_YAML, effort(N_TEXTS));
 }
 
+static void test_they_do_so_with_a_birthday(void **state)
+{
+    char yaml[sizeof MEASURES_YAML + 32];
+    const char *at = strstr(MEASURES_YAML, "name: birth,");
+    (void)state;
+    (void)snprintf(yaml, sizeof yaml, "%.*sbirthday: true, %s", (int)(at - MEASURES_YAML),
+                   MEASURES_YAML, at);
+    check_texts(yaml, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_random_texts_keep_their_trees),
+        cmocka_unit_test(test_they_do_so_with_a_birthday),
         cmocka_unit_test(test_they_do_so_beside_traits_that_are_called_like_words),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
