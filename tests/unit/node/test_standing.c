@@ -396,9 +396,9 @@ enum { MESSAGES = 12, MESSAGE_LEN = 256, SEEDS = 25 };
 static void draw_message(struct rng *rng, char *out)
 {
     static const char *const KINDS[] = {
-        "amount=470 shipping=20 " MILK NAPPIES,
+        ("amount=470 shipping=20 " MILK NAPPIES),
         "amount=99",
-        NAPPIES MILK "| sku=M qty=1 amount=0",
+        (NAPPIES MILK "| sku=M qty=1 amount=0"),
         ("currency=USD " MILK),
         "void=1",
         "refund=R1 amount=120",
