@@ -1,4 +1,4 @@
-/** A schema does not say which event is a purchase or which date a birthday, so their names must tell. */
+/** A schema need not say which event is a purchase or which date a birthday, so their names must tell. */
 import type { SchemaEvent } from './schema';
 
 export const orderAmong = (events: string[]): string | undefined =>
@@ -31,5 +31,5 @@ export function purchaseOf(events: SchemaEvent[]): SchemaEvent | undefined {
   return orderOf(counted) ?? counted.find(moneyOf) ?? counted[0];
 }
 
-export const isBirthday = (name: string): boolean =>
-  /^(birth_?(day|date)?|date_of_birth|dob|生日|出生日期)$/i.test(name);
+export const isBirthday = ({ name, birthday }: { name: string; birthday?: boolean }): boolean =>
+  birthday ?? /^(birth_?(day|date)?|date_of_birth|dob|生日|出生日期)$/i.test(name);

@@ -9,3 +9,7 @@ export type EventField = EventFields[number];
 export type SchemaEvent = Schema['events'][number];
 
 export const useSchema = (): Load<Schema> => useLoad((signal) => get<Schema>('/v1/schema', signal), []);
+
+/** Of consents: the channels, and the purposes that have none. */
+export const narrowest = (consents: string[]): string[] =>
+  consents.filter((name) => !consents.some((other) => other.startsWith(`${name}.`)));

@@ -17,6 +17,10 @@ const fields = texts({
   order: ['Order', '订单'],
   line: ['Line', '明细'],
   refund: ['Refund', '退款'],
+  void: ['Cancellation', '取消'],
+  shop: ['Shop', '店铺'],
+  shipping: ['Shipping', '运费'],
+  tax: ['Tax', '税费'],
   view: ['View', '浏览'],
   amount: ['Amount', '金额'],
   category: ['Category', '品类'],
@@ -44,6 +48,18 @@ const namespaces = texts({
   '': ['Hidden', '无权查看'],
 });
 
+const consents = texts({
+  marketing: ['Marketing', '营销'],
+  profiling: ['Profiling', '用户画像'],
+  email: ['E-mail', '邮件'],
+  sms: ['SMS', '短信'],
+  phone: ['Phone', '电话'],
+  wechat: ['WeChat', '微信'],
+  push: ['Push', '推送'],
+});
+
+export const consentName = (name: string): string =>
+  name.split('.').map((part) => textOf(consents, part)).join(' · ');
 export const namespaceName = (name: string): string => textOf(namespaces, name);
 export const fieldName = (name: string): string => textOf(fields, name);
 

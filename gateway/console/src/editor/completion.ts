@@ -59,6 +59,8 @@ export function completion(hasTotals: () => boolean): Extension {
   let names: Promise<Names | undefined> | undefined;
   const refresh = (): void => void (names = readNames().catch(() => undefined));
   const source = async (context: CompletionContext): Promise<Result> => {
+    // CodeMirror does not ask again after a late answer without a list, so typing must end this question.
+    context.addEventListener('abort', () => undefined, { onDocChange: true });
     if (!names) refresh();
     const known = await names;
     return known ? complete(context, known, hasTotals()) : null;

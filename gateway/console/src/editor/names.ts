@@ -54,8 +54,12 @@ export const traitOf = (names: Names, name: string): Subject | undefined =>
 export const levelsOf = ({ schema }: Names): string[] =>
   schema.levels.length > 0 ? ['none', ...schema.levels.map((level) => level.name)] : [];
 
+/** The counters whose points wait. */
+export const pendingOf = ({ schema }: Names): string[] =>
+  schema.traits.filter((trait) => trait.pending_days).map(({ name }) => name);
+
 export interface Behaviour {
-  /** As it is written: `order`, or `order.line`. */
+  /** As it is written: `order`, `order.line`, `order.refund` or `order.void`. */
   path: string;
   /** Those that expressions can read. */
   fields: EventField[];
@@ -72,7 +76,14 @@ export const behavioursOf = ({ schema }: Names): Behaviour[] =>
       hasHistory: event.history_days > 0,
     });
     const path = quoted(event.name);
-    return [of(path, event.fields), ...(event.lines.length > 0 ? [of(`${path}.line`, event.lines)] : [])];
+    const amount = event.fields
+      .filter(({ name, type }) => name === 'amount' && type === 'number')
+      .map((field) => ({ ...field, summed: true }));
+    return [
+      of(path, event.fields),
+      ...(event.lines.length > 0 ? [of(`${path}.line`, event.lines)] : []),
+      ...(event.key ? ['refund', 'void'] : []).map((kind) => of(`${path}.${kind}`, amount)),
+    ];
   });
 
 export function fieldOf(behaviour: Behaviour, name: string): Subject | undefined {

@@ -7,11 +7,12 @@ import {
   levelsOf,
   type Listing,
   type Names,
+  pendingOf,
   type Subject,
   traitOf,
   traitsOf,
 } from './names';
-import { is, isName, quoted, type Token, tokensOf } from './tokens';
+import { is, isName, quoted, quotedPath, type Token, tokensOf } from './tokens';
 
 export interface Word {
   kind: 'keyword' | 'function' | 'window' | 'trait' | 'computed' | 'event' | 'field' | 'identity' | 'segment' | 'value';
@@ -57,6 +58,8 @@ const operandsOf = (names: Names, hasTotals: boolean): Word[] => [
   ...traitWords(traitsOf(names)),
   ...plain('keyword', levelsOf(names).length > 0 ? ['level'] : []),
   ...plain('function', [...TESTS, ...FOLDS, ...names.schema.functions, ...OF_NAMES, ...(hasTotals ? TOTALS : [])], '('),
+  ...plain('function', names.schema.consents?.length ? ['consent'] : [], '('),
+  ...plain('function', pendingOf(names).length > 0 ? ['pending'] : [], '('),
   ...plain('keyword', ['not', 'case', 'else'], ' '),
   ...plain('keyword', ['true', 'false', 'today']),
 ];
@@ -72,9 +75,10 @@ function openOf(tokens: Token[]): number {
 }
 
 /** Of the event that the arguments of a fold begin with. */
-function behaviourOf(names: Names, [event, dot, line]: Token[]): Behaviour | undefined {
-  const path = quoted(event?.value ?? '') + (is(dot, '.') && line?.value === 'line' ? '.line' : '');
-  return behavioursOf(names).find((behaviour) => behaviour.path === path);
+function behaviourOf(names: Names, [event, dot, part]: Token[]): Behaviour | undefined {
+  const at = (path: string): Behaviour | undefined => behavioursOf(names).find((other) => other.path === path);
+  const stem = quoted(event?.value ?? '');
+  return (is(dot, '.') ? at(`${stem}.${part?.value ?? ''}`) : undefined) ?? at(stem);
 }
 
 /** `tokens` end with the left side of a comparison. */
@@ -125,6 +129,8 @@ function argumentFor(names: Names, call: Token | undefined, isFirst: boolean): C
   if (is(call, 'tag')) return { by: 'tags' };
   if (is(call, 'channel')) return isFirst ? { by: 'channels' } : plain('window', spans(Infinity));
   if (is(call, 'segment')) return named('segment', names.segments);
+  if (is(call, 'consent')) return plain('value', (schema.consents ?? []).map(quotedPath));
+  if (is(call, 'pending')) return named('trait', pendingOf(names));
   if (is(call, 'has'))
     return named(
       'identity',

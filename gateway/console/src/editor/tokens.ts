@@ -80,3 +80,6 @@ export function placeOf(text: string, message: string): { from: number; to: numb
   const from = [...text].slice(0, Number(column) - 1).join('').length;
   return { from, to: tokensOf(text).find((token) => token.from <= from && from < token.to)?.to ?? from };
 }
+
+/** A name with dots between its parts, such as a consent's. */
+export const quotedPath = (path: string): string => path.split('.').map(quoted).join('.');

@@ -3,14 +3,14 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { download, send } from '../../core/api';
 import * as format from '../../core/format';
-import { useAction } from '../../core/load';
+import { useAction, useLoad } from '../../core/load';
 import { texts } from '../../core/texts';
-import { menuName, menuNamespace } from '../../core/words';
+import { consentName, menuName, menuNamespace } from '../../core/words';
 import { levelsOf, type Names, traitsOf } from '../../editor/names';
 import { Dialog, Field } from '../../ui/controls';
 import { Progress } from '../../ui/data';
 import { PartialNotice, toast } from '../../ui/states';
-import type { Target } from './count';
+import { countConsenting, type Target } from './count';
 import { Select } from './inputs';
 import { useLeaving } from './leaving';
 
@@ -25,6 +25,9 @@ const t = texts({
   level: ['Level', '等级'],
   tags: ['Tags', '标签'],
   channels: ['Channels', '渠道'],
+  consent: ['Required consent', '所需授权'],
+  anyone: ['None: export all members', '不限：导出全部会员'],
+  consentHint: ['It is tested as each row is written.', '导出每一行时都会重新核对授权。'],
   format: ['Format', '文件格式'],
   excel: ['CSV for Excel', 'CSV（用 Excel 打开）'],
   csv: ['CSV for other programs', 'CSV（供其他系统导入）'],
@@ -92,11 +95,16 @@ export function ExportDialog({ expr, members, isPartial, name = 'members', names
   const [fields, setFields] = useState<string[]>([]);
   const [form, setForm] = useState<keyof typeof FORMATS>('excel');
   const [lines, setLines] = useState(0);
+  const [consent, setConsent] = useState('');
+  const consents = (names.schema.consents ?? []).map((one): [string, string] => [one, consentName(one)]);
+  const consenting = useLoad(consent ? (stop) => countConsenting(expr, consent, stop) : null, [expr, consent]);
+  const rows = consent ? consenting.data?.count : members;
+  const title = t.title(rows === undefined ? '…' : format.number(rows));
   const signal = useLeaving();
   const run = useAction(async () => {
     setLines(0);
-    const lists = { ...(fields.length > 0 && { fields }), ...(ids.length > 0 && { ids }) };
-    const file = await fileOf(await send('POST', '/v1/export', { expr, ...lists, ...FORMATS[form] }, signal), setLines);
+    const asked = { ...(fields.length > 0 && { fields }), ...(ids.length > 0 && { ids }), ...(consent && { consent }) };
+    const file = await fileOf(await send('POST', '/v1/export', { expr, ...asked, ...FORMATS[form] }, signal), setLines);
     download(file, `${name}-${format.day(Date.now())}.${FORMATS[form].format}`);
     toast(t.done);
     onClose();
@@ -106,7 +114,7 @@ export function ExportDialog({ expr, members, isPartial, name = 'members', names
     (field) => !own.includes(field) && (field !== 'level' || levelsOf(names).length > 0),
   );
   return (
-    <Dialog title={t.title(format.number(members))} onClose={onClose} confirm={{ ...run, text: t.download }}>
+    <Dialog title={title} onClose={onClose} confirm={{ ...run, text: t.download }}>
       {isPartial && <PartialNotice />}
       <Checks
         title={t.identities}
@@ -120,6 +128,11 @@ export function ExportDialog({ expr, members, isPartial, name = 'members', names
         values={fields}
         onChange={setFields}
       />
+      {consents.length > 0 && (
+        <Field label={t.consent} hint={t.consentHint}>
+          <Select label={t.consent} value={consent} options={[['', t.anyone], ...consents]} onChange={setConsent} />
+        </Field>
+      )}
       <Field label={t.format} hint={t.hint}>
         <Select
           label={t.format}
@@ -128,7 +141,7 @@ export function ExportDialog({ expr, members, isPartial, name = 'members', names
           onChange={setForm}
         />
       </Field>
-      {run.isBusy && <Progress label={t.progress} done={Math.min(lines, members)} all={members} />}
+      {run.isBusy && <Progress label={t.progress} done={Math.min(lines, rows ?? members)} all={rows ?? members} />}
     </Dialog>
   );
 }

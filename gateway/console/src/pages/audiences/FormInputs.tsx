@@ -2,7 +2,7 @@
 import { ListFilter, X } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { texts } from '../../core/texts';
-import { menuName, menuNamespace } from '../../core/words';
+import { consentName, menuName, menuNamespace } from '../../core/words';
 import { type Behaviour, behavioursOf, fieldOf, levelsOf, type Names, traitOf } from '../../editor/names';
 import { Button } from '../../ui/controls';
 import { type EventForm, type Filter, type Fold, type Form, OPERATORS, typeOfFold } from './form';
@@ -17,6 +17,7 @@ const t = texts({
   week: ['is this week (7 days from today)', '在本周（今天起 7 天）'],
   month: ['is this month', '在本月'],
   days: ['is within', '在未来'],
+  solarOnly: ['without lunar birthdays', '不含农历生日'],
   daysLabel: ['Days', '天数'],
   daysUnit: ['days from today', '天内（含今天）'],
   figure: ['Figure', '指标'],
@@ -139,6 +140,19 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
           onChange={rename}
         />
       );
+    case 'consent':
+      return (
+        <Select {...name} options={(names.schema.consents ?? []).map((c) => [c, consentName(c)])} onChange={rename} />
+      );
+    case 'pending':
+      return (
+        <ComparisonInput
+          type="number"
+          operators={OPERATORS.number}
+          value={form}
+          onChange={(comparison) => onChange({ ...form, ...comparison })}
+        />
+      );
     case 'channel':
       return (
         <>
@@ -155,6 +169,9 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
             options={(['today', 'week', 'month', 'days'] as const).map((when) => [when, t[when]])}
             onChange={(when) => onChange({ ...form, when })}
           />
+          {form.when === 'month' && names.schema.traits.some((one) => one.name === form.name && one.birthday) && (
+            <span class="muted">{t.solarOnly}</span>
+          )}
           {form.when === 'days' && (
             <>
               <NumberInput

@@ -20,6 +20,7 @@ import { ExportDialog } from './ExportDialog';
 import { Breakdown, CountCard, Sample } from './Insight';
 import { Live } from './Live';
 import { Overlaps } from './Overlaps';
+import { Reach } from './Reach';
 import { DeleteDialog, SaveDialog } from './saving';
 import { TagDialog } from './TagDialog';
 import { hasBlank } from './tree';
@@ -143,6 +144,7 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
           {name !== undefined && <Overlaps name={name} expr={start} names={names} />}
         </div>
         <div class="audiences-side stack">
+          <Reach {...insight} />
           <Breakdown {...insight} />
           <Sample {...insight} />
           {name !== undefined && may('watch') && <Live name={name} onChange={count.reload} />}

@@ -2,6 +2,7 @@
 import type { Count as Answer } from 'openapi';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ApiError, post } from '../../core/api';
+import { quotedPath } from '../../editor/tokens';
 
 export type Count = Omit<Answer, 'in_flight_merges'>;
 
@@ -23,6 +24,9 @@ export interface Target {
 
 /** An empty condition selects all members. */
 export const exprOf = (text: string): string => (text.trim() ? text : 'true');
+
+export const countConsenting = (expr: string, consent: string, signal: AbortSignal): Promise<Count> =>
+  post<Count>('/v1/segments/count', { expr: `(${expr}) and consent(${quotedPath(consent)})` }, signal);
 
 /** The request will fail again as it is. */
 export const isRefusal = (error: unknown): boolean =>

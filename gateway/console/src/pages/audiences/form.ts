@@ -1,6 +1,6 @@
 /** The terms that the builder has a form for, and their texts. Values are kept as they were typed. */
 import { behavioursOf, fieldOf, type Names, traitOf, type ValueType } from '../../editor/names';
-import { quoted } from '../../editor/tokens';
+import { quoted, quotedPath } from '../../editor/tokens';
 import { BLANK } from './tree';
 
 /** `holds`: a computed condition that stands alone. */
@@ -32,9 +32,9 @@ export interface EventForm extends Comparison {
 }
 
 export type Form =
-  | { kind: 'tag' | 'segment' | 'has'; name: string }
+  | { kind: 'tag' | 'segment' | 'has' | 'consent'; name: string }
   | { kind: 'channel'; name: string; window: string }
-  | ({ kind: 'trait' | 'level'; name: string } & Comparison)
+  | ({ kind: 'trait' | 'level' | 'pending'; name: string } & Comparison)
   | { kind: 'birthday'; name: string; when: 'today' | 'week' | 'month' | 'days'; days: string }
   | EventForm;
 
@@ -84,6 +84,10 @@ export function textOfForm(form: Form, names: Names): string {
   switch (form.kind) {
     case 'channel':
       return `channel(${nameText(form.name)}${windowText(form.window)})`;
+    case 'consent':
+      return `consent(${form.name ? quotedPath(form.name) : BLANK})`;
+    case 'pending':
+      return comparisonText(`pending(${quoted(form.name)})`, 'number', form);
     case 'level':
       return comparisonText('level', 'level', form);
     case 'trait':

@@ -1,5 +1,13 @@
 /** Finds the form of a term. It takes only what `textOfForm` writes with the same meaning. */
-import { type Behaviour, behavioursOf, fieldOf, type Names, traitOf, type ValueType } from '../../editor/names';
+import {
+  type Behaviour,
+  behavioursOf,
+  fieldOf,
+  type Names,
+  pendingOf,
+  traitOf,
+  type ValueType,
+} from '../../editor/names';
 import { is, isName, quoted, type Token, tokensOf } from '../../editor/tokens';
 import {
   type Comparison,
@@ -45,6 +53,12 @@ class Reader {
     if (this.takes(BLANK)) return '';
     const token = this.next();
     return need(isName(token) && token.value !== '' && token.value);
+  }
+
+  path(): string[] {
+    const parts = [this.name()];
+    while (this.takes('.')) parts.push(this.name());
+    return parts;
   }
 
   number(): string {
@@ -93,8 +107,7 @@ function filtersOf(r: Reader, behaviour: Behaviour): Filter[] {
 }
 
 function eventOf(r: Reader, fold: Fold, names: Names): Form {
-  const parts = [r.name()];
-  while (r.takes('.')) parts.push(r.name());
+  const parts = r.path();
   const field = fold === 'sum' || fold === 'avg' ? need(parts.pop()) : '';
   const name = parts.map(quoted).join('.');
   const behaviour = need(behavioursOf(names).find(({ path }) => path === name));
@@ -125,6 +138,15 @@ function callOf(r: Reader, call: string, names: Names): Form {
     case 'has': {
       const name = r.name();
       return need(r.takes(')') && { kind: call, name });
+    }
+    case 'consent': {
+      const name = r.path().join('.');
+      return need(Boolean(names.schema.consents?.length) && r.takes(')') && { kind: call, name });
+    }
+    case 'pending': {
+      const name = r.name();
+      need(pendingOf(names).includes(name) && r.takes(')'));
+      return { kind: call, name, ...comparisonOf(r, 'number') };
     }
     case 'channel': {
       const [name, window] = [r.name(), r.window()];

@@ -3,7 +3,15 @@ import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { isBirthday } from '../../core/guesses';
 import { texts } from '../../core/texts';
 import { menuName } from '../../core/words';
-import { behavioursOf, levelsOf, type Names, type Subject, traitsOf, type ValueType } from '../../editor/names';
+import {
+  behavioursOf,
+  levelsOf,
+  type Names,
+  pendingOf,
+  type Subject,
+  traitsOf,
+  type ValueType,
+} from '../../editor/names';
 import { type Comparison, type Form, OPERATORS } from './form';
 
 export const subjects = texts({
@@ -12,6 +20,8 @@ export const subjects = texts({
   level: ['Level', '等级'],
   channel: ['Channel', '渠道'],
   has: ['Has an identity', '有身份标识'],
+  consent: ['Has consented to', '已授权同意'],
+  pending: [(name: string) => `Pending ${name}`, (name: string) => `待生效${name}`],
   segment: ['In an audience', '属于人群'],
   birthday: ['Birthday', '过生日'],
   anniversary: [(name: string) => `Anniversary of ${name}`, (name: string) => `${name} 的周年日`],
@@ -34,7 +44,7 @@ function menuOf(names: Names): [title: string, entries: Entry[]][] {
   const t = subjects;
   const traits = traitsOf(names);
   const dates = traits.filter(({ type }) => type === 'date').map(({ name }) => name);
-  const birthday = dates.find(isBirthday);
+  const birthday = dates.find((name) => isBirthday({ name }));
   const ofTrait = ({ name, type }: Subject): Entry => [
     menuName(name),
     { kind: 'trait', name, ...firstComparison(type) },
@@ -57,10 +67,17 @@ function menuOf(names: Names): [title: string, entries: Entry[]][] {
     },
   ];
   const level: Entry = [t.level, { kind: 'level', name: '', ...firstComparison('level') }];
+  const consent: Entry = [t.consent, { kind: 'consent', name: '' }];
+  const ofPending = (name: string): Entry => [
+    t.pending(menuName(name)),
+    { kind: 'pending', name, op: '>', values: ['0'] },
+  ];
   const member: Entry[] = [
     [t.tag, { kind: 'tag', name: '' }],
     ...(levelsOf(names).length > 0 ? [level] : []),
+    ...(names.schema.consents?.length ? [consent] : []),
     ...dates.map(ofDate),
+    ...pendingOf(names).map(ofPending),
     [t.channel, { kind: 'channel', name: '', window: '' }],
     [t.has, { kind: 'has', name: '' }],
     [t.segment, { kind: 'segment', name: '' }],
@@ -75,7 +92,7 @@ function menuOf(names: Names): [title: string, entries: Entry[]][] {
 }
 
 export const keyOf = (form?: Form): string =>
-  form?.kind === 'trait' || form?.kind === 'birthday' || form?.kind === 'event'
+  form?.kind === 'trait' || form?.kind === 'birthday' || form?.kind === 'event' || form?.kind === 'pending'
     ? `${form.kind}:${form.name}`
     : (form?.kind ?? 'text');
 

@@ -34,7 +34,7 @@ export function conditionOf(template: Template, schema: Schema, bigSpend: number
   const order = orderOf(schema.events);
   const value = valueOf(schema);
   const view = eventOf(schema, VIEW) ?? eventOf(schema, /cart/i);
-  const birth = schema.traits.find(({ name, type }) => type === 'date' && isBirthday(name));
+  const birth = schema.traits.find((trait) => trait.type === 'date' && isBirthday(trait));
   const ledger = schema.traits.find((trait) => trait.ledger);
   const level = schema.levels[Math.floor(schema.levels.length / 2)];
   const [o, b] = [quoted(order?.name ?? ''), quoted(birth?.name ?? '')];

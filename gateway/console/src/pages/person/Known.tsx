@@ -16,6 +16,7 @@ import { EraseDialog } from './changes/EraseDialog';
 import { FreeDialog } from './changes/FreeDialog';
 import { LinkDialog } from './changes/LinkDialog';
 import { UnlinkDialog } from './changes/UnlinkDialog';
+import { Consent } from './Consent';
 import { Head } from './Head';
 import { type Change, Identities } from './identities/Identities';
 import { Revealed } from './identity';
@@ -88,6 +89,7 @@ export function Known(props: { person: Profile; schema?: Schema; onDone: (done: 
           <div class={classOf('points')}>{may('statement') && <Points oneId={oneId} />}</div>
         </div>
         <div class={classOf('about')}>
+          {Boolean(schema?.consents?.length) && <Consent oneId={oneId} />}
           <About person={person} currency={schema?.currency} />
         </div>
       </div>

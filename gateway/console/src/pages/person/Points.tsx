@@ -25,6 +25,8 @@ const t = texts({
   balance: ['Balance', '余额'],
   until: [(day: string) => `until ${day}`, (day: string) => `${day} 到期`],
   debt: [(day: string) => `owed until ${day}`, (day: string) => `欠额，至 ${day}`],
+  pending: ['pending', '待生效'],
+  from: [(day: string) => `Pending, usable from ${day}`, (day: string) => `待生效，${day} 起可用`],
   lasting: ['never expire', '永久有效'],
   owed: ['owed', '欠额'],
   statement: ['Statement', '积分流水'],
@@ -37,7 +39,12 @@ const t = texts({
   carried: ['Carried forward', '期初结转'],
 });
 
-const versions = texts({ corrected: ['corrected', '改单'], refund: ['refund', '退款'], void: ['cancelled', '取消'] });
+const versions = texts({
+  corrected: ['corrected', '改单'],
+  refund: ['refund', '退款'],
+  exchange: ['exchange', '换货'],
+  void: ['cancelled', '取消'],
+});
 
 interface Row {
   entry?: Entry;
@@ -54,12 +61,13 @@ function rowsOf({ carried, entries }: Account): Row[] {
 
 function causeOf({ entry }: Row): string {
   if (!entry) return t.carried;
+  if (entry.pending) return t.from(entry.day);
   if (entry.expired) return t.expired;
-  const [, key, version] = /^(.*) \((corrected|refund|void)\)$/.exec(entry.message_id ?? '') ?? [];
+  const [, key, version] = /^(.*) \((corrected|refund|exchange|void)\)$/.exec(entry.message_id ?? '') ?? [];
   return version ? `${key} · ${textOf(versions, version)}` : entry.message_id || (entry.amount > 0 ? t.earned : t.used);
 }
 
-function Lots({ account: { balance, lots } }: { account: Account }): JSX.Element {
+function Lots({ account: { balance, pending, lots } }: { account: Account }): JSX.Element {
   const lasting = lots.reduce((rest, lot) => rest - lot.amount, balance);
   const soon = format.day(Date.now() + SOON_MS);
   const lot = (amount: number, text: string, tone: string): JSX.Element => (
@@ -71,6 +79,7 @@ function Lots({ account: { balance, lots } }: { account: Account }): JSX.Element
   return (
     <div class="person-lots">
       {lot(balance, t.balance, 'accent')}
+      {pending !== undefined && lot(pending, t.pending, 'good')}
       <Some items={lots} first={3}>
         {(some) =>
           some.map(({ amount, last_day: day }) =>
@@ -91,7 +100,7 @@ function Statement({ account }: { account: Account }): JSX.Element {
           label={t.statement}
           rows={rows}
           columns={[
-            { title: t.day, cell: ({ entry }) => <span class="person-day">{entry?.day}</span> },
+            { title: t.day, cell: ({ entry }) => <span class="person-day">{!entry?.pending && entry?.day}</span> },
             {
               title: t.cause,
               cell: (row) => (

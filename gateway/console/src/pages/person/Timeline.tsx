@@ -28,6 +28,11 @@ const t = texts({
   corrected: ['Corrected', '已改单'],
   partly: ['Partly refunded', '部分退款'],
   refund: ['Refund', '退款'],
+  exchanged: ['Exchanged', '已换货'],
+  exchange: ['Exchange', '换货'],
+  paidBack: [(sum: string) => `${sum} paid back`, (sum: string) => `退差价 ${sum}`],
+  paidMore: [(sum: string) => `${sum} paid on top`, (sum: string) => `补差价 ${sum}`],
+  netOfExchanges: ['Lines and amounts are those after all exchanges and refunds.', '以上为换货和退款后的商品与金额。'],
   updated: ['Last changed', '最后变更'],
   converted: ['Paid in', '原币种'],
   rate: [(rate: string) => `at a rate of ${rate}`, (rate: string) => `汇率 ${rate}`],
@@ -47,6 +52,10 @@ interface ItemProps {
   currency?: string;
 }
 
+const hasExchange = ({ refunds }: HistoryItem): boolean => refunds.some(({ exchange }) => exchange);
+const differenceText = (refunded: number, currency?: string): string =>
+  (refunded < 0 ? t.paidMore : t.paidBack)(money(Math.abs(refunded), currency));
+
 function Details({ item, currency }: ItemProps): JSX.Element {
   const shown = (name: string, value?: Value): string =>
     name === 'amount' && typeof value === 'number' ? money(value, currency) : valueText(value, name);
@@ -60,8 +69,9 @@ function Details({ item, currency }: ItemProps): JSX.Element {
   if (item.converted)
     facts.push([t.converted, `${item.converted.from} · ${t.rate(format.number(item.converted.rate, 6))}`]);
   if (item.updated && (item.corrected || item.state === 'void')) facts.push([t.updated, format.time(item.updated)]);
-  for (const { amount, ts, id } of item.refunds) {
-    facts.push([t.refund, [amount ? money(amount, currency) : '', format.time(ts), id].filter(Boolean).join(' · ')]);
+  for (const { amount, ts, id, exchange } of item.refunds) {
+    const sum = amount && (exchange ? differenceText(amount, currency) : money(amount, currency));
+    facts.push([exchange ? t.exchange : t.refund, [sum, format.time(ts), id].filter(Boolean).join(' · ')]);
   }
   const columns = [...new Set(item.lines.flatMap((line) => Object.keys(line)))].map((name) => ({
     title: fieldName(name),
@@ -79,7 +89,9 @@ function Details({ item, currency }: ItemProps): JSX.Element {
         </Some>
       )}
       {facts.length > 0 && <Facts facts={facts} />}
-      {item.state === 'stands' && item.refunds.length > 0 && <p class="muted small">{t.net}</p>}
+      {item.state === 'stands' && item.refunds.length > 0 && (
+        <p class="muted small">{hasExchange(item) ? t.netOfExchanges : t.net}</p>
+      )}
       {facts.length + item.lines.length === 0 && <p class="muted">{t.noDetails}</p>}
     </div>
   );
@@ -100,7 +112,8 @@ function Item({ item, currency, isFirst }: ItemProps & { isFirst: boolean }): JS
               {fieldName(item.event)} {item.key}
             </strong>
             {!stands && <Badge tone={item.state === 'awaited' ? 'warn' : 'bad'}>{textOf(states, item.state)}</Badge>}
-            {stands && item.refunds.length > 0 && <Badge tone="warn">{t.partly}</Badge>}
+            {stands && hasExchange(item) && <Badge>{t.exchanged}</Badge>}
+            {stands && item.refunds.some(({ exchange }) => !exchange) && <Badge tone="warn">{t.partly}</Badge>}
             {stands && item.corrected && <Badge>{t.corrected}</Badge>}
           </span>
           <span class="muted small">{facts.filter(Boolean).join(' · ')}</span>

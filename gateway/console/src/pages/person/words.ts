@@ -16,12 +16,30 @@ export const operatorName = (operator: string): string => operator.replace(/^acc
 export const listed = (items: string[]): string => items.join(t.comma);
 export const signed = (n: number): string => `${n > 0 ? '+' : ''}${format.number(n)}`;
 
+const LUNAR_MONTHS = '正二三四五六七八九十冬腊';
+const DIGITS = '十一二三四五六七八九';
+
+function lunarDay(day: number): string {
+  const tens = day <= 10 ? '初' : day % 10 === 0 ? DIGITS.charAt(day / 10) : day < 20 ? '十' : '廿';
+  return tens + DIGITS.charAt(day % 10);
+}
+
+/** Spells out --12-31, lunar:--08-15 and lunar:1990-08-15. Any other text stays. */
+function birthdayText(text: string): string {
+  const [, lunar, year, mm, dd] = /^(lunar:)?(?:-|(\d{4}))-(0[1-9]|1[0-2])-([0-3]\d)$/.exec(text) ?? [];
+  const [month, day] = [Number(mm), Number(dd)];
+  if (!lunar) return mm && !year ? format.dayOfYear(month, day) : text;
+  return language.value === 'zh'
+    ? `农历${year ? ` ${year} 年` : ''}${LUNAR_MONTHS.charAt(month - 1)}月${lunarDay(day)}`
+    : `Day ${day} of lunar month ${month}${year ? `, ${year}` : ''}`;
+}
+
 export function valueText(value: Value | undefined, name = ''): string {
   if (value === null || value === undefined || value === '') return '–';
   if (typeof value === 'boolean') return value ? t.yes : t.no;
   // A year has no separator of thousands.
   if (typeof value === 'number') return /(^|_)year$/.test(name) ? `${value}` : format.number(value, 6);
-  return Array.isArray(value) ? listed(value) : value;
+  return Array.isArray(value) ? listed(value) : birthdayText(value);
 }
 
 export function money(amount: number, currency?: string): string {

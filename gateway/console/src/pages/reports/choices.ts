@@ -63,11 +63,11 @@ const pathOf = (event: SchemaEvent, field: string): string => `${quoted(event.na
 const rangesOf = (measure: string): string => `ranges(${measure}, 1, 100, 500, 1000, 5000, 10000)`;
 
 /** A string has about one value for each member, so it is no key. */
-function keysOfTrait({ name, type }: { name: string; type?: string }): Pair[] {
+function keysOfTrait({ name, type, birthday }: { name: string; type?: string; birthday?: boolean }): Pair[] {
   const x = quoted(name);
   if (type === 'enum' || type === 'set' || type === 'text' || type === 'boolean') return [[x, name]];
   if (type === 'date') {
-    const age: Pair[] = isBirthday(name) ? [[`ranges(age(${x}), 18, 25, 35, 45, 60)`, t.age]] : [];
+    const age: Pair[] = isBirthday({ name, birthday }) ? [[`ranges(age(${x}), 18, 25, 35, 45, 60)`, t.age]] : [];
     return [...age, [`month(${x})`, t.month(name)], [`year(${x})`, t.year(name)]];
   }
   if (!isNumber(type)) return [];

@@ -2,8 +2,9 @@
 import { ArrowLeftRight } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { narrowest } from '../../../core/schema';
 import { texts } from '../../../core/texts';
-import { fieldName } from '../../../core/words';
+import { consentName, fieldName } from '../../../core/words';
 import { Button, Field } from '../../../ui/controls';
 import { Badge } from '../../../ui/data';
 import { Notice } from '../../../ui/states';
@@ -49,6 +50,15 @@ const t = texts({
     (side: string, counter: string) => `${side}: ${counter} will be below 0. This person may have spent the other's.`,
     (side: string, counter: string) => `${side}的${counter}将为负数，可能用掉了对方的${counter}。`,
   ],
+  lostNo: [
+    (side: string, names: string) =>
+      `${side}: the no to ${names} goes with the other person. If this person said it, record it again.`,
+    (side: string, names: string) => `${side}将不再带有对“${names}”的撤回记录。如果是其本人撤回的，请重新登记。`,
+  ],
+  reachable: [
+    (names: string) => ` Otherwise their consent to ${names} holds again.`,
+    (names: string) => `否则“${names}”将恢复为已同意。`,
+  ],
   founder: [
     'The One-ID was first given to the person who leaves. If other systems have stored it, swap the sides.',
     '这个 One-ID 最初属于分出的一方。如果其他系统保存过它，请交换双方。',
@@ -71,6 +81,8 @@ export interface Parting {
   leaves: string[];
 }
 
+const consentsOf = (all: { name: string }[]): string => listed(narrowest(all.map(({ name }) => name)).map(consentName));
+
 function Warnings({ graph, preview, onSwap }: { graph: Graph; preview: Preview; onSwap: () => void }): JSX.Element {
   const shown = useShown();
   const leaving = new Set(preview.leaving_refs);
@@ -88,6 +100,10 @@ function Warnings({ graph, preview, onSwap }: { graph: Graph; preview: Preview; 
     for (const [counter, balance] of Object.entries(preview[side]?.counters ?? {})) {
       if (balance < 0) warnings.push(t.debt(t[side], fieldName(counter)));
     }
+    const lost = preview.lost_withdrawals?.filter((no) => no.side === side) ?? [];
+    const given = lost.filter((no) => no.given);
+    if (lost.length > 0)
+      warnings.push(t.lostNo(t[side], consentsOf(lost)) + (given.length > 0 ? t.reachable(consentsOf(given)) : ''));
   }
   const sidesWithData = new Set(graph.identities.filter((one) => one.has_data).map(({ ref }) => leaving.has(ref)));
   if (sidesWithData.size < 2 && !graph.identities.some(({ hidden }) => hidden)) warnings.push(t.noData);
