@@ -93,6 +93,13 @@ class ExamplesTest(PageTest):
         shown = [i for i, (_, output) in enumerate(steps) if output]
         self.compare([steps[i] for i in shown], [outputs[i] for i in shown])
 
+    def declare_programme(self):
+        """The shipped schema has consents and pending points only as comments."""
+        text = self.file.replace("\n# consents:", "\nconsents:")
+        text = text.replace("{name: points,", "{name: points, pending_days: 14,")
+        (self.top / "cluster.yml").write_text(text, encoding="utf-8")
+        self.shell("oneidctl schema apply --yes\n")
+
     def refusal(self, expression):
         """None if it is a value of a member or a column of a report."""
         for option in ("--by", "--measure"):
@@ -127,6 +134,7 @@ class ExamplesTest(PageTest):
         for name in LANGUAGE + REFERENCE:
             with self.subTest(name):
                 self.follow_reference(self.page(name))
+        self.declare_programme()
         refused = self.refused_in_prose(LANGUAGE)
         self.assertEqual(set(refused), REFUSED, refused)
         self.shell(*re.findall(r"^oneidctl account .*\n", read("accounts.md"), re.M))

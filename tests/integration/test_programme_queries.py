@@ -70,7 +70,7 @@ class ProgrammeQueriesTest(ClusterTest):
     def check_restricted_key(self):
         api = Described(self.cluster.gateway_ports[0], "key-of-sms")
         self.assertEqual(api.post("/v1/segments/count", {"expr": "consent(marketing.sms)"})["count"], 1)
-        for text in ("consent(marketing.email)", "consent(marketing)", "pending(points) > 0", "count(order.refund) > 0"):
+        for text in ("consent(marketing.email)", "consent(marketing)", "pending(points) > 0", "count(order.void) > 0"):
             api.post("/v1/segments/count", {"expr": text}, status=403)
             api.get("/v1/profiles/member:m0?fields=" + quote(text), status=400)
         for field in ("id(phone)", "id(member)"):
