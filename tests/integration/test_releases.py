@@ -118,6 +118,31 @@ class EachReleaseAfter02(EachReleaseAfter01):
         "events:\n", "events:\n  sale: {key: order_no, fields: {order_no: text, amount: number}, keep_days: 9,\n"
         "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n")
 
+    def test_stored_orders_keep_their_arithmetic_after_a_new_refund(self):
+        """A new order would lose the category of its returned line, and would earn by the rule."""
+        def figures():
+            fields = ["sum(order.amount)", "points", "growth", "count(order where category = 奶粉)",
+                      "sum(order.line.qty)"]
+            answer = c.json("get", "member:regular1", "--fields", ", ".join(f"({f} + 0)" for f in fields), *PATIENT)
+            return [n or 0 for n in answer["measures"].values()]
+
+        c = self.thaw("stopped")
+        c.serve()
+        before = figures()
+        c.ctl("upgrade", "--yes", *PATIENT)
+        file, key = c.path / "cluster.yml", "    key: order_no\n"
+        self.assertIn(key, file.read_text())
+        file.write_text(file.read_text().replace(
+            key, key + "    earn: [{counter: bonus, of: amount, rate: 1, from: 2020-01-01}]\n", 1)
+            .replace("\ntraits:\n", "\ntraits:\n  - {name: bonus, type: counter}\n"))
+        c.ctl("schema", "apply", "--yes", *PATIENT)
+        self.assertEqual((figures(), c.count("count(order.refund) + count(order.void) > 0")), (before, 0))
+        c.events([{"ids": {"member": "regular1"},
+                   "event": {"name": "order", "order_no": "week 3", "refund": "R", "lines": [{"sku": "N1"}]}}])
+        self.assertEqual([now - then for now, then in zip(figures(), before)], [-300, -8, -65, 0, -1])
+        self.assertEqual((c.count("bonus > 0"), c.count("sum(order.refund.amount) = 300")), (0, 1))
+        self.assertEqual(c.json("check", *PATIENT, check=False)["findings"], [])
+
     def test_the_archive_restores(self):
         c = self.thaw("archive")
         self.expect(c, "archive")

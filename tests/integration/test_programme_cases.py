@@ -1,0 +1,63 @@
+"""Runs the scripts of shared/cases on orders, points, consent and birthdays, each on a new cluster."""
+import os
+import subprocess
+import unittest
+
+from harness import BIN, WAIT_S, Cluster
+from pages import ROOT
+
+CASES = ROOT.parent / "shared/cases"
+SHIPPED = (ROOT / "cluster.yml").read_text(encoding="utf-8")
+
+
+@unittest.skipUnless(CASES.is_dir(), "skipped: ../shared/cases is not there")
+class ScriptsTest(unittest.TestCase):
+    def passes(self, number):
+        script, = CASES.glob(f"{number}-*.sh")
+        # The scripts' pattern for a measure's name would end at a quote within the name.
+        text = script.read_text(encoding="utf-8").replace('"measures":{"[^"]*":', '"measures":{"[^:]*":')
+        cluster = Cluster(nodes=1, shards=2, schema=SHIPPED[SHIPPED.index("\nidentities:"):])
+        self.addCleanup(cluster.stop)
+        done = subprocess.run(["sh", "-c", text], cwd=cluster.start().folder, stdin=subprocess.DEVNULL,
+                              env={**os.environ, "PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}"},
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", timeout=WAIT_S)
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertIn(", right is ", done.stdout)
+        self.assertEqual(cluster.json("check", check=False)["findings"], [])
+
+    def test_one_number_in_two_shops(self):
+        self.passes(70)
+
+    def test_an_exchange(self):
+        self.passes(73)
+
+    def test_lines_after_a_refund(self):
+        self.passes(75)
+
+    def test_shipping_in_a_refund(self):
+        self.passes(76)
+
+    def test_refunds_count_on_their_own_day(self):
+        self.passes(77)
+
+    def test_pending_points(self):
+        self.passes(80)
+
+    def test_points_with_their_own_last_day(self):
+        self.passes(81)
+
+    def test_an_order_is_cancelled_and_restored(self):
+        self.passes(82)
+
+    def test_an_opt_out_holds(self):
+        self.passes(83)
+
+    def test_a_new_phone_is_pushed(self):
+        self.passes(84)
+
+    def test_lunar_and_yearless_birthdays(self):
+        self.passes(87)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
