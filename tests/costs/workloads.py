@@ -39,6 +39,13 @@ EDITS = {"\ntraits:\n": "\ntraits:\n  - {name: guide, type: enum}\n  - {name: ba
          "\nevents:\n": "\nevents:\n  refund: {fields: {amount: number}, metrics: [count, sum(amount)], "
                         "keep_days: 400}\n",
          "checkpoint_seconds: 60": "checkpoint_seconds: 2", "# map_gb: 256": "map_gb: 1"}
+# Only the workload EARNED has these rules. It has its own state, and the requests of `order` without points.
+EARNED = "earned_order"
+RULES = """    earn:
+      - {counter: points, of: amount, rate: 1, from: 2025-01-01}
+      - {counter: points, of: amount, rate: 1, from: 2026-06-01, until: 2026-06-18}
+      - {counter: points, of: line.amount, rate: 0.1, from: 2025-01-01, where: "category = c07"}
+"""
 
 Json = dict[str, Any]
 
@@ -47,14 +54,14 @@ class Failed(Exception):
     pass
 
 
-def cluster_file() -> str:
+def cluster_file(only: str | None = None) -> str:
     """The shipped schema and limits, on one node."""
     shipped = (ROOT / "cluster.yml").read_text()
     text = HEAD + shipped[shipped.index("\ntimezone:"):]
     for old, new in EDITS.items():
         assert text.count(old) == 1, old
         text = text.replace(old, new)
-    return text
+    return text.replace("\n  order:\n", f"\n  order:\n{RULES}") if only == EARNED else text
 
 
 @dataclass
@@ -136,8 +143,10 @@ class Script:
                  for c in cents]
         p.events["order"] += 1
         p.orders.append((ago, sum(cents)))
-        p.points += sum(cents) // 100
-        self.send(ago, {"member": p.ids["member"]}, counters={"points": sum(cents) // 100},
+        own = {} if self.only == EARNED else {"counters": {"points": sum(cents) // 100}}
+        promoted = sum(c for c, line in zip(cents, lines) if line["category"] == "c07")
+        p.points += sum(cents) // 100 if own else (sum(cents) * (20 if ago < 15 else 10) + promoted) // 1000
+        self.send(ago, {"member": p.ids["member"]}, **own,
                   event={"name": "order", "order_no": f"T{len(self.expected)}", "amount": sum(cents) / 100,
                          "lines": lines})
 
@@ -247,7 +256,7 @@ class Script:
         members = self.set_up()
         workloads: dict[str, Callable[[str], None]] = {
             "known_event": lambda name: self.measure_members(name, self.visit, members),
-            "order": lambda name: self.measure_members(name, self.order, members),
+            EARNED if self.only == EARNED else "order": lambda name: self.measure_members(name, self.order, members),
             "merge": lambda name: self.merges(name, members),
             "new_person": lambda name: self.measure(name, lambda _: self.join(), [[None] * (self.size // 2)] * 2,
                                                     [None] * PROBES),
@@ -257,7 +266,7 @@ class Script:
             "plain_event": lambda name: self.measure_members(name, self.mixed, members),
             "defined_event": lambda name: self.defined_events(name, members)}
         if self.only and self.only not in workloads:
-            raise Failed(f"there is no workload '{self.only}'. Workloads: {' '.join(workloads)}")
+            raise Failed(f"there is no workload '{self.only}'. Workloads: {' '.join(workloads)} {EARNED}")
         for name, write in workloads.items():
             write(name)
             if name == self.only:
