@@ -1,6 +1,7 @@
 #include "starts.h"
 
 #include "audit.h"
+#include "listing.h"
 
 #include <permit/permit.h>
 #include <prepare/hashes.h>
@@ -65,8 +66,9 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     w->hints = prepare_keep(in, saga_arena(w->place->saga));
     if (!w->hints)
         return error_set(err, ERR_NOMEM, "event");
-    w->place->source =
-        in->source.len ? in->source : arena_copy(saga_arena(w->place->saga), q->source);
+    w->place->source = in->source.len ? in->source
+                                      : arena_copy(saga_arena(w->place->saga),
+                                                   in->refusal ? listing_source(q) : q->source);
     w->place->activity = (struct saga_activity){.day = in->day,
                                                 .channel = in->source,
                                                 .is_event = !in->profile || in->behaviour.len > 0 ||

@@ -185,6 +185,10 @@ bool prepare_withdrawal(const struct event_message *e, const struct prepare_rule
     if (facts.len == 0 ||
         prepare_event(&person, &lenient, arena, out, &n_ignored, &unheard) != ERR_OK)
         return false;
+    if (person.ts == 0) { /* its links must displace no newer number, and it dates no channel */
+        out->ts = rules->earliest_ms;
+        out->source = bytes_of(NULL, 0);
+    }
     out->facts = facts;
     out->scope += has_id ? digest_of(e) : hash64(facts);
     return true;

@@ -78,7 +78,9 @@ uint32_t schema_number(const struct machine *m)
 bool schema_is_same(const struct machine *m, const struct command *c, struct reply *out)
 {
     bool needs_imports = c->import || c->is_opening || c->is_relink;
-    if (m->takes_events && c->version == schema_number(m) &&
+    bool is_early_list =
+        machine_rules(m) < RULES_PROGRAMME && (c->spares_erased || facts_has_listed(c->facts));
+    if (m->takes_events && !is_early_list && c->version == schema_number(m) &&
         (!needs_imports || machine_rules(m) >= RULES_IMPORTS) && !records_is_early(m, c->record))
         return true;
     *out = (struct reply){.status = REPLY_STALE, .catalogue = m->catalogue->version};

@@ -332,6 +332,28 @@ static void test_a_line_that_has_lost_its_consent_is_refused(void **state)
     assert_int_equal(prepare_event(&e, &rules, &w->arena, &in, &records_ignored, &err), ERR_OK);
 }
 
+static void test_a_withdrawal_with_a_bad_time_displaces_no_number(void **state)
+{
+    struct world *w = *state;
+    TELL("m1 p1 p2 from:web");
+    assert_int_equal(tell(w, "m1 p3 ago=-400 from:till no:study").code, ERR_INVALID);
+    assert_states("p1", "---n");
+    assert_states("p2", "---n");
+    assert_int_equal(world_view(w, 0, named(w, "m1"))->n_channels, 1); /* only web */
+}
+
+static int setup_before_lists(void **state)
+{
+    return records_setup_with(state, RULES_PROGRAMME - 1);
+}
+
+static void test_a_shard_waits_for_the_rules_of_lists(void **state)
+{
+    records_rules = RULES_PROGRAMME;
+    assert_int_equal(tell(*state, "a1 listed +news").code, ERR_BUSY);
+    assert_int_equal(tell(*state, "a1 +news").code, ERR_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -354,6 +376,9 @@ int main(void)
         CONSENT_TEST(test_a_forgotten_removal_takes_the_yes_of_lists_along),
         CONSENT_TEST(test_words_of_many_sources_are_bounded),
         CONSENT_TEST(test_a_list_needs_the_rules),
+        CONSENT_TEST(test_a_withdrawal_with_a_bad_time_displaces_no_number),
+        cmocka_unit_test_setup_teardown(test_a_shard_waits_for_the_rules_of_lists,
+                                        setup_before_lists, world_teardown),
         CONSENT_TEST(test_a_line_that_has_lost_its_consent_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
