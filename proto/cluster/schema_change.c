@@ -10,9 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { TEXT_MAX = 400, HELD_BY_MAX = 96 };
+enum { TEXT_MAX = 512, HELD_BY_MAX = 96 };
 
 static const char LEAVE_IT[] = "Leave it declared.";
+
+/* The change may give the same message other fields, so that it is no copy any more. */
+#define RESENT " Do not repeat old imports without 'updated': they may overrule later corrections."
 
 struct comparing {
     schema_change_cb cb;
@@ -393,7 +396,7 @@ static void compare_fields(const struct comparing *c, const struct schema_event 
         if (f->is_charge != (old && old->is_charge))
             say(c, SCHEMA_CHANGES,
                 "event %s: field %s is %s from now on. A stored record changes only with its next "
-                "version.",
+                "version." RESENT,
                 now->name, f->name, f->is_charge ? "a charge" : "no charge");
     }
     for (size_t i = 0; i < was->n_fields + was->n_texts; i++) {
@@ -436,7 +439,7 @@ static void compare_scopes(const struct comparing *c, const struct schema_event 
         say(c, SCHEMA_CHANGES,
             "event %s: its key gains %s, and all stored records belong to its 'key_default'. One "
             "that is sent again with another %s counts again, and such a refund or void does not "
-            "find it.",
+            "find it." RESENT,
             now->name, now->scopes[i].field->name, now->scopes[i].field->name);
 }
 
@@ -514,7 +517,15 @@ static void compare_consents(const struct comparing *c, const struct schema *was
                 was->consents[i].name);
     }
     for (size_t i = 0; i < now->n_consents; i++) {
-        if (!schema_consent_by_id(was, now->consents[i].id))
+        const struct schema_consent *purpose = schema_consent_by_id(was, now->consents[i].purpose);
+        if (schema_consent_by_id(was, now->consents[i].id))
+            continue;
+        if (purpose)
+            say(c, SCHEMA_CHANGES,
+                "consent %s is new. A stored yes to %s covers it at once, whatever the person said "
+                "of other channels.",
+                now->consents[i].name, purpose->name);
+        else
             say(c, SCHEMA_CHANGES, "consent %s is new.", now->consents[i].name);
     }
 }

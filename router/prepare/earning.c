@@ -35,7 +35,8 @@ enum error_code prepare_terms(struct preparing *r, const struct event_values *va
     for (size_t i = 0; i < e->n_earn; i++) {
         const struct schema_earn *rule = &e->earn[i];
         if ((knows_day && !earn_rule_covers(rule, v->day)) ||
-            (v->is_exchange && rule->basis != EARN_LINES) || is_named(r->event, rule->counter) ||
+            (v->is_exchange && rule->basis != EARN_LINES) ||
+            (r->is_whole && is_named(r->event, rule->counter)) ||
             (rule->n_where > 0 && !earn_rule_holds(rule, &given)))
             continue;
         enum error_code rc =

@@ -13,12 +13,27 @@ static int direction_of(struct record_values line)
     return direction;
 }
 
+bool prepare_has_leaving_line(const struct preparing *r)
+{
+    decimal_t number;
+    for (size_t i = 0; i < r->event->n_lines; i++) {
+        const struct line_message *line = &r->event->lines[i];
+        for (size_t k = 0; k < line->n_fields; k++) {
+            if (value_number(r, &line->fields[k], &number) && number < 0)
+                return true;
+        }
+    }
+    return false;
+}
+
 static enum error_code check_lines(struct preparing *r, const struct event_values *v)
 {
     const struct schema_field *amount = schema_field_by_name(
         schema_event_by_id(r->schema, r->declared->lines), bytes_of_str("amount"));
+    bool leaves = false;
     for (size_t i = 0; i < v->n_lines; i++) {
         int direction = direction_of(v->lines[i]);
+        leaves |= direction < 0;
         if (direction == 0)
             return error_set(r->err, ERR_INVALID,
                              "lines: line %zu of the exchange needs a number, such as 'qty': "
@@ -31,7 +46,10 @@ static enum error_code check_lines(struct preparing *r, const struct event_value
                              "would be free; send it, or the exchange's own 'amount'",
                              i + 1);
     }
-    return ERR_OK;
+    return leaves ? ERR_OK
+                  : error_set(r->err, ERR_INVALID,
+                              "lines: no line of the exchange leaves; give the returned ones a "
+                              "negative number, or declare 'exchange' if it is a field");
 }
 
 enum error_code prepare_check_exchange(struct preparing *r, const struct event_values *v)

@@ -8,7 +8,8 @@
 /* The version of an event with history or lines, while it is being made. */
 struct drafted_version {
     struct version v;
-    struct bytes key_name; /* of the last part of the key */
+    struct bytes key_name;   /* of the last part of the key */
+    bool has_stray_exchange; /* its `exchange` is only an undeclared field */
     struct record_counter counters[RECORD_COUNTERS_MAX];
     size_t n_counters;
 };
@@ -130,6 +131,8 @@ enum error_code prepare_earned(struct preparing *r, const struct event_values *v
 
 /* --- exchange.c --- */
 
+/* Does a line of the message have a negative number? */
+bool prepare_has_leaving_line(const struct preparing *r);
 /* Also drops counters of 0, which say nothing in an exchange. */
 enum error_code prepare_check_exchange(struct preparing *r, const struct event_values *v);
 void prepare_note_mixed_signs(struct preparing *r, const struct event_values *v);

@@ -45,7 +45,8 @@ static enum mark mark_of(const struct preparing *r, struct bytes name)
 
 bool version_has_read(const struct preparing *r, struct bytes name)
 {
-    return mark_of(r, name) < MARKS;
+    enum mark mark = mark_of(r, name);
+    return mark < MARKS && !(mark == MARK_EXCHANGE && r->version->has_stray_exchange);
 }
 
 /* --- marks --- */
@@ -127,11 +128,31 @@ static enum error_code read_refund(struct preparing *r, const struct named_value
     return ERR_OK;
 }
 
+/* A boolean arrives as an empty list. */
+static bool may_be_id(const struct named_value *v)
+{
+    return v->type != VALUE_LIST && !is_word(v, "true") &&
+           (v->type != VALUE_REAL || trunc(v->real) == v->real);
+}
+
+/* Released programs may send a property of that name, such as a rate. Their orders must count. */
+static bool is_meant_as_exchange(const struct preparing *r, const struct named_value *v)
+{
+    unsigned flags = r->version->v.flags;
+    if (prepare_has_leaving_line(r))
+        return true;
+    return r->rules->active_rules >= RULES_PROGRAMME && may_be_id(v) &&
+           !(flags & VERSION_IS_REFUND) && (r->event->n_lines > 0 || (flags & VERSION_IS_VOID));
+}
+
 /* Unlike in `refund`, the number 1 is an id. */
 static enum error_code read_exchange(struct preparing *r, const struct named_value *v)
 {
     struct version *out = &r->version->v;
     if (is_false(v))
+        return ERR_OK;
+    r->version->has_stray_exchange = !is_meant_as_exchange(r, v);
+    if (r->version->has_stray_exchange)
         return ERR_OK;
     enum error_code rc =
         rules_require(r->rules->active_rules, RULES_PROGRAMME, "an exchange", r->err);
@@ -140,7 +161,7 @@ static enum error_code read_exchange(struct preparing *r, const struct named_val
     if (out->flags & VERSION_IS_REFUND)
         return error_set(r->err, ERR_INVALID,
                          "event: it has both 'refund' and 'exchange'; send one of them");
-    if (v->type == VALUE_LIST || is_word(v, "true")) /* a boolean arrives as an empty list */
+    if (!may_be_id(v))
         return prepare_wrong_type(r, "event", "exchange", "its id, such as \"E1\"");
     out->is_exchange = true;
     out->flags = (out->flags | VERSION_IS_REFUND) & ~(unsigned)VERSION_IS_ORIGINAL;
@@ -276,6 +297,7 @@ enum error_code version_begin(struct preparing *r)
     if (!r->version)
         return error_set(r->err, ERR_NOMEM, "event");
     r->version->n_counters = 0;
+    r->version->has_stray_exchange = false;
     if (r->declared->key)
         r->version->key_name =
             bytes_of_str(schema_any_field_by_id(r->declared, r->declared->key)->name);

@@ -229,6 +229,8 @@ static void test_each_change_is_told_once(void **state)
         {TRAIT("type: counter, pending_days: 3"), TRAIT("type: counter"), "at once", SCHEMA_CHANGES,
          0},
         {"consents: {ads: [a, b]}\n", "consents: {ads: [b]}\n", "ads.a goes", SCHEMA_CHANGES, 0},
+        {"consents: {ads: []}\n", "consents: {ads: [b]}\n", "yes to ads covers it", SCHEMA_CHANGES,
+         0},
     };
     for (size_t i = 0; i < COUNT(cases); i++) {
         struct schema_version *was = stored(cases[i].was), *now = stored(cases[i].now);

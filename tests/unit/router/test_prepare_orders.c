@@ -230,13 +230,37 @@ static void test_an_exchange_must_say_what_moves(void **state)
     expect_refusal(order("exchange=E1" SWAP), "an exchange needs 'no'");
     expect_refusal(order("no=A1 exchange=true" SWAP), "its id");
     expect_refusal(order("no=A1 exchange=E1 refund=R1" SWAP), "both");
-    expect_refusal(order("no=A1 exchange=E1 amount=5"), "needs 'lines'");
+    expect_refusal(order("no=A1 exchange=E1"), "would empty the record");
+    expect_refusal(order("no=A1 exchange=E1 | sku=m amount=5"), "no line of the exchange leaves");
     expect_refusal(order("no=A1 exchange=E1 | sku=s"), "line 1 of the exchange needs a number");
     expect_refusal(order("no=A1 exchange=E1 | sku=s qty=-1 | sku=m qty=1"), "would be free");
     e.counters = values_of("points=5", &e.n_counters);
     expect_refusal(e, "no 'counters'");
     use(SCHEMA("key: no"), RULES_PROGRAMME - 1);
     expect_refusal(order("no=A1 exchange=E1" SWAP), "rules 18");
+}
+
+static void test_an_undeclared_property_is_no_exchange(void **state)
+{
+    (void)state;
+    static const char *const ORDERS[] = {"no=A1 exchange=SSE amount=5",
+                                         "no=A1 exchange=true | amount=5",
+                                         "no=A1 exchange=SSE | amount=5"};
+    for (size_t i = 0; i < 3; i++) {
+        use(SCHEMA("key: no"), i < 2 ? RULES_PROGRAMME : RULES_PROGRAMME - 1);
+        struct prepared p = prepared(order(ORDERS[i]));
+        assert_int_equal(p.record.version.flags, 0);
+        assert_int_equal(p.n_ignored, 1);
+    }
+}
+
+static void test_an_exchange_with_0_points_keeps_its_terms(void **state)
+{
+    (void)state;
+    use(EARNING, RULES_PROGRAMME);
+    struct event_message e = order("no=A1 exchange=E1 | sku=milk qty=-1 | sku=milk amount=20");
+    e.counters = values_of("growth=0", &e.n_counters);
+    assert_true(prepared(e).record.version.terms.len > 0);
 }
 
 int main(void)
@@ -249,6 +273,8 @@ int main(void)
         cmocka_unit_test(test_seq_tells_versions_apart),
         cmocka_unit_test(test_a_declared_field_is_no_mark),
         cmocka_unit_test(test_an_exchange_must_say_what_moves),
+        cmocka_unit_test(test_an_undeclared_property_is_no_exchange),
+        cmocka_unit_test(test_an_exchange_with_0_points_keeps_its_terms),
     };
     (void)clock_set_timezone("UTC");
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
