@@ -70,7 +70,7 @@ bool resend_needs_lookup(const struct cluster_webhook *w, const struct webhook_a
     return w->n_fields > 0 ? a->enter : w->n_ids > 0;
 }
 
-/* Only a watch knows id(phone). Its value there is that of has(phone). */
+/* Only a watch knows id(phone), so has(phone) holds its place among the values. */
 static void put_measure(struct buf *out, struct bytes field)
 {
     struct bytes ns;

@@ -34,8 +34,9 @@ PROGRAM = """
 import datetime, json, sys, oneid
 c = oneid.Client(sys.argv[1], deadline_ms=60000)
 soon = datetime.date.today() + datetime.timedelta(days=9)
-c.ingest("p1", {"member": "py", "phone": "13900000009"}, source="app", counters={"points": 3}, last_day=soon,
-         tags_add="py", consent={"profiling": False, "marketing": {"given": True, "at": int(sys.argv[2]), "proof": "f"}})
+c.ingest("p1", {"member": "py", "phone": "13900000009"}, source="app",
+         counters={"points": 3}, last_day=soon, tags_add="py",
+         consent={"profiling": False, "marketing": {"given": True, "at": int(sys.argv[2]), "proof": "f"}})
 c.update("tag(py)", job="gift", counters={"points": 4}, last_day=str(soon))
 try:
     c.ingest("p2", {"member": "py"}, consent={"profiling": "no"})
@@ -93,7 +94,7 @@ class ClientsTest(ReachTest):
                          [[SMS, False, None, "", "member:anna", ""],
                           ["marketing", True, LONG_AGO, "shop", "member:anna", "form 3"]])
         self.assertRegex(c.ctl("consent", "member:anna").stdout,
-                         r"(?s)marketing: withdrawn in part.*sms: withdrawn\n.* no +undated.* yes .*form 3\n$")
+                         r"(?s)consents +marketing.email: given.*sms: withdrawn\n.* no +undated.* yes .*form 3\n$")
         self.assertIs(self.api.get("/v1/profiles/member:anna")["consents"][SMS], False)
         hidden = self.api.get(url, key="key-of-blind")
         self.assertEqual((hidden["consents"], hidden["statements"]), ({"profiling": None}, []))
@@ -151,7 +152,8 @@ class ClientsTest(ReachTest):
         for rows in exports:
             self.assertLessEqual({row["one_id"] for row in rows[500:]}, staying)
             self.assertLessEqual(staying, {row["one_id"] for row in rows})
-        self.assertEqual([one_ids[row["ids"]["member"][0]] for row in exports[0]], [row["one_id"] for row in exports[0]])
+        self.assertEqual([one_ids[row["ids"]["member"][0]] for row in exports[0]],
+                         [row["one_id"] for row in exports[0]])
 
     def refused_exports(self):
         for options, status in ((("",), 2), (("a) or (b",), 2), ((SMS, "--stale"), 2), (("marketing.fax",), 1)):
@@ -196,7 +198,8 @@ class ClientsTest(ReachTest):
                       "lines": [{**small, "qty": -1, "amount": -200}, {**small, "sku": "M", "amount": 230}]}):
             self.send({"ids": {"member": "xia"}, "event": {**order, **more}})
         item, = self.api.get("/v1/profiles/member:xia/history")["items"]
-        self.assertEqual((item["state"], item["fields"]["amount"], item["refunds"][0]["exchange"]), ("stands", 230, True))
+        self.assertEqual((item["state"], item["fields"]["amount"], item["refunds"][0]["exchange"]),
+                         ("stands", 230, True))
         self.assertRegex(self.cluster.ctl("history", "member:xia").stdout, r"exchanged .* paid 30 more  \(E1\)")
 
     def exchange_by_sdk(self):
@@ -217,7 +220,8 @@ class ClientsTest(ReachTest):
             self.send({"ids": {"member": f"b{i}"}, "tags": [f"b{i}"]})
             self.api.post("/v1/identify", {"messageId": f"b{i}", "userId": f"b{i}", "traits": {"birthday": birth}})
             self.assertEqual(self.api.get(f"/v1/profiles/member:b{i}")["traits"], {"birth": birth})
-            self.assertEqual(self.api.post("/v1/export", {"expr": f"tag(b{i})", "fields": ["birth"]})[0]["birth"], birth)
+            row, = self.api.post("/v1/export", {"expr": f"tag(b{i})", "fields": ["birth"]})
+            self.assertEqual(row["birth"], birth)
 
     def python(self):
         out = subprocess.check_output([PYTHON, "-c", PROGRAM, self.cluster.router_ends[0], str(LONG_AGO)],
@@ -226,7 +230,8 @@ class ClientsTest(ReachTest):
         self.assertEqual(of_profile, {"marketing": True, "marketing.email": True, SMS: True, "profiling": False})
         self.assertEqual((answer["consents"], of_stranger), (of_profile, None))
         yes, = (s for s in answer["statements"] if s["given"])
-        self.assertEqual([yes[k] for k in ("at_ms", "source", "identity", "proof")], [LONG_AGO, "app", ["member", "py"], "f"])
+        self.assertEqual([yes[k] for k in ("at_ms", "source", "identity", "proof")],
+                         [LONG_AGO, "app", ["member", "py"], "f"])
         self.assertIn({"id(phone)": {"current": "+8613900000009", "others": []}}, values)
         self.assertEqual(self.cluster.count("tag(py) and expiring(points, 30d) = 7"), 1)
 

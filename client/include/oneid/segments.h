@@ -220,8 +220,7 @@ struct oneid_transition {
     const struct oneid_value *values;
     size_t n_values;
     bool is_gone;
-    /* One for each field such as "id(phone)". Among `values`, that field is 1 or 0, as has(phone).
-     */
+    /* One for each field such as "id(phone)". Among `values`, that field is ONEID_NULL. */
     const struct oneid_watched_ids *const *watched_ids;
     size_t n_watched_ids;
 };

@@ -6,25 +6,23 @@
 #include <base/grid.h>
 #include <formats/consents.h>
 
-/* A purpose counts as withdrawn if any of its channels is. These follow it in the list. */
-static const char *word_of(const struct oneid_consent_state *const *rest, size_t n)
+static bool is_channel_of(const char *name, const char *purpose)
 {
-    size_t len = strlen(rest[0]->name);
-    if (!rest[0]->is_withdrawn)
-        return rest[0]->is_given ? "given" : "not given";
-    for (size_t i = 1; i < n; i++) {
-        if (strncmp(rest[i]->name, rest[0]->name, len) == 0 && rest[i]->name[len] == '.' &&
-            !rest[i]->is_withdrawn)
-            return "withdrawn in part";
-    }
-    return "withdrawn";
+    return strncmp(name, purpose, strlen(purpose)) == 0 && name[strlen(purpose)] == '.';
 }
 
+/* A purpose counts as withdrawn if any of its channels is, so these stand in its place. */
 void consent_show_states(FILE *out, const struct oneid_consent_state *const *states, size_t n)
 {
-    for (size_t i = 0; i < n; i++)
-        (void)fprintf(out, "%-10s %s: %s\n", i ? "" : "consents", states[i]->name,
-                      word_of(states + i, n - i));
+    const char *title = "consents";
+    for (size_t i = 0; i < n; i++) {
+        if (i + 1 < n && is_channel_of(states[i + 1]->name, states[i]->name))
+            continue;
+        const char *otherwise = states[i]->is_withdrawn ? "withdrawn" : "not given";
+        (void)fprintf(out, "%-10s %s: %s\n", title, states[i]->name,
+                      states[i]->is_given ? "given" : otherwise);
+        title = "";
+    }
 }
 
 static void show_statement(FILE *row, const struct oneid_consent_statement *s)
