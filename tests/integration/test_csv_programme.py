@@ -110,10 +110,12 @@ class ProgrammeTest(test_csv_shops.ShopTest):
         preview = self.post("/v1/imports/preview", file=text)
         row = preview["rows"][0]
         self.assertEqual((row["last_day"], row["consents"]), (day(20), [{"name": "marketing.sms", "given": True}]))
-        self.post("/v1/imports", 403, "till", file=text, mapping="columns: {会员号: id member, 短信订阅: optout marketing}")
+        self.post("/v1/imports", 403, "till", file=text,
+                  mapping="columns: {会员号: id member, 短信订阅: optout marketing}")
         self.assertEqual(self.post("/v1/imports", file=text, mapping=preview["mapping"])[-1]["summary"]["ignored"], 0)
         person = self.get("member:mem1")
-        self.assertEqual((person["traits"], person["counters"]), ({"birth": "lunar:1990-02-30"}, {"points": 800, "growth": 5}))
+        self.assertEqual((person["traits"], person["counters"]),
+                         ({"birth": "lunar:1990-02-30"}, {"points": 800, "growth": 5}))
         self.assertEqual(self.value("mem1", "expiring(points, 30d)"), 800)
 
     def test_a_refunded_sum_finds_the_order_of_its_shop(self):
@@ -122,8 +124,8 @@ class ProgrammeTest(test_csv_shops.ShopTest):
         self.assertEqual(self.figures("member:two1"), (2, 280))
 
     def test_an_exchange_agrees_with_the_totals(self):
-        text = "订单号,会员号,下单时间,商品编码,数量,金额,换货单号\n" + "".join(
-            f"7,swap1,{T},{cells}\n" for cells in ("S,1,200,", "HAT,1,300,", "S,-1,200,E1", "M,1,230,E1"))
+        text = "订单号,会员号,下单时间,商品编码,数量,金额,换货单号,获得积分\n" + "".join(
+            f"7,swap1,{T},{cells}\n" for cells in ("S,1,200,,", "HAT,1,300,,", "S,-1,200,E1,0", "M,1,230,E1,0"))
         self.assertRegex(self.summary(text), r"net\D+530")
         self.assertEqual(self.figures("member:swap1"), (1, 530))
 
@@ -156,7 +158,8 @@ class ProgrammeTest(test_csv_shops.ShopTest):
         with open(path, encoding="utf-8") as f:
             config = f.read()
         with open(path, "w", encoding="utf-8") as f:
-            f.write(config.replace("earn:\n", 'earn:\n      - {counter: stars, gives: 5, from: 2020-01-01, where: "shop = old"}\n'))
+            rule = '{counter: stars, gives: 5, from: 2020-01-01, where: "shop = old"}'
+            f.write(config.replace("earn:\n", f"earn:\n      - {rule}\n"))
         self.cluster.ctl("schema", "apply", "--yes")
         for options, stars in (((), 0), (("--correct",), 5)):
             summary = json.loads(self.summary(text, None, "--json", *options))

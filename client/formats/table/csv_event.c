@@ -629,6 +629,15 @@ static void give_last_day(struct csv_events *e)
         e->out.event.last_day = e->out.last_day;
 }
 
+/* An exchange takes no counters, but a till writes 0 there. False: one is not 0. */
+static bool drop_zero_counters(struct csv_events *e)
+{
+    const struct oneid_value *all = (const void *)e->counters.data;
+    while (e->counters.len > 0 && all[e->counters.len / sizeof *all - 1].integer == 0)
+        e->counters.len -= sizeof *all;
+    return e->counters.len == 0;
+}
+
 static void finish(struct csv_events *e)
 {
     struct oneid_event *to = &e->out.event;
@@ -693,6 +702,8 @@ struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *ro
     if (!csv_order_read(e, row, why) || !read_places(e, row, false, why) ||
         (e->has_consents && !csv_consents_read(e, row, why)))
         return NULL;
+    if (e->out.is_exchange && !drop_zero_counters(e))
+        return refuse(why, "an exchange has no points of its own; empty their cells");
     if (e->behaviour)
         put_order_fields(e, row);
     if (e->out.event.n_ids == 0)
