@@ -118,6 +118,7 @@ static bool has_leaving_line(const struct guess *g, const struct proposal *id)
 
 static bool is_no_count(struct bytes cell)
 {
+    (void)csv_cell_take_last(&cell, ".0");
     for (size_t i = 0; i < cell.len; i++) {
         if (cell.data[i] < '0' || cell.data[i] > '9')
             return true;

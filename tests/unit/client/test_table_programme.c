@@ -363,7 +363,7 @@ static void test_orders(void **state)
               " order_no=7 amount=300 shipping=12 tax=3\n"),
         TRIAL(SALE ",更新时间,版本号\n"
                    "7,m1," T1 ",100," T2 ",1\n"
-                   "7,m1," T1 ",80," T2 ",2\n",
+                   "7,m1," T1 ",80," T2 ",2.0\n",
               " order_no=7 amount=100 updated=" T2 " seq=1\n order_no=7 amount=80 updated=" T2
               " seq=2\n"),
         TRIAL("订单号,会员号,下单时间,商品编码,数量,单价,换货单号,状态\n"
