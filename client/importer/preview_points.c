@@ -81,12 +81,6 @@ static struct earn_values read_values(const struct schema *s, const struct schem
         .rate = DECIMAL_ONE};
     for (size_t i = 0; i < e->n_lines; i++)
         lines[i] = values_of(schema_event_by_id(s, declared->lines), e->lines[i], rate);
-    for (size_t k = 0; k < declared->n_scopes; k++) {
-        const struct schema_key_scope *part = &declared->scopes[k];
-        insert(&v.fields, (struct record_value){.id = part->field->id,
-                                                .type = part->field->type,
-                                                .text = part->fallback});
-    }
     if (e->n_lines > 0)
         complete_from_lines(declared, &v);
     return v;

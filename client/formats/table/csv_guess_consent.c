@@ -22,7 +22,8 @@ static const struct word {
     unsigned ideas;
     const char *spellings;
 } WORDS[] = {
-    {FILLER, "is|has|to|of|for|customer|member|buyer|是否|已|会员|客户|用户|信息|消息|标记|"},
+    {FILLER, "and|or|和|及|is|has|to|of|for|customer|member|buyer|是否|已|会员|客户|用户|信息|消息|"
+             "推送|标记|"},
     {STATUS, "status|state|状态|"},
     {AGREES, "consent|accept|accepts|allow|allows|permission|同意|授权|允许|接受|接收|许可|"},
     {AGREES | MARKETING, "optin|optedin|subscribed|subscription|newsletter|订阅|"},
@@ -37,13 +38,10 @@ static const struct word {
 };
 
 /* Each row has the names of one channel, in schemas and in heads. */
-static const char *const CHANNELS[] = {"email|emails|newsletter|edm|邮件|电子邮件|邮箱|",
-                                       "sms|text|短信|",
-                                       "wechat|weixin|微信|",
-                                       "whatsapp|",
-                                       "call|calls|phone|电话|外呼|",
-                                       "push|app|推送|"};
-enum { EMAIL = 0, NO_CHANNEL = COUNT(CHANNELS) };
+static const char *const CHANNELS[] = {
+    "email|emails|edm|邮件|电子邮件|邮箱|", "sms|text|短信|", "wechat|weixin|微信|", "whatsapp|",
+    "call|calls|phone|电话|外呼|",          "push|app推送|"};
+enum { EMAIL = 0, PUSH = COUNT(CHANNELS) - 1, NO_CHANNEL = COUNT(CHANNELS) };
 
 struct reading {
     unsigned ideas; /* 0: a word is not known */
@@ -100,10 +98,21 @@ static bool is_subscription(struct bytes cell)
 
 static struct reading read_name(const struct guess *g, const struct proposal *p)
 {
-    struct reading r = {ideas_of(p->name.text), 0};
-    while (r.channel < NO_CHANNEL && !csv_cell_mentions(p->name.text, CHANNELS[r.channel]) &&
-           !guess_head_mentions(g->head->cells[guess_place(g, p)], CHANNELS[r.channel]))
-        r.channel++;
+    struct reading r = {ideas_of(p->name.text), NO_CHANNEL};
+    size_t n_channels = 0;
+    for (size_t i = 0; i < NO_CHANNEL; i++) {
+        if (csv_cell_mentions(p->name.text, CHANNELS[i]) ||
+            guess_head_mentions(g->head->cells[guess_place(g, p)], CHANNELS[i])) {
+            r.channel = i;
+            n_channels++;
+        }
+    }
+    if (n_channels > 1) /* only a no may cover more than it names */
+        return (struct reading){r.ideas & WITHDRAWS ? r.ideas & ~(unsigned)CHANNEL : 0, NO_CHANNEL};
+    if (n_channels == 0 && strstr(p->name.text, "newsletter"))
+        r.channel = EMAIL;
+    else if (n_channels == 0 && strstr(p->name.text, "推送"))
+        r.channel = PUSH;
     r.ideas |= r.ideas && r.channel != NO_CHANNEL ? CHANNEL : 0;
     if ((r.ideas & STATUS) && guess_any(g, p, is_subscription))
         r.ideas |= MARKETING;

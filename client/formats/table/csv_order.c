@@ -408,6 +408,12 @@ static bool check_dropped(struct csv_events *e, const struct csv_row *rows, stru
 static bool check_exchange(const struct csv_events *e, const struct csv_row *rows,
                            struct complaint *why)
 {
+    if (csv_cell_is_among(csv_refund_of(e, rows), CSV_YES) &&
+        csv_role_value(e, rows, COLUMN_TIME).len == 0)
+        return refuse_role(
+            e, COLUMN_EXCHANGE,
+            "an exchange needs an id or a time, or the next one would replace it; fill one in",
+            why);
     for (const struct csv_row *row = rows; row; row = row->next) {
         if (csv_line_leaves(e, row))
             return true;

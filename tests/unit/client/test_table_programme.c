@@ -249,6 +249,15 @@ static void test_lists_of_consents(void **state)
               "a@b.cn,yes,BOUNCE\n",
               "skipped_opt_out columns: {\"List Suppressions\": \"optout marketing\"}\n"
               "values: {\"List Suppressions\": {\"BOUNCE\": \"yes\"}}\n"),
+        TRIAL("Email,SMS Newsletter,Email and SMS Consent\n"
+              "a@b.cn,yes,yes\n",
+              " +marketing.sms\n"),
+        TRIAL("Email,Email/SMS Opt Out\n"
+              "a@b.cn,yes\n",
+              " -marketing\n"),
+        TRIAL("会员号,接收短信推送,接收推送\n"
+              "m1,是,是\n",
+              " +marketing.sms\n"),
         TRIAL("m,c,at,out\n"
               "m1,maybe,,\n"
               "m2,maybe,,x\n"
@@ -379,6 +388,11 @@ static void test_orders(void **state)
               " order_no=7 exchange=H1\n",
               .mapping = ORDERS "of: refund_of, sku: line sku, n: line qty}\n"
                                 "values: {kind: {换货: exchange}}"),
+        TRIAL("m,t,no,x,n\n"
+              "m1,,7,yes,-1\n"
+              "m1," T2 ",8,yes,-1\n",
+              " refused\n order_no=8 exchange=" T2 "\n",
+              .mapping = ORDERS "x: exchange, n: line qty}"),
         TRIAL("m,t,no,sum,u\n"
               "m1," T1 ",7,5,\n"
               "m1," T1 ",8,5," T1 "\n"

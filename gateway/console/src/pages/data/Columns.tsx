@@ -34,8 +34,9 @@ function groupsOf(schema: Schema, mapping: Mapping): [string, string[]][] {
   const isOpen = mapping.columns.some(({ role }) => role === 'event');
   const ofEvents = events
     .filter(({ name }) => isOpen || name === mapping.options.event)
-    .flatMap(({ key, fields, lines }) => [
+    .flatMap(({ key, key_parts = [], fields, lines }) => [
       ...named('field', key ? [{ name: key }, ...fields] : fields),
+      ...key_parts.map((name) => `field ${name}`),
       ...named('line', lines),
       ...(lines.some(({ name }) => name === 'amount') ? ['line qty', 'line price'] : []),
       ...(key ? named('line_add', counters) : []),

@@ -99,7 +99,7 @@ const hasLongOrders = ({ events, counted, refused }: Findings['totals'], rejecte
   events < counted.rows || rejected < refused.rows;
 
 function Counts({ summary }: { summary: Summary }): JSX.Element {
-  const others = (Object.keys(notes) as (keyof typeof notes)[]).filter((name) => summary[name] > 0);
+  const others = (Object.keys(notes) as (keyof typeof notes)[]).filter((name) => summary[name]);
   const totals = summary.reconciliation?.totals;
   const unit = totals && hasLongOrders(totals, summary.rejected) && t.orders;
   const newPeople = summary.effects?.people.new ?? 0;
@@ -124,7 +124,7 @@ function Counts({ summary }: { summary: Summary }): JSX.Element {
             {others.map((name) => (
               <div key={name}>
                 <dt>{textOf(notes, name)}</dt>
-                <dd>{format.number(summary[name])}</dd>
+                <dd>{format.number(summary[name] ?? 0)}</dd>
               </div>
             ))}
           </dl>

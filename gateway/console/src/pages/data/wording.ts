@@ -250,6 +250,7 @@ const ROWS: Wording[] = [
   ['a lunar date needs', 'This cluster keeps no lunar birthdays.', '集群尚未启用农历生日。'],
   ['the calendar has no such', 'The calendar has no such day.', '该历法中没有这一天。'],
   ['an exchange has no points', 'An exchange has no points of its own.', '换货行不能单独带积分，请清空该单元格。'],
+  ['an exchange needs an id', 'An exchange needs its number or its time.', '换货须有换货单号或时间。'],
   ['the time is missing', 'The time is missing.', '缺少时间。'],
   [/(?:ts: )?(?:a|the) time is more than a day/, 'The time is in the future.', '时间晚于当前时间一天以上。'],
   ['a time is before', 'The time is too long ago.', '时间过早。'],
