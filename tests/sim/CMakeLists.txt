@@ -4,6 +4,7 @@ add_executable(sim main.c world.c plan.c net.c chaos.c image.c model.c hosts.c j
     ghost.c check.c schema.c operator.c people.c sights.c peeks.c expiry.c
     sale.c shop.c till.c basket.c pages.c book_lies.c inbox_lies.c
     imports.c undos.c relinks.c drill.c undo_lies.c
+    rewards.c wishes.c programme_lies.c
     causes.c restore.c census.c resend.c generation.c mutation.c archivers.c shelf.c spans.c
     cut.c going_back.c salvage.c forks.c reshape.c split_lies.c watcher.c rollback.c
     ${PROJECT_SOURCE_DIR}/node/shell/query/range.c ${PROJECT_SOURCE_DIR}/node/shell/query/watch_rows.c)
@@ -26,6 +27,7 @@ foreach(name replica_start replica_tick replica_submit replica_persisted replica
         undo_first apply_spare copies_keep memory_add marks_name marks_link marks_begin notes_import
         sheet_borrows_digest import_queue_admits merge_absorb marks_has_undone marks_has_import
         layers_settle behaviour_remove ledger_remove regroup machine_imports_due records_plan
+        withdraw_begin stamp_make reversals_are_equal spend_stops
         schema_number board_time_ms bucket_open replica_keep_for_child check_step pulls_step
         board_put_report watch_splits_is_early clock_mono_ms)
     target_link_options(sim PRIVATE -Wl,--wrap=${name})
@@ -36,11 +38,12 @@ if(ONEID_LTO)
     list(FILTER callers INCLUDE REGEX "^shard/")
     list(TRANSFORM callers PREPEND node/core/)
     list(APPEND callers node/core/peers.c node/state/state.c node/profiles/catalogue/schema.c proto/segment/catalogue_build.c
-        tools/backup/offline/offline.c tools/backup/archive/archive.c router/watch/watch_batch.c
+        tools/backup/offline/offline.c tools/backup/archive/archive.c router/watch/watch_batch.c router/merge/ingest.c
         node/segment_index/query/hold.c node/segment_index/data/gate.c node/segment_index/query/eval.c)
     foreach(name records/book person/content person/emit identity/erase records/filing upkeep/forgetting
             person/fragment person/read apply apply_links machine identity/peek imports/import_queue imports/notes imports/undo
-            identity/merge person/profile records/records_apply records/records_move records/records_upkeep points/spend)
+            identity/merge person/profile records/records_apply records/records_move records/records_upkeep records/standing
+            points/spend)
         list(APPEND callers node/profiles/${name}.c)
     endforeach()
     list(TRANSFORM callers PREPEND ${PROJECT_SOURCE_DIR}/)
@@ -48,7 +51,7 @@ if(ONEID_LTO)
     set(of_index ${callers})
     list(FILTER of_index INCLUDE REGEX "/node/segment_index/")
     set_property(SOURCE ${of_index} PROPERTY INCLUDE_DIRECTORIES $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
-    set_source_files_properties(${callers} peeks.c spy.c node_lies.c schema.c book_lies.c inbox_lies.c undo_lies.c causes.c shelf.c split_lies.c watcher.c
+    set_source_files_properties(${callers} peeks.c spy.c node_lies.c schema.c book_lies.c inbox_lies.c undo_lies.c programme_lies.c causes.c shelf.c split_lies.c watcher.c
         ${PROJECT_SOURCE_DIR}/node/shell/query/range.c ${PROJECT_SOURCE_DIR}/node/shell/query/watch_rows.c
         PROPERTIES COMPILE_OPTIONS -fno-lto)
 endif()

@@ -5,7 +5,10 @@
 
 #include "machine_internal.h"
 #include "points.h"
+#include "rewards.h"
+#include "wishes.h"
 
+#include <cluster/rules.h>
 #include <segment/measure.h>
 
 #include <inttypes.h>
@@ -40,6 +43,40 @@ int64_t basket_balance(const struct basket *b, enum sale_counter c)
     for (size_t i = 0; i < b->n; i++)
         sum += b->all[i].is.earned[c] - b->all[i].is.spent[c];
     return sum;
+}
+
+/* Points that would expire before they begin do not wait. */
+int64_t basket_pending(const struct world *w, const struct basket *b, enum sale_counter c,
+                       int32_t day)
+{
+    int64_t sum = 0;
+
+    for (const struct sale_outcome *o = b->all; o < b->all + b->n && w->plan.has_programme; o++) {
+        int64_t first_day = o->ts / MSEC_PER_DAY + rewards_pending_days(c);
+        if (first_day > day && (c == COINS || first_day <= basket_last_day(o)))
+            sum += o->is.earned[c];
+    }
+    return sum;
+}
+
+struct reversed {
+    int64_t count, amount;
+    msec_t first, last; /* 0: there is none */
+};
+
+static struct reversed reversed_since(const struct basket *b, bool is_void, int32_t first_day)
+{
+    struct reversed all = {0};
+
+    for (const struct sale_reversal *r = b->reversals; r < b->reversals + b->n_reversals; r++) {
+        if (r->is_void != is_void || r->ts / MSEC_PER_DAY < first_day)
+            continue;
+        all.count++;
+        all.amount += r->amount;
+        all.first = !all.first || r->ts < all.first ? r->ts : all.first;
+        all.last = r->ts > all.last ? r->ts : all.last;
+    }
+    return all;
 }
 
 /* Which sales or lines a figure is about. */
@@ -102,7 +139,7 @@ static void check_last_fields(struct world *w, const struct ghost *g, struct byt
     int64_t amount = 0;
 
     for (size_t i = 0; i < n; i++) {
-        if (fields[i].type == FIELD_NUMBER)
+        if (fields[i].id == name_id_of(NAME_FIELD, bytes_of_str("amount")))
             amount = fields[i].number;
         else if (fields[i].type == FIELD_ENUM)
             kind = fields[i].text;
@@ -143,10 +180,33 @@ static void check_totals(struct world *w, const struct ghost *g, struct bytes vi
         check_last_fields(w, g, view, &span, want.last);
 }
 
-/* Miles last for a month. */
-int32_t basket_last_day(msec_t earned)
+static void check_reversals(struct world *w, const struct ghost *g, struct bytes view,
+                            const struct basket *b, bool is_void)
 {
-    return schema_last_day(&(struct schema_expiry){.months = 1}, (int32_t)(earned / MSEC_PER_DAY));
+    name_id event = schema_reversal_id(name_id_of(NAME_EVENT, bytes_of_str("sale")),
+                                       is_void ? REVERSAL_VOID : REVERSAL_REFUND);
+    struct reversed want = reversed_since(b, is_void, 0);
+    struct fact span;
+    uint8_t amount[4];
+
+    bytes_store_u32(amount, name_id_of(NAME_FIELD, bytes_of_str("amount")));
+    expect(w, g,
+           is_void ? "voids:" : "refunds:", number_in(view, FACT_TOTAL, event, bytes_of(NULL, 0)),
+           want.count);
+    expect(w, g, is_void ? "voided" : "refunded",
+           number_in(view, FACT_TOTAL, event, bytes_of(amount, 4)), want.amount);
+    if (!facts_find(view, FACT_EVENT, event, bytes_of(NULL, 0), &span))
+        span = (struct fact){0};
+    expect(w, g, "a first reversal at", span.ts, want.first);
+    expect(w, g, "a last reversal at", span.number, want.last);
+}
+
+/* Miles last for a month, unless they have their own day. */
+int32_t basket_last_day(const struct sale_outcome *o)
+{
+    if (o->winner->last_day)
+        return o->winner->last_day;
+    return schema_last_day(&(struct schema_expiry){.months = 1}, (int32_t)(o->ts / MSEC_PER_DAY));
 }
 
 static int64_t earned_until(const struct basket *b, int32_t last_day)
@@ -154,7 +214,7 @@ static int64_t earned_until(const struct basket *b, int32_t last_day)
     int64_t sum = 0;
 
     for (const struct sale_outcome *o = b->all; o < b->all + b->n; o++) {
-        if (basket_last_day(o->ts) == last_day)
+        if (basket_last_day(o) == last_day)
             sum += o->is.earned[MILES];
     }
     return sum;
@@ -215,6 +275,9 @@ void basket_check_view(struct world *w, const struct ghost *g, struct bytes view
         expect(w, g, shop_counter(c), number_in(view, FACT_SUM, trait_id(c), bytes_of(NULL, 0)),
                basket_balance(&b, c));
     check_lots(w, g, view, &b);
+    check_reversals(w, g, view, &b, false);
+    check_reversals(w, g, view, &b, true);
+    wishes_check_view(w, g, view);
 }
 
 /* --- the segment index --- */
@@ -282,6 +345,32 @@ static void check_ends(const struct question *q, const struct basket *b)
     expect_measure(q, "last(sale)", all.last ? all.last->ts / MSEC_PER_DAY : 0);
 }
 
+static void check_reversed(const struct question *q, const struct basket *b, bool is_void,
+                           uint32_t days)
+{
+    struct reversed want = reversed_since(b, is_void, q->today - (int32_t)days + 1);
+    const char *event = is_void ? "sale.void" : "sale.refund";
+    char text[80];
+
+    snprintf(text, sizeof text, "count(%s, %ud)", event, days);
+    expect_measure(q, text, want.count);
+    snprintf(text, sizeof text, "sum(%s.amount, %ud)", event, days);
+    expect_measure(q, text, want.amount);
+    snprintf(text, sizeof text, "last(%s)", event);
+    expect_measure(q, text, reversed_since(b, is_void, 0).last / MSEC_PER_DAY);
+}
+
+/* Points begin with the shard's day (P3). */
+static void check_pending(struct world *w, const struct ghost *g, const struct basket *b)
+{
+    struct question q = {w, g, machine_today(w->shards[g->shard].machine)};
+    int64_t pending = basket_pending(w, b, COINS, q.today);
+
+    expect_measure(&q, "pending(coins)", pending);
+    expect_measure(&q, "coins", basket_balance(b, COINS) - pending);
+    expect_measure(&q, "pending(miles)", basket_pending(w, b, MILES, q.today));
+}
+
 /* Questions are expensive, so they take turns. A wrong row stays until one finds it. */
 static void check_index(struct world *w, const struct ghost *g)
 {
@@ -300,6 +389,14 @@ static void check_index(struct world *w, const struct ghost *g)
         check_ends(&q, &b);
     else
         check_window(&q, &b, c, days);
+    uint64_t turn = rng_below(&dice, 6);
+    if (turn == 0 && schema_of(w, g)->has_records &&
+        machine_rules(w->shards[g->shard].machine) >= RULES_PROGRAMME)
+        check_reversed(&q, &b, rng_below(&dice, 2), days);
+    else if (turn == 1 && w->plan.has_programme)
+        check_pending(w, g, &b);
+    else if (turn == 2)
+        wishes_check_index(w, g);
 }
 
 void basket_check_person(struct world *w, const struct ghost *g)

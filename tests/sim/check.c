@@ -1,4 +1,4 @@
-#include "sim.h"
+#include "wishes.h"
 
 #include <proto/facts.h>
 #include <record.h>
@@ -173,9 +173,13 @@ static id_set ids_of_profile(struct world *w, const struct machine_profile *p)
     return set;
 }
 
-/* Is it a fact that messages bring as it is? The counters of sales are left to till.c. */
+/* Is it a fact that messages bring as it is? The counters of sales are left to till.c, and
+ * birthdays and the disputed tag to wishes.c. */
 static bool is_joined(const struct fact *f)
 {
+    if (f->name == name_id_of(NAME_TRAIT, bytes_of_str("birth")) ||
+        bytes_equal(f->sub, bytes_of_str(WISHES_TAG)))
+        return false;
     for (enum sale_counter c = 0; c < SALE_COUNTERS && f->kind == FACT_SUM; c++) {
         if (f->name == name_id_of(NAME_TRAIT, bytes_of_str(shop_counter(c))))
             return false;

@@ -1,4 +1,5 @@
 #include "imports.h"
+#include "wishes.h"
 
 #include <base/hash.h>
 #include <proto/facts.h>
@@ -78,15 +79,14 @@ void client_vary_ids(struct world *w, struct message *m)
 bool client_has_tag(const struct message *m, struct bytes facts)
 {
     char tag[16];
-    struct fact f;
 
     snprintf(tag, sizeof tag, "t%u", m->first);
-    return facts_find(facts, FACT_TAG, 0, bytes_of_str(tag), &f);
+    return facts_tag_is_on(facts, bytes_of_str(tag));
 }
 
 bool client_has_tally(const struct message *m)
 {
-    return !m->sale && !m->mandate && !m->is_opening;
+    return !m->sale && !m->mandate && !m->is_opening && !m->withdraws;
 }
 
 /* A tenth of the messages are copies: they repeat another message under one of its identities and
@@ -152,7 +152,8 @@ static struct bytes expected_facts(struct world *w, const struct event_message *
 
     facts_builder_init(&b, &w->scratch);
     facts_builder_add(&b, &city);
-    add_fact(&b, FACT_TAG, 0, (const char *)e->tags_add->data, moment, 1);
+    if (!e->is_listed)
+        add_fact(&b, FACT_TAG, 0, (const char *)e->tags_add->data, moment, 1);
     for (size_t i = 0; i < e->n_counters; i++)
         add_fact(&b, FACT_SUM, name_id_of(NAME_TRAIT, e->counters[i].name), NULL, 0,
                  e->counters[i].integer);
@@ -214,6 +215,7 @@ static void put_event(struct world *w, uint32_t k, struct named_identity *ids, s
         e.counters = &counters[2];
         e.n_counters = 1;
     }
+    wishes_put(w, m, &e);
     m->facts = expected_facts(w, &e);
     if (m->sale)
         shop_put(w, m, &e);
@@ -332,7 +334,7 @@ static bool may_retry(const struct world *w, const struct message *m, enum error
            (code == ERR_INVALID && (m->is_ahead || m->import) && w->days_ms > 0);
 }
 
-static bool has_spend(const struct message *m)
+bool client_has_spend(const struct message *m)
 {
     return m->sale ? m->sale->says.spent[COINS] || m->sale->says.spent[MILES] : m->cash < 0;
 }
@@ -346,11 +348,12 @@ void client_on_answer(struct world *w, uint32_t message, const struct response *
         client_on_acked(w, message);
         return;
     }
-    if ((a->code == ERR_ERASED && w->seen.erases) || (a->code == ERR_SHORT && has_spend(m)) ||
-        (a->code == ERR_NOT_FOUND && m->mandate) ||
+    if ((a->code == ERR_ERASED && w->seen.erases) ||
+        (a->code == ERR_SHORT && client_has_spend(m)) || (a->code == ERR_NOT_FOUND && m->mandate) ||
         ((a->code == ERR_TOO_OLD || a->code == ERR_TOO_LARGE) && m->key[0])) { /* till.c judges */
         w->seen.replays += a->code == ERR_ERASED;
         w->seen.shorts += a->code == ERR_SHORT;
+        wishes_on_refusal(w, m);
         client_on_acked(w, message);
         return;
     }
@@ -461,6 +464,8 @@ static void take_tags(struct world *w, struct read_op *d, uint32_t read,
     for (size_t i = 0; i < v->n_tags; i++) {
         struct bytes tag = v->tags[i];
         uint32_t k = 0;
+        if (bytes_equal(tag, bytes_of_str(WISHES_TAG)))
+            continue;
         for (size_t c = 1; c < tag.len; c++)
             k = k * 10 + (uint32_t)(tag.data[c] - '0');
         if (k >= w->plan.n_messages) {

@@ -2,6 +2,7 @@
 
 #include "imports.h"
 #include "undos.h"
+#include "wishes.h"
 
 #include <machine_internal.h>
 #include <points.h>
@@ -18,8 +19,9 @@ static const struct {
 enum { N_AMOUNTS = sizeof AMOUNTS / sizeof *AMOUNTS };
 
 struct figures {
-    int64_t amounts[N_AMOUNTS];
+    int64_t amounts[N_AMOUNTS], pending[N_AMOUNTS];
     uint64_t tags[MESSAGES_MAX / 64];
+    uint32_t withdrawn;
 };
 
 struct drill {
@@ -62,14 +64,29 @@ static int64_t amount_in(struct world *w, const struct ghost *g, struct bytes vi
                : 0;
 }
 
+static int64_t pending_in(const struct world *w, const struct ghost *g, size_t i)
+{
+    struct basket b;
+
+    for (enum sale_counter c = 0; c < SALE_COUNTERS && w->plan.has_programme; c++) {
+        if (strcmp(AMOUNTS[i].counter, shop_counter(c)) != 0)
+            continue;
+        till_fill(w, g, &b);
+        return basket_pending(w, &b, c, machine_today(w->shards[g->shard].machine));
+    }
+    return 0;
+}
+
 /* Other checks compare the view with the messages. */
 static struct figures figures_of(struct world *w, const struct ghost *g)
 {
     struct bytes view = view_of(w, g);
-    struct figures f = {0};
+    struct figures f = {.withdrawn = wishes_withdrawn(w, g)};
 
-    for (size_t i = 0; i < N_AMOUNTS; i++)
+    for (size_t i = 0; i < N_AMOUNTS; i++) {
         f.amounts[i] = amount_in(w, g, view, i);
+        f.pending[i] = pending_in(w, g, i);
+    }
     for (uint32_t k = 0; k < w->plan.n_messages; k++)
         f.tags[w->messages[k].first / 64] |= (uint64_t)people_owns(w, g, k)
                                              << w->messages[k].first % 64;
@@ -105,22 +122,25 @@ void drill_on_undone(struct world *w, const struct ghost *was, const struct undo
     d->result.people++;
     d->result.people_gone += t->n_parts == 0;
     d->result.people_parted += t->n_parts > 1 ? t->n_parts - 1 : 0;
+    uint32_t lost = before->withdrawn;
     d->result.identities += t->identities;
     d->result.links += t->links;
     for (size_t i = 0; i < N_AMOUNTS; i++)
-        d->amounts[i] += before->amounts[i];
+        d->amounts[i] += before->amounts[i] + before->pending[i];
     for (size_t p = 0; p < t->n_parts; p++) {
         struct figures after = figures_of(w, t->parts[p]);
         bool is_overdrawn = false;
         for (size_t i = 0; i < N_AMOUNTS; i++) {
-            d->amounts[i] -= after.amounts[i];
+            d->amounts[i] -= after.amounts[i] + after.pending[i];
             is_overdrawn |=
                 AMOUNTS[i].counter[0] && after.amounts[i] < 0 && before->amounts[i] >= 0;
         }
+        lost &= ~after.withdrawn;
         d->result.overdrawn += is_overdrawn;
         d->result.people_changed +=
             t->n_parts == 1 && memcmp(after.tags, before->tags, sizeof after.tags) != 0;
     }
+    d->result.lost_withdrawals += lost != 0;
 }
 
 static void expect(struct world *w, const char *what, int64_t previewed, int64_t result)
@@ -156,6 +176,7 @@ static void compare_preview(struct world *w, const struct drill *d)
     EXPECT(links);
     EXPECT(copies);
     EXPECT(overdrawn);
+    EXPECT(lost_withdrawals);
 #undef EXPECT
     for (size_t i = 0; i < N_AMOUNTS; i++) {
         int64_t previewed = 0;
@@ -228,7 +249,7 @@ struct comparing {
     struct world *world;
     const char *what;
     uint32_t id;
-    bool has_gained_cover;
+    bool has_gained_cover, has_new_receipts;
 };
 
 /* A record with miles gives the book a cover for good, which pays the negative lots that an unlink
@@ -236,7 +257,8 @@ struct comparing {
 static bool has_gained_cover(const struct world *w, struct bytes was, struct bytes is)
 {
     for (const struct message *m = w->messages; m < w->messages + w->plan.n_messages; m++) {
-        if (m->import == IMPORT_OF_DRILL && m->sale && m->key[0] && m->sale->says.earned[MILES])
+        if (m->import == IMPORT_OF_DRILL && m->sale && m->key[0] &&
+            (m->sale->says.earned[MILES] || w->plan.has_programme))
             return basket_has_negative_lot(was) && !basket_has_negative_lot(is);
     }
     return false;
@@ -250,6 +272,13 @@ static void on_difference(void *ctx, const struct fact *was, const struct fact *
         return; /* an empty lot */
     if ((is ? is : was)->kind == FACT_LOT && c->has_gained_cover)
         return;
+    if ((is ? is : was)->kind == FACT_PENDING &&
+        ((is ? is->number : 0) == (was ? was->number : 0) ||
+         pending_first_day(is ? is : was) <= world_wall(c->world) / MSEC_PER_DAY))
+        return; /* it holds nothing back */
+    if (c->has_new_receipts && was && is &&
+        (is->kind == FACT_STATEMENT || is->kind == FACT_CONSENT))
+        return; /* wishes.c judges them */
     world_fail(c->world,
                "after %s, %s has a fact of kind %d with %" PRId64 ", not %" PRId64 " (U5)", c->what,
                c->world->ids[c->id].text, (int)(is ? is : was)->kind, is ? is->number : 0,
@@ -263,7 +292,8 @@ static bool compare(struct world *w, const struct snapshot *was, const char *wha
     bool are_lots_equal = true;
 
     for (uint32_t id = 0; id < w->plan.n_ids && is.exceptions == was->exceptions; id++) {
-        struct comparing c = {w, what, id, has_gained_cover(w, was->view[id], is.view[id])};
+        struct comparing c = {w, what, id, has_gained_cover(w, was->view[id], is.view[id]),
+                              w->imports[IMPORT_OF_DRILL + 1].id != 0};
         are_lots_equal = are_lots_equal && !c.has_gained_cover;
         if (is.person[id] != was->person[id])
             world_fail(w, "after %s, %s has other identities (U5)", what, w->ids[id].text);

@@ -1,6 +1,7 @@
 /* The shadow of all profiles. It reads the machine's raw records, so the checks need not trust the
  * machine's own answers. */
 #include "imports.h"
+#include "wishes.h"
 
 #include <base/hash.h>
 #include <marks.h>
@@ -404,6 +405,8 @@ static bool is_of(const struct world *w, const struct command *c, const struct m
 {
     if (c->import != w->imports[m->import].id || !imports_may_send(w, m))
         return false;
+    if (m->withdraws || wishes_is_withdrawal(c->facts))
+        return m->withdraws && wishes_is_withdrawal(c->facts) && wishes_has_proof(m, c->facts);
     if (w->undos && m->mandate && c->facts.len > 0) /* an event with the link's id */
         return false;
     if (m->sale || (w->undos && !m->mandate))

@@ -1,5 +1,5 @@
 /* Mutations on the wire between routers and nodes. The product code has no switches for them. */
-#include "sim.h"
+#include "programme_lies.h"
 
 #include "groups.h"
 #include "hosts.h"
@@ -130,6 +130,7 @@ static struct command mutated(struct world *w, const struct command *c)
         mutate_for_people(w, &out);
     if (w->plan.has_sales)
         book_lies_on_command(w, &out);
+    programme_lies_on_command(w, &out);
     return out;
 }
 

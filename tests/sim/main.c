@@ -1,10 +1,10 @@
-/* sim [--seed N] [--first N] [--seeds N] [--splits] [--imports] [--trace] [--mutation N]
- *     [--mutations]
+/* sim [--seed N] [--first N] [--seeds N] [--splits] [--imports] [--programmes] [--trace]
+ *     [--mutation N] [--mutations]
  *
  * Runs seeds; some run twice, and their trace hashes must match. Without arguments, the range comes
  * from ONEID_SIM_FIRST and ONEID_SIM_SEEDS. `--splits` runs and counts only seeds that split
- * shards, and `--imports` only those that undo imports. `--mutation` disables one guard (enum
- * mutation).
+ * shards, `--imports` only those that undo imports, and `--programmes` only those with earning and
+ * consent. `--mutation` disables one guard (enum mutation).
  * `--mutations` disables each guard in turn and expects a check or an assertion to fail. */
 #include "sim.h"
 
@@ -35,10 +35,10 @@ static const uint64_t KEPT_SEEDS[] = {
     297030015132, 297030017629, 364140,  407349,  452885,    400071,       400477,
     453526,       845852,       712716,  1060124, 777056274, 30240};
 
-/* These found their bugs under rules 16 and with all guards, so they run as any new seed does. */
+/* These found their bugs under rules 16 and with all guards. They run under rules 17. */
 static const uint64_t KEPT_AS_NEW[] = {610021011, 610022539, 610038898, 610043254, 610046701};
 
-/* These found their bugs in runs with imports. */
+/* These found their bugs in runs with imports, under rules 17. */
 static const uint64_t KEPT_WITH_IMPORTS[] = {
     24,      176,     240,     580,     1842,    7147,    7259,   9299,   9509,
     10258,   15166,   24990,   202572,  352006,  555629,  555666, 705453, 1004061,
@@ -60,6 +60,15 @@ bool seed_is_before_imports(uint64_t seed)
             return true;
     }
     return seed_is_kept(seed);
+}
+
+bool seed_is_before_programmes(uint64_t seed)
+{
+    for (size_t i = 0; i < sizeof KEPT_WITH_IMPORTS / sizeof *KEPT_WITH_IMPORTS; i++) {
+        if (KEPT_WITH_IMPORTS[i] == seed)
+            return true;
+    }
+    return seed_is_before_imports(seed);
 }
 
 /* Totals over all seeds. Each of these must have happened. */
@@ -91,7 +100,10 @@ bool seed_is_before_imports(uint64_t seed)
     X(unlinks)                                                                                     \
     X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts) X(old_ids)
 #define BOOK_COUNTS(X) X(blocks) X(retirements) X(too_old) X(too_large) X(switches) X(debts)
-#define SALE_COUNTS(X) X(corrections) X(refunds) X(voids) X(reunions) X(partings) BOOK_COUNTS(X)
+#define PROGRAMME_COUNTS(X)                                                                        \
+    X(earnings) X(bonuses) X(exchanges) X(held_spends) X(statements) X(refused_withdrawals)
+#define SALE_COUNTS(X)                                                                             \
+    PROGRAMME_COUNTS(X) X(corrections) X(refunds) X(voids) X(reunions) X(partings) BOOK_COUNTS(X)
 #define ARCHIVE_COUNTS(X) X(backups) X(spans) X(gaps) X(holds) X(reerases) X(mends) X(losses)
 #define BACKUP_COUNTS(X)                                                                           \
     X(restores) X(open_restores) X(resumptions) X(old_nodes) X(old_routers) ARCHIVE_COUNTS(X)
@@ -142,7 +154,7 @@ struct totals {
 };
 
 static enum mutation chosen = MUTATION_NONE;
-static bool only_splits, only_imports;
+static bool only_splits, only_imports, only_programmes;
 static char abort_line[256];
 
 /* An assertion says where it has failed, and this adds the seed. */
@@ -226,7 +238,7 @@ static bool is_lively(const struct totals *t, uint64_t seeds)
     SALE_COUNTS(SHOW)
     BACKUP_COUNTS(SHOW)
     SPLIT_COUNTS(SHOW)
-    missing = only_imports ? NULL : missing; /* some need the other seeds */
+    missing = only_imports || only_programmes ? NULL : missing; /* some need the other seeds */
     UNDO_COUNTS(SHOW)
 #undef SHOW
     printf("\n");
@@ -242,7 +254,9 @@ static int run_seeds(uint64_t first, uint64_t n, bool trace)
     int failures = 0;
 
     for (uint64_t s = first, left = n; left > 0 && failures < 20; s++) {
-        if ((only_splits && !plan_seed_reshapes(s)) || (only_imports && !plan_seed_imports(s)))
+        if ((only_splits && !plan_seed_reshapes(s)) ||
+            (only_imports && !plan_of_seed(s)->n_imports) ||
+            (only_programmes && !plan_of_seed(s)->has_programme))
             continue;
         failures += !run_checked(s, trace, s % RUNS_TWICE_EVERY == 0, &t);
         left--;
@@ -320,6 +334,8 @@ int main(int argc, char **argv)
             only_splits = true;
         } else if (strcmp(argv[i], "--imports") == 0) {
             only_imports = true;
+        } else if (strcmp(argv[i], "--programmes") == 0) {
+            only_programmes = true;
         } else if (strcmp(argv[i], "--mutations") == 0) {
             mutations = true;
         } else if (strcmp(argv[i], "--mutation") == 0 && next) {
@@ -336,9 +352,9 @@ int main(int argc, char **argv)
             seeds = number(next, 1);
             i++;
         } else {
-            fprintf(stderr,
-                    "sim [--seed N] [--first N] [--seeds N] [--splits] [--imports] [--trace] "
-                    "[--mutation N] [--mutations]\n");
+            fprintf(stderr, "sim [--seed N] [--first N] [--seeds N] [--splits] [--imports] "
+                            "[--programmes] [--trace] "
+                            "[--mutation N] [--mutations]\n");
             return 2;
         }
     }

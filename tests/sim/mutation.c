@@ -125,6 +125,23 @@ const char *mutation_name(enum mutation m)
         [MUTATION_DEVICE_BRIDGES] = "a device holds parted people together",
         [MUTATION_NO_RELINK] = "hindered links are not tried again",
         [MUTATION_PREVIEW_NO_SPARES] = "a preview counts no spares",
+        [MUTATION_RULE_NEVER_ENDS] = "an earning rule has no last day",
+        [MUTATION_ALL_LINES_EARN] = "a rule for some lines takes all",
+        [MUTATION_CHARGES_ARE_GOODS] = "shipping counts as goods",
+        [MUTATION_EXCHANGE_EARNS_NOTHING] = "the lines of an exchange earn nothing",
+        [MUTATION_FIELDS_NOT_DERIVED] = "an order keeps the kind of a returned line",
+        [MUTATION_NO_SEQ] = "seq breaks no tie",
+        [MUTATION_REVERSAL_UNSEEN] = "a change of only refunds or voids is not filed",
+        [MUTATION_RATED_AGAIN] = "each version gets a new stamp",
+        [MUTATION_OWN_BIRTHDAY_UNSEEN] = "a stamp ignores the birthday in its own message",
+        [MUTATION_PENDING_ENDS_EARLY] = "pending points begin a day early",
+        [MUTATION_PENDING_IS_SPENT] = "a spend may take pending points",
+        [MUTATION_NO_OWN_LAST_DAY] = "a version loses its own last day",
+        [MUTATION_UNDATED_YES_IS_NEW] = "an undated yes is as of now",
+        [MUTATION_UNDATED_NO_IS_OLD] = "an undated no is the oldest",
+        [MUTATION_REFUSAL_DROPS_NO] = "a refused event withdraws nothing",
+        [MUTATION_LISTS_ARE_ONE] = "a list takes back the no of another source",
+        [MUTATION_LIST_REVIVES] = "a row without a time brings an erased person back",
     };
     return names[m];
 }

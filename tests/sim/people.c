@@ -3,6 +3,7 @@
 #include "imports.h"
 #include "lives.h"
 #include "undos.h"
+#include "wishes.h"
 
 #include <base/hash.h>
 #include <erase.h>
@@ -76,6 +77,15 @@ bool people_is_erased(const struct world *w, one_id person)
 one_id people_erased_with(const struct world *w, uint32_t message)
 {
     return w->lives->under[message] ? w->lives->under[message]->erased_with : 0;
+}
+
+bool people_names_erased(const struct world *w, const struct message *m)
+{
+    for (size_t i = 0; i < w->lives->n; i++) {
+        if (w->lives->all[i].erased_with && (lives_named_by(m) & bit(w->lives->all[i].id)))
+            return true;
+    }
+    return false;
 }
 
 bool people_is_ending(const struct world *w, uint32_t id)
@@ -174,6 +184,8 @@ static void begin_life(struct world *w, uint32_t id, const struct command *c)
         world_fail(w, "a relink brings %s back (10)", w->ids[id].text);
     if (l->barred_keys[id] >> key_of(w, c) & 1)
         world_fail(w, "a version of an erased record brings %s back (10)", w->ids[id].text);
+    if (l->erased & bit(id))
+        wishes_on_rebirth(w, c);
     l->barred_keys[id] = 0;
     if (l->barred_until[id] == INT64_MAX) /* the forced link ends it */
         l->barred_until[id] = 0;
@@ -401,6 +413,7 @@ static void note_event(struct world *w, uint32_t shard, struct message *m, const
         return;
     }
     lives_count(w, m, l->now[m->ids[0]], ghost_find(w, r->profile)->ids | linked);
+    wishes_on_count(w, m, c->facts);
 }
 
 static void check_commit(struct world *w, const struct message *m, const struct ghost *g)
@@ -654,20 +667,35 @@ void people_note(struct world *w, uint32_t shard, const struct command *c, const
     sights_note(w);
     if (w->plan.has_sales && !w->failed)
         till_note(w, shard,
-                  c->type == COMMAND_APPLY && c->facts.len ? ghost_message_of(w, c) : NULL, c, r);
+                  c->type == COMMAND_APPLY && c->facts.len && !wishes_is_withdrawal(c->facts)
+                      ? ghost_message_of(w, c)
+                      : NULL,
+                  c, r);
 }
 
 /* --- at rest --- */
 
-/* The segment index has each person with the points, orders and phones that are theirs (23). */
-static void check_indexed(struct world *w, const struct ghost *g)
+void people_check_indexed(struct world *w, const struct ghost *g, const char *condition)
 {
     struct index_query q = {.today = (int32_t)(world_wall(w) / MSEC_PER_DAY) + 200};
-    unsigned points = 0, orders = 0;
     one_id found = 0, next;
     size_t n = 0;
     struct expr *e = NULL;
     struct error err;
+
+    if (expr_parse(bytes_of_str(condition), &w->config->schema, &w->scratch, &e, &err) != ERR_OK)
+        abort();
+    q.expr = e;
+    if (index_list_members(w->shards[g->shard].index, &q, g->id - 1, 1, &found, &n, &next, &err) !=
+            ERR_OK ||
+        found != g->id)
+        world_fail(w, "the index does not have %" PRIx64 " with %s (23)", g->id, condition);
+}
+
+/* The segment index has each person with the points, orders and phones that are theirs (23). */
+static void check_indexed(struct world *w, const struct ghost *g)
+{
+    unsigned points = 0, orders = 0;
     char text[120];
 
     for (uint32_t k = 0; k < w->plan.n_messages; k++) {
@@ -676,13 +704,7 @@ static void check_indexed(struct world *w, const struct ghost *g)
     }
     snprintf(text, sizeof text, "points = %u and count(order, 1000d) = %u and %s has(phone)",
              points, orders, g->ids & w->of_namespace[PHONE] ? "" : "not");
-    if (expr_parse(bytes_of_str(text), &w->config->schema, &w->scratch, &e, &err) != ERR_OK)
-        abort();
-    q.expr = e;
-    if (index_list_members(w->shards[g->shard].index, &q, g->id - 1, 1, &found, &n, &next, &err) !=
-            ERR_OK ||
-        found != g->id)
-        world_fail(w, "the index does not have %" PRIx64 " with %s (23)", g->id, text);
+    people_check_indexed(w, g, text);
 }
 
 void people_check_at_rest(struct world *w)

@@ -242,7 +242,7 @@ static void plan_sales(struct world *w)
 static bool has_imports(const struct world *w)
 {
     if (w->mutation != MUTATION_NONE)
-        return w->mutation >= MUTATION_NO_SPARE;
+        return w->mutation >= MUTATION_NO_SPARE && w->mutation < MUTATION_RULE_NEVER_ENDS;
     return w->plan.changes_people && w->seed % 17 < 8 && !seed_is_before_imports(w->seed);
 }
 
@@ -348,10 +348,23 @@ static void plan_rules(struct world *w)
     struct plan *p = &w->plan;
     bool upgrades = w->mutation == MUTATION_NONE && w->seed % 11 < 2;
 
-    p->last_rules = seed_is_kept(w->seed) ? RULES_OPERATIONS : RULES_NEWEST;
+    p->last_rules = seed_is_kept(w->seed)                ? RULES_OPERATIONS
+                    : seed_is_before_programmes(w->seed) ? RULES_IMPORTS
+                                                         : RULES_NEWEST;
     p->first_rules = upgrades ? RULES_OPERATIONS : p->last_rules;
     if (p->switches_rules)
         p->first_rules = w->seed % 2 ? RULES_OLDEST : RULES_RECORDS - 1;
+}
+
+/* By the seed's number, so that it changes no other choice. */
+static void plan_programme(struct world *w)
+{
+    struct plan *p = &w->plan;
+    bool is_chosen =
+        w->mutation == MUTATION_NONE ? w->seed % 19 < 13 : w->mutation >= MUTATION_RULE_NEVER_ENDS;
+
+    p->has_programme = is_chosen && p->has_sales && p->first_rules >= RULES_PROGRAMME;
+    p->rates_people = p->has_programme && w->seed % 19 % 2 == 0;
 }
 
 void plan_make(struct world *w)
@@ -391,6 +404,7 @@ void plan_make(struct world *w)
     if (p->has_sales)
         plan_sales(w);
     plan_rules(w);
+    plan_programme(w);
     if (is_restored(w) && !p->switches_rules)
         p->generation = GENERATION;
     p->undo_days = IMPORT_UNDO_DAYS_DEFAULT;
@@ -424,14 +438,14 @@ void plan_make(struct world *w)
         plan_races(w);
 }
 
-bool plan_seed_imports(uint64_t seed)
+const struct plan *plan_of_seed(uint64_t seed)
 {
     static struct world w; /* large */
 
     w.seed = seed;
     w.plan = (struct plan){0};
     plan_make(&w);
-    return w.plan.n_imports > 0;
+    return &w.plan;
 }
 
 void plan_ids(struct world *w)

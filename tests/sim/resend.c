@@ -156,7 +156,7 @@ static bool has_open_work(const struct offline *o)
 /* Not the rows of an import that never began, or that needs later rules. */
 static bool may_send(const struct world *w, const struct offline *o, const struct message *m)
 {
-    return imports_may_send(w, m) &&
+    return !m->withdraws && imports_may_send(w, m) &&
            (m->import == 0 || machine_rules(o->shards[0].machine) >= RULES_IMPORTS);
 }
 

@@ -1,5 +1,7 @@
 #include "sale.h"
 
+#include "rewards.h"
+
 static int64_t least(int64_t a, int64_t b)
 {
     return a < b ? a : b;
@@ -8,6 +10,11 @@ static int64_t least(int64_t a, int64_t b)
 uint32_t sale_kind_of_sku(uint32_t sku)
 {
     return 1 + sku % SALE_KINDS;
+}
+
+int64_t sale_goods(const struct sale_state *s)
+{
+    return s->amount - least(s->amount, s->shipping * SALE_UNIT);
 }
 
 static size_t count_lines(const struct sale_state *s)
@@ -26,47 +33,82 @@ static msec_t time_of(const struct sale *s)
     return s->updated ? s->updated : s->sent;
 }
 
+static bool is_later(const struct sale *a, const struct sale *b)
+{
+    return time_of(a) != time_of(b) ? time_of(a) > time_of(b) : a->seq > b->seq;
+}
+
 static bool is_newer(const struct sale *a, const struct sale *b)
 {
     if (!b || a->is_original != b->is_original)
         return !b || b->is_original;
-    if (time_of(a) != time_of(b))
-        return time_of(a) > time_of(b);
+    if (is_later(a, b) || is_later(b, a))
+        return is_later(a, b);
     return count_lines(&a->says) > count_lines(&b->says);
+}
+
+uint32_t sale_copy_rank(const struct sale *s)
+{
+    return 10000U * s->is_extended + 1000U * s->edition + 100U * s->stamp.exists +
+           10U * s->stamp.is_silver + s->stamp.birthday;
 }
 
 /* The same content is a duplicate for good. */
 static bool is_late_copy(const struct sale *const *list, size_t n, const struct sale *s)
 {
     for (size_t i = 0; i < n; i++) {
-        if (list[i]->content == s->content && time_of(list[i]) < time_of(s))
+        if (list[i]->content == s->content &&
+            (s->updated ? sale_copy_rank(list[i]) < sale_copy_rank(s) : list[i]->sent < s->sent))
             return true;
     }
     return false;
 }
 
-/* The version that counts, of the order or of one of its refunds. NULL: none, or it is void. */
-static const struct sale *winner_of(const struct sale *const *list, size_t n, uint32_t refund)
+/* Of the order or of one of its refunds. Both may be NULL. */
+struct contest {
+    const struct sale *best;
+    const struct sale *voided; /* the first void that no version has followed */
+};
+
+static struct contest contest_of(const struct sale *const *list, size_t n, uint32_t refund)
 {
-    const struct sale *best = NULL;
-    msec_t voided = 0, restated = 0;
+    const struct sale *restated = NULL;
+    struct contest c = {0};
 
     for (size_t i = 0; i < n; i++) {
         const struct sale *s = list[i];
-        if (s->refund != refund || is_late_copy(list, n, s))
+        if (s->refund != refund || s->is_void || is_late_copy(list, n, s))
             continue;
-        if (s->is_void) {
-            voided = time_of(s) > voided ? time_of(s) : voided;
-            continue;
-        }
-        if (!s->is_original && s->updated > restated)
-            restated = s->updated;
-        best = is_newer(s, best) ? s : best;
+        if (!s->is_original && s->updated && is_newer(s, restated))
+            restated = s;
+        c.best = is_newer(s, c.best) ? s : c.best;
     }
-    return voided && restated <= voided ? NULL : best;
+    for (size_t i = 0; i < n; i++) {
+        const struct sale *s = list[i];
+        if (s->refund == refund && s->is_void && !is_late_copy(list, n, s) &&
+            !(restated && is_later(restated, s)) && (!c.voided || is_later(c.voided, s)))
+            c.voided = s;
+    }
+    return c;
 }
 
-static msec_t ts_of(const struct sale *const *list, size_t n)
+struct sale_stamp sale_stamp_of(const struct sale *const *list, size_t n)
+{
+    const struct sale *best = NULL;
+
+    for (size_t i = 0; i < n; i++) {
+        if (list[i]->stamp.exists && !is_late_copy(list, n, list[i]) && is_newer(list[i], best))
+            best = list[i];
+    }
+    return best ? best->stamp : (struct sale_stamp){0};
+}
+
+bool sale_is_dated(const struct sale *s)
+{
+    return !s->is_stamped && s->ts != s->updated;
+}
+
+static msec_t ts_of(const struct sale *const *list, size_t n, uint32_t refund)
 {
     const struct sale *newest = NULL;
     msec_t earliest = INT64_MAX, of_any = INT64_MAX;
@@ -74,29 +116,45 @@ static msec_t ts_of(const struct sale *const *list, size_t n)
     for (size_t i = 0; i < n; i++) {
         const struct sale *s = list[i];
         of_any = least(of_any, s->ts);
-        if (s->refund || s->is_void)
+        if (s->refund != refund || s->is_void)
             continue;
         earliest = least(earliest, s->ts);
-        if (!s->is_stamped && s->ts != s->updated && !is_late_copy(list, n, s) &&
-            is_newer(s, newest))
+        if (sale_is_dated(s) && !is_late_copy(list, n, s) && is_newer(s, newest))
             newest = s;
     }
     return newest ? newest->ts : earliest < INT64_MAX ? earliest : of_any;
+}
+
+static uint32_t kind_of_lines(const struct sale_state *s)
+{
+    int64_t greatest = 0;
+    uint32_t kind = 0;
+
+    for (uint32_t sku = 0; sku < SALE_SKUS; sku++) {
+        if (s->lines[sku].amount > greatest) {
+            greatest = s->lines[sku].amount;
+            kind = sale_kind_of_sku(sku);
+        }
+    }
+    return kind;
+}
+
+static int64_t sum_of_lines(const struct sale_state *s)
+{
+    int64_t sum = 0;
+
+    for (size_t sku = 0; sku < SALE_SKUS; sku++)
+        sum += s->lines[sku].amount;
+    return sum;
 }
 
 /* What the version lacks comes from its lines. */
 static struct sale_state completed(const struct sale_state *says)
 {
     struct sale_state s = *says;
-    int64_t greatest = 0;
 
-    for (uint32_t sku = 0; sku < SALE_SKUS; sku++) {
-        s.amount += says->amount ? 0 : s.lines[sku].amount;
-        if (!says->kind && s.lines[sku].amount > greatest) {
-            greatest = s.lines[sku].amount;
-            s.kind = sale_kind_of_sku(sku);
-        }
-    }
+    s.amount = (s.amount ? s.amount : sum_of_lines(&s)) * SALE_UNIT;
+    s.kind = s.kind ? s.kind : kind_of_lines(&s);
     return s;
 }
 
@@ -120,14 +178,15 @@ static int64_t lower_line(struct sale_line *line, const struct sale_line *by)
 
 /* The lines of an order that cost less than their sum share its discount. */
 struct discount {
-    int64_t paid, listed, returned;
+    int64_t paid; /* in millionths */
+    int64_t listed, returned;
 };
 
 static int64_t paid_for_returned(const struct discount *d)
 {
-    if (d->paid >= d->listed)
+    if (d->paid >= d->listed * SALE_UNIT)
         return d->returned * SALE_UNIT;
-    return (2 * d->returned * SALE_UNIT * d->paid + d->listed) / (2 * d->listed);
+    return (2 * d->returned * d->paid + d->listed) / (2 * d->listed);
 }
 
 /* Returns the refund's worth in millionths. */
@@ -145,47 +204,143 @@ static int64_t lower_lines(struct sale_state *order, const struct sale_state *re
     return refund->amount ? refund->amount * SALE_UNIT : worth + paid_for_returned(d);
 }
 
-/* False: nothing is left of the order. */
-static bool take_refunds(struct sale_state *order, const struct sale *const *list, size_t n)
+static struct discount discount_of(const struct sale_state *order)
 {
-    int64_t whole = order->amount, taken[SALE_COUNTERS] = {0};
-    int64_t earning[SALE_COUNTERS] = {whole, whole}; /* the amount that still has its points */
-    struct discount d = {.paid = whole / SALE_UNIT};
+    return (struct discount){.paid = sale_goods(order), .listed = sum_of_lines(order)};
+}
 
-    for (size_t sku = 0; sku < SALE_SKUS; sku++)
-        d.listed += order->lines[sku].amount;
+/* The versions that count, by the id of their refund; 0 is the order. Others may be NULL. */
+struct parts {
+    const struct sale *of[SALE_EXCHANGE + 1];
+};
+
+/* An order after its refunds, but for its points. Money is in millionths. */
+struct net {
+    struct sale_state left;
+    int64_t bought, exchanged;        /* its goods at first, and after the exchange */
+    int64_t paid;                     /* all that the customer has paid */
+    int64_t worth[SALE_EXCHANGE + 1]; /* what each refund asks for */
+    int64_t goods[SALE_EXCHANGE + 1]; /* ... without shipping */
+};
+
+static void take_exchange(struct net *n, struct sale_state slip)
+{
+    struct discount d = discount_of(&n->left);
+    struct sale_line arrives = slip.lines[SALE_SKU_OF_EXCHANGES];
+
+    slip.lines[SALE_SKU_OF_EXCHANGES].exists = false;
+    int64_t back = lower_lines(&n->left, &slip, &d) - arrives.amount * SALE_UNIT;
+    n->left.lines[SALE_SKU_OF_EXCHANGES] = arrives;
+    n->left.amount -= least(n->left.amount, back);
+    n->paid -= least(back, 0);
+    n->worth[SALE_EXCHANGE] = back > 0 ? back : 0;
+}
+
+static struct net net_of(const struct parts *p)
+{
+    struct net n = {.left = completed(&p->of[0]->says)};
+
+    n.paid = n.left.amount;
+    n.bought = sale_goods(&n.left);
+    if (p->of[SALE_EXCHANGE])
+        take_exchange(&n, p->of[SALE_EXCHANGE]->says);
+    n.exchanged = sale_goods(&n.left);
+    struct discount d = discount_of(&n.left);
     for (uint32_t id = 1; id <= SALE_REFUNDS; id++) {
-        const struct sale *r = winner_of(list, n, id);
-        if (!r)
+        if (!p->of[id])
             continue;
-        int64_t worth = lower_lines(order, &r->says, &d);
-        order->amount -= worth;
-        if (order->amount <= 0 || (!r->says.amount && !count_lines(&r->says)))
-            return false;
-        for (size_t c = 0; c < SALE_COUNTERS; c++) {
-            taken[c] += r->says.earned[c];
-            earning[c] -= r->says.earned[c] ? 0 : worth;
-            /* The order may have spent by a negative counter, so either word gives back. */
-            int64_t back =
-                r->says.spent[c] || order->earned[c] ? r->says.spent[c] : r->says.earned[c];
-            order->spent[c] -= least(order->spent[c], back);
+        const struct sale_state *r = &p->of[id]->says;
+        int64_t shipping = least(n.left.shipping, r->shipping);
+        n.worth[id] = lower_lines(&n.left, r, &d) + (r->amount ? 0 : shipping * SALE_UNIT);
+        if (!r->amount && !r->shipping && !count_lines(r))
+            n.worth[id] = n.paid;
+        n.goods[id] = n.worth[id] - least(n.worth[id], shipping * SALE_UNIT);
+        n.left.shipping -= shipping;
+        n.left.amount -= least(n.left.amount, n.worth[id]);
+    }
+    return n;
+}
+
+/* A refund that names the counter takes that number in place of its share. */
+static int64_t earned_of(struct parts p, const struct net *n, enum sale_counter c, msec_t ts)
+{
+    const struct sale *order = p.of[0];
+    int64_t taken = 0, kept = n->exchanged, points = 0;
+
+    for (uint32_t id = 1; id <= SALE_REFUNDS; id++) {
+        int64_t named = p.of[id] ? p.of[id]->says.earned[c] : 0;
+        taken += named;
+        kept -= named ? 0 : least(kept, n->goods[id]);
+        p.of[id] = named ? NULL : p.of[id];
+    }
+    if (order->says.earned[c]) {
+        points = order->says.earned[c] * least(kept, n->bought) / n->bought;
+    } else if (order->edition) {
+        struct net others = net_of(&p);
+        points = rewards_points(order, c, (int32_t)(ts / MSEC_PER_DAY), &others.left);
+    }
+    return points - least(points, taken);
+}
+
+/* The order may have spent by a negative counter, so either word gives back. */
+static int64_t spent_of(const struct parts *p, enum sale_counter c)
+{
+    bool earns = p->of[0]->says.earned[c] || p->of[0]->edition;
+    int64_t spent = p->of[0]->says.spent[c];
+
+    for (uint32_t id = 1; id <= SALE_REFUNDS; id++) {
+        const struct sale_state *r = p->of[id] ? &p->of[id]->says : NULL;
+        if (r)
+            spent -= least(spent, r->spent[c] || earns ? r->spent[c] : r->earned[c]);
+    }
+    return spent;
+}
+
+/* Each takes what the earlier ones have left. Of one time, the exchange is the first. */
+static void list_refunds(const struct sale *const *list, size_t n, const struct parts *p,
+                         const struct net *net, struct sale_outcome *o)
+{
+    for (uint32_t id = 1; id <= SALE_EXCHANGE; id++) {
+        if (!p->of[id] || !p->of[id]->is_extended)
+            continue;
+        struct sale_reversal r = {.ts = ts_of(list, n, id), .amount = net->paid};
+        for (uint32_t other = 1; other <= SALE_EXCHANGE; other++) {
+            msec_t ts = ts_of(list, n, other);
+            if (ts != r.ts ? ts < r.ts : other % SALE_EXCHANGE < id % SALE_EXCHANGE)
+                r.amount -= least(r.amount, net->worth[other]);
         }
+        r.amount = least(r.amount, net->worth[id]);
+        if (id != SALE_EXCHANGE || r.amount > 0)
+            o->reversals[o->n_reversals++] = r;
     }
-    for (size_t c = 0; c < SALE_COUNTERS; c++) {
-        int64_t share = order->earned[c] * earning[c] / whole;
-        order->earned[c] = share - least(share, taken[c]);
-    }
-    return true;
 }
 
 struct sale_outcome sale_outcome_of(const struct sale *const *list, size_t n)
 {
-    const struct sale *winner = winner_of(list, n, 0);
-    struct sale_outcome nothing = {.ts = ts_of(list, n)};
+    struct contest order = contest_of(list, n, 0);
+    struct sale_outcome o = {.ts = ts_of(list, n, 0), .winner = order.best};
+    struct parts p = {{order.best}};
 
-    if (!winner)
-        return nothing;
-    struct sale_outcome o = {true, nothing.ts, winner, completed(&winner->says)};
-    o.is.amount *= SALE_UNIT;
-    return o.is.amount == 0 || take_refunds(&o.is, list, n) ? o : nothing;
+    if (!order.best)
+        return o;
+    for (uint32_t id = 1; id <= SALE_EXCHANGE; id++) {
+        struct contest refund = contest_of(list, n, id);
+        p.of[id] = refund.voided ? NULL : refund.best;
+    }
+    struct net net = net_of(&p);
+    list_refunds(list, n, &p, &net, &o);
+    if (order.voided && order.voided->is_extended)
+        o.reversals[o.n_reversals++] =
+            (struct sale_reversal){true, time_of(order.voided), net.left.amount};
+    o.counts = !order.voided && (net.left.amount > 0 || net.paid == 0);
+    if (!o.counts)
+        return o;
+    o.is = net.left;
+    if (order.best->is_extended && !order.best->says.kind && count_lines(&order.best->says))
+        o.is.kind = kind_of_lines(&o.is);
+    for (enum sale_counter c = 0; c < SALE_COUNTERS && net.bought > 0; c++) {
+        o.is.earned[c] = earned_of(p, &net, c, o.ts);
+        o.is.spent[c] = spent_of(&p, c);
+    }
+    return o;
 }

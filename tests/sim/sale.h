@@ -10,7 +10,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { SALE_KEYS = 12, SALE_REFUNDS = 3, SALE_SKUS = 4, SALE_KINDS = 2 };
+enum { SALE_KEYS = 12, SALE_REFUNDS = 3, SALE_KINDS = 2 };
+enum { SALE_EXCHANGE = SALE_REFUNDS + 1 }; /* the id of the refund that is an exchange */
+/* Versions have the skus below these two. An exchange brings the second, and returns any other. */
+enum { SALE_SKU_OF_TIES = 3, SALE_SKU_OF_EXCHANGES, SALE_SKUS };
 /* Miles expire, and coins do not. */
 enum sale_counter { COINS, MILES, SALE_COUNTERS };
 
@@ -21,10 +24,19 @@ struct sale_line {
 };
 
 struct sale_state {
-    int64_t amount;
+    int64_t amount, shipping;          /* the second is a charge */
     uint32_t kind;                     /* an enum field, which lines have too */
     struct sale_line lines[SALE_SKUS]; /* by sku */
     int64_t earned[SALE_COUNTERS], spent[SALE_COUNTERS];
+};
+
+enum sale_birthday { SALE_ANY_DAY, SALE_IN_MONTH, SALE_ON_DAY };
+
+/* The person, as a record's first version has met them. */
+struct sale_stamp {
+    bool exists, is_silver;
+    enum sale_birthday birthday;
+    bool counts; /* the rules ask for it */
 };
 
 struct sale {
@@ -34,7 +46,20 @@ struct sale {
     bool is_void, is_original;
     bool is_stamped; /* the client library made `ts` */
     msec_t ts, updated, sent;
+    uint32_t seq;
+    int32_t last_day; /* of the miles that it names */
     struct sale_state says;
+    /* The rest depends on when it arrives. */
+    bool is_extended; /* under rules 18 */
+    uint32_t edition; /* of the earning rules (rewards.h); 0: it earns by none */
+    struct sale_stamp stamp;
+};
+
+/* An event `sale.refund` or `sale.void`. */
+struct sale_reversal {
+    bool is_void;
+    msec_t ts;
+    int64_t amount; /* in millionths */
 };
 
 /* A record or a plain event, as it counts. */
@@ -45,9 +70,18 @@ struct sale_outcome {
     msec_t ts;                 /* also if it does not count */
     const struct sale *winner; /* of equal copies, the first in the list */
     struct sale_state is;
+    struct sale_reversal reversals[SALE_EXCHANGE + 1]; /* also if it does not count */
+    size_t n_reversals;
 };
 
 uint32_t sale_kind_of_sku(uint32_t sku);
+/* Of an outcome, in millionths. */
+int64_t sale_goods(const struct sale_state *s);
+/* Of two copies with one `updated`, the lower counts. */
+uint32_t sale_copy_rank(const struct sale *s);
+bool sale_is_dated(const struct sale *s);
+/* That of the best version that has one. */
+struct sale_stamp sale_stamp_of(const struct sale *const *list, size_t n);
 /* The messages are all of one key, in any order, or are one plain event. */
 struct sale_outcome sale_outcome_of(const struct sale *const *list, size_t n);
 

@@ -4,6 +4,7 @@
 
 #include "groups.h"
 #include "hosts.h"
+#include "rewards.h"
 #include "wrap.h"
 
 #include <base/hash.h>
@@ -49,12 +50,18 @@ static const char FILE_TEXT[] = "cluster: simulation\n"
 static const char SALE_COUNTERS_TEXT[] =
     "  - {name: coins, type: counter, ledger: true}\n"
     "  - {name: miles, type: counter, ledger: true, expires: {months: 1}}\n";
+static const char PROGRAMME_TEXT[] =
+    "  - {name: coins, type: counter, ledger: true, pending_days: %u}\n"
+    "  - {name: miles, type: counter, ledger: true, expires: {months: 1}, pending_days: %u}\n"
+    "  - {name: birth, type: date, merge: latest, birthday: true}\n"
+    "levels: {by: coins, steps: {silver: %u}}\n"
+    "consents: {marketing: [email, sms], profiling: []}\n";
 static const char PLAIN_SALE_TEXT[] = "  sale: {fields: {amount: number, kind: enum}, metrics: "
                                       "[count, sum(amount)], keep_days: %u}\n";
 static const char SALE_TEXT[] =
-    "  sale: {fields: {amount: number, kind: enum, no: text, note: text}, metrics: [count, "
+    "  sale: {fields: {amount: number, kind: enum, no: text, note: text%s}, metrics: [count, "
     "sum(amount)], keep_days: %u, history_days: %u, key: no, lines: {sku: enum, kind: enum, qty: "
-    "number, amount: number}}\n";
+    "number, amount: number}%s%s}\n";
 
 WRAP(uint32_t, members_common_rules, const struct members *m)
 {
@@ -81,12 +88,13 @@ WRAP(enum error_code, schema_version_open, uint32_t number, struct bytes text,
     return rc;
 }
 
-/* `history_days` 0: sales are plain events. */
+/* `history_days` 0: sales are plain events. Each day beyond the plan's adds earning rules. */
 static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool devices_bridge,
                                     uint32_t history_days)
 {
-    char nodes[64 * NODES_MAX] = "", sale[sizeof SALE_TEXT + 20] = "";
-    char text[sizeof FILE_TEXT + sizeof nodes + sizeof SALE_COUNTERS_TEXT + sizeof sale + 100];
+    char nodes[64 * NODES_MAX] = "", sale[sizeof SALE_TEXT + REWARDS_TEXT_MAX + 80] = "";
+    char traits[sizeof PROGRAMME_TEXT + 30] = "", rules[REWARDS_TEXT_MAX] = "";
+    char text[sizeof FILE_TEXT + sizeof nodes + sizeof traits + sizeof sale + 100];
     char days[32] = "";
     struct cluster_config *config;
     struct error err;
@@ -96,13 +104,22 @@ static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool 
     for (uint32_t i = 1; i <= p->n_nodes; i++)
         snprintf(nodes + strlen(nodes), sizeof nodes - strlen(nodes),
                  "  - {id: %u, listen: \"tcp://127.0.0.1:%u\"}\n", i, 7100 + i);
+    if (p->has_programme) {
+        snprintf(traits, sizeof traits, PROGRAMME_TEXT, rewards_pending_days(COINS),
+                 rewards_pending_days(MILES), REWARDS_SILVER_COINS);
+        rewards_print(rules, 1 + history_days - p->history_days, p->rates_people);
+    } else if (p->has_sales) {
+        snprintf(traits, sizeof traits, "%s", SALE_COUNTERS_TEXT);
+    }
     if (p->has_sales && history_days)
-        snprintf(sale, sizeof sale, SALE_TEXT, SALE_KEEP_DAYS, history_days);
+        snprintf(sale, sizeof sale, SALE_TEXT, p->has_programme ? ", shipping: money" : "",
+                 SALE_KEEP_DAYS, history_days,
+                 p->has_programme ? ", charges: [shipping], earn: " : "", rules);
     else if (p->has_sales)
         snprintf(sale, sizeof sale, PLAIN_SALE_TEXT, SALE_KEEP_DAYS);
     snprintf(text, sizeof text, FILE_TEXT, p->n_shards, p->n_replicas, nodes, phones,
              p->keeps_newest ? ", over_limit: newest" : "", devices_bridge ? "true" : "false",
-             p->has_sales ? SALE_COUNTERS_TEXT : "", days, sale);
+             traits, days, sale);
     if (cluster_config_parse("simulation.yml", bytes_of_str(text), &config, &err) != ERR_OK) {
         fprintf(stderr, "%s\n", err.msg);
         abort();

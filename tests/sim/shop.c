@@ -2,15 +2,17 @@
  * few, so that several people have the same one before they merge. */
 #include "sim.h"
 
+#include "rewards.h"
+
 #include <proto/request.h>
 
 #include <stdlib.h>
 
 static const char *const COUNTERS[SALE_COUNTERS] = {"coins", "miles"};
-static const char *const SKUS[SALE_SKUS] = {"s0", "s1", "s2", "s3"};
+static const char *const SKUS[SALE_SKUS] = {"s0", "s1", "s2", "s3", "s4"};
 static const char *const KINDS[SALE_KINDS + 1] = {"", "k1", "k2"};
 /* No two lines have the same amount, and a line's share has no fraction. */
-static const int64_t PRICES[SALE_SKUS] = {7, 11, 13, 17};
+static const int64_t PRICES[SALE_SKUS] = {7, 11, 13, 17, 19};
 enum { QTY_MAX = 3 };
 
 const char *shop_counter(enum sale_counter c)
@@ -46,7 +48,7 @@ static void make_version(struct world *w, struct sale_state *s)
 {
     bool has_lines = false;
 
-    for (uint32_t sku = 0; sku + 1 < SALE_SKUS; sku++) { /* the last one is for ties */
+    for (uint32_t sku = 0; sku < SALE_SKU_OF_TIES; sku++) {
         if (world_chance(w, 550))
             add_line(w, s, sku);
         has_lines = has_lines || s->lines[sku].exists;
@@ -61,7 +63,7 @@ static void make_version(struct world *w, struct sale_state *s)
 
 static void make_refund(struct world *w, struct sale_state *s)
 {
-    uint32_t sku = world_between(w, 0, SALE_SKUS - 2), dice = world_between(w, 0, 9);
+    uint32_t sku = world_between(w, 0, SALE_SKU_OF_TIES - 1), dice = world_between(w, 0, 9);
 
     if (dice == 0)
         return;
@@ -118,10 +120,51 @@ static void make_tie(struct world *w, struct sale *s, struct message *with)
         return;
     *s = *with->sale;
     if (is_void)
-        *s = (struct sale){.key = s->key, .is_void = true, .ts = s->ts, .updated = s->updated};
+        *s = (struct sale){
+            .key = s->key, .is_void = true, .ts = s->ts, .updated = s->updated, .seq = s->seq};
     else
-        add_line(w, &s->says, SALE_SKUS - 1);
+        add_line(w, &s->says, SALE_SKU_OF_TIES);
     with->is_tied = true;
+}
+
+/* Most orders of a programme leave their points to its rules. */
+static void vary_version(struct world *w, struct sale *s)
+{
+    for (size_t c = 0; c < SALE_COUNTERS; c++)
+        s->says.earned[c] = world_chance(w, 350) ? s->says.earned[c] : 0;
+    s->says.shipping = some(w, s->says.amount ? 500 : 0, 12);
+    s->says.amount += s->says.shipping;
+    if (s->says.earned[MILES] && world_chance(w, 500))
+        s->last_day = FIRST_DAY - 5 + (int32_t)world_between(w, 0, 40);
+}
+
+static void vary_refund(struct world *w, struct sale *s)
+{
+    s->says.shipping = some(w, 200, 12);
+    if (world_chance(w, 150))
+        s->says.lines[SALE_SKU_OF_EXCHANGES] = (struct sale_line){.exists = true, .qty = 1};
+    if (s->refund != SALE_EXCHANGE)
+        return;
+    uint32_t sku = world_between(w, 0, SALE_SKU_OF_TIES - 1);
+    s->says = (struct sale_state){0};
+    add_line(w, &s->says, SALE_SKU_OF_EXCHANGES);
+    add_line(w, &s->says, sku);
+    if (world_chance(w, 500))
+        s->says.lines[sku].amount = 0;
+}
+
+/* `kin` may be NULL. No two sales have the same `seq`, but for 0. */
+static void vary_for_programme(struct world *w, uint32_t k, struct sale *s,
+                               const struct message *kin)
+{
+    if (s->refund && world_chance(w, 300))
+        s->refund = SALE_EXCHANGE;
+    if (!s->is_void)
+        (s->refund ? vary_refund : vary_version)(w, s);
+    if (kin && kin->sale->updated && world_chance(w, 400)) {
+        s->updated = kin->sale->updated;
+        s->seq = 1 + k + MESSAGES_MAX * world_between(w, 0, 3);
+    }
 }
 
 static void make_sale(struct world *w, uint32_t k, struct sale *s)
@@ -141,6 +184,8 @@ static void make_sale(struct world *w, uint32_t k, struct sale *s)
         s->ts = s->updated;
     if (!s->is_void)
         (s->refund ? make_refund : make_version)(w, &s->says);
+    if (w->plan.has_programme)
+        vary_for_programme(w, k, s, kin);
     if (kin && !s->refund && world_chance(w, 150))
         make_tie(w, s, kin);
     s->content = k;
@@ -206,7 +251,7 @@ struct values {
 
 static struct values new_values(struct world *w)
 {
-    enum { VALUES_MAX = 8 };
+    enum { VALUES_MAX = 10 };
     return (struct values){arena_zalloc(&w->scratch, VALUES_MAX * sizeof(struct named_value)), 0};
 }
 
@@ -232,10 +277,12 @@ static void put_lines(struct world *w, const struct sale *s, struct event_messag
         if (!line->exists)
             continue;
         struct values fields = new_values(w);
+        bool arrives = !s->refund || (s->refund == SALE_EXCHANGE && sku == SALE_SKU_OF_EXCHANGES);
+        int sign = s->refund == SALE_EXCHANGE && !arrives ? -1 : 1;
         add_text(&fields, "sku", bytes_of_str(SKUS[sku]));
-        add_text(&fields, "kind", bytes_of_str(KINDS[s->refund ? 0 : sale_kind_of_sku(sku)]));
-        add_number(&fields, "qty", line->qty);
-        add_number(&fields, "amount", line->amount);
+        add_text(&fields, "kind", bytes_of_str(KINDS[arrives ? sale_kind_of_sku(sku) : 0]));
+        add_number(&fields, "qty", sign * line->qty);
+        add_number(&fields, "amount", sign * line->amount);
         e->lines[e->n_lines++] = (struct line_message){fields.all, fields.n};
     }
 }
@@ -252,12 +299,14 @@ static void put_counters(struct world *w, const struct sale *s, struct event_mes
     e->n_counters = earned.n;
     e->spends = spent.all;
     e->n_spends = spent.n;
+    if (s->last_day)
+        e->last_day = arena_copy(&w->scratch, bytes_of_str(rewards_date_of(s->last_day).text));
 }
 
 /* The note is marked like the city, so that a search for erased data finds it in the history. */
 void shop_put(struct world *w, const struct message *m, struct event_message *e)
 {
-    static const char *const REFUNDS[SALE_REFUNDS + 1] = {"", "R1", "R2", "R3"};
+    static const char *const REFUNDS[SALE_EXCHANGE + 1] = {"", "R1", "R2", "R3", "E1"};
     const struct sale *s = m->sale;
     struct values fields = new_values(w);
     char note[24];
@@ -266,9 +315,12 @@ void shop_put(struct world *w, const struct message *m, struct event_message *e)
     add_text(&fields, "no", bytes_of_str(m->key));
     add_text(&fields, "note", arena_copy(&w->scratch, bytes_of_str(note)));
     add_text(&fields, "kind", bytes_of_str(KINDS[s->says.kind]));
-    add_text(&fields, "refund", bytes_of_str(REFUNDS[s->refund]));
+    add_text(&fields, s->refund == SALE_EXCHANGE ? "exchange" : "refund",
+             bytes_of_str(REFUNDS[s->refund]));
     add_number(&fields, "amount", s->says.amount);
     add_number(&fields, "updated", s->updated);
+    add_number(&fields, "seq", s->seq);
+    add_number(&fields, "shipping", s->says.shipping);
     add_number(&fields, "void", s->is_void);
     add_number(&fields, "original", s->is_original);
     e->event = bytes_of_str("sale");

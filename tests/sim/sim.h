@@ -34,6 +34,10 @@
  * relinks.c     links to try again      drill.c       previews and second imports, at rest
  * undo_lies.c   their mutations
  *
+ * A member programme:
+ * rewards.c     earning rules           wishes.c      consent, lists, birthdays
+ * programme_lies.c their mutations
+ *
  * Splits:
  * reshape.c     the operator's plans    forks.c       children's models, invariants
  * split_lies.c  their mutations         watcher.c     a watch through them
@@ -88,6 +92,7 @@ enum {
     CHANGES_MAX = 16,
     IMPORT_OF_DRILL = 6, /* after those of the plan and a free number; it is imported again as 7 */
     IMPORTS_MAX = 8,
+    FIRST_DAY = ONE_ID_EPOCH_MS / MSEC_PER_DAY + 1000, /* of each run */
     SALE_KEEP_DAYS = 30,
     SALE_DAYS_BACK = 35,               /* the oldest sale */
     RUNS_TWICE_EVERY = 25,             /* seeds */
@@ -150,6 +155,16 @@ struct ghost_entry {
 
 /* --- clients --- */
 
+/* See wishes.h. */
+struct wish {
+    bool has_statement, is_given, is_dated, has_tag, is_tag_on;
+    uint32_t consent;
+    msec_t at; /* 0: that of its first sending */
+    msec_t received;
+    uint32_t list; /* the source whose list it is a row of; 0: it is an event */
+    int32_t born;  /* a day; 0: it does not say */
+};
+
 /* Some are copies of others: the same message id under other identities. */
 struct message {
     char text[24]; /* message id */
@@ -170,6 +185,9 @@ struct message {
     bool has_copies, is_tied;
     uint32_t import; /* its number; 0: none */
     bool is_opening; /* it brings only cash */
+    struct wish wish;
+    /* The message that a router makes of its no if it is refused, and the reverse. May be NULL. */
+    struct message *withdrawal, *withdraws;
     /* Ground truth from the shards. */
     bool committed;
     bool was_undone;       /* then it is not committed, unless it has counted again */
@@ -191,7 +209,8 @@ struct message {
 
 struct basket {
     struct sale_outcome all[MESSAGES_MAX];
-    size_t n;
+    struct sale_reversal reversals[MESSAGES_MAX];
+    size_t n, n_reversals;
 };
 
 struct read_op {
@@ -492,7 +511,8 @@ struct plan {                      /* the seed's choices */
     bool steps_lag;       /* as behind a long queue, so that commands meet people who wait */
     uint32_t n_strangers; /* the last identities: two people and a device, whom few messages name */
     bool has_sales, spends_miles;
-    bool switches_rules; /* the cluster begins before records */
+    bool has_programme, rates_people; /* the second: by level and birthday */
+    bool switches_rules;              /* the cluster begins before records */
     uint32_t first_rules, last_rules;
     bool has_laggard; /* the last shard misses the switch until the faults end */
     uint32_t n_keys, history_days, jump_days;
@@ -511,6 +531,7 @@ struct plan {                      /* the seed's choices */
 bool seed_is_kept(uint64_t seed);
 /* The same for all kept seeds from before imports, whatever their rules. */
 bool seed_is_before_imports(uint64_t seed);
+bool seed_is_before_programmes(uint64_t seed);
 
 struct world {
     uint64_t seed;
@@ -588,6 +609,7 @@ struct world {
         uint64_t undos, second_undos, closed, undone_events, late_rows, parted, emptied, released,
             cut_devices, spares, spare_sales, spare_openings, stale_absorbs, retried_links,
             returned, previews, second_imports, undone_restores;
+        uint64_t earnings, bonuses, exchanges, held_spends, statements, refused_withdrawals;
         uint64_t first_applies, first_freezes, first_absorbs, first_unlinks, first_frees,
             first_erases;
         uint64_t restores, open_restores, resumptions, old_nodes, old_routers;
@@ -622,7 +644,8 @@ bool world_lacks(const struct world *w, enum mutation m);
 
 /* plan.c */
 bool plan_seed_reshapes(uint64_t seed);
-bool plan_seed_imports(uint64_t seed);
+/* Valid until the next call. */
+const struct plan *plan_of_seed(uint64_t seed);
 void plan_make(struct world *w);
 void plan_ids(struct world *w);
 void plan_books(const struct world *w, struct machine_options *o);
@@ -715,6 +738,7 @@ bool client_has_same_ids(const struct message *a, const struct message *b);
 /* Keeps the primary identity among them, and chooses the others anew. */
 void client_vary_ids(struct world *w, struct message *m);
 bool client_has_tag(const struct message *m, struct bytes facts);
+bool client_has_spend(const struct message *m);
 /* Does it have a tally, and add its number to the points? */
 bool client_has_tally(const struct message *m);
 void client_send(struct world *w, uint32_t message);
@@ -778,6 +802,10 @@ bool people_is_ending(const struct world *w, uint32_t id);
 const struct ghost *people_of_identity(struct world *w, uint32_t id);
 /* `*is_known`: false if the One-ID no longer has a guaranteed answer. */
 const struct ghost *people_of_one_id(struct world *w, one_id p, bool *is_known);
+/* Has any identity of the message ever been erased? */
+bool people_names_erased(const struct world *w, const struct message *m);
+/* The person must meet the condition in the segment index. */
+void people_check_indexed(struct world *w, const struct ghost *g, const char *condition);
 void people_check_at_rest(struct world *w);
 
 /* shop.c */
@@ -797,7 +825,8 @@ void till_open(struct world *w);
 void till_note(struct world *w, uint32_t shard, const struct message *m, const struct command *c,
                const struct reply *r);
 /* The message may become a spare; an undo takes it away; its spare counts for this person. */
-void till_keep_spare(struct world *w, uint32_t shard, const struct message *m);
+void till_keep_spare(struct world *w, uint32_t shard, const struct message *m,
+                     const struct command *c);
 void till_take_back(struct world *w, uint32_t message);
 void till_count_spare(struct world *w, const struct message *m, const struct ghost *g);
 /* Is its record retired there, or may the book be full? */
@@ -813,7 +842,10 @@ bool till_is_retired(struct world *w);
 
 /* basket.c: needs plan.has_sales */
 int64_t basket_balance(const struct basket *b, enum sale_counter c);
-int32_t basket_last_day(msec_t earned); /* of miles */
+/* The part of the balance that cannot be spent on that day. */
+int64_t basket_pending(const struct world *w, const struct basket *b, enum sale_counter c,
+                       int32_t day);
+int32_t basket_last_day(const struct sale_outcome *o); /* of miles */
 /* The miles that the view owes beyond its lots. Below 0: it has some that never expire. */
 int64_t basket_debt(struct bytes view);
 bool basket_has_negative_lot(struct bytes view);

@@ -5,8 +5,11 @@
 #include "imports.h"
 
 #include "machine_internal.h"
+#include "rewards.h"
+#include "wishes.h"
 
 #include <base/hash.h>
+#include <cluster/rules.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -84,6 +87,8 @@ static void add_outcome(struct basket *b, struct sale_outcome o)
 {
     if (o.counts)
         b->all[b->n++] = o;
+    for (size_t i = 0; i < o.n_reversals; i++)
+        b->reversals[b->n_reversals++] = o.reversals[i];
 }
 
 /* Versions that a merge brings to a retired record change nothing. */
@@ -91,7 +96,7 @@ void till_fill(const struct world *w, const struct ghost *g, struct basket *out)
 {
     struct pile p;
 
-    out->n = 0;
+    out->n = out->n_reversals = 0;
     for (uint32_t key = 0; key <= w->plan.n_keys; key++) {
         pile_up(w, g, key, &p);
         if (key && p.n && !p.has_retired)
@@ -159,7 +164,8 @@ static uint32_t heir_of(const struct world *w, const struct shelf *s, const stru
     for (size_t i = 0; i < p->n; i++) {
         uint32_t k = p->messages[i];
         bool is_equal =
-            p->sales[i] == winner || (winner->updated && p->sales[i]->content == winner->content);
+            p->sales[i] == winner || (winner->updated && p->sales[i]->content == winner->content &&
+                                      sale_copy_rank(p->sales[i]) == sale_copy_rank(winner));
         if (is_equal && (heir == MESSAGES_MAX || handle_of(w, s, k) < handle_of(w, s, heir)))
             heir = k;
     }
@@ -180,11 +186,13 @@ static void retire(struct world *w, const struct shelf *s, const struct pile *p)
         if (e->is_retired)
             continue;
         is_early = is_early || e->received + GRACE_DAYS > today;
-        e->left.counts = false;
+        e->left = (struct sale_outcome){0};
     }
+    for (size_t i = 0; i < o.n_reversals && !p->has_retired; i++)
+        is_early = is_early || o.reversals[i].ts / MSEC_PER_DAY + SALE_KEEP_DAYS > today;
     if (is_early)
         world_fail(w, "%" PRIx64 " retires A%u too early (33)", s->profile.id, p->sales[0]->key);
-    if (o.counts && !p->has_retired)
+    if (o.winner && !p->has_retired)
         w->till->entries[heir_of(w, s, p, o.winner)].left = o;
 }
 
@@ -220,12 +228,22 @@ static void follow_retirements(struct world *w, const struct ghost *g, const str
 static bool has_outlived(const struct world *w, const struct sheet *s)
 {
     int32_t today = (int32_t)(world_wall(w) / MSEC_PER_DAY);
-    bool has_data = false;
+    bool has_data = false, is_extended = false;
+    msec_t reversed = s->place.ts; /* from rules 18, it waits for its refunds and voids */
 
-    for (size_t i = 0; i < s->n; i++)
-        has_data = has_data || !(s->versions[i].v.flags & VERSION_IS_RETIRED);
+    for (size_t i = 0; i < s->n; i++) {
+        const struct version *v = &s->versions[i].v;
+        msec_t ts = v->is_extended && !(v->flags & VERSION_IS_REFUND) ? v->updated / 1000 : v->ts;
+        has_data = has_data || !(v->flags & VERSION_IS_RETIRED);
+        if (!(v->flags & (VERSION_IS_REFUND | VERSION_IS_VOID)))
+            continue;
+        is_extended = is_extended || v->is_extended;
+        reversed = ts > reversed ? ts : reversed;
+    }
     return has_data && s->received + GRACE_DAYS < today &&
-           s->place.ts / MSEC_PER_DAY + w->plan.history_days + SCHEMAS_MAX + 1 < today;
+           (is_extended ? reversed : s->place.ts) / MSEC_PER_DAY + w->plan.history_days +
+                   SCHEMAS_MAX + 1 <
+               today;
 }
 
 bool till_is_retired(struct world *w)
@@ -257,15 +275,35 @@ struct visit {
     bool is_spare;
 };
 
-/* The schema before the switch knows no key and no lines. */
-static const struct sale *as_read(struct world *w, uint32_t shard, const struct sale *s)
+/* A router may hear of new rules after the shard. */
+static bool is_extended(const struct world *w, const struct command *c)
 {
-    if (machine_schema(w->shards[shard].machine)->has_records)
-        return s;
-    struct sale *plain = world_alloc(w, sizeof *plain);
-    *plain = (struct sale){.ts = s->ts, .says = s->says};
-    memset(plain->says.lines, 0, sizeof plain->says.lines);
-    return plain;
+    struct record_message r;
+
+    return w->plan.first_rules >= RULES_PROGRAMME ||
+           (record_message_decode(c->record, &r) && r.version.is_extended);
+}
+
+/* The schema before the switch knows no key and no lines. */
+static const struct sale *as_read(struct world *w, uint32_t shard, const struct sale *s,
+                                  const struct command *c)
+{
+    const struct schema *schema = machine_schema(w->shards[shard].machine);
+    struct sale *read = world_alloc(w, sizeof *read);
+
+    if (!schema->has_records) {
+        *read = (struct sale){.ts = s->ts, .says = s->says};
+        memset(read->says.lines, 0, sizeof read->says.lines);
+        return read;
+    }
+    *read = *s;
+    read->is_extended = is_extended(w, c);
+    if (read->is_extended && s->refund && s->updated && !sale_is_dated(s))
+        read->ts = s->updated;
+    if (w->plan.has_programme && !(s->says.earned[COINS] && s->says.earned[MILES]))
+        read->edition = 1 + schema_event_by_name(schema, bytes_of_str("sale"))->history_days -
+                        w->plan.history_days;
+    return read;
 }
 
 /* A shard that knew of the closing may have sent it as a firm one. Only the book tells. */
@@ -303,8 +341,40 @@ static void look_up(struct world *w, struct visit *v)
     }
 }
 
+static int64_t free_coins(const struct world *w, const struct visit *v, const struct basket *b)
+{
+    int32_t today = v->person ? machine_today(w->shards[v->person->shard].machine) : 0;
+
+    return basket_balance(b, COINS) - basket_pending(w, b, COINS, today);
+}
+
+/* The only place where points depend on the order of arrival (P2). */
+static const struct sale *stamped(struct world *w, const struct visit *v)
+{
+    if (!w->plan.has_programme || !v->sale->key || v->sale->refund || v->sale->is_void)
+        return v->sale;
+    struct sale *s = memcpy(world_alloc(w, sizeof *s), v->sale, sizeof *s);
+    s->stamp = sale_stamp_of(v->before.sales, v->before.n);
+    if (s->stamp.exists || !s->edition)
+        return s;
+    struct sale_outcome was = sale_outcome_of(v->before.sales, v->before.n);
+    int32_t day = (int32_t)((was.winner && !sale_is_dated(s) ? was.ts : s->ts) / MSEC_PER_DAY);
+    int32_t born = w->plan.rates_people ? wishes_born(w, v->person) : 0;
+    struct basket others;
+    till_fill(w, v->person, &others);
+    for (size_t i = others.n; i-- > 0;) {
+        if (others.all[i].winner->key == s->key)
+            others.all[i] = others.all[--others.n];
+    }
+    s->stamp = (struct sale_stamp){true, free_coins(w, v, &others) >= REWARDS_SILVER_COINS,
+                                   born ? rewards_birthday(born, day) : SALE_ANY_DAY,
+                                   w->plan.rates_people};
+    w->seen.bonuses += s->stamp.counts && (s->stamp.is_silver || s->stamp.birthday);
+    return s;
+}
+
 /* A record is tested only for what it spends more than before. */
-static bool lacks_coins(const struct world *w, const struct visit *v)
+static bool lacks_coins(struct world *w, const struct visit *v)
 {
     struct pile after = v->before;
     struct basket b;
@@ -316,7 +386,9 @@ static bool lacks_coins(const struct world *w, const struct visit *v)
                    sale_outcome_of(v->before.sales, v->before.n).is.spent[COINS];
     till_fill(w, v->person, &b);
     more = more < v->sale->says.spent[COINS] ? more : v->sale->says.spent[COINS];
-    return more > 0 && more > basket_balance(&b, COINS);
+    bool lacks = more > 0 && more > free_coins(w, v, &b);
+    w->seen.held_spends += lacks && more <= basket_balance(&b, COINS);
+    return lacks;
 }
 
 /* False: it was refused before, and so stays refused. */
@@ -348,6 +420,27 @@ static void judge_refusal(struct world *w, const struct visit *v, enum error_cod
         world_fail(w, "%s is refused with %s (33)", v->message->text, error_name(code));
 }
 
+static void trace_sale(struct world *w, const struct visit *v)
+{
+    const struct sale *s = w->till->entries[v->message - w->messages].sale;
+    const struct sale_state *says = &s->says;
+
+    if (!w->trace)
+        return;
+    printf("       m%td files A%u: content %u refund %u void %d rank %u day %" PRId64
+           " amount %" PRId64 " shipping %" PRId64,
+           v->message - w->messages, s->key, s->content, s->refund, s->is_void, sale_copy_rank(s),
+           s->ts / MSEC_PER_DAY - FIRST_DAY, says->amount, says->shipping);
+    for (enum sale_counter c = 0; c < SALE_COUNTERS; c++)
+        printf(" %s +%" PRId64 " -%" PRId64, shop_counter(c), says->earned[c], says->spent[c]);
+    for (uint32_t sku = 0; sku < SALE_SKUS; sku++) {
+        if (says->lines[sku].exists)
+            printf(" %s %" PRId64 "/%" PRId64, shop_sku(sku), says->lines[sku].qty,
+                   says->lines[sku].amount);
+    }
+    printf("\n");
+}
+
 static void count(struct world *w, uint32_t shard, const struct visit *v)
 {
     const struct sale *s = v->sale;
@@ -359,18 +452,22 @@ static void count(struct world *w, uint32_t shard, const struct visit *v)
     if (!v->is_spare && lacks_coins(w, v))
         world_fail(w, "%s spends what the person does not have (27)", v->message->text);
     w->till->entries[v->message - w->messages] =
-        (struct item){.sale = s, .received = machine_today(w->shards[shard].machine)};
+        (struct item){.sale = stamped(w, v), .received = machine_today(w->shards[shard].machine)};
+    trace_sale(w, v);
     w->seen.corrections += v->before.n > 0 && !s->refund && !s->is_void;
     w->seen.refunds += s->refund > 0;
+    w->seen.earnings += s->edition && !s->refund && !s->is_void;
+    w->seen.exchanges += s->refund == SALE_EXCHANGE;
     w->seen.voids += s->is_void;
     w->seen.switches += w->plan.switches_rules && s->key;
 }
 
 /* --- undos --- */
 
-void till_keep_spare(struct world *w, uint32_t shard, const struct message *m)
+void till_keep_spare(struct world *w, uint32_t shard, const struct message *m,
+                     const struct command *c)
 {
-    w->till->spares[m - w->messages] = as_read(w, shard, m->sale);
+    w->till->spares[m - w->messages] = as_read(w, shard, m->sale, c);
 }
 
 void till_take_back(struct world *w, uint32_t message)
@@ -411,8 +508,10 @@ static void follow_debt(struct world *w, const struct ghost *g, const struct sal
     int64_t *was = &w->till->debt[g - w->ghosts], debt = basket_debt(p.view);
     bool *has_negative_lot = &w->till->has_negative_lot[g - w->ghosts];
     if (fresh && !fresh->refund && !*has_negative_lot) {
-        bool is_valid = basket_last_day(fresh->ts) >= machine_today(w->shards[g->shard].machine);
-        int64_t most = *was - (is_valid ? fresh->says.earned[MILES] : 0);
+        struct sale_outcome o = sale_outcome_of(&fresh, 1);
+        bool is_valid =
+            o.counts && basket_last_day(&o) >= machine_today(w->shards[g->shard].machine);
+        int64_t most = *was - (is_valid ? o.is.earned[MILES] : 0);
         if (debt > 0 && debt > most)
             world_fail(
                 w, "%" PRIx64 " owes %" PRId64 " miles after a new sale, and owed %" PRId64 " (32)",
@@ -437,7 +536,7 @@ static const struct sale *note_answer(struct world *w, uint32_t shard, const str
                                       const struct command *c, const struct reply *r)
 {
     struct visit v = {
-        .message = m, .sale = as_read(w, shard, m->sale), .person = ghost_find(w, r->profile)};
+        .message = m, .sale = as_read(w, shard, m->sale, c), .person = ghost_find(w, r->profile)};
 
     look_up(w, &v);
     if (r->status == REPLY_SHORT)

@@ -4,6 +4,7 @@
 #include "imports.h"
 #include "lives.h"
 #include "relinks.h"
+#include "wishes.h"
 
 #include <machine_internal.h>
 
@@ -140,7 +141,8 @@ static void note_counted(struct world *w, const struct message *m, const struct 
     c->waits_under = NULL;
 }
 
-static void note_duplicate(struct world *w, uint32_t shard, const struct message *m)
+static void note_duplicate(struct world *w, uint32_t shard, const struct message *m,
+                           const struct command *command)
 {
     struct copy *c = &w->undos->copies[m - w->messages];
 
@@ -154,7 +156,7 @@ static void note_duplicate(struct world *w, uint32_t shard, const struct message
     c->waits_since = w->commands;
     const struct ghost *g = c->waits_under ? ghost_find(w, c->waits_under->holder) : NULL;
     if (m->sale)
-        till_keep_spare(w, shard, m);
+        till_keep_spare(w, shard, m, command);
     if (m->cash) /* its spare withholds an opening balance, as it would without the import */
         c->may_know |= bit(m->ids[0]) | (g ? g->ever : 0);
     world_trace(w, "m%td of import %u is a duplicate", m - w->messages, m->import);
@@ -245,6 +247,7 @@ static void count_spare(struct world *w, uint32_t shard, const struct spare *s)
         w->seen.spare_sales += m->sale != NULL;
         w->seen.spare_openings += m->is_opening;
         lives_count(w, m, c->waits_under, g->ids);
+        wishes_on_count(w, m, s->facts);
         note_counted(w, m, g);
         if (m->sale)
             till_count_spare(w, m, g);
@@ -540,7 +543,9 @@ static void check_opening(struct world *w, const struct message *m, const struct
 static void follow_spend(struct world *w, const struct command *c, const struct reply *r)
 {
     const struct message *m =
-        c->type == COMMAND_APPLY && c->facts.len ? ghost_message_of(w, c) : NULL;
+        c->type == COMMAND_APPLY && c->facts.len && !wishes_is_withdrawal(c->facts)
+            ? ghost_message_of(w, c)
+            : NULL;
 
     if (!m || m->sale)
         return;
@@ -584,7 +589,7 @@ void undos_before_holders(struct world *w, uint32_t shard, const struct message 
     follow_discard(w, c, r);
     relinks_note(w, shard, m, c, r);
     if (m && r->status == REPLY_DUP) {
-        note_duplicate(w, shard, m);
+        note_duplicate(w, shard, m, c);
     } else if (m) {
         note_counted(w, m, ghost_find(w, r->profile));
         check_opening(w, m, ghost_find(w, r->profile));

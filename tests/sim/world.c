@@ -13,6 +13,7 @@
 #include "undos.h"
 #include "upkeep.h"
 #include "watcher.h"
+#include "wishes.h"
 
 #include <base/hash.h>
 
@@ -50,7 +51,7 @@ uint32_t world_between(struct world *w, uint32_t least, uint32_t most)
 
 msec_t world_wall(const struct world *w)
 {
-    return ONE_ID_EPOCH_MS + INT64_C(1000) * MSEC_PER_DAY + w->days_ms + w->now;
+    return (msec_t)FIRST_DAY * MSEC_PER_DAY + w->days_ms + w->now;
 }
 
 void world_fail(struct world *w, const char *fmt, ...)
@@ -259,7 +260,7 @@ static void handle(struct world *w, const struct event *e)
         client_send(w, e->a);
         break;
     case EVENT_ARRIVE:
-        if (imports_may_send(w, &w->messages[e->a]))
+        if (imports_may_send(w, &w->messages[e->a]) && !w->messages[e->a].withdraws)
             calls_send(w, e->b, CALL_MESSAGE, e->a);
         break;
     case EVENT_ACKED:
@@ -577,6 +578,7 @@ static void begin(struct world *w)
     w->has_begun = true;
     client_plan(w);
     imports_plan(w);
+    wishes_plan(w);
     plan_faults(w);
     count_open(w);
     watcher_open(w);

@@ -3,6 +3,7 @@
 #include "points.h"
 #include "undo.h"
 
+#include <proto/consent.h>
 #include <proto/imports.h>
 
 struct previewing {
@@ -45,6 +46,16 @@ static int64_t balance_of(const struct machine *m, struct bytes view, const stru
     return f.type == FACT_NUMBER ? f.number : 0;
 }
 
+/* Pending points go with their import too. */
+static wide_t points_of(const struct machine *m, struct bytes view, const struct schema_trait *t)
+{
+    wide_t points = balance_of(m, view, t);
+    struct fact f;
+    for (struct pending_iter it = pending_of(m, view, t); pending_next(&it, &f);)
+        points += f.sum;
+    return points;
+}
+
 /* Adds the view's totals and balances, `sign` times. */
 static void add_sums(struct previewing *v, struct bytes view, int sign)
 {
@@ -62,10 +73,10 @@ static void add_sums(struct previewing *v, struct bytes view, int sign)
     for (const struct schema_trait *c = schema->traits; c < schema->traits + schema->n_traits;
          c++) {
         if (c->type == TRAIT_COUNTER)
-            facts_builder_add(
-                &b, &(struct fact){.kind = FACT_SUM,
-                                   .name = c->id,
-                                   .number = wide_bounded((wide_t)sign * balance_of(t, view, c))});
+            facts_builder_add(&b,
+                              &(struct fact){.kind = FACT_SUM,
+                                             .name = c->id,
+                                             .number = wide_bounded(sign * points_of(t, view, c))});
     }
     struct bytes all = facts_joined(t, buf_bytes(&v->sums), facts_built(t, &b));
     buf_reset(&v->sums);
@@ -95,7 +106,7 @@ static void on_difference(void *ctx, const struct fact *before, const struct fac
     struct comparing *c = ctx;
     const struct fact *f = after ? after : before;
     const struct schema_trait *t = schema_trait_by_id(c->schema, f->name);
-    if (f->kind == FACT_TAG || f->kind == FACT_ELEMENT) {
+    if (f->kind == FACT_ELEMENT) {
         c->differs |= (before && before->number) != (after && after->number);
     } else if (f->kind == FACT_UNION) {
         c->differs |= !before || !after;
@@ -106,11 +117,46 @@ static void on_difference(void *ctx, const struct fact *before, const struct fac
     }
 }
 
+/* Empty: no further tag is on. */
+static struct bytes next_tag(struct facts_tags *tags)
+{
+    for (struct fact f; facts_tags_next(tags, &f);) {
+        if (f.number)
+            return f.sub;
+    }
+    return bytes_of(NULL, 0);
+}
+
+static bool has_other_tags(struct bytes before, struct bytes after)
+{
+    struct facts_tags a = facts_tags_of(before), b = facts_tags_of(after);
+    struct bytes tag;
+    do {
+        tag = next_tag(&a);
+        if (!bytes_equal(tag, next_tag(&b)))
+            return true;
+    } while (tag.len > 0);
+    return false;
+}
+
+/* As bits, by their places in the schema. */
+static uint64_t consents_in(const struct machine *m, struct bytes view, enum consent_state state)
+{
+    _Static_assert(SCHEMA_CONSENTS_MAX <= 64, "each consent needs a bit");
+    struct bytes facts = consent_facts_of(view);
+    uint64_t all = 0;
+    for (size_t i = 0; i < m->o.schema->n_consents; i++)
+        all |= (uint64_t)(consent_state_of(facts, &m->o.schema->consents[i]) == state) << i;
+    return all;
+}
+
 static bool has_other_traits(const struct machine *m, struct bytes before, struct bytes after)
 {
     struct comparing c = {m->o.schema, before, after, false};
     facts_diff(before, after, on_difference, &c);
-    return c.differs;
+    return c.differs || has_other_tags(before, after) ||
+           consents_in(m, before, CONSENT_GIVEN) != consents_in(m, after, CONSENT_GIVEN) ||
+           consents_in(m, before, CONSENT_WITHDRAWN) != consents_in(m, after, CONSENT_WITHDRAWN);
 }
 
 static void count_decisions(Oneid__V1__UndoFigures *f, unsigned decisions)
@@ -125,6 +171,7 @@ static void count_decisions(Oneid__V1__UndoFigures *f, unsigned decisions)
 static void count_outcome(struct previewing *v, struct bytes before, const struct undo_outcome *o)
 {
     Oneid__V1__UndoFigures *f = &v->figures;
+    uint64_t lost = consents_in(&v->trial, before, CONSENT_WITHDRAWN);
     struct profile q;
     f->people_gone += o->n_people == 0;
     f->people_parted += o->n_people > 1 ? o->n_people - 1 : 0;
@@ -141,7 +188,9 @@ static void count_outcome(struct previewing *v, struct bytes before, const struc
         add_sums(v, q.view, -1);
         f->overdrawn += is_overdrawn(&v->trial, before, q.view);
         f->people_changed += o->n_people == 1 && has_other_traits(&v->trial, before, q.view);
+        lost &= ~consents_in(&v->trial, q.view, CONSENT_WITHDRAWN);
     }
+    f->lost_withdrawals += lost != 0;
 }
 
 static void try_person(struct previewing *v, one_id id)

@@ -1,0 +1,112 @@
+#include "rewards.h"
+
+#include "sim.h"
+
+#include <time.h>
+
+enum { ALWAYS = SALE_DAYS_BACK + 5, PERCENT = 100 };
+enum basis { OF_AMOUNT, OF_LINES, FIXED }; /* only lines of kind 1 earn */
+
+static const struct rule {
+    enum sale_counter counter;
+    enum basis basis;
+    int percent;
+    int32_t from, until; /* days before the run; until 0: no end */
+    bool needs_silver;
+    enum sale_birthday birthday;
+    uint32_t edition; /* the first that has it */
+} RULES[] = {
+    {COINS, OF_AMOUNT, 50, .from = 25},
+    {COINS, OF_AMOUNT, 25, .from = 10, .until = 3},
+    {COINS, FIXED, 100, .from = ALWAYS},
+    {MILES, OF_LINES, 130, .from = 20},
+    {MILES, FIXED, 500, .from = ALWAYS},
+    {COINS, OF_AMOUNT, 75, .from = ALWAYS, .needs_silver = true},
+    {COINS, FIXED, 2000, .from = ALWAYS, .birthday = SALE_IN_MONTH},
+    {MILES, FIXED, 700, .from = ALWAYS, .birthday = SALE_ON_DAY},
+    {COINS, OF_AMOUNT, 11, .from = ALWAYS, .edition = 2},
+    {MILES, OF_AMOUNT, 13, .from = ALWAYS, .edition = 2},
+    {COINS, FIXED, 300, .from = ALWAYS, .edition = 3},
+    {MILES, OF_AMOUNT, 17, .from = ALWAYS, .edition = 3},
+    {COINS, OF_AMOUNT, 19, .from = ALWAYS, .edition = 4},
+    {MILES, FIXED, 200, .from = ALWAYS, .edition = 4},
+};
+enum { N_RULES = sizeof RULES / sizeof *RULES };
+
+uint32_t rewards_pending_days(enum sale_counter c)
+{
+    return c == COINS ? 6 : 3;
+}
+
+static struct tm calendar_of(int32_t day)
+{
+    time_t seconds = (time_t)day * (MSEC_PER_DAY / 1000);
+    struct tm t;
+
+    (void)gmtime_r(&seconds, &t);
+    return t;
+}
+
+struct rewards_date rewards_date_of(int32_t day)
+{
+    struct tm t = calendar_of(day);
+    struct rewards_date date;
+
+    (void)strftime(date.text, sizeof date.text, "%F", &t);
+    return date;
+}
+
+enum sale_birthday rewards_birthday(int32_t born, int32_t day)
+{
+    struct tm a = calendar_of(born), b = calendar_of(day);
+
+    if (a.tm_mon != b.tm_mon)
+        return SALE_ANY_DAY;
+    return a.tm_mday == b.tm_mday ? SALE_ON_DAY : SALE_IN_MONTH;
+}
+
+void rewards_print(char out[REWARDS_TEXT_MAX], uint32_t edition, bool rates_people)
+{
+    static const char *const BASES[] = {"of: amount, rate",
+                                        "of: line.amount, where: \"kind = k1\", rate", "gives"};
+    static const char *const BIRTHDAYS[] = {"", ", birthday: {of: birth, in: month}",
+                                            ", birthday: {of: birth, in: day}"};
+    size_t n = 0;
+
+    for (const struct rule *r = RULES; r < RULES + N_RULES; r++) {
+        if (r->edition > edition || (!rates_people && (r->needs_silver || r->birthday)))
+            continue;
+        struct rewards_date from = rewards_date_of(FIRST_DAY - r->from);
+        struct rewards_date until = rewards_date_of(FIRST_DAY - r->until);
+        n += (size_t)snprintf(
+            out + n, REWARDS_TEXT_MAX - n, "%s{counter: %s, %s: %g, from: %s%s%s%s%s}",
+            n ? ", " : "[", shop_counter(r->counter), BASES[r->basis], (double)r->percent / PERCENT,
+            from.text, r->until ? ", until: " : "", r->until ? until.text : "",
+            r->needs_silver ? ", level: [silver]" : "", BIRTHDAYS[r->birthday]);
+    }
+    (void)snprintf(out + n, REWARDS_TEXT_MAX - n, "]");
+}
+
+static bool applies(const struct rule *r, const struct sale *version, int32_t day)
+{
+    return r->edition <= version->edition && day >= FIRST_DAY - r->from &&
+           (!r->until || day <= FIRST_DAY - r->until) &&
+           (!r->needs_silver || (version->stamp.counts && version->stamp.is_silver)) &&
+           version->stamp.birthday >= r->birthday;
+}
+
+int64_t rewards_points(const struct sale *version, enum sale_counter c, int32_t day,
+                       const struct sale_state *left)
+{
+    int64_t goods = sale_goods(left), lines = 0, sum = 0;
+
+    for (uint32_t sku = 0; sku < SALE_SKUS; sku++)
+        lines += sale_kind_of_sku(sku) == 1 ? left->lines[sku].amount * SALE_UNIT : 0;
+    const int64_t bases[] = {
+        [OF_AMOUNT] = goods, [OF_LINES] = lines < goods ? lines : goods, [FIXED] = SALE_UNIT};
+    for (const struct rule *r = RULES; r < RULES + N_RULES && goods > 0; r++) {
+        if (r->counter == c && applies(r, version, day))
+            sum += bases[r->basis] * r->percent;
+    }
+    return sum / (PERCENT * SALE_UNIT);
+}
