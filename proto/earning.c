@@ -1,6 +1,6 @@
 /* z is a zigzag varint.
  *
- *   term   u8 base + the flags of its parts, u8 counter, varint rate; then the parts: u8 rule,
+ *   term   u8 base + the flags of its parts, u8 counter, varint rate; then the parts: u32 rule,
  *          u32 field, z from, z until, bytes lines, bytes levels, (u8 birthday, u32 its trait)
  *   stamp  each u8 match of a birthday and u32 its trait, or u8 3 and u32 level
  */
@@ -33,7 +33,7 @@ void earning_term_put(struct buf *out, const struct earning_term *t)
     buf_put_u8(out, t->counter);
     buf_put_varint(out, (uint64_t)t->rate);
     if (t->base == EARNING_OF_LINES)
-        buf_put_u8(out, t->rule);
+        buf_put_u32(out, t->rule);
     if (t->field)
         buf_put_u32(out, t->field);
     if (t->has_from)
@@ -58,7 +58,7 @@ bool earning_term_next(struct reader *r, struct earning_term *out)
     out->base = (enum earning_base)(flags & BASE_MASK);
     out->counter = reader_u8(r);
     out->rate = (decimal_t)reader_varint(r);
-    out->rule = out->base == EARNING_OF_LINES ? reader_u8(r) : 0;
+    out->rule = out->base == EARNING_OF_LINES ? reader_u32(r) : 0;
     out->field = flags & HAS_FIELD ? reader_u32(r) : 0;
     out->has_from = (flags & HAS_FROM) != 0;
     out->has_until = (flags & HAS_UNTIL) != 0;
@@ -69,8 +69,7 @@ bool earning_term_next(struct reader *r, struct earning_term *out)
     out->birthday = flags & HAS_BIRTHDAY ? (enum earning_birthday)reader_u8(r) : EARNING_ANY_DAY;
     out->birthday_of = flags & HAS_BIRTHDAY ? reader_u32(r) : 0;
     r->ok = r->ok && out->base <= EARNING_OF_LINES && out->rate >= 0 &&
-            out->rule < EARN_RULES_MAX && out->birthday <= EARNING_ON_DAY &&
-            out->levels.len % sizeof(uint32_t) == 0;
+            out->birthday <= EARNING_ON_DAY && out->levels.len % sizeof(uint32_t) == 0;
     return r->ok;
 }
 
@@ -160,6 +159,20 @@ static decimal_t sum_of_lines(struct bytes matches, name_id field, const struct 
     return wide_bounded(sum);
 }
 
+/* NULL: there is no room for another rule. */
+static decimal_t *used_by(struct earning_used *used, uint32_t rule)
+{
+    for (size_t i = 0; i < used->n; i++) {
+        if (used->rules[i] == rule)
+            return &used->amounts[i];
+    }
+    if (used->n == sizeof used->rules / sizeof *used->rules)
+        return NULL;
+    used->rules[used->n] = rule;
+    used->amounts[used->n] = 0;
+    return &used->amounts[used->n++];
+}
+
 static decimal_t units_of(const struct earning_term *t, const struct earning_basis *b,
                           name_id amount)
 {
@@ -175,10 +188,11 @@ static decimal_t units_of(const struct earning_term *t, const struct earning_bas
     decimal_t listed = sum_of_lines(t->lines, amount, b);
     if (!record_values_find(b->fields, amount))
         return listed;
-    decimal_t open = b->used ? goods - b->used[t->rule] : goods;
+    decimal_t *used = b->used ? used_by(b->used, t->rule) : NULL;
+    decimal_t open = used ? goods - *used : goods;
     decimal_t units = open < listed ? open : listed;
-    if (b->used && units > 0)
-        b->used[t->rule] += units;
+    if (used && units > 0)
+        *used += units;
     return units;
 }
 

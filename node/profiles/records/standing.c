@@ -126,11 +126,11 @@ static bool find_counter(const struct version *v, name_id id, bool is_earned, si
 static int64_t earned_on_rest(const struct standing *s, const struct refunds_result *left,
                               size_t counter)
 {
-    decimal_t used[EARN_RULES_MAX] = {0};
+    struct earning_used used = {.n = 0};
     struct earning_basis b = basis_of(s);
     if (left->has_no_goods)
         return 0;
-    b.used = used;
+    b.used = &used;
     b.lines = left->lines;
     b.n_lines = left->n_own_lines;
     wide_t sum = earning_sum(s->best->v.terms, counter, &b);

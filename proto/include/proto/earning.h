@@ -19,7 +19,7 @@ enum earning_birthday { EARNING_ANY_DAY, EARNING_IN_MONTH, EARNING_ON_DAY };
 struct earning_term {
     uint8_t counter; /* its place among the version's counters; that one has `is_earned` */
     enum earning_base base;
-    uint8_t rule;   /* with EARNING_OF_LINES: its place among the event's rules */
+    uint32_t rule;  /* with EARNING_OF_LINES: names its rule, whatever other rules come and go */
     name_id field;  /* 0: `amount`, which counts without the charges */
     decimal_t rate; /* points for each unit, or the fixed points; not negative */
     /* Inclusive days. A dated version needs neither, and no term whose days exclude its own. */
@@ -49,6 +49,13 @@ bool earning_check(const struct version *v);
 
 /* --- points --- */
 
+/* The `amount` of a record's lines on which each rule has earned so far. */
+struct earning_used {
+    uint32_t rules[2 * EARN_RULES_MAX];
+    decimal_t amounts[2 * EARN_RULES_MAX];
+    size_t n;
+};
+
 /* What terms are applied to. Money is in the schema's currency. */
 struct earning_basis {
     int32_t day;
@@ -57,8 +64,7 @@ struct earning_basis {
     uint32_t charges;                  /* as in struct version */
     const struct record_values *lines; /* in the version's places; one that is gone is empty */
     size_t n_lines;
-    /* By rule: the `amount` of the record's other lines that has earned. It grows. May be NULL. */
-    decimal_t *used;
+    struct earning_used *used; /* shared by an order and its exchanges; NULL: it has none */
 };
 /* The exact sum of the terms of the counter at that place, in 10^-12 points. Lines earn on no more
  * `amount` than the event's goods are worth. */
