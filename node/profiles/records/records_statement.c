@@ -52,10 +52,22 @@ static int64_t amount_in(const struct telling *t, const struct version *v,
                          const struct record_counter *like)
 {
     struct record_counter c;
+    struct arena_mark mark = arena_mark(&t->m->scratch);
     ptrdiff_t place = find_counter(v, like, &c);
     if (place >= 0 && c.is_earned && v->terms.len > 0)
         c.amount = earning_of_version(v, (size_t)place, t->standing->day, &t->m->scratch);
+    arena_rewind(&t->m->scratch, mark);
     return place >= 0 && c.amount > 0 ? c.amount : 0;
+}
+
+/* All refunds of a record share one entry. */
+static const char *remark_of_refunds(const struct standing *s)
+{
+    for (size_t i = 0; i < s->n_refunds; i++) {
+        if (!s->refunds[i].version->is_exchange)
+            return " (refund)";
+    }
+    return " (exchange)";
 }
 
 static void tell_counter(struct telling *t, const struct sheet_group *g,
@@ -76,11 +88,10 @@ static void tell_counter(struct telling *t, const struct sheet_group *g,
         remark = told != 0 || remark[0] ? " (corrected)" : "";
     }
     int64_t left = standing_amount(s, c->id, c->is_spent);
-    const struct version *refund = s->n_refunds > 0 ? s->refunds[s->n_refunds - 1].version : NULL;
     if (s->state == STANDING_VOID && voided)
         tell(t, c, left - told, voided, " (void)");
-    else if (refund)
-        tell(t, c, left - told, refund, refund->is_exchange ? " (exchange)" : " (refund)");
+    else if (s->n_refunds > 0)
+        tell(t, c, left - told, s->refunds[s->n_refunds - 1].version, remark_of_refunds(s));
 }
 
 static bool is_first_mention(const struct sheet_group *g, const struct sheet_version *v,

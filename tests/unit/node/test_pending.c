@@ -31,7 +31,7 @@ static const char YAML[] =
     "  - {name: growth, type: counter, pending_days: 3}\n"
     "events:\n"
     "  order: {key: order_no, history_days: 900, keep_days: 90, metrics: [count, sum(amount)],\n"
-    "          fields: {order_no: text, amount: number}}\n"
+    "          fields: {order_no: text, amount: number}, lines: {sku: enum, amount: number}}\n"
     "  gift: {key: gift_no, history_days: 1, keep_days: 1, metrics: [count],\n"
     "         fields: {gift_no: text}}\n"
     "levels: {by: growth, steps: {silver: 1000}}\n";
@@ -91,6 +91,15 @@ static void test_returned_goods_leave_no_debt(void **state)
     pass_days(w, WAIT_DAYS);
     expect_points(w, 1, 0, 0);
     world_check(w);
+}
+
+static void test_an_exchange_does_not_hide_a_refund(void **state)
+{
+    struct world *w = *state;
+    SEND("1 points=500 | order_no=A amount=500 | sku=a amount=400 | sku=b amount=100");
+    SEND("1 | order_no=A refund=A1 | sku=a amount=400");
+    SEND("1 | order_no=A exchange=E1 | sku=b amount=-100 | sku=c amount=100");
+    assert_string_equal(entries(w, 1), "A:500, A (refund):-400, (pending):-100");
 }
 
 static void test_points_and_levels_begin_at_midnight(void **state)
@@ -404,6 +413,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_returned_goods_leave_no_debt),
+        TEST(test_an_exchange_does_not_hide_a_refund),
         TEST(test_points_and_levels_begin_at_midnight),
         TEST(test_a_watch_sees_points_begin),
         TEST(test_a_record_that_leaves_the_history_still_waits),
