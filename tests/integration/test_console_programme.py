@@ -27,6 +27,8 @@ consents: {marketing: [email, sms], profiling: []}
 """
 MARKUP = "<img src=x onerror=alert(1)>"
 NUMBER = "13900010001"
+# The list of an earlier keystroke is disabled, and takes no click.
+COMPLETION = ".cm-tooltip:not(.cm-tooltip-autocomplete-disabled) .cm-completionLabel"
 
 
 def events():
@@ -106,7 +108,8 @@ class ProgrammeTest(ConsoleTest):
         for typed, word in (("consent(marketing.e", "marketing.email"), ("pending(p", "points"),
                             ("count(order.v", "order.void")):
             b.fill("Condition", typed)
-            b.find(".cm-completionLabel", word)
+            b.act(COMPLETION, word, None, lambda option: option.click())
+            self.assertEqual(b.find(".cm-content").text, f"{typed.split('(')[0]}({word}")
 
     def read_in_chinese(self, b):
         self.open_anna(b)

@@ -32,7 +32,10 @@ export function Reach({ expr, members, isOld, round, names }: InsightProps): JSX
   if (!expr || consents.length === 0) return null;
   return (
     <Card title={t.title} hint={t.hint}>
-      <div class={`stack tight ${isOld || load.isLoading ? 'audiences-old' : ''}`} aria-busy={load.isLoading}>
+      <div
+        class={`audiences-reach stack tight ${isOld || load.isLoading ? 'audiences-old' : ''}`}
+        aria-busy={load.isLoading}
+      >
         <Loaded load={load}>
           {({ counts, whole }) => (
             <Bars whole={whole} rows={counts.map(({ name, count }) => ({ label: consentName(name), value: count }))} />

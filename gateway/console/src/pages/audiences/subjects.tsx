@@ -44,7 +44,8 @@ function menuOf(names: Names): [title: string, entries: Entry[]][] {
   const t = subjects;
   const traits = traitsOf(names);
   const dates = traits.filter(({ type }) => type === 'date').map(({ name }) => name);
-  const birthday = dates.find((name) => isBirthday({ name }));
+  const birthday =
+    dates.find((name) => isBirthday({ name })) ?? names.schema.traits.find((one) => one.birthday)?.name;
   const ofTrait = ({ name, type }: Subject): Entry => [
     menuName(name),
     { kind: 'trait', name, ...firstComparison(type) },
