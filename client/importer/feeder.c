@@ -15,7 +15,7 @@ struct pending {
     uint64_t line;
     void *tag;
     size_t weight;
-    bool spares_erased;
+    bool spares_erased, is_refund;
     struct buf text; /* kept for the rejects file until the answer arrives */
     struct sequel sequel;
     struct effects_row effects;
@@ -107,6 +107,13 @@ static void on_end(void *ctx, const struct oneid_result *r, enum oneid_code code
     release(p);
 }
 
+/* A duplicate may be the refund that has ended its order. */
+static bool finds_no_order(const struct oneid_outcome *out)
+{
+    const struct oneid_effect *e = out->effect;
+    return e && !out->duplicate && e->key.len > 0 && !e->stood && !e->stands;
+}
+
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct pending *p = ctx;
@@ -118,6 +125,8 @@ static void on_answer(void *ctx, const struct oneid_result *r)
         release(p);
         return;
     }
+    if (p->is_refund && finds_no_order(oneid_result_outcome(r)))
+        effects_tally_line(&p->feeder->unmatched, p->line);
     effects_row_begin(&p->effects, p->line, oneid_result_outcome(r)->effect);
     sequel_run(&p->sequel, r);
 }
@@ -166,6 +175,8 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     e.want_effect = f->plan.wants_effects;
     e.import_id = f->import.id;
     p->spares_erased = e.spares_erased;
+    p->is_refund = e.want_effect && oneid_find_value(e.fields, e.n_fields, "refund") &&
+                   !oneid_find_value(e.fields, e.n_fields, "void");
     enum oneid_code rc = oneid_then(oneid_ingest(writer_of(p), &e, 0), on_answer, p);
     if (rc == ONEID_OK) {
         f->sent++;

@@ -84,6 +84,7 @@ class ProgrammeTest(test_csv_shops.ShopTest):
         self.cluster.ctl("erase", "member:gone1", "--yes")
         text = "会员号,订阅\nstay1,是\ngone1,是\n"
         self.assertIn("erased: 1 left out, because the person was erased: line 3", self.summary(text, NEWS))
+        self.assertIn("2 counted\n  These are the file's totals, before", self.summary(text, NEWS + "reconcile: true"))
         summary = self.post("/v1/imports", file=text, mapping=NEWS)[-1]["summary"]
         self.assertEqual((summary["erased"], summary["rejected"]), (1, 0))
         self.assertEqual(self.cluster.ctl("get", "member:gone1", check=False).returncode, 1)
@@ -123,6 +124,27 @@ class ProgrammeTest(test_csv_shops.ShopTest):
         self.assertEqual([order["key"] for order in self.load(text)["effects"]["orders"]["new"]["first"]], ["b 7", "7"])
         self.assertEqual(self.figures("member:two1"), (2, 280))
 
+    def test_a_refund_without_its_shop_is_named(self):
+        self.load(f"店铺名称,订单号,会员号,下单时间,实付金额\nb,7,lost1,{T},40\n")
+        text = f"退款单号,订单号,会员号,退款时间,退款金额\nR1,7,lost1,{T},40\n"
+        self.assertRegex(self.preview(text, None), r'all rows belong to "?a"?\.\n.*\{field shop: NAME\}')
+        self.assertIn("unmatched: 1 of the refunds found no order that counts: line 2", self.summary(text))
+        mapping = ("event: order\nconstants: {field shop: b}\ncolumns: {退款单号: refund, 订单号: field order_no,"
+                   " 会员号: id member, 退款时间: time, 退款金额: field amount}")
+        for expected in ("cancelled orders: 1", "duplicates 1"):
+            summary = self.summary(text, mapping)
+            self.assertIn(expected, summary)
+            self.assertNotIn("unmatched", summary)
+
+    def test_a_second_balance_gets_advice(self):
+        summary = self.summary("m,p\nlots1,100\nlots1,200\n", "columns: {m: id member, p: balance points}")
+        self.assertIn("'add' in place of 'balance'", summary)
+
+    def test_a_refused_row_tells_of_its_opt_out(self):
+        out = self.run_import("m,p,c,o\nbad1,x,no,\nbad2,x,yes,\nbad3,x,,yes\n",
+                              "columns: {m: id member, p: add points, c: consent marketing.sms, o: optout marketing}")
+        self.assertEqual(re.findall(r"line (\d).*Its opt-out has not counted", out.stderr), ["2", "4"])
+
     def test_an_exchange_agrees_with_the_totals(self):
         text = "订单号,会员号,下单时间,商品编码,数量,金额,换货单号,获得积分\n" + "".join(
             f"7,swap1,{T},{cells}\n" for cells in ("S,1,200,,", "HAT,1,300,,", "S,-1,200,E1,0", "M,1,230,E1,0"))
@@ -136,6 +158,8 @@ class ProgrammeTest(test_csv_shops.ShopTest):
             summary = self.summary(text % "day1", mapping, "--as-of", f"{day(ago)}T06:00:00")
             self.post("/v1/imports", file=text % "day2", mapping=mapping, as_of=f"{day(ago)}T06:00")
         self.assertRegex(summary, "differs: 1 .*U1")
+        self.assertIn("The stored version is as new or newer", summary)
+        self.assertIn("--as-of is for tables", self.cluster.ctl("import", "a.jsonl", "--as-of", T, check=False).stderr)
         self.assertEqual([self.figures(f"member:day{n}") for n in (1, 2)], [(1, 500)] * 2)
 
     def test_the_preview_shows_the_points_that_come(self):

@@ -87,5 +87,7 @@ const char *csv_cell_time(struct bytes text, const struct notation *n, bool is_d
 /* Writes a text of base/birthday.h. The cell may lack its year, or name its own calendar. */
 const char *csv_cell_birthday(struct bytes text, const struct notation *n, bool is_lunar,
                               char out[CSV_TIME_MAX]);
+/* Is it written in words as lunar dates are, such as 八月十五? */
+bool csv_cell_looks_lunar(struct bytes text);
 
 #endif

@@ -90,3 +90,28 @@ bool csv_consents_read(struct csv_events *e, const struct csv_row *rows, struct 
     e->out.event.n_consents = e->consents.len / sizeof *e->out.event.consents;
     return true;
 }
+
+static bool withdraws(struct csv_events *e, const struct csv_row *rows)
+{
+    const struct schema *s = e->map->schema;
+    for (size_t i = 0; i < s->n_consents; i++) {
+        const char *name = s->consents[i].name;
+        struct bytes word = csv_first_value(e, rows, csv_place_of(e, COLUMN_CONSENT, name));
+        if (csv_answer_of(COLUMN_CONSENT, word) == CSV_ANSWER_NO ||
+            read_optouts(e, rows, name).is_made)
+            return true;
+    }
+    return false;
+}
+
+void csv_consents_note_refusal(struct csv_events *e, const struct csv_row *rows,
+                               struct complaint *why)
+{
+    static const char NOTE[] = CSV_LOST_OPTOUT;
+    if (!withdraws(e, rows))
+        return;
+    size_t len = strnlen(why->reason, sizeof why->reason - sizeof NOTE);
+    while (len > 0 && ((uint8_t)why->reason[len] & 0xC0) == 0x80) /* not within a character */
+        len--;
+    memcpy(why->reason + len, NOTE, sizeof NOTE);
+}

@@ -177,6 +177,8 @@ static const char *read_date(struct csv_events *e, const struct csv_row *row,
         return NULL;
     if (lunar == CSV_ANSWER_UNKNOWN)
         return "its calendar is not understood; translate it to lunar or solar under 'values'";
+    if (lunar == CSV_ANSWER_NONE && csv_cell_looks_lunar(text))
+        lunar = CSV_ANSWER_YES;
     if (!c->trait->is_birthday)
         return lunar == CSV_ANSWER_YES
                    ? "a lunar date needs 'birthday: true' on the trait; add that to the schema"
@@ -667,7 +669,7 @@ static void take_outcome(struct csv_events *e, enum csv_outcome outcome)
     e->is_void = outcome == CSV_CANCELLED || outcome == CSV_REFUND_WITHDRAWN;
 }
 
-struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *row,
+static struct csv_event *read_row(struct csv_events *e, const struct csv_row *row,
                                   struct complaint *why)
 {
     arena_reset(&e->arena);
@@ -712,4 +714,13 @@ struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *ro
         return refuse_nobody(e, row, why);
     finish(e);
     return &e->out;
+}
+
+struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *row,
+                                  struct complaint *why)
+{
+    struct csv_event *event = read_row(e, row, why);
+    if (!event && e->has_consents)
+        csv_consents_note_refusal(e, row, why);
+    return event;
 }

@@ -223,6 +223,19 @@ static void take_calendar(struct guess *g, const struct proposal *birth)
         g->lunar_trait = birth->column.target;
 }
 
+/* Beside another column of birthdays, it would be the same day once more. */
+static void take_lunar_birthday(struct guess *g, const struct schema_trait *t)
+{
+    struct proposal *p =
+        find_named(g, "lunarbirthday|农历生日|阴历生日|农历出生日期|阴历出生日期|");
+    struct csv_name name;
+    csv_name_read(bytes_of_str(t->name), &name);
+    if (!p || !csv_name_means(&name, "birth") || guess_find_role(g, COLUMN_TRAIT, t->name))
+        return;
+    p->column = (struct column){.role = COLUMN_TRAIT, .target = t->name, .trait = t};
+    take_calendar(g, p);
+}
+
 void guess_companions(struct guess *g)
 {
     for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
@@ -231,5 +244,9 @@ void guess_companions(struct guess *g)
             take_last_day(g, t->name);
         if (t && t->type == TRAIT_DATE && csv_name_means(&p->name, "birth"))
             take_calendar(g, p);
+    }
+    for (size_t i = 0; i < g->schema->n_traits; i++) {
+        if (g->schema->traits[i].is_birthday)
+            take_lunar_birthday(g, &g->schema->traits[i]);
     }
 }

@@ -240,6 +240,19 @@ static void put_joins(const struct guess *g, struct buf *out)
     }
 }
 
+static void put_assumed_scopes(const struct guess *g, struct buf *out)
+{
+    for (size_t k = 0; k < g->event->n_scopes; k++) {
+        const struct schema_key_scope *s = &g->event->scopes[k];
+        if (s->fallback.len == 0 || guess_find_role(g, COLUMN_FIELD, s->field->name))
+            continue;
+        put(out, "# No column names the ", s->field->name, ", so all rows belong to ");
+        put_name(out, s->fallback);
+        put(out, ".\n# For another, add to the mapping's constants: {field ", s->field->name,
+            ": NAME}\n");
+    }
+}
+
 void guess_write(struct guess *g, struct buf *out)
 {
     put(out, "reconcile: true\n", "columns:", "\n");
@@ -261,6 +274,8 @@ void guess_write(struct guess *g, struct buf *out)
         put(out, "constants: {calendar ", g->lunar_trait, ": lunar}\n");
     if (g->event)
         put(out, "event: ", g->event->name, "\n");
+    if (g->event && g->key)
+        put_assumed_scopes(g, out);
     if (g->is_export)
         put(out, "decimal: \".\"\n", "verbatim: true", "  # an export of oneid\n");
     else

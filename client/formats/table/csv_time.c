@@ -316,6 +316,51 @@ static const char *read_lunar(struct bytes t, const struct notation *n, struct m
     return !why && t.len > 0 && (!take_clock(&t, m) || t.len > 0) ? NOT_A_DATE : why;
 }
 
+/* 0: there is none. */
+static int take_numeral(struct bytes *t)
+{
+    static const char *const NUMERALS[] = {"一", "二", "三", "四", "五", "六", "七", "八", "九"};
+    for (int i = 0; i < 9; i++) {
+        if (csv_cell_take(t, NUMERALS[i]))
+            return i + 1;
+    }
+    return 0;
+}
+
+static int take_numerals(struct bytes *t)
+{
+    int tens = TAKE(t, "三十", "卅") ? 3 : TAKE(t, "二十", "廿") ? 2 : TAKE(t, "十");
+    return 10 * tens + take_numeral(t);
+}
+
+enum wording { WORDING_NONE, WORDING_USUALLY_SOLAR, WORDING_USUALLY_LUNAR, WORDING_LUNAR };
+
+/* 十月一日, 1990年八月十五, 腊月初八. A leap month's birthday is kept in the ordinary month. */
+static enum wording read_words(struct bytes t, struct moment *m)
+{
+    size_t digits = take_digits(&t, 4, &m->year);
+    if (digits > 0 && (digits < 4 || !TAKE(&t, "年")))
+        return WORDING_NONE;
+    skip_spaces(&t);
+    bool is_lunar = TAKE(&t, "农历", "阴历");
+    is_lunar |= TAKE(&t, "闰", "閏");
+    int named = TAKE(&t, "腊", "臘") ? 12 : TAKE(&t, "冬") ? 11 : TAKE(&t, "正");
+    m->month = named ? named : take_numerals(&t);
+    if (!TAKE(&t, "月"))
+        return WORDING_NONE;
+    is_lunar |= TAKE(&t, "初") || named > 0;
+    m->day = take_numerals(&t);
+    bool is_closed = TAKE(&t, "日", "号");
+    if (t.len > 0)
+        return WORDING_NONE;
+    return is_lunar ? WORDING_LUNAR : is_closed ? WORDING_USUALLY_SOLAR : WORDING_USUALLY_LUNAR;
+}
+
+bool csv_cell_looks_lunar(struct bytes text)
+{
+    return read_words(csv_cell_trim(text), &(struct moment){0}) >= WORDING_USUALLY_LUNAR;
+}
+
 const char *csv_cell_birthday(struct bytes text, const struct notation *n, bool is_lunar,
                               char out[CSV_TIME_MAX])
 {
@@ -325,7 +370,9 @@ const char *csv_cell_birthday(struct bytes text, const struct notation *n, bool 
     is_lunar =
         TAKE(&text, "lunar:", "农历", "阴历", "農曆") || (!TAKE(&text, "公历", "阳历") && is_lunar);
     skip_spaces(&text);
-    const char *why = read_yearless(text, n, &m);
+    enum wording wording = read_words(text, &m);
+    is_lunar |= wording == WORDING_LUNAR;
+    const char *why = wording == WORDING_NONE ? read_yearless(text, n, &m) : NULL;
     if (why == NOT_A_DATE && !is_lunar)
         return csv_cell_time(text, n, true, out);
     if (why == NOT_A_DATE)

@@ -499,6 +499,24 @@ static void choose_changes(struct reconcile *r, const struct evidence *time,
     }
 }
 
+/* Such a list may have a row for each day on which some of a person's points end. */
+static void judge_last_days(struct reconcile *r)
+{
+    if (r->returning == 0 || !column_map_find(r->map, COLUMN_LAST_DAY))
+        return;
+    for (const struct evidence *c = r->columns; c < r->end; c++) {
+        if (role_of(c) != COLUMN_BALANCE || c->column->trait->expires.months == 0)
+            continue;
+        stop_begin(
+            r, "several_balances", c, NO_VALUE, &r->sales,
+            "is a balance with a last day, but somebody has several rows, and only one would "
+            "count; if they add up, map it as 'add NAME' and import only this one list");
+        stop_choose(r, "use_column", c);
+        stop_edit_role(r, c, reconcile_print(r, "add %s", c->column->target));
+        stop_end(r, true);
+    }
+}
+
 /* A list of people has each of them once, says something of them, has no order numbers, and its
  * times are those of their lives. */
 static void judge_list(struct reconcile *r)
@@ -514,8 +532,10 @@ static void judge_list(struct reconcile *r)
         c = find_skipped(r, is_odd_money);
     if (!c && when && is_log)
         c = find_skipped(r, is_figure);
-    if (!c)
+    if (!c) {
+        judge_last_days(r);
         return;
+    }
     stop_begin(r, "no_event", c, NO_VALUE, &r->sales,
                c == r->balance
                    ? "is a balance, but people have several rows; map the change as 'add NAME', "

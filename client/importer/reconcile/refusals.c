@@ -12,6 +12,9 @@ enum {
 void refusals_add(struct reconcile *r, const struct complaint *why, const struct share *rows)
 {
     struct complaint own = *why;
+    char *note = strstr(own.reason, CSV_LOST_OPTOUT);
+    if (note)
+        *note = '\0';
     char *line = strstr(own.reason, CSV_IN_LINE);
     if (strncmp(own.reason, CSV_NO_IDENTITY, strlen(CSV_NO_IDENTITY)) == 0)
         return;

@@ -301,6 +301,23 @@ static void test_birthdays(void **state)
               "m1,8-15,是\n"
               "m2,8-15,否\n",
               " birth=lunar:--08-15\n birth=--08-15\n"),
+        TRIAL("会员号,农历生日\n"
+              "m1,8-15\n"
+              "m2,正月廿三\n"
+              "m3,1990年闰五月三十\n",
+              " birth=lunar:--08-15\n birth=lunar:--01-23\n birth=lunar:1990-05-30\n"),
+        TRIAL("会员号,农历生日,生日\n"
+              "m1,八月十五,1990-10-03\n",
+              " birth=1990-10-03\n"),
+        TRIAL("会员号,生日,生日类型\n"
+              "m1,腊月初八,\n"
+              "m2,1990年八月十五,\n"
+              "m3,八月十五,公历\n"
+              "m4,十月一日,\n"
+              "m5,冬月卅一,\n"
+              "m6,八月,\n",
+              " birth=lunar:--12-08\n birth=lunar:1990-08-15\n birth=--08-15\n birth=--10-01\n"
+              " left out\n left out\n"),
         TRIAL("会员号,生日（农历）\n"
               "m1,8-15\n",
               " birth=lunar:--08-15\n"),
@@ -324,6 +341,16 @@ static void test_last_days(void **state)
               "m2,5,7,\n"
               "m3,5,9,永久\n",
               " points=800 until 2030-01-19\n\n refused\n"),
+        TRIAL("会员号,可用积分,积分到期日\n"
+              "m1,100,2030/1/19\n"
+              "m2,100,2030/1/19\n"
+              "m3,100,2030/1/19\n"
+              "m4,100,2030/1/19\n"
+              "m5,100,2030/1/19\n"
+              "m6,100,2030/1/19\n"
+              "m7,100,2030/1/19\n"
+              "m1,200,2030/6/30\n",
+              "several_balances columns: {\"可用积分\": \"add points\"}\n"),
         TRIAL("会员号,可用积分,即将过期积分,积分到期日\n"
               "m1,800,20,2030/1/19\n",
               "\n"),

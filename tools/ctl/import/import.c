@@ -357,6 +357,9 @@ static void print_notes(const struct import *m)
         (void)printf("balances: %" PRIu64 " opened, %" PRIu64
                      " not applied because the person has one already\n",
                      s->balances_opened, s->balances_kept);
+    if (s->balances_kept > 0)
+        (void)puts("  If a person's rows are parts of one balance, undo the import, and map 'add' "
+                   "in place of 'balance'");
     if (s->tags_withheld > 0)
         (void)printf("tags and elements: %" PRIu64
                      " not given again, because the person has lost them %s; tags_again: true in "
@@ -374,7 +377,8 @@ static void print_notes(const struct import *m)
         (void)printf("lists: %" PRIu64 " rows have one of ;；，、 within an element; if it "
                      "separates elements, add it to lists: in the mapping\n",
                      m->feeder.unsplit);
-    show_effects(&m->feeder.effects, show_place, m);
+    show_effects(&m->feeder.effects, m->options->as_of != NULL, show_place, m);
+    show_effects_unmatched(&m->feeder.unmatched, show_place, m);
     print_left_out(&m->feeder);
     print_order_notes(m);
     if (m->rejects.left_out > 0)
@@ -408,7 +412,7 @@ static void print_summary(const struct import *m, bool is_complete)
                  (double)m->busy_ms / 1000, feeder_rate(s, m->busy_ms));
     if (s->further_rows > 0)
         (void)printf("rows: %" PRIu64 "; the line above counts orders, not rows\n", s->rows);
-    table_setup_summarize(&m->setup);
+    table_setup_summarize(&m->setup, s->erased.rows > 0);
     print_notes(m);
     /* Programs read the summary of JSON lines as one line. */
     if (!m->is_table && isatty(STDOUT_FILENO) != 1)
@@ -613,9 +617,10 @@ static const char *find_misuse(const struct options *o)
 {
     if (o->map && o->guess)
         return "give --map or --guess, not both";
-    if (!o->map && !o->guess &&
-        (names_table(o) || o->sheet || o->preview || o->correct || o->as_of))
+    if (!o->map && !o->guess && (names_table(o) || o->sheet || o->preview || o->correct))
         return NEEDS_MAPPING;
+    if (!o->map && !o->guess && o->as_of)
+        return "--as-of is for tables, with --map or --guess; an event has its own 'updated'";
     if (o->out && !o->guess)
         return "--out saves the mapping of --guess";
     if (o->out && o->n_args > 1)

@@ -68,7 +68,8 @@ static void show_doubt(const struct showing *s, const char *name, const struct e
     (void)printf("  %s\n", advice);
 }
 
-void show_effects(const struct effects *all, show_effects_line_cb show_line, const void *ctx)
+void show_effects(const struct effects *all, bool has_as_of, show_effects_line_cb show_line,
+                  const void *ctx)
 {
     const struct showing s = {show_line, ctx};
     size_t n_traits;
@@ -78,10 +79,14 @@ void show_effects(const struct effects *all, show_effects_line_cb show_line, con
     show_doubt(&s, "moved", &all->orders[EFFECTS_MOVED], "with another time than before",
                "If two shops number their orders alike, one has replaced the other: put the shop "
                "into the key");
-    show_doubt(&s, "differs", &all->orders[EFFECTS_DIFFERS],
-               "not taken, and the stored order says something else",
-               "If the file is right, give the time of each change as 'updated'; or, for a table, "
-               "add --correct, or always --as-of with the time of its export");
+    show_doubt(
+        &s, "differs", &all->orders[EFFECTS_DIFFERS],
+        "not taken, and the stored order says something else",
+        has_as_of
+            ? "The stored version is as new or newer. If the file is right, check the time of its "
+              "export, or use --correct in its place"
+            : "If the file is right, give the time of each change as 'updated'; or, for a table, "
+              "add --correct, or always --as-of with the time of its export");
     for (size_t i = 0; i < n_traits; i++) {
         (void)fputs("overruled: ", stdout);
         show_text(stdout, oneid_str_of(traits[i].name));
@@ -95,6 +100,15 @@ void show_effects(const struct effects *all, show_effects_line_cb show_line, con
     if (all->told > 0 && all->untold > 0)
         (void)printf("untold: %" PRIu64 " with an unknown effect (docs/reference/effects.md)\n",
                      all->untold);
+}
+
+void show_effects_unmatched(const struct effects_tally *rows, show_effects_line_cb show_line,
+                            const void *ctx)
+{
+    show_doubt(&(struct showing){show_line, ctx}, "unmatched", rows,
+               "of the refunds found no order that counts",
+               "The order is yet to come, cancelled or wholly refunded; or the row has a wrong "
+               "person, number or shop");
 }
 
 void show_effects_erased(const struct effects_tally *rows, show_effects_line_cb show_line,

@@ -390,10 +390,16 @@ void table_setup_end(struct table_setup *s, size_t file, struct table *t)
         (void)keep_findings(s, file, t);
 }
 
-void table_setup_summarize(const struct table_setup *s)
+void table_setup_summarize(const struct table_setup *s, bool has_erased)
 {
-    for (size_t i = 0; s->files && i < s->options->n_args; i++)
-        (void)fputs(s->files[i].findings ? s->files[i].findings : "", stdout);
+    bool has_totals = false;
+    for (size_t i = 0; s->files && i < s->options->n_args; i++) {
+        const char *text = s->files[i].findings ? s->files[i].findings : "";
+        has_totals |= strncmp(text, "totals", strlen("totals")) == 0;
+        (void)fputs(text, stdout);
+    }
+    if (has_totals && has_erased)
+        (void)puts("  These are the file's totals, before the rows of erased people were left out");
 }
 
 /* Without the line break that ends it. */

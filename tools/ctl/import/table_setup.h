@@ -40,7 +40,7 @@ int table_setup_begin(struct table_setup *s, size_t file, struct table *t, struc
 void table_setup_end(struct table_setup *s, size_t file, struct table *t);
 
 /* The findings of all files, as lines of the summary; or into an object that is open. */
-void table_setup_summarize(const struct table_setup *s);
+void table_setup_summarize(const struct table_setup *s, bool has_erased);
 void table_setup_emit(const struct table_setup *s, struct emit *e);
 
 /* Prints the first rows, and later ones that would be refused. Then it rewinds. */

@@ -28,6 +28,7 @@ struct csv_event {
 #define CSV_NO_IDENTITY "no identity: "
 #define CSV_ROWS_DIFFER "the rows of one order differ here; "
 #define CSV_IN_LINE " (in line "
+#define CSV_LOST_OPTOUT ". Its opt-out has not counted" /* may end any reason */
 
 struct csv_events;
 /* Keeps `map` and the head's cells. ERR_CONFIG: the head lacks a mapped column, or has it twice.

@@ -53,8 +53,9 @@ struct feeder {
     struct pending *pool, *free_pending;
     size_t n_pending, pending_weight;
     uint64_t sent, accepted, duplicates, rejected, refused_links, ignored, left_out;
-    uint64_t short_spends;       /* among the rejected lines */
-    struct effects_tally erased; /* rows of a list that are left out, and not rejected */
+    uint64_t short_spends;          /* among the rejected lines */
+    struct effects_tally erased;    /* rows of a list that are left out, and not rejected */
+    struct effects_tally unmatched; /* refunds that found no order that counts */
     struct sequels sequels;
     struct effects effects;
     struct feeder_import import;

@@ -12,6 +12,7 @@ const kinds = texts({
   skipped_opt_out: ['A skipped column says who wants no messages', '被跳过的列中含有退订信息'],
   skipped_refund: ['A skipped column has money that was paid back', '被跳过的列中含有退款金额'],
   unknown_word: ['A word that is not understood', '无法识别的取值'],
+  several_balances: ['Somebody has several balances, and only one would count', '同一人有多行余额，只有一行会计入'],
   no_shop: ['Orders are known by shop and number, but no column is the shop', '订单按店铺和订单号区分，但未指定店铺列'],
   no_amount: ['The orders have no amount', '订单没有金额'],
   no_time: ['The rows have no time, and would count as today’s', '没有时间，将按今天计入'],
