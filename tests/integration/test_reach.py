@@ -8,6 +8,7 @@ import unittest
 
 from described import Described
 from harness import ALL_RIGHTS, BIN, KEY, Cluster
+from marks import promise
 from outsider import PYTHON, python_environment
 from test_push import SECRET, Receiver, Stream
 from test_watch import NUMBERS
@@ -74,6 +75,7 @@ class ReachTest(unittest.TestCase):
 
 
 class ClientsTest(ReachTest):
+    @promise("consent")
     def test_each_client(self):
         self.start()
         for check in (self.statements, self.public_source, self.unlink, self.export, self.refused_exports,
