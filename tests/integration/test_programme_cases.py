@@ -7,7 +7,7 @@ from harness import BIN, WAIT_S, Cluster
 from pages import ROOT
 
 CASES = ROOT.parent / "shared/cases"
-SHIPPED = (ROOT / "cluster.yml").read_text(encoding="utf-8")
+SHIPPED = (ROOT / "tests/releases/0.3/cluster.yml").read_text(encoding="utf-8")  # the scripts edit this one
 
 
 @unittest.skipUnless(CASES.is_dir(), "skipped: ../shared/cases is not there")

@@ -23,7 +23,8 @@
  *  17  replies tell the effect of an event that asks for it; imports can be undone
  *  18  orders earn by rules, and have exchanges, charges and `seq`; refunds are events;
  *      pending points and own last days; consent; the words of lists;
- *      watches on identities; birthdays without a year, and lunar ones
+ *      watches on identities; birthdays without a year, and lunar ones;
+ *      reports over events; weeks, quarters and a person's own windows
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -51,6 +52,7 @@ enum {
     RULES_SPEED = 16,
     RULES_IMPORTS = 17,
     RULES_PROGRAMME = 18,
+    RULES_SALES = 18,
     RULES_NEWEST = 18,
 };
 
