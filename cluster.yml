@@ -143,7 +143,7 @@ events:
   order:
     key: order_no
     history_days: 1100
-    fields: {order_no: text, amount: number, category: enum}
+    fields: {order_no: text, amount: number, category: enum, shop: enum, channel: enum, guide: enum}
     lines: {sku: enum, category: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 1100
