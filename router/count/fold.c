@@ -256,6 +256,7 @@ enum error_code fold_reply(struct gather *g, shard_id shard, const struct reply 
     case REQUEST_BREAKDOWN:
         return add_groups(g, r);
     case REQUEST_REPORT:
+    case REQUEST_EVENT_REPORT:
     case REQUEST_TOP:
         return tables_take(g, r);
     case REQUEST_SIZES:

@@ -25,7 +25,7 @@ static enum error_code permit_key(struct texts *t, const struct report_key *key)
 /* Shards of a release with older rules know only some keys in each of the two requests. */
 static enum error_code require_key(struct texts *t, const struct report_key *key)
 {
-    if (t->g->type == REQUEST_REPORT)
+    if (t->g->type != REQUEST_BREAKDOWN)
         return key->measure
                    ? ERR_OK
                    : texts_require(t, RULES_GROUPING,
@@ -122,7 +122,7 @@ bool tables_have_rounds(const struct gather *g)
 
 enum error_code tables_take(struct gather *g, const struct reply *r)
 {
-    if (g->type == REQUEST_REPORT)
+    if (g->type != REQUEST_TOP)
         return report_join_take(g->table.join, r->content, &g->err);
     g->answer.count += r->n_counts ? r->counts[0].members : 0;
     return top_list_take(&g->table.top, r, &g->err);

@@ -6,7 +6,7 @@
 
 static inline bool gather_is_of_table(const struct gather *g)
 {
-    return g->type == REQUEST_REPORT || g->type == REQUEST_TOP;
+    return g->type == REQUEST_REPORT || g->type == REQUEST_EVENT_REPORT || g->type == REQUEST_TOP;
 }
 
 /* Checks the rules and the permissions for a key of a report or a breakdown. */

@@ -187,7 +187,9 @@ enum request_flag {
     X(UNDO_PROGRESS, 60, "undo_progress", READER, IMPORTS, 0, check_import,                        \
       OTHER, NO_LINE, IS(ABOUT_CLUSTER), F(import))                                                \
     X(WATCH_CONSENTING, 61, "watch_consenting", READER, WATCH_BATCHES, 0, check_watch_consenting,  \
-      TRANSITIONS, NO_LINE, , F(name) F(by) F(cursor) F(limit) F(wait_ms))
+      TRANSITIONS, NO_LINE, , F(name) F(by) F(cursor) F(limit) F(wait_ms))                         \
+    X(EVENT_REPORT, 62, "event_report", READER, GATHERS, COMMAND_REPORT, check_figures,            \
+      REPORT, NO_LINE, IS(OPEN) IS(QUERY) IS(UNCUT), F(expr) F(change) F(limit) F(stale_ok))
 /* clang-format on */
 
 #endif
