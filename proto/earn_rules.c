@@ -45,8 +45,8 @@ static size_t match_lines(const struct schema_earn *rule, const struct earn_valu
     return n;
 }
 
-void earn_rule_put(struct buf *out, const struct schema_event *e, const struct schema_earn *rule,
-                   const struct earn_values *v, size_t counter, bool with_days)
+void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct earn_values *v,
+                   size_t counter, bool with_days)
 {
     static const enum earning_base BASES[] = {[EARN_FIXED] = EARNING_FIXED,
                                               [EARN_FIELD] = EARNING_OF_FIELD,
@@ -63,7 +63,7 @@ void earn_rule_put(struct buf *out, const struct schema_event *e, const struct s
     earning_term_put(
         out, &(struct earning_term){
                  .counter = (uint8_t)counter,
-                 .rule = (uint8_t)(rule - e->earn),
+                 .rule = rule->id,
                  .base = BASES[rule->basis],
                  .field = rule->of && strcmp(rule->of->name, "amount") != 0 ? rule->of->id : 0,
                  .rate = rule->rate,
@@ -101,7 +101,7 @@ int64_t earn_rules_points(const struct schema_event *e, name_id counter, int32_t
     for (size_t i = 0; i < e->n_earn; i++) {
         const struct schema_earn *rule = &e->earn[i];
         if (rule->counter->id == counter && earn_rule_covers(rule, day) && earn_rule_holds(rule, v))
-            earn_rule_put(&terms, e, rule, v, 0, false);
+            earn_rule_put(&terms, rule, v, 0, false);
     }
     int64_t points = earning_points(earning_sum(buf_bytes(&terms), 0, &basis));
     buf_free(&terms);

@@ -2,6 +2,8 @@
 #include "config_internal.h"
 
 #include <base/clock.h>
+#include <base/hash.h>
+#include <cluster/earn_where.h>
 
 enum { GIVES_MAX = 1000000 };
 
@@ -138,6 +140,23 @@ static bool read_rule(struct config_node n, const struct schema *s, const struct
     return rule->counter && config_doc_ok(n.doc);
 }
 
+static uint32_t id_of_rule(struct config_node n, const struct schema_event *e,
+                           const struct schema_earn *rule)
+{
+    const uint64_t parts[] = {rule->counter->id,           rule->basis,
+                              rule->of ? rule->of->id : 0, (uint64_t)rule->rate,
+                              (uint64_t)rule->from,        rule->birthday};
+    uint64_t hash = hash64(bytes_of_str(config_text(config_get(n, "where"), EARN_WHERE_MAX)));
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        hash = hash_u64(hash + parts[i]);
+    for (size_t i = 0; i < rule->n_levels; i++)
+        hash = hash_u64(hash + rule->levels[i]);
+    uint32_t id = (uint32_t)hash;
+    for (size_t i = 0; i < e->n_earn; i++) /* equal rules add up, so they need their own ids */
+        id += e->earn[i].id == id;
+    return id;
+}
+
 static void read_rules(struct config_node n, struct schema *s, struct schema_event *e)
 {
     if (!config_list(n, "rule", 0, EARN_RULES_MAX))
@@ -149,6 +168,7 @@ static void read_rules(struct config_node n, struct schema *s, struct schema_eve
         struct schema_earn rule = {.basis = EARN_FIXED};
         if (!read_rule(config_item(n, i), s, e, &rule))
             return;
+        rule.id = id_of_rule(config_item(n, i), e, &rule);
         size_t at = e->n_earn++;
         for (; at > 0 && rules[at - 1].counter->id > rule.counter->id; at--)
             rules[at] = rules[at - 1];

@@ -44,7 +44,7 @@ enum error_code prepare_terms(struct preparing *r, const struct event_values *va
         if (rc != ERR_OK)
             return rc;
         added = rule->counter;
-        earn_rule_put(out, e, rule, &given, place, !knows_day);
+        earn_rule_put(out, rule, &given, place, !knows_day);
     }
     return ERR_OK;
 }

@@ -19,8 +19,8 @@ static inline bool earn_rule_covers(const struct schema_earn *rule, int32_t day)
 bool earn_rule_holds(const struct schema_earn *rule, const struct earn_values *v);
 /* Appends the rule's term (proto/earning.h) for the version's counter at that place. Appends
  * nothing if the rule is for lines and none matches. */
-void earn_rule_put(struct buf *out, const struct schema_event *e, const struct schema_earn *rule,
-                   const struct earn_values *v, size_t counter, bool with_days);
+void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct earn_values *v,
+                   size_t counter, bool with_days);
 
 /* The `charges` of a version with these fields. */
 uint32_t earn_rules_charges(const struct schema_event *e, struct record_values fields);

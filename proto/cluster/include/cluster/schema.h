@@ -163,6 +163,7 @@ struct earn_test; /* cluster/earn_where.h */
 
 /* One rule of `earn` (docs/reference/earning.md). */
 struct schema_earn {
+    uint32_t id; /* stays while the rule does, also if it gets another end */
     const struct schema_trait *counter;
     enum earn_basis basis;
     const struct schema_field *of; /* a number of the event or of its lines; NULL: EARN_FIXED */
