@@ -2,6 +2,7 @@
 #include "facts_item.h"
 
 #include <base/decimal.h>
+#include <base/hash.h>
 #include <proto/consent.h>
 
 enum { IS_GIVEN = 1, IS_DATED = 2 };
@@ -79,4 +80,20 @@ struct fact consent_fact_of(const struct consent_statement *s)
     else
         f.ts = s->first_received < s->at ? s->first_received : s->at;
     return f;
+}
+
+void consent_put_withdrawals(struct buf *out, struct bytes facts)
+{
+    struct facts_iter it = facts_iter_of(facts);
+    struct consent_statement said;
+    struct fact f;
+    for (const uint8_t *at = it.r.p; facts_next(&it, &f); at = it.r.p) {
+        if (f.kind == FACT_STATEMENT && consent_statement_take(&f, &said) && !said.is_given)
+            buf_put(out, at, (size_t)(it.r.p - at));
+    }
+}
+
+uint64_t consent_withdrawal_scope(uint64_t scope)
+{
+    return hash64_seed(bytes_of_str("withdrawal"), scope);
 }

@@ -11,6 +11,7 @@
 #include "aliases.h"
 
 #include <base/hash.h>
+#include <proto/consent.h>
 
 /* --- the event's facts --- */
 
@@ -274,7 +275,7 @@ static void count_event(struct applying *a, struct records_plan *plan)
     a->facts = bounds_admit(m, p->view, a->facts, on_left_out, a);
     bool is_whole = a->facts.len == offered;
     if (facts_has_kind(a->c->facts, FACT_STATEMENT)) {
-        a->facts = consents_admit(m, p->view, a->facts, on_left_out, a);
+        a->facts = consents_admit(m, p->view, a->facts, a->is_spare ? 0 : m->clock, on_left_out, a);
         is_whole = false; /* the inbox would keep the facts as they arrived */
     }
     if (a->c->bookings.len && !records_is_keyed(a->record)) {
@@ -562,18 +563,36 @@ static bool begin(struct applying *a, struct machine *m, const struct command *c
     return make_facts(a);
 }
 
-void apply_spare(struct machine *m, const struct command *c)
+/* True: its record is refused. */
+static bool try_spare(struct machine *m, const struct command *c)
 {
     struct applying a;
-    struct reply unheard;
+    struct reply unheard = {.status = REPLY_OK};
     if (!begin(&a, m, c, &m->scratch, &unheard) || !find_profile(&a) || !load_content(&a))
-        return;
+        return false;
     a.is_spare = true;
     if (has_message(&a))
         copies_keep(m, &a.p, c, lenders_of(&a));
     else
         accept_event(&a);
     profile_save(m, &a.p);
+    return unheard.status == REPLY_REFUSED;
+}
+
+/* No router hears of a spare's refusal, so the shard keeps its withdrawals. */
+void apply_spare(struct machine *m, const struct command *c)
+{
+    if (!try_spare(m, c))
+        return;
+    struct command rest = *c;
+    buf_reset(&m->row);
+    consent_put_withdrawals(&m->row, c->facts);
+    if (m->row.len == 0)
+        return;
+    rest.facts = arena_must_copy(&m->scratch, buf_bytes(&m->row));
+    rest.behaviour = rest.bookings = rest.record = rest.barred = bytes_of(NULL, 0);
+    rest.scope = consent_withdrawal_scope(c->scope);
+    (void)try_spare(m, &rest);
 }
 
 void apply_event(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)

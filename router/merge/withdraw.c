@@ -2,20 +2,13 @@
  * nothing but its identities and its withdrawals, and then answers with the refusal. */
 #include "saga_internal.h"
 
-#include <base/hash.h>
 #include <proto/consent.h>
 
 static struct bytes withdrawals_of(struct saga *s, struct bytes facts)
 {
-    struct facts_iter it = facts_iter_of(facts);
-    struct consent_statement said;
     struct buf out = {0};
-    struct fact f;
 
-    for (const uint8_t *at = it.r.p; facts_next(&it, &f); at = it.r.p) {
-        if (f.kind == FACT_STATEMENT && consent_statement_take(&f, &said) && !said.is_given)
-            buf_put(&out, at, (size_t)(it.r.p - at));
-    }
+    consent_put_withdrawals(&out, facts);
     struct bytes kept = saga_copy(s, buf_bytes(&out));
     buf_free(&out);
     return kept;
@@ -34,7 +27,7 @@ bool withdraw_begin(struct saga *s)
     s->answer = (struct saga_answer){0};
     g->in.facts = facts;
     g->in.behaviour = g->in.bookings = g->in.record = g->in.barred = bytes_of(NULL, 0);
-    g->in.scope = hash64_seed(bytes_of_str("withdrawal"), g->in.scope);
+    g->in.scope = consent_withdrawal_scope(g->in.scope);
     g->in.is_opening = g->in.want_effect = false;
     if (g->spend.at > 0) /* another identity's holder has answered */
         g->profile = 0;

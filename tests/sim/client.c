@@ -80,6 +80,8 @@ bool client_has_tag(const struct message *m, struct bytes facts)
 {
     char tag[16];
 
+    if (m->withdraws)
+        return wishes_is_withdrawal(facts) && wishes_has_proof(m, facts);
     snprintf(tag, sizeof tag, "t%u", m->first);
     return facts_tag_is_on(facts, bytes_of_str(tag));
 }

@@ -88,8 +88,9 @@ static struct figures figures_of(struct world *w, const struct ghost *g)
         f.pending[i] = pending_in(w, g, i);
     }
     for (uint32_t k = 0; k < w->plan.n_messages; k++)
-        f.tags[w->messages[k].first / 64] |= (uint64_t)people_owns(w, g, k)
-                                             << w->messages[k].first % 64;
+        f.tags[w->messages[k].first / 64] |=
+            (uint64_t)(people_owns(w, g, k) && !w->messages[k].withdraws)
+            << w->messages[k].first % 64;
     return f;
 }
 
@@ -138,7 +139,8 @@ void drill_on_undone(struct world *w, const struct ghost *was, const struct undo
         lost &= ~after.withdrawn;
         d->result.overdrawn += is_overdrawn;
         d->result.people_changed +=
-            t->n_parts == 1 && memcmp(after.tags, before->tags, sizeof after.tags) != 0;
+            t->n_parts == 1 && (memcmp(after.tags, before->tags, sizeof after.tags) != 0 ||
+                                after.withdrawn != before->withdrawn);
     }
     d->result.lost_withdrawals += lost != 0;
 }
@@ -189,6 +191,7 @@ static void compare_preview(struct world *w, const struct drill *d)
         expect(w, AMOUNTS[i].counter[0] ? AMOUNTS[i].counter : AMOUNTS[i].event, previewed,
                d->amounts[i]);
     }
+    w->seen.lost_withdrawals += d->result.lost_withdrawals;
     w->seen.previews += d->result.people > 0;
 }
 
@@ -264,6 +267,15 @@ static bool has_gained_cover(const struct world *w, struct bytes was, struct byt
     return false;
 }
 
+/* No answer tells such a total of 0 from none. */
+static bool is_total_of_reversals(const struct fact *f)
+{
+    name_id sale = name_id_of(NAME_EVENT, bytes_of_str("sale"));
+
+    return f->kind == FACT_TOTAL && (f->name == schema_reversal_id(sale, REVERSAL_REFUND) ||
+                                     f->name == schema_reversal_id(sale, REVERSAL_VOID));
+}
+
 static void on_difference(void *ctx, const struct fact *was, const struct fact *is)
 {
     const struct comparing *c = ctx;
@@ -276,6 +288,8 @@ static void on_difference(void *ctx, const struct fact *was, const struct fact *
         ((is ? is->number : 0) == (was ? was->number : 0) ||
          pending_first_day(is ? is : was) <= world_wall(c->world) / MSEC_PER_DAY))
         return; /* it holds nothing back */
+    if (was && !is && was->number == 0 && is_total_of_reversals(was))
+        return;
     if (c->has_new_receipts && was && is &&
         (is->kind == FACT_STATEMENT || is->kind == FACT_CONSENT))
         return; /* wishes.c judges them */

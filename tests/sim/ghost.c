@@ -406,7 +406,7 @@ static bool is_of(const struct world *w, const struct command *c, const struct m
     if (c->import != w->imports[m->import].id || !imports_may_send(w, m))
         return false;
     if (m->withdraws || wishes_is_withdrawal(c->facts))
-        return m->withdraws && wishes_is_withdrawal(c->facts) && wishes_has_proof(m, c->facts);
+        return client_has_tag(m, c->facts);
     if (w->undos && m->mandate && c->facts.len > 0) /* an event with the link's id */
         return false;
     if (m->sale || (w->undos && !m->mandate))

@@ -44,6 +44,9 @@ static const uint64_t KEPT_WITH_IMPORTS[] = {
     10258,   15166,   24990,   202572,  352006,  555629,  555666, 705453, 1004061,
     1258462, 2054724, 2301903, 2507028, 2801617, 2856665, 2902925};
 
+/* These found their bugs in runs with a programme. */
+static const uint64_t KEPT_WITH_PROGRAMMES[] = {631, 1165};
+
 bool seed_is_kept(uint64_t seed)
 {
     for (size_t i = 0; i < sizeof KEPT_SEEDS / sizeof *KEPT_SEEDS; i++) {
@@ -101,7 +104,8 @@ bool seed_is_before_programmes(uint64_t seed)
     X(frees) X(displaced) X(erases) X(relinks) X(rebirths) X(replays) X(spends) X(shorts) X(old_ids)
 #define BOOK_COUNTS(X) X(blocks) X(retirements) X(too_old) X(too_large) X(switches) X(debts)
 #define PROGRAMME_COUNTS(X)                                                                        \
-    X(earnings) X(bonuses) X(exchanges) X(held_spends) X(statements) X(refused_withdrawals)
+    X(earnings)                                                                                    \
+    X(bonuses) X(exchanges) X(held_spends) X(statements) X(refused_withdrawals) X(lost_withdrawals)
 #define SALE_COUNTS(X)                                                                             \
     PROGRAMME_COUNTS(X) X(corrections) X(refunds) X(voids) X(reunions) X(partings) BOOK_COUNTS(X)
 #define ARCHIVE_COUNTS(X) X(backups) X(spans) X(gaps) X(holds) X(reerases) X(mends) X(losses)
@@ -368,6 +372,11 @@ int main(int argc, char **argv)
     }
     for (size_t i = 0; argc == 1 && i < sizeof KEPT_WITH_IMPORTS / sizeof *KEPT_WITH_IMPORTS; i++) {
         if (!run_checked(KEPT_WITH_IMPORTS[i], false, false, NULL))
+            return 1;
+    }
+    for (size_t i = 0; argc == 1 && i < sizeof KEPT_WITH_PROGRAMMES / sizeof *KEPT_WITH_PROGRAMMES;
+         i++) {
+        if (!run_checked(KEPT_WITH_PROGRAMMES[i], false, false, NULL))
             return 1;
     }
     return (mutations ? run_mutations() : run_seeds(first, seeds, trace)) != 0;

@@ -413,7 +413,7 @@ static void note_event(struct world *w, uint32_t shard, struct message *m, const
         return;
     }
     lives_count(w, m, l->now[m->ids[0]], ghost_find(w, r->profile)->ids | linked);
-    wishes_on_count(w, m, c->facts);
+    wishes_on_count(w, m, c->facts, machine_clock(w->shards[shard].machine));
 }
 
 static void check_commit(struct world *w, const struct message *m, const struct ghost *g)

@@ -609,7 +609,8 @@ struct world {
         uint64_t undos, second_undos, closed, undone_events, late_rows, parted, emptied, released,
             cut_devices, spares, spare_sales, spare_openings, stale_absorbs, retried_links,
             returned, previews, second_imports, undone_restores;
-        uint64_t earnings, bonuses, exchanges, held_spends, statements, refused_withdrawals;
+        uint64_t earnings, bonuses, exchanges, held_spends, statements, refused_withdrawals,
+            lost_withdrawals;
         uint64_t first_applies, first_freezes, first_absorbs, first_unlinks, first_frees,
             first_erases;
         uint64_t restores, open_restores, resumptions, old_nodes, old_routers;
@@ -737,6 +738,7 @@ void client_plan(struct world *w);
 bool client_has_same_ids(const struct message *a, const struct message *b);
 /* Keeps the primary identity among them, and chooses the others anew. */
 void client_vary_ids(struct world *w, struct message *m);
+/* A withdrawal has none, and is known by its proof. */
 bool client_has_tag(const struct message *m, struct bytes facts);
 bool client_has_spend(const struct message *m);
 /* Does it have a tally, and add its number to the points? */

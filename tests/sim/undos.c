@@ -242,20 +242,27 @@ static void count_spare(struct world *w, uint32_t shard, const struct spare *s)
     const struct ghost *g = ghost_find(w, c->waits_under->holder);
     if (!g) {
         world_fail(w, "%s has a spare, and no person (U4)", m->text);
-    } else if (s->has_counted) {
-        w->seen.spares++;
-        w->seen.spare_sales += m->sale != NULL;
-        w->seen.spare_openings += m->is_opening;
-        lives_count(w, m, c->waits_under, g->ids);
-        wishes_on_count(w, m, s->facts);
-        note_counted(w, m, g);
-        if (m->sale)
-            till_count_spare(w, m, g);
-    } else if (s->is_refused) {
+        return;
+    }
+    struct life *under = c->waits_under;
+    if (s->is_refused) {
         if (!m->sale || !till_may_refuse(w, m, g))
             world_fail(w, "the spare of %s is refused without a reason (U4)", m->text);
         refuse_spare(w, m, s->import == 0);
+        m = m->withdrawal;
+        if (m && !m->committed) /* it must count, or have an original (P5) */
+            w->undos->copies[m - w->messages].waits_under = under;
     }
+    if (!m || !s->has_counted)
+        return;
+    w->seen.spares++;
+    w->seen.spare_sales += m->sale != NULL;
+    w->seen.spare_openings += m->is_opening;
+    lives_count(w, m, under, g->ids);
+    wishes_on_count(w, m, s->facts, 0);
+    note_counted(w, m, g);
+    if (m->sale)
+        till_count_spare(w, m, g);
 }
 
 /* --- what backs identities and links --- */

@@ -14,7 +14,8 @@ void undos_open(struct world *w);
 void undos_watch(struct world *w, uint32_t shard);
 /* The shard of the machine if it is that model, else SHARDS_MAX. */
 uint32_t undos_watched(const struct world *w, const struct machine *m);
-/* That model has tried a spare. One that neither counts nor is refused is a duplicate again. */
+/* That model has tried a spare. One that neither counts nor is refused is a duplicate again. With
+ * both, only its withdrawal counts. */
 void undos_on_spare(struct world *w, const struct command *c, bool has_counted, bool is_refused);
 
 /* For people_note, in this order. The first runs before the lives that the command ends do so, and

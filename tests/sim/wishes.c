@@ -1,5 +1,6 @@
 #include "wishes.h"
 
+#include "imports.h"
 #include "rewards.h"
 
 #include <base/hash.h>
@@ -21,12 +22,21 @@ static bool may_be_refused(const struct world *w, const struct message *m)
            (m->key[0] && (w->plan.book_bytes_max || w->plan.history_days <= SALE_KEEP_DAYS));
 }
 
-/* The copies of a sale must say the same. Dates are few, so that a yes and a no meet. Withdrawals
- * are not modelled beside imports, nor for an event that a router takes for one of the future. */
-static void plan_statement(const struct world *w, struct message *m)
+/* Withdrawals are not modelled for an event that a router may take for one of the future, nor for
+ * the rows of a drill. */
+static bool may_say_no(const struct world *w, const struct message *m)
+{
+    for (const struct message *o = w->messages; o < w->messages + w->plan.n_messages; o++) {
+        if (o->first == m->first && o->import == IMPORT_OF_DRILL && may_be_refused(w, o))
+            return false;
+    }
+    return !m->is_ahead;
+}
+
+/* The copies of a sale must say the same. Dates are few, so that a yes and a no meet. */
+static void plan_statement(const struct world *w, struct message *m, bool may_withdraw)
 {
     struct rng dice = rng_of_seed(hash_u64(w->seed) + m->first);
-    bool may_withdraw = !m->is_ahead && !(w->undos && may_be_refused(w, m));
     struct wish *s = &m->wish;
 
     s->has_statement = rng_below(&dice, 2) == 0;
@@ -61,8 +71,12 @@ static void add_withdrawal(struct world *w, struct message *of)
     assert(w->plan.n_messages < MESSAGES_MAX);
     struct message *m = of->withdrawal = &w->messages[w->plan.n_messages++];
 
-    *m = (struct message){
-        .n_ids = of->n_ids, .ts = of->ts, .first = of->first, .withdraws = of, .acked = true};
+    *m = (struct message){.n_ids = of->n_ids,
+                          .ts = of->ts,
+                          .first = of->first,
+                          .import = of->import,
+                          .withdraws = of,
+                          .acked = true};
     memcpy(m->ids, of->ids, sizeof m->ids);
     (void)snprintf(m->text, sizeof m->text, "w%.22s", of->text);
 }
@@ -70,14 +84,16 @@ static void add_withdrawal(struct world *w, struct message *of)
 void wishes_plan(struct world *w)
 {
     const struct message *end = w->messages + w->plan.n_messages;
+    bool has_room = w->plan.n_messages <= MESSAGES_MAX / 2;
 
     for (struct message *m = w->messages; m < end && w->plan.has_programme; m++) {
         if (m->mandate || m->is_opening)
             continue;
-        plan_statement(w, m);
+        plan_statement(w, m, has_room && may_say_no(w, m));
         if (!m->is_ahead)
             plan_traits(w, m);
-        if (m->wish.has_statement && !m->wish.is_given && may_be_refused(w, m))
+        if (m->wish.has_statement && !m->wish.is_given &&
+            (may_be_refused(w, m) || (m->import && m->import != IMPORT_OF_DRILL)))
             add_withdrawal(w, m);
     }
 }
@@ -180,7 +196,7 @@ bool wishes_has_proof(const struct message *m, struct bytes facts)
     return false;
 }
 
-void wishes_on_count(struct world *w, struct message *m, struct bytes facts)
+void wishes_on_count(struct world *w, struct message *m, struct bytes facts, msec_t logged_ms)
 {
     struct facts_iter it = facts_iter_of(facts);
     struct consent_statement s;
@@ -192,11 +208,13 @@ void wishes_on_count(struct world *w, struct message *m, struct bytes facts)
     }
     if (!m->wish.has_statement)
         return;
-    if (!next_statement(&it, &s) || s.last_received > world_wall(w) + CLOCK_SLACK_MS ||
-        s.last_received < (msec_t)FIRST_DAY * MSEC_PER_DAY - CLOCK_SLACK_MS)
-        world_fail(w, "the statement of %s has no true time of receipt (P4)", m->text);
+    if (!next_statement(&it, &s) || s.last_received > world_wall(w) + CLOCK_SLACK_MS)
+        world_fail(w, "the statement of %s is missing, or was received in the future (P4)",
+                   m->text);
     else
         m->wish.received = s.last_received;
+    if (!m->wish.is_given && m->wish.received < logged_ms)
+        m->wish.received = logged_ms;
     w->seen.statements++;
     w->seen.refused_withdrawals += m->withdraws != NULL;
 }
@@ -204,7 +222,7 @@ void wishes_on_count(struct world *w, struct message *m, struct bytes facts)
 void wishes_on_refusal(struct world *w, const struct message *m)
 {
     if (m->withdrawal && !m->withdrawal->committed && !m->withdrawal->is_twin &&
-        !people_names_erased(w, m))
+        !(imports_undone_at(w, w->shards[0].machine) & sender_of(m)) && !people_names_erased(w, m))
         world_fail(w, "%s is refused, and its no is lost (P5)", m->text);
 }
 

@@ -20,8 +20,8 @@ void wishes_put(struct world *w, struct message *m, struct event_message *e);
 bool wishes_is_withdrawal(struct bytes facts);
 bool wishes_has_proof(const struct message *m, struct bytes facts);
 
-/* The message counts, with these facts. */
-void wishes_on_count(struct world *w, struct message *m, struct bytes facts);
+/* The message counts, with these facts. `logged_ms`: the time of its entry; 0 for a spare. */
+void wishes_on_count(struct world *w, struct message *m, struct bytes facts, msec_t logged_ms);
 /* Its sender has heard that a shard refused it. */
 void wishes_on_refusal(struct world *w, const struct message *m);
 /* The command takes an identity of an erased person. */

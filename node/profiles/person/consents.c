@@ -102,7 +102,7 @@ static bool admit(struct admitting *a, struct consent_statement s)
 }
 
 struct bytes consents_admit(struct machine *m, struct bytes view, struct bytes event,
-                            bounds_left_out_cb left_out, void *ctx)
+                            msec_t arrived_ms, bounds_left_out_cb left_out, void *ctx)
 {
     struct admitting a = {.m = m, .words = consent_facts_of(view)};
     struct bytes said = statements_of(event);
@@ -112,8 +112,11 @@ struct bytes consents_admit(struct machine *m, struct bytes view, struct bytes e
     a.words.len -= a.stored.len;
     a.used_bytes = a.stored.len;
     facts_builder_init(&a.kept, &m->scratch);
-    for (struct facts_iter it = facts_iter_of(said); next_statement(&it, &s);)
+    for (struct facts_iter it = facts_iter_of(said); next_statement(&it, &s);) {
+        if (!s.is_given && !s.is_dated && s.last_received < arrived_ms)
+            s.first_received = s.last_received = arrived_ms;
         is_whole = admit(&a, s) && is_whole;
+    }
     if (!is_whole)
         left_out(ctx, bytes_of_str("consent"), REFUSAL_VALUE_LIMIT);
     return facts_joined(m, bytes_of(event.data, event.len - said.len), facts_built(m, &a.kept));

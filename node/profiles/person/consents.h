@@ -10,9 +10,10 @@
 enum { CONSENTS_ROOM_BYTES = 32 << 10 };
 
 /* The facts of an event, with the FACT_CONSENT of each statement. Without room, a yes is left out,
- * and a no counts without its statement. */
+ * and a no counts without its statement. An undated no is at least as of `arrived_ms`, because a
+ * router's time may lag. */
 struct bytes consents_admit(struct machine *m, struct bytes view, struct bytes event,
-                            bounds_left_out_cb left_out, void *ctx);
+                            msec_t arrived_ms, bounds_left_out_cb left_out, void *ctx);
 /* Sets the consents of `out`, in the scratch arena. */
 void consents_shape(struct machine *m, struct bytes view, struct profile_view *out);
 /* Lists each no of the `whole` view that a side of an unlink lacks. */

@@ -87,6 +87,15 @@ static void test_a_wrong_clock_loses_no_withdrawal(void **state)
     world_check(w);
 }
 
+static void test_a_router_whose_time_lags_loses_no_withdrawal(void **state)
+{
+    struct world *w = *state;
+    TELL("a1 yes:study@%lld", (long long)w->now);
+    w->now -= 120000;
+    TELL("a1 no:study");
+    assert_states("a1", "---n");
+}
+
 static void test_a_public_source_only_withdraws(void **state)
 {
     struct world *w = *state;
@@ -229,6 +238,21 @@ static void test_an_undo_takes_only_its_own_statements(void **state)
     world_check(w);
 }
 
+static void test_a_copy_that_an_undo_refuses_still_withdraws(void **state)
+{
+    struct world *w = *state;
+    TELL("a1 yes:study ago=300 | order_no=A amount=9");
+    pass_days(w, 20); /* it retires */
+    uint32_t import = import_begin(w, 7);
+    TELL("a2 no:study yes:ads import:%u | order_no=A amount=5", import);
+    assert_int_equal(import_preview(w, import).lost_withdrawals, 1);
+    assert_true(tell(w, "a2 no:study yes:ads | order_no=A amount=5").duplicate);
+    TELL("a1 a2");
+    assert_int_equal(import_preview(w, import).lost_withdrawals, 0);
+    import_undo(w, import);
+    assert_states("a1", "---n");
+}
+
 static void test_a_list_brings_no_erased_person_back(void **state)
 {
     struct world *w = *state;
@@ -361,6 +385,7 @@ int main(void)
         CONSENT_TEST(test_a_purpose_covers_its_channels),
         CONSENT_TEST(test_a_no_on_a_bare_day_covers_that_day),
         CONSENT_TEST(test_a_wrong_clock_loses_no_withdrawal),
+        CONSENT_TEST(test_a_router_whose_time_lags_loses_no_withdrawal),
         CONSENT_TEST(test_a_public_source_only_withdraws),
         CONSENT_TEST(test_a_refused_event_still_withdraws),
         CONSENT_TEST(test_a_refused_spend_still_withdraws),
@@ -370,6 +395,7 @@ int main(void)
         CONSENT_TEST(test_a_no_stays_when_its_phone_goes),
         CONSENT_TEST(test_a_preview_shows_the_no_that_is_left_behind),
         CONSENT_TEST(test_an_undo_takes_only_its_own_statements),
+        CONSENT_TEST(test_a_copy_that_an_undo_refuses_still_withdraws),
         CONSENT_TEST(test_a_list_brings_no_erased_person_back),
         CONSENT_TEST(test_a_list_takes_back_only_its_own_no),
         CONSENT_TEST(test_tags_of_lists_share_the_limit),
