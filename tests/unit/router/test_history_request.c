@@ -123,7 +123,7 @@ static enum error_code redact(const char *terms, struct history_page *out)
                                 .n_counters = 2,
                                 .spends = counters,
                                 .n_spends = 1,
-                                .refunds = &(struct history_refund){B("message-1"), 7, 1.5},
+                                .refunds = &(struct history_refund){B("message-1"), 7, 1.5, false},
                                 .n_refunds = 1};
     struct buf packed = {0};
     struct redactor r = {0};
