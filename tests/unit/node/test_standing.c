@@ -214,7 +214,12 @@ static void test_an_exchange_replaces_lines(void **state)
 static void test_an_exchange_keeps_the_discount(void **state)
 {
     struct world *w = *state;
+    struct schema_event *order = w->schema->events;
+    struct schema_earn *rules = arena_alloc(&w->arena, (order->n_earn + 1) * sizeof *rules);
     SEND("1 | no=A amount=270 " MILK);
+    memcpy(rules + 1, order->earn, order->n_earn++ * sizeof *rules);
+    rules[0] = (struct schema_earn){.counter = rules[1].counter}; /* the others change places */
+    order->earn = rules;
     SEND("1 | no=A exchange=E | sku=M qty=-1 amount=-150 | sku=X category=milk qty=1 amount=150");
     assert_points(1, 270);
     assert_int_equal(growth(w, 1), 27);
