@@ -28,6 +28,7 @@ bool withdraw_begin(struct saga *s)
     g->in.facts = facts;
     g->in.behaviour = g->in.bookings = g->in.record = g->in.barred = bytes_of(NULL, 0);
     g->in.scope = consent_withdrawal_scope(g->in.scope);
+    g->in.spares_erased = true; /* it lacks the id and the key by which a barrier would know it */
     g->in.is_opening = g->in.want_effect = false;
     if (g->spend.at > 0) /* another identity's holder has answered */
         g->profile = 0;

@@ -45,7 +45,7 @@ static const uint64_t KEPT_WITH_IMPORTS[] = {
     1258462, 2054724, 2301903, 2507028, 2801617, 2856665, 2902925};
 
 /* These found their bugs in runs with a programme. */
-static const uint64_t KEPT_WITH_PROGRAMMES[] = {631, 1165};
+static const uint64_t KEPT_WITH_PROGRAMMES[] = {631, 1165, 22164};
 
 bool seed_is_kept(uint64_t seed)
 {

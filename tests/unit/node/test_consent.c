@@ -253,6 +253,18 @@ static void test_a_copy_that_an_undo_refuses_still_withdraws(void **state)
     assert_states("a1", "---n");
 }
 
+static void test_a_withdrawal_brings_no_erased_identity_back(void **state)
+{
+    struct world *w = *state;
+    TELL("a1 | order_no=A amount=5");
+    TELL("m1 yes:study");
+    assert_int_equal(change_person(w, COMMAND_ERASE, "a1").code, ERR_OK);
+    pass_days(w, 1);
+    assert_int_equal(tell(w, "m1 a1 no:study points=-9 | order_no=A amount=5").code, ERR_SHORT);
+    assert_states("m1", "---n");
+    assert_int_equal(owner(w, "a1"), 0);
+}
+
 static void test_a_list_brings_no_erased_person_back(void **state)
 {
     struct world *w = *state;
@@ -396,6 +408,7 @@ int main(void)
         CONSENT_TEST(test_a_preview_shows_the_no_that_is_left_behind),
         CONSENT_TEST(test_an_undo_takes_only_its_own_statements),
         CONSENT_TEST(test_a_copy_that_an_undo_refuses_still_withdraws),
+        CONSENT_TEST(test_a_withdrawal_brings_no_erased_identity_back),
         CONSENT_TEST(test_a_list_brings_no_erased_person_back),
         CONSENT_TEST(test_a_list_takes_back_only_its_own_no),
         CONSENT_TEST(test_tags_of_lists_share_the_limit),
