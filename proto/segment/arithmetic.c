@@ -74,13 +74,16 @@ static enum error_code parse_keyword(struct parser *p, struct operand *out)
 static enum error_code parse_primary(struct parser *p, struct operand *out)
 {
     *out = (struct operand){.token = p->token};
+    enum error_code rc = p->parse_own ? p->parse_own(p, out) : ERR_OK;
+    if (rc || out->measure)
+        return rc;
     if (p->token.kind == TOKEN_OPEN)
         return parse_enclosed(p, out);
     if (p->token.keyword != KEYWORD_NONE && parser_at_operand(p))
         return parse_keyword(p, out);
     if (parser_at_case(p))
         return parse_case(p, out);
-    enum error_code rc = parse_literal(p, out);
+    rc = parse_literal(p, out);
     if (rc || out->token.kind != TOKEN_WORD || p->token.kind != TOKEN_OPEN)
         return rc;
     return parse_function(p, out);

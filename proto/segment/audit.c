@@ -14,7 +14,7 @@ struct place {
     size_t depth;
     uint32_t column;       /* of the node; within a computed trait, of its name */
     bool is_in_definition; /* its own columns belong to another text */
-    bool is_in_at;
+    bool is_in_at, is_in_window;
     struct period_day day; /* "today" here */
 };
 
@@ -64,37 +64,18 @@ static bool is_same_day(struct period_day a, struct period_day b)
     return a.is_relative == b.is_relative && a.day == b.day;
 }
 
-static bool is_same_where(const struct expr_where *a, const struct expr_where *b)
-{
-    bool same = a->field == b->field && a->negate == b->negate && a->n_values == b->n_values &&
-                a->lo == b->lo && a->hi == b->hi;
-    for (size_t i = 0; same && i < a->n_values; i++)
-        same = bytes_equal(a->values[i], b->values[i]);
-    return same;
-}
-
-static bool is_same_events(const struct measure_events *a, const struct measure_events *b)
-{
-    const struct period *x = &a->period, *y = &b->period;
-    bool same = a->fold == b->fold && a->event == b->event && a->field == b->field &&
-                a->by == b->by && a->n_wheres == b->n_wheres && x->kind == y->kind &&
-                is_same_day(x->from, y->from) && is_same_day(x->to, y->to) && x->back == y->back &&
-                x->back_to == y->back_to;
-    for (size_t i = 0; same && i < a->n_wheres; i++)
-        same = is_same_where(&a->wheres[i], &b->wheres[i]);
-    return same;
-}
-
-static enum error_code count_read(const struct place *at, const struct measure_events *e)
+static enum error_code count_read(const struct place *at, const struct measure_events *e,
+                                  const struct measure *own)
 {
     struct audit *a = at->audit;
     for (size_t i = 0; i < a->n_reads; i++) {
-        if (is_same_day(a->reads[i].day, at->day) && is_same_events(&a->reads[i].events, e))
+        if (is_same_day(a->reads[i].day, at->day) && measure_events_equal(&a->reads[i].events, e) &&
+            measure_equal(a->reads[i].own, own))
             return ERR_OK;
     }
     if (a->n_reads == MEASURE_AGGREGATES_MAX)
         return too_large(at, MEASURE_AGGREGATES_MAX, "different functions of events in measures");
-    a->reads[a->n_reads++] = (struct audit_read){*e, at->day};
+    a->reads[a->n_reads++] = (struct audit_read){*e, own, at->day};
     return ERR_OK;
 }
 
@@ -113,10 +94,9 @@ static int64_t days_needed(const struct place *at, const struct measure_events *
                                                                    : moved + 1;
     if (!at->day.is_relative)
         return 0;
-    if (period->kind == PERIOD_MONTH)
-        return moved + (period->back ? 62 : 31);
-    if (period->kind == PERIOD_YEAR)
-        return moved + (period->back ? 731 : 366);
+    const struct calendar_window *calendar = calendar_window_of(period->kind);
+    if (calendar)
+        return moved + calendar->days[period->back];
     if (period->kind == PERIOD_DAYS)
         return period->from.is_relative ? moved + 1 - period->from.day : 0;
     return moved + 1;
@@ -126,6 +106,8 @@ static const char *history_use(const struct measure_events *e)
 {
     if (e->period.kind == PERIOD_SECONDS)
         return "a window in hours or minutes";
+    if (e->fold >= FOLD_MEDIAN && measure_picks_number(e))
+        return e->fold == FOLD_MEDIAN ? "median()" : "first() or last() of a number";
     return e->fold == FOLD_MIN   ? "min()"
            : e->fold == FOLD_MAX ? "max()"
                                  : "a condition on a number";
@@ -148,7 +130,7 @@ static enum error_code check_kept(const struct place *at, const struct measure_e
                      "column %u: %s needs single events; give event '%.*s' history_days: %lld or "
                      "more in cluster.yml%s. It will see only events that arrive from then on",
                      at->column, history_use(e), (int)stem.len, (const char *)stem.data,
-                     days ? days : e->event->keep_days,
+                     days && e->period.kind != PERIOD_OWN ? days : e->event->keep_days,
                      history ? ", or choose a shorter window" : "");
 }
 
@@ -158,7 +140,7 @@ static enum error_code visit_events(const struct place *at, const struct measure
         return parser_invalid(at->p, at->column,
                               "'at' moves whole days, so it takes no hours or minutes");
     enum error_code rc = check_kept(at, e);
-    return rc ? rc : count_read(at, e);
+    return rc || e->period.kind == PERIOD_OWN ? rc : count_read(at, e, NULL);
 }
 
 /* --- at --- */
@@ -223,7 +205,7 @@ static bool each_label(const struct schema *s, const struct measure *m, struct l
         if (m->operands[i] && !each_label(s, m->operands[i], l, add))
             return false;
     }
-    return m->kind != MEASURE_TRAIT && m->kind != MEASURE_EVENTS;
+    return m->kind != MEASURE_TRAIT && m->kind != MEASURE_EVENTS && m->kind != MEASURE_OF_EVENT;
 }
 
 static void show_label(struct labels *l, struct bytes label)
@@ -327,6 +309,12 @@ static enum error_code check_measure(const struct place *at, const struct measur
         return parser_invalid(at->p, at->column,
                               "expected a measure of one member, found a total; totals stand only "
                               "in arithmetic, not in a condition, a case or another total");
+    if (m->kind == MEASURE_OF_EVENT && at->is_in_at)
+        return has_no_past(at, "a part of the report's event");
+    if (m->kind == MEASURE_OF_EVENT && at->is_in_window)
+        return parser_invalid(at->p, at->column,
+                              "a window's ends are dates of the member, such as first(order), and "
+                              "no part of the report's event");
     if (m->kind == MEASURE_TRAIT && m->trait->type == TRAIT_SET)
         return error_set(
             at->p->err, ERR_INVALID,
@@ -361,6 +349,7 @@ static enum error_code visit_measure(struct place at, const struct measure *m)
     if (!rc && m->kind == MEASURE_CONDITION)
         rc = visit_condition(at, m->condition);
     at.is_in_definition = at.is_in_definition || m->kind == MEASURE_COMPUTED;
+    at.is_in_window = at.is_in_window || m->kind == MEASURE_EVENTS;
     if (m->kind == MEASURE_AT) {
         at.is_in_at = true;
         at.day = m->day.is_relative
@@ -373,7 +362,8 @@ static enum error_code visit_measure(struct place at, const struct measure *m)
         if (!rc && m->operands[i])
             rc = visit_measure(at, m->operands[i]);
     }
-    return rc;
+    /* Only now are the ends known to be small enough to compare. */
+    return rc || m->events.period.kind != PERIOD_OWN ? rc : count_read(&at, &m->events, m);
 }
 
 enum error_code audit_condition(struct parser *p, struct audit *a, const struct expr *e)

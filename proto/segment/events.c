@@ -20,10 +20,24 @@ enum error_code parse_event_field(struct parser *p, struct measure_events *e, st
     return rc ? rc : check_field(p, e->event, name, &e->field);
 }
 
+/* After the event of first() or last(). */
+static enum error_code parse_end_field(struct parser *p, struct measure_events *e)
+{
+    struct token name;
+    e->fold = e->fold == FOLD_FIRST ? FOLD_FIRST_VALUE : FOLD_LAST_VALUE;
+    enum error_code rc = parser_advance(p);
+    if (!rc)
+        rc = parser_take_name(p, "a field", &name);
+    if (!rc)
+        rc = check_field(p, e->event, &name, &e->field);
+    return rc || e->field->type == FIELD_ENUM ? rc : check_summed(p, e->event, e->field, &name);
+}
+
 /* The event, and the field if the function takes one. */
 static enum error_code parse_subject(struct parser *p, struct measure_events *e)
 {
-    bool takes_number = e->fold == FOLD_SUM || e->fold == FOLD_MIN || e->fold == FOLD_MAX;
+    bool takes_number =
+        e->fold == FOLD_SUM || e->fold == FOLD_MIN || e->fold == FOLD_MAX || e->fold == FOLD_MEDIAN;
     bool takes_enum = e->fold == FOLD_DISTINCT || e->fold == FOLD_TOP;
     struct token field;
     if (!takes_number && !takes_enum)
@@ -79,18 +93,24 @@ static enum error_code parse_condition(struct parser *p, struct measure_events *
     return check_where(p, &cmp, where);
 }
 
-static enum error_code parse_where(struct parser *p, struct measure_events *e)
+enum error_code parse_conditions(struct parser *p, struct measure_events *e)
 {
     size_t cap = 0;
-    enum error_code rc = ERR_OK;
-    if (!parser_at(p, KEYWORD_WHERE))
-        return ERR_OK;
-    do {
+    enum error_code rc = parse_condition(p, e, &cap);
+    while (!rc && parser_at(p, KEYWORD_AND)) {
         rc = parser_advance(p);
         if (!rc)
             rc = parse_condition(p, e, &cap);
-    } while (!rc && parser_at(p, KEYWORD_AND));
+    }
     return rc;
+}
+
+static enum error_code parse_where(struct parser *p, struct measure_events *e)
+{
+    if (!parser_at(p, KEYWORD_WHERE))
+        return ERR_OK;
+    enum error_code rc = parser_advance(p);
+    return rc ? rc : parse_conditions(p, e);
 }
 
 static enum error_code expected_range(struct parser *p, const char *expected)
@@ -102,7 +122,8 @@ static enum error_code expected_range(struct parser *p, const char *expected)
 }
 
 /* [ "," window ] ")" */
-static enum error_code parse_rest(struct parser *p, struct measure_events *e)
+static enum error_code parse_rest(struct parser *p, struct measure_events *e,
+                                  const struct measure *ends[2])
 {
     const char *expected = e->n_wheres ? "'and', ',' or ')'" : "'where', ',' or ')'";
     e->period.kind = period_unwritten(e);
@@ -113,7 +134,7 @@ static enum error_code parse_rest(struct parser *p, struct measure_events *e)
     p->is_new = p->is_new || fold_is_day(e->fold);
     enum error_code rc = parser_advance(p);
     if (!rc)
-        rc = parse_period(p, e);
+        rc = parser_at_own_window(p) ? parse_own_window(p, e, ends) : parse_period(p, e);
     if (!rc && p->token.kind == TOKEN_COMMA && lexer_peek(&p->lexer, 1).kind == TOKEN_DATE)
         return expected_range(p, "')'");
     return rc ? rc : parser_take(p, TOKEN_CLOSE, "')'");
@@ -125,6 +146,8 @@ static enum error_code check_ever(struct parser *p, const struct measure_events 
         (e->n_wheres == 0 &&
          (e->fold == FOLD_COUNT || e->fold == FOLD_SUM || fold_is_day(e->fold))))
         return ERR_OK;
+    if (fold_is_end_value(e->fold))
+        return parser_invalid(p, column, "fields are kept only within keep_days; leave 'ever' out");
     return error_set(
         p->err, ERR_INVALID,
         "column %u: 'ever' goes only with count, sum, avg, first and last, without "
@@ -141,25 +164,52 @@ static bool needs_counts(const struct measure_events *e)
     return !fold_is_day(e->fold) || e->period.kind != PERIOD_EVER;
 }
 
+/* first(order.shop) gets the window first(order)..last(order). So it has no value once the first
+ * order has expired, where the kept days would give a later order's shop. */
+static enum error_code span_all_events(struct parser *p, struct measure *m)
+{
+    m->events.period.kind = PERIOD_OWN;
+    for (size_t i = 0; i < 2; i++) {
+        struct measure like = {.kind = MEASURE_EVENTS, .type = AS_DATE, .column = m->column}, *end;
+        like.events = (struct measure_events){.fold = i ? FOLD_LAST : FOLD_FIRST,
+                                              .event = m->events.event,
+                                              .period.kind = PERIOD_EVER};
+        enum error_code rc = parser_new_measure(p, &like, &end);
+        if (rc)
+            return rc;
+        m->operands[i] = end;
+    }
+    return ERR_OK;
+}
+
+static enum measure_type type_of_events(const struct measure_events *e)
+{
+    if (!e->field || e->fold == FOLD_DISTINCT)
+        return fold_is_day(e->fold) ? AS_DATE : AS_WHOLE;
+    return e->field->type == FIELD_NUMBER ? AS_DECIMAL : AS_TEXT;
+}
+
 enum error_code parse_events(struct parser *p, enum events_fold fold, struct operand *out)
 {
-    static const enum measure_type types[] = {
-        [FOLD_COUNT] = AS_WHOLE, [FOLD_SUM] = AS_DECIMAL, [FOLD_MIN] = AS_DECIMAL,
-        [FOLD_MAX] = AS_DECIMAL, [FOLD_DAYS] = AS_WHOLE,  [FOLD_DISTINCT] = AS_WHOLE,
-        [FOLD_TOP] = AS_TEXT,    [FOLD_FIRST] = AS_DATE,  [FOLD_LAST] = AS_DATE,
-    };
-    struct measure m = {.kind = MEASURE_EVENTS, .type = types[fold], .column = out->token.column};
+    const struct measure *ends[2] = {NULL};
+    struct measure m = {.kind = MEASURE_EVENTS, .column = out->token.column, .operands = ends};
     struct measure_events *e = &m.events;
     struct token name = p->token;
     e->fold = fold;
-    e->needs_history = fold == FOLD_MIN || fold == FOLD_MAX;
     enum error_code rc = parse_subject(p, e);
+    if (!rc && fold_is_day(fold) && p->token.kind == TOKEN_DOT)
+        rc = parse_end_field(p, e);
+    m.type = type_of_events(e);
+    e->needs_history = measure_picks_number(e);
     if (!rc && fold == FOLD_TOP && token_is_word(&p->token, "by"))
         rc = parse_by(p, e);
     if (!rc)
         rc = parse_where(p, e);
     if (!rc)
-        rc = parse_rest(p, e);
+        rc = parse_rest(p, e, ends);
+    if (!rc && e->fold == FOLD_FIRST_VALUE && e->period.kind == PERIOD_KEPT && e->n_wheres == 0)
+        rc = span_all_events(p, &m);
+    m.n_operands = e->period.kind == PERIOD_OWN ? 2 : 0;
     if (!rc)
         rc = check_ever(p, e, m.column);
     if (!rc && needs_counts(e))
@@ -171,7 +221,11 @@ enum error_code parse_average(struct parser *p, struct operand *out)
 {
     struct token name = p->token;
     struct measure *count = NULL;
+    const size_t before = p->n_terms;
     enum error_code rc = parse_events(p, FOLD_SUM, out);
+    /* The sum and the count share the ends of an own window, but each walk meets them twice. */
+    for (size_t n = p->n_terms - before; !rc && n > 1; n--)
+        rc = parser_count_term(p, name.column);
     if (!rc)
         rc = check_counted(p, &out->measure->events, &name);
     if (!rc)

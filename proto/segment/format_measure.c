@@ -47,12 +47,25 @@ static void put_period(struct buf *out, const struct period *p)
             put_seconds(out, p->back_to);
         }
     } else {
-        put(out, p->kind == PERIOD_EVER ? "ever" : calendar_word(p));
+        put(out, p->kind == PERIOD_EVER ? "ever" : calendar_window_of(p->kind)->words[p->back]);
     }
 }
 
-static void put_events(struct buf *out, const struct measure_events *e)
+/* Two plain days would be read as a window that all people share. */
+static void put_own_window(struct buf *out, const struct measure *m, bool in_full)
 {
+    bool are_plain = true;
+    for (size_t i = 0; i < 2; i++)
+        are_plain &= measure_defined(m->operands[i])->kind <= MEASURE_TODAY;
+    put(out, ", ");
+    put_measure(out, m->operands[0], are_plain ? SLOT_MOVED : SLOT_SUMMAND, in_full);
+    put(out, "..");
+    put_measure(out, m->operands[1], SLOT_SUMMAND, in_full);
+}
+
+static void put_events(struct buf *out, const struct measure *m, bool in_full)
+{
+    const struct measure_events *e = &m->events;
     put(out, fold_word(e->fold));
     put(out, "(");
     format_event(out, e->event, e->field);
@@ -61,7 +74,9 @@ static void put_events(struct buf *out, const struct measure_events *e)
         format_name(out, bytes_of_str(e->by->name));
     }
     format_wheres(out, e->wheres, e->n_wheres);
-    if (e->period.kind != period_unwritten(e)) {
+    if (e->period.kind == PERIOD_OWN) {
+        put_own_window(out, m, in_full);
+    } else if (e->period.kind != period_unwritten(e)) {
         put(out, ", ");
         put_period(out, &e->period);
     }
@@ -168,7 +183,7 @@ static void put_plain(struct buf *out, const struct measure *m, bool in_full)
         format_expiring(out, m->condition);
         break;
     case MEASURE_EVENTS:
-        put_events(out, &m->events);
+        put_events(out, m, in_full);
         break;
     case MEASURE_BUCKET:
         put(out, "bucket(");
@@ -190,6 +205,10 @@ static void put_plain(struct buf *out, const struct measure *m, bool in_full)
         put(out, "id(");
         put(out, m->ns->name);
         put(out, ")");
+        break;
+    case MEASURE_OF_EVENT:
+        format_event(out, m->events.event, m->events.field);
+        put(out, m->events.field ? "" : ".day");
         break;
     case MEASURE_TOTAL: /* only for people: a report's formulas are not parsed again */
         put(out, "#");

@@ -249,7 +249,7 @@ static enum error_code no_function(struct parser *p, const struct token *name)
                          name->column);
     for (int k = KEYWORD_TAG; k <= KEYWORD_SEGMENT; k++)
         suggestion_add(&s, bytes_of_str(keyword_text((enum keyword)k)));
-    for (int fold = FOLD_COUNT; fold <= FOLD_LAST; fold++)
+    for (int fold = FOLD_COUNT; fold <= FOLD_MEDIAN; fold++)
         suggestion_add(&s, bytes_of_str(fold_word((enum events_fold)fold)));
     for (size_t i = 0; i < N_OTHERS; i++)
         suggestion_add(&s, bytes_of_str(OTHERS[i].name));
@@ -269,6 +269,8 @@ enum error_code parse_function(struct parser *p, struct operand *out)
         return parse_exists_computed(p, out);
     if (name->keyword >= KEYWORD_TAG && name->keyword <= KEYWORD_SEGMENT)
         return parse_membership(p, name->keyword, name->column, &out->condition);
+    if (token_is_word(name, "median") && lexer_peek(&p->lexer, 1).kind == TOKEN_DOT)
+        return parse_events(p, FOLD_MEDIAN, out);
     if (parser_at_total(p, name))
         return parse_total(p, out);
     for (int fold = FOLD_COUNT; fold <= FOLD_LAST; fold++) {

@@ -14,6 +14,8 @@
 #include <segment/report.h>
 #include <segment/suggestion.h>
 
+struct operand;
+
 struct parser {
     struct lexer lexer;
     struct token token; /* the lookahead */
@@ -26,6 +28,8 @@ struct parser {
     struct measure *spare; /* its memory is used again */
     bool is_new;           /* expr_is_new */
     bool takes_totals;     /* the text is a column of a report */
+    /* In a report over events: reads a primary of its own, or leaves `out` and the token alone. */
+    enum error_code (*parse_own)(struct parser *p, struct operand *out);
 };
 
 /* A growing list of nodes in the arena. */
@@ -184,13 +188,19 @@ enum error_code parse_function(struct parser *p, struct operand *out);
 /* After the "(" of a function of events. */
 enum error_code parse_events(struct parser *p, enum events_fold fold, struct operand *out);
 enum error_code parse_average(struct parser *p, struct operand *out);
+/* Those after "where", from the first field on. */
+enum error_code parse_conditions(struct parser *p, struct measure_events *e);
 /* event "." field; `name` gets the token of the latter. */
 enum error_code parse_event_field(struct parser *p, struct measure_events *e, struct token *name);
 
 /* window.c */
 /* days ")", from the token before them. `event` is NULL for a channel. */
 enum error_code parse_last_days(struct parser *p, const struct schema_event *event, uint32_t *out);
+/* Any window but a person's own. */
 enum error_code parse_period(struct parser *p, struct measure_events *e);
+bool parser_at_own_window(const struct parser *p);
+enum error_code parse_own_window(struct parser *p, struct measure_events *e,
+                                 const struct measure *ends[2]);
 /* A date, `30d ago`, `today` or `yesterday`. */
 enum error_code parse_day(struct parser *p, struct period_day *out);
 /* Of TOKEN_HOURS or TOKEN_MINUTES. */
@@ -209,6 +219,7 @@ enum error_code total_of_members(struct parser *p, struct operand *out);
 /* Days from today; or, within an `at` with a date, from 1970. */
 struct audit_read {
     struct measure_events events;
+    const struct measure *own; /* the measure, with PERIOD_OWN */
     struct period_day day;
 };
 /* Zero it to start. The measures of one report share one. */

@@ -4,16 +4,23 @@
 
 enum { SECONDS_A_DAY = 86400 };
 
-static void calendar_span(const struct period *p, int32_t today, struct period_span *out)
+int32_t period_first_day(enum period_kind kind, int32_t day)
 {
     int year, month, mday;
-    clock_date_of_day(today, &year, &month, &mday);
-    int length = p->kind == PERIOD_YEAR ? 12 : 1;
-    int first = (year * 12 + month - 1) / length * length - (int)p->back * length;
-    int32_t from = clock_day_of_date(first / 12, first % 12 + 1, 1);
-    int32_t to = clock_month_start(from, length) - 1;
-    out->day_from = from;
-    out->day_to = to < today ? to : today;
+    if (kind == PERIOD_WEEK) /* day 0 was a Thursday */
+        return day - (day % 7 + 10) % 7;
+    clock_date_of_day(day, &year, &month, &mday);
+    int months = kind == PERIOD_YEAR ? 12 : kind == PERIOD_QUARTER ? 3 : 1;
+    return clock_day_of_date(year, month - (month - 1) % months, 1);
+}
+
+static void calendar_span(const struct period *p, int32_t today, struct period_span *out)
+{
+    int32_t last = today;
+    for (uint32_t i = 0; i < p->back; i++)
+        last = period_first_day(p->kind, last) - 1;
+    out->day_from = period_first_day(p->kind, last);
+    out->day_to = last;
 }
 
 /* No time zone is needed: so many seconds reach back at most this many days. */
@@ -37,6 +44,7 @@ enum error_code period_resolve(const struct period *p, const struct schema_event
     switch (p->kind) {
     case PERIOD_KEPT:
     case PERIOD_EVER:
+    case PERIOD_OWN:
         if (moment_is_past(m))
             needed = out->day_to = m->today;
         break;
@@ -44,7 +52,9 @@ enum error_code period_resolve(const struct period *p, const struct schema_event
         needed = out->day_from = period_day_at(p->from, m);
         out->day_to = period_day_at(p->to, m);
         break;
+    case PERIOD_WEEK:
     case PERIOD_MONTH:
+    case PERIOD_QUARTER:
     case PERIOD_YEAR:
         calendar_span(p, m->today, out);
         needed = out->day_from;

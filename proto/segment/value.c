@@ -200,6 +200,17 @@ static struct measure_value of_date(const struct call *c)
     return value_of_whole(this_year - year - (day_in_year(this_year, month, mday) > today));
 }
 
+static struct measure_value first_day(const struct call *c)
+{
+    const int64_t day = value_shown(c->arguments, AS_DATE);
+    const enum period_kind kind = c->kind == MEASURE_WEEK_OF    ? PERIOD_WEEK
+                                  : c->kind == MEASURE_MONTH_OF ? PERIOD_MONTH
+                                                                : PERIOD_QUARTER;
+    if (day < FIRST_DAY || day > LAST_DAY)
+        return NO_VALUE;
+    return value_of_whole(period_first_day(kind, (int32_t)day));
+}
+
 static struct measure_value solar(const struct call *c)
 {
     return value_shown(c->arguments, AS_DATE) < BIRTHDAY_RESERVED_FIRST ? *c->arguments : NO_VALUE;
@@ -213,6 +224,8 @@ struct measure_value value_of_birthday(enum measure_kind kind, const struct meas
     int32_t n;
     if (!birthday_is_reserved(value) || kind == MEASURE_SOLAR)
         return value_apply(kind, birthday, 1, today);
+    if (value_is_first_day(kind))
+        return NO_VALUE;
     if (kind == MEASURE_ANNIVERSARY)
         return birthday_days_until(value, today, &n) ? value_of_whole(n) : NO_VALUE;
     if (kind == MEASURE_AGE)

@@ -1,4 +1,4 @@
-#include <segment/measure.h>
+#include <segment/value.h>
 
 bool expr_walk(const struct expr *e, const struct measure_walk *w)
 {
@@ -46,12 +46,22 @@ static bool is_older_term(void *ctx, const struct expr *e)
     return !*feature;
 }
 
+static const char *feature_of_events(const struct measure_events *e)
+{
+    if (period_needs_sales(&e->period))
+        return e->period.kind == PERIOD_OWN ? "a person's own window" : "a week or quarter";
+    if (e->fold >= FOLD_MEDIAN)
+        return "median(), first() or last() of a field";
+    return feature_of_event(e->event);
+}
+
 static bool is_older_measure(void *ctx, const struct measure *m)
 {
     const char **feature = ctx;
-    *feature = m->kind == MEASURE_IDS     ? "a watch on identities"
-               : m->kind == MEASURE_SOLAR ? "solar()"
-                                          : feature_of_event(m->events.event);
+    *feature = m->kind == MEASURE_IDS        ? "a watch on identities"
+               : m->kind == MEASURE_SOLAR    ? "solar()"
+               : value_is_first_day(m->kind) ? "week_of(), month_of() or quarter_of()"
+                                             : feature_of_events(&m->events);
     return !*feature;
 }
 

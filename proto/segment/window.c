@@ -82,6 +82,87 @@ static enum error_code parse_windows(struct parser *p, struct measure_events *e)
     return rc;
 }
 
+/* --- a person's own --- */
+
+static struct token token_ahead(const struct parser *p, int n)
+{
+    return n ? lexer_peek(&p->lexer, n) : p->token;
+}
+
+/* The tokens of the day that begins `n` tokens ahead; 0: parse_day would not read one. */
+static int day_length(const struct parser *p, int n)
+{
+    const struct token t = token_ahead(p, n);
+    if (t.kind == TOKEN_DAYS)
+        return token_ahead(p, n + 1).keyword == KEYWORD_AGO ? 2 : 0;
+    return t.kind == TOKEN_DATE || is_day_word(&t);
+}
+
+/* Does more than a plain day begin there? */
+static bool is_own_end(const struct parser *p, int n)
+{
+    const int length = day_length(p, n);
+    const struct token t = token_ahead(p, n), next = token_ahead(p, n + (length ? length : 1));
+    if (t.kind == TOKEN_OPEN || (next.kind >= TOKEN_PLUS && next.kind <= TOKEN_SLASH))
+        return true;
+    if (length > 0)
+        return false;
+    if (t.kind == TOKEN_WORD && next.kind == TOKEN_OPEN)
+        return true;
+    return token_is_name(&t) && (n > 0 || next.kind == TOKEN_DOTS || token_is_word(&next, "at")) &&
+           parser_knows(p, t.text, NULL);
+}
+
+bool parser_at_own_window(const struct parser *p)
+{
+    const int length = day_length(p, 0);
+    return is_own_end(p, 0) ||
+           (length > 0 && token_ahead(p, length).kind == TOKEN_DOTS && is_own_end(p, length + 1));
+}
+
+/* As in other windows, `today` alone is the day, even if a trait has that name. */
+static enum error_code parse_own_end(struct parser *p, const struct measure **out)
+{
+    struct operand o = {0};
+    enum error_code rc;
+    if (is_day_word(&p->token) && !is_own_end(p, 0)) {
+        struct measure m = {.kind = MEASURE_TODAY, .type = AS_DATE, .column = p->token.column};
+        struct period_day day = {0};
+        rc = parse_day(p, &day);
+        m.number = day.day;
+        rc = rc ? rc : parser_new_measure(p, &m, &o.measure);
+    } else {
+        rc = parse_arithmetic(p, &o);
+        rc = rc ? rc : operand_to_measure(p, &o);
+    }
+    if (rc)
+        return rc;
+    *out = o.measure;
+    if (o.measure->type != AS_DATE)
+        return type_refuse(p, o.measure, "a date such as first(order) + 30d");
+    return birthday_to_solar(p, out);
+}
+
+enum error_code parse_own_window(struct parser *p, struct measure_events *e,
+                                 const struct measure *ends[2])
+{
+    const bool takes_totals = p->takes_totals;
+    enum error_code rc = parser_enter(p, p->token.column);
+    if (rc)
+        return rc;
+    e->period.kind = PERIOD_OWN;
+    p->is_new = true;
+    p->takes_totals = false;
+    rc = parse_own_end(p, &ends[0]);
+    if (!rc)
+        rc = parser_take(p, TOKEN_DOTS, "'..' and the last day");
+    if (!rc)
+        rc = parse_own_end(p, &ends[1]);
+    p->takes_totals = takes_totals;
+    p->depth--;
+    return rc;
+}
+
 /* --- hours and minutes --- */
 
 enum error_code check_seconds(struct parser *p, const struct token *t, uint32_t *out)
@@ -129,15 +210,28 @@ static enum error_code parse_hours(struct parser *p, struct period *out)
 
 /* --- the choice --- */
 
+static const struct calendar_window CALENDAR[] = {
+    {PERIOD_WEEK, {"this_week", "last_week"}, {7, 14}},
+    {PERIOD_MONTH, {"this_month", "last_month"}, {31, 62}},
+    {PERIOD_QUARTER, {"this_quarter", "last_quarter"}, {92, 184}},
+    {PERIOD_YEAR, {"this_year", "last_year"}, {366, 731}},
+};
+enum { N_CALENDAR = sizeof CALENDAR / sizeof *CALENDAR };
+
+const struct calendar_window *calendar_window_of(enum period_kind kind)
+{
+    for (size_t i = 0; i < N_CALENDAR; i++) {
+        if (CALENDAR[i].kind == kind)
+            return &CALENDAR[i];
+    }
+    return NULL;
+}
+
 static bool read_word(const struct token *t, struct period *out)
 {
-    static const struct period calendar[] = {{.kind = PERIOD_MONTH},
-                                             {.kind = PERIOD_MONTH, .back = 1},
-                                             {.kind = PERIOD_YEAR},
-                                             {.kind = PERIOD_YEAR, .back = 1}};
-    for (size_t i = 0; i < sizeof calendar / sizeof *calendar; i++) {
-        if (token_is_word(t, calendar_word(&calendar[i]))) {
-            *out = calendar[i];
+    for (uint32_t i = 0; i < 2 * N_CALENDAR; i++) {
+        if (token_is_word(t, CALENDAR[i / 2].words[i % 2])) {
+            *out = (struct period){.kind = CALENDAR[i / 2].kind, .back = i % 2};
             return true;
         }
     }
@@ -163,7 +257,7 @@ enum error_code parse_period(struct parser *p, struct measure_events *e)
     if (!token_is_time(t))
         return parser_expected(p, t,
                                t->kind == TOKEN_WORD ? "a window such as 30d, today, this_month, "
-                                                       "last_month, this_year, last_year or ever"
+                                                       "last_week, last_quarter, this_year or ever"
                                                      : "a window such as 30d");
     e->needs_history = true;
     return parse_hours(p, &e->period);

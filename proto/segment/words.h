@@ -7,9 +7,10 @@
 static inline const char *fold_word(enum events_fold fold)
 {
     static const char *const words[] = {
-        [FOLD_COUNT] = "count", [FOLD_SUM] = "sum",     [FOLD_MIN] = "min",
-        [FOLD_MAX] = "max",     [FOLD_DAYS] = "days",   [FOLD_DISTINCT] = "distinct",
-        [FOLD_TOP] = "top",     [FOLD_FIRST] = "first", [FOLD_LAST] = "last",
+        [FOLD_COUNT] = "count",   [FOLD_SUM] = "sum",           [FOLD_MIN] = "min",
+        [FOLD_MAX] = "max",       [FOLD_DAYS] = "days",         [FOLD_DISTINCT] = "distinct",
+        [FOLD_TOP] = "top",       [FOLD_FIRST] = "first",       [FOLD_LAST] = "last",
+        [FOLD_MEDIAN] = "median", [FOLD_FIRST_VALUE] = "first", [FOLD_LAST_VALUE] = "last",
     };
     return words[fold];
 }
@@ -19,13 +20,15 @@ static inline bool fold_is_day(enum events_fold fold)
     return fold == FOLD_FIRST || fold == FOLD_LAST;
 }
 
-/* For PERIOD_MONTH and PERIOD_YEAR. */
-static inline const char *calendar_word(const struct period *p)
-{
-    if (p->kind == PERIOD_MONTH)
-        return p->back ? "last_month" : "this_month";
-    return p->back ? "last_year" : "this_year";
-}
+/* A window of the calendar. Both arrays go by the period's `back`. */
+struct calendar_window {
+    enum period_kind kind;
+    const char *words[2];
+    uint32_t days[2]; /* the most that it reaches back, today included */
+};
+
+/* NULL: the period is none of the calendar. */
+const struct calendar_window *calendar_window_of(enum period_kind kind);
 
 /* The period of a function without a window. */
 static inline enum period_kind period_unwritten(const struct measure_events *e)

@@ -256,6 +256,7 @@ static bool sees_part(struct permit_view *v, const struct measure *m)
     case MEASURE_EXPIRING:
         return sees_term(v, m->condition);
     case MEASURE_EVENTS:
+    case MEASURE_OF_EVENT:
         return sees(v->grant, DATUM_EVENT, m->events.event->name);
     case MEASURE_IDS:
         return grant_may_see_ids(v->grant, m->ns);

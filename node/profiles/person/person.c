@@ -278,6 +278,15 @@ static struct measure_value first_case(struct person *p, const struct measure *m
     return NO_VALUE;
 }
 
+static struct measure_value of_events(struct person *p, const struct measure *m,
+                                      const struct moment *at)
+{
+    struct measure_value few[FEW_OPERANDS];
+    if (m->events.period.kind != PERIOD_OWN)
+        return person_fold(p, &m->events, m->type, at, m->column);
+    return person_fold_own(p, m, values_of(p, m->operands, 2, at, few), at);
+}
+
 static struct measure_value operation(struct person *p, const struct measure *m,
                                       const struct moment *at)
 {
@@ -306,7 +315,7 @@ static struct measure_value value_of(struct person *p, const struct measure *m,
     case MEASURE_EXPIRING:
         return value_of_whole(expiring(p, m->condition, at->today));
     case MEASURE_EVENTS:
-        return person_fold(p, &m->events, m->type, at, m->column);
+        return of_events(p, m, at);
     case MEASURE_BUCKET:
         return value_of_whole(value_bucket(hash64(m->text), p->profile->id));
     case MEASURE_CONDITION:
@@ -317,8 +326,9 @@ static struct measure_value value_of(struct person *p, const struct measure *m,
         return earlier(p, m, at);
     case MEASURE_CASE:
         return first_case(p, m, at);
-    case MEASURE_TOTAL: /* only reports have it */
-    case MEASURE_IDS:   /* only watches */
+    case MEASURE_TOTAL: /* only reports have these two */
+    case MEASURE_OF_EVENT:
+    case MEASURE_IDS: /* only watches */
         return NO_VALUE;
     default:
         return operation(p, m, at);

@@ -116,6 +116,7 @@ static struct measure_value total_ever(struct person *p, const struct measure_ev
 
 /* The events of one day, value or number. */
 struct group {
+    int64_t day, second; /* FOLD_FIRST_VALUE, and negated for FOLD_LAST_VALUE */
     int64_t number;
     struct bytes text;
     int64_t count;
@@ -125,14 +126,18 @@ struct group {
 static int by_key(const void *a, const void *b)
 {
     const struct group *x = a, *y = b;
+    if (x->day != y->day)
+        return x->day < y->day ? -1 : 1;
+    if (x->second != y->second)
+        return x->second < y->second ? -1 : 1;
     if (x->number != y->number)
         return x->number < y->number ? -1 : 1;
     return bytes_compare(x->text, y->text);
 }
 
 /* False: the row lacks the field. */
-static bool group_of(const struct measure_events *e, const struct person_row *row,
-                     struct group *out)
+static bool group_of(const struct person *p, const struct measure_events *e,
+                     const struct person_row *row, struct group *out)
 {
     *out = (struct group){.count = row->count, .weight = row->count};
     if (e->fold == FOLD_DAYS || e->fold == FOLD_FIRST || e->fold == FOLD_LAST) {
@@ -146,6 +151,11 @@ static bool group_of(const struct measure_events *e, const struct person_row *ro
         out->number = number_of(row, place);
     else
         out->text = row->fields[place].text;
+    if (fold_is_end_value(e->fold)) {
+        const int64_t sign = e->fold == FOLD_FIRST_VALUE ? 1 : -1;
+        out->day = sign * row->day;
+        out->second = row->day >= period_timed_from(e->event, &p->moment) ? sign * row->second : 0;
+    }
     if (e->by)
         out->weight = row->fields[place_of(e, e->by)].sum;
     return true;
@@ -156,7 +166,7 @@ static size_t find_groups(struct person *p, const struct choice *c, struct group
 {
     size_t n = 0, kept = 0;
     for (const struct person_row *row = c->rows.first; row; row = row->next)
-        n += takes(c, row) && group_of(c->e, row, &groups[n]);
+        n += takes(c, row) && group_of(p, c->e, row, &groups[n]);
     if (!person_spend(p, n * SORT_STEPS))
         return 0;
     qsort(groups, n, sizeof *groups, by_key);
@@ -172,15 +182,30 @@ static size_t find_groups(struct person *p, const struct choice *c, struct group
     return kept;
 }
 
-static struct measure_value value_of_groups(enum events_fold fold, const struct group *groups,
-                                            size_t n)
+static int64_t median_of(const struct group *groups, size_t n)
 {
+    int64_t events = 0;
+    for (size_t i = 0; i < n; i++)
+        events += groups[i].count;
+    for (int64_t rank = (events + 1) / 2; rank > groups->count; groups++)
+        rank -= groups->count;
+    return groups->number;
+}
+
+static struct measure_value value_of_groups(const struct measure_events *e,
+                                            const struct group *groups, size_t n)
+{
+    const enum events_fold fold = e->fold;
     if (fold == FOLD_DAYS || fold == FOLD_DISTINCT)
         return value_of_whole((int64_t)n);
     if (n == 0)
         return NO_VALUE;
-    if (fold == FOLD_MIN || fold == FOLD_MAX)
-        return value_of_millionths(groups[fold == FOLD_MIN ? 0 : n - 1].number);
+    if (fold == FOLD_MEDIAN)
+        return value_of_millionths(median_of(groups, n));
+    if (measure_picks_number(e))
+        return value_of_millionths(groups[fold == FOLD_MAX ? n - 1 : 0].number);
+    if (fold_is_end_value(fold))
+        return value_of_text(groups->text);
     if (fold != FOLD_TOP)
         return value_of_whole(groups[fold == FOLD_FIRST ? 0 : n - 1].number);
     const struct group *best = groups;
@@ -197,8 +222,22 @@ static struct measure_value fold_rows(struct person *p, const struct measure_eve
         return total_value(e, add_up(&c));
     struct arena_mark mark = arena_mark(&p->m->scratch);
     struct group *groups = arena_must(&p->m->scratch, (c.rows.n + 1) * sizeof *groups);
-    struct measure_value v = value_of_groups(e->fold, groups, find_groups(p, &c, groups));
+    struct measure_value v = value_of_groups(e, groups, find_groups(p, &c, groups));
     arena_rewind(&p->m->scratch, mark);
+    return v;
+}
+
+static struct measure_value fold_once(struct person *p, const struct measure_events *e,
+                                      struct period_span span)
+{
+    if (e->n_wheres > 0 || e->by || e->period.kind == PERIOD_SECONDS)
+        return fold_rows(p, e, span);
+    struct person_key key = {e->event, e->field, e->fold, span.day_from, span.day_to};
+    const struct measure_value *known = person_recall(p, &key);
+    if (known)
+        return *known;
+    struct measure_value v = fold_rows(p, e, span);
+    person_remember(p, &key, v);
     return v;
 }
 
@@ -233,13 +272,19 @@ struct measure_value person_fold(struct person *p, const struct measure_events *
     if (e->period.kind == PERIOD_EVER)
         return e->fold == FOLD_COUNT || e->fold == FOLD_SUM ? total_ever(p, e, span.day_to)
                                                             : end_ever(p, e, type, span.day_to);
-    if (e->n_wheres > 0 || e->by || e->period.kind == PERIOD_SECONDS)
-        return fold_rows(p, e, span);
-    struct person_key key = {e->event, e->field, e->fold, span.day_from, span.day_to};
-    const struct measure_value *known = person_recall(p, &key);
-    if (known)
-        return *known;
-    struct measure_value v = fold_rows(p, e, span);
-    person_remember(p, &key, v);
-    return v;
+    return fold_once(p, e, span);
+}
+
+struct measure_value person_fold_own(struct person *p, const struct measure *m,
+                                     const struct measure_value *ends, const struct moment *at)
+{
+    const struct measure_events *e = &m->events;
+    struct period_span span;
+    if (p->err.code != ERR_OK || period_resolve(&e->period, e->event, e->needs_history, at,
+                                                m->column, &span, &p->err) != ERR_OK)
+        return NO_VALUE;
+    if (!ends[0].is_present || !ends[1].is_present ||
+        !period_narrow(&span, value_shown(&ends[0], AS_DATE), value_shown(&ends[1], AS_DATE)))
+        return NO_VALUE;
+    return fold_once(p, e, span);
 }

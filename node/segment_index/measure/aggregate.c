@@ -4,12 +4,17 @@
 #include "kept_chunk.h"
 #include "refill.h"
 
+#include <assert.h>
+
+static const struct scan_window NO_DAYS = {INT32_MAX, INT32_MIN};
+
 /* With PERIOD_EVER, the value is that of one of the event's columns. At a past moment, the fold
  * then takes the later events out of it. */
 struct aggregate {
     const struct core *core;
     struct fold fold;
     bool has_fold;
+    bool is_own;       /* PERIOD_OWN: the span has all kept days */
     struct kept *kept; /* has the fold's values; NULL: its rows are read */
     const struct column *column;
     const struct event_index *event;
@@ -81,7 +86,8 @@ static enum error_code compile_events(struct aggregate *a, const struct measure 
     if (a->has_fold && m->type == AS_TIME)
         return error_set(err, ERR_INVALID, "column %u: within 'at', last() is a day and not a time",
                          m->column);
-    a->kept = a->has_fold ? kept_find(a->core, e, &a->fold) : NULL;
+    a->is_own = e->period.kind == PERIOD_OWN;
+    a->kept = a->has_fold && !a->is_own ? kept_find(a->core, e, &a->fold) : NULL;
     return ERR_OK;
 }
 
@@ -134,12 +140,14 @@ enum error_code aggregate_compile_term(const struct core *c, const struct expr *
 
 bool aggregate_equal(const struct aggregate *a, const struct aggregate *b)
 {
+    if (a->is_own || b->is_own)
+        return a == b;
     return a->column == b->column && a->until == b->until && fold_equal(&a->fold, &b->fold);
 }
 
 bool aggregate_is_total(const struct aggregate *a)
 {
-    return fold_is_total(a->fold.kind);
+    return fold_is_total(a->fold.kind) && !a->is_own;
 }
 
 bool aggregate_is_kept(const struct aggregate *a)
@@ -152,7 +160,7 @@ struct aggregate *aggregate_within(const struct aggregate *a, int64_t lo, int64_
 {
     struct aggregate narrow = *a;
     struct period_span *span = &narrow.fold.rows.span;
-    if (a->kept || a->column)
+    if (a->kept || a->column || a->is_own)
         return NULL;
     if (a->fold.kind == FOLD_LAST && lo > span->day_from && lo <= INT32_MAX)
         span->day_from = lo;
@@ -182,7 +190,7 @@ uint64_t aggregate_rows(const struct aggregate *a)
 
 const struct dict *aggregate_texts(const struct aggregate *a)
 {
-    return a->fold.kind == FOLD_TOP ? &a->fold.rows.metric->values[a->fold.place] : NULL;
+    return fold_gives_text(&a->fold) ? &a->fold.rows.metric->values[a->fold.place] : NULL;
 }
 
 /* --- one member --- */
@@ -340,4 +348,49 @@ void aggregate_chunk(struct run *r, struct aggregate *a, uint32_t chunk, const u
         totals_then(r, a, chunk, out);
     else if (a->until != INT64_MAX)
         days_then(r, a, chunk, among, out);
+}
+
+/* --- a person's own window --- */
+
+bool aggregate_window(const struct aggregate *a, int64_t from, int64_t to, struct scan_window *out)
+{
+    struct period_span span = a->fold.rows.span;
+    if (!period_narrow(&span, from, to < INT32_MAX ? to : INT32_MAX))
+        return false;
+    *out = span.day_from <= span.day_to
+               ? (struct scan_window){(int32_t)span.day_from, (int32_t)span.day_to}
+               : NO_DAYS;
+    return true;
+}
+
+static struct fold fold_within(const struct aggregate *a, struct scan_window window)
+{
+    struct fold f = a->fold;
+    assert(a->is_own && window.from >= f.rows.span.day_from && window.to <= f.rows.span.day_to);
+    f.rows.span.day_from = window.from;
+    f.rows.span.day_to = window.to;
+    return f;
+}
+
+void aggregate_chunk_in(struct run *r, const struct aggregate *a, uint32_t chunk,
+                        const uint64_t *among, const struct scan_window *windows,
+                        struct values *out)
+{
+    const struct scan_scope scope = {
+        .chunk = chunk, .among = among, .windows = windows, .run = r, .rows_read = &r->rows_read};
+    struct scan_window all = NO_DAYS;
+    for (struct positions p = positions_of(among); positions_next(&p);) {
+        all.from = windows[p.low].from < all.from ? windows[p.low].from : all.from;
+        all.to = windows[p.low].to > all.to ? windows[p.low].to : all.to;
+    }
+    struct fold f = fold_within(a, all);
+    fold_chunk(&f, &scope, out);
+}
+
+bool aggregate_member_in(const struct aggregate *a, uint32_t ordinal, struct scan_window window,
+                         int64_t *out, uint64_t *rows_read)
+{
+    const struct scan_scope scope = scope_of(ordinal, rows_read);
+    struct fold f = fold_within(a, window);
+    return fold_member(&f, &scope, out);
 }

@@ -5,6 +5,7 @@
 #define SEGMENT_INDEX_AGGREGATE_H
 
 #include "program_internal.h"
+#include "scan.h"
 #include "values.h"
 
 #include <segment/measure.h>
@@ -35,7 +36,7 @@ enum node_cost aggregate_cost(const struct aggregate *a);
 uint64_t aggregate_rows(const struct aggregate *a);
 
 /* Fills `out` for at least the positions in `among`. Sums are millionths, clamped to 64 bits.
- * FOLD_TOP gives the number of a value in aggregate_texts. It checks whether the run must stop. */
+ * A text is the number of a value in aggregate_texts. It checks whether the run must stop. */
 void aggregate_chunk(struct run *r, struct aggregate *a, uint32_t chunk, const uint64_t *among,
                      struct values *out);
 /* Its values in a chunk, where they are stored as they are. A count or sum without one is 0. */
@@ -49,5 +50,16 @@ bool aggregate_column(struct run *r, struct aggregate *a, uint32_t chunk,
 /* Its value for one member, who may be away. False: no value. */
 bool aggregate_member(struct aggregate *a, uint32_t ordinal, int64_t *out, uint64_t *rows_read);
 const struct dict *aggregate_texts(const struct aggregate *a);
+
+/* With PERIOD_OWN, these take the place of aggregate_chunk and aggregate_member. */
+
+/* The window between a member's two ends. False: its days are not kept, so there is no value. */
+bool aggregate_window(const struct aggregate *a, int64_t from, int64_t to, struct scan_window *out);
+/* `windows` has one for each position of the chunk. Only positions in `among` are present. */
+void aggregate_chunk_in(struct run *r, const struct aggregate *a, uint32_t chunk,
+                        const uint64_t *among, const struct scan_window *windows,
+                        struct values *out);
+bool aggregate_member_in(const struct aggregate *a, uint32_t ordinal, struct scan_window window,
+                         int64_t *out, uint64_t *rows_read);
 
 #endif

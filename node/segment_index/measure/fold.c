@@ -135,7 +135,7 @@ void fold_chunk(struct fold *f, const struct scan_scope *scope, struct values *o
 {
     const uint64_t *among = scope->among;
     assert(among);
-    if (f->kind == FOLD_TOP ||
+    if (f->kind == FOLD_TOP || fold_is_ranked(f->kind) ||
         (f->kind == FOLD_DISTINCT && f->rows.metric->values[f->place].n > MASK_VALUES)) {
         memset(out->present, 0, sizeof out->present);
         fold_keys_chunk(f, scope, among, out);

@@ -12,8 +12,9 @@
 struct fold {
     enum events_fold kind;
     struct selection rows;
-    int sum;       /* the sum column of SUM, MIN and MAX, and of TOP's `by`; -1: the count */
-    uint8_t place; /* DISTINCT, TOP: of the field in a tuple */
+    int sum;            /* the sum column of a number field, or of TOP's `by`; -1: the count */
+    uint8_t place;      /* of an enum field in a tuple */
+    int64_t timed_from; /* FIRST_VALUE, LAST_VALUE: period_timed_from */
     /* Out: some day or number of a member was corrected more often than it came. */
     bool has_debts;
     struct leaders *leaders; /* out, for TOP: by position; NULL: they are not wanted */
@@ -58,6 +59,15 @@ static inline bool fold_is_extreme(enum events_fold kind)
 static inline bool fold_is_by_value(enum events_fold kind)
 {
     return kind == FOLD_DISTINCT || kind == FOLD_TOP;
+}
+/* Does it take one event by its rank? */
+static inline bool fold_is_ranked(enum events_fold kind)
+{
+    return kind == FOLD_MEDIAN || fold_is_end_value(kind);
+}
+static inline bool fold_gives_text(const struct fold *f)
+{
+    return f->kind == FOLD_TOP || (fold_is_end_value(f->kind) && f->sum < 0);
 }
 static inline bool fold_seeks_least(enum events_fold kind)
 {

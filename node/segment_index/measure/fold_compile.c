@@ -33,7 +33,7 @@ static enum error_code compile_conditions(const struct measure_events *e, struct
         else
             has_enums = true;
     }
-    if (e->fold == FOLD_MIN || e->fold == FOLD_MAX)
+    if (measure_picks_number(e))
         is_known &= add_condition(s, &has_field);
     assert(s->n_numbers <= e->n_wheres + 1);
     if (!is_known)
@@ -44,9 +44,9 @@ static enum error_code compile_conditions(const struct measure_events *e, struct
 enum error_code fold_compile(const struct metric *x, const struct measure_events *e,
                              struct arena *arena, struct fold *out)
 {
-    const bool by_number = e->fold == FOLD_SUM || e->fold == FOLD_MIN || e->fold == FOLD_MAX;
+    const bool by_number = e->fold == FOLD_SUM || measure_picks_number(e);
     const struct schema_field *number = by_number ? e->field : e->fold == FOLD_TOP ? e->by : NULL;
-    const int place = fold_is_by_value(e->fold) ? column_of(x, x->enum_of, e->field) : 0;
+    const int place = e->field && !by_number ? column_of(x, x->enum_of, e->field) : 0;
     struct selection *s = &out->rows;
     *out = (struct fold){.kind = e->fold,
                          .rows = {.metric = x, .span = SPAN_OPEN},
@@ -56,7 +56,8 @@ enum error_code fold_compile(const struct metric *x, const struct measure_events
         return ERR_UNKNOWN_NAME;
     enum error_code code = compile_conditions(e, arena, s);
     s->needs_singles = s->n_numbers > 0 || e->period.kind == PERIOD_SECONDS;
-    s->takes_totals = fold_is_additive(e->fold) && !s->filter && !s->needs_singles;
+    s->takes_totals = fold_is_additive(e->fold) && !s->filter && !s->needs_singles &&
+                      e->period.kind != PERIOD_OWN;
     return code;
 }
 
@@ -66,6 +67,7 @@ enum error_code fold_set_period(struct fold *f, const struct measure_events *e,
     struct period_span *span = &f->rows.span;
     enum error_code code =
         period_resolve(&e->period, e->event, e->needs_history, moment, column, span, err);
+    f->timed_from = period_timed_from(e->event, moment);
     if (e->period.kind != PERIOD_EVER)
         return code;
     span->day_from = (int64_t)moment->real_today - e->event->keep_days + 1;

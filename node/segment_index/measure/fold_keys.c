@@ -3,6 +3,7 @@
 #include "kernels.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 /* Rows are gathered by groups of neighbouring members, so that a group is sorted within the cache.
  */
@@ -15,6 +16,7 @@ enum {
     CHUNK_SLOTS = 1024,
 };
 
+/* In a ranked fold, `number` is the field, and `key` the time: the least is the wanted end. */
 struct entry {
     int64_t number; /* the key of MIN and MAX; else the weight */
     uint32_t key;   /* a day, or a value as in a tuple */
@@ -76,9 +78,32 @@ static bool is_by_number(const struct fold *f)
     return f->kind == FOLD_MIN || f->kind == FOLD_MAX;
 }
 
+/* A key has room for 16,384 days, and keep_days is at most 3,660. */
+static void decode_ranked(const struct fold *f, struct scan *s)
+{
+    const uint32_t day = (uint32_t)(s->day - f->rows.span.day_from) << METRIC_SECOND_BITS;
+    const uint32_t flip = f->kind == FOLD_LAST_VALUE ? UINT32_MAX : 0;
+    const uint32_t timed = s->day >= f->timed_from ? UINT32_MAX : 0;
+    if (fold_gives_text(f)) {
+        const uint32_t *values = scan_values(s, f->place);
+        for (size_t i = 0, n = s->n; i < n; i++)
+            s->numbers[i] = (int64_t)values[i] - 1;
+    } else {
+        (void)scan_numbers(s, f->sum);
+    }
+    (void)scan_counts(s);
+    const uint32_t *times = scan_times(s);
+    for (size_t i = 0, n = s->n; i < n; i++)
+        s->values[i] = f->kind == FOLD_MEDIAN ? 0 : (day | (times[i] & timed)) ^ flip;
+}
+
 /* Fills the scan's numbers, values and counts with the parts of the piece's entries. */
 static void decode(const struct fold *f, struct scan *s)
 {
+    if (fold_is_ranked(f->kind)) {
+        decode_ranked(f, s);
+        return;
+    }
     (void)(is_by_number(f) ? scan_numbers(s, f->sum) : scan_sums(s, f->sum));
     (void)scan_counts(s);
     if (fold_is_by_value(f->kind))
@@ -123,14 +148,19 @@ static const uint32_t *add_up(struct ledger *l, const struct entry *entries, siz
     return places;
 }
 
+static bool is_lesser_text(const struct fold *f, int64_t a, int64_t b)
+{
+    const struct dict *d = &f->rows.metric->values[f->place];
+    return bytes_compare(dict_text(d, (uint32_t)a), dict_text(d, (uint32_t)b)) < 0;
+}
+
 static bool is_better(const struct fold *f, const struct slot *a, const struct slot *b)
 {
     if (f->kind != FOLD_TOP)
         return (a->key < b->key) == fold_seeks_least(f->kind);
     if (a->weight != b->weight)
         return a->weight > b->weight;
-    const struct dict *d = &f->rows.metric->values[f->place];
-    return bytes_compare(dict_text(d, (uint32_t)a->key), dict_text(d, (uint32_t)b->key)) < 0;
+    return is_lesser_text(f, a->key, b->key);
 }
 
 static int64_t total_of(const struct entry *entries, size_t n)
@@ -151,9 +181,63 @@ static void list_leader(const struct fold *f, const struct slot *s, struct leade
         out->is_unfit = true;
 }
 
-/* False: no value. */
-static bool judge(struct ledger *l, uint32_t low, const struct entry *entries, size_t n,
-                  int64_t *out)
+static int by_rank(const void *a, const void *b)
+{
+    const struct entry *x = a, *y = b;
+    if (x->key != y->key)
+        return x->key < y->key ? -1 : 1;
+    return (x->number > y->number) - (x->number < y->number);
+}
+
+/* Sorts the entries, and takes each correction from its equals. No count is negative then. */
+static void cancel_corrected(struct entry *entries, size_t n)
+{
+    qsort(entries, n, sizeof *entries, by_rank);
+    for (size_t from = 0, to = 0; from < n;) {
+        int64_t left = 0;
+        for (; to < n && by_rank(&entries[from], &entries[to]) == 0; to++)
+            left += entries[to].count;
+        for (; from < to; from++) {
+            entries[from].count = left < 0 ? 0 : left < INT32_MAX ? (int32_t)left : INT32_MAX;
+            left -= entries[from].count;
+        }
+    }
+}
+
+static bool find_median(struct entry *entries, size_t n, int64_t *out)
+{
+    int64_t events = 0;
+    cancel_corrected(entries, n);
+    for (size_t i = 0; i < n; i++)
+        events += entries[i].count;
+    for (int64_t rank = (events + 1) / 2; rank > entries->count; entries++)
+        rank -= entries->count;
+    *out = entries->number;
+    return events > 0;
+}
+
+static bool find_end_value(const struct fold *f, struct entry *entries, size_t n, int64_t *out)
+{
+    const bool is_text = fold_gives_text(f);
+    const struct entry *best = NULL;
+    bool is_corrected = false;
+    for (size_t i = 0; i < n; i++)
+        is_corrected |= entries[i].count < 0;
+    if (is_corrected)
+        cancel_corrected(entries, n);
+    for (const struct entry *e = entries; e < entries + n; e++) {
+        if (e->count == 0 || (is_text && e->number < 0) || (best && e->key > best->key))
+            continue;
+        if (!best || e->key < best->key ||
+            (is_text ? is_lesser_text(f, e->number, best->number) : e->number < best->number))
+            best = e;
+    }
+    *out = best ? best->number : 0;
+    return best != NULL;
+}
+
+/* False: no value. It may change the entries. */
+static bool judge(struct ledger *l, uint32_t low, struct entry *entries, size_t n, int64_t *out)
 {
     struct fold *f = l->fold;
     const bool is_total = fold_is_total(f->kind);
@@ -164,6 +248,9 @@ static bool judge(struct ledger *l, uint32_t low, const struct entry *entries, s
         *out = total_of(entries, n);
         return is_total;
     }
+    if (fold_is_ranked(f->kind))
+        return f->kind == FOLD_MEDIAN ? find_median(entries, n, out)
+                                      : find_end_value(f, entries, n, out);
     const uint32_t *places = add_up(l, entries, n);
     struct slot *slots = l->slots.at, best = {0};
     int64_t keys = 0, debts = 0;
@@ -250,7 +337,7 @@ static const struct page *pop_page(const struct ledger *l, struct group *g, uint
 }
 
 /* The entries of member `i` are then those from starts[i] to starts[i + 1]. */
-static const struct entry *sort_group(struct ledger *l, struct group group, uint32_t *starts)
+static struct entry *sort_group(struct ledger *l, struct group group, uint32_t *starts)
 {
     struct entry *sorted = fit(l, &l->entries, ((size_t)group.n + 1) * sizeof *sorted);
     uint32_t n;
@@ -276,7 +363,7 @@ static void fold_slice(struct ledger *l, const struct scan_scope *scope, struct 
 {
     struct group groups[GROUPS];
     uint32_t starts[GROUP_SIZE + 1], group = GROUPS;
-    const struct entry *sorted = NULL;
+    struct entry *sorted = NULL;
     gather(l, scope, groups);
     for (struct positions p = positions_of(scope->among); positions_next(&p);) {
         if (!sorted || p.low / GROUP_SIZE != group) {

@@ -88,6 +88,49 @@ static void read_aggregate(struct run *r, const struct step *s, struct slot *slo
     slot->is_empty = false;
 }
 
+/* Returns the lanes that have a window. */
+static struct mask find_windows(struct run *r, const struct step *s, uint32_t first,
+                                struct mask among, struct scan_window *out)
+{
+    struct piece p = piece_at(r, first);
+    struct vector *v = r->formulas->vectors.at;
+    piece_show(&p, s->operands[0], among, v);
+    piece_show(&p, s->operands[1], v->present, v + 1);
+    struct mask found = {0}, easy = mask_but(v[1].present, p.lanes.hard);
+    MASK_EACH (easy, i) {
+        if (aggregate_window(s->aggregate, numbers_get(v->above, i), numbers_get(v[1].above, i),
+                             &out[i]))
+            bit_set(found.words, i);
+    }
+    MASK_EACH (p.lanes.hard, i) {
+        struct member m = member_at(r, first + i);
+        if (!run_is_stopped(r, s->size * HARD_LANE_WORK) && step_window(s, &m, &out[i]))
+            bit_set(found.words, i);
+    }
+    return found;
+}
+
+/* A fold fills the whole slot, so a second reading takes the positions of the first too. */
+static void read_own_windows(struct run *r, const struct step *s, struct slot *slot,
+                             const uint64_t *among, struct reg *regs)
+{
+    uint64_t *wanted = memcpy(regs->words, among, CHUNK_BYTES);
+    if (!slot->is_empty)
+        r->kernels->or (wanted, slot->known);
+    if (!prepare_operands(r, s, wanted, regs + 1))
+        return;
+    struct scan_window *windows = scratch_windows(r->formulas);
+    memcpy(slot->known, wanted, CHUNK_BYTES);
+    for (uint32_t first = 0; first < CHUNK_SIZE; first += PIECE) {
+        struct mask lanes = mask_at(wanted, first);
+        if (goes_on(r, lanes, s->size))
+            mask_put(wanted, first, find_windows(r, s, first, lanes, windows + first));
+    }
+    slot->is_empty = r->stopped != ERR_OK;
+    if (!slot->is_empty)
+        aggregate_chunk_in(r, s->aggregate, slot->chunk, wanted, windows, &slot->values);
+}
+
 static void keep_numbers(const struct lanes *l, struct numbers fresh, struct mask lanes,
                          bool has_others, int64_t *kept)
 {
@@ -141,7 +184,9 @@ static bool prepare(struct run *r, struct step *s, const uint64_t *among, struct
     if (!slot->is_empty && !reg_of(r, regs, among, slot->known))
         return true;
     const uint64_t *missing = slot->is_empty ? among : regs->words;
-    if (s->kind == STEP_AGGREGATE)
+    if (s->kind == STEP_AGGREGATE && s->n_operands > 0)
+        read_own_windows(r, s, slot, among, regs);
+    else if (s->kind == STEP_AGGREGATE)
         read_aggregate(r, s, slot, among);
     else if (prepare_operands(r, s, missing, regs + 1))
         compute_shared(r, s, slot, missing);

@@ -151,46 +151,12 @@ static enum error_code compile_bucket(struct compiler *k, const struct measure *
 
 /* --- steps that are compiled once --- */
 
-static bool wheres_equal(const struct expr_where *a, const struct expr_where *b)
-{
-    bool same = a->field == b->field && a->negate == b->negate && a->lo == b->lo &&
-                a->hi == b->hi && a->n_values == b->n_values;
-    for (size_t i = 0; same && i < a->n_values; i++)
-        same = bytes_equal(a->values[i], b->values[i]);
-    return same;
-}
-
-static bool days_equal(struct period_day a, struct period_day b)
-{
-    return a.is_relative == b.is_relative && a.day == b.day;
-}
-
-/* By their text alone: aggregate_equal may depend on the values that a replica still knows. */
-static bool aggregates_equal(const struct measure *a, const struct measure *b)
-{
-    if (a->kind != b->kind || a->type != b->type)
-        return false;
-    if (a->kind == MEASURE_EXPIRING)
-        return a->condition->trait == b->condition->trait &&
-               a->condition->is_pending == b->condition->is_pending &&
-               a->condition->window_days == b->condition->window_days &&
-               a->condition->is_next_month == b->condition->is_next_month;
-    const struct measure_events *x = &a->events, *y = &b->events;
-    const struct period *p = &x->period, *q = &y->period;
-    bool same = x->fold == y->fold && x->event == y->event && x->field == y->field &&
-                x->by == y->by && x->n_wheres == y->n_wheres && p->kind == q->kind &&
-                days_equal(p->from, q->from) && days_equal(p->to, q->to) && p->back == q->back &&
-                p->back_to == q->back_to;
-    for (size_t i = 0; same && i < x->n_wheres; i++)
-        same = wheres_equal(&x->wheres[i], &y->wheres[i]);
-    return same;
-}
-
+/* By the text alone: aggregate_equal may depend on the values that a replica still knows. */
 static struct step *find_known(const struct compiler *k, const struct measure *m, bool is_aggregate)
 {
     for (const struct known_step *known = k->known; known; known = known->next) {
         if (known->today == k->moment.today && known->is_aggregate == is_aggregate &&
-            (known->measure == m || (is_aggregate && aggregates_equal(known->measure, m))))
+            (known->measure == m || (is_aggregate && measure_equal(known->measure, m))))
             return known->step;
     }
     return NULL;
@@ -217,15 +183,33 @@ static enum error_code count_kept(struct compiler *k)
                      FORMULA_KEPT_MAX);
 }
 
+static void take_operands(struct compiler *k, struct step *s, uint32_t first, uint32_t last);
+
+static enum error_code compile_ends(struct compiler *k, const struct measure *m, struct step *s)
+{
+    const int64_t unit = s->unit;
+    for (size_t i = 0; i < m->n_operands; i++) {
+        enum error_code code = compile_measure(k, m->operands[i], &s->operands[i]);
+        if (code != ERR_OK)
+            return code;
+    }
+    take_operands(k, s, 0, 1);
+    s->unit = unit;
+    s->has_below = false;
+    return ERR_OK;
+}
+
 static enum error_code compile_aggregate(struct compiler *k, const struct measure *m,
                                          struct step **out)
 {
     if ((*out = find_known(k, m, true)))
         return ERR_OK;
-    struct step *s = *out = step_new(k, STEP_AGGREGATE, m->type, 0);
+    struct step *s = *out = step_new(k, STEP_AGGREGATE, m->type, m->n_operands);
     if (!s)
         return compiler_nomem(k);
     enum error_code code = count_kept(k);
+    if (code == ERR_OK && m->n_operands > 0)
+        code = compile_ends(k, m, s);
     if (code == ERR_OK)
         code = aggregate_compile(k->core, m, &k->moment, k->arena, &s->aggregate, k->err);
     if (code != ERR_OK)
@@ -484,6 +468,7 @@ static enum error_code compile_kind(struct compiler *k, const struct measure *m,
     case MEASURE_CASE:
         return compile_case(k, m, out);
     case MEASURE_TOTAL:
+    case MEASURE_OF_EVENT:
         break;
     case MEASURE_ADD:
     case MEASURE_SUBTRACT:

@@ -19,7 +19,7 @@ enum { STEP_SIZE_MAX = 1 << 16 };
 enum step_kind {
     STEP_CONSTANT,
     STEP_COLUMN,
-    STEP_AGGREGATE,
+    STEP_AGGREGATE, /* the ends of a person's own window are its operands */
     STEP_BUCKET,
     STEP_CASE,  /* also the level, and the truth of a condition */
     STEP_APPLY, /* value_apply */
@@ -137,6 +137,8 @@ struct member {
 };
 
 const struct measure_value *step_value(struct step *s, const struct member *m);
+/* Of an aggregate with operands. False: the member has none, and so no value. */
+bool step_window(const struct step *s, const struct member *m, struct scan_window *out);
 /* The number that a formula gives for a present value. */
 int64_t step_shown(const struct step *s, const struct measure_value *v);
 bool test_matches(struct measure_test *t, const struct member *m);

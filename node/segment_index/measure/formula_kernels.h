@@ -41,7 +41,7 @@ struct formula_kernels {
     /* A bit for each lane. */
     void (*less)(const int64_t *a, const int64_t *b, uint64_t *out);
     void (*bucket)(const uint64_t *members, size_t n, uint64_t salt, int64_t *out);
-    /* MEASURE_YEAR to MEASURE_AGE, of days in the years 1 to 9999. */
+    /* MEASURE_YEAR to MEASURE_QUARTER_OF, of days in the years 1 to 9999. */
     void (*date)(enum measure_kind kind, const struct calendar *c, const int64_t *days,
                  int64_t *out);
     /* Places are valid, and in millionths of degrees. Both give metres, or -1 if they cannot tell.

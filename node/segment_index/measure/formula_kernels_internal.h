@@ -143,6 +143,18 @@ static inline uint32_t month_of(struct march_date d)
     return (d.day * 2141 + 1305) >> 16;
 }
 
+static inline uint32_t month_start(uint32_t month)
+{
+    return (month * 979 + 15) >> 5;
+}
+
+/* The quarter of March begins in the year before. */
+static inline uint32_t days_into_quarter(struct march_date d)
+{
+    const uint32_t month = month_of(d), is_leap = (d.year & (d.year % 100 ? 3 : 15)) == 0;
+    return month == 0 ? d.day + 59 + is_leap : d.day - month_start(month - (month - 1) % 3);
+}
+
 /* 29 February is the last day of its year. In a shorter year, that place is the next 1 March. */
 static inline uint32_t days_until(const struct calendar *c, struct march_date d)
 {
@@ -173,7 +185,15 @@ static void kernel_date(enum measure_kind kind, const struct calendar *calendar,
     } else if (kind == MEASURE_MONTH) {
         OF_DATES(month_of(d) >= 10 ? month_of(d) - 9 : month_of(d) + 3)
     } else if (kind == MEASURE_DAY) {
-        OF_DATES(d.day - ((month_of(d) * 979 + 15) >> 5) + 1)
+        OF_DATES(d.day - month_start(month_of(d)) + 1)
+    } else if (kind == MEASURE_WEEK_OF) {
+        enum { SINCE_FIRST_MONDAY = 719162 };
+        EACH_LANE (i, PIECE)
+            out[i] = (int32_t)((uint32_t)days[i] - ((uint32_t)days[i] + SINCE_FIRST_MONDAY) % 7);
+    } else if (kind == MEASURE_MONTH_OF) {
+        OF_DATES((int32_t)((uint32_t)days[i] - d.day + month_start(month_of(d))))
+    } else if (kind == MEASURE_QUARTER_OF) {
+        OF_DATES((int32_t)((uint32_t)days[i] - days_into_quarter(d)))
     } else if (kind == MEASURE_ANNIVERSARY) {
         OF_DATES(days_until(&c, d))
     } else {

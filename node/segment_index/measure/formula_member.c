@@ -14,12 +14,33 @@ static struct measure_value value_of_stored(const struct step *s, const struct m
     return v;
 }
 
+bool step_window(const struct step *s, const struct member *m, struct scan_window *out)
+{
+    int64_t ends[2];
+    for (size_t i = 0; i < 2; i++) {
+        const struct measure_value *v = step_value(s->operands[i], m);
+        if (!v->is_present)
+            return false;
+        ends[i] = value_shown(v, AS_DATE);
+    }
+    return aggregate_window(s->aggregate, ends[0], ends[1], out);
+}
+
+static bool fold_aggregate(const struct step *s, const struct member *m, int64_t *out)
+{
+    struct scan_window window;
+    if (s->n_operands == 0)
+        return aggregate_member(s->aggregate, m->ordinal, out, m->rows_read);
+    return step_window(s, m, &window) &&
+           aggregate_member_in(s->aggregate, m->ordinal, window, out, m->rows_read);
+}
+
 static bool read_aggregate(const struct step *s, const struct member *m, int64_t *out)
 {
     const struct slot *slot = m->scratch ? scratch_slot(m->scratch, s) : NULL;
     uint32_t low = low_of(m->ordinal);
     if (!slot || !bit_get(slot->known, low))
-        return aggregate_member(s->aggregate, m->ordinal, out, m->rows_read);
+        return fold_aggregate(s, m, out);
     *out = slot->values.at[low];
     return bit_get(slot->values.present, low);
 }

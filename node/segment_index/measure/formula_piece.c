@@ -253,7 +253,9 @@ static void of_date(struct piece *p, const struct step *s, struct mask among, st
                          v->room[0]);
     MASK_EACH (birthdays, i)
         v->room[0][i] = v->room[1][i];
-    set_whole(v, (struct numbers){.at = v->room[0], .most = YEAR_MAX}, mask_or(valid, birthdays));
+    set_whole(v,
+              (struct numbers){.at = v->room[0], .most = s->type == AS_DATE ? LAST_DAY : YEAR_MAX},
+              mask_or(valid, birthdays));
 }
 
 /* In metres. */

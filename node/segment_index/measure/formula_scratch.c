@@ -43,6 +43,12 @@ struct reg *scratch_regs(struct formula_scratch *x, uint32_t n)
     return block_fit(&x->regs, n * sizeof(struct reg));
 }
 
+struct scan_window *scratch_windows(struct formula_scratch *x)
+{
+    const size_t size = CHUNK_SIZE * sizeof(struct scan_window);
+    return memset(block_fit(&x->windows, size), 0, size);
+}
+
 static bool has_values_of(const struct formula_scratch *x, const struct slot *slot,
                           const struct step *s)
 {
@@ -105,5 +111,6 @@ void scratch_free(struct formula_scratch *x)
     free(x->bitmaps.at);
     free(x->vectors.at);
     free(x->regs.at);
+    free(x->windows.at);
     free(x);
 }

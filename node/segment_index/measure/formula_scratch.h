@@ -26,7 +26,7 @@ struct formula_scratch {
     /* A turn is one outermost comparison or formula. Its slots are not given to other steps. */
     uint64_t turn;
     uint32_t depth;
-    struct block bitmaps, vectors, regs;
+    struct block bitmaps, vectors, regs, windows;
     struct slot *slots[FORMULA_KEPT_MAX];
     uint32_t n_slots;
 };
@@ -37,6 +37,8 @@ void scratch_leave(struct formula_scratch *x);
 /* The slot of the step, or of an equal aggregate, or else an empty one. */
 struct slot *scratch_take_slot(struct formula_scratch *x, struct step *s);
 struct reg *scratch_regs(struct formula_scratch *x, uint32_t n);
+/* One for each position. They last until the next call. */
+struct scan_window *scratch_windows(struct formula_scratch *x);
 void scratch_free(struct formula_scratch *x);
 
 /* NULL: no slot has values of the step in this chunk. */

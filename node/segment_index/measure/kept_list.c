@@ -87,13 +87,14 @@ static bool copy_values(struct arena *arena, struct expr_where *w)
     return w->values != NULL;
 }
 
-/* A window in hours has few rows, and moves each minute. */
+/* A window in hours has few rows, and moves each minute. One new row does not tell how an own
+ * window or a rank changes. */
 void kept_list_add(struct kept_list *l, const struct measure_events *e, struct period_day at)
 {
     const bool is_column =
         e->period.kind == PERIOD_EVER && (e->fold == FOLD_FIRST || days_equal(at, TODAY));
-    if (is_column || e->period.kind == PERIOD_SECONDS || l->n == INDEX_KEPT_MAX ||
-        kept_list_find(l, e, at) < l->n)
+    if (is_column || e->period.kind == PERIOD_SECONDS || e->period.kind == PERIOD_OWN ||
+        fold_is_ranked(e->fold) || l->n == INDEX_KEPT_MAX || kept_list_find(l, e, at) < l->n)
         return;
     struct expr_where *wheres = arena_alloc(&l->arena, (e->n_wheres + 1) * sizeof *wheres);
     for (size_t i = 0; wheres && i < e->n_wheres; i++) {

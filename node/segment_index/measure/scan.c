@@ -167,6 +167,14 @@ static void keep_members(struct scan *s)
         s->is_whole = true;
 }
 
+static void keep_windows(struct scan *s)
+{
+    const struct scan_window *windows = s->scope.windows;
+    const int32_t day = s->day;
+    DECODE(s, loose_u16, s->block->data, lows, cell);
+    KEEP(s, (windows[s->lows[i]].from <= day) & (day <= windows[s->lows[i]].to));
+}
+
 static void keep_values(struct scan *s, struct filter *f)
 {
     const uint64_t *table = f->table;
@@ -247,6 +255,16 @@ static void decode_details(struct scan *s)
     for (uint32_t i = 0, n = s->n; i < n; i++)
         s->values[i] =
             *(const loose_u32 *)(const void *)(details + (size_t)row_at(s, i) * 3 - 1) >> 8;
+}
+
+const uint32_t *scan_times(struct scan *s)
+{
+    if (s->block->detail_width == 0)
+        return memset(s->values, 0, s->n * sizeof *s->values);
+    decode_details(s);
+    for (size_t i = 0, n = s->n; i < n; i++)
+        s->values[i] &= METRIC_SECOND_MASK;
+    return s->values;
 }
 
 static void keep_singles(struct scan *s)
@@ -331,6 +349,8 @@ bool scan_next(struct scan *s)
             keep_values(s, sel->filter);
         for (size_t i = 0; i < sel->n_numbers && s->n > 0; i++)
             keep_numbers(s, &sel->numbers[i]);
+        if (s->scope.windows && s->n > 0)
+            keep_windows(s);
         if (sel->needs_singles && s->n > 0)
             keep_singles(s);
     } while (s->n == 0);

@@ -44,14 +44,20 @@ struct selection {
     bool takes_totals;
 };
 
+/* One member's window, with both ends. */
+struct scan_window {
+    int32_t from, to;
+};
+
 /* The members and days to read, and where the work is counted. */
 struct scan_scope {
     uint32_t chunk;
     const uint64_t *among; /* other positions may be read too; NULL: only `low` */
     uint16_t low;
-    bool is_exact;         /* no other positions are read */
-    uint64_t skipped_days; /* days with one of these scan_day_bits are not read */
-    struct run *run;       /* is asked whether to stop; may be NULL */
+    bool is_exact;                     /* no other positions are read */
+    uint64_t skipped_days;             /* days with one of these scan_day_bits are not read */
+    const struct scan_window *windows; /* by position; NULL: all have the whole span */
+    struct run *run;                   /* is asked whether to stop; may be NULL */
     uint64_t *rows_read;
 };
 
@@ -99,5 +105,8 @@ const int64_t *scan_sums(struct scan *s, int column);
 const int64_t *scan_numbers(struct scan *s, int column);
 /* Of the enum field at `place` in a tuple: a value's number + 1, or 0 for none. */
 const uint32_t *scan_values(struct scan *s, uint8_t place);
+/* Numbers that rise with the second, within the piece's day; 0 for bulk. It shares its array with
+ * scan_values. */
+const uint32_t *scan_times(struct scan *s);
 
 #endif

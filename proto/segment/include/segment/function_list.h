@@ -24,6 +24,10 @@
     X(MEASURE_ANNIVERSARY, "anniversary", 1, 1, DATES, WHOLE, true, of_date)                       \
     /* Whole years since the date; no value before it. */                                          \
     X(MEASURE_AGE, "age", 1, 1, DATES, WHOLE, true, of_date)                                       \
+    /* The first day of the date's week, which is a Monday, of its month and of its quarter. */    \
+    X(MEASURE_WEEK_OF, "week_of", 1, 1, DATES, ALIKE, false, first_day)                            \
+    X(MEASURE_MONTH_OF, "month_of", 1, 1, DATES, ALIKE, false, first_day)                          \
+    X(MEASURE_QUARTER_OF, "quarter_of", 1, 1, DATES, ALIKE, false, first_day)                      \
     /* The date itself; no value for a lunar birthday, or one without a year. */                   \
     X(MEASURE_SOLAR, "solar", 1, 1, DATES, ALIKE, false, solar)                                    \
     /* Kilometres, to the metre. */                                                                \

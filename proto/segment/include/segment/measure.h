@@ -27,7 +27,7 @@ enum measure_kind {
     MEASURE_TRAIT,     /* `trait`, which is no set. An absent counter is 0 */
     MEASURE_LEVEL,     /* its name. Below the first: "none", or no value if `number` is 1 */
     MEASURE_EXPIRING,  /* the points that `condition`, an EXPR_EXPIRING with open bounds, adds up */
-    MEASURE_EVENTS,    /* `events` */
+    MEASURE_EVENTS,    /* `events`. With PERIOD_OWN, two operands give its first and last day */
     MEASURE_BUCKET,    /* value_bucket with the salt `text` */
     MEASURE_CONDITION, /* whether `condition` holds */
     MEASURE_COMPUTED,  /* the computed trait `text`; operands[0] is its definition */
@@ -35,8 +35,9 @@ enum measure_kind {
     /* The first operand whose entry of `conditions` holds; a NULL entry is `else`. No value if none
      * holds, or if the operand is NULL. */
     MEASURE_CASE,
-    MEASURE_TOTAL, /* only in a report: the result of its total `number` (segment/report.h) */
-    MEASURE_IDS,   /* only in a watch: a digest of the identities of `ns` */
+    MEASURE_TOTAL,    /* only in a report: the result of its total `number` (segment/report.h) */
+    MEASURE_IDS,      /* only in a watch: a digest of the identities of `ns` */
+    MEASURE_OF_EVENT, /* only in a report over events: each one's `events.field`; NULL: its day */
 
     /* The rest depend on their operands alone: value_apply. */
     MEASURE_ADD, /* of two numbers, or of a date and whole days */
@@ -65,7 +66,17 @@ enum events_fold {
      * then; if that is older than keep_days, the first day stands in for it. */
     FOLD_FIRST,
     FOLD_LAST,
+    FOLD_MEDIAN, /* of the events' numbers in `field`; of two middle ones, the lower */
+    /* The `field` of the earliest and of the latest event that has it. Within a day they go by the
+     * second, from period_timed_from on; an event without one is first. Ties: the least value. */
+    FOLD_FIRST_VALUE,
+    FOLD_LAST_VALUE,
 };
+
+static inline bool fold_is_end_value(enum events_fold fold)
+{
+    return fold == FOLD_FIRST_VALUE || fold == FOLD_LAST_VALUE;
+}
 
 /* PERIOD_EVER goes only with COUNT, SUM, FIRST and LAST, and without conditions. */
 struct measure_events {
@@ -76,9 +87,15 @@ struct measure_events {
     struct expr_where *wheres;
     size_t n_wheres;
     struct period period;
-    /* It looks at single events: MIN, MAX, a condition on a number, or PERIOD_SECONDS. */
+    /* It looks at single events: at their numbers, also in a condition, or with PERIOD_SECONDS. */
     bool needs_history;
 };
+
+/* Is its result the number of one event? */
+static inline bool measure_picks_number(const struct measure_events *e)
+{
+    return e->fold != FOLD_SUM && e->field && e->field->type == FIELD_NUMBER;
+}
 
 struct measure {
     enum measure_kind kind;
@@ -106,6 +123,11 @@ void measure_format(const struct measure *m, struct buf *out);
 /* As expr_format_full. */
 void measure_format_full(const struct measure *m, struct buf *out);
 
+/* Are both written alike, with computed traits written out? Either may be NULL. */
+bool measure_equal(const struct measure *a, const struct measure *b);
+/* The same without the ends of a PERIOD_OWN. */
+bool measure_events_equal(const struct measure_events *a, const struct measure_events *b);
+
 /* Does the text that was parsed into `m` need RULES_MEASURES? An older node exports only a trait,
  * the level, and the count, sum, expiring, first and last that its conditions have. */
 static inline bool measure_is_new(const struct measure *m)
@@ -113,7 +135,7 @@ static inline bool measure_is_new(const struct measure *m)
     return m->is_new;
 }
 
-/* The first form in `e`, or in `m` if that is NULL, that needs RULES_PROGRAMME; NULL: none.
+/* The first form in `e`, or in `m` if that is NULL, that needs rules 18; NULL: none.
  * It leaves out consent() and pending(), which no schema of older rules lets parse. */
 const char *measure_programme_feature(const struct expr *e, const struct measure *m);
 

@@ -44,6 +44,9 @@ enum period_kind {
     PERIOD_MONTH,   /* of the calendar, `back` months ago, up to today */
     PERIOD_YEAR,    /* likewise */
     PERIOD_SECONDS, /* from `back` seconds before now, until just before `back_to`; 0: no end */
+    PERIOD_WEEK,    /* as PERIOD_MONTH, from Monday */
+    PERIOD_QUARTER, /* likewise */
+    PERIOD_OWN,     /* between two dates of the person. It resolves as PERIOD_KEPT: period_narrow */
 };
 
 struct period {
@@ -52,6 +55,15 @@ struct period {
     uint32_t back, back_to;
 };
 
+/* Does it need RULES_SALES? */
+static inline bool period_needs_sales(const struct period *p)
+{
+    return p->kind >= PERIOD_WEEK;
+}
+
+/* The first day of the week, month, quarter or year that has `day`, of the years 1 to 9999. */
+int32_t period_first_day(enum period_kind kind, int32_t day);
+
 /* An event counts if both its day and its second lie within these inclusive bounds. Open ones are
  * INT64_MIN and INT64_MAX. For PERIOD_EVER, take the total less the events after `day_to`. */
 struct period_span {
@@ -59,10 +71,28 @@ struct period_span {
     int64_t second_from, second_to;
 };
 
+/* Cuts the span of a PERIOD_OWN to one person's window, which may be empty. False: the window
+ * begins before the kept days. */
+static inline bool period_narrow(struct period_span *span, int64_t from, int64_t to)
+{
+    if (from < span->day_from)
+        return false;
+    span->day_from = from;
+    span->day_to = to < span->day_to ? to : span->day_to;
+    return true;
+}
+
 /* Lines have the history of their parent, which precedes them in the schema. */
 static inline uint32_t period_history_days(const struct schema_event *event)
 {
     return event->parent && !event->reversal ? event[-1].history_days : event->history_days;
+}
+
+/* From this day on, every replica knows the seconds of the events that the history has. */
+static inline int64_t period_timed_from(const struct schema_event *event, const struct moment *m)
+{
+    uint32_t days = period_history_days(event);
+    return days ? (int64_t)m->real_today - days + 1 : INT64_MAX;
 }
 
 /* ERR_INVALID, with the column: the period begins before the days that the cluster keeps of the

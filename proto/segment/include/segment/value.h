@@ -45,6 +45,11 @@ static inline bool value_function_chooses(const struct value_function *f)
     return f->takes == FUNCTION_TAKES_CHOICES || f->takes == FUNCTION_TAKES_ORDERED;
 }
 
+static inline bool value_is_first_day(enum measure_kind kind)
+{
+    return kind >= MEASURE_WEEK_OF && kind <= MEASURE_QUARTER_OF;
+}
+
 /* A kind from MEASURE_ADD on. A result whose fraction needs more than 38 digits has no value. */
 struct measure_value value_apply(enum measure_kind kind, const struct measure_value *operands,
                                  size_t n, int32_t today);
