@@ -9,16 +9,19 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-ASSERT_ENDS_WITH(struct oneid_report_query, sort);
+ASSERT_ENDS_WITH(struct oneid_report_query, where);
 ASSERT_ENDS_WITH(struct oneid_top_query, n_fields);
 
-static struct bytes pack_query(struct input *in, const char *by, const char *measures,
-                               const char *sort, bool ascending)
+static struct bytes pack_query(struct input *in, const struct oneid_report_query *q)
 {
-    Oneid__V1__ReportQuery m = {GENERATED(report_query), .by = binary_of_bytes(bytes_of_str(by)),
-                                .measures = binary_of_bytes(bytes_of_str(measures)),
-                                .sort = binary_of_bytes(bytes_of_str(sort)),
-                                .ascending = ascending};
+    Oneid__V1__ReportQuery m = {GENERATED(report_query),
+                                .by = binary_of_bytes(bytes_of_str(q->by)),
+                                .measures = binary_of_bytes(bytes_of_str(q->measures)),
+                                .sort = binary_of_bytes(bytes_of_str(q->sort)),
+                                .ascending = q->ascending,
+                                .of = binary_of_bytes(bytes_of_str(q->of)),
+                                .during = binary_of_bytes(bytes_of_str(q->during)),
+                                .where = binary_of_bytes(bytes_of_str(q->where))};
     uint8_t *data = builder_array(&in->memory, protobuf_c_message_get_packed_size(&m.base), 1);
     return bytes_of(data, data ? protobuf_c_message_pack(&m.base, data) : 0);
 }
@@ -89,12 +92,18 @@ static enum error_code read_report(struct oneid_result *out, const struct respon
             return ERR_MALFORMED;
     }
     const char **names = builder_array(b, width, sizeof *names);
+    const char **heads = builder_array(b, width, sizeof *heads);
     struct oneid_row *rows = builder_array(b, n, sizeof *rows);
     struct oneid_value *values = builder_array(b, n * width, sizeof *values);
     if (b->failed)
         return ERR_NOMEM;
-    for (size_t k = 0; k < width; k++)
-        names[k] = builder_text(b, bytes_of_binary(m->columns[k]->name));
+    for (size_t k = 0; k < width; k++) {
+        names[k] = heads[k] = builder_text(b, bytes_of_binary(m->columns[k]->name));
+        if (m->columns[k]->head.len > 0) {
+            heads[k] = builder_text(b, bytes_of_binary(m->columns[k]->head));
+            out->query.heads = heads;
+        }
+    }
     for (size_t i = 0; i < n; i++) {
         rows[i] = (struct oneid_row){.values = values};
         for (size_t k = 0; k < width; k++, values++) {
@@ -122,9 +131,11 @@ struct oneid_call *oneid_report(struct oneid_client *c, const char *expr,
     if (query)
         input_sized(&in, "query", query, SIZE_THROUGH(struct oneid_report_query, sort), &q,
                     sizeof q);
-    struct step s = {.request = {.type = REQUEST_REPORT,
+    /* An older router would ignore these in a REPORT, and group the members. */
+    bool is_of_events = (q.of && *q.of) || (q.during && *q.during) || (q.where && *q.where);
+    struct step s = {.request = {.type = is_of_events ? REQUEST_EVENT_REPORT : REQUEST_REPORT,
                                  .expr = bytes_of_str(expr),
-                                 .change = pack_query(&in, q.by, q.measures, q.sort, q.ascending),
+                                 .change = pack_query(&in, &q),
                                  .limit = q.limit},
                      .type = &REPORT,
                      .then = call_tell_old_router};
@@ -211,9 +222,10 @@ struct oneid_call *oneid_top(struct oneid_client *c, const char *expr,
     struct input in = {0};
     struct oneid_top_query q;
     input_sized(&in, "query", query, SIZE_THROUGH(struct oneid_top_query, n_fields), &q, sizeof q);
+    const struct oneid_report_query order = {.sort = q.sort, .ascending = q.ascending};
     struct step s = {.request = {.type = REQUEST_TOP,
                                  .expr = bytes_of_str(expr),
-                                 .change = pack_query(&in, NULL, NULL, q.sort, q.ascending),
+                                 .change = pack_query(&in, &order),
                                  .fields = input_texts(&in, "fields", q.fields, q.n_fields),
                                  .n_fields = q.n_fields,
                                  .limit = q.limit},
@@ -225,4 +237,9 @@ struct oneid_call *oneid_top(struct oneid_client *c, const char *expr,
 const struct oneid_table *oneid_result_table(const struct oneid_result *r)
 {
     return result_has(r, PART_TABLE) ? &r->query.table : NULL;
+}
+
+const char *const *oneid_result_heads(const struct oneid_result *r)
+{
+    return result_has(r, PART_TABLE) ? r->query.heads : NULL;
 }

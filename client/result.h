@@ -89,7 +89,10 @@ struct oneid_result {
                 struct oneid_combos combos;
                 struct oneid_members members;
                 struct oneid_rows rows;
-                struct oneid_table table;
+                struct {
+                    struct oneid_table table;
+                    const char *const *heads; /* NULL: the table's names */
+                };
             };
         } query;
         struct {

@@ -29,7 +29,7 @@ static const struct parameter {
     ROW(ascending, FLAG) ROW(days, LIMIT)
     ROW(text, TEXT) ROW(action, TEXT) ROW(other, TEXT) ROW(to, TEXT) ROW(ref, TEXT)
     ROW(token, TEXT) ROW(reason, TEXT) ROW(ticket, TEXT) ROW(leaves, LIST) ROW(force, FLAG)
-    ROW(forever, FLAG)
+    ROW(forever, FLAG) ROW(of, TEXT) ROW(during, TEXT) ROW(where, TEXT)
     /* clang-format on */
 };
 

@@ -30,7 +30,8 @@ static void answer_csv(struct ask *a, const struct oneid_result *r)
     (void)snprintf(number, sizeof number, "%" PRIu64, result_totals(r).in_flight_merges);
     exchange_add_header(a->x, "Oneid-In-Flight-Merges", number);
     ask_add_notes(a, r);
-    table_write_csv(&text, plan, oneid_result_table(r));
+    struct oneid_table table = table_with_heads(r);
+    table_write_csv(&text, plan, &table);
     exchange_write(a->x, buf_bytes(&text));
     buf_free(&text);
     exchange_send(a->x, 200,
@@ -75,7 +76,7 @@ static const char *joined(struct exchange *x, const struct names *list)
 
 void reads_report(struct exchange *x)
 {
-    struct ask *a = begin_table(x, "expr, by, measure, " COMMON);
+    struct ask *a = begin_table(x, "expr, by, measure, of, during, where, " COMMON);
     if (!a)
         return;
     const struct query *q = &a->query;
@@ -84,7 +85,10 @@ void reads_report(struct exchange *x)
                                        .ascending = q->ascending,
                                        .by = joined(x, &q->by),
                                        .measures = joined(x, &q->measure),
-                                       .sort = q->sort};
+                                       .sort = q->sort,
+                                       .of = q->of,
+                                       .during = q->during,
+                                       .where = q->where};
     ask_call(a, oneid_report(exchange_client(x), q->expr, &query, 0), write_json);
 }
 

@@ -50,6 +50,11 @@ static const char REPORT_HELP[] =
     "                     'order.category(30d)', 'ranges(net, 0, 1000)' (default: one group)\n"
     "  --measure A,B,...  count (default), 'count(COND)', 'sum(order.amount, 90d)', 'avg(M)',\n"
     "                     'min(M)', 'max(M)', 'median(M)', 'percentile(M, 90)', and their ratios\n"
+    "  --of EVENT         group the members' events, such as order or order.line. Then keys are\n"
+    "                     also order.shop, order.day, 'month_of(order.day)', and measures are\n"
+    "                     count, people, 'sum(order.amount)', and arithmetic between them\n"
+    "  --during WINDOW    with --of: such as 30d or last_month (default: all kept days)\n"
+    "  --where COND       with --of: only such events, as in 'shop = a and amount > 100'\n"
     "  --sort COLUMN      as it is written, or its number; the greatest come first\n"
     "  --ascending        the least come first\n"
     "  --limit N          at most N rows (default: all)\n" TABLE_HELP;
@@ -361,7 +366,8 @@ static const struct command COMMANDS[] = {
      "List the One-IDs of matching members, or the best by a measure", LIST_HELP, run_list_or_top},
     {"report", "EXPR", 1,
      TAKES_ROUTER | TAKES_REPORT | TAKES_SORT | TAKES_LIMIT | TAKES_EXPORT | TAKES_STALE,
-     "Group matching members, and count, add up and rank them", REPORT_HELP, run_report},
+     "Group matching members or their events, and count, add up and rank them", REPORT_HELP,
+     run_report},
     {"activity", "", 0, TAKES_ROUTER | TAKES_DAYS | TAKES_EXPORT,
      "Show events, new members and merges by day and channel", ACTIVITY_HELP, run_activity},
     {"breakdown", "EXPR", 1, TAKES_ROUTER | TAKES_BY | TAKES_STALE,

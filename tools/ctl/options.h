@@ -49,7 +49,7 @@ enum {
 };
 /* An enum has no room for more. */
 #define TAKES_SORT (UINT64_C(1) << 40)    /* --sort, --ascending */
-#define TAKES_REPORT (UINT64_C(1) << 41)  /* --measure, and --by as an option */
+#define TAKES_REPORT (UINT64_C(1) << 41)  /* --measure, --of, --during, --where, optional --by */
 #define TAKES_UPDATE (UINT64_C(1) << 46)  /* --job, --last-day, --dry-run, and the changes */
 #define TAKES_ACCOUNT (UINT64_C(1) << 52) /* --role, permissions, and the password */
 #define TAKES_RESUME (UINT64_C(1) << 44)  /* --skip, --audit-log, --delete-old */
@@ -88,7 +88,8 @@ struct options {
     const char *map, *sheet, *as_of; /* of import */
     const char *consent;             /* of export */
     const char *encoding;
-    const char *measure, *sort; /* of report and list */
+    const char *measure, *sort;      /* of report and list */
+    const char *of, *during, *where; /* of report */
     bool ascending;
     bool guess, correct, group, no_undo;
     const char *from, *cursor_file;

@@ -23,6 +23,14 @@ enum error_code table_set_form(struct export_plan *plan, const struct export_for
     return rc;
 }
 
+struct oneid_table table_with_heads(const struct oneid_result *r)
+{
+    struct oneid_table t = *oneid_result_table(r);
+    if (oneid_result_heads(r))
+        t.names = oneid_result_heads(r);
+    return t;
+}
+
 static bool is_number(const struct oneid_value *v)
 {
     return v->type == ONEID_INTEGER || v->type == ONEID_REAL;
@@ -59,6 +67,13 @@ void table_emit(struct emit *e, const struct oneid_table *t, const struct oneid_
 {
     emit_object(e, NULL);
     table_emit_rows(e, t);
+    const char *const *heads = oneid_result_heads(r);
+    if (heads) {
+        emit_array(e, "heads");
+        for (size_t k = 0; k < t->n_columns; k++)
+            emit_string(e, NULL, heads[k]);
+        emit_end(e);
+    }
     if (!t->has_one_ids)
         emit_unsigned(e, "groups", t->n_all);
     segments_emit_count(e, r);

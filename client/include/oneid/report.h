@@ -32,9 +32,14 @@ struct oneid_report_query {
     const char *by;       /* such as "city, ranges(net, 0, 1000)"; one group */
     const char *measures; /* such as "count, median(net)"; "count" */
     const char *sort;     /* a column as it is written, or its number from 1 */
+    /* Groups these events of the members, such as "order" or "order.line"; the members. */
+    const char *of;
+    const char *during; /* with `of`: a window, such as "last_month"; all kept days */
+    const char *where;  /* with `of`: a condition on the event's fields, such as "shop = a" */
 };
 
-/* Groups the members of `expr`, and computes the measures of each group. `query` may be NULL. */
+/* Groups the members of `expr` or their events, and computes the measures of each group. `query`
+ * may be NULL. ONEID_ERR_CONFLICT: the router or the cluster's rules are too old for `of`. */
 ONEID_CALL struct oneid_call *oneid_report(struct oneid_client *c, const char *expr,
                                            const struct oneid_report_query *query,
                                            uint32_t deadline_ms);
@@ -67,6 +72,9 @@ ONEID_CALL struct oneid_call *oneid_activity(struct oneid_client *c, uint32_t da
 
 /* Of these four. */
 ONEID_API const struct oneid_table *oneid_result_table(const struct oneid_result *r);
+/* The heads to show over a report's columns. They say "sum(aov)" where the name "aov" would hide
+ * that the members' ratios were added. NULL: show the names. */
+ONEID_API const char *const *oneid_result_heads(const struct oneid_result *r);
 
 #ifdef __cplusplus
 }

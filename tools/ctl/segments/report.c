@@ -51,15 +51,21 @@ int run_report(const struct options *o)
                                        .ascending = o->ascending,
                                        .by = o->by,
                                        .measures = o->measure,
-                                       .sort = o->sort};
+                                       .sort = o->sort,
+                                       .of = o->of,
+                                       .during = o->during,
+                                       .where = o->where};
     int rc = table_choose_form(o, &form);
     if (rc == EXIT_OK)
         rc = open_for(&s, o);
     if (rc == EXIT_OK) {
         struct oneid_result *r = session_wait(oneid_report(s.client, o->args[0], &query, 0));
         const struct oneid_table *t = oneid_result_table(r);
-        if (t)
-            table_print(&form, t, find_bars(t, o->sort, t->n_keys), r);
+        if (t) {
+            struct oneid_table shown = table_with_heads(r);
+            size_t bars = find_bars(t, o->sort, find_bars(&shown, o->sort, t->n_keys));
+            table_print(&form, form.format == TABLE_JSON ? t : &shown, bars, r);
+        }
         rc = conclude(o, &form, &s, r);
         oneid_result_free(r);
     }

@@ -13,7 +13,7 @@ struct query {
     struct arena *arena; /* holds the texts */
     const char *key, *expr, *cursor, *format, *next, *class, *encoding, *sort, *source;
     struct names fields, ids, by, include, exclude, event, measure;
-    const char *job, *tag, *untag, *consent;
+    const char *job, *tag, *untag, *consent, *of, *during, *where;
     struct names segments; /* not split at commas */
     uint32_t limit, days;  /* 1 to QUERY_LIMIT_MAX */
     bool raw, counts, excel, bom, ascending;

@@ -21,4 +21,7 @@ void table_emit(struct emit *e, const struct oneid_table *t, const struct oneid_
 /* Appends to `out`. The plan's names do not matter. */
 void table_write_csv(struct buf *out, const struct export_plan *plan, const struct oneid_table *t);
 
+/* The table that `r` must have, with its heads in place of its names: for text and CSV. */
+struct oneid_table table_with_heads(const struct oneid_result *r);
+
 #endif

@@ -541,11 +541,15 @@ class Client:
 
     def report(self, expression: str, by: str | Iterable[str] | None = None,
                measure: str | Iterable[str] | None = None, *, sort: str | None = None, ascending: bool = False,
-               limit: int = 0, deadline_ms: int = 0) -> Table:
-        """Groups members and computes measures (docs/reference/reports.md). A partial answer raises UNAVAILABLE."""
+               limit: int = 0, of: str | None = None, during: str | None = None, where: str | None = None,
+               deadline_ms: int = 0) -> Table:
+        """Groups members and computes measures (docs/reference/reports.md). A partial answer raises UNAVAILABLE.
+
+        With `of`, such as "order", it groups their events: those in the window `during` that match `where`.
+        """
         a = _Arguments()
         query = a.sized("report_query", by=a.name(joined(by)), measures=a.name(joined(measure)), sort=a.name(sort),
-                        ascending=ascending, limit=limit)
+                        ascending=ascending, limit=limit, of=a.name(of), during=a.name(during), where=a.name(where))
         return self._table("oneid_report", a.name(expression), query, deadline_ms)
 
     def top(self, expression: str, sort: str, *, ascending: bool = False, limit: int = 100,

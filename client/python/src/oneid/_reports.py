@@ -8,7 +8,11 @@ from ._ffi import ffi, lib
 Cell = int | Decimal | str | list[str] | None
 
 
-class Table(TypedDict):
+class _Heads(TypedDict, total=False):
+    heads: list[str]  # to show in place of the columns, if one of those hides a sum: "sum(aov)" for "aov"
+
+
+class Table(_Heads):
     """Whole numbers are int, and others Decimal. Dates and ranges are texts; a condition is 1 or 0."""
 
     columns: list[str]
@@ -59,8 +63,11 @@ def table_of(result: Any) -> Table:
     if table.has_one_ids:
         columns = ["one_id", *columns]
         rows = [[table.rows[i].one_id, *row] for i, row in enumerate(rows)]
-    return {"columns": columns, "rows": rows, "groups": table.n_all, "count": totals.count,
-            "in_flight_merges": totals.in_flight_merges}
+    found: Table = {"columns": columns, "rows": rows, "groups": table.n_all, "count": totals.count,
+                    "in_flight_merges": totals.in_flight_merges}
+    if hasattr(lib, "oneid_result_heads") and (heads := lib.oneid_result_heads(result)):
+        found["heads"] = [str(ffi.string(heads[k]), errors="replace") for k in range(table.n_columns)]
+    return found
 
 
 def sizes_of(result: Any) -> list[SegmentSize]:
