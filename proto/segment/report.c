@@ -1,6 +1,6 @@
 /* The groups and columns of a report. A column is first parsed as a measure in which totals may
  * stand, and is then taken apart into a formula and the totals that it reads. */
-#include "parser.h"
+#include "report_internal.h"
 
 #include <segment/value.h>
 
@@ -14,13 +14,6 @@ struct written_total {
 struct moved {
     struct period_day day;
     const struct moved *outer;
-};
-
-struct reading {
-    struct parser parser;
-    struct audit audit;
-    struct report *report;
-    struct bytes texts[REPORT_TOTALS_MAX]; /* the canonical text of each total's measure */
 };
 
 /* --- totals as they are written --- */
@@ -70,7 +63,7 @@ static enum error_code check_total(struct parser *p, const struct report_total *
     return ERR_OK;
 }
 
-static enum error_code write_total(struct parser *p, struct report_total t, uint32_t column,
+enum error_code report_write_total(struct parser *p, struct report_total t, uint32_t column,
                                    struct measure **out)
 {
     enum error_code rc = check_total(p, &t);
@@ -89,11 +82,11 @@ static enum error_code write_total(struct parser *p, struct report_total t, uint
 
 enum error_code total_of_members(struct parser *p, struct operand *out)
 {
-    return write_total(p, (struct report_total){.fold = TOTAL_MEMBERS}, out->token.column,
-                       &out->measure);
+    return report_write_total(p, (struct report_total){.fold = TOTAL_MEMBERS}, out->token.column,
+                              &out->measure);
 }
 
-static enum error_code parse_percent(struct parser *p, decimal_t *out)
+enum error_code report_parse_percent(struct parser *p, decimal_t *out)
 {
     struct operand o = {0};
     struct amount a = {0};
@@ -113,8 +106,8 @@ static enum error_code divide_by_members(struct parser *p, const struct measure 
                                          struct operand *sum)
 {
     struct measure *members = NULL;
-    enum error_code rc = write_total(p, (struct report_total){.fold = TOTAL_MEMBERS, .measure = m},
-                                     sum->token.column, &members);
+    enum error_code rc = report_write_total(
+        p, (struct report_total){.fold = TOTAL_MEMBERS, .measure = m}, sum->token.column, &members);
     return rc ? rc : arithmetic_of(p, MEASURE_DIVIDE, sum->measure, members, &sum->measure);
 }
 
@@ -136,11 +129,11 @@ enum error_code parse_total(struct parser *p, struct operand *out)
     else if (is_percentile(function))
         t = (struct report_total){TOTAL_PERCENTILE, m, INT64_C(50) * DECIMAL_ONE};
     if (token_is_word(function, "percentile"))
-        rc = parse_percent(p, &t.percent);
+        rc = report_parse_percent(p, &t.percent);
     if (!rc)
         rc = parser_take(p, TOKEN_CLOSE, "an operator or ')'");
     if (!rc)
-        rc = write_total(p, t, function->column, &out->measure);
+        rc = report_write_total(p, t, function->column, &out->measure);
     return rc || !token_is_word(function, "avg") ? rc : divide_by_members(p, m, out);
 }
 
@@ -165,7 +158,7 @@ static enum error_code move(struct parser *p, const struct moved *at, const stru
 }
 
 /* Adds the total to the report, unless it is there. `text` is that of its measure. */
-static enum error_code find_total(struct reading *r, const struct report_total *t,
+static enum error_code find_total(struct report_reading *r, const struct report_total *t,
                                   struct bytes text, struct measure *out)
 {
     struct report *report = r->report;
@@ -186,8 +179,8 @@ static enum error_code find_total(struct reading *r, const struct report_total *
     return r->texts[i].data ? ERR_OK : parser_nomem(&r->parser);
 }
 
-static enum error_code read_total(struct reading *r, struct report_total t, const struct moved *at,
-                                  uint32_t column, struct measure **out)
+static enum error_code read_total(struct report_reading *r, struct report_total t,
+                                  const struct moved *at, uint32_t column, struct measure **out)
 {
     struct parser *p = &r->parser;
     struct buf text = {0};
@@ -225,6 +218,22 @@ static enum report_fold fold_of(const struct measure *m)
                                                                              : TOTAL_SUM;
 }
 
+static enum error_code read_bare(struct report_reading *r, const struct measure *m,
+                                 const struct moved *at, struct measure **out)
+{
+    const struct report_total t = {.fold = fold_of(m), .measure = m};
+    if (r->report->of)
+        return report_events_refuse_column(r, m->column);
+    if (m->kind == MEASURE_EVENTS && m->events.fold == FOLD_MEDIAN)
+        return error_set(r->parser.err, ERR_INVALID,
+                         "column %u: the members' medians cannot be added up; add --of %s for the "
+                         "median of all events, or write median() or avg() around it",
+                         m->column, m->events.event->name);
+    enum error_code rc = read_total(r, t, at, m->column, out);
+    r->needs_head |= !rc && t.fold == TOTAL_SUM && !report_is_additive(m);
+    return rc;
+}
+
 /* Beyond the bound it gives true, and read_formula refuses the depth. */
 static bool has_total(const struct measure *m, size_t depth)
 {
@@ -242,10 +251,10 @@ static bool is_between_totals(const struct measure *m)
     return m->kind >= MEASURE_ADD && m->type != AS_TEXT && (is_arithmetic || has_total(m, 0));
 }
 
-static enum error_code read_formula(struct reading *r, const struct measure *m,
+static enum error_code read_formula(struct report_reading *r, const struct measure *m,
                                     const struct moved *at, const struct measure **out);
 
-static enum error_code read_operands(struct reading *r, const struct measure *m,
+static enum error_code read_operands(struct report_reading *r, const struct measure *m,
                                      const struct moved *at, struct measure **out)
 {
     enum error_code rc = parser_new_measure(&r->parser, m, out);
@@ -256,7 +265,7 @@ static enum error_code read_operands(struct reading *r, const struct measure *m,
     return rc;
 }
 
-static enum error_code read_formula(struct reading *r, const struct measure *m,
+static enum error_code read_formula(struct report_reading *r, const struct measure *m,
                                     const struct moved *at, const struct measure **out)
 {
     struct parser *p = &r->parser;
@@ -265,22 +274,21 @@ static enum error_code read_formula(struct reading *r, const struct measure *m,
     if (rc)
         return rc;
     *out = m;
-    if (m->kind == MEASURE_AT)
+    if (m->kind == MEASURE_AT && !r->report->of)
         rc = read_formula(r, m->operands[0], &(struct moved){m->day, at}, out);
     else if (m->kind == MEASURE_TOTAL)
         rc = read_total(r, ((const struct written_total *)m)->total, at, m->column, &formula);
     else if (is_between_totals(m))
         rc = read_operands(r, m, at, &formula);
     else if (m->kind != MEASURE_CONSTANT || m->type == AS_TEXT || m->type == AS_TRUTH)
-        rc = read_total(r, (struct report_total){.fold = fold_of(m), .measure = m}, at, m->column,
-                        &formula);
+        rc = read_bare(r, m, at, &formula);
     if (formula)
         *out = formula;
     p->depth--;
     return rc;
 }
 
-static enum error_code parse_column(struct reading *r, struct bytes text)
+static enum error_code parse_column(struct report_reading *r, struct bytes text)
 {
     struct report_column *column = &r->report->columns[r->report->n_columns++];
     struct measure *m = NULL;
@@ -288,7 +296,10 @@ static enum error_code parse_column(struct reading *r, struct bytes text)
     enum error_code rc = parse_measure(&r->parser, &m);
     if (!rc)
         rc = parser_take(&r->parser, TOKEN_END, "an operator, ',' or the end");
-    return rc ? rc : read_formula(r, m, NULL, &column->formula);
+    r->needs_head = false;
+    if (!rc)
+        rc = read_formula(r, m, NULL, &column->formula);
+    return rc || !r->needs_head ? rc : report_write_head(r, column);
 }
 
 /* --- groups --- */
@@ -366,19 +377,24 @@ static bool find_set(const struct schema *schema, struct bytes name, struct repo
 }
 
 /* `end` describes what may follow a measure. */
-static enum error_code parse_key(struct reading *r, struct bytes text, const char *end,
+static enum error_code parse_key(struct report_reading *r, struct bytes text, const char *end,
                                  struct report_key *key)
 {
     struct parser *p = &r->parser;
     enum token_kind next = lexer_peek(&p->lexer, 1).kind;
+    const bool is_of_events = r->report && r->report->of;
     struct measure *m = NULL;
     enum error_code rc;
     *key = (struct report_key){.text = text, .type = AS_TEXT};
     if (next == TOKEN_END && token_is_name(&p->token) && find_set(p->schema, p->token.text, key))
-        return ERR_OK;
-    if (next == TOKEN_DOT) {
+        return is_of_events ? parser_invalid(p, p->token.column,
+                                             "with --of, a key has one value for each event; group "
+                                             "by a condition such as tag(vip)")
+                            : ERR_OK;
+    if (next == TOKEN_DOT && !is_of_events) {
         key->by = REPORT_BY_FIELD;
-        return parse_field_to_end(p, &key->field);
+        return r->report ? report_events_parse_field(p, &key->field)
+                         : parse_field_to_end(p, &key->field);
     }
     if (next == TOKEN_OPEN && token_is_word(&p->token, "ranges")) {
         rc = parse_ranges(p, key);
@@ -413,7 +429,7 @@ static enum error_code read_name(struct parser *p, struct report_key *key)
 enum error_code report_parse_key(struct bytes text, const struct expr_scope *scope,
                                  struct arena *arena, struct report_key *out, struct error *err)
 {
-    struct reading r = {.parser = {.schema = scope->schema, .arena = arena, .err = err}};
+    struct report_reading r = {.parser = {.schema = scope->schema, .arena = arena, .err = err}};
     struct parser *p = &r.parser;
     if (schema_trait_by_name(p->schema, text) ||
         (p->schema->level_by && bytes_equal(text, bytes_of_str("level")))) {
@@ -431,7 +447,7 @@ enum error_code report_parse_key(struct bytes text, const struct expr_scope *sco
 
 /* --- lists --- */
 
-static enum error_code parse_list(struct reading *r, struct bytes text, bool is_columns)
+static enum error_code parse_list(struct report_reading *r, struct bytes text, bool is_columns)
 {
     struct parser *p = &r->parser;
     struct bytes parts[REPORT_COLUMNS_MAX + 1];
@@ -457,15 +473,24 @@ static enum error_code parse_list(struct reading *r, struct bytes text, bool is_
     return rc;
 }
 
-enum error_code report_parse(struct bytes by, struct bytes measures, const struct expr_scope *scope,
-                             struct arena *arena, struct report *out, struct error *err)
+enum error_code report_parse_of(const struct report_events *events, struct bytes by,
+                                struct bytes measures, const struct expr_scope *scope,
+                                struct arena *arena, struct report *out, struct error *err)
 {
-    struct reading r = {
+    struct report_reading r = {
         .parser = {.schema = scope->schema, .scope = scope, .arena = arena, .err = err},
         .report = out};
     *out = (struct report){.totals = {{.fold = TOTAL_MEMBERS}}, .n_totals = 1};
-    enum error_code rc = parse_list(&r, by, false);
+    enum error_code rc = report_events_begin(&r, events);
+    if (!rc)
+        rc = parse_list(&r, by, false);
     if (!rc)
         rc = parse_list(&r, measures, true);
     return rc || out->n_columns ? rc : parse_list(&r, bytes_of_str("count"), true);
+}
+
+enum error_code report_parse(struct bytes by, struct bytes measures, const struct expr_scope *scope,
+                             struct arena *arena, struct report *out, struct error *err)
+{
+    return report_parse_of(&(struct report_events){0}, by, measures, scope, arena, out, err);
 }

@@ -1,5 +1,7 @@
 #include <segment/report_cells.h>
 
+#include <base/hash.h>
+
 enum { ROUND_BUCKETS = 1 << 17 }; /* unless REPORT_BUCKETS_MIN needs more */
 
 int report_labels_compare(const struct report_label *a, const struct report_label *b, size_t n)
@@ -14,6 +16,16 @@ int report_labels_compare(const struct report_label *a, const struct report_labe
             return order;
     }
     return 0;
+}
+
+uint64_t report_labels_hash(const struct report_label *labels, size_t n)
+{
+    uint64_t hash = 0;
+    for (size_t k = 0; k < n; k++) {
+        hash = hash_u64(hash + (uint64_t)labels[k].number) + labels[k].is_absent;
+        hash = labels[k].text.len ? hash64_seed(labels[k].text, hash) : hash_u64(hash);
+    }
+    return hash;
 }
 
 void report_cell_merge(enum report_fold fold, struct report_cell *to,
@@ -34,11 +46,17 @@ size_t report_groups_max(const struct report *r)
     return most < REPORT_GROUPS_MAX ? most : REPORT_GROUPS_MAX;
 }
 
-enum error_code report_refuse_groups(const struct report *r, struct error *err)
+enum error_code report_refuse_memory(struct error *err)
 {
     return error_set(err, ERR_TOO_LARGE,
-                     "by: more than %zu groups; narrow the segment, or group by ranges(...)",
-                     report_groups_max(r));
+                     "the report needs too much memory; ask for fewer groups or measures");
+}
+
+enum error_code report_refuse_groups(const struct report *r, struct error *err)
+{
+    return error_set(err, ERR_TOO_LARGE, "by: more than %zu groups; %s", report_groups_max(r),
+                     r->of ? "narrow --during or --where, or use fewer or coarser keys"
+                           : "narrow the segment, or group by ranges(...)");
 }
 
 void report_find_alike(const struct report *r, uint8_t out[REPORT_TOTALS_MAX])

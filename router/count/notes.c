@@ -1,18 +1,18 @@
 #include "notes.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 
 enum { NOTE_MAX = 2 * NAME_MAX_LEN + 200, NOTES_MAX = 8 };
 
-static void note_kept_days(struct gather *g, const struct schema_event *e)
+__attribute__((format(printf, 2, 3))) static void note(struct gather *g, const char *format, ...)
 {
     struct response *a = &g->answer;
     char text[NOTE_MAX];
-    (void)snprintf(text, sizeof text,
-                   "a measure of '%s' has no window, so it covers only the last %u days "
-                   "(keep_days); write %ud to confirm that, or 'ever' for a count, sum or avg of "
-                   "all time",
-                   e->name, e->keep_days, e->keep_days);
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
     for (size_t i = 0; i < a->n_notes; i++) {
         if (bytes_equal(a->notes[i], bytes_of_str(text)))
             return;
@@ -23,6 +23,15 @@ static void note_kept_days(struct gather *g, const struct schema_event *e)
         return;
     a->notes[a->n_notes] = arena_copy(&g->arena, bytes_of_str(text));
     a->n_notes += a->notes[a->n_notes].len > 0;
+}
+
+static void note_kept_days(struct gather *g, const struct schema_event *e)
+{
+    note(g,
+         "a measure of '%s' has no window, so it covers only the last %u days "
+         "(keep_days); write %ud to confirm that, or 'ever' for a count, sum or avg of "
+         "all time",
+         e->name, e->keep_days, e->keep_days);
 }
 
 /* The catalogue has checked that references end, and that they expand to a bounded size. */
@@ -79,4 +88,25 @@ void notes_take_definition(struct gather *g)
         notes_take_expr(g, e);
     if (m)
         notes_take_measure(g, m);
+}
+
+void notes_take_report(struct gather *g, const struct report *r)
+{
+    if (r->of && r->of->events.period.kind == PERIOD_KEPT)
+        note(g, "without --during, the report covers only the last %u days of '%s' (keep_days)",
+             r->of->events.event->keep_days, r->of->events.event->name);
+    for (size_t k = 0; k < r->n_keys; k++) {
+        if (r->keys[k].by == REPORT_BY_FIELD)
+            note(g,
+                 "this report groups members, each with all of its figures under every '%s' that "
+                 "it has; add --of %s to group the events",
+                 r->keys[k].field.field->name, r->keys[k].field.event->name);
+    }
+    for (size_t i = 0; i < r->n_columns; i++) {
+        if (r->columns[i].head.len)
+            note(g,
+                 "column %zu adds up the members' own ratios, days or distinct counts; write sum() "
+                 "around them to confirm that, or avg() for their mean",
+                 r->n_keys + i + 1);
+    }
 }

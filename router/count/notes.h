@@ -12,6 +12,8 @@
 void notes_take_expr(struct gather *g, const struct expr *e);
 void notes_take_measure(struct gather *g, const struct measure *m);
 void notes_take_field(struct gather *g, const struct expr_field *f);
+/* Also says where a report of members is easily taken for one of events. */
+void notes_take_report(struct gather *g, const struct report *r);
 /* Of the definition that the gather has changed, if it exists. */
 void notes_take_definition(struct gather *g);
 

@@ -48,6 +48,15 @@ enum error_code tables_take_key(struct texts *t, const struct report_key *key)
     return rc;
 }
 
+/* The totals of such a report read nothing else. */
+static enum error_code take_events(struct texts *t, const struct measure *of)
+{
+    enum error_code rc = texts_require(t, RULES_SALES, "a report over events");
+    if (rc == ERR_OK && permit_measure(&t->view, of, &t->g->err) != ERR_OK)
+        return error_wrap(&t->g->err, "of");
+    return rc;
+}
+
 static enum error_code plan_report(struct texts *t)
 {
     struct gather *g = t->g;
@@ -57,14 +66,18 @@ static enum error_code plan_report(struct texts *t)
     if (rc != ERR_OK)
         return rc;
     const struct report *r = report_join_report(g->table.join);
+    if (r->of)
+        rc = take_events(t, r->of);
     for (size_t k = 0; k < r->n_keys && rc == ERR_OK; k++) {
         if (tables_take_key(t, &r->keys[k]) != ERR_OK)
             rc = error_wrap(&g->err, "by");
     }
-    for (size_t i = 0; i < r->n_totals && rc == ERR_OK; i++)
+    for (size_t i = 0; !r->of && i < r->n_totals && rc == ERR_OK; i++)
         rc = r->totals[i].measure ? take_measure(t, r->totals[i].measure, "measure") : ERR_OK;
     for (size_t i = 0; i < r->n_columns && rc == ERR_OK; i++)
         rc = texts_require_programme(t, NULL, r->columns[i].formula);
+    if (rc == ERR_OK)
+        notes_take_report(g, r);
     return rc == ERR_OK ? report_join_next_round(g->table.join, &g->command.content, &g->err) : rc;
 }
 

@@ -17,17 +17,17 @@ enum error_code report_query_unpack(struct bytes in, struct arena *arena, struct
         generated_unpack(&oneid__v1__report_query__descriptor, in, arena, err);
     if (!m)
         return error_set(err, ERR_INVALID, "change: expected a ReportQuery");
-    *out = (struct report_query){bytes_of_binary(m->by), bytes_of_binary(m->measures),
-                                 bytes_of_binary(m->sort), m->ascending};
-    if (bytes_is_utf8(out->by) && bytes_is_utf8(out->measures) && bytes_is_utf8(out->sort))
+    *out = (struct report_query){
+        bytes_of_binary(m->by),
+        bytes_of_binary(m->measures),
+        bytes_of_binary(m->sort),
+        m->ascending,
+        {bytes_of_binary(m->of), bytes_of_binary(m->during), bytes_of_binary(m->where)}};
+    if (bytes_is_utf8(out->by) && bytes_is_utf8(out->measures) && bytes_is_utf8(out->sort) &&
+        bytes_is_utf8(out->events.of) && bytes_is_utf8(out->events.during) &&
+        bytes_is_utf8(out->events.where))
         return ERR_OK;
     return error_set(err, ERR_INVALID, "not UTF-8");
-}
-
-enum error_code join_no_room(struct error *err)
-{
-    return error_set(err, ERR_TOO_LARGE,
-                     "the report needs too much memory; ask for fewer groups or measures");
 }
 
 /* --- groups --- */
@@ -35,12 +35,7 @@ enum error_code join_no_room(struct error *err)
 static uint32_t *slot_of(const struct report_join *j, const struct report_label *labels)
 {
     size_t n_keys = j->report.n_keys, mask = 2 * (size_t)j->room - 1;
-    uint64_t hash = 0;
-    for (size_t k = 0; k < n_keys; k++) {
-        hash = hash_u64(hash + (uint64_t)labels[k].number) + labels[k].is_absent;
-        hash = labels[k].text.len ? hash64_seed(labels[k].text, hash) : hash_u64(hash);
-    }
-    size_t at = hash & mask;
+    size_t at = report_labels_hash(labels, n_keys) & mask;
     while (j->slots[at] && report_labels_compare(labels_of(j, j->slots[at] - 1), labels, n_keys))
         at = (at + 1) & mask;
     return &j->slots[at];
@@ -69,7 +64,7 @@ static enum error_code find_group(struct report_join *j, const struct report_lab
                                   uint32_t *out, struct error *err)
 {
     if (j->n_groups == j->room && !grow(j))
-        return join_no_room(err);
+        return report_refuse_memory(err);
     uint32_t *slot = slot_of(j, labels);
     *out = *slot ? *slot - 1 : j->n_groups;
     if (*slot)
@@ -81,7 +76,7 @@ static enum error_code find_group(struct report_join *j, const struct report_lab
         *copy = labels[k];
         copy->text = arena_copy(&j->arena, labels[k].text);
         if (copy->text.len != labels[k].text.len)
-            return join_no_room(err);
+            return report_refuse_memory(err);
     }
     for (size_t t = 0; t < j->report.n_totals; t++)
         cells_of(j, *out)[t] = report_cell_empty(j->report.totals[t].fold);
@@ -97,6 +92,7 @@ enum error_code report_join_take(struct report_join *j, struct bytes packed, str
     enum error_code rc = report_share_unpack(r, &j->round, packed, &j->scratch, &share, err);
     j->n_taken += share.n_groups;
     j->repeats += share.repeats;
+    j->members += share.members;
     for (size_t i = 0; rc == ERR_OK && i < share.n_groups; i++) {
         uint32_t group = 0;
         rc = find_group(j, &share.labels[i * r->n_keys], &group, err);
@@ -117,13 +113,13 @@ static enum error_code end_first_round(struct report_join *j, struct error *err)
 {
     j->rows = arena_alloc(&j->arena, (j->n_groups + 1) * sizeof *j->rows);
     if (!j->rows)
-        return join_no_room(err);
+        return report_refuse_memory(err);
     for (; j->n_rows < j->n_groups; j->n_rows++)
         j->rows[j->n_rows] = j->n_rows;
     if (!report_join_has_percentiles(j))
         return ERR_OK;
     if ((!order_needs_percentiles(j) && !order_for_table(j)) || !order_by_labels(j))
-        return join_no_room(err);
+        return report_refuse_memory(err);
     return percentiles_open(j, err);
 }
 
@@ -138,7 +134,7 @@ enum error_code report_join_next_round(struct report_join *j, struct bytes *out,
         return rc;
     arena_reset(&j->asking);
     if (!(j->round.wants_totals ? percentiles_begin(j) : percentiles_ask(j)))
-        return join_no_room(err);
+        return report_refuse_memory(err);
     return report_round_pack(&j->report, &j->round, &j->asking, out, err);
 }
 
@@ -157,10 +153,11 @@ enum error_code report_join_new(const struct report_query *q, uint32_t limit,
                               .today = today,
                               .limit = limit,
                               .is_ascending = q->is_ascending,
-                              .round = {.by = q->by, .measures = q->measures}};
+                              .round = {.by = q->by, .measures = q->measures, .events = q->events}};
     uint32_t only;
     const struct report_label none[REPORT_KEYS_MAX] = {0};
-    enum error_code rc = report_parse(q->by, q->measures, scope, &j->arena, &j->report, err);
+    enum error_code rc =
+        report_parse_of(&q->events, q->by, q->measures, scope, &j->arena, &j->report, err);
     if (rc == ERR_OK)
         rc = order_find_column(j, q->sort, err);
     if (rc == ERR_OK && j->report.n_keys == 0)

@@ -32,6 +32,7 @@ struct report_join {
     uint32_t n_rows;
     uint64_t n_taken; /* groups, in all shares */
     uint64_t repeats; /* of all shares */
+    uint64_t members; /* likewise */
 
     unsigned n_rounds; /* begun */
     struct report_round round;
@@ -48,9 +49,6 @@ static inline struct report_cell *cells_of(const struct report_join *j, uint32_t
 {
     return &j->cells[group * j->report.n_totals];
 }
-
-/* Sets ERR_TOO_LARGE. */
-enum error_code join_no_room(struct error *err);
 
 /* --- order.c --- */
 /* Sets `sort`. ERR_INVALID. */

@@ -33,7 +33,10 @@ enum error_code order_find_column(struct report_join *j, struct bytes sort, stru
         return ERR_OK;
     for (j->sort = n - 1; j->sort >= 0; j->sort--) {
         bool is_key = j->sort < n_keys;
-        if (is_written_as(sort, is_key ? r->keys[j->sort].text : r->columns[j->sort - n_keys].text))
+        if (is_written_as(sort,
+                          is_key ? r->keys[j->sort].text : r->columns[j->sort - n_keys].text) ||
+            (!is_key && r->columns[j->sort - n_keys].head.len &&
+             is_written_as(sort, r->columns[j->sort - n_keys].head)))
             return ERR_OK;
     }
     if (!decimal_parse(sort, &number) || number % DECIMAL_ONE != 0 || number < DECIMAL_ONE ||

@@ -84,12 +84,13 @@ bool percentiles_ask(struct report_join *j)
 
 /* --- narrowing --- */
 
-/* Goes on within a range of so many members. True: it has more than one value that may be it. */
+/* Goes on within a range of so many members. True: it has more than one value that may be it.
+ * Among events, an end may be a value that a correction has taken back. */
 static bool enter(const struct report_join *j, const struct percentile *p, struct report_cell range)
 {
     struct report_cell *cell = cell_of(j, p);
-    cell->least = p->rank >= range.members ? range.most : range.least;
-    cell->most = p->rank <= 1 ? cell->least : range.most;
+    cell->least = !j->report.of && p->rank >= range.members ? range.most : range.least;
+    cell->most = !j->report.of && p->rank <= 1 ? cell->least : range.most;
     return cell->least < cell->most;
 }
 
@@ -120,7 +121,7 @@ void percentiles_narrow(struct report_join *j)
 static uint64_t nearest_rank(decimal_t percent, uint64_t members)
 {
     const wide_t all = (wide_t)100 * DECIMAL_ONE;
-    return (uint64_t)(((wide_t)percent * members + all - 1) / all);
+    return percent == 0 ? 1 : (uint64_t)(((wide_t)percent * members + all - 1) / all);
 }
 
 /* False: the first round has decided it. */
@@ -141,7 +142,7 @@ enum error_code percentiles_open(struct report_join *j, struct error *err)
     most = most < REPORT_SEARCHES_MAX ? most : REPORT_SEARCHES_MAX;
     j->open = arena_alloc(&j->arena, (most + 1) * sizeof *j->open);
     if (!j->open)
-        return join_no_room(err);
+        return report_refuse_memory(err);
     report_find_alike(&j->report, alike);
     for (uint32_t row = 0; row < j->n_rows; row++) {
         for (uint32_t t = 0; t < j->report.n_totals; t++) {

@@ -92,6 +92,7 @@ static bool fill_column(struct report_join *j, size_t column, Oneid__V1__ReportC
     *out = (Oneid__V1__ReportColumn){
         GENERATED(report_column),
         .name = binary_of_bytes(key ? key->text : total->text),
+        .head = binary_of_bytes(key ? bytes_of(NULL, 0) : total->head),
         .kind = KINDS[!key            ? total->formula->type
                       : key->n_bounds ? AS_TEXT
                                       : key->type],
@@ -139,7 +140,7 @@ enum error_code report_join_table(struct report_join *j, struct report_table *ou
                          REPORT_BYTES_MAX >> 20);
     for (uint32_t group = 0; group < j->n_groups; group++)
         out->members += cells_of(j, group)->members;
-    out->members -= j->repeats;
+    out->members = j->report.of ? j->members : out->members - j->repeats;
     for (uint32_t i = 0; i < j->n_rows; i++) {
         uint64_t members = cells_of(j, j->rows[i])->members;
         out->n_personal += members > 0 && members < REPORT_ANONYMOUS_MEMBERS;

@@ -42,14 +42,12 @@ struct pass {
     struct grouping grouping;
     struct tracked totals[REPORT_TOTALS_MAX];
     uint32_t n_groups, room;
-    struct report_scale *scales; /* by search */
-    struct report_cell *buckets; /* of all searches */
+    struct report_searches searches;
 };
 
 static enum error_code no_room(struct pass *p)
 {
-    return error_set(p->err, ERR_TOO_LARGE,
-                     "the report needs too much memory; ask for fewer groups or measures");
+    return report_refuse_memory(p->err);
 }
 
 /* --- preparing --- */
@@ -90,19 +88,13 @@ static size_t list_measures(struct pass *p, const struct measure **out)
 static bool prepare_searches(struct pass *p)
 {
     const struct report_round *round = p->round;
-    size_t n_buckets = round->n_searches * round->buckets;
-    p->scales = arena_alloc(p->arena, (round->n_searches + 1) * sizeof *p->scales);
-    p->buckets = arena_alloc(p->arena, (n_buckets + 1) * sizeof *p->buckets);
-    if (!p->scales || !p->buckets)
+    if (!report_searches_init(&p->searches, round, p->arena))
         return false;
-    for (size_t i = 0; i < n_buckets; i++)
-        p->buckets[i] = report_cell_empty(TOTAL_PERCENTILE);
     for (size_t i = 0; i < round->n_searches; i++) {
         const struct report_search *s = &round->searches[i];
-        p->scales[i] = report_scale_of(s, &p->buckets[i * round->buckets], round->buckets);
         p->totals[s->total].is_searched = true;
-        p->totals[s->total].is_in_buckets =
-            p->report->n_keys == 0 && round->wants_totals && p->scales[i].span == UINT64_MAX;
+        p->totals[s->total].is_in_buckets = p->report->n_keys == 0 && round->wants_totals &&
+                                            p->searches.scales[i].span == UINT64_MAX;
     }
     return true;
 }
@@ -163,28 +155,15 @@ static void label_group(const struct pass *p, uint32_t group, struct report_labe
     }
 }
 
-static int compare_search(const struct pass *p, size_t search, const struct report_label *labels)
-{
-    size_t n_keys = p->report->n_keys;
-    return report_labels_compare(&p->round->labels[p->round->searches[search].group * n_keys],
-                                 labels, n_keys);
-}
-
 static void find_searches(struct pass *p, uint32_t group)
 {
     struct report_label labels[REPORT_KEYS_MAX];
     uint32_t numbers[REPORT_KEYS_MAX];
-    size_t from = 0, n = p->round->n_searches;
+    size_t end;
     label_group(p, group, labels, numbers);
-    for (size_t to = n; from < to;) {
-        size_t middle = from + (to - from) / 2;
-        if (compare_search(p, middle, labels) < 0)
-            from = middle + 1;
-        else
-            to = middle;
-    }
-    for (; from < n && compare_search(p, from, labels) == 0; from++)
-        p->totals[p->round->searches[from].total].scales[group] = &p->scales[from];
+    for (size_t from = report_searches_find(p->round, labels, p->report->n_keys, &end); from < end;
+         from++)
+        p->totals[p->round->searches[from].total].scales[group] = &p->searches.scales[from];
 }
 
 static void *moved(struct pass *p, const void *from, size_t size)
@@ -525,19 +504,15 @@ static bool share_totals(struct pass *p, struct report_share *out)
 
 static bool share_buckets(struct pass *p, struct report_share *out)
 {
-    size_t all = p->round->n_searches * p->round->buckets, n = 0;
-    for (size_t i = 0; i < all; i++)
-        n += p->buckets[i].members > 0;
-    out->buckets = arena_alloc(p->arena, (n + 1) * sizeof *out->buckets);
-    for (size_t i = 0; out->buckets && i < all; i++) {
-        if (p->buckets[i].members == 0)
-            continue;
-        const struct tracked *total = &p->totals[p->round->searches[i / p->round->buckets].total];
+    if (!report_searches_share(&p->searches, p->arena, out))
+        return false;
+    for (const struct report_bucket *b = out->buckets; b < out->buckets + out->n_buckets; b++) {
+        const struct tracked *total =
+            &p->totals[p->round->searches[b->number / p->round->buckets].total];
         if (total->is_in_buckets && total->cells)
-            report_cell_merge(TOTAL_PERCENTILE, total->cells, &p->buckets[i]);
-        out->buckets[out->n_buckets++] = (struct report_bucket){(uint32_t)i, p->buckets[i]};
+            report_cell_merge(TOTAL_PERCENTILE, total->cells, &b->cell);
     }
-    return out->buckets != NULL;
+    return true;
 }
 
 enum error_code index_report(struct index *ix, const struct index_query *q, const struct report *r,

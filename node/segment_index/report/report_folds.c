@@ -55,8 +55,8 @@ static inline int64_t logarithm_of(int64_t value)
     return (bits - one) ^ sign;
 }
 
-struct report_scale report_scale_of(const struct report_search *s, struct report_cell *buckets,
-                                    uint32_t n_buckets)
+static struct report_scale report_scale_of(const struct report_search *s,
+                                           struct report_cell *buckets, uint32_t n_buckets)
 {
     struct report_scale scale = {.least = s->least,
                                  .span = (uint64_t)s->most - (uint64_t)s->least,
@@ -113,4 +113,84 @@ void report_fold_buckets(struct slice v, const uint32_t *groups,
     } else if (scales[0]) {
         fold_one_search(v, *scales[0]);
     }
+}
+
+static inline void add_events(struct report_cell *c, int64_t number, int32_t count)
+{
+    if (count > 0)
+        widen(c, number);
+    c->members += (uint64_t)(int64_t)(count - (count > 0));
+}
+
+void report_fold_events(const int64_t *numbers, const int32_t *counts, const uint32_t *groups,
+                        size_t n, struct report_cell *ranges,
+                        const struct report_scale *const *scales)
+{
+    for (size_t i = 0; ranges && i < n; i++)
+        add_events(&ranges[groups[i]], numbers[i], counts[i]);
+    for (size_t i = 0; scales && i < n; i++) {
+        const struct report_scale *s = scales[groups[i]];
+        uint64_t offset = s ? (uint64_t)numbers[i] - (uint64_t)s->least : 0;
+        if (!s || offset > s->span)
+            continue;
+        if (!s->is_linear)
+            offset = (uint64_t)(logarithm_of(numbers[i]) - s->base);
+        add_events(&s->buckets[offset >> s->shift], numbers[i], counts[i]);
+    }
+}
+
+/* --- all searches --- */
+
+bool report_searches_init(struct report_searches *s, const struct report_round *round,
+                          struct arena *arena)
+{
+    s->n_buckets = round->n_searches * round->buckets;
+    s->scales = arena_alloc(arena, (round->n_searches + 1) * sizeof *s->scales);
+    s->buckets = arena_alloc(arena, (s->n_buckets + 1) * sizeof *s->buckets);
+    if (!s->scales || !s->buckets)
+        return false;
+    for (size_t i = 0; i < s->n_buckets; i++)
+        s->buckets[i] = report_cell_empty(TOTAL_PERCENTILE);
+    for (size_t i = 0; i < round->n_searches; i++)
+        s->scales[i] =
+            report_scale_of(&round->searches[i], &s->buckets[i * round->buckets], round->buckets);
+    return true;
+}
+
+static int compare_search(const struct report_round *round, size_t search,
+                          const struct report_label *labels, size_t n_keys)
+{
+    return report_labels_compare(&round->labels[round->searches[search].group * n_keys], labels,
+                                 n_keys);
+}
+
+size_t report_searches_find(const struct report_round *round, const struct report_label *labels,
+                            size_t n_keys, size_t *end)
+{
+    size_t from = 0;
+    for (size_t to = round->n_searches; from < to;) {
+        size_t middle = from + (to - from) / 2;
+        if (compare_search(round, middle, labels, n_keys) < 0)
+            from = middle + 1;
+        else
+            to = middle;
+    }
+    *end = from;
+    while (*end < round->n_searches && compare_search(round, *end, labels, n_keys) == 0)
+        ++*end;
+    return from;
+}
+
+bool report_searches_share(const struct report_searches *s, struct arena *arena,
+                           struct report_share *out)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < s->n_buckets; i++)
+        n += (int64_t)s->buckets[i].members > 0;
+    out->buckets = arena_alloc(arena, (n + 1) * sizeof *out->buckets);
+    for (size_t i = 0; out->buckets && i < s->n_buckets; i++) {
+        if ((int64_t)s->buckets[i].members > 0)
+            out->buckets[out->n_buckets++] = (struct report_bucket){(uint32_t)i, s->buckets[i]};
+    }
+    return out->buckets != NULL;
 }

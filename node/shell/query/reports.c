@@ -15,8 +15,9 @@ enum error_code reports_run_round(struct query_run *r, struct reply *out)
     enum error_code rc =
         report_round_unpack(r->command->content, &r->scope, r->arena, &report, &round, &r->err);
     if (rc == ERR_OK)
-        rc = index_report(r->state->index, &r->query, &report, &round, r->arena, &share,
-                          &out->population, &r->err);
+        rc = (report.of ? index_report_events : index_report)(r->state->index, &r->query, &report,
+                                                              &round, r->arena, &share,
+                                                              &out->population, &r->err);
     return rc == ERR_OK ? report_share_pack(&report, &share, r->arena, &out->content, &r->err) : rc;
 }
 

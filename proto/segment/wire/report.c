@@ -106,6 +106,9 @@ enum error_code report_round_pack(const struct report *r, const struct report_ro
     Oneid__V1__ReportRound m = {GENERATED(report_round),
                                 .by = binary_of_bytes(round->by),
                                 .measures = binary_of_bytes(round->measures),
+                                .of = binary_of_bytes(round->events.of),
+                                .during = binary_of_bytes(round->events.during),
+                                .where = binary_of_bytes(round->events.where),
                                 .wants_totals = round->wants_totals,
                                 .groups = &groups,
                                 .n_searches = round->n_searches * SEARCH_NUMBERS,
@@ -146,11 +149,14 @@ enum error_code report_round_unpack(struct bytes in, const struct expr_scope *sc
         generated_unpack(&oneid__v1__report_round__descriptor, in, arena, err);
     if (!m)
         return err->code;
-    *out = (struct report_round){.by = bytes_of_binary(m->by),
-                                 .measures = bytes_of_binary(m->measures),
-                                 .wants_totals = m->wants_totals,
-                                 .buckets = m->buckets};
-    enum error_code rc = report_parse(out->by, out->measures, scope, arena, r, err);
+    *out = (struct report_round){
+        .by = bytes_of_binary(m->by),
+        .measures = bytes_of_binary(m->measures),
+        .events = {bytes_of_binary(m->of), bytes_of_binary(m->during), bytes_of_binary(m->where)},
+        .wants_totals = m->wants_totals,
+        .buckets = m->buckets};
+    enum error_code rc =
+        report_parse_of(&out->events, out->by, out->measures, scope, arena, r, err);
     if (rc == ERR_OK)
         rc = take_groups(r, m->groups, arena, &out->labels, &out->n_groups, err);
     return rc == ERR_OK ? take_searches(r, m, arena, out, err) : rc;
@@ -182,6 +188,7 @@ enum error_code report_share_pack(const struct report *r, const struct report_sh
         GENERATED(report_share),
         .groups = &groups,
         .repeats = share->repeats,
+        .members = share->members,
         .n_totals = n_cells * CELL_NUMBERS,
         .totals = array_of(arena, n_cells, CELL_NUMBERS * sizeof(int64_t)),
         .n_buckets = share->n_buckets * BUCKET_NUMBERS,
@@ -237,5 +244,6 @@ enum error_code report_share_unpack(const struct report *r, const struct report_
     for (size_t i = 0; i < n_cells; i += r->n_totals)
         members += out->totals[i].members;
     out->repeats = m->repeats;
+    out->members = m->members;
     return m->repeats <= members && take_buckets(round, m->buckets, out) ? ERR_OK : malformed(err);
 }

@@ -11,6 +11,11 @@
 enum error_code index_report(struct index *ix, const struct index_query *q, const struct report *r,
                              const struct report_round *round, struct arena *arena,
                              struct report_share *out, uint64_t *population, struct error *err);
+/* The same for a report that has `of`. */
+enum error_code index_report_events(struct index *ix, const struct index_query *q,
+                                    const struct report *r, const struct report_round *round,
+                                    struct arena *arena, struct report_share *out,
+                                    uint64_t *population, struct error *err);
 
 struct index_top_query {
     const struct measure *measure; /* no text */

@@ -1,5 +1,5 @@
-/* A report as it is parsed: how members are grouped, and what is computed for each group.
- * docs/reference/reports.md is the user guide. */
+/* A report as it is parsed: how members or their events are grouped, and what is computed for each
+ * group. docs/reference/reports.md is the user guide. */
 #ifndef SEGMENT_REPORT_H
 #define SEGMENT_REPORT_H
 
@@ -51,13 +51,14 @@ enum report_fold {
 struct report_total {
     enum report_fold fold;
     const struct measure *measure;
-    decimal_t percent; /* above 0, at most 100 */
+    decimal_t percent; /* at most 100; 0 only for the least of events */
 };
 
 /* A formula of MEASURE_TOTAL, MEASURE_CONSTANT and the kinds of value_apply. So
  * `sum(order.amount) / count(order)` is the ratio of two totals, and not a total of ratios. */
 struct report_column {
     struct bytes text; /* as it was written */
+    struct bytes head; /* with its sums spelt out, if `text` would mislead; else empty */
     const struct measure *formula;
 };
 
@@ -68,12 +69,27 @@ struct report {
     size_t n_totals;
     struct report_column columns[REPORT_COLUMNS_MAX];
     size_t n_columns;
+    /* Over events: their count, with the window and the conditions; else NULL. All keys are then
+     * measures, in which MEASURE_OF_EVENT may stand. The first total counts people. Each other is a
+     * SUM or PERCENTILE of the field of its MEASURE_EVENTS, or without a field the events' count.
+     */
+    const struct measure *of;
+    bool shows_people; /* else a shard may stop counting them at REPORT_ANONYMOUS_MEMBERS */
+};
+
+/* The texts that choose a report's events. All are empty in a report of members. */
+struct report_events {
+    struct bytes of, during, where;
 };
 
 /* Both texts are lists with commas. An empty `by` makes one group; empty `measures` mean "count".
  * Memory and errors as with expr_parse; an error says which of the two texts it is about. */
 enum error_code report_parse(struct bytes by, struct bytes measures, const struct expr_scope *scope,
                              struct arena *arena, struct report *out, struct error *err);
+/* The same for a report that may be over events. */
+enum error_code report_parse_of(const struct report_events *events, struct bytes by,
+                                struct bytes measures, const struct expr_scope *scope,
+                                struct arena *arena, struct report *out, struct error *err);
 /* One key of a breakdown, which is a report of counts. The name of a trait needs no quotes, and
  * wins over a keyword. Memory and errors as with expr_parse. */
 enum error_code report_parse_key(struct bytes text, const struct expr_scope *scope,

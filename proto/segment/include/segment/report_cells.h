@@ -11,7 +11,8 @@ enum {
     REPORT_SEARCHES_MAX = 20000,
     REPORT_BUCKETS_MIN = 16, /* of one search */
     REPORT_BUCKETS_MAX = 8192,
-    REPORT_BYTES_MAX = 8 << 20, /* of a shard's share, and of the answer */
+    REPORT_BYTES_MAX = 8 << 20,   /* of a shard's share, and of the answer */
+    REPORT_ANONYMOUS_MEMBERS = 5, /* a smaller group tells about single people */
     TOP_LIMIT_MAX = 10000,
 };
 
@@ -24,6 +25,7 @@ struct report_label {
 
 /* By the first label that differs; an absent one is the greatest. */
 int report_labels_compare(const struct report_label *a, const struct report_label *b, size_t n);
+uint64_t report_labels_hash(const struct report_label *labels, size_t n);
 
 /* A total of one group, or a bucket. TOTAL_MEMBERS has only `members`, and TOTAL_SUM only `sum`. */
 struct report_cell {
@@ -49,7 +51,8 @@ void report_cell_merge(enum report_fold fold, struct report_cell *to,
                        const struct report_cell *from);
 
 size_t report_groups_max(const struct report *r);
-/* Sets ERR_TOO_LARGE, and says what to do. */
+/* These set ERR_TOO_LARGE, and say what to do. */
+enum error_code report_refuse_memory(struct error *err);
 enum error_code report_refuse_groups(const struct report *r, struct error *err);
 /* Sets out[t] to the first total that has the same measure as total t. */
 void report_find_alike(const struct report *r, uint8_t out[REPORT_TOTALS_MAX]);
@@ -64,6 +67,7 @@ struct report_search {
 /* A router's question to each shard. */
 struct report_round {
     struct bytes by, measures;
+    struct report_events events;
     bool wants_totals;
     struct report_label *labels; /* n_keys for each group, in rising order */
     size_t n_groups;
@@ -83,6 +87,7 @@ struct report_share {
     struct report_cell *totals;  /* n_totals for each group */
     size_t n_groups;
     uint64_t repeats;              /* the members of all groups, less the distinct ones */
+    uint64_t members;              /* only over events: of the segment */
     struct report_bucket *buckets; /* those that have members */
     size_t n_buckets;
 };

@@ -11,6 +11,7 @@
 struct report_query {
     struct bytes by, measures, sort;
     bool is_ascending;
+    struct report_events events;
 };
 
 /* The texts live in `arena`. ERR_INVALID. */
@@ -36,10 +37,9 @@ enum error_code report_join_next_round(struct report_join *j, struct bytes *out,
 /* One shard's ReportShare for that round. ERR_TOO_LARGE, ERR_MALFORMED. */
 enum error_code report_join_take(struct report_join *j, struct bytes share, struct error *err);
 
-enum { REPORT_ANONYMOUS_MEMBERS = 5 };
 struct report_table {
     struct bytes packed; /* a ReportTable; it lives as long as the join */
-    uint64_t members;    /* of all groups, each once */
+    uint64_t members;    /* of the segment */
     uint32_t n_personal; /* rows that have members, but fewer than REPORT_ANONYMOUS_MEMBERS */
 };
 /* ERR_TOO_LARGE. */

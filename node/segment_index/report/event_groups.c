@@ -1,0 +1,272 @@
+#include "event_groups.h"
+
+#include "fold.h"
+
+#include <assert.h>
+
+enum { SLOTS = 1 << 18, CLASS_ABSENT = 1, WORK_OF_LOOKUP = 16 };
+static_assert(SLOTS > 2 * REPORT_GROUPS_MAX, "the table of groups stays half empty");
+/* Gaps of up to 89 years have an entry, and one more is for members without a value. A side beyond
+ * SIDE_MAX becomes a mark that is far from all others. */
+enum { GAPS = 1 << 16, SIDE_MAX = 1 << 28, SIDE_ABSENT = 1 << 30, SIDE_FAR = SIDE_ABSENT + 1 };
+
+static struct event_row row_of(const struct scan *s, size_t i)
+{
+    uint32_t row = s->from + (s->is_whole ? (uint32_t)i : s->rows[i]);
+    return (struct event_row){s->day, s->lows[i], metric_combo_at(s->block, row)};
+}
+
+static int64_t range_of(const struct report_key *key, int64_t shown)
+{
+    int64_t range = 0;
+    for (size_t i = 0; i < key->n_bounds; i++)
+        range += key->bounds[i] <= shown;
+    return range;
+}
+
+static uint32_t next_number(struct event_groups *g, uint32_t *last)
+{
+    g->is_out_of_memory |= *last == UINT32_MAX;
+    return ++*last;
+}
+
+/* --- groups --- */
+
+static struct report_label label_of(const struct report_key *key, struct measure_value v)
+{
+    if (!v.is_present)
+        return (struct report_label){.is_absent = true};
+    if (key->type == AS_TEXT)
+        return (struct report_label){.text = v.text};
+    int64_t shown = value_shown(&v, key->type);
+    return (struct report_label){.number = key->n_bounds ? range_of(key, shown) : shown};
+}
+
+/* 0: there are too many. */
+static uint32_t group_of_row(struct event_groups *g, struct event_row row)
+{
+    const struct report *r = g->keys.report;
+    struct report_label *labels = event_groups_labels(g, g->n + 1);
+    g->n_evaluated++;
+    for (size_t k = 0; k < r->n_keys; k++)
+        labels[k] = label_of(&r->keys[k], event_keys_evaluate(&g->keys, g->keys.terms[k], row));
+    size_t at = report_labels_hash(labels, r->n_keys) % SLOTS;
+    while (g->slots[at] &&
+           report_labels_compare(event_groups_labels(g, g->slots[at]), labels, r->n_keys))
+        at = (at + 1) % SLOTS;
+    if (!g->slots[at] && g->n < report_groups_max(r))
+        g->slots[at] = ++g->n;
+    g->has_too_many |= !g->slots[at];
+    return g->slots[at];
+}
+
+/* --- classes --- */
+
+static uint32_t class_of_number(struct event_groups *g, struct event_part *p, int64_t number)
+{
+    uint32_t *known = memo_place(
+        &p->classes, (uint64_t)(p->ranges ? range_of(p->ranges, number) : number), g->keys.arena);
+    g->is_out_of_memory |= !known;
+    if (known && !*known)
+        *known = next_number(g, &p->n_classes);
+    return known ? *known : 0;
+}
+
+/* A text is known by its address. A fraction gets a class of its own. */
+static uint32_t class_of_row(struct event_groups *g, struct event_part *p, struct event_row row)
+{
+    const struct measure_value v = event_keys_evaluate(&g->keys, p->term, row);
+    g->n_evaluated++;
+    if (!v.is_present)
+        return CLASS_ABSENT;
+    if (p->ranges)
+        return class_of_number(g, p, value_shown(&v, p->ranges->type));
+    if (v.text.len > 0)
+        return class_of_number(g, p, (intptr_t)v.text.data);
+    return v.below == 1 && v.above == (int64_t)v.above ? class_of_number(g, p, (int64_t)v.above)
+                                                       : next_number(g, &p->n_classes);
+}
+
+static void classify_gaps(struct event_groups *g, struct event_part *p, const struct scan *s,
+                          uint32_t *restrict out)
+{
+    const struct measure_value day =
+        event_keys_evaluate(&g->keys, p->term->input.day, row_of(s, 0));
+    const bool is_near =
+        day.is_present && day.below == 1 && day.above > -SIDE_MAX && day.above < SIDE_MAX;
+    const uint32_t from = (uint32_t)(is_near ? day.above + GAPS / 2 : -SIDE_FAR);
+    const uint32_t *sides = p->by_member;
+    uint32_t *classes = p->by_input;
+    for (size_t i = 0, n = s->n; i < n; i++) {
+        uint32_t side = sides[s->lows[i]], gap = from - side;
+        if (__builtin_expect(gap >= GAPS, 0)) {
+            if (day.is_present && side != SIDE_ABSENT) {
+                out[i] = class_of_row(g, p, row_of(s, i));
+                continue;
+            }
+            gap = GAPS;
+        }
+        if (__builtin_expect(!classes[gap], 0))
+            classes[gap] = class_of_row(g, p, row_of(s, i));
+        out[i] = classes[gap];
+    }
+}
+
+/* The class of each row. It may use `out` for them. */
+static const uint32_t *classify(struct event_groups *g, struct event_part *p, struct scan *s,
+                                uint32_t *restrict out)
+{
+    const struct event_input input = p->term->input;
+    if (input.kind == EVENT_INPUT_GAP) {
+        classify_gaps(g, p, s, out);
+        return out;
+    }
+    if (input.kind == EVENT_INPUT_MEMBER) {
+        for (size_t i = 0, n = s->n; i < n; i++)
+            out[i] = p->by_member[s->lows[i]];
+        return out;
+    }
+    const uint32_t *values = scan_values(s, input.place);
+    uint32_t *classes = p->by_input;
+    for (size_t i = 0, n = s->n; classes && i < n; i++) {
+        if (__builtin_expect(!classes[values[i]], 0))
+            classes[values[i]] = class_of_row(g, p, row_of(s, i));
+        out[i] = classes[values[i]];
+    }
+    return classes ? out : values;
+}
+
+/* --- pairs --- */
+
+static uint32_t pair_of_row(struct event_groups *g, struct event_part *p, uint32_t before,
+                            uint32_t class, const struct scan *s, size_t i)
+{
+    uint32_t *known = memo_place_pair(&p->pairs, before, class, g->keys.arena);
+    g->is_out_of_memory |= !known;
+    if (known && !*known)
+        *known = p == &g->parts[g->n_parts - 1] ? group_of_row(g, row_of(s, i))
+                                                : next_number(g, &p->n_pairs);
+    return known ? *known : 0;
+}
+
+/* Replaces pairs from `i` on, and returns the first row that the grid does not know. */
+static size_t pair_known(const struct memo_pairs m, const uint32_t *classes, size_t i, size_t n,
+                         uint32_t *restrict pairs)
+{
+#pragma GCC unroll 4
+    for (; i < n; i++) {
+        if (pairs[i] >= m.rows || classes[i] >= m.columns)
+            break;
+        const uint32_t known = m.grid[pairs[i] * m.columns + classes[i]];
+        if (!known)
+            break;
+        pairs[i] = known;
+    }
+    return i;
+}
+
+enum error_code event_groups_find(struct event_groups *g, struct scan *s, struct error *err)
+{
+    const size_t n = s->n;
+    uint32_t scratch[SCAN_PIECE], of_day = g->n_parts ? 0 : group_of_row(g, row_of(s, 0));
+    struct event_part *p = g->parts;
+    g->n_evaluated = 0;
+    for (; p < g->parts + g->n_day_parts; p++)
+        of_day = pair_of_row(g, p, of_day, class_of_row(g, p, row_of(s, 0)), s, 0);
+    for (size_t i = 0; i < n; i++)
+        g->of_rows[i] = of_day;
+    for (; p < g->parts + g->n_parts; p++) {
+        const uint32_t *classes = classify(g, p, s, scratch);
+        for (size_t i = 0; (i = pair_known(p->pairs, classes, i, n, g->of_rows)) < n; i++)
+            g->of_rows[i] = pair_of_row(g, p, g->of_rows[i], classes[i], s, i);
+    }
+    if (g->has_too_many)
+        return report_refuse_groups(g->keys.report, err);
+    if (g->is_out_of_memory)
+        return report_refuse_memory(err);
+    return run_is_stopped(s->scope.run, g->n_evaluated * (g->keys.n_terms + WORK_OF_LOOKUP))
+               ? run_check(s->scope.run, err)
+               : ERR_OK;
+}
+
+/* --- chunks --- */
+
+static void fill_members(struct event_groups *g, struct event_part *p, const uint64_t *members)
+{
+    const struct values *v = g->keys.values[p->term->input.place];
+    const bool is_gap = p->term->input.kind == EVENT_INPUT_GAP;
+    for (struct positions m = positions_of(members); positions_next(&m);) {
+        const int64_t *value = &v->at[m.low];
+        if (!bit_get(v->present, m.low))
+            p->by_member[m.low] = is_gap ? SIDE_ABSENT : CLASS_ABSENT;
+        else if (is_gap)
+            p->by_member[m.low] =
+                *value > -SIDE_MAX && *value < SIDE_MAX ? (uint32_t)*value : SIDE_FAR;
+        else
+            p->by_member[m.low] = class_of_number(g, p, *value);
+    }
+}
+
+enum error_code event_groups_begin_chunk(struct event_groups *g, struct run *run, uint32_t chunk,
+                                         const uint64_t *members, struct error *err)
+{
+    if (g->keys.formulas)
+        formulas_chunk(run, g->keys.formulas, chunk, members, g->keys.values);
+    enum error_code code = run_check(run, err);
+    for (size_t i = 0; code == ERR_OK && i < g->n_parts; i++) {
+        if (g->parts[i].by_member)
+            fill_members(g, &g->parts[i], members);
+    }
+    return code;
+}
+
+/* --- parts --- */
+
+static void *allocate(struct event_groups *g, size_t n)
+{
+    void *p = arena_zalloc(g->keys.arena, n * sizeof(uint32_t));
+    g->is_out_of_memory |= !p;
+    return p;
+}
+
+/* Adds the parts of a term; `key` is NULL below a key's root. False: there are too many. */
+static bool add_parts(struct event_groups *g, const struct event_term *t,
+                      const struct report_key *key)
+{
+    const enum event_input_kind kind = t->input.kind;
+    bool ok = true;
+    for (size_t i = 0; ok && kind == EVENT_INPUT_SEVERAL && i < t->n_operands; i++)
+        ok = add_parts(g, t->operands[i], NULL);
+    if (kind == EVENT_INPUT_NONE || kind == EVENT_INPUT_SEVERAL)
+        return ok;
+    if (g->n_parts == EVENT_PARTS_MAX)
+        return false;
+    struct event_part *p = &g->parts[kind == EVENT_INPUT_DAY ? g->n_day_parts++ : g->n_parts];
+    memmove(&g->parts[g->n_parts++], p, sizeof *p);
+    *p = (struct event_part){
+        .term = t, .ranges = key && key->n_bounds ? key : NULL, .n_classes = CLASS_ABSENT};
+    if (kind == EVENT_INPUT_MEMBER || kind == EVENT_INPUT_GAP)
+        p->by_member = allocate(g, CHUNK_SIZE);
+    if (kind == EVENT_INPUT_GAP)
+        p->by_input = allocate(g, GAPS + 1);
+    if (kind == EVENT_INPUT_FIELD && t->n_operands > 0) /* else each value is a class */
+        p->by_input = allocate(g, (size_t)g->keys.metric->values[t->input.place].n + 1);
+    return true;
+}
+
+enum error_code event_groups_init(struct event_groups *g, const struct core *c,
+                                  const struct index_query *q, struct error *err)
+{
+    const struct report *r = g->keys.report;
+    enum error_code code = event_keys_compile(&g->keys, c, q, err);
+    if (code != ERR_OK)
+        return code;
+    for (size_t k = 0; k < r->n_keys; k++) {
+        if (!add_parts(g, g->keys.terms[k], &r->keys[k]))
+            return event_keys_refuse_parts(err);
+    }
+    g->slots = allocate(g, SLOTS);
+    g->labels = arena_alloc(g->keys.arena,
+                            ((report_groups_max(r) + 2) * r->n_keys + 1) * sizeof *g->labels);
+    return g->labels && !g->is_out_of_memory ? ERR_OK : report_refuse_memory(err);
+}

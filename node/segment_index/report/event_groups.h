@@ -1,0 +1,57 @@
+/* Gives each row of a scan the number of its group in a report over events, from 1.
+ *
+ * A part is a largest term of a key that has one input. A table gives each value of that input a
+ * class, and inputs of one class give the part the same value. The classes of a row are then
+ * paired, part after part, and the last pair gives the group. Keys are evaluated only for a row
+ * that finds a table's entry empty. Two classes or pairs may mean the same; two groups never do. */
+#ifndef SEGMENT_INDEX_EVENT_GROUPS_H
+#define SEGMENT_INDEX_EVENT_GROUPS_H
+
+#include "event_keys.h"
+#include "memo.h"
+#include "scan.h"
+
+struct event_part {
+    const struct event_term *term;
+    const struct report_key *ranges; /* the key, if the part is all of it and it has ranges */
+    struct memo classes;             /* by the part's value */
+    uint32_t n_classes;
+    uint32_t *by_input;      /* the class of each value of a field, or gap; 0: not known yet */
+    uint32_t *by_member;     /* of the chunk: the class, or the member's side of a gap */
+    struct memo_pairs pairs; /* of the pair so far and the class */
+    uint32_t n_pairs;
+};
+
+/* Set `keys` as it says, and zero the rest. */
+struct event_groups {
+    struct event_keys keys;
+    struct event_part parts[EVENT_PARTS_MAX]; /* those of the day come first */
+    size_t n_parts, n_day_parts;
+    struct report_label *labels; /* n_keys for each group; texts borrow from the index */
+    uint32_t n;
+    uint32_t *slots;      /* a hash table of the groups by their labels */
+    uint32_t n_evaluated; /* in this piece */
+    bool has_too_many, is_out_of_memory;
+    uint32_t of_rows[SCAN_PIECE]; /* of the last piece */
+};
+
+/* The errors of event_keys_compile. */
+enum error_code event_groups_init(struct event_groups *g, const struct core *c,
+                                  const struct index_query *q, struct error *err);
+/* Evaluates the measures of these members; only their rows may follow. The errors of run_check. */
+enum error_code event_groups_begin_chunk(struct event_groups *g, struct run *run, uint32_t chunk,
+                                         const uint64_t *members, struct error *err);
+/* Fills `of_rows`. ERR_TOO_LARGE, and the errors of run_check. */
+enum error_code event_groups_find(struct event_groups *g, struct scan *s, struct error *err);
+
+/* Are all rows of a piece in one group? */
+static inline bool event_groups_are_by_day(const struct event_groups *g)
+{
+    return g->n_parts == g->n_day_parts;
+}
+static inline struct report_label *event_groups_labels(const struct event_groups *g, uint32_t group)
+{
+    return &g->labels[group * g->keys.report->n_keys];
+}
+
+#endif

@@ -1,0 +1,286 @@
+/* One round of a report over events: for each chunk, scans of the rows of the query's members. */
+#include "event_groups.h"
+#include "event_people.h"
+#include "fold.h"
+#include "kernels.h"
+#include "refill.h"
+#include "report_folds.h"
+#include "session.h"
+
+#include <segment_index/report.h>
+
+/* A sum, or else a percentile. */
+struct event_total {
+    struct fold fold;
+    wide_t *sums;                       /* by group; NULL: not wanted */
+    struct report_cell *ranges;         /* likewise */
+    const struct report_scale **scales; /* by group; NULL: no group has a search */
+};
+
+struct pass {
+    struct session s;
+    const struct report *report;
+    const struct report_round *round;
+    struct arena *arena;
+    struct error *err;
+    struct event_groups groups;
+    uint32_t n_groups; /* that have their totals */
+    struct event_people *people;
+    struct event_total totals[REPORT_TOTALS_MAX]; /* the first has only the fold of all rows */
+    struct report_searches searches;
+    uint32_t chunk;
+    uint64_t n_members;
+};
+
+/* The uses of a scan's rows. */
+enum use { USE_SUMS = 1, USE_SAMPLING = 2, USE_SORTING = 4, USE_NUMBERS = 8 };
+
+/* --- preparing --- */
+
+static enum error_code compile_fold(struct pass *p, const struct event_index *event,
+                                    const struct index_query *q, size_t t)
+{
+    const struct report_total *total = &p->report->totals[t];
+    const struct moment moment = moment_of(q->today, q->now);
+    struct measure_events e = p->report->of->events;
+    struct fold *fold = &p->totals[t].fold;
+    e.field = total->measure ? total->measure->events.field : NULL;
+    e.fold = total->fold == TOTAL_PERCENTILE ? FOLD_MAX : e.field ? FOLD_SUM : FOLD_COUNT;
+    e.needs_history |= e.fold == FOLD_MAX;
+    enum error_code code = fold_compile(&event->metric, &e, p->arena, fold);
+    if (code != ERR_OK)
+        return code == ERR_NOMEM ? report_refuse_memory(p->err)
+                                 : error_set(p->err, code, "the index does not know this field");
+    fold->rows.takes_totals = false;
+    if (fold_set_period(fold, &e, &moment, 1, p->err) != ERR_OK)
+        return error_wrap(p->err, "during");
+    return fold->rows.needs_singles ? refill_check_upgraded(event, p->err) : ERR_OK;
+}
+
+/* Room for the most groups. Only the pages of those that appear are touched. */
+static bool allocate_totals(struct pass *p)
+{
+    const size_t n = report_groups_max(p->report) + 1;
+    p->people = event_people_new(n - 1, p->arena);
+    bool ok = p->people && report_searches_init(&p->searches, p->round, p->arena);
+    for (size_t t = 1; ok && p->round->wants_totals && t < p->report->n_totals; t++) {
+        struct event_total *total = &p->totals[t];
+        if (p->report->totals[t].fold == TOTAL_SUM)
+            total->sums = arena_alloc(p->arena, n * sizeof *total->sums);
+        else
+            total->ranges = arena_alloc(p->arena, n * sizeof *total->ranges);
+        ok = total->sums || total->ranges;
+    }
+    for (size_t i = 0; ok && i < p->round->n_searches; i++) {
+        struct event_total *total = &p->totals[p->round->searches[i].total];
+        if (!total->scales)
+            total->scales = arena_alloc(p->arena, n * sizeof(void *));
+        ok = total->scales != NULL;
+    }
+    return ok;
+}
+
+static enum error_code prepare(struct pass *p, const struct index_query *q)
+{
+    const struct core *core = &p->s.ix->core;
+    const struct schema_event *of = p->report->of->events.event;
+    const struct event_index *event = core_event(core, of->id);
+    if (!event)
+        return error_set(p->err, ERR_UNKNOWN_NAME, "of: the index does not know this event");
+    enum error_code code = refill_check(core, NULL, of, p->err);
+    for (size_t t = 0; code == ERR_OK && t < p->report->n_totals; t++)
+        code = compile_fold(p, event, q, t);
+    p->groups.keys = (struct event_keys){
+        .report = p->report, .metric = &event->metric, .today = q->today, .arena = p->arena};
+    if (code == ERR_OK)
+        code = event_groups_init(&p->groups, core, q, p->err);
+    return code != ERR_OK || allocate_totals(p) ? code : report_refuse_memory(p->err);
+}
+
+/* --- pieces --- */
+
+static void add_group(struct pass *p)
+{
+    const uint32_t group = ++p->n_groups;
+    size_t end;
+    event_people_add_group(p->people);
+    for (struct event_total *t = p->totals; t < p->totals + p->report->n_totals; t++) {
+        if (t->sums)
+            t->sums[group] = 0;
+        if (t->ranges)
+            t->ranges[group] = report_cell_empty(TOTAL_PERCENTILE);
+        if (t->scales)
+            t->scales[group] = NULL;
+    }
+    for (size_t i = report_searches_find(p->round, event_groups_labels(&p->groups, group),
+                                         p->report->n_keys, &end);
+         i < end; i++)
+        p->totals[p->round->searches[i].total].scales[group] = &p->searches.scales[i];
+}
+
+static void add_sums(const struct event_groups *g, struct scan *s, const struct event_total *t)
+{
+    const int64_t *numbers = scan_sums(s, t->fold.sum);
+    const size_t n = s->n;
+    wide_t *sums = t->sums, all = 0;
+    if (!event_groups_are_by_day(g)) {
+#pragma GCC unroll 4
+        for (size_t i = 0; i < n; i++)
+            sums[g->of_rows[i]] += numbers[i];
+        return;
+    }
+#pragma GCC unroll 4
+    for (size_t i = 0; i < n; i++)
+        all += numbers[i];
+    sums[g->of_rows[0]] += all;
+}
+
+static void add_numbers(const uint32_t *groups, struct scan *s, const struct event_total *t)
+{
+    const int64_t *numbers = scan_numbers(s, t->fold.sum);
+    report_fold_events(numbers, scan_counts(s), groups, s->n, t->ranges, t->scales);
+}
+
+/* --- chunks --- */
+
+/* Scans the members' rows that the fold of `total` selects. `uses` has bits of enum use. */
+static enum error_code scan_rows(struct pass *p, const struct event_total *total,
+                                 const uint64_t *members, unsigned uses)
+{
+    struct run *run = &p->s.run;
+    const struct ids_chunk *ids = &run->core->ids.chunks[p->chunk];
+    const uint32_t *groups = p->groups.of_rows;
+    struct scan_scope scope = {
+        .chunk = p->chunk, .among = members, .run = run, .rows_read = &run->rows_read};
+    struct scan s;
+    for (uint32_t w = 0; w < CHUNK_WORDS; w++) /* free positions have no rows */
+        scope.is_exact |= ids_taken(ids, w) != members[w];
+    scope.is_exact |= total->fold.rows.metric->chunks[p->chunk].gone != NULL;
+    for (scan_begin(&s, &total->fold.rows, &scope); scan_next(&s);) {
+        enum error_code code = event_groups_find(&p->groups, &s, p->err);
+        if (code != ERR_OK)
+            return code;
+        while (p->n_groups < p->groups.n)
+            add_group(p);
+        for (size_t t = 1; (uses & USE_SUMS) && t < p->report->n_totals; t++) {
+            if (p->totals[t].sums)
+                add_sums(&p->groups, &s, &p->totals[t]);
+        }
+        if (uses & USE_SAMPLING)
+            event_people_sample(p->people, &s, groups);
+        if (uses & USE_SORTING)
+            event_people_sort(p->people, &s, groups);
+        if (uses & USE_NUMBERS)
+            add_numbers(groups, &s, total);
+    }
+    return run_check(run, p->err);
+}
+
+static enum error_code scan_sorting(struct pass *p, const uint64_t *members, unsigned uses)
+{
+    if (!event_people_begin_sorting(p->people, &p->totals[0].fold.rows, p->chunk))
+        return report_refuse_memory(p->err);
+    while (event_people_next_batch(p->people, members)) {
+        enum error_code code = scan_rows(p, &p->totals[0], p->people->batch, uses | USE_SORTING);
+        if (code != ERR_OK)
+            return code;
+        event_people_end_batch(p->people);
+    }
+    return ERR_OK;
+}
+
+static enum error_code scan_totals(struct pass *p, const uint64_t *members)
+{
+    if (p->report->shows_people)
+        return scan_sorting(p, members, USE_SUMS);
+    event_people_begin_sampling(p->people, &p->totals[0].fold.rows, p->chunk);
+    enum error_code code = scan_rows(p, &p->totals[0], members, USE_SUMS | USE_SAMPLING);
+    if (code != ERR_OK || !event_people_has_small_group(p->people) ||
+        p->s.run.kernels->count(p->people->unsure) == 0)
+        return code;
+    return scan_sorting(p, p->people->unsure, 0);
+}
+
+static enum error_code take_chunk(struct pass *p, const struct node *root)
+{
+    struct run *run = &p->s.run;
+    if (!run_chunk(run, root, p->chunk) || run->stopped != ERR_OK)
+        return run_check(run, p->err);
+    p->n_members += reg_count(run->result, run->kernels);
+    if (selection_rows(&p->totals[0].fold.rows, p->chunk) == 0)
+        return run_check(run, p->err);
+    reg_spread(run->result);
+    const uint64_t *members = run->result->words;
+    enum error_code code = event_groups_begin_chunk(&p->groups, run, p->chunk, members, p->err);
+    if (code == ERR_OK && p->round->wants_totals)
+        code = scan_totals(p, members);
+    for (size_t t = 1; code == ERR_OK && t < p->report->n_totals; t++) {
+        if (p->totals[t].ranges || p->totals[t].scales)
+            code = scan_rows(p, &p->totals[t], members, USE_NUMBERS);
+    }
+    return code;
+}
+
+/* --- the share --- */
+
+/* False: corrections have left nothing of the group. */
+static bool fill_cells(const struct pass *p, uint32_t group, struct report_cell *out)
+{
+    out[0] = (struct report_cell){.members = p->people->counts[group]};
+    bool has_any = out[0].members > 0;
+    for (size_t t = 1; t < p->report->n_totals; t++) {
+        const struct event_total *total = &p->totals[t];
+        if (total->sums) {
+            out[t] = (struct report_cell){.sum = total->sums[group]};
+            has_any |= out[t].sum != 0;
+        } else {
+            out[t] = (int64_t)total->ranges[group].members > 0
+                         ? total->ranges[group]
+                         : report_cell_empty(TOTAL_PERCENTILE);
+        }
+    }
+    return has_any;
+}
+
+static bool share_totals(struct pass *p, struct report_share *out)
+{
+    const struct report *r = p->report;
+    out->members = p->n_members;
+    out->labels = p->groups.labels; /* each moves to an earlier place */
+    out->totals = arena_alloc(p->arena, (p->n_groups * r->n_totals + 1) * sizeof *out->totals);
+    for (uint32_t group = 1; out->totals && group <= p->n_groups; group++) {
+        if (!fill_cells(p, group, &out->totals[out->n_groups * r->n_totals]))
+            continue;
+        const struct report_label *from = event_groups_labels(&p->groups, group);
+        struct report_label *to = &out->labels[out->n_groups++ * r->n_keys];
+        for (size_t k = 0; k < r->n_keys; k++) {
+            to[k] = from[k];
+            if (from[k].text.len > 0)
+                to[k].text = arena_copy(p->arena, from[k].text);
+            if (to[k].text.len != from[k].text.len)
+                return false;
+        }
+    }
+    return out->totals != NULL;
+}
+
+enum error_code index_report_events(struct index *ix, const struct index_query *q,
+                                    const struct report *r, const struct report_round *round,
+                                    struct arena *arena, struct report_share *out,
+                                    uint64_t *population, struct error *err)
+{
+    struct pass p = {.report = r, .round = round, .arena = arena, .err = err};
+    struct node *root = NULL;
+    *out = (struct report_share){0};
+    enum error_code code = session_open(&p.s, ix, q, &root, err);
+    if (code != ERR_OK)
+        return code;
+    for (code = prepare(&p, q); code == ERR_OK && p.chunk < ix->core.ids.n_chunks; p.chunk++)
+        code = take_chunk(&p, root);
+    if (code == ERR_OK && !(report_searches_share(&p.searches, arena, out) &&
+                            (!round->wants_totals || share_totals(&p, out))))
+        code = report_refuse_memory(err);
+    *population = ix->core.ids.n_live;
+    session_close(&p.s);
+    return code;
+}
