@@ -220,6 +220,8 @@ static enum error_code parse_chain(struct parser *p, enum token_kind first, stru
             rc = parser_advance(p);
         if (!rc)
             rc = is_sum ? parse_chain(p, TOKEN_TIMES, &right) : parse_factor(p, &right);
+        if (!rc && out->measure->type == AS_DATE && token_is_time(&right.token) && !right.ago)
+            rc = parser_refuse(p, ERR_INVALID, &right.token, "whole days such as 1d");
         if (!rc)
             rc = operand_to_measure(p, &right);
         if (!rc)

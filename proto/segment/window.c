@@ -109,8 +109,11 @@ static bool is_own_end(const struct parser *p, int n)
         return false;
     if (t.kind == TOKEN_WORD && next.kind == TOKEN_OPEN)
         return true;
-    return token_is_name(&t) && (n > 0 || next.kind == TOKEN_DOTS || token_is_word(&next, "at")) &&
-           parser_knows(p, t.text, NULL);
+    if (!token_is_name(&t))
+        return false;
+    /* A name that is like a trait's gets its suggestion from the parser of measures. */
+    return (n > 0 || next.kind == TOKEN_DOTS || token_is_word(&next, "at")) &&
+           (parser_knows(p, t.text, NULL) || check_similar_trait(p, t.text).best.len > 0);
 }
 
 bool parser_at_own_window(const struct parser *p)
@@ -256,9 +259,10 @@ enum error_code parse_period(struct parser *p, struct measure_events *e)
         return parser_advance(p);
     if (!token_is_time(t))
         return parser_expected(p, t,
-                               t->kind == TOKEN_WORD ? "a window such as 30d, today, this_month, "
-                                                       "last_week, last_quarter, this_year or ever"
-                                                     : "a window such as 30d");
+                               t->kind == TOKEN_WORD
+                                   ? "a window such as 30d, today, this_month, "
+                                     "last_month, this_week, last_quarter, this_year or ever"
+                                   : "a window such as 30d");
     e->needs_history = true;
     return parse_hours(p, &e->period);
 }

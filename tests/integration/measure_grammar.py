@@ -18,6 +18,7 @@ SIGNS = ["=", "!=", "<", "<=", ">", ">=", "<", ">", ">="]
 AT_MOST_BACK = 45
 
 Term = namedtuple("Term", "text sql")
+Rows = namedtuple("Rows", "text sql zero", defaults=[lambda m: "0"])  # `zero`: the count of a person without rows
 
 
 @dataclass
@@ -61,11 +62,19 @@ def millionths(pair):
     return f"(sign({n}) * ((abs({n}) * 2000000 + {d}) // (2 * {d})))"
 
 
+def quarter_of(day):
+    d = date_of(day)
+    return day_of(date(d.year, (d.month - 1) // 3 * 3 + 1, 1))
+
+
 def calendar_window(word, today):
     d = date_of(today)
     first = d.replace(day=1)
+    monday, quarter = today - d.weekday(), quarter_of(today)
     return {"today": (today, today), "yesterday": (today - 1, today - 1), "this_month": (day_of(first), today),
             "last_month": (day_of((first - timedelta(days=1)).replace(day=1)), day_of(first) - 1),
+            "this_week": (monday, today), "last_week": (monday - 7, monday - 1),
+            "this_quarter": (quarter, today), "last_quarter": (quarter_of(quarter - 1), quarter - 1),
             "this_year": (day_of(first.replace(month=1)), today)}[word]
 
 
@@ -127,7 +136,8 @@ class Grammar:
         near, far = sorted(rng.sample(range(1, rng.choice([10, 70, KEEP_DAYS[event] - AT_MOST_BACK - 2])), 2))
         first = self.today - rng.randint(0, 40)
         last = first + rng.randint(0, 30)
-        word = rng.choice(["today", "yesterday", "this_month", "last_month"] +
+        word = rng.choice(["today", "yesterday", "this_month", "last_month", "this_week", "last_week"] +
+                          ["this_quarter", "last_quarter"] * (event != "view") +
                           ["this_year"] * (event != "view" and not self.only_behaviour))
         windows = [Term("", lambda m: f"day > {m.real_today - KEEP_DAYS[event]}"),
                    Term(f", {far}d", lambda m: f"day > {m.today - far}"),
@@ -154,20 +164,44 @@ class Grammar:
         return (" where " * bool(found) + " and ".join(text for text, _ in found),
                 "".join(f" and {sql}" for _, sql in found))
 
+    def own_rows(self, event):
+        """Its ends may have own windows too."""
+        (text, sql), start = self.where(event), self.day()
+        end = self.one_of(lambda: start, lambda: start, self.event_day, self.near_day)
+        after, until = self.rng.choice([-30, -7, 0, 0, 1]), self.rng.choice([0, 7, 30, 200])
+
+        def ends(m):
+            own = replace(m, joins={})
+            a, b = f"{start.sql(own)} + {after}", f"{end.sql(own)} + {until}"
+            return (f"(select pid, {a} as a, {b} as b from {own.tables()} "
+                    f"where a > {m.real_today - KEEP_DAYS[event]} and b is not null)")
+
+        return Rows(f"{text}, {start.text} {after:+}d..{end.text} + {until}d",
+                    lambda m: f"{TABLES[event]} join {ends(m)} using (pid) "
+                              f"where day <= {m.today} and day between a and b{sql}",
+                    lambda m: m.joined(f"select pid, 0 as v from {ends(m)}"))
+
     def rows(self, event):
+        if self.rng.random() < 0.15:
+            return self.own_rows(event)
         (text, sql), window = self.where(event), self.window(event)
-        return Term(text + window.text, lambda m: f"{TABLES[event]} where day <= {m.today} and {window.sql(m)}{sql}")
+        return Rows(text + window.text, lambda m: f"{TABLES[event]} where day <= {m.today} and {window.sql(m)}{sql}")
 
     def event_number(self):
         event = self.rng.choice(["order", "order", "order.line", "view"])
         number, rows = self.rng.choice(NUMBERS[event]), self.rows(event)
         fold = self.rng.choice(["count", "sum", "count", "sum", "avg", "days", "distinct"] +
-                               ["min", "max"] * (event != "view"))
+                               ["min", "max", "median", "end"] * (event != "view"))
+        if fold == "end":
+            return hundredths(*self.end_value(event, number))
         if fold in ("count", "sum", "avg") and self.rng.random() < 0.2:
-            rows = Term(", ever", lambda m: f"{TABLES[event]} where day <= {m.today}")
+            rows = Rows(", ever", lambda m: f"{TABLES[event]} where day <= {m.today}")
 
-        def total(sql, m, default="0"):
-            return f"coalesce({m.joined(f'select pid, {sql} as v from {rows.sql(m)} group by pid')}, {default})"
+        def found(sql, m):
+            return m.joined(f"select pid, {sql} as v from {rows.sql(m)} group by pid")
+
+        def total(sql, m):
+            return f"coalesce({found(sql, m)}, {rows.zero(m)})"
 
         if fold in ("count", "days"):
             return whole(f"{fold}({event}{rows.text})",
@@ -178,7 +212,22 @@ class Grammar:
         if fold == "avg":
             return Term(text, lambda m: arithmetic("/", (total(f"sum({number})", m), "100"),
                                                    (total("count(*)", m), "1")))
-        return hundredths(text, lambda m: total(f"{fold}({number})", m, "0" if fold == "sum" else "null"))
+        sql = f"quantile_disc({number}, 0.5)" if fold == "median" else f"{fold}({number})"
+        return hundredths(text, lambda m: (total if fold == "sum" else found)(sql, m))
+
+    def end_value(self, event, name):
+        """Views have no history, and so no order within a day."""
+        (fold, order), rows = self.rng.choice([("first", "asc"), ("last", "desc")]), self.rows(event)
+
+        def sql(m):
+            value = m.joined(f"select pid, first({name} order by {'day' if event == 'view' else 'second'} {order}, "
+                             f"{name}) as v from {rows.sql(m)} and {name} is not null group by pid")
+            if rows.text or fold == "last":
+                return value
+            first = m.joined(f"select pid, min(day) as v from {TABLES[event]} group by pid")
+            return f"if({first} > {m.real_today - KEEP_DAYS[event]}, {value}, null)"
+
+        return Term(f"{fold}({event}.{name}{rows.text})", sql)
 
     def event_day(self):
         event = self.rng.choice(list(TABLES))
@@ -198,6 +247,8 @@ class Grammar:
 
     def favourite(self):
         event = self.rng.choice(list(TABLES))
+        if self.rng.random() < 0.4:
+            return self.end_value(event, "category")
         by, rows = self.rng.choice([None, *NUMBERS[event]]), self.rows(event)
         weight = f"coalesce(sum({by}), 0)" if by else "count(*)"
         return Term(f"top({event}.category{f' by {by}' if by else ''}{rows.text})", lambda m: m.joined(
@@ -231,8 +282,13 @@ class Grammar:
             name, a, b = self.rng.choice(["coalesce", "least", "greatest"]), self.day(0), self.day(0)
             return Term(f"{name}({a.text}, {b.text})", lambda m: f"{name}({a.sql(m)}, {b.sql(m)})")
 
+        def first_day():
+            unit, d = self.rng.choice(["week", "month", "quarter"]), self.day(0)
+            return Term(f"{unit}_of({d.text})",
+                        lambda m: f"(date_trunc('{unit}', {as_date(d.sql(m))})::date - date '1970-01-01')")
+
         return self.one_of(self.event_day, self.event_day, self.of_traits(lambda: Term("birth", lambda m: "birth")),
-                           depth and shifted, depth and either)
+                           depth and shifted, depth and either, depth and first_day)
 
     def of_day(self):
         d, name = self.day(0), self.rng.choice(["year", "month", "day", "anniversary", "anniversary", "age", "since"])

@@ -211,9 +211,19 @@ static const char *random_constant(struct formula_model *m)
                   "9000000000000", "-9000000000000");
 }
 
+static const char *random_date(struct formula_model *m, int depth);
+
+static const char *random_window(struct formula_model *m, int depth)
+{
+    const char *from =
+        ONE_OF(m, "first(order) + 1d", "first(order) - points", random_date(m, depth));
+    return TEXT(m, "(%s)..%s", from,
+                ONE_OF(m, "first(order) + 30d", "last(order) + growth", random_date(m, depth)));
+}
+
 static const char *random_date(struct formula_model *m, int depth)
 {
-    switch (below(m, depth > 0 ? 6 : 3)) {
+    switch (below(m, depth > 0 ? 8 : 3)) {
     case 0:
     case 1:
         return ONE_OF(m, "birth", "joined", "last(order, 50d)", "first(order where category = a)");
@@ -221,6 +231,11 @@ static const char *random_date(struct formula_model *m, int depth)
         return ONE_OF(m, "birth", "today", "30d ago", "2000-02-29", "(last(order) at 25d ago)");
     case 3:
         return TEXT(m, "(%s %s)", random_date(m, depth - 1), ONE_OF(m, "+ 7d", "- 36000d"));
+    case 4:
+        return TEXT(m, "%s_of(%s)", ONE_OF(m, "week", "month", "quarter"),
+                    random_date(m, depth - 1));
+    case 5:
+        return TEXT(m, "%s(order, %s)", ONE_OF(m, "first", "last"), random_window(m, depth - 1));
     default:
         return TEXT(m, "%s(%s, %s)", ONE_OF(m, "least", "greatest", "coalesce"),
                     random_date(m, depth - 1), random_date(m, depth - 1));
@@ -236,7 +251,7 @@ static const char *random_distance(struct formula_model *m)
 
 static const char *random_numeric(struct formula_model *m, int depth)
 {
-    switch (below(m, depth > 0 ? 14 : 4)) {
+    switch (below(m, depth > 0 ? 15 : 4)) {
     case 0:
         return random_constant(m);
     case 1:
@@ -263,6 +278,9 @@ static const char *random_numeric(struct formula_model *m, int depth)
     case 8:
         return below(m, 2) ? random_distance(m)
                            : TEXT(m, "(%s - %s)", random_date(m, depth - 1), random_date(m, 0));
+    case 9:
+        return TEXT(m, "%s, %s)", ONE_OF(m, "count(order", "avg(order.amount", "days(order"),
+                    random_window(m, depth - 1));
     default:
         return TEXT(m, "(%s %s %s)", random_numeric(m, depth - 1), ONE_OF(m, "+", "-", "*", "/"),
                     random_numeric(m, depth - 1));
@@ -462,6 +480,24 @@ static struct measure_value events_of(const struct scene *s, const struct measur
     return v;
 }
 
+/* The same function, with the person's two days written as dates. */
+static struct measure_value own_events_of(const struct scene *s, const struct measure *x)
+{
+    const struct measure_value from = ordinary_of(s, x->operands[0]),
+                               to = ordinary_of(s, x->operands[1]);
+    struct measure dated = *x;
+    if (!from.is_present || !to.is_present ||
+        s->moment.real_today - from.above >= x->events.event->keep_days)
+        return NO_VALUE;
+    dated.events.period =
+        (struct period){.kind = PERIOD_DAYS,
+                        .from.day = (int32_t)(from.above < INT32_MAX ? from.above : INT32_MAX),
+                        .to.day = (int32_t)(to.above < 0           ? 0
+                                            : to.above < INT32_MAX ? to.above
+                                                                   : INT32_MAX)};
+    return events_of(s, &dated);
+}
+
 static struct measure_value of_operands(const struct scene *s, const struct measure *x)
 {
     struct measure_value v[4];
@@ -502,6 +538,8 @@ static struct measure_value value_of(const struct scene *s, const struct measure
         return value_of_whole(value_bucket(hash64(x->text), s->person->id));
     if (x->kind == MEASURE_CONDITION)
         return value_of_whole(holds(s, x->condition));
+    if (x->events.period.kind == PERIOD_OWN)
+        return own_events_of(s, x);
     return x->kind == MEASURE_EVENTS ? events_of(s, x) : of_operands(s, x);
 }
 

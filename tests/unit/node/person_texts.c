@@ -34,15 +34,16 @@ static const struct symbol {
      "count(visit where minutes $r, $H)|count(order where amount $r and shop $m, $W)|"
      "sum(order.line.amount where qty $r, $H)|min($u, $H)|max($u, $H)|max(visit.minutes)|"
      "min(order.amount where shop $m)|distinct($f, $W)|days(view where sku $m)|count(visit, $H)|"
-     "distinct(order.line.sku where amount $r)|sum(order.amount, $H)",
+     "distinct(order.line.sku where amount $r)|sum(order.amount, $H)|median($u, "
+     "$H)|first($u)|last($u, $H)",
      NULL},
     {'D',
      "birth|today|$a|first($e)|last($e)|last($e, $W)|first(view where sku $m)|"
-     "(last($e) at $a)|(first($e) at $a)|last(order where amount $r)",
-     "($D + 7d)|least($D, $D)|coalesce($D, $D)"},
+     "(last($e) at $a)|(first($e) at $a)|last(order where amount $o $k)",
+     "($D + 7d)|least($D, $D)|coalesce($D, $D)|week_of($D)|month_of($D)|quarter_of($D)"},
     {'T',
      "city|nick|level|stage|(stage at $a)|top($f)|top($f, $W)|top(order.line.sku by amount)|"
-     "top(visit.shop by minutes, $H)",
+     "top(visit.shop by minutes, $H)|first($f)|last($f)|first($f, $W)|last($f, $W)",
      "coalesce($T, $T)|(case $C: $T, else \"b\")"},
     {'e', "order|order.line|visit|view|$R", NULL},
     {'n', "order.amount|order.line.amount|visit.minutes|view.seconds|$R.amount", NULL},
@@ -53,9 +54,13 @@ static const struct symbol {
     {'w', "1d|2d|7d|30d|60d", NULL},
     {'W',
      "$w|$w|40d..10d|20d ago..3d ago|today|yesterday|this_month|last_month|"
-     "2026-10-20..2026-11-02",
-     NULL},
-    {'H', "$w|$w|$h|30h..$h|20d..2d", NULL},
+     "2026-10-20..2026-11-02|this_week|last_week",
+     "$O"},
+    {'O',
+     "first($e) + 1d..first($e) + 30d|last($e) - 20d..last($e)|last($e, $w)..today|40d "
+     "ago..last($e)",
+     "($D)..$D|first($e, $O)..$D + 9d"},
+    {'H', "$w|$w|$h|30h..$h|20d..2d", "$O"},
     {'h', "1h|5h|20h|90min", NULL},
     {'a', "0d ago|1d ago|9d ago|25d ago|55d ago", NULL},
     {'x', "this_month|next_month|1d|45d", NULL},

@@ -194,6 +194,37 @@ static void test_dates_around_leap_days(void **state)
     }
 }
 
+static void test_first_days_of_four_centuries(void **state)
+{
+    static const enum period_kind KINDS[] = {PERIOD_WEEK, PERIOD_MONTH, PERIOD_QUARTER};
+    _Alignas(64) int64_t days[PIECE], firsts[PIECE];
+    begin_anew(*state);
+    check_values(*state, "week_of(joined)", "month_of(birth)", "quarter_of(joined)");
+    for (int32_t from = -40000; from < 110000; from += PIECE) {
+        for (int32_t i = 0; i < PIECE; i++)
+            days[i] = from + i;
+        for (unsigned k = 0; k < 3; k++) {
+            formula_kernels_plain.date(MEASURE_WEEK_OF + k, &(struct calendar){0}, days, firsts);
+            for (int32_t i = 0; i < PIECE; i++)
+                assert_int_equal(firsts[i], period_first_day(KINDS[k], from + i));
+        }
+    }
+}
+
+static void test_own_windows_nest_and_take_any_date(void **state)
+{
+    struct formula_model *m = *state;
+    begin_anew(m);
+    formula_model_define(m, "second", "first(order, first(order) + 1d..first(order) + 25d)");
+    formula_model_define(m, "start", "case tag(vip): (second), points > 2: first(order) - growth");
+    check_values(m, "second", "sum(order.amount, second + 1d..second + 25d)",
+                 "last(order.category, start..start + points * points)");
+    check_condition(m, "count(order, second + 1d..today) = 0");
+    check_condition(m, "tag(vip) and second < 30d ago or second > 25d ago");
+    check_condition(m, "count(order, start..today) > count(order, second..today)");
+    check_condition(m, "count(order, second..second + 25d) at 10d ago = 1");
+}
+
 static void test_only_whole_solar_birthdays_compare(void **state)
 {
     struct formula_model *m = *state;
@@ -496,6 +527,8 @@ int main(void)
         cmocka_unit_test(test_random_measures_equal_the_model),
         cmocka_unit_test(test_fractions_beyond_64_bits_stay_exact),
         cmocka_unit_test(test_dates_around_leap_days),
+        cmocka_unit_test(test_first_days_of_four_centuries),
+        cmocka_unit_test(test_own_windows_nest_and_take_any_date),
         cmocka_unit_test(test_only_whole_solar_birthdays_compare),
         cmocka_unit_test(test_rings_never_change_an_answer),
         cmocka_unit_test(test_series_give_exact_metres_or_none),

@@ -25,7 +25,7 @@ enum {
     ROWS_MAX = 400,
     KEEP_DAYS = 100,
     HISTORY_DAYS = 70,
-    QUESTIONS = 24,
+    QUESTIONS = 32,
     DAY = 86400
 };
 enum { VALUES = 90, WHERES_MAX = 2, NONE = -1 };
@@ -64,7 +64,7 @@ struct world {
     struct question questions[QUESTIONS];
     char texts[VALUES][8];
     struct values values;
-    unsigned n_present[FOLD_LAST + 1];
+    unsigned n_present[FOLD_LAST_VALUE + 1];
 };
 
 static int setup(void **state)
@@ -130,6 +130,43 @@ static bool beats(const struct world *w, enum events_fold fold, int64_t key, int
     return fold == FOLD_MIN || fold == FOLD_FIRST ? key < best : key > best;
 }
 
+/* Negative if `a` comes before `b`. */
+static int order_of(const struct world *w, const struct measure_events *e, const struct row *a,
+                    const struct row *b)
+{
+    const int64_t x = key_of(w, e, a), y = key_of(w, e, b);
+    int64_t later = a->day - b->day;
+    if (later == 0 && a->day > w->today - HISTORY_DAYS)
+        later = a->second - b->second;
+    if (later != 0 && e->fold != FOLD_MEDIAN)
+        return (later > 0) == (e->fold == FOLD_FIRST_VALUE) ? 1 : -1;
+    return measure_picks_number(e) ? (x > y) - (x < y) : strcmp(w->texts[x], w->texts[y]);
+}
+
+static bool rank_rows(const struct world *w, const struct measure_events *e,
+                      const struct row **rows, size_t n, int64_t *out)
+{
+    int64_t keys[ROWS_MAX], ranks[ROWS_MAX], events = 0;
+    size_t n_keys = 0;
+    while (n > 0) {
+        const struct row *least = rows[0];
+        int64_t count = 0;
+        for (size_t i = 0; i < n; i++)
+            least = order_of(w, e, rows[i], least) < 0 ? rows[i] : least;
+        for (size_t i = n; i-- > 0;) {
+            if (order_of(w, e, rows[i], least) == 0) {
+                count += rows[i]->count;
+                rows[i] = rows[--n];
+            }
+        }
+        keys[n_keys] = key_of(w, e, least);
+        ranks[n_keys++] = events += count > 0 ? count : 0;
+    }
+    while (n_keys > 0 && 2 * ranks[n_keys - 1] >= (e->fold == FOLD_MEDIAN ? events : 1))
+        *out = keys[--n_keys];
+    return events > 0;
+}
+
 static bool fold_rows(const struct world *w, const struct measure_events *e,
                       const struct period_span *span, const struct person *p, int64_t *out)
 {
@@ -146,6 +183,8 @@ static bool fold_rows(const struct world *w, const struct measure_events *e,
     *out = wide_bounded(total);
     if (e->fold == FOLD_COUNT || e->fold == FOLD_SUM)
         return true;
+    if (fold_is_ranked(e->fold))
+        return rank_rows(w, e, rows, n, out);
     while (n > 0) {
         int64_t key = key_of(w, e, rows[0]), count = 0;
         wide_t weight = 0;
@@ -337,24 +376,26 @@ static void make_question(struct world *w, struct question *q)
     q->at = (struct measure){
         .kind = MEASURE_AT, .operands = &q->operand, .n_operands = 1, .day.is_relative = true};
     *e = (struct measure_events){.event = w->event, .wheres = q->wheres, .period = some_period(w)};
-    e->fold = (enum events_fold)below(w, FOLD_LAST + 1);
-    if (e->fold == FOLD_SUM || e->fold == FOLD_MIN || e->fold == FOLD_MAX)
+    e->fold = (enum events_fold)below(w, FOLD_LAST_VALUE + 1);
+    if (e->fold == FOLD_SUM || e->fold == FOLD_MIN || e->fold == FOLD_MAX || e->fold == FOLD_MEDIAN)
         e->field = &w->event->fields[AMOUNT + (below(w, 4) == 0)];
     if (e->fold == FOLD_DISTINCT || e->fold == FOLD_TOP)
         e->field = &w->event->fields[below(w, 2)];
+    if (fold_is_end_value(e->fold))
+        e->field = &w->event->fields[below(w, FIELDS)];
     if (e->fold == FOLD_TOP && below(w, 3))
         e->by = &w->event->fields[AMOUNT];
     if (e->period.kind != PERIOD_SECONDS && below(w, 3) == 0)
         q->at.day = below(w, 2) ? (struct period_day){true, -(int32_t)below(w, 20)}
                                 : (struct period_day){false, w->today - (int32_t)below(w, 2)};
-    if ((e->fold <= FOLD_SUM || e->fold >= FOLD_FIRST) && !w->is_extreme && below(w, 4) == 0) {
+    if ((e->fold <= FOLD_SUM || e->fold == FOLD_FIRST || e->fold == FOLD_LAST) && !w->is_extreme &&
+        below(w, 4) == 0) {
         e->period = (struct period){.kind = PERIOD_EVER};
         if (q->at.day.is_relative && below(w, 4))
             q->at.day.day = -(int32_t)below(w, KEEP_DAYS);
         return;
     }
-    e->needs_history =
-        e->fold == FOLD_MIN || e->fold == FOLD_MAX || e->period.kind == PERIOD_SECONDS;
+    e->needs_history = measure_picks_number(e) || e->period.kind == PERIOD_SECONDS;
     while (e->n_wheres < WHERES_MAX && below(w, 5) < 2)
         make_where(w, q);
 }
@@ -367,7 +408,7 @@ static void assert_value(struct world *w, const struct question *q, const struct
     if (!is_present)
         return;
     w->n_present[q->m.events.fold] += value != 0;
-    if (q->m.events.fold == FOLD_TOP)
+    if (aggregate_texts(a))
         assert_true(bytes_equal(dict_text(aggregate_texts(a), (uint32_t)value),
                                 bytes_of_str(w->texts[wanted])));
     else
@@ -410,7 +451,8 @@ static void check_question(struct world *w, struct question *q)
     assert_int_equal(code, ERR_OK);
     assert_int_equal(aggregate_compile(c, &q->m, &moment, &w->rig->arena, &again, NULL), ERR_OK);
     assert_true(aggregate_equal(a, again));
-    if (w->keeps_all && q->m.events.period.kind != PERIOD_SECONDS)
+    if (w->keeps_all && q->m.events.period.kind != PERIOD_SECONDS &&
+        !fold_is_ranked(q->m.events.fold))
         assert_int_equal(aggregate_cost(a), COST_COLUMN);
     for (uint32_t chunk = 0; chunk < c->ids.n_chunks; chunk++) {
         if (below(w, 2))
@@ -494,19 +536,19 @@ static void play_round(struct world *w, const char *path)
 
 static void test_aggregates_agree_with_the_rows(void **state)
 {
-    unsigned n_present[FOLD_LAST + 1] = {0};
+    unsigned n_present[FOLD_LAST_VALUE + 1] = {0};
     for (unsigned seed = 1; seed <= effort(4); seed++) {
         struct world *w = open_world(*state, seed);
         char *dir = tempdir_make();
         print_message("seed %u\n", seed);
         for (int round = 0; round < 30; round++)
             play_round(w, tempdir_path(dir, "index"));
-        for (size_t i = 0; i <= FOLD_LAST; i++)
+        for (size_t i = 0; i <= FOLD_LAST_VALUE; i++)
             n_present[i] += w->n_present[i];
         tempdir_remove(dir);
         free(w);
     }
-    for (size_t i = 0; i <= FOLD_LAST; i++)
+    for (size_t i = 0; i <= FOLD_LAST_VALUE; i++)
         assert_true(n_present[i] > 100);
 }
 

@@ -16,9 +16,10 @@
 
 #define NET "sum(order.amount, 30d) - count(view, 9d)"
 #define TIER "(case " NET " >= 500: gold, " NET " >= 1: silver, count(view, 7d) > 0: none)"
+#define AGAIN "count(order, first(view, 9d) - 5d..today) >= 1"
 #define RICH "points * 2 > growth"
 
-enum { MEMBERS = 1200, SAVED = 7 };
+enum { MEMBERS = 1200, SAVED = 8 };
 enum { DENSE = 6000 }; /* a report lists fewer members, and reads no columns or slices */
 
 /* Each is the segment s<its place>. */
@@ -32,6 +33,7 @@ static const struct {
     {"count(order) + count(view) > 2", "count(order) + count(view) > 2"},
     {"bucket(\"a\") < 50", "bucket(\"a\") < 50"},
     {"points + qty < 0", "points + qty < 0"},
+    {AGAIN, AGAIN},
 };
 
 struct world {

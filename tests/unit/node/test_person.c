@@ -396,6 +396,29 @@ static void test_the_programme_equals_the_index_day_after_day(void **state)
     }
 }
 
+static void test_own_windows_and_ranks_equal_the_index(void **state)
+{
+    static const char *const PATTERNS[] = {
+        "count($e, $O)",      "sum($n, $O) $r",
+        "days($e, $O)",       "distinct($f, $O)",
+        "top($f, $O)",        "max($u, $O)",
+        "last($e, $O) $o $a", "count($e, last($e) - 9d..today) at $a",
+        "first($f)",          "last($f, $W)",
+        "first($u, $H)",      "median($u, $H)"};
+    enum { N = sizeof PATTERNS / sizeof *PATTERNS, ROUNDS = 15 };
+    struct world *w = *state;
+    struct trial t = {.w = w};
+    for (int i = 0; i < MESSAGES; i++)
+        (void)send_random(w);
+    world_check(w);
+    t.moment = moment_of(today(w), moment_now_of_ms(w->now));
+    for (int i = 0; i < N * ROUNDS; i++)
+        compare(&t, PATTERNS[i % N]);
+    buf_free(&t.text);
+    assert_int_equal(t.compared, N * ROUNDS);
+    assert_in_range(t.varied, N * ROUNDS / 2, N * ROUNDS);
+}
+
 /* --- bounds and catalogues --- */
 
 /* With a view of another article in each message. */
@@ -426,6 +449,58 @@ static int64_t measure_in(struct world *w, struct person *person, const char *te
         return value_shown(&v, m->type);
     assert_int_equal(err.code, ERR_TOO_LARGE);
     return -1;
+}
+
+/* Visits are kept for 90 days, and have a history for 62. It is noon. */
+static void test_own_windows_and_ranks_of_one_visitor(void **state)
+{
+    static const struct {
+        int hours_ago;
+        const char *shop;
+        int minutes;
+    } VISITS[] = {{100 * 24, "a", 1},    {70 * 24 + 1, "c", 2}, {70 * 24, "b", 3},
+                  {9 * 24 + 1, "c", 40}, {9 * 24, "b", 10},     {24, "e", 30},
+                  {24, "d", 20}};
+    static const char *const TRUTHS[] = {
+        "count(visit, last(visit) - 8d..last(visit) - 1d) = 2",
+        "count(visit, last(visit where shop = b)..last(visit where shop = b)) = 2",
+        "count(visit, last(visit)..first(visit)) = 0",
+        "count(visit, first(visit) + 11d..today) = 6",
+        "coalesce(count(visit, first(visit) + 10d..today), -1) = -1",
+        "coalesce(max(visit.minutes, first(visit) + 30d..today), -1) = -1",
+        "coalesce(count(visit, last(order)..today), -1) = -1",
+        "count(visit, last(visit)..last(visit) + 30d) at 5d ago = 2",
+        "coalesce(first(visit.shop), \"unknown\") = unknown",
+        "first(visit.shop, 90d) = b and first(visit.shop, 30d) = c",
+        "last(visit.shop) = d and last(visit.minutes, 30d) = 20",
+        "median(visit.minutes, 30d) = 20 and median(visit.minutes where shop != b, 30d) = 30",
+        "count(visit, this_week) = 2 and count(visit, last_week) = 0"};
+    struct world *w = *state;
+    struct named_identity id = {bytes_of_str("order"), id_of(w, WORLD_SHARDS).value};
+    struct trial t = {.w = w, .moment = moment_of(today(w), 0)};
+    struct profile p;
+    for (size_t i = 0; i < sizeof VISITS / sizeof *VISITS; i++) {
+        struct named_value fields[] = {text_value("shop", bytes_of_str(VISITS[i].shop)),
+                                       whole_value("minutes", VISITS[i].minutes)};
+        assert_true(
+            send(w, &(struct event_message){.ts = w->now - VISITS[i].hours_ago * INT64_C(3600000),
+                                            .ids = &id,
+                                            .n_ids = 1,
+                                            .event = bytes_of_str("visit"),
+                                            .fields = fields,
+                                            .n_fields = 2}));
+    }
+    world_check(w);
+    const one_id visitor = world_view(w, 0, id_of(w, WORLD_SHARDS))->id;
+    for (size_t i = 0; i < sizeof TRUTHS / sizeof *TRUTHS; i++) {
+        struct person *person = open_person(w->machines[0], visitor, &p, t.moment, NULL);
+        if (measure_in(w, person, TRUTHS[i]) != 1)
+            fail_msg("%s", TRUTHS[i]);
+        person_close(person);
+        compare(&t, TRUTHS[i]);
+        assert_int_equal(t.compared, i + 1);
+    }
+    buf_free(&t.text);
 }
 
 static void test_a_bound_fails_only_what_needs_more(void **state)
@@ -520,6 +595,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_results_equal_the_index),
         TEST(test_the_programme_equals_the_index_day_after_day),
+        TEST(test_own_windows_and_ranks_equal_the_index),
+        TEST(test_own_windows_and_ranks_of_one_visitor),
         TEST(test_a_bound_fails_only_what_needs_more),
         TEST(test_a_shard_checks_the_catalogue_and_spares_a_long_batch),
         TEST(test_a_segment_that_fails_is_named_unless_it_is_hidden),

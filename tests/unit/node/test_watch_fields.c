@@ -20,13 +20,16 @@
 
 enum { PEOPLE = 18, STEPS = 70, IDS_MAX = 256, PAGE = 5, ROW_SIZE = 96 };
 enum { MINUTE_MS = 60000, HOUR = 60, DAY = 24 * HOUR };
-enum { OF_FIELDS, SEGMENTS = 4, WATCHES = 1 + SEGMENTS };
+enum { OF_FIELDS, SEGMENTS = 5, WATCHES = 1 + SEGMENTS };
 
-static const char *const NAMES[WATCHES] = {NULL, "left", "busy", "month", "trend"};
+static const char *const NAMES[WATCHES] = {NULL, "left", "busy", "month", "trend", "led"};
 static const char *const TEXTS[WATCHES] = {
-    NULL, "last(browse) between 24h ago and 1h ago and not last(order) >= last(browse)",
-    "count(browse, 90min) >= 1", "sum(order.amount, this_month) > sum(order.amount, last_month)",
-    "count(order, 20d) > count(order, 20d) at 10d ago"};
+    NULL,
+    "last(browse) between 24h ago and 1h ago and not last(order) >= last(browse)",
+    "count(browse, 90min) >= 1",
+    "sum(order.amount, this_month) > sum(order.amount, last_month)",
+    "count(order, 20d) > count(order, 20d) at 10d ago",
+    "count(order, last(browse, 20d) - 7d..last(browse) + 7d) >= 1"};
 static const char BLANK[] = "-|-|0|-|";
 
 struct held {

@@ -52,6 +52,17 @@ static void test_each_term_needs_its_field(void **state)
     }
 }
 
+static void test_an_own_window_needs_the_data_of_its_ends(void **state)
+{
+    static const char *const TEXTS[] = {"sum(refund.amount, first(view)..today) > 1",
+                                        "sum(refund.amount, 3d ago..last(view)) > 1"};
+    (void)state;
+    for (size_t i = 0; i < sizeof TEXTS / sizeof *TEXTS; i++) {
+        assert_int_equal(judge("mask", "city", TEXTS[i]), ERR_OK);
+        assert_int_equal(judge("mask", "view", TEXTS[i]), ERR_DENIED);
+    }
+}
+
 static void test_each_column_needs_its_field(void **state)
 {
     static const char *const COLUMNS[] = {"city", "level", "tags", "channels", "view.category(3d)"};
@@ -182,6 +193,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_unknown_types_and_aspects_are_denied),
         cmocka_unit_test(test_each_term_needs_its_field),
+        cmocka_unit_test(test_an_own_window_needs_the_data_of_its_ends),
         cmocka_unit_test(test_each_column_needs_its_field),
         cmocka_unit_test(test_a_hidden_balance_cannot_be_probed),
         cmocka_unit_test(test_an_effect_needs_all_that_the_event_is_compared_with),

@@ -123,6 +123,89 @@ static void test_the_questions_of_a_brand_can_be_written(void **state)
     check_canonical(&plain, cases, N_OF(cases), true);
 }
 
+static void test_weeks_own_windows_and_ranks_need_new_rules(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"count(order, this_week) > count(order, last_week)"},
+        {"count(order, this_quarter) > count(order, last_quarter)"},
+        {"week_of(birth) < month_of(birth)"},
+        {"quarter_of(seen) = 2026-10-01"},
+        {"count(order, first(order) + 1d..first(order)+30d) > 0",
+         "count(order, first(order) + 1..first(order) + 30) > 0"},
+        {"days(view, seen..today) > 0", "days(view, seen..0d ago) > 0"},
+        {"days(view, 2026-11-01..birth) > 0"},
+        {"days(view, (3d ago)..0d ago) > 0"},
+        {"first(order.shop) = a", "first(order.shop, first(order)..last(order)) = \"a\""},
+        {"last(order.line.amount) > median(order.amount, 30d)"},
+    };
+    check_canonical(&plain, cases, N_OF(cases), true);
+    check_canonical(&awkward, cases, N_OF(cases), true);
+    for (size_t i = 0; i < N_OF(cases); i++)
+        assert_non_null(measure_programme_feature(condition(&plain, cases[i][0]), NULL));
+}
+
+static void test_their_words_stay_free_as_names(void **state)
+{
+    (void)state;
+    static const char YAML[] = MEASURES_YAML_WITH(
+        ", {name: this_week, type: date}, {name: month_of, type: date}, {name: median, type: "
+        "number}",
+        "  call: {fields: {line: enum}, lines: {sku: enum}, metrics: [count], keep_days: 9}\n");
+    static struct measures_scope s;
+    assert_int_equal(measures_open(&s, YAML, &err), ERR_OK);
+    assert_null(measure_programme_feature(
+        condition(&s, "this_week > month_of and median > 1 and city = last_week"), NULL));
+    assert_int_equal(measure(&s, "first(call.line)")->type, AS_DATE);
+    assert_int_equal(measure(&s, "count(call, this_week)")->events.period.kind, PERIOD_WEEK);
+    assert_int_equal(measure(&s, "count(call, this_week..month_of)")->events.period.kind,
+                     PERIOD_OWN);
+    measures_close(&s);
+}
+
+static void test_their_mistakes_say_what_to_write(void **state)
+{
+    (void)state;
+    static const char *const cases[][2] = {
+        {"count(order, first(order)..30d) > 0",
+         "column 28: expected a date such as first(order) +"},
+        {"count(order, first(order)) > 0", "expected '..' and the last day"},
+        {"count(order, seen..seen + 3h) > 0", "whole days"},
+        {"count(order, brith..today) > 0", "did you mean 'birth'"},
+        {"count(order, birth..today) at 3d ago > 0", "'at' takes only events"},
+        {"count(view, this_quarter) > 0", "can reach back 92 days"},
+        {"median(refund.amount) > 0", "median() needs single events"},
+        {"median(order.shop) > 0", "expected a number field"},
+        {"first(order.shop, ever) = a", "leave 'ever' out"},
+    };
+    for (size_t i = 0; i < N_OF(cases); i++) {
+        struct expr *e;
+        if (try_condition(&plain, cases[i][0], &e) == ERR_OK || !strstr(err.msg, cases[i][1]))
+            fail_msg("%s: %s", cases[i][0], err.msg);
+    }
+}
+
+static void test_own_windows_are_bounded_and_equal_ones_count_once(void **state)
+{
+    (void)state;
+    char part[64];
+    struct expr *e;
+    for (int differ = 0; differ < 2; differ++) {
+        for (int i = 0; i < MEASURE_AGGREGATES_MAX; i++) {
+            (void)snprintf(part, sizeof part, "count(view, seen..seen + %d) > 0 or ", i * differ);
+            repeat(part, 1);
+        }
+        repeat("false", 1);
+        assert_int_equal(try_condition(&plain, taken(), &e), differ ? ERR_TOO_LARGE : ERR_OK);
+    }
+    repeat("floor(avg(order.amount, seen..seen + ", 50);
+    repeat("1", 1);
+    repeat("))", 50);
+    assert_int_equal(try_condition(&plain, taken(), &e), ERR_TOO_LARGE);
+    repeat("first(order, ", 4000);
+    assert_int_equal(try_condition(&plain, taken(), &e), ERR_TOO_LARGE);
+}
+
 static void test_signs_names_and_windows_mean_what_people_mean(void **state)
 {
     (void)state;
@@ -385,7 +468,7 @@ static void test_mistakes_say_what_to_write(void **state)
         {"count(order, 30d ago) > 1", ERR_SYNTAX, "or a window without 'ago'"},
         {"count(order, 180d..90d ago) > 1", ERR_SYNTAX, "'ago' at both ends or at neither"},
         {"count(order, 0h) > 1", ERR_INVALID, "at least 1min"},
-        {"count(order, this_week) > 1", ERR_SYNTAX, "this_month, last_month"},
+        {"count(order, next_week) > 1", ERR_SYNTAX, "this_month, last_month"},
         {"count(view, 90d ago..80d ago) > 1", ERR_INVALID,
          "reach back 91 days, but event 'view' has keep_days: 90"},
         {"count(refund, last_year) > 1", ERR_INVALID, "reach back 731 days"},
@@ -593,6 +676,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_questions_of_a_brand_can_be_written),
+        cmocka_unit_test(test_weeks_own_windows_and_ranks_need_new_rules),
+        cmocka_unit_test(test_their_words_stay_free_as_names),
+        cmocka_unit_test(test_their_mistakes_say_what_to_write),
+        cmocka_unit_test(test_own_windows_are_bounded_and_equal_ones_count_once),
         cmocka_unit_test(test_signs_names_and_windows_mean_what_people_mean),
         cmocka_unit_test(test_new_spellings_of_a_term_keep_its_fast_path),
         cmocka_unit_test(test_old_texts_may_use_the_new_words_as_names),

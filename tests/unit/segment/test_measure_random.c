@@ -35,18 +35,21 @@ static const char *const RULES[128] = {
              "|min($e.amount, $w)|max($e.amount$h)|$n + $n|$n-$n|$n * $n|$n / $n|($n)|abs($n)"
              "|least($n, $n)|greatest($n, $n, $n)|coalesce(($n), 0)"
              "|~distance(lat, $n + 0, 31.23, 121.47)|~(case ($c): ($n), $c: none, else $n + 1)"
-             "|(case ($c): 1, else $n)|(!$n) at $a|@net|@消费"),
+             "|(case ($c): 1, else $n)|(!$n) at $a|@net|@消费"
+             "|median($e.amount$h, $w)|first($e.amount$h)|last($e.amount, $w)"),
     ['d'] = ("2026-01-31|30d ago|yesterday|~birth|first($e$h, $w)|last($e where amount > 1)"
              "|$d + 7d|$d - ($i)|least($d, \"2026-01-31\")|(case ($c): ($d))|(!$d) at $a"
-             "|solar($d)|~coalesce(birth, $d)"),
+             "|solar($d)|~coalesce(birth, $d)|week_of($d)|month_of($d)|quarter_of($d)"),
     ['t'] = ("(\"a b\")|~city|~level|top(order.line.sku by amount, $w)|top(view.page)"
              "|coalesce($t, \"city\")|(case ($c): x, $c: ($t), else none)|(!$t) at $a|@stage"
-             "|~@owner|@east"),
+             "|~@owner|@east|first(order.shop$h)|last(order.line.sku, $w)"),
     ['m'] = "first(order)|3h ago|90min ago|@seen",
     ['e'] = "order|order.line",
     ['h'] = "| where amount $s 2.5| where amount not between -1 and 1 and amount != 7",
     ['w'] = ("30d|today|yesterday|180d..90d|38d ago..28d ago|2026-11-01..2026-11-11|2026-11-11"
-             "|2026-11-01..today|this_month|last_month|this_year|last_year|~3h|~24h..30min"),
+             "|2026-11-01..today|this_month|last_month|this_year|last_year|~3h|~24h..30min"
+             "|this_week|last_week|this_quarter|last_quarter|($d)..$d|$d + 1d..today"
+             "|3d ago..($d)|first(order)..last(view) -1d"),
     ['a'] = "7d ago|yesterday|2026-11-11",
 };
 /* clang-format on */
@@ -185,6 +188,7 @@ static uint64_t check_equal(uint64_t seed, const struct measure *a, const struct
         fail_msg("seed %llu: the trees differ:\n%.*s", (unsigned long long)seed, (int)x.bytes.len,
                  x.bytes.data);
     }
+    assert_true(measure_equal(a, b));
     buf_free(&x.bytes);
     buf_free(&y.bytes);
     return x.kinds;
@@ -240,6 +244,7 @@ static void check_texts(const char *yaml, uint64_t first_seed)
     }
     assert_true(n_refused < effort(N_TEXTS) / 20);
     kinds |= UINT64_C(1) << MEASURE_TOTAL | UINT64_C(1) << MEASURE_IDS; /* of reports and watches */
+    kinds |= UINT64_C(1) << MEASURE_OF_EVENT;
     assert_int_equal(kinds, (UINT64_C(2) << MEASURE_DISTANCE) - 1);
     arena_close(&arena);
     measures_close(&s);
