@@ -193,10 +193,14 @@ static void run(struct world *w, struct gather_effects *fx)
 
 const struct response *world_ask(struct world *w, enum request_type type, struct question q)
 {
-    Oneid__V1__ReportQuery m = {GENERATED(report_query), .by = binary_of_bytes(bytes_of_str(q.by)),
+    Oneid__V1__ReportQuery m = {GENERATED(report_query),
+                                .by = binary_of_bytes(bytes_of_str(q.by)),
                                 .measures = binary_of_bytes(bytes_of_str(q.measures)),
                                 .sort = binary_of_bytes(bytes_of_str(q.sort)),
-                                .ascending = q.ascending};
+                                .ascending = q.ascending,
+                                .of = binary_of_bytes(bytes_of_str(q.of)),
+                                .during = binary_of_bytes(bytes_of_str(q.during)),
+                                .where = binary_of_bytes(bytes_of_str(q.where))};
     struct buf packed = {0};
     struct gather_effects fx = {0};
     generated_pack(&m.base, &packed);
@@ -213,6 +217,7 @@ const struct response *world_ask(struct world *w, enum request_type type, struct
                                                   .schema = w->shards[0]->schema,
                                                   .node_of_shard = NODES,
                                                   .catalogue = w->known,
+                                                  .grant = w->grant,
                                                   .n_shards = w->split_at ? SHARDS - 1 : SHARDS,
                                                   .today = RIG_TODAY,
                                                   .deadline_ms = DEADLINE_MS},
@@ -226,7 +231,7 @@ const struct response *world_ask(struct world *w, enum request_type type, struct
 const Oneid__V1__ReportTable *world_report(struct world *w, struct question q)
 {
     struct error err;
-    const struct response *a = world_ask(w, REQUEST_REPORT, q);
+    const struct response *a = world_ask(w, q.of ? REQUEST_EVENT_REPORT : REQUEST_REPORT, q);
     if (a->code != ERR_OK)
         fail_msg("%.*s", (int)a->text.len, a->text.data);
     const Oneid__V1__ReportTable *t =

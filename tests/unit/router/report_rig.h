@@ -28,6 +28,7 @@ struct world {
     unsigned n_queries[SHARDS];
     size_t split_at; /* the last shard joins the gather after so many commands; 0: it is there */
     struct crossings crossings; /* of shard 0 */
+    struct grant *grant;        /* of the key that asks */
     msec_t now;
     struct gather *gather;
     const struct response *answer;
@@ -36,6 +37,7 @@ struct world {
 
 struct question {
     const char *expr, *by, *measures, *sort; /* `expr` NULL: true */
+    const char *of, *during, *where;
     bool ascending;
     uint32_t limit;
 };
