@@ -22,7 +22,8 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             query/remembered.c query/rows.c query/session.c
             report/grouping.c report/memberships.c report/report.c report/report_columns.c
             report/report_folds.c report/top.c
-            report/event_groups.c report/event_keys.c report/event_people.c report/event_report.c report/memo.c
+            report/event_groups.c report/event_keys.c report/event_people.c report/event_report.c
+            report/event_sums.c report/memo.c
             watch/journal.c watch/journals_file.c watch/watch.c watch/watch_causes.c watch/watch_compare.c
             watch/watch_fields.c watch/watch_file.c watch/watch_keep.c watch/watch_read.c
             ${index_x86}
@@ -32,8 +33,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
 set(index_fast "$<$<CONFIG:Release,RelWithDebInfo>:-O3>")
 set_source_files_properties(query/kernels.c measure/formula_kernels.c measure/formula_chunk.c
     measure/formula_lanes.c measure/formula_piece.c measure/aggregate.c measure/fold.c measure/fold_keys.c
-    measure/scan.c report/event_groups.c report/event_people.c report/event_report.c
-    PROPERTIES COMPILE_OPTIONS "${index_fast}")
+    measure/scan.c report/event_groups.c report/event_people.c report/event_sums.c PROPERTIES COMPILE_OPTIONS "${index_fast}")
 if(index_x86)
     target_compile_definitions(oneid_segment_index PRIVATE INDEX_KERNELS_X86)
     set_source_files_properties(query/kernels_avx2.c measure/formula_kernels_avx2.c PROPERTIES

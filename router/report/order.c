@@ -101,6 +101,7 @@ struct sorting {
 struct entry {
     const struct sorting *sorting;
     uint32_t group;
+    uint8_t absences; /* a bit for each key, the first one highest */
     bool has_value;
     wide_t value; /* of the deciding column */
 };
@@ -144,8 +145,9 @@ static int compare_values(const struct entry *a, const struct entry *b, bool is_
 static int compare_by_default(const struct entry *a, const struct entry *b)
 {
     int order = 0;
-    for (size_t k = 0; order == 0 && k < a->sorting->join->report.n_keys; k++)
-        order = k < a->sorting->n_leading ? compare_key(a, b, k) : compare_absence(a, b, k);
+    for (size_t k = 0; order == 0 && k < a->sorting->n_leading; k++)
+        order = compare_key(a, b, k);
+    order = order ? order : a->absences - b->absences;
     return order ? order : compare_values(a, b, false);
 }
 
@@ -175,7 +177,21 @@ static int by_labels(const void *x, const void *y)
     return report_labels_compare(label_at(a, 0), label_at(b, 0), a->sorting->join->report.n_keys);
 }
 
-static bool sort_rows(struct report_join *j, int column, int (*compare)(const void *, const void *))
+static struct entry entry_of(const struct sorting *sorting, uint32_t group, int column)
+{
+    const struct report_join *j = sorting->join;
+    struct measure_value v = {0};
+    unsigned absences = 0;
+    if (column != NO_SORT)
+        v = table_cell(j, group, (size_t)column);
+    for (size_t k = 0; k < j->report.n_keys; k++)
+        absences = absences << 1 | labels_of(j, group)[k].is_absent;
+    return (struct entry){sorting, group, (uint8_t)absences, v.is_present, v.above};
+}
+
+/* Keeps the first `limit` rows. Once that many are sorted, most others take one comparison. */
+static bool sort_rows(struct report_join *j, int column, uint32_t limit,
+                      int (*compare)(const void *, const void *))
 {
     struct sorting sorting = {.join = j, .n_leading = count_leading_keys(j)};
     for (size_t k = 0; k < j->report.n_keys; k++)
@@ -184,13 +200,18 @@ static bool sort_rows(struct report_join *j, int column, int (*compare)(const vo
     struct entry *entries = arena_alloc(&j->scratch, (j->n_rows + 1) * sizeof *entries);
     if (!entries)
         return false;
+    uint32_t n = 0;
     for (uint32_t i = 0; i < j->n_rows; i++) {
-        struct measure_value v = {0};
-        if (column != NO_SORT)
-            v = table_cell(j, j->rows[i], (size_t)column);
-        entries[i] = (struct entry){&sorting, j->rows[i], v.is_present, v.above};
+        const bool has_cut = n < i;
+        entries[n] = entry_of(&sorting, j->rows[i], column);
+        n += !has_cut || compare(&entries[n], &entries[limit - 1]) < 0;
+        if (n / 2 == limit) {
+            qsort(entries, n, sizeof *entries, compare);
+            n = limit;
+        }
     }
-    qsort(entries, j->n_rows, sizeof *entries, compare);
+    qsort(entries, n, sizeof *entries, compare);
+    j->n_rows = n < limit ? n : limit;
     for (uint32_t i = 0; i < j->n_rows; i++)
         j->rows[i] = entries[i].group;
     return true;
@@ -198,13 +219,10 @@ static bool sort_rows(struct report_join *j, int column, int (*compare)(const vo
 
 bool order_for_table(struct report_join *j)
 {
-    bool ok = sort_rows(j, deciding_column(j), for_table);
-    if (j->limit && j->n_rows > j->limit)
-        j->n_rows = j->limit;
-    return ok;
+    return sort_rows(j, deciding_column(j), j->limit ? j->limit : UINT32_MAX, for_table);
 }
 
 bool order_by_labels(struct report_join *j)
 {
-    return sort_rows(j, NO_SORT, by_labels);
+    return sort_rows(j, NO_SORT, UINT32_MAX, by_labels);
 }

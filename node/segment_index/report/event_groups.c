@@ -6,9 +6,9 @@
 
 enum { SLOTS = 1 << 18, CLASS_ABSENT = 1, WORK_OF_LOOKUP = 16 };
 static_assert(SLOTS > 2 * REPORT_GROUPS_MAX, "the table of groups stays half empty");
-/* Gaps of up to 89 years have an entry, and one more is for members without a value. A side beyond
- * SIDE_MAX becomes a mark that is far from all others. */
-enum { GAPS = 1 << 16, SIDE_MAX = 1 << 28, SIDE_ABSENT = 1 << 30, SIDE_FAR = SIDE_ABSENT + 1 };
+/* Gaps of up to 89 years have an entry in a table, and one more is for a side without a value. So
+ * do the member's values below this. */
+enum { NEAR = 1 << 16 };
 
 static struct event_row row_of(const struct scan *s, size_t i)
 {
@@ -92,19 +92,16 @@ static void classify_gaps(struct event_groups *g, struct event_part *p, const st
 {
     const struct measure_value day =
         event_keys_evaluate(&g->keys, p->term->input.day, row_of(s, 0));
-    const bool is_near =
-        day.is_present && day.below == 1 && day.above > -SIDE_MAX && day.above < SIDE_MAX;
-    const uint32_t from = (uint32_t)(is_near ? day.above + GAPS / 2 : -SIDE_FAR);
-    const uint32_t *sides = p->by_member;
+    const bool is_near = day.is_present && day.below == 1 && day.above == (int32_t)day.above;
+    const uint64_t from = (uint64_t)day.above + NEAR / 2, end = is_near ? NEAR : 0;
+    const struct values *sides = g->keys.values[p->term->input.place];
     uint32_t *classes = p->by_input;
     for (size_t i = 0, n = s->n; i < n; i++) {
-        uint32_t side = sides[s->lows[i]], gap = from - side;
-        if (__builtin_expect(gap >= GAPS, 0)) {
-            if (day.is_present && side != SIDE_ABSENT) {
-                out[i] = class_of_row(g, p, row_of(s, i));
-                continue;
-            }
-            gap = GAPS;
+        const bool has_both = day.is_present && bit_get(sides->present, s->lows[i]);
+        const uint64_t gap = has_both ? from - (uint64_t)sides->at[s->lows[i]] : NEAR;
+        if (__builtin_expect(has_both && gap >= end, 0)) {
+            out[i] = class_of_row(g, p, row_of(s, i));
+            continue;
         }
         if (__builtin_expect(!classes[gap], 0))
             classes[gap] = class_of_row(g, p, row_of(s, i));
@@ -165,21 +162,60 @@ static size_t pair_known(const struct memo_pairs m, const uint32_t *classes, siz
     return i;
 }
 
+/* The first part after those of the day reads one line of its grid, and needs no branch for a row.
+ * Unknown pairs stay 0. */
+static void pair_first(const struct memo_pairs m, uint32_t before, const uint32_t *classes,
+                       size_t n, uint32_t *restrict pairs)
+{
+    uint32_t all = 0;
+    for (size_t i = 0; i < n; i++)
+        all |= classes[i];
+    if (before >= m.rows || all >= m.columns) {
+        memset(pairs, 0, n * sizeof *pairs);
+        return;
+    }
+    const uint32_t *line = m.grid + (size_t)before * m.columns;
+#pragma GCC unroll 8
+    for (size_t i = 0; i < n; i++)
+        pairs[i] = line[classes[i]];
+}
+
+static bool has_zero(const uint32_t *numbers, size_t n)
+{
+    uint32_t any = 0;
+    for (size_t i = 0; i < n; i++)
+        any |= numbers[i] == 0;
+    return any;
+}
+
+static void pair_rows(struct event_groups *g, struct event_part *p, struct scan *s, uint32_t of_day)
+{
+    uint32_t scratch[SCAN_PIECE], *pairs = g->of_rows;
+    const uint32_t *classes = classify(g, p, s, scratch);
+    const size_t n = s->n;
+    if (p > g->parts + g->n_day_parts) {
+        for (size_t i = 0; (i = pair_known(p->pairs, classes, i, n, pairs)) < n; i++)
+            pairs[i] = pair_of_row(g, p, pairs[i], classes[i], s, i);
+        return;
+    }
+    pair_first(p->pairs, of_day, classes, n, pairs);
+    for (size_t i = has_zero(pairs, n) ? 0 : n; i < n; i++) {
+        if (!pairs[i])
+            pairs[i] = pair_of_row(g, p, of_day, classes[i], s, i);
+    }
+}
+
 enum error_code event_groups_find(struct event_groups *g, struct scan *s, struct error *err)
 {
-    const size_t n = s->n;
-    uint32_t scratch[SCAN_PIECE], of_day = g->n_parts ? 0 : group_of_row(g, row_of(s, 0));
+    uint32_t of_day = g->n_parts ? 0 : group_of_row(g, row_of(s, 0));
     struct event_part *p = g->parts;
     g->n_evaluated = 0;
     for (; p < g->parts + g->n_day_parts; p++)
         of_day = pair_of_row(g, p, of_day, class_of_row(g, p, row_of(s, 0)), s, 0);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0, n = event_groups_are_by_day(g) ? s->n : 0; i < n; i++)
         g->of_rows[i] = of_day;
-    for (; p < g->parts + g->n_parts; p++) {
-        const uint32_t *classes = classify(g, p, s, scratch);
-        for (size_t i = 0; (i = pair_known(p->pairs, classes, i, n, g->of_rows)) < n; i++)
-            g->of_rows[i] = pair_of_row(g, p, g->of_rows[i], classes[i], s, i);
-    }
+    for (; p < g->parts + g->n_parts; p++)
+        pair_rows(g, p, s, of_day);
     if (g->has_too_many)
         return report_refuse_groups(g->keys.report, err);
     if (g->is_out_of_memory)
@@ -194,16 +230,16 @@ enum error_code event_groups_find(struct event_groups *g, struct scan *s, struct
 static void fill_members(struct event_groups *g, struct event_part *p, const uint64_t *members)
 {
     const struct values *v = g->keys.values[p->term->input.place];
-    const bool is_gap = p->term->input.kind == EVENT_INPUT_GAP;
     for (struct positions m = positions_of(members); positions_next(&m);) {
-        const int64_t *value = &v->at[m.low];
+        uint32_t *class = &p->by_member[m.low];
+        *class = CLASS_ABSENT;
         if (!bit_get(v->present, m.low))
-            p->by_member[m.low] = is_gap ? SIDE_ABSENT : CLASS_ABSENT;
-        else if (is_gap)
-            p->by_member[m.low] =
-                *value > -SIDE_MAX && *value < SIDE_MAX ? (uint32_t)*value : SIDE_FAR;
-        else
-            p->by_member[m.low] = class_of_number(g, p, *value);
+            continue;
+        const int64_t value = v->at[m.low];
+        uint32_t *known = (uint64_t)value < NEAR ? &p->by_input[value] : class;
+        if (known == class || !*known)
+            *known = class_of_number(g, p, value);
+        *class = *known;
     }
 }
 
@@ -245,10 +281,10 @@ static bool add_parts(struct event_groups *g, const struct event_term *t,
     memmove(&g->parts[g->n_parts++], p, sizeof *p);
     *p = (struct event_part){
         .term = t, .ranges = key && key->n_bounds ? key : NULL, .n_classes = CLASS_ABSENT};
-    if (kind == EVENT_INPUT_MEMBER || kind == EVENT_INPUT_GAP)
+    if (kind == EVENT_INPUT_MEMBER)
         p->by_member = allocate(g, CHUNK_SIZE);
-    if (kind == EVENT_INPUT_GAP)
-        p->by_input = allocate(g, GAPS + 1);
+    if (kind == EVENT_INPUT_MEMBER || kind == EVENT_INPUT_GAP)
+        p->by_input = allocate(g, NEAR + 1);
     if (kind == EVENT_INPUT_FIELD && t->n_operands > 0) /* else each value is a class */
         p->by_input = allocate(g, (size_t)g->keys.metric->values[t->input.place].n + 1);
     return true;

@@ -16,8 +16,8 @@ struct event_part {
     const struct report_key *ranges; /* the key, if the part is all of it and it has ranges */
     struct memo classes;             /* by the part's value */
     uint32_t n_classes;
-    uint32_t *by_input;      /* the class of each value of a field, or gap; 0: not known yet */
-    uint32_t *by_member;     /* of the chunk: the class, or the member's side of a gap */
+    uint32_t *by_input;      /* the class of each value of the input; 0: not known yet */
+    uint32_t *by_member;     /* that of each member of the chunk */
     struct memo_pairs pairs; /* of the pair so far and the class */
     uint32_t n_pairs;
 };

@@ -1,6 +1,7 @@
 #include "event_people.h"
 
 #include "fold.h"
+#include "kernels.h"
 #include "slice.h"
 
 #include <assert.h>
@@ -10,6 +11,8 @@
 enum { GROUP_BITS = 17, GROUP_MASK = (1 << GROUP_BITS) - 1, COUNT_MAX = INT32_MAX >> GROUP_BITS };
 static_assert((int)REPORT_GROUPS_MAX <= (int)GROUP_MASK, "a group fits an entry");
 enum { BATCH_ENTRIES = 2 << 20 }; /* unless one member has more */
+/* A group's bitmap pays if the chunk has so many rows for it. */
+enum { MARKED_MIN = 8, MARKED_MAX = 1000, MARKED_ROWS = 64 };
 
 struct event_people *event_people_new(size_t groups_max, struct arena *arena)
 {
@@ -23,6 +26,7 @@ struct event_people *event_people_new(size_t groups_max, struct arena *arena)
     p->n_groups = p->room = 0;
     p->first_small = 1;
     p->entries = NULL;
+    p->marks = NULL;
     return p->counts && p->nets && p->samples ? p : NULL;
 }
 
@@ -41,31 +45,74 @@ static struct metric_walk walk_of(const struct selection *rows, uint32_t chunk)
                           true);
 }
 
-/* --- sampling --- */
-
-/* A negative count of any width has a byte with the sign bit. */
-static bool may_have_corrections(const struct metric_block *b)
+/* Up to 64 rows are tested at once. */
+static void find_corrections(const struct metric_block *b, uint32_t from, uint64_t *out)
 {
-    const uint8_t *bytes = metric_count_column(b);
-    uint8_t all = 0;
-    for (size_t i = 0, n = (size_t)b->n * b->count_width; i < n; i++)
-        all |= bytes[i];
-    return all > INT8_MAX;
+    const uint8_t *counts = metric_count_column(b) + from;
+    const uint32_t n = b->n - from < 64 ? b->n - from : 64;
+    uint8_t signs = b->count_width == 1 ? 0 : UINT8_MAX;
+    for (size_t i = 0; i < n; i++)
+        signs |= (uint8_t)(counts[i] | (counts[i] - 1));
+    for (uint32_t i = from; signs > INT8_MAX && i < from + n; i++) {
+        if (metric_count_at(b, i) < 1)
+            bit_set(out, metric_positions(b)[i]);
+    }
 }
 
-void event_people_begin_sampling(struct event_people *p, const struct selection *rows,
-                                 uint32_t chunk)
+void event_people_begin_chunk(struct event_people *p, const struct selection *rows, uint32_t chunk)
 {
     struct metric_walk walk = walk_of(rows, chunk);
+    const uint64_t paying = MARKED_MIN + selection_rows(rows, chunk) / MARKED_ROWS;
+    p->marked_max = paying < MARKED_MAX ? (uint32_t)paying : MARKED_MAX;
+    p->n_marked = 0;
     memset(p->corrected, 0, sizeof p->corrected);
     memset(p->unsure, 0, sizeof p->unsure);
     for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
-        for (uint32_t i = 0, n = b->n && may_have_corrections(b) ? b->n : 0; i < n; i++) {
-            if (metric_count_at(b, i) < 0)
-                bit_set(p->corrected, metric_positions(b)[i]);
-        }
+        for (uint32_t from = 0; from < b->n; from += 64)
+            find_corrections(b, from, p->corrected);
     }
 }
+
+/* --- marking --- */
+
+bool event_people_begin_marking(struct event_people *p, const uint64_t *members)
+{
+    const struct kernels *k = kernels_get();
+    if (p->n_groups > p->marked_max || k->and_count(members, p->corrected) > k->count(members) / 2)
+        return false;
+    if (!p->marks)
+        p->marks = slice_alloc_aligned(p->arena, (size_t)(MARKED_MAX + 1) * CHUNK_BYTES);
+    return p->marks != NULL;
+}
+
+void event_people_mark(struct event_people *p, const struct scan *s, const uint32_t *groups)
+{
+    uint64_t *marks = p->marks;
+    if (p->n_groups > p->marked_max)
+        return;
+    while (p->n_marked < p->n_groups)
+        memset(marks + (size_t)++p->n_marked * CHUNK_WORDS, 0, CHUNK_BYTES);
+#pragma GCC unroll 4
+    for (size_t i = 0, n = s->n; i < n; i++)
+        bit_set(marks + (size_t)groups[i] * CHUNK_WORDS, s->lows[i]);
+}
+
+void event_people_end_marking(struct event_people *p, const uint64_t *members)
+{
+    const struct kernels *k = kernels_get();
+    _Alignas(64) uint64_t sure[CHUNK_WORDS];
+    memcpy(p->unsure, members, CHUNK_BYTES);
+    if (p->n_groups > p->marked_max)
+        return;
+    for (size_t w = 0; w < CHUNK_WORDS; w++) {
+        sure[w] = members[w] & ~p->corrected[w];
+        p->unsure[w] &= p->corrected[w];
+    }
+    for (size_t group = 1; group <= p->n_marked; group++)
+        p->counts[group] += k->and_count(p->marks + group * CHUNK_WORDS, sure);
+}
+
+/* --- sampling --- */
 
 bool event_people_has_small_group(struct event_people *p)
 {
@@ -83,14 +130,14 @@ static void add_sample(struct event_people *p, uint32_t group, uint32_t sample)
         p->samples[group][p->counts[group]++] = sample;
 }
 
-void event_people_sample(struct event_people *p, struct scan *s, const uint32_t *groups)
+void event_people_sample(struct event_people *p, const struct scan *s, const uint32_t *groups)
 {
     if (!event_people_has_small_group(p))
         return;
-    const int32_t *counts = scan_counts(s);
     const uint32_t *people = p->counts;
+#pragma GCC unroll 4
     for (size_t i = 0, n = s->n; i < n; i++) {
-        if (__builtin_expect(people[groups[i]] >= REPORT_ANONYMOUS_MEMBERS, 1) || counts[i] <= 0)
+        if (__builtin_expect(people[groups[i]] >= REPORT_ANONYMOUS_MEMBERS, 1))
             continue;
         if (bit_get(p->corrected, s->lows[i]))
             bit_set(p->unsure, s->lows[i]);

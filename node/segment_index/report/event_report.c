@@ -1,6 +1,7 @@
 /* One round of a report over events: for each chunk, scans of the rows of the query's members. */
 #include "event_groups.h"
 #include "event_people.h"
+#include "event_sums.h"
 #include "fold.h"
 #include "kernels.h"
 #include "refill.h"
@@ -12,8 +13,8 @@
 /* A sum, or else a percentile. */
 struct event_total {
     struct fold fold;
-    wide_t *sums;                       /* by group; NULL: not wanted */
-    struct report_cell *ranges;         /* likewise */
+    size_t place;                       /* of a sum */
+    struct report_cell *ranges;         /* by group; NULL: not wanted */
     const struct report_scale **scales; /* by group; NULL: no group has a search */
 };
 
@@ -26,6 +27,7 @@ struct pass {
     struct event_groups groups;
     uint32_t n_groups; /* that have their totals */
     struct event_people *people;
+    struct event_sums sums;
     struct event_total totals[REPORT_TOTALS_MAX]; /* the first has only the fold of all rows */
     struct report_searches searches;
     uint32_t chunk;
@@ -33,7 +35,7 @@ struct pass {
 };
 
 /* The uses of a scan's rows. */
-enum use { USE_SUMS = 1, USE_SAMPLING = 2, USE_SORTING = 4, USE_NUMBERS = 8 };
+enum use { USE_SUMS = 1, USE_SAMPLING = 2, USE_MARKING = 4, USE_SORTING = 8, USE_NUMBERS = 16 };
 
 /* --- preparing --- */
 
@@ -66,10 +68,9 @@ static bool allocate_totals(struct pass *p)
     for (size_t t = 1; ok && p->round->wants_totals && t < p->report->n_totals; t++) {
         struct event_total *total = &p->totals[t];
         if (p->report->totals[t].fold == TOTAL_SUM)
-            total->sums = arena_alloc(p->arena, n * sizeof *total->sums);
-        else
-            total->ranges = arena_alloc(p->arena, n * sizeof *total->ranges);
-        ok = total->sums || total->ranges;
+            total->place = event_sums_want(&p->sums, total->fold.sum);
+        else if (!(total->ranges = arena_alloc(p->arena, n * sizeof *total->ranges)))
+            return false;
     }
     for (size_t i = 0; ok && i < p->round->n_searches; i++) {
         struct event_total *total = &p->totals[p->round->searches[i].total];
@@ -77,7 +78,7 @@ static bool allocate_totals(struct pass *p)
             total->scales = arena_alloc(p->arena, n * sizeof(void *));
         ok = total->scales != NULL;
     }
-    return ok;
+    return ok && event_sums_init(&p->sums, n - 1, p->arena);
 }
 
 static enum error_code prepare(struct pass *p, const struct index_query *q)
@@ -104,9 +105,8 @@ static void add_group(struct pass *p)
     const uint32_t group = ++p->n_groups;
     size_t end;
     event_people_add_group(p->people);
+    event_sums_add_group(&p->sums);
     for (struct event_total *t = p->totals; t < p->totals + p->report->n_totals; t++) {
-        if (t->sums)
-            t->sums[group] = 0;
         if (t->ranges)
             t->ranges[group] = report_cell_empty(TOTAL_PERCENTILE);
         if (t->scales)
@@ -116,23 +116,6 @@ static void add_group(struct pass *p)
                                          p->report->n_keys, &end);
          i < end; i++)
         p->totals[p->round->searches[i].total].scales[group] = &p->searches.scales[i];
-}
-
-static void add_sums(const struct event_groups *g, struct scan *s, const struct event_total *t)
-{
-    const int64_t *numbers = scan_sums(s, t->fold.sum);
-    const size_t n = s->n;
-    wide_t *sums = t->sums, all = 0;
-    if (!event_groups_are_by_day(g)) {
-#pragma GCC unroll 4
-        for (size_t i = 0; i < n; i++)
-            sums[g->of_rows[i]] += numbers[i];
-        return;
-    }
-#pragma GCC unroll 4
-    for (size_t i = 0; i < n; i++)
-        all += numbers[i];
-    sums[g->of_rows[0]] += all;
 }
 
 static void add_numbers(const uint32_t *groups, struct scan *s, const struct event_total *t)
@@ -162,10 +145,10 @@ static enum error_code scan_rows(struct pass *p, const struct event_total *total
             return code;
         while (p->n_groups < p->groups.n)
             add_group(p);
-        for (size_t t = 1; (uses & USE_SUMS) && t < p->report->n_totals; t++) {
-            if (p->totals[t].sums)
-                add_sums(&p->groups, &s, &p->totals[t]);
-        }
+        if (uses & USE_SUMS)
+            event_sums_add(&p->sums, &s, groups, event_groups_are_by_day(&p->groups));
+        if (uses & USE_MARKING)
+            event_people_mark(p->people, &s, groups);
         if (uses & USE_SAMPLING)
             event_people_sample(p->people, &s, groups);
         if (uses & USE_SORTING)
@@ -191,14 +174,20 @@ static enum error_code scan_sorting(struct pass *p, const uint64_t *members, uns
 
 static enum error_code scan_totals(struct pass *p, const uint64_t *members)
 {
-    if (p->report->shows_people)
+    struct event_people *people = p->people;
+    const bool is_exact = p->report->shows_people;
+    event_people_begin_chunk(people, &p->totals[0].fold.rows, p->chunk);
+    if (is_exact && !event_people_begin_marking(people, members))
         return scan_sorting(p, members, USE_SUMS);
-    event_people_begin_sampling(p->people, &p->totals[0].fold.rows, p->chunk);
-    enum error_code code = scan_rows(p, &p->totals[0], members, USE_SUMS | USE_SAMPLING);
-    if (code != ERR_OK || !event_people_has_small_group(p->people) ||
-        p->s.run.kernels->count(p->people->unsure) == 0)
+    enum error_code code =
+        scan_rows(p, &p->totals[0], members, USE_SUMS | (is_exact ? USE_MARKING : USE_SAMPLING));
+    if (code != ERR_OK)
         return code;
-    return scan_sorting(p, p->people->unsure, 0);
+    if (is_exact)
+        event_people_end_marking(people, members);
+    else if (!event_people_has_small_group(people))
+        return ERR_OK;
+    return p->s.run.kernels->count(people->unsure) ? scan_sorting(p, people->unsure, 0) : ERR_OK;
 }
 
 static enum error_code take_chunk(struct pass *p, const struct node *root)
@@ -230,8 +219,8 @@ static bool fill_cells(const struct pass *p, uint32_t group, struct report_cell 
     bool has_any = out[0].members > 0;
     for (size_t t = 1; t < p->report->n_totals; t++) {
         const struct event_total *total = &p->totals[t];
-        if (total->sums) {
-            out[t] = (struct report_cell){.sum = total->sums[group]};
+        if (!total->ranges) {
+            out[t] = (struct report_cell){.sum = event_sums_get(&p->sums, group, total->place)};
             has_any |= out[t].sum != 0;
         } else {
             out[t] = (int64_t)total->ranges[group].members > 0

@@ -14,7 +14,7 @@ struct memo {
 /* For keys that are two small numbers. Those that fit lie in a grid. */
 struct memo_pairs {
     uint32_t *grid;
-    uint32_t rows, columns;
+    uint32_t rows, columns; /* powers of two */
     struct memo others;
 };
 

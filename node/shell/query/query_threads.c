@@ -148,7 +148,7 @@ static void *serve(void *query_thread)
             process_refuse(t->all->process, m, err.code, err.msg);
         query_pool_done(pool, t->no, clock_thread_us() - t->began_cpu_us);
         mail_free(m);
-        arena_reset(&arena);
+        arena_shrink(&arena, QUERY_ARENA_MAX);
     }
     arena_close(&arena);
     return NULL;

@@ -2,4 +2,3 @@
 oneid_layer(segment_wire HEADERS include/segment_wire/report.h
     SOURCES report.c
     USES oneid_segment oneid_proto)
-target_sources(oneid_segment PRIVATE ../report_events.c ../report_heads.c)

@@ -267,6 +267,17 @@ static void check_random_report(struct world *w)
     assert_int_equal(w->answer->n_rows, n_small);
 }
 
+static void check_limit(struct world *w)
+{
+    struct question q = ORDERS(.by = "order.guide");
+    char all[1024];
+    (void)snprintf(all, sizeof all, "%s", world_text(w, q));
+    q.limit = 1 + (uint32_t)below(w, 30);
+    assert_int_equal(world_report(w, q)->columns[0]->n_cells, q.limit);
+    const char *first = world_text(w, q);
+    assert_memory_equal(first, all, strlen(first));
+}
+
 static void change_orders(struct world *w, int n_members, int n_added, int n_voided)
 {
     for (int i = 0; i < n_added; i++) {
@@ -308,6 +319,7 @@ static void test_random_reports_equal_the_model(void **state)
         change_orders(w, n, 200, 20 * round);
         for (int i = 0; i < 20; i++)
             check_random_report(w);
+        check_limit(w);
         merge(w, &w->members[n - 1], &w->members[below(w, n - 1)]);
     }
 }
@@ -351,6 +363,16 @@ static void test_a_buyer_counts_in_each_shop_with_its_amount(void **state)
     assert_int_equal(w->answer->n_notes, 0);
     (void)world_report(w, (struct question){.by = "order.shop"});
     assert_true(has_note(w, "--of order"));
+}
+
+static void test_sums_are_exact_beyond_64_bits(void **state)
+{
+    struct world *w = *state;
+    const struct member *m = add_member(w, 0, NONE, 0);
+    for (int day = 0; day < 4; day++)
+        book(w, (struct order){m, RIG_TODAY - day, 1, NONE, day ? 2000000000 : 1}, 4000);
+    assert_string_equal(world_text(w, ORDERS(.by = "order.shop", .measures = FEW)),
+                        "c1,16000,24000000004000");
 }
 
 /* Each of these rows takes 131,080 entries: one member fills a batch, and one needs more. */
@@ -479,6 +501,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_random_reports_equal_the_model),
         TEST(test_a_buyer_counts_in_each_shop_with_its_amount),
+        TEST(test_sums_are_exact_beyond_64_bits),
         TEST(test_people_are_exact_across_batches),
         TEST(test_many_members_and_too_many_groups),
         TEST(test_refusals_say_what_to_do),
