@@ -236,7 +236,7 @@ static size_t score_event(struct guess *g, const struct schema_event *e)
 {
     size_t score = g->number && guess_is_order(e) ? 2 : 0;
     for (size_t i = 0; i < e->n_fields; i++)
-        score += guess_choose(g, e->fields[i].name, NULL) != NULL;
+        score += !guess_is_outlet(e, &e->fields[i]) && guess_choose(g, e->fields[i].name, NULL);
     for (size_t i = 0; i < e->n_texts; i++)
         score += guess_choose(g, e->texts[i].name, NULL) != NULL;
     return score;
@@ -248,12 +248,14 @@ static void take_fields(struct guess *g, const struct schema_event *e)
     for (size_t i = 0; i < g->n_columns; i++) {
         const struct schema_field *f = schema_field_by_name(e, g->head->cells[i]);
         if (f && proposal_is_free(&g->columns[i]) && !(g->number && f->is_money) &&
-            !guess_find_role(g, COLUMN_FIELD, f->name))
+            !(g->event && guess_is_outlet(e, f)) && !guess_find_role(g, COLUMN_FIELD, f->name))
             g->columns[i].column = (struct column){.role = COLUMN_FIELD, .target = f->name};
     }
-    for (const struct schema_field *f = e->fields; f < e->fields + e->n_fields; f++)
-        guess_take(g, f->name, f->type == FIELD_NUMBER ? guess_is_number : NULL, COLUMN_FIELD,
-                   f->name);
+    for (const struct schema_field *f = e->fields; f < e->fields + e->n_fields; f++) {
+        if (!(g->event && guess_is_outlet(e, f)))
+            guess_take(g, f->name, f->type == FIELD_NUMBER ? guess_is_number : NULL, COLUMN_FIELD,
+                       f->name);
+    }
     for (const struct schema_field *f = e->texts; f < e->texts + e->n_texts; f++) {
         if (f->id != e->key)
             guess_take(g, f->name, NULL, COLUMN_FIELD, f->name);
@@ -492,8 +494,10 @@ static void propose(struct guess *g)
     }
     if (g->has_events)
         join_clock(g);
-    if (g->event)
+    if (g->event) {
         guess_order(g);
+        guess_outlets(g);
+    }
     if (!g->has_events && !g->number) {
         guess_consents(g);
         take_consent(g, "email consent", is_yes_or_no, "newsletter");

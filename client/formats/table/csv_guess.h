@@ -13,7 +13,7 @@ enum {
     JUDGED_CELLS = 200, /* tell the type of a column */
     CROWD = 5,          /* a value that this many people have is shared */
     WORDS_MAX = 24,     /* of a status, a type or an enum */
-    JOINS_MAX = 2,
+    JOINS_MAX = 3,
     PERSON_LIMIT = 20 /* a namespace with a higher limit names things, such as orders */
 };
 
@@ -152,6 +152,13 @@ bool guess_varies_in_order(const struct guess *g, const struct proposal *p);
 /* Makes the column a status. `words`: as in csv_status_read. */
 void guess_void(struct proposal *p, const char *words, const char *note);
 bool guess_is_status_code(struct bytes cell);
+
+/* --- csv_guess_outlet.c --- */
+
+/* Is it an order's shop, channel or guide? */
+bool guess_is_outlet(const struct schema_event *e, const struct schema_field *f);
+/* Proposes those of g->event, after guess_order. */
+void guess_outlets(struct guess *g);
 
 /* --- csv_guess_refund.c --- */
 

@@ -58,6 +58,10 @@ static const char *const SYNONYMS[] = {
     "time|ts|timestamp|eventtime|",
     "messageid|eventid|消息id|事件id|",
     "source|channel|来源|渠道|",
+    "saleschannel|orderchannel|ordersource|channelname|销售渠道|订单渠道|下单渠道|购买渠道|"
+    "渠道名称|来源渠道|订单来源|",
+    "guide|salesperson|salesrep|salesassociate|salesassistant|soldby|导购|导购员|导购姓名|导购名称|"
+    "导购编号|导购工号|销售导购|开单导购|营业员|销售员|销售人员|",
 };
 
 /* --- names that are composed --- */

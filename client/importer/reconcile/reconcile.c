@@ -78,9 +78,12 @@ static void open_column(struct reconcile *r, struct evidence *c, const struct cs
     c->is_status = role_of(c) == COLUMN_VOID && strcmp(c->column->target, "*") != 0;
     const struct column_value *rest =
         c->is_status ? column_value_find(c->column, bytes_of_str("*")) : NULL;
+    bool is_outlet =
+        role_of(c) == COLUMN_FIELD && c < r->columns + r->n_cells && /* not joined */
+        (strcmp(c->column->target, "shop") == 0 || strcmp(c->column->target, "channel") == 0);
     bool is_category = (role_of(c) == COLUMN_FIELD || role_of(c) == COLUMN_LINE) &&
                        strcmp(c->column->target, "category") == 0;
-    c->is_unread = c->is_skipped || is_category || role_of(c) == COLUMN_SOURCE ||
+    c->is_unread = c->is_skipped || is_category || is_outlet || role_of(c) == COLUMN_SOURCE ||
                    (rest && rest->reading == READING_STANDS);
     c->is_enum = role_of(c) == COLUMN_TRAIT && c->column->trait->type == TRAIT_ENUM;
     c->is_figure = role_of(c) == COLUMN_BALANCE || role_of(c) == COLUMN_ADD;

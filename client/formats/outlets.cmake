@@ -1,0 +1,1 @@
+target_sources(oneid_formats PRIVATE table/csv_guess_outlet.c)
