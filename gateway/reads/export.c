@@ -3,9 +3,11 @@
  *     page -> [its members' profiles] -> write -> drained -> page -> ...
  *
  * The answer begins with the first page, so early errors have their status. A later one writes an
- * error line and cuts the stream. */
+ * error line and cuts the stream. With `history`, an exporter makes the text. */
 #include "ask.h"
 
+#include <cluster/schema_version.h>
+#include <exporter/exporter.h>
 #include <formats/export.h>
 #include <formats/segments.h>
 #include <reads/reads.h>
@@ -30,6 +32,10 @@ struct stream {
     struct export_id_list *lists;   /* by row and namespace */
     const struct oneid_row **found; /* for export_keep_consenting */
     size_t open;                    /* calls in flight */
+    struct schema_version *schema;  /* these four: with `history` */
+    struct exporter *exporter;
+    struct buf rows;
+    bool is_draining;
     bool has_begun;
     enum oneid_code code; /* the first error */
     char text[240];
@@ -54,6 +60,9 @@ static struct exchange *release(struct stream *s)
     *at = s->next;
     oneid_result_free(s->page);
     arena_close(&s->arena);
+    exporter_close(s->exporter);
+    schema_version_drop(s->schema);
+    buf_free(&s->rows);
     return s->ask->x;
 }
 
@@ -91,11 +100,15 @@ static bool stop_if_failed(struct stream *s)
     return true;
 }
 
-/* Reads of profiles end soon by themselves. */
+static void resume_events(void *ctx);
+
+/* Reads of profiles and histories end soon by themselves. */
 static void on_gone(void *ctx)
 {
     struct stream *s = ctx;
-    if (s->open > 0)
+    if (s->exporter)
+        resume_events(s);
+    else if (s->open > 0)
         (void)oneid_cancel(exchange_gateway(s->ask->x)->client, s->ask->call);
     else
         (void)stop_if_failed(s);
@@ -105,19 +118,18 @@ static void on_gone(void *ctx)
 
 static void ask_page(void *ctx);
 
-static void begin_answer(struct stream *s, struct buf *text)
+static void begin_answer(struct stream *s, const struct oneid_result *first, const char *name)
 {
     struct exchange *x = s->ask->x;
-    char number[24];
-    (void)snprintf(number, sizeof number, "%" PRIu64, result_totals(s->page).in_flight_merges);
+    char number[24], disposition[NAME_MAX_LEN + sizeof "attachment; filename=.jsonl"];
+    (void)snprintf(number, sizeof number, "%" PRIu64, result_totals(first).in_flight_merges);
     exchange_add_header(x, "Oneid-In-Flight-Merges", number);
-    ask_add_notes(s->ask, s->page);
-    exchange_add_header(x, "Content-Disposition",
-                        s->plan.csv ? "attachment; filename=members.csv"
-                                    : "attachment; filename=members.jsonl");
+    ask_add_notes(s->ask, first);
+    (void)snprintf(disposition, sizeof disposition, "attachment; filename=%s.%s", name,
+                   s->plan.csv ? "csv" : "jsonl");
+    exchange_add_header(x, "Content-Disposition", disposition);
     const char *csv = s->plan.is_gbk ? "text/csv; charset=gb18030" : "text/csv; charset=utf-8";
     exchange_stream(x, 200, s->plan.csv ? csv : "application/x-ndjson");
-    export_write_head(text, &s->plan);
     s->has_begun = true;
 }
 
@@ -127,8 +139,10 @@ static void write_page(struct stream *s)
     struct buf text = {0};
     if (s->open > 0 || stop_if_failed(s))
         return;
-    if (!s->has_begun)
-        begin_answer(s, &text);
+    if (!s->has_begun) {
+        begin_answer(s, s->page, "members");
+        export_write_head(&text, &s->plan);
+    }
     struct oneid_rows kept =
         export_keep_consenting(&s->plan, oneid_result_rows(s->page), s->found, s->lists);
     export_write_page(&text, &s->plan, &kept, s->lists);
@@ -213,11 +227,94 @@ static void ask_page(void *ctx)
         (void)stop_if_failed(s);
 }
 
+/* --- histories --- */
+
+static void write_events(void *ctx)
+{
+    struct stream *s = ctx;
+    struct exchange *x = s->ask->x;
+    const struct exporter_progress *p = exporter_progress(s->exporter);
+    if (s->is_draining)
+        return;
+    if (exchange_is_gone(x))
+        exporter_cancel(s->exporter);
+    enum exporter_state state = exporter_step(s->exporter, &s->rows);
+    if (state == EXPORTER_WAITS)
+        return;
+    note_error(s, p->code, p->text);
+    if (stop_if_failed(s))
+        return;
+    if (!s->has_begun)
+        begin_answer(s, p->first, s->ask->query.history);
+    exchange_write(x, buf_bytes(&s->rows));
+    buf_reset(&s->rows);
+    s->is_draining = state == EXPORTER_IS_FULL;
+    if (s->is_draining)
+        exchange_flush(x, resume_events, s);
+    else
+        exchange_end(release(s));
+}
+
+static void resume_events(void *ctx)
+{
+    struct stream *s = ctx;
+    s->is_draining = false;
+    write_events(s);
+}
+
+static struct oneid_client *client_of(void *ctx)
+{
+    return exchange_client(((struct stream *)ctx)->ask->x);
+}
+
+static enum error_code open_exporter(struct stream *s, const struct oneid_schema *live,
+                                     struct error *err)
+{
+    const struct query *q = &s->ask->query;
+    if (schema_version_open(live->version, bytes_of_str(live->text), &s->schema, err) != ERR_OK)
+        return err->code;
+    struct exporter_options o = {.expr = q->expr,
+                                 .event = q->history,
+                                 .has_lines = q->lines,
+                                 .plan = &s->plan,
+                                 .schema = schema_version_schema(s->schema),
+                                 .client = client_of,
+                                 .on_answer = write_events,
+                                 .ctx = s};
+    return exporter_open(&o, &s->exporter, err);
+}
+
+static void on_schema(void *ctx, const struct oneid_result *r)
+{
+    struct stream *s = ctx;
+    const struct oneid_schema *live = oneid_result_schema(r);
+    struct error err;
+    s->open--;
+    if (!live)
+        note_error(s, oneid_result_code(r), oneid_result_text(r));
+    else if (open_exporter(s, live, &err) != ERR_OK)
+        note_error(s, err.code == ERR_USAGE ? ONEID_ERR_INVALID : ONEID_ERR_UNAVAILABLE, err.msg);
+    if (!stop_if_failed(s))
+        write_events(s);
+}
+
+/* In the gateway's name, because a restricted source may not read it. */
+static void ask_schema(struct stream *s)
+{
+    struct oneid_call *call = oneid_schema_get(exchange_gateway(s->ask->x)->client, 0);
+    s->ask->call = oneid_call_number(call);
+    start_call(s, call, on_schema, s);
+    if (s->open == 0)
+        (void)stop_if_failed(s);
+}
+
 /* --- the request --- */
 
 /* NULL: the parameters are valid. */
 static const char *find_mistake(const struct query *q, const struct schema *schema)
 {
+    if (q->lines && !q->history)
+        return "lines: name their event, as in history=order";
     if (q->ids.n > EXPORT_NAMESPACES_MAX)
         return "ids: expected up to 16 namespaces";
     for (size_t i = 0; i < q->ids.n; i++) {
@@ -238,7 +335,8 @@ static bool has_room(const struct exports *all, const char *source)
 void reads_export(struct exchange *x)
 {
     struct exports *all = exchange_module(x, &EXPORT_MODULE);
-    struct ask *a = ask_begin(x, "expr, fields, ids, format, raw, excel, bom, encoding, consent");
+    struct ask *a = ask_begin(
+        x, "expr, fields, ids, format, raw, excel, bom, encoding, consent, history, lines");
     if (!a || !ask_require(a, "expr", a->query.expr))
         return;
     const struct query *q = &a->query;
@@ -266,7 +364,10 @@ void reads_export(struct exchange *x)
     s->next = all->first;
     all->first = s;
     exchange_on_gone(x, on_gone, s);
-    ask_page(s);
+    if (q->history)
+        ask_schema(s);
+    else
+        ask_page(s);
 }
 
 static enum error_code start_module(const struct gateway *g, void **state, struct error *err)

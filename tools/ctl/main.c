@@ -75,6 +75,8 @@ static const char EXPORT_HELP[] =
     "  --fields A,B,...   traits, level, tags, channels; one_id always comes first\n"
     "                     Also computed traits, and measures such as count(order, 30d)\n"
     "  --ids NS,NS,...    identities of these namespaces as well (slower: they are not indexed)\n"
+    "  --history EVENT    a row for each such event of the members, net of refunds: order\n"
+    "  --lines            with --history: a row for each line of these events\n"
     "  --consent NAME     only members with this consent; it is tested again for each page\n"
     "  --format FORMAT    jsonl or csv (default: csv if --out ends in .csv, else jsonl)\n"
     "  --excel            csv that Excel opens as it is: Chinese, phones and long ids stay whole\n"
@@ -378,8 +380,8 @@ static const struct command COMMANDS[] = {
      run_breakdown},
     {"export", "EXPR", 1,
      TAKES_ROUTER | TAKES_CURSOR | TAKES_FIELDS | TAKES_EXPORT | TAKES_IDS | TAKES_OUT |
-         TAKES_CONSENT | TAKES_STALE,
-     "Export matching members with chosen fields, as JSON lines or CSV", EXPORT_HELP, run_export},
+         TAKES_CONSENT | TAKES_EVENTS | TAKES_STALE,
+     "Export matching members or their orders, as JSON lines or CSV", EXPORT_HELP, run_export},
     {"update", "EXPR", 1, TAKES_ROUTER | TAKES_UPDATE | TAKES_IN_FLIGHT,
      "Change the tags, traits or counters of matching members, once each", UPDATE_HELP, run_update},
     {"segment", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_COUNTS | TAKES_DAYS | TAKES_EXPORT,

@@ -103,6 +103,8 @@ static const struct argument_row ROWS[] = {
     {"job", ARGUMENT_TEXT_ONCE, AT(job), TAKES_UPDATE},
     {"last-day", ARGUMENT_TEXT_ONCE, AT(last_day), TAKES_UPDATE},
     {"consent", ARGUMENT_TEXT_ONCE, AT(consent), TAKES_CONSENT},
+    {"history", ARGUMENT_TEXT_ONCE, AT(history), TAKES_EVENTS},
+    {"lines", ARGUMENT_FLAG, AT(lines), TAKES_EVENTS},
     {"dry-run", ARGUMENT_FLAG, AT(dry_run), TAKES_UPDATE},
     {"days", ARGUMENT_POSITIVE, AT(days), TAKES_DAYS, DAYS_MAX},
     {"port", ARGUMENT_POSITIVE, AT(port), TAKES_INIT, UINT16_MAX},

@@ -58,6 +58,7 @@ enum {
 #define TAKES_FRAMES (UINT64_C(1) << 50) /* --interval, --once */
 #define TAKES_DAYS (UINT64_C(1) << 47)
 #define TAKES_CONSENT (UINT64_C(1) << 48)
+#define TAKES_EVENTS (UINT64_C(1) << 49) /* --history, --lines */
 
 struct options;
 
@@ -86,7 +87,8 @@ struct options {
     const char *fields, *ids, *format, *out;
     const char *event;               /* of history */
     const char *map, *sheet, *as_of; /* of import */
-    const char *consent;             /* of export */
+    const char *consent, *history;   /* of export */
+    bool lines;
     const char *encoding;
     const char *measure, *sort;      /* of report and list */
     const char *of, *during, *where; /* of report */

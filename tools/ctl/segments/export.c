@@ -1,13 +1,15 @@
 /* export: members and chosen fields, page by page, in bounded memory. The next page is requested
  * before the current one is written. A new file appears only when it is complete. Standard output,
  * or a file that --cursor continues, always ends on a page boundary, and the cursor of the next
- * page is reported. */
+ * page is reported. An export with --history has no cursor. */
 #include "export.h"
 
 #include "commands.h"
 #include "interrupt.h"
 #include "other_case.h"
 
+#include <cluster/schema_version.h>
+#include <exporter/exporter.h>
 #include <formats/names.h>
 #include <base/clock.h>
 #include <base/whole_file.h>
@@ -44,6 +46,8 @@ struct export
     bool is_lost; /* the cluster has dropped the listing */
     unsigned begun;
     uint64_t uncertain; /* people who may be missing or duplicated */
+    uint64_t unchecked; /* of --history: see struct exporter_progress */
+    bool is_misused;    /* an option does not fit the schema */
     uint64_t written;
     msec_t began_ms, shown_ms;
 };
@@ -63,6 +67,18 @@ static bool ends_with(const char *path, const char *ending)
     return dot && strcasecmp(dot, ending) == 0;
 }
 
+/* NULL: the options go together. */
+static const char *find_conflict(const struct options *o)
+{
+    if (o->consent && o->stale)
+        return "--consent: a stale replica may lack a withdrawal; leave --stale out";
+    if (o->history && o->stale)
+        return "--history: stale replicas may disagree about a merge; leave --stale out";
+    if (o->history && o->cursor)
+        return "--cursor: an export with --history cannot be continued; begin it again";
+    return o->lines && !o->history ? "--lines: name their event, as in --history order" : NULL;
+}
+
 static int make_plan(struct export *x)
 {
     struct export_plan *p = &x->plan;
@@ -73,8 +89,8 @@ static int make_plan(struct export *x)
         complain("--out: an export is not a workbook; for Excel give --excel --out FILE.csv");
     if (!o->format && ends_with(o->out, ".csv"))
         form.format = "csv";
-    if (o->consent && o->stale) {
-        complain("--consent: a stale replica may lack a withdrawal; leave --stale out");
+    if (find_conflict(o)) {
+        complain("%s", find_conflict(o));
         return EXIT_USAGE;
     }
     x->expr = o->args[0];
@@ -125,10 +141,13 @@ static int open_file(struct export *x)
     return EXIT_OK;
 }
 
-/* A page counts as written once it is flushed. */
+/* Writes the text. A page counts as written once it is flushed. */
 static bool settle(struct export *x)
 {
     bool can_cut = x->appended && x->settled_bytes >= 0;
+    if (x->text.len > 0)
+        (void)fwrite(x->text.data, 1, x->text.len, x->out);
+    buf_reset(&x->text);
     if (fflush(x->out) == 0 && !ferror(x->out)) {
         if (can_cut)
             x->settled_bytes = lseek(fileno(x->out), 0, SEEK_END);
@@ -149,7 +168,8 @@ static void show_progress(struct export *x, bool last)
         return;
     x->shown_ms = now;
     double seconds = (double)(now - x->began_ms) / 1000;
-    (void)fprintf(stderr, "\r%" PRIu64 " members, %.0f/s%s", x->written,
+    (void)fprintf(stderr, "\r%" PRIu64 " %s, %.0f/s%s", x->written,
+                  x->o->history ? "rows" : "members",
                   (double)x->written / (seconds > 0 ? seconds : 0.001), last ? "\n" : "");
 }
 
@@ -166,9 +186,6 @@ static void write_page(struct export *x, const struct oneid_rows *page, const ch
     if (x->written == 0 && !(x->o->cursor && x->o->cursor[0]) && !x->cursor)
         export_write_head(&x->text, &x->plan);
     export_write_page(&x->text, &x->plan, &kept, ids ? x->ids.lists : NULL);
-    if (x->text.len > 0)
-        (void)fwrite(x->text.data, 1, x->text.len, x->out);
-    buf_reset(&x->text);
     if (!settle(x))
         return;
     x->written += kept.n_rows;
@@ -224,6 +241,95 @@ static void run_pages(struct export *x)
         (void)oneid_then(next, NULL, NULL); /* closing the session cancels it */
 }
 
+/* --- histories --- */
+
+static struct oneid_client *client_of(void *ctx)
+{
+    return ((struct export *)ctx)->session.client;
+}
+
+/* A pipe's reader does not see the exit status. The CSV line has an open quote. */
+static void mark_incomplete(struct export *x)
+{
+    (void)fputs(
+        x->plan.csv
+            ? "\"ERROR: the export is incomplete\n"
+            : "{\"error\":{\"code\":\"incomplete\",\"message\":\"the export is incomplete\"}}\n",
+        x->out);
+}
+
+static void drive(struct export *x, struct exporter *e)
+{
+    const struct exporter_progress *p = exporter_progress(e);
+    for (enum exporter_state state = EXPORTER_WAITS; state != EXPORTER_ENDED;) {
+        if (interrupted() || x->failed)
+            exporter_cancel(e);
+        state = exporter_step(e, &x->text);
+        if (state == EXPORTER_WAITS)
+            (void)oneid_poll(x->session.client, -1);
+        else if (settle(x))
+            x->written = p->rows;
+        show_progress(x, state == EXPORTER_ENDED);
+    }
+    x->at_end = p->code == ONEID_OK;
+    x->is_lost = p->code == ONEID_ERR_TOO_OLD;
+    x->unchecked = p->unchecked;
+    if (x->at_end) {
+        result_tell_notes(p->first);
+        x->uncertain = result_totals(p->first).in_flight_merges;
+        return;
+    }
+    if (p->first)
+        mark_incomplete(x);
+    if (p->code != ONEID_ERR_CANCELLED)
+        complain_code(p->code, p->text);
+}
+
+static void export_events(struct export *x, const struct cluster_config *config)
+{
+    struct exporter *e = NULL;
+    struct error err;
+    struct exporter_options o = {.expr = x->expr,
+                                 .event = x->o->history,
+                                 .has_lines = x->o->lines,
+                                 .plan = &x->plan,
+                                 .schema = &config->schema,
+                                 .client = client_of,
+                                 .ctx = x};
+    if (clock_set_timezone(config->timezone) != 0) {
+        complain("this system lacks the time zone %s; install tzdata", config->timezone);
+    } else if (exporter_open(&o, &e, &err) != ERR_OK) {
+        x->is_misused = err.code == ERR_USAGE;
+        complain("%s%s", x->is_misused ? "--" : "", err.msg);
+    } else {
+        drive(x, e);
+    }
+    exporter_close(e);
+}
+
+/* A restricted key may not read the schema, so its columns come from the cluster file. */
+static void run_histories(struct export *x)
+{
+    struct oneid_result *r = session_wait(oneid_schema_get(x->session.client, 0));
+    const struct oneid_schema *live = oneid_result_schema(r);
+    struct schema_version *v = NULL;
+    struct error err;
+    bool is_denied = oneid_result_code(r) == ONEID_ERR_DENIED;
+    if (is_denied && x->session.config)
+        export_events(x, x->session.config);
+    else if (is_denied)
+        complain("--history: this key may not read the schema; give a cluster file with -c in "
+                 "place of --router");
+    else if (!live)
+        complain_code(oneid_result_code(r), oneid_result_text(r));
+    else if (schema_version_open(live->version, bytes_of_str(live->text), &v, &err) != ERR_OK)
+        complain("the schema cannot be read: %s", err.msg);
+    else
+        export_events(x, v->config);
+    schema_version_drop(v);
+    oneid_result_free(r);
+}
+
 /* --- the command --- */
 
 static int keep_file(struct export *x)
@@ -244,12 +350,13 @@ static int conclude(struct export *x)
     if (x->at_end && !x->failed)
         return keep_file(x);
     if (interrupted())
-        complain("interrupted after %" PRIu64 " members", x->written);
+        complain("interrupted after %" PRIu64 " %s", x->written,
+                 x->o->history ? "rows" : "members");
     if (x->replaces)
         complain("%s was not written", x->o->out);
     else if (x->cursor && !x->is_lost)
         complain("go on with --cursor %s", x->cursor);
-    return EXIT_PROBLEM;
+    return x->is_misused ? EXIT_USAGE : EXIT_PROBLEM;
 }
 
 /* A file export can restart after a failover; the new leader does not know the listing. */
@@ -284,7 +391,11 @@ static int64_t count_merges(const struct export *x)
 static void tell_merges_since(const struct export *x, int64_t before)
 {
     int64_t now = before >= 0 && x->at_end && !x->failed ? count_merges(x) : -1;
-    if (now > before)
+    if (x->at_end && x->unchecked && (now != before || now < 0))
+        complain("note: %" PRIu64 " events look like many others, so a merge during the export may "
+                 "have doubled some; give events a key or their exact time",
+                 x->unchecked);
+    if (now > before && !x->o->history)
         complain("note: %" PRId64 " merges happened during the export: so many rows at most repeat "
                  "identities or values of another row",
                  now - before);
@@ -303,7 +414,10 @@ static int run(struct export *x)
     x->shows = isatty(STDERR_FILENO) && x->o->out;
     int64_t merges = count_merges(x);
     do {
-        run_pages(x);
+        if (x->o->history)
+            run_histories(x);
+        else
+            run_pages(x);
     } while (begin_again(x));
     tell_merges_since(x, merges);
     if (x->at_end && x->written == 0 && !x->o->cursor)

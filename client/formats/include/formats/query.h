@@ -13,10 +13,10 @@ struct query {
     struct arena *arena; /* holds the texts */
     const char *key, *expr, *cursor, *format, *next, *class, *encoding, *sort, *source;
     struct names fields, ids, by, include, exclude, event, measure;
-    const char *job, *tag, *untag, *consent, *of, *during, *where;
+    const char *job, *tag, *untag, *consent, *of, *during, *where, *history;
     struct names segments; /* not split at commas */
     uint32_t limit, days;  /* 1 to QUERY_LIMIT_MAX */
-    bool raw, counts, excel, bom, ascending;
+    bool raw, counts, excel, bom, ascending, lines;
     const char *text, *action, *other, *to, *ref, *token, *reason, *ticket;
     struct names leaves; /* not split at commas */
     bool force, forever;

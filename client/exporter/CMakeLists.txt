@@ -1,0 +1,5 @@
+# The export of members' histories. oneidctl and the gateway drive it.
+oneid_layer(exporter
+    HEADERS include/exporter/exporter.h include/exporter/written.h
+    SOURCES exporter.c layout.c written.c
+    USES oneid_client oneid_formats oneid_importer)

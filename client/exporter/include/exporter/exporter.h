@@ -1,0 +1,50 @@
+/* Exports the events of a segment's members (docs/reference/exports.md#orders). It lists the
+ * members, and reads the histories of some of them ahead. It never waits: the caller polls the
+ * client, on the same thread. Times are in the zone of clock_set_timezone. */
+#ifndef EXPORTER_EXPORTER_H
+#define EXPORTER_EXPORTER_H
+
+#include <cluster/schema.h>
+#include <formats/export.h>
+
+/* The exporter keeps all pointers. */
+struct exporter_options {
+    const char *expr, *event;
+    bool has_lines;                 /* a row for each line */
+    const struct export_plan *plan; /* without fields */
+    const struct schema *schema;
+    struct oneid_client *(*client)(void *ctx); /* for one call */
+    /* A call has ended. It may step, and close. May be NULL. */
+    void (*on_answer)(void *ctx);
+    void *ctx;
+};
+
+enum exporter_state {
+    EXPORTER_WAITS,   /* step again after an answer */
+    EXPORTER_IS_FULL, /* step again when the text has been taken */
+    EXPORTER_ENDED    /* whole or failed; no call is open */
+};
+
+struct exporter_progress {
+    const struct oneid_result
+        *first; /* page of the listing, with notes and totals; NULL: none yet */
+    uint64_t rows;
+    uint64_t unchecked;   /* events with too many twins, which a merge may have doubled */
+    enum oneid_code code; /* the first error */
+    char text[240];
+};
+
+struct exporter;
+
+/* ERR_USAGE begins with the option's name. Other errors are those of written.h. */
+enum error_code exporter_open(const struct exporter_options *o, struct exporter **out,
+                              struct error *err);
+/* Starts calls, and appends whole rows to `out`. The head comes with the listing's first page. */
+enum exporter_state exporter_step(struct exporter *x, struct buf *out);
+/* Fails the export. Step until it has ended. */
+void exporter_cancel(struct exporter *x);
+const struct exporter_progress *exporter_progress(const struct exporter *x);
+/* No call may be open. Accepts NULL. */
+void exporter_close(struct exporter *x);
+
+#endif

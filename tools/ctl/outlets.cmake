@@ -1,0 +1,1 @@
+target_link_libraries(oneid_ctl PRIVATE oneid_exporter)
