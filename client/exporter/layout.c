@@ -5,6 +5,7 @@
 #include <formats/value.h>
 
 #include <assert.h>
+#include <stdlib.h>
 
 enum { AT_TIME, AT_DAY, AT_SOURCE, AT_FIELDS };
 
@@ -30,28 +31,41 @@ static void add_own(struct export_layout *l, const struct schema_field *f)
         add_column(l, is_taken ? l->event->name : "", f->name, f);
 }
 
+static int by_name(const void *a, const void *b)
+{
+    return strcmp((*(const struct schema_field *const *)a)->name,
+                  (*(const struct schema_field *const *)b)->name);
+}
+
+/* All but the key, by name: the cluster does not keep the order of its file. */
+static void add_fields(struct export_layout *l, const struct schema_event *e)
+{
+    const struct schema_field *all[EVENT_FIELDS_MAX + EVENT_TEXTS_MAX];
+    size_t n = e->n_fields + e->n_texts;
+    for (size_t i = 0; i < n; i++)
+        all[i] = i < e->n_fields ? &e->fields[i] : &e->texts[i - e->n_fields];
+    qsort((void *)all, n, sizeof(void *), by_name);
+    for (size_t i = 0; i < n; i++) {
+        if (e != l->event)
+            add_column(l, "line", all[i]->name, all[i]);
+        else if (all[i]->id != e->key)
+            add_own(l, all[i]);
+    }
+}
+
 static void add_columns(struct export_layout *l)
 {
-    const struct schema_event *e = l->event;
     add_column(l, "", "time", NULL);
     add_column(l, "", "day", NULL);
     add_column(l, "", "source", NULL);
-    if (e->key)
-        add_own(l, schema_any_field_by_id(e, e->key));
-    for (size_t i = 0; i < e->n_fields; i++)
-        add_own(l, &e->fields[i]);
-    for (size_t i = 0; i < e->n_texts; i++) {
-        if (e->texts[i].id != e->key)
-            add_own(l, &e->texts[i]);
-    }
+    if (l->event->key)
+        add_own(l, schema_any_field_by_id(l->event, l->event->key));
+    add_fields(l, l->event);
     l->n_own = l->plan.fields.n;
     if (!l->line)
         return;
     add_column(l, "", "line", NULL);
-    for (size_t i = 0; i < l->line->n_fields; i++)
-        add_column(l, "line", l->line->fields[i].name, &l->line->fields[i]);
-    for (size_t i = 0; i < l->line->n_texts; i++)
-        add_column(l, "line", l->line->texts[i].name, &l->line->texts[i]);
+    add_fields(l, l->line);
 }
 
 enum error_code export_layout_init(struct export_layout *l, const struct exporter_options *o,

@@ -23,7 +23,8 @@ static const char SCHEMA[] =
     "             {name: device, limit: 10, bridges: false}]\n"
     "traits: [{name: gender, type: enum}, {name: birth, type: date},\n"
     "         {name: points, type: counter}]\n"
-    "events: {order: {key: order_no, fields: {order_no: text, amount: number}, metrics: [count],\n"
+    "events: {order: {key: order_no, metrics: [count],\n"
+    "  fields: {order_no: text, amount: number, shop: enum, channel: enum, guide: enum},\n"
     "                 lines: {sku: enum, qty: number, amount: number}, keep_days: 9}}\n"
     "currency: CNY\n";
 
@@ -328,6 +329,38 @@ static void test_guess_genders_get_one_word_each(void **state)
     HAS("性别: {女: female, 男: male, M: male}\n");
 }
 
+static void test_guess_shop_channel_and_guide(void **state)
+{
+    static const struct {
+        const char *head, *row, *line;
+    } CASES[] = {
+        {"门店", "西湖店", "门店: field shop\n"},
+        {"门店编号,店铺名称", "S1,西湖店", "店铺名称: field shop\n"},
+        {"所属门店,消费门店", "静安店,西湖店", "消费门店: field shop\n"},
+        {"会员门店,专属导购", "西湖店,徐佳", "会员门店: skip\n  专属导购: skip\n"},
+        {"导购工号,导购", "7,徐佳", "导购: field guide\n"},
+        {"Store,Salesperson", "Soho,Ann", "Store: field shop\n  Salesperson: field guide\n"},
+        {"来源,销售渠道", "erp,天猫", "来源: source\n  销售渠道: field channel\n"},
+        {"渠道", "天猫",
+         "渠道: source\njoined:\n  channel of the order: {of: [渠道], as: field channel}"},
+        {"支付渠道", "微信", "支付渠道: skip\n"},
+        {"sku,导购", "a,徐佳\nA1,M1," T ",6,b,何琳", "导购: skip  # it differs"},
+        {"sku,导购", "a,徐佳\nA1,M1," T ",6,b,徐佳", "导购: field guide\n"},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT(CASES); i++) {
+        char file[256];
+        (void)snprintf(file, sizeof file, "order_no,member,time,amount,%s\nA1,M1," T ",5,%s\n",
+                       CASES[i].head, CASES[i].row);
+        guess_bytes(bytes_of_str(file));
+        HAS(CASES[i].line);
+    }
+    guess_bytes(bytes_of_str("member,time,门店,导购\nM1," T ",西湖店,徐佳\n"));
+    LACKS("event:");
+    guess_bytes(bytes_of_str("order_no,member,time,status,shop\nA1,M1," T ",shipped,Soho\n"));
+    LACKS("field shop");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +373,7 @@ int main(void)
         cmocka_unit_test(test_guess_ledger_is_no_list_of_totals),
         cmocka_unit_test(test_guess_joins_only_what_belongs_together),
         cmocka_unit_test(test_guess_identities),
+        cmocka_unit_test(test_guess_shop_channel_and_guide),
         cmocka_unit_test(test_guess_genders_get_one_word_each),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
