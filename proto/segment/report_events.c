@@ -21,11 +21,11 @@ static enum error_code refuse_order_field(struct parser *p, uint32_t column,
                                           const struct schema_event *lines,
                                           const struct schema_field *field)
 {
-    return error_set(p->err, ERR_INVALID,
-                     "column %u: a line does not have its order's '%s'; declare it under lines: in "
-                     "cluster.yml too and send it with each line, or use export --history --lines; "
-                     "it is then a field of '%s'",
-                     column, field->name, lines->name);
+    return error_set(
+        p->err, ERR_INVALID,
+        "column %u: '%s' does not have its order's '%s'; declare it under lines: in cluster.yml "
+        "too, and send it with each line; for older orders, use export --history --lines",
+        column, lines->name, field->name);
 }
 
 /* The enum field of this name that lines lack and their order has, or NULL. */
@@ -39,7 +39,7 @@ static const struct schema_field *find_order_field(const struct parser *p,
     return f && f->type == FIELD_ENUM ? f : NULL;
 }
 
-/* The report's event, and unless `field` is NULL, "." and a name. */
+/* The report's event, and unless `field` is NULL, "." and a name. Lines have their order's day. */
 static enum error_code parse_subject(struct parser *p, struct token *field)
 {
     const struct schema_event *of = reading_of(p)->report->of->events.event, *event = NULL;
@@ -51,10 +51,12 @@ static enum error_code parse_subject(struct parser *p, struct token *field)
         rc = parser_take_name(p, "a field", field);
     if (rc)
         return rc;
-    const struct schema_field *of_order = field ? find_order_field(p, of, field->text) : NULL;
+    const bool is_their_order = event->lines == of->id;
+    const struct schema_field *of_order =
+        field && (event == of || is_their_order) ? find_order_field(p, of, field->text) : NULL;
     if (of_order)
         return refuse_order_field(p, column, of, of_order);
-    if (event == of)
+    if (event == of || (is_their_order && field && token_is_word(field, "day")))
         return ERR_OK;
     return error_set(
         p->err, ERR_INVALID,

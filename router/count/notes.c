@@ -48,10 +48,36 @@ static bool on_term(void *ctx, const struct expr *e)
     return true;
 }
 
+/* Is the date sure to lie within the last `days` days, or later? */
+static bool is_within(const struct measure *date, uint32_t days)
+{
+    const struct measure *const *operands = date->operands;
+    if (date->kind == MEASURE_COMPUTED ||
+        (date->kind == MEASURE_ADD && operands[1]->kind == MEASURE_CONSTANT &&
+         operands[1]->type == AS_WHOLE && operands[1]->number >= 0))
+        return is_within(operands[0], days);
+    return date->kind == MEASURE_EVENTS && date->events.period.kind != PERIOD_EVER &&
+           date->events.event->keep_days <= days;
+}
+
+static void note_own_window(struct gather *g, const struct measure *m)
+{
+    const struct schema_event *e = m->events.event;
+    const bool by_history = m->events.needs_history && period_history_days(e) < e->keep_days;
+    const uint32_t days = by_history ? period_history_days(e) : e->keep_days;
+    if (!is_within(m->operands[0], days))
+        note(g,
+             "a measure of '%s' begins at a person's own date; it has no value if that lies before "
+             "the last %u days (%s)",
+             e->name, days, by_history ? "history_days" : "keep_days");
+}
+
 static bool on_measure(void *ctx, const struct measure *m)
 {
     if (m->kind == MEASURE_EVENTS && m->events.period.kind == PERIOD_KEPT)
         note_kept_days(ctx, m->events.event);
+    if (m->kind == MEASURE_EVENTS && m->events.period.kind == PERIOD_OWN)
+        note_own_window(ctx, m);
     return true;
 }
 
@@ -105,8 +131,8 @@ void notes_take_report(struct gather *g, const struct report *r)
     for (size_t i = 0; i < r->n_columns; i++) {
         if (r->columns[i].head.len)
             note(g,
-                 "column %zu adds up the members' own ratios, days or distinct counts; write sum() "
-                 "around them to confirm that, or avg() for their mean",
+                 "column %zu adds up the members' own values, which does not give that figure of "
+                 "the group; write sum() to confirm that, or avg() for their mean",
                  r->n_keys + i + 1);
     }
 }

@@ -150,9 +150,9 @@ enum error_code percentiles_open(struct report_join *j, struct error *err)
             j->n_open += open_one(j, alike, &j->open[j->n_open]);
             if (j->n_open > most)
                 return error_set(err, ERR_TOO_LARGE,
-                                 "measure: more than %d percentiles in all rows; narrow the "
+                                 "measure: more than %d percentiles%s in all rows; narrow the "
                                  "segment, or give a limit and sort by another column",
-                                 REPORT_SEARCHES_MAX);
+                                 REPORT_SEARCHES_MAX, j->report.of ? ", minima and maxima" : "");
         }
     }
     return ERR_OK;

@@ -101,13 +101,16 @@ static bool is_formula(void *report, const struct measure *m)
            (m->kind == MEASURE_CONSTANT || m->kind >= MEASURE_ADD);
 }
 
-static void check_report(struct bytes by, struct bytes measures, const struct expr_scope *scope,
-                         struct arena *arena)
+static void check_report(struct report_events events, struct bytes by, struct bytes measures,
+                         const struct expr_scope *scope, struct arena *arena)
 {
     struct report r;
     struct error err = {0};
-    if (report_parse(by, measures, scope, arena, &r, &err) != ERR_OK) {
-        check_error(&err, by.len ? by : measures);
+    if (report_parse_of(&events, by, measures, scope, arena, &r, &err) != ERR_OK) {
+        check_error(&err, by.len             ? by
+                          : measures.len     ? measures
+                          : events.where.len ? events.where
+                                             : events.during);
         return;
     }
     const struct measure_walk walk = {.measure = is_formula, .ctx = &r};
@@ -145,8 +148,14 @@ static void check_text(struct bytes text, const struct expr_scope *scope)
     struct arena arena = {0};
     check_condition(text, scope, &arena);
     check_measure(text, scope, &arena);
-    check_report(text, bytes_of_str(""), scope, &arena);
-    check_report(bytes_of_str(""), text, scope, &arena);
+    const struct bytes none = bytes_of_str(""), order = bytes_of_str("order");
+    for (int has_of = 0; has_of < 2; has_of++) {
+        const struct report_events events = {.of = has_of ? order : none};
+        check_report(events, text, none, scope, &arena);
+        check_report(events, none, text, scope, &arena);
+    }
+    check_report((struct report_events){.of = order, .during = text}, none, none, scope, &arena);
+    check_report((struct report_events){.of = order, .where = text}, none, none, scope, &arena);
     arena_close(&arena);
 }
 

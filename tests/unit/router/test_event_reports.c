@@ -359,7 +359,8 @@ static void test_a_buyer_counts_in_each_shop_with_its_amount(void **state)
         "c1,1300,1,1300;c2,850,1.5,283.333333");
     assert_int_equal(w->answer->count, 3);
     assert_true(has_note(w, "last 400 days"));
-    (void)world_report(w, ORDERS(.during = "this_week"));
+    (void)world_report(
+        w, (struct question){.of = "order.line", .during = "this_week", .by = "order.day"});
     assert_int_equal(w->answer->n_notes, 0);
     (void)world_report(w, (struct question){.by = "order.shop"});
     assert_true(has_note(w, "--of order"));
