@@ -463,10 +463,13 @@ static enum error_code parse_list(struct report_reading *r, struct bytes text, b
                            p->lexer.column, max);
         if (!rc)
             rc = parser_advance(p);
+        const struct token first = p->token;
         if (!rc)
             rc = is_columns ? parse_column(r, parts[i])
                             : parse_key(r, parts[i], "an operator, ',' or the end",
                                         &r->report->keys[r->report->n_keys++]);
+        if (rc == ERR_UNKNOWN_NAME && bytes_equal(first.text, parts[i]))
+            rc = report_events_add_hint(r, &first);
     }
     if (parser_end(p, rc) && p->err)
         (void)error_wrap(p->err, "%s", is_columns ? "measure" : "by");

@@ -16,23 +16,28 @@ static enum error_code parse_event_name(struct parser *p, bool before_field,
     return rc ? rc : parse_derived(p, before_field, out);
 }
 
-/* The index has no link between an order's row and those of its lines. */
+/* The index has no link between an order's row and those of its lines or refunds. */
 static enum error_code refuse_order_field(struct parser *p, uint32_t column,
-                                          const struct schema_event *lines,
+                                          const struct schema_event *of,
                                           const struct schema_field *field)
 {
+    if (of->reversal)
+        return error_set(p->err, ERR_INVALID,
+                         "column %u: '%s' does not have its order's '%s'; report the orders, whose "
+                         "sums are net of it",
+                         column, of->name, field->name);
     return error_set(
         p->err, ERR_INVALID,
         "column %u: '%s' does not have its order's '%s'; declare it under lines: in cluster.yml "
         "too, and send it with each line; for older orders, use export --history --lines",
-        column, lines->name, field->name);
+        column, of->name, field->name);
 }
 
-/* The enum field of this name that lines lack and their order has, or NULL. */
+/* The enum field of this name that `of` lacks and its order has, or NULL. */
 static const struct schema_field *find_order_field(const struct parser *p,
                                                    const struct schema_event *of, struct bytes name)
 {
-    if (!of->parent || of->reversal || schema_field_by_name(of, name))
+    if (!of->parent || schema_field_by_name(of, name))
         return NULL;
     const struct schema_field *f =
         schema_field_by_name(schema_event_by_id(p->schema, of->parent), name);
@@ -51,12 +56,12 @@ static enum error_code parse_subject(struct parser *p, struct token *field)
         rc = parser_take_name(p, "a field", field);
     if (rc)
         return rc;
-    const bool is_their_order = event->lines == of->id;
+    const bool is_their_order = event->id == of->parent;
     const struct schema_field *of_order =
         field && (event == of || is_their_order) ? find_order_field(p, of, field->text) : NULL;
     if (of_order)
         return refuse_order_field(p, column, of, of_order);
-    if (event == of || (is_their_order && field && token_is_word(field, "day")))
+    if (event == of || (is_their_order && !of->reversal && field && token_is_word(field, "day")))
         return ERR_OK;
     return error_set(
         p->err, ERR_INVALID,
@@ -92,7 +97,7 @@ enum error_code report_events_refuse_column(struct report_reading *r, uint32_t c
 {
     return error_set(r->parser.err, ERR_INVALID,
                      "column %u: with --of, expected count, people, or the sum, avg, min, max, "
-                     "median or percentile of a field of '%s'; put anything else into --by, or "
+                     "median or percentile of %s.FIELD; put anything else into --by, or "
                      "leave out --of",
                      column, r->report->of->events.event->name);
 }
@@ -210,6 +215,21 @@ enum error_code report_events_parse_field(struct parser *p, struct expr_field *o
     if (rc == ERR_UNKNOWN_NAME && token_is_word(&name, "day"))
         (void)refuse_own(&before, &(struct operand){.token = before.token});
     return rc;
+}
+
+enum error_code report_events_add_hint(struct report_reading *r, const struct token *name)
+{
+    const struct schema_event *of = r->report->of ? r->report->of->events.event : NULL;
+    struct parser *p = &r->parser;
+    if (!of && p->takes_totals && token_is_word(name, "people"))
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         "column %u: 'people' needs --of; without it, 'count' counts the members",
+                         name->column);
+    if (of && (token_is_word(name, "day") || schema_field_by_name(of, name->text)))
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         "column %u: unknown trait; did you mean %s.%.*s?", name->column, of->name,
+                         (int)name->text.len, (const char *)name->text.data);
+    return ERR_UNKNOWN_NAME;
 }
 
 /* --- the three texts --- */

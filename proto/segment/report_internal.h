@@ -18,6 +18,8 @@ struct report_reading {
 enum error_code report_events_begin(struct report_reading *r, const struct report_events *events);
 /* parse_field_to_end, with that hint for EVENT.day. */
 enum error_code report_events_parse_field(struct parser *p, struct expr_field *out);
+/* For a key or column that is just an unknown name: may set a better ERR_UNKNOWN_NAME. */
+enum error_code report_events_add_hint(struct report_reading *r, const struct token *name);
 /* For a column that is no total of the events. */
 enum error_code report_events_refuse_column(struct report_reading *r, uint32_t column);
 

@@ -430,6 +430,7 @@ static void test_refusals_say_what_to_do(void **state)
         {{.of = "order.line", .by = "order.shop"}, "declare it under lines:"},
         {{.of = "order.line", .by = "order.line.shop"}, "declare it under lines:"},
         {{.of = "order.line", .where = "shop = a"}, "declare it under lines:"},
+        {{.of = "order.refund", .by = "order.shop"}, "report the orders"},
         {{.of = "order", .measures = "points"}, "expected count, people"},
         {{.of = "order", .measures = "sum(points)"}, "expected count, people"},
         {{.of = "order", .measures = "count at 3d ago"}, "expected count, people"},
@@ -446,6 +447,8 @@ static void test_refusals_say_what_to_do(void **state)
     expect_error(w, ORDERS(.measures = "sum(order.amount, 30d)"), ERR_SYNTAX, "--during");
     expect_error(w, (struct question){.by = "order.line.day"}, ERR_UNKNOWN_NAME, "--of order.line");
     expect_error(w, (struct question){.by = "month_of(order.day)"}, ERR_UNKNOWN_NAME, "--of order");
+    expect_error(w, (struct question){.measures = "people"}, ERR_UNKNOWN_NAME, "needs --of");
+    expect_error(w, ORDERS(.by = "shop"), ERR_UNKNOWN_NAME, "did you mean order.shop?");
     for (int i = 0; i < 40; i++)
         (void)snprintf(by + strlen(by), sizeof by - strlen(by), ", joined + %d", i);
     append(by, sizeof by, "today)");
