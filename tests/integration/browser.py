@@ -114,6 +114,11 @@ class Browser:
     def choose(self, name, option, within=None):
         self.act("select", name, within, lambda e: Select(e).select_by_visible_text(option))
 
+    def set_date(self, name, day):
+        """As its calendar does. The keys to type would depend on the machine's locale."""
+        self.script("arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input'))",
+                    self.find("[type=date]", name), str(day))
+
     def see(self, *texts):
         self.wait(lambda: all(text in self.text() for text in texts), f"the page shows {texts}")
 

@@ -73,7 +73,7 @@ class AudiencesTest(browser.ConsoleTest):
         even = [i for i in self.chosen if i % 2 == 0]
         self.counts(GOLD_BIRTHDAYS + ' and not tag("618 大促")', len(even))
         b.wait(lambda: {a.text for a in b.driver.find_elements("css selector", "a[href^='#/person/']")} ==
-               {f"顾客{i}" for i in even}, "the sample has these members")
+               {f"顾客{i}" for i in even}, "the table has these members")
 
     def edit_the_text(self):
         b = self.b
@@ -156,9 +156,10 @@ class AudiencesTest(browser.ConsoleTest):
 
     def start_from_a_template(self):
         b = self.b
-        b.click("Recent and frequent")
-        text = "last(order) > 90d ago and count(order, 365d) >= 2 and sum(order.amount, 365d) >= 250"
-        self.counts(text, 7)
+        b.click("Promising")
+        spend = ", ".join(f"sum(order.amount, 365d) <= {n}: {i + 1}" for i, n in enumerate((220, 240, 270, 290)))
+        self.counts("count(order, 365d) >= 1 and today - last(order, 365d) <= 0 and floor(((case count(order, 365d) "
+                    f"<= 2: 1, else 5) + (case {spend}, else 5)) / 2) between 2 and 3", 7)
         b.click("Save")
         b.click("Save")
         b.see("Computed from the members’ behaviour")

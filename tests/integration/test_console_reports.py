@@ -12,6 +12,14 @@ MARKUP = "<img src=x onerror=alert(1)>"
 CITIES = ["上海", "杭州", "上海", MARKUP]
 ROWS = """return [...document.querySelectorAll('main table tbody tr')].map(
     (row) => [...row.cells].map((cell) => cell.innerText.split(' · ')[0]))"""
+# Clicks each cell, and is back before the page can change.
+SELECTIONS = """const here = location.hash;
+return [...document.querySelectorAll(`main table ${arguments[0]} button`)].map((button) => {
+    button.click();
+    const {expr} = JSON.parse(sessionStorage['oneid.questions']).values[`cell.${location.hash.split('/').pop()}`];
+    history.replaceState(null, '', here);
+    return [parseInt(button.innerText), expr];
+})"""
 DAY_MS = 86_400_000
 # A zone in which it is about noon, so that no day ends during the test.
 ZONE = f"Etc/GMT{datetime.datetime.now(datetime.timezone.utc).hour - 12:+d}"
@@ -42,6 +50,8 @@ class ReportsTest(ConsoleTest):
         self.cluster.ctl("segment", "define", "618 大促", "growth >= 1000")
         self.b = self.browser("analyst")
         self.b.open("reports")
+        self.b.see("Revenue by Category")  # this schema has no shop
+        self.b.click("Report")
         self.see_first_answers()
         self.define_traits()
         self.draw_report()
@@ -49,7 +59,7 @@ class ReportsTest(ConsoleTest):
         self.draw_flow()
         self.b.click("Report")
         self.b.set_look("zh", "dark")
-        self.b.see("会员数（按城市）", "近 90 天订单金额合计")
+        self.b.see("会员数（按stage）", "max(growth)")
         self.b.resize(PHONE)
         self.b.wait(lambda: self.b.script("return document.documentElement.scrollWidth <= innerWidth"), "it fits")
 
@@ -110,7 +120,7 @@ class ReportsTest(ConsoleTest):
         b = self.b
         b.click("Report by stage")
         b.choose("Audience", "618 大促")
-        b.click("Remove Average order amount, 90 days")
+        b.click("Remove Average order amount")
         b.choose("Add to: Measures", "Total growth")
         expr = 'segment("618 大促")'
         measure = "count, count(count(order, 90d) >= 1), sum(order.amount, 90d), sum(growth)"
@@ -137,6 +147,23 @@ class ReportsTest(ConsoleTest):
         self.see_rows(self.report("true", "stage, tags", "count, max(growth)"))
         b.see(f"Members: {MEMBERS} ")
         b.click("Remove Tags")
+        b.click("Type: Group by")
+        for key in ("tags", "country", "level", "order.category(90d)", "ranges(growth, 100, 500)", "growth / 7",
+                    "growth > 99 or tag(vip)", "last(order)", "top(order.category, 90d)"):
+            self.check_members_of_groups(key)
+        b.fill("Group by", "stage")
+
+    def check_members_of_groups(self, key):
+        self.b.fill("Group by", f"{key} ")
+        self.b.settle()
+        self.check_members("td:nth-child(2)")
+
+    def check_members(self, cells):
+        """Each of these cells leads to as many members as it shows."""
+        found = self.b.script(SELECTIONS, cells)
+        self.assertTrue(found)
+        for shown, expr in found[:3] + found[3:][-3:]:
+            self.assertEqual(self.cluster.count(expr), shown, expr)
 
     def draw_trends(self):
         b, today = self.b, datetime.datetime.now(zoneinfo.ZoneInfo(ZONE)).date()
@@ -149,26 +176,31 @@ class ReportsTest(ConsoleTest):
         b.choose("Measure", "Members with stage = active")
         b.choose("Split by", "city")
         b.click("Day")
+        b.set_date("From", today - datetime.timedelta(13))
         days = ", ".join(f"count(stage at {back}d ago = active)" for back in range(14))
-        cities = self.report("true", "city", f"count, {days}")
-        self.see_rows([[str(today - datetime.timedelta(back)), *(city[2 + back] for city in cities)]
-                       for back in range(14)])
+        cities = self.report("true", "city", days)
+        self.see_rows([[str(today - datetime.timedelta(back)), *counts, sum(counts)]
+                       for back, counts in enumerate(list(zip(*cities))[1:])])
+        self.check_members("td")
         b.click("Download CSV")
-        self.assertIn(f"at {today - datetime.timedelta(13)}", b.downloaded()[1].decode(), "midnight shifts no column")
+        head, *lines = csv.reader(io.StringIO(b.downloaded()[1].decode("utf-8-sig")))
+        self.assertEqual(head[1], str(today - datetime.timedelta(13)))
+        self.assertCountEqual([[line[0], *map(int, line[:0:-1])] for line in lines], cities)
 
         b.click("Type: Measure")
         b.fill("Measure", "sum(order.amount, 395d)")
-        b.see("Earlier intervals are left out")
+        b.see(f"The days before {today - datetime.timedelta(5)} are left out")
         self.assertEqual(len(self.rows()), 6)
 
     def draw_flow(self):
         b = self.b
         b.click("Flows")
-        b.choose("Compare today with", "60 days ago")
+        b.set_date("From", datetime.datetime.now(zoneinfo.ZoneInfo(ZONE)).date() - datetime.timedelta(59))
         moves = {(was, now): n for was, now, n in self.report("true", "stage at 60d ago, stage")}
         stages = ["new", "active", "asleep", "lost", "prospect"]
         matrix = [[was, *(moves.get((was, now), 0) for now in stages)] for was in stages]
         self.see_rows([[*row, sum(row[1:])] for row in matrix if sum(row[1:])])
+        self.check_members("td")
         bands = "return document.querySelectorAll('.reports-sankey path').length"
         self.assertEqual(b.script(bands), len(moves))
         b.click("Only changes")

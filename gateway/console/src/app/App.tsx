@@ -3,6 +3,7 @@ import { EyeOff, LogOut } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useEffect, useErrorBoundary, useRef } from 'preact/hooks';
 import { ApiError, get, send } from '../core/api';
+import { forgetKept } from '../core/kept';
 import { useAction, useLoad } from '../core/load';
 import { href, place } from '../core/route';
 import { restart, type Session, session } from '../core/session';
@@ -46,6 +47,7 @@ function Frame({ account }: { account: Session }): JSX.Element {
   const main = useRef<HTMLElement>(null);
   const signOut = useAction(async () => {
     await send('DELETE', '/v1/session');
+    forgetKept();
     tellTabs(null);
     restart();
   });

@@ -7,6 +7,9 @@ const locale = (): string => (language.value === 'zh' ? 'zh-CN' : 'en-GB');
 export const number = (n: number, decimals = 2): string =>
   n.toLocaleString(locale(), { maximumFractionDigits: decimals });
 
+export const money = (n: number): string =>
+  n.toLocaleString(locale(), { minimumFractionDigits: 2, maximumFractionDigits: 2 });
+
 /** 1.2M, or 120万. */
 export const compact = (n: number): string =>
   n.toLocaleString(language.value === 'zh' ? 'zh-CN' : 'en', { notation: 'compact', maximumFractionDigits: 1 });

@@ -2,14 +2,20 @@
 import { post } from './api';
 
 const SAMPLES = 6;
+export const ANY_ORDER = 'bucket("sample")';
 
 export interface Sample {
   oneIds: string[];
   partial: boolean;
 }
 
-export async function readSample(expr: string, signal: AbortSignal): Promise<Sample> {
-  const body = { expr, sort: 'bucket("sample")', limit: SAMPLES };
-  const { rows, partial } = await post<{ rows: [string][]; partial: boolean }>('/v1/segments/top', body, signal);
-  return { oneIds: rows.map(([oneId]) => oneId), partial };
+type Top = { expr: string; sort: string; ascending?: boolean; limit: number };
+type Answer = { rows: [string][]; count: number; partial: boolean };
+
+export async function readTop(body: Top, signal: AbortSignal): Promise<Sample & { count: number }> {
+  const { rows, count, partial } = await post<Answer>('/v1/segments/top', body, signal);
+  return { oneIds: rows.map(([oneId]) => oneId), count, partial };
 }
+
+export const readSample = (expr: string, signal: AbortSignal): Promise<Sample> =>
+  readTop({ expr, sort: ANY_ORDER, limit: SAMPLES }, signal);

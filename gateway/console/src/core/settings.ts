@@ -1,4 +1,4 @@
-/** The language and the theme. They are all that the console keeps in the browser's storage. */
+/** The language and the theme. They are all that the console keeps beyond a session. */
 import { Store } from './store';
 
 export type Language = 'en' | 'zh';

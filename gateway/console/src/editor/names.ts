@@ -93,4 +93,15 @@ export function fieldOf(behaviour: Behaviour, name: string): Subject | undefined
 }
 
 /** The windows of the calendar, and the days that an event must be kept for each. */
-export const CALENDAR = { today: 1, yesterday: 2, this_month: 31, last_month: 62, this_year: 366, last_year: 731 };
+export const CALENDAR = {
+  today: 1,
+  yesterday: 2,
+  this_week: 7,
+  last_week: 14,
+  this_month: 31,
+  last_month: 62,
+  this_quarter: 92,
+  last_quarter: 184,
+  this_year: 366,
+  last_year: 731,
+};

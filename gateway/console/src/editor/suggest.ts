@@ -33,7 +33,7 @@ export interface Suggestion {
   isExpected: boolean;
 }
 
-const FOLDS = 'count sum avg min max days distinct top first last'.split(' ');
+const FOLDS = 'count sum avg min max median days distinct top first last'.split(' ');
 const TESTS = 'tag channel has exists segment'.split(' ');
 const OF_NAMES = ['expiring', 'bucket'];
 const TOTALS = ['median', 'percentile', 'ranges'];
@@ -106,7 +106,8 @@ function valuesFor(names: Names, left: Token[]): Choice | undefined {
 }
 
 function eventsFor(names: Names, fold: Token | undefined): Word[] {
-  const type = is(fold, 'distinct', 'top') ? 'enum' : is(fold, 'sum', 'avg', 'min', 'max') ? 'number' : undefined;
+  const isOfNumbers = is(fold, 'sum', 'avg', 'min', 'max', 'median');
+  const type = is(fold, 'distinct', 'top') ? 'enum' : isOfNumbers ? 'number' : undefined;
   const paths = behavioursOf(names).flatMap(({ path, fields }) =>
     type ? fields.filter((field) => field.type === type).map((field) => `${path}.${quoted(field.name)}`) : [path],
   );

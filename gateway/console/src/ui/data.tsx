@@ -18,8 +18,25 @@ export interface Column<R> {
   sort?: { order?: 'ascending' | 'descending'; run: () => void };
 }
 
-export function Table<R>({ label, columns, rows }: { label: string; columns: Column<R>[]; rows: R[] }): JSX.Element {
+interface TableProps<R> {
+  label: string;
+  columns: Column<R>[];
+  rows: R[];
+  /** The row beneath all others. */
+  total?: R;
+}
+
+export function Table<R>({ label, columns, rows, total }: TableProps<R>): JSX.Element {
   const classOf = (c: Column<R>): string => `${c.number ? 'number' : ''} ${c.wideOnly ? 'wide-only' : ''}`;
+  const lineOf = (row: R, r: number): JSX.Element => (
+    <tr key={r}>
+      {columns.map((c, i) => (
+        <td key={i} class={classOf(c)}>
+          {c.cell(row, r)}
+        </td>
+      ))}
+    </tr>
+  );
   return (
     <div class="table-frame">
       <table class="table" aria-label={label}>
@@ -39,17 +56,8 @@ export function Table<R>({ label, columns, rows }: { label: string; columns: Col
             ))}
           </tr>
         </thead>
-        <tbody>
-          {rows.map((row, r) => (
-            <tr key={r}>
-              {columns.map((c, i) => (
-                <td key={i} class={classOf(c)}>
-                  {c.cell(row, r)}
-                </td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
+        <tbody>{rows.map(lineOf)}</tbody>
+        {total !== undefined && <tfoot>{lineOf(total, rows.length)}</tfoot>}
       </table>
     </div>
   );
@@ -80,8 +88,14 @@ export function Progress({ label, done, all }: { label: string; done: number; al
   );
 }
 
-/** With `whole`, each row also shows its share. */
-export function Bars({ rows, whole }: { rows: { label: string; value: number }[]; whole?: number }): JSX.Element {
+interface BarsProps {
+  rows: { label: string; value: number }[];
+  /** With it, each row also shows its share. */
+  whole?: number;
+  write?: (value: number) => string;
+}
+
+export function Bars({ rows, whole, write = format.number }: BarsProps): JSX.Element {
   const most = Math.max(...rows.map((row) => Math.abs(row.value)));
   return (
     <div class="bars">
@@ -94,7 +108,7 @@ export function Bars({ rows, whole }: { rows: { label: string; value: number }[]
             <div style={widthOf(value, most)} />
           </div>
           <span class="bars-value">
-            {format.number(value)}
+            {write(value)}
             {whole !== undefined && <span class="muted small"> · {format.percent(value, whole)}</span>}
           </span>
         </Fragment>

@@ -1,9 +1,10 @@
-/** #/audiences, #/audiences/new, #/audiences/new/TEMPLATE and #/audiences/saved/NAME. */
+/** #/audiences, #/audiences/new, #/audiences/new/TEMPLATE, #/audiences/cell/KEY and #/audiences/saved/NAME. */
 import { SearchX } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { titles } from '../../app/pages';
 import { useLoad } from '../../core/load';
 import { href, type PageProps } from '../../core/route';
+import { type Selection, selectionOf } from '../../core/selection';
 import { texts } from '../../core/texts';
 import { readNames } from '../../editor/vocabulary';
 import { Page } from '../../ui/layout';
@@ -11,7 +12,7 @@ import { Empty, Loaded } from '../../ui/states';
 import './audiences.css';
 import { Listing } from './Listing';
 import { readSaved } from './saving';
-import { startOf, templateNames, templateOf } from './TemplateCards';
+import { startOf, templateName, templateOf } from './TemplateCards';
 import { Workbench } from './Workbench';
 
 const t = texts({
@@ -19,13 +20,13 @@ const t = texts({
   all: ['See all audiences', '查看全部人群'],
 });
 
-function NewAudience({ from }: { from?: string }): JSX.Element {
+function NewAudience({ from, selection }: { from?: string; selection?: Selection }): JSX.Element {
   const template = templateOf(from);
   const load = useLoad(async (signal) => {
     const names = await readNames(signal);
-    return { names, start: template ? await startOf(template, names.schema, signal) : '' };
+    return { names, start: template ? await startOf(template, names.schema, signal) : (selection?.expr ?? '') };
   }, []);
-  if (load.data) return <Workbench {...load.data} proposal={template && templateNames[template]} />;
+  if (load.data) return <Workbench {...load.data} proposal={template ? templateName(template) : selection?.name} />;
   return (
     <Page title={titles.audiences}>
       <Loaded load={load}>{() => null}</Loaded>
@@ -52,5 +53,7 @@ function SavedAudience({ name }: { name: string }): JSX.Element {
 
 export default function Audiences({ parts: [view, name] }: PageProps): JSX.Element {
   if (view === 'new') return <NewAudience key={name} from={name} />;
+  const selection = view === 'cell' && name ? selectionOf(name) : undefined;
+  if (selection) return <NewAudience key={name} selection={selection} />;
   return view === 'saved' && name ? <SavedAudience key={name} name={name} /> : <Listing />;
 }

@@ -1,22 +1,17 @@
-/** Who the members are: their number, a breakdown, and a few of them. */
-import { UserX } from 'lucide-preact';
-import type { Profile as Member } from 'openapi';
+/** Who the members are: their number, and a breakdown. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ApiError, post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
-import { href } from '../../core/route';
-import { readSample } from '../../core/sample';
 import { common, texts } from '../../core/texts';
 import { menuName } from '../../core/words';
 import { behavioursOf, fieldOf, levelsOf, type Listing, type Names, traitsOf } from '../../editor/names';
 import { quoted } from '../../editor/tokens';
 import { readGroups } from '../../editor/vocabulary';
 import { Button } from '../../ui/controls';
-import { Badge, Bars, Progress } from '../../ui/data';
+import { Bars, Progress } from '../../ui/data';
 import { Card } from '../../ui/layout';
-import { Empty, Failure, Loaded, Notes, PartialNotice } from '../../ui/states';
+import { Failure, Loaded, Notes, PartialNotice } from '../../ui/states';
 import { isRefusal, type LiveCount } from './count';
 import { Select } from './inputs';
 
@@ -33,7 +28,6 @@ const t = texts({
   tags: ['Tags', '标签'],
   channels: ['Channels', '渠道'],
   rest: [(n: string) => `${n} more`, (n: string) => `另有 ${n} 项`],
-  sample: ['Sample members', '会员样本'],
   nobody: ['No member matches.', '没有符合条件的会员。'],
   waits: ['This follows once the condition is complete.', '条件完整后即可显示。'],
 });
@@ -118,58 +112,6 @@ export function Breakdown({ expr, members, isOld, round, names }: InsightProps):
               )}
             </>
           )}
-        </Loaded>
-      </div>
-    </Card>
-  );
-}
-
-const NAME = /^(name|full_name|real_name|member_name|nickname|nick|姓名|昵称)$/i;
-
-/** Profiles are read in turn, so the count finds a free connection. */
-async function readMembers(expr: string, fields: string[], signal: AbortSignal) {
-  const { oneIds, partial } = await readSample(expr, signal);
-  const members: Member[] = [];
-  for (const key of oneIds) {
-    try {
-      members.push(fields.length > 0 ? await post<Member>('/v1/profiles', { key, fields }, signal) : { one_id: key });
-    } catch (error) {
-      if (!(error instanceof ApiError && error.status === 404)) throw error;
-    }
-  }
-  return { members, partial };
-}
-
-export function Sample({ expr, isOld, round, names }: InsightProps): JSX.Element {
-  const { traits, levels } = names.schema;
-  const naming = traits.filter(({ name }) => NAME.test(name)).map(({ name }) => name);
-  const detail = traits.find(({ name, type }) => type === 'enum' && !NAME.test(name))?.name;
-  const fields = [...naming, ...(detail ? [detail] : []), ...(levels.length > 0 ? ['level'] : [])];
-  const load = useLoad(expr ? (signal) => readMembers(expr, fields, signal) : null, [expr, round], { keep: true });
-  const textOf = (member: Member, ...wanted: string[]): string | undefined =>
-    wanted.map((name) => member.traits?.[name]).find((value) => typeof value === 'string');
-  return (
-    <Card title={t.sample}>
-      <div class={`stack tight ${isOld || load.isLoading ? 'audiences-old' : ''}`} aria-busy={load.isLoading}>
-        {!expr && <p class="muted">{t.waits}</p>}
-        <Loaded load={load}>
-          {({ members }) =>
-            members.length === 0 ? (
-              <Empty icon={UserX} title={t.nobody} />
-            ) : (
-              <ul class="audiences-list">
-                {members.map((member) => (
-                  <li key={member.one_id}>
-                    <a class="grow" href={href('person', member.one_id)}>
-                      {textOf(member, ...naming) ?? <span class="mono">{member.one_id}</span>}
-                    </a>
-                    <span class="muted">{textOf(member, detail ?? '')}</span>
-                    {member.level && <Badge>{member.level}</Badge>}
-                  </li>
-                ))}
-              </ul>
-            )
-          }
         </Loaded>
       </div>
     </Card>

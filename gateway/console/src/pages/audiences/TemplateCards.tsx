@@ -2,15 +2,17 @@
 import { Cake, ChevronRight, Gem, Sprout, Undo2 } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { post } from '../../core/api';
+import { moneyOf } from '../../core/guesses';
+import { quintilesQuery, rfmNames, rfmTerms } from '../../core/rfm';
 import { href } from '../../core/route';
+import { countedOrderOf } from '../../core/sales';
 import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
-import { isRefusal } from './count';
-import { conditionOf, FAMILIES, type Template, valueOf } from './templates';
+import { conditionOf, FAMILIES, type Template } from './templates';
 
 const families = texts({
   rfm: ['RFM', 'RFM'],
-  rfmHint: ['The upper half by spend', '消费金额排名前一半的会员'],
+  rfmHint: ['Groups of the grid in Reports', '与报表中的 RFM 矩阵一致'],
   lifecycle: ['Lifecycle', '生命周期'],
   lifecycleHint: ['Each member is in one stage', '每位会员处于一个阶段'],
   birthday: ['Birthday', '生日关怀'],
@@ -19,11 +21,7 @@ const families = texts({
   winBackHint: ['A reason to come again', '给顾客一个回来的理由'],
 });
 
-export const templateNames = texts({
-  champions: ['Recent and frequent', '重要价值客户'],
-  promising: ['Recent, one order', '重要发展客户'],
-  slipping: ['Frequent, but not lately', '重要保持客户'],
-  leaving: ['One order, long ago', '重要挽留客户'],
+const names = texts({
   prospects: ['No order yet', '潜客'],
   newcomers: ['New customers', '新客'],
   active: ['Active customers', '活跃客户'],
@@ -38,6 +36,8 @@ export const templateNames = texts({
   browsing: ['Looked, did not buy', '浏览未购买'],
   expiring: ['Points about to expire', '积分即将过期'],
 });
+
+export const templateName = (template: Template): string => ({ ...rfmNames, ...names })[template];
 
 const lacks = texts({
   order: ['Needs an event “order”', '需要“order”事件'],
@@ -55,38 +55,30 @@ export const templateOf = (name?: string): Template | undefined =>
     .flat()
     .find((template) => template === name);
 
-/** The buyers' median spend, to two digits. */
-async function bigSpendOf(schema: Schema, signal: AbortSignal): Promise<number> {
-  const spend = valueOf(schema)?.spend;
-  if (!spend) return 1;
-  try {
-    const body = { expr: `${spend} > 0`, measure: [`median(${spend})`] };
-    const { rows } = await post<{ rows: (number | null)[][] }>('/v1/segments/report', body, signal);
-    return Math.max(1, Number((rows[0]?.[0] ?? 1).toPrecision(2)));
-  } catch (error) {
-    // The editor shows the reason with the condition.
-    if (isRefusal(error)) return 1;
-    throw error;
-  }
+async function readQuintiles(schema: Schema, signal: AbortSignal): Promise<unknown[] | undefined> {
+  const order = countedOrderOf(schema);
+  if (!order || !moneyOf(order)) return undefined;
+  const body = quintilesQuery(rfmTerms(order), 'true');
+  return (await post<{ rows: unknown[][] }>('/v1/segments/report', body, signal)).rows[0];
 }
 
 export async function startOf(template: Template, schema: Schema, signal: AbortSignal): Promise<string> {
-  const needsSpend = FAMILIES.rfm.some((other) => other === template);
-  const condition = conditionOf(template, schema, needsSpend ? await bigSpendOf(schema, signal) : 1);
+  const isRfm = FAMILIES.rfm.some((other) => other === template);
+  const condition = conditionOf(template, schema, isRfm ? await readQuintiles(schema, signal) : undefined);
   if (typeof condition !== 'string') throw new Error(lacks[condition.lacks]);
   return condition;
 }
 
 function Entry({ template, schema }: { template: Template; schema: Schema }): JSX.Element {
-  const condition = conditionOf(template, schema, 1);
+  const condition = conditionOf(template, schema);
   return typeof condition === 'string' ? (
     <a href={href('audiences', 'new', template)}>
-      {templateNames[template]}
+      {templateName(template)}
       <ChevronRight size={14} />
     </a>
   ) : (
     <div class="muted">
-      {templateNames[template]}
+      {templateName(template)}
       <div class="small">{lacks[condition.lacks]}</div>
     </div>
   );

@@ -17,8 +17,9 @@ import { Builder } from './Builder';
 import { exprOf, isRefusal, useCount } from './count';
 import { useDraft } from './draft';
 import { ExportDialog } from './ExportDialog';
-import { Breakdown, CountCard, Sample } from './Insight';
+import { Breakdown, CountCard } from './Insight';
 import { Live } from './Live';
+import { Members } from './Members';
 import { Overlaps } from './Overlaps';
 import { Reach } from './Reach';
 import { DeleteDialog, SaveDialog } from './saving';
@@ -140,13 +141,13 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
             </div>
             <Builder text={text} names={names} onChange={setText} />
           </Card>
+          <Members {...insight} />
           {name !== undefined && <Trend name={name} expr={start} />}
           {name !== undefined && <Overlaps name={name} expr={start} names={names} />}
         </div>
         <div class="audiences-side stack">
           <Reach {...insight} />
           <Breakdown {...insight} />
-          <Sample {...insight} />
           {name !== undefined && may('watch') && <Live name={name} onChange={count.reload} />}
         </div>
       </div>

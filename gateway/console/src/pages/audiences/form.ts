@@ -55,7 +55,8 @@ export const isRange = (op: Operator): boolean => op === 'between' || op === 'no
 
 const NUMBER = /^-?\d+(\.\d+)?$/;
 const DAY = /^(\d{4}-\d\d-\d\d|\d+d ago|today|yesterday)$/;
-export const WINDOW = /^(\d+d|\d{4}-\d\d-\d\d\.\.\d{4}-\d\d-\d\d|today|yesterday|(this|last)_(month|year)|ever)$/;
+export const WINDOW =
+  /^(\d+d|\d{4}-\d\d-\d\d\.\.\d{4}-\d\d-\d\d|today|yesterday|(this|last)_(week|month|quarter|year)|ever)$/;
 
 const checked = (value: string, pattern: RegExp): string => (pattern.test(value) ? value : BLANK);
 const nameText = (name: string): string => (name ? quoted(name) : BLANK);

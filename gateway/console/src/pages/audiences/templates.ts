@@ -1,5 +1,7 @@
 /** Conditions to start from, written for the schema at hand. */
 import { isBirthday, moneyOf, orderOf } from '../../core/guesses';
+import { RFM_GROUPS, rfmCondition, rfmOf, rfmTerms } from '../../core/rfm';
+import { countedOrderOf } from '../../core/sales';
 import type { Schema, SchemaEvent } from '../../core/schema';
 import { quoted } from '../../editor/tokens';
 
@@ -18,21 +20,9 @@ const VIEW = /^(view|browse|page_?view|view_product|product_viewed|浏览)$/i;
 const eventOf = (schema: Schema, pattern: RegExp): SchemaEvent | undefined =>
   schema.events.find(({ name }) => pattern.test(name));
 
-const yearOf = (event: SchemaEvent): string => `${Math.min(365, event.keep_days)}d`;
-
-/** The number of orders and the spend within a year, or within the kept days. */
-export function valueOf(schema: Schema): { orders: string; spend: string } | undefined {
+/** The condition, or the part of a schema that it lacks. `quintiles` is the row of RFM's bounds. */
+export function conditionOf(template: Template, schema: Schema, quintiles?: unknown[]): string | { lacks: Lack } {
   const order = orderOf(schema.events);
-  const amount = order && moneyOf(order);
-  if (!order || !amount) return undefined;
-  const [event, year] = [quoted(order.name), yearOf(order)];
-  return { orders: `count(${event}, ${year})`, spend: `sum(${event}.${quoted(amount)}, ${year})` };
-}
-
-/** The condition, or the part of a schema that it lacks. `bigSpend` is the least spend of a valuable member. */
-export function conditionOf(template: Template, schema: Schema, bigSpend: number): string | { lacks: Lack } {
-  const order = orderOf(schema.events);
-  const value = valueOf(schema);
   const view = eventOf(schema, VIEW) ?? eventOf(schema, /cart/i);
   const birth = schema.traits.find((trait) => trait.type === 'date' && isBirthday(trait));
   const ledger = schema.traits.find((trait) => trait.ledger);
@@ -40,15 +30,16 @@ export function conditionOf(template: Template, schema: Schema, bigSpend: number
   const [o, b] = [quoted(order?.name ?? ''), quoted(birth?.name ?? '')];
   const ordering = (text: string): string | { lacks: Lack } => (order ? text : { lacks: 'order' });
   const born = (text: string): string | { lacks: Lack } => (birth ? text : { lacks: 'birth' });
-  const rfm = (recency: string, frequency: string): string | { lacks: Lack } =>
-    value
-      ? `last(${o}) ${recency} 90d ago and ${value.orders} ${frequency} and ${value.spend} >= ${bigSpend}`
-      : { lacks: order ? 'amount' : 'order' };
+  const [sold, group] = [countedOrderOf(schema), RFM_GROUPS.find(({ name }) => name === template)];
+  const rfm: string | { lacks: Lack } =
+    group && sold && moneyOf(sold)
+      ? rfmCondition(rfmOf(rfmTerms(sold), quintiles), group)
+      : { lacks: sold ? 'amount' : 'order' };
   return {
-    champions: rfm('>', '>= 2'),
-    promising: rfm('>', '= 1'),
-    slipping: rfm('<=', '>= 2'),
-    leaving: rfm('<=', '= 1'),
+    champions: rfm,
+    promising: rfm,
+    slipping: rfm,
+    leaving: rfm,
     prospects: ordering(`count(${o}, ever) = 0`),
     newcomers: ordering(`first(${o}) > 30d ago`),
     active: ordering(`last(${o}) > 90d ago and first(${o}) <= 30d ago`),

@@ -1,4 +1,5 @@
 /** The refused rows as a file that a spreadsheet opens safely, and that can be imported again. */
+import { csvText } from '../../core/csv';
 import type { Head, Refusal } from './routes';
 
 /** An import does not count this column when it tells rows apart. */
@@ -17,12 +18,7 @@ function rowsOf(text: string, separator: string): string[][] {
   return rows;
 }
 
-/** An apostrophe keeps a formula from running, and a long number from being rounded. An import removes it. */
-function cellOf(written: string): string {
-  const text = /^="(.*)"$/s.exec(written)?.[1] ?? written;
-  const needsGuard = /^\s*[=+\-@＝＋－＠]|^0\d+$|^\d{12,}$/.test(text);
-  return `"${(needsGuard ? `'${text.trimStart()}` : text).replaceAll('"', '""')}"`;
-}
+const cellOf = (written: string): string => csvText(/^="(.*)"$/s.exec(written)?.[1] ?? written);
 
 /** `explain` gives the text of the first column. Rows of JSON stay as they were. */
 export function refusedFile(

@@ -10,22 +10,24 @@ import { words } from './words';
 
 const t = texts({
   once: ['Each person counts once', '跨渠道去重后的人数'],
-  before: [
-    (n: string, days: number) => `${n} in the ${days} days before`,
-    (n: string, days: number) => `此前 ${days} 天：${n}`,
-  ],
-  noComparison: ['No whole period to compare', '暂无可对比的完整周期'],
   up: ['up', '上升'],
   down: ['down', '下降'],
 });
 
-/** More merges are neither good nor bad. */
-function Change({ figure, now, before }: { figure: Figure; now: number; before: number }): JSX.Element {
+interface ChangeProps {
+  now?: number | null;
+  before?: number | null;
+  /** More of it is neither good nor bad. */
+  isNeutral?: boolean;
+}
+
+export function Change({ now, before, isNeutral }: ChangeProps): JSX.Element | null {
+  if (typeof now !== 'number' || !before || before < 0 || now === before) return null;
   const rises = now > before;
   const change = (100 * Math.abs(now - before)) / before;
   const Icon = rises ? ArrowUpRight : ArrowDownRight;
   return (
-    <Badge tone={figure === 'merges' ? 'plain' : rises ? 'good' : 'warn'}>
+    <Badge tone={isNeutral ? 'plain' : rises ? 'good' : 'warn'}>
       <Icon size={13} />
       <span class="unseen">{rises ? t.up : t.down}</span>
       {now >= 10 * before ? `${format.number(now / before, 0)}×` : `${format.number(change, change < 10 ? 1 : 0)}%`}
@@ -35,21 +37,25 @@ function Change({ figure, now, before }: { figure: Figure; now: number; before: 
 
 function hintOf(figure: Figure, { sums, before, days }: Period): string {
   if (sums[figure] === null) return sums.newMembers === null ? words.unknown : words.hidden;
-  return before ? t.before(format.number(before[figure] ?? 0), days.length) : t.noComparison;
+  return before ? words.before(format.number(before[figure] ?? 0), days.length) : words.noComparison;
 }
 
 interface HeadlineProps {
   label: string;
   hint?: string;
   value?: number | null;
+  /** The value as it is shown, if not as a plain number. */
+  text?: string;
   children?: ComponentChildren;
 }
 
-function Headline(props: HeadlineProps): JSX.Element {
+export function Headline(props: HeadlineProps): JSX.Element {
   return (
     <Stat label={props.label} hint={props.hint ?? '\u00a0'}>
       <div class="overview-figure">
-        <span>{typeof props.value === 'number' ? format.number(props.value) : '–'}</span>
+        <span data-value={props.value}>
+          {typeof props.value === 'number' ? (props.text ?? format.number(props.value)) : '–'}
+        </span>
         {props.children}
       </div>
     </Stat>
@@ -65,7 +71,7 @@ export function Headlines({ members, period }: { members?: number; period?: Peri
         const before = period?.before?.[figure];
         return (
           <Headline key={figure} label={words[figure]} hint={period && hintOf(figure, period)} value={now}>
-            {typeof now === 'number' && before && now !== before ? <Change {...{ figure, now, before }} /> : null}
+            <Change now={now} before={before} isNeutral={figure === 'merges'} />
           </Headline>
         );
       })}

@@ -1,11 +1,12 @@
-/** The first page: the members, what happened on the last days, and whether all is well. */
+/** The first page: the sales, the members, what happened on the last days, and whether all is well. */
 import type { Count } from 'openapi';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
-import { ApiError, post } from '../../core/api';
+import { needsUpgrade, post } from '../../core/api';
+import { useKept } from '../../core/kept';
 import { type Load, useLoad } from '../../core/load';
-import { useSchema } from '../../core/schema';
+import { countedOrderOf } from '../../core/sales';
+import { type Schema, useSchema } from '../../core/schema';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Tabs } from '../../ui/controls';
@@ -15,13 +16,14 @@ import { type Period, readPeriod } from './activity';
 import { Levels, Segments } from './Groups';
 import { Headlines } from './Headlines';
 import { Health } from './Health';
+import { Sales } from './Sales';
 import { Channels, Trend } from './Trends';
 import { Welcome } from './Welcome';
+import { words } from './words';
 import './overview.css';
 
 const t = texts({
   period: ['Period', '时段'],
-  days: [(n: number) => `${n} days`, (n: number) => `近 ${n} 天`],
   since: [(day: string) => `From ${day} until now`, (day: string) => `${day} 至今`],
   needsUpgrade: [
     'Daily figures begin when an administrator has finished the upgrade, with oneidctl upgrade.',
@@ -35,10 +37,15 @@ const t = texts({
 
 const PERIODS = [7, 30, 90];
 
-const needsUpgrade = (error?: Error): boolean => error instanceof ApiError && error.status === 409;
+interface FiguresProps {
+  days: number;
+  schema: Load<Schema>;
+  members: Load<Count>;
+  activity: Load<Period>;
+}
 
-function Figures({ members, activity }: { members: Load<Count>; activity: Load<Period> }): JSX.Element {
-  const schema = useSchema();
+function Figures({ days, schema, members, activity }: FiguresProps): JSX.Element {
+  const order = schema.data && countedOrderOf(schema.data);
   const period = activity.data;
   const hasTrends = period !== undefined || !activity.error;
   const failed = [members, activity, schema].filter(({ error }) => error && !needsUpgrade(error));
@@ -47,6 +54,7 @@ function Figures({ members, activity }: { members: Load<Count>; activity: Load<P
     <>
       {failed[0]?.error && <Failure error={failed[0].error} onRetry={() => failed.forEach((load) => load.reload())} />}
       {members.data?.partial && <PartialNotice />}
+      {order && <Sales order={order} days={days} isWarned={members.data?.partial ?? false} />}
       {needsUpgrade(activity.error) && <Notice tone="accent">{t.needsUpgrade}</Notice>}
       {period?.incompleteUntil && <Notice tone="accent">{t.incomplete(period.incompleteUntil)}</Notice>}
       <Headlines members={members.data?.count} period={period} />
@@ -69,24 +77,27 @@ function Figures({ members, activity }: { members: Load<Count>; activity: Load<P
 }
 
 export default function Overview(): JSX.Element {
-  const [days, setDays] = useState(30);
+  const [days, setDays] = useKept('overview', 30);
+  const schema = useSchema();
   const members = useLoad((signal) => post<Count>('/v1/segments/count', { expr: 'true' }, signal), [], {
     every: 10_000,
   });
   const isEmpty = members.data?.count === 0 && !members.data.partial;
-  const isUndecided = members.isLoading && !members.data;
+  const isUndecided = [members, schema].some(({ isLoading, data }) => isLoading && !data);
   const activity = useLoad((signal) => readPeriod(days, signal), [days, isEmpty], { every: 60_000, keep: true });
   const first = activity.data?.days[0];
   const hint = first ? t.since(first) : '\u00a0';
   const actions = (
     <>
       {may('status') && <Health />}
-      {!isEmpty && <Tabs label={t.period} tabs={PERIODS.map((n) => [n, t.days(n)])} value={days} onChange={setDays} />}
+      {!isEmpty && (
+        <Tabs label={t.period} tabs={PERIODS.map((n) => [n, words.days(n)])} value={days} onChange={setDays} />
+      )}
     </>
   );
   return (
     <Page title={titles.overview} hint={!isEmpty && hint} actions={actions}>
-      {isEmpty ? <Welcome /> : isUndecided ? <Loading /> : <Figures members={members} activity={activity} />}
+      {isEmpty ? <Welcome /> : isUndecided ? <Loading /> : <Figures {...{ days, schema, members, activity }} />}
     </Page>
   );
 }

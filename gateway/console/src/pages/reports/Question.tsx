@@ -1,17 +1,31 @@
-/** The frame of a report, a trend and a flow: the inputs on one side, and the answer on the other. */
+/** The frame of each report: the inputs on one side, and the answer on the other. */
 import { Download, History, PencilLine } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
+import { ApiError, download, needsUpgrade } from '../../core/api';
 import type { Catalogue } from '../../core/catalogue';
+import { csvFile, type Sheet } from '../../core/csv';
 import { type Load, useAction } from '../../core/load';
-import { texts } from '../../core/texts';
+import type { SchemaEvent } from '../../core/schema';
+import { common, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { Card } from '../../ui/layout';
-import { Empty, Failure, Loading, Notes, PartialNotice } from '../../ui/states';
+import { Empty, Failure, Loading, Notes, Notice, PartialNotice } from '../../ui/states';
 import { type Audience, AudienceInput } from './inputs';
-import { downloadCsv, errorIn, type Figures, NoPast, partOf } from './query';
+import { type Caveats, downloadCsv, errorIn, NoPast, partOf, type Query, Reader } from './query';
+import { words } from './words';
 
 const t = texts({
   csv: ['Download CSV', '下载 CSV'],
+  rest: ['The CSV file has all rows.', '完整数据请下载 CSV。'],
+  lacking: ['The file would lack the members of a shard.', '有分片未响应，文件会缺少该分片的会员。'],
+  cut: [
+    (day: string) => `The days before ${day} are left out, because their events are not kept.`,
+    (day: string) => `${day} 之前的事件已超出保留期，因此未统计。`,
+  ],
+  upgrade: [
+    'This report works when an administrator has finished the upgrade, with oneidctl upgrade.',
+    '管理员执行 oneidctl upgrade 完成升级后，即可使用该报表。',
+  ],
   mend: ['Correct the marked input to see the result.', '请先修改标出的内容。'],
   choose: ['Choose or type one measure.', '请选择或输入一个指标。'],
   nobody: ['No member is in this audience.', '该人群中暂无会员。'],
@@ -36,6 +50,8 @@ export interface QuestionProps<Draft> {
   onDraft: (draft: Draft) => void;
 }
 
+export type OrderProps<Draft> = QuestionProps<Draft> & { order: SchemaEvent };
+
 function Obstacle({ load: { error, isLoading, reload }, isOwn }: { load: Load<unknown>; isOwn: boolean }): JSX.Element {
   if (isLoading) return <Loading />;
   if (error instanceof NoPast) {
@@ -45,6 +61,7 @@ function Obstacle({ load: { error, isLoading, reload }, isOwn }: { load: Load<un
       </Empty>
     );
   }
+  if (needsUpgrade(error)) return <Notice tone="accent">{t.upgrade}</Notice>;
   if (error && !isOwn) return <Failure error={error} onRetry={reload} />;
   return <Empty icon={PencilLine} title={error ? t.mend : t.choose} />;
 }
@@ -52,18 +69,22 @@ function Obstacle({ load: { error, isLoading, reload }, isOwn }: { load: Load<un
 interface FrameProps<T> extends Omit<QuestionProps<never>, 'draft' | 'onDraft'> {
   load: Load<T>;
   inputs: ComponentChildren;
+  /** Stands for an answer whose `count` is 0. */
+  empty?: string;
+  /** The inputs stand above the answer, which needs the whole width. */
+  wide?: boolean;
   children: (answer: T) => ComponentChildren;
 }
 
-export function Question<T extends Figures>(props: FrameProps<T>): JSX.Element {
+export function Question<T extends Caveats & { count: number }>(props: FrameProps<T>): JSX.Element {
   const { catalogue, audience, load } = props;
   const part = partOf(load.error);
   // A saved segment has no editor that could show its error.
   const isOwn = part !== undefined && (part !== 'expr' || audience.condition !== undefined);
   const data = load.error && !isOwn ? undefined : load.data;
-  const empty = <Empty title={t.nobody} />;
+  const empty = <Empty title={props.empty ?? t.nobody} />;
   return (
-    <div class="reports-question">
+    <div class={`reports-question ${props.wide ? 'wide' : ''}`}>
       <Card>
         <div class="stack">
           <AudienceInput
@@ -77,6 +98,8 @@ export function Question<T extends Figures>(props: FrameProps<T>): JSX.Element {
       </Card>
       <div class={`stack reports-answer ${data && load.error ? 'stale' : ''}`} aria-busy={load.isLoading}>
         {data?.partial && <PartialNotice />}
+        {data?.cutAt && <Notice tone="plain">{t.cut(data.cutAt)}</Notice>}
+        {data?.isCoarser && <Notice tone="plain">{words.coarser}</Notice>}
         <Notes notes={data?.notes} />
         {data && data.count > 0 ? (
           props.children(data)
@@ -88,24 +111,45 @@ export function Question<T extends Figures>(props: FrameProps<T>): JSX.Element {
   );
 }
 
+/** A report for the cluster to write, or rows, or the way to read them. False: the rows at hand are partial. */
+type Source = Query | Sheet | ((reader: Reader) => Promise<Sheet>) | false;
+
+async function saveCsv(source: Source, file: string): Promise<void> {
+  if (source && 'expr' in source) return downloadCsv(source, file);
+  const reader = new Reader();
+  const sheet = typeof source === 'function' ? await source(reader) : source;
+  if (!sheet || reader.partial) throw new ApiError(503, 'partial', t.lacking);
+  return download(csvFile(sheet), file);
+}
+
 /** The card of an answer's table, which can be downloaded. */
 export function TableCard(props: {
-  title: string;
+  title?: string;
   hint?: string;
-  figures: Figures;
+  source: Source;
   file: string;
   children: ComponentChildren;
 }): JSX.Element {
-  const save = useAction(() => downloadCsv(props.figures.query, props.file));
+  const save = useAction(() => saveCsv(props.source, props.file));
   const button = (
     <Button little icon={Download} busy={save.isBusy} onClick={save.run}>
       {t.csv}
     </Button>
   );
   return (
-    <Card flush title={props.title} hint={props.hint} actions={button}>
+    <Card flush title={props.title ?? words.table} hint={`${props.hint ?? ''} ${words.click}`} actions={button}>
       {save.error && <Failure error={save.error} />}
       {props.children}
     </Card>
   );
+}
+
+/** Beneath a table that lacks groups. Without `onMore`, the page shows no more of them. */
+export function More({ onMore }: { onMore?: () => void }): JSX.Element {
+  const button = (
+    <Button little onClick={onMore}>
+      {common.more}
+    </Button>
+  );
+  return <div class="reports-more muted small">{onMore ? button : t.rest}</div>;
 }

@@ -1,71 +1,113 @@
 /** A report: groups and their figures, as bars and as a table. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
-import { common, texts } from '../../core/texts';
-import { Button } from '../../ui/controls';
+import { allOf, noneOf } from '../../core/selection';
+import { texts } from '../../core/texts';
 import { Bars, type Column, Table } from '../../ui/data';
+import { Drill } from '../../ui/Drill';
 import { Card, Stat } from '../../ui/layout';
 import { figureWriter, groupNamer, numberOf } from './cells';
-import { keysOf, labelOf, measuresOf, usualKey, usualMeasures } from './choices';
+import { keepDaysOf, keysOf, labelOf, measuresOf, usualKey, usualMeasures } from './choices';
+import { movingWindowOf } from './dates';
 import { exprOf, ListInput } from './inputs';
-import { type Cell, errorIn, type Figures, keyCount, readFigures, useAnswer } from './query';
-import { Question, type QuestionProps, TableCard } from './Question';
+import { behind, inGroup } from './members';
+import { type Cell, errorIn, type Figures, isRefusal, type Query, type Reader, useComposed } from './query';
+import { More, Question, type QuestionProps, TableCard } from './Question';
+import { RangeInput } from './RangeInput';
+import { hasPeriod, partsOf, withAnyPeriod, withPeriod } from './syntax';
+import { words } from './words';
 
 const t = texts({
-  by: ['Group by', '分组维度'],
   measures: ['Measures', '指标'],
-  title: [(what: string, by: string) => `${what} by ${by}`, (what: string, by: string) => `${what}（按${by}）`],
+  typing: ['The window “period” stands for the chosen dates.', '时间窗口写作 period 时，按所选的日期范围统计。'],
   drawn: ['Measure to draw', '图表指标'],
-  table: ['Table', '明细'],
   size: [
-    (members: string, groups: string) => `Members: ${members} · Groups: ${groups}`,
-    (members: string, groups: string) => `${members} 位会员，${groups} 个分组`,
+    (members: string, groups: string) => `Members: ${members} · Groups: ${groups}.`,
+    (members: string, groups: string) => `${members} 位会员，${groups} 个分组。`,
   ],
   first: [(n: number) => `The first ${n} rows of the table.`, (n: number) => `仅显示明细中的前 ${n} 行。`],
-  rest: ['The CSV file has all rows.', '完整数据请下载 CSV。'],
 });
 
 const KEYS_MAX = 4;
 const COLUMNS_MAX = 16;
-const ROWS_READ = 1000;
 const ROWS_FIRST = 20;
 const ROWS_MORE = 100;
-const BARS = 12;
-
-type Order = { sort: string; ascending: boolean };
+const ROWS_MAX = 500;
+const BARS = ROWS_FIRST + 1;
 
 /** An absent text is the usual one for the schema. */
 export interface ReportDraft {
+  range: string;
   by?: string;
   measure?: string;
-  order?: Order;
+  order?: { sort: string; ascending: boolean };
+  most?: number;
+}
+
+interface Line {
+  /** Absent in a group, which its keys name. */
+  name?: 'others' | 'total';
+  /** Absent if no condition selects its members. */
+  condition?: string;
+  cells: Cell[];
+}
+
+interface Grouped extends Figures {
+  keys: number;
+  /** The groups, and then the others. */
+  lines: Line[];
+  total?: Line;
+}
+
+async function readGrouped(catalogue: Catalogue, query: Query, most: number, reader: Reader): Promise<Grouped> {
+  const keys = partsOf(query.by ?? '').length;
+  let figures = await reader.figures(query, most);
+  const isCut = figures.groups > figures.rows.length;
+  // Numbers and dates would rise, and the greatest groups might be among the others.
+  if (isCut && !query.sort) figures = await reader.figures({ ...query, sort: String(keys + 1) }, most);
+  const lines = figures.rows.map((cells): Line => ({ cells, condition: inGroup(catalogue, figures, cells) }));
+  const readWhole = async (name: Line['name'], condition: string): Promise<Line> => {
+    const [row = []] = await reader.rows({ expr: allOf(query.expr, condition), measure: query.measure });
+    return { name, condition, cells: [...Array<Cell>(keys).fill(null), ...row] };
+  };
+  const conditions = lines.map(({ condition }) => condition);
+  const hasOthers = isCut && conditions.every((condition) => condition !== undefined);
+  // The conditions of hundreds of groups can pass the bounds of an expression.
+  const without = (error: unknown): undefined => {
+    if (!isRefusal(error)) throw error;
+  };
+  const [others, total] = await Promise.all([
+    hasOthers ? readWhole('others', noneOf(conditions)).catch(without) : undefined,
+    keys > 0 ? readWhole('total', 'true') : undefined,
+  ]);
+  return { ...figures, keys, lines: others ? [...lines, others] : lines, total };
 }
 
 interface AnswerProps {
   catalogue: Catalogue;
-  figures: Figures;
+  figures: Grouped;
   titles: string[];
-  onOrder: (order: Order) => void;
+  /** One for each key. */
+  namesOf: (line: Line) => string[];
+  onChange: (change: Partial<ReportDraft>) => void;
 }
 
-function Drawing({ catalogue, figures, titles }: AnswerProps): JSX.Element | null {
-  const { columns, rows } = figures;
-  const [wanted, setWanted] = useState('');
-  const keys = keyCount(figures);
+/** The measure that is drawn also chooses the groups. */
+function Drawing({ figures, titles, namesOf, onChange }: AnswerProps): JSX.Element | null {
+  const { columns, rows, lines, keys } = figures;
   const drawable = columns.flatMap((_, i) => (i >= keys && rows.some((row) => numberOf(row[i]) !== null) ? [i] : []));
-  const drawn = drawable.find((i) => columns[i] === wanted) ?? drawable[0];
+  const drawn = drawable.find((i) => String(i + 1) === figures.query.sort) ?? drawable[0];
   if (drawn === undefined) return null;
-  const namers = columns.slice(0, keys).map((key) => groupNamer(catalogue, key));
-  const bars = rows.slice(0, BARS).flatMap((row) => {
-    const value = numberOf(row[drawn]);
-    return value === null ? [] : [{ label: namers.map((name, i) => name(row[i])).join(' · '), value }];
+  const bars = lines.slice(0, BARS).flatMap((line) => {
+    const value = numberOf(line.cells[drawn]);
+    return value === null ? [] : [{ label: namesOf(line).join(' · '), value }];
   });
+  const choose = (sort: string): void => onChange({ order: { sort, ascending: false } });
   const choice = drawable.length > 1 && (
-    <select aria-label={t.drawn} value={columns[drawn]} onChange={(event) => setWanted(event.currentTarget.value)}>
+    <select aria-label={t.drawn} value={drawn + 1} onChange={(event) => choose(event.currentTarget.value)}>
       {drawable.map((i) => (
-        <option key={i} value={columns[i]}>
+        <option key={i} value={i + 1}>
           {titles[i]}
         </option>
       ))}
@@ -73,8 +115,8 @@ function Drawing({ catalogue, figures, titles }: AnswerProps): JSX.Element | nul
   );
   return (
     <Card
-      title={t.title(titles[drawn] ?? '', titles.slice(0, keys).join(' · '))}
-      hint={rows.length > BARS && t.first(BARS)}
+      title={words.title(titles[drawn] ?? '', titles.slice(0, keys).join(' · '))}
+      hint={lines.length > BARS && t.first(BARS)}
       actions={choice}
     >
       <Bars rows={bars} whole={columns[drawn] === 'count' ? figures.count : undefined} />
@@ -95,60 +137,64 @@ function Totals({ figures: { rows }, titles }: AnswerProps): JSX.Element {
 }
 
 /** The cluster sorts, because the page may have only the first of the groups. */
-function Rows({ catalogue, figures, titles, onOrder }: AnswerProps): JSX.Element {
-  const { query, rows } = figures;
-  const [shown, setShown] = useState(ROWS_FIRST);
-  const keys = keyCount(figures);
-  const columns = figures.columns.map((text, i): Column<Cell[]> => {
-    const write = i < keys ? groupNamer(catalogue, text) : figureWriter(rows.map((row) => row[i]));
+function Rows({ catalogue, figures, titles, namesOf, onChange }: AnswerProps): JSX.Element {
+  const { query, rows, lines, total, keys } = figures;
+  const columns = figures.columns.map((text, i): Column<Line> => {
+    const write = figureWriter([...lines, total].map((line) => line?.cells[i]));
+    const counted = behind(catalogue, text);
+    const figureOf = (line: Line): JSX.Element => (
+      <Drill names={namesOf(line)} expr={line.condition && allOf(query.expr, line.condition, counted)}>
+        {write(line.cells[i])}
+      </Drill>
+    );
     const sort = String(i + 1);
     const order = query.sort !== sort ? undefined : query.ascending ? 'ascending' : 'descending';
     const ascending = order ? !query.ascending : i < keys;
     return {
       title: titles[i] ?? '',
       number: i >= keys,
-      cell: (row) => write(row[i]),
-      sort: { order, run: () => onOrder({ sort, ascending }) },
+      cell: i < keys ? (line) => namesOf(line)[i] : figureOf,
+      sort: { order, run: () => onChange({ order: { sort, ascending } }) },
     };
   });
+  const most = Math.min(rows.length + ROWS_MORE, ROWS_MAX);
   return (
     <TableCard
-      title={t.table}
       hint={t.size(format.number(figures.count), format.number(figures.groups))}
-      figures={figures}
+      source={query}
       file={`report-${catalogue.schema.today}.csv`}
     >
-      <Table label={t.table} columns={columns} rows={rows.slice(0, shown)} />
-      {shown < figures.groups && (
-        <div class="reports-more muted small">
-          {shown < rows.length ? (
-            <Button little onClick={() => setShown(shown + ROWS_MORE)}>
-              {common.more}
-            </Button>
-          ) : (
-            rows.length < figures.groups && t.rest
-          )}
-        </div>
-      )}
+      <Table label={words.table} columns={columns} rows={lines} total={total} />
+      {rows.length < figures.groups && <More onMore={most > rows.length ? () => onChange({ most }) : undefined} />}
     </TableCard>
   );
 }
 
 export function Report({ draft, onDraft, ...shared }: QuestionProps<ReportDraft>): JSX.Element {
   const { catalogue } = shared;
-  const { by = usualKey(catalogue), measure = usualMeasures(catalogue) } = draft;
-  const query = { expr: exprOf(shared.audience), by, measure, ...draft.order };
-  const load = useAnswer((signal) => readFigures(query, ROWS_READ, signal), [query, catalogue.version]);
+  const { today } = catalogue.schema;
+  const { by = usualKey(catalogue), measure = usualMeasures(catalogue), range, most = ROWS_FIRST } = draft;
+  const expr = exprOf(shared.audience);
+  const load = useComposed(catalogue, { expr, by, measure: withAnyPeriod(measure) }, [draft], async (reader) => {
+    const days = hasPeriod(measure) && reader.keptDays(range, today, keepDaysOf(catalogue, measure));
+    const window = days ? movingWindowOf(range, days) : '';
+    const query = { expr, by, measure: withPeriod(measure, window), ...draft.order };
+    return { ...(await readGrouped(catalogue, query, most, reader)), window };
+  });
+  const onChange = (change: Partial<ReportDraft>): void => onDraft({ ...draft, ...change });
   const keys = keysOf(catalogue);
   const measures = measuresOf(catalogue);
   const inputs = (
     <>
+      {hasPeriod(measure) && (
+        <RangeInput today={today} value={range} onChange={(other) => onChange({ range: other })} />
+      )}
       <ListInput
-        label={t.by}
+        label={words.by}
         choices={keys}
         most={KEYS_MAX}
         value={by}
-        onChange={(text) => onDraft({ by: text, measure })}
+        onChange={(text) => onDraft({ range, by: text, measure })}
         error={errorIn(load, 'by')}
       />
       <ListInput
@@ -156,15 +202,20 @@ export function Report({ draft, onDraft, ...shared }: QuestionProps<ReportDraft>
         choices={measures}
         most={COLUMNS_MAX}
         value={measure}
-        onChange={(text) => onDraft({ by, measure: text })}
+        onChange={(text) => onDraft({ range, by, measure: text })}
         error={errorIn(load, 'measure')}
+        hint={t.typing}
       />
     </>
   );
-  const show = (figures: Figures): JSX.Element => {
-    const n = keyCount(figures);
-    const titles = figures.columns.map((text, i) => labelOf(i < n ? keys : measures, text));
-    const answer = { catalogue, figures, titles, onOrder: (order: Order) => onDraft({ by, measure, order }) };
+  const show = (figures: Grouped & { window: string }): JSX.Element => {
+    const n = figures.keys;
+    const dated = measures.map((choice) => ({ ...choice, text: withPeriod(choice.text, figures.window) }));
+    const titles = (figures.heads ?? figures.columns).map((text, i) => labelOf(i < n ? keys : dated, text));
+    const namers = figures.columns.slice(0, n).map((key) => groupNamer(catalogue, key));
+    const namesOf = ({ name, cells }: Line): string[] =>
+      name || n === 0 ? [words[name ?? 'total']] : namers.map((namer, i) => namer(cells[i]));
+    const answer = { catalogue, figures, titles, namesOf, onChange };
     return (
       <>
         {n > 0 ? <Drawing {...answer} /> : <Totals {...answer} />}

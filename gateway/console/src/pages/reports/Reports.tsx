@@ -1,43 +1,69 @@
-/** Reports, trends, flows and computed traits. The questions last while the page is open. */
+/** The reports, and the computed traits. The questions outlast a reload. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 import { titles } from '../../app/pages';
 import { type Catalogue, readCatalogue } from '../../core/catalogue';
+import { moneyOf } from '../../core/guesses';
+import { useKept } from '../../core/kept';
 import { useLoad } from '../../core/load';
+import { RFM_DAYS } from '../../core/rfm';
 import { go, type PageProps } from '../../core/route';
+import { countedOrderOf } from '../../core/sales';
 import { texts } from '../../core/texts';
 import { Tabs } from '../../ui/controls';
-import { Page } from '../../ui/layout';
-import { Loaded } from '../../ui/states';
+import { Card, Page } from '../../ui/layout';
+import { Empty, Loaded } from '../../ui/states';
+import { type CohortDraft, Cohorts } from './Cohorts';
 import { type FlowDraft, Flows } from './Flows';
+import { Funnel, type FunnelDraft } from './Funnel';
 import type { Audience } from './inputs';
 import { Report, type ReportDraft } from './Report';
 import './reports.css';
+import { type RfmDraft, RfmGrid } from './RfmGrid';
+import { Sales, type SalesDraft } from './Sales';
 import { Traits } from './Traits';
 import { Trend, type TrendDraft } from './Trend';
 
 const t = texts({
   hint: ['Exact figures from live data.', '基于实时数据的精确统计。'],
+  sales: ['Sales', '销售'],
+  cohorts: ['Cohorts', '同期群'],
+  funnel: ['Funnel', '漏斗'],
+  rfm: ['RFM', 'RFM'],
   report: ['Report', '分组报表'],
   trend: ['Trend', '趋势'],
   flows: ['Flows', '阶段流转'],
   traits: ['Computed traits', '标签工厂'],
+  needsOrders: ['This needs an event “order” that is counted.', '需要带计数指标的“order”事件。'],
+  needsMoney: ['This needs the orders’ summed amount.', '需要订单金额的合计指标。'],
+  needsEvents: ['This needs an event that is counted.', '需要带计数指标的事件。'],
+  lacks: ['The schema lacks it, or it is hidden from your account.', '数据模型中没有该项，或您的账号无权查看。'],
 });
 
-const TABS = ['report', 'trend', 'flows', 'traits'] as const;
+const TABS = ['sales', 'cohorts', 'funnel', 'rfm', 'report', 'trend', 'flows', 'traits'] as const;
 /** The catalogue has today's date, and others may change definitions. */
 const REFRESH_MS = 300_000;
 
+const lacking = (title: string): JSX.Element => (
+  <Card>
+    <Empty title={title}>{t.lacks}</Empty>
+  </Card>
+);
+
 export default function Reports({ parts }: PageProps): JSX.Element {
-  const tab = TABS.find((name) => name === parts[0]) ?? 'report';
   const load = useLoad(readCatalogue, [], { every: REFRESH_MS });
-  const [audience, setAudience] = useState<Audience>({});
-  const [report, setReport] = useState<ReportDraft>({});
-  const [trend, setTrend] = useState<TrendDraft>({ by: '', unit: 'week' });
-  const [flow, setFlow] = useState<FlowDraft>({ days: 30 });
+  const order = load.data && countedOrderOf(load.data.schema);
+  const tab = TABS.find((name) => name === parts[0]) ?? (load.data && !order ? 'report' : 'sales');
+  const [audience, setAudience] = useKept<Audience>('audience', {});
+  const [sales, setSales] = useKept<SalesDraft>('sales', { range: '30d' });
+  const [cohorts, setCohorts] = useKept<CohortDraft>('cohorts', { range: '12_month', unit: 'month', figure: 'share' });
+  const [funnel, setFunnel] = useKept<FunnelDraft>('funnel', { range: '90d', limit: 30 });
+  const [rfm, setRfm] = useKept<RfmDraft>('rfm', { range: `${RFM_DAYS}d` });
+  const [report, setReport] = useKept<ReportDraft>('report', { range: '90d' });
+  const [trend, setTrend] = useKept<TrendDraft>('trend', { range: '12_week', by: '', unit: 'week' });
+  const [flow, setFlow] = useKept<FlowDraft>('flows', { range: '30d' });
 
   const showReport = (by: string): void => {
-    setReport({ measure: report.measure, by });
+    setReport({ range: report.range, measure: report.measure, by });
     go('reports', 'report');
   };
   const show = (catalogue: Catalogue): JSX.Element => {
@@ -45,7 +71,16 @@ export default function Reports({ parts }: PageProps): JSX.Element {
     if (tab === 'trend') return <Trend {...shared} draft={trend} onDraft={setTrend} />;
     if (tab === 'flows') return <Flows {...shared} draft={flow} onDraft={setFlow} />;
     if (tab === 'traits') return <Traits catalogue={catalogue} onChange={load.reload} onReport={showReport} />;
-    return <Report {...shared} draft={report} onDraft={setReport} />;
+    if (tab === 'report') return <Report {...shared} draft={report} onDraft={setReport} />;
+    if (tab === 'funnel') {
+      const hasEvents = catalogue.schema.events.some(({ counted }) => counted);
+      return hasEvents ? <Funnel {...shared} draft={funnel} onDraft={setFunnel} /> : lacking(t.needsEvents);
+    }
+    if (!order) return lacking(t.needsOrders);
+    if (tab === 'sales') return <Sales {...shared} order={order} draft={sales} onDraft={setSales} />;
+    if (tab === 'cohorts') return <Cohorts {...shared} order={order} draft={cohorts} onDraft={setCohorts} />;
+    if (!moneyOf(order)) return lacking(t.needsMoney);
+    return <RfmGrid {...shared} order={order} draft={rfm} onDraft={setRfm} onDefined={load.reload} />;
   };
   return (
     <Page title={titles.reports} hint={t.hint}>

@@ -1,20 +1,24 @@
 /** One measure over days, weeks or months, for all or for each group. */
 import type { JSX } from 'preact';
 import type { Catalogue } from '../../core/catalogue';
-import * as format from '../../core/format';
+import type { Sheet } from '../../core/csv';
+import { allOf } from '../../core/selection';
 import { texts } from '../../core/texts';
 import { Chart } from '../../ui/chart';
 import { Tabs } from '../../ui/controls';
 import { type Column, Table } from '../../ui/data';
+import { Drill } from '../../ui/Drill';
 import { Card } from '../../ui/layout';
-import { Notice } from '../../ui/states';
 import { figureWriter, groupNamer, numberOf } from './cells';
-import { keysOf, labelOf, trendsOf, usualTrend } from './choices';
+import { keepDaysOf, keysOf, labelOf, trendsOf, usualTrend } from './choices';
+import { daysName, type Unit, UNITS } from './dates';
 import { exprOf, OneInput } from './inputs';
-import { errorIn, keyCount, useAnswer } from './query';
+import { errorIn, type Reader, useComposed } from './query';
 import { Question, type QuestionProps, TableCard } from './Question';
-import { readTrend, STEPS, type TrendFigures, type Unit } from './steps';
-import { hasPeriod, partsOf } from './syntax';
+import { RangeInput } from './RangeInput';
+import { behindStep, type Line, readLines, readTrend, STEPS_MAX, type TrendFigures } from './steps';
+import { hasPeriod, partsOf, withAnyPeriod } from './syntax';
+import { words } from './words';
 
 const t = texts({
   measure: ['Measure', '指标'],
@@ -23,67 +27,70 @@ const t = texts({
     '时间窗口写作 period 时，按每天、每周或每月分别统计；否则取每期期末的值。',
   ],
   by: ['Split by', '分组对比'],
-  whole: ['No split', '不分组'],
-  unit: ['Interval', '时间粒度'],
-  day: ['Day', '日'],
-  week: ['Week', '周'],
-  month: ['Month', '月'],
-  dayColumn: ['Day', '日期'],
-  weekColumn: ['Week from', '周（起始日）'],
-  monthColumn: ['Month', '月份'],
-  within: ['Within each interval. The last one is not over yet.', '按每期分别统计，最后一期尚未结束。'],
-  atEnd: ['At the end of each interval, and today for the last.', '取每期期末的值，最后一期为今天。'],
+  within: ['Within each interval. The first and the last may be shorter.', '按每期分别统计，首尾两期可能不完整。'],
+  atEnd: ['At the end of each interval.', '取每期期末的值。'],
   today: ['Members are in their groups of today.', '分组以会员当前的情况为准。'],
-  short: ['Earlier intervals are left out, because their events are not kept.', '更早的事件已超出保留期，因此未显示。'],
-  some: [
-    (n: number, all: string) => `The first ${n} of ${all} groups. The CSV file has all.`,
-    (n: number, all: string) => `共 ${all} 个分组，仅显示前 ${n} 个。完整数据请下载 CSV。`,
-  ],
-  table: ['Table', '明细'],
+  some: ['These are the greatest groups. The CSV file has all.', '仅列出数值最大的分组，完整数据请下载 CSV。'],
 });
-
-const UNITS = ['day', 'week', 'month'] as const;
 
 export interface TrendDraft {
   /** Absent: the usual one for the schema. */
   measure?: string;
   by: string;
   unit: Unit;
+  range: string;
 }
 
 function Answer({ catalogue, figures }: { catalogue: Catalogue; figures: TrendFigures }): JSX.Element {
-  const { steps, rows, unit } = figures;
-  const title = labelOf(trendsOf(catalogue), figures.measure);
-  const namers = figures.columns.slice(0, keyCount(figures)).map((key) => groupNamer(catalogue, key));
-  const lines = rows.map((row) => ({
-    name: namers.map((name, i) => name(row[i])).join(' · ') || title,
-    cells: row.slice(-steps.length),
-  }));
+  const { expr, by, measure, steps, lines, unit } = figures;
+  const title = labelOf(trendsOf(catalogue), measure);
+  const namers = partsOf(by).map((key) => groupNamer(catalogue, key));
+  const nameOf = ({ keys }: Line): string => {
+    if (namers.length === 0) return title;
+    return typeof keys === 'string' ? words[keys] : namers.map((name, i) => name(keys[i])).join(' · ');
+  };
   const write = figureWriter(lines.flatMap(({ cells }) => cells));
+  const cellOf = (line: Line, i: number): JSX.Element => {
+    const days = steps[i] ?? figures.days;
+    const members = line.condition && allOf(expr, line.condition, behindStep(catalogue, measure, days));
+    return (
+      <Drill names={[nameOf(line), daysName(days)]} expr={members}>
+        {write(line.cells[i])}
+      </Drill>
+    );
+  };
   const columns: Column<number>[] = [
-    { title: t[`${unit}Column`], cell: (i) => steps[i]?.name },
-    ...lines.map(({ name, cells }) => ({ title: name, number: true, cell: (i: number) => write(cells[i]) })),
+    { title: words[`${unit}Column`], cell: (i) => steps[i]?.name ?? words.total },
+    ...lines.map((line) => ({ title: nameOf(line), number: true, cell: (i: number) => cellOf(line, i) })),
   ];
-  const isWithin = hasPeriod(figures.measure);
+  const readSheet = async (reader: Reader): Promise<Sheet> => {
+    const all = [...(await readLines({ expr, by, measure }, steps, reader)).values()];
+    return [[title, ...steps.map(({ name }) => name)], ...all.map((line) => [nameOf(line), ...line.cells])];
+  };
+  const isWithin = hasPeriod(measure);
+  const drawn = lines.length > 1 ? lines.slice(0, -1) : lines;
   return (
     <>
-      {steps.length < STEPS[unit] && <Notice tone="plain">{t.short}</Notice>}
       <Card title={title} hint={`${isWithin ? t.within : t.atEnd} ${namers.length > 0 ? t.today : ''}`}>
         <Chart
           label={title}
-          kind={isWithin && lines.length === 1 ? 'bars' : 'lines'}
+          kind={isWithin && drawn.length === 1 ? 'bars' : 'lines'}
           steps={steps.map(({ name }) => name)}
-          series={lines.map(({ name, cells }) => ({ name, values: cells.map(numberOf) }))}
+          series={drawn.map((line) => ({ name: nameOf(line), values: steps.map((_, i) => numberOf(line.cells[i])) }))}
           height={280}
         />
       </Card>
       <TableCard
-        title={t.table}
-        hint={figures.groups > rows.length ? t.some(rows.length, format.number(figures.groups)) : undefined}
-        figures={figures}
+        hint={figures.isCut ? t.some : undefined}
+        source={readSheet}
         file={`trend-${catalogue.schema.today}.csv`}
       >
-        <Table label={t.table} columns={columns} rows={steps.map((_, i) => i).reverse()} />
+        <Table
+          label={words.table}
+          columns={columns}
+          rows={steps.map((_, i) => i).reverse()}
+          total={isWithin ? steps.length : undefined}
+        />
       </TableCard>
     </>
   );
@@ -91,14 +98,18 @@ function Answer({ catalogue, figures }: { catalogue: Catalogue; figures: TrendFi
 
 export function Trend({ draft, onDraft, ...shared }: QuestionProps<TrendDraft>): JSX.Element {
   const { catalogue } = shared;
-  const { measure = usualTrend(catalogue), by, unit } = draft;
+  const { measure = usualTrend(catalogue), by, unit, range } = draft;
+  const { today } = catalogue.schema;
   const query = { expr: exprOf(shared.audience), by, measure };
-  const load = useAnswer(
-    partsOf(measure).length === 1 ? (signal) => readTrend(catalogue.schema, query, unit, signal) : null,
-    [query, unit, catalogue.version, catalogue.schema.today],
-  );
+  const read = (reader: Reader): Promise<TrendFigures> => {
+    const days = reader.keptDays(range, today, keepDaysOf(catalogue, measure));
+    return readTrend(catalogue, { ...query, days, unit: reader.unitFor(days, unit, STEPS_MAX) }, reader);
+  };
+  const typed = { ...query, measure: withAnyPeriod(measure) };
+  const load = useComposed(catalogue, typed, [draft], partsOf(measure).length === 1 ? read : null);
   const inputs = (
     <>
+      <RangeInput today={today} value={range} onChange={(other) => onDraft({ ...draft, range: other })} />
       <OneInput
         label={t.measure}
         choices={trendsOf(catalogue)}
@@ -110,16 +121,16 @@ export function Trend({ draft, onDraft, ...shared }: QuestionProps<TrendDraft>):
       <OneInput
         label={t.by}
         choices={keysOf(catalogue)}
-        none={t.whole}
+        none={words.whole}
         value={by}
         onChange={(text) => onDraft({ ...draft, by: text })}
         error={errorIn(load, 'by')}
       />
       <div class="field">
-        <span class="field-label">{t.unit}</span>
+        <span class="field-label">{words.unit}</span>
         <Tabs
-          label={t.unit}
-          tabs={UNITS.map((name) => [name, t[name]])}
+          label={words.unit}
+          tabs={UNITS.map((name) => [name, words[name]])}
           value={unit}
           onChange={(name) => onDraft({ ...draft, unit: name })}
         />

@@ -3,7 +3,7 @@ import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { common, texts } from '../../core/texts';
 import type { Cell } from './query';
-import { isCondition, isRanges } from './syntax';
+import { callOf, isCondition, isRanges } from './syntax';
 
 const t = texts({
   yes: ['Yes', '是'],
@@ -23,12 +23,19 @@ function rangeOf(key: string, value: string): string {
   return last === from ? boundOf(from) : `${boundOf(from)} – ${boundOf(last)}`;
 }
 
+export function isTruth(catalogue: Catalogue, measure: string): boolean {
+  const call = callOf(measure);
+  const present = call?.name === '' ? call.inner : measure.replace(/\s+at\s+([\d-]+|\d+d\s+ago|yesterday)$/i, '');
+  if (present !== measure) return isTruth(catalogue, present);
+  return isCondition(measure) || catalogue.traits.some(({ name, type }) => name === measure && type === 'boolean');
+}
+
 /** Returns the function that names the groups of this key. */
-export function groupNamer({ traits }: Catalogue, key: string): (value: Cell | undefined) => string {
-  const isTruth = isCondition(key) || traits.some(({ name, type }) => name === key && type === 'boolean');
+export function groupNamer(catalogue: Catalogue, key: string): (value: Cell | undefined) => string {
+  const isYesOrNo = isTruth(catalogue, key);
   return (value) => {
     if (value === null || value === undefined) return common.none;
-    if (isTruth) return value ? t.yes : t.no;
+    if (isYesOrNo) return value ? t.yes : t.no;
     if (key === 'level' && value === 'none') return t.noLevel;
     return isRanges(key) ? rangeOf(key, String(value)) : String(value);
   };

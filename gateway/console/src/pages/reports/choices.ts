@@ -5,9 +5,9 @@ import type { SchemaEvent } from '../../core/schema';
 import { language } from '../../core/settings';
 import { common, texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
-import { quoted } from '../../editor/tokens';
+import { quoted, tokensOf } from '../../editor/tokens';
 import { startersOf } from './starters';
-import { labelsOf, PERIOD } from './syntax';
+import { hasPeriod, labelsOf, partsOf, PERIOD } from './syntax';
 
 const t = texts({
   members: ['Members', '会员数'],
@@ -56,6 +56,7 @@ export const labelOf = (choices: Choice[], text: string): string =>
   choices.find((choice) => choice.text === text)?.label ?? text;
 
 const isNumber = (type?: string): boolean => type === 'number' || type === 'integer' || type === 'counter';
+const isYears = (name: string): boolean => /(^|_)(year|age)$/.test(name);
 const pathOf = (event: SchemaEvent, field: string): string => `${quoted(event.name)}.${quoted(field)}`;
 
 /* --- keys --- */
@@ -71,7 +72,7 @@ function keysOfTrait({ name, type, birthday }: { name: string; type?: string; bi
     return [...age, [`month(${x})`, t.month(name)], [`year(${x})`, t.year(name)]];
   }
   if (!isNumber(type)) return [];
-  const isCode = type === 'integer' || /(^|_)(year|age)$/.test(name);
+  const isCode = type === 'integer' || isYears(name);
   return [...(isCode ? [[x, name] as Pair] : []), [rangesOf(x), t.ranges(name)]];
 }
 
@@ -117,7 +118,7 @@ function totalsOfTrait({ name, type }: { name: string; type?: string }): Pair[] 
   if (type === 'boolean') return [[`count(${x})`, t.with(name)]];
   if (!isNumber(type)) return [];
   return [
-    [`sum(${x})`, t.total(name)],
+    ...(isYears(name) ? [] : [[`sum(${x})`, t.total(name)] as Pair]),
     [`avg(${x})`, t.average(name)],
     [`median(${x})`, t.median(name)],
   ];
@@ -133,16 +134,9 @@ function totalsOfEvent(event: SchemaEvent, window: string): Pair[] {
   return event.counted ? [[`count(${count} >= 1)`, t.with(event.name)], [count, t.count(event.name)], ...sums] : sums;
 }
 
-function recentTotals(event: SchemaEvent): Pair[] {
-  const windows = new Set([30, 90, 365].map((days) => Math.min(days, event.keep_days)));
-  return [...windows].flatMap((days) =>
-    totalsOfEvent(event, `${days}d`).map(([text, label]): Pair => [text, t.within(label, days)]),
-  );
-}
-
 export const measuresOf = (c: Catalogue): Choice[] => [
   ...under(common.members, [['count', t.members]]),
-  ...c.schema.events.flatMap((event) => under(t.event(event.name), recentTotals(event))),
+  ...c.schema.events.flatMap((event) => under(t.event(event.name), totalsOfEvent(event, PERIOD))),
   ...under(t.traits, c.schema.traits.flatMap(totalsOfTrait)),
   ...under(t.computed, c.traits.flatMap(totalsOfTrait)),
 ];
@@ -150,10 +144,21 @@ export const measuresOf = (c: Catalogue): Choice[] => [
 export function usualMeasures({ schema }: Catalogue): string {
   const event = purchaseOf(schema.events);
   if (!event) return 'count';
-  const window = `${Math.min(90, event.keep_days)}d`;
   const money = moneyOf(event);
-  const spend = money ? ['sum', 'avg'].map((fold) => `${fold}(${pathOf(event, money)}, ${window})`) : [];
-  return ['count', `count(count(${quoted(event.name)}, ${window}) >= 1)`, ...spend].join(', ');
+  const spend = money ? ['sum', 'avg'].map((fold) => `${fold}(${pathOf(event, money)}, ${PERIOD})`) : [];
+  return ['count', `count(count(${quoted(event.name)}, ${PERIOD}) >= 1)`, ...spend].join(', ');
+}
+
+/** The greatest `keep_days` of any schema. */
+const KEEP_DAYS_MAX = 3660;
+
+/** How far back the window `period` can reach in these measures. */
+export function keepDaysOf({ schema }: Catalogue, measures: string): number {
+  const names = partsOf(measures)
+    .filter(hasPeriod)
+    .flatMap(tokensOf)
+    .map(({ value }) => value);
+  return Math.min(KEEP_DAYS_MAX, ...schema.events.filter(({ name }) => names.includes(name)).map((e) => e.keep_days));
 }
 
 /* --- trends and flows --- */

@@ -76,7 +76,28 @@ export function AudienceInput({ segments, value, onChange, error }: AudienceProp
   );
 }
 
-function Options({ choices }: { choices: Choice[] }): JSX.Element {
+interface MenuProps<T> {
+  label: string;
+  options: [value: T, text: string][];
+  value: T;
+  onChange: (value: T) => void;
+}
+
+export function MenuInput<T extends string>({ label, options, value, onChange }: MenuProps<T>): JSX.Element {
+  return (
+    <Field label={label}>
+      <select value={value} onChange={(event) => onChange(event.currentTarget.value as T)}>
+        {options.map(([option, text]) => (
+          <option key={option} value={option}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </Field>
+  );
+}
+
+export function Options({ choices }: { choices: Choice[] }): JSX.Element {
   const groups = [...new Set(choices.map(({ group }) => group))];
   return (
     <>

@@ -1,11 +1,11 @@
 /** The moves of members between stages, from a report by the stage then and now. */
 import type { Catalogue } from '../../core/catalogue';
-import { texts } from '../../core/texts';
+import { noneOf } from '../../core/selection';
 import { groupNamer } from './cells';
-import { type Cell, explain, type Figures, readFigures } from './query';
+import { withValue } from './members';
+import type { Cell, Figures, Reader } from './query';
 import { earlier, isRanges, labelsOf } from './syntax';
-
-const t = texts({ others: ['(others)', '（其他）'] });
+import { words } from './words';
 
 export const PAIRS_MAX = 10_000;
 const STAGES_MAX = 10;
@@ -13,15 +13,19 @@ const STAGES_MAX = 10;
 export interface FlowFigures extends Figures {
   /** As it was typed. */
   measure: string;
-  days: number;
+  /** The two days that are compared, and the key of each. */
+  dates: [string, string];
+  keys: [string, string];
 }
 
-export async function readFlow(expr: string, measure: string, days: number, signal: AbortSignal): Promise<FlowFigures> {
-  const by = `${earlier(measure, `${days}d ago`)}, ${isRanges(measure) ? measure : `(${measure})`}`;
-  const figures = await readFigures({ expr, by }, PAIRS_MAX, signal).catch((error: unknown) =>
-    explain(error, { expr, by: measure }, signal),
-  );
-  return { ...figures, measure, days };
+export async function readFlow(
+  { expr, measure, today }: { expr: string; measure: string; today: string },
+  dates: [string, string],
+  reader: Reader,
+): Promise<FlowFigures> {
+  const now = isRanges(measure) ? measure : `(${measure})`;
+  const keys: [string, string] = [earlier(measure, dates[0]), dates[1] === today ? now : earlier(measure, dates[1])];
+  return { ...(await reader.figures({ expr, by: keys.join(', ') }, PAIRS_MAX)), measure, dates, keys };
 }
 
 /** `from` and `to` are places among the stages. */
@@ -33,6 +37,8 @@ export interface Move {
 
 export interface Flow {
   stages: string[];
+  /** Of the stages, but for "others". */
+  values: Cell[];
   moves: Move[];
   /** The members whose value has changed, also within "others". */
   changed: number;
@@ -71,10 +77,20 @@ export function flowOf(catalogue: Catalogue, { measure, rows }: FlowFigures, onl
     moves.set(key, { from, to, members: (moves.get(key)?.members ?? 0) + pair.members });
   }
   return {
-    stages: [...values.map(groupNamer(catalogue, measure.trim())), ...(sizes.size > values.length ? [t.others] : [])],
+    stages: [
+      ...values.map(groupNamer(catalogue, measure.trim())),
+      ...(sizes.size > values.length ? [words.others] : []),
+    ],
+    values,
     moves: [...moves].sort(([a], [b]) => a - b).map(([, move]) => move),
     changed: membersOf(changed),
   };
 }
 
 export const membersOf = (moves: { members: number }[]): number => moves.reduce((sum, move) => sum + move.members, 0);
+
+/** The members who are in a stage by one of the two keys. */
+export function inStage(catalogue: Catalogue, { values }: Flow, key: string, place: number): string {
+  const conditions = values.map((value) => withValue(catalogue, key, value) ?? 'false');
+  return conditions[place] ?? noneOf(conditions);
+}

@@ -2,12 +2,18 @@
 import type { Table } from 'openapi';
 import { useRef } from 'preact/hooks';
 import { ApiError, download, post, send } from '../../core/api';
+import type { Catalogue } from '../../core/catalogue';
+import { dateBefore } from '../../core/format';
 import { type Load, useLoad, useSettled } from '../../core/load';
+import { type Days, daysOf, type Unit, unitWithin } from './dates';
 
 export type Cell = string | number | null;
 
 export interface Query {
   expr: string;
+  /** The event whose rows are grouped, and their window. */
+  of?: string;
+  during?: string;
   by?: string;
   measure?: string;
   /** The number of a column, from 1. */
@@ -15,7 +21,7 @@ export interface Query {
   ascending?: boolean;
 }
 
-export interface Figures extends Pick<Table, 'columns' | 'count' | 'partial' | 'notes'> {
+export interface Figures extends Pick<Table, 'columns' | 'heads' | 'count' | 'partial' | 'notes'> {
   query: Query;
   rows: Cell[][];
   groups: NonNullable<Table['groups']>;
@@ -27,7 +33,7 @@ const bodyOf = (query: Query): Query => ({
   measure: query.measure?.trim() ? query.measure : undefined,
 });
 
-export async function readFigures(query: Query, limit: number, signal: AbortSignal): Promise<Figures> {
+export async function readFigures(query: Query, limit?: number, signal?: AbortSignal): Promise<Figures> {
   return { ...(await post<Figures>('/v1/segments/report', { ...bodyOf(query), limit }, signal)), query };
 }
 
@@ -37,12 +43,48 @@ export async function downloadCsv(query: Query, name: string): Promise<void> {
   download(await response.blob(), name);
 }
 
-/** The keys come first among the columns, each as it is written. */
-export function keyCount({ query, columns }: Figures): number {
-  let rest = query.by?.trim() ?? '';
-  let n = 0;
-  for (; rest && n < columns.length; n++) rest = rest.slice(columns[n]?.length).replace(/^[\s,]+/, '');
-  return n;
+/** What the reader of an answer must know besides its figures. */
+export interface Caveats {
+  partial: boolean;
+  notes: string[];
+  /** The days before this one were asked for, but are not kept. */
+  cutAt?: string;
+  /** The intervals are longer than those asked for. */
+  isCoarser?: boolean;
+}
+
+/** Reads the reports that make up one answer, and collects their caveats. */
+export class Reader implements Caveats {
+  partial = false;
+  notes: string[] = [];
+  cutAt?: string;
+  isCoarser?: boolean;
+
+  constructor(private readonly signal?: AbortSignal) {}
+
+  async figures(query: Query, limit?: number): Promise<Figures> {
+    const figures = await readFigures(query, limit, this.signal);
+    if (figures.partial) this.partial = true;
+    this.notes = [...new Set([...this.notes, ...(figures.notes ?? [])])];
+    return figures;
+  }
+
+  async rows(query: Query): Promise<Cell[][]> {
+    return (await this.figures(query)).rows;
+  }
+
+  keptDays(range: string, today: string, keepDays: number): Days {
+    const [days, oldest] = [daysOf(range, today), dateBefore(today, keepDays - 1)];
+    if (days.to < oldest) throw new NoPast('expired');
+    if (days.from < oldest) this.cutAt = days.from = oldest;
+    return days;
+  }
+
+  unitFor(days: Days, wanted: Unit, most: number): Unit {
+    const unit = unitWithin(days, wanted, most);
+    this.isCoarser = unit !== wanted;
+    return unit;
+  }
 }
 
 export const isRefusal = (error: unknown): error is ApiError => error instanceof ApiError && error.status === 400;
@@ -69,8 +111,9 @@ export const isExpired = (error: unknown): boolean => isRefusal(error) && /keep_
 
 /** The places in a refusal of a text that this page has made mean nothing to the user. So it asks with `typed`, the
  * user's own texts for today, and throws the refusal of those, if there is one. */
-export async function explain(error: unknown, typed: Query, signal: AbortSignal): Promise<never> {
-  if (!isRefusal(error) || partOf(error) === 'expr') throw error;
+async function explain(error: unknown, typed: Query, signal: AbortSignal): Promise<never> {
+  if (!isRefusal(error)) throw error;
+  await readFigures({ expr: typed.expr }, 1, signal);
   await readFigures({ ...typed, expr: 'false' }, 1, signal);
   if (isExpired(error)) throw new NoPast('expired');
   if (/'at' (takes|moves|cannot)/.test(error.message)) throw new NoPast('unkept');
@@ -88,4 +131,21 @@ export function useAnswer<T>(read: ((signal: AbortSignal) => Promise<T>) | null,
   const last = useRef<T | undefined>(undefined);
   if (!isLoading && !partOf(load.error)) last.current = load.data;
   return { ...load, data: last.current, isLoading };
+}
+
+/** An answer of several reports that this page writes. `typed` has the user's own texts, or is the audience. */
+export function useComposed<T>(
+  { version, schema }: Catalogue,
+  typed: Query | string,
+  inputs: unknown[],
+  read: ((reader: Reader) => Promise<T>) | null,
+): Load<T & Caveats> {
+  const own = typeof typed === 'string' ? { expr: typed } : typed;
+  const compose = async (run: NonNullable<typeof read>, signal: AbortSignal): Promise<T & Caveats> => {
+    const reader = new Reader(signal);
+    const answer = await run(reader).catch((error: unknown) => explain(error, own, signal));
+    const { partial, notes, cutAt, isCoarser } = reader;
+    return { ...answer, partial, notes, cutAt, isCoarser };
+  };
+  return useAnswer(read && ((signal) => compose(read, signal)), [own, inputs, version, schema.version, schema.today]);
 }

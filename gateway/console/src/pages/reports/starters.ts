@@ -18,11 +18,6 @@ const t = texts({
   ],
   tier: ['Tier by spend', '消费层级'],
   tierHint: ['Gold from a net spend of 5,000, silver from 1,000.', '净消费满 5,000 为金卡，满 1,000 为银卡。'],
-  rfm: ['RFM', 'RFM'],
-  rfmHint: [
-    'One digit each for recent, frequent and big spender: 111 is the best, and 1 a big spender who has left.',
-    '三位数字依次表示最近购买、购买频次和消费金额是否达标：111 为三项都达标，1 为只有金额达标。',
-  ],
   new: ['new', '新客'],
   active: ['active', '活跃'],
   asleep: ['asleep', '沉睡'],
@@ -69,11 +64,9 @@ export function startersOf({ schema, traits }: Catalogue): Starter[] {
     [`${spend} >= 5000`, t.gold],
     [`${spend} >= 1000`, t.silver],
   ];
-  const rfm = `100 * (last(${event}) > 30d ago) + 10 * (count(${event}, ${days}d) >= 2) + (${spend} >= 1000)`;
   return [
     stageOf(event),
     { name: 'net', title: t.net, hint: t.netHint(days), measure: net },
     { name: 'tier', title: t.tier, hint: t.tierHint, measure: caseOf(tiers, t.regular) },
-    { name: 'rfm', title: t.rfm, hint: t.rfmHint, measure: rfm },
   ];
 }

@@ -1,77 +1,109 @@
-/** The days, weeks or months of a trend, and its report, which has one column for each. */
-import { dateBefore } from '../../core/format';
-import type { Schema } from '../../core/schema';
-import { tokensOf } from '../../editor/tokens';
-import { explain, type Figures, isExpired, type Query, readFigures } from './query';
-import { earlier, hasPeriod, PERIOD, withPeriod } from './syntax';
-
-export type Unit = 'day' | 'week' | 'month';
+/** The reports of a trend, which have one column for each day, week or month. */
+import type { Catalogue } from '../../core/catalogue';
+import { allOf, anyOf, noneOf } from '../../core/selection';
+import { type Days, type Step, stepsOf, type Unit, windowOf } from './dates';
+import { behind, inGroup } from './members';
+import { type Cell, isExpired, NoPast, type Query, type Reader } from './query';
+import { earlier, hasPeriod, partsOf, withPeriod } from './syntax';
 
 /** A report has at most 16 columns and 31 totals, and an average takes two totals. */
-export const STEPS: Record<Unit, number> = { day: 14, week: 12, month: 12 };
-/** As many as the charts have colours. */
-const GROUPS = 8;
-const DAY_MS = 86_400_000;
+const COLUMNS = 14;
+export const STEPS_MAX = 100;
+/** With the others, as many as the charts have colours. */
+const GROUPS = 7;
 
-export interface Step {
-  name: string;
-  /** Its first and last day, as days before today. */
-  from: number;
-  to: number;
+export interface TrendQuestion {
+  expr: string;
+  by: string;
+  /** As it was typed. */
+  measure: string;
+  days: Days;
+  unit: Unit;
 }
 
-/** The oldest first. A week begins on Monday, and the last step ends today. */
-function stepsOf(today: string, unit: Unit): Step[] {
-  const now = new Date(today);
-  const startOf = (back: number): number => {
-    if (unit === 'day') return back;
-    if (unit === 'week') return ((now.getUTCDay() + 6) % 7) + 7 * back;
-    return (now.getTime() - Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - back)) / DAY_MS;
-  };
-  return Array.from({ length: STEPS[unit] }, (_, back) => ({
-    name: dateBefore(today, startOf(back)).slice(0, unit === 'month' ? 7 : 10),
-    from: startOf(back),
-    to: back === 0 ? 0 : startOf(back - 1) + 1,
-  })).reverse();
+export interface Line {
+  keys: Cell[] | 'others' | 'total';
+  /** Absent if no condition selects its members. */
+  condition?: string;
+  /** One for each step, and then that of the whole range. */
+  cells: Cell[];
+}
+
+export interface TrendFigures extends TrendQuestion {
+  count: number;
+  steps: Step[];
+  /** There are more groups than lines. */
+  isCut: boolean;
+  /** The total is last. */
+  lines: Line[];
 }
 
 /** It names dates, because the cluster's day may have ended since `today` was read. */
-function columnOf(measure: string, today: string, { from, to }: Step): string {
-  if (!hasPeriod(measure)) return earlier(measure, dateBefore(today, to));
-  return withPeriod(measure, `${dateBefore(today, from)}..${dateBefore(today, to)}`);
+const columnOf = (measure: string, days: Days): string =>
+  hasPeriod(measure) ? withPeriod(measure, windowOf(days)) : earlier(measure, days.to);
+
+export function behindStep(catalogue: Catalogue, measure: string, days: Days): string {
+  if (hasPeriod(measure)) return behind(catalogue, columnOf(measure, days));
+  const condition = behind(catalogue, measure);
+  return condition === 'true' ? condition : earlier(condition, days.to);
 }
 
-export interface TrendFigures extends Figures {
-  /** As it was typed. */
-  measure: string;
-  unit: Unit;
-  /** Those of the last columns. */
-  steps: Step[];
-}
-
-type TrendQuery = Query & { measure: string };
-
-/** Leaves out the steps beyond `keep_days`. Only the cluster knows how far windows and computed traits reach. */
-export async function readTrend(
-  schema: Schema,
-  query: TrendQuery,
-  unit: Unit,
-  signal: AbortSignal,
-): Promise<TrendFigures> {
-  const { measure } = query;
-  const words = new Set(tokensOf(measure).map((token) => token.value));
-  const kept = Math.min(...schema.events.filter(({ name }) => words.has(name)).map((event) => event.keep_days));
-  const all = stepsOf(schema.today, unit);
-  let steps = all.filter((step) => step.to === 0 || (hasPeriod(measure) ? step.from : step.to) < kept);
-  for (; ; steps = steps.slice(1)) {
-    // `count` comes first, so that the largest groups do.
-    const columns = ['count', ...steps.map((step) => columnOf(measure, schema.today, step))];
-    try {
-      const figures = await readFigures({ ...query, measure: columns.join(', ') }, GROUPS, signal);
-      return { ...figures, measure, unit, steps };
-    } catch (error) {
-      const typed = { ...query, measure: withPeriod(measure, '1d'.padEnd(PERIOD.length)) };
-      if (!isExpired(error) || steps.length === 1) return explain(error, typed, signal);
+/** Each group with its figure for each of the spans. */
+export async function readLines(query: Query & { measure: string }, spans: Days[], reader: Reader) {
+  const lines = new Map<string, { keys: Cell[]; cells: Cell[] }>();
+  for (let at = 0; at < spans.length; at += COLUMNS) {
+    const columns = spans.slice(at, at + COLUMNS).map((days) => columnOf(query.measure, days));
+    for (const row of await reader.rows({ ...query, measure: columns.join(', ') })) {
+      const keys = row.slice(0, -columns.length);
+      const line = lines.get(JSON.stringify(keys)) ?? { keys, cells: spans.map(() => null) };
+      line.cells.splice(at, columns.length, ...row.slice(keys.length));
+      lines.set(JSON.stringify(keys), line);
     }
   }
+  return lines;
+}
+
+/** Leaves out the steps beyond `keep_days`. Only the cluster knows how far windows and computed traits reach. */
+async function keptSteps({ measure, days, unit }: TrendQuestion, reader: Reader): Promise<Step[]> {
+  const steps = stepsOf(days, unit);
+  let [low, high] = [0, steps.length];
+  for (let at = 0; low < high; at = (low + high) >> 1) {
+    try {
+      await reader.rows({ expr: 'false', measure: columnOf(measure, steps[at] ?? days) });
+      high = at;
+    } catch (error) {
+      if (!isExpired(error)) throw error;
+      low = at + 1;
+    }
+  }
+  return steps.slice(low);
+}
+
+/** The groups are the greatest by the measure: of the whole range, or at its end. */
+export async function readTrend(catalogue: Catalogue, q: TrendQuestion, reader: Reader): Promise<TrendFigures> {
+  const { expr, by, measure } = q;
+  const steps = await keptSteps(q, reader);
+  if (!steps[0]) throw new NoPast('expired');
+  const days = { ...q.days, from: steps[0].from };
+  if (days.from > q.days.from) reader.cutAt = days.from;
+  const column = columnOf(measure, days);
+  const top = await reader.figures({ expr, by, measure: column, sort: String(partsOf(by).length + 1) }, GROUPS);
+  const named = by.trim() ? top.rows : [];
+  const conditions = named.map((row) => inGroup(catalogue, top, row));
+  const isCut = top.groups > top.rows.length;
+  const hasOthers = isCut && conditions.every((one) => one !== undefined);
+  const read = (condition: string, keys?: string) =>
+    readLines({ expr: allOf(expr, condition), by: keys, measure }, [...steps, days], reader);
+  const readWhole = async (keys: 'others' | 'total', condition: string): Promise<Line[]> =>
+    [...(await read(condition)).values()].map(({ cells }) => ({ keys, condition, cells }));
+  const [groups, others, total] = await Promise.all([
+    named.length > 0 ? read(hasOthers ? anyOf(conditions) : 'true', by) : undefined,
+    hasOthers ? readWhole('others', noneOf(conditions)) : [],
+    readWhole('total', 'true'),
+  ]);
+  const lines = named.map((row, i): Line => {
+    const keys = row.slice(0, -1);
+    return { keys, condition: conditions[i], cells: groups?.get(JSON.stringify(keys))?.cells ?? [] };
+  });
+  return { ...q, days, steps, isCut, count: top.count, lines: [...lines, ...others, ...total] };
 }

@@ -28,12 +28,25 @@ export function labelsOf(measure: string): string[] {
 
 export const isRanges = (key: string): boolean => /^\s*ranges\s*\(/i.test(key);
 
+/** Of a measure that is one call, such as `count(…)`. The name of plain parentheses is empty. */
+export function callOf(measure: string): { name: string; inner: string } | undefined {
+  const tokens = tokensOf(measure);
+  const open = tokens.findIndex((token) => is(token, '('));
+  let depth = 0;
+  const close = tokens.findIndex(
+    (token, i) => (depth += Number(is(token, '(')) - Number(is(token, ')'))) === 0 && i > open,
+  );
+  if (open < 0 || open > 1 || close !== tokens.length - 1 || is(tokens[0], 'not', '-')) return undefined;
+  const name = measure.slice(0, tokens[open]?.from).trim().toLowerCase();
+  return { name, inner: measure.slice(tokens[open]?.to, tokens[close]?.from).trim() };
+}
+
 export function isCondition(measure: string): boolean {
   const tokens = tokensOf(measure);
   let depth = 0;
   const outer = tokens.filter((token) => (depth += Number(is(token, '(')) - Number(is(token, ')'))) === 0);
   if (outer.some((token) => is(token, 'case'))) return false;
-  if (outer.length === 2 && is(outer[0], 'tag', 'segment', 'has', 'exists', 'channel')) return true;
+  if (outer.length === 2 && is(outer[0], 'tag', 'segment', 'has', 'exists', 'channel', 'consent')) return true;
   return outer.some((token) => is(token, '=', '!=', '<', '<=', '>', '>=', 'in', 'between', 'and', 'or', 'not'));
 }
 
@@ -44,7 +57,7 @@ export function earlier(measure: string, day: string): string {
   return `ranges(${[earlier(inner, day), ...bounds].join(', ')})`;
 }
 
-/** In a trend, `count(order, period)` counts each step's own days. */
+/** `count(order, period)` counts the chosen dates, and in a trend each step's own days. */
 export const PERIOD = 'period';
 
 export function withPeriod(measure: string, window: string): string {
@@ -55,3 +68,6 @@ export function withPeriod(measure: string, window: string): string {
 }
 
 export const hasPeriod = (measure: string): boolean => withPeriod(measure, '') !== measure;
+
+/** Any valid window, and as long as the word, so that the places in an error fit the typed text. */
+export const withAnyPeriod = (measure: string): string => withPeriod(measure, '1d'.padEnd(PERIOD.length));

@@ -1,0 +1,71 @@
+/** The figures of sales, as columns of a report over the orders or their lines. */
+import { quoted } from '../editor/tokens';
+import * as format from './format';
+import { moneyOf, orderOf } from './guesses';
+import type { Schema, SchemaEvent } from './schema';
+import { texts } from './texts';
+
+export const salesWords = texts({
+  revenue: ['Revenue', '销售额'],
+  orders: ['Orders', '订单数'],
+  buyers: ['Buyers', '购买人数'],
+  average: ['Average order', '客单价'],
+  lines: ['Lines', '明细行数'],
+  quantity: ['Quantity', '销量'],
+  new: ['New buyers', '新客'],
+  returning: ['Returning buyers', '老客'],
+  newness: ['New and returning buyers', '新老客'],
+  needsUpgrade: [
+    'Sales, cohorts and funnels begin when an administrator has finished the upgrade, with oneidctl upgrade.',
+    '管理员执行 oneidctl upgrade 完成升级后，即可查看销售、同期群和漏斗。',
+  ],
+});
+
+export interface SalesFigure {
+  name: 'revenue' | 'orders' | 'buyers' | 'average' | 'lines' | 'quantity';
+  column: string;
+}
+
+export const countedOrderOf = ({ events }: Schema): SchemaEvent | undefined =>
+  orderOf(events.filter(({ counted }) => counted));
+
+const present = (all: [SalesFigure['name'], string | undefined][]): SalesFigure[] =>
+  all.flatMap(([name, column]) => (column ? { name, column } : []));
+
+export function orderFigures(order: SchemaEvent): SalesFigure[] {
+  const money = moneyOf(order);
+  const revenue = money && `sum(${quoted(order.name)}.${quoted(money)})`;
+  return present([
+    ['revenue', revenue],
+    ['orders', 'count'],
+    ['buyers', 'people'],
+    ['average', revenue && `${revenue} / count`],
+  ]);
+}
+
+export function lineFigures(order: SchemaEvent): SalesFigure[] {
+  const sumOf = (pattern: RegExp): string | undefined => {
+    const field = order.lines.find(({ name, type }) => type === 'number' && pattern.test(name));
+    return field && `sum(${quoted(order.name)}.line.${quoted(field.name)})`;
+  };
+  return present([
+    ['revenue', sumOf(/^(amount|total|paid|revenue|金额)$/i)],
+    ['quantity', sumOf(/^(qty|quantity|数量)$/i)],
+    ['buyers', 'people'],
+    ['lines', 'count'],
+  ]);
+}
+
+export const columnsOf = (figures: SalesFigure[]): string => figures.map(({ column }) => column).join(', ');
+
+/** A report has no row for a group without orders. Its sums are 0, and it has no average. */
+export const valuesOf = (figures: SalesFigure[], row?: unknown[]): (number | null)[] =>
+  figures.map(({ name }, i) => {
+    const value = row?.at(i - figures.length);
+    return typeof value === 'number' ? value : name === 'average' ? null : 0;
+  });
+
+export function written({ name }: SalesFigure, value?: number | null): string {
+  if (typeof value !== 'number') return '–';
+  return name === 'revenue' || name === 'average' ? format.money(value) : format.number(value);
+}
