@@ -233,9 +233,15 @@ static enum error_code no_function(struct parser *p, const struct token *name)
 {
     struct suggestion s = {.wanted = name->text};
     if (token_is_word(name, "percentile") || token_is_word(name, "median"))
-        return parser_invalid(p, name->column,
-                              "a percentile is a column of a report; compare with the number that "
-                              "the report gives");
+        return parser_invalid(
+            p, name->column,
+            "a percentile is a column of a report; compare with the number that "
+            "the report gives. One member's median takes a field, as in median(order.amount)");
+    if (token_is_word(name, "week") || token_is_word(name, "quarter"))
+        return error_set(
+            p->err, ERR_UNKNOWN_NAME,
+            "column %u: unknown function; write week_of(d) or quarter_of(d) for the first day",
+            name->column);
     if (token_is_word(name, "id"))
         return parser_invalid(p, name->column,
                               "id() stands only as a whole field of a watch, written as id(phone); "

@@ -37,6 +37,14 @@ class NotesTest(ClusterTest):
             self.assertNotIn("notes", c.json("count", expr), expr)
             self.assertEqual(c.ctl("count", expr).stderr, "", expr)
 
+    def test_an_own_window_has_a_note_if_it_can_begin_before_the_kept_days(self):
+        for expr, kept in [("count(order, first(order) + 1d..today) = 0", [("order", "1100")]),
+                           ("first(order.category) = a", [("order", "1100")]),
+                           ("count(view, last(order, 365d)..today) = 0", [("view", "90")]),
+                           ("count(order, first(view, 30d) + 1d..today) = 0", [])]:
+            notes = self.cluster.json("count", expr).get("notes", [])
+            self.assertEqual([re.search(r"'(\w+)'.*no value.*?(\d+) days", note).groups() for note in notes], kept)
+
     def test_http_answers_have_the_note(self):
         def post(path, **body):
             answer = self.cluster.http("POST", f"/v1/{path}", body)

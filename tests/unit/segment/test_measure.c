@@ -175,6 +175,8 @@ static void test_their_mistakes_say_what_to_write(void **state)
         {"count(order, birth..today) at 3d ago > 0", "'at' takes only events"},
         {"count(view, this_quarter) > 0", "can reach back 92 days"},
         {"median(refund.amount) > 0", "median() needs single events"},
+        {"week(seen) = 1", "write week_of(d)"},
+        {"median(order) > 1", "as in median(order.amount)"},
         {"median(order.shop) > 0", "expected a number field"},
         {"first(order.shop, ever) = a", "leave 'ever' out"},
     };
