@@ -48,10 +48,10 @@ static bool is_older_term(void *ctx, const struct expr *e)
 
 static const char *feature_of_events(const struct measure_events *e)
 {
-    if (period_needs_sales(&e->period))
-        return e->period.kind == PERIOD_OWN ? "a person's own window" : "a week or quarter";
     if (e->fold >= FOLD_MEDIAN)
         return "median(), first() or last() of a field";
+    if (period_needs_sales(&e->period))
+        return e->period.kind == PERIOD_OWN ? "a person's own window" : "a week or quarter";
     return feature_of_event(e->event);
 }
 

@@ -52,7 +52,9 @@ static enum error_code compile_fold(struct aggregate *a, const struct measure_ev
     enum error_code code = fold_compile(&a->event->metric, e, arena, &a->fold);
     if (code != ERR_OK)
         return code == ERR_NOMEM ? nomem(err) : unknown(err, "field");
-    return a->fold.rows.needs_singles ? refill_check_upgraded(a->event, err) : ERR_OK;
+    return a->fold.rows.needs_singles || fold_is_ranked(e->fold)
+               ? refill_check_upgraded(a->event, err)
+               : ERR_OK;
 }
 
 static const struct column *column_of(const struct aggregate *a, bool is_time)

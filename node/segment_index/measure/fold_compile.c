@@ -67,6 +67,7 @@ enum error_code fold_set_period(struct fold *f, const struct measure_events *e,
     struct period_span *span = &f->rows.span;
     enum error_code code =
         period_resolve(&e->period, e->event, e->needs_history, moment, column, span, err);
+    assert(e->event->keep_days < UINT32_MAX >> METRIC_SECOND_BITS); /* for a ranked fold's keys */
     f->timed_from = period_timed_from(e->event, moment);
     if (e->period.kind != PERIOD_EVER)
         return code;
