@@ -70,7 +70,7 @@ EXPORTS = {
         宝贝种类 = 1
         物流单号 = No:7001
         宝贝总数量 = 2
-        店铺Id = 1001
+        店铺Id = 1001 -> field shop
         买家留言,运送方式,物流公司,订单备注,店铺名称,订单关闭原因,卖家服务费,发票抬头,是否手机订单,修改后的sku
         """, {"tmall:爱喝茶": (2, 99.9), "tmall:tb8802": (0, 0)}),
     "jd": Export(f"""
@@ -122,7 +122,7 @@ EXPORTS = {
         """, stops="names no buyer"),
     "youzan orders": Export(f"""
         订单号 = E2001|E2002|E2003 -> field order_no
-        销售渠道 = 网店
+        销售渠道 = 网店 -> field channel
         订单状态 = 交易完成|交易完成|交易关闭 -> void
         订单创建时间 = {T} -> time
         买家付款时间 = {T}|{T}|

@@ -171,7 +171,8 @@ class ExportOrdersTest(SharedClusterTest):
 
     def test_each_outlet_reports_events_and_shows_heads(self):
         of_lines = {"of": "order.line", "during": "30d", "where": "sku = D2", "by": "order.line.sku", "measure": "sum(order.line.amount)"}
-        keys = {"key_file": f"{self.cluster.folder}/keys/admin.key", "trust_file": f"{self.cluster.folder}/keys/allowed"}
+        keys = {"key_file": f"{self.cluster.folder}/keys/admin.key", "trust_file": f"{self.cluster.folder}/keys/allowed",
+                "server_keys": ["router-1"]}
         of_members = {"measure": "distinct(order.line.sku)"}
         for query, rows, heads in ((of_lines, [["D2", 60]], None), ({**of_lines, "during": "1d"}, [], None),
                                    (of_members, [[2]], ["sum(distinct(order.line.sku))"])):

@@ -201,13 +201,13 @@ class FirstPassTest(ImportTest):
                 ("r2", "已取消（用户申请）", 7, "北京市", "一店")]
         text = "".join(f"R{i},{who},{T},{money},{status},{city},{shop}\n"
                        for i, (who, status, money, city, shop) in enumerate(rows))
-        out = self.guess(HEAD.replace("\n", ",城市,门店\n") + text, "--preview").stdout
+        out = self.guess(HEAD.replace("\n", ",城市,发货门店\n") + text, "--preview").stdout
         statuses = [line for line in out.splitlines() if line.startswith("#   订单状态")]
         self.assertEqual([line.split()[2:] for line in statuses if "取消" in line],
                          [["已取消（用户申请）", "1", "row", "7.00", "void"]])
         self.assertEqual([columns_of(line[:line.index(".")]) for line in statuses],
                          [columns_of(statuses[0][:statuses[0].index(".")])] * 3)
-        for shown in (r"门店 +一店 \(2\), 二\\x1b\[2J店 \(1\)", r"会员号 +r1 +2 rows", r"yet:\n#   城市 +北京市 \(1\)\n",
+        for shown in (r"发货门店 +一店 \(2\), 二\\x1b\[2J店 \(1\)", r"会员号 +r1 +2 rows", r"yet:\n#   城市 +北京市 \(1\)\n",
                       r"counted +2 rows +1230.50\n#   cancelled +1 row +7.00\n#   the file +3 rows +1237.50\n"):
             self.assertRegex(out, shown)
         self.run_import(os.path.join(self.folder, "file.csv"), "--map", self.write("shown.yml", out))

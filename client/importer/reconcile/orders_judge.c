@@ -569,8 +569,11 @@ void orders_judge(struct reconcile *r)
         judge_scope(r, &r->map->event->scopes[k]);
     if (r->sale && r->amount)
         judge_repeated_amount(r);
-    if (r->sales.rows == 0)
+    if (r->sales.rows == 0) {
+        if (r->sale && r->key && key_role(r)) /* two shops in one order refuse it */
+            judge_reused_key(r, key_role(r));
         return;
+    }
     if (r->sale)
         judge_missing_amount(r);
     if (r->sale && r->with_money > 0)
