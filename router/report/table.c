@@ -5,7 +5,7 @@
 #include <proto/generated.h>
 #include <segment/report_texts.h>
 
-enum { OPERANDS_AT_ONCE = 4 };
+enum { OPERANDS_AT_ONCE = 4, ROWS_AHEAD = 8 };
 
 /* --- values --- */
 
@@ -103,6 +103,9 @@ static bool fill_column(struct report_join *j, size_t column, Oneid__V1__ReportC
     struct buf text = {0};
     bool ok = out->cells && out->has_value;
     for (uint32_t i = 0; ok && i < j->n_rows; i++) {
+        const uint32_t soon = j->rows[i + ROWS_AHEAD < j->n_rows ? i + ROWS_AHEAD : i];
+        __builtin_prefetch(key ? (void *)&labels_of(j, soon)[column]
+                               : (void *)&cells_of(j, soon)[r->n_totals / 2]);
         buf_reset(&text);
         out->has_value[i] = put_cell(&text, j, j->rows[i], column);
         out->cells[i] = binary_of_bytes(arena_copy(&j->scratch, buf_bytes(&text)));

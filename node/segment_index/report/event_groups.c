@@ -205,17 +205,30 @@ static void pair_rows(struct event_groups *g, struct event_part *p, struct scan 
     }
 }
 
+void event_groups_begin_piece(struct event_groups *g, const struct scan *s)
+{
+    g->n_evaluated = 0;
+    g->of_day = g->n_parts ? 0 : group_of_row(g, row_of(s, 0));
+    for (struct event_part *p = g->parts; p < g->parts + g->n_day_parts; p++)
+        g->of_day = pair_of_row(g, p, g->of_day, class_of_row(g, p, row_of(s, 0)), s, 0);
+}
+
+uint32_t *event_groups_by_combo(struct event_groups *g)
+{
+    const uint32_t n = g->keys.metric->combos.n;
+    struct memo_pairs *m = &g->by_combo;
+    if (g->keys.n_measures > 0 || event_groups_are_by_day(g) || n == 0 ||
+        !memo_fit_grid(m, g->of_day, n - 1, g->keys.arena))
+        return NULL;
+    return m->grid + (size_t)g->of_day * m->columns;
+}
+
 enum error_code event_groups_find(struct event_groups *g, struct scan *s, struct error *err)
 {
-    uint32_t of_day = g->n_parts ? 0 : group_of_row(g, row_of(s, 0));
-    struct event_part *p = g->parts;
-    g->n_evaluated = 0;
-    for (; p < g->parts + g->n_day_parts; p++)
-        of_day = pair_of_row(g, p, of_day, class_of_row(g, p, row_of(s, 0)), s, 0);
     for (size_t i = 0, n = event_groups_are_by_day(g) ? s->n : 0; i < n; i++)
-        g->of_rows[i] = of_day;
-    for (; p < g->parts + g->n_parts; p++)
-        pair_rows(g, p, s, of_day);
+        g->of_rows[i] = g->of_day;
+    for (size_t i = g->n_day_parts; i < g->n_parts; i++)
+        pair_rows(g, &g->parts[i], s, g->of_day);
     if (g->has_too_many)
         return report_refuse_groups(g->keys.report, err);
     if (g->is_out_of_memory)

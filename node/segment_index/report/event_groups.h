@@ -29,8 +29,10 @@ struct event_groups {
     size_t n_parts, n_day_parts;
     struct report_label *labels; /* n_keys for each group; texts borrow from the index */
     uint32_t n;
-    uint32_t *slots;      /* a hash table of the groups by their labels */
-    uint32_t n_evaluated; /* in this piece */
+    uint32_t *slots;            /* a hash table of the groups by their labels */
+    uint32_t of_day;            /* the pair of the piece's day parts */
+    struct memo_pairs by_combo; /* of that and a combination */
+    uint32_t n_evaluated;       /* in this piece */
     bool has_too_many, is_out_of_memory;
     uint32_t of_rows[SCAN_PIECE]; /* of the last piece */
 };
@@ -41,6 +43,11 @@ enum error_code event_groups_init(struct event_groups *g, const struct core *c,
 /* Evaluates the measures of these members; only their rows may follow. The errors of run_check. */
 enum error_code event_groups_begin_chunk(struct event_groups *g, struct run *run, uint32_t chunk,
                                          const uint64_t *members, struct error *err);
+void event_groups_begin_piece(struct event_groups *g, const struct scan *s);
+/* A table with an entry for each combination, at first 0, which the caller may set to its group.
+ * It serves all days that are like the piece's. NULL: a key reads the member, none reads a field,
+ * or the tables would be too large. */
+uint32_t *event_groups_by_combo(struct event_groups *g);
 /* Fills `of_rows`. ERR_TOO_LARGE, and the errors of run_check. */
 enum error_code event_groups_find(struct event_groups *g, struct scan *s, struct error *err);
 

@@ -59,18 +59,22 @@ static void find_corrections(const struct metric_block *b, uint32_t from, uint64
     }
 }
 
-void event_people_begin_chunk(struct event_people *p, const struct selection *rows, uint32_t chunk)
+static void find_corrected(struct event_people *p)
 {
-    struct metric_walk walk = walk_of(rows, chunk);
-    const uint64_t paying = MARKED_MIN + selection_rows(rows, chunk) / MARKED_ROWS;
-    p->marked_max = paying < MARKED_MAX ? (uint32_t)paying : MARKED_MAX;
-    p->n_marked = 0;
-    memset(p->corrected, 0, sizeof p->corrected);
-    memset(p->unsure, 0, sizeof p->unsure);
-    for (const struct metric_block *b; (b = metric_walk_next(&walk));) {
+    for (const struct metric_block *b; (b = metric_walk_next(&p->unread));) {
         for (uint32_t from = 0; from < b->n; from += 64)
             find_corrections(b, from, p->corrected);
     }
+}
+
+void event_people_begin_chunk(struct event_people *p, const struct selection *rows, uint32_t chunk)
+{
+    const uint64_t paying = MARKED_MIN + selection_rows(rows, chunk) / MARKED_ROWS;
+    p->marked_max = paying < MARKED_MAX ? (uint32_t)paying : MARKED_MAX;
+    p->n_marked = 0;
+    p->unread = walk_of(rows, chunk);
+    memset(p->corrected, 0, sizeof p->corrected);
+    memset(p->unsure, 0, sizeof p->unsure);
 }
 
 /* --- marking --- */
@@ -78,6 +82,7 @@ void event_people_begin_chunk(struct event_people *p, const struct selection *ro
 bool event_people_begin_marking(struct event_people *p, const uint64_t *members)
 {
     const struct kernels *k = kernels_get();
+    find_corrected(p);
     if (p->n_groups > p->marked_max || k->and_count(members, p->corrected) > k->count(members) / 2)
         return false;
     if (!p->marks)
@@ -134,6 +139,7 @@ void event_people_sample(struct event_people *p, const struct scan *s, const uin
 {
     if (!event_people_has_small_group(p))
         return;
+    find_corrected(p);
     const uint32_t *people = p->counts;
 #pragma GCC unroll 4
     for (size_t i = 0, n = s->n; i < n; i++) {

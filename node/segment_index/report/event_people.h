@@ -17,6 +17,7 @@ struct event_people {
     _Alignas(64) uint64_t corrected[CHUNK_WORDS]; /* members with a row whose count is below 1 */
     uint64_t unsure[CHUNK_WORDS];                 /* members who are left to sorting */
     uint64_t batch[CHUNK_WORDS];
+    struct metric_walk unread; /* the blocks that `corrected` lacks */
     struct arena *arena;
     uint32_t *counts;                              /* by group, like the next two */
     int64_t *nets;                                 /* of one member; else 0 */

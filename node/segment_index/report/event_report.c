@@ -124,6 +124,44 @@ static void add_numbers(const uint32_t *groups, struct scan *s, const struct eve
     report_fold_events(numbers, scan_counts(s), groups, s->n, t->ranges, t->scales);
 }
 
+/* A group with enough people needs no more sampling, so later rows take the short way. */
+static void note_large_groups(const struct pass *p, const struct scan *s, uint32_t *by_combo)
+{
+    for (uint32_t i = 0; i < s->n; i++) {
+        const uint32_t group = p->groups.of_rows[i];
+        if (p->people->counts[group] >= REPORT_ANONYMOUS_MEMBERS)
+            by_combo[metric_combo_below(s->block, s->from + s->rows[i],
+                                        p->groups.keys.metric->combos.n)] = group;
+    }
+}
+
+static enum error_code take_piece(struct pass *p, const struct event_total *total, struct scan *s,
+                                  unsigned uses)
+{
+    const uint32_t *groups = p->groups.of_rows;
+    event_groups_begin_piece(&p->groups, s);
+    uint32_t *by_combo = uses & USE_SAMPLING ? event_groups_by_combo(&p->groups) : NULL;
+    const bool has_short_way = by_combo && event_sums_add_known(&p->sums, s, by_combo);
+    enum error_code code = event_groups_find(&p->groups, s, p->err);
+    if (code != ERR_OK || s->n == 0)
+        return code;
+    while (p->n_groups < p->groups.n)
+        add_group(p);
+    if (uses & USE_SUMS)
+        event_sums_add(&p->sums, s, groups, event_groups_are_by_day(&p->groups));
+    if (uses & USE_MARKING)
+        event_people_mark(p->people, s, groups);
+    if (uses & USE_SAMPLING)
+        event_people_sample(p->people, s, groups);
+    if (uses & USE_SORTING)
+        event_people_sort(p->people, s, groups);
+    if (uses & USE_NUMBERS)
+        add_numbers(groups, s, total);
+    if (has_short_way)
+        note_large_groups(p, s, by_combo);
+    return ERR_OK;
+}
+
 /* --- chunks --- */
 
 /* Scans the members' rows that the fold of `total` selects. `uses` has bits of enum use. */
@@ -132,7 +170,6 @@ static enum error_code scan_rows(struct pass *p, const struct event_total *total
 {
     struct run *run = &p->s.run;
     const struct ids_chunk *ids = &run->core->ids.chunks[p->chunk];
-    const uint32_t *groups = p->groups.of_rows;
     struct scan_scope scope = {
         .chunk = p->chunk, .among = members, .run = run, .rows_read = &run->rows_read};
     struct scan s;
@@ -140,21 +177,9 @@ static enum error_code scan_rows(struct pass *p, const struct event_total *total
         scope.is_exact |= ids_taken(ids, w) != members[w];
     scope.is_exact |= total->fold.rows.metric->chunks[p->chunk].gone != NULL;
     for (scan_begin(&s, &total->fold.rows, &scope); scan_next(&s);) {
-        enum error_code code = event_groups_find(&p->groups, &s, p->err);
+        enum error_code code = take_piece(p, total, &s, uses);
         if (code != ERR_OK)
             return code;
-        while (p->n_groups < p->groups.n)
-            add_group(p);
-        if (uses & USE_SUMS)
-            event_sums_add(&p->sums, &s, groups, event_groups_are_by_day(&p->groups));
-        if (uses & USE_MARKING)
-            event_people_mark(p->people, &s, groups);
-        if (uses & USE_SAMPLING)
-            event_people_sample(p->people, &s, groups);
-        if (uses & USE_SORTING)
-            event_people_sort(p->people, &s, groups);
-        if (uses & USE_NUMBERS)
-            add_numbers(groups, &s, total);
     }
     return run_check(run, p->err);
 }

@@ -43,6 +43,13 @@ static void widen(struct event_sums *e)
     e->n_rows = 0;
 }
 
+static void make_room(struct event_sums *e, uint32_t rows)
+{
+    if (e->n_rows > INT32_MAX)
+        widen(e);
+    e->n_rows += rows;
+}
+
 /* The piece's hundredths, in the block or in `room`. */
 static const loose_i32 *cents_of(const struct scan *s, uint8_t column, int32_t *restrict room)
 {
@@ -86,9 +93,7 @@ void event_sums_add(struct event_sums *e, struct scan *s, const uint32_t *groups
     int32_t room[SCAN_PIECE];
     if (!e->is_wanted)
         return;
-    if (e->n_rows > INT32_MAX)
-        widen(e);
-    e->n_rows += s->n;
+    make_room(e, s->n);
     const bool has_both = !is_one && width > 1 && metric_sum_width(s->block, e->columns[0]) == 4;
     if (has_both)
         add_both(e->narrow, width, scan_counts(s), cents_of(s, e->columns[0], room), n, groups);
@@ -104,4 +109,47 @@ void event_sums_add(struct event_sums *e, struct scan *s, const uint32_t *groups
         for (size_t i = 0; i < n; i++)
             e->wide[groups[i] * width + place] += millionths[i];
     }
+}
+
+/* The usual `combo_width` and `is_whole` get a loop of their own. */
+__attribute__((always_inline)) static inline void add_known(struct event_sums *e, struct scan *s,
+                                                            const uint32_t *by_combo,
+                                                            uint8_t combo_width, bool is_whole)
+{
+    struct metric_block b = *s->block;
+    const int8_t *counts = (const int8_t *)metric_count_column(&b) + s->from;
+    const loose_i32 *cents =
+        (const loose_i32 *)(const void *)metric_sum_column(s->block, e->columns[0]) + s->from;
+    const uint32_t n_combos = s->selection->metric->combos.n;
+    int64_t *narrow = e->narrow;
+    uint32_t left = 0;
+    b.combo_width = combo_width;
+    b.mapped += (size_t)s->from * combo_width; /* its combinations are then those of the piece */
+#pragma GCC unroll 4
+    for (uint32_t i = 0, n = s->n; i < n; i++) {
+        const uint32_t row = is_whole ? i : s->rows[i], combo = metric_combo_at(&b, row);
+        const size_t group = combo < n_combos ? by_combo[combo] : 0;
+        if (__builtin_expect(group == 0, 0)) {
+            s->rows[left] = (uint16_t)row;
+            s->lows[left++] = s->lows[i];
+            continue;
+        }
+        narrow[2 * group] += counts[row];
+        narrow[2 * group + 1] += cents[row];
+    }
+    s->n = left;
+    s->is_whole = false;
+}
+
+bool event_sums_add_known(struct event_sums *e, struct scan *s, const uint32_t *by_combo)
+{
+    const struct metric_block *b = s->block;
+    if (e->n_columns != 1 || b->count_width != 1 || metric_sum_width(b, e->columns[0]) != 4)
+        return false;
+    make_room(e, s->n);
+    if (b->combo_width == 2 && s->is_whole)
+        add_known(e, s, by_combo, 2, true);
+    else
+        add_known(e, s, by_combo, b->combo_width, s->is_whole);
+    return true;
 }

@@ -54,18 +54,25 @@ static uint64_t size_for(uint32_t size, uint32_t index)
     return index < size ? size : UINT64_C(1) << (63 - __builtin_clzll(2 * (uint64_t)index + 1));
 }
 
-uint32_t *memo_place_pair(struct memo_pairs *m, uint32_t row, uint32_t column, struct arena *arena)
+bool memo_fit_grid(struct memo_pairs *m, uint32_t row, uint32_t column, struct arena *arena)
 {
+    if (row < m->rows && column < m->columns)
+        return true;
     const uint64_t rows = size_for(m->rows, row), columns = size_for(m->columns, column);
     if (rows > GRID_MAX || rows * columns > GRID_MAX)
-        return memo_place(&m->others, (uint64_t)row << 32 | column, arena);
-    if (rows > m->rows || columns > m->columns) {
-        uint32_t *grid = arena_zalloc(arena, rows * columns * sizeof *grid);
-        if (!grid)
-            return NULL;
-        for (size_t i = 0; i < m->rows; i++)
-            memcpy(grid + i * columns, m->grid + i * m->columns, m->columns * sizeof *grid);
-        *m = (struct memo_pairs){grid, (uint32_t)rows, (uint32_t)columns, m->others};
-    }
-    return &m->grid[row * columns + column];
+        return false;
+    uint32_t *grid = arena_zalloc(arena, rows * columns * sizeof *grid);
+    if (!grid)
+        return false;
+    for (size_t i = 0; i < m->rows; i++)
+        memcpy(grid + i * columns, m->grid + i * m->columns, m->columns * sizeof *grid);
+    *m = (struct memo_pairs){grid, (uint32_t)rows, (uint32_t)columns, m->others};
+    return true;
+}
+
+uint32_t *memo_place_pair(struct memo_pairs *m, uint32_t row, uint32_t column, struct arena *arena)
+{
+    if (memo_fit_grid(m, row, column, arena))
+        return &m->grid[row * m->columns + column];
+    return memo_place(&m->others, (uint64_t)row << 32 | column, arena);
 }

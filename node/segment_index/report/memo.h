@@ -22,5 +22,7 @@ struct memo_pairs {
  * NULL: no memory. */
 uint32_t *memo_place(struct memo *m, uint64_t key, struct arena *arena);
 uint32_t *memo_place_pair(struct memo_pairs *m, uint32_t row, uint32_t column, struct arena *arena);
+/* Grows the grid so that it has this pair. False: it cannot. */
+bool memo_fit_grid(struct memo_pairs *m, uint32_t row, uint32_t column, struct arena *arena);
 
 #endif

@@ -115,21 +115,22 @@ static int joined_of(const struct member *m)
     return m->points % 7 == 0 ? NONE : m->points % 7 == 1 ? -20000 : RIG_TODAY - (int)m->points;
 }
 
-static const char *const KEYS[] = {"order.shop",
-                                   "order.guide",
-                                   "week_of(order.day)",
-                                   "city",
-                                   "order.day - joined",
-                                   "joined >= order.day",
-                                   "coalesce(order.shop, city, order.guide)",
-                                   "(case order.shop = c1 and points > 50: c0, not order.day > 30d "
-                                   "ago or order.guide in (c1, c2): c1, city = c0: c0)",
-                                   "ranges((today - order.day) / 3, 10.5)",
-                                   "floor((today - order.day) * points / 1000)",
-                                   "order.shop != (city)",
-                                   "ranges(points, 30)",
-                                   "order.day between joined and joined + 30d",
-                                   "7"};
+static const char *const KEYS[] = {
+    "order.shop",
+    "order.guide",
+    "week_of(order.day)",
+    "city",
+    "order.day - joined",
+    "joined >= order.day",
+    "coalesce(order.shop, city, order.guide)",
+    ("(case order.shop = c1 and points > 50: c0, not order.day > 30d "
+     "ago or order.guide in (c1, c2): c1, city = c0: c0)"),
+    "ranges((today - order.day) / 3, 10.5)",
+    "floor((today - order.day) * points / 1000)",
+    "order.shop != (city)",
+    "ranges(points, 30)",
+    "order.day between joined and joined + 30d",
+    "7"};
 
 static void put_number(char *out, const char *prefix, bool has_value, int number)
 {
@@ -366,6 +367,26 @@ static void test_a_buyer_counts_in_each_shop_with_its_amount(void **state)
     assert_true(has_note(w, "--of order"));
 }
 
+/* Over 256 combinations, which come again on each day. */
+static void test_known_combinations_add_up_alike(void **state)
+{
+    struct world *w = *state;
+    for (int i = 0; i < 1500; i++) {
+        const struct member *m = add_member(w, 0, NONE, i);
+        for (int day = 0; day < 4; day++)
+            book(w, (struct order){m, RIG_TODAY - day, i % 2, i % 300, i}, day ? 2 : -1);
+    }
+    struct question q = ORDERS(.by = "order.day < yesterday, order.shop", .measures = FEW);
+    assert_string_equal(world_text(w, q),
+                        "0,c0,750,561750;0,c1,750,562500;1,c0,3000,2247000;1,c1,3000,2250000");
+    q.during = "4d..1d"; /* nobody has a correction then */
+    assert_string_equal(world_text(w, q),
+                        "0,c0,1500,1123500;0,c1,1500,1125000;1,c0,3000,2247000;1,c1,3000,2250000");
+    q.expr = "points < 1000";
+    assert_string_equal(world_text(w, q),
+                        "0,c0,1000,499000;0,c1,1000,500000;1,c0,2000,998000;1,c1,2000,1000000");
+}
+
 static void test_sums_are_exact_beyond_64_bits(void **state)
 {
     struct world *w = *state;
@@ -505,6 +526,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_random_reports_equal_the_model),
         TEST(test_a_buyer_counts_in_each_shop_with_its_amount),
+        TEST(test_known_combinations_add_up_alike),
         TEST(test_sums_are_exact_beyond_64_bits),
         TEST(test_people_are_exact_across_batches),
         TEST(test_many_members_and_too_many_groups),
