@@ -52,7 +52,7 @@ struct exporter {
     struct exporter_progress progress;
     char *expr;
     char last[NAME_MAX_LEN +
-              sizeof "last()"]; /* the listing's field names the event in the audit log */
+              sizeof "last(\"\")"]; /* the listing's field names the event in the audit log */
     struct request_slot listing;
     struct oneid_result *first;
     size_t next_member;           /* in the listing's page */
@@ -326,7 +326,7 @@ static enum error_code narrow(struct exporter *x, struct error *err)
     x->expr = malloc(size);
     if (!x->expr)
         return error_set(err, ERR_NOMEM, "out of memory");
-    (void)snprintf(x->last, sizeof x->last, "last(%s)", x->o.event);
+    (void)snprintf(x->last, sizeof x->last, "last(\"%s\")", x->o.event);
     (void)snprintf(x->expr, size, "(%s) and %s >= 1900-01-01", x->o.expr, x->last);
     return ERR_OK;
 }

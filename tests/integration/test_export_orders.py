@@ -1,4 +1,4 @@
-"""export --history through oneidctl and the gateway, reports over events at each outlet, and the recipe for BI tools."""
+"""export --history through oneidctl and the gateway, reports over events at each outlet, and the BI recipe."""
 import collections
 import csv
 import functools
@@ -37,7 +37,7 @@ events:
     lines: {sku: enum, category: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 100
-  visit: {history_days: 10, fields: {minutes: number}, metrics: [sum(minutes)], keep_days: 1}
+  level: {history_days: 10, fields: {minutes: number}, metrics: [sum(minutes)], keep_days: 1}  # a keyword
   view: {fields: {sku: enum}, metrics: [count], keep_days: 100}
 consents: {marketing: [sms]}
 """
@@ -75,10 +75,12 @@ class ExportOrdersTest(SharedClusterTest):
         send(cls.cluster, [
             order("007", TS, ann, {"tags": ["ann"], "source": "pos"}, shop="西湖,店", source="=1", lines=LINES),
             order("007", TS + 9, ann, refund="R1", lines=[{"sku": "D2", "qty": 1}]),
-            order("A2", TS - 1, ann, amount=5, updated=TS), order("A2", TS - 1, ann, amount=123456789.123456, updated=TS + 1),
+            order("A2", TS - 1, ann, amount=5, updated=TS),
+            order("A2", TS - 1, ann, amount=123456789.123456, updated=TS + 1),
             order("A3", TS, ann, amount=7, updated=TS), order("A3", TS, ann, void=True, updated=TS + 1),
-            order("A4", TS, ann, amount=8), order("A4", TS, ann, refund="R4"), order("A5", TS, ann, refund="R5", amount=3),
-            event("visit", TS, ann, minutes=3), event("visit", TS, ann, minutes=3)])
+            order("A4", TS, ann, amount=8), order("A4", TS, ann, refund="R4"),
+            order("A5", TS, ann, refund="R5", amount=3),
+            event("level", TS, ann, minutes=3), event("level", TS, ann, minutes=3)])
         cls.ann = cls.cluster.json("get", "openid:ann")["one_id"]
 
     def export(self, expr, *options, **kw):
@@ -90,8 +92,9 @@ class ExportOrdersTest(SharedClusterTest):
     def crowd(self, tag, **parts):
         """Far more than a pipe and the reading ahead hold. Returns the events."""
         sizes = [1200 if i == 7 else 130 if i % 90 == 0 else 3 for i in range(400)]
-        events = [event("order", TS - k // 2, {"openid": f"{tag}{i}"}, {"tags": [tag], **parts}, source=PADDING, amount=i,
-                        **({"order_no": f"{i}-{k}"} if k > 1 else {})) for i, n in enumerate(sizes) for k in range(n)]
+        events = [event("order", TS - k // 2, {"openid": f"{tag}{i}"}, {"tags": [tag], **parts}, source=PADDING,
+                        amount=i, **({"order_no": f"{i}-{k}"} if k > 1 else {}))
+                  for i, n in enumerate(sizes) for k in range(n)]
         send(self.cluster, events)
         return events
 
@@ -100,7 +103,8 @@ class ExportOrdersTest(SharedClusterTest):
         self.assertEqual(self.export("tag(ann)", "--format", "csv").stdout.splitlines(), [
             "one_id,time,day,source,order_no,amount,shop,order.source", f"{start},360,\"西湖,店\",'=1",
             f"{self.ann},{DAY} 00:59:59.999+08:00,{DAY},,A2,123456789.123456,,"])
-        self.assertEqual(self.export("tag(ann)", "--lines", "--format", "csv", "--raw", "--ids", "phone").stdout.splitlines(), [
+        lines = self.export("tag(ann)", "--lines", "--format", "csv", "--raw", "--ids", "phone")
+        self.assertEqual(lines.stdout.splitlines(), [
             "one_id,time,day,source,order_no,shop,order.source,line,line.amount,line.category,line.qty,line.sku,phone",
             f'{start},"西湖,店",=1,1,300,奶粉,1,N1,+8613912340001', f'{start},"西湖,店",=1,2,60,纸尿裤,1,D2,+8613912340001'])
         text = self.export("tag(ann)").stdout
@@ -109,19 +113,22 @@ class ExportOrdersTest(SharedClusterTest):
             "amount": "123456789.123456", "shop": None, "order.source": None})
         self.assertEqual(self.over_http().body.decode(), text)
         self.assertIn('"=""007""","西湖,店"', self.over_http(lines=True, excel=True, encoding="gbk").body.decode("gbk"))
-        self.assertEqual([r["minutes"] for r in rows_of(self.over_http(history="visit", format="csv").body.decode())], ["3", "3"])
+        self.assertEqual([r["minutes"] for r in rows_of(self.over_http(history="level", format="csv").body.decode())],
+                         ["3", "3"])
         self.assertEqual(self.over_http("false", format="csv").body.count(b"\n"), 1)
 
     def test_mistakes_are_refused_before_any_row(self):
         for options, text in (("--lines", "name their event"), ("--history nothing", "no such event"),
                               ("--history view", "history_days"), ("--history order.line", "ask for 'order'"),
-                              ("--history visit --lines", "has none"), ("--history order --fields tags", "join on one_id"),
+                              ("--history level --lines", "has none"),
+                              ("--history order --fields tags", "join on one_id"),
                               ("--history order --stale", "--stale"), ("--history order --cursor a", "begin it again")):
             with self.subTest(options):
                 out = self.cluster.ctl("export", "true", *options.split(), check=False)
                 self.assertEqual((out.returncode, out.stdout), (2, ""))
                 self.assertIn(text, out.stderr)
-        for more in ({"history": "view"}, {"history": ""}, {"history": None, "lines": True}, {"fields": "tags"}, {"expr": "a ="}):
+        for more in ({"history": "view"}, {"history": ""}, {"history": None, "lines": True}, {"fields": "tags"},
+                     {"expr": "a ="}):
             self.assertEqual(self.over_http(**more).status, 400, more)
         with mock.patch.dict(os.environ, TMPDIR=f"{self.cluster.folder}/missing"):
             self.assertIn("TMPDIR", self.export("true", check=False).stderr)
@@ -132,7 +139,7 @@ class ExportOrdersTest(SharedClusterTest):
         self.assertEqual([(r["order_no"], r["source"], r["phone"]) for r in rows], [("007", "", ""), ("A2", "", "")])
         log = pathlib.Path(self.cluster.folder, "data/router-1.audit.jsonl").read_text(encoding="utf-8")
         lines = [n for n in map(json.loads, log.splitlines()) if (n["action"], n.get("source")) == ("export", "masked")]
-        self.assertEqual((sum(n["rows"] for n in lines), lines[0]["fields"]), (1, ["last(order)"]))
+        self.assertEqual((sum(n["rows"] for n in lines), lines[0]["fields"]), (1, ['last("order")']))
 
     def test_equal_orders_of_different_people_all_count(self):
         send(self.cluster, [order("1", TS, {"openid": f"twin{i}"}, {"tags": ["twin"]}, amount=1) for i in range(12)])
@@ -140,10 +147,12 @@ class ExportOrdersTest(SharedClusterTest):
         self.assertEqual((len({r["one_id"] for r in rows_of(out.stdout)}), out.stderr), (12, ""))
 
     def test_merges_during_an_export_neither_double_nor_lose_an_order(self):
-        expected = collections.Counter((e["event"].get("order_no", ""), str(e["event"]["amount"])) for e in self.crowd("merge"))
+        expected = collections.Counter((e["event"].get("order_no", ""), str(e["event"]["amount"]))
+                                       for e in self.crowd("merge"))
         process, draw, text = begin_export(self, self.cluster, "tag(merge)", "--format", "csv"), random.Random(1), b""
         for _ in range(3):
-            send(self.cluster, [{"ids": {"openid": [f"merge{i}" for i in draw.sample(range(400), 2)]}} for _ in range(60)])
+            send(self.cluster, [{"ids": {"openid": [f"merge{i}" for i in draw.sample(range(400), 2)]}}
+                                for _ in range(60)])
             text += process.stdout.read(200_000)
         rows = rows_of((text + process.stdout.read()).decode())
         self.assertEqual((process.wait(WAIT_S), process.stderr.read()), (0, b""))
@@ -161,7 +170,8 @@ class ExportOrdersTest(SharedClusterTest):
         self.assertEqual(process.wait(WAIT_S), 1)
         for _ in range(3):
             with socket.create_connection(("127.0.0.1", self.cluster.gateway_ports[0]), WAIT_S) as s:
-                s.sendall(f"GET /v1/export?expr=true&history=order HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {KEY}\r\n\r\n".encode())
+                s.sendall(f"GET /v1/export?expr=true&history=order HTTP/1.1\r\nHost: a\r\n"
+                          f"Authorization: Bearer {KEY}\r\n\r\n".encode())
                 self.assertEqual(s.recv(12), b"HTTP/1.1 200")
         self.assertEqual(self.over_http("tag(late)", consent="marketing.sms").body.count(b"\n"), n)
         process = begin_export(self, self.cluster, "tag(late)", "--consent", "marketing.sms")
@@ -170,8 +180,10 @@ class ExportOrdersTest(SharedClusterTest):
         self.assertEqual(process.wait(WAIT_S), 0)
 
     def test_each_outlet_reports_events_and_shows_heads(self):
-        of_lines = {"of": "order.line", "during": "30d", "where": "sku = D2", "by": "order.line.sku", "measure": "sum(order.line.amount)"}
-        keys = {"key_file": f"{self.cluster.folder}/keys/admin.key", "trust_file": f"{self.cluster.folder}/keys/allowed",
+        of_lines = {"of": "order.line", "during": "30d", "where": "sku = D2", "by": "order.line.sku",
+                    "measure": "sum(order.line.amount)"}
+        keys = {"key_file": f"{self.cluster.folder}/keys/admin.key",
+                "trust_file": f"{self.cluster.folder}/keys/allowed",
                 "server_keys": ["router-1"]}
         of_members = {"measure": "distinct(order.line.sku)"}
         for query, rows, heads in ((of_lines, [["D2", 60]], None), ({**of_lines, "during": "1d"}, [], None),
@@ -182,7 +194,8 @@ class ExportOrdersTest(SharedClusterTest):
             printed = subprocess.check_output([PYTHON, "-c", program], env=python_environment(), timeout=WAIT_S)
             for table in (self.cluster.json(*words), json.loads(printed),
                           self.cluster.http("POST", "/v1/segments/report", {"expr": "tag(ann)", **query}).json):
-                self.assertEqual((table["rows"], table["columns"][-1], table.get("heads")), (rows, query["measure"], heads))
+                self.assertEqual((table["rows"], table["columns"][-1], table.get("heads")),
+                                 (rows, query["measure"], heads))
         answer = self.cluster.http("POST", "/v1/segments/report", {"expr": "tag(ann)", "format": "csv", **of_members})
         self.assertEqual([answer.body.decode().split(), self.cluster.ctl(*words).stdout.split()], [[*heads, "2"]] * 2)
 
@@ -194,7 +207,8 @@ class CdnowTest(unittest.TestCase):
         cluster = cdnow.CdnowCluster().start()
         self.addCleanup(cluster.stop)
         cluster.load(cdnow.rows())
-        rows = rows_of(cluster.ctl("export", "true", "--history", "order", "--ids", "customer", "--format", "csv", *PATIENT).stdout)
+        rows = rows_of(cluster.ctl("export", "true", "--history", "order", "--ids", "customer", "--format", "csv",
+                                   *PATIENT).stdout)
         self.assertEqual((len(rows), sum(Decimal(r["amount"]) for r in rows)), (69659, Decimal("2500315.63")))
         self.assertEqual({(r["order_no"], r["customer"], r["day"], r["cds"], Decimal(r["amount"])) for r in rows},
                          {(*cells, Decimal(amount)) for *cells, amount in csv.reader(cdnow.rows())})
