@@ -290,8 +290,8 @@ static void on_difference(void *ctx, const struct fact *was, const struct fact *
         return; /* it holds nothing back */
     if (was && !is && was->number == 0 && is_total_of_reversals(was))
         return;
-    if (c->has_new_receipts && was && is &&
-        (is->kind == FACT_STATEMENT || is->kind == FACT_CONSENT))
+    if (c->has_new_receipts &&
+        ((is ? is : was)->kind == FACT_STATEMENT || (was && is && is->kind == FACT_CONSENT)))
         return; /* wishes.c judges them */
     world_fail(c->world,
                "after %s, %s has a fact of kind %d with %" PRId64 ", not %" PRId64 " (U5)", c->what,

@@ -10,7 +10,7 @@
 #include <inttypes.h>
 
 enum { MARKETING, EMAIL, SMS, PROFILING, CONSENTS };
-enum { LISTS = 2, DAYS_OF_28_YEARS = 10227 };
+enum { LISTS = 2, DAYS_OF_28_YEARS = 10227, AHEAD_MS = 5 * 60000 };
 static const char *const NAMES[CONSENTS] = {"marketing", "marketing.email", "marketing.sms",
                                             "profiling"};
 
@@ -199,7 +199,7 @@ bool wishes_has_proof(const struct message *m, struct bytes facts)
 void wishes_on_count(struct world *w, struct message *m, struct bytes facts, msec_t logged_ms)
 {
     struct facts_iter it = facts_iter_of(facts);
-    struct consent_statement s;
+    struct consent_statement s = {0};
 
     if (m->withdraws) {
         m->wish = m->withdraws->wish;
@@ -213,6 +213,8 @@ void wishes_on_count(struct world *w, struct message *m, struct bytes facts, mse
                    m->text);
     else
         m->wish.received = s.last_received;
+    if (m->wish.at > m->wish.received + AHEAD_MS) /* a router has missed a jump of the clocks */
+        m->wish.is_dated = m->wish.is_dated && s.is_dated;
     if (!m->wish.is_given && m->wish.received < logged_ms)
         m->wish.received = logged_ms;
     w->seen.statements++;
@@ -252,8 +254,6 @@ int32_t wishes_born(const struct world *w, const struct ghost *g)
 /* Above 0. */
 static msec_t time_of(const struct wish *s)
 {
-    enum { AHEAD_MS = 5 * 60000 };
-
     if (!s->is_dated || (s->is_given && s->at > s->received + AHEAD_MS))
         return s->is_given ? 1 : s->received;
     return s->is_given && s->received < s->at ? s->received : s->at;

@@ -260,7 +260,9 @@ static void test_a_withdrawal_brings_no_erased_identity_back(void **state)
     TELL("m1 yes:study");
     assert_int_equal(change_person(w, COMMAND_ERASE, "a1").code, ERR_OK);
     pass_days(w, 1);
-    assert_int_equal(tell(w, "m1 a1 no:study points=-9 | order_no=A amount=5").code, ERR_SHORT);
+    for (int i = 0; i < 2; i++) /* a copy is refused before it meets the barrier */
+        assert_int_equal(tell(w, "m1 a1 id=x no:study points=-9 | order_no=A amount=5").code,
+                         ERR_SHORT);
     assert_states("m1", "---n");
     assert_int_equal(owner(w, "a1"), 0);
 }
