@@ -178,8 +178,14 @@ static void exchange(struct fixture *f, struct caller *c, const char *text)
     frame_close(&heard);
     frame_close(&back);
     assert_true(done);
-    while (turn(f, c, &heard) || link_recv(c->link, &back))
-        frame_close(&heard); /* the copies */
+    say(c, "over"); /* it comes back behind the copies */
+    for (done = false; !done && clock_mono_ms() < end;) {
+        (void)turn(f, c, &heard);
+        while (!done && link_recv(c->link, &back))
+            done = bytes_equal(frame_bytes(&back), bytes_of_str("over"));
+    }
+    assert_true(done);
+    frame_close(&heard);
     frame_close(&back);
 }
 
