@@ -20,19 +20,17 @@ target_include_directories(oneid_proto_generated SYSTEM PUBLIC ${generated})
 target_link_libraries(oneid_proto_generated PRIVATE oneid_flags PUBLIC PkgConfig::PROTOBUF_C)
 
 oneid_layer(proto
-    HEADERS include/proto/activity.h include/proto/batch_clock.h
-            include/proto/bookmark.h include/proto/budget.h include/proto/command.h include/proto/command_list.h
-            include/proto/envelope.h include/proto/facts.h include/proto/frame.h include/proto/generated.h
-            include/proto/grant.h include/proto/graph.h include/proto/points.h include/proto/records.h
-            include/proto/reason.h include/proto/request.h
-            include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/status.h
-            include/proto/history.h include/proto/ignored.h include/proto/imports.h include/proto/link_sums.h include/proto/nearest.h
-            include/proto/watch.h
-            include/proto/sidebar.h
-    SOURCES activity.c batch_clock.c
-            bookmark.c budget.c codec.c command.c envelope.c facts.c facts_join.c facts_set.c frame.c generated.c grant.c graph.c
-            history.c ignored.c link_sums.c pb.c points.c records.c request.c request_check.c role.c rows.c status.c watch.c
-            nearest.c reason.c sidebar.c
+    HEADERS include/proto/activity.h include/proto/batch_clock.h include/proto/bookmark.h include/proto/budget.h
+            include/proto/command.h include/proto/command_list.h include/proto/consent.h include/proto/earn_rules.h
+            include/proto/earning.h include/proto/envelope.h include/proto/facts.h include/proto/frame.h
+            include/proto/generated.h include/proto/grant.h include/proto/graph.h include/proto/history.h
+            include/proto/ignored.h include/proto/imports.h include/proto/link_sums.h include/proto/nearest.h
+            include/proto/points.h include/proto/reason.h include/proto/records.h include/proto/request.h
+            include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/sidebar.h
+            include/proto/status.h include/proto/watch.h
+    SOURCES activity.c batch_clock.c bookmark.c budget.c codec.c command.c consent.c earn_rules.c earning.c envelope.c
+            facts.c facts_join.c facts_set.c facts_tags.c frame.c generated.c grant.c graph.c history.c ignored.c
+            link_sums.c nearest.c pb.c points.c reason.c records.c request.c request_check.c role.c rows.c sidebar.c
+            status.c watch.c
     USES oneid_base oneid_cluster oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-oneid_parts()

@@ -5,29 +5,28 @@ target_link_libraries(oneid_quick PRIVATE oneid_warnings PkgConfig::SIMDJSON)
 # Formats that the tools and the gateway read and write. The gateway sees jansson, simdjson and zlib only
 # through it.
 oneid_layer(formats
-    HEADERS include/formats/csv.h include/formats/csv_event.h include/formats/event_line.h
-            include/formats/export.h include/formats/gzip.h include/formats/names.h include/formats/profile.h
-            include/formats/profile_api.h include/formats/query.h include/formats/sdk.h include/formats/segments.h
-            include/formats/job.h include/formats/overlap.h include/formats/sign_in.h
-            include/formats/history.h include/formats/table.h include/formats/token.h include/formats/value.h
-            include/formats/sidebar.h include/formats/statement.h include/formats/people.h
-            include/formats/multipart.h include/formats/refused.h include/formats/shared_keys.h
-            include/formats/schema_history.h include/formats/csv_look.h include/formats/imports.h
+    HEADERS include/formats/csv.h include/formats/csv_event.h include/formats/csv_look.h include/formats/event_line.h
+            include/formats/export.h include/formats/gzip.h include/formats/history.h include/formats/imports.h
+            include/formats/job.h include/formats/multipart.h include/formats/names.h include/formats/overlap.h
+            include/formats/people.h include/formats/profile.h include/formats/profile_api.h include/formats/query.h
+            include/formats/refused.h include/formats/schema_history.h include/formats/sdk.h include/formats/segments.h
+            include/formats/shared_keys.h include/formats/sidebar.h include/formats/sign_in.h
+            include/formats/statement.h include/formats/table.h include/formats/token.h include/formats/value.h
     PARTS json table sdk answer
     SOURCES event_line.c gzip.c multipart.c names.c order_line.c query.c sign_in.c token.c value.c
+            answer/consents.c answer/export.c answer/history.c answer/imports.c answer/job.c answer/overlap.c
+            answer/people.c answer/profile.c answer/profile_api.c answer/refused.c answer/schema_history.c
+            answer/segments.c answer/shared_keys.c answer/sidebar.c answer/statement.c answer/table.c
             json/document.c
-            answer/export.c answer/history.c answer/job.c answer/overlap.c answer/people.c answer/profile.c
-            answer/profile_api.c answer/refused.c answer/segments.c answer/shared_keys.c answer/sidebar.c
-            answer/imports.c answer/schema_history.c answer/statement.c answer/table.c
-            sdk/sdk_batch.c sdk/sdk_details.c sdk/sdk_event.c sdk/sdk_identities.c sdk/sdk_money.c sdk/sdk_names.c sdk/sdk_order.c
-            sdk/sdk_places.c sdk/sdk_segment.c sdk/sdk_sensors.c sdk/sdk_slim.c sdk/sdk_time.c sdk/sdk_values.c
-            table/csv_guess_ledger.c table/csv_guess_refund.c table/csv_guess_sample.c
-            table/csv_look.c
-            table/csv_account.c table/csv_place.c table/csv_reading.c table/csv_status_words.c
-            table/charset.c table/csv.c table/csv_cell.c table/csv_event.c table/csv_guess.c table/csv_guess_order.c
-            table/csv_guess_person.c table/csv_guess_text.c table/csv_list.c table/csv_names.c table/csv_order.c
-            table/csv_early.c
-            table/csv_sheet.c table/csv_status.c table/csv_time.c table/json_table.c
+            sdk/sdk_batch.c sdk/sdk_details.c sdk/sdk_event.c sdk/sdk_identities.c sdk/sdk_money.c sdk/sdk_names.c
+            sdk/sdk_order.c sdk/sdk_places.c sdk/sdk_segment.c sdk/sdk_sensors.c sdk/sdk_slim.c sdk/sdk_time.c
+            sdk/sdk_values.c
+            table/charset.c table/csv.c table/csv_account.c table/csv_answer.c table/csv_cell.c table/csv_consent.c
+            table/csv_early.c table/csv_event.c table/csv_guess.c table/csv_guess_consent.c table/csv_guess_ledger.c
+            table/csv_guess_order.c table/csv_guess_outlet.c table/csv_guess_person.c table/csv_guess_programme.c
+            table/csv_guess_refund.c table/csv_guess_sample.c table/csv_guess_text.c table/csv_list.c table/csv_look.c
+            table/csv_names.c table/csv_order.c table/csv_place.c table/csv_reading.c table/csv_sheet.c
+            table/csv_status.c table/csv_status_words.c table/csv_time.c table/json_table.c
     USES oneid_client oneid_cluster oneid_segment
     OWNS oneid_quick PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::ZLIB)
 
@@ -36,9 +35,8 @@ oneid_layer(formats
 oneid_layer(unpack
     HEADERS include/formats/unpack.h
     PARTS table
-    SOURCES table/json_split.c table/unpack.c table/workbook.c table/workbook_number.c table/workbook_part.c
-            table/workbook_format.c table/workbook_sheet.c
+    SOURCES table/json_split.c table/unpack.c table/workbook.c table/workbook_format.c table/workbook_number.c
+            table/workbook_part.c table/workbook_sheet.c
     USES oneid_formats
     OWNS PkgConfig::ZIP PkgConfig::EXPAT)
 set_source_files_properties(multipart.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # memmem
-oneid_parts()

@@ -1,24 +1,23 @@
 oneid_layer(profiles
-    HEADERS include/profiles/machine.h include/profiles/lineage.h include/profiles/split.h include/profiles/reshard.h
+    HEADERS include/profiles/lineage.h include/profiles/machine.h include/profiles/reshard.h include/profiles/split.h
     PARTS identity records points person catalogue imports upkeep
     SOURCES apply.c apply_links.c machine.c number_set.c rows.c table.c
             catalogue/activity.c catalogue/archives.c catalogue/bookmarks.c catalogue/ignored.c catalogue/map.c
-            catalogue/rules.c catalogue/schema.c catalogue/schema_history.c
-            catalogue/segments.c catalogue/sizes.c catalogue/watches.c
+            catalogue/rules.c catalogue/schema.c catalogue/schema_history.c catalogue/segments.c catalogue/sizes.c
+            catalogue/watches.c
             identity/aliases.c identity/barrier.c identity/causes.c identity/erase.c identity/flight.c
-            identity/limits.c identity/lineage.c identity/merge.c identity/newest.c identity/part.c identity/preview.c
-            identity/peek.c identity/reerase.c identity/refused.c identity/tombstones.c
+            identity/followed.c identity/limits.c identity/lineage.c identity/merge.c identity/newest.c identity/part.c
+            identity/peek.c identity/preview.c identity/reerase.c identity/refused.c identity/tombstones.c
             imports/copies.c imports/import_list.c imports/import_queue.c imports/layers.c imports/marks.c
             imports/notes.c imports/regroup.c imports/undo.c imports/undo_preview.c
-            person/behaviour.c person/bounds.c person/content.c person/emit.c person/emit_rows.c
-            person/effect.c person/fragment.c person/inbox.c person/memory.c
-            person/overflow.c person/person.c person/person_data.c person/person_events.c person/profile.c
-            person/read.c person/record.c person/sidebar.c person/update.c person/view.c
-            points/ledger.c points/lots.c points/spend.c points/statement.c
+            person/behaviour.c person/bounds.c person/consents.c person/content.c person/effect.c person/emit.c
+            person/emit_rows.c person/fragment.c person/inbox.c person/memory.c person/overflow.c person/person.c
+            person/person_data.c person/person_events.c person/profile.c person/read.c person/record.c person/sidebar.c
+            person/update.c person/view.c
+            points/ledger.c points/lots.c points/pending.c points/spend.c points/statement.c
             records/book.c records/filing.c records/history.c records/history_item.c records/records_apply.c
             records/records_move.c records/records_statement.c records/records_upkeep.c records/refunds.c
-            records/sheet.c records/standing.c
+            records/reversals.c records/sheet.c records/stamp.c records/standing.c
             upkeep/ahead.c upkeep/check.c upkeep/forgetting.c upkeep/inspect.c upkeep/mend.c upkeep/prune.c
             upkeep/reshard.c upkeep/split.c upkeep/walk.c
     USES oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)
-oneid_parts()

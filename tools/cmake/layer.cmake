@@ -31,11 +31,3 @@ function(oneid_messages name)
     target_include_directories(oneid_${name}_generated SYSTEM PUBLIC ${generated})
     target_link_libraries(oneid_${name}_generated PRIVATE oneid_flags PUBLIC PkgConfig::PROTOBUF_C)
 endfunction()
-
-# Includes the folder's further lists of sources and tests.
-macro(oneid_parts)
-    file(GLOB parts CONFIGURE_DEPENDS *.cmake)
-    foreach(part ${parts})
-        include(${part})
-    endforeach()
-endmacro()

@@ -21,7 +21,7 @@ add_library(oneid_ctl STATIC
     import/grouped.c import/row_keys.c import/input.c import/table_preview.c import/table_setup.c
     import/findings.c import/pauses.c import/seal.c
     local/here.c local/init.c local/processes.c local/up.c ${CMAKE_CURRENT_BINARY_DIR}/shipped.c
-    people/audit.c people/change.c people/erased.c people/get_many.c people/graph.c people/person.c
+    people/audit.c people/change.c people/consent.c people/erased.c people/get_many.c people/graph.c people/person.c
     people/hash.c people/hash_link.c people/sidebar.c
     people/history.c people/history_table.c people/points.c people/preview.c
     resume/audited.c resume/catalogue.c resume/decide.c resume/note.c resume/old_folders.c resume/outward.c
@@ -35,8 +35,7 @@ add_library(oneid_ctl STATIC
 target_include_directories(oneid_ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(oneid_ctl PRIVATE oneid_warnings oneid_hashing oneid_segment PkgConfig::JANSSON PkgConfig::ZIP
     Threads::Threads
-    PUBLIC oneid_health oneid_planner oneid_client oneid_gateway_begin oneid_formats oneid_importer oneid_cluster oneid_base)
+    PUBLIC oneid_health oneid_planner oneid_client oneid_gateway_begin oneid_formats oneid_exporter oneid_importer oneid_cluster oneid_base)
 
 add_executable(oneidctl main.c)
 target_link_libraries(oneidctl PRIVATE oneid_warnings oneid_ctl)
-oneid_parts()

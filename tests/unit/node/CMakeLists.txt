@@ -184,4 +184,12 @@ foreach(test test_queues test_transfer_thread test_shard_install)
 endforeach()
 oneid_test(NAME test_sheet SOURCES test_sheet.c USES oneid_profiles)
 target_include_directories(test_sheet PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS>)
-oneid_parts()
+foreach(name test_consent test_consent_random)
+    oneid_test(NAME ${name} SOURCES ${name}.c consent_rig.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
+        USES oneid_profiles oneid_prepare)
+endforeach()
+oneid_test(NAME test_index_programme SOURCES test_index_programme.c index_rig.c
+    USES oneid_segment_index oneid_segment oneid_cluster)
+oneid_test(NAME test_standing SOURCES test_standing.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
+    USES oneid_profiles oneid_prepare)
+oneid_test(NAME test_pending SOURCES test_pending.c machine_rig.c records_rig.c saga_rig.c USES oneid_profiles oneid_prepare)

@@ -53,4 +53,9 @@ oneid_test(NAME test_peeks SOURCES test_peeks.c fake_cluster.c USES oneid_router
 target_include_directories(test_peeks PRIVATE $<TARGET_PROPERTY:oneid_router_core,SOURCE_DIR>)
 oneid_test(NAME test_router_scale SOURCES test_router_scale.c fake_cluster.c USES oneid_router_core)
 oneid_test(NAME test_router_slow SOURCES test_router_slow.c fake_cluster.c USES oneid_router_core)
-oneid_parts()
+oneid_test(NAME test_permit_consent SOURCES test_permit_consent.c USES oneid_permit oneid_count oneid_net)
+target_include_directories(test_permit_consent PRIVATE $<TARGET_PROPERTY:test_permit,INCLUDE_DIRECTORIES>)
+oneid_test(NAME test_event_reports SOURCES test_event_reports.c report_rig.c ../node/index_rig.c
+    USES oneid_count oneid_node_shell)
+target_include_directories(test_event_reports PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
+oneid_test(NAME test_prepare_orders SOURCES test_prepare_orders.c USES oneid_prepare)

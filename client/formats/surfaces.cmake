@@ -1,1 +1,0 @@
-target_sources(oneid_formats PRIVATE answer/consents.c)

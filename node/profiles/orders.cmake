@@ -1,1 +1,0 @@
-target_sources(oneid_profiles PRIVATE records/reversals.c records/stamp.c)

@@ -1,1 +1,0 @@
-target_sources(oneid_prepare PRIVATE points.c)

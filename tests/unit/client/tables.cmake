@@ -1,1 +1,0 @@
-oneid_test(NAME test_table_programme SOURCES test_table_programme.c USES oneid_importer)

@@ -1,1 +1,0 @@
-oneid_test(NAME test_schema_programme SOURCES test_schema_programme.c USES oneid_cluster)

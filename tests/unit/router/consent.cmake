@@ -1,2 +1,0 @@
-oneid_test(NAME test_permit_consent SOURCES test_permit_consent.c USES oneid_permit oneid_count oneid_net)
-target_include_directories(test_permit_consent PRIVATE $<TARGET_PROPERTY:test_permit,INCLUDE_DIRECTORIES>)

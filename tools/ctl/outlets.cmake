@@ -1,1 +1,0 @@
-target_link_libraries(oneid_ctl PRIVATE oneid_exporter)

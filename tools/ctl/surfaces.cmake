@@ -1,1 +1,0 @@
-target_sources(oneid_ctl PRIVATE people/consent.c)
