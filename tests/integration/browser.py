@@ -30,6 +30,16 @@ const namesOf = (e) => [e.getAttribute('aria-label'), e.placeholder, e.matches('
 return all(within ?? document.querySelector('dialog[open]') ?? document).findLast((e) => e.matches(selector) &&
     e.checkVisibility() && !e.disabled && (name === null || namesOf(e).some((n) => n?.trim() === name))) ?? null;
 """
+# Clicks each figure, and is back before the page can change.
+SELECTIONS = """
+const here = location.hash;
+return [...document.querySelectorAll(`${arguments[0]} button.drill`)].map((button) => {
+    button.click();
+    const {expr} = JSON.parse(sessionStorage['oneid.questions']).values[`cell.${location.hash.split('/').pop()}`];
+    history.replaceState(null, '', here);
+    return [parseInt(button.innerText), expr];
+});
+"""
 CLICKABLE = "button, a, summary, [role=option], [role=button], [type=checkbox], [type=radio]"
 FILLABLE = "input, textarea, [contenteditable=true]"
 
@@ -118,6 +128,10 @@ class Browser:
         """As its calendar does. The keys to type would depend on the machine's locale."""
         self.script("arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input'))",
                     self.find("[type=date]", name), str(day))
+
+    def selections(self, cells):
+        """For each figure within this selector: its number, and the condition that it leads to."""
+        return self.script(SELECTIONS, cells)
 
     def see(self, *texts):
         self.wait(lambda: all(text in self.text() for text in texts), f"the page shows {texts}")

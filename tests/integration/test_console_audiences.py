@@ -157,9 +157,9 @@ class AudiencesTest(browser.ConsoleTest):
     def start_from_a_template(self):
         b = self.b
         b.click("Promising")
-        spend = ", ".join(f"sum(order.amount, 365d) <= {n}: {i + 1}" for i, n in enumerate((220, 240, 270, 290)))
-        self.counts("count(order, 365d) >= 1 and today - last(order, 365d) <= 0 and floor(((case count(order, 365d) "
-                    f"<= 2: 1, else 5) + (case {spend}, else 5)) / 2) between 2 and 3", 7)
+        orders, spend = "count(order, 365d)", "sum(order.amount, 365d)"
+        self.counts(f"last(order, 365d) >= 0d ago and ({orders} <= 2 and {spend} > 240 or "
+                    f"{orders} > 2 and {spend} <= 240)", 7)
         b.click("Save")
         b.click("Save")
         b.see("Computed from the members’ behaviour")

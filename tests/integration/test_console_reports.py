@@ -12,14 +12,6 @@ MARKUP = "<img src=x onerror=alert(1)>"
 CITIES = ["上海", "杭州", "上海", MARKUP]
 ROWS = """return [...document.querySelectorAll('main table tbody tr')].map(
     (row) => [...row.cells].map((cell) => cell.innerText.split(' · ')[0]))"""
-# Clicks each cell, and is back before the page can change.
-SELECTIONS = """const here = location.hash;
-return [...document.querySelectorAll(`main table ${arguments[0]} button`)].map((button) => {
-    button.click();
-    const {expr} = JSON.parse(sessionStorage['oneid.questions']).values[`cell.${location.hash.split('/').pop()}`];
-    history.replaceState(null, '', here);
-    return [parseInt(button.innerText), expr];
-})"""
 DAY_MS = 86_400_000
 # A zone in which it is about noon, so that no day ends during the test.
 ZONE = f"Etc/GMT{datetime.datetime.now(datetime.timezone.utc).hour - 12:+d}"
@@ -156,11 +148,12 @@ class ReportsTest(ConsoleTest):
     def check_members_of_groups(self, key):
         self.b.fill("Group by", f"{key} ")
         self.b.settle()
+        self.assertIsNone(self.b.peek(".stale"), key)
         self.check_members("td:nth-child(2)")
 
     def check_members(self, cells):
         """Each of these cells leads to as many members as it shows."""
-        found = self.b.script(SELECTIONS, cells)
+        found = self.b.selections(f"main table {cells}")
         self.assertTrue(found)
         for shown, expr in found[:3] + found[3:][-3:]:
             self.assertEqual(self.cluster.count(expr), shown, expr)

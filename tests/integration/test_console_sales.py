@@ -108,7 +108,7 @@ def shows(text, value):
 
 
 class SalesTest(browser.ConsoleTest):
-    options = {"timezone": ZONE, "schema": SCHEMA, "nodes": 2}
+    options = {"timezone": ZONE, "schema": SCHEMA}
 
     def test_a_manager_clicks_from_figures_to_members(self):
         self.b = self.browser("analyst", language="zh")
@@ -296,6 +296,8 @@ class SalesTest(browser.ConsoleTest):
             (e) => [e.ariaLabel, Number(e.querySelector('strong').innerText)]).filter(([, n]) => n)""")),
                          {cell: len(members) for cell, members in cells.items()})
         self.fits_a_phone()
+        self.assertCountEqual([self.members_of(expr) for _, expr in b.selections(".reports-rfm")],
+                              map(set, cells.values()))
         champions = [member for r in (4, 5) for v in (4, 5) for member in cells[f"R{r} FM{v}"]]
         self.leads_to("重要价值客户", 1, champions, "客户分组")
         self.leads_to("从未购买", 1, set(range(MEMBERS)) - set(FIRST), "客户分组")
@@ -321,6 +323,11 @@ class SalesTest(browser.ConsoleTest):
         b.open("audiences")
         b.click("重要价值客户")
         self.see_audience(champions)
+        b.open("reports", "rfm")
+        b.choose("日期范围", "上季度")
+        b.settle()
+        counts, conditions = zip(*b.selections("[aria-label=客户分组] td:nth-child(2)"))
+        self.assertEqual(tuple(map(self.cluster.count, conditions)), counts)
 
     def pages_through(self, members):
         own = grouped(ORDERS, lambda o: o.member)

@@ -11,8 +11,8 @@ export const money = (n: number): string =>
   n.toLocaleString(locale(), { minimumFractionDigits: 2, maximumFractionDigits: 2 });
 
 /** 1.2M, or 120万. */
-export const compact = (n: number): string =>
-  n.toLocaleString(language.value === 'zh' ? 'zh-CN' : 'en', { notation: 'compact', maximumFractionDigits: 1 });
+export const compact = (n: number, decimals = 1): string =>
+  n.toLocaleString(language.value === 'zh' ? 'zh-CN' : 'en', { notation: 'compact', maximumFractionDigits: decimals });
 
 export function percent(part: number, whole: number): string {
   const share = whole ? part / whole : 0;

@@ -3,12 +3,14 @@
  * quintiles of these buyers. Equal values score alike. "Value" is the mean of the last two scores, rounded down.
  */
 import { quoted } from '../editor/tokens';
+import { dateBefore } from './format';
 import { moneyOf } from './guesses';
 import type { SchemaEvent } from './schema';
-import { allOf } from './selection';
+import { allOf, anyOf } from './selection';
 import { texts } from './texts';
 
 export const RFM_DAYS = 365;
+export const SCORES = [1, 2, 3, 4, 5];
 const PERCENTS = [20, 40, 60, 80];
 
 export const rfmNames = texts({
@@ -21,7 +23,7 @@ export const rfmNames = texts({
   trying: ['Trying us', '一般发展客户'],
   drifting: ['Drifting', '待唤醒客户'],
   dormant: ['Dormant', '休眠客户'],
-  earlier: ['No order in the period', '期内未购买'],
+  earlier: ['Not in this period', '期内未购买'],
   never: ['Never bought', '从未购买'],
 });
 
@@ -47,16 +49,19 @@ export const RFM_GROUPS: RfmGroup[] = [
   { name: 'dormant', recency: [1, 2], value: [1, 1] },
 ];
 
-/** Three measures, and three conditions of which each member satisfies one. */
-export type RfmTerms = Record<'days' | 'orders' | 'spend' | 'bought' | 'earlier' | 'never', string>;
+/** The period's last day, four measures, and three conditions of which each member satisfies one. */
+export type RfmTerms = Record<'end' | 'last' | 'days' | 'orders' | 'spend' | 'bought' | 'earlier' | 'never', string>;
 
 /** The orders have money. The period is by default the last year. */
 export function rfmTerms(order: SchemaEvent, period?: { window: string; end: string }): RfmTerms {
   const { window, end } = period ?? { window: `${Math.min(RFM_DAYS, order.keep_days)}d`, end: 'today' };
   const event = quoted(order.name);
   const orders = `count(${event}, ${window})`;
+  const last = `last(${event}, ${window})`;
   return {
-    days: `${end} - last(${event}, ${window})`,
+    end,
+    last,
+    days: `${end} - ${last}`,
     orders,
     spend: `sum(${event}.${quoted(moneyOf(order) ?? '')}, ${window})`,
     bought: `${orders} >= 1`,
@@ -91,13 +96,30 @@ function fifthOf(rfm: Rfm, part: keyof Rfm['bounds']): string {
 export const recencyScore = (rfm: Rfm): string => `6 - ${fifthOf(rfm, 'days')}`;
 export const valueScore = (rfm: Rfm): string => `floor((${fifthOf(rfm, 'orders')} + ${fifthOf(rfm, 'spend')}) / 2)`;
 
+/** Undefined if no value has such a score. */
+function scoring(rfm: Rfm, part: 'orders' | 'spend', [least, most]: Band): string | undefined {
+  const [above, upTo] = [rfm.bounds[part][least - 2], rfm.bounds[part][most - 1]];
+  if (least > 5 || most < 1 || (above !== undefined && above === upTo)) return undefined;
+  if (part === 'orders' && upTo === (above ?? 0) + 1) return `${rfm.orders} = ${upTo}`;
+  return allOf(
+    above === undefined ? 'true' : `${rfm[part]} > ${above}`,
+    upTo === undefined ? 'true' : `${rfm[part]} <= ${upTo}`,
+  );
+}
+
+/** In plain comparisons, which an audience shows as rows: for each score of frequency, the spend that it needs. */
 export function rfmCondition(rfm: Rfm, { recency, value }: Omit<RfmGroup, 'name'>): string {
   const [above, upTo] = [rfm.bounds.days[4 - recency[1]], rfm.bounds.days[5 - recency[0]]];
+  const dayOf = (days: number): string => (rfm.end === 'today' ? `${days}d ago` : dateBefore(rfm.end, days));
+  const ways = SCORES.flatMap((f) => {
+    const orders = scoring(rfm, 'orders', [f, f]);
+    const spend = scoring(rfm, 'spend', [2 * value[0] - f, 2 * value[1] + 1 - f]);
+    return orders && spend ? allOf(orders, spend) : [];
+  });
   return allOf(
-    rfm.bought,
-    above === undefined ? 'true' : `${rfm.days} > ${above}`,
-    upTo === undefined ? 'true' : `${rfm.days} <= ${upTo}`,
-    `${valueScore(rfm)} ${value[0] === value[1] ? `= ${value[0]}` : `between ${value[0]} and ${value[1]}`}`,
+    above === undefined ? 'true' : `${rfm.last} < ${dayOf(above)}`,
+    upTo === undefined ? 'true' : `${rfm.last} >= ${dayOf(upTo)}`,
+    anyOf(ways),
   );
 }
 

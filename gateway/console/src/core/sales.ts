@@ -69,3 +69,9 @@ export function written({ name }: SalesFigure, value?: number | null): string {
   if (typeof value !== 'number') return '–';
   return name === 'revenue' || name === 'average' ? format.money(value) : format.number(value);
 }
+
+/** For a headline, which has room for about ten digits. */
+export function headlineOf(figure: SalesFigure, value?: number | null): string {
+  if (!value || value < 1e6) return written(figure, value);
+  return value < 1e9 ? format.number(value, 0) : format.compact(value, 3);
+}

@@ -4,7 +4,7 @@ import { needsUpgrade, post } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad } from '../../core/load';
 import { href } from '../../core/route';
-import { columnsOf, orderFigures, salesWords, valuesOf, written } from '../../core/sales';
+import { columnsOf, headlineOf, orderFigures, salesWords, valuesOf, written } from '../../core/sales';
 import type { SchemaEvent } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
@@ -108,8 +108,8 @@ export function Sales({ order, ...props }: { order: SchemaEvent; days: number; i
   if (needsUpgrade(load.error)) return <Notice tone="accent">{salesWords.needsUpgrade}</Notice>;
   const headlines = orderFigures(order).map((figure, i) => {
     const [now, before] = [sold?.now[i], sold?.before?.[i]];
-    const hint = sold && (sold.before ? words.before(written(figure, before), sold.days) : words.noComparison);
-    const text = figure.name === 'revenue' && now && now >= 100_000 ? format.number(now, 0) : written(figure, now);
+    const hint = sold && (sold.before ? words.before(headlineOf(figure, before), sold.days) : words.noComparison);
+    const text = headlineOf(figure, now);
     return (
       <Headline key={figure.name} label={salesWords[figure.name]} hint={hint} value={now} text={text}>
         <Change now={now} before={before} />

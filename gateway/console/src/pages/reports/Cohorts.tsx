@@ -145,10 +145,14 @@ function Answer({ matrix, figure }: { matrix: Matrix & { partial: boolean }; fig
   const columns: Column<Cohort>[] = [
     { title: t.first, cell: ({ name }) => name ?? words.total },
     { title: salesWords.new, number: true, cell: sizeOf },
-    ...total.bought.map((_, age) => ({ title: titleOf(age, unit), number: true, cell: (c: Cohort) => cellOf(c, age) })),
+    ...total.bought.map((_, age) => ({
+      title: titleOf(age, unit).replace(' ', '\n'),
+      number: true,
+      cell: (c: Cohort) => cellOf(c, age),
+    })),
   ];
   const sheet: Sheet = [
-    columns.map(({ title }) => title),
+    columns.map(({ title }) => title.replace('\n', ' ')),
     ...[...cohorts, total].map((cohort) => [
       cohort.name ?? words.total,
       cohort.size,

@@ -11,7 +11,7 @@ import { type Column, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';
 import { Card } from '../../ui/layout';
 import { Notice } from '../../ui/states';
-import { dateAfter, type Days, daysName, windowOf } from './dates';
+import { dateAfter, type Days, daysName, movingWindowOf } from './dates';
 import { exprOf, MenuInput } from './inputs';
 import { useComposed } from './query';
 import { Question, type QuestionProps, TableCard } from './Question';
@@ -87,21 +87,21 @@ const labelOf = ({ event, isFirstEver }: Stage): string =>
 function usualSteps(schema: Schema): string[] {
   const names = schema.events.filter(({ counted }) => counted).map(({ name }) => name);
   const goal = countedOrderOf(schema)?.name ?? names[0] ?? '';
-  const before = [/view|browse|浏览/i, /cart|加购/i].flatMap((like) => names.find((name) => like.test(name)) ?? []);
+  const others = names.filter((name) => name !== goal);
+  const before = [/view|browse|浏览/i, /cart|加购/i].flatMap((like) => others.find((name) => like.test(name)) ?? []);
   return [...(before.length > 0 ? before : [`first(${goal})`]), goal, goal];
 }
 
 /** For each stage, the condition that a member has reached it. Each takes the earliest day that it can. */
-function conditionsOf(stages: Stage[], days: Days, limit: number): string[] {
+function conditionsOf(stages: Stage[], range: string, days: Days, limit: number): string[] {
+  const entry = movingWindowOf(range, days);
   const dates: string[] = [];
   let began = '';
   return stages.map(({ event: name, isFirstEver }, i) => {
     const event = quoted(name);
     if (i === 0) {
-      dates.push(isFirstEver ? `first(${event})` : `first(${event}, ${windowOf(days)})`);
-      began = isFirstEver
-        ? `${dates[0]} between ${days.from} and ${days.to}`
-        : `count(${event}, ${windowOf(days)}) >= 1`;
+      dates.push(isFirstEver ? `first(${event})` : `first(${event}, ${entry})`);
+      began = isFirstEver ? `${dates[0]} between ${days.from} and ${days.to}` : `count(${event}, ${entry}) >= 1`;
       return began;
     }
     const same = stages.map((other) => other.event).lastIndexOf(name, i - 1);
@@ -178,7 +178,7 @@ export function Funnel({ draft, onDraft, ...shared }: QuestionProps<FunnelDraft>
   const { range, limit } = draft;
   const load = useComposed(shared.catalogue, expr, [range, limit, keys], async (reader) => {
     const days = reader.keptDays(range, schema.today, Math.min(...stages.map(({ keepDays }) => keepDays)));
-    const conditions = conditionsOf(stages, days, limit);
+    const conditions = conditionsOf(stages, range, days, limit);
     const measure = conditions.map((condition) => `count(${condition})`).join(', ');
     const [row = []] = await reader.rows({ expr: allOf(expr, ...conditions.slice(0, 1)), measure });
     const steps = stages.map((stage, i) => ({ stage, reached: conditions[i] ?? '', members: Number(row[i] ?? 0) }));

@@ -86,7 +86,7 @@ export function Question<T extends Caveats & { count: number }>(props: FrameProp
   return (
     <div class={`reports-question ${props.wide ? 'wide' : ''}`}>
       <Card>
-        <div class="stack">
+        <div class="stack reports-inputs">
           <AudienceInput
             segments={catalogue.segments}
             value={audience}

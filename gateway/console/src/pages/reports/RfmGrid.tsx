@@ -4,7 +4,7 @@ import { Fragment, type JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import * as format from '../../core/format';
 import { quintilesQuery, recencyScore, RFM_GROUPS, rfmCondition, rfmMeasure, rfmNames } from '../../core/rfm';
-import { type Band, type Rfm, rfmOf, rfmTerms, type RfmTerms, valueScore } from '../../core/rfm';
+import { type Band, type Rfm, rfmOf, rfmTerms, type RfmTerms, SCORES, valueScore } from '../../core/rfm';
 import { salesWords } from '../../core/sales';
 import { allOf } from '../../core/selection';
 import { may } from '../../core/session';
@@ -45,9 +45,8 @@ const t = texts({
   define: ['Save as a trait', '保存为计算标签'],
 });
 
-const SCORES = [1, 2, 3, 4, 5];
-/** Of the groups. Neighbours on the grid differ. */
-const COLOURS = [1, 2, 3, 0, 4, 2, 5, 6, 7];
+/** Of the groups. The last two share grey. */
+const COLOURS = [1, 6, 3, 0, 4, 2, 5, 7, 7];
 
 export interface RfmDraft {
   range: string;

@@ -1,7 +1,7 @@
 /** Revenue, orders and buyers by shop, product or kind of buyer, and over time. */
 import type { JSX } from 'preact';
 import type { Catalogue } from '../../core/catalogue';
-import { type SalesFigure, salesWords, written } from '../../core/sales';
+import { headlineOf, type SalesFigure, salesWords, written } from '../../core/sales';
 import { texts } from '../../core/texts';
 import { Chart } from '../../ui/chart';
 import { Field } from '../../ui/controls';
@@ -55,14 +55,20 @@ interface AnswerProps {
 }
 
 /** Without `step`, of the whole range. */
-function cellOf({ catalogue, sold }: AnswerProps, group: SalesGroup, place: number, step = -1): JSX.Element {
+function cellOf(
+  { catalogue, sold }: AnswerProps,
+  group: SalesGroup,
+  place: number,
+  step = -1,
+  write = written,
+): JSX.Element {
   const [days, values] = [sold.steps[step] ?? sold.days, group.steps[step] ?? group.values];
   const figure = figuresOf(sold.order, sold.by)[place];
   const name = group.key === 'total' ? '' : nameOf(catalogue, sold, group.key);
   const expr = buyersOf(sold, values) > 0 ? membersOf(sold, group.key, days) : undefined;
   return (
     <Drill names={[name, daysName(days)]} expr={expr}>
-      {figure && written(figure, values[place])}
+      {figure && write(figure, values[place])}
     </Drill>
   );
 }
@@ -139,10 +145,10 @@ function Answer(props: AnswerProps): JSX.Element {
   const total = sold.groups.at(-1);
   return (
     <>
-      <div class="stats reports-stats">
+      <div class="stats">
         {figuresOf(sold.order, sold.by).map(({ name }, i) => (
           <Stat key={name} label={salesWords[name]}>
-            {total && cellOf(props, total, i)}
+            {total && cellOf(props, total, i, -1, headlineOf)}
           </Stat>
         ))}
       </div>
@@ -200,7 +206,7 @@ export function Sales({ draft, onDraft, order, ...shared }: OrderProps<SalesDraf
     </>
   );
   return (
-    <Question {...shared} load={load} inputs={inputs} empty={words.noOrder}>
+    <Question {...shared} wide load={load} inputs={inputs} empty={words.noOrder}>
       {(sold) => <Answer catalogue={catalogue} sold={sold} onChange={change} />}
     </Question>
   );

@@ -46,7 +46,7 @@ export function AudienceInput({ segments, value, onChange, error }: AudienceProp
     onChange(option === 'all' ? {} : option === 'custom' ? { condition: '' } : { segment: option.slice(1) });
   const chosen = value.segment !== undefined ? `=${value.segment}` : value.condition !== undefined ? 'custom' : 'all';
   return (
-    <div class="stack tight">
+    <div class={`stack tight ${chosen === 'custom' ? 'reports-typed' : ''}`}>
       <Field label={t.audience}>
         <select value={chosen} onChange={(event) => choose(event.currentTarget.value)}>
           <option value="all">{t.all}</option>
