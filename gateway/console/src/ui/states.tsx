@@ -18,6 +18,11 @@ const t = texts({
   away: ['The cluster is busy or partly away.', '集群繁忙或部分不可用。'],
   failed: ['Something has failed.', '出现错误。'],
   partial: ['A shard did not answer, so these figures lack its members.', '有分片未响应，以下数字不包含该分片的会员。'],
+  ownWindow: [
+    (event: string, days: string) =>
+      `A window of ${event} begins at each member’s own date. It has no value if that is over ${days} days ago.`,
+    (event: string, days: string) => `${event} 的时间窗口从每位会员自己的日期算起；早于最近 ${days} 天的不计入。`,
+  ],
   keptDays: [
     (event: string, days: string) =>
       `A measure of ${event} has no window, so it covers only the last ${days} days. ` +
@@ -77,6 +82,8 @@ export const PartialNotice = (): JSX.Element => <Notice tone="warn">{t.partial}<
 
 /** The cluster writes English. A note that the console does not know is shown as it is. */
 function wordingOf(note: string): string {
+  const [, own, kept] = /^a measure of '(.+?)' begins at a person's own date.* the last (\d+) days/.exec(note) ?? [];
+  if (own && kept) return t.ownWindow(own, kept);
   const [, event, days] = /^a measure of '(.+?)' has no window, so it covers only the last (\d+) days/.exec(note) ?? [];
   return event && days ? t.keptDays(event, days) : note;
 }

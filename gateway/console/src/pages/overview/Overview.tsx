@@ -24,7 +24,10 @@ import './overview.css';
 
 const t = texts({
   period: ['Period', '时段'],
-  since: [(day: string) => `From ${day} until now`, (day: string) => `${day} 至今`],
+  since: [
+    (day: string) => `From ${day} until now. Today is not over, while the period before has whole days.`,
+    (day: string) => `${day} 至今。今天尚未结束，对比时段为完整天数。`,
+  ],
   needsUpgrade: [
     'Daily figures begin when an administrator has finished the upgrade, with oneidctl upgrade.',
     '管理员执行 oneidctl upgrade 完成升级后，才会开始每日统计。',

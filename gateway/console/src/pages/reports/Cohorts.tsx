@@ -18,15 +18,16 @@ import { words } from './words';
 const t = texts({
   title: ['Repurchase by cohort', '同期群复购'],
   hint: [
-    'Days count from each buyer’s own first order. A figure with * can still grow.',
+    'Days count from each buyer’s own first order. A * marks days that are not over for all.',
     '天数从每位会员自己的首购日算起。带 * 的周期尚未结束，数字还会增长。',
   ],
   first: ['First order', '首购时间'],
   again: ['Bought again', '累计复购'],
   age: [(from: number, to: number) => `Days ${from}–${to}`, (from: number, to: number) => `${from}–${to} 天`],
-  share: ['Share who bought again', '复购率'],
-  people: ['Buyers who bought again', '复购人数'],
-  revenue: ['Revenue of their orders', '复购金额'],
+  share: ['Repeat rate', '复购率'],
+  people: ['Repeat buyers', '复购人数'],
+  revenue: ['Repeat revenue', '复购金额'],
+  open: ['Not over from', '未结束的周期（起）'],
   nobody: ['Nobody had a first order on these days.', '该时段内没有首购的会员。'],
 });
 
@@ -151,14 +152,13 @@ function Answer({ matrix, figure }: { matrix: Matrix & { partial: boolean }; fig
       cell: (c: Cohort) => cellOf(c, age),
     })),
   ];
-  const sheet: Sheet = [
-    columns.map(({ title }) => title.replace('\n', ' ')),
-    ...[...cohorts, total].map((cohort) => [
-      cohort.name ?? words.total,
-      cohort.size,
-      ...cohort.bought.map((bought, age) => (isMoot(cohort, age) ? null : valueOf(cohort, bought))),
-    ]),
-  ];
+  const lineOf = (cohort: Cohort): Sheet[number] => {
+    const open = cohort.bought.findIndex((_, age) => isOpen(cohort, age));
+    const values = cohort.bought.map((bought, age) => (isMoot(cohort, age) ? null : valueOf(cohort, bought)));
+    return [cohort.name ?? words.total, open < 0 ? null : titleOf(open, unit), cohort.size, ...values];
+  };
+  const head = [t.first, t.open, salesWords.new, ...total.bought.map((_, age) => titleOf(age, unit))];
+  const sheet = [head, ...[...cohorts, total].map(lineOf)];
   return (
     <TableCard title={t.title} hint={t.hint} file={`cohorts-${matrix.today}.csv`} source={!matrix.partial && sheet}>
       <div class="reports-matrix">

@@ -18,7 +18,7 @@ import type { SalesGroup, Sold } from './sold';
 import { words } from './words';
 
 const t = texts({
-  range: ['The whole range', '整个时段'],
+  range: ['None', '整个时段'],
   net: ['Net of refunds and cancellations', '已扣除退款和取消的订单'],
   order: ['A buyer may be in several groups, and counts once in a total.', '同一会员可能出现在多个分组，合计已去重。'],
   line: [
@@ -34,7 +34,7 @@ const t = texts({
 
 const GROUPS_FIRST = 10;
 const GROUPS_MORE = 50;
-const GROUPS_MAX = 500;
+const GROUPS_MAX = 200;
 /** With the others, as many as the charts have colours. */
 const SERIES = 7;
 const STEPS_MAX = 400;
