@@ -1,4 +1,4 @@
-"""Runs the scripts of shared/cases on orders, points, consent and birthdays, each on a new cluster."""
+"""Runs the scripts of shared/cases on orders, points, consent, reports and birthdays, each on a new cluster."""
 import os
 import subprocess
 import unittest
@@ -12,7 +12,7 @@ SHIPPED = (ROOT / "tests/releases/0.3/cluster.yml").read_text(encoding="utf-8") 
 
 @unittest.skipUnless(CASES.is_dir(), "skipped: ../shared/cases is not there")
 class ScriptsTest(unittest.TestCase):
-    def passes(self, number):
+    def passes(self, number, says=", right is "):
         script, = CASES.glob(f"{number}-*.sh")
         # The scripts' pattern for a measure's name would end at a quote within the name.
         text = script.read_text(encoding="utf-8").replace('"measures":{"[^"]*":', '"measures":{"[^:]*":')
@@ -22,8 +22,9 @@ class ScriptsTest(unittest.TestCase):
                               env={**os.environ, "PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}"},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", timeout=WAIT_S)
         self.assertEqual(done.returncode, 0, done.stdout)
-        self.assertIn(", right is ", done.stdout)
+        self.assertIn(says, done.stdout)
         self.assertEqual(cluster.json("check", check=False)["findings"], [])
+        return cluster
 
     def test_one_number_in_two_shops(self):
         self.passes(70)
@@ -54,6 +55,14 @@ class ScriptsTest(unittest.TestCase):
 
     def test_a_new_phone_is_pushed(self):
         self.passes(84)
+
+    def test_sales_by_product_and_week(self):
+        self.passes(85)
+
+    def test_a_sum_of_averages_says_so(self):
+        cluster = self.passes(86, says="column 1 adds up")
+        table = cluster.ctl("report", "true", "--measure", "aov86, distinct(order.line.sku), avg(aov86)", "--format", "csv")
+        self.assertEqual(table.stdout.split(), ["sum(aov86),sum(distinct(order.line.sku)),avg(aov86)", "300,3,100"])
 
     def test_lunar_and_yearless_birthdays(self):
         self.passes(87)
