@@ -318,6 +318,11 @@ class RunTest(unittest.TestCase):
                     "sidebar, p99, to a profile", "ingest with definitions, to without")
 
     @long_only
+    def test_sales_give_rows(self):
+        self.expect(self.run_bench("--only", "sales"), "cohort matrix, DuckDB to oneid", "too many groups", "Overview",
+                    "memory of a report over 8,000 orders", "memory of an export of 8,000 orders")
+
+    @long_only
     def test_console_gives_rows(self):
         self.expect(self.run_bench("--only", "console"), "keystroke to count, p95", "first load")
 

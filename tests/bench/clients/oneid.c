@@ -9,7 +9,7 @@
  * IDS has an `ns:value` a line. The canonical line is that of lib/truth.py. A question is one of
  * these, with tabs:
  *
- *     count NAME EXPRESSION                 report NAME EXPRESSION BY MEASURES
+ *     count NAME EXPRESSION                 report NAME EXPRESSION BY MEASURES [OF DURING LIMIT]
  *     breakdown NAME TRAIT EXPRESSION       top NAME EXPRESSION SORT
  */
 #include "common.h"
@@ -339,13 +339,18 @@ static void print_table(const struct oneid_table *t)
 }
 
 struct question {
-    const char *kind, *name, *texts[3];
+    const char *kind, *name, *texts[6];
 };
 
 static struct oneid_call *send_question(struct oneid_client *c, const struct question *q)
 {
     const char *const *t = q->texts;
-    struct oneid_report_query report = {.size = sizeof report, .by = t[1], .measures = t[2]};
+    struct oneid_report_query report = {.size = sizeof report,
+                                        .by = t[1],
+                                        .measures = t[2],
+                                        .of = t[3],
+                                        .during = t[4],
+                                        .limit = t[5] ? (uint32_t)strtoul(t[5], NULL, 10) : 0};
     struct oneid_top_query top = {.size = sizeof top, .limit = 20, .sort = t[1]};
     if (strcmp(q->kind, "report") == 0)
         return oneid_report(c, t[0], &report, 0);
@@ -390,7 +395,7 @@ static void ask_all(struct oneid_client *c, size_t repeats)
     for (size_t i = 0; i < l.n; i++) {
         char *rest = after_tab(l.line[i]);
         struct question q = {.kind = l.line[i], .name = rest};
-        for (size_t k = 0; k < 3 && strchr(rest, '\t'); k++)
+        for (size_t k = 0; k < 6 && strchr(rest, '\t'); k++)
             q.texts[k] = rest = after_tab(rest);
         ask(c, &q, repeats);
     }

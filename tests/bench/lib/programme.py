@@ -63,6 +63,8 @@ class Programme(Oneid):
 class Warehouse(DuckDB):
     """Event tables are sorted by time, so a window skips whole row groups."""
 
+    event_line = EVENT_LINE
+
     def make(self, members: int, today: int) -> None:
         self.members, self.today = members, today
         self._run("create macro dice(n, salt) as (hash(hash(n), salt) % 1000000) / 1000000")
@@ -75,6 +77,10 @@ class Warehouse(DuckDB):
             round(22 + dice(range, 5) * 18, 5) as lat, round(104 + dice(range, 6) * 18, 5) as lon
             from range({members})""")
         self._run(f"create view events as {self.events(0, members * EVENTS_A_MEMBER)}")
+        self.make_event_tables()
+        self._run("analyze")
+
+    def make_event_tables(self) -> None:
         self._run("create table orders as select pid, day, second, cents + cents2 as cents from events "
                  "where kind = 'order' order by second")
         self._run("create table lines as select pid, day, unnest([category, category2])::tinyint as category, "
@@ -82,7 +88,6 @@ class Warehouse(DuckDB):
         self._run("create table refunds as select pid, day, second, cents from events where kind = 'refund' "
                  "order by second")
         self._run("create table views as select pid, day, second from events where kind = 'view' order by second")
-        self._run("analyze")
 
     def events(self, first: int, end: int) -> str:
         """Those of these numbers. They end yesterday."""
@@ -111,7 +116,7 @@ class Warehouse(DuckDB):
         yield self.write(path, f"select {PERSON_LINE} from person")
         total, step = self.members * EVENTS_A_MEMBER, 5 * COHORT * EVENTS_A_MEMBER
         for first in range(0, total, step):
-            yield self.write(path, f"select {EVENT_LINE} from ({self.events(first, min(total, first + step))}) "
+            yield self.write(path, f"select {self.event_line} from ({self.events(first, min(total, first + step))}) "
                                    f"order by pid // {COHORT}, second")
 
     def write_new_day(self, path: str, part: int, n: int) -> str:

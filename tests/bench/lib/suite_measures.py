@@ -24,9 +24,9 @@ TO_DUCKDB, SAVED_MS, TO_PROFILE, TO_PLAIN = 5, 2, 3, 0.8  # the targets
 WATCHED = 10
 
 
-def load(ctx: Context, warehouse: Warehouse, folder: str) -> None:
+def load(ctx: Context, warehouse: Warehouse, folder: str, kind: type[Programme] = Programme) -> None:
     ctx.say(f"loading {warehouse.members:,} members and their events")
-    system, part = Programme(ctx.programs, folder + ".new", ctx.layout), ctx.scratch("part.jsonl")
+    system, part = kind(ctx.programs, folder + ".new", ctx.layout), ctx.scratch("part.jsonl")
     try:
         system.start()
         for path in warehouse.files(part):
