@@ -82,7 +82,8 @@ class RandomTest(measures.RandomTest):
         self.db, self.client, self.rng = DuckDB(c.folder), python_client(c), random.Random(measures.SEED)
         self.addCleanup(self.db.close)
         self.addCleanup(self.client.close)
-        self.people, self.grammar = Buyers(self.rng, measures.PEOPLE), Grammar(self.rng, day_of(measures.TIMES[0].date()))
+        self.people = Buyers(self.rng, measures.PEOPLE)
+        self.grammar = Grammar(self.rng, day_of(measures.TIMES[0].date()))
 
     def event_key(self, event):
         rng, g = self.rng, self.grammar

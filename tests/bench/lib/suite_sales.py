@@ -79,7 +79,8 @@ def cell(value: object) -> object:
 
 def ask(system: Shops, r: Report, repeats: int) -> Answer:
     line = f"report\tq\ttrue\t{r.by}\t{r.measures}\t{r.of}\t{r.days}d\t{r.limit}\n"
-    answer: Answer = parse_answers(machine.run([system.client, "ask", system.router, str(repeats)], text=line).text)["q"]
+    run = machine.run([system.client, "ask", system.router, str(repeats)], text=line)
+    answer: Answer = parse_answers(run.text)["q"]
     return answer
 
 
@@ -88,7 +89,8 @@ def during(ctx: Context, days: int) -> str:
 
 
 def orders_where(warehouse: ShopsWarehouse, condition: str) -> int:
-    return int(warehouse.answer(f"select count(*) from orders join person using (pid) where {condition}", 0).value[0][0])
+    answer = warehouse.answer(f"select count(*) from orders join person using (pid) where {condition}", 0)
+    return int(answer.value[0][0])
 
 
 def reports(ctx: Context, system: Shops, warehouse: ShopsWarehouse) -> None:
@@ -169,8 +171,8 @@ def watch_memory(ctx: Context, system: Shops, name: str, *words: str) -> int:
 
 def memory(ctx: Context, system: Shops, warehouse: ShopsWarehouse) -> None:
     for days in (7, 90, ALL_DAYS):
-        watch_memory(ctx, system, f"a report over {orders_where(warehouse, during(ctx, days)):,} orders",
-                     "report", "true", "--of", "order", "--during", f"{days}d", "--by", "order.shop", "--measure", FIGURES)
+        watch_memory(ctx, system, f"a report over {orders_where(warehouse, during(ctx, days)):,} orders", "report",
+                     "true", "--of", "order", "--during", f"{days}d", "--by", "order.shop", "--measure", FIGURES)
     for members, sql in (("city = city30", "city = 30"), ("true", "true")):
         orders = orders_where(warehouse, sql)
         lines = watch_memory(ctx, system, f"an export of {orders:,} orders", "export", members, "--history", "order")
