@@ -122,8 +122,9 @@ static void test_a_group_equals_the_report_of_its_condition(void **state)
         }
         uint64_t members = world_ask(w, REQUEST_REPORT, ASK(.expr = SEGMENTS[i]))->count;
         for (size_t k = 1; k < N_SETS; k += 2) {
-            assert_string_equal(world_text(w, ASK(SEGMENTS[i], SETS[k], MEASURES, "1", true, 0)),
-                                expected);
+            assert_string_equal(
+                world_text(w, ASK(SEGMENTS[i], SETS[k], MEASURES, "1", .ascending = true)),
+                expected);
             assert_int_equal(w->answer->count, members);
         }
     }
