@@ -128,7 +128,7 @@ __attribute__((always_inline)) static inline void add_known(struct event_sums *e
 #pragma GCC unroll 4
     for (uint32_t i = 0, n = s->n; i < n; i++) {
         const uint32_t row = is_whole ? i : s->rows[i], combo = metric_combo_at(&b, row);
-        const size_t group = combo < n_combos ? by_combo[combo] : 0;
+        const size_t group = by_combo[combo < n_combos ? combo : 0];
         if (__builtin_expect(group == 0, 0)) {
             s->rows[left] = (uint16_t)row;
             s->lows[left++] = s->lows[i];
