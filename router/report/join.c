@@ -41,9 +41,11 @@ static uint32_t *slot_of(const struct report_join *j, const struct report_label 
     return &j->slots[at];
 }
 
-static bool grow(struct report_join *j)
+static bool grow(struct report_join *j, size_t least)
 {
     uint32_t room = j->room ? 2 * j->room : FIRST_ROOM;
+    while (room < least && room < report_groups_max(&j->report))
+        room *= 2;
     struct report_label *labels =
         realloc(j->labels, (room * j->report.n_keys + 1) * sizeof *labels);
     j->labels = labels ? labels : j->labels;
@@ -63,7 +65,7 @@ static bool grow(struct report_join *j)
 static enum error_code find_group(struct report_join *j, const struct report_label *labels,
                                   uint32_t *out, struct error *err)
 {
-    if (j->n_groups == j->room && !grow(j))
+    if (j->n_groups == j->room && !grow(j, 0))
         return report_refuse_memory(err);
     uint32_t *slot = slot_of(j, labels);
     *out = *slot ? *slot - 1 : j->n_groups;
@@ -90,6 +92,8 @@ enum error_code report_join_take(struct report_join *j, struct bytes packed, str
     struct report_share share = {0};
     arena_reset(&j->scratch);
     enum error_code rc = report_share_unpack(r, &j->round, packed, &j->scratch, &share, err);
+    if (rc == ERR_OK && j->room == 0 && !grow(j, share.n_groups))
+        return report_refuse_memory(err);
     j->n_taken += share.n_groups;
     j->repeats += share.repeats;
     j->members += share.members;

@@ -103,7 +103,8 @@ struct entry {
     uint32_t group;
     uint8_t absences; /* a bit for each key, the first one highest */
     bool has_value;
-    wide_t value; /* of the deciding column */
+    wide_t value;    /* of the deciding column */
+    uint64_t prefix; /* rises with the first key, and so decides most ties */
 };
 
 /* 0: below the first. */
@@ -166,6 +167,7 @@ static int for_table(const void *x, const void *y)
     const struct entry *a = x, *b = y;
     const struct report_join *j = a->sorting->join;
     int order = j->sort == NO_SORT ? compare_by_default(a, b) : compare_as_asked(a, b);
+    order = order ? order : (a->prefix > b->prefix) - (a->prefix < b->prefix);
     for (size_t k = 0; order == 0 && k < j->report.n_keys; k++)
         order = compare_key(a, b, k);
     return order;
@@ -177,6 +179,17 @@ static int by_labels(const void *x, const void *y)
     return report_labels_compare(label_at(a, 0), label_at(b, 0), a->sorting->join->report.n_keys);
 }
 
+static uint64_t prefix_of(const struct sorting *sorting, uint32_t group)
+{
+    const struct report_label *first = labels_of(sorting->join, group);
+    uint64_t prefix = 0;
+    if (sorting->join->report.n_keys == 0 || sorting->is_level[0] || first->is_absent)
+        return UINT64_MAX;
+    for (size_t i = 0; i < sizeof prefix; i++)
+        prefix = prefix << 8 | (i < first->text.len ? first->text.data[i] : 0U);
+    return prefix;
+}
+
 static struct entry entry_of(const struct sorting *sorting, uint32_t group, int column)
 {
     const struct report_join *j = sorting->join;
@@ -186,7 +199,8 @@ static struct entry entry_of(const struct sorting *sorting, uint32_t group, int 
         v = table_cell(j, group, (size_t)column);
     for (size_t k = 0; k < j->report.n_keys; k++)
         absences = absences << 1 | labels_of(j, group)[k].is_absent;
-    return (struct entry){sorting, group, (uint8_t)absences, v.is_present, v.above};
+    return (struct entry){sorting,      group,   (uint8_t)absences,
+                          v.is_present, v.above, prefix_of(sorting, group)};
 }
 
 /* Keeps the first `limit` rows. Once that many are sorted, most others take one comparison. */

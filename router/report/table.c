@@ -5,7 +5,7 @@
 #include <proto/generated.h>
 #include <segment/report_texts.h>
 
-enum { OPERANDS_AT_ONCE = 4, ROWS_AHEAD = 8 };
+enum { OPERANDS_AT_ONCE = 4, ROWS_AHEAD = 8, KNOWN_LABELS = 1024 };
 
 /* --- values --- */
 
@@ -83,6 +83,26 @@ static const Oneid__V1__ReportKind KINDS[] = {
     [AS_TEXT] = ONEID__V1__REPORT_KIND__REPORT_KIND_TEXT,
     [AS_TRUTH] = ONEID__V1__REPORT_KIND__REPORT_KIND_TRUTH};
 
+/* Gives a key's cell a text that exists already: its label's, or that of an earlier row with the
+ * same number. `known` has such rows, from 1. False: there is none. */
+static bool reuse_text(const struct report_join *j, size_t key, uint32_t row, uint32_t *known,
+                       Oneid__V1__ReportColumn *out)
+{
+    const struct report_label *label = &labels_of(j, j->rows[row])[key];
+    if (label->is_absent || j->report.keys[key].type == AS_TEXT) {
+        out->has_value[row] = !label->is_absent;
+        out->cells[row] = binary_of_bytes(label->text);
+        return true;
+    }
+    uint32_t *place = &known[(uint64_t)label->number % KNOWN_LABELS], earlier = *place;
+    *place = row + 1;
+    if (!earlier || labels_of(j, j->rows[earlier - 1])[key].number != label->number)
+        return false;
+    out->has_value[row] = out->has_value[earlier - 1];
+    out->cells[row] = out->cells[earlier - 1];
+    return true;
+}
+
 /* False: no memory. */
 static bool fill_column(struct report_join *j, size_t column, Oneid__V1__ReportColumn *out)
 {
@@ -101,11 +121,14 @@ static bool fill_column(struct report_join *j, size_t column, Oneid__V1__ReportC
         .n_has_value = j->n_rows,
         .has_value = arena_alloc(&j->scratch, (j->n_rows + 1) * sizeof *out->has_value)};
     struct buf text = {0};
+    uint32_t known[KNOWN_LABELS] = {0};
     bool ok = out->cells && out->has_value;
     for (uint32_t i = 0; ok && i < j->n_rows; i++) {
         const uint32_t soon = j->rows[i + ROWS_AHEAD < j->n_rows ? i + ROWS_AHEAD : i];
         __builtin_prefetch(key ? (void *)&labels_of(j, soon)[column]
                                : (void *)&cells_of(j, soon)[r->n_totals / 2]);
+        if (key && reuse_text(j, column, i, known, out))
+            continue;
         buf_reset(&text);
         out->has_value[i] = put_cell(&text, j, j->rows[i], column);
         out->cells[i] = binary_of_bytes(arena_copy(&j->scratch, buf_bytes(&text)));

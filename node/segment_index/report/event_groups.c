@@ -48,8 +48,12 @@ static uint32_t group_of_row(struct event_groups *g, struct event_row row)
     const struct report *r = g->keys.report;
     struct report_label *labels = event_groups_labels(g, g->n + 1);
     g->n_evaluated++;
-    for (size_t k = 0; k < r->n_keys; k++)
-        labels[k] = label_of(&r->keys[k], event_keys_evaluate(&g->keys, g->keys.terms[k], row));
+    for (size_t k = 0; k < r->n_keys; k++) {
+        const struct event_term *t = g->keys.terms[k];
+        labels[k] = g->last && t->input.kind == EVENT_INPUT_DAY
+                        ? event_groups_labels(g, g->last)[k]
+                        : label_of(&r->keys[k], event_keys_evaluate(&g->keys, t, row));
+    }
     size_t at = report_labels_hash(labels, r->n_keys) % SLOTS;
     while (g->slots[at] &&
            report_labels_compare(event_groups_labels(g, g->slots[at]), labels, r->n_keys))
@@ -57,7 +61,7 @@ static uint32_t group_of_row(struct event_groups *g, struct event_row row)
     if (!g->slots[at] && g->n < report_groups_max(r))
         g->slots[at] = ++g->n;
     g->has_too_many |= !g->slots[at];
-    return g->slots[at];
+    return g->last = g->slots[at];
 }
 
 /* --- classes --- */
@@ -207,7 +211,7 @@ static void pair_rows(struct event_groups *g, struct event_part *p, struct scan 
 
 void event_groups_begin_piece(struct event_groups *g, const struct scan *s)
 {
-    g->n_evaluated = 0;
+    g->n_evaluated = g->last = 0;
     g->of_day = g->n_parts ? 0 : group_of_row(g, row_of(s, 0));
     for (struct event_part *p = g->parts; p < g->parts + g->n_day_parts; p++)
         g->of_day = pair_of_row(g, p, g->of_day, class_of_row(g, p, row_of(s, 0)), s, 0);

@@ -33,6 +33,7 @@ struct event_groups {
     uint32_t of_day;            /* the pair of the piece's day parts */
     struct memo_pairs by_combo; /* of that and a combination */
     uint32_t n_evaluated;       /* in this piece */
+    uint32_t last;              /* the group that was last evaluated in this piece, or 0 */
     bool has_too_many, is_out_of_memory;
     uint32_t of_rows[SCAN_PIECE]; /* of the last piece */
 };

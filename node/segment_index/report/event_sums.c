@@ -147,6 +147,7 @@ bool event_sums_add_known(struct event_sums *e, struct scan *s, const uint32_t *
     if (e->n_columns != 1 || b->count_width != 1 || metric_sum_width(b, e->columns[0]) != 4)
         return false;
     make_room(e, s->n);
+    s->sums_read |= 1U << e->columns[0]; /* so the scan prefetches it */
     if (b->combo_width == 2 && s->is_whole)
         add_known(e, s, by_combo, 2, true);
     else
