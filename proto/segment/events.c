@@ -16,7 +16,7 @@ enum error_code parse_event_field(struct parser *p, struct measure_events *e, st
     if (!rc)
         rc = parser_take(p, TOKEN_DOT, "'.' and a field");
     if (!rc)
-        rc = parser_take_name(p, "a field", name);
+        rc = parser_take_field(p, e->event, "a field", name);
     return rc ? rc : check_field(p, e->event, name, &e->field);
 }
 
@@ -27,7 +27,7 @@ static enum error_code parse_end_field(struct parser *p, struct measure_events *
     e->fold = e->fold == FOLD_FIRST ? FOLD_FIRST_VALUE : FOLD_LAST_VALUE;
     enum error_code rc = parser_advance(p);
     if (!rc)
-        rc = parser_take_name(p, "a field", &name);
+        rc = parser_take_field(p, e->event, "a field", &name);
     if (!rc)
         rc = check_field(p, e->event, &name, &e->field);
     return rc || e->field->type == FIELD_ENUM ? rc : check_summed(p, e->event, e->field, &name);
@@ -61,7 +61,7 @@ static enum error_code parse_by(struct parser *p, struct measure_events *e)
     if (!rc && parser_at(p, KEYWORD_COUNT))
         return parser_advance(p);
     if (!rc)
-        rc = parser_take_name(p, "a number field", &name);
+        rc = parser_take_field(p, e->event, "a number field", &name);
     if (!rc)
         rc = check_field(p, e->event, &name, &e->by);
     return rc ? rc : check_summed(p, e->event, e->by, &name);
@@ -73,7 +73,7 @@ static enum error_code parse_condition(struct parser *p, struct measure_events *
     struct token name;
     struct comparison cmp;
     const struct schema_field *field = NULL;
-    enum error_code rc = parser_take_name(p, "a field", &name);
+    enum error_code rc = parser_take_field(p, e->event, "a field", &name);
     if (!rc)
         rc = check_field(p, e->event, &name, &field);
     if (!rc && field->type == FIELD_NUMBER) {

@@ -107,6 +107,7 @@ enum error_code expr_parse_in(struct bytes text, const struct expr_scope *scope,
     if (rc)
         return parser_end(&p, rc);
     o.condition->is_new = p.is_new;
+    o.condition->has_bare_keyword = p.has_bare_keyword;
     expr_format(o.condition, &canonical);
     rc = check_canonical_size(&canonical, err);
     *out = rc ? NULL : o.condition;
@@ -137,6 +138,7 @@ enum error_code measure_parse(struct bytes text, const struct expr_scope *scope,
     if (rc)
         return parser_end(&p, rc);
     m->is_new = p.is_new || !term_of_measure(m, &term);
+    m->has_bare_keyword = p.has_bare_keyword;
     measure_format(m, &canonical);
     rc = check_canonical_size(&canonical, err);
     *out = rc ? NULL : m;

@@ -27,6 +27,7 @@ struct parser {
     size_t depth;          /* open parentheses, `not`s, cases and number lists around the token */
     struct measure *spare; /* its memory is used again */
     bool is_new;           /* expr_is_new */
+    bool has_bare_keyword; /* as in struct expr */
     bool takes_totals;     /* the text is a column of a report */
     /* In a report over events: reads a primary of its own, or leaves `out` and the token alone. */
     enum error_code (*parse_own)(struct parser *p, struct operand *out);
@@ -97,6 +98,9 @@ bool parser_at(const struct parser *p, enum keyword k);
 enum error_code parser_take(struct parser *p, enum token_kind kind, const char *expected);
 /* Takes a name, bare or quoted. A keyword that is meant as a name needs quotes. */
 enum error_code parser_take_name(struct parser *p, const char *expected, struct token *out);
+/* The same for a field. A keyword such as `channel` needs no quotes if `event` has that field. */
+enum error_code parser_take_field(struct parser *p, const struct schema_event *event,
+                                  const char *expected, struct token *out);
 /* "column N: expected X, found Y" at a token; Y never shows a value. */
 enum error_code parser_expected(const struct parser *p, const struct token *found,
                                 const char *expected);

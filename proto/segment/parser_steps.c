@@ -82,6 +82,16 @@ enum error_code parser_take_name(struct parser *p, const char *expected, struct 
     return parser_advance(p);
 }
 
+enum error_code parser_take_field(struct parser *p, const struct schema_event *event,
+                                  const char *expected, struct token *out)
+{
+    if (p->token.keyword != KEYWORD_NONE && schema_field_by_name(event, p->token.text)) {
+        p->token.keyword = KEYWORD_NONE;
+        p->has_bare_keyword = true;
+    }
+    return parser_take_name(p, expected, out);
+}
+
 enum error_code parser_enter(struct parser *p, uint32_t column)
 {
     if (p->depth >= SEGMENT_DEPTH_MAX)

@@ -53,7 +53,7 @@ static enum error_code parse_subject(struct parser *p, struct token *field)
     if (!rc && field)
         rc = parser_take(p, TOKEN_DOT, "'.' and a field");
     if (!rc && field)
-        rc = parser_take_name(p, "a field", field);
+        rc = parser_take_field(p, event, "a field", field);
     if (rc)
         return rc;
     const bool is_their_order = event->id == of->parent;
@@ -250,7 +250,8 @@ static enum error_code parse_during(struct parser *p, struct measure_events *e)
                          e->event->keep_days);
     if (parser_at_own_window(p))
         return error_set(p->err, ERR_INVALID,
-                         "column %u: expected one window for all members; for their own days, "
+                         "column %u: expected one window for all members, such as last_month or "
+                         "2026-10-01..2026-10-31; for their own days, "
                          "group by a key such as %s.day - first(order) between 1 and 30",
                          column, e->event->name);
     return parse_period(p, e);
@@ -261,6 +262,8 @@ static enum error_code parse_where(struct parser *p, struct measure_events *e)
     const struct schema_field *of_order = find_order_field(p, e->event, p->token.text);
     if (lexer_peek(&p->lexer, 1).kind == TOKEN_DOT)
         return parser_invalid(p, p->token.column, "expected a field's name without its event");
+    if (token_is_word(&p->token, "day") && !schema_field_by_name(e->event, p->token.text))
+        return parser_invalid(p, p->token.column, "expected a field; choose days with --during");
     return of_order ? refuse_order_field(p, p->token.column, e->event, of_order)
                     : parse_conditions(p, e);
 }

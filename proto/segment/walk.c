@@ -69,6 +69,8 @@ const char *measure_programme_feature(const struct expr *e, const struct measure
 {
     const char *feature = NULL;
     const struct measure_walk w = {is_older_term, is_older_measure, (void *)&feature, false};
+    if (e ? e->has_bare_keyword : m->has_bare_keyword)
+        return "a keyword as a field's name without quotes";
     (void)(e ? expr_walk(e, &w) : measure_walk(m, &w));
     return feature;
 }

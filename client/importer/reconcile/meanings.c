@@ -483,7 +483,8 @@ static void judge_opt_outs(struct reconcile *r, const struct evidence *c)
                r->map->schema->n_consents > 0
                    ? "is skipped, but says who does not want messages; map it as 'optout NAME' or "
                      "'consent NAME'"
-                   : "is skipped, but says who does not want messages; keep it as a tag");
+                   : "is skipped, but says who does not want messages; keep it as a tag, or "
+                     "declare 'consents' in the schema and guess again");
     answers_choose_consents(r, c);
     if (!c->has_more && c->is_skipped && !cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT))
         choose_tag(r, c);

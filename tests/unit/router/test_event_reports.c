@@ -441,6 +441,7 @@ static void test_refusals_say_what_to_do(void **state)
         {{.of = "order", .during = "ever"}, "write 400d"},
         {{.of = "order", .during = "2001-01-01"}, "during: column 1: event 'order' is kept only"},
         {{.of = "order", .during = "first(order)..today"}, "one window for all members"},
+        {{.of = "order", .where = "day >= 2026-11-01"}, "choose days with --during"},
         {{.of = "order", .where = "order.shop = a"}, "where: column 1: expected a field's name"},
         {{.of = "order", .by = "tags"}, "tag(vip)"},
         {{.of = "order", .by = "order.amount"}, "--where"},

@@ -25,7 +25,7 @@ static const char YAML[] =
     "  - {name: solar, type: date}\n"
     "events:\n"
     "  order: {key: order_no, keep_days: 90, metrics: [count, sum(amount)],\n"
-    "          fields: {order_no: text, amount: number, shop: enum}}\n"
+    "          fields: {order_no: text, amount: number, shop: enum, channel: enum}}\n"
     "  claim: {keep_days: 9, metrics: [sum(refund)], fields: {refund: number}}\n";
 
 static struct cluster_config *config;
@@ -188,9 +188,25 @@ static void test_each_birthday_has_its_parts(void **state)
     }
 }
 
+static void test_a_field_may_be_a_bare_keyword(void **state)
+{
+    struct expr *e;
+    (void)state;
+    assert_string_equal(parsed("top(order.channel)")->events.field->name, "channel");
+    assert_non_null(measure_programme_feature(NULL, parsed("top(order.channel)")));
+    assert_null(measure_programme_feature(NULL, parsed("top(order.\"channel\")")));
+    struct bytes text = bytes_of_str("channel(app) and count(order where channel = app, 9d) > 0");
+    assert_int_equal(expr_parse_in(text, &scope, &arena, &e, &err), ERR_OK);
+    assert_int_equal(catalogue_require_rules(17, e, &err), ERR_CONFLICT);
+    assert_int_equal(catalogue_require_rules(18, e, &err), ERR_OK);
+    text = bytes_of_str("count(order where level = a, 9d) > 0");
+    assert_int_equal(expr_parse_in(text, &scope, &arena, &e, &err), ERR_SYNTAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_field_may_be_a_bare_keyword),
         cmocka_unit_test(test_canonical_texts_parse_to_themselves),
         cmocka_unit_test(test_mistakes_say_what_to_write),
         cmocka_unit_test(test_definitions_wait_for_the_rules),

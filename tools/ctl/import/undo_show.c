@@ -165,7 +165,7 @@ void undo_show_preview(FILE *out, const struct oneid_undo_preview *p)
     show_count(out, "people removed", p->people_gone, ", whom only this import has named");
     show_count(out, "people parted", p->people_parted,
                " more, with new One-IDs; only this import has merged them");
-    show_count(out, "people with other traits or tags", p->people_changed, "");
+    show_count(out, "people with other traits, tags or consent", p->people_changed, "");
     show_count(out, "people who lose an opt-out", p->lost_withdrawals,
                "; import it again if it was true");
     show_count(out, "identities removed", p->identities, "");

@@ -78,9 +78,10 @@ struct expr {
     /* EXPR_VALUES: not in / !=. EXPR_RANGE, COUNT, SUM, LAST: outside lo..hi. An absent date,
      * number or last day is not outside either; an absent counter, count or sum is 0. */
     bool negate;
-    bool is_next_month; /* EXPR_EXPIRING without window_days; false: this month */
-    bool is_pending;    /* EXPR_EXPIRING: pending(), which has no period */
-    bool is_new;        /* only in the root: expr_is_new */
+    bool is_next_month;    /* EXPR_EXPIRING without window_days; false: this month */
+    bool is_pending;       /* EXPR_EXPIRING: pending(), which has no period */
+    bool is_new;           /* only in the root: expr_is_new */
+    bool has_bare_keyword; /* only in the root: a field is named by an unquoted keyword */
     struct expr **children;
     size_t n_children;
     struct bytes name; /* EXPR_TAG, EXPR_CHANNEL, EXPR_SEGMENT */

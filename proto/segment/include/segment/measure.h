@@ -100,9 +100,10 @@ static inline bool measure_picks_number(const struct measure_events *e)
 struct measure {
     enum measure_kind kind;
     enum measure_type type;
-    uint32_t column;     /* where it begins, from 1 */
-    bool is_new;         /* only in the root: measure_is_new */
-    bool is_of_birthday; /* a function of a date, whose operand is measure_is_birthday */
+    uint32_t column;       /* where it begins, from 1 */
+    bool is_new;           /* only in the root: measure_is_new */
+    bool has_bare_keyword; /* as in struct expr */
+    bool is_of_birthday;   /* a function of a date, whose operand is measure_is_birthday */
     const struct measure **operands;
     size_t n_operands;
     const struct expr **conditions; /* MEASURE_CASE: one for each operand */

@@ -18,7 +18,7 @@ const t = texts({
     'Separate again, with new One-IDs, because only this import joined them',
     '因本次导入而被合并、将重新拆分出的客户（使用新的 One-ID）',
   ],
-  people_changed: ['Stay, with other traits or tags', '保留，但属性或标签会改变的客户'],
+  people_changed: ['Stay, with other traits, tags or consent', '保留，但属性、标签或授权会改变的客户'],
   goes: ['Taken away', '将撤回'],
   returns: ['Given back', '将恢复'],
   identities: ['Identities, such as phones and cards', '身份标识（手机号、会员卡号等）'],
