@@ -178,14 +178,8 @@ static void exchange(struct fixture *f, struct caller *c, const char *text)
     frame_close(&heard);
     frame_close(&back);
     assert_true(done);
-    say(c, "over"); /* it comes back behind the copies */
-    for (done = false; !done && clock_mono_ms() < end;) {
-        (void)turn(f, c, &heard);
-        while (!done && link_recv(c->link, &back))
-            done = bytes_equal(frame_bytes(&back), bytes_of_str("over"));
-    }
-    assert_true(done);
-    frame_close(&heard);
+    while (turn(f, c, &heard) || link_recv(c->link, &back))
+        frame_close(&heard); /* the copies */
     frame_close(&back);
 }
 
@@ -601,6 +595,11 @@ static void test_curve_bytes_said_again_are_not_heard(void **state)
     struct buf said = {0}, answer = {0};
     struct frame heard = {.full = false};
     exchange(f, &c, "pay me again");
+    say(&c, "over"); /* behind any late copy, which would pass for a replay */
+    msec_t drained_by = clock_mono_ms() + PATIENCE_MS;
+    while (!turn(f, &c, &heard) || !bytes_equal(frame_bytes(&heard), bytes_of_str("over")))
+        assert_true(clock_mono_ms() < drained_by);
+    frame_close(&heard);
     wire_proxy_said(p, &said);
     assert_true(said.len > 500);
     const struct security_counters *n = security_counters(f->net);
