@@ -269,7 +269,7 @@ static void test_waiting_events_move_with_their_people(void **state)
 
 static int setup_with_imports(void **state)
 {
-    return split_setup_with(state, RULES_IMPORTS);
+    return split_setup_with(state, RULES_NEWEST);
 }
 
 /* The first undo is half done. */

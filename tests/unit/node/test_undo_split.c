@@ -14,7 +14,7 @@ enum { PEOPLE = 200, STRANGERS = 1000 };
 
 static int setup(void **state)
 {
-    return split_setup_with(state, RULES_IMPORTS);
+    return split_setup_with(state, RULES_NEWEST);
 }
 
 /* Pairs of people are merged, and each has a copy. As many again are of the import alone. */
