@@ -24,6 +24,7 @@ from .truth import Mismatch
 
 TO_DUCKDB, OVERVIEW_MS = 3, 1000  # the targets
 ALL_DAYS = 400
+REST_S = 65  # even an idle node grows a minute after its start, which would fall into a long export
 
 
 class Report(NamedTuple):
@@ -145,23 +146,29 @@ def overview(ctx: Context, system: Shops, warehouse: ShopsWarehouse) -> None:
     ctx.rows.add("Overview, from a reload until complete", "ms", Sample(times), at_most=OVERVIEW_MS)
 
 
-def watch_memory(ctx: Context, system: Shops, name: str, *words: str) -> int:
-    """Runs oneidctl against restarted nodes, because query threads keep their memory. Returns its lines."""
+def servers_bytes(system: Shops) -> int:
+    return sum(machine.status_bytes(pid, "RssAnon") for pid in system.pids())
+
+
+def restart(system: Shops, rest_s: int = 0) -> int:
+    """Frees the memory that query threads keep. Returns that of the idle servers."""
     system.stop_nodes(cleanly=True)
     system.start_nodes()
+    time.sleep(rest_s)
     system.settle()
+    return servers_bytes(system)
 
-    def servers() -> int:
-        return sum(machine.status_bytes(pid, "RssAnon") for pid in system.pids())
 
-    idle, peak, own, begin = servers(), 0, 0, time.monotonic()
+def watch_memory(ctx: Context, system: Shops, idle: int, name: str, *words: str) -> int:
+    """Runs oneidctl, and returns the number of its lines."""
+    peak, own, begin = 0, 0, time.monotonic()
     command = [f"{ctx.programs}/oneidctl", *words, "--format", "csv", "-c", system.cluster.file]
     with subprocess.Popen(command, stdout=subprocess.PIPE) as client, ThreadPoolExecutor(1) as pool:
         lines = pool.submit(subprocess.check_output, ["wc", "-l"], stdin=client.stdout)
         while not lines.done():
             own = max(own, machine.status_bytes(client.pid, "RssAnon"))
             time.sleep(0.005)
-            peak = max(peak, servers())
+            peak = max(peak, servers_bytes(system))
     if client.returncode != 0:
         raise RuntimeError(f"{name}: oneidctl exited with {client.returncode}")
     ctx.rows.add(f"memory of {name}, servers above idle", "MB", (peak - idle) / 1e6, {"oneidctl": own / 1e6})
@@ -171,11 +178,14 @@ def watch_memory(ctx: Context, system: Shops, name: str, *words: str) -> int:
 
 def memory(ctx: Context, system: Shops, warehouse: ShopsWarehouse) -> None:
     for days in (7, 90, ALL_DAYS):
-        watch_memory(ctx, system, f"a report over {orders_where(warehouse, during(ctx, days)):,} orders", "report",
+        orders = orders_where(warehouse, during(ctx, days))
+        watch_memory(ctx, system, restart(system), f"a report over {orders:,} orders", "report",
                      "true", "--of", "order", "--during", f"{days}d", "--by", "order.shop", "--measure", FIGURES)
+    idle = restart(system, 0 if ctx.size.is_trial else REST_S)
     for members, sql in (("city = city30", "city = 30"), ("true", "true")):
         orders = orders_where(warehouse, sql)
-        lines = watch_memory(ctx, system, f"an export of {orders:,} orders", "export", members, "--history", "order")
+        lines = watch_memory(ctx, system, idle, f"an export of {orders:,} orders",
+                             "export", members, "--history", "order")
         if lines != orders + 1:
             raise Mismatch(f"the export has {lines - 1} orders instead of {orders}")
 
@@ -198,8 +208,8 @@ def sales(ctx: Context, args: argparse.Namespace) -> None:
             system.settle()
             reports(ctx, system, warehouse)
             overview(ctx, system, warehouse)
-            memory(ctx, system, warehouse)
             refusal(ctx, system)
+            memory(ctx, system, warehouse)
         finally:
             warehouse.stop()
             system.stop()
