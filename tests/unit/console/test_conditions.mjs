@@ -21,7 +21,8 @@ const TRAITS = { city: 'enum', 爱好: 'set', count: 'number', points: 'counter'
 const schema = {
   identities: [{ name: 'phone' }],
   traits: Object.entries(TRAITS).map(([name, type]) => ({ name, type, ledger: name === 'points' })),
-  events: ['order', 'view'].map((name) => ({ name, fields: FIELDS, lines: FIELDS, keep_days: 100, history_days: 0 })),
+  events: ['order', 'view'].map((name) => (
+    { name, fields: FIELDS, lines: FIELDS, counted: true, keep_days: 100, history_days: 0 })),
   levels: [{ name: 'silver' }, { name: 'gold' }],
   functions: ['floor', 'served'],
 };
@@ -175,13 +176,15 @@ test('suggestions fit their place', () => {
 });
 
 test('templates follow the schema, or name what it lacks', () => {
-  assert.equal(conditionOf('champions', schema, 800),
-    'last(order) > 90d ago and count(order, 100d) >= 2 and sum(order.amount, 100d) >= 800');
+  const quintiles = [9, 30, 60, 90, 1, 1, 2, 3, 50, 99, 200, 500];
+  const way = (orders, spend) => `count(order, 100d) ${orders} and sum(order.amount, 100d) > ${spend}`;
+  assert.equal(conditionOf('champions', schema, quintiles),
+    `last(order, 100d) >= 30d ago and (${way('= 2', 500)} or ${way('= 3', 200)} or ${way('> 3', 99)})`);
   for (const template of Object.values(FAMILIES).flat()) {
-    assert.equal(typeof conditionOf(template, schema, 1), 'string');
-    assert.ok(conditionOf(template, { traits: [], events: [], levels: [] }, 1).lacks);
+    assert.equal(typeof conditionOf(template, schema, quintiles), 'string');
+    assert.ok(conditionOf(template, { traits: [], events: [], levels: [] }).lacks);
   }
-  assert.deepEqual(conditionOf('best', { ...schema, levels: [] }, 1), { lacks: 'levels' });
+  assert.deepEqual(conditionOf('best', { ...schema, levels: [] }), { lacks: 'levels' });
 });
 
 test('a report takes no case for a condition', () => {

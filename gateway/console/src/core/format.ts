@@ -2,6 +2,8 @@
 import { language } from './settings';
 import { session } from './session';
 
+export { dateBefore } from './days';
+
 const locale = (): string => (language.value === 'zh' ? 'zh-CN' : 'en-GB');
 
 export const number = (n: number, decimals = 2): string =>
@@ -38,10 +40,6 @@ export const day = (ms: number): string => time(ms).slice(0, 10);
 /** 31 December, or 12月31日. */
 export const dayOfYear = (month: number, mday: number): string =>
   new Date(2000, month - 1, mday).toLocaleDateString(locale(), { month: 'long', day: 'numeric' });
-
-/** Both are dates such as 2026-11-11. */
-export const dateBefore = (date: string, days: number): string =>
-  new Date(Date.parse(date) - days * 86_400_000).toISOString().slice(0, 10);
 
 const UNITS = [
   ['day', 86_400_000],

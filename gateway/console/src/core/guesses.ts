@@ -1,5 +1,5 @@
 /** A schema need not say which event is a purchase or which date a birthday, so their names must tell. */
-import type { SchemaEvent } from './schema';
+import type { Schema, SchemaEvent } from './schema';
 
 export const orderAmong = (events: string[]): string | undefined =>
   events.find((name) => /^(order|订单)$/i.test(name)) ??
@@ -33,3 +33,6 @@ export function purchaseOf(events: SchemaEvent[]): SchemaEvent | undefined {
 
 export const isBirthday = ({ name, birthday }: { name: string; birthday?: boolean }): boolean =>
   birthday ?? /^(birth_?(day|date)?|date_of_birth|dob|生日|出生日期)$/i.test(name);
+
+export const countedOrderOf = ({ events }: Schema): SchemaEvent | undefined =>
+  orderOf(events.filter(({ counted }) => counted));

@@ -2,30 +2,16 @@
  * The console's one definition of RFM. Each buyer of a period scores 1 to 5 for recency, frequency and money, by the
  * quintiles of these buyers. Equal values score alike. "Value" is the mean of the last two scores, rounded down.
  */
+import { allOf, anyOf } from '../editor/joins';
 import { quoted } from '../editor/tokens';
-import { dateBefore } from './format';
+import { dateBefore } from './days';
 import { moneyOf } from './guesses';
+import type { rfmNames } from './rfmNames';
 import type { SchemaEvent } from './schema';
-import { allOf, anyOf } from './selection';
-import { texts } from './texts';
 
 export const RFM_DAYS = 365;
 export const SCORES = [1, 2, 3, 4, 5];
 const PERCENTS = [20, 40, 60, 80];
-
-export const rfmNames = texts({
-  champions: ['Champions', '重要价值客户'],
-  slipping: ['Need attention', '重要保持客户'],
-  leaving: ['Must win back', '重要挽留客户'],
-  promising: ['Promising', '重要发展客户'],
-  cooling: ['Cooling', '一般保持客户'],
-  risky: ['At risk', '一般挽留客户'],
-  trying: ['Trying us', '一般发展客户'],
-  drifting: ['Drifting', '浅睡客户'],
-  dormant: ['Dormant', '休眠客户'],
-  earlier: ['Not in this period', '期内未购买'],
-  never: ['Never bought', '从未购买'],
-});
 
 /** The least and the greatest score. */
 export type Band = readonly [number, number];
@@ -124,13 +110,13 @@ export function rfmCondition(rfm: Rfm, { recency, value }: Omit<RfmGroup, 'name'
 }
 
 /** The name of a member's group, as a measure. The first arm that holds wins, so lower bounds are enough. */
-export function rfmMeasure(rfm: Rfm): string {
+export function rfmMeasure(rfm: Rfm, names: typeof rfmNames): string {
   const arms = RFM_GROUPS.map(({ name, recency, value }) => {
     const condition = allOf(
       recency[0] > 1 ? `${rfm.days} <= ${rfm.bounds.days[5 - recency[0]]}` : 'true',
       value[0] > 1 ? `${valueScore(rfm)} >= ${value[0]}` : 'true',
     );
-    return `${condition === 'true' ? 'else' : `${condition}:`} "${rfmNames[name]}"`;
+    return `${condition === 'true' ? 'else' : `${condition}:`} "${names[name]}"`;
   });
-  return `case ${rfm.never}: "${rfmNames.never}", ${rfm.orders} = 0: "${rfmNames.earlier}", ${arms.join(', ')}`;
+  return `case ${rfm.never}: "${names.never}", ${rfm.orders} = 0: "${names.earlier}", ${arms.join(', ')}`;
 }

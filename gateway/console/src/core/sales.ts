@@ -1,8 +1,8 @@
 /** The figures of sales, as columns of a report over the orders or their lines. */
 import { quoted } from '../editor/tokens';
 import * as format from './format';
-import { moneyOf, orderOf } from './guesses';
-import type { Schema, SchemaEvent } from './schema';
+import { moneyOf } from './guesses';
+import type { SchemaEvent } from './schema';
 import { texts } from './texts';
 
 export const salesWords = texts({
@@ -25,9 +25,6 @@ export interface SalesFigure {
   name: 'revenue' | 'orders' | 'buyers' | 'average' | 'lines' | 'quantity';
   column: string;
 }
-
-export const countedOrderOf = ({ events }: Schema): SchemaEvent | undefined =>
-  orderOf(events.filter(({ counted }) => counted));
 
 const present = (all: [SalesFigure['name'], string | undefined][]): SalesFigure[] =>
   all.flatMap(([name, column]) => (column ? { name, column } : []));

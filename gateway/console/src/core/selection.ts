@@ -1,5 +1,4 @@
 /** The members behind a figure, on their way to the page Audiences. The address has only a random key. */
-import { is, tokensOf } from '../editor/tokens';
 import { keep, keptAs } from './kept';
 import { go } from './route';
 
@@ -16,19 +15,3 @@ export function openSelection(selection: Selection): void {
 }
 
 export const selectionOf = (key: string): Selection | undefined => keptAs(`cell.${key}`);
-
-function bindsLoosely(condition: string): boolean {
-  let depth = 0;
-  return tokensOf(condition).some(
-    (token) => (depth += Number(is(token, '(')) - Number(is(token, ')'))) === 0 && is(token, 'or', 'case'),
-  );
-}
-
-export const allOf = (...conditions: string[]): string =>
-  conditions
-    .filter((condition) => condition !== 'true')
-    .map((condition) => (bindsLoosely(condition) ? `(${condition})` : condition))
-    .join(' and ') || 'true';
-
-export const anyOf = (conditions: string[]): string => conditions.join(' or ') || 'false';
-export const noneOf = (conditions: string[]): string => `not (${anyOf(conditions)})`;

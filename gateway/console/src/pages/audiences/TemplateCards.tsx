@@ -2,10 +2,10 @@
 import { Cake, ChevronRight, Gem, Sprout, Undo2 } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { post } from '../../core/api';
-import { moneyOf } from '../../core/guesses';
-import { quintilesQuery, rfmNames, rfmTerms } from '../../core/rfm';
+import { countedOrderOf, moneyOf } from '../../core/guesses';
+import { quintilesQuery, rfmTerms } from '../../core/rfm';
+import { rfmNames } from '../../core/rfmNames';
 import { href } from '../../core/route';
-import { countedOrderOf } from '../../core/sales';
 import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { conditionOf, FAMILIES, type Template } from './templates';

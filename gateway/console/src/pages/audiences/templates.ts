@@ -1,7 +1,6 @@
 /** Conditions to start from, written for the schema at hand. */
-import { isBirthday, moneyOf, orderOf } from '../../core/guesses';
+import { countedOrderOf, isBirthday, moneyOf, orderOf } from '../../core/guesses';
 import { RFM_GROUPS, rfmCondition, rfmOf, rfmTerms } from '../../core/rfm';
-import { countedOrderOf } from '../../core/sales';
 import type { Schema, SchemaEvent } from '../../core/schema';
 import { quoted } from '../../editor/tokens';
 

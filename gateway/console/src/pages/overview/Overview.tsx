@@ -5,7 +5,7 @@ import { titles } from '../../app/pages';
 import { needsUpgrade, post } from '../../core/api';
 import { useKept } from '../../core/kept';
 import { type Load, useLoad } from '../../core/load';
-import { countedOrderOf } from '../../core/sales';
+import { countedOrderOf } from '../../core/guesses';
 import { type Schema, useSchema } from '../../core/schema';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';

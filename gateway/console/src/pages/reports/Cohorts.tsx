@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import type { Sheet } from '../../core/csv';
 import * as format from '../../core/format';
 import { orderFigures, salesWords } from '../../core/sales';
-import { allOf } from '../../core/selection';
+import { allOf } from '../../editor/joins';
 import { texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
 import { type Column, Table } from '../../ui/data';

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
-import { allOf } from '../../core/selection';
+import { allOf } from '../../editor/joins';
 import { texts } from '../../core/texts';
 import { Swatch } from '../../ui/chart';
 import { type Column, Table } from '../../ui/data';

@@ -1,9 +1,9 @@
 /** How many members went from one event to the next, within so many days of their own first step. */
 import type { JSX } from 'preact';
 import * as format from '../../core/format';
-import { countedOrderOf } from '../../core/sales';
+import { countedOrderOf } from '../../core/guesses';
 import type { Schema } from '../../core/schema';
-import { allOf } from '../../core/selection';
+import { allOf } from '../../editor/joins';
 import { texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { quoted } from '../../editor/tokens';

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { Catalogue } from '../../core/catalogue';
 import * as format from '../../core/format';
-import { allOf, noneOf } from '../../core/selection';
+import { allOf, noneOf } from '../../editor/joins';
 import { texts } from '../../core/texts';
 import { Bars, type Column, Table } from '../../ui/data';
 import { Drill } from '../../ui/Drill';

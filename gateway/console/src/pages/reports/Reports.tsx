@@ -2,12 +2,11 @@
 import type { JSX } from 'preact';
 import { titles } from '../../app/pages';
 import { type Catalogue, readCatalogue } from '../../core/catalogue';
-import { moneyOf } from '../../core/guesses';
+import { countedOrderOf, moneyOf } from '../../core/guesses';
 import { useKept } from '../../core/kept';
 import { useLoad } from '../../core/load';
 import { RFM_DAYS } from '../../core/rfm';
 import { go, type PageProps } from '../../core/route';
-import { countedOrderOf } from '../../core/sales';
 import { texts } from '../../core/texts';
 import { Tabs } from '../../ui/controls';
 import { Card, Page } from '../../ui/layout';

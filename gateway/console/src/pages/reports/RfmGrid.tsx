@@ -3,10 +3,11 @@ import { Sigma } from 'lucide-preact';
 import { Fragment, type JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import * as format from '../../core/format';
-import { quintilesQuery, recencyScore, RFM_GROUPS, rfmCondition, rfmMeasure, rfmNames } from '../../core/rfm';
+import { quintilesQuery, recencyScore, RFM_GROUPS, rfmCondition, rfmMeasure } from '../../core/rfm';
+import { rfmNames } from '../../core/rfmNames';
 import { type Band, type Rfm, rfmOf, rfmTerms, type RfmTerms, SCORES, valueScore } from '../../core/rfm';
 import { salesWords } from '../../core/sales';
-import { allOf } from '../../core/selection';
+import { allOf } from '../../editor/joins';
 import { may } from '../../core/session';
 import { texts } from '../../core/texts';
 import { forgetValues } from '../../editor/vocabulary';
@@ -221,7 +222,11 @@ export function RfmGrid(props: OrderProps<RfmDraft> & { onDefined: () => void })
     onDefined();
   };
   const defineOf = (rfm: Rfm): JSX.Element => (
-    <Button little icon={Sigma} onClick={() => setTrait({ name: 'rfm', measure: rfmMeasure(rfm), isNew: true })}>
+    <Button
+      little
+      icon={Sigma}
+      onClick={() => setTrait({ name: 'rfm', measure: rfmMeasure(rfm, rfmNames), isNew: true })}
+    >
       {t.define}
     </Button>
   );

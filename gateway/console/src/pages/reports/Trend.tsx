@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { Catalogue } from '../../core/catalogue';
 import type { Sheet } from '../../core/csv';
-import { allOf } from '../../core/selection';
+import { allOf } from '../../editor/joins';
 import { texts } from '../../core/texts';
 import { Chart } from '../../ui/chart';
 import { Tabs } from '../../ui/controls';

@@ -1,6 +1,6 @@
 /** The conditions that select the members of a report's group, and those behind a column's figure. */
 import type { Catalogue } from '../../core/catalogue';
-import { allOf, noneOf } from '../../core/selection';
+import { allOf, noneOf } from '../../editor/joins';
 import { is, isName, tokensOf } from '../../editor/tokens';
 import { isTruth } from './cells';
 import type { Cell, Figures } from './query';

@@ -1,6 +1,6 @@
 /** The moves of members between stages, from a report by the stage then and now. */
 import type { Catalogue } from '../../core/catalogue';
-import { noneOf } from '../../core/selection';
+import { noneOf } from '../../editor/joins';
 import { groupNamer } from './cells';
 import { withValue } from './members';
 import type { Cell, Figures, Reader } from './query';

@@ -3,7 +3,7 @@ import type { Catalogue } from '../../core/catalogue';
 import type { Sheet } from '../../core/csv';
 import { columnsOf, lineFigures, orderFigures, type SalesFigure, salesWords, valuesOf } from '../../core/sales';
 import type { EventField, SchemaEvent } from '../../core/schema';
-import { allOf, anyOf } from '../../core/selection';
+import { allOf, anyOf } from '../../editor/joins';
 import { texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { quoted } from '../../editor/tokens';

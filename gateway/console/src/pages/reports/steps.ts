@@ -1,6 +1,6 @@
 /** The reports of a trend, which have one column for each day, week or month. */
 import type { Catalogue } from '../../core/catalogue';
-import { allOf, anyOf, noneOf } from '../../core/selection';
+import { allOf, anyOf, noneOf } from '../../editor/joins';
 import { type Days, type Step, stepsOf, type Unit, windowOf } from './dates';
 import { behind, inGroup } from './members';
 import { type Cell, isExpired, NoPast, type Query, type Reader } from './query';
