@@ -29,9 +29,16 @@ static void *take(struct shaping *s, size_t n, size_t size)
 static const struct fact *find_fact(const struct shaping *s, enum fact_kind kind, name_id name,
                                     struct bytes sub)
 {
-    for (size_t i = 0; i < s->n_facts; i++) {
-        const struct fact *f = &s->facts[i];
-        if (f->kind == kind && f->name == name && bytes_equal(f->sub, sub))
+    const struct fact *f = s->facts, *end = f + s->n_facts;
+    for (const struct fact *high = end; f < high;) {
+        const struct fact *middle = f + (high - f) / 2;
+        if (middle->kind != kind ? middle->kind < kind : middle->name < name)
+            f = middle + 1;
+        else
+            high = middle;
+    }
+    for (; f < end && f->kind == kind && f->name == name; f++) {
+        if (bytes_equal(f->sub, sub))
             return f;
     }
     return NULL;
