@@ -22,7 +22,7 @@ static const struct {
     {"/gateways/tls", " certificate "},
     {"/gateways/limits", NULL},
     {"/sources", " may rate public "},
-    {"/webhooks", " name fields ids from parallel timeout_seconds set_aside "},
+    {"/webhooks", " name fields ids from parallel timeout_seconds set_aside consent "},
     {"/identities", " name limit over_limit priority normalize country bridges "},
     {"/identities/hash", " of "},
     {"/traits", " name type merge min ledger pending_days birthday "},

@@ -61,7 +61,8 @@ class ScriptsTest(unittest.TestCase):
 
     def test_a_sum_of_averages_says_so(self):
         cluster = self.passes(86, says="column 1 adds up")
-        table = cluster.ctl("report", "true", "--measure", "aov86, distinct(order.line.sku), avg(aov86)", "--format", "csv")
+        table = cluster.ctl("report", "true", "--measure", "aov86, distinct(order.line.sku), avg(aov86)",
+                            "--format", "csv")
         self.assertEqual(table.stdout.split(), ["sum(aov86),sum(distinct(order.line.sku)),avg(aov86)", "300,3,100"])
 
     def test_lunar_and_yearless_birthdays(self):

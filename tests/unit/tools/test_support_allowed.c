@@ -190,6 +190,8 @@ static bool is_shown_somewhere(const char *key)
                                             {"traits: [{", "}]"},
                                             {"tags: {", "}"},
                                             {"events: {order: {", "}}"},
+                                            {"events: {order: {earn: [{", "}]}}"},
+                                            {"events: {order: {earn: [{birthday: {", "}}]}}"},
                                             {"levels: {", "}"}};
     struct buf out = {0};
     for (size_t i = 0; i < sizeof PLACES / sizeof *PLACES; i++) {
@@ -229,10 +231,10 @@ static void test_each_key_of_the_cluster_file_is_shown_or_withheld(void **state)
     static const char OTHERS[] =
         /* withheld */
         " anonymous block ca_file key_check key_sha256 mapping mask own_message_ids rates recipe "
-        "secret_file segment steps token_secret_file url watch write "
+        "secret_file segment steps token_secret_file url watch write gives key_default level where "
         /* mappings, whose own keys are judged */
         "events expires gateways hash identities levels limits lines nodes routers tags tls "
-        "traits webhooks "
+        "traits webhooks consents earn "
         /* in a mapping that is shown whole */
         "anonymous_body_kb at body_kb buffer_mb connections connections_per_address idle_seconds "
         "months request_seconds ";
