@@ -111,11 +111,13 @@ def order_of(messages):
     rate = RATES[event.get("currency", "CNY")]
     lines = lines_of(event, rate)
     amount = number(event["amount"]) * rate if "amount" in event else sum(line["amount"] for line in lines)
-    category = event.get("category") or max(lines, key=lambda line: line["amount"])["category"]
     counters = {name: round(n) for name, n in best["add"].items()}
-    order = Order(event.get("order_no"), time_of(versions), amount, category, lines, counters)
+    order = Order(event.get("order_no"), time_of(versions), amount, event.get("category"), lines, counters)
     refunds = [r for r in map(winner, entries.values()) if r]
-    return refunded(order, rate, refunds) if refunds else order
+    order = refunded(order, rate, refunds) if refunds else order
+    if order and order.lines and not order.category:
+        return order._replace(category=max(order.lines, key=lambda line: line["amount"])["category"])
+    return order
 
 
 def orders_of(messages):

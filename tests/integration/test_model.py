@@ -140,7 +140,7 @@ def customers(rng, n):
 
 def shown(item):
     """What the history and the model both say of a record."""
-    return (float(item["fields"]["amount"]), item["fields"]["category"], {c: n for c, n in item["counters"].items() if n},
+    return (float(item["fields"]["amount"]), item["fields"].get("category"), {c: n for c, n in item["counters"].items() if n},
             [(line["sku"], line["qty"], float(line["amount"])) for line in item["lines"]])
 
 
