@@ -222,6 +222,11 @@ class QuestionsTest(SharedClusterTest):
             caught = next(line.split()[1] for line in f if line.startswith("SigCgt:"))
         return int(caught, 16) >> (sig - 1) & 1 == 1
 
+    @staticmethod
+    def sleeps(pid):
+        with open(f"/proc/{pid}/status", encoding="ascii") as f:
+            return "State:\tS" in f.read()
+
     def test_a_question_can_be_cancelled(self):
         """Nodes are stopped, so that the question cannot be answered: Ctrl-C ends it at once."""
         for i in (1, 2, 3):
@@ -230,6 +235,8 @@ class QuestionsTest(SharedClusterTest):
             p = subprocess.Popen([f"{BIN}/oneidctl", "count", "true", "-c", self.cluster.file, "--deadline", "600000"],
                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
             self.cluster.wait(lambda: self.catches(p.pid, signal.SIGINT), "it is at work")
+            if "TSAN_OPTIONS" in os.environ:  # ThreadSanitizer can lose a signal before the first wait
+                self.cluster.wait(lambda: self.sleeps(p.pid), "it waits for the answer")
             p.send_signal(signal.SIGINT)
             out, err = p.communicate(timeout=60)
         finally:
