@@ -148,7 +148,7 @@ static int64_t sum_of_lines(const struct sale_state *s)
     return sum;
 }
 
-/* What the version lacks comes from its lines. */
+/* Missing fields come from the version's lines. */
 static struct sale_state completed(const struct sale_state *says)
 {
     struct sale_state s = *says;

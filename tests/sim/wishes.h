@@ -1,4 +1,4 @@
-/* What members say about themselves: consent, a tag that lists and events dispute, and a birthday.
+/* The members' own statements: consent, a tag that lists and events dispute, and a birthday.
  * The model follows docs/reference/consent.md. It takes only the time of receipt from a command.
  * Numbers such as (P4) are the invariants of a programme in docs/internals/protocol.md.
  *

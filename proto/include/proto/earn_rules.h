@@ -24,7 +24,7 @@ void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct
 
 /* The `charges` of a version with these fields. */
 uint32_t earn_rules_charges(const struct schema_event *e, struct record_values fields);
-/* What a new event earns on that day, without the rules by level or birthday. Its money must be
+/* A new event's points on that day, without the rules by level or birthday. Its money must be
  * converted, so `rate` is DECIMAL_ONE. */
 int64_t earn_rules_points(const struct schema_event *e, name_id counter, int32_t day,
                           const struct earn_values *v);

@@ -56,7 +56,7 @@ struct earning_used {
     size_t n;
 };
 
-/* What terms are applied to. Money is in the schema's currency. */
+/* The values that terms apply to. Money is in the schema's currency. */
 struct earning_basis {
     int32_t day;
     struct bytes stamp; /* empty: terms with a level or a birthday give nothing */
@@ -71,7 +71,7 @@ struct earning_basis {
 wide_t earning_sum(struct bytes terms, size_t counter, const struct earning_basis *b);
 /* Rounds such sums down, to at most BOOKING_AMOUNT_MAX. */
 int64_t earning_points(wide_t sum);
-/* What a version without refunds earns on that day, with its own stamp: for previews. -1: `arena`
+/* Points of a version without refunds on that day, with its own stamp: for previews. -1: `arena`
  * is full. */
 int64_t earning_of_version(const struct version *v, size_t counter, int32_t day,
                            struct arena *arena);
