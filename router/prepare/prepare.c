@@ -9,6 +9,7 @@
 #include <prepare/hashes.h>
 #include <proto/facts.h>
 
+#include <ctype.h>
 #include <math.h>
 #include <string.h>
 
@@ -188,6 +189,32 @@ static bool day_of(const struct schema_trait *t, const struct named_value *v, in
     return true;
 }
 
+/* True if the text begins like a date or a birthday, but the calendar has no such day. */
+static bool is_impossible_day(struct bytes text)
+{
+    static const char *const FORMS[] = {"0000-00-00", "--00-00", "lunar:0000-00-00",
+                                        "lunar:--00-00"};
+    int32_t day;
+    for (size_t i = 0; i < sizeof FORMS / sizeof *FORMS; i++) {
+        size_t n = 0, len = strlen(FORMS[i]);
+        while (n < len && n < text.len &&
+               FORMS[i][n] == (isdigit(text.data[n]) ? '0' : text.data[n]))
+            n++;
+        if (n == len)
+            return !birthday_parse(bytes_of(text.data, len), &day);
+    }
+    return false;
+}
+
+static const char *expected_day(const struct schema_trait *t, const struct named_value *v)
+{
+    if (v->type == VALUE_TEXT && is_impossible_day(value_trimmed(v->text)))
+        return "a date that exists; check its year, month and day";
+    return t->is_birthday
+               ? "a birthday \"YYYY-MM-DD\" or \"--MM-DD\", which may begin with \"lunar:\""
+               : "a date \"YYYY-MM-DD\"";
+}
+
 static struct bytes source_of(struct preparing *r)
 {
     struct facts_source s = facts_source_of(schema_trimmed(r->event->source));
@@ -208,11 +235,7 @@ static enum error_code set_value(struct preparing *r, const struct schema_trait 
     case TRAIT_DATE:
         return day_of(t, v, &f->number)
                    ? ERR_OK
-                   : prepare_wrong_type(r, "traits", t->name,
-                                        t->is_birthday
-                                            ? "a birthday \"YYYY-MM-DD\" or \"--MM-DD\", which may "
-                                              "begin with \"lunar:\""
-                                            : "a date \"YYYY-MM-DD\"");
+                   : prepare_wrong_type(r, "traits", t->name, expected_day(t, v));
     case TRAIT_NUMBER:
         return value_number(r, v, &f->number) ? ERR_OK : prepare_no_number(r, "traits", t->name, v);
     case TRAIT_COUNTER:

@@ -326,7 +326,7 @@ static void test_prepare_refuses_with_what_was_expected(void **state)
          "o",
          "m",
          "",
-         "'birth' expects a date",
+         "'birth' expects a date that exists",
          0,
          ERR_INVALID},
         {{.name = str("score"), .type = VALUE_TEXT, .text = str("1,5")},

@@ -274,6 +274,7 @@ const ROWS: Wording[] = [
   ['the rows of one order differ', 'The rows of one order differ here.', '同一订单各行的此项不一致。'],
   ['is blocked: it stands', 'It stands for nobody.', '这是占位值，不指向具体的人。'],
   [/(?:traits: )?unknown trait '(.*?)'/, 'The trait “$1” is not defined.', '属性“$1”未定义。'],
+  [/traits: '(.*?)' expects a date that exists/, '“$1” has a day that does not exist.', '“$1”的日期不存在。'],
   [/traits: '(.*?)' expects a date/, '“$1” must be a date such as 2024-01-31.', '“$1”必须是日期，例如 2024-01-31。'],
   [/traits: '(.*?)' has a cell that cannot/, 'A cell of “$1” cannot be read.', '“$1”的单元格无法读取。'],
   ['the key is not on the list', 'The key is not that of any source.', '密钥不属于任何来源。'],
