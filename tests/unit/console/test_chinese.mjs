@@ -42,6 +42,12 @@ test('each effect of a change of the schema has its Chinese', () => {
   assert.deepEqual(lacking(['proto/cluster/schema_change.c', 'client/formats/answer/schema_preview.c']), []);
 });
 
+test('the refusals of a summed trait and of an impossible day have their Chinese', () => {
+  const summed = textsOf('gateway/ingest/tag.c').find((text) => text.includes('adds up'));
+  const day = textsOf('router/prepare/prepare.c').find((text) => text.includes('date that exists'));
+  for (const text of [summed, `traits: '7' expects ${day}`]) assert.doesNotMatch(inChinese(text), /[a-z]/);
+});
+
 test('each error code has its Chinese', () => {
   const codes = sourcesIn('gateway').flatMap((path) => read(path).match(/(?<=\b[45]\d\d,\s+")\w+(?=")/g) ?? []);
   const texts = read('base/include/base/error.h').match(/(?<=[1-9]\d*, (true|false), ")[^"]+/g);
