@@ -142,7 +142,10 @@ class CounterTest(ConsoleTest):
     def check_enrolling(self, b):
         b.click("客户")
         b.click("录入会员")
-        b.fill("手机号", "139\n")
+        for slip in ("139 0018 567", "+86 139-0018-567", "１３９００１８５６７８９"):
+            b.fill("手机号", slip + "\n")
+            self.shows(b, "应为 11 位")
+        b.fill("手机号", "239\n")
         b.find("[role=alert]")
         b.fill("手机号", "139 0018 0002\n")
         self.shows(b, "已经是您的客户", "李娜")

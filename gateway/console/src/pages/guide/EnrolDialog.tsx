@@ -25,6 +25,10 @@ const t = texts({
   done: ['Enrolled as your customer.', '已录入，现在是您的客户。'],
   yours: ['This is your customer already. Nothing was changed.', '这位会员已经是您的客户，资料未作改动。'],
   unread: ['The enrolment was sent, but its result cannot be read.', '录入已提交，但暂时无法查看结果。'],
+  mistyped: [
+    'A mainland mobile has 11 digits. Check the number, or begin a foreign one with + and its country code.',
+    '中国大陆手机号应为 11 位，请核对。其他国家或地区的号码请以“+”和区号开头。',
+  ],
   taken: [
     'This customer was not added to yours, and is probably a member already. Ask your manager for a handover.',
     '未能加入您的客户，对方可能已经是会员。如需转到您名下，请联系店长。',
@@ -35,6 +39,13 @@ const t = texts({
 function namespaceOf({ identities }: Schema): Schema['identities'][number] | undefined {
   const writable = identities.filter(({ name }) => mayWrite('id', name));
   return writable.find(({ normalize }) => normalize === 'phone') ?? writable[0];
+}
+
+/** The cluster takes any ten digits, because landlines have ten. No area code begins with 13 to 19. */
+function isMistypedMobile(phone: string): boolean {
+  const plain = phone.normalize('NFKC').replace(/[\s\p{Cf}().-]/gu, '');
+  const mobile = /^(?:\+?86|0086)?(1[3-9]\d*)$/.exec(plain)?.[1];
+  return mobile !== undefined && mobile.length !== 11;
 }
 
 /** The usual questions at a counter, and the other traits. */
@@ -56,8 +67,10 @@ export function EnrolDialog({ schema, onClose }: { schema: Schema; onClose: () =
   const key = `${namespace}:${id}`;
   const request_id = useRequestId([key, traits]);
   const [accepted, setAccepted] = useState('');
+  const [mistyped, setMistyped] = useState<string>();
   const sent = useRef('');
   const enrol = useAction(async () => {
+    if (normalize === 'phone' && isMistypedMobile(id)) return setMistyped(id);
     const find = async (): Promise<string | undefined> => (await readProfile(key, ['tags']))?.one_id;
     const before = sent.current === request_id ? undefined : await find();
     if (before) return setKnown({ key, oneId: before });
@@ -88,6 +101,7 @@ export function EnrolDialog({ schema, onClose }: { schema: Schema; onClose: () =
             onInput={(event) => setId(event.currentTarget.value.trim())}
           />
         </Field>
+        {mistyped === id && <Notice tone="warn">{t.mistyped}</Notice>}
         {usual.map(inputOf)}
         {others.length > 0 && (
           <details class="guide-more">
