@@ -9,6 +9,7 @@
 #include <proto/generated.h>
 #include <segment/expand.h>
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* An empty copy would turn a definition into a drop. */
@@ -242,6 +243,7 @@ enum error_code automations_plan(struct gather *g)
                              ? begin(g, stored)
                              : set_paused(g, stored, g->type == REQUEST_AUTOMATION_PAUSE);
     g->change.content = pack(g, &stored->base);
+    assert(rc != ERR_OK || g->change.content.len > 0); /* empty content is a drop */
     return rc;
 }
 
@@ -250,6 +252,7 @@ enum error_code automations_plan(struct gather *g)
 static enum error_code add_if_asked(struct gather *g, struct bytes packed,
                                     Oneid__V1__AutomationList *list)
 {
+    assert(list->n_automations < CATALOGUE_TRAITS_MAX);
     Oneid__V1__Automation *a = unpack(g, packed);
     if (a && (g->name.len == 0 || bytes_equal(g->name, bytes_of_binary(a->name))))
         list->automations[list->n_automations++] = a;

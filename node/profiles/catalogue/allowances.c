@@ -8,6 +8,8 @@
 #include <oneid/v1/allowances.pb-c.h>
 #include <proto/generated.h>
 
+#include <assert.h>
+
 enum { ROW_VERSION = 1, BUCKETS = 1 << 15, USES_MAX = 512, IDS_MAX = 512 };
 enum { ID_SIZE = 16, CHARGES_MAX = 64 };
 
@@ -54,6 +56,7 @@ static void load(struct machine *m, struct bytes holder, struct bucket *b)
 
 static void save(struct machine *m, struct bytes holder, struct bucket *b, ProtobufCBinaryData id)
 {
+    assert(b->day.n_uses <= USES_MAX && b->day.n_ids <= IDS_MAX); /* or `load` refuses the row */
     if (b->day.n_ids == IDS_MAX)
         memmove(b->ids, b->ids + 1, --b->day.n_ids * sizeof *b->ids);
     b->ids[b->day.n_ids++] = id;
@@ -117,6 +120,7 @@ static Oneid__V1__AllowanceUse *use_of(struct bucket *b, struct bytes holder, st
     }
     if (b->day.n_uses == USES_MAX)
         return NULL;
+    assert(b->n_added < CHARGES_MAX);
     b->added[b->n_added] = (Oneid__V1__AllowanceUse){
         GENERATED(allowance_use), .holder = binary_of_bytes(holder), .name = binary_of_bytes(name)};
     return b->uses[b->day.n_uses++] = &b->added[b->n_added++];

@@ -9,6 +9,8 @@
 #include <proto/generated.h>
 #include <segment/catalogue.h>
 
+#include <assert.h>
+
 /* Imports that begin within one second get the ids of the next ones. */
 enum { IMPORT_AHEAD_MS = 60000 };
 
@@ -120,6 +122,7 @@ static void put_exit_fields(struct buf *out, const struct standing *entry)
 {
     struct record_value items[RECORD_VALUES_MAX];
     size_t n = 0;
+    assert(entry->fields.n <= RECORD_VALUES_MAX);
     for (size_t i = 0; i < entry->fields.n; i++) {
         struct record_value v = entry->fields.items[i];
         if (v.id == field_id("step"))

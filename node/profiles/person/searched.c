@@ -8,6 +8,8 @@
 #include <segment/within.h>
 #include <segment_index/search.h>
 
+#include <assert.h>
+
 /* --- searched texts; empty: there is none --- */
 
 static struct bytes text_of_id(const struct machine *m, struct identity id)
@@ -141,6 +143,7 @@ static struct bytes find_identity(struct machine *m, struct profile *p,
 static bool confirm(struct machine *m, struct profile *p, const Oneid__V1__SearchQuery *q,
                     Oneid__V1__SearchMatch *match)
 {
+    assert(match->term < q->n_terms);
     const Oneid__V1__SearchTerm *t = q->terms[match->term];
     profile_load_view(m, p);
     if (t->trait && !bytes_equal(trait_of(m, p, t->trait), bytes_of_binary(t->value)))
