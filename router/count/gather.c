@@ -1,5 +1,6 @@
 #include "notes.h"
 #include "search.h"
+#include "sending.h"
 #include "tables.h"
 
 #include <cluster/generation.h>
@@ -8,192 +9,60 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { AUTHORITY = 0, ROUNDS_MAX = 32, RESEND_DOUBLINGS = 4, LATER_MS = 10, HOLD_AGAIN_MS = 4 };
-enum { REFUSED_ROWS = 256 }; /* of one command: a node reads them on its loop */
-
-void gather_effects_free(struct gather_effects *fx)
-{
-    free(fx->items);
-    *fx = (struct gather_effects){0};
-}
-
-static struct gather_effect *add_effect(struct gather_effects *fx)
-{
-    if (fx->n == fx->cap) {
-        fx->cap = fx->cap ? fx->cap * 2 : 16;
-        fx->items = realloc(fx->items, fx->cap * sizeof *fx->items);
-        if (!fx->items)
-            abort(); /* out of memory */
-    }
-    struct gather_effect *e = &fx->items[fx->n++];
-    *e = (struct gather_effect){0};
-    return e;
-}
-
-/* --- ending --- */
-
-static void finish(struct gather *g, struct gather_effects *fx)
-{
-    g->done = true;
-    fold_finish(g);
-    struct gather_effect *e = add_effect(fx);
-    e->kind = GATHER_ANSWER;
-    e->answer = &g->answer;
-}
-
-/* The text is in g->err. */
-static void fail(struct gather *g, enum error_code code, struct gather_effects *fx)
-{
-    free(g->answer.groups);
-    free(g->answer.findings);
-    g->answer = (struct response){.code = code, .text = bytes_of_str(g->err.msg)};
-    finish(g, fx);
-}
-
-static void fail_with(struct gather *g, enum error_code code, const char *text,
-                      struct gather_effects *fx)
-{
-    fail(g, error_set(&g->err, code, "%s", text), fx);
-}
+enum { HOLD_AGAIN_MS = 4 };
 
 /* --- asking --- */
 
-static struct command *command_of(struct gather *g, shard_id shard, enum gather_lane *lane)
-{
-    const struct part *p = &g->parts[shard];
-    bool carries = g->phase == PHASE_CARRYING || p->state == PART_BEHIND;
-    bool writes = carries || g->phase == PHASE_CHANGING ||
-                  (g->phase == PHASE_ASKING && gather_is_of_one_shard(g) &&
-                   command_is_write(g->command.type));
-    *lane = writes                                                  ? GATHER_WRITE
-            : g->query && g->phase == PHASE_ASKING && !p->follow_up ? GATHER_QUERY
-                                                                    : GATHER_READ;
-    if (carries)
-        return &g->sync;
-    if (g->phase == PHASE_FETCHING)
-        return &g->fetch;
-    if (g->phase == PHASE_SETTLING)
-        return &g->settle;
-    if (g->phase == PHASE_CHANGING)
-        return &g->change;
-    if (!g->listing)
-        return p->follow_up ? p->follow_up : &g->command;
-    return g->is_new ? &g->hold : shard == g->at ? &g->command : &g->keep;
-}
-
-static void resend_at(struct gather *g, struct part *p, msec_t at_ms)
-{
-    p->resend_ms = at_ms;
-    if (at_ms < g->resend_ms)
-        g->resend_ms = at_ms;
-}
-
-static void send_part(struct gather *g, shard_id shard, msec_t now, struct gather_effects *fx)
-{
-    struct part *p = &g->parts[shard];
-    unsigned doublings = p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS;
-    resend_at(g, p, now + ((msec_t)GATHER_RESEND_MS << doublings));
-    struct gather_effect *e = add_effect(fx);
-    e->kind = GATHER_SEND;
-    /* Alternates between any replica and the leader: either may be down. */
-    e->stale = g->stale_ok && !g->listing && g->query && g->phase == PHASE_ASKING &&
-               p->state == PART_ASKED && p->sends % 2 == 0;
-    p->sends++;
-    e->shard = shard;
-    e->call = p->call;
-    struct command *c = command_of(g, shard, &e->lane);
-    if (g->type == REQUEST_CHECK)
-        c->age_ms = g->asked_ms + (uint32_t)(now - g->began_ms);
-    if (c->type == COMMAND_REFUSED && c->limit > REFUSED_ROWS)
-        c->limit = REFUSED_ROWS;
-    c->deadline_ms = g->deadline_ms > now ? (uint32_t)(g->deadline_ms - now) : 1;
-    e->command = c;
-}
-
-static void ask(struct gather *g, shard_id shard, enum part_state state, msec_t now,
-                struct gather_effects *fx)
-{
-    struct part *p = &g->parts[shard];
-    p->state = state;
-    p->call++;
-    p->sends = 0;
-    send_part(g, shard, now, fx);
-}
-
-static void rest_all(struct gather *g)
-{
-    for (shard_id i = 0; i < g->n_shards; i++) {
-        g->parts[i].state = PART_IDLE;
-        g->parts[i].follow_up = NULL;
-    }
-    g->n_answered = 0;
-    g->resend_ms = INT64_MAX;
-}
-
 static void fetch(struct gather *g, msec_t now, struct gather_effects *fx)
 {
-    rest_all(g);
+    sending_rest_all(g);
     g->phase = PHASE_FETCHING;
     g->fetch = (struct command){.type = COMMAND_SEGMENTS,
                                 .catalogue = g->catalogue ? g->catalogue->version : 0};
     if (++g->rounds > ROUNDS_MAX)
-        fail_with(g, ERR_UNAVAILABLE, "schema and saved segments change faster than they are read",
-                  fx);
+        sending_fail_with(g, ERR_UNAVAILABLE,
+                          "schema and saved segments change faster than they are read", fx);
     else
-        ask(g, g->fetch_from, PART_ASKED, now, fx);
-}
-
-static void fill_sync(struct gather *g)
-{
-    buf_reset(&g->sync_content);
-    catalogue_encode(g->catalogue, &g->sync_content);
-    g->sync =
-        (struct command){.type = COMMAND_SEGMENT_SYNC, .content = buf_bytes(&g->sync_content)};
-}
-
-static void ask_all(struct gather *g, msec_t now, struct gather_effects *fx)
-{
-    for (shard_id i = 0; i < g->n_shards; i++)
-        ask(g, i, PART_ASKED, now, fx);
+        sending_ask(g, g->fetch_from, PART_ASKED, now, fx);
 }
 
 static void ask_shards(struct gather *g, msec_t now, struct gather_effects *fx)
 {
-    rest_all(g);
+    sending_rest_all(g);
     fold_reset(g);
     g->begun_later = 0;
     g->phase = PHASE_ASKING;
     /* All shards begin a listing. While one serves a page, the later ones keep the listing
      * alive. */
     for (uint32_t slot = g->pages.slot; g->listing && slot < SLOT_COUNT;)
-        ask(g, pages_next_shard(g, &slot), PART_ASKED, now, fx);
+        sending_ask(g, pages_next_shard(g, &slot), PART_ASKED, now, fx);
     if (gather_is_of_one_shard(g) || (gather_is_paged(g) && !g->listing))
-        ask(g, g->at, PART_ASKED, now, fx);
+        sending_ask(g, g->at, PART_ASKED, now, fx);
     else if (!g->listing)
-        ask_all(g, now, fx);
+        sending_ask_all(g, now, fx);
 }
 
 /* --- merges between the shards' reads --- */
 
 static void begin_pages(struct gather *g, msec_t now, struct gather_effects *fx)
 {
-    rest_all(g);
+    sending_rest_all(g);
     g->phase = PHASE_ASKING;
     g->is_new = false;
     if (g->held == 0)
-        finish(g, fx);
+        sending_finish(g, fx);
     else
-        ask(g, g->at, PART_ASKED, now, fx);
+        sending_ask(g, g->at, PART_ASKED, now, fx);
 }
 
 /* Each shard is asked how many merges it has begun by now. */
 static void settle(struct gather *g, msec_t now, struct gather_effects *fx)
 {
-    rest_all(g);
+    sending_rest_all(g);
     g->phase = PHASE_SETTLING;
     g->settle_until_ms = now + GATHER_SETTLE_MS;
     g->settle = (struct command){.type = COMMAND_STATS};
-    ask_all(g, now, fx);
+    sending_ask_all(g, now, fx);
 }
 
 /* A person who is counted twice left one shard after it was read, and reached the other before that
@@ -211,7 +80,7 @@ static void settled(struct gather *g, uint64_t bound, msec_t now, struct gather_
     if (gather_is_paged(g))
         begin_pages(g, now, fx);
     else
-        finish(g, fx);
+        sending_finish(g, fx);
 }
 
 static bool balances(const struct gather *g)
@@ -222,7 +91,7 @@ static bool balances(const struct gather *g)
 static void finish_counts(struct gather *g, msec_t now, struct gather_effects *fx)
 {
     if (!g->query || balances(g))
-        finish(g, fx);
+        sending_finish(g, fx);
     else
         settle(g, now, fx);
 }
@@ -234,12 +103,12 @@ static void end_round(struct gather *g, msec_t now, struct gather_effects *fx)
 {
     bool is_last;
     if (tables_end_round(g, &is_last) != ERR_OK) {
-        fail(g, g->err.code, fx);
+        sending_fail(g, g->err.code, fx);
         return;
     }
     if (is_last) {
         if (g->answer.partial)
-            finish(g, fx);
+            sending_finish(g, fx);
         else
             finish_counts(g, now, fx);
         return;
@@ -247,7 +116,7 @@ static void end_round(struct gather *g, msec_t now, struct gather_effects *fx)
     g->n_answered = 0;
     for (shard_id i = 0; i < g->n_shards; i++) {
         if (g->parts[i].state == PART_ANSWERED) {
-            ask(g, i, PART_ASKED, now, fx);
+            sending_ask(g, i, PART_ASKED, now, fx);
         } else {
             g->parts[i].state = PART_IDLE;
             g->n_answered++;
@@ -260,9 +129,9 @@ static void end_round(struct gather *g, msec_t now, struct gather_effects *fx)
 static void end_activity(struct gather *g, struct gather_effects *fx)
 {
     if (activity_answer(g) == ERR_OK)
-        finish(g, fx);
+        sending_finish(g, fx);
     else
-        fail(g, g->err.code, fx);
+        sending_fail(g, g->err.code, fx);
 }
 
 /* Most shards know most channels, so the answer seldom waits for one that is down. */
@@ -279,19 +148,19 @@ static void name_channels(struct gather *g, bool begins, msec_t now, struct gath
 static void end_search(struct gather *g, struct gather_effects *fx)
 {
     if (search_answer(g) == ERR_OK)
-        finish(g, fx);
+        sending_finish(g, fx);
     else
-        fail(g, g->err.code, fx);
+        sending_fail(g, g->err.code, fx);
 }
 
 static void take_matches(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
                          struct gather_effects *fx)
 {
     if (search_take(g, &g->parts[shard], r) != ERR_OK) {
-        fail(g, g->err.code, fx);
+        sending_fail(g, g->err.code, fx);
     } else if (g->parts[shard].follow_up) {
         g->n_answered--;
-        ask(g, shard, PART_ASKED, now, fx);
+        sending_ask(g, shard, PART_ASKED, now, fx);
     } else if (g->n_answered == g->n_shards) {
         end_search(g, fx);
     }
@@ -311,95 +180,13 @@ static void take_held(struct gather *g, const struct reply *r, msec_t now,
     } else if (now - g->began_ms >= GATHER_HOLD_MS) {
         settle(g, now, fx);
     } else { /* short, because a merge takes milliseconds */
-        rest_all(g);
+        sending_rest_all(g);
         plan_new_listing(g);
         g->again_ms = now + ((msec_t)HOLD_AGAIN_MS << g->n_holds++);
     }
 }
 
-/* --- definitions --- */
-
-static void carry(struct gather *g, msec_t now, struct gather_effects *fx)
-{
-    rest_all(g);
-    g->phase = PHASE_CARRYING;
-    g->carry_until_ms = now + GATHER_CARRY_MS;
-    fill_sync(g);
-    for (shard_id i = 0; i < g->n_shards; i++) {
-        bool has_it = i == AUTHORITY || (g->versions && g->versions[i] >= g->catalogue->version);
-        if (has_it) {
-            g->parts[i].state = PART_ANSWERED;
-            g->n_answered++;
-        } else {
-            ask(g, i, PART_ASKED, now, fx);
-        }
-    }
-    if (g->n_answered == g->n_shards)
-        finish(g, fx);
-}
-
-static bool is_drop(const struct gather *g)
-{
-    return g->type == REQUEST_SEGMENT_DROP || g->type == REQUEST_TRAIT_DROP;
-}
-
-/* Does the catalogue already have the requested change? */
-static bool is_reached(const struct gather *g)
-{
-    if (g->change.type == COMMAND_AUTOMATION)
-        return bytes_equal(catalogue_automation(g->catalogue, g->change.name), g->change.content);
-    if (g->type == REQUEST_UPGRADE)
-        return g->catalogue->rules >= g->command.rules;
-    if (g->type == REQUEST_UNDO)
-        return catalogue_has_undone(g->catalogue, g->command.import);
-    if (g->type == REQUEST_SCHEMA_APPLY)
-        return g->catalogue->schema &&
-               bytes_equal(schema_version_text(g->catalogue->schema), g->command.content);
-    const struct catalogue_entry *e = gather_is_of_traits(g)
-                                          ? catalogue_find_trait(g->catalogue, g->name)
-                                          : catalogue_find(g->catalogue, g->name);
-    if (is_drop(g))
-        return !e;
-    return e && e->code == ERR_OK && bytes_equal(segment_text(e->segment), g->command.expr);
-}
-
-static void change(struct gather *g, msec_t now, struct gather_effects *fx)
-{
-    g->answer.catalogue = g->catalogue->version;
-    g->change = g->command;
-    if ((g->command.type == COMMAND_AUTOMATION && automations_plan(g) != ERR_OK) ||
-        (g->type == REQUEST_SCHEMA_APPLY && automations_check_schema(g) != ERR_OK)) {
-        fail(g, g->err.code, fx);
-        return;
-    }
-    if (is_reached(g)) {
-        notes_take_definition(g);
-        if (is_drop(g) && !g->wanted_there)
-            fail_with(g, ERR_NOT_FOUND, gather_not_found_text(g), fx);
-        else
-            carry(g, now, fx);
-        return;
-    }
-    if (gather_is_of_traits(g) && /* an older node would refuse the whole batch */
-        rules_require(g->catalogue->rules, RULES_MEASURES, "a computed trait", &g->err) != ERR_OK) {
-        fail(g, g->err.code, fx);
-        return;
-    }
-    if (g->type == REQUEST_UNDO && g->catalogue->rules < RULES_IMPORTS) { /* likewise */
-        fail_with(g, ERR_NOT_FOUND, "no such import: see oneidctl imports", fx);
-        return;
-    }
-    g->wanted_there = true;
-    rest_all(g);
-    g->phase = PHASE_CHANGING;
-    g->change.catalogue = g->catalogue->version;
-    schema_version_drop(g->replaced);
-    g->replaced = schema_version_keep(g->catalogue->schema);
-    if (++g->rounds > ROUNDS_MAX)
-        fail_with(g, ERR_UNAVAILABLE, "schema and saved segments change too fast", fx);
-    else
-        ask(g, AUTHORITY, PART_ASKED, now, fx);
-}
+/* --- the catalogue --- */
 
 /* Continues with a fresh catalogue from shard 0. */
 static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx)
@@ -408,9 +195,9 @@ static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx
     switch ((int)g->type) {
     case REQUEST_TYPE_END:
         if (g->versions)
-            carry(g, now, fx);
+            change_carry(g, now, fx);
         else
-            finish(g, fx);
+            sending_finish(g, fx);
         return;
     case REQUEST_SEGMENT_DEFINE:
     case REQUEST_SEGMENT_DROP:
@@ -424,10 +211,10 @@ static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx
     case REQUEST_SCHEMA_APPLY:
     case REQUEST_UPGRADE:
     case REQUEST_UNDO:
-        change(g, now, fx);
+        change_advance(g, now, fx);
         return;
     case REQUEST_SCHEMA:
-        finish(g, fx);
+        sending_finish(g, fx);
         return;
     case REQUEST_SEGMENTS:
     case REQUEST_TRAITS:
@@ -445,9 +232,9 @@ static void on_catalogue(struct gather *g, msec_t now, struct gather_effects *fx
         return;
     }
     if (rc == ERR_OK)
-        finish(g, fx);
+        sending_finish(g, fx);
     else
-        fail(g, rc, fx);
+        sending_fail(g, rc, fx);
 }
 
 /* Adopts the catalogue of shard 0. False: the gather has failed. */
@@ -458,14 +245,14 @@ static bool learn(struct gather *g, const struct reply *r, struct gather_effects
         return true;
     enum error_code rc = catalogue_decode(r->content, g->schema, g->catalogue, &next, &g->err);
     if (rc != ERR_OK) {
-        fail(g, rc == ERR_NOMEM || rc == ERR_MISMATCH ? rc : ERR_INTERNAL, fx);
+        sending_fail(g, rc == ERR_NOMEM || rc == ERR_MISMATCH ? rc : ERR_INTERNAL, fx);
         return false;
     }
     catalogue_drop(g->catalogue);
     g->catalogue = next;
     if (next->schema)
         g->schema = schema_version_schema(next->schema);
-    struct gather_effect *e = add_effect(fx);
+    struct gather_effect *e = sending_add_effect(fx);
     e->kind = GATHER_LEARN;
     e->catalogue = next;
     return true;
@@ -485,7 +272,7 @@ static void start(struct gather *g, msec_t now, struct gather_effects *fx)
     if (may_be_old)
         fetch(g, now, fx);
     else if (rc != ERR_OK)
-        fail(g, rc, fx);
+        sending_fail(g, rc, fx);
     else
         ask_shards(g, now, fx);
 }
@@ -531,7 +318,7 @@ struct gather *gather_new(const struct gather_start *s, msec_t now, struct gathe
     if (rc == ERR_OK)
         start(g, now, fx);
     else
-        fail(g, rc, fx);
+        sending_fail(g, rc, fx);
     return g;
 }
 
@@ -570,13 +357,13 @@ void gather_follow_layout(struct gather *g, shard_id n_shards, msec_t now,
     if (g->done || n_shards <= g->n_shards)
         return;
     if (!widen(g, n_shards)) {
-        fail_with(g, ERR_NOMEM, "answer", fx);
+        sending_fail_with(g, ERR_NOMEM, "answer", fx);
         return;
     }
     bool is_of_all =
         (g->phase == PHASE_ASKING || g->phase == PHASE_SETTLING) && !gather_is_of_one_shard(g);
     if (is_of_all && (g->query || gather_is_paged(g)) && plan_check(g) != ERR_OK) {
-        fail(g, g->err.code, fx);
+        sending_fail(g, g->err.code, fx);
         return;
     }
     if (g->listing && g->given_cursor.len == 0) { /* no client has seen a page of it */
@@ -589,7 +376,7 @@ void gather_follow_layout(struct gather *g, shard_id n_shards, msec_t now,
     if (is_of_all)
         ask_shards(g, now, fx);
     else if (g->phase == PHASE_CARRYING)
-        carry(g, now, fx);
+        change_carry(g, now, fx);
 }
 
 /* --- replies --- */
@@ -601,15 +388,15 @@ static void next_page(struct gather *g, const struct reply *r, msec_t now,
     struct response *a = &g->answer;
     size_t have = a->n_members + a->n_lines + a->n_rows;
     if (pages_advance(g, r->cursor) != ERR_OK) {
-        fail(g, g->err.code, fx);
+        sending_fail(g, g->err.code, fx);
     } else if (pages_are_done(&g->pages)) {
-        finish(g, fx);
+        sending_finish(g, fx);
     } else if (have >= g->wanted || (g->type == REQUEST_EXPORT && have > 0)) {
         a->cursor = pages_cursor(g);
-        finish(g, fx);
+        sending_finish(g, fx);
     } else {
         g->command.limit = g->wanted - (uint32_t)have;
-        ask(g, g->at, PART_ASKED, now, fx);
+        sending_ask(g, g->at, PART_ASKED, now, fx);
     }
 }
 
@@ -629,7 +416,8 @@ static void take_answer(struct gather *g, shard_id shard, const struct reply *r,
     g->parts[shard].state = PART_ANSWERED;
     g->n_answered++;
     if (has_missed_scope(g, shard, r)) {
-        fail_with(g, ERR_INTERNAL, "a shard has not applied the scope; upgrade its node", fx);
+        sending_fail_with(g, ERR_INTERNAL, "a shard has not applied the scope; upgrade its node",
+                          fx);
         return;
     }
     if (g->search) {
@@ -645,7 +433,7 @@ static void take_answer(struct gather *g, shard_id shard, const struct reply *r,
     bool had_figures = g->activity != NULL;
     enum error_code rc = fold_reply(g, shard, r);
     if (rc != ERR_OK)
-        fail(g, rc, fx);
+        sending_fail(g, rc, fx);
     else if (g->activity)
         name_channels(g, !had_figures, now, fx);
     else if (gather_is_paged(g))
@@ -664,8 +452,8 @@ static void on_other_version(struct gather *g, shard_id shard, uint64_t version,
         fetch(g, now, fx);
         return;
     }
-    fill_sync(g);
-    ask(g, shard, PART_BEHIND, now, fx);
+    sending_fill_sync(g);
+    sending_ask(g, shard, PART_BEHIND, now, fx);
 }
 
 static void reply_asking(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
@@ -681,7 +469,7 @@ static void reply_asking(struct gather *g, shard_id shard, const struct reply *r
     else if (r->catalogue > g->catalogue->version)
         fetch(g, now, fx);
     else
-        ask(g, shard, PART_ASKED, now, fx);
+        sending_ask(g, shard, PART_ASKED, now, fx);
 }
 
 static void fail_as_reply(struct gather *g, const struct reply *r, struct gather_effects *fx)
@@ -690,7 +478,7 @@ static void fail_as_reply(struct gather *g, const struct reply *r, struct gather
     (void)snprintf(text, sizeof text, "%.*s",
                    (int)(r->text.len < sizeof text ? r->text.len : sizeof text - 1),
                    r->text.len ? (const char *)r->text.data : "");
-    fail_with(g, r->status == REPLY_ERROR ? r->error : ERR_INTERNAL, text, fx);
+    sending_fail_with(g, r->status == REPLY_ERROR ? r->error : ERR_INTERNAL, text, fx);
 }
 
 static void dispatch(struct gather *g, shard_id shard, const struct reply *r, msec_t now,
@@ -712,12 +500,12 @@ static void dispatch(struct gather *g, shard_id shard, const struct reply *r, ms
         break;
     case PHASE_CHANGING:
         if (learn(g, r, fx))
-            change(g, now, fx);
+            change_advance(g, now, fx);
         break;
     case PHASE_CARRYING:
         g->parts[shard].state = PART_ANSWERED;
         if (++g->n_answered == g->n_shards)
-            finish(g, fx);
+            sending_finish(g, fx);
         break;
     }
 }
@@ -731,15 +519,13 @@ void gather_reply(struct gather *g, shard_id shard, uint32_t call, const struct 
     if ((p->state != PART_ASKED && p->state != PART_BEHIND) || p->call != call)
         return;
     if (reply->is_rerouted) {
-        send_part(g, shard, now, fx);
+        sending_send(g, shard, now, fx);
         return;
     }
     bool later = reply->status == REPLY_WRONG_SHARD ||
                  (reply->status == REPLY_ERROR && error_is_retryable(reply->error));
     if (later) {
-        msec_t soon =
-            now + ((msec_t)LATER_MS << (p->sends < RESEND_DOUBLINGS ? p->sends : RESEND_DOUBLINGS));
-        resend_at(g, p, soon < p->resend_ms ? soon : p->resend_ms);
+        sending_repeat_soon(g, p, now);
         return;
     }
     bool stale = reply->status == REPLY_STALE && reply->catalogue != 0;
@@ -773,7 +559,7 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
     bool status = g->type == REQUEST_STATS;
     if (g->phase == PHASE_CARRYING) {
         list_pending(g);
-        finish(g, fx);
+        sending_finish(g, fx);
         return;
     }
     if (g->phase == PHASE_SETTLING) { /* the error bound never exceeds the total */
@@ -782,24 +568,24 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
     }
     if (g->phase == PHASE_FETCHING && g->err.code != ERR_OK) { /* by the cached catalogue */
         (void)error_wrap(&g->err, "shard 0, which may have newer definitions, does not answer");
-        fail(g, is_checking_word(g) ? g->err.code : ERR_TIMEOUT, fx);
+        sending_fail(g, is_checking_word(g) ? g->err.code : ERR_TIMEOUT, fx);
         return;
     }
     if (g->phase != PHASE_ASKING) {
-        fail_with(g, ERR_TIMEOUT, "shard 0, which keeps schema and saved segments, does not answer",
-                  fx);
+        sending_fail_with(g, ERR_TIMEOUT,
+                          "shard 0, which keeps schema and saved segments, does not answer", fx);
         return;
     }
     if (g->n_answered == 0 && !status) {
-        fail_with(g, ERR_TIMEOUT, "no shard answered within the deadline", fx);
+        sending_fail_with(g, ERR_TIMEOUT, "no shard answered within the deadline", fx);
         return;
     }
     if (g->is_new) {
-        fail_with(g, ERR_TIMEOUT, "not every shard answered, and a listing needs all", fx);
+        sending_fail_with(g, ERR_TIMEOUT, "not every shard answered, and a listing needs all", fx);
         return;
     }
     if (g->table.is_later_round) {
-        fail_with(g, ERR_TIMEOUT, "the percentiles were not found within the deadline", fx);
+        sending_fail_with(g, ERR_TIMEOUT, "the percentiles were not found within the deadline", fx);
         return;
     }
     g->answer.partial = true;
@@ -817,7 +603,7 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
     }
     if (gather_is_paged(g)) /* the next page starts with the shard that is missing */
         g->answer.cursor = pages_cursor(g);
-    finish(g, fx);
+    sending_finish(g, fx);
 }
 
 static msec_t end_ms(const struct gather *g)
@@ -846,16 +632,7 @@ void gather_tick(struct gather *g, msec_t now, struct gather_effects *fx)
         ask_shards(g, now, fx);
         return;
     }
-    g->resend_ms = INT64_MAX;
-    for (shard_id i = 0; i < g->n_shards; i++) {
-        struct part *p = &g->parts[i];
-        if (p->state != PART_ASKED && p->state != PART_BEHIND)
-            continue;
-        if (now >= p->resend_ms)
-            send_part(g, i, now, fx);
-        else
-            resend_at(g, p, p->resend_ms);
-    }
+    sending_repeat(g, now, fx);
 }
 
 msec_t gather_wake_ms(const struct gather *g)

@@ -128,6 +128,12 @@ void fold_finish(struct gather *g);
 /* The definitions themselves. ERR_NOT_FOUND. */
 enum error_code fold_segments(struct gather *g);
 
+/* --- change.c: definitions, the schema, the rules and undos --- */
+/* Asks shard 0 for the change, or carries the catalogue on if it has the change already. */
+void change_advance(struct gather *g, msec_t now, struct gather_effects *fx);
+/* Sends the catalogue to the shards that may lack it. */
+void change_carry(struct gather *g, msec_t now, struct gather_effects *fx);
+
 /* --- automations.c --- */
 /* Makes `change` from the request and the catalogue. */
 enum error_code automations_plan(struct gather *g);

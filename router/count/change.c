@@ -1,0 +1,85 @@
+/* A change of the catalogue: shard 0 takes it, and the result is carried to the other shards. */
+#include "notes.h"
+#include "sending.h"
+
+void change_carry(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    sending_rest_all(g);
+    g->phase = PHASE_CARRYING;
+    g->carry_until_ms = now + GATHER_CARRY_MS;
+    sending_fill_sync(g);
+    for (shard_id i = 0; i < g->n_shards; i++) {
+        bool has_it = i == AUTHORITY || (g->versions && g->versions[i] >= g->catalogue->version);
+        if (has_it) {
+            g->parts[i].state = PART_ANSWERED;
+            g->n_answered++;
+        } else {
+            sending_ask(g, i, PART_ASKED, now, fx);
+        }
+    }
+    if (g->n_answered == g->n_shards)
+        sending_finish(g, fx);
+}
+
+static bool is_drop(const struct gather *g)
+{
+    return g->type == REQUEST_SEGMENT_DROP || g->type == REQUEST_TRAIT_DROP;
+}
+
+/* Does the catalogue already have the requested change? */
+static bool is_reached(const struct gather *g)
+{
+    if (g->change.type == COMMAND_AUTOMATION)
+        return bytes_equal(catalogue_automation(g->catalogue, g->change.name), g->change.content);
+    if (g->type == REQUEST_UPGRADE)
+        return g->catalogue->rules >= g->command.rules;
+    if (g->type == REQUEST_UNDO)
+        return catalogue_has_undone(g->catalogue, g->command.import);
+    if (g->type == REQUEST_SCHEMA_APPLY)
+        return g->catalogue->schema &&
+               bytes_equal(schema_version_text(g->catalogue->schema), g->command.content);
+    const struct catalogue_entry *e = gather_is_of_traits(g)
+                                          ? catalogue_find_trait(g->catalogue, g->name)
+                                          : catalogue_find(g->catalogue, g->name);
+    if (is_drop(g))
+        return !e;
+    return e && e->code == ERR_OK && bytes_equal(segment_text(e->segment), g->command.expr);
+}
+
+void change_advance(struct gather *g, msec_t now, struct gather_effects *fx)
+{
+    g->answer.catalogue = g->catalogue->version;
+    g->change = g->command;
+    if ((g->command.type == COMMAND_AUTOMATION && automations_plan(g) != ERR_OK) ||
+        (g->type == REQUEST_SCHEMA_APPLY && automations_check_schema(g) != ERR_OK)) {
+        sending_fail(g, g->err.code, fx);
+        return;
+    }
+    if (is_reached(g)) {
+        notes_take_definition(g);
+        if (is_drop(g) && !g->wanted_there)
+            sending_fail_with(g, ERR_NOT_FOUND, gather_not_found_text(g), fx);
+        else
+            change_carry(g, now, fx);
+        return;
+    }
+    if (gather_is_of_traits(g) && /* an older node would refuse the whole batch */
+        rules_require(g->catalogue->rules, RULES_MEASURES, "a computed trait", &g->err) != ERR_OK) {
+        sending_fail(g, g->err.code, fx);
+        return;
+    }
+    if (g->type == REQUEST_UNDO && g->catalogue->rules < RULES_IMPORTS) { /* likewise */
+        sending_fail_with(g, ERR_NOT_FOUND, "no such import: see oneidctl imports", fx);
+        return;
+    }
+    g->wanted_there = true;
+    sending_rest_all(g);
+    g->phase = PHASE_CHANGING;
+    g->change.catalogue = g->catalogue->version;
+    schema_version_drop(g->replaced);
+    g->replaced = schema_version_keep(g->catalogue->schema);
+    if (++g->rounds > ROUNDS_MAX)
+        sending_fail_with(g, ERR_UNAVAILABLE, "schema and saved segments change too fast", fx);
+    else
+        sending_ask(g, AUTHORITY, PART_ASKED, now, fx);
+}
