@@ -78,6 +78,9 @@ services:
         for secret in keys/*.secret; do
             case $$secret in
             keys/backup-archive.secret) give "$$secret" /deal/backup ;;
+            keys/gateways.secret)
+                rm -f /deal/router-*/gateways.secret # an earlier compose file gave it to them
+                for folder in /deal/gateway-*; do give "$$secret" "$$folder"; done ;;
             *) for folder in /deal/router-*; do give "$$secret" "$$folder"; done ;;
             esac
         done
