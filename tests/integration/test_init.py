@@ -90,7 +90,7 @@ class FolderTest(unittest.TestCase):
 
 class InitTest(FolderTest):
     def test_the_default_is_one_small_node_with_the_shipped_schema(self):
-        self.ctl("init")
+        self.assertIn("gateways.secret: each gateway needs it", self.ctl("init").stdout)
         config = json.loads(self.ctl("config", "--json").stdout)
         self.assertEqual([p["listen"] for kind in ("nodes", "routers", "gateways") for p in config[kind]],
                          ["tcp://127.0.0.1:7101", "tcp://127.0.0.1:7001", "http://127.0.0.1:7080"])

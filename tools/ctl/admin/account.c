@@ -74,7 +74,7 @@ static void show_change(const struct change *c, const char *done)
 {
     struct emit e;
     if (!c->o->in_cluster && c->config->n_gateways > 1)
-        complain("note: copy %s to the other machines that have a console",
+        complain("note: copy %s to the other machines that have a console for its accounts",
                  c->config->accounts_file);
     if (!c->o->json) {
         (void)printf("%-9s ", done);

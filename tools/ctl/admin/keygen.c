@@ -337,6 +337,18 @@ static bool complete(const struct cluster_config *c, const struct trust_list *t,
     return append(c->security.allowed, line, O_APPEND, err);
 }
 
+static bool complete_secret(const struct cluster_config *c, struct error *err)
+{
+    char path[GATEWAYS_SECRET_PATH_SIZE];
+    gateways_secret_path(c, path);
+    if (access(path, F_OK) == 0)
+        return true;
+    if (gateways_secret_make(c, err) != ERR_OK)
+        return false;
+    (void)printf("made    gateways.secret: each gateway needs it, and no backup has it\n");
+    return true;
+}
+
 /* A bad line may be that of a key on another machine, so then no key is made. */
 static bool complete_all(const struct cluster_config *c, bool *has_bad_line, struct error *err)
 {
@@ -366,7 +378,7 @@ static bool complete_all(const struct cluster_config *c, bool *has_bad_line, str
     ok = ok && complete(c, t, "backup", "backup", err) && complete(c, t, "admin", "admin", err) &&
          complete_sources(c, err);
     /* Only in a new cluster: an older one may have its secret on another machine. */
-    ok = ok && (there || c->n_gateways == 0 || gateways_secret_make(c, err) == ERR_OK);
+    ok = ok && (there || c->n_gateways == 0 || complete_secret(c, err));
     trust_free(t);
     return ok;
 }
