@@ -209,7 +209,9 @@ static bool is_impossible_day(struct bytes text)
 static const char *expected_day(const struct schema_trait *t, const struct named_value *v)
 {
     if (v->type == VALUE_TEXT && is_impossible_day(value_trimmed(v->text)))
-        return "a date that exists; check its year, month and day";
+        return !t->is_birthday ? "a date that exists; check its year, month and day"
+                               : "a date that exists; a birthday may also be \"--MM-DD\" or begin "
+                                 "with \"lunar:\"";
     return t->is_birthday
                ? "a birthday \"YYYY-MM-DD\" or \"--MM-DD\", which may begin with \"lunar:\""
                : "a date \"YYYY-MM-DD\"";

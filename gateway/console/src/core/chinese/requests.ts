@@ -19,6 +19,7 @@ export const REQUESTS = {
   'a date "%"': '日期（$1）',
   'a date that exists': '实际存在的日期',
   'check its year, month and day': '请核对年、月、日',
+  'a birthday may also be "%" or begin with "%"': '生日也可写作 $1，农历以 $2 开头',
   'a birthday "%" or "%", which may begin with "%"': '生日（$1 或 $2，农历以 $3 开头）',
   'a whole number that is not negative': '非负整数',
   'a whole number from % to %': '$1 到 $2 之间的整数',
