@@ -20,6 +20,7 @@ from .truth import Mismatch, day_of
 MILLION = 1000000
 IMPORT_TARGET_S, RESTART_TARGET_S, INDEX_TARGET_B, ROUTER_TARGET_B = 30, 3, 45, 64
 DISK_A_MEMBER, MEMORY_A_MEMBER = 4000, 1200  # bytes: well above what was measured, for the check of free space
+CHECKPOINT_S = 60  # the nodes' checkpoint_seconds
 COPIES_A_FILE = 10  # one import file holds a million members
 TARGET_MEMBERS = 10 * MILLION  # the questions' targets apply to this size
 
@@ -218,6 +219,8 @@ def index_bytes(stats):
 
 def report_memory(ctx, loaded):
     n, s = loaded.members.total, loaded.system
+    if not ctx.size.is_trial:  # until its next checkpoint, an index also holds the list of its changes
+        time.sleep(CHECKPOINT_S)
     s.settle()
     nodes = sum(machine.status_bytes(p, "RssAnon") for p in s.node_pids())
     ctx.rows.add(f"memory of the index, {loaded.label}", "B a member", index_bytes(s.stats()) / n, at_most=INDEX_TARGET_B)
