@@ -8,8 +8,7 @@
 
 /* --- sizes --- */
 
-/* A lost replica of this size is rebuilt in a quarter of an hour under load (docs/benchmarks.md).
- */
+/* A lost replica of this size is rebuilt in 20 minutes under load (docs/benchmarks.md). */
 static const uint64_t REBUILD_BYTES = UINT64_C(16) << 30;
 static const uint64_t SMALL_BYTES = 256 << 20; /* a disk that is short of this needs no split */
 /* A state needs room for a fold, a copy and a child besides itself, each of its own size. */
