@@ -46,8 +46,9 @@ test('the refusals of a summed trait and of an impossible day have their Chinese
   const summed = textsOf('gateway/ingest/tag.c').find((text) => text.includes('adds up'));
   const day = textsOf('router/prepare/prepare.c').find((text) => text.includes('date that exists'));
   for (const text of [summed, `traits: '7' expects ${day}`]) assert.doesNotMatch(inChinese(text), /[a-z]/);
-  const birthday = textsOf('router/prepare/prepare.c').find((text) => text.includes('may also be'));
-  assert.match(inChinese(`traits: '7' expects ${birthday}`), /实际存在.*农历/);
+  const birthdays = textsOf('router/prepare/prepare.c').filter((text) => text.includes('a birthday'));
+  assert.equal(birthdays.length, 2);
+  for (const text of birthdays) assert.match(inChinese(`traits: '7' expects ${text}`), /生日.*农历/);
 });
 
 test('each error code has its Chinese', () => {
