@@ -1,5 +1,6 @@
 #include "sending.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum { RESEND_DOUBLINGS = 4, LATER_MS = 10 };
@@ -106,6 +107,8 @@ void sending_send(struct gather *g, shard_id shard, msec_t now, struct gather_ef
 void sending_ask(struct gather *g, shard_id shard, enum part_state state, msec_t now,
                  struct gather_effects *fx)
 {
+    assert(shard < g->n_shards);
+    assert(state == PART_ASKED || state == PART_BEHIND); /* only these are repeated */
     struct part *p = &g->parts[shard];
     p->state = state;
     p->call++;
