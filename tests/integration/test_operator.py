@@ -65,6 +65,24 @@ class KeyTest(unittest.TestCase):
                          r"allowed:6:42: expected roles.*\n.*:5: a is blocked.*\n.*no key of node-1")
         self.assertEqual(self.cluster.ctl("keygen", "--all", check=False).returncode, 1)
 
+    def test_check_notes_what_gateways_and_feeds_lack(self):
+        self.assertEqual(self.key("check").stderr, "")
+        with open(self.cluster.file, "a", encoding="utf-8") as f:
+            f.write('\nfeeds: [{name: orders, brokers: "127.0.0.1:9092", topic: orders, format: events}]\n')
+        self.assertIn("feed.key is not a usable", self.key("check").stderr)
+        with open(self.cluster.file, "a", encoding="utf-8") as f:
+            f.write('sources: ./keys/sources.yml\ngateways: [{id: 1, listen: "http://127.0.0.1:7080"}]\n')
+        self.cluster.ctl("keygen", "--all")
+        self.assertRegex(self.key("check").stderr, r"\A.*gateways.secret is missing: copy it.*\n\Z")
+        secret = self.keys / "gateways.secret"
+        secret.touch(0o600)
+        secret.write_text("ab" * 32)
+        self.assertEqual(self.key("check").stderr, "")
+        secret.write_text("ab" * 31)
+        self.assertIn("expected 64 hex digits", self.key("check").stderr)
+        (self.keys / "gateway-1.key").unlink()  # as on a machine with only a node
+        self.assertEqual(self.key("check").stderr, "")
+
 
 class CausesTest(unittest.TestCase):
     def found(self):

@@ -6,7 +6,9 @@
 #include "session.h"
 
 #include <cluster/accounts.h>
+#include <entries/entries.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -96,10 +98,17 @@ static int key_list(const struct options *o, const struct cluster_config *c)
 
 /* --- check --- */
 
+static unsigned least_role(const char *process)
+{
+    if (strcmp(process, "feed") == 0)
+        return ROLE_WRITER;
+    return strncmp(process, "gateway-", strlen("gateway-")) == 0 ? ROLE_READER : ROLE_NODE;
+}
+
 /* `public_key` NULL: any key of that name. */
 static bool is_listed(const struct trust_list *t, const char *name, const char *public_key)
 {
-    unsigned role = strncmp(name, "gateway-", strlen("gateway-")) == 0 ? ROLE_READER : ROLE_NODE;
+    unsigned role = least_role(name);
     for (const struct trusted *k = t->keys; k < t->keys + t->n; k++) {
         if ((k->roles & role) && strcmp(k->name, name) == 0 &&
             (!public_key || strcmp(k->key, public_key) == 0))
@@ -145,6 +154,38 @@ static void note_consoles(const struct cluster_config *c, const struct trust_lis
     }
 }
 
+static bool has_gateway_key(const struct cluster_config *c)
+{
+    char path[PATH_MAX];
+    for (size_t i = 0; i < c->n_gateways; i++) {
+        (void)snprintf(path, sizeof path, "%s/gateway-%u.key", c->security.keys, c->gateways[i].id);
+        if (access(path, R_OK) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* No mistake: a cluster may keep its accounts and webhooks in files. */
+static void note_secret(const struct cluster_config *c)
+{
+    struct gateways_secret secret;
+    struct error err;
+    if (has_gateway_key(c) && gateways_secret_read(c, &secret, &err) != ERR_OK)
+        complain("note: a gateway here cannot serve the directory's accounts and webhooks: %s",
+                 err.msg);
+    sodium_memzero(&secret, sizeof secret);
+}
+
+/* No mistake: a feed may run with another writer's key. */
+static void note_feeds(const struct cluster_config *c, const struct key_file *f)
+{
+    struct error err;
+    if (c->n_feeds > 0 && check_process(c, f, "feed", &err) != ERR_OK)
+        complain("note: %s/feed.key is not a usable writer's key of this list; make one with "
+                 "oneidctl keygen --all, or start oneid-feed with -k",
+                 c->security.keys);
+}
+
 static void check_list(struct verdict *v, const struct cluster_config *c, const struct key_file *f)
 {
     char name[KEY_NAME_MAX + 1];
@@ -160,7 +201,6 @@ static void check_list(struct verdict *v, const struct cluster_config *c, const 
         if (check_process(c, f, name, &err) != ERR_OK)
             object(v, &err);
     }
-    note_consoles(c, f->list);
     if (key_list_has_operator(f->list))
         return;
     (void)error_set(&err, ERR_CONFIG, "%s: no unrestricted key has the role admin", f->path);
@@ -180,7 +220,8 @@ static int key_check(const struct options *o, const struct cluster_config *c)
         emit_string(&e, "path", path);
         emit_array(&e, "mistakes");
     }
-    if (key_file_open(&f, path, false, &err) == ERR_OK)
+    bool is_open = key_file_open(&f, path, false, &err) == ERR_OK;
+    if (is_open)
         check_list(&v, c, &f);
     else
         object(&v, &err);
@@ -190,6 +231,11 @@ static int key_check(const struct options *o, const struct cluster_config *c)
         emit_end(&e);
     } else if (v.n == 0) {
         (void)printf("ok: %s has %zu keys and no mistake\n", path, f.list->n);
+    }
+    if (is_open) {
+        note_consoles(c, f.list);
+        note_secret(c);
+        note_feeds(c, &f);
     }
     key_file_close(&f);
     return v.n == 0 ? EXIT_OK : EXIT_PROBLEM;
