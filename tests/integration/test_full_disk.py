@@ -13,11 +13,11 @@ SHORT = ("--deadline", "5000")
 
 
 @unittest.skipUnless(os.geteuid() == 0, "needs root to mount a small file system: skipped")
-class FullDiskWordsTest(unittest.TestCase):
-    def prepare(self, **options):
+class FullDiskCase(unittest.TestCase):
+    def prepare(self, kind=Cluster, **options):
         tmp = tempfile.TemporaryDirectory(prefix="oneid-full-")
         self.addCleanup(tmp.cleanup)
-        self.cluster = Cluster(folder=tmp.name, **options)
+        self.cluster = kind(folder=tmp.name, **options)
         self.sent = 0
         return self.cluster
 
@@ -57,6 +57,8 @@ class FullDiskWordsTest(unittest.TestCase):
         self.cluster.wait(lambda: runs.append(run()) or words in runs[-1].stderr, f"a command says: {words}")
         return runs[-1]
 
+
+class FullDiskWordsTest(FullDiskCase):
     def found(self):
         answer = self.cluster.json("check", "--quick", check=False)
         return {(f["finding"], f.get("node")) for f in answer["cluster"]}
