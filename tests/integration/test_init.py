@@ -51,6 +51,13 @@ class FolderTest(unittest.TestCase):
         for log in self.folder.rglob("*.log"):
             self.assertNotRegex(log.read_text(errors="replace"), r"ERROR: \w+Sanitizer|runtime error:")
 
+    def add_machine(self, *unshare):
+        holder = self.enterContext(subprocess.Popen([*unshare, "sh", "-c", "ip link set lo up && echo && exec cat"],
+                                                    env=ENV, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        if not holder.stdout.readline():
+            self.skipTest("this system gives no network namespace, or lacks the program ip")
+        return holder.pid, ("nsenter", "-t", str(holder.pid), "--user", "--net", "--preserve-credentials")
+
     def servers(self):
         """{name: pid} of the processes that log into our folder, whatever the pid files say."""
         found = {}
@@ -278,13 +285,6 @@ class FailedStartTest(FolderTest):
 
 class TwoMachinesTest(FolderTest):
     """Each machine is a network namespace, with a cable only to the other."""
-
-    def add_machine(self, *unshare):
-        holder = self.enterContext(subprocess.Popen([*unshare, "sh", "-c", "ip link set lo up && echo && exec cat"],
-                                                    env=ENV, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
-        if not holder.stdout.readline():
-            self.skipTest("this system gives no network namespace, or lacks the program ip")
-        return holder.pid, ("nsenter", "-t", str(holder.pid), "--user", "--net", "--preserve-credentials")
 
     def test_each_machine_starts_its_own_processes_without_the_other(self):
         _, first = self.add_machine("unshare", "--map-root-user", "--net")
