@@ -6,7 +6,7 @@ import unittest
 from harness import PATIENT, Cluster
 from marks import promise
 
-CASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../shared/cases")
+CASES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../cases")
 SCHEMA = """identities:
   - {name: member, limit: 1}
   - {name: customer, limit: 5}
@@ -158,8 +158,6 @@ class CsvTest(unittest.TestCase):
 
     @promise("connected")
     def test_the_shared_member_lists(self):
-        if not os.path.isdir(CASES):
-            self.skipTest("../shared/cases is not there")
         for name, cluster in (("17-members.csv", self.cluster), ("17b-members-gbk.csv", self.start())):
             cluster.ctl("import", os.path.join(CASES, name), "--guess", "--yes", *PATIENT)
             for i, email, city, points in ((1, "li.lei@example.com", "上海", 120), (2, "hanmeimei@example.com", "杭州", 80)):

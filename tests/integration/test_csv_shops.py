@@ -109,7 +109,6 @@ class GuessTest(ShopTest):
         self.load(f"订单号,会员号,下单时间,商品编码,单价,实付金额\nA,two,{T},N1,50,50\nA,two,{T},N2,50,50\n")
         self.assertEqual(self.figures("member:two"), (1, 100))
 
-    @unittest.skipUnless(os.path.isdir(CASES), "the cases of shared/ are not here")
     def test_the_shared_files(self):
         def run(name, *how):
             path = os.path.join(CASES, "files", name)

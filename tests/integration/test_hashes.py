@@ -138,7 +138,6 @@ class Hashes(People, ClusterTest):
         self.assertIn("its hash or key cannot change", c.ctl("schema", "apply", "--yes", check=False).stdout)
         self.edit(other, check)
 
-    @unittest.skipUnless(os.path.isdir(CASES), "skipped: ../shared/cases is not there")
     def test_tmall_mixed_phone(self):
         """The file's hash is of an unknown key, so it is replaced."""
         with open(os.path.join(CASES, "18-tmall-mixed-phone.jsonl"), encoding="utf-8") as f:

@@ -322,7 +322,6 @@ class TableTest(OrderTest):
         self.table(text, "columns: {订单号: id order, 会员号: id member, 下单时间: time, 金额: field amount}")
         self.assertEqual((self.table(text)[0]["duplicates"], self.figures("member:m1")), (1, (1, 5)))
 
-    @unittest.skipUnless(os.path.isdir(CASES), "the cases of shared/ are not here")
     def test_the_shared_exports(self):
         for name in ("45-order-lines.csv", "files/shopify-orders.csv", "files/status-day1.csv",
                      "files/status-day2.csv"):

@@ -4,13 +4,12 @@ import os
 import pty
 import subprocess
 import time
-import unittest
 
 from harness import BIN, WAIT_S, ClusterTest, SharedClusterTest
 from marks import promise
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
-CASES = os.path.join(ROOT, "..", "shared", "cases")
+CASES = os.path.join(ROOT, "tests/cases")
 with open(os.path.join(ROOT, "cluster.yml"), encoding="utf-8") as shipped:
     SHIPPED = "identities:" + shipped.read().partition("\nidentities:")[2].partition("\nlimits:")[0]
 
@@ -43,7 +42,6 @@ class People:
 
 
 @promise("reversible")
-@unittest.skipUnless(os.path.isdir(CASES), "skipped: ../shared/cases is not there")
 class Cases(People, SharedClusterTest):
     def load(self, name, lines=slice(None), **kw):
         with open(os.path.join(CASES, name + ".jsonl"), encoding="utf-8") as f:

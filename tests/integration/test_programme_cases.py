@@ -1,4 +1,4 @@
-"""Runs the scripts of shared/cases on orders, points, consent, reports and birthdays, each on a new cluster."""
+"""Runs the scripts of tests/cases on orders, points, consent, reports and birthdays, each on a new cluster."""
 import os
 import subprocess
 import unittest
@@ -6,19 +6,16 @@ import unittest
 from harness import BIN, WAIT_S, Cluster
 from pages import ROOT
 
-CASES = ROOT.parent / "shared/cases"
+CASES = ROOT / "tests/cases"
 SHIPPED = (ROOT / "tests/releases/0.3/cluster.yml").read_text(encoding="utf-8")  # the scripts edit this one
 
 
-@unittest.skipUnless(CASES.is_dir(), "skipped: ../shared/cases is not there")
 class ScriptsTest(unittest.TestCase):
     def passes(self, number, says=", right is "):
         script, = CASES.glob(f"{number}-*.sh")
-        # The scripts' pattern for a measure's name would end at a quote within the name.
-        text = script.read_text(encoding="utf-8").replace('"measures":{"[^"]*":', '"measures":{"[^:]*":')
         cluster = Cluster(nodes=1, shards=2, schema=SHIPPED[SHIPPED.index("\nidentities:"):])
         self.addCleanup(cluster.stop)
-        done = subprocess.run(["sh", "-c", text], cwd=cluster.start().folder, stdin=subprocess.DEVNULL,
+        done = subprocess.run(["sh", script], cwd=cluster.start().folder, stdin=subprocess.DEVNULL,
                               env={**os.environ, "PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}"},
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", timeout=WAIT_S)
         self.assertEqual(done.returncode, 0, done.stdout)

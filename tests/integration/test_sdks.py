@@ -16,7 +16,7 @@ import urllib.parse
 from harness import KEY, LONG, PATIENT, WAIT_S, Cluster
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
-CASES = os.path.join(ROOT, "../shared/cases")
+CASES = os.path.join(ROOT, "tests/cases")
 MODULES = os.path.join(ROOT, "build/sdks/node_modules")
 SLOW_KEY = "one-event-a-second"
 SOURCES = {"shop": (KEY, "write"), "slow": (SLOW_KEY, "write", 1)}
@@ -187,7 +187,6 @@ class ProtocolTest(SdkTest):
         self.cluster.ctl("schema", "apply", "--yes")
         self.cluster.wait(counts, "the new event counts")
 
-    @unittest.skipUnless(os.path.isdir(CASES), "the cases of shared/ are not here")
     def test_cases_08_and_12(self):
         for name in ["08-segment-call.jsonl", "12-cut-emoji.jsonl"]:
             self.assertEqual(self.cluster.json("import", os.path.join(CASES, name))["rejected"], 0)
