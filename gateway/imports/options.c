@@ -53,6 +53,16 @@ static void emit_constant(struct emit *e, const char *name, const struct column 
     emit_string(e, name, c->constant);
 }
 
+static bool has_format(const struct column *c)
+{
+    return c->format != COLUMN_FORMAT_DEFAULT && c->role != COLUMN_SKIP;
+}
+
+static void emit_format(struct emit *e, const char *name, const struct column *c)
+{
+    emit_string(e, name, column_format_name(c->format));
+}
+
 /* A mapping may spell a name otherwise than the head, whose spelling the answer's `columns` have.
  */
 static struct bytes name_of(const struct column_map *m, const struct csv_row *head,
@@ -119,6 +129,7 @@ void options_emit(struct emit *e, const struct column_map *m, const struct csv_r
     emit_section(e, "values", m, head, has_values, emit_values);
     emit_section(e, "joined", m, head, is_joined, emit_joined);
     emit_section(e, "constants", m, head, is_constant, emit_constant);
+    emit_section(e, "formats", m, head, has_format, emit_format);
     if (m->n_accepted > 0) {
         emit_object(e, "accept");
         for (size_t i = 0; i < m->n_accepted; i++)

@@ -19,6 +19,13 @@ const char *column_role_name(enum column_role role)
     return ROLES[role];
 }
 
+static const char *const FORMATS[] = {"plain", "shown"};
+
+const char *column_format_name(enum column_format format)
+{
+    return FORMATS[format - COLUMN_FORMAT_PLAIN];
+}
+
 static const char LINE_ADD[] = "line_add";
 
 const char *column_role_word(const struct column *c)
@@ -131,6 +138,8 @@ static uint64_t hash_column(const struct column *c)
         hash = hash_text(c->parts[i], hash);
     if (c->constant)
         hash = hash_text(c->constant, hash);
+    if (c->format != COLUMN_FORMAT_DEFAULT && (c->role == COLUMN_TRAIT || c->role == COLUMN_TAGS))
+        hash = hash_text(column_format_name(c->format), hash);
     for (size_t i = 0; i < c->n_values; i++)
         values += hash64_seed(c->values[i].to, hash64_seed(c->values[i].cell, hash));
     return hash + values;
@@ -345,6 +354,17 @@ static bool read_values(struct listing *l, struct config_node key, struct config
     return true;
 }
 
+static bool read_format(struct listing *l, struct config_node key, struct config_node n)
+{
+    struct column *c = find_named(l->map, config_text(key, COLUMN_NAME_MAX), false);
+    if (!c || column_is_made(c)) {
+        config_fail(key, "'columns' does not have this name; correct it, or remove the entry");
+        return false;
+    }
+    c->format = config_choice(n, FORMATS, 2, 0) == 0 ? COLUMN_FORMAT_PLAIN : COLUMN_FORMAT_SHOWN;
+    return true;
+}
+
 static bool read_accepted(struct listing *l, struct config_node key, struct config_node n)
 {
     static const char *const WORDS[] = {"no", "yes", "false", "true"}; /* quoted or not */
@@ -362,11 +382,9 @@ static bool read_accepted(struct listing *l, struct config_node key, struct conf
 static const struct section {
     const char *key, *entry;
     bool (*read)(struct listing *l, struct config_node key, struct config_node value);
-} SECTIONS[] = {{"columns", "column", read_plain},
-                {"joined", "column", read_joined},
-                {"constants", "role", read_constant},
-                {"values", "column", read_values},
-                {"accept", "stop", read_accepted}};
+} SECTIONS[] = {{"columns", "column", read_plain},    {"joined", "column", read_joined},
+                {"constants", "role", read_constant}, {"values", "column", read_values},
+                {"accept", "stop", read_accepted},    {"formats", "column", read_format}};
 enum { N_SECTIONS = sizeof SECTIONS / sizeof *SECTIONS };
 
 /* The entries of all sections; 0: one is wrong. */
@@ -453,13 +471,13 @@ static struct notation read_notation(struct config_node root)
 static void read_map(struct config_node root, struct column_map *m)
 {
     static const struct config_key KEYS[] = {
-        {"columns", true},       {"joined", false},       {"constants", false},
-        {"values", false},       {"accept", false},       {"event", false},
-        {"source", false},       {"key", false},          {"dates", false},
-        {"decimal", false},      {"serial_dates", false}, {"lists", false},
-        {"verbatim", false},     {"currency", false},     {"tags_again", false},
-        {"reconcile", false},    {"negative", false},     {"revive_erased", false},
-        {"keep_deleted", false}, {"instants", false}};
+        {"columns", true},        {"joined", false},       {"constants", false},
+        {"values", false},        {"accept", false},       {"formats", false},
+        {"event", false},         {"source", false},       {"key", false},
+        {"dates", false},         {"decimal", false},      {"serial_dates", false},
+        {"lists", false},         {"verbatim", false},     {"currency", false},
+        {"tags_again", false},    {"reconcile", false},    {"negative", false},
+        {"revive_erased", false}, {"keep_deleted", false}, {"instants", false}};
     if (!config_map_repeating(root, KEYS, sizeof KEYS / sizeof *KEYS, N_SECTIONS))
         return;
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");

@@ -129,6 +129,18 @@ static bool continues(const struct csv_events *e, const struct csv_row *row)
            !is_other_scope(e, event, &first, row) && is_same_message(e, &first, row);
 }
 
+/* NULL: out of memory. */
+static const struct bytes *copy_cells(struct arena *arena, const struct bytes *from, size_t n)
+{
+    struct bytes *cells = arena_alloc(arena, n * sizeof *cells);
+    for (size_t i = 0; cells && i < n; i++) {
+        cells[i] = from[i].len ? arena_copy(arena, from[i]) : bytes_of("", 0);
+        if (!cells[i].data)
+            return NULL;
+    }
+    return cells;
+}
+
 /* False: out of memory. */
 static bool hold(struct held_rows *h, const struct csv_row *row, size_t n_places)
 {
@@ -136,16 +148,16 @@ static bool hold(struct held_rows *h, const struct csv_row *row, size_t n_places
     if (h->is_cut)
         return true;
     struct csv_row *copy = arena_alloc(&h->arena, sizeof *copy);
-    struct bytes *cells = arena_alloc(&h->arena, n_places * sizeof *cells);
-    for (size_t i = 0; cells && i < n_places; i++) {
-        cells[i] = row->cells[i].len ? arena_copy(&h->arena, row->cells[i]) : bytes_of("", 0);
-        if (!cells[i].data)
-            return false;
-    }
+    const struct bytes *cells = copy_cells(&h->arena, row->cells, n_places);
     if (!copy || !cells)
         return false;
     *copy = (struct csv_row){.line = row->line, .cells = cells, .n_cells = row->n_cells};
     copy->hash_shift = row->hash_shift;
+    if (row->plain && !h->first) {
+        copy->plain = copy_cells(&h->arena, row->plain, row->n_cells);
+        if (!copy->plain)
+            return false;
+    }
     *(h->first ? &h->last->next : &h->first) = copy;
     h->last = copy;
     buf_put(&h->text, "\n", h->n++ > 0);

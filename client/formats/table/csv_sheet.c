@@ -117,7 +117,9 @@ static struct bytes choose(const struct csv_events *e, const struct column *c,
     if (cell->marks & SHEET_CURRENCY)
         return is_number(e, c) && reads_sign(e, cell->shown) ? cell->shown : cell->plain;
     /* Under a saved mapping, VIP000124 would be a second person or order beside 124. */
-    bool is_shown = e->map->reconciles || cell->marks & SHEET_DURATION;
+    bool is_shown = c->format == COLUMN_FORMAT_SHOWN ||
+                    (c->format == COLUMN_FORMAT_DEFAULT && e->map->reconciles) ||
+                    cell->marks & SHEET_DURATION;
     return is_shown && !is_number(e, c) ? cell->shown : cell->plain;
 }
 
@@ -156,6 +158,21 @@ static void repeat_merged(struct csv_events *e, const struct csv_row *row, size_
     }
 }
 
+static void note_plain(const struct csv_events *e, struct csv_row *row, size_t n)
+{
+    struct csv_sheet *s = row->sheet;
+    memset(s->plain, 0, e->n_cells * sizeof *s->plain);
+    for (size_t i = 0; i < n; i++) {
+        const struct column *c = e->places[i].column;
+        if (!c || c->format != COLUMN_FORMAT_DEFAULT || s->chosen[i].len == 0 ||
+            s->cells[i].marks & (SHEET_CURRENCY | SHEET_UNCOMPUTED | SHEET_DURATION) ||
+            bytes_equal(s->chosen[i], s->cells[i].plain))
+            continue;
+        s->plain[i] = s->cells[i].plain;
+        row->plain = s->plain;
+    }
+}
+
 void csv_sheet_settle(struct csv_events *e, struct csv_row *row)
 {
     struct csv_sheet *s = row->sheet;
@@ -165,6 +182,7 @@ void csv_sheet_settle(struct csv_events *e, struct csv_row *row)
     for (size_t i = 0; i < n; i++)
         s->chosen[i] = choose(e, e->places[i].column, &s->cells[i]);
     repeat_merged(e, row, n);
+    note_plain(e, row, n);
     for (size_t i = 0; i < n; i++) {
         struct bytes hashed = s->cells[i].plain;
         hashed.len = s->cells[i].marks & SHEET_UNHASHED ? 0 : hashed.len;

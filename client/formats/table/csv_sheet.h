@@ -31,7 +31,8 @@ struct sheet_cell {
 /* The current row. Zero it to start, and free `text`. */
 struct csv_sheet {
     struct sheet_cell cells[COLUMNS_MAX];
-    struct bytes *chosen; /* the row's cells */
+    struct bytes plain[COLUMNS_MAX]; /* as in struct csv_row */
+    struct bytes *chosen;            /* the row's cells */
     size_t n;
     struct buf text;
 };

@@ -27,6 +27,9 @@ struct csv_row {
     uint64_t hash_shift;     /* added to the hash of `cells`, it gives that of their plain texts */
     bool is_footer; /* it is refused for its few cells, and is a footer or a row of totals */
     const struct envelope_change *change; /* NULL unless the row is from a message */
+    /* The plain text of each cell that is read with its number format, although `formats` does not
+     * ask for that; else empty. May be NULL. Of an order's rows, only the first has them. */
+    const struct bytes *plain;
 };
 
 struct csv;

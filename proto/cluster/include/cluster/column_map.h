@@ -62,6 +62,10 @@ struct column_value {
     bool is_exchange; /* READING_REFUND, written as `exchange` */
 };
 
+/* An entry of `formats`: whether a workbook's 124 with the format "VIP"000000 gives 124 or
+ * VIP000124. By default it is shown if the mapping reconciles. */
+enum column_format { COLUMN_FORMAT_DEFAULT, COLUMN_FORMAT_PLAIN, COLUMN_FORMAT_SHOWN };
+
 struct column {
     const char *name; /* in the head line */
     enum column_role role;
@@ -74,6 +78,7 @@ struct column {
     size_t n_parts;
     const char *constant; /* `constants`: the cell of every row; else NULL */
     bool is_per_line;     /* COLUMN_ADD as `line_add`: an order's rows add up */
+    enum column_format format;
 };
 
 /* The mapping makes it; the file does not have it. */
@@ -140,6 +145,8 @@ const char *column_role_name(enum column_role role);
 const char *column_role_word(const struct column *c);
 /* "stands", "void", ...; not for READING_TEXT. */
 const char *column_reading_name(enum column_reading reading);
+/* "plain" or "shown"; not for COLUMN_FORMAT_DEFAULT. */
+const char *column_format_name(enum column_format format);
 /* Does an entry of its `values` have that reading? */
 bool column_reads(const struct column *c, enum column_reading reading);
 /* May it call a row an exchange, by its role or by its `values`? */
