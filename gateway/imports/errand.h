@@ -3,6 +3,7 @@
 #ifndef IMPORTS_ERRAND_H
 #define IMPORTS_ERRAND_H
 
+#include <importer/spellings.h>
 #include <importer/table.h>
 #include <imports/imports.h>
 
@@ -35,6 +36,7 @@ struct errand {
     bool is_working; /* a step runs */
     struct grant *grant;
     uint32_t rules; /* the cluster's active ones */
+    struct spellings_lookup spellings;
 
     /* The step's. */
     struct error err;
@@ -82,6 +84,9 @@ void errand_want_mapped(struct errand *a);
  * table's reconciliation, or else to `known`. Then it runs `then`, perhaps at once, and also if the
  * cluster is away or the errand is cancelled. */
 void errand_learn(struct errand *a, void (*then)(struct errand *a));
+/* Likewise looks up the formatted numbers of a first pass, if the source may read them. A preview
+ * waits only briefly. `spellings.failure` then tells whether the cluster was away. */
+void errand_look_up(struct errand *a, bool for_preview, void (*then)(struct errand *a));
 /* Does the source have the right `read`? */
 bool errand_may_read(const struct errand *a);
 

@@ -1,5 +1,5 @@
-/* The values that the cluster has of enum traits. They are counted in the source's name, so that
- * a file is no way to probe a trait that the source may not see. */
+/* The values that the cluster has of enum traits, and its spellings of formatted numbers. They are
+ * read in the source's name, so that a file is no way to probe data that the source may not see. */
 #include "errand.h"
 
 #include <formats/value.h>
@@ -76,4 +76,33 @@ void errand_learn(struct errand *a, void (*then)(struct errand *a))
         return;
     buf_reset(&a->wanted);
     then(a);
+}
+
+static struct oneid_client *client_of(void *errand, const struct spellings_question *q)
+{
+    const struct errand *a = errand;
+    const struct schema_namespace *ns =
+        schema_namespace_by_name(a->table.map.schema, bytes_of_str(q->person.ns));
+    if (a->is_cancelled || !errand_may_read(a) || !grant_may_see_ids(a->grant, ns) ||
+        (q->event && !grant_may_see(a->grant, DATUM_EVENT, bytes_of_str(q->event))))
+        return NULL;
+    return exchange_client(a->x);
+}
+
+static void on_looked_up(void *errand)
+{
+    struct errand *a = errand;
+    a->then(a);
+}
+
+void errand_look_up(struct errand *a, bool for_preview, void (*then)(struct errand *a))
+{
+    struct spellings_plan plan = {.reconcile = a->table.reconcile,
+                                  .deadline_ms = for_preview ? DEADLINE_MS : 0,
+                                  .ctx = a,
+                                  .reader = client_of,
+                                  .on_end = on_looked_up};
+    a->then = then;
+    if (a->err.code != ERR_OK || !plan.reconcile || !spellings_start_lookup(&a->spellings, &plan))
+        then(a);
 }

@@ -1,5 +1,5 @@
 /* POST /v1/imports/preview. The whole answer is made on the errand's thread, in three steps: open
- * the file, read it, and sum up. Between them the loop asks the cluster for the values of enums. */
+ * the file, read it, and sum up. Between them the loop asks the cluster about its values. */
 #include "errand.h"
 #include "options.h"
 
@@ -347,9 +347,14 @@ static void sum_up(struct errand *a)
     go_on(a, end_answer, answer);
 }
 
-static void on_read(struct errand *a)
+static void on_looked_up(struct errand *a)
 {
     errand_learn(a, sum_up);
+}
+
+static void on_read(struct errand *a)
+{
+    errand_look_up(a, true, on_looked_up);
 }
 
 static void start_reading(struct errand *a)

@@ -378,9 +378,19 @@ static void on_learnt(struct errand *a)
         start_sending(a);
 }
 
+static void on_looked_up(struct errand *a)
+{
+    if (a->spellings.failure == ONEID_OK || a->is_cancelled) {
+        errand_learn(a, on_learnt);
+        return;
+    }
+    errand_close(a);
+    exchange_fail_call(a->x, a->spellings.failure, SPELLINGS_FAILURE);
+}
+
 static void begin(struct errand *a)
 {
-    errand_learn(a, on_learnt);
+    errand_look_up(a, false, on_looked_up);
 }
 
 static void close_run(struct errand *a)

@@ -153,8 +153,10 @@ void reconcile_close(struct reconcile *r)
 {
     if (!r)
         return;
-    for (size_t i = 0; i < r->n_columns; i++)
+    for (size_t i = 0; i < r->n_columns; i++) {
         buf_free(&r->columns[i].known);
+        formatted_close(&r->columns[i]);
+    }
     seen_close(&r->identities);
     seen_close(&r->records);
     traces_close(&r->traces);
@@ -272,6 +274,8 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
     /* A member whose name or phone has changed is no second person. */
     if (o.e && !why && (!rows->change || rows->change->op < ENVELOPE_UPDATE))
         people_add(r, &o);
+    if (o.e && !why)
+        formatted_add(r, &o);
     if (o.outcome == RECONCILED_REFUSED && why)
         refusals_add(r, why, &(struct share){o.n_rows, rows->line, o.account.money});
     count(r, &o);
@@ -333,6 +337,7 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     take_totals(r, out);
     for (size_t i = 0; i < r->n_columns; i++)
         cells_describe(r, &r->columns[i], &columns[i]);
+    formatted_judge(r, out);
     meanings_judge(r);
     orders_judge(r);
     people_judge(r, out);

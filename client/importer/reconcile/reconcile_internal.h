@@ -153,6 +153,10 @@ struct evidence {
     uint64_t stays, strays; /* against the row above: as a key would, and as no key would */
     bool is_per_piece;      /* times the quantity, a number is the amount */
     bool exceeds;           /* a number is greater than the order's amount */
+
+    /* formatted.c */
+    bool is_formatted;               /* a number format changes whom or what a cell names */
+    struct formatted_sample *sample; /* may be NULL */
 };
 
 /* One event's rows. */
@@ -283,6 +287,9 @@ struct reconcile {
     uint64_t least_largest; /* the rows that it takes to be among them */
     uint64_t returning;     /* events of a person that came before */
 
+    /* formatted.c */
+    size_t n_samples;
+
     /* refusals.c */
     struct cause causes[GROUPS_MAX];
 
@@ -364,6 +371,13 @@ void people_add(struct reconcile *r, const struct order *o);
 /* Also lists the largest groups. */
 void people_judge(struct reconcile *r, struct reconciliation *out);
 
+/* --- formatted.c --- */
+
+/* After people_name. */
+void formatted_add(struct reconcile *r, const struct order *o);
+void formatted_judge(struct reconcile *r, struct reconciliation *out);
+void formatted_close(struct evidence *c);
+
 /* --- refusals.c --- */
 
 void refusals_add(struct reconcile *r, const struct complaint *why, const struct share *rows);
@@ -383,6 +397,7 @@ void stop_choose(struct reconcile *r, const char *code, const struct evidence *o
 void stop_edit_role(struct reconcile *r, const struct evidence *c, const char *role);
 void stop_edit_value(struct reconcile *r, const struct evidence *c, struct bytes value,
                      const char *text);
+void stop_edit_format(struct reconcile *r, const struct evidence *c, enum column_format format);
 /* A whole choice: `other` gets that role, and `old`, which may be NULL, loses it. */
 void stop_choose_column(struct reconcile *r, const char *code, const struct evidence *other,
                         const char *role, const struct evidence *old);

@@ -183,6 +183,8 @@ void reconciliation_emit(struct emit *e, const char *key, const struct reconcili
     emit_object(e, key);
     emit_bool(e, "whole", r->is_whole);
     emit_bool(e, "partial", r->is_partial);
+    if (r->has_unchecked_formats)
+        emit_bool(e, "unchecked_formats", true);
     emit_totals(e, r);
     emit_columns(e, "statuses", STATUSES, r);
     emit_columns(e, "skipped", SKIPPED, r);

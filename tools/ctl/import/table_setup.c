@@ -9,6 +9,7 @@
 #include <base/iso_time.h>
 #include <base/whole_file.h>
 #include <importer/reconcile.h>
+#include <importer/spellings.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -185,6 +186,30 @@ static void tell_known_values(const struct table_setup *s, struct table *t)
     }
 }
 
+static struct oneid_client *client_of(void *session, const struct spellings_question *q)
+{
+    (void)q;
+    return ((struct session *)session)->client;
+}
+
+/* A preview goes on without the answers. */
+static enum error_code look_up_spellings(const struct table_setup *s, struct table *t,
+                                         struct error *err)
+{
+    struct spellings_lookup lookup;
+    struct spellings_plan plan = {.reconcile = t->reconcile,
+                                  .deadline_ms = s->options->preview ? VALUES_DEADLINE_MS : 0,
+                                  .ctx = s->session,
+                                  .reader = client_of};
+    (void)spellings_start_lookup(&lookup, &plan);
+    while (lookup.n_pending > 0)
+        (void)oneid_poll(s->session->client, -1);
+    if (lookup.failure == ONEID_OK || s->options->preview)
+        return ERR_OK;
+    return error_set(err, ERR_UNAVAILABLE, SPELLINGS_FAILURE " (%s)",
+                     oneid_code_text(lookup.failure));
+}
+
 /* As table.known takes them. */
 static void list_known_values(const struct table_setup *s, struct buf *out)
 {
@@ -294,6 +319,8 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     if (shows_all)
         table_show_preview(t);
     rc = reconcile_pass(t, err);
+    if (rc == ERR_OK)
+        rc = look_up_spellings(s, t, err);
     progress_clear(&p->progress);
     if (rc != ERR_OK)
         return rc;
@@ -301,6 +328,9 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     const struct reconciliation *r = keep_findings(s, file, t);
     if (!r)
         return error_set(err, ERR_NOMEM, "out of memory");
+    if (r->has_unchecked_formats)
+        complain("warning: the file's formatted numbers could not be looked up; if the cluster has "
+                 "the plain numbers, add to the mapping: formats: {COLUMN: plain}");
     if (shows_all)
         findings_show(stdout, r);
     else if (r->n_stops > 0)

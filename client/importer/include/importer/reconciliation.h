@@ -117,6 +117,7 @@ struct reconciliation {
     size_t n_refusals;
     const struct reconciled_stop *stops;
     size_t n_stops;
+    bool has_unchecked_formats; /* a question of importer/spellings.h has no answer */
 };
 
 /* "counted", "left_out", ... */
