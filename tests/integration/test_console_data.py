@@ -8,6 +8,7 @@ import unittest
 
 from browser import ConsoleTest, webdriver
 from test_files import sheet, workbook
+from test_formatted_ids import CASE as FORMATTED_IDS
 from test_gateway_imports import SCHEMA
 
 HOSTILE = "<img src=x onerror=alert(1)>"
@@ -132,6 +133,19 @@ class DataTest(FileTest):
 
 class StopTest(FileTest):
     options = {"schema": SCHEMA}
+
+    def test_formatted_ids_are_settled_in_chinese(self):
+        self.cluster.events([{"ids": {"member": "124"}}])
+        people = self.cluster.count("true")
+        browser = self.browser("admin", language="zh")
+        browser.open("data")
+        self.give(browser, "members.xlsx", FORMATTED_IDS.read_bytes())
+        browser.choose("会员号: VIP000124 集群中已有这些编号，但不带单元格格式，客户或订单将被重复导入",
+                       "是已有的记录：使用不带格式的原始数字")
+        browser.see("已确认", "数字格式")
+        browser.click("开始导入")
+        browser.see("导入完成")
+        self.assertEqual(self.cluster.count("true"), people + 2)
 
     def test_stops_are_settled_by_menus(self):
         def totals():

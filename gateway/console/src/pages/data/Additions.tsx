@@ -1,11 +1,11 @@
-/** What a mapping says beyond one role for each column: `values`, `joined`, `constants` and `accept`. */
+/** What a mapping says beyond one role for each column: `values`, `joined`, `constants`, `formats` and `accept`. */
 import { X } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
-import { texts } from '../../core/texts';
+import { textOf, texts } from '../../core/texts';
 import { Button } from '../../ui/controls';
 import { type Mapping, valuesOf, withOption } from './mapping';
 import { meaningName, readings } from './meanings';
-import { kindName } from './stops';
+import { formatNames, kindName } from './stops';
 
 const t = texts({
   others: ['All other values', '其他所有值'],
@@ -13,6 +13,7 @@ const t = texts({
   none: ['No value', '视为空值'],
   joined: ['Joined columns', '合并的列'],
   constants: ['The same in every row', '每行的固定值'],
+  formats: ['Number formats', '数字格式'],
   accepted: ['Confirmed as right', '已确认无误'],
   remove: [(name: string) => `Remove ${name}`, (name: string) => `移除 ${name}`],
 });
@@ -90,7 +91,7 @@ const Section = ({ title, items }: { title: string; items: JSX.Element[] }): JSX
   ) : null;
 
 export function Additions(editing: Editing): JSX.Element {
-  const { joined = {}, constants = {}, accept = {} } = editing.mapping.options;
+  const { joined = {}, constants = {}, formats = {}, accept = {} } = editing.mapping.options;
   return (
     <>
       <Section
@@ -113,6 +114,14 @@ export function Additions(editing: Editing): JSX.Element {
                 editing.onChange(withOption(editing.mapping, ['constants', meaning], event.currentTarget.value))
               }
             />
+          </Pair>
+        ))}
+      />
+      <Section
+        title={t.formats}
+        items={Object.entries(formats).map(([name, format]) => (
+          <Pair key={name} name={name} paths={[['formats', name]]} {...editing}>
+            {textOf(formatNames, format)}
           </Pair>
         ))}
       />

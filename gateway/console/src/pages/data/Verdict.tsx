@@ -40,6 +40,10 @@ const t = texts({
     'The file has more people or orders than the gateway can compare. Split it to have all checked.',
     '文件中的客户或订单过多，网关无法全部比对。拆分文件后可完整核对。',
   ],
+  formats: [
+    'The formatted numbers could not be looked up. If the cluster has the plain numbers, they may be added twice.',
+    '未能在集群中核对带格式的编号。如果集群中已有不带格式的原始数字，可能会重复导入。',
+  ],
   lenient: [
     'This mapping was saved without stops, so these do not hold the import back.',
     '此对应关系保存时未启用核对，以下各项不会阻止导入。',
@@ -81,7 +85,7 @@ function badgesOf(check: Check): [Tone, string][] {
   const all: [applies: boolean, Tone, string][] = [
     [found.stops.length > 0, 'bad', t.stops(format.number(found.stops.length))],
     [refused.rows > 0, 'bad', t.refused(format.number(refused.rows))],
-    [!found.whole || found.partial, 'warn', t.partial],
+    [!found.whole || found.partial || Boolean(found.unchecked_formats), 'warn', t.partial],
     [counted.rows + cancelled.rows + refunds.rows === 0, 'warn', t.nothing],
     [unreadable > 0, 'warn', t.unreadable(format.number(unreadable))],
     [hasOddCells(found), 'warn', t.odd],
@@ -190,6 +194,7 @@ export function Verdict(props: Deciding): JSX.Element {
           </Notice>
         )}
         {found?.partial && <Notice tone="warn">{t.tooMany}</Notice>}
+        {found?.unchecked_formats && <Notice tone="warn">{t.formats}</Notice>}
         {!base.options.reconcile && Boolean(found?.stops.length) && <Notice tone="warn">{t.lenient}</Notice>}
         <Stops {...props} />
         {check.isLarge && (

@@ -41,6 +41,10 @@ const kinds = texts({
   placeholder_identity: ['A placeholder would make its rows one person', '占位符会把这些行合并为同一个人'],
   placeholder_date: ['A date that seems to stand for none', '该日期疑似系统默认值'],
   shared_identity: ['Several people share an identity, and would become one', '多人共用同一身份标识，将被合并为一人'],
+  formatted_number: [
+    'The cluster has these numbers only without their format, so people or orders would be added twice',
+    '集群中已有这些编号，但不带单元格格式，客户或订单将被重复导入',
+  ],
   refused_rows: ['A large part of the file would be refused for one reason', '文件中有大量行将因同一原因被拒绝'],
 });
 
@@ -94,8 +98,15 @@ const codes = texts({
   no_value: ['Treat the value as empty', '将该值视为空'],
   skip: ['Skip the column', '跳过该列'],
   currency: ['The currency of all rows is', '所有行的币种为'],
+  plain: ['They are the same: use the plain numbers', '是已有的记录：使用不带格式的原始数字'],
+  shown: ['They are new: add them as the sheet shows them', '是新的记录：按表格中显示的编号新增'],
   accept: ['It is right as it is', '确认无误，照此导入'],
   ignore: ['Ignore this column, also in later files', '忽略此列，今后的文件也不再检查'],
+});
+
+export const formatNames = texts({
+  plain: ['Use the plain numbers', '使用不带格式的原始数字'],
+  shown: ['Use the numbers as the sheet shows them', '使用表格中显示的编号'],
 });
 
 const words = texts({
