@@ -11,6 +11,7 @@ CHECKSUM_BYTES, INDEX_HEADER_BYTES = 4, 48
 FORMAT_AT, GENERATION_AT = 8, 38  # in the stamp
 FORMAT_WITH_RUNS, RUN_BYTES = 4, 2
 DELETED, WHOLE = 0, 1
+MARKED = {("PV", b"\xfe"): "inbox", ("PV", b"\xfc"): "inbox", ("F", b"\xfb"): "layers"}  # by a row's first byte
 
 
 class Value(ctypes.Structure):
@@ -102,24 +103,24 @@ def kinds_in_record(value):
 
 
 def kinds_in_table(value):
-    at = 0
-    while at < len(value):
-        size = value[at + 8]
-        assert size < 0x80, "the story has no longer entries"
-        yield "table of message ids" if size == 4 else f"table entry {value[at + 9]:c}"
-        at += 9 + size
+    entries = io.BytesIO(value)
+    while entries.read(8):  # the hash
+        entry = entries.read(varint(entries))
+        yield "table of message ids" if len(entry) == 4 else f"table entry {entry[0]:c}"
 
 
 def kinds(rows):
     """Takes tuples that begin with key and value."""
     found = set()
     for key, value, *_ in rows:
-        kind = (key[:1] + key[9:10] if key[0] in b"PFD" else key[:1]).decode()
+        kind = (key[:1] + key[9:10] if key[0] in b"PFDU" else key[:2] if key[:1] == b"K" else key[:1]).decode()
         found.add(f"row {kind}")
         if kind == "P":
             found.update(kinds_in_record(value))
         elif kind == "Dr":
             found.update(kinds_in_table(value))
+        elif (kind, value[:1]) in MARKED:
+            found.add(MARKED[kind, value[:1]])
     return found
 
 
@@ -139,10 +140,15 @@ def documented_kinds(tree):
     """All kinds that the manual of a release lists. So a new kind of row cannot be left out of its folders."""
     formats, index = (next(tree.glob(f"docs/**/{name}.md")).read_text() for name in ("file-formats", "segment-index"))
     keys, record = (formats.split(f"\n## {title}\n")[1].split("\n## ")[0] for title in ("Keys", "Profile record"))
-    found = {"row " + "".join(re.findall(r"`(\w)`", key))
+    found = {"row " + "".join(re.findall(r"`(\w+)`", key))
              for cell in re.findall(r"^\| (`.*?) \|", keys, re.M) for key in cell.split(";")}
     found |= {f"state {n}" for n in re.findall(r"\d+", re.search(r"u8 state \((.*?)\)", record)[1])}
     found |= {f"section {n}" for n in re.findall(r"^\| (\d+) \|", record, re.M)}
     found |= {f"table entry {letter}" for letter in re.findall(r"u8 `(\w)`", record)}
     found |= {"table of message ids"} if "row Dr" in found else set()
+    found |= {"inbox"} if "\n## Inboxes\n" in formats else set()
+    if imports := formats.partition("\n## Imports\n")[2].split("\n## ")[0]:
+        found |= {"layers", "row Uq", *re.findall(r"section \d+", imports)}
+        found |= {f"row {letter}" for letter in re.findall(r"^\| row `(\w)`", imports, re.M)}
+        found |= {f"table entry {letter}" for letter in re.findall(r"u8 `(\w)`", imports)}
     return found | {f"index part {n}" for n in re.findall(r"^\| (\d+) [A-Z]+\b", index, re.M)}
