@@ -18,6 +18,7 @@ import answers  # noqa: E402
 import rows  # noqa: E402
 from pinned import HERE, NODES, OPENED_AT, REPLAYED_AT, YEARS_LATER, PinnedCluster  # noqa: E402
 
+SINCE_04 = sorted(COMMITS.keys() - {"0.1", "0.2", "0.3"})
 needs_clock = unittest.skipUnless(faketime_library(), "needs Debian's libfaketime: skipped")
 
 
@@ -83,6 +84,8 @@ class EachRelease:
         c = self.thaw("stopped", YEARS_LATER)
         self.open(c)
         c.wait_expired()
+        if self.release in SINCE_04:
+            c.wait_imports_closed()
         self.expect(c, "later")
 
     def test_the_shipped_cluster_file_starts(self):
@@ -124,6 +127,14 @@ class EachReleaseAfter02(EachReleaseAfter01):
         "events:\n", "events:\n  sale: {key: order_no, fields: {order_no: text, amount: number}, keep_days: 9,\n"
         "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n")
 
+    def test_the_archive_restores(self):
+        c = self.thaw("archive")
+        self.expect(c, "archive")
+        c.serve()
+        self.expect(c, "restored")
+
+
+class OnlyRelease03(EachReleaseAfter02):
     def test_stored_orders_keep_their_arithmetic_after_a_new_refund(self):
         """A new order would lose the category of its returned line, and would earn by the rule."""
         def figures():
@@ -149,15 +160,9 @@ class EachReleaseAfter02(EachReleaseAfter01):
         self.assertEqual((c.count("bonus > 0"), c.count("sum(order.refund.amount) = 300")), (0, 1))
         self.assertEqual(c.json("check", *PATIENT, check=False)["findings"], [])
 
-    def test_the_archive_restores(self):
-        c = self.thaw("archive")
-        self.expect(c, "archive")
-        c.serve()
-        self.expect(c, "restored")
-
 
 for name in COMMITS.keys() - {"0.1"}:
-    cases = EachReleaseAfter01 if name == "0.2" else EachReleaseAfter02
+    cases = {"0.2": EachReleaseAfter01, "0.3": OnlyRelease03}.get(name, EachReleaseAfter02)
     case = f"Release{name.replace('.', '')}Test"
     globals()[case] = unsanitized(needs_clock(type(case, (cases, unittest.TestCase), {"release": name})))
 

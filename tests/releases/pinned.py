@@ -1,10 +1,12 @@
 """A cluster whose wall clock begins at a chosen time, on a frozen folder or a new one."""
 import datetime
 import http.server
+import itertools
 import json
 import pathlib
 import re
 import shutil
+import tarfile
 import threading
 import time
 
@@ -17,13 +19,31 @@ OPENED_AT = FROZEN_AT + 3600
 REPLAYED_AT = FROZEN_AT - 3600
 YEARS_LATER = FROZEN_AT + 5 * 365 * 86400
 NODES, SHARDS = (1, 2, 3), 4
+STEPS_PATH = "/steps"  # automations post here
+
+
+def pack(archive, members):
+    def anonymous(info):
+        info.uid = info.gid = 0
+        info.uname = info.gname = ""
+        info.mtime = FROZEN_AT
+        return None if "__pycache__" in info.name else info
+
+    with tarfile.open(archive, "w:xz", preset=9) as tar:
+        for name, path in members.items():
+            if path.exists():
+                tar.add(path, name, filter=anonymous)
 
 
 class Receiver(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
-        self.server.posts[self.headers["webhook-id"]] = {
-            "headers": {name.lower(): True for name in self.headers if name.lower().startswith("webhook-")},
-            "body": json.loads(self.rfile.read(int(self.headers["Content-Length"])))}
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        if self.path == STEPS_PATH:
+            self.server.steps.append((self.headers, body))
+        else:
+            self.server.posts[self.headers["webhook-id"]] = {
+                "headers": {name.lower(): True for name in self.headers if name.lower().startswith("webhook-")},
+                "body": json.loads(body)}
         self.send_response(204)
         self.end_headers()
 
@@ -41,7 +61,7 @@ class PinnedCluster(Cluster):
         self.set_clock(at)
         (self.path / "hook.secret").write_text("whsec_" + "test" * 11 + "\n")
         self.receiver = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver)
-        self.receiver.posts = {}
+        self.receiver.posts, self.receiver.steps = {}, []
         threading.Thread(target=self.receiver.serve_forever, args=(0.05,), daemon=True).start()
 
     def __enter__(self):
@@ -71,10 +91,10 @@ class PinnedCluster(Cluster):
     def use(self, text):
         """Writes a cluster file: `text` with this cluster's ports."""
         if not self.gateway_ports:
-            text = re.sub(r"^(gateways|sources|webhooks):.*\n(  - .*\n)*", "", text, flags=re.M)
+            text = re.sub(r"^(gateways|sources|webhooks|webhook_targets):.*\n(  - .*\n)*", "", text, flags=re.M)
         for before, ports in ((r'listen: "tcp://127\.0\.0\.1:', self.node_ports + self.router_ports),
                               (r'listen: "http://127\.0\.0\.1:', self.gateway_ports),
-                              (r'url: "http://127\.0\.0\.1:', [self.receiver.server_port]),
+                              (r'url: "http://127\.0\.0\.1:', itertools.repeat(self.receiver.server_port)),
                               (r'", metrics: ', self.metrics_ports.values())):
             left = iter(ports)
             text = re.sub(rf"({before})\d+", lambda found: f"{found[1]}{next(left)}", text)
@@ -88,6 +108,9 @@ class PinnedCluster(Cluster):
         self.use(file.read_text())
         self.ctl("keygen", "--all")
         self.metrics_ports = {"gateway-1": port for port in self.gateway_ports}  # /healthz is there too
+
+    def steps_url(self) -> str:
+        return f"http://127.0.0.1:{self.receiver.server_port}{STEPS_PATH}"
 
     def node_folder(self, i):
         return self.path / f"data/node-{i}"
@@ -129,10 +152,20 @@ class PinnedCluster(Cluster):
         self.start()
         self.wait(self.has_wanted_leaders, "the wanted leaders lead")
         self.wait(lambda: self.stats()["merging"] == 0, "no merge is open")
+        if STEPS_PATH in pathlib.Path(self.file).read_text() and self.gateway_ports:
+            self.wait(lambda: not self.finds("automation_unattended"), "the gateway runs the automations")
+
+    def finds(self, finding: str) -> bool:
+        return any(found["finding"] == finding for found in self.json("check", "--quick", check=False)["cluster"])
 
     def wait_expired(self):
         """Years later, sweeps drop all tombstones."""
         self.wait(lambda: self.stats()["tombstones"] == 0, "the tombstones are dropped")
+
+    def wait_imports_closed(self) -> None:
+        """Closing an import changes the catalogue, which then spreads to all shards."""
+        self.wait(lambda: all(entry["state"] != "open" for entry in self.json("imports")["imports"])
+                  and not self.finds("catalogue_behind"), "all shards have closed the imports")
 
     def halt(self):
         for kind in ("gateway", "router", "node"):

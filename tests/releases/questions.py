@@ -13,6 +13,7 @@ STATUS = ["endpoint", "up_ms", "log_bytes", "disk_free", "disk_total", "term", "
           "wall_ms", "requests", "errors", "sum_us", "buckets", "in_flight", "disk_hang_ms", "release", "oldest_rules",
           "newest_rules", "bytes"]
 TIMES = ["seconds", "rate"]
+IMPORTS = [*TIMES, "id"]
 CURSORS = ["cursor", "token"]
 EXPRESSIONS = ["true", "tag(vip)", "tag(new)", "channel(pos)", "has(phone)", "exists(city)", 'segment("618 大促")',
                "city in (上海, 杭州)", "interests = milk and interests = tea", "birth < 1988-01-01", "birth_year = 1988",
@@ -32,6 +33,8 @@ PROFILE_API = "/v1/spaces/any/collections/users/profiles/member:c1-3/"
 
 class Questions:
     """Each method asks the release, and adds to `steps`."""
+
+    exported = "true"  # the people of the full export
 
     def __init__(self, c, story, cursor):
         self.c, self.story, self.is_first, self.cursor, self.steps = c, story, story.is_first, cursor, []
@@ -55,9 +58,13 @@ class Questions:
         answer = self.ask(program=list(args), **more)
         assert answer["status"] == 0 and answer["out"], (args, answer)
 
-    def everybody(self, **more):
+    def check(self) -> None:
         self.ctl("check")
-        self.ctl("export", "true", "--fields", FIELDS, "--ids", "member,phone,openid,unionid,order,tmall,douyin,device")
+
+    def everybody(self, **more):
+        self.check()
+        self.ctl("export", self.exported, "--fields", FIELDS,
+                 "--ids", "member,phone,openid,unionid,order,tmall,douyin,device")
         self.ctl("segment", "refresh", **more)
         if self.story.has_orders:
             self.ctl("export", "count(order, ever) > 0", "--fields",
@@ -93,10 +100,10 @@ class Questions:
         return len(self.ctl("watch", "vips", "--from", self.cursor, "--once", **{"varies": CURSORS} | more)) - 1
 
     def again(self):
-        out = self.ctl("import", "{folder}/events.jsonl", varies=TIMES)
+        out = self.ctl("import", "{folder}/events.jsonl", varies=IMPORTS)
         assert out["duplicates"] == out["lines"] > 0, out
         if not self.is_first:
-            out = self.ctl("import", "{folder}/barred.jsonl", status=1, varies=TIMES)
+            out = self.ctl("import", "{folder}/barred.jsonl", status=1, varies=IMPORTS)
             assert out["rejected"] == out["lines"] > 0, out
 
     def reads(self):
@@ -177,7 +184,7 @@ class Questions:
     def order_writes(self):
         """Changes orders that the release has stored."""
         changes = [{"order_no": "week 28", "void": True}, {"order_no": "week 2", "refund": "R9", "amount": 20}]
-        self.ctl("import", "-", "--in-flight", "1", varies=TIMES, input=lines(
+        self.ctl("import", "-", "--in-flight", "1", varies=IMPORTS, input=lines(
             {"ts": FROZEN_AT * 1000, "ids": {"member": "regular1"}, "event": {"name": "order", **change}}
             for change in changes))
         self.ctl("get", "member:regular1")
@@ -248,7 +255,7 @@ class Questions:
         event = {"message_id": "after", "ts": FROZEN_AT * 1000, "source": "app", "traits": {"city": "成都"},
                  "ids": {"member": "c1-7", "openid": "o1-7", "tmall": "new"}, self.story.counters: {"points": 5},
                  "tags": ["vip"], "event": {"name": "order", "amount": 1.25}}
-        self.ctl("import", "-", input=lines([event]) + "{\n", status=1, varies=TIMES)
+        self.ctl("import", "-", input=lines([event]) + "{\n", status=1, varies=IMPORTS)
         self.ctl("get", "tmall:new")
         self.ctl("segment", "define", "added", "segment(vips) and has(tmall)", varies=["carrying", "pending"])
         self.ctl("segment", "drop", "added", varies=["carrying", "pending"])
@@ -313,7 +320,7 @@ class Questions:
         self.again()
 
     def later(self):
-        self.ctl("check")
+        self.check()
         self.ctl("segment", "refresh")
         self.counts()
         self.people()
@@ -321,6 +328,6 @@ class Questions:
 
     def shipped(self):
         event = {"message_id": "1", "ids": {"phone": phone(1, 0)}, self.story.counters: {"points": 120}}
-        self.ctl("import", "-", input=lines([event]), varies=TIMES)
+        self.ctl("import", "-", input=lines([event]), varies=IMPORTS)
         self.ctl("count", "points = 120")
         self.ctl("check", "--quick")

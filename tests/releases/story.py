@@ -4,6 +4,7 @@ The story has two chapters with different people. The stopped folder holds the f
 the second, which at least one replica of each shard has only in its log.
 
 From release 0.3 on, a shard splits in the first chapter, and an archive follows all of it.
+story_programme.py has the parts from release 0.4 on.
 """
 import contextlib
 import datetime
@@ -49,6 +50,8 @@ def lines(events):
 
 
 class Story:
+    import_options: tuple[str, ...] = ()
+
     def __init__(self, c, release):
         self.c, self.is_first = c, release == "0.1"
         self.has_orders = release not in ("0.1", "0.2")  # and all else that came with 0.3
@@ -67,7 +70,7 @@ class Story:
 
     def send(self, *events, file="events.jsonl"):
         """Also keeps the lines in a file, for importing them again."""
-        self.c.ctl("import", "-", "--in-flight", "1", *PATIENT, data=lines(events))
+        self.c.ctl("import", "-", "--in-flight", "1", *self.import_options, *PATIENT, data=lines(events))
         with open(self.c.path / file, "a", encoding="utf-8") as kept:
             kept.write(lines(events))
 
@@ -127,7 +130,7 @@ class Story:
         e, who = self.event, {"member": f"saver{n}"}
         self.send(e(who, 500, 70), e(who, 340, 100), e(who, 100, 50), e(who, 0, spend={"points": 30}))
         short = lines([e(who, 0, spend={"points": 200})])
-        assert self.c.ctl("import", "-", *PATIENT, data=short, check=False).returncode == 1
+        assert self.c.ctl("import", "-", *self.import_options, *PATIENT, data=short, check=False).returncode == 1
         with open(self.c.path / "barred.jsonl", "a", encoding="utf-8") as kept:
             kept.write(short)
         self.send(e(who, 0, 500))
@@ -330,7 +333,7 @@ class Story:
                 links = c.path / f"links-{r}"
                 claim = e(pairs[r][0][0] | {"tmall": f"claimed{n}-{r}"})
                 links.write_text(lines([*(e(a | b) for a, b in pairs[r]), claim]))
-                begin("import", str(links))
+                begin("import", str(links), *self.import_options)
                 if not self.is_first:
                     begin("free", f"douyin:freed{n}-{r}", "--yes")
                 time.sleep(0.15)
