@@ -1,0 +1,178 @@
+"""Today's programs finish the work that a release has left open (tests/releases/story_programme.py)."""
+import base64
+import hmac
+import subprocess
+import sys
+import unittest
+
+from browser import confirmed, session_headers
+from harness import PATIENT, WAIT_S
+from marks import long_form, unsanitized
+from released import ROOT
+from test_releases import SINCE_04, needs_clock
+
+sys.path.append(str(ROOT / "tests/releases"))
+from pinned import HERE, OPENED_AT, PinnedCluster  # noqa: E402
+from story import PASSWORD, lines, phone  # noqa: E402
+from story_programme import BULK, TILL_KEY, WAIT_DAYS  # noqa: E402
+
+
+class OpenWork:
+    release = None
+
+    def thaw(self, name):
+        self.cluster = self.enterContext(PinnedCluster(OPENED_AT, gateways=1))
+        self.cluster.thaw(HERE / self.release / f"{name}.tar.xz")
+        return self.cluster
+
+    def get(self, key):
+        return self.cluster.json("get", key, *PATIENT)
+
+    def figures(self, key, *measures):
+        answer = self.cluster.json("get", key, "--fields", ", ".join(f"({m} + 0)" for m in measures), *PATIENT)
+        return [value or 0 for value in answer["measures"].values()]
+
+    def miles(self, n):
+        return self.figures(f"member:flyer{n}", "miles", "pending(miles)")
+
+    def till_status(self, n):
+        return self.cluster.http("GET", "/v1/segments", key=f"{TILL_KEY}{n}").status
+
+    def send_from_till(self, n, **event):
+        """Returns whether the event has counted."""
+        answer = self.cluster.http("POST", "/v1/events", lines([event]), f"{TILL_KEY}{n}")
+        self.assertEqual(answer.status, 200, answer.body)
+        return answer.json["accepted"] == 1
+
+    def use_the_rest_of_the_allowance(self, n):
+        desk = session_headers(self.cluster, f"desk{n}", PASSWORD)
+        for points, status in ((21, 403), (20, 200)):
+            answer = self.cluster.http("POST", "/v1/people/adjust", {
+                "key": f"member:asked{n}", "request_id": str(points), "reason": "other",
+                "counters": {"points": points}}, None, desk)
+            self.assertEqual(answer.status, status, answer.body)
+        self.assertEqual(self.figures(f"member:asked{n}", "points"), [50])
+
+    def lift_the_withdrawal(self, n):
+        """Only a yes that is later than the stored no lifts it."""
+        for at, holds in (("2026-06-14T10:00:00", 0), ("2026-06-15T10:50:00", 1)):
+            self.assertTrue(self.send_from_till(n, message_id=at, ids={"member": f"asked{n}"}, tags=[f"asked{n}"],
+                                                consent={"marketing.sms": {"given": True, "at": at}}))
+            self.assertEqual(self.cluster.count(f"tag(asked{n}) and consent(marketing)"), holds)
+
+    def refund_pending_points(self, n):
+        flyer = {"member": f"flyer{n}"}
+        self.assertEqual(self.miles(n), [150, 727])
+        self.assertFalse(self.send_from_till(n, message_id="early", ids=flyer, spend={"miles": 151}))
+        self.assertTrue(self.send_from_till(n, ids=flyer, event={
+            "name": "order", "order_no": f"pending{n}", "refund": "R", "lines": [{"sku": "D2", "qty": 1}]}))
+        self.assertEqual(self.miles(n), [150, 667])
+
+    def spend_ripe_points(self, n):
+        self.assertEqual(self.miles(n), [817, 0])
+        self.assertTrue(self.send_from_till(n, message_id="ripe", ids={"member": f"flyer{n}"}, spend={"miles": 800}))
+        self.assertEqual(self.miles(n), [17, 0])
+
+    def undo_the_wrong_import(self, n):
+        c, kept, measures = self.cluster, f"member:kept{n}", ("points", "sum(order.amount)", "count(view)")
+        wrong, = (entry for entry in c.json("imports", *PATIENT)["imports"] if entry["file"] == f"wrong{n}.jsonl")
+        self.assertEqual((wrong["state"], self.figures(kept, *measures)), ("open", [1028, 0, 1]))
+        self.assertTrue(c.json("import", "undo", wrong["id"], "--yes", *PATIENT)["done"])
+        self.assertEqual(self.figures(kept, *measures), [25, 80, 0])
+        self.assertEqual(c.count("city = 武汉 and consent(profiling)"), n)
+        self.assertEqual(self.figures(f"openid:other{n}", "points"), [3])
+        self.assertEqual(self.figures(f"member:copied{n}", "points"), [11])
+        self.assertEqual(c.ctl("get", f"member:false{n}", *PATIENT, check=False).returncode, 1)
+        self.assertEqual(self.get(f"phone:{phone(n, 131)}")["one_id"], self.get(f"member:true{n}")["one_id"])
+
+    def post_to_the_stored_webhook(self):
+        """It gets the URL of this cluster's receiver, and keeps its secret."""
+        c = self.cluster
+        version, = (entry["version"] for entry in c.json("directory", "list")["entries"] if entry["name"] == "mail")
+        answer = c.http("PUT", "/v1/webhooks/mail", {"url": c.steps_url(), "version": version}, None,
+                        confirmed(c, session_headers(c, "boss1", PASSWORD), PASSWORD))
+        self.assertEqual(answer.status, 200, answer.body)
+        c.receiver.steps.clear()
+        c.ctl("automation", "define", "thanks", "-", *PATIENT,
+              data="{when: tag(asked1), from: start, steps: [{name: thank, post: mail}]}")
+        self.wait_step("thank", 1)
+        (headers, body), = c.receiver.steps
+        secret = base64.b64decode((c.path / "mail.secret").read_text().removeprefix("whsec_"))
+        signed = f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + body
+        self.assertEqual(headers["webhook-signature"],
+                         "v1," + base64.b64encode(hmac.digest(secret, signed, "sha256")).decode())
+
+    def wait_step(self, step, people):
+        c = self.cluster
+        c.wait(lambda: c.count(f"count(step where step = {step}, 30d) = 1") == people, f"{people} are past {step}")
+
+    def assert_posts(self, wanted):
+        """`wanted` has a member and a step for each post."""
+        self.assertCountEqual([headers["webhook-id"] for headers, _ in self.cluster.receiver.steps],
+                              [f"{self.get(f'member:{name}')['one_id']}/welcome/{step}/ever" for name, step in wanted])
+
+    def finish_the_automation(self, chapters, overdue):
+        """A newcomer's steps show that a restarted gateway has looked at all who are due."""
+        c = self.cluster
+        self.wait_step("remind", 2 * len(chapters) + len(overdue))
+        c.terminate("gateway-1")
+        c.start_gateway(1)
+        c.events([{"ids": {"member": "newcomer"}, "tags": ["joined"]}])
+        self.wait_step("greet", 3 * len(chapters) + len(overdue) + 1)
+        gifts = {"veteran": 0, "newcomer": 100} | dict.fromkeys(overdue, 110)
+        for n in chapters:
+            gifts |= {f"joiner{n}": 110, f"refuser{n}": 110, f"leaver{n}": 100}
+        self.assertEqual({name: self.figures(f"member:{name}", "gifts")[0] for name in gifts}, gifts)
+        self.assert_posts([(name, "greet") for name in ("newcomer", *overdue)]
+                          + [(name, "remind") for name in (*(f"joiner{n}" for n in chapters), *overdue)])
+
+    def go_on(self, chapters, overdue=()):
+        """`overdue`: members who have joined while no gateway ran."""
+        c = self.cluster
+        c.wait(lambda: self.till_status(chapters[-1]) == 200, "the gateway has the directory")
+        for n in chapters:
+            self.use_the_rest_of_the_allowance(n)
+            self.lift_the_withdrawal(n)
+            self.refund_pending_points(n)
+        c.wait(lambda: len(c.receiver.steps) >= len(overdue), "the overdue posts")
+        self.wait_step("greet", 3 * len(chapters) + len(overdue))
+        self.assertEqual((c.count("gifts > 100"), c.count("tag(bulk)")), (0, BULK))
+
+        c.ctl("upgrade", "--yes", *PATIENT)
+        c.halt()
+        c.set_clock(OPENED_AT + WAIT_DAYS * 86400)
+        c.serve()
+        c.wait(lambda: self.till_status(chapters[-1]) == 200, "the gateway has the directory")
+        c.wait(lambda: c.count("miles = 817") == len(chapters), "the index has the ripe points")
+        for n in chapters:
+            self.spend_ripe_points(n)
+            self.undo_the_wrong_import(n)
+        self.assertEqual(c.count("tag(bulk)"), 0)
+        self.finish_the_automation(chapters, overdue)
+        self.assertEqual(c.json("check", *PATIENT, check=False)["findings"], [])
+        self.post_to_the_stored_webhook()
+
+    @long_form
+    def test_the_stopped_folder_goes_on(self):
+        self.thaw("stopped").serve()
+        self.go_on([1])
+
+    def test_the_killed_folder_goes_on(self):
+        self.thaw("killed").start()  # it works on while merges end and the killed gateway's lease runs out
+        self.go_on([1, 2], ["overdue"])
+
+    @long_form
+    def test_the_restored_archive_goes_on(self):
+        c = self.thaw("archive")
+        done = subprocess.run(c.backup_command("restore", "--yes"), capture_output=True, text=True, timeout=WAIT_S)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        c.serve()
+        self.assertEqual(self.till_status(1), 401)
+        c.ctl("directory", "resume", "--yes", *PATIENT)
+        c.ctl("webhook", "restart", "crm", "now", "--yes", *PATIENT)
+        self.go_on([1])
+
+
+for name in SINCE_04:
+    case = f"Work{name.replace('.', '')}Test"
+    globals()[case] = unsanitized(needs_clock(type(case, (OpenWork, unittest.TestCase), {"release": name})))
