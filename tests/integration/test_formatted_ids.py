@@ -96,6 +96,19 @@ class FormattedIdsTest(SharedClusterTest):
             items = self.cluster.json("history", f"member:{member}")["items"]
             self.assertEqual([(item["key"], item["fields"]["amount"]) for item in items], [("2", 22), ("1", 21)])
 
+    def test_an_order_is_found_under_any_identity_of_its_row(self):
+        book = workbook(sheet(["会员号", "手机", "单号", "时间", "金额"],
+                              ["m551", "13900550001", number(551, 2), f"{DAY} 10:00:00", number(5)]), styles=STYLES)
+        mapping = ORDERS + "columns: {手机: id phone}\n"
+        for earlier in (mapping + "columns: {会员号: skip}\n", mapping):
+            self.run_import(book, earlier)
+            self.assertIn("STOP: line 2: '单号' has a", self.run_import(book, mapping + RECONCILE, status=1).stdout)
+
+    def test_a_column_with_people_of_both_kinds_is_to_be_split(self):
+        self.run_import(members(561), LIST)
+        self.run_import(members(562), LIST + RECONCILE)
+        self.assertIn("separate files", self.run_import(members(561, 562), LIST + RECONCILE, status=1).stdout)
+
     def test_the_gateway_stops_and_takes_either_offer(self):
         self.run_import(members(601), LIST)
         book, mapping = members(602, 601), LIST + RECONCILE

@@ -15,7 +15,7 @@ enum {
 enum { SAMPLES_MAX = 8 }; /* columns */
 enum spelling { PLAIN, SHOWN, SPELLINGS };
 
-/* One cell. */
+/* One cell. An order number has a probe for each identity of its row. */
 struct probe {
     uint64_t line;  /* 0: the slot is empty */
     uint64_t index; /* among the column's formatted cells */
@@ -120,6 +120,16 @@ static bool is_naming(enum column_role role)
            role == COLUMN_REFUND || role == COLUMN_REFUND_OF || role == COLUMN_EXCHANGE;
 }
 
+static void sample(struct reconcile *r, struct evidence *c, struct probe *p)
+{
+    if (!c->sample && r->n_samples < SAMPLES_MAX) {
+        c->sample = reconcile_alloc(r, sizeof *c->sample);
+        r->n_samples++;
+    }
+    if (c->sample && p->person.len <= IDENTITY_VALUE_MAX)
+        add_probe(c->sample, p);
+}
+
 static void add_cell(struct reconcile *r, const struct order *o, struct evidence *c,
                      struct bytes plain)
 {
@@ -131,19 +141,16 @@ static void add_cell(struct reconcile *r, const struct order *o, struct evidence
         p.texts[SHOWN].len == 0 || (role_of(c) == COLUMN_ID && !are_two_identities(r, &p)))
         return;
     c->is_formatted = true;
-    if (role_of(c) != COLUMN_ID) {
-        if ((c != r->key && role_of(c) != COLUMN_REFUND_OF) || !o->e->record || r->n_ids == 0)
-            return;
+    if (role_of(c) == COLUMN_ID) {
+        sample(r, c, &p);
+    } else if ((c == r->key || role_of(c) == COLUMN_REFUND_OF) && o->e->record) {
         p.event = o->e->event.name;
-        p.ns = r->ids->ns->name;
-        p.person = r->ids->written;
+        for (size_t i = 0; i < r->n_ids; i++) { /* the cluster may know only one of them */
+            p.ns = r->ids[i].ns->name;
+            p.person = r->ids[i].written;
+            sample(r, c, &p);
+        }
     }
-    if (!c->sample && r->n_samples < SAMPLES_MAX) {
-        c->sample = reconcile_alloc(r, sizeof *c->sample);
-        r->n_samples++;
-    }
-    if (c->sample && p.person.len <= IDENTITY_VALUE_MAX)
-        add_probe(c->sample, &p);
 }
 
 void formatted_add(struct reconcile *r, const struct order *o)
@@ -201,6 +208,7 @@ struct finding {
 static struct finding finding_of(const struct evidence *c)
 {
     struct finding f = {0};
+    uint64_t last_line = 0;
     for (size_t slot = 0; c->sample && slot < PROBES; slot++) {
         const struct probe *p = probe_at(c->sample, slot);
         if (!p)
@@ -208,8 +216,9 @@ static struct finding finding_of(const struct evidence *c)
         enum spellings_answer plain = p->answers[PLAIN], shown = p->answers[SHOWN];
         f.is_unchecked |= plain == SPELLINGS_UNKNOWN || shown == SPELLINGS_UNKNOWN;
         f.has_shown |= plain == SPELLINGS_ABSENT && shown == SPELLINGS_PRESENT;
-        if (plain != SPELLINGS_PRESENT || shown != SPELLINGS_ABSENT)
+        if (plain != SPELLINGS_PRESENT || shown != SPELLINGS_ABSENT || p->line == last_line)
             continue;
+        last_line = p->line;
         if (f.plain.rows == 0 || p->line < f.plain.line) {
             f.plain.line = p->line;
             f.example = p->texts[SHOWN];
@@ -239,6 +248,22 @@ static void offer(struct reconcile *r, enum column_format format)
     }
 }
 
+static const char *reason_of(struct reconcile *r, const struct evidence *c, const struct finding *f)
+{
+    const char *what = role_of(c) == COLUMN_ID && c != r->key ? "people" : "orders";
+    if (f->has_shown)
+        return reconcile_print(
+            r,
+            "has a number format, and the cluster has these %s under the plain numbers but others "
+            "as shown; either reading adds some twice, so import the two kinds in separate files",
+            what);
+    return reconcile_print(
+        r,
+        "has a number format, but the cluster has these %s only under the plain numbers; say plain "
+        "if they are the same, or shown to add them as new ones",
+        what);
+}
+
 void formatted_judge(struct reconcile *r, struct reconciliation *out)
 {
     bool has_stopped = false;
@@ -248,12 +273,8 @@ void formatted_judge(struct reconcile *r, struct reconciliation *out)
         if (has_stopped || f.plain.rows == 0)
             continue;
         has_stopped = true;
-        stop_begin(r, "formatted_number", c, f.example, &f.plain,
-                   reconcile_print(r,
-                                   "has a number format, but the cluster has these %s only under "
-                                   "the plain numbers; say plain if they are the same, or shown to "
-                                   "add them as new ones",
-                                   role_of(c) == COLUMN_ID && c != r->key ? "people" : "orders"));
+        stop_begin(r, f.has_shown ? "mixed_numbers" : "formatted_number", c, f.example, &f.plain,
+                   reason_of(r, c, &f));
         offer(r, COLUMN_FORMAT_PLAIN);
         offer(r, COLUMN_FORMAT_SHOWN);
         stop_end(r, false);
