@@ -22,13 +22,21 @@ def tests_of(suite):
             yield test
 
 
+def case_of(test):
+    """The tests of a class with a setUpClass share it, and so are one case. A method with marks of its own is apart."""
+    has_set_up = type(test).setUpClass.__func__ is not unittest.TestCase.setUpClass.__func__
+    is_apart = hasattr(getattr(test, test._testMethodName), "run_marks") or "long" in marks_of(test)
+    shares = isinstance(test, SharedClusterTest) or (has_set_up and not is_apart)
+    return test.id().rpartition(".")[0] if shares else test.id()
+
+
 def list_cases():
     loader, cases = unittest.TestLoader(), {}
     tests = list(tests_of(loader.discover(os.path.dirname(os.path.abspath(__file__)))))
     if loader.errors:
         sys.exit("\n".join(loader.errors))
     for test in tests:
-        name = test.id().rpartition(".")[0] if isinstance(test, SharedClusterTest) else test.id()
+        name = case_of(test)
         if cases.setdefault(name, marks_of(test)) != marks_of(test):
             sys.exit(f"{name} shares one cluster: mark the class, not its methods")
     proven = set().union(*(marks for marks in cases.values() if not marks & {"optimised", "unsanitized", "long"}))
@@ -39,7 +47,9 @@ def list_cases():
 
 
 def run_case(name):
-    result = unittest.main(module=None, argv=[name, "-v", name], exit=False).result
+    named = list(tests_of(unittest.TestLoader().loadTestsFromName(name)))
+    tests = [test for test in named if case_of(test) == name] or named
+    result = unittest.TextTestRunner(verbosity=2, warnings="default").run(unittest.TestSuite(tests))
     if not result.wasSuccessful() or not (result.testsRun or result.skipped):
         sys.exit(1)
     sys.exit(SKIPPED if len(result.skipped) >= result.testsRun else 0)
