@@ -72,13 +72,6 @@ class GuessTest(ShopTest):
             self.assertNotIn("1390040", out.stdout + out.stderr)
         self.assertEqual(self.cluster.stats()["profiles"], before)
 
-    def test_a_list_of_people_is_no_list_of_orders(self):
-        self.assertNotIn("\nevent:", self.preview(f"会员号,创建时间,消费金额\nl1,{T},300\n"))
-
-    def test_other_peoples_values_and_names_are_no_identities(self):
-        for head, cell in (("Phone (store)", "13900420001"), ("Customer", "Ann Lee"), ("推荐人", "13900420001")):
-            self.assertRegex(self.preview(f"email,{head}\nan@example.com,{cell}\n"), re.escape(head) + '"?: skip')
-
     def test_a_brands_own_file_is_no_marketplaces(self):
         shown = self.preview(f"订单号,手机号,天猫ID,会员昵称,宝贝生日,下单时间,金额\nA,13900430001,t1,小鱼,,{T},5\n")
         self.assertIn("# line 2:  phone:+8613900430001  tmall:t1  event order", shown)
@@ -87,23 +80,9 @@ class GuessTest(ShopTest):
         self.assertIn("# line 2:  customer:j1\n", self.preview("宝贝种类,京东PIN\n1,j1\n"))
         self.assertIn("# line 2:  tmall:AAE1\n", self.preview("用户名,ouid\nann,AAE1\n"))
 
-    def test_one_persons_items_keep_their_member(self):
-        for member, rows in (("ann", 2), ("m77", 12)):
-            items = "".join(f"A{i},{member},{T},N1,5\n" for i in range(rows))
-            self.assertIn("会员号: id member", self.preview("订单号,会员号,下单时间,商品编码,单价\n" + items))
-        self.assertIn("member: id member", self.preview("member,sku,qty\nann,N1,1\nann,N2,1\n"))
-
     def test_of_two_member_columns_the_first_counts(self):
         summary = self.load("会员ID,会员卡号,城市\n8801,K5501,上海\n")
         self.assertEqual((summary["refused_links"], self.get("member:8801")["identities"]), (0, {"member": ["8801"]}))
-
-    def test_consents_and_hashes_are_taken_or_noted(self):
-        for head, tag in (("是否接受短信", "sms"), ("同意短信营销", "sms"), ("接受营销", "newsletter")):
-            self.assertIn(f"{head}: tag {tag}", self.preview(f"会员号,{head}\nc1,是\n"))
-        shown = self.preview(f"会员号,接受营销,是否订阅邮件,拒绝短信,是否同意,加密手机号\nc1,是,否,是,是,{'a1' * 16}\n")
-        for line in ("接受营销: skip  # a consent?", "是否订阅邮件: tag newsletter", "拒绝短信: skip  # a consent?",
-                     "是否同意: skip\n", "加密手机号: skip  # a hash?"):
-            self.assertIn(line, shown)
 
     def test_equal_amounts_of_two_lines_both_count(self):
         self.load(f"订单号,会员号,下单时间,商品编码,单价,实付金额\nA,two,{T},N1,50,50\nA,two,{T},N2,50,50\n")
@@ -323,12 +302,6 @@ class AgainTest(ShopTest):
             self.load(f"订单号,会员号,下单时间,实付金额,退款金额,获得积分\nA,back,{T},100,{refunded},50\n")
             self.assertEqual((*self.figures("member:back"), self.get("member:back")["counters"].get("points", 0)),
                              expected, refunded)
-
-    def test_a_refund_that_may_be_subtracted_already_or_not_paid_is_left(self):
-        for head, cells in (("会员号,实付金额,退款金额", "m,20,80"), ("买家会员名,买家实际支付金额,退款金额", "t,80,20"),
-                            ("会员号,Order Total (- Refund),Refunded Amount", "m,80,20"),
-                            ("会员号,实付金额,退款状态,退款金额", "m,100,退款中,20")):
-            self.assertIn("skip  # not subtracted", self.preview(f"订单号,下单时间,{head}\nA,{T},{cells}\n"))
 
     def test_an_order_that_is_refunded_in_full_counts_no_more(self):
         self.load("订单号,订单状态,订单创建时间,订单实付金额,买家手机号,订单退款状态,订单已退款金额\n"

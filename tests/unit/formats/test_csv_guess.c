@@ -2,6 +2,7 @@
 #include <formats/csv_event.h>
 
 #include <base/hash.h>
+#include <cluster/config.h>
 #include <cluster/schema_version.h>
 
 #include <setjmp.h>
@@ -55,9 +56,8 @@ static void feed(struct csv *csv, struct bytes *rest)
     *rest = bytes_of(rest->data + n, rest->len - n);
 }
 
-static void guess_bytes(struct bytes file)
+static void guess_for(const struct schema *schema, struct bytes file)
 {
-    const struct schema *schema = schema_version_schema(version);
     struct csv *csv;
     struct csv_row head;
     struct complaint why;
@@ -83,6 +83,11 @@ static void guess_bytes(struct bytes file)
     column_map_close(&map);
     csv_sample_close(sample);
     csv_close(csv);
+}
+
+static void guess_bytes(struct bytes file)
+{
+    guess_for(schema_version_schema(version), file);
 }
 
 static void expect(const char *part, bool is_there)
@@ -378,6 +383,56 @@ static void test_guess_only_a_list_of_members_sets_store_and_guide(void **state)
     LACKS("trait store");
 }
 
+static void test_guess_on_the_shipped_schema(void **state)
+{
+#define ITEMS "订单号,会员号,下单时间,商品编码,单价\n"
+#define ITEM(order, member) order "," member "," T ",N1,5\n"
+#define FOUR_ITEMS(order)                                                                          \
+    ITEM(order "0", "m77") ITEM(order "1", "m77") ITEM(order "2", "m77") ITEM(order "3", "m77")
+#define CONSENTS                                                                                   \
+    "会员号,接受营销,是否订阅邮件,拒绝短信,是否同意,加密手机号\n"        \
+    "c1,是,否,是,是,a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1a1\n"
+#define ORDER(head, cells) "订单号,下单时间," head "\nA," T "," cells "\n"
+    static const struct {
+        const char *file, *line;
+    } CASES[] = {
+        /* Other people's values and names are no identities. */
+        {"email,Phone (store)\nan@example.com,13900420001\n", "Phone (store)\": skip"},
+        {"email,Customer\nan@example.com,Ann Lee\n", "Customer: skip"},
+        {"email,推荐人\nan@example.com,13900420001\n", "推荐人: skip"},
+        /* One person's items keep their member. */
+        {ITEMS ITEM("A0", "ann") ITEM("A1", "ann"), "会员号: id member"},
+        {ITEMS FOUR_ITEMS("A") FOUR_ITEMS("A1") FOUR_ITEMS("A2"), "会员号: id member"},
+        {"member,sku,qty\nann,N1,1\nann,N2,1\n", "member: id member"},
+        /* Consents and hashes are taken or noted. */
+        {"会员号,是否接受短信\nc1,是\n", "是否接受短信: tag sms"},
+        {"会员号,同意短信营销\nc1,是\n", "同意短信营销: tag sms"},
+        {"会员号,接受营销\nc1,是\n", "接受营销: tag newsletter"},
+        {CONSENTS, "接受营销: skip  # a consent?"},
+        {CONSENTS, "是否订阅邮件: tag newsletter"},
+        {CONSENTS, "拒绝短信: skip  # a consent?"},
+        {CONSENTS, "是否同意: skip\n"},
+        {CONSENTS, "加密手机号: skip  # a hash?"},
+        /* The refund may be subtracted already, or not paid. */
+        {ORDER("会员号,实付金额,退款金额", "m,20,80"), "skip  # not subtracted"},
+        {ORDER("买家会员名,买家实际支付金额,退款金额", "t,80,20"), "skip  # not subtracted"},
+        {ORDER("会员号,Order Total (- Refund),Refunded Amount", "m,80,20"),
+         "skip  # not subtracted"},
+        {ORDER("会员号,实付金额,退款状态,退款金额", "m,100,退款中,20"), "skip  # not subtracted"},
+    };
+    struct cluster_config *shipped;
+    struct error err;
+    (void)state;
+    assert_int_equal(cluster_config_open(DEFAULT_CLUSTER_FILE, &shipped, &err), ERR_OK);
+    for (size_t i = 0; i < COUNT(CASES); i++) {
+        guess_for(&shipped->schema, bytes_of_str(CASES[i].file));
+        HAS(CASES[i].line);
+    }
+    guess_for(&shipped->schema, bytes_of_str("会员号,创建时间,消费金额\nl1," T ",300\n"));
+    LACKS("\nevent:");
+    cluster_config_close(shipped);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -390,6 +445,7 @@ int main(void)
         cmocka_unit_test(test_guess_ledger_is_no_list_of_totals),
         cmocka_unit_test(test_guess_joins_only_what_belongs_together),
         cmocka_unit_test(test_guess_identities),
+        cmocka_unit_test(test_guess_on_the_shipped_schema),
         cmocka_unit_test(test_guess_shop_channel_and_guide),
         cmocka_unit_test(test_guess_only_a_list_of_members_sets_store_and_guide),
         cmocka_unit_test(test_guess_genders_get_one_word_each),
