@@ -18,6 +18,8 @@ except ImportError:
 PASSWORD = "correct horse battery"
 WIDE, PHONE = (1360, 860), (390, 800)
 WAIT_S = 60
+# Chromium without its own windows and menus, which are costly. Debian's script for it passes no signal on.
+HEADLESS_SHELL = "/usr/lib/chromium/chromium-headless-shell"
 IS_INSTALLED = bool(webdriver and shutil.which("chromedriver"))
 needs_browser = unittest.skipUnless(IS_INSTALLED, "Chromium and Selenium are not installed: tools/packages test")
 
@@ -50,15 +52,19 @@ class Browser:
         self.downloads = os.path.join(self.folder.name, "downloads")
         options = webdriver.ChromeOptions()
         options.binary_location = shutil.which("chromium")
+        if os.path.exists(HEADLESS_SHELL):
+            options.binary_location = HEADLESS_SHELL
+            options.set_capability("browserName", "chrome-headless-shell")
         for flag in ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--no-proxy-server",
                      "--disable-background-networking", "--disable-component-update", "--disable-sync",
                      "--disable-dev-shm-usage", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
                      f"--user-data-dir={self.folder.name}/profile", *["--no-sandbox"] * (os.geteuid() == 0)]:
             options.add_argument(flag)
-        options.add_experimental_option("prefs", {"download.default_directory": self.downloads})
         options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
         options.ignore_local_proxy_environment_variables()
         self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        self.driver.execute_cdp_cmd("Browser.setDownloadBehavior",
+                                    {"behavior": "allow", "downloadPath": self.downloads})
         self.resize(size)
         self.driver.get(f"{url}/console/")
         self.set_look(language, theme)
