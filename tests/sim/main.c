@@ -284,11 +284,25 @@ static int run_seeds(uint64_t first, uint64_t n, bool trace)
     return failures;
 }
 
+/* Few seeds notice these mutations, so the search tries a known one first. A stale entry only costs
+ * time. */
+static const uint64_t LIKELY_SEEDS[MUTATION_END] = {
+    [MUTATION_GATE_OPEN] = 201,        [MUTATION_ANSWER_BY_INDEX] = 122,
+    [MUTATION_INSTALL_NOTHING] = 47,   [MUTATION_LEADER_CLOCK] = 77,
+    [MUTATION_MATCH_STAYS] = 33,       [MUTATION_FIRST_SCHEMA] = 64,
+    [MUTATION_MAP_UNSAVED] = 147,      [MUTATION_NEVER_WAKES] = 53,
+    [MUTATION_AGE_STANDS] = 228,       [MUTATION_TRIM_IGNORES_CHILD] = 31,
+    [MUTATION_FAILED_PUT_COUNTS] = 89, [MUTATION_EPOCH_OPEN] = 88,
+    [MUTATION_FORCE_ALL] = 89,         [MUTATION_NO_WITNESS] = 73,
+    [MUTATION_LEFTOVER_STAYS] = 120,
+};
+
 static bool is_noticed(enum mutation m)
 {
     uint64_t hash;
 
-    for (uint64_t seed = 1; seed <= 1 + MUTATION_SEEDS; seed++) {
+    for (uint64_t i = LIKELY_SEEDS[m] ? 0 : 1; i <= 1 + MUTATION_SEEDS; i++) {
+        uint64_t seed = i ? i : LIKELY_SEEDS[m];
         if (!run(seed, m, false, &hash, NULL)) {
             printf("noticed (seed %" PRIu64 "): %s: %s\n", seed, mutation_name(m),
                    the_world.failure);
