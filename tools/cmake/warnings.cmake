@@ -41,6 +41,12 @@ target_compile_options(oneid_warnings INTERFACE
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
     target_compile_options(oneid_warnings INTERFACE -Wlogical-op -Wduplicated-cond)
 endif()
+# A sanitizer's code misleads the optimiser's warnings. The builds without one keep them.
+if(ONEID_SANITIZE AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+    target_compile_options(oneid_warnings INTERFACE -Wno-maybe-uninitialized -Wno-null-dereference -Wno-array-bounds
+        -Wno-format-overflow -Wno-format-truncation -Wno-stringop-overflow -Wno-stringop-overread
+        -Wno-stringop-truncation)
+endif()
 if(ONEID_WERROR)
     target_compile_options(oneid_warnings INTERFACE -Werror)
 endif()
