@@ -33,6 +33,9 @@ function(oneid_test)
     add_executable(${T_NAME} ${T_SOURCES})
     target_link_libraries(${T_NAME} PRIVATE oneid_warnings oneid_test_relaxed oneid_test_support PkgConfig::CMOCKA ${T_USES})
     set_target_properties(${T_NAME} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+    if(ONEID_SANITIZE)
+        target_compile_options(${T_NAME} PRIVATE -O0) # most of a test's own code runs only once
+    endif()
     add_test(NAME ${T_NAME} COMMAND ${T_NAME})
     if(T_THREADS)
         list(APPEND T_LABELS threads)
@@ -49,15 +52,17 @@ if(CMOCKA_FOUND)
 else()
     message(STATUS "no unit tests: cmocka is not installed (tools/packages test)")
 endif()
-foreach(part sim spin integration fault fuzz bench)
+foreach(part sim spin integration releases fault fuzz bench)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
         add_subdirectory(${part})
     endif()
 endforeach()
 
-# All that the tests with the labels `release` and `long` run.
+# All that the tests with the labels `release`, `previous` and `long` run.
 add_custom_target(release_tests DEPENDS programs bench_programs sim oneid-fault-ledger oneid-fault-wire)
-foreach(target examples test_compiler oneid-test-archive oneid-test-crowd oneid-test-digest)
+foreach(target examples test_compiler oneid-test-archive oneid-test-crowd oneid-test-digest oneid-test-grown
+        oneid-test-other-rules oneid-test-failing-sync oneid-test-hanging-sync oneid-test-failing-convert
+        oneid-fuzz-hostile)
     if(TARGET ${target})
         add_dependencies(release_tests ${target})
     endif()
