@@ -32,10 +32,11 @@ const t = texts({
 
 const fromProps = Annotation.define<true>();
 const wording = new Compartment();
+/** New phrases make CodeMirror rebuild the open list of completions, which then loses a click. */
+const phrases = new Compartment();
 
 const wordingOf = ({ label, placeholder, error }: EditorProps): Extension => [
   EditorView.contentAttributes.of({ 'aria-label': label, 'aria-invalid': String(error !== undefined) }),
-  EditorState.phrases.of({ Completions: t.completions }),
   placeholder ? placeholderOf(placeholder) : [],
 ];
 
@@ -59,6 +60,7 @@ const extensionsOf = (now: { current: EditorProps }, onComposing: (is: boolean) 
   plainTyping,
   completion(() => now.current.kind === 'list'),
   wording.of([]),
+  phrases.of([]),
   EditorView.domEventObservers({
     compositionstart: () => onComposing(true),
     compositionend: (_, view) => void setTimeout(() => onComposing(view.compositionStarted), 60),
@@ -114,7 +116,10 @@ export function Editor(props: EditorProps): JSX.Element {
     if (isComposing) return;
     const place = error && placeOf(value, error.message);
     view.current?.dispatch({ effects: [wording.reconfigure(wordingOf(props)), markMistake.of(place)] });
-  }, [label, placeholder, error, error && value, t.completions, isComposing]);
+  }, [label, placeholder, error, error && value, isComposing]);
+  useLayoutEffect(() => {
+    view.current?.dispatch({ effects: phrases.reconfigure(EditorState.phrases.of({ Completions: t.completions })) });
+  }, [t.completions]);
 
   return (
     <div class="editor">
