@@ -269,7 +269,8 @@ void formatted_judge(struct reconcile *r, struct reconciliation *out)
     bool has_stopped = false;
     for (const struct evidence *c = r->columns; c < r->end; c++) {
         struct finding f = finding_of(c);
-        out->has_unchecked_formats |= f.is_unchecked;
+        bool has_gaps = c->sample && c->sample->halvings > 0;
+        out->has_unchecked_formats |= f.is_unchecked || (has_gaps && f.plain.rows == 0);
         if (has_stopped || f.plain.rows == 0)
             continue;
         has_stopped = true;

@@ -145,6 +145,7 @@ static void test_a_large_file_is_sampled_throughout(void **state)
         assert_int_equal(out.rows, 1);
         assert_in_range(out.n_questions, 1, QUESTIONS_MAX);
     }
+    assert_true(check(LIST, (const char *)file.data, "<23001>").is_unchecked);
     buf_free(&file);
 }
 

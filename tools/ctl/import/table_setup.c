@@ -329,7 +329,7 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     if (!r)
         return error_set(err, ERR_NOMEM, "out of memory");
     if (r->has_unchecked_formats)
-        complain("warning: the file's formatted numbers could not be looked up; if the cluster has "
+        complain("warning: some formatted numbers could not be looked up; if the cluster has "
                  "the plain numbers, add to the mapping: formats: {COLUMN: plain}");
     if (shows_all)
         findings_show(stdout, r);

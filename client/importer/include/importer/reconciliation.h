@@ -117,7 +117,7 @@ struct reconciliation {
     size_t n_refusals;
     const struct reconciled_stop *stops;
     size_t n_stops;
-    bool has_unchecked_formats; /* a question of importer/spellings.h has no answer */
+    bool has_unchecked_formats; /* some were not looked up (importer/spellings.h) */
 };
 
 /* "counted", "left_out", ... */
