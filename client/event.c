@@ -12,7 +12,7 @@
 
 enum { EVENT_ROOM = 4096 }; /* bytes; the arrays of most events fit */
 
-ASSERT_ENDS_WITH(struct oneid_event, is_public);
+ASSERT_ENDS_WITH(struct oneid_event, keeps);
 
 static const struct oneid_refusal *const *refused_of(struct builder *b, const struct response *r)
 {
@@ -142,6 +142,10 @@ static struct event_message message_of(struct input *in, const struct oneid_even
         .last_day = input_str(in, "last_day", e->last_day),
         .is_listed = e->is_listed != 0,
         .spares_erased = e->spares_erased != 0,
+        .is_backfill = e->is_backfill != 0,
+        .adds_balance = e->adds_balance != 0,
+        .is_paid = e->is_paid != 0,
+        .keeps = e->keeps > UINT32_MAX ? UINT32_MAX : (uint32_t)e->keeps,
         .is_public = e->is_public != 0,
     };
 }
@@ -243,6 +247,10 @@ static struct oneid_event event_of(struct builder *b, const struct event_message
         .last_day = builder_str(b, m->last_day),
         .is_listed = m->is_listed,
         .spares_erased = m->spares_erased,
+        .is_backfill = m->is_backfill,
+        .adds_balance = m->adds_balance,
+        .is_paid = m->is_paid,
+        .keeps = m->keeps,
         .is_public = m->is_public,
     };
 }

@@ -39,6 +39,7 @@ struct exchange {
     bool is_narrowed;     /* the request has a source's permissions */
     bool is_imported;     /* its event has an import, or opening balances */
     bool is_of_programme; /* its event has a part that needs rules 18 */
+    bool is_of_the_past;  /* or rules 20 */
     bool is_steered;      /* it was last sent to a nearer router than the active one */
     uint16_t slot;        /* of steering_slot */
     void *owner;          /* this and the next two fields are the owner's */

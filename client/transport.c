@@ -367,6 +367,7 @@ struct exchange *transport_start(struct transport *c, struct request *r, uint32_
     x->is_imported = r->event && (r->event->import || r->event->is_opening);
     x->is_of_programme = r->event && (r->event->n_consents || r->event->last_day.len ||
                                       r->event->is_listed || r->event->spares_erased);
+    x->is_of_the_past = r->event && event_tells_of_the_past(r->event);
     x->slot = steering_slot(&c->steering, r);
     x->start_ms = now;
     x->deadline_ms = deadline_ms;
@@ -450,7 +451,8 @@ static void rest(struct transport *c, struct exchange *x, const struct response 
 /* Such a router calls the request malformed, and a gateway would give the event up. */
 static bool lacks_fields(const struct exchange *x, const struct response *r)
 {
-    return (x->is_narrowed || x->is_imported || x->is_of_programme) && r->code == ERR_MALFORMED &&
+    return (x->is_narrowed || x->is_imported || x->is_of_programme || x->is_of_the_past) &&
+           r->code == ERR_MALFORMED &&
            bytes_equal(r->text, bytes_of_str("request 0: unknown type"));
 }
 
@@ -482,8 +484,11 @@ static void take_answer(struct transport *c, struct exchange *x, const struct re
         too_old = (struct response){
             .code = ERR_UNAVAILABLE,
             .text = bytes_of_str(
-                x->is_of_programme ? "the router's release is too old for consent, last_day or the "
-                                     "rows of a list; upgrade it"
+                x->is_of_the_past ? "the router's release is too old for a backfill, added "
+                                    "balances, paid or keeps; upgrade it"
+                : x->is_of_programme
+                    ? "the router's release is too old for consent, last_day or the "
+                      "rows of a list; upgrade it"
                 : x->is_imported
                     ? "the router's release is too old for an import that can be undone; upgrade it"
                     : "the router's release is too old for a source's permissions")};

@@ -127,6 +127,8 @@
     FIELD(X, 49, BOOL, is_enrolment, ANY)                                                          \
     FIELD(X, 50, BYTES, bookings, ANY)                                                             \
     FIELD(X, 51, ENUM, spend_step, ANY, spend_step)                                                \
+    FIELD(X, 52, BOOL, is_backfill, ANY)                                                           \
+    FIELD(X, 53, BOOL, adds_balance, ANY)                                                          \
     FIELD(X, 60, S64, day, ANY)                                                                    \
     FIELD(X, 61, S64, now, ANY)                                                                    \
     FIELD(X, 62, BYTES, activity, ANY)
@@ -299,6 +301,10 @@
     FIELD(X, 27, BOOL, is_listed, ANY)                                                             \
     FIELD(X, 28, BOOL, spares_erased, ANY)                                                         \
     FIELD(X, 29, BOOL, is_public, ANY)                                                             \
+    FIELD(X, 30, BOOL, is_backfill, ANY)                                                           \
+    FIELD(X, 31, BOOL, adds_balance, ANY)                                                          \
+    FIELD(X, 32, BOOL, is_paid, ANY)                                                               \
+    FIELD(X, 33, U32, keeps, ANY)                                                                  \
     FIELD(X, 50, LIST, spends, ANY, named_value)
 
 #define FIELDS_request(X)                                                                          \

@@ -107,13 +107,15 @@ void request_drop_foreign_fields(struct request *r)
 /* Added to the type of a request with fields that an older router must not skip. */
 static unsigned type_offset(const struct request *r)
 {
-    enum { NARROWED = 1000, IMPORTED = 2000, PROGRAMME = 4000 };
+    enum { NARROWED = 1000, IMPORTED = 2000, PROGRAMME = 4000, PAST = 8000 };
     const struct event_message *e = r->event;
     unsigned offset = r->permissions.len > 0 ? NARROWED : 0U;
     if (e && (e->import || e->is_opening))
         offset += IMPORTED;
     if (e && (e->n_consents || e->last_day.len || e->is_listed || e->spares_erased))
         offset += PROGRAMME;
+    if (e && event_tells_of_the_past(e))
+        offset += PAST;
     return offset;
 }
 

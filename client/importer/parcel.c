@@ -33,6 +33,10 @@
     ONE(str, event.last_day)                                                                       \
     ONE(u64, event.is_listed)                                                                      \
     ONE(u64, event.spares_erased)                                                                  \
+    ONE(u64, event.is_backfill)                                                                    \
+    ONE(u64, event.adds_balance)                                                                   \
+    ONE(u64, event.is_paid)                                                                        \
+    ONE(u64, event.keeps)                                                                          \
     ONE(u64, event.is_public)                                                                      \
     MANY(value, sequel.balances, sequel.n_balances)                                                \
     MANY(str, sequel.tags, sequel.n_tags)                                                          \

@@ -330,7 +330,14 @@ struct oneid_event {
     /* 1, for a program that passes on events which anybody can send: the event earns no points,
      * and gives no consent. */
     uint64_t is_public;
+    /* These four need rules 20. */
+    uint64_t is_backfill;  /* 1: it is history, and lets nobody enter an automation */
+    uint64_t adds_balance; /* 1, with is_opening: only the message id makes it a duplicate */
+    uint64_t is_paid;      /* 1: its spends have happened, so no balance is tested */
+    uint64_t keeps;        /* ONEID_KEEPS_*: the parts of its record that it leaves as they are */
 };
+
+enum { ONEID_KEEPS_SPEND = 1, ONEID_KEEPS_LINES = 2 };
 
 /* An identity that was not linked. docs/reference/events.md lists the reasons. A reason of a later
  * server is "other". */

@@ -122,7 +122,19 @@ struct event_message {
     bool is_listed;        /* a row without a time: its tags are the word of its source's lists */
     bool spares_erased;    /* it brings no erased person back */
     bool is_public;        /* of a public source: it earns nothing, and cannot say yes */
+    bool is_backfill;      /* history: it lets nobody enter an automation */
+    bool adds_balance;     /* with is_opening: only the message id makes it a duplicate */
+    bool is_paid;          /* its spends have happened, so no balance is tested */
+    uint32_t keeps;        /* EVENT_KEEPS_*: the parts of its record that it leaves as they are */
 };
+
+enum { EVENT_KEEPS_SPEND = 1, EVENT_KEEPS_LINES = 2 };
+
+/* It has a field of rules 20. */
+static inline bool event_tells_of_the_past(const struct event_message *e)
+{
+    return e->is_backfill || e->adds_balance || e->is_paid || e->keeps;
+}
 
 struct request {
     enum request_type type;

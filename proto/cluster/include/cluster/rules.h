@@ -29,6 +29,8 @@
  *      the schema marks fields for the search, and the index has their pairs;
  *      commands carry scopes;
  *      shard 0 has the directory
+ *  20  backfills; added balances; paid spends, and versions that keep parts;
+ *      brakes, rests and last moments of automations; a no follows the person
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -62,7 +64,13 @@ enum {
     RULES_SEARCH = 19,
     RULES_SCOPES = 19,
     RULES_DIRECTORY = 19,
-    RULES_NEWEST = 19,
+    RULES_BACKFILL = 20,
+    RULES_BALANCES = 20,
+    RULES_SPENDS = 20,
+    RULES_RUNS = 20,
+    RULES_WITHDRAWALS = 20,
+    RULES_BOUNDED = 20,
+    RULES_NEWEST = 20,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */
