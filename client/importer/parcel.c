@@ -59,7 +59,7 @@
     ONE(signed, sequel.sent_us)
 
 #define ENDS_WITH(type, member) (sizeof(type) == offsetof(type, member) + sizeof(uint64_t))
-_Static_assert(ENDS_WITH(struct oneid_event, is_public) && ENDS_WITH(struct sequel_plan, sent_us),
+_Static_assert(ENDS_WITH(struct oneid_event, keeps) && ENDS_WITH(struct sequel_plan, sent_us),
                "add the new member to PARTS");
 
 _Static_assert(RECORD_KEY_PARTS_MAX == 4, "PARTS has a row for each scope");
