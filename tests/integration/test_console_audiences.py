@@ -12,6 +12,7 @@ PEOPLE = 60
 HOSTILE = "<img src=x onerror=alert(1)>"
 CITIES = ["上海", "杭州", HOSTILE]
 GOLD_BIRTHDAYS = "anniversary(birth) < 7 and level = gold"
+HEIGHT = "return document.documentElement.scrollHeight"
 ZONE_NAME, ZONE = zone_near_noon()
 
 
@@ -67,6 +68,7 @@ class AudiencesTest(browser.ConsoleTest):
         b.choose("Value", "gold")
         self.counts(GOLD_BIRTHDAYS, len(self.chosen))
         b.choose("Add a rule", "Tag")
+        height = b.script(HEIGHT)
         b.find("[role=combobox]", "Value").click()
         b.click("618 大促")
         b.click("Invert the rule")
@@ -74,6 +76,7 @@ class AudiencesTest(browser.ConsoleTest):
         self.counts(GOLD_BIRTHDAYS + ' and not tag("618 大促")', len(even))
         b.wait(lambda: {a.text for a in b.driver.find_elements("css selector", "a[href^='#/person/']")} ==
                {f"顾客{i}" for i in even}, "the table has these members")
+        self.assertGreaterEqual(b.script(HEIGHT), height, "a shorter page moves the rules")
 
     def edit_the_text(self):
         b = self.b

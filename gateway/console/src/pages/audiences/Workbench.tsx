@@ -12,6 +12,7 @@ import type { Names } from '../../editor/names';
 import { forgetValues } from '../../editor/vocabulary';
 import { Button } from '../../ui/controls';
 import { Badge } from '../../ui/data';
+import { useKeptHeight } from '../../ui/height';
 import { Card, Page } from '../../ui/layout';
 import { Builder } from './Builder';
 import { exprOf, isRefusal, useCount } from './count';
@@ -57,6 +58,7 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
   const [text, setText] = useDraft(start);
   const [dialog, setDialog] = useState<'save' | 'delete' | 'export' | 'tag' | 'handover'>();
   const [round, setRound] = useState(0);
+  const bench = useKeptHeight();
   const count = useCount(text);
   const isSettled = useSettled(text, PAUSE_MS) === text;
   const answer = count.answer?.text === text && !count.error ? count.answer : undefined;
@@ -131,7 +133,7 @@ export function Workbench({ names, start, name, proposal, onSaved }: Props): JSX
   const target = { expr, members: count.answer?.count ?? 0, isPartial: count.answer?.partial ?? false };
   return (
     <Page title={name ?? proposal ?? t.new} hint={back} actions={actions}>
-      <div class="audiences-bench">
+      <div ref={bench} class="audiences-bench">
         <CountCard text={text} count={count} />
         <div class="audiences-main stack">
           <Card title={t.rules} hint={t.rulesHint}>
