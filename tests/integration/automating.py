@@ -72,12 +72,14 @@ class StepReceiver(Receiver):
 
 
 class AutomatedCluster(Cluster):
+    schema, namespaces = SCHEMA, ("member", "tmall", "openid")
+
     def __init__(self, **options):
         self.receiver = StepReceiver()
         hooks = [{"name": name, "url": self.receiver.url, "secret_file": "secret", "timeout_seconds": 60,
-                  "ids": ["member", "tmall", "openid"], **more} for name, more in WEBHOOKS.items()]
-        super().__init__(**{"nodes": 1, "shards": 2, "gateways": 1, **options}, schema=SCHEMA, gateway_role="writer",
-                         sections=f"webhooks: {json.dumps(hooks)}")
+                  "ids": self.namespaces, **more} for name, more in WEBHOOKS.items()]
+        super().__init__(**{"nodes": 1, "shards": 2, "gateways": 1, **options}, schema=self.schema,
+                         gateway_role="writer", sections=f"webhooks: {json.dumps(hooks)}")
         pathlib.Path(self.folder, "secret").write_text(SECRET, encoding="ascii")
 
     def stop(self):
@@ -147,9 +149,10 @@ class TravellingCluster(ClockedCluster, AutomatedCluster):
     def command(self, key, args):
         return ["env", "FAKETIME_NO_CACHE=1", *with_clock(args, self.clock + ("-late" if key == "gateway-1" else ""))]
 
-    def travel(self, when):
+    def travel(self, when, anybody=None):
         """Needs a person. The router dates the records and learns of a jump late, so the gateway waits for it."""
-        anybody, gateway = self.json("list", "true", "--limit", "1", *PATIENT)["members"], self.processes["gateway-1"]
+        anybody = [anybody] if anybody else self.json("list", "true", "--limit", "1", *PATIENT)["members"]
+        gateway = self.processes["gateway-1"]
         gateway.send_signal(signal.SIGSTOP)
         try:
             self.set_clock(when)
