@@ -170,6 +170,22 @@ bool birthday_days_until(int64_t value, int32_t today, int32_t *days)
     return true;
 }
 
+bool birthday_days_since(int64_t value, int32_t today, int32_t *days)
+{
+    enum { YEAR_DAYS_MAX = 386 }; /* with a leap month, and a missing 30th */
+    struct birthday b;
+    struct anniversary next;
+    bool is_found = false;
+    if (!birthday_split(value, &b))
+        return false;
+    for (int32_t from = today - YEAR_DAYS_MAX;
+         next_anniversary(b, from, &next) && next.day <= today; from = next.day + 1) {
+        *days = today - next.day;
+        is_found = true;
+    }
+    return is_found;
+}
+
 bool birthday_age(int64_t value, int32_t today, int32_t *years)
 {
     struct birthday b;

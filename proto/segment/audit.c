@@ -309,6 +309,8 @@ static enum error_code check_measure(const struct place *at, const struct measur
         return parser_invalid(at->p, at->column,
                               "expected a measure of one member, found a total; totals stand only "
                               "in arithmetic, not in a condition, a case or another total");
+    if (m->kind == MEASURE_MINUTE_OF && at->is_in_at)
+        return has_no_past(at, "minute_of()");
     if (m->kind == MEASURE_OF_EVENT && at->is_in_at)
         return has_no_past(at, "a part of the report's event");
     if (m->kind == MEASURE_OF_EVENT && at->is_in_window)

@@ -194,22 +194,25 @@ enum error_code catalogue_check_measure(const struct catalogue *c, const struct 
     return check(c, NULL, m, err);
 }
 
-static enum error_code require_programme(uint32_t rules, const struct expr *e,
-                                         const struct measure *m, struct error *err)
+static enum error_code require_forms(uint32_t rules, const struct expr *e, const struct measure *m,
+                                     struct error *err)
 {
-    const char *feature = rules < RULES_PROGRAMME ? measure_programme_feature(e, m) : NULL;
+    const char *feature = rules < RULES_RUNS ? measure_runs_feature(e, m) : NULL;
+    if (feature)
+        return rules_require(rules, RULES_RUNS, feature, err);
+    feature = rules < RULES_PROGRAMME ? measure_programme_feature(e, m) : NULL;
     return feature ? rules_require(rules, RULES_PROGRAMME, feature, err) : ERR_OK;
 }
 
 enum error_code catalogue_require_measure_rules(uint32_t rules, const struct measure *m,
                                                 struct error *err)
 {
-    return require_programme(rules, NULL, m, err);
+    return require_forms(rules, NULL, m, err);
 }
 
 enum error_code catalogue_require_rules(uint32_t rules, const struct expr *e, struct error *err)
 {
-    if (require_programme(rules, e, NULL, err) != ERR_OK)
+    if (require_forms(rules, e, NULL, err) != ERR_OK)
         return ERR_CONFLICT;
     return expr_is_new(e) ? rules_require(rules, RULES_MEASURES, "an expression with measures", err)
                           : ERR_OK;

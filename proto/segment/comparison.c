@@ -172,6 +172,14 @@ static enum error_code make_time(struct parser *p, struct measure *m)
     return ERR_OK;
 }
 
+enum error_code measure_to_time(struct parser *p, struct measure *m)
+{
+    if (m->type == AS_DATE && has_seconds(m))
+        return make_time(p, m);
+    return parser_invalid(p, m->column,
+                          "expected first(EVENT) or last(EVENT) without 'where' and window");
+}
+
 static enum error_code choose_seconds(struct parser *p, struct measure *subject,
                                       const struct operand_list *values)
 {

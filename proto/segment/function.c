@@ -176,6 +176,8 @@ static enum error_code read_argument(struct parser *p, const struct value_functi
 {
     enum measure_type type = f->takes == FUNCTION_TAKES_DATES ? AS_DATE : AS_WHOLE;
     enum error_code rc = operand_to_measure(p, o);
+    if (!rc && f->takes == FUNCTION_TAKES_TIMES)
+        return measure_to_time(p, o->measure);
     if (!rc)
         rc = type_join(p, o->measure, &type);
     if (rc)

@@ -149,6 +149,8 @@ enum error_code parse_compared(struct parser *p, struct operand *o);
 enum error_code parse_field_comparison(struct parser *p, struct comparison *cmp);
 /* The term that compares this measure with literals, with open bounds; false if there is none. */
 bool term_of_measure(const struct measure *m, struct expr *out);
+/* Makes a first(EVENT) or last(EVENT) count by the second, and refuses any other measure. */
+enum error_code measure_to_time(struct parser *p, struct measure *m);
 /* The condition that the measure has a value. */
 enum error_code comparison_of_presence(struct parser *p, struct measure *m, struct expr **out);
 

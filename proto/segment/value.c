@@ -194,10 +194,17 @@ static struct measure_value of_date(const struct call *c)
     if (kind == MEASURE_ANNIVERSARY)
         return value_of_whole(value_anniversary((int32_t)day, today));
     clock_date_of_day((int32_t)day, &year, &month, &mday);
-    if (kind != MEASURE_AGE)
+    if (kind != MEASURE_AGE && kind != MEASURE_SINCE_ANNIVERSARY)
         return value_of_whole(kind == MEASURE_YEAR ? year : kind == MEASURE_MONTH ? month : mday);
     clock_date_of_day(today, &this_year, &unused, &unused);
-    return value_of_whole(this_year - year - (day_in_year(this_year, month, mday) > today));
+    const int last = this_year - (day_in_year(this_year, month, mday) > today);
+    return value_of_whole(kind == MEASURE_AGE ? last - year
+                                              : today - day_in_year(last, month, mday));
+}
+
+static struct measure_value minute_of(const struct call *c)
+{
+    return fraction(floor_of(c->arguments->above, 60), 1);
 }
 
 static struct measure_value first_day(const struct call *c)
@@ -228,6 +235,8 @@ struct measure_value value_of_birthday(enum measure_kind kind, const struct meas
         return NO_VALUE;
     if (kind == MEASURE_ANNIVERSARY)
         return birthday_days_until(value, today, &n) ? value_of_whole(n) : NO_VALUE;
+    if (kind == MEASURE_SINCE_ANNIVERSARY)
+        return birthday_days_since(value, today, &n) ? value_of_whole(n) : NO_VALUE;
     if (kind == MEASURE_AGE)
         return birthday_age(value, today, &n) ? value_of_whole(n) : NO_VALUE;
     if (!birthday_split(value, &parts) || (kind == MEASURE_YEAR ? !parts.year : parts.is_lunar))

@@ -74,3 +74,20 @@ const char *measure_programme_feature(const struct expr *e, const struct measure
     (void)(e ? expr_walk(e, &w) : measure_walk(m, &w));
     return feature;
 }
+
+static bool is_before_runs(void *ctx, const struct measure *m)
+{
+    const char **feature = ctx;
+    *feature = m->kind == MEASURE_SINCE_ANNIVERSARY ? "since_anniversary()"
+               : m->kind == MEASURE_MINUTE_OF       ? "minute_of()"
+                                                    : NULL;
+    return !*feature;
+}
+
+const char *measure_runs_feature(const struct expr *e, const struct measure *m)
+{
+    const char *feature = NULL;
+    const struct measure_walk w = {.measure = is_before_runs, .ctx = (void *)&feature};
+    (void)(e ? expr_walk(e, &w) : measure_walk(m, &w));
+    return feature;
+}

@@ -42,6 +42,8 @@ struct iso_text birthday_text(int32_t value);
 /* The days from `today` to the next anniversary; 0 on the day itself. False also where a lunar
  * one lies outside the years 1900 to 2100. */
 bool birthday_days_until(int64_t value, int32_t today, int32_t *days);
+/* The same from the last anniversary to `today`. */
+bool birthday_days_since(int64_t value, int32_t today, int32_t *days);
 /* Completed years, in the birthday's own calendar. False: it has no year, or lies after `today`. */
 bool birthday_age(int64_t value, int32_t today, int32_t *years);
 /* Is `day` an anniversary? */

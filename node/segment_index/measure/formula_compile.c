@@ -302,8 +302,8 @@ static void plan_function(struct compiler *k, struct step *s)
     } else if (f == MEASURE_DIVIDE) {
         s->unit = a->unit / common_divisor_of(a->unit, b->unit);
         s->has_below = true;
-    } else if (f == MEASURE_FLOOR || f == MEASURE_DISTANCE) {
-        s->unit = f == MEASURE_FLOOR ? 1 : 1000;
+    } else if (f == MEASURE_FLOOR || f == MEASURE_MINUTE_OF || f == MEASURE_DISTANCE) {
+        s->unit = f == MEASURE_DISTANCE ? 1000 : 1;
         s->has_below = false;
     } else if (f >= MEASURE_YEAR && f <= MEASURE_SOLAR) {
         s->is_wide = a->unit != 1 || a->has_below;

@@ -166,6 +166,12 @@ static inline uint32_t days_until(const struct calendar *c, struct march_date d)
     return least;
 }
 
+static inline uint32_t days_since(const struct calendar *c, struct march_date d)
+{
+    const uint32_t passed = (uint32_t)(c->today - c->starts[1]);
+    return (d.day <= passed ? passed : (uint32_t)(c->today - c->starts[0])) - d.day;
+}
+
 static inline uint32_t years_since(const struct calendar *c, struct march_date d)
 {
     return (uint32_t)c->year - d.year - (d.day > (uint32_t)(c->today - c->starts[1]));
@@ -196,6 +202,8 @@ static void kernel_date(enum measure_kind kind, const struct calendar *calendar,
         OF_DATES((int32_t)((uint32_t)days[i] - days_into_quarter(d)))
     } else if (kind == MEASURE_ANNIVERSARY) {
         OF_DATES(days_until(&c, d))
+    } else if (kind == MEASURE_SINCE_ANNIVERSARY) {
+        OF_DATES(days_since(&c, d))
     } else {
         OF_DATES(years_since(&c, d))
     }

@@ -305,9 +305,9 @@ static void apply(struct piece *p, const struct step *s, struct mask among, stru
         evaluate(p, s->operands[0], among, v);
         struct mask negative = lanes_within(&p->lanes, v->above, INT64_MIN, -1, v->present);
         v->above = lanes_negate(&p->lanes, v->above, negative, v->room[0]);
-    } else if (f == MEASURE_FLOOR) {
+    } else if (f == MEASURE_FLOOR || f == MEASURE_MINUTE_OF) {
         evaluate(p, s->operands[0], among, v);
-        make_whole(p, v, s->operands[0]->unit, false);
+        make_whole(p, v, f == MEASURE_FLOOR ? s->operands[0]->unit : 60, false);
     } else if (f == MEASURE_COALESCE) {
         coalesce(p, s, among, v);
     } else if (f == MEASURE_LEAST || f == MEASURE_GREATEST) {

@@ -190,6 +190,8 @@ static void test_dates_around_leap_days(void **state)
             m->today = clock_day_of_date(year, 3, 1) - back;
             check_values(m, "anniversary(birth)", "age(birth)",
                          "year(joined) * 10000 + month(joined) * 100 + day(joined)");
+            check_values(m, "since_anniversary(birth)", "since_anniversary(joined)",
+                         "minute_of(last(order))");
         }
     }
 }

@@ -144,6 +144,37 @@ static void test_definitions_wait_for_the_rules(void **state)
     }
 }
 
+static void test_the_functions_of_runs_wait_for_their_rules(void **state)
+{
+    (void)state;
+    static const char *const TEXTS[] = {"since_anniversary(birth) < 3",
+                                        "minute_of(last(order)) > 0"};
+    for (size_t i = 0; i < sizeof TEXTS / sizeof *TEXTS; i++) {
+        struct expr *e = NULL;
+        assert_int_equal(expr_parse_in(bytes_of_str(TEXTS[i]), &scope, &arena, &e, &err), ERR_OK);
+        assert_int_equal(catalogue_require_rules(RULES_RUNS - 1, e, &err), ERR_CONFLICT);
+        assert_int_equal(catalogue_require_rules(RULES_RUNS, e, &err), ERR_OK);
+    }
+}
+
+static void test_days_since_a_birthday_rise_until_the_next(void **state)
+{
+    (void)state;
+    static const char *const TEXTS[] = {"1992-02-29", "1990-12-31", "--02-29", "lunar:1990-08-15",
+                                        "lunar:--12-30"};
+    for (size_t i = 0; i < sizeof TEXTS / sizeof *TEXTS; i++) {
+        int32_t stored = 0, last = 0;
+        assert_true(birthday_parse(bytes_of_str(TEXTS[i]), &stored));
+        const struct measure_value birth = value_of_whole(stored);
+        for (int32_t day = 20000; day < 27000; day++) {
+            const struct measure_value v =
+                value_of_birthday(MEASURE_SINCE_ANNIVERSARY, &birth, day);
+            last = birthday_is_on(stored, day) ? day : last;
+            assert_true(v.is_present && (!last || v.above == day - last));
+        }
+    }
+}
+
 static void test_reports_order_only_solar_birthdays(void **state)
 {
     (void)state;
@@ -210,6 +241,8 @@ int main(void)
         cmocka_unit_test(test_canonical_texts_parse_to_themselves),
         cmocka_unit_test(test_mistakes_say_what_to_write),
         cmocka_unit_test(test_definitions_wait_for_the_rules),
+        cmocka_unit_test(test_the_functions_of_runs_wait_for_their_rules),
+        cmocka_unit_test(test_days_since_a_birthday_rise_until_the_next),
         cmocka_unit_test(test_reports_order_only_solar_birthdays),
         cmocka_unit_test(test_each_birthday_has_its_parts),
     };

@@ -22,6 +22,8 @@
     X(MEASURE_DAY, "day", 1, 1, DATES, WHOLE, false, of_date)                                      \
     /* Days until the date's next one; 0 on the day itself. */                                     \
     X(MEASURE_ANNIVERSARY, "anniversary", 1, 1, DATES, WHOLE, true, of_date)                       \
+    /* Days since its last one; 0 on the day itself. */                                            \
+    X(MEASURE_SINCE_ANNIVERSARY, "since_anniversary", 1, 1, DATES, WHOLE, true, of_date)           \
     /* Whole years since the date; no value before it. */                                          \
     X(MEASURE_AGE, "age", 1, 1, DATES, WHOLE, true, of_date)                                       \
     /* The first day of the date's week, which is a Monday, of its month and of its quarter. */    \
@@ -30,6 +32,8 @@
     X(MEASURE_QUARTER_OF, "quarter_of", 1, 1, DATES, ALIKE, false, first_day)                      \
     /* The date itself; no value for a lunar birthday, or one without a year. */                   \
     X(MEASURE_SOLAR, "solar", 1, 1, DATES, ALIKE, false, solar)                                    \
+    /* Whole minutes since 1970. */                                                                \
+    X(MEASURE_MINUTE_OF, "minute_of", 1, 1, TIMES, WHOLE, false, minute_of)                        \
     /* Kilometres, to the metre. */                                                                \
     X(MEASURE_DISTANCE, "distance", 4, 4, DEGREES, DECIMAL, false, distance)
 /* clang-format on */
@@ -40,6 +44,7 @@
 enum function_takes {
     FUNCTION_TAKES_NUMBERS,
     FUNCTION_TAKES_DATES,
+    FUNCTION_TAKES_TIMES,   /* the first or last event of a profile, by the second */
     FUNCTION_TAKES_DEGREES, /* latitude and longitude, in turn */
     /* With these two, the function also sees arguments without a value. */
     FUNCTION_TAKES_CHOICES, /* of any one type */

@@ -14,7 +14,7 @@ enum measure_type {
     AS_WHOLE,   /* counters, counts and days, and their sums and products */
     AS_DECIMAL, /* any other number: an exact fraction, shown in millionths */
     AS_DATE,    /* a day number */
-    AS_TIME,    /* seconds since 1970; only on both sides of a comparison */
+    AS_TIME,    /* seconds since 1970; only on both sides of a comparison, and in minute_of */
     AS_TEXT,
     AS_TRUTH, /* 0 or 1 */
 };
@@ -139,6 +139,8 @@ static inline bool measure_is_new(const struct measure *m)
 /* The first form in `e`, or in `m` if that is NULL, that needs rules 18; NULL: none.
  * It leaves out consent() and pending(), which no schema of older rules lets parse. */
 const char *measure_programme_feature(const struct expr *e, const struct measure *m);
+/* The same for RULES_RUNS. */
+const char *measure_runs_feature(const struct expr *e, const struct measure *m);
 
 /* Can its value be a reserved number (base/birthday.h)? The parser puts solar() around such a
  * measure wherever dates are compared, ordered or added. */
