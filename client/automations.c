@@ -25,7 +25,8 @@ static enum error_code read_list(struct oneid_result *out, const struct response
                                           .edited = a->edited,
                                           .created_ms = a->created_ms,
                                           .edited_ms = a->edited_ms,
-                                          .begun = a->begun};
+                                          .begun = a->begun,
+                                          .lifted_ms = a->lifted_ms};
     }
     out->automations =
         (struct oneid_automations){.catalogue = r->catalogue,

@@ -87,6 +87,10 @@ static const char EXPORT_HELP[] =
     "  --out FILE         write to FILE, not standard output; mode 0600, it holds personal data\n"
     "  --cursor C         continue where an interrupted export ended; with --out, append to FILE\n";
 
+#define EDIT_HELP                                                                                  \
+    "  --dry-run          define: count who would enter automations, but change nothing\n"         \
+    "  --leave-out        define: these people do not enter\n"
+
 static const char SEGMENT_HELP[] =
     "  segment define NAME EXPR   saves the expression under the name, or replaces it\n"
     "  segment show NAME          shows its expression\n"
@@ -94,7 +98,8 @@ static const char SEGMENT_HELP[] =
     "  segment drop NAME          deletes it, unless other definitions use it\n"
     "  segment refresh            counts all segments in one pass\n"
     "  segment overlap A B ...    2 to 8 names or expressions: counts each combination\n"
-    "  segment sizes [NAME]       shows its size at the end of each day, or that of all\n\n"
+    "  segment sizes [NAME]       shows its size at the end of each day, or that of "
+    "all\n\n" EDIT_HELP
     "  --days N           sizes: so many days up to yesterday (default: 30; at most "
     "400)\n" TABLE_HELP;
 
@@ -120,7 +125,7 @@ static const char TRAIT_HELP[] =
     "  trait define NAME MEASURE  saves the measure under the name, or replaces it\n"
     "  trait show NAME            shows its measure\n"
     "  trait list                 lists all computed traits with their types\n"
-    "  trait drop NAME            deletes it, unless other definitions use it\n\n";
+    "  trait drop NAME            deletes it, unless other definitions use it\n\n" EDIT_HELP;
 
 static const char AUTOMATION_HELP[] =
     "An automation gives points, tags and traits, or posts to a webhook, once for each person who\n"
@@ -129,9 +134,11 @@ static const char AUTOMATION_HELP[] =
     "  automation list                 lists all automations with their states\n"
     "  automation show NAME            shows the people at each step, and its effect\n"
     "  automation pause NAME [REASON]  holds all its steps back\n"
-    "  automation resume NAME          goes on with those who are due\n"
+    "  automation resume NAME          goes on with those who are due; lifts the brake for today\n"
     "  automation drop NAME            deletes it; people keep the steps that they had\n\n"
     "  --dry-run          define: check it and count who would begin, but change nothing\n"
+    "                     resume: count who would enter, and the overdue steps\n"
+    "  --leave-out        resume: those who wait to enter get nothing\n"
     "  --days N           show: the effect up to so many days after a step (default: 7)\n"
     "  --of EVENT.FIELD   show: the effect on this event and field (default: order.amount)\n";
 
@@ -430,12 +437,14 @@ static const struct command COMMANDS[] = {
      "Export matching members or their orders, as JSON lines or CSV", EXPORT_HELP, run_export},
     {"update", "EXPR", 1, TAKES_ROUTER | TAKES_UPDATE | TAKES_IN_FLIGHT,
      "Change the tags, traits or counters of matching members, once each", UPDATE_HELP, run_update},
-    {"segment", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_COUNTS | TAKES_DAYS | TAKES_EXPORT,
+    {"segment", "VERB", 1,
+     TAKES_ROUTER | TAKES_MORE | TAKES_COUNTS | TAKES_DAYS | TAKES_EXPORT | TAKES_LEAVE_OUT,
      "Saved segments: define, show, list, drop, refresh, overlap, sizes", SEGMENT_HELP,
      run_segment},
-    {"trait", "VERB", 1, TAKES_ROUTER | TAKES_MORE, "Computed traits: define, show, list, drop",
-     TRAIT_HELP, run_trait},
-    {"automation", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_AUTOMATION | TAKES_DAYS,
+    {"trait", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_LEAVE_OUT,
+     "Computed traits: define, show, list, drop", TRAIT_HELP, run_trait},
+    {"automation", "VERB", 1,
+     TAKES_ROUTER | TAKES_MORE | TAKES_AUTOMATION | TAKES_DAYS | TAKES_LEAVE_OUT,
      "Automations: define, list, show, pause, resume, drop", AUTOMATION_HELP, run_automation},
     {"watch", "[NAME]", 0, TAKES_ROUTER | TAKES_WATCH | TAKES_IDS | TAKES_FIELDS | TAKES_MORE,
      "Stream the members that enter and exit a saved segment, or changes of fields", WATCH_HELP,

@@ -62,7 +62,8 @@ enum {
 #define TAKES_DAYS (UINT64_C(1) << 47)
 #define TAKES_CONSENT (UINT64_C(1) << 48)
 #define TAKES_EVENTS (UINT64_C(1) << 49)     /* --history, --lines */
-#define TAKES_AUTOMATION (UINT64_C(1) << 51) /* --dry-run, --of */
+#define TAKES_AUTOMATION (UINT64_C(1) << 51) /* --of */
+#define TAKES_LEAVE_OUT (UINT64_C(1) << 35)  /* and --dry-run */
 
 struct options;
 
@@ -126,7 +127,7 @@ struct options {
     const char *skip, *audit_log; /* of resume */
     bool delete_old;
     const char *job, *last_day;
-    bool dry_run;
+    bool dry_run, leave_out;
     uint32_t in_flight;
     uint32_t interval;         /* of top, in seconds; 0: not given */
     uint32_t replicas, shards; /* of rebalance; 0: not given */

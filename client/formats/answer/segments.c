@@ -85,27 +85,32 @@ static void emit_pending(struct emit *e, const char *key, const struct oneid_cat
     emit_end(e);
 }
 
-static void begin_change(struct emit *e, const struct oneid_result *r)
+void segments_emit_change_keys(struct emit *e, const struct oneid_result *r, bool has_old_keys)
 {
     const struct oneid_catalogue *c = oneid_result_catalogue(r);
-    emit_object(e, NULL);
     emit_bool(e, "ok", true);
     emit_unsigned(e, "catalogue", c->version);
     emit_pending(e, "pending", c);
+    if (has_old_keys)
+        emit_pending(e, "carrying", c);
+}
+
+static void emit_change(struct emit *e, const struct oneid_result *r, bool has_old_keys)
+{
+    emit_object(e, NULL);
+    segments_emit_change_keys(e, r, has_old_keys);
     segments_emit_notes(e, r);
+    emit_end(e);
 }
 
 void segments_emit_change(struct emit *e, const struct oneid_result *r)
 {
-    begin_change(e, r);
-    emit_end(e);
+    emit_change(e, r, false);
 }
 
 void segments_emit_change_with_old_keys(struct emit *e, const struct oneid_result *r)
 {
-    begin_change(e, r);
-    emit_pending(e, "carrying", oneid_result_catalogue(r));
-    emit_end(e);
+    emit_change(e, r, true);
 }
 
 const struct oneid_group *segments_find_count(const struct oneid_groups *counts,

@@ -22,6 +22,7 @@ struct oneid_automation {
     /* False: it has `from: now`, and those who match already are not yet marked. Nobody is due
      * until then. */
     bool begun;
+    int64_t lifted_ms; /* the brake is lifted for the day of this time; 0: it never was */
 };
 
 struct oneid_automations {
@@ -42,7 +43,7 @@ ONEID_CALL struct oneid_call *oneid_automation_drop(struct oneid_client *c, cons
 /* Role writer. `reason` has at most 256 bytes, and may be NULL. A paused one keeps its reason. */
 ONEID_CALL struct oneid_call *oneid_automation_pause(struct oneid_client *c, const char *name,
                                                      const char *reason, uint32_t deadline_ms);
-/* Role admin. */
+/* Role admin. After a pause by the brake, it lifts the brake for today. */
 ONEID_CALL struct oneid_call *oneid_automation_resume(struct oneid_client *c, const char *name,
                                                       uint32_t deadline_ms);
 /* Role writer. Sets `begun`; gateways and oneidctl do that by themselves. ONEID_ERR_CONFLICT: the

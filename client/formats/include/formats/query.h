@@ -19,7 +19,7 @@ struct query {
     bool raw, counts, excel, bom, ascending, lines;
     const char *text, *action, *other, *to, *ref, *token, *reason, *ticket;
     struct names leaves; /* not split at commas */
-    bool force, forever, dry_run;
+    bool force, forever, dry_run, leave_out;
     const char *request_id, *note;
     const char *traits, *counters, *tags; /* objects or arrays, as compact JSON with sorted keys */
     struct names opt_out;
