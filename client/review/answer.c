@@ -1,6 +1,8 @@
 /* Automations and their figures as JSON. */
 #include <review/review.h>
 
+#include <formats/segments.h>
+
 #include <assert.h>
 
 const char *review_state_of(const struct oneid_automation *a)
@@ -91,6 +93,63 @@ void review_emit(struct emit *e, const struct review *r)
     for (size_t i = 0; i < r->n_notes; i++)
         emit_string(e, NULL, r->notes[i]);
     emit_end(e);
+    emit_end(e);
+}
+
+static void emit_entrants(struct emit *e, const struct review *r)
+{
+    size_t n = 0;
+    for (const struct review_entrants *a = r->entrants; a < r->entrants + r->n_entrants; a++) {
+        if (a->people == 0)
+            continue;
+        if (n++ == 0)
+            emit_array(e, "automations");
+        emit_object(e, NULL);
+        emit_string(e, "name", a->automation);
+        emit_unsigned(e, "people", a->people);
+        emit_bool(e, "left_out", r->change.leaves_out);
+        emit_end(e);
+    }
+    if (n > 0)
+        emit_end(e);
+}
+
+static void emit_overdue(struct emit *e, const struct review *r)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < r->definition.n_steps; i++) {
+        if (r->steps[i].due == 0)
+            continue;
+        if (n++ == 0)
+            emit_array(e, "overdue");
+        emit_object(e, NULL);
+        emit_string(e, "step", r->definition.steps[i].name);
+        emit_unsigned(e, "people", r->steps[i].due);
+        emit_unsigned(e, "too_late", r->steps[i].late);
+        emit_end(e);
+    }
+    if (n > 0)
+        emit_end(e);
+}
+
+void review_emit_change(struct emit *e, const struct review *r, const struct oneid_result *made,
+                        bool has_old_keys)
+{
+    emit_object(e, NULL);
+    if (made)
+        segments_emit_change_keys(e, made, has_old_keys);
+    else
+        emit_bool(e, "dry_run", true);
+    emit_entrants(e, r);
+    emit_overdue(e, r);
+    if (r->n_notes > 0 || (made && oneid_result_note(made, 0))) {
+        emit_array(e, "notes");
+        for (size_t i = 0; made && oneid_result_note(made, i); i++)
+            emit_string(e, NULL, oneid_result_note(made, i));
+        for (size_t i = 0; i < r->n_notes; i++)
+            emit_string(e, NULL, r->notes[i]);
+        emit_end(e);
+    }
     emit_end(e);
 }
 

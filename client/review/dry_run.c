@@ -77,6 +77,10 @@ static void take_counts(struct review *r, const struct oneid_result *result)
         review_note(r, "people who are under way keep their finished steps, and go on by this "
                        "definition");
     weigh_points(r, r->has_records ? review_count(&v[GIVEN]) : 0);
+    if (r->definition.brake && r->begin > r->definition.brake)
+        review_note(
+            r, review_text(r, "the brake will pause it after %u entries", r->definition.brake));
+    risks_note(r);
 }
 
 /* The check has passed, so an unknown event can only be that of steps. */
@@ -89,13 +93,16 @@ static bool explain_counts(struct review *r, const struct oneid_result *result)
     return false;
 }
 
-void review_start_dry_run(struct review *r, struct arena *arena, const struct automation *a)
+void review_start_dry_run(struct review *r, struct arena *arena, const struct automation *a,
+                          const struct cluster_config *config)
 {
     static const struct review_stage STAGES[] = {
         {.ask = ask_check, .take = take_check},
         {.ask = ask_stored, .take = take_stored},
         {.ask = ask_counts, .take = take_counts, .excuse = explain_counts},
+        {.ask = risks_ask_schema, .take = risks_take_schema, .has_more = risks_needs_schema},
         {.ask = NULL},
     };
     *r = (struct review){.definition = *a, .is_dry_run = true, .arena = arena, .stage = STAGES};
+    risks_prepare(r, config);
 }

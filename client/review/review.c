@@ -97,11 +97,33 @@ const struct oneid_automation *review_take_state(struct review *r,
         return NULL;
     }
     r->is_paused = all->automations[0]->paused;
+    r->created_ms = all->automations[0]->created_ms;
     r->state = review_state_of(all->automations[0]);
     r->reason = review_text(r, "%s", all->automations[0]->reason);
     if (all->rehearsal)
         review_note(r, "this cluster is a rehearsal, which takes no steps");
     return all->automations[0];
+}
+
+void review_end(struct review *r)
+{
+    while (r->stage->ask)
+        r->stage++;
+}
+
+bool review_needs_figures(const struct review *r)
+{
+    return r->change.kind == REVIEW_NO_CHANGE || r->change.is_dry_run || r->change.leaves_out;
+}
+
+bool review_excuse_refusal(struct review *r, const struct oneid_result *result)
+{
+    /* A router that knows no automations answers with a conflict. */
+    const enum oneid_code code = oneid_result_code(result);
+    const bool is_harmless = code == ONEID_ERR_CONFLICT && !r->change.is_dry_run;
+    review_end(r);
+    return is_harmless ||
+           (!oneid_is_retryable(code) && code != ONEID_ERR_CANCELLED && !review_needs_figures(r));
 }
 
 bool review_is_over(const struct review *r)
@@ -125,8 +147,38 @@ void review_take(struct review *r, const struct oneid_result *result)
         s->take(r, result);
     else if (!s->excuse || !s->excuse(r, result))
         review_fail(r, code, review_text(r, "%s", oneid_result_text(result)));
+    if (r->code != ONEID_OK && code != ONEID_ERR_CANCELLED && r->stage->ask &&
+        !review_needs_figures(r)) {
+        r->code = ONEID_OK;
+        review_note(r, review_text(r, "its effect on automations is unknown: %s", r->error));
+        review_end(r);
+    }
+    if (review_is_over(r))
+        return;
     if (!s->has_more)
         r->stage++;
     while (r->stage->has_more && !r->stage->has_more(r))
         r->stage++;
+}
+
+const struct review_entrants *review_next_left_out(const struct review *r, size_t *at)
+{
+    while (r->change.leaves_out && !r->change.is_dry_run && *at < r->n_entrants) {
+        const struct review_entrants *e = &r->entrants[(*at)++];
+        if (e->people > 0)
+            return e;
+    }
+    return NULL;
+}
+
+struct oneid_call *review_ask_change(const struct review_change *c, struct oneid_client *client)
+{
+    assert(c->kind != REVIEW_NO_CHANGE && !c->is_dry_run);
+    if (c->kind == REVIEW_SEGMENT)
+        return oneid_segment_define(client, c->name, c->text, 0);
+    if (c->kind == REVIEW_TRAIT)
+        return oneid_trait_define(client, c->name, c->text, 0);
+    if (c->kind == REVIEW_AUTOMATION)
+        return oneid_automation_define(client, c->name, c->text, 0);
+    return oneid_automation_resume(client, c->name, 0);
 }

@@ -14,6 +14,13 @@ struct review_stage {
     bool (*has_more)(const struct review *r);
 };
 
+/* Leaves out the remaining stages. */
+void review_end(struct review *r);
+/* Does a missing figure stop it? Otherwise the change goes on with a note. */
+bool review_needs_figures(const struct review *r);
+/* For the first call of a change's review. The change itself explains a refusal better. */
+bool review_excuse_refusal(struct review *r, const struct oneid_result *result);
+
 /* These texts live in the review's arena. Without memory the review fails, and they are empty. */
 const char *review_text(struct review *r, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
@@ -33,6 +40,27 @@ bool review_is(const struct oneid_value *v, const char *text);
 /* Takes the state of the one automation that a result lists, and returns it. NULL: it has none. */
 const struct oneid_automation *review_take_state(struct review *r,
                                                  const struct oneid_result *result);
+
+/* The first stage of `show` and `resume`. */
+struct oneid_call *steps_ask_definition(struct review *r, struct oneid_client *client);
+void steps_take_definition(struct review *r, const struct oneid_result *result);
+/* NULL: the cell is empty, or names a mark or a removed step. */
+struct review_step *steps_find(struct review *r, const struct oneid_value *name);
+
+/* The stage of risks.c, and its notes that need no call. */
+void risks_prepare(struct review *r, const struct cluster_config *config);
+struct oneid_call *risks_ask_schema(struct review *r, struct oneid_client *client);
+void risks_take_schema(struct review *r, const struct oneid_result *result);
+bool risks_needs_schema(const struct review *r);
+void risks_note(struct review *r);
+
+/* The stage of missed.c. */
+bool missed_is_possible(const struct automation *a);
+void missed_prepare(struct review *r);
+struct oneid_call *missed_ask(struct review *r, struct oneid_client *client);
+void missed_take(struct review *r, const struct oneid_result *result);
+bool missed_excuse(struct review *r, const struct oneid_result *result);
+bool missed_has_more(const struct review *r);
 
 /* The stage of effect.c, and the check of its parameters. */
 void effect_choose(struct review *r, uint32_t days, const char *of);

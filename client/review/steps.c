@@ -3,12 +3,12 @@
 
 #include <health/health.h>
 
-static struct oneid_call *ask_definition(struct review *r, struct oneid_client *client)
+struct oneid_call *steps_ask_definition(struct review *r, struct oneid_client *client)
 {
     return oneid_automations(client, r->definition.name, 0);
 }
 
-static void take_definition(struct review *r, const struct oneid_result *result)
+void steps_take_definition(struct review *r, const struct oneid_result *result)
 {
     const struct oneid_automation *a = review_take_state(r, result);
     struct error err;
@@ -17,6 +17,8 @@ static void take_definition(struct review *r, const struct oneid_result *result)
         review_fail(r, ONEID_ERR_CONFLICT,
                     review_text(r, "this release cannot read the definition: %s", err.msg));
     r->definition.event = review_text(r, "%s", oneid_result_automations(result)->step_event);
+    if (r->code == ONEID_OK)
+        missed_prepare(r);
 }
 
 static struct oneid_call *ask_lease(struct review *r, struct oneid_client *client)
@@ -37,8 +39,7 @@ static void take_lease(struct review *r, const struct oneid_result *result)
         review_note(r, review_text(r, "gateway %u reports a failure: %s", s.gateway, s.reason));
 }
 
-/* NULL: the cell is empty, or names a mark or a removed step. */
-static struct review_step *step_of(struct review *r, const struct oneid_value *name)
+struct review_step *steps_find(struct review *r, const struct oneid_value *name)
 {
     for (size_t i = 0; i < r->definition.n_steps; i++) {
         if (review_is(name, r->definition.steps[i].name))
@@ -62,7 +63,7 @@ static void take_places(struct review *r, const struct oneid_result *result)
     const struct oneid_table *t = oneid_result_table(result);
     for (size_t i = 0; i < t->n_rows; i++) {
         const struct oneid_value *v = t->rows[i]->values;
-        struct review_step *s = step_of(r, &v[STEP]);
+        struct review_step *s = steps_find(r, &v[STEP]);
         r->entered += review_count(&v[ENTERED]);
         r->exited += review_count(&v[EXITED]);
         if (s) {
@@ -91,7 +92,7 @@ static void take_records(struct review *r, const struct oneid_result *result)
     const struct oneid_table *t = oneid_result_table(result);
     for (size_t i = 0; i < t->n_rows; i++) {
         const struct oneid_value *v = t->rows[i]->values;
-        struct review_step *s = step_of(r, &v[STEP]);
+        struct review_step *s = steps_find(r, &v[STEP]);
         r->points += review_count(&v[POINTS]);
         if (s && review_is(&v[OUTCOME], "done"))
             s->done = review_count(&v[PEOPLE]);
@@ -106,10 +107,11 @@ void review_start_show(struct review *r, struct arena *arena, const char *name, 
                        const char *of)
 {
     static const struct review_stage STAGES[] = {
-        {.ask = ask_definition, .take = take_definition},
+        {.ask = steps_ask_definition, .take = steps_take_definition},
         {.ask = ask_lease, .take = take_lease},
         {.ask = ask_places, .take = take_places},
         {.ask = ask_records, .take = take_records},
+        {missed_ask, missed_take, missed_excuse, missed_has_more},
         {effect_ask, effect_take, effect_excuse, effect_has_more},
         {.ask = NULL},
     };

@@ -8,10 +8,15 @@
 #include <base/clock.h>
 #include <baseline/step_event.h>
 #include <oneid/report.h>
+#include <oneid/sidebar.h>
 
 #include <stdio.h>
 
-enum { PAGE = 2000, LISTINGS_MAX = 3 };
+enum {
+    PAGE = 2000,
+    LISTINGS_MAX = 3,
+    OPEN_MAX = 512 /* half of what a client allows by default */
+};
 
 static void fail(struct baseline *b, enum oneid_code code, const char *text)
 {
@@ -45,19 +50,21 @@ static void end_call(struct baseline *b)
         return;
     oneid_result_free(b->page);
     buf_free(&b->expr);
+    buf_free(&b->run);
     arena_close(&b->arena);
     if (b->done)
         b->done(b->ctx);
 }
 
-/* NULL: an error, or it has begun. */
-static const struct oneid_automation *find_unbegun(struct baseline *b, const struct oneid_result *r)
+/* NULL: an error, or another program has done the work. */
+static const struct oneid_automation *find_unmarked(struct baseline *b,
+                                                    const struct oneid_result *r)
 {
     const struct oneid_automations *list = oneid_result_automations(r);
     if (!is_whole(b, r))
         return NULL;
     if (list->n_automations == 1 && (!b->created || list->automations[0]->created == b->created))
-        return list->automations[0]->begun ? NULL : list->automations[0];
+        return list->automations[0]->begun && !b->left_out ? NULL : list->automations[0];
     fail(b, ONEID_ERR_NOT_FOUND, "the automation was dropped");
     return NULL;
 }
@@ -73,37 +80,74 @@ static void on_page(void *ctx, const struct oneid_result *r);
 static void go_on(struct baseline *b)
 {
     const char *cursor = b->page ? oneid_result_cursor(b->page) : "";
+    const char *expr = b->left_out ? b->left_out : (const char *)b->expr.data;
     if (*cursor || (b->may_have_missed && b->listings++ < LISTINGS_MAX))
-        start(b, oneid_list(b->client, (const char *)b->expr.data, cursor, PAGE, 0), on_page);
-    else
+        start(b, oneid_list(b->client, expr, cursor, PAGE, 0), on_page);
+    else if (!b->left_out)
         start(b, oneid_automation_begin(b->client, b->name, b->created, 0), on_begun);
     if (!*cursor)
         b->may_have_missed = false;
 }
 
+static void mark_more(struct baseline *b);
+
+static void end_person(struct baseline *b, const struct oneid_result *r)
+{
+    enum oneid_code code = oneid_result_code(r);
+    if (code != ONEID_ERR_NOT_FOUND && code != ONEID_ERR_ERASED)
+        fail(b, code, oneid_result_text(r));
+    mark_more(b);
+    end_call(b);
+}
+
 static void on_marked(void *ctx, const struct oneid_result *r)
 {
     struct baseline *b = ctx;
-    enum oneid_code code = oneid_result_code(r);
-    b->n_marked += code == ONEID_OK;
-    if (code != ONEID_ERR_NOT_FOUND && code != ONEID_ERR_ERASED)
-        fail(b, code, oneid_result_text(r));
+    b->n_marked += oneid_result_code(r) == ONEID_OK;
+    end_person(b, r);
+}
+
+static void mark(struct baseline *b, uint64_t person)
+{
+    start(b, step_event_send(b->client, &b->definition, &b->mark, person, 0, 0), on_marked);
+}
+
+static void on_run(void *ctx, const struct oneid_result *r)
+{
+    struct baseline *b = ctx;
+    const struct oneid_sidebar *s = oneid_result_sidebar(r);
+    if (s && s->n_failed_fields > 0)
+        fail(b, ONEID_ERR_INVALID, s->failed_fields[0]->text);
+    if (s && s->n_values == 1 && s->values[0]->value.type == ONEID_INTEGER) {
+        b->mark.run = (uint32_t)s->values[0]->value.integer;
+        mark(b, s->profile->one_id);
+    }
+    end_person(b, r);
+}
+
+/* With `once: order`, each person has a run of their own. An export could list them, but a
+ * gateway's key may lack that role. */
+static void mark_more(struct baseline *b)
+{
+    const struct oneid_members *m = oneid_result_members(b->page);
+    const char *run = (const char *)b->run.data;
+    while (b->code == ONEID_OK && b->n_sent < m->n_one_ids && b->n_open < OPEN_MAX) {
+        const uint64_t person = m->one_ids[b->n_sent++];
+        if (b->definition.once == AUTOMATION_ORDER)
+            start(b, oneid_get_sidebar(b->client, NULL, person, &run, 1, 0), on_run);
+        else
+            mark(b, person);
+    }
     if (b->n_open == 1 && b->code == ONEID_OK)
         go_on(b);
-    end_call(b);
 }
 
 static void on_checked(void *ctx, const struct oneid_result *r)
 {
     struct baseline *b = ctx;
-    const struct oneid_members *m = oneid_result_members(b->page);
-    if (find_unbegun(b, r)) {
-        for (size_t i = 0; i < m->n_one_ids && b->code == ONEID_OK; i++)
-            start(b, step_event_send(b->client, &b->definition, &b->mark, m->one_ids[i], 0),
-                  on_marked);
-        if (m->n_one_ids == 0)
-            go_on(b);
-    }
+    b->n_sent = 0;
+    if (find_unmarked(b, r))
+        mark_more(b);
     end_call(b);
 }
 
@@ -155,7 +199,7 @@ static void on_definition(void *ctx, const struct oneid_result *r)
         .size = sizeof TODAY, .limit = 1, .sort = "0d ago"};
     struct baseline *b = ctx;
     struct error err;
-    const struct oneid_automation *stored = find_unbegun(b, r);
+    const struct oneid_automation *stored = find_unmarked(b, r);
     if (stored && step_event_parse_definition(oneid_result_automations(r), stored, &b->arena,
                                               &b->definition, &err) != ERR_OK)
         fail(b, ONEID_ERR_INVALID, err.msg);
@@ -163,6 +207,8 @@ static void on_definition(void *ctx, const struct oneid_result *r)
         b->created = stored->created;
         automation_compile(&b->definition, AUTOMATION_BEGINS, &b->expr);
         buf_put_u8(&b->expr, 0);
+        automation_compile(&b->definition, AUTOMATION_RUN, &b->run);
+        buf_put_u8(&b->run, 0);
         start(b, oneid_top(b->client, "true", &TODAY, 0), on_today);
     }
     end_call(b);

@@ -1,5 +1,6 @@
 #include <baseline/step_event.h>
 
+#include <base/iso_time.h>
 #include <cluster/schema.h>
 
 struct changes {
@@ -53,7 +54,7 @@ static void add_change(struct oneid_event *e, struct changes *to, const struct a
 }
 
 struct oneid_call *step_event_send(struct oneid_client *c, const struct automation *a,
-                                   const struct automation_due *due, uint64_t person,
+                                   const struct automation_due *due, uint64_t person, int32_t today,
                                    uint32_t deadline_ms)
 {
     struct automation_record record;
@@ -63,7 +64,6 @@ struct oneid_call *step_event_send(struct oneid_client *c, const struct automati
     for (size_t i = 0; i < record.n_fields; i++)
         fields[i] = value_of(record.fields[i].name, record.fields[i].text, record.fields[i].number);
     struct oneid_event e = {.size = sizeof e,
-
                             .source = oneid_str_of(STEP_SOURCE),
                             .one_id = person,
                             .name = a->event,
@@ -75,5 +75,10 @@ struct oneid_call *step_event_send(struct oneid_client *c, const struct automati
                             .tags_remove = changes.tags_remove};
     for (size_t i = 0; automation_acts(due) && i < due->step->n_changes; i++)
         add_change(&e, &changes, &due->step->changes[i]);
+    struct iso_text last_day;
+    if (automation_acts(due) && due->step->valid_days) {
+        last_day = iso_time_date(today + (int32_t)due->step->valid_days);
+        e.last_day = oneid_str_of(last_day.text);
+    }
     return oneid_ingest(c, &e, deadline_ms);
 }

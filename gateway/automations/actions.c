@@ -45,8 +45,7 @@ static void record(struct agenda_task *t)
     const struct runner *r = f->runner;
     msec_t left_ms = r->lease.until_ms - r->agenda.now;
     start_call(t,
-               step_event_send(r->g->client, &f->definition, &t->due, t->person,
-
+               step_event_send(r->g->client, &f->definition, &t->due, t->person, r->agenda.day,
                                left_ms > 0 ? (uint32_t)left_ms : 0),
                on_recorded);
 }

@@ -56,6 +56,11 @@ static bool is_posting(const struct agenda_task *t)
     return t->lane->webhook && (t->state == AGENDA_READ || t->state == AGENDA_POST);
 }
 
+static bool is_entering(const struct agenda_task *t)
+{
+    return is_open(t) && t->due.begins;
+}
+
 static struct agenda_tasks *list_of(const struct agenda_task *t)
 {
     struct agenda *a = agenda_of(t);
@@ -72,6 +77,8 @@ static void attach(struct agenda_task *t, enum agenda_state state)
     l->n_tasks++;
     l->n_failing += t->failures >= TROUBLE_FAILURES;
     a->n_open += is_open(t);
+    l->flow->n_entering += is_entering(t);
+    a->n_retired_entering += is_entering(t) && l->flow->is_retired;
     if (is_posting(t))
         ++*posting_of(l);
     if (state == AGENDA_READY && l->n_ready++ == 0)
@@ -88,6 +95,8 @@ static void detach(struct agenda_task *t)
     l->n_tasks--;
     l->n_failing -= t->failures >= TROUBLE_FAILURES;
     a->n_open -= is_open(t);
+    l->flow->n_entering -= is_entering(t);
+    a->n_retired_entering -= is_entering(t) && l->flow->is_retired;
     if (is_posting(t))
         --*posting_of(l);
     if (t->state == AGENDA_READY && --l->n_ready == 0)
@@ -146,7 +155,8 @@ static void add(struct agenda_flow *f, uint64_t person, int64_t value, msec_t fr
     }
     struct agenda_task *t = alloc_or_abort(sizeof *t);
     struct agenda_bucket *bucket = bucket_of(f->agenda, person);
-    *t = (struct agenda_task){.lane = l, .person = person, .value = value, .fresh_ms = fresh_ms};
+    *t = (struct agenda_task){
+        .lane = l, .person = person, .due = due, .value = value, .fresh_ms = fresh_ms};
     LIST_INSERT_HEAD(bucket, t, bucket);
     f->n_tasks++;
     f->agenda->n_tasks++;
@@ -225,7 +235,20 @@ static bool can_pay(const struct agenda_lane *l)
 
 static bool is_in_hours(const struct agenda_lane *l)
 {
-    return !l->step || automation_is_open(l->step, l->flow->agenda->second / 60);
+    const struct agenda *a = l->flow->agenda;
+    return !l->step ||
+           (automation_is_open(l->step, a->second / 60) && automation_is_open_on(l->step, a->day));
+}
+
+/* Is the lane's next task an entry for which the brake may have no room? */
+static bool is_braked(const struct agenda_lane *l)
+{
+    const struct agenda_flow *f = l->flow;
+    const struct agenda_task *t = TAILQ_FIRST(&l->ready);
+    if (!f->definition->brake || f->lifted_day == f->agenda->day)
+        return false;
+    return t && t->due.begins && !t->is_posted &&
+           (f->counted_day != f->agenda->day || f->entered >= f->definition->brake);
 }
 
 static bool may_start(const struct agenda_lane *l)
@@ -233,14 +256,19 @@ static bool may_start(const struct agenda_lane *l)
     msec_t now = l->flow->agenda->now;
     if (l->step && l->step->post && (!l->webhook || *posting_of(l) == l->webhook->parallel))
         return false;
-    return now >= l->paused_ms && now * 1000 >= l->next_us && is_in_hours(l) && can_pay(l);
+    return now >= l->paused_ms && now * 1000 >= l->next_us && is_in_hours(l) && can_pay(l) &&
+           !is_braked(l);
 }
 
-/* Takes the task's share of the rate and the budget. */
+/* Takes the task's share of the brake, the rate and the budget. */
 static void charge(struct agenda_task *t)
 {
     struct agenda_lane *l = t->lane;
     struct agenda_flow *f = l->flow;
+    if (t->due.begins) {
+        f->entered++;
+        f->is_entered_exact = false;
+    }
     if (!l->step || !automation_acts(&t->due))
         return;
     usec_t earliest_us = (f->agenda->now - AGENDA_TURN_MS) * 1000;
@@ -445,7 +473,8 @@ void agenda_on_failure(struct agenda_task *t, bool is_refusal, const char *reaso
     note_exit(t);
     if (t->state == AGENDA_READ || is_refusal)
         refund(t);
-    if (t->is_paying)
+    const bool may_have_entered = t->due.begins && t->state == AGENDA_RECORD && !is_refusal;
+    if (t->is_paying || (may_have_entered && t->lane->flow->definition->brake))
         a->unsettled_ms = a->now + WEBHOOK_LEASE_MS;
     end_paying(t, false);
     t->trial = (struct trial){0};
@@ -484,6 +513,7 @@ void agenda_retire(struct agenda_flow *f)
     assert(!f->is_retired);
     f->is_retired = true;
     f->agenda->n_retired_paying += f->n_paying;
+    f->agenda->n_retired_entering += f->n_entering;
     drop_all(&f->agenda->later, f);
     for (size_t i = 0; i < count_lanes(f); i++)
         drop_all(&f->lanes[i].ready, f);
@@ -544,6 +574,28 @@ void agenda_on_count(struct agenda_flow *f, int64_t points, uint64_t merges)
     f->spent = points;
     for (size_t i = 0; i < f->definition->n_steps; i++)
         f->spent += (int64_t)merges * f->definition->steps[i].points;
+}
+
+enum agenda_budget agenda_check_brake(struct agenda_flow *f)
+{
+    const struct agenda *a = f->agenda;
+    bool is_short = false;
+    for (const struct agenda_lane *l = f->lanes; l < f->lanes + count_lanes(f); l++)
+        is_short |= is_braked(l) && is_in_hours(l);
+    if (!is_short || f->n_entering > 0 || a->n_retired_entering > 0 || a->now < a->unsettled_ms)
+        return AGENDA_BUDGET_IDLE;
+    if (f->counted_day == a->day && f->is_entered_exact)
+        return AGENDA_BUDGET_PAUSE;
+    f->counted_day = 0;
+    return AGENDA_BUDGET_COUNT;
+}
+
+void agenda_on_entries(struct agenda_flow *f, int32_t day, uint64_t entries)
+{
+    assert(f->counted_day == 0);
+    f->counted_day = day;
+    f->entered = entries;
+    f->is_entered_exact = true;
 }
 
 void agenda_init(struct agenda *a, const struct cluster_config *config)

@@ -91,20 +91,26 @@ struct agenda_flow {
     enum { SPENT_UNKNOWN, SPENT_AT_MOST, SPENT_EXACT } certainty;
     int64_t spent; /* points, with those of open tasks */
     size_t n_paying;
+    int32_t lifted_day;  /* the brake is off on this day; the shell sets it */
+    int32_t counted_day; /* of `entered`; 0: none */
+    uint64_t entered;    /* an upper bound: the last count, and each attempt since */
+    bool is_entered_exact;
+    size_t n_entering; /* open tasks that begin a run */
     struct agenda_lane lanes[AUTOMATION_STEPS_MAX + 1];
 };
 
 /* It must not move. */
 struct agenda {
-    /* The shell sets both before each call. */
+    /* The shell sets these before each call. */
     msec_t now;      /* monotonic */
     uint32_t second; /* since midnight in the cluster's zone */
+    int32_t day;     /* in that zone */
 
     const struct cluster_config *config; /* the shell may replace it while there is no flow */
     struct agenda_tasks open, later;
     size_t n_tasks, n_open;
-    size_t n_retired_paying;
-    msec_t unsettled_ms;              /* until then, points without an answer may still count */
+    size_t n_retired_paying, n_retired_entering;
+    msec_t unsettled_ms;              /* until then, a record without an answer may still count */
     msec_t wake_ms;                   /* of the next look at `later` */
     uint32_t n_posting[WEBHOOKS_MAX]; /* with the reads before them */
     TAILQ_HEAD(, agenda_lane) lanes;  /* in turn */
@@ -137,6 +143,9 @@ enum agenda_budget { AGENDA_BUDGET_IDLE, AGENDA_BUDGET_COUNT, AGENDA_BUDGET_PAUS
 enum agenda_budget agenda_check_budget(struct agenda_flow *f);
 /* `merges`: people whom the sum may lack. */
 void agenda_on_count(struct agenda_flow *f, int64_t points, uint64_t merges);
+/* The same for the brake, which counts the entries of the agenda's day. */
+enum agenda_budget agenda_check_brake(struct agenda_flow *f);
+void agenda_on_entries(struct agenda_flow *f, int32_t day, uint64_t entries);
 
 /* --- tasks --- */
 

@@ -1,7 +1,8 @@
-/* The calls about one automation as a whole: its baseline, its watch and its budget. */
+/* The calls about one automation as a whole: its baseline, its watch, its budget and its brake. */
 #include "runner_internal.h"
 
 #include <base/alloc.h>
+#include <base/iso_time.h>
 #include <baseline/step_event.h>
 #include <oneid/report.h>
 
@@ -137,9 +138,62 @@ static void pause_at_budget(struct follower *f)
 {
     char reason[TEXT_SIZE];
     (void)snprintf(reason, sizeof reason,
-                   "the budget is spent: %" PRId64 " of %" PRId64 " %s; raise it, then resume",
+                   AUTOMATION_BUDGET_REASON ": %" PRId64 " of %" PRId64
+                                            " %s; raise it, then resume",
                    f->flow.spent, f->definition.budget, f->definition.counter);
     ask(f, oneid_automation_pause(f->runner->g->client, f->stored->name, reason, 0), on_paused);
+}
+
+/* --- the brake --- */
+
+static void on_entries(void *ctx, const struct oneid_result *r)
+{
+    struct follower *f = ctx;
+    const struct oneid_table *t = oneid_result_table(r);
+    if (end_asking(f, oneid_result_code(r), oneid_result_text(r)) && !oneid_result_is_partial(r))
+        agenda_on_entries(&f->flow, f->asked_day,
+                          t->n_rows ? (uint64_t)t->rows[0]->values->integer : 0);
+}
+
+/* It names the date, because the shards' `today` may still be yesterday. */
+static void count_entries(struct follower *f)
+{
+    const struct automation *a = &f->definition;
+    char count[TEXT_SIZE];
+    f->asked_day = f->runner->agenda.day;
+    (void)snprintf(count, sizeof count, "count(%s where automation = \"%s\" and step = \"%s\", %s)",
+                   a->event, a->name, automation_first_step(a), iso_time_date(f->asked_day).text);
+    const struct oneid_report_query q = {.size = sizeof q, .measures = count};
+    ask(f, oneid_report(f->runner->g->client, "true", &q, 0), on_entries);
+}
+
+static void on_braked(void *ctx, const struct oneid_result *r)
+{
+    struct follower *f = ctx;
+    if (!end_asking(f, oneid_result_code(r), oneid_result_text(r)))
+        return;
+    log_event(f->runner->g->log, LOG_LEVEL_WARN, "automation_braked", "automation=%s",
+              f->stored->name);
+    follower_retire(f);
+}
+
+static void pause_at_brake(struct follower *f)
+{
+    char reason[TEXT_SIZE];
+    (void)snprintf(reason, sizeof reason,
+                   AUTOMATION_BRAKE_REASON ": %" PRIu64 " entered on %s, and more wait; resume it, "
+                                           "with --leave-out if they should get nothing",
+                   f->flow.entered, iso_time_date(f->flow.counted_day).text);
+    ask(f, oneid_automation_pause(f->runner->g->client, f->stored->name, reason, 0), on_braked);
+}
+
+static void advance_brake(struct follower *f)
+{
+    enum agenda_budget brake = agenda_check_brake(&f->flow);
+    if (brake == AGENDA_BUDGET_COUNT)
+        count_entries(f);
+    else if (brake == AGENDA_BUDGET_PAUSE)
+        pause_at_brake(f);
 }
 
 /* --- its life --- */
@@ -158,6 +212,7 @@ void follower_open(struct runner *r, const struct oneid_result *list,
         agenda_add_flow(&r->agenda, &f->flow, &f->definition, f);
     else
         note(f->watch_error, ONEID_ERR_INVALID, err.msg);
+    f->flow.lifted_day = clock_day_of_ms(stored->lifted_ms);
     LIST_INSERT_HEAD(&r->followers, f, link);
 }
 
@@ -176,6 +231,8 @@ void follower_advance(struct follower *f)
         count_points(f);
     else if (budget == AGENDA_BUDGET_PAUSE)
         pause_at_budget(f);
+    else
+        advance_brake(f);
 }
 
 static bool find_trouble(const struct follower *f, char reason[AGENDA_REASON_SIZE])

@@ -22,8 +22,10 @@ static void read_clocks(struct runner *r)
 {
     time_t seconds = (time_t)(clock_wall_ms() / 1000);
     struct tm tm;
-    if (seconds != r->wall_seconds && localtime_r(&seconds, &tm))
+    if (seconds != r->wall_seconds && localtime_r(&seconds, &tm)) {
         r->agenda.second = (uint32_t)(tm.tm_hour * 3600 + tm.tm_min * 60 + tm.tm_sec);
+        r->agenda.day = clock_day_of_date(tm.tm_year + 1900, tm.tm_mon + 1, tm.tm_mday);
+    }
     r->wall_seconds = seconds;
     r->agenda.now = clock_mono_ms();
     if (r->agenda.now >= r->lease.until_ms)
@@ -91,7 +93,7 @@ static void renew_webhooks(struct runner *r)
 static bool follows(const struct follower *f, const struct oneid_automation *a)
 {
     return !f->is_retired && !a->paused && f->stored->edited == a->edited &&
-           strcmp(f->stored->name, a->name) == 0;
+           f->stored->lifted_ms == a->lifted_ms && strcmp(f->stored->name, a->name) == 0;
 }
 
 static void follow_list(struct runner *r, const struct oneid_result *result)

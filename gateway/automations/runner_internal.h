@@ -24,6 +24,7 @@ struct follower {
     uint64_t fetch;             /* the number of the open watch call; 0: none */
     bool wants_listing;
     bool is_asking;             /* the baseline, a count or a pause is open */
+    int32_t asked_day;          /* of the open count of entries */
     bool is_resting, has_asked; /* no fetch, and none of those, before the next tick */
     char watch_error[AGENDA_REASON_SIZE], ask_error[AGENDA_REASON_SIZE]; /* "": none */
     bool is_stalled;

@@ -1,5 +1,5 @@
 /* The definitions of computed traits. */
-#include "ask.h"
+#include "reviewer.h"
 
 #include <formats/segments.h>
 #include <reads/reads.h>
@@ -20,16 +20,13 @@ void reads_computed(struct exchange *x)
 
 void reads_computed_define(struct exchange *x)
 {
-    struct ask *a = ask_begin(x, "measure");
+    struct ask *a = ask_begin(x, "measure, dry_run, leave_out");
     if (!a)
         return;
     a->delay = ask_begin_webhooks;
     const struct names *measure = &a->query.measure;
     if (measure->n == 1)
-        ask_call(
-            a,
-            oneid_trait_define(exchange_client(x), exchange_param(x, "name"), measure->names[0], 0),
-            ask_write_change);
+        reviewer_change(a, REVIEW_TRAIT, measure->names[0]);
     else
         exchange_fail(x, 400, "invalid", "measure: expected one text");
 }

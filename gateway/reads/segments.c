@@ -1,5 +1,5 @@
 /* Queries in the segment language, and saved segments. */
-#include "ask.h"
+#include "reviewer.h"
 
 #include <formats/overlap.h>
 #include <formats/segments.h>
@@ -124,14 +124,11 @@ void reads_saved(struct exchange *x)
 
 void reads_define(struct exchange *x)
 {
-    struct ask *a = begin_with_expr(x, "expr");
-    if (a)
-        a->delay = ask_begin_webhooks;
-    if (a)
-        ask_call(a,
-                 oneid_segment_define(exchange_client(a->x), exchange_param(x, "name"),
-                                      a->query.expr, 0),
-                 ask_write_change);
+    struct ask *a = begin_with_expr(x, "expr, dry_run, leave_out");
+    if (!a)
+        return;
+    a->delay = ask_begin_webhooks;
+    reviewer_change(a, REVIEW_SEGMENT, a->query.expr);
 }
 
 void reads_drop(struct exchange *x)

@@ -68,6 +68,17 @@ static enum error_code check_change(const struct automation_change *c, const str
                     : ERR_OK;
 }
 
+static bool adds_expiring_points(const struct automation_step *s, const struct schema *schema)
+{
+    for (size_t i = 0; i < s->n_changes && s->changes[i].kind == AUTOMATION_ADD; i++) {
+        const struct schema_trait *t =
+            schema_trait_by_name(schema, bytes_of_str(s->changes[i].name));
+        if (t && t->expires.months)
+            return true;
+    }
+    return false;
+}
+
 static enum error_code check_step(const struct automation_step *s, const struct expr_scope *scope,
                                   struct error *err)
 {
@@ -78,6 +89,8 @@ static enum error_code check_step(const struct automation_step *s, const struct 
                       "unknown consent '%s'; declare it under consents in cluster.yml", s->consent);
     for (size_t i = 0; !rc && i < s->n_changes; i++)
         rc = check_change(&s->changes[i], scope->schema, err);
+    if (!rc && s->valid_days && !adds_expiring_points(s, scope->schema))
+        rc = error_set(err, ERR_INVALID, "last_day needs an 'add' to a counter that has 'expires'");
     if (rc)
         (void)error_wrap(err, "step '%s'", s->name);
     return rc;
@@ -89,9 +102,24 @@ enum error_code automation_check(const struct automation *a, const struct expr_s
     enum error_code rc = check_condition("when", a->when, scope, err);
     if (!rc)
         rc = check_condition("exit", a->exit, scope, err);
+    if (!rc && a->once == AUTOMATION_ORDER &&
+        !schema_event_by_name(scope->schema, bytes_of_str("order")))
+        rc = error_set(err, ERR_UNKNOWN_NAME,
+                       "a run for each order needs the event 'order'; declare it in cluster.yml");
     for (size_t i = 0; !rc && i < a->n_steps; i++)
         rc = check_step(&a->steps[i], scope, err);
     return rc;
+}
+
+const char *automation_runs_feature(const struct automation *a)
+{
+    for (const struct automation_step *s = a->steps; s < a->steps + a->n_steps; s++) {
+        if (s->skip_days || s->weekdays || s->valid_days)
+            return s->skip_days ? "'skip_after'" : s->weekdays ? "'days'" : "'last_day'";
+    }
+    if (a->rest_days || a->rest_minutes)
+        return "'rest'";
+    return a->brake ? "'brake'" : a->once == AUTOMATION_ORDER ? "'once: order'" : NULL;
 }
 
 /* --- edits --- */

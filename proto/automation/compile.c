@@ -20,6 +20,7 @@ static const char *const RUN_OF_TODAY[] = {
     [AUTOMATION_YEAR] = "year(0d ago) * 10000",
     [AUTOMATION_MONTH] = "year(0d ago) * 10000 + month(0d ago) * 100",
     [AUTOMATION_DAY] = "year(0d ago) * 10000 + month(0d ago) * 100 + day(0d ago)",
+    [AUTOMATION_ORDER] = "minute_of(last(order))",
 };
 
 struct writer {
@@ -33,11 +34,6 @@ struct writer {
 static int digest_of(const struct automation *a)
 {
     return (int)(hash64(a->text) % (UNIT_RUN / UNIT_DIGEST));
-}
-
-static bool has_wait(const struct automation_step *s)
-{
-    return s->wait_days || s->wait_minutes;
 }
 
 __attribute__((format(printf, 2, 3))) static void put(struct writer *w, const char *fmt, ...)
@@ -73,8 +69,28 @@ static void put_matches(struct writer *w)
 /* For a person who is not under way. */
 static void put_may_enter(struct writer *w)
 {
+    const struct automation *a = w->a;
     put_matches(w);
-    put(w, " and not max(%s) >= %s", w->runs, RUN_OF_TODAY[w->a->once]);
+    if (a->once == AUTOMATION_ORDER) /* false without an order */
+        put(w, " and %s > coalesce(max(%s), 0)", RUN_OF_TODAY[a->once], w->runs);
+    else
+        put(w, " and not max(%s) >= %s", w->runs, RUN_OF_TODAY[a->once]);
+    /* A mark covers its order for good. If it began a rest, a backfill could not mark the next. */
+    const char *which = a->once == AUTOMATION_ORDER ? " and step != \"before\"" : "";
+    if (a->rest_days)
+        put(w, " and not last(%s%s) > %ud ago", w->records, which, a->rest_days);
+    if (a->rest_minutes)
+        put(w, " and count(%s%s, %umin) = 0", w->records, which, a->rest_minutes);
+}
+
+/* A wait in minutes is rounded up to days, so that no step is late when its wait ends. */
+static void put_is_late(struct writer *w, const struct automation_step *s)
+{
+    const uint32_t wait_days = s->wait_days + (s->wait_minutes + DAY_MINUTES - 1) / DAY_MINUTES;
+    if (s->skip_days)
+        put(w, "last(%s) <= %ud ago", w->records, wait_days + s->skip_days);
+    else
+        put(w, "false");
 }
 
 /* --- results --- */
@@ -90,21 +106,29 @@ static void put_mark(struct writer *w, enum automation_due_kind kind)
 static void put_step(struct writer *w, const struct automation_step *s)
 {
     const int place = (int)(s - w->a->steps + 1) * UNIT_PLACE;
-    if (w->which != AUTOMATION_DUE) {
+    if (w->which == AUTOMATION_LATE_STEP) {
+        put(w, "(case ");
+        put_is_late(w, s);
+        put(w, ": \"%s\")", s->name);
+    } else if (w->which != AUTOMATION_DUE) {
         put(w, "\"%s\"", s->name);
-    } else if (!s->condition && !s->consent) {
+    } else if (!s->condition && !s->consent && !s->skip_days) {
         put(w, "%d", place);
     } else {
         put(w, "(case (%s)", s->condition ? s->condition : "true");
         if (s->consent)
             put(w, " and consent(%s)", s->consent);
+        if (s->skip_days) {
+            put(w, " and not ");
+            put_is_late(w, s);
+        }
         put(w, ": %d, else %d)", place, place + FLAG_SKIPPED);
     }
 }
 
 static void put_step_after_wait(struct writer *w, const struct automation_step *s)
 {
-    if (!has_wait(s) || w->which == AUTOMATION_NEXT) {
+    if (!automation_has_wait(s) || w->which == AUTOMATION_NEXT) {
         put_step(w, s);
         return;
     }
@@ -156,7 +180,7 @@ static void put_case(struct writer *w)
     put(w, ", ");
     put_may_enter(w);
     put(w, ": ");
-    if (has_wait(a->steps) && w->which != AUTOMATION_NEXT)
+    if (automation_has_wait(a->steps) && w->which != AUTOMATION_NEXT)
         put_mark(w, AUTOMATION_ENTRY);
     else
         put_step(w, a->steps);
@@ -178,7 +202,11 @@ void automation_compile(const struct automation *a, enum automation_expr which, 
     case AUTOMATION_DUE:
     case AUTOMATION_NEXT:
     case AUTOMATION_DUE_STEP:
+    case AUTOMATION_LATE_STEP:
         put_case(&w);
+        break;
+    case AUTOMATION_RUN:
+        put(&w, "%s", RUN_OF_TODAY[a->once]);
         break;
     case AUTOMATION_MATCHES:
         put_matches(&w);

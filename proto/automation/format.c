@@ -4,7 +4,8 @@
 
 #include <base/emit.h>
 
-const char *const AUTOMATION_ONCE_WORDS[] = {"ever", "year", "month", "day"};
+const char *const AUTOMATION_ONCE_WORDS[] = {"ever", "year", "month", "day", "order"};
+const char *const AUTOMATION_WEEKDAY_WORDS[] = {"mon", "tue", "wed", "thu", "fri", "sat", "sun"};
 const char *const AUTOMATION_CHANGE_WORDS[] = {"add", "tag", "untag", "set", "unset"};
 
 static void emit_optional(struct emit *e, const char *key, const char *text)
@@ -18,6 +19,27 @@ static void emit_quantity(struct emit *e, const char *key, uint32_t n, const cha
     char text[24];
     (void)snprintf(text, sizeof text, "%u%s", n, unit);
     emit_optional(e, key, n ? text : NULL);
+}
+
+static void emit_duration(struct emit *e, const char *key, uint32_t days, uint32_t minutes)
+{
+    emit_quantity(e, key, days, "d");
+    if (minutes % 60)
+        emit_quantity(e, key, minutes, "min");
+    else
+        emit_quantity(e, key, minutes / 60, "h");
+}
+
+static void emit_weekdays(struct emit *e, uint32_t weekdays)
+{
+    if (!weekdays)
+        return;
+    emit_array(e, "days");
+    for (unsigned i = 0; i < WEEKDAYS; i++) {
+        if (weekdays >> i & 1)
+            emit_string(e, NULL, AUTOMATION_WEEKDAY_WORDS[i]);
+    }
+    emit_end(e);
 }
 
 static void emit_changes(struct emit *e, const struct automation_step *s)
@@ -45,13 +67,11 @@ static void emit_step(struct emit *e, const struct automation_step *s)
                    s->opens_minute % 60, s->closes_minute / 60, s->closes_minute % 60);
     emit_object(e, NULL);
     emit_string(e, "name", s->name);
-    emit_quantity(e, "wait", s->wait_days, "d");
-    if (s->wait_minutes % 60)
-        emit_quantity(e, "wait", s->wait_minutes, "min");
-    else
-        emit_quantity(e, "wait", s->wait_minutes / 60, "h");
+    emit_duration(e, "wait", s->wait_days, s->wait_minutes);
+    emit_quantity(e, "skip_after", s->skip_days, "d");
     emit_optional(e, "if", s->condition);
     emit_optional(e, "hours", s->opens_minute != s->closes_minute ? hours : NULL);
+    emit_weekdays(e, s->weekdays);
     emit_optional(e, "consent", s->consent);
     emit_quantity(e, "rate", s->rate,
                   s->rate_seconds == 1    ? "/s"
@@ -59,6 +79,7 @@ static void emit_step(struct emit *e, const struct automation_step *s)
                                           : "/h");
     emit_optional(e, "post", s->post);
     emit_changes(e, s);
+    emit_quantity(e, "last_day", s->valid_days, "d");
     emit_end(e);
 }
 
@@ -67,10 +88,12 @@ void automation_emit(struct emit *e, const char *key, const struct automation *a
     emit_object(e, key);
     emit_string(e, "when", a->when);
     emit_string(e, "once", AUTOMATION_ONCE_WORDS[a->once]);
+    emit_duration(e, "rest", a->rest_days, a->rest_minutes);
     emit_string(e, "from", a->is_from_start ? "start" : "now");
     emit_optional(e, "exit", a->exit);
     if (a->control)
         emit_integer(e, "control", a->control);
+    emit_quantity(e, "brake", a->brake, "/d");
     if (a->budget) {
         emit_object(e, "budget");
         emit_integer(e, a->counter, a->budget);

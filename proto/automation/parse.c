@@ -5,15 +5,16 @@
 #include <base/emit.h>
 #include <cluster/config_node.h>
 #include <cluster/schema.h>
+#include <segment/period.h>
 
 #include <ctype.h>
 #include <stdlib.h>
 
 enum {
-    DAY_MINUTES = 24 * 60,
     WAIT_DAYS_MAX = 1100,
     WAIT_MINUTES_MAX = 720 * 60,
     RATE_MAX = 1000000,
+    BRAKE_MAX = 100000000,
     AMOUNT_MAX = 1000000000,
 };
 static const int64_t BUDGET_MAX = INT64_C(1000000000000);
@@ -70,15 +71,44 @@ static uint32_t quantity_of(const char *text, const char *unit, uint32_t max)
     return isdigit((unsigned char)*text) && strcmp(end, unit) == 0 && n <= max ? (uint32_t)n : 0;
 }
 
-static void read_wait(struct config_node n, struct automation_step *s)
+static void read_duration(struct config_node map, const char *key, uint32_t *days,
+                          uint32_t *minutes)
+{
+    struct config_node n = config_get(map, key);
+    const char *text = config_text(n, NAME_MAX_LEN);
+    *days = quantity_of(text, "d", WAIT_DAYS_MAX);
+    *minutes = quantity_of(text, "h", WAIT_MINUTES_MAX / 60) * 60 +
+               quantity_of(text, "min", WAIT_MINUTES_MAX);
+    if (*text && !*days && !*minutes)
+        config_fail(n, "expected a %s such as 7d, 2h or 30min, from 1min up to %dh or %dd", key,
+                    WAIT_MINUTES_MAX / 60, WAIT_DAYS_MAX);
+}
+
+static uint32_t read_days(struct config_node n)
 {
     const char *text = config_text(n, NAME_MAX_LEN);
-    s->wait_days = quantity_of(text, "d", WAIT_DAYS_MAX);
-    s->wait_minutes = quantity_of(text, "h", WAIT_MINUTES_MAX / 60) * 60 +
-                      quantity_of(text, "min", WAIT_MINUTES_MAX);
-    if (*text && !s->wait_days && !s->wait_minutes)
-        config_fail(n, "expected a wait such as 7d, 2h or 30min, from 1min up to %dh or %dd",
-                    WAIT_MINUTES_MAX / 60, WAIT_DAYS_MAX);
+    uint32_t days = quantity_of(text, "d", WAIT_DAYS_MAX);
+    if (*text && !days)
+        config_fail(n, "expected days such as 3d, from 1d up to %dd", WAIT_DAYS_MAX);
+    return days;
+}
+
+static uint32_t read_brake(struct config_node n)
+{
+    const char *text = config_text(n, NAME_MAX_LEN);
+    uint32_t entries = quantity_of(text, "/d", BRAKE_MAX);
+    if (*text && !entries)
+        config_fail(n, "expected a brake such as 1000/d, of 1 to %d entries a day", BRAKE_MAX);
+    return entries;
+}
+
+static uint32_t read_weekdays(struct config_node n)
+{
+    uint32_t weekdays = 0;
+    bool fits = config_list(n, "day", 1, WEEKDAYS);
+    for (size_t i = 0; fits && i < config_count(n); i++)
+        weekdays |= 1U << config_choice(config_item(n, i), AUTOMATION_WEEKDAY_WORDS, WEEKDAYS, 0);
+    return weekdays;
 }
 
 static void read_rate(struct config_node n, struct automation_step *s)
@@ -121,6 +151,11 @@ bool automation_is_open(const struct automation_step *s, uint32_t minute)
     if (s->opens_minute < s->closes_minute)
         return minute >= s->opens_minute && minute < s->closes_minute;
     return minute >= s->opens_minute || minute < s->closes_minute;
+}
+
+bool automation_is_open_on(const struct automation_step *s, int32_t day)
+{
+    return !s->weekdays || s->weekdays >> (day - period_first_day(PERIOD_WEEK, day)) & 1;
 }
 
 /* --- steps --- */
@@ -190,13 +225,17 @@ static void read_step_name(struct config_node n, const struct automation *a,
 static void read_step(struct config_node n, const struct automation *a, struct automation_step *s)
 {
     static const struct config_key KEYS[] = {
-        {"name", true},     {"wait", false},  {"if", false},   {"hours", false},
-        {"consent", false}, {"rate", false},  {"post", false}, {"add", false},
-        {"tag", false},     {"untag", false}, {"set", false},  {"unset", false}};
+        {"name", true},     {"wait", false},       {"if", false},      {"hours", false},
+        {"consent", false}, {"rate", false},       {"post", false},    {"add", false},
+        {"tag", false},     {"untag", false},      {"set", false},     {"unset", false},
+        {"days", false},    {"skip_after", false}, {"last_day", false}};
     config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
     struct config_node post = config_get(n, "post");
     read_step_name(config_get(n, "name"), a, s);
-    read_wait(config_get(n, "wait"), s);
+    read_duration(n, "wait", &s->wait_days, &s->wait_minutes);
+    s->skip_days = read_days(config_get(n, "skip_after"));
+    s->valid_days = read_days(config_get(n, "last_day"));
+    s->weekdays = read_weekdays(config_get(n, "days"));
     read_hours(config_get(n, "hours"), s);
     read_rate(config_get(n, "rate"), s);
     s->condition = read_optional(n, "if", AUTOMATION_TEXT_MAX);
@@ -205,6 +244,10 @@ static void read_step(struct config_node n, const struct automation *a, struct a
     read_changes(n, s);
     if (!config_doc_ok(n.doc))
         return;
+    if (s->skip_days && s == a->steps && !automation_has_wait(s))
+        config_fail(config_get(n, "skip_after"),
+                    "a first step without a wait is never late, because 'when' must still hold; "
+                    "remove skip_after, or add a wait");
     if (s->post && s->n_changes > 0)
         config_fail(n, "step '%s' both posts and changes the person; make it two steps", s->name);
     if (!s->post && s->n_changes == 0)
@@ -252,13 +295,15 @@ static void read_definition(struct config_node n, struct automation *a)
 {
     static const struct config_key KEYS[] = {{"when", true},  {"once", false},    {"from", false},
                                              {"exit", false}, {"control", false}, {"budget", false},
-                                             {"steps", true}};
+                                             {"rest", false}, {"brake", false},   {"steps", true}};
     static const char *const FROM[] = {"now", "start"};
     config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
     a->when = read_optional(n, "when", AUTOMATION_TEXT_MAX);
     a->exit = read_optional(n, "exit", AUTOMATION_TEXT_MAX);
     a->once = (enum automation_once)config_choice(config_get(n, "once"), AUTOMATION_ONCE_WORDS,
-                                                  AUTOMATION_DAY + 1, AUTOMATION_EVER);
+                                                  AUTOMATION_ORDER + 1, AUTOMATION_EVER);
+    read_duration(n, "rest", &a->rest_days, &a->rest_minutes);
+    a->brake = read_brake(config_get(n, "brake"));
     a->is_from_start = config_choice(config_get(n, "from"), FROM, 2, 0) == 1;
     a->control = (uint32_t)config_int(config_get(n, "control"), 0, 99, 0);
     struct config_node steps = config_get(n, "steps");

@@ -5,14 +5,26 @@
 
 const char *const AUTOMATION_MARK_WORDS[] = {NULL, "entry", "exit", "end", "before"};
 
+const char *automation_first_step(const struct automation *a)
+{
+    return automation_has_wait(a->steps) ? AUTOMATION_MARK_WORDS[AUTOMATION_ENTRY] : a->steps->name;
+}
+
+/* As a period, this would be the year 2200. As an order's minute, it is in 2011. A key depends only
+ * on the number, because shards write marks without the definition. */
+enum { MINUTES_FROM = 22000000 };
+
 static void write_key(char *out, const char *automation, const char *step, uint32_t run)
 {
     char period[24] = "ever";
-    if (run)
+    if (run >= MINUTES_FROM) {
+        (void)snprintf(period, sizeof period, "%u", run);
+    } else if (run) {
         (void)snprintf(period, sizeof period, "%04u-%02u-%02u", run / 10000, run / 100 % 100,
                        run % 100);
-    const int shown = run % 100 ? 10 : run % 10000 ? 7 : 4;
-    int len = snprintf(out, AUTOMATION_KEY_SIZE, "%s/%s/%.*s", automation, step, shown, period);
+        period[run % 100 ? 10 : run % 10000 ? 7 : 4] = '\0';
+    }
+    int len = snprintf(out, AUTOMATION_KEY_SIZE, "%s/%s/%s", automation, step, period);
     assert(len > 0 && len < AUTOMATION_KEY_SIZE);
 }
 

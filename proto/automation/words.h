@@ -4,9 +4,17 @@
 
 #include <automation/automation.h>
 
-extern const char *const AUTOMATION_ONCE_WORDS[AUTOMATION_DAY + 1];
+enum { WEEKDAYS = 7, DAY_MINUTES = 24 * 60 };
+
+extern const char *const AUTOMATION_ONCE_WORDS[AUTOMATION_ORDER + 1];
+extern const char *const AUTOMATION_WEEKDAY_WORDS[WEEKDAYS]; /* from Monday */
 extern const char *const AUTOMATION_CHANGE_WORDS[AUTOMATION_UNSET + 1];
 extern const char *const AUTOMATION_MARK_WORDS[AUTOMATION_BEFORE + 1]; /* from AUTOMATION_ENTRY */
+
+static inline bool automation_has_wait(const struct automation_step *s)
+{
+    return s->wait_days || s->wait_minutes;
+}
 
 /* Are such changes written as a mapping, and not as a list? */
 static inline bool automation_takes_value(enum automation_change_kind kind)

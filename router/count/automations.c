@@ -175,6 +175,9 @@ static enum error_code define(struct gather *g, Oneid__V1__Automation *stored)
     struct automation a, old;
     if (automation_parse(g->name, g->command.content, &g->arena, &a, &g->err) != ERR_OK)
         return g->err.code;
+    const char *feature = automation_runs_feature(&a);
+    if (feature && rules_require(g->catalogue->rules, RULES_RUNS, feature, &g->err) != ERR_OK)
+        return ERR_CONFLICT;
     if (stored->created &&
         (parse(g, stored, &old) != ERR_OK || automation_check_edit(&old, &a, &g->err) != ERR_OK))
         return g->err.code;
@@ -201,6 +204,9 @@ static enum error_code set_paused(struct gather *g, Oneid__V1__Automation *store
         copy(g, segment_text(catalogue_find_trait(g->catalogue, g->change.name)->segment));
     if (stored->paused == is_paused)
         return ERR_OK;
+    if (g->catalogue->rules >= RULES_RUNS &&
+        automation_has_reason(bytes_of_binary(stored->reason), AUTOMATION_BRAKE_REASON))
+        stored->lifted_ms = g->time_ms;
     stored->paused = is_paused;
     stored->reason = binary_of_bytes(g->command.content);
     if (!is_paused)

@@ -24,7 +24,8 @@ static const char YAML[] =
     " routers: [{id: 1, listen: \"tcp://127.0.0.1:7001\"}],\n"
     " identities: [{name: order, limit: 1000}], consents: {marketing: [sms]},\n"
     " traits: [{name: points, type: counter}, {name: city, type: enum}],\n"
-    " events: {did: {key: key, keep_days: 3660, metrics: [count, sum(run), sum(points)],\n"
+    " events: {order: {keep_days: 400, metrics: [count]},\n"
+    "  did: {key: key, keep_days: 3660, metrics: [count, sum(run), sum(points)],\n"
     "   fields: {key: text, automation: enum, step: enum, outcome: enum, post: enum,\n"
     "            group: enum, state: enum, run: number, points: number}}}}\n";
 
@@ -295,6 +296,65 @@ static void test_the_most_steps_fit_one_expression(void **state)
     assert_served(1, "w/s16/2026 done");
 }
 
+static void test_a_rest_counts_from_the_last_record_and_from_a_mark(void **state)
+{
+    (void)state;
+    define("once: day, rest: 10d", GIFT);
+    move(1, "here");
+    (void)record(1, &(struct automation_due){.kind = AUTOMATION_BEFORE, .run = 20261110});
+    for (int i = 0; i < 2; i++) {
+        wait_days(9);
+        assert_false(value(AUTOMATION_BEGINS, 1).number);
+        wait_days(1);
+        assert_served(1, i ? "w/gift/2026-11-30 done" : "w/gift/2026-11-20 done");
+    }
+}
+
+static void test_a_step_is_skipped_once_it_is_too_late(void **state)
+{
+    (void)state;
+    define("", GIFT "{name: remind, wait: 2d, skip_after: 3d, post: sms}");
+    for (unsigned person = 1; person <= 2; person++) {
+        move(person, "here");
+        assert_served(person, "w/gift/ever done");
+    }
+    wait_days(4);
+    assert_false(value(AUTOMATION_LATE_STEP, 1).present);
+    assert_served(1, "w/remind/ever done");
+    wait_days(1);
+    assert_true(value(AUTOMATION_LATE_STEP, 2).present);
+    assert_served(2, "w/remind/ever skipped");
+}
+
+static void test_orders_within_a_run_get_one_further_run(void **state)
+{
+    (void)state;
+    define("once: order", GIFT REMIND);
+    move(1, "here");
+    assert_false(value(AUTOMATION_BEGINS, 1).number);
+    for (int day = 0; day < 20; day++, wait_days(1)) {
+        if (day < 3)
+            SEND("1 id=o%d event=order |", day);
+        (void)serve(1);
+        assert_int_equal(balance(w, 1), day < 7 ? 100 : 200);
+    }
+}
+
+static void test_the_mark_of_an_order_begins_no_rest(void **state)
+{
+    struct automation_due due = {0};
+    (void)state;
+    define("once: order, rest: 10d", GIFT);
+    for (int ago = 3; ago > 0; ago--) {
+        SEND("1 id=o%d ago=%d city=here event=order |", ago, ago);
+        assert_true(find_due(1, &due));
+        assert_int_equal(due.run, value(AUTOMATION_RUN, 1).number);
+        (void)record(1, &(struct automation_due){.kind = AUTOMATION_BEFORE, .run = due.run});
+    }
+    wait_days(11);
+    assert_served(1, "");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
 
 int main(void)
@@ -311,6 +371,10 @@ int main(void)
         TEST(test_a_new_step_reaches_only_those_before_it),
         TEST(test_removing_the_rest_ends_a_run),
         TEST(test_the_most_steps_fit_one_expression),
+        TEST(test_a_rest_counts_from_the_last_record_and_from_a_mark),
+        TEST(test_a_step_is_skipped_once_it_is_too_late),
+        TEST(test_orders_within_a_run_get_one_further_run),
+        TEST(test_the_mark_of_an_order_begins_no_rest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -100,6 +100,27 @@ static void test_hours_may_cross_midnight(void **state)
     }
 }
 
+static void test_the_keys_of_runs_are_kept_and_need_their_rules(void **state)
+{
+    static const char *const CASES[][2] = {
+        {WITH("once: order"), "\"once\":\"order\""},
+        {WITH("rest: 120min"), "\"rest\":\"2h\""},
+        {WITH("brake: 5/d"), "\"brake\":\"5/d\""},
+        {STEP("post: p, days: [sun, mon]"), "\"days\":[\"mon\",\"sun\"]"},
+        {STEP("post: p, wait: 1h, skip_after: 3d"), "\"skip_after\":\"3d\""},
+        {STEP("add: {points: 1}, last_day: 30d"), "\"last_day\":\"30d\""}};
+    struct automation a = parsed(FULL);
+    char text[256];
+    (void)state;
+    assert_null(automation_runs_feature(&a));
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        a = parsed(CASES[i][0]);
+        (void)snprintf(text, sizeof text, "%.*s", (int)a.text.len, (const char *)a.text.data);
+        assert_non_null(strstr(text, CASES[i][1]));
+        assert_non_null(automation_runs_feature(&a));
+    }
+}
+
 static void test_mistakes_are_named(void **state)
 {
     static const char *const CASES[][2] = {
@@ -107,6 +128,15 @@ static void test_mistakes_are_named(void **state)
         {"[a]", "expected a mapping"},
         {"steps: [" POST(a) "]", "'when', which is missing"},
         {WITH("once: week"), "w:1:20: expected one of ever"},
+        {WITH("rest: 3"), "expected a rest"},
+        {WITH("brake: 10/h"), "expected a brake"},
+        {STEP("post: p, days: []"), "1 to 7"},
+        {STEP("post: p, days: [monday]"), "expected one of mon"},
+        {STEP("post: p, wait: 1d, skip_after: 3h"), "expected days"},
+        {STEP("post: p, skip_after: 3d"), "never late"},
+        {STEP("tag: [points], last_day: 3d"), "has 'expires'"},
+        {WITH("exit: minute_of(birth) > 0"), "expected first(EVENT)"},
+        {WITH("exit: minute_of(last(order)) at 3d ago > 0"), "found minute_of()"},
         {WITH("control: 100"), "from 0 to 99"},
         {WITH("budget: {score: 5}"), "no step adds to 'score'"},
         {WITH("budget: {points: 0}"), "from 1 to"},
@@ -197,6 +227,7 @@ int main(void)
         cmocka_unit_test(test_points_are_those_of_one_counter),
         cmocka_unit_test(test_json_may_escape_an_emoji),
         cmocka_unit_test(test_hours_may_cross_midnight),
+        cmocka_unit_test(test_the_keys_of_runs_are_kept_and_need_their_rules),
         cmocka_unit_test(test_mistakes_are_named),
         cmocka_unit_test(test_damaged_texts_are_refused_or_stable),
         cmocka_unit_test(test_edits_keep_the_meaning_of_records),

@@ -272,6 +272,45 @@ static void test_random_answers_leave_no_task_and_no_trouble(void **state)
                     !agenda_find_trouble(f, reason));
 }
 
+static void test_the_brake_pauses_only_on_an_exact_count_of_today(void **state)
+{
+    enum { BEGINS = 4, DAY = 20000 };
+    struct world *w = *state;
+    struct agenda_flow *f = define(w, "brake: 3/d, steps: [" GIFT "]");
+    w->agenda.day = DAY;
+    w->values[0][0] += BEGINS;
+    offer(f, 0, 1, 4);
+    for (uint64_t person = 1; person <= 2; person++) { /* a merge takes the first entry back */
+        assert_null(agenda_next(&w->agenda));
+        assert_int_equal(agenda_check_brake(f), AGENDA_BUDGET_COUNT);
+        agenda_on_entries(f, DAY, 2);
+        struct agenda_task *t = expect(w, person, AGENDA_RECORD);
+        assert_int_equal(agenda_check_brake(f), AGENDA_BUDGET_IDLE);
+        agenda_on_record(t);
+    }
+    assert_int_equal(agenda_check_brake(f), AGENDA_BUDGET_COUNT);
+    agenda_on_entries(f, DAY, 3);
+    assert_int_equal(agenda_check_brake(f), AGENDA_BUDGET_PAUSE);
+
+    f->lifted_day = DAY;
+    agenda_on_record(expect(w, 3, AGENDA_RECORD));
+    w->agenda.day++;
+    assert_null(agenda_next(&w->agenda));
+    assert_int_equal(agenda_check_brake(f), AGENDA_BUDGET_COUNT);
+    agenda_on_entries(f, DAY + 1, 0);
+    agenda_on_record(expect(w, 4, AGENDA_RECORD));
+}
+
+static void test_a_step_waits_for_its_weekday(void **state)
+{
+    struct world *w = *state;
+    const int32_t monday = clock_day_of_date(2027, 1, 4);
+    offer(define(w, "steps: [{name: a, days: [mon], tag: [b]}]"), 0, 1, 1);
+    for (w->agenda.day = monday - 6; w->agenda.day < monday; w->agenda.day++)
+        assert_null(agenda_next(&w->agenda));
+    agenda_on_record(expect(w, 1, AGENDA_RECORD));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -283,6 +322,8 @@ int main(void)
         TEST(test_a_step_that_follows_an_exit_needs_a_read),
         TEST(test_no_step_starts_just_before_midnight),
         TEST(test_a_night_saves_up_no_rate),
+        TEST(test_the_brake_pauses_only_on_an_exact_count_of_today),
+        TEST(test_a_step_waits_for_its_weekday),
         TEST(test_a_full_lane_asks_for_a_listing_once_it_is_empty),
         TEST(test_only_a_receiver_that_accepts_others_has_a_step_skipped),
         TEST(test_the_budget_is_counted_only_when_no_points_are_on_their_way),

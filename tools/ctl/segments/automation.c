@@ -3,6 +3,7 @@
 #include "commands.h"
 #include "webhook.h"
 #include "definitions.h"
+#include "reviewed.h"
 
 #include <base/file.h>
 #include <baseline/baseline.h>
@@ -10,26 +11,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
-
-static int run_review(struct session *s, const struct options *o, struct review *r)
-{
-    while (!review_is_over(r)) {
-        struct oneid_result *result = session_wait(review_ask(r, s->client));
-        review_take(r, result);
-        oneid_result_free(result);
-    }
-    if (r->code != ONEID_OK) {
-        complain_code(r->code, r->error);
-        return EXIT_PROBLEM;
-    }
-    struct emit e;
-    emit_init(&e, stdout);
-    if (o->json)
-        review_emit(&e, r);
-    else
-        automation_show_review(r);
-    return EXIT_OK;
-}
 
 /* Reads one byte more than a definition may have, so that the parser refuses a longer one. */
 static enum error_code read_file(const char *path, struct buf *text, struct error *err)
@@ -51,14 +32,12 @@ static void complain_of_file(const char *path, const char *name, const char *tex
         complain("%s: %s", path, text);
 }
 
-static int store(struct session *s, const struct options *o, const struct automation *a)
+static int store(struct session *s, const struct options *o, struct review *r)
 {
-    int rc = definitions_change(
-        o, "defined", segments_emit_change,
-        oneid_automation_define(s->client, a->name, (const char *)a->text.data, 0));
+    int rc = reviewed_run(s, o, r);
     if (rc != EXIT_OK)
         return rc;
-    struct baseline b = {.client = s->client, .name = a->name};
+    struct baseline b = {.client = s->client, .name = r->change.name};
     baseline_wait(&b);
     (void)fflush(stdout);
     if (b.code != ONEID_OK)
@@ -72,17 +51,18 @@ static int define(struct session *s, const struct options *o)
     struct buf text = {0};
     struct automation a;
     struct error err;
+    struct review r;
     int rc = EXIT_PROBLEM;
-    if (read_file(o->args[2], &text, &err) != ERR_OK ||
-        review_read(o->args[1], buf_bytes(&text), s->config ? webhooks_fetch(s, &arena) : NULL,
-                    &arena, &a, &err) != ERR_OK) {
+    const bool is_read = read_file(o->args[2], &text, &err) == ERR_OK;
+    const struct cluster_config *config = is_read && s->config ? webhooks_fetch(s, &arena) : NULL;
+    if (!is_read || review_read(o->args[1], buf_bytes(&text), config, &arena, &a, &err) != ERR_OK) {
         complain_of_file(o->args[2], o->args[1], err.msg);
     } else if (o->dry_run) {
-        struct review r;
-        review_start_dry_run(&r, &arena, &a);
-        rc = run_review(s, o, &r);
+        review_start_dry_run(&r, &arena, &a, config);
+        rc = reviewed_run(s, o, &r);
     } else {
-        rc = store(s, o, &a);
+        review_start_define(&r, &arena, &a, config);
+        rc = store(s, o, &r);
     }
     buf_free(&text);
     arena_close(&arena);
@@ -94,7 +74,7 @@ static int show(struct session *s, const struct options *o)
     struct arena arena = {0};
     struct review r;
     review_start_show(&r, &arena, o->args[1], o->days, o->of);
-    int rc = run_review(s, o, &r);
+    int rc = reviewed_run(s, o, &r);
     arena_close(&arena);
     return rc;
 }
@@ -119,14 +99,17 @@ static int list(struct session *s, const struct options *o)
 static int hold(struct session *s, const struct options *o)
 {
     const char *reason = o->n_args > 2 ? o->args[2] : NULL;
-    return definitions_change(o, "paused", segments_emit_change,
-                              oneid_automation_pause(s->client, o->args[1], reason, 0));
+    int rc = definitions_change(o, "paused", segments_emit_change,
+                                oneid_automation_pause(s->client, o->args[1], reason, 0));
+    (void)fflush(stdout);
+    if (rc == EXIT_OK && !o->json)
+        complain("note: people who match only during the pause will not enter");
+    return rc;
 }
 
 static int resume(struct session *s, const struct options *o)
 {
-    return definitions_change(o, "resumed", segments_emit_change,
-                              oneid_automation_resume(s->client, o->args[1], 0));
+    return reviewed_change(s, o, REVIEW_RESUME);
 }
 
 static int drop(struct session *s, const struct options *o)
@@ -141,8 +124,13 @@ int run_automation(const struct options *o)
         {"define", 2, 2, define}, {"list", 0, 0, list}, {"show", 1, 1, show}, {"pause", 1, 2, hold},
         {"resume", 1, 1, resume}, {"drop", 1, 1, drop}, {NULL, 0, 0, NULL},
     };
-    if (o->dry_run && strcmp(o->args[0], "define") != 0) {
-        complain("automation: only define takes --dry-run");
+    const bool resumes = strcmp(o->args[0], "resume") == 0;
+    if (o->leave_out && !resumes) {
+        complain("automation: only resume takes --leave-out");
+        return EXIT_USAGE;
+    }
+    if (o->dry_run && !resumes && strcmp(o->args[0], "define") != 0) {
+        complain("automation: only define and resume take --dry-run");
         return EXIT_USAGE;
     }
     if ((o->days || o->of) && strcmp(o->args[0], "show") != 0) {

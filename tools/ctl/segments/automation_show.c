@@ -129,9 +129,31 @@ static void show_effects(const struct review *r)
     grid_end(&g);
 }
 
+static void show_change(const struct review *r)
+{
+    static const char *const FATES[2][2] = {{"will enter", "left out"},
+                                            {"would enter", "would be left out"}};
+    for (const struct review_entrants *e = r->entrants; e < r->entrants + r->n_entrants; e++) {
+        if (e->people > 0)
+            (void)printf("automation %s: %" PRIu64 " %s\n", e->automation, e->people,
+                         FATES[r->change.is_dry_run][r->change.leaves_out]);
+    }
+    for (size_t i = 0; i < r->definition.n_steps; i++) {
+        const struct review_step *s = &r->steps[i];
+        if (s->due == 0)
+            continue;
+        (void)printf("step %s: %" PRIu64 " overdue", r->definition.steps[i].name, s->due);
+        if (s->late > 0)
+            (void)printf("; skip_after skips it for %" PRIu64, s->late);
+        (void)putchar('\n');
+    }
+}
+
 void automation_show_review(const struct review *r)
 {
-    if (r->is_dry_run) {
+    if (r->change.kind != REVIEW_NO_CHANGE) {
+        show_change(r);
+    } else if (r->is_dry_run) {
         show_dry_run(r);
     } else {
         show_summary(r);

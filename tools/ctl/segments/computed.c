@@ -1,6 +1,7 @@
 /* trait: the computed traits of the cluster. */
 #include "commands.h"
 #include "definitions.h"
+#include "reviewed.h"
 #include "show.h"
 #include "webhook.h"
 
@@ -10,9 +11,8 @@
 
 static int define(struct session *s, const struct options *o)
 {
-    int rc = definitions_change(o, "defined", segments_emit_change,
-                                oneid_trait_define(s->client, o->args[1], o->args[2], 0));
-    if (rc == EXIT_OK)
+    int rc = reviewed_change(s, o, REVIEW_TRAIT);
+    if (rc == EXIT_OK && !o->dry_run)
         webhooks_begin(s, o->args[1]);
     return rc;
 }
@@ -64,5 +64,9 @@ int run_trait(const struct options *o)
         {"define", 2, 2, define}, {"show", 1, 1, show}, {"list", 0, 0, show},
         {"drop", 1, 1, drop},     {NULL, 0, 0, NULL},
     };
+    if ((o->dry_run || o->leave_out) && strcmp(o->args[0], "define") != 0) {
+        complain("trait: only define takes --dry-run and --leave-out");
+        return EXIT_USAGE;
+    }
     return definitions_run(o, VERBS, "define, show, list or drop");
 }

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static void show_change(const char *done, const struct oneid_catalogue *c)
+void definitions_show_change(const char *done, const struct oneid_catalogue *c)
 {
     (void)printf("%s (version %" PRIu64 ")", done, c->version);
     for (size_t i = 0; i < c->n_pending; i++)
@@ -23,7 +23,7 @@ int definitions_change(const struct options *o, const char *done,
         emit_init(&e, stdout);
         emit(&e, r);
     } else if (c) {
-        show_change(done, c);
+        definitions_show_change(done, c);
     }
     int rc = result_check(r);
     oneid_result_free(r);

@@ -17,6 +17,8 @@ struct definitions_verb {
 int definitions_run(const struct options *o, const struct definitions_verb *verbs,
                     const char *expected);
 
+/* Prints "defined (version 7)". */
+void definitions_show_change(const char *done, const struct oneid_catalogue *c);
 /* Waits for a define or a drop, and reports it with the shards that are still pending. */
 int definitions_change(const struct options *o, const char *done,
                        void (*emit)(struct emit *e, const struct oneid_result *r),

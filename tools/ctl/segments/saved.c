@@ -1,6 +1,7 @@
 /* segment: the saved segments of the cluster. */
 #include "commands.h"
 #include "definitions.h"
+#include "reviewed.h"
 #include "sizes.h"
 #include "show.h"
 #include "webhook.h"
@@ -18,9 +19,8 @@
 
 static int define(struct session *s, const struct options *o)
 {
-    int rc = definitions_change(o, "defined", segments_emit_change_with_old_keys,
-                                oneid_segment_define(s->client, o->args[1], o->args[2], 0));
-    if (rc == EXIT_OK)
+    int rc = reviewed_change(s, o, REVIEW_SEGMENT);
+    if (rc == EXIT_OK && !o->dry_run)
         webhooks_begin(s, o->args[1]);
     return rc;
 }
@@ -180,6 +180,10 @@ int run_segment(const struct options *o)
     bool is_of_sizes = o->days || o->format || o->encoding || o->raw || o->excel || o->bom;
     if (is_of_sizes && strcmp(o->args[0], "sizes") != 0) {
         complain("segment: only sizes takes --days and the options of a table");
+        return EXIT_USAGE;
+    }
+    if ((o->dry_run || o->leave_out) && strcmp(o->args[0], "define") != 0) {
+        complain("segment: only define takes --dry-run and --leave-out");
         return EXIT_USAGE;
     }
     return definitions_run(o, VERBS, "define, show, list, drop, refresh, overlap or sizes");

@@ -3,6 +3,9 @@
  *
  *     while (!review_is_over(&r))
  *         review_take(&r, result of review_ask(&r, client));
+ *
+ * The review of a *change* comes before a define or a resume. Its owner then marks those whom it
+ * leaves out (baseline/baseline.h), and makes the change with review_ask_change.
  */
 #ifndef REVIEW_REVIEW_H
 #define REVIEW_REVIEW_H
@@ -12,16 +15,41 @@
 #include <cluster/config.h>
 #include <oneid/automations.h>
 #include <review/uplift.h>
+#include <segment/catalogue.h>
 
 enum { REVIEW_NOTES_MAX = 8, REVIEW_DAYS_MAX = 400 };
 
 /* Counts of people. */
 struct review_step {
     uint64_t waiting, due; /* it is their next step; its wait is also over */
+    uint64_t late;         /* of the due, those whom `skip_after` skips */
     uint64_t done, skipped, control;
     bool has_effect;
     uint64_t compared_done, compared_control; /* their days after the step are complete */
     struct uplift orders, revenue;
+};
+
+enum review_change_kind {
+    REVIEW_NO_CHANGE,
+    REVIEW_SEGMENT,
+    REVIEW_TRAIT,
+    REVIEW_AUTOMATION,
+    REVIEW_RESUME
+};
+
+struct review_change {
+    enum review_change_kind kind;
+    const char *name;
+    const char *text; /* the new definition */
+    bool is_dry_run;  /* the change will not be made */
+    bool leaves_out;
+};
+
+/* The people whom a change lets into one automation. */
+struct review_entrants {
+    const char *automation;
+    const char *expr; /* selects them before the change */
+    uint64_t people;
 };
 
 struct review {
@@ -44,10 +72,18 @@ struct review {
     bool has_revenue;       /* `of` names a field */
     struct review_step steps[AUTOMATION_STEPS_MAX];
 
+    struct review_change change;
+    struct review_entrants entrants[CATALOGUE_AUTOMATIONS_MAX]; /* some may have no people */
+    size_t n_entrants;
+
     /* Private. */
+    struct review_edit *edit;
+    int64_t created_ms;
+    const char *missed;       /* selects those whose only day has passed; NULL: nothing to count */
+    const char *consent_note; /* holds if the schema has consents; NULL: nothing to ask */
     struct arena *arena;
     const struct review_stage *stage;
-    size_t step; /* whose effect comes next */
+    size_t step; /* whose effect comes next; or the entrants that are counted next */
     bool is_of_default, has_records, has_begun;
 };
 
@@ -60,8 +96,19 @@ enum error_code review_read(const char *name, struct bytes text,
 /* Both keep their arguments, and allocate only from `arena`. `days` 0, `of` NULL: the defaults. */
 void review_start_show(struct review *r, struct arena *arena, const char *name, uint32_t days,
                        const char *of);
-/* `a` comes from review_read. */
-void review_start_dry_run(struct review *r, struct arena *arena, const struct automation *a);
+/* `a` comes from review_read, with the same `config`, which is only borrowed. */
+void review_start_dry_run(struct review *r, struct arena *arena, const struct automation *a,
+                          const struct cluster_config *config);
+
+/* The reviews of changes. Missing figures fail only a dry run, or one that leaves people out. */
+void review_start_define(struct review *r, struct arena *arena, const struct automation *a,
+                         const struct cluster_config *config);
+/* Of a saved segment or a computed trait. */
+void review_start_edit(struct review *r, struct arena *arena, const struct review_change *change);
+void review_start_resume(struct review *r, struct arena *arena, const struct review_change *change);
+/* The next entrants from `*at` on that the owner must mark; NULL: no more. */
+const struct review_entrants *review_next_left_out(const struct review *r, size_t *at);
+struct oneid_call *review_ask_change(const struct review_change *c, struct oneid_client *client);
 
 bool review_is_over(const struct review *r);
 struct oneid_call *review_ask(struct review *r, struct oneid_client *client);
@@ -72,6 +119,9 @@ void review_take(struct review *r, const struct oneid_result *result);
 const char *review_state_of(const struct oneid_automation *a);
 /* Of a review that has succeeded. */
 void review_emit(struct emit *e, const struct review *r);
+/* `made`: the result of the change; NULL: a dry run. `has_old_keys`: see formats/segments.h. */
+void review_emit_change(struct emit *e, const struct review *r, const struct oneid_result *made,
+                        bool has_old_keys);
 /* `config` has the webhooks, and may be NULL. */
 void review_emit_list(struct emit *e, const struct oneid_automations *all,
                       const struct cluster_config *config);

@@ -1,6 +1,8 @@
 /* Begins an automation with `from: now`: marks the people who match already, and then lets it run.
  * A program that defines one does this before it says "done", so all later events count. It needs
- * no lease, and several programs may do it at once. */
+ * no lease, and several programs may do it at once.
+ *
+ * With `left_out`, it marks people of an automation that has begun, and changes nothing else. */
 #ifndef BASELINE_BASELINE_H
 #define BASELINE_BASELINE_H
 
@@ -10,11 +12,12 @@
 /* The owner zeroes it and sets the first group of fields. */
 struct baseline {
     struct oneid_client *client;
-    const char *name; /* of the automation */
+    const char *name;     /* of the automation */
+    const char *left_out; /* a condition that a mark turns false; may be NULL */
     void (*done)(void *ctx);
     void *ctx;
 
-    enum oneid_code code; /* ONEID_OK: it has begun, now or earlier */
+    enum oneid_code code; /* ONEID_OK: all are marked, now or earlier */
     char reason[160];
     uint64_t n_marked;
 
@@ -22,8 +25,10 @@ struct baseline {
     struct automation definition;
     uint64_t created;
     struct buf expr; /* of those who would begin, with a NUL */
+    struct buf run;  /* AUTOMATION_RUN, with a NUL */
     struct automation_due mark;
     struct oneid_result *page;
+    size_t n_sent; /* of the page */
     size_t n_open; /* calls */
     unsigned listings;
     bool may_have_missed; /* this listing, because of merges */

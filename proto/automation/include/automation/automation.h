@@ -26,7 +26,17 @@ enum {
     AUTOMATION_FIELDS_MAX = 10,
 };
 
-enum automation_once { AUTOMATION_EVER, AUTOMATION_YEAR, AUTOMATION_MONTH, AUTOMATION_DAY };
+/* A gateway's reasons for a pause begin so. They are stored, and other programs test them. */
+#define AUTOMATION_BUDGET_REASON "the budget is spent"
+#define AUTOMATION_BRAKE_REASON "the brake has stopped it"
+
+enum automation_once {
+    AUTOMATION_EVER,
+    AUTOMATION_YEAR,
+    AUTOMATION_MONTH,
+    AUTOMATION_DAY,
+    AUTOMATION_ORDER,
+};
 
 enum automation_change_kind {
     AUTOMATION_ADD,
@@ -47,14 +57,17 @@ struct automation_change {
 struct automation_step {
     const char *name;
     uint32_t wait_days, wait_minutes; /* at most one is set. Days are those of the calendar */
+    uint32_t skip_days;               /* `skip_after`; 0: never */
     const char *condition;            /* `if` */
     const char *consent;
     uint32_t opens_minute, closes_minute; /* `hours`, since midnight; equal: always open */
+    uint32_t weekdays;                    /* `days`; bit 0 is Monday; 0: all */
     uint32_t rate, rate_seconds;          /* so many people in so many seconds; 0: no limit */
     const char *post;                     /* a webhook */
     struct automation_change *changes;    /* sorted by kind */
     size_t n_changes;
-    int64_t points; /* that it adds to the automation's `counter` */
+    uint32_t valid_days; /* `last_day`; 0: by the counter's rule */
+    int64_t points;      /* that it adds to the automation's `counter` */
 };
 
 struct automation {
@@ -63,6 +76,8 @@ struct automation {
     const char *when;
     const char *exit; /* NULL: none */
     enum automation_once once;
+    uint32_t rest_days, rest_minutes; /* at most one is set */
+    uint32_t brake;                   /* entries a day; 0: none */
     bool is_from_start;
     uint32_t control;    /* percent */
     const char *counter; /* that of the budget, else `points`, else the first; NULL: none grows */
@@ -85,11 +100,22 @@ enum error_code automation_check(const struct automation *a, const struct expr_s
 /* ERR_CONFLICT: the edit could give somebody a step twice, or would have no effect. */
 enum error_code automation_check_edit(const struct automation *old, const struct automation *a,
                                       struct error *err);
+/* The first key that needs RULES_RUNS, in quotes; NULL: none. */
+const char *automation_runs_feature(const struct automation *a);
 /* The definition as an object. */
 void automation_emit(struct emit *e, const char *key, const struct automation *a);
 
 /* `minute` counts from midnight in the cluster's zone. */
 bool automation_is_open(const struct automation_step *s, uint32_t minute);
+/* `day` is a day number. */
+bool automation_is_open_on(const struct automation_step *s, int32_t day);
+
+/* `beginning` is one of the reasons above. */
+static inline bool automation_has_reason(struct bytes reason, const char *beginning)
+{
+    return reason.len >= strlen(beginning) &&
+           memcmp(reason.data, beginning, strlen(beginning)) == 0;
+}
 
 /* --- expressions --- */
 
@@ -99,7 +125,9 @@ enum automation_expr {
     AUTOMATION_DUE,
     /* The name of the next step of a person who is under way or would begin; else no value. */
     AUTOMATION_NEXT,
-    AUTOMATION_DUE_STEP, /* the same, but only once its wait is over */
+    AUTOMATION_DUE_STEP,  /* the same, but only once its wait is over */
+    AUTOMATION_LATE_STEP, /* the same, but only once its `skip_after` is over too */
+    AUTOMATION_RUN,       /* the number of the run that a person would begin now */
     /* Conditions. */
     AUTOMATION_MATCHES,   /* `when` and not `exit`. It needs no event `step`, unless these do */
     AUTOMATION_BEGINS,    /* would enter now */
@@ -109,6 +137,8 @@ enum automation_expr {
 };
 /* Appends the text. Use it only for a definition that has passed automation_check. */
 void automation_compile(const struct automation *a, enum automation_expr which, struct buf *out);
+/* The `step` of a run's first record. */
+const char *automation_first_step(const struct automation *a);
 
 /* --- records --- */
 
@@ -124,10 +154,11 @@ enum automation_due_kind {
 struct automation_due {
     enum automation_due_kind kind;
     const struct automation_step *step; /* with AUTOMATION_STEP */
-    uint32_t run;    /* the period of the entry: 0 (ever), 20260000, 20261200 or 20261231 */
+    /* The period of the entry: 0 (ever), 20260000, 20261200 or 20261231; or the order's minute. */
+    uint32_t run;
     bool begins;     /* the run has no record yet */
     bool is_control; /* the person's group */
-    bool is_skipped; /* `if` or the consent fails. The caller sets it for its own guards */
+    bool is_skipped; /* by `if`, the consent or `skip_after`; or by the caller's own guards */
 };
 
 /* Reads a value of AUTOMATION_DUE. False: it comes from another version of the definition. */

@@ -1,0 +1,117 @@
+#include "reviewer.h"
+
+#include <baseline/baseline.h>
+
+struct reviewer {
+    struct ask *ask;
+    struct review review;
+    struct baseline baseline;
+    size_t next_entrants;
+};
+
+static void write_change(struct emit *e, const struct oneid_result *r, const struct ask *a)
+{
+    review_emit_change(e, a->ctx, r, false);
+}
+
+/* Leaves people out of one automation after another, and then makes the change. */
+static void change(void *ctx)
+{
+    struct reviewer *v = ctx;
+    struct exchange *x = v->ask->x;
+    const struct review_entrants *e = review_next_left_out(&v->review, &v->next_entrants);
+    if (v->baseline.code != ONEID_OK) {
+        exchange_fail_call(x, v->baseline.code, v->baseline.reason);
+    } else if (e) {
+        v->baseline = (struct baseline){.client = exchange_gateway(x)->client,
+                                        .name = e->automation,
+                                        .left_out = e->expr,
+                                        .done = change,
+                                        .ctx = v};
+        baseline_then(&v->baseline);
+    } else {
+        v->ask->ctx = &v->review;
+        ask_call(v->ask, review_ask_change(&v->review.change, exchange_client(x)), write_change);
+    }
+}
+
+static void on_result(void *ctx, const struct oneid_result *result);
+
+static void on_gone(void *ctx)
+{
+    const struct ask *a = ctx;
+    (void)oneid_cancel(exchange_gateway(a->x)->client, a->call);
+}
+
+static void ask_next(struct reviewer *v)
+{
+    struct exchange *x = v->ask->x;
+    struct oneid_call *call = review_ask(&v->review, exchange_client(x));
+    v->ask->call = oneid_call_number(call);
+    enum oneid_code code = oneid_then(call, on_result, v);
+    if (code == ONEID_OK)
+        exchange_on_gone(x, on_gone, v->ask);
+    else
+        exchange_fail_call(x, code, oneid_error_text());
+}
+
+static void answer(struct exchange *x, const struct review *r)
+{
+    struct emit e;
+    emit_init(&e, exchange_out(x));
+    if (r->change.kind == REVIEW_NO_CHANGE)
+        review_emit(&e, r);
+    else
+        review_emit_change(&e, r, NULL, false);
+    exchange_send(x, 200, EXCHANGE_JSON);
+}
+
+static void advance(struct reviewer *v)
+{
+    const struct review *r = &v->review;
+    struct exchange *x = v->ask->x;
+    if (r->code != ONEID_OK)
+        exchange_fail_call(x, r->code, r->error);
+    else if (exchange_is_gone(x))
+        exchange_abort(x);
+    else if (!review_is_over(r))
+        ask_next(v);
+    else if (r->change.kind == REVIEW_NO_CHANGE || r->change.is_dry_run)
+        answer(x, r);
+    else
+        change(v);
+}
+
+static void on_result(void *ctx, const struct oneid_result *result)
+{
+    struct reviewer *v = ctx;
+    review_take(&v->review, result);
+    advance(v);
+}
+
+void reviewer_run(struct ask *a, const struct review *started)
+{
+    struct reviewer *v = exchange_alloc(a->x, sizeof *v);
+    v->ask = a;
+    v->review = *started;
+    advance(v);
+}
+
+/* Sources are exempt, because programs of earlier releases expect their edits to let people in. */
+static bool may_let_in(const struct cluster_source *s)
+{
+    return !s->is_account || (s->rights & SOURCE_AUTOMATE) != 0;
+}
+
+void reviewer_change(struct ask *a, enum review_change_kind kind, const char *text)
+{
+    const struct review_change c = {.kind = kind,
+                                    .name = exchange_param(a->x, "name"),
+                                    .text = text,
+                                    .is_dry_run = a->query.dry_run,
+                                    .leaves_out =
+                                        a->query.leave_out || !may_let_in(exchange_source(a->x))};
+    struct review r;
+    (kind == REVIEW_RESUME ? review_start_resume : review_start_edit)(&r, exchange_arena(a->x), &c);
+    reviewer_run(a, &r);
+}

@@ -1,0 +1,16 @@
+/* Drives a review (review/review.h) for a request, and makes the change that it is about. */
+#ifndef READS_REVIEWER_H
+#define READS_REVIEWER_H
+
+#include "ask.h"
+
+#include <review/review.h>
+
+/* Both END the exchange. A change is answered as by ask_call, so the ask's `delay` holds. */
+
+/* Copies `started`. */
+void reviewer_run(struct ask *a, const struct review *started);
+/* Defines the segment or trait of the path as `text`, or resumes its automation. */
+void reviewer_change(struct ask *a, enum review_change_kind kind, const char *text);
+
+#endif

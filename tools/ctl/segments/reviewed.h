@@ -1,0 +1,14 @@
+/* Drives a review (review/review.h), and makes the change that it is about. */
+#ifndef CTL_REVIEWED_H
+#define CTL_REVIEWED_H
+
+#include "session.h"
+
+#include <review/review.h>
+
+/* These print the outcome, and return the exit status. `r` has been started. */
+int reviewed_run(struct session *s, const struct options *o, struct review *r);
+/* `segment define`, `trait define` or `automation resume`, by the command line. */
+int reviewed_change(struct session *s, const struct options *o, enum review_change_kind kind);
+
+#endif
