@@ -67,6 +67,9 @@ void health_check_map(struct look *l);
 void health_check_splits(struct look *l);
 void health_warn_of_tasks(const struct cluster_status *v, struct findings *f);
 
+/* --- health_pauses.c --- */
+void health_warn_of_pauses(const struct cluster_status *v, struct findings *f);
+
 /* --- health_layout.c --- */
 void health_warn_of_layout(const struct cluster_status *v, struct findings *f);
 

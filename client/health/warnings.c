@@ -53,6 +53,14 @@ static const struct {
          "each shard has one replica, so the loss of any of these nodes loses data: ",
          "three replicas need a third node, and two survive no more than one: oneidctl node add ID "
          "ENDPOINT, then oneidctl rebalance --replicas 3"},
+    [WARNING_AUTOMATION_BRAKED] =
+        {"automation_braked", "the brake has paused these automations, so nobody gets a step: ",
+         "oneidctl automation resume NAME lets those who wait enter; with --leave-out they get "
+         "nothing"},
+    [WARNING_AUTOMATION_BUDGET_SPENT] =
+        {"automation_budget_spent",
+         "a spent budget has paused these automations, so nobody gets a step: ",
+         "raise the budget and resume the automation, or drop it"},
     [WARNING_UNDO_UNFINISHED] =
         {"undo_unfinished",
          "the undo of these imports is not over, so some of their data still counts: ",
@@ -102,6 +110,7 @@ void warnings_note(const struct cluster_status *v, struct findings *f)
     health_warn_of_backups(v, f);
     health_warn_of_certificates(v, f);
     health_warn_of_tasks(v, f);
+    health_warn_of_pauses(v, f);
     health_warn_of_layout(v, f);
     health_warn_of_feeds(v, f);
 }
