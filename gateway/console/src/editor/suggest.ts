@@ -138,7 +138,9 @@ function argumentFor(names: Names, call: Token | undefined, isFirst: boolean): C
       schema.identities.map(({ name }) => name),
     );
   if (is(call, 'exists', 'trait')) return traitWords(traitsOf(names));
-  if (is(call, 'anniversary', 'age')) return traitWords(traitsOf(names).filter(({ type }) => type === 'date'));
+  if (is(call, 'anniversary', 'since_anniversary', 'age')) {
+    return traitWords(traitsOf(names).filter(({ type }) => type === 'date'));
+  }
   if (!is(call, 'expiring')) return undefined;
   if (!isFirst) return plain('window', ['this_month', 'next_month', ...spans(90)]);
   return named(

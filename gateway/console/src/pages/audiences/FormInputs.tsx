@@ -18,6 +18,8 @@ const t = texts({
   week: ['is this week (7 days from today)', '在本周（今天起 7 天）'],
   month: ['is this month', '在本月'],
   days: ['is within', '在未来'],
+  past: ['was within', '在过去'],
+  pastUnit: ['days up to today', '天内（含今天）'],
   solarOnly: ['without lunar birthdays', '不含农历生日'],
   daysLabel: ['Days', '天数'],
   daysUnit: ['days from today', '天内（含今天）'],
@@ -192,13 +194,13 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
           <Select
             label={t.when}
             value={form.when}
-            options={(['today', 'week', 'month', 'days'] as const).map((when) => [when, t[when]])}
+            options={(['today', 'week', 'month', 'days', 'past'] as const).map((when) => [when, t[when]])}
             onChange={(when) => onChange({ ...form, when })}
           />
           {form.when === 'month' && names.schema.traits.some((one) => one.name === form.name && one.birthday) && (
             <span class="muted">{t.solarOnly}</span>
           )}
-          {form.when === 'days' && (
+          {(form.when === 'days' || form.when === 'past') && (
             <>
               <NumberInput
                 short
@@ -206,7 +208,7 @@ export function FormInputs({ form, names, onChange }: Props<Form>): JSX.Element 
                 value={form.days}
                 onChange={(days) => onChange({ ...form, days })}
               />
-              <span class="muted">{t.daysUnit}</span>
+              <span class="muted">{form.when === 'past' ? t.pastUnit : t.daysUnit}</span>
             </>
           )}
         </>

@@ -36,7 +36,7 @@ export type Form =
   | { kind: 'channel'; name: string; window: string }
   | ({ kind: 'trait' | 'level' | 'pending'; name: string } & Comparison)
   | ({ kind: 'expiring'; name: string; window: string } & Comparison)
-  | { kind: 'birthday'; name: string; when: 'today' | 'week' | 'month' | 'days'; days: string }
+  | { kind: 'birthday'; name: string; when: 'today' | 'week' | 'month' | 'days' | 'past'; days: string }
   | EventForm;
 
 const TEXT_OPERATORS: Operator[] = ['=', '!=', 'in', 'not in'];
@@ -100,6 +100,7 @@ export function textOfForm(form: Form, names: Names): string {
     case 'birthday': {
       if (form.when === 'month') return `month(${quoted(form.name)}) = month(today)`;
       const ends = { today: '= 0', week: '< 7', days: `< ${checked(form.days.trim(), /^\d+$/)}` };
+      if (form.when === 'past') return `since_anniversary(${quoted(form.name)}) ${ends.days}`;
       return `anniversary(${quoted(form.name)}) ${ends[form.when]}`;
     }
     case 'event':

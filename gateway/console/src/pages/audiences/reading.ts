@@ -117,18 +117,19 @@ function eventOf(r: Reader, fold: Fold, names: Names): Form {
   return { kind: 'event', name, fold, field, filters, window, ...comparisonOf(r, typeOfFold(fold)) };
 }
 
-function birthdayOf(r: Reader, isMonth: boolean, names: Names): Form {
+function birthdayOf(r: Reader, call: string, names: Names): Form {
   const name = r.name();
   need(traitOf(names, name)?.type === 'date' && r.takes(')'));
   const form = { kind: 'birthday', name, days: '7' } as const;
-  if (isMonth) return need(r.takes('=', 'month', '(', 'today', ')') && { ...form, when: 'month' });
-  if (r.takes('=', '0')) return { ...form, when: 'today' };
+  if (call === 'month') return need(r.takes('=', 'month', '(', 'today', ')') && { ...form, when: 'month' });
+  if (call === 'anniversary' && r.takes('=', '0')) return { ...form, when: 'today' };
   const {
     op,
     values: [limit = ''],
   } = comparisonOf(r, 'number');
   need((op === '<' || op === '<=') && /^\d{0,3}$/.test(limit));
   const days = limit && String(Number(limit) + Number(op === '<='));
+  if (call === 'since_anniversary') return { ...form, when: 'past', days };
   return { ...form, when: days === '7' ? 'week' : 'days', days };
 }
 
@@ -163,8 +164,9 @@ function callOf(r: Reader, call: string, names: Names): Form {
       return need(r.takes(')') && { kind: 'trait', name, op: 'exists', values: [] });
     }
     case 'anniversary':
+    case 'since_anniversary':
     case 'month':
-      return birthdayOf(r, call === 'month', names);
+      return birthdayOf(r, call, names);
     default:
       return eventOf(r, need((['count', 'sum', 'avg', 'first', 'last'] as const).find((fold) => fold === call)), names);
   }

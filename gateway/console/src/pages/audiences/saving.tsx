@@ -8,6 +8,7 @@ import { go } from '../../core/route';
 import { common, texts } from '../../core/texts';
 import { Dialog, Field } from '../../ui/controls';
 import { Notice, toast } from '../../ui/states';
+import { useEdit } from '../automations/Entrants';
 
 const t = texts({
   title: ['Save the audience', '保存人群'],
@@ -57,10 +58,12 @@ export function SaveDialog({ expr, proposal = '', onSaved, onClose }: SaveProps)
   const name = typed.trim();
   const old = found?.name === name ? found : undefined;
   const isLong = new TextEncoder().encode(name).length > 64;
+  const edit = useEdit(pathOf(name), { expr });
   const save = useAction(async () => {
     const present = await readSaved(name);
-    if (present && present.expr !== expr && present.expr !== old?.expr) return setFound(present);
-    await call('PUT', pathOf(name), { expr });
+    const replaces = present && present.expr !== expr;
+    if (replaces && ((await edit.ask()) || present.expr !== old?.expr)) return setFound(present);
+    await edit.save();
     toast(t.saved(name));
     return onSaved(name);
   });
@@ -83,6 +86,7 @@ export function SaveDialog({ expr, proposal = '', onSaved, onClose }: SaveProps)
           <code>{old.expr}</code>
         </Notice>
       )}
+      {edit.notice}
     </Dialog>
   );
 }

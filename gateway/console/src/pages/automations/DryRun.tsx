@@ -24,10 +24,6 @@ const t = texts({
     'This replaces the saved one. Members who have finished get no added step.',
     '将覆盖已保存的自动化。已走完流程的会员不会补发新增步骤。',
   ],
-  noConsent: [
-    'A message requires no consent, so it also reaches members who have said no.',
-    '有消息步骤未要求授权，已退订的会员也会收到。',
-  ],
   start: ['Start', '启动'],
   replace: ['Save the changes', '保存修改'],
   saved: [(name: string) => `Saved “${name}”`, (name: string) => `已保存“${name}”`],
@@ -56,12 +52,10 @@ function Outcome({ run }: { run: DryRun }): JSX.Element {
 interface Props {
   name: string;
   definition: Definition;
-  /** The schema has consents, but a message requires none. */
-  lacksConsent: boolean;
   onClose: () => void;
 }
 
-export function DryRunDialog({ name, definition, lacksConsent, onClose }: Props): JSX.Element {
+export function DryRunDialog({ name, definition, onClose }: Props): JSX.Element {
   const run = useLoad((signal) => call<DryRun>('PUT', `${pathOf(name)}?dry_run=true`, definition, signal), []);
   const save = useAction(async () => {
     await call('PUT', pathOf(name), definition);
@@ -72,7 +66,6 @@ export function DryRunDialog({ name, definition, lacksConsent, onClose }: Props)
   return (
     <Dialog title={t.title(name)} onClose={onClose} confirm={confirm}>
       <Loaded load={run}>{(data) => <Outcome run={data} />}</Loaded>
-      {lacksConsent && <Notice tone="warn">{t.noConsent}</Notice>}
       <Facts facts={definition.steps.map((step, i) => [`${i + 1}. ${step.name}`, stepText(step)])} />
     </Dialog>
   );

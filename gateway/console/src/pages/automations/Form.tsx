@@ -11,10 +11,10 @@ import { useDraft } from '../audiences/draft';
 import { NumberInput, Select } from '../audiences/inputs';
 import type { Webhook } from './answers';
 import { Condition } from './Condition';
-import { definitionOf, type Draft, faultsOf, type StepDraft } from './draft';
+import { definitionOf, type Draft, faultsOf } from './draft';
 import { DryRunDialog } from './DryRun';
 import { Back, froms, onces, words } from './parts';
-import { Steps } from './Steps';
+import { Quantity, Steps } from './Steps';
 
 const t = texts({
   check: ['Dry run…', '试运行…'],
@@ -31,6 +31,11 @@ const t = texts({
   exitEmpty: ['Without a rule, each member goes through all steps.', '未添加规则时，每位会员都会走完全部步骤。'],
   settings: ['Settings', '基本设置'],
   again: ['Those who still match enter again when the next period begins.', '下一周期开始时，仍符合条件的会员会再次进入。'],
+  restHint: ['Since a member’s last step. Empty: none.', '从会员的上一个步骤算起；留空表示不限。'],
+  brakeHint: [
+    'It pauses before more would enter, as after a large import. Empty: no limit.',
+    '即将超出上限时自动暂停（如大批量导入后）；留空表示不限。',
+  ],
   control: ['Control group, in percent', '对照组比例（%）'],
   controlHint: ['They get nothing, so that you can measure the effect.', '对照组不会收到任何内容，用于衡量效果。'],
   budget: ['Budget of points', '积分预算'],
@@ -56,13 +61,28 @@ function Settings(props: { draft: Draft; isSaved: boolean; set: (part: Partial<D
         <Field label={common.name}>
           <input value={draft.name} onInput={(event) => set({ name: event.currentTarget.value })} />
         </Field>
-        <Field label={words.once} hint={draft.once === 'ever' ? undefined : t.again}>
+        <Field label={words.once} hint={['ever', 'order'].includes(draft.once) ? undefined : t.again}>
           <Select label={words.once} value={draft.once} options={choicesOf(onces)} onChange={(once) => set({ once })} />
         </Field>
         <Field label={words.from}>
           <Select label={words.from} value={draft.from} options={choicesOf(froms)} onChange={(from) => set({ from })} />
         </Field>
       </fieldset>
+      {draft.once !== 'ever' && (
+        <Field label={words.rest} hint={t.restHint}>
+          <div class="row">
+            <Quantity
+              label={words.rest}
+              among={['d', 'h', 'min']}
+              value={draft.rest ?? 'd'}
+              onChange={(rest) => set({ rest })}
+            />
+          </div>
+        </Field>
+      )}
+      <Field label={words.brake} hint={t.brakeHint}>
+        <NumberInput label={words.brake} value={draft.brake ?? ''} onChange={(brake) => set({ brake })} />
+      </Field>
       <Field label={t.control} hint={t.controlHint}>
         <NumberInput label={t.control} value={draft.control} onChange={(control) => set({ control })} />
       </Field>
@@ -80,8 +100,6 @@ export function Form({ start, isSaved, takenNames, names, webhooks }: Props): JS
   const set = (part: Partial<Draft>): void => setText(JSON.stringify({ ...draft, ...part }));
   const saved = isSaved ? start.steps : [];
   const faults = faultsOf(draft, takenNames, saved);
-  const postsToAll = ({ post, consent }: StepDraft): boolean =>
-    !consent && webhooks.some((webhook) => webhook.name === post && !webhook.consent);
   const close = (): void => setChecking(false);
   const condition = (key: 'when' | 'exit'): JSX.Element => (
     <Card title={words[key]} hint={t[`${key}Hint`]}>
@@ -124,12 +142,7 @@ export function Form({ start, isSaved, takenNames, names, webhooks }: Props): JS
         </Dialog>
       )}
       {isChecking && faults.length === 0 && (
-        <DryRunDialog
-          name={draft.name.trim()}
-          definition={definitionOf(draft)}
-          lacksConsent={Boolean(names.schema.consents?.length) && draft.steps.some(postsToAll)}
-          onClose={close}
-        />
+        <DryRunDialog name={draft.name.trim()} definition={definitionOf(draft)} onClose={close} />
       )}
     </Page>
   );

@@ -23,7 +23,7 @@ const t = texts({
   state: ['State', '状态'],
   templates: ['Start from a template', '从模板开始'],
   welcome: ['Welcome', '新客欢迎'],
-  welcomeHint: ['A gift, and a reminder after 7 days without an order', '入会送积分，7 天未下单再提醒'],
+  welcomeHint: ['A gift, a greeting, and a reminder after 7 days without an order', '入会送积分和祝福，7 天未下单再提醒'],
   birthday: ['Birthday', '生日关怀'],
   birthdayHint: ['A gift and a greeting, each year', '每年生日当天送积分和祝福'],
   win_back: ['Win-back', '流失召回'],

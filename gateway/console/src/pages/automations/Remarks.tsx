@@ -19,6 +19,27 @@ const t = texts({
     'Members under way keep their finished steps, and go on by the new rules.',
     '进行中的会员保留已完成的步骤，并按新规则继续。',
   ],
+  noConsent: [
+    (steps: string) => `These messages require no consent, so they also reach members who have said no: ${steps}`,
+    (steps: string) => `以下消息步骤未要求授权，已退订的会员也会收到：${steps}`,
+  ],
+  brake: [(n: string) => `The brake will pause it after ${n} entries.`, (n: string) => `进入 ${n} 人后将达到每日上限并暂停。`],
+  oneDay: [
+    'The entry holds for one day, so a pause or an outage misses members. Let it hold for some days, and set a rest.',
+    '进入条件只在一天内成立，暂停或故障期间会漏掉会员。建议放宽到几天，并设置再次进入的间隔。',
+  ],
+  again: [
+    'Members who still match when the next period begins enter again at once. Set a rest between runs.',
+    '下一周期开始时仍符合条件的会员会立即再次进入，建议设置再次进入的间隔。',
+  ],
+  tagged: [
+    'Anybody who may set its tag can give points, outside any allowance. Set a budget or a brake.',
+    '能添加该标签的人都可借此发放积分，且不受额度限制。建议设置预算或每日进入上限。',
+  ],
+  missed: [
+    (n: string) => `Members missed in 30 days: ${n}. Their day fell in a pause or an outage, or their data came later.`,
+    (n: string) => `近 30 天有 ${n} 位会员错过：当天处于暂停或故障期间，或其数据事后才到达。`,
+  ],
   rehearsal: ['This cluster is a rehearsal, which takes no steps.', '当前是演练集群，不会执行任何步骤。'],
   unattended: [
     'No gateway runs the automations at the moment. If this lasts, tell your operator.',
@@ -32,6 +53,12 @@ const WORDINGS: [RegExp, Tone, (part: string) => string][] = [
   [/^only (\d+) of the budget/, 'warn', (n) => t.budget(format.number(Number(n)))],
   [/^'from: now' leaves out/, 'plain', () => t.leftOut],
   [/^people who are under way/, 'plain', () => t.underWay],
+  [/^these steps also post to people who have opted out: (.*);/, 'warn', (steps) => t.noConsent(steps)],
+  [/^the brake will pause it after (\d+)/, 'warn', (n) => t.brake(format.number(Number(n)))],
+  [/^'when' holds for one day/, 'warn', () => t.oneDay],
+  [/^people who still match/, 'warn', () => t.again],
+  [/^anybody who may set its tag/, 'warn', () => t.tagged],
+  [/^people who were missed in the last 30 days: (\d+)/, 'warn', (n) => t.missed(format.number(Number(n)))],
   [/^this cluster is a rehearsal/, 'warn', () => t.rehearsal],
   [/^no gateway runs/, 'warn', () => t.unattended],
   [/^gateway \d+ reports a failure: (.*)/, 'bad', (why) => t.failure(serverText(why))],

@@ -1,5 +1,6 @@
 /** A saved automation: its state, its members by step, and its effect. */
 import { Pause, Pencil, Play, RefreshCw, Trash2 } from 'lucide-preact';
+import type { ChangeDryRun } from 'openapi';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { call, get } from '../../core/api';
@@ -18,8 +19,9 @@ import { Card, Page, Stat } from '../../ui/layout';
 import { Failure, Loaded, Notice, toast } from '../../ui/states';
 import { type Definition, pathOf, type Report, type Saved } from './answers';
 import { Effect } from './Effect';
-import { Back, froms, onces, State, stepText, words } from './parts';
+import { Back, froms, onces, quantityText, State, stepText, words } from './parts';
 import { Remarks } from './Remarks';
+import { ResumeDialog } from './Resume';
 
 const t = texts({
   refresh: ['Refresh', '刷新'],
@@ -28,6 +30,10 @@ const t = texts({
   resume: ['Resume', '恢复'],
   paused: ['Nobody enters or gets a step until you resume it.', '恢复之前，不会有会员进入，也不会执行任何步骤。'],
   spent: ['Its budget covers no further gift. Raise it, and then resume.', '积分预算已不足。请先提高预算，再恢复运行。'],
+  braked: [
+    'More members would enter than its brake allows in a day. When you resume it, you can leave them out.',
+    '当日进入人数已达上限。恢复运行时，可以排除正在等待的会员。',
+  ],
   delete: [(name: string) => `Delete “${name}”?`, (name: string) => `删除“${name}”？`],
   lost: [
     'Members under way get no further step. Gifts stay. A new one of this name goes on from here.',
@@ -112,13 +118,20 @@ function People({ report, schema }: { report: Report; schema: Schema }): JSX.Ele
   );
 }
 
-function Rules({ when, once = 'ever', from = 'now', exit, control, steps }: Definition): JSX.Element {
+function reasonText(reason: string): string {
+  if (reason.startsWith('the budget is spent')) return t.spent;
+  return reason.startsWith('the brake has stopped it') ? t.braked : reason;
+}
+
+function Rules({ when, once = 'ever', rest, brake, from = 'now', exit, control, steps }: Definition): JSX.Element {
   return (
     <Card title={t.rules}>
       <Facts
         facts={[
           [words.when, <code>{when}</code>],
           [words.once, onces[once]],
+          [words.rest, rest ? quantityText(rest) : common.none],
+          [words.brake, brake ? format.number(parseInt(brake, 10)) : common.none],
           [words.from, froms[from]],
           ...steps.map((step, i): [string, string] => [`${i + 1}. ${step.name}`, stepText(step)]),
           [words.exit, exit ? <code>{exit}</code> : common.none],
@@ -150,7 +163,13 @@ export function Results(props: { saved: Saved; schema: Schema; onChange: () => v
   const [isDeleting, setDeleting] = useState(false);
   const report = useLoad((signal) => readReport(name, days, schema, signal), [saved, days], { keep: true });
   const turn = state === 'paused' ? 'resume' : 'pause';
-  const toggle = useAction(() => call('POST', `${pathOf(name)}/${turn}`).then(onChange));
+  const [resuming, setResuming] = useState<ChangeDryRun>();
+  const toggle = useAction(async () => {
+    const path = `${pathOf(name)}/${turn}`;
+    const run = turn === 'resume' ? await call<ChangeDryRun>('POST', `${path}?dry_run=true`) : undefined;
+    if (run?.automations ?? run?.overdue) setResuming(run);
+    else await call('POST', path).then(onChange);
+  });
   const actions = (
     <>
       <State state={state} />
@@ -175,7 +194,7 @@ export function Results(props: { saved: Saved; schema: Schema; onChange: () => v
       {state === 'paused' && (
         <Notice tone="warn">
           <p>{t.paused}</p>
-          <p>{reason.startsWith('the budget is spent') ? t.spent : reason}</p>
+          <p>{reasonText(reason)}</p>
         </Notice>
       )}
       <Loaded load={report}>
@@ -190,6 +209,9 @@ export function Results(props: { saved: Saved; schema: Schema; onChange: () => v
         )}
       </Loaded>
       <Rules {...saved.definition} />
+      {resuming && (
+        <ResumeDialog name={name} run={resuming} onResumed={onChange} onClose={() => setResuming(undefined)} />
+      )}
       {isDeleting && <DeleteDialog name={name} onClose={() => setDeleting(false)} />}
     </Page>
   );

@@ -8,7 +8,7 @@ import { NumberInput, optionsOf, Select } from '../audiences/inputs';
 import { Changes, Message, newChange, type StepProps } from './Actions';
 import { Condition } from './Condition';
 import { partsOf, type StepDraft } from './draft';
-import { units } from './parts';
+import { units, WEEKDAYS, weekdays } from './parts';
 import { DAYTIME, pointsOf, postingOf, proposals } from './templates';
 
 const t = texts({
@@ -22,6 +22,11 @@ const t = texts({
   hours: ['Only at certain hours', '限定时段'],
   from: ['From', '开始时间'],
   until: ['Until', '结束时间'],
+  days: ['Only on certain days', '限定星期'],
+  skip_after: ['Skip it when it is late', '逾期则跳过'],
+  lateDays: ['Days late', '逾期天数'],
+  last_day: ['Give the points their own end', '单独设置积分有效期'],
+  validDays: ['Days until the points end', '积分有效天数'],
   rate: ['Limit the rate', '限制速率'],
   rateAmount: ['Most members', '人数上限'],
   unit: ['Unit', '单位'],
@@ -41,7 +46,7 @@ interface Input {
   onChange: (value: string) => void;
 }
 
-function Quantity({ label, among, value, onChange }: Input & { label: string; among: string[] }): JSX.Element {
+export function Quantity({ label, among, value, onChange }: Input & { label: string; among: string[] }): JSX.Element {
   const [amount, unit] = partsOf(value);
   const options = among.map((other): [string, string] => [other, textOf(units, other)]);
   return (
@@ -67,7 +72,36 @@ function Hours({ value, onChange }: Input): JSX.Element {
   );
 }
 
-const STARTS = { wait: '1d', hours: DAYTIME, rate: '100/min', if: '' };
+function Days({ label, value, onChange }: Input & { label: string }): JSX.Element {
+  return (
+    <>
+      <NumberInput label={label} value={partsOf(value)[0]} onChange={(days) => onChange(`${days}d`)} />
+      <span class="muted">{units.d}</span>
+    </>
+  );
+}
+
+function Weekdays({ step: { days }, onChange }: StepProps): JSX.Element {
+  const toggle = (): void => onChange({ days: days ? undefined : WEEKDAYS.slice(0, 5) });
+  const flip = (day: string): void =>
+    onChange({ days: WEEKDAYS.filter((other) => days?.includes(other) !== (other === day)) });
+  return (
+    <div class="row">
+      <label class="automations-option">
+        <input type="checkbox" checked={days !== undefined} onChange={toggle} />
+        {t.days}
+      </label>
+      {days &&
+        WEEKDAYS.map((day) => (
+          <label key={day}>
+            <input type="checkbox" checked={days.includes(day)} onChange={() => flip(day)} /> {weekdays[day]}
+          </label>
+        ))}
+    </div>
+  );
+}
+
+const STARTS = { wait: '1d', skip_after: '3d', last_day: '30d', hours: DAYTIME, rate: '100/min', if: '' };
 
 function StepInputs(props: StepProps): JSX.Element {
   const { step, names, onChange } = props;
@@ -91,6 +125,10 @@ function StepInputs(props: StepProps): JSX.Element {
       <div class="audiences-group automations-options">
         {option('wait', (input) => <Quantity label={t.waitAmount} among={['d', 'h', 'min']} {...input} />)}
         {option('hours', (input) => <Hours {...input} />)}
+        <Weekdays {...props} />
+        {option('skip_after', (input) => <Days label={t.lateDays} {...input} />)}
+        {(step.last_day !== undefined || step.changes.some(({ kind }) => kind === 'add')) &&
+          option('last_day', (input) => <Days label={t.validDays} {...input} />)}
         {option('rate', (input) => <Quantity label={t.rateAmount} among={['/s', '/min', '/h']} {...input} />)}
         {option('if', () => <span class="muted small">{t.others}</span>)}
       </div>

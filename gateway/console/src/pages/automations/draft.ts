@@ -19,6 +19,10 @@ const t = texts({
   step: [(n: number, fault: string) => `Step ${n}: ${fault}`, (n: number, fault: string) => `第 ${n} 步：${fault}`],
   wait: ['The wait is a whole number above 0.', '等待时长须为正整数。'],
   rate: ['The rate is a whole number above 0.', '速率须为正整数。'],
+  days: ['A number of days is a whole number above 0.', '天数须为正整数。'],
+  weekdays: ['Choose at least one day of the week.', '请至少选择一周中的一天。'],
+  rest: ['The rest is a whole number above 0.', '间隔须为正整数。'],
+  brake: ['The brake is a whole number above 0.', '每日进入上限须为正整数。'],
   changes: ['Add a change.', '请添加操作。'],
   change: ['Complete each change.', '请补全每项操作。'],
   amount: ['The amount is a whole number above 0.', '数量须为正整数。'],
@@ -44,6 +48,10 @@ export interface Draft extends Required<Pick<Definition, 'when' | 'once' | 'from
   name: string;
   control: string;
   budget: string;
+  /** With its unit, which may stand alone. */
+  rest?: string;
+  /** Without its unit. */
+  brake?: string;
   /** Of a saved budget. */
   counter?: string;
   steps: StepDraft[];
@@ -66,12 +74,15 @@ export const draftOf = (name: string, definition: Definition): Draft => ({
   exit: definition.exit ?? '',
   control: String(definition.control ?? 0),
   budget: String(Object.values(definition.budget ?? {})[0] ?? ''),
+  rest: definition.rest,
+  brake: definition.brake?.replace('/d', ''),
   counter: Object.keys(definition.budget ?? {})[0],
   steps: definition.steps.map(stepDraftOf),
 });
 
 function stepOf({ name, wait, hours, rate, post, consent, changes, ...rest }: StepDraft): Step {
   const step: Step = { name: name.trim(), wait, if: rest.if?.trim() || undefined, hours, rate, post, consent };
+  Object.assign(step, { days: rest.days, skip_after: rest.skip_after, last_day: rest.last_day });
   for (const change of changes) {
     const [kind, key] = [change.kind, change.name.trim()];
     if (kind === 'add') step.add = { ...step.add, [key]: Number(change.value) };
@@ -86,9 +97,14 @@ function budgetedCounter({ counter = 'points', steps }: Draft): string | undefin
   return given.includes(counter) ? counter : given[0];
 }
 
+const restOf = ({ once, rest = '' }: Draft): string | undefined =>
+  once !== 'ever' && partsOf(rest)[0] ? rest : undefined;
+
 export const definitionOf = (draft: Draft): Definition => ({
   when: draft.when,
   once: draft.once,
+  rest: restOf(draft),
+  brake: draft.brake ? `${draft.brake}/d` : undefined,
   from: draft.from,
   exit: draft.exit.trim() || undefined,
   control: Number(draft.control),
@@ -113,6 +129,8 @@ function faultsOfStep({ changes, ...step }: StepDraft, earlier: StepDraft[]): st
     earlier.some(({ name }) => name.trim() === step.name.trim()) && t.taken,
     step.wait !== undefined && !isCount(partsOf(step.wait)[0]) && t.wait,
     step.rate !== undefined && !isCount(partsOf(step.rate)[0]) && t.rate,
+    [step.skip_after, step.last_day].some((days) => days !== undefined && !isCount(partsOf(days)[0])) && t.days,
+    step.days?.length === 0 && t.weekdays,
     hasBlank(step.if ?? '') && t.blank,
     step.post === undefined && changes.length === 0 && t.changes,
     changes.some(({ kind, name, value }) => !name.trim() || (kind === 'set' && !value)) && t.change,
@@ -133,6 +151,8 @@ export function faultsOf(draft: Draft, takenNames: string[], saved: StepDraft[])
     !/^\d{0,2}$/.test(draft.control) && t.control,
     draft.budget !== '' && !isCount(draft.budget) && t.budget,
     draft.budget !== '' && budgetedCounter(draft) === undefined && t.unused,
+    !isCount(partsOf(restOf(draft) ?? '1d')[0]) && t.rest,
+    !isCount(draft.brake || '1') && t.brake,
     steps.length === 0 && t.steps,
     kept < saved.length && kept < steps.length && t.both,
     ...steps.flatMap((step, i) => faultsOfStep(step, steps.slice(0, i)).map((fault) => t.step(i + 1, fault))),

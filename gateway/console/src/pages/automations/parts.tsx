@@ -13,6 +13,8 @@ export const words = texts({
   new: ['New automation', '新建自动化'],
   when: ['Entry', '进入条件'],
   once: ['A member enters', '进入频次'],
+  rest: ['Rest between runs', '再次进入的间隔'],
+  brake: ['Brake: most entries a day', '每日进入上限'],
   from: ['Members who match already', '已符合条件的会员'],
   exit: ['Exit', '退出条件'],
   control: ['Control group', '对照组'],
@@ -25,6 +27,18 @@ export const onces = texts({
   year: ['once a calendar year', '每个自然年一次'],
   month: ['once a calendar month', '每个自然月一次'],
   day: ['once a day', '每天一次'],
+  order: ['once for each order', '每笔订单一次'],
+});
+
+export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
+export const weekdays = texts({
+  mon: ['Mon', '周一'],
+  tue: ['Tue', '周二'],
+  wed: ['Wed', '周三'],
+  thu: ['Thu', '周四'],
+  fri: ['Fri', '周五'],
+  sat: ['Sat', '周六'],
+  sun: ['Sun', '周日'],
 });
 
 export const froms = texts({ now: ['are left out', '不进入'], start: ['enter at once', '立即进入'] });
@@ -50,6 +64,8 @@ const t = texts({
   tag: [(name: string) => `add the tag ${name}`, (name: string) => `添加标签“${name}”`],
   untag: [(name: string) => `remove the tag ${name}`, (name: string) => `移除标签“${name}”`],
   unset: [(name: string) => `clear ${name}`, (name: string) => `清空${name}`],
+  skip: [(time: string) => `skipped if ${time} late`, (time: string) => `逾期 ${time}则跳过`],
+  valid: [(time: string) => `points end after ${time}`, (time: string) => `积分 ${time}后到期`],
   comma: [', ', '，'],
 });
 
@@ -68,7 +84,10 @@ export function stepText(step: Step): string {
     step.wait && t.wait(quantityText(step.wait)),
     step.if && t.if(step.if),
     step.hours?.replace('..', '–'),
+    step.days?.map((day) => weekdays[day]).join(' '),
+    step.skip_after && t.skip(quantityText(step.skip_after)),
     ...changes,
+    step.last_day && t.valid(quantityText(step.last_day)),
     step.post && t.post(step.post),
     step.consent && t.consent(consentName(step.consent)),
     step.rate && t.rate(quantityText(step.rate)),

@@ -1,9 +1,9 @@
 /** Definitions to start from, written for the schema and the webhooks at hand. */
-import { orderOf } from '../../core/guesses';
+import { isBirthday, orderOf } from '../../core/guesses';
 import type { Schema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { quoted } from '../../editor/tokens';
-import { conditionOf, type Lack } from '../audiences/templates';
+import type { Lack } from '../audiences/templates';
 import type { Definition, Step, Webhook } from './answers';
 
 export const TEMPLATES = ['welcome', 'birthday', 'win_back', 'expiring', 'level_reached'] as const;
@@ -45,42 +45,48 @@ export function startOf(template: Template, schema: Schema, [webhook]: Webhook[]
   const message = (name: string, wait?: string): Step => ({
     name,
     wait,
+    // A first step without a wait cannot be late.
+    skip_after: points || wait ? '3d' : undefined,
     ...(webhook ? postingOf(schema, webhook) : { tag: [`${proposals[template]}_${name}`] }),
   });
+  const brake = '1000/d';
   const order = orderOf(schema.events);
   const o = quoted(order?.name ?? '');
   switch (template) {
     case 'welcome': {
       if (!order) return { lacks: 'order' };
       const id = ['phone', 'member', 'email'].find((one) => schema.identities.some(({ name }) => name === one));
-      const when = `${id ? `has(${id}) and ` : ''}count(${o}, ever) = 0`;
-      const steps = [...gift(100), message(proposals.remind, '7d')];
-      return { when, exit: `count(${o}, ever) >= 1`, control: 10, steps };
+      const when = `has(${quoted(id ?? schema.identities[0]?.name ?? '')})`;
+      // An exit would keep out those who join with a purchase.
+      const remind = { ...message(proposals.remind, '7d'), if: `count(${o}, ever) = 0` };
+      return { when, control: 10, brake, steps: [...gift(100), message(proposals.greet), remind] };
     }
     case 'birthday': {
-      const when = conditionOf('today', schema);
-      if (typeof when !== 'string') return when;
-      return { when, once: 'year', from: 'start', steps: [...gift(200), message(proposals.greet)] };
+      const birth = schema.traits.find((trait) => trait.type === 'date' && isBirthday(trait));
+      if (!birth) return { lacks: 'birth' };
+      // With `once: year`, a gift that is caught up on 1 January would use the new year's run.
+      const when = `since_anniversary(${quoted(birth.name)}) < 3`;
+      const steps = [...gift(200), message(proposals.greet)];
+      return { when, once: 'day', rest: '300d', from: 'start', brake, steps };
     }
     case 'win_back': {
       if (!order) return { lacks: 'order' };
-      // The condition holds for one day. Otherwise all lapsed members would enter again at New Year.
-      const when = `last(${o}) = 90d ago`;
+      const when = `last(${o}) <= 90d ago and last(${o}) > 97d ago`;
       const steps = [...gift(300), message(proposals.offer), message(proposals.remind, '7d')];
-      return { when, once: 'year', exit: `last(${o}) > 90d ago`, control: 10, steps };
+      return { when, once: 'day', rest: '30d', exit: `last(${o}) > 90d ago`, control: 10, brake, steps };
     }
     case 'expiring': {
       const ledger = schema.traits.find((trait) => trait.ledger);
       if (!ledger) return { lacks: 'ledger' };
       const due = `expiring(${quoted(ledger.name)}, this_month)`;
       // All are due on the first of the month.
-      const steps = [{ ...message(proposals.remind), rate: '600/min' }];
-      return { when: `${due} > 0`, once: 'month', from: 'start', exit: `${due} = 0`, steps };
+      const steps = [{ ...message(proposals.remind), skip_after: undefined, rate: '600/min' }];
+      return { when: `${due} > 0`, once: 'month', from: 'start', exit: `${due} = 0`, brake: '100000/d', steps };
     }
     case 'level_reached': {
       const level = schema.levels[Math.floor(schema.levels.length / 2)];
       if (!level) return { lacks: 'levels' };
-      return { when: `level >= ${quoted(level.name)}`, steps: [...gift(500), message(proposals.greet)] };
+      return { when: `level >= ${quoted(level.name)}`, brake, steps: [...gift(500), message(proposals.greet)] };
     }
   }
 }

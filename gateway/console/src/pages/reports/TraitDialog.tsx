@@ -1,7 +1,6 @@
 /** Defines or edits a computed trait, and shows its distribution before it is saved. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { send } from '../../core/api';
 import { type Catalogue, readTraits } from '../../core/catalogue';
 import * as format from '../../core/format';
 import { useAction } from '../../core/load';
@@ -10,6 +9,7 @@ import { Editor } from '../../editor/Editor';
 import { Dialog, Field } from '../../ui/controls';
 import { Bars } from '../../ui/data';
 import { Loaded, Notice, toast } from '../../ui/states';
+import { useEdit } from '../automations/Entrants';
 import { groupNamer } from './cells';
 import { readDistribution } from './distribution';
 import { errorIn, type Figures, useAnswer } from './query';
@@ -72,10 +72,12 @@ export function TraitDialog({ catalogue, draft, onSaved, onClose }: TraitDialogP
   const preview = useAnswer(isBlank ? null : (signal) => readDistribution(measure, signal), [measure]);
   const mistake = errorIn(preview, 'by');
   const isTaken = draft.isNew && catalogue.traits.some((trait) => trait.name === name);
+  const edit = useEdit(traitPath(name), { measure });
   const save = useAction(async () => {
     // The page's list may be minutes old, and a PUT would replace a colleague's trait.
     if (draft.isNew && (await readTraits()).traits.some((trait) => trait.name === name)) throw new Error(t.taken);
-    await send('PUT', traitPath(name), { measure });
+    if (!draft.isNew && (await edit.ask())) return;
+    await edit.save();
     toast(t.saved(name));
     onSaved();
   });
@@ -93,6 +95,7 @@ export function TraitDialog({ catalogue, draft, onSaved, onClose }: TraitDialogP
         <Editor label={t.definition} kind="measure" value={measure} onChange={setMeasure} error={mistake} />
         {!draft.isNew && <span class="muted small">{t.effect}</span>}
       </div>
+      {edit.notice}
       <section
         class={`stack tight reports-preview reports-answer ${mistake ? 'stale' : ''}`}
         aria-label={t.preview}

@@ -1,0 +1,70 @@
+/** Asks before a change lets members into automations. */
+import type { ChangeDryRun, Entrants } from 'openapi';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { call } from '../../core/api';
+import * as format from '../../core/format';
+import { may } from '../../core/session';
+import { texts } from '../../core/texts';
+import { Notice } from '../../ui/states';
+
+const t = texts({
+  enter: [
+    (name: string, n: string) => `Members who would enter the automation “${name}” at once: ${n}`,
+    (name: string, n: string) => `将有 ${n} 位会员立即进入自动化“${name}”。`,
+  ],
+  leaveOut: ['Leave them out', '排除这些会员'],
+  forced: ['Your account cannot start automations, so they are left out.', '您的账号无权启动自动化，这些会员将被排除。'],
+  final: [
+    'They get nothing in this period. If members enter only once, that is for good.',
+    '他们在本周期内不会收到任何内容；若进入频次为“仅一次”，则以后也不会进入。',
+  ],
+});
+
+interface Props {
+  entrants: Entrants;
+  leavesOut: boolean;
+  onChange: (leavesOut: boolean) => void;
+}
+
+export const EntrantsNotice = ({ entrants, leavesOut, onChange }: Props): JSX.Element => (
+  <Notice tone="warn">
+    {entrants.map(({ name, people }) => (
+      <p key={name}>{t.enter(name, format.number(people))}</p>
+    ))}
+    {may('automate') ? (
+      <label class="row">
+        <input type="checkbox" checked={leavesOut} onChange={() => onChange(!leavesOut)} />
+        {t.leaveOut}
+      </label>
+    ) : (
+      <p>{t.forced}</p>
+    )}
+    {(leavesOut || !may('automate')) && <p>{t.final}</p>}
+  </Notice>
+);
+
+interface Edit {
+  notice: JSX.Element | undefined;
+  /** True: `notice` is new, and the user must confirm again. */
+  ask: () => Promise<boolean>;
+  save: () => Promise<unknown>;
+}
+
+/** For the PUT of a saved segment or a computed trait. */
+export function useEdit(path: string, body: object): Edit {
+  const key = JSON.stringify([path, body]);
+  const [found, setFound] = useState<{ key: string; entrants?: Entrants }>();
+  const [leavesOut, setLeavesOut] = useState(false);
+  const entrants = found?.key === key ? found.entrants : undefined;
+  return {
+    notice: entrants && <EntrantsNotice entrants={entrants} leavesOut={leavesOut} onChange={setLeavesOut} />,
+    ask: async () => {
+      if (found?.key === key) return false;
+      const { automations } = await call<ChangeDryRun>('PUT', `${path}?dry_run=true`, body);
+      setFound({ key, entrants: automations });
+      return automations !== undefined;
+    },
+    save: () => call('PUT', entrants && leavesOut ? `${path}?leave_out=true` : path, body),
+  };
+}
