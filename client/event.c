@@ -43,6 +43,8 @@ static const struct oneid_effect *effect_of(struct builder *b, struct bytes pack
                                 .stands = from->stands,
                                 .is_moved = from->is_moved,
                                 .differs = from->differs,
+                                .is_withheld = from->is_withheld,
+                                .earns_before_opening = from->earns_before_opening,
                                 .amount_before = from->amount_before,
                                 .amount_after = from->amount_after,
                                 .new_people = from->new_people,

@@ -48,6 +48,7 @@ static void put_evidence(struct saga *s, struct command *c, uint32_t id, struct 
     c->source = g->in.source;
     c->scope = g->in.scope;
     c->import = g->in.import;
+    c->is_backfill = g->in.is_backfill;
     c->mandate = mandate_for(g, id, c->type);
 }
 

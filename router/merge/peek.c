@@ -74,6 +74,7 @@ static void prepare_open(struct saga *s)
     c->ts = g->in.ts;
     c->source = g->in.source;
     c->import = g->in.import;
+    c->is_backfill = g->in.is_backfill;
     g->open = c;
 }
 

@@ -480,6 +480,25 @@ static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *ou
     return finish_bookings(r, rc, &out->bookings);
 }
 
+static enum error_code check_history(const struct event_message *e, uint32_t rules,
+                                     struct error *err)
+{
+    if (e->adds_balance && !e->is_opening)
+        return error_set(err, ERR_INVALID,
+                         "adds_balance: it is for opening balances; set is_opening too");
+    if (e->adds_balance)
+        return rules_require(rules, RULES_BALANCES, "an added balance", err);
+    return e->is_backfill ? rules_require(rules, RULES_BACKFILL, "a backfill", err) : ERR_OK;
+}
+
+/* A table's balance counts once for good, also from a source whose ids begin anew each day. */
+static bool has_lasting_id(const struct event_message *e, uint32_t rules)
+{
+    const size_t n = strlen(OPENING_ID_PREFIX);
+    return rules >= RULES_BALANCES && e->message_id.len > n &&
+           memcmp(e->message_id.data, OPENING_ID_PREFIX, n) == 0;
+}
+
 enum error_code prepare_event(const struct event_message *e, const struct prepare_rules *rules,
                               struct arena *arena, struct saga_ingest *out, uint32_t *n_ignored,
                               struct error *err)
@@ -494,19 +513,24 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
                                 .source = schema_trimmed(e->source),
                                 .profile = e->profile,
                                 .import = e->import,
+                                .is_backfill = e->is_backfill,
+                                .adds_balance = e->adds_balance,
                                 .is_opening = e->is_opening};
     facts_builder_init(&r.builder, arena);
     enum error_code rc = prepare_time(e, rules, &r.ts, err);
     *n_ignored = 0;
     if (rc == ERR_OK && e->import && rules->active_rules < RULES_IMPORTS)
         rc = error_set(err, ERR_BUSY, "the router has not yet got the rules that an import needs");
+    if (rc == ERR_OK)
+        rc = check_history(e, rules->active_rules, err);
     if (rc == ERR_OK && e->is_opening)
         rc = rules_require(rules->active_rules, RULES_IMPORTS, "an opening balance", err);
     if (rc != ERR_OK)
         return rc;
     out->ts = r.ts;
     out->day = r.day = clock_day_of_ms(r.ts);
-    if (schema_source_numbers_events(r.schema, e->source))
+    if (schema_source_numbers_events(r.schema, e->source) &&
+        !has_lasting_id(e, rules->active_rules))
         out->scope = hash64_seed(e->source,
                                  (uint64_t)(e->sender_ts ? clock_day_of_ms(e->sender_ts) : r.day));
     r.moment = r.ts * MOMENTS_A_MS + (e->order ? e->order - 1 : 0);

@@ -358,6 +358,9 @@ struct oneid_effect {
     /* Less its refunds, in millionths of the schema's currency; 0 unless it counts. */
     int64_t amount_before, amount_after;
     uint32_t new_people, merges; /* people that it has added; merges of two people into one */
+    /* From rules 20. */
+    bool is_withheld;          /* an opening balance that has not counted, now or before */
+    bool earns_before_opening; /* it has earned points, and is older than their opening balance */
 };
 
 struct oneid_outcome {

@@ -120,6 +120,10 @@ class ClientTest(unittest.TestCase):
         client.ingest("row", {"member": "kept", "openid": "kept-too"}, traits={"city": "Xian"}, import_id=begun)
         self.assertTrue(client.ingest("opening", {"member": "kept"}, counters={"points": 9}, import_id=begun,
                                       is_opening=True)["duplicate"])
+        with self.assertRaisesRegex(oneid.Error, "set is_opening too"):
+            client.ingest("added", {"member": "kept"}, counters={"points": 9}, adds_balance=True, is_backfill=True)
+        with self.assertRaisesRegex(ValueError, "keeps"):
+            client.ingest("keeps", {"member": "kept"}, keeps=["amount"])
         false = [client.ingest("row", {"member": f"false{i}", "openid": f"false{i}"}, name="order",
                                fields={"amount": 2.5}, counters={"points": 1}, import_id=begun)["one_id"]
                  for i in range(20)]

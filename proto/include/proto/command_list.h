@@ -29,16 +29,17 @@ enum command_flag {
     X(APPLY, 1, WRITE, apply_event, IS(AT_PROFILE) IS(AT_IDENTITY) IS(LINKING), 1, EVENT_IDENTITIES_MAX,\
       F(message_id), F(profile) F(version) F(scope) F(ts) F(day) F(source) F(mandate) F(facts)     \
       F(behaviour) F(bookings) F(record) F(barred) F(spend_step) F(skips) F(origins)               \
-      F(want_effect) F(import) F(is_opening) F(is_relink) F(spares_erased) F(is_enrolment))        \
+      F(want_effect) F(import) F(is_opening) F(is_relink) F(spares_erased) F(is_enrolment)         \
+      F(is_backfill) F(adds_balance))                                                              \
     X(CLAIM, 2, WRITE, merge_claim, IS(AT_IDENTITY) IS(LINKING), 2, 2,                             \
       F(profile), F(gate) F(held) F(message_id) F(scope) F(ts) F(source) F(mandate) F(record)      \
-      F(origins) F(import) F(is_relink) F(spares_erased))                                          \
+      F(origins) F(import) F(is_relink) F(spares_erased) F(is_backfill))                           \
     X(FREEZE, 3, WRITE, merge_freeze, IS(AT_PROFILE) IS(LINKING), 2, 2,                            \
       F(profile) F(other), F(epoch) F(gate) F(held) F(message_id) F(scope) F(ts) F(source)         \
-      F(mandate) F(origins) F(import))                                                             \
+      F(mandate) F(origins) F(import) F(is_backfill))                                              \
     X(ABSORB, 4, WRITE, merge_absorb, IS(AT_PROFILE) IS(LINKING), 2, 2,                            \
       F(profile) F(other), F(epoch) F(gate) F(content) F(message_id) F(scope) F(ts) F(source)      \
-      F(mandate) F(origins) F(import))                                                             \
+      F(mandate) F(origins) F(import) F(is_backfill))                                              \
     X(DONE, 5, WRITE, merge_done, IS(AT_PROFILE), 0, 0, F(profile), F(epoch) F(content))           \
     X(ABORT, 6, WRITE, merge_abort, IS(AT_PROFILE), 0, 0, F(profile), F(epoch))                    \
     X(REPAIR, 7, WRITE, repair, IS(AT_IDENTITY), 1, 1, F(profile), F(version))                     \
@@ -90,7 +91,7 @@ enum command_flag {
     X(UPDATE, 45, WRITE, update_profile, IS(AT_PROFILE), 0, 1, F(profile) F(message_id),           \
       F(version) F(scope) F(ts) F(day) F(source) F(facts) F(behaviour) F(bookings) F(record)       \
       F(barred) F(spend_step) F(content) F(want_effect) F(import) F(is_opening) F(within)          \
-      F(is_adjustment) F(is_trial))                                                                \
+      F(is_adjustment) F(is_trial) F(is_backfill) F(adds_balance))                                 \
     X(SIZES_ADD, 46, WRITE, sizes_add, IS(SLOW), 0, 0, F(content), )                               \
     X(SIZES, 47, READ, sizes_read, , 0, 0, F(limit), F(name) F(today))                             \
     X(ACTIVITY, 48, READ, activity_rows_read, , 0, 0, F(limit), F(today))                          \
@@ -101,7 +102,8 @@ enum command_flag {
     X(PEEK, 53, READ, peek_read, IS(AT_PROFILE) IS(AT_IDENTITY) IS(LINKING),                       \
       2, EVENT_IDENTITIES_MAX, , F(profile) F(version) F(origins) F(now))                          \
     X(OPEN, 54, WRITE, peek_open, IS(AT_PROFILE) IS(LINKING), 2, EVENT_IDENTITIES_MAX,             \
-      F(profile) F(message_id), F(version) F(ts) F(source) F(origins) F(import) F(spares_erased))  \
+      F(profile) F(message_id), F(version) F(ts) F(source) F(origins) F(import) F(spares_erased)   \
+      F(is_backfill))                                                                              \
     X(IMPORT_BEGIN, 55, WRITE, import_list_begin, IS(SLOW), 0, 0, F(cursor) F(limit), F(content))  \
     X(IMPORT_END, 56, WRITE, import_list_end, , 0, 0, F(import), F(content))                       \
     X(IMPORT_UNDO, 57, WRITE, import_list_undo, IS(SLOW), 0, 0, F(import), F(content) F(forever))  \

@@ -128,6 +128,9 @@ struct event_message {
     uint32_t keeps;        /* EVENT_KEEPS_*: the parts of its record that it leaves as they are */
 };
 
+/* With a counter's name, the message id of its opening balance from any table. */
+#define OPENING_ID_PREFIX "opening-balance-"
+
 enum { EVENT_KEEPS_SPEND = 1, EVENT_KEEPS_LINES = 2 };
 
 /* It has a field of rules 20. */

@@ -293,21 +293,27 @@ class Client(AutomationCalls):
 
     def ingest(self, message_id, ids=None, *, source="", traits=(), tags_add=(), tags_remove=(), counters=(), spends=(),
                name=None, fields=(), ts_ms=0, stamp=None, deadline_ms=0, lines=(), traits_remove=(), traits_replace=(),
-               current=(), one_id=0, import_id=None, is_opening=False, consent=None, last_day=None):
+               current=(), one_id=0, import_id=None, is_opening=False, consent=None, last_day=None, is_backfill=False,
+               adds_balance=False, is_paid=False, keeps=()):
         """Sends a struct oneid_event. `ids` maps namespaces to a string, several or None. A trait of None is removed.
 
         `lines` is a list of dicts. A version of a record (docs/reference/orders.md) may have None as its `message_id`.
         `traits_remove` maps sets to elements that leave them, and `traits_replace` names sets that keep only those
         in `traits`. `current` maps namespaces to one of `ids`, or to None. `one_id` stands in place of `ids`.
         `import_id` is that of begin_import. `consent` maps names to True, False, or a dict with "given", "at" and
-        "proof". `last_day` is that of the points in `counters`.
+        "proof". `last_day` is that of the points in `counters`. `keeps` names the parts of a record that this version
+        leaves as they are: "spend", "lines" or both.
         """
+        parts, kept = {"spend": 1, "lines": 2}, set(_many(keeps))
+        if not kept <= parts.keys():
+            raise ValueError('keeps: expected "spend", "lines" or both')
         a = _Arguments()
         ts_ms, order = stamp or (ts_ms, 0)
         event = a.sized(
             "event", message_id=a.text("" if message_id is None else message_id), source=a.text(source),
             name=a.name(name), ts_ms=ts_ms, order=order, sent_us=getattr(stamp, "sent_us", 0), one_id=one_id,
             import_id=import_id or 0, is_opening=is_opening, **a.programme(consent, last_day),
+            is_backfill=is_backfill, adds_balance=adds_balance, is_paid=is_paid, keeps=sum(parts[k] for k in kept),
             **a.counted("ids", "identity", [a.identity(ns, v) for ns, vs in (ids or {}).items() for v in _many(vs)]),
             **a.texts("tags_add", tags_add), **a.texts("tags_remove", tags_remove), **a.values("traits", traits),
             **a.values("counters", counters), **a.values("spends", spends),

@@ -76,6 +76,7 @@ struct saga_ingest {
     const struct saga_within *within; /* needs rules 19; NULL: no scope */
     /* Needs rules 19. `ids` are one value and its hashes. It is a duplicate if any is known. */
     bool is_enrolment;
+    bool is_backfill, adds_balance; /* need rules 20; as in a command */
 };
 
 /* True for an event with several identities, and without a spend or a mandate. */
