@@ -228,6 +228,12 @@ void automation_compile(const struct automation *a, enum automation_expr which, 
     }
 }
 
+bool automation_value_begins(int64_t value, uint32_t *run)
+{
+    *run = (uint32_t)(value / UNIT_RUN);
+    return value > 0 && (value % UNIT_PLACE & FLAG_BEGINS) != 0;
+}
+
 bool automation_due_of(const struct automation *a, int64_t value, struct automation_due *out)
 {
     if (value <= 0 || value % UNIT_RUN / UNIT_DIGEST != digest_of(a))

@@ -164,6 +164,9 @@ struct automation_due {
 /* Reads a value of AUTOMATION_DUE. False: it comes from another version of the definition. */
 bool automation_due_of(const struct automation *a, int64_t value, struct automation_due *out);
 
+/* The same without the definition. True: the person would enter now, into `run`. */
+bool automation_value_begins(int64_t value, uint32_t *run);
+
 /* Does the person get the step's changes or its post? */
 static inline bool automation_acts(const struct automation_due *d)
 {
