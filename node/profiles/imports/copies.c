@@ -3,10 +3,15 @@
 
 #include <base/hash.h>
 
-/* The first counter of the opening balance that the person has; 0: none. */
-static name_id find_counter(const struct profile *p, const struct command *c)
+/* The first counter of the opening balance that the person has; 0: none. An added balance relies on
+ * its message id instead, unless the person has so many that it may have expired. */
+static name_id find_counter(const struct machine *m, const struct profile *p,
+                            const struct command *c)
 {
     struct fact f, had;
+    if (c->adds_balance && machine_rules(m) >= RULES_BALANCES &&
+        memory_count(&p->memory) < m->o.dedup_min)
+        return 0;
     for (struct facts_iter it = facts_iter_of(c->facts); c->is_opening && facts_next(&it, &f);) {
         if (f.kind == FACT_SUM && facts_find(p->view, FACT_SUM, f.name, f.sub, &had))
             return f.name;
@@ -14,9 +19,9 @@ static name_id find_counter(const struct profile *p, const struct command *c)
     return 0;
 }
 
-bool copies_is_withheld(const struct profile *p, const struct command *c)
+bool copies_is_withheld(const struct machine *m, const struct profile *p, const struct command *c)
 {
-    return find_counter(p, c) != 0;
+    return find_counter(m, p, c) != 0;
 }
 
 /* An earlier spare would withhold the balance too, once it counts. */
@@ -56,7 +61,7 @@ struct bytes copies_lenders(struct machine *m, struct profile *p, const struct c
 {
     struct bytes all = {0};
     uint64_t message = hash64_seed(c->message_id, c->scope);
-    name_id counter = find_counter(p, c);
+    name_id counter = find_counter(m, p, c);
     if (machine_rules(m) < RULES_IMPORTS || c->mandate != MANDATE_EVENT || c->is_relink ||
         is_question(c))
         return all;

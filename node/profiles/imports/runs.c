@@ -4,15 +4,14 @@
 #include "person.h"
 #include "standing.h"
 
+#include <automation/automation.h>
 #include <base/hash.h>
 #include <oneid/v1/automations.pb-c.h>
 #include <proto/generated.h>
 #include <segment/catalogue.h>
 
 #include <assert.h>
-
-/* Imports that begin within one second get the ids of the next ones. */
-enum { IMPORT_AHEAD_MS = 60000 };
+#include <stdio.h>
 
 /* A person's newest run of one automation. It lives in the scratch arena. */
 struct newest_run {
@@ -137,22 +136,21 @@ static void put_exit_fields(struct buf *out, const struct standing *entry)
     record_values_put(out, (struct record_values){items, n});
 }
 
-static void record_exit(struct machine *m, const struct profile *p, const struct newest_run *r)
+static void file_mark(struct machine *m, const struct profile *p, struct bytes key,
+                      struct bytes fields, uint32_t import)
 {
-    struct buf key = {0}, fields = {0}, record = {0};
+    struct buf record = {0};
     struct identity witness = p->rec.ids[profile_witness(m, &p->rec)].id;
     witness.value = arena_must_copy(&m->scratch, witness.value);
-    put_exit_key(&key, r);
-    put_exit_fields(&fields, &r->entry);
-    const struct record_message message = {.event = r->entry.event,
-                                           .key = buf_bytes(&key),
+    const struct record_message message = {.event = m->o.schema->steps->id,
+                                           .key = key,
                                            .version = {.flags = VERSION_IS_ORIGINAL,
                                                        .ts = m->clock,
                                                        .day = m->today,
                                                        .updated = m->clock * 1000,
-                                                       .digest = hash64(buf_bytes(&key)),
+                                                       .digest = hash64(key),
                                                        .source = bytes_of_str(STEP_SOURCE),
-                                                       .fields = buf_bytes(&fields)}};
+                                                       .fields = fields}};
     record_message_encode(&message, &record);
     apply_spare(m, &(struct command){.type = COMMAND_UPDATE,
                                      .profile = p->id,
@@ -161,10 +159,57 @@ static void record_exit(struct machine *m, const struct profile *p, const struct
                                      .message_id = message.key,
                                      .scope = (uint64_t)m->clock,
                                      .ts = m->clock,
+                                     .import = import,
                                      .record = buf_bytes(&record)});
+    buf_free(&record);
+}
+
+static void record_exit(struct machine *m, const struct profile *p, const struct newest_run *r)
+{
+    struct buf key = {0}, fields = {0};
+    put_exit_key(&key, r);
+    put_exit_fields(&fields, &r->entry);
+    file_mark(m, p, buf_bytes(&key), buf_bytes(&fields), 0);
     buf_free(&key);
     buf_free(&fields);
-    buf_free(&record);
+}
+
+/* Sorted by id, and without the key and `original`. */
+static void put_fields(struct buf *out, const struct schema_event *steps,
+                       const struct automation_record *r)
+{
+    struct record_value items[AUTOMATION_FIELDS_MAX];
+    size_t n = 0;
+    for (const struct automation_field *f = r->fields; f < r->fields + r->n_fields; f++) {
+        const struct schema_field *declared = schema_field_by_name(steps, bytes_of_str(f->name));
+        if (!declared)
+            continue;
+        size_t at = n++;
+        for (; at > 0 && items[at - 1].id > declared->id; at--)
+            items[at] = items[at - 1];
+        items[at] = (struct record_value){.id = declared->id,
+                                          .type = declared->type,
+                                          .text = bytes_of_str(f->text ? f->text : ""),
+                                          .number = f->number * DECIMAL_ONE};
+    }
+    record_values_put(out, (struct record_values){items, n});
+}
+
+void runs_record_before(struct machine *m, const struct profile *p, struct bytes field,
+                        uint32_t run, uint32_t import)
+{
+    const size_t prefix = strlen(CATALOGUE_AUTOMATION_PREFIX);
+    char name[AUTOMATION_NAME_MAX + 1];
+    struct automation_record r;
+    struct buf fields = {0};
+    if (field.len <= prefix || snprintf(name, sizeof name, "%.*s", (int)(field.len - prefix),
+                                        (const char *)field.data + prefix) > AUTOMATION_NAME_MAX)
+        return;
+    automation_record_of(&(struct automation){.name = name},
+                         &(struct automation_due){.kind = AUTOMATION_BEFORE, .run = run}, &r);
+    put_fields(&fields, m->o.schema->steps, &r);
+    file_mark(m, p, bytes_of_str(r.key), buf_bytes(&fields), import);
+    buf_free(&fields);
 }
 
 void runs_end_undone(struct machine *m, one_id person, uint32_t import)

@@ -1,0 +1,20 @@
+/* A backfill lets nobody enter an automation (docs/internals/automations.md). If a person would
+ * enter after its command, and would not before, the same entry files the mark `before`. */
+#ifndef PROFILES_BACKFILL_H
+#define PROFILES_BACKFILL_H
+
+#include "machine_internal.h"
+
+/* The automations that the person would enter now, also paused ones, as bits in the catalogue's
+ * order. The profile is as stored, and has its view loaded. */
+uint32_t backfill_waiting(struct machine *m, const struct profile *p);
+/* For a person who is saved: marks those that are not in `waiting`. `import` may be 0. */
+void backfill_mark(struct machine *m, one_id person, uint32_t waiting, uint32_t import);
+
+/* A later backfill relies on the marks and the data of earlier imports. Has one named the person
+ * beside an import that is now undone? */
+bool backfill_outlasts_undo(const struct machine *m, const struct record *r);
+/* As backfill_mark, after such an undo. */
+void backfill_mark_again(struct machine *m, one_id person, uint32_t waiting);
+
+#endif
