@@ -10,6 +10,7 @@ oneid_layer(profiles
             identity/aliases.c identity/barrier.c identity/causes.c identity/erase.c identity/flight.c
             identity/followed.c identity/limits.c identity/lineage.c identity/merge.c identity/newest.c identity/part.c
             identity/peek.c identity/preview.c identity/reerase.c identity/refused.c identity/tombstones.c
+            imports/backfill.c imports/openings.c
             imports/copies.c imports/import_list.c imports/import_queue.c imports/layers.c imports/marks.c
             imports/notes.c imports/regroup.c imports/runs.c imports/undo.c imports/undo_preview.c
             person/behaviour.c person/bounds.c person/consents.c person/content.c person/effect.c person/emit.c
@@ -22,4 +23,4 @@ oneid_layer(profiles
             records/reversals.c records/sheet.c records/stamp.c records/standing.c
             upkeep/ahead.c upkeep/check.c upkeep/forgetting.c upkeep/inspect.c upkeep/mend.c upkeep/prune.c
             upkeep/reshard.c upkeep/split.c upkeep/walk.c
-    USES oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)
+    USES oneid_automation oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)

@@ -2,6 +2,7 @@
  * last: "the message is recorded" means "its links are settled". */
 #include "points.h"
 #include "apply_internal.h"
+#include "backfill.h"
 #include "consents.h"
 #include "copies.h"
 #include "effect.h"
@@ -660,6 +661,8 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         reply_duplicate(&a);
         return;
     }
+    if (c->is_backfill && !a.fresh)
+        a.waiting = backfill_waiting(m, &a.p);
     apply_settle_links(&a);
     if (a.n_missing) {
         emit_view(m, &a.p);
@@ -673,7 +676,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         *out = (struct reply){.status = REPLY_OK, .profile = a.p.id, .epoch = a.p.rec.epoch};
         out->other = newest_trim(m, &a.p, c);
     } else if (has_message(&a) /* a merge has just added the id */ || enrols_known_person(&a) ||
-               (c->is_opening && copies_is_withheld(&a.p, c))) {
+               (c->is_opening && copies_is_withheld(m, &a.p, c))) {
         emit_view(m, &a.p);
         keep_copy(&a, lenders_of(&a));
         reply_duplicate(&a);
@@ -689,4 +692,6 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     }
     note_decisions(&a);
     profile_save(m, &a.p);
+    if (c->is_backfill)
+        backfill_mark(m, a.p.id, a.waiting, a.import);
 }

@@ -29,6 +29,7 @@ struct applying {
     struct fragment fragment; /* of ids[0]; its facts are empty until it is read */
     uint64_t message;         /* hash of its id */
     uint32_t import;          /* 0: none, or it is closed */
+    uint32_t waiting;         /* of a backfill: backfill_waiting of all whom it joins */
     enum mandate mandate;
     struct refused *refused; /* refused by this shard, not by the router */
     size_t n_refused, cap_refused;

@@ -1,6 +1,7 @@
 /* The links of an APPLY that this shard alone can make. */
 #include "aliases.h"
 #include "apply_internal.h"
+#include "backfill.h"
 #include "erase.h"
 #include "marks.h"
 #include "runs.h"
@@ -91,6 +92,8 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
         refuse_link(a, j, REFUSAL_TOO_LARGE);
         return;
     }
+    if (a->c->is_backfill)
+        a->waiting |= backfill_waiting(m, q);
     if (a->fresh) {
         merge_fresh(m, q, p);
         a->fresh = false;
@@ -264,6 +267,8 @@ void apply_add_edges(struct applying *a)
         if (value >= 0)
             aliases_join(a->m, &a->p, a->c->ids[value], a->c->ids[j], a->c->ts);
     }
+    if (a->c->is_backfill)
+        marks_decide(a->m, &a->p, DECISION_BACKFILL, a->import);
 }
 
 void apply_settle_links(struct applying *a)

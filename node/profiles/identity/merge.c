@@ -1,6 +1,7 @@
 /* The merge protocol: CLAIM, FREEZE, ABSORB, DONE, ABORT, and merges inside one shard. The order of
  * the tests in ABSORB is the protocol's; docs/internals/protocol.md says what each one is for. */
 #include "points.h"
+#include "backfill.h"
 #include "causes.h"
 #include "erase.h"
 #include "layers.h"
@@ -102,6 +103,14 @@ static bool encode_content(struct machine *m, struct profile *p, struct buf *out
     return false;
 }
 
+/* Any router may finish the merge, so the evidence says whether it is of a backfill. */
+static struct evidence evidence_of_merge(const struct command *c)
+{
+    struct evidence e = evidence_of(c);
+    e.is_backfill = c->is_backfill;
+    return e;
+}
+
 /* Takes `content`. */
 static void reply_with_content(struct buf *content, struct arena *arena, struct reply *out)
 {
@@ -143,7 +152,7 @@ void merge_claim(struct machine *m, const struct command *c, struct arena *arena
                             .target_gate = c->gate,
                             .evid_b = i,
                             .evid_a = c->ids[1],
-                            .evidence = evidence_of(c)};
+                            .evidence = evidence_of_merge(c)};
     barrier_bind(m, &barrier, &l, i);
     profile_move(m, &l, PROFILE_MERGING);
     profile_save(m, &l);
@@ -182,7 +191,7 @@ void merge_freeze(struct machine *m, const struct command *c, struct arena *aren
         return;
     }
     struct buf content = {0};
-    l.rec.evidence = evidence_of(c);
+    l.rec.evidence = evidence_of_merge(c);
     if (c->mandate != MANDATE_EVENT) { /* after a refused link, one side has the message */
         profile_load_view(m, &l);
         l.rec.evidence.mandate = (uint8_t)merge_mandate(m, &l, &l.rec.evidence);
@@ -275,6 +284,7 @@ static void add_evidence(struct machine *m, struct profile *w, const struct comm
     bool b_is_primary = profile_rank(m, c->ids[1].ns) < profile_rank(m, c->ids[0].ns);
     struct record_edge e = {(uint32_t)(b_is_primary ? b : a), (uint32_t)(b_is_primary ? a : b),
                             *by};
+    e.by.is_backfill = false;
     e.by.import = evidence_is_hash(by) ? 0 : import_unless_closed(m, by->import);
     if (evidence_is_hash(by)) /* it backs neither of the two */
         record_add_edge(&w->rec, &m->scratch, &e);
@@ -337,7 +347,7 @@ static bool take_content(struct machine *m, const struct command *c, struct cont
     if (c->epoch != 1)
         return false;
     content_of_claim(m, c->ids[1], out);
-    out->evidence = evidence_of(c);
+    out->evidence = evidence_of_merge(c);
     return true;
 }
 
@@ -470,8 +480,11 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
         return;
     }
     size_t first = w.rec.n_ids;
+    const uint32_t waiting = content.evidence.is_backfill ? backfill_waiting(m, &w) : 0;
     absorb(m, &w, c, &content, view);
     reply_absorbed(&w, first, &content, arena, out);
+    if (content.evidence.is_backfill)
+        backfill_mark(m, w.id, waiting, content.evidence.import);
 }
 
 /* --- DONE and ABORT --- */

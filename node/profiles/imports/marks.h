@@ -44,7 +44,8 @@ enum decision {
     DECISION_REFUSED_LINK = 1 << 1,
     DECISION_OPERATOR = 1 << 2,
     DECISION_WRITE = 1 << 3,
-    DECISION_LIMIT = 1 << 4
+    DECISION_LIMIT = 1 << 4,
+    DECISION_BACKFILL = 1 << 7 /* another backfill has named the person (backfill.h) */
 };
 
 bool marks_has_import(const struct record *r, uint32_t import);

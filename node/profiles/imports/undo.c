@@ -1,5 +1,6 @@
 #include "undo.h"
 #include "aliases.h"
+#include "backfill.h"
 #include "causes.h"
 #include "erase.h"
 #include "part.h"
@@ -227,6 +228,8 @@ static struct undo_outcome undo(struct undoing *u, struct profile *p, struct rel
     struct machine *m = u->m;
     const uint32_t import = oldest_undone(m, p->rec.imports);
     profile_load_view(m, p);
+    const bool is_history = backfill_outlasts_undo(m, &p->rec);
+    const uint32_t waiting = is_history ? backfill_waiting(m, p) : 0;
     inbox_drain(m, p->id);
     overflow_fetch_all(m, &p->rec);
     size_t links = p->rec.n_edges, released = release->rec.n_ids;
@@ -248,6 +251,8 @@ static struct undo_outcome undo(struct undoing *u, struct profile *p, struct rel
     count_spares(u);
     for (size_t i = 0; i < u->n_people; i++)
         runs_end_undone(m, u->people[i].id, import);
+    for (size_t i = 0; is_history && i < u->n_people; i++)
+        backfill_mark_again(m, u->people[i].id, waiting);
     return (struct undo_outcome){u->people, u->n_people, release->rec.n_ids - released,
                                  links - u->was.n_edges, u->due};
 }

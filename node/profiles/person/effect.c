@@ -1,4 +1,5 @@
 #include "effect.h"
+#include "openings.h"
 
 #include <cluster/rules.h>
 #include <oneid/v1/client.pb-c.h>
@@ -157,6 +158,10 @@ struct bytes effect_tell(struct machine *m, const struct effect_event *e, struct
     Oneid__V1__Effect out = {GENERATED(effect), .is_told = true};
     if (machine_rules(m) < RULES_IMPORTS)
         return bytes_of(NULL, 0);
+    if (e->person && machine_rules(m) >= RULES_BALANCES) {
+        out.is_withheld = openings_is_withheld(m, e);
+        out.earns_before_opening = openings_is_earned_before(m, e);
+    }
     if (e->person && !e->is_new)
         tell_overruled(m, e->command->facts, e->person->view, &out);
     if (e->person && records_is_keyed(e->record)) {

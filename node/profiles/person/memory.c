@@ -75,6 +75,22 @@ bool memory_has(struct machine *m, const struct memory *mem, uint64_t hash)
     return false;
 }
 
+uint32_t memory_receipt(struct machine *m, const struct memory *mem, uint64_t hash)
+{
+    struct table_entry e = {0};
+    for (const struct seen *s = mem->recent; s < mem->recent + mem->n_recent; s++) {
+        if (s->hash == hash && !is_undone(m, s->at_s))
+            return receipt_of(s->at_s);
+    }
+    if (mem->table.n == 0 || !filter_passes(mem, hash))
+        return 0;
+    for (struct table_iter it = table_row_of(m, &mem->table, hash); table_next(&it, &e);) {
+        if (e.hash == hash && !is_undone(m, time_of(&e)))
+            return receipt_of(time_of(&e));
+    }
+    return 0;
+}
+
 struct bytes memory_imports(struct machine *m, const struct memory *mem, uint64_t hash,
                             struct bytes imports)
 {

@@ -26,6 +26,8 @@ struct memory {
 
 /* The ids of an undone import count as absent: unlinks and barriers have copies beyond reach. */
 bool memory_has(struct machine *m, const struct memory *mem, uint64_t hash);
+/* The second since 1970 at which it came, or at which its import began; 0: it is absent. */
+uint32_t memory_receipt(struct machine *m, const struct memory *mem, uint64_t hash);
 /* Adds to a set (marks.h) the imports that have brought the id; 0 for any other message. */
 struct bytes memory_imports(struct machine *m, const struct memory *mem, uint64_t hash,
                             struct bytes imports);

@@ -40,8 +40,9 @@ struct record_id {
 struct evidence {
     struct bytes message_id, source;
     msec_t ts;
-    uint8_t mandate; /* enum mandate */
-    uint32_t import; /* of the message; 0: none */
+    uint8_t mandate;  /* enum mandate */
+    bool is_backfill; /* only while its merge is under way */
+    uint32_t import;  /* of the message; 0: none */
     /* With an import, in an edge: the evidences that stand in if it is undone, encoded. Only the
      * last may be of no import. */
     struct bytes later;

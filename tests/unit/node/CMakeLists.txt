@@ -109,7 +109,7 @@ foreach(name test_machine_split test_split_random)
         USES oneid_profiles oneid_prepare oneid_cross)
 endforeach()
 foreach(name test_import_list test_import_queue test_undo_copies test_undo_data test_undo_people test_undo_size
-        test_undo_twins)
+        test_undo_twins test_backfill)
     oneid_test(NAME ${name} SOURCES ${name}.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
         USES oneid_profiles oneid_prepare)
 endforeach()

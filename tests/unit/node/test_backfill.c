@@ -1,0 +1,216 @@
+/* Backfills and added balances, by real sagas. */
+#include "imports_rig.h"
+
+#include <automation/automation.h>
+#include <segment/catalogue.h>
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+static const char SCHEMA[] =
+    "{timezone: UTC, identities: [{name: member, limit: 1}, {name: order, limit: 100}],"
+    " traits: [{name: points, type: counter, expires: {months: 2}}, {name: city, type: enum}]}";
+
+/* Automations need a schema in the log. */
+static struct world *found(void **state)
+{
+    struct world *w = *state;
+    struct command c = {.type = COMMAND_SCHEMA,
+                        .content = bytes_of_str(SCHEMA),
+                        .rules = RULES_NEWEST,
+                        .catalogue = machine_catalogue(w->machines[0])->version};
+    assert_int_equal(world_run_at(w, 0, &c).status, REPLY_OK);
+    import_sync(w);
+    return w;
+}
+
+static void define(struct world *w, const char *name, const char *when, const char *once)
+{
+    char text[256], field[64];
+    struct automation a;
+    struct error err;
+    struct buf due = {0};
+    (void)snprintf(text, sizeof text,
+                   "{when: '%s', once: %s, steps: [{name: gift, add: {points: 1}}]}", when, once);
+    (void)snprintf(field, sizeof field, CATALOGUE_AUTOMATION_PREFIX "%s", name);
+    assert_int_equal(automation_parse(bytes_of_str(name), bytes_of_str(text), &w->arena, &a, &err),
+                     ERR_OK);
+    automation_compile(&a, AUTOMATION_DUE, &due);
+    struct command c = {.type = COMMAND_AUTOMATION,
+                        .name = bytes_of_str(field),
+                        .expr = buf_bytes(&due),
+                        .content = bytes_of_str("unopened"),
+                        .catalogue = machine_catalogue(w->machines[0])->version};
+    assert_int_equal(world_run_at(w, 0, &c).status, REPLY_OK);
+    import_sync(w);
+    buf_free(&due);
+}
+
+enum { NEWS = 0, HISTORY = 1, PEEKS = 2, ADDS = 4 };
+
+static struct saga_answer send_as(struct world *w, unsigned how, uint32_t import, const char *text)
+{
+    const struct schema_version *v = machine_catalogue(w->machines[0])->schema;
+    struct saga_start start = import_start(w, import, text);
+    start.in.ingest.schema = v ? v->number : 0;
+    start.in.ingest.is_backfill = (how & HISTORY) != 0;
+    start.in.ingest.peeks = (how & PEEKS) != 0;
+    start.in.ingest.adds_balance = (how & ADDS) != 0;
+    struct saga_answer a = run_saga(w, &start);
+    assert_int_equal(a.code, ERR_OK);
+    return a;
+}
+
+static void emit_to(void *index, const struct index_op *op)
+{
+    index_apply(index, op);
+}
+
+/* By an index, as a gateway's watch does. Those of the world lack the event `step`. */
+static uint64_t matching(struct world *w, const char *text)
+{
+    uint64_t members = 0;
+    for (unsigned i = 0; i < WORLD_SHARDS; i++) {
+        const struct expr_scope scope = catalogue_scope(machine_catalogue(w->machines[i]), NULL);
+        struct expr *e;
+        struct error err;
+        struct index_count n;
+        assert_int_equal(expr_parse_in(bytes_of_str(text), &scope, &w->arena, &e, &err), ERR_OK);
+        struct index_query q = {.expr = e, .today = today(w)};
+        struct index *index = index_new(catalogue_schema(machine_catalogue(w->machines[i])));
+        machine_rebuild(w->machines[i], emit_to, index);
+        assert_true(index_publish(index));
+        assert_int_equal(index_count_members(index, &q, &n, &err), ERR_OK);
+        index_free(index);
+        members += n.members;
+    }
+    return members;
+}
+
+static uint64_t due(struct world *w)
+{
+    return matching(w, "automation__a > 0");
+}
+
+static void assert_nobody_due(struct world *w, unsigned shard, const struct command *c)
+{
+    (void)shard, (void)c;
+    assert_int_equal(due(w) + matching(w, "automation__b > 0"), 0);
+}
+
+static void test_nobody_is_due_between_the_commands_of_a_row(void **state)
+{
+    struct world *w = found(state);
+    define(w, "a", "has(member)", "ever");
+    define(w, "b", "has(member) and has(order)", "year");
+    uint32_t import = import_begin(w, 7);
+    w->before_write = assert_nobody_due;
+    send_as(w, NEWS, 0, "a7");
+    send_as(w, NEWS, 0, "a8");
+    send_as(w, HISTORY, import, "m1 a1");
+    send_as(w, HISTORY, import, "m2 a3");
+    send_as(w, HISTORY | PEEKS, import, "m3 a4");
+    send_as(w, HISTORY, import, "m7 a7");
+    send_as(w, HISTORY | PEEKS, import, "m9 a8");
+    assert_int_equal(matching(w, "count(step) = 2 and sum(step.run) = 20260000"), 5);
+    world_check(w);
+    import_undo(w, import);
+    assert_int_equal(matching(w, "true"), 2);
+    assert_int_equal(matching(w, "count(step) = 0"), 2);
+    world_replay(w);
+}
+
+static void test_a_merge_that_another_router_finishes_is_history_too(void **state)
+{
+    struct world *w = found(state);
+    define(w, "a", "has(member) and has(order)", "ever");
+    struct identity pair[] = {named(w, "a2"), named(w, "m1")};
+    struct command claim = world_pair(COMMAND_CLAIM, send_as(w, NEWS, 0, "m1").profile, 0, 0, pair);
+    claim.is_backfill = true;
+    assert_int_equal(world_run(w, &claim).status, REPLY_CLAIMED);
+    send_as(w, NEWS, 0, "a2");
+    assert_int_equal(matching(w, "has(member) and has(order)"), 1);
+    assert_int_equal(due(w), 0);
+}
+
+static void test_a_person_who_waits_already_keeps_the_run(void **state)
+{
+    struct world *w = found(state);
+    define(w, "a", "has(order)", "ever");
+    send_as(w, NEWS, 0, "a1");
+    send_as(w, HISTORY, 0, "a1 city=x");
+    send_as(w, HISTORY, 0, "m1 a1");
+    send_as(w, HISTORY, 0, "a1 a2");
+    assert_int_equal(due(w), 1);
+}
+
+static void test_a_mark_starts_no_other_automation(void **state)
+{
+    struct world *w = found(state);
+    define(w, "b", "has(order)", "ever");
+    define(w, "a", "count(step) >= 1", "ever");
+    send_as(w, HISTORY, 0, "a1");
+    assert_int_equal(matching(w, "count(step) = 2"), 1);
+}
+
+static void test_a_later_backfill_outlasts_the_undo_of_an_earlier_one(void **state)
+{
+    struct world *w = found(state);
+    define(w, "a", "city = x", "ever");
+    uint32_t first = import_begin(w, 7), second = import_begin(w, 7);
+    send_as(w, NEWS, 0, "a1");
+    send_as(w, HISTORY, first, "a1 id=row city=x");
+    assert_true(send_as(w, HISTORY, second, "a1 id=row city=x").duplicate);
+    send_as(w, HISTORY, first, "a2 city=x");
+    send_as(w, HISTORY, 0, "a2 city=x");
+    import_undo(w, first);
+    assert_int_equal(matching(w, "city = x"), 2);
+    assert_int_equal(due(w), 0);
+    import_undo(w, second);
+    send_as(w, NEWS, 0, "a1 city=x");
+    assert_int_equal(due(w), 1);
+}
+
+static void test_an_added_balance_counts_once_and_replaces_an_undone_one(void **state)
+{
+    struct world *w = *state;
+    uint32_t wrong = import_begin(w, 7), right = import_begin(w, 7);
+    FIRM("a1 points=100");
+    assert_true(send_as(w, NEWS, wrong, "a1 opening id=o points=5").duplicate);
+    assert_false(send_as(w, ADDS, wrong, "a1 opening id=o points=5").duplicate);
+    assert_true(send_as(w, ADDS, right, "a1 opening id=o points=8000").duplicate);
+    assert_int_equal(balance(w, 1), 105);
+    import_undo(w, wrong);
+    assert_int_equal(balance(w, 1), 8100);
+}
+
+static void test_no_balance_is_added_once_its_id_may_have_expired(void **state)
+{
+    struct world *w = *state;
+    w->options.dedup_min = 2;
+    world_reopen(w);
+    send_as(w, ADDS, 0, "a1 opening id=o points=8000");
+    pass_days(w, 9);
+    FIRM("a1 points=1");
+    FIRM("a1 points=1");
+    send_as(w, ADDS, 0, "a1 opening id=o points=8000");
+    assert_int_equal(balance(w, 1), 8002);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        IMPORTS_TEST(test_nobody_is_due_between_the_commands_of_a_row),
+        IMPORTS_TEST(test_a_merge_that_another_router_finishes_is_history_too),
+        IMPORTS_TEST(test_a_person_who_waits_already_keeps_the_run),
+        IMPORTS_TEST(test_a_mark_starts_no_other_automation),
+        IMPORTS_TEST(test_a_later_backfill_outlasts_the_undo_of_an_earlier_one),
+        IMPORTS_TEST(test_an_added_balance_counts_once_and_replaces_an_undone_one),
+        IMPORTS_TEST(test_no_balance_is_added_once_its_id_may_have_expired),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
