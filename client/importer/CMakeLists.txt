@@ -2,12 +2,12 @@
 oneid_layer(importer
     HEADERS include/importer/feeder.h include/importer/preview.h include/importer/sequel.h include/importer/table.h
             include/importer/scratch.h include/importer/tally.h
-            include/importer/effects.h include/importer/messages.h
+            include/importer/balances.h include/importer/effects.h include/importer/messages.h
             include/importer/groups.h include/importer/lanes.h include/importer/parcel.h include/importer/sorter.h
             include/importer/reconcile.h include/importer/reconciliation.h include/importer/spellings.h
     PARTS reconcile
     SOURCES effects.c feeder.c groups.c lanes.c parcel.c pause.c preview.c scratch.c sequel.c sorter.c table.c tally.c
-            preview_points.c change.c messages.c spellings.c
+            balances.c preview_points.c change.c messages.c spellings.c
             reconcile/cells.c reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c
             reconcile/people.c reconcile/reconcile.c reconcile/reconciliation.c reconcile/refusals.c
             reconcile/answers.c reconcile/formatted.c reconcile/seen.c reconcile/stop.c

@@ -129,13 +129,29 @@ static void on_answer(void *ctx, const struct oneid_result *r)
     }
     if (p->is_refund && finds_no_order(oneid_result_outcome(r)))
         effects_tally_line(&p->feeder->unmatched, p->line);
-    effects_row_begin(&p->effects, p->line, oneid_result_outcome(r)->effect);
+    const struct oneid_effect *e =
+        p->feeder->plan.wants_effects ? oneid_result_outcome(r)->effect : NULL;
+    if (e && e->earns_before_opening)
+        effects_tally_line(&p->feeder->balances.earned_before, p->line);
+    effects_row_begin(&p->effects, p->line, e);
     sequel_run(&p->sequel, r);
 }
 
 static void on_effect(void *pending, const struct oneid_effect *e)
 {
     effects_row_add(&((struct pending *)pending)->effects, e);
+}
+
+static void on_withheld(void *pending, uint64_t person, const struct oneid_value *balance)
+{
+    const struct pending *p = pending;
+    struct feeder *f = p->feeder;
+    const struct balances_withheld w = {p->line, person, balance->name, balance->integer};
+    if (w.points == 0)
+        return;
+    balances_withhold(&f->balances, &w);
+    if (f->plan.withhold)
+        f->plan.withhold(f->plan.ctx, &w);
 }
 
 /* --- lines in --- */
@@ -179,6 +195,9 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     p->spares_erased = e.spares_erased;
     p->is_refund = e.want_effect && oneid_find_value(e.fields, e.n_fields, "refund") &&
                    !oneid_find_value(e.fields, e.n_fields, "void");
+    e.is_backfill |= f->plan.is_backfill;
+    /* The sequel needs to know whether the person is new. */
+    e.want_effect |= parcel->sequel.n_balances > 0 && f->sequels.shard_adds_balances;
     enum oneid_code rc = oneid_then(oneid_ingest(writer_of(p), &e, 0), on_answer, p);
     if (rc == ONEID_OK) {
         f->sent++;
@@ -284,6 +303,16 @@ void feeder_end_import(struct feeder *f, bool is_complete)
 void feeder_know_rules(struct feeder *f, uint32_t rules)
 {
     f->sequels.shard_tests_balances |= rules >= RULES_IMPORTS;
+    f->sequels.shard_adds_balances |= rules >= RULES_BALANCES;
+}
+
+enum error_code feeder_check_rules(const struct feeder_plan *plan, uint32_t rules,
+                                   struct error *err)
+{
+    if (plan->is_backfill && rules_require(rules, RULES_BACKFILL, "a backfill", err) != ERR_OK)
+        return err->code;
+    return plan->adds_balances ? rules_require(rules, RULES_BALANCES, "an added balance", err)
+                               : ERR_OK;
 }
 
 /* --- rows --- */
@@ -339,8 +368,12 @@ void feeder_send_row(struct feeder *f, const struct csv_row *row, const struct t
 bool feeder_open(struct feeder *f, const struct feeder_plan *plan)
 {
     f->plan = *plan;
-    f->sequels = (struct sequels){
-        .client = plan->client, .writer = writer_of, .on_end = on_end, .on_effect = on_effect};
+    f->sequels = (struct sequels){.client = plan->client,
+                                  .writer = writer_of,
+                                  .on_end = on_end,
+                                  .on_effect = on_effect,
+                                  .on_withheld = on_withheld,
+                                  .adds_balances = plan->adds_balances};
     feeder_know_rules(f, plan->rules);
     f->pool = calloc(plan->in_flight, sizeof *f->pool);
     for (size_t i = plan->in_flight; f->pool && i-- > 0;) {
@@ -359,6 +392,7 @@ void feeder_close(struct feeder *f)
         effects_row_close(&f->pool[i].effects);
     }
     effects_close(&f->effects);
+    balances_close(&f->balances);
     buf_free(&f->import.packed);
     arena_close(&f->import.arena);
     free(f->pool);
@@ -407,6 +441,11 @@ void feeder_emit_counts(struct emit *e, const struct feeder *f, struct feeder_su
         emit_unsigned(e, "rows_unsplit", f->unsplit);
         emit_unsigned(e, "cells_left_out", f->left_out);
     }
+    if (f->sequels.balances_opened_before > 0)
+        emit_unsigned(e, "balances_opened_before", f->sequels.balances_opened_before);
+    balances_emit(e, &f->balances, f->plan.emit_line, f->plan.ctx);
+    if (f->plan.is_backfill)
+        emit_bool(e, "backfill", true);
     if (f->plan.wants_effects)
         effects_emit(e, "effects", &f->effects, f->plan.emit_line, f->plan.ctx);
     feeder_emit_import(e, f);

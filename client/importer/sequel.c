@@ -4,6 +4,7 @@
 #include <cluster/schema.h>
 #include <formats/value.h>
 #include <proto/facts.h>
+#include <proto/request.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -107,6 +108,7 @@ static void send_part(struct sequel *s, struct oneid_event part, const char *id,
     part.size = sizeof part;
     part.message_id = oneid_str_of(id);
     part.import_id = row->import_id;
+    part.is_backfill = row->is_backfill;
     part.spares_erased = row->spares_erased;
     part.is_listed = row->is_listed && part.n_tags_add + part.n_tags_remove > 0;
     part.ids = part.n_ids ? ids : row->ids;
@@ -257,21 +259,38 @@ static void count_withheld(struct sequel *s)
  * and under one message id for all files: two rows or two imports of a person cannot both add.
  *
  * The shard tests that if it can. It then keeps a withheld balance, which counts if the import that
- * opened the counter is undone. */
+ * opened the counter is undone.
+ *
+ * With `adds_balance`, the message id alone decides. */
+
+/* A list cannot include points that its own new person has got since, such as a welcome gift. */
+static bool adds_balance(const struct sequel *s)
+{
+    const struct oneid_effect *e = oneid_result_outcome(s->row)->effect;
+    const bool is_new = e && e->new_people == 1 && e->merges == 0;
+    return s->all->shard_adds_balances && (s->all->adds_balances || is_new);
+}
 
 static void on_balance(void *ctx, const struct oneid_result *r)
 {
     struct sequel *s = ctx;
     enum oneid_code code = oneid_result_code(r);
-    if (!s->tests_balances && (code == ONEID_ERR_ERASED || code == ONEID_ERR_INVALID)) {
+    if (!s->tests_balances && !adds_balance(s) &&
+        (code == ONEID_ERR_ERASED || code == ONEID_ERR_INVALID)) {
         s->tests_balances = true; /* the refusal matters only if the person lacks the counter */
         s->balances.len += sizeof(struct oneid_value);
         go_on(s);
         return;
     }
-    const struct oneid_outcome *out = outcome_of(s, r);
-    if (!out)
+    if (code != ONEID_OK) {
+        end(s, r, ONEID_OK);
         return;
+    }
+    const struct oneid_outcome *out = oneid_result_outcome(r);
+    if (out->effect && out->effect->is_withheld)
+        s->all->on_withheld(s->ctx, oneid_result_one_id(r), &s->balance);
+    else if (out->effect)
+        s->all->balances_opened_before += out->duplicate;
     s->all->balances_opened += !out->duplicate;
     s->all->balances_kept += out->duplicate;
     go_on(s);
@@ -286,11 +305,14 @@ static bool open_balance(struct sequel *s)
     memcpy(&balance, s->balances.data + s->balances.len, sizeof balance);
     if (s->tests_balances && oneid_profile_value(oneid_result_profile(s->profile), balance.name))
         return false;
-    (void)snprintf(id, sizeof id, "opening-balance-%s", balance.name);
+    s->balance = balance;
+    (void)snprintf(id, sizeof id, OPENING_ID_PREFIX "%s", balance.name);
     struct oneid_event part = {.source = oneid_result_event(s->row)->source,
                                .counters = &balance,
                                .n_counters = 1,
                                .is_opening = !s->tests_balances,
+                               .adds_balance = adds_balance(s),
+                               .want_effect = s->all->shard_adds_balances,
                                .ts_ms = s->moment / MOMENTS_A_MS,
                                .order = s->moment ? 1 + (uint32_t)(s->moment % MOMENTS_A_MS) : 0};
     if (s->balances.len / sizeof balance < s->n_expiring)

@@ -2,7 +2,9 @@
 
 #include <base/alloc.h>
 #include <formats/multipart.h>
+#include <importer/feeder.h>
 #include <importer/reconcile.h>
+#include <oneid/automations.h>
 #include <proto/grant.h>
 
 #include <errno.h>
@@ -10,7 +12,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-enum { WORKBOOK_MAX = 128 << 20, TALLY_MAX = 128 << 20 };
+enum { WORKBOOK_MAX = 128 << 20, TALLY_MAX = 128 << 20, AUTOMATIONS_DEADLINE_MS = 5000 };
 
 /* --- steps --- */
 
@@ -77,12 +79,15 @@ static enum error_code take_flag(const char *name, struct bytes value, bool *to,
 static enum error_code read_form(struct errand *a, struct error *err)
 {
     struct bytes sheet = {0}, encoding = {0}, correct = {0}, undo = {0}, as_of = {0};
+    struct bytes backfill = {0}, add_balances = {0};
     const struct multipart_field fields[] = {{"file", &a->file, &a->file_name},
                                              {"mapping", &a->mapping, NULL},
                                              {"sheet", &sheet, NULL},
                                              {"encoding", &encoding, NULL},
                                              {"correct", &correct, NULL},
                                              {"undo", &undo, NULL},
+                                             {"backfill", &backfill, NULL},
+                                             {"add_balances", &add_balances, NULL},
                                              {"as_of", &as_of, NULL}};
     a->keeps_undo = true;
     if (multipart_read(a->type, a->body, fields, sizeof fields / sizeof *fields, err) ||
@@ -90,6 +95,8 @@ static enum error_code read_form(struct errand *a, struct error *err)
         take_text("encoding", encoding, a->encoding, sizeof a->encoding, err) ||
         take_text("as_of", as_of, a->as_of, sizeof a->as_of, err) ||
         take_flag("correct", correct, &a->corrects, err) ||
+        take_flag("backfill", backfill, &a->is_backfill, err) ||
+        take_flag("add_balances", add_balances, &a->adds_balances, err) ||
         take_flag("undo", undo, &a->keeps_undo, err))
         return ERR_INVALID;
     if (a->mapping.len >= TABLE_MAP_MAX)
@@ -142,6 +149,10 @@ static void prepare(struct errand *a)
 {
     const struct oneid_schema *live = oneid_result_schema(a->schema);
     enum error_code rc = read_form(a, &a->err);
+    const struct feeder_plan wanted = {.is_backfill = a->is_backfill,
+                                       .adds_balances = a->adds_balances};
+    if (rc == ERR_OK)
+        rc = feeder_check_rules(&wanted, a->rules, &a->err);
     if (rc == ERR_OK)
         rc = schema_version_open(live->version, bytes_of_str(live->text), &a->version, &a->err);
     a->err.code = rc == ERR_OK ? errand_reopen(a) : rc;
@@ -223,6 +234,7 @@ void errand_close(struct errand *a)
     buf_free(&a->wanted);
     buf_free(&a->known);
     oneid_result_free(a->schema);
+    oneid_result_free(a->automations);
     grant_drop(a->grant);
 }
 
@@ -250,6 +262,35 @@ static void on_prepared(struct errand *a)
     (a->is_cancelled ? errand_abandon : a->kind->begin)(a);
 }
 
+static void start_preparing(struct errand *a)
+{
+    if (a->is_cancelled)
+        errand_abandon(a);
+    else if (!errand_work(a, prepare, on_prepared))
+        errand_fail(a);
+}
+
+static void on_automations(void *errand, const struct oneid_result *r)
+{
+    struct errand *a = errand;
+    a->automations = oneid_result_copy(r);
+    a->shows_automations = errand_may_read(a) && !grant_hides(a->grant);
+    start_preparing(a);
+}
+
+/* Without an answer there may be some, so the key is there without names. */
+void errand_emit_automations(const struct errand *a, struct emit *e)
+{
+    const struct oneid_automations *all =
+        a->automations ? oneid_result_automations(a->automations) : NULL;
+    if (!a->automations || (all && all->n_automations == 0))
+        return;
+    emit_array(e, "automations");
+    for (size_t i = 0; all && a->shows_automations && i < all->n_automations; i++)
+        emit_string(e, NULL, all->automations[i]->name);
+    emit_end(e);
+}
+
 static void on_schema(void *errand, const struct oneid_result *r)
 {
     struct errand *a = errand;
@@ -260,10 +301,10 @@ static void on_schema(void *errand, const struct oneid_result *r)
     }
     a->schema = oneid_result_copy(r);
     a->rules = oneid_result_schema(r)->rules;
-    if (a->is_cancelled)
-        errand_abandon(a);
-    else if (!errand_work(a, prepare, on_prepared))
-        errand_fail(a);
+    if (!oneid_result_schema(r)->step_event[0] ||
+        oneid_then(oneid_automations(exchange_gateway(a->x)->client, NULL, AUTOMATIONS_DEADLINE_MS),
+                   on_automations, a) != ONEID_OK)
+        start_preparing(a);
 }
 
 static void on_gone(void *errand)

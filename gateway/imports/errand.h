@@ -3,6 +3,7 @@
 #ifndef IMPORTS_ERRAND_H
 #define IMPORTS_ERRAND_H
 
+#include <base/emit.h>
 #include <importer/spellings.h>
 #include <importer/table.h>
 #include <imports/imports.h>
@@ -41,7 +42,7 @@ struct errand {
     /* The step's. */
     struct error err;
     struct bytes file, file_name, mapping;
-    bool corrects, keeps_undo;
+    bool corrects, keeps_undo, is_backfill, adds_balances;
     struct buf sheets; /* as in struct unpack_plan */
     struct table table;
     uint64_t text_max; /* bytes; more is ERR_TOO_LARGE. 0: no bound */
@@ -53,7 +54,8 @@ struct errand {
     struct errand **list, *next;
     struct bytes body, unread;
     const char *type;
-    struct oneid_result *schema;
+    struct oneid_result *schema, *automations; /* the latter may be NULL */
+    bool shows_automations;
     char sheet[256], encoding[64], as_of[64];
     struct schema_version *version;
     struct unpack *unpack;
@@ -87,6 +89,8 @@ void errand_learn(struct errand *a, void (*then)(struct errand *a));
 /* Likewise looks up the formatted numbers of a first pass, if the source may read them. A preview
  * waits only briefly. `spellings.failure` then tells whether the cluster was away. */
 void errand_look_up(struct errand *a, bool for_preview, void (*then)(struct errand *a));
+/* If the cluster has automations: their key, into an object that is open. On any thread. */
+void errand_emit_automations(const struct errand *a, struct emit *e);
 /* Does the source have the right `read`? */
 bool errand_may_read(const struct errand *a);
 

@@ -241,6 +241,7 @@ static void begin_answer(struct preview *p, const char *problem)
     if (is_whole(&a->table.map))
         options_emit(e, &a->table.map, &a->table.head);
     emit_notes(e, buf_bytes(&p->guess), a->table.map.warning);
+    errand_emit_automations(a, e);
     emit_array(e, "rows");
     struct preview_count n =
         problem ? (struct preview_count){0} : table_preview(&a->table, emit_row, p);

@@ -101,6 +101,15 @@ static void tell_left_out(void *run, uint64_t line, const struct complaint *c)
     end_line(&e);
 }
 
+static void tell_withheld(void *run, const struct balances_withheld *w)
+{
+    struct emit e = begin_line(run, "withheld");
+    emit_unsigned(&e, "line", w->line);
+    emit_string(&e, "counter", w->counter);
+    emit_integer(&e, "points", w->points);
+    end_line(&e);
+}
+
 static void tell_progress(struct run *r)
 {
     uint64_t text = r->text_to - r->text_from, part = r->to - r->from;
@@ -139,6 +148,7 @@ static void conclude(struct run *r)
     const struct reconciliation *found = reconcile_result(r->errand.table.reconcile);
     struct emit e = begin_line(r, "summary");
     feeder_emit_counts(&e, &r->feeder, summary);
+    errand_emit_automations(&r->errand, &e);
     if (found)
         reconciliation_emit(&e, "reconciliation", found);
     end_line(&e);
@@ -345,6 +355,9 @@ static void start_sending(struct errand *a)
                                .ctx = r,
                                .refuse = tell_refusal,
                                .leave_out = tell_left_out,
+                               .withhold = tell_withheld,
+                               .is_backfill = a->is_backfill,
+                               .adds_balances = a->adds_balances,
                                .writer = writer_of,
                                .on_room = turn_soon,
                                .file = a->keeps_undo ? name_of_file(a) : NULL,

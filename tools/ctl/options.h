@@ -95,6 +95,8 @@ struct options {
     const char *map, *sheet, *as_of, *envelope, *table; /* of import */
     const char *consent, *history;                      /* of export */
     bool lines;
+    bool backfill, add_balances;
+    const char *withheld;
     const char *encoding;
     const char *measure, *sort;      /* of report and list */
     const char *of, *during, *where; /* of report */

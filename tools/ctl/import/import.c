@@ -12,6 +12,7 @@
 #include "show_effects.h"
 #include "table_setup.h"
 #include "undo.h"
+#include "withheld.h"
 
 #include <cluster/rules.h>
 #include <cluster/schema.h>
@@ -49,6 +50,7 @@ struct import {
     bool has_begun;        /* a file was opened for sending */
     struct import_calls calls;
     struct rejects rejects;
+    struct whole_file withheld;
     struct progress progress;
     struct feeder feeder;
     struct buf name;        /* in the list of imports */
@@ -106,6 +108,13 @@ static void leave_out(void *ctx, uint64_t place, const struct complaint *c)
     struct import *m = ctx;
     prepare_to_tell(m, place);
     rejects_leave_out(&m->rejects, line_at(place), c);
+}
+
+static void withhold(void *ctx, const struct balances_withheld *w)
+{
+    struct import *m = ctx;
+    if (m->withheld.out)
+        withheld_add(&m->withheld, path_at(m, w->line), line_at(w->line), w);
 }
 
 /* --- lines in --- */
@@ -357,9 +366,11 @@ static void print_notes(const struct import *m)
         (void)printf("balances: %" PRIu64 " opened, %" PRIu64
                      " not applied because the person has one already\n",
                      s->balances_opened, s->balances_kept);
-    if (s->balances_kept > 0)
-        (void)puts("  If a person's rows are parts of one balance, undo the import, and map 'add' "
-                   "in place of 'balance'");
+    if (s->balances_opened_before > 0)
+        (void)printf("opened before: %" PRIu64
+                     " of these, by an earlier list or row; a person gets one opening balance\n",
+                     s->balances_opened_before);
+    show_effects_balances(&m->feeder.balances, m->options->add_balances, show_place, m);
     if (s->tags_withheld > 0)
         (void)printf("tags and elements: %" PRIu64
                      " not given again, because the person has lost them %s; tags_again: true in "
@@ -402,6 +413,7 @@ static void print_summary(const struct import *m, bool is_complete)
         feeder_emit_counts(
             &e, s, (struct feeder_summary){m->lines_before, m->busy_ms, m->is_table, is_complete});
         table_setup_emit(&m->setup, &e);
+        news_emit(&m->setup.news, &e);
         emit_end(&e);
         return;
     }
@@ -414,6 +426,8 @@ static void print_summary(const struct import *m, bool is_complete)
         (void)printf("rows: %" PRIu64 "; the line above counts orders, not rows\n", s->rows);
     table_setup_summarize(&m->setup, s->erased.rows > 0);
     print_notes(m);
+    if (s->accepted > 0)
+        news_show_summary(&m->setup.news);
     /* Programs read the summary of JSON lines as one line. */
     if (!m->is_table && isatty(STDOUT_FILENO) != 1)
         return;
@@ -428,6 +442,18 @@ static void end_import(struct import *m, bool is_complete)
     feeder_end_import(&m->feeder, is_complete);
     while (m->feeder.import.is_waiting)
         (void)oneid_poll(m->session.client, -1);
+}
+
+static bool conclude_balances(struct import *m)
+{
+    struct error err;
+    const bool are_missing = m->options->add_balances && m->feeder.balances.counters.len > 0;
+    if (are_missing)
+        complain("some balances were not added; the summary names their rows");
+    if (!m->withheld.out || whole_file_keep(&m->withheld, &err) == ERR_OK)
+        return !are_missing;
+    complain("%s", err.msg);
+    return false;
 }
 
 /* Cancels in-flight events first: only then is the first unsettled line known. */
@@ -445,6 +471,8 @@ static int conclude(struct import *m, int status)
         complain("%s", err.msg);
         rc = EXIT_PROBLEM;
     }
+    if (!conclude_balances(m))
+        rc = EXIT_PROBLEM;
     if (status == EXIT_OK && m->rejects.n > 0 &&
         m->feeder.accepted + m->feeder.duplicates + m->feeder.short_spends == 0) {
         bool may_be_table = !m->is_table && m->feeder.sent == 0;
@@ -491,6 +519,8 @@ static int import_open(struct import *m)
         rc = input_check(m->options->args[i], &err);
     if (rc == ERR_OK)
         rc = rejects_open(&m->rejects, m->options->rejects, &err);
+    if (rc == ERR_OK && m->options->withheld)
+        rc = withheld_open(&m->withheld, m->options->withheld, &err);
     if (rc != ERR_OK) {
         complain("%s", err.msg);
         return EXIT_PROBLEM;
@@ -507,6 +537,9 @@ static int import_open(struct import *m)
                                .ctx = m,
                                .refuse = refuse,
                                .leave_out = leave_out,
+                               .withhold = withhold,
+                               .is_backfill = m->options->backfill,
+                               .adds_balances = m->options->add_balances,
                                .on_settled = on_settled,
                                .file = m->options->no_undo ? NULL : (const char *)m->name.data,
                                .on_begun = on_begun};
@@ -522,6 +555,8 @@ static int import_open(struct import *m)
         status = grouped_open(&m->grouped, &m->session, &m->feeder);
     if (status == EXIT_OK && m->is_table)
         status = table_setup_open(&m->setup, m->options, &m->session);
+    else if (status == EXIT_OK && (m->options->backfill || isatty(STDOUT_FILENO) == 1))
+        news_fetch(&m->setup.news, &m->session, m->options->backfill);
     feeder_know_rules(&m->feeder, m->setup.rules);
     return status;
 }
@@ -589,6 +624,7 @@ static void import_close(struct import *m)
 {
     session_close(&m->session);
     rejects_drop(&m->rejects);
+    whole_file_drop(&m->withheld);
     feeder_close(&m->feeder);
     buf_free(&m->name);
     grouped_close(&m->grouped);
@@ -627,6 +663,8 @@ static const char *find_misuse(const struct options *o)
         return "--table chooses among the tables of --envelope";
     if (!o->map && !o->guess && o->as_of)
         return "--as-of is for tables, with --map or --guess; an event has its own 'updated'";
+    if (!o->map && !o->guess && (o->add_balances || o->withheld))
+        return "--add-balances and --withheld are for a table's balances, with --map or --guess";
     if (o->out && !o->guess)
         return "--out saves the mapping of --guess";
     if (o->out && o->n_args > 1)

@@ -102,6 +102,30 @@ void show_effects(const struct effects *all, bool has_as_of, show_effects_line_c
                      all->untold);
 }
 
+void show_effects_balances(const struct balances *all, bool are_added,
+                           show_effects_line_cb show_line, const void *ctx)
+{
+    const struct showing s = {show_line, ctx};
+    size_t n;
+    const struct balances_counter *counters = balances_counters(all, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct balances_counter *c = &counters[i];
+        (void)printf("withheld: %" PRIu64 " of these, with %" PRId64 " %s, never counted",
+                     c->rows.rows, wide_bounded(c->points), c->name);
+        show_first(&s, &c->rows, EFFECTS_EXAMPLES_MAX);
+    }
+    if (n > 0)
+        (void)puts(are_added
+                       ? "  These people have too many messages to rule out an earlier opening. "
+                         "Read their statements, and adjust them; --withheld FILE lists all"
+                       : "  If the list does not include the points that these people got in "
+                         "oneid, import it again with --add-balances; --withheld FILE lists all");
+    show_doubt(&s, "earned before opening", &all->earned_before,
+               "with points, but older than the person's opening balance",
+               "If the balance includes these orders, they count twice: undo the import, and let "
+               "the earning rule begin later");
+}
+
 void show_effects_unmatched(const struct effects_tally *rows, show_effects_line_cb show_line,
                             const void *ctx)
 {

@@ -2,6 +2,7 @@
 #ifndef CTL_SHOW_EFFECTS_H
 #define CTL_SHOW_EFFECTS_H
 
+#include <importer/balances.h>
 #include <importer/effects.h>
 
 /* Prints the feeder's line as a user knows it, such as "a.csv:7". */
@@ -15,5 +16,9 @@ void show_effects_unmatched(const struct effects_tally *rows, show_effects_line_
 /* The rows of a list that name erased people. */
 void show_effects_erased(const struct effects_tally *rows, show_effects_line_cb show_line,
                          const void *ctx);
+
+/* `are_added`: the import has --add-balances. */
+void show_effects_balances(const struct balances *all, bool are_added,
+                           show_effects_line_cb show_line, const void *ctx);
 
 #endif

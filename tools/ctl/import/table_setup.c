@@ -8,6 +8,8 @@
 #include <base/file.h>
 #include <base/iso_time.h>
 #include <base/whole_file.h>
+#include <cluster/rules.h>
+#include <importer/feeder.h>
 #include <importer/reconcile.h>
 #include <importer/spellings.h>
 
@@ -26,7 +28,9 @@ static int report(const struct error *err)
     return err->code == ERR_USAGE ? EXIT_USAGE : EXIT_PROBLEM;
 }
 
-int table_fetch_schema(struct session *s, struct schema_version **out, uint32_t *rules)
+/* `has_steps`: the cluster has ever had an automation. */
+static int fetch_schema(struct session *s, struct schema_version **out, uint32_t *rules,
+                        bool *has_steps)
 {
     struct error err;
     struct oneid_result *r = session_wait(oneid_schema_get(s->client, 0));
@@ -41,8 +45,15 @@ int table_fetch_schema(struct session *s, struct schema_version **out, uint32_t 
     } else if (rules) {
         *rules = schema->rules;
     }
+    *has_steps = schema && schema->step_event[0];
     oneid_result_free(r);
     return rc;
+}
+
+int table_fetch_schema(struct session *s, struct schema_version **out, uint32_t *rules)
+{
+    bool has_steps;
+    return fetch_schema(s, out, rules, &has_steps);
 }
 
 /* --- the mapping --- */
@@ -306,6 +317,19 @@ static void show_path(const struct table_setup *s, size_t file)
     (void)fputs("\n", stdout);
 }
 
+static void tell_of_balances(const struct table_setup *s, const struct column_map *m)
+{
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (c->role == COLUMN_BALANCE && s->options->add_balances)
+            (void)printf("# balances: each is added once, on top of the %s that the person has\n",
+                         c->target);
+        else if (c->role == COLUMN_BALANCE && news_has_automations(&s->news))
+            (void)printf("# balances: withheld from people who have had %s, such as a gift, unless "
+                         "you give --add-balances\n",
+                         c->target);
+    }
+}
+
 static enum error_code check(struct table_setup *s, size_t file, struct pass *p, struct error *err)
 {
     const struct options *o = s->options;
@@ -316,8 +340,10 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     if (rc != ERR_OK)
         return rc;
     tell_unmapped(t);
-    if (shows_all)
+    if (shows_all) {
         table_show_preview(t);
+        tell_of_balances(s, &t->map);
+    }
     rc = reconcile_pass(t, err);
     if (rc == ERR_OK)
         rc = look_up_spellings(s, t, err);
@@ -400,8 +426,10 @@ static int check_files(struct table_setup *s)
             complain("stopped at %s; nothing was sent", o->args[i]);
         return status;
     }
-    if ((o->guess || o->preview) && !o->json)
+    if ((o->guess || o->preview) && !o->json) {
         show_skipped(s);
+        news_show_preview(&s->news);
+    }
     if (s->n_stops > 0) {
         tell_next_step(s);
         return EXIT_PROBLEM;
@@ -427,9 +455,17 @@ int table_setup_open(struct table_setup *s, const struct options *o, struct sess
     s->session = session;
     s->has_first_pass = o->guess || o->preview;
     s->files = zalloc_or_abort(o->n_args * sizeof *s->files);
-    int rc = table_fetch_schema(session, &s->schema, &s->rules);
+    bool has_steps;
+    int rc = fetch_schema(session, &s->schema, &s->rules, &has_steps);
     if (rc != EXIT_OK)
         return rc;
+    const struct feeder_plan wanted = {.is_backfill = o->backfill,
+                                       .adds_balances = o->add_balances};
+    if (feeder_check_rules(&wanted, s->rules, &err) != ERR_OK ||
+        (o->withheld && rules_require(s->rules, RULES_BALANCES, "--withheld", &err) != ERR_OK))
+        return report(&err);
+    if (has_steps)
+        news_fetch(&s->news, session, o->backfill);
     if (clock_set_timezone(s->schema->config->timezone) != 0) {
         complain("this machine does not know the cluster's time zone; install tzdata");
         return EXIT_PROBLEM;
@@ -447,6 +483,7 @@ void table_setup_close(struct table_setup *s)
         free(s->files[i].findings);
     }
     free(s->files);
+    news_close(&s->news);
     buf_free(&s->map);
     envelope_close(s->envelope);
     schema_version_drop(s->schema);

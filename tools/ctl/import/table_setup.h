@@ -5,6 +5,7 @@
 #define CTL_TABLE_SETUP_H
 
 #include "input.h"
+#include "news.h"
 #include "session.h"
 
 #include <base/emit.h>
@@ -26,6 +27,7 @@ struct table_setup {
     uint32_t rules; /* the active ones */
     struct buf map; /* the text of --map */
     bool has_first_pass;
+    struct news news;
     size_t n_stops;           /* that are enforced, in all files */
     struct table_file *files; /* one for each argument */
     /* With --envelope. */

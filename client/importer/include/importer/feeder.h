@@ -5,6 +5,7 @@
 
 #include <base/clock.h>
 #include <base/emit.h>
+#include <importer/balances.h>
 #include <importer/effects.h>
 #include <importer/parcel.h>
 #include <importer/table.h>
@@ -33,6 +34,9 @@ struct feeder_plan {
     void (*on_begun)(void *ctx);
     uint32_t rules;    /* the active ones; 0: not known */
     bool skips_erased; /* no line of an erased person is refused; all count in `erased` */
+    bool is_backfill, adds_balances; /* see feeder_check_rules */
+    /* May be NULL. Tells of a balance that has counted neither now nor before. */
+    void (*withhold)(void *ctx, const struct balances_withheld *w);
 };
 
 /* The import's entry for an undo (docs/reference/undo.md). */
@@ -59,6 +63,7 @@ struct feeder {
     struct effects_tally unmatched; /* refunds that found no order that counts */
     struct sequels sequels;
     struct effects effects;
+    struct balances balances;
     struct feeder_import import;
     uint64_t unpaid, refunds_not_made, records, unsplit; /* an order of several rows is one */
     uint64_t rows, rows_left_out;                        /* of tables; see feeder_count_rows */
@@ -73,6 +78,9 @@ bool feeder_open(struct feeder *f, const struct feeder_plan *plan);
 /* No line may be pending. */
 void feeder_close(struct feeder *f);
 
+/* ERR_CONFLICT: the plan needs newer rules. */
+enum error_code feeder_check_rules(const struct feeder_plan *plan, uint32_t rules,
+                                   struct error *err);
 /* For an owner who learns them after feeder_open. */
 void feeder_know_rules(struct feeder *f, uint32_t rules);
 /* The first line begins the import, unless this has. False: `on_begun` is not called.

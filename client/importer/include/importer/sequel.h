@@ -43,9 +43,14 @@ struct sequels {
     /* Of a refund, or of the row's traits when they follow, if the row has asked for its own. */
     void (*on_effect)(void *ctx, const struct oneid_effect *e);
     bool shard_tests_balances; /* the cluster's rules know `is_opening` */
+    bool shard_adds_balances;  /* and `adds_balance` */
+    bool adds_balances;        /* also for people who have the counter */
+    /* Of a balance that has counted neither now nor before. */
+    void (*on_withheld)(void *ctx, uint64_t one_id, const struct oneid_value *balance);
     uint64_t balances_opened, balances_kept;
-    uint64_t tags_withheld;     /* or elements: the person has lost them in another way */
-    uint64_t consents_withheld; /* a yes that has not lifted a no */
+    uint64_t balances_opened_before; /* among the kept ones, if the shard tells */
+    uint64_t tags_withheld;          /* or elements: the person has lost them in another way */
+    uint64_t consents_withheld;      /* a yes that has not lifted a no */
     uint64_t counted; /* duplicates with an event or a counter, which no mapping changes */
     uint64_t added;   /* rows that have added to a counter, under an id of their cells */
     uint64_t ignored, refused;
@@ -67,7 +72,8 @@ struct sequel {
     bool checks_words; /* a look-up is to tell whether the row's yes has counted */
     int64_t moment, sent_us;
     bool counts, adds, has_seq, has_words, lacks_tag;
-    bool tests_balances; /* by a look-up, and not at the shard */
+    bool tests_balances;        /* by a look-up, and not at the shard */
+    struct oneid_value balance; /* the one that is being opened */
     struct oneid_result *row, *profile;
 };
 

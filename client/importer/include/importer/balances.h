@@ -1,0 +1,35 @@
+/* Adds up the rows of an import whose points may be missing or doubled beside an opening balance
+ * (docs/reference/balances.md). No I/O. */
+#ifndef IMPORTER_BALANCES_H
+#define IMPORTER_BALANCES_H
+
+#include <importer/effects.h>
+
+struct balances_withheld {
+    uint64_t line, one_id;
+    const char *counter;
+    int64_t points;
+};
+
+struct balances_counter {
+    char name[NAME_MAX_LEN + 1];
+    wide_t points;
+    struct effects_tally rows;
+};
+
+/* Zero it to start. */
+struct balances {
+    struct buf counters; /* see balances_counters */
+    struct effects_tally
+        earned_before; /* orders that have earned, and are older than the balance */
+};
+
+void balances_withhold(struct balances *all, const struct balances_withheld *w);
+/* The counters with withheld balances. */
+const struct balances_counter *balances_counters(const struct balances *all, size_t *n);
+/* Writes the keys that have rows into an object that is open. `emit_line` may be NULL. */
+void balances_emit(struct emit *e, const struct balances *all, effects_line_cb emit_line,
+                   void *ctx);
+void balances_close(struct balances *all);
+
+#endif

@@ -1,0 +1,68 @@
+#include "news.h"
+
+#include <oneid/automations.h>
+
+#include <stdio.h>
+
+void news_fetch(struct news *n, struct session *s, bool is_backfill)
+{
+    enum { DEADLINE_MS = 5000 };
+    n->list = session_wait(oneid_automations(s->client, NULL, DEADLINE_MS));
+    n->is_backfill = is_backfill;
+}
+
+/* NULL: there are none. */
+static const struct oneid_automations *list_of(const struct news *n)
+{
+    const struct oneid_automations *all = n->list ? oneid_result_automations(n->list) : NULL;
+    return all && all->n_automations > 0 ? all : NULL;
+}
+
+bool news_has_automations(const struct news *n)
+{
+    return list_of(n) != NULL;
+}
+
+static void show(const struct news *n, const char *margin, const char *advice)
+{
+    const struct oneid_automations *all = list_of(n);
+    if (!all)
+        return;
+    (void)printf("%sautomations: %s", margin,
+                 n->is_backfill ? "these rows are history, and let nobody enter"
+                                : "these rows are news, so people who now match enter");
+    for (size_t i = 0; i < all->n_automations; i++)
+        (void)printf("%s %s%s", i ? "," : "", all->automations[i]->name,
+                     all->automations[i]->paused ? " (when it resumes)" : "");
+    (void)putchar('\n');
+    if (!n->is_backfill)
+        (void)printf("%s  %s\n", margin, advice);
+}
+
+void news_show_preview(const struct news *n)
+{
+    show(n, "# ", "If they are old members or old orders, add --backfill");
+}
+
+void news_show_summary(const struct news *n)
+{
+    show(n, "",
+         "If they are old members or old orders, undo the import, and repeat it with --backfill");
+}
+
+void news_emit(const struct news *n, struct emit *e)
+{
+    const struct oneid_automations *all = list_of(n);
+    if (!all)
+        return;
+    emit_array(e, "automations");
+    for (size_t i = 0; i < all->n_automations; i++)
+        emit_string(e, NULL, all->automations[i]->name);
+    emit_end(e);
+}
+
+void news_close(struct news *n)
+{
+    oneid_result_free(n->list);
+    n->list = NULL;
+}

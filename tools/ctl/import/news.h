@@ -1,0 +1,24 @@
+/* Names the automations that an import's rows may start, in its preview and its summary. */
+#ifndef CTL_NEWS_H
+#define CTL_NEWS_H
+
+#include "session.h"
+
+#include <base/emit.h>
+
+/* Zero it to start. It then tells nothing. */
+struct news {
+    struct oneid_result *list;
+    bool is_backfill;
+};
+
+/* The import goes on without an answer. */
+void news_fetch(struct news *n, struct session *s, bool is_backfill);
+bool news_has_automations(const struct news *n);
+void news_show_preview(const struct news *n);
+void news_show_summary(const struct news *n);
+/* Into an object that is open. */
+void news_emit(const struct news *n, struct emit *e);
+void news_close(struct news *n);
+
+#endif
