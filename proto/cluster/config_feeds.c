@@ -51,6 +51,14 @@ static void read_tables(struct config_node feed, struct cluster_feed *f)
     }
 }
 
+static void read_snapshots(struct config_node n, struct cluster_feed *f)
+{
+    static const char *const KINDS[] = {"news", "backfill"};
+    f->backfills_snapshots = config_choice(n, KINDS, 2, 0) == 1;
+    if (config_exists(n) && f->format != FEED_CANAL && f->format != FEED_DEBEZIUM)
+        config_fail(n, "expected no such key: only canal and debezium mark the rows of a snapshot");
+}
+
 static void read_input(struct config_node n, struct cluster_feed *f)
 {
     static const char *const FROM[] = {"start", "now"};
@@ -63,6 +71,7 @@ static void read_input(struct config_node n, struct cluster_feed *f)
     if (f->topic && f->rejects && strcmp(f->topic, f->rejects) == 0)
         config_fail(rejects, "expected another topic than the one that the feed reads");
     read_tables(n, f);
+    read_snapshots(config_get(n, "snapshots"), f);
 }
 
 static bool has_input(struct config_node n)
@@ -77,9 +86,10 @@ static bool has_input(struct config_node n)
 
 static void read_feed(struct config_node n, const struct cluster_config *c, struct cluster_feed *f)
 {
-    struct config_key keys[] = {{"topic", false},   {"format", false},  {"name", true},
-                                {"brokers", true},  {"tables", false},  {"from", false},
-                                {"rejects", false}, {"metrics", false}, {"options_file", false}};
+    struct config_key keys[] = {{"topic", false},    {"format", false},  {"name", true},
+                                {"brokers", true},   {"tables", false},  {"from", false},
+                                {"rejects", false},  {"metrics", false}, {"options_file", false},
+                                {"snapshots", false}};
     keys[0].required = keys[1].required = has_input(n);
     config_map(n, keys, sizeof keys / sizeof *keys);
     struct config_node name = config_get(n, "name"), options = config_get(n, "options_file");

@@ -129,6 +129,10 @@ static enum error_code skip_to_ends(struct consumer *c, struct error *err)
         topic_add_commit(t, list, i, t->facts[i].commit.place, c->contact.history);
     }
     rd_kafka_resp_err_t code = rd_kafka_commit(t->kafka.handle, list, false);
+    if (!code)
+        log_event(c->process->log, LOG_LEVEL_INFO, "feed_begins_now",
+                  "reason=\"the group has no offsets; if the feed has run before, rewind it to the "
+                  "time when it stopped\"");
     rd_kafka_topic_partition_list_destroy(list);
     return topic_error(t, code, err);
 }

@@ -125,6 +125,18 @@ static void refuse(void *ctx, uint64_t line, const struct complaint *why, struct
     send_reject(c, e);
 }
 
+static void withhold(void *ctx, const struct balances_withheld *w)
+{
+    struct consumer *c = ctx;
+    const rd_kafka_message_t *m = c->window.entries[w->line % OFFSETS_WINDOW].message;
+    msec_t now = loop_now(c->process->loop);
+    if (now < c->withheld_quiet_ms)
+        return;
+    c->withheld_quiet_ms = now + LOG_EVERY_MS;
+    log_event(c->process->log, LOG_LEVEL_WARN, "feed_balance_withheld",
+              "partition=%d offset=%" PRId64 " counter=%s", m->partition, m->offset, w->counter);
+}
+
 /* --- rows --- */
 
 /* The feeder does not say which rows have failed, so all that end after a failure are sent again.
@@ -256,6 +268,7 @@ enum error_code consumer_open_rows(struct consumer *c, struct error *err)
                                      .in_flight = IN_FLIGHT,
                                      .ctx = c,
                                      .refuse = refuse,
+                                     .withhold = withhold,
                                      .on_settled = on_settled,
                                      .rules = c->contact.rules,
                                      .skips_erased = true};

@@ -2,6 +2,7 @@
 
 #include <base/file.h>
 #include <base/hash.h>
+#include <cluster/rules.h>
 #include <feed/offsets.h>
 #include <proto/facts.h>
 
@@ -41,6 +42,9 @@ static enum error_code open_tables(struct decoder *d, struct error *err)
     enum envelope_format format = d->feed->format == FEED_CANAL      ? ENVELOPE_CANAL
                                   : d->feed->format == FEED_DEBEZIUM ? ENVELOPE_DEBEZIUM
                                                                      : ENVELOPE_ROWS;
+    if (d->feed->backfills_snapshots &&
+        rules_require(d->rules, RULES_BACKFILL, "snapshots: backfill", err) != ERR_OK)
+        return err->code;
     enum error_code rc = messages_open(format, d->schema, d->rules, &d->tables, err);
     return rc == ERR_OK ? add_tables(d->feed, d->tables, err) : rc;
 }
@@ -187,6 +191,8 @@ enum csv_status decoder_next(struct decoder *d, uint64_t *row, struct table_even
         return read_item(d, out, why);
     }
     enum csv_status status = messages_next(d->tables, &cells, out, why);
+    if (status == CSV_ROW && cells.change->op == ENVELOPE_SNAPSHOT)
+        out->event.is_backfill = d->feed->backfills_snapshots;
     *row = cells.line;
     return status;
 }

@@ -237,7 +237,7 @@ static void test_each_key_of_the_cluster_file_is_shown_or_withheld(void **state)
         /* withheld */
         " anonymous block ca_file key_check key_sha256 mapping mask own_message_ids rates recipe "
         "secret_file segment steps token_secret_file url watch write gives key_default level where "
-        "brokers options_file rejects tables topic scope assign daily "
+        "brokers options_file rejects snapshots tables topic scope assign daily "
         /* mappings, whose own keys are judged */
         "events expires gateways hash identities levels limits lines nodes routers tags tls "
         "traits webhooks consents earn cap feeds webhook_targets "
