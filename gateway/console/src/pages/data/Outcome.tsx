@@ -9,8 +9,10 @@ import { Button } from '../../ui/controls';
 import { Progress, Table } from '../../ui/data';
 import { Card, Stat } from '../../ui/layout';
 import { Failure, Notice } from '../../ui/states';
+import { Balances } from './Balances';
 import { Effects, Merges } from './Effects';
 import { Details } from './Findings';
+import { automationsText } from './Questions';
 import { refusedFile } from './refusedFile';
 import type { Findings, Refusal, Summary } from './routes';
 import { stopText } from './stops';
@@ -67,6 +69,7 @@ const t = texts({
 const notes = texts({
   balances_opened: ['Opening balances that were set', '已设置期初余额'],
   balances_kept: ['Balances left alone, because the person has one', '客户已有余额，未做改动'],
+  balances_opened_before: ['Of these, opened by an earlier list or row', '其中此前已计入期初余额'],
   rows_added: ['Events that changed points or other counters', '变动了积分等累计值的事件'],
   refused_links: ['Identities that were not linked: see “Refused links”', '未能关联的身份标识，详见“未关联的身份”'],
   tags_withheld: ['Tags not given again to people who have lost them', '客户已移除、未重新添加的标签'],
@@ -212,6 +215,10 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
           {head && (stage === 'cancelled' || stage === 'failed') && <Notice tone="plain">{t.resume}</Notice>}
           {stage === 'undone' && now.isContinued && <Notice tone="warn">{t.earlier}</Notice>}
           <Merges effects={summary?.effects} />
+          {summary && <Balances summary={summary} areAdded={work.addsBalances} />}
+          {summary?.automations && summary.accepted > 0 && (
+            <Notice tone="plain">{automationsText(summary.automations, summary.backfill ?? false)}</Notice>
+          )}
           {head?.import && !isRunning(now) && stage !== 'undone' && !isEmpty && (
             <UndoOffer begun={head.import} name={file.name} isPart={now.isContinued} />
           )}

@@ -16,6 +16,7 @@ import { Columns } from './Columns';
 import { decide, withDecisions } from './decisions';
 import { Details } from './Findings';
 import { fileOf, type Mapping, mappingOf, placeOf, withEdit, withOption } from './mapping';
+import { Questions, useQuestions } from './Questions';
 import { Settings } from './Settings';
 import { type Preview, preview, previewBeginning, type Upload } from './routes';
 import { Rows } from './Rows';
@@ -116,7 +117,8 @@ function Editor({
   const schema = useSchema();
   const { rows } = check;
   const problem = rows.data?.problem ? placeOf(rows.data.problem, mapping) : undefined;
-  const obstacle = obstacleOf(check, mapping);
+  const asked = useQuestions(at, mapping, rows.data?.automations);
+  const obstacle = obstacleOf(check, mapping) ?? asked.obstacle;
   const found = check.whole.data?.reconciliation;
   const decisions = at.decisions ?? [];
   const set = (changed: Mapping): void => work.set({ ...at, mapping: changed, decisions: [] });
@@ -141,6 +143,7 @@ function Editor({
           onTranslate={(column, cell, value) => set(withEdit(mapping, { path: ['values', column, cell], value }))}
         />
       )}
+      <Questions at={at} asked={asked} />
       <div class="data-setup">
         <Card title={t.columns} hint={t.columnsHint}>
           <div class="stack">

@@ -45,17 +45,20 @@ export type Edit = StopChoice['edits'][number];
 export type Summary = ImportSummary;
 export type Line = ImportLine;
 
-/** How the rows rank against their stored orders. */
-interface Rank {
+/** What holds for this file alone, and so is no part of its mapping. */
+interface Terms {
+  isBackfill?: boolean;
+  addsBalances?: boolean;
   corrects?: boolean;
   asOf?: string;
 }
 
-function formOf({ file, sheet, encoding }: Upload, content: Blob, mapping: string, rank: Rank = {}): FormData {
-  const parts = { mapping, sheet, encoding, correct: rank.corrects ? 'true' : '', as_of: rank.asOf };
+function formOf({ file, sheet, encoding }: Upload, content: Blob, mapping: string, terms: Terms = {}): FormData {
+  const flags = { correct: terms.corrects, backfill: terms.isBackfill, add_balances: terms.addsBalances };
+  const parts = { mapping, sheet, encoding, as_of: terms.asOf, ...flags };
   const form = new FormData();
   for (const [name, value] of Object.entries(parts)) {
-    if (value) form.set(name, value);
+    if (value) form.set(name, String(value));
   }
   form.set('file', content, file.name);
   return form;
@@ -88,10 +91,10 @@ export async function previewBeginning(upload: Upload, mapping: string, signal?:
 export async function* importFile(
   upload: Upload,
   mapping: string,
-  rank: Rank,
+  terms: Terms,
   signal: AbortSignal,
 ): AsyncGenerator<Line> {
   await magicOf(upload.file);
-  const response = await send('POST', '/v1/imports', formOf(upload, upload.file, mapping, rank), signal);
+  const response = await send('POST', '/v1/imports', formOf(upload, upload.file, mapping, terms), signal);
   for await (const line of linesOf(response)) yield JSON.parse(line) as Line;
 }

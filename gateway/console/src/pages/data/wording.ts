@@ -49,7 +49,12 @@ const NOTES: Wording[] = [
   ],
   ["the order's; write tags", 'These seem to be the order’s tags.', '这些似乎是订单的标签，而不是客户的。'],
   ['write add NAME', 'Choose whether it is a balance or a change.', '请选择它是余额还是变动值。'],
-  ['a total: it counts', 'It counts only for people who have no balance yet.', '仅对尚无余额的客户生效。'],
+  ['a total: it counts', 'Each person gets one opening balance.', '每位客户只计入一次期初余额。'],
+  [
+    /(?:a backfill|an added balance) needs rules/,
+    'History and added balances work when an administrator has finished the upgrade, with oneidctl upgrade.',
+    '管理员执行 oneidctl upgrade 完成升级后，才能导入历史数据或累加余额。',
+  ],
   ["each line's own", 'The items of an order are added up.', '同一订单各条明细的值将累加。'],
   ['the key: rows with', 'Rows with the same number are one order.', '订单号相同的行属于同一订单。'],
   [

@@ -15,6 +15,9 @@ export interface Work {
   corrects: boolean;
   /** The time of change of orders that have none. */
   asOf?: string;
+  /** The answers to Questions.tsx. */
+  isBackfill?: boolean;
+  addsBalances?: boolean;
 }
 
 export interface Run {
@@ -54,7 +57,7 @@ function take({ begun, progress, refused, left_out, error, summary }: Line): voi
   else change({ summary, stage: run.value?.error ? 'failed' : 'done' });
 }
 
-export async function start({ upload, corrects, asOf }: Work, mapping: Mapping): Promise<void> {
+export async function start(at: Work, mapping: Mapping): Promise<void> {
   if (isRunning(run.value)) return;
   const { signal } = (control = new AbortController());
   const progress = { bytes: 0, rows: 0, rejected: 0 };
@@ -62,7 +65,7 @@ export async function start({ upload, corrects, asOf }: Work, mapping: Mapping):
   const isContinued = Boolean(run.value?.head?.import ?? run.value?.isContinued);
   run.set({ stage: 'sending', mapping, isContinued, begunAt: 0, progress, refused: [], leftOut: [] });
   try {
-    for await (const line of importFile(upload, fileOf(mapping), { corrects, asOf }, signal)) {
+    for await (const line of importFile(at.upload, fileOf(mapping), at, signal)) {
       if (!signal.aborted) take(line);
     }
   } catch (thrown) {
