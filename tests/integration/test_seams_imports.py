@@ -1,0 +1,224 @@
+"""Imports beside automations and earning: opening balances and backfills."""
+import csv
+import json
+import pathlib
+import unittest
+
+from automating import GIFT, AutomatedCluster, message
+from binlog import TEXT, Debezium, Table
+from described import Described
+from feeding import Feed, now
+from harness import ALL_RIGHTS, KEY, PATIENT, Cluster, SharedClusterTest
+from kafka_broker import Broker, needs_kafka
+from test_console_data import FileTest
+from test_gateway_imports import TYPE, form, of_kind
+from undoing import lines
+
+SCHEMA = """identities: [{name: member, limit: 1}, {name: openid, limit: 5}]
+own_message_ids: [till]
+traits: [{name: city, type: enum}, {name: points, type: counter}]
+events:
+  order: {key: order_no, fields: {order_no: text, amount: number}, metrics: [count], keep_days: 3660,
+          earn: [{counter: points, of: amount, rate: 1, from: 2020-01-01}]}
+"""
+BALANCES = "columns: {card: id member, points: balance points}\n"
+MEMBERS = "columns: {card: id member, wx: id openid, city: trait city, points: balance points}\n"
+ORDERS = "event: order\ncolumns: {card: id member, city: trait city, at: time, paid: field amount%s}\n"
+LONG_AGO = f"{now().year - 2}-03-01 10:00"
+
+
+def members(city, n, points=""):
+    return "card,wx,city,points\n" + "".join(f"{city}{i},wx-{city}{i},{city},{points}\n" for i in range(n))
+
+
+def table(cluster: Cluster, text, mapping, *options, **kw):
+    path = pathlib.Path(cluster.folder, "map.yml")
+    path.write_text(mapping, "utf-8")
+    return cluster.ctl("import", "-", "--map", str(path), *PATIENT, *options, data=text, **kw)
+
+
+def points(cluster, *cards):
+    return [cluster.json("get", f"member:{card}", *PATIENT)["counters"].get("points", 0) for card in cards]
+
+
+def welcome(cluster, when):
+    cluster.ctl("automation", "define", "welcome", "-", *PATIENT, data=json.dumps({"when": when, "steps": [GIFT]}))
+
+
+def await_count(cluster, expr, n):
+    cluster.wait(lambda: cluster.count(expr) == n, f"{n} people have {expr}")
+
+
+class BalancesTest(SharedClusterTest):
+    """Each case has people of its own."""
+
+    options = {"nodes": 1, "shards": 2, "gateways": 1, "schema": SCHEMA, "gateway_role": "writer",
+               "sources": {"test": (KEY, ALL_RIGHTS), "blind": ("blind", "import")}}
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        welcome(cls.cluster, "has(openid)")
+
+    def test_withheld_balances_are_named_and_the_same_file_adds_them_once(self):
+        """Case 04."""
+        c, order = self.cluster, {"name": "order", "order_no": "A1"}
+        c.events([message("member:M1", "openid:M1"), message("member:M2", event={**order, "amount": 12}),
+                  message("member:M4", event={**order, "amount": 30})])
+        c.events([message("member:M4", event={**order, "void": True})])
+        c.wait(lambda: points(c, "M1") == [100], "the gift")
+        text, left = "card,points\nM1,8000\nM2,5000\nM3,700\nM4,900\n", pathlib.Path(c.folder, "left.csv")
+        self.assertIn("unless you give --add-balances", table(c, text, BALANCES, "--preview").stdout)
+        out = table(c, text, BALANCES, "--withheld", str(left)).stdout
+        self.assertIn("withheld: 3 of these, with 13900 points, never counted: line 2, line 3, line 5\n", out)
+        rows = sorted(csv.DictReader(left.read_text("utf-8").splitlines()), key=lambda row: row["line"])
+        self.assertEqual([(row["line"], row["points"]) for row in rows], [("2", "8000"), ("3", "5000"), ("5", "900")])
+        self.assertEqual(rows[0]["one_id"], c.json("get", "member:M1")["one_id"])
+        for options, before in ((["--add-balances"], 1), (["--add-balances"], 4), ([], 4)):
+            out = table(c, text, BALANCES, *options).stdout
+            self.assertEqual(points(c, "M1", "M2", "M3", "M4"), [8100, 5012, 700, 900])
+            self.assertIn(f"opened before: {before} of these", out)
+            self.assertNotRegex(out, "withheld|'add'")
+
+    def test_a_new_person_keeps_the_balance_beside_the_gift(self):
+        """Case 126."""
+        summary = json.loads(table(self.cluster, members("race", 2000, 8000), MEMBERS, "--json").stdout)
+        self.assertEqual((summary["balances_opened"], summary["automations"]), (2000, ["welcome"]))
+        await_count(self.cluster, "city = race and points = 8100", 2000)
+
+    def test_a_source_with_its_own_ids_opens_no_second_balance(self):
+        for source in ("till", "crm"):
+            table(self.cluster, "card,points\nown,50\n", f"source: {source}\n{BALANCES}", "--add-balances")
+        self.assertEqual(points(self.cluster, "own"), [50])
+
+    def test_a_balance_that_cannot_be_added_fails_the_import(self):
+        self.cluster.events([message("member:busy", counters={"points": 1}) for _ in range(4096)],
+                            deadline=(*PATIENT, "--no-undo"))
+        out = table(self.cluster, "card,points\nbusy,50\n", BALANCES, "--add-balances", check=False)
+        self.assertEqual((out.returncode, points(self.cluster, "busy")), (1, [4096]))
+        self.assertIn("line 2\n  These people have too many messages", out.stdout)
+
+    def test_orders_that_earn_before_the_opening_balance_are_named(self):
+        table(self.cluster, "card,points\npaid,500\n", BALANCES)
+        text = (f"card,city,at,paid,no\npaid,,{LONG_AGO},30,B1\nother,,{LONG_AGO},30,B2\n"
+                f"paid,,{now():%F %T},30,B3\npaid,,2019-03-01 10:00,30,B4\n")
+        mapping = ORDERS % ", no: field order_no"
+        self.assertRegex(table(self.cluster, text, mapping).stdout, "earned before opening: 1 .*: line 2\n")
+        self.assertNotIn("earned before", table(self.cluster, text, mapping).stdout)
+
+    def test_an_upload_takes_both_answers(self):
+        def post(path, key="blind", **fields):
+            body = form(file=members("http", 2, 70), mapping=MEMBERS, **fields)
+            return Described(self.cluster.gateway_ports[0], key).post(path, body, headers=TYPE)
+
+        self.cluster.events([message("member:http0", counters={"points": 5})])
+        self.assertEqual([post("/v1/imports/preview", key)["automations"] for key in (KEY, "blind")], [["welcome"], []])
+        answer = post("/v1/imports", backfill="true")
+        self.assertEqual(of_kind(answer, "withheld"), [{"line": 2, "counter": "points", "points": 70}])
+        self.assertEqual(answer[-1]["summary"]["balances_withheld"],
+                         {"points": {"points": 70, "rows": 1, "first": [{"line": 2}]}})
+        self.assertNotIn("effects", answer[-1]["summary"])
+        post("/v1/imports", backfill="true", add_balances="true")
+        self.assertEqual(points(self.cluster, "http0", "http1"), [75, 70])
+        self.assertEqual(self.cluster.count("city = http and count(step where step = before) = 1"), 2)
+
+
+class BackfillTest(unittest.TestCase):
+    """Each case has a city and an automation of its own."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = AutomatedCluster().start()
+        cls.addClassCleanup(cls.cluster.stop)
+
+    def assert_left_out(self, city, n):
+        marked = "count(step where step = before) = 1 and count(step) = 1"
+        self.assertEqual(self.cluster.count(f"city = {city} and {marked} and points = 0"), n)
+
+    def test_old_members_get_no_gift_and_no_post_also_after_a_pause(self):
+        """Case 05."""
+        c = self.cluster
+        c.define("welcome", "has(openid)", [GIFT, {"name": "greet", "post": "sms"}], "now")
+        self.assertRegex(table(c, members("old", 1), MEMBERS, "--preview").stdout,
+                         "# automations: these rows are news.* welcome\n#.*--backfill")
+        out = table(c, members("old", 250), MEMBERS, "--backfill").stdout
+        self.assertRegex(out, "automations: these rows are history.* welcome\n")
+        c.automation("pause", "welcome")
+        table(c, members("old", 500), MEMBERS, "--backfill", "--group")
+        table(c, members("new", 1), MEMBERS)
+        c.automation("resume", "welcome")
+        self.assertEqual(c.outcome("member:new0", "welcome/greet/ever"), "done")
+        self.assert_left_out("old", 500)
+        self.assertEqual(c.steps("member:old499"), {"welcome/before/ever": "skipped"})
+        self.assertEqual((c.receiver.reached("welcome"), c.points("member:new0")), (["member:new0"], [100]))
+
+    def test_old_orders_bring_no_gift_and_their_undo_takes_the_mark_back(self):
+        """Case 100."""
+        c, order = self.cluster, {"name": "order", "amount": 9}
+        c.define("first", "city = shop and count(order, ever) >= 1", [GIFT], "now")
+        c.send(["member:s1", "member:s2"], traits={"city": "shop"})
+        old = table(c, f"card,city,at,paid\ns1,shop,{LONG_AGO},100\n", ORDERS % "", "--backfill", "--json").stdout
+        event = {"message_id": "old", "one_id": c.json("get", "member:s2")["one_id"], "event": order}
+        self.assertIn(" first", c.ctl("import", "-", "--backfill", *PATIENT, data=lines([event])).stdout)
+        self.assert_left_out("shop", 2)
+        c.ctl("import", "undo", str(json.loads(old)["import"]["id"]), "--yes", *PATIENT)
+        self.assertEqual(c.steps("member:s1"), {})
+        table(c, "card,city,at,paid\n" + "".join(f"s{i},shop,{now():%F %T},5\n" for i in (1, 2, 3)), ORDERS % "")
+        await_count(c, "city = shop and points = 100", 2)
+        self.assertEqual(c.points("member:s1", "member:s2", "member:s3"), [100, 0, 100])
+
+
+@needs_kafka
+class SnapshotTest(SharedClusterTest):
+    options = BalancesTest.options
+
+    def test_only_the_rows_of_a_snapshot_are_history(self):
+        c, broker, db, rows = self.cluster, Broker(), Debezium(), Table("members", {"card": TEXT, "points": "bigint"})
+        self.addCleanup(broker.close)
+        c.events([message("member:known", counters={"points": 5})])
+        welcome(c, "has(member)")
+        feed = Feed(c, broker, "crm", "debezium", {"members": BALANCES}, snapshots="backfill").start()
+        self.addCleanup(feed.stop)
+        feed.send(db.snapshot(rows, now(), {"card": "old", "points": 70}, {"card": "known", "points": 70})
+                  + db.insert(rows, now(), {"card": "new", "points": 1}))
+        feed.settle()
+        await_count(c, "points = 101", 1)
+        self.assertEqual(points(c, "old", "known"), [70, 5])
+        self.assertEqual(c.count("count(step where step = before) = 1"), 2)
+        self.assertIn("feed_balance_withheld", feed.log())
+
+
+class PageTest(FileTest):
+    options = {"schema": SCHEMA}
+
+    def test_old_members_come_and_go_beside_the_welcome_and_lose_no_point(self):
+        c, question = self.cluster, "Do these balances include the points given here?"
+        welcome(c, "has(member)")
+        c.events([message("member:m1")])
+        await_count(c, "points = 100", 1)
+        browser = self.browser("admin")
+        browser.open("data")
+        self.give(browser, "old.csv", "会员号,积分\nm1,8000\nm2,700\n".encode())
+        browser.see("These rows may start automations. Automations: welcome.", "Answer the questions first.")
+        browser.choose("History or news?", "History: old members or old orders")
+        browser.choose(question, "No: add them")
+        browser.see("no gift, no message", "make 8,100")
+        browser.click("Start the import")
+        browser.see("The import is complete", "no gift, no message")
+        self.assertEqual(points(c, "m1", "m2"), [8100, 700])
+        self.assertEqual(c.count("count(step where step = before) = 1"), 1)
+
+        browser.click("Undo this import…")
+        self.assertIn("Points\n8,700", browser.find("section", "Taken away").text)
+        browser.click("Undo the import")
+        browser.see("The import is undone")
+        self.assertEqual((points(c, "m1"), c.count("true")), ([100], 1))
+
+        browser.click("Import")
+        browser.choose(question, "Yes: leave people with points alone")
+        browser.click("Start the import")
+        browser.see("Balances that have never counted: 1 (Points 8,000). Rows: 2")
+
+
+if __name__ == "__main__":
+    unittest.main()
