@@ -236,6 +236,8 @@ struct profile_view {
     size_t n_current;
     struct profile_consent *consents; /* those that hold or are withdrawn */
     size_t n_consents;
+    struct bytes *given_up; /* namespaces whose `current` is none, and those of their hashes */
+    size_t n_given_up;
 };
 
 struct named_refusal {

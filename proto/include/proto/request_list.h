@@ -230,9 +230,11 @@ enum request_flag {
     X(AUDIT_LINES, 77, "audit_lines", ADMIN, AUDIT_LINES, 0, check_nothing,                        \
       OTHER, ACTION, IS(WITHOUT_MAP), F(fingerprint))                                              \
     X(ADJUST_TRIAL, 78, "adjust_trial", WRITER, SAGAS, 0, check_adjust,                            \
-      OTHER, NO_LINE, IS(OPEN) IS(SCOPED) IS(POINT) IS(ADJUSTMENT), F(event) F(reason) F(ticket))  \
+      OTHER, NO_LINE, IS(OPEN) IS(SCOPED) IS(POINT) IS(ADJUSTMENT), F(event) F(reason) F(ticket)   \
+      F(ns) F(value))                                                                              \
     X(ADJUST, 79, "adjust", WRITER, SAGAS, 0, check_adjust,                                        \
-      OTHER, PERSON, IS(OPEN) IS(SCOPED) IS(POINT) IS(ADJUSTMENT), F(event) F(reason) F(ticket))   \
+      OTHER, PERSON, IS(OPEN) IS(SCOPED) IS(POINT) IS(ADJUSTMENT), F(event) F(reason) F(ticket)    \
+      F(ns) F(value))                                                                              \
     X(SEARCH, 80, "search", READER, GATHERS, COMMAND_SEARCH, check_search,                         \
       OTHER, NO_LINE, IS(OPEN) IS(SCOPED) IS(QUERY), F(exprs))                                     \
     X(ENROL, 82, "enrol", WRITER, SAGAS, 0, check_ingest,                                          \

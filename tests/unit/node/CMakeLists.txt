@@ -109,7 +109,7 @@ foreach(name test_machine_split test_split_random)
         USES oneid_profiles oneid_prepare oneid_cross)
 endforeach()
 foreach(name test_import_list test_import_queue test_undo_copies test_undo_data test_undo_people test_undo_size
-        test_undo_twins test_backfill)
+        test_undo_traces test_undo_twins test_backfill)
     oneid_test(NAME ${name} SOURCES ${name}.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
         USES oneid_profiles oneid_prepare)
 endforeach()
@@ -185,7 +185,7 @@ foreach(test test_queues test_transfer_thread test_shard_install)
 endforeach()
 oneid_test(NAME test_sheet SOURCES test_sheet.c USES oneid_profiles)
 target_include_directories(test_sheet PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS>)
-foreach(name test_consent test_consent_random)
+foreach(name test_consent test_consent_follows test_consent_random)
     oneid_test(NAME ${name} SOURCES ${name}.c consent_rig.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
         USES oneid_profiles oneid_prepare)
 endforeach()
