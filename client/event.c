@@ -161,6 +161,10 @@ static struct oneid_call *send_event(struct oneid_client *c, enum request_type t
     input_sized(&in, "event", e, SIZE_THROUGH(struct oneid_event, n_ignored), &event, sizeof event);
     struct event_message message = message_of(&in, &event);
     struct step s = {.request = {.type = type, .event = &message}, .type = &INGEST};
+    if (request_is(type, REQUEST_IS_ADJUSTMENT) && message.ids && message.n_ids == 1) {
+        s.request.id = message.ids[0];
+        message.n_ids = 0;
+    }
     return client_start(c, &in, &s, deadline_ms);
 }
 

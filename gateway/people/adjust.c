@@ -14,6 +14,7 @@
 #include <proto/reason.h>
 
 struct adjusting {
+    struct key key;
     uint64_t person;
     char digest[17]; /* of the request, without its key */
     struct allowance_charge *charges;
@@ -129,13 +130,17 @@ static void send_event(struct job *j, bool is_trial, job_step_cb then)
         job_fail(j, 400, "invalid", "%s",
                  e ? "expected a change: counters, traits, tags, opt_out or note" : why.reason);
     } else {
+        const struct adjusting *a = j->ctx;
+        struct oneid_event keyed = *e;
+        keyed.ids = key_id(&a->key);
+        keyed.n_ids = keyed.ids != NULL;
         struct oneid_relay relay = *exchange_relay(j->x);
         relay.reason = j->query.reason;
         relay.ticket = j->query.ticket;
         if (is_trial)
             note_charges(j, e);
         struct oneid_client *c = oneid_relay(exchange_gateway(j->x)->client, &relay);
-        job_call(j, oneid_adjust(c, e, is_trial, 0), then);
+        job_call(j, oneid_adjust(c, &keyed, is_trial, 0), then);
     }
     event_line_free(reader);
     buf_free(&line);
@@ -198,7 +203,7 @@ static void on_trial(struct job *j, const struct oneid_result *r)
 
 static void try_for(struct job *j, uint64_t person)
 {
-    struct adjusting *a = j->ctx = exchange_alloc(j->x, sizeof *a);
+    struct adjusting *a = j->ctx;
     a->person = person;
     make_digest(j, a->digest);
     send_event(j, true, on_trial);
@@ -251,16 +256,16 @@ static bool check_request(struct job *j, bool is_guide)
 
 static void start(struct job *j)
 {
-    struct key k;
+    struct adjusting *a = j->ctx = exchange_alloc(j->x, sizeof *a);
     bool is_account = exchange_source(j->x)->is_account;
     const struct account *account = is_account ? exchange_account(j->x) : NULL;
     if ((is_account && !account) || !check_request(j, account && account->role == ACCOUNT_GUIDE) ||
-        !job_key(j, "key", j->query.key, &k))
+        !job_key(j, "key", j->query.key, &a->key))
         return;
-    if (key_id(&k))
-        job_call(j, oneid_resolve(exchange_client(j->x), &k.id, 0), on_resolved);
+    if (key_id(&a->key))
+        job_call(j, oneid_resolve(exchange_client(j->x), &a->key.id, 0), on_resolved);
     else
-        try_for(j, k.one_id);
+        try_for(j, a->key.one_id);
 }
 
 void people_adjust(struct exchange *x)

@@ -136,6 +136,21 @@ static enum error_code start_ingest(struct starts *s, struct starting *w, const 
     return rc;
 }
 
+/* The identity by which the gateway has found the person of an adjustment. */
+static enum error_code keep_key(struct starts *s, struct starting *w, const struct request *q,
+                                struct error *err)
+{
+    const struct request resolve = {.type = REQUEST_RESOLVE, .id = q->id};
+    struct arena *arena = saga_arena(w->place->saga);
+    struct saga_read *key = arena_alloc(arena, sizeof *key);
+    if (!key)
+        return error_set(err, ERR_NOMEM, "request");
+    w->start.in.ingest.key = key;
+    enum error_code rc = prepare_read(&resolve, schemas_current(s->schemas), arena, key, err);
+    return rc == ERR_OK ? hashes_add_to_read(hash_keys_get(&s->keys, s->schemas), arena, key, err)
+                        : rc;
+}
+
 static enum error_code start_adjustment(struct starts *s, struct starting *w,
                                         const struct request *q, struct error *err)
 {
@@ -152,6 +167,8 @@ static enum error_code start_adjustment(struct starts *s, struct starting *w,
     named.event = &event;
     enum error_code rc = start_event(s, w, &named, err);
     buf_free(&id);
+    if (rc == ERR_OK && q->id.ns.len > 0)
+        rc = keep_key(s, w, q, err);
     if (rc != ERR_OK)
         return rc;
     in->is_adjustment = true;

@@ -2,14 +2,24 @@
  * its witness, which the event then follows as a read does (read.c).
  *
  * An event with a scope may name an identity instead. That is its witness, and a LOCATE at the
- * index finds the first profile. If nobody in the scope has it, its hashes are tried in turn. */
+ * index finds the first profile. If nobody in the scope has it, its hashes are tried in turn.
+ *
+ * An adjustment may have a key beside its One-ID. The witness is then that identity, or one of its
+ * hashes. If the person has none of them any more, the One-ID alone decides. */
 #include "saga_internal.h"
+
+static bool seeks_key(const struct ingest *g)
+{
+    return g->in.key && g->sought <= g->in.key->n_hashes;
+}
 
 static void seek(struct ingest *g, uint32_t sought)
 {
     g->sought = sought;
     g->profile = g->in.profile;
     g->witness = g->in.profile ? (struct identity){0} : g->in.within->ids[sought];
+    if (seeks_key(g))
+        g->witness = sought == 0 ? g->in.key->id : g->in.key->hashes[sought - 1];
     g->hops = 0;
 }
 
@@ -100,9 +110,22 @@ static bool on_reply_within(struct saga *s, const struct reply *r)
     }
 }
 
+static bool misses_witness(const struct reply *r)
+{
+    return r->status == REPLY_ELSE || r->status == REPLY_ERASING || r->status == REPLY_ERASED ||
+           (r->status == REPLY_ABSENT && !r->is_outside);
+}
+
 bool update_on_reply(struct saga *s, const struct reply *r)
 {
-    if (s->u.ingest.in.within)
+    struct ingest *g = &s->u.ingest;
+
+    if (seeks_key(g) && misses_witness(r)) {
+        seek(g, g->sought + 1);
+        g->next = NEXT_APPLY;
+        return true;
+    }
+    if (g->in.within)
         return on_reply_within(s, r);
     if (r->status == REPLY_GOTO)
         follow(s, r);

@@ -291,7 +291,7 @@ ONEID_CALL struct oneid_call *oneid_reveal(struct oneid_client *c, const struct 
                                            uint32_t deadline_ms);
 /* Only for oneid-gateway; role writer. An audited event by One-ID, with the relay's source, reason
  * and ticket (docs/reference/adjustments.md). A trial gets the same outcome, and changes nothing.
- */
+ * Beside the One-ID, it may name the identity that gets its data. */
 ONEID_CALL struct oneid_call *oneid_adjust(struct oneid_client *c, const struct oneid_event *e,
                                            bool is_trial, uint32_t deadline_ms);
 

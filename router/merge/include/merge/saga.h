@@ -74,6 +74,8 @@ struct saga_ingest {
     /* Not NULL: these are only the withdrawals of a refused event, and this is its answer. */
     const struct saga_answer *refusal;
     const struct saga_within *within; /* needs rules 19; NULL: no scope */
+    /* With `profile`: the identity that gets the data, or else one of its hashes. May be NULL. */
+    const struct saga_read *key;
     /* Needs rules 19. `ids` are one value and its hashes. It is a duplicate if any is known. */
     bool is_enrolment;
     bool is_backfill, adds_balance; /* need rules 20; as in a command */
