@@ -140,6 +140,7 @@ tags:
 #                 Where shops share numbers, a list such as [shop, order_no]
 #   key_default   the shop of messages that name none, and of stored orders: {shop: main}
 #   search        true: the console finds people by that key
+#   passive       true: by One-ID, it keeps nobody through the undo of an import. For reports of deliveries
 #   history_days  how long each event is kept for `oneidctl history`, and can be changed
 #   lines         the fields of its lines, which segments know as order.line
 #   charges       money fields within `amount` that are not goods, and earn nothing: [shipping, tax]

@@ -9,7 +9,6 @@
 #include "erase.h"
 #include "layers.h"
 #include "records.h"
-#include "runs.h"
 #include "aliases.h"
 
 #include <base/hash.h>
@@ -553,7 +552,7 @@ static void note_decisions(struct applying *a)
         decisions |= b.is_spend ? DECISION_SPEND : 0;
     for (const struct skip *s = out->refused; s < out->refused + out->n_refused; s++)
         decisions |= marks_decision_of(s->reason);
-    if (a->c->type == COMMAND_UPDATE && !(a->record && runs_is_step(a->m, a->record->event)))
+    if (a->c->type == COMMAND_UPDATE && !apply_is_passive(a))
         decisions |= DECISION_WRITE;
     marks_decide(a->m, &a->p, decisions, a->import);
 }
@@ -658,6 +657,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         (c->is_adjustment && apply_stops_adjustment(&a)) || is_stopped_early(&a))
         return;
     if (enrols_known_person(&a)) {
+        apply_keep_enrolment(&a);
         reply_duplicate(&a);
         return;
     }

@@ -67,8 +67,14 @@ void apply_settle_links(struct applying *a);
 /* An edge for each pair (primary, other) that is in the profile and was not seen together before.
  * A hash has its edge with its value. */
 void apply_add_edges(struct applying *a);
+/* Is it a step, or a passive event without other data? These make no identity firm. */
+bool apply_is_passive(const struct applying *a);
 /* Is nothing left to link? */
 bool apply_is_linked(const struct applying *a);
+
+/* apply_enrolment.c. For the enrolment of a known person: keeps it as a spare, if only open imports
+ * have named its identity. Saves the profile. */
+void apply_keep_enrolment(struct applying *a);
 
 /* apply_adjustment.c. True: it is refused, or is a trial, and the reply is complete. */
 bool apply_stops_adjustment(struct applying *a);

@@ -243,12 +243,24 @@ static void add_edge(struct applying *a, ptrdiff_t primary, ptrdiff_t other)
     marks_link(a->m, &a->p, e);
 }
 
+bool apply_is_passive(const struct applying *a)
+{
+    const struct command *c = a->c;
+    if (a->record && runs_is_step(a->m, a->record->event))
+        return true;
+    if (c->type != COMMAND_UPDATE || c->facts.len > 0 || c->bookings.len > 0 ||
+        (a->record ? a->record->version.counters.len > 0 : !a->has_behaviour))
+        return false;
+    const struct schema_event *e =
+        schema_event_by_id(a->m->o.schema, a->record ? a->record->event : a->behaviour.event);
+    return e && e->is_passive;
+}
+
 void apply_add_edges(struct applying *a)
 {
     struct record *r = &a->p.rec;
     ptrdiff_t i = record_find(r, a->c->ids[0]);
-    if (r->ids[i].marks.len > 0 && a->c->mandate != MANDATE_HASHES &&
-        !(a->record && runs_is_step(a->m, a->record->event)))
+    if (r->ids[i].marks.len > 0 && a->c->mandate != MANDATE_HASHES && !apply_is_passive(a))
         marks_name(a->m, &a->p, (size_t)i, a->import);
     for (size_t j = 1; j < a->c->n_ids; j++) {
         ptrdiff_t k = record_find(r, a->c->ids[j]);

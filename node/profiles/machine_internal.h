@@ -200,6 +200,9 @@ bool refused_get(struct machine *m, uint64_t number, struct refused_row *out);
 void refused_note_for_undo(struct machine *m, const struct refused_row *link);
 /* Empties the row, if it is one of an undone import. */
 void refused_forget_undone(struct machine *m, uint64_t number);
+/* Empties the rows for undos that no undo will read. Looks at `limit` rows from `number` downwards,
+ * and returns the next number; 0: none is left. */
+uint64_t refused_forget_unneeded(struct machine *m, uint64_t number, uint32_t limit);
 /* Do listings show it? */
 bool refused_is_shown(const struct machine *m, const struct refused_row *row);
 /* The number of the first pair that may be kept, behind `cursor`. */

@@ -13,7 +13,7 @@ enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN
 static const struct config_key EVENT_KEYS[] = {
     {"fields", false},       {"metrics", true}, {"keep_days", true},    {"key", false},
     {"history_days", false}, {"lines", false},  {"key_default", false}, {"charges", false},
-    {"earn", false},         {"search", false}};
+    {"earn", false},         {"search", false}, {"passive", false}};
 enum { N_EVENT_KEYS = sizeof EVENT_KEYS / sizeof *EVENT_KEYS };
 
 struct events_reading {
@@ -246,6 +246,8 @@ static void read_event(struct events_reading *r, struct config_node key, struct 
     }
     read_history(r, n, e);
     e->is_searched = config_read_search(n, NAME_EVENT, e->key != 0, r->schema);
+    e->is_passive = config_bool(config_get(n, "passive"), false);
+    r->schema->has_passive_key |= config_exists(config_get(n, "passive"));
     read_charges(r, config_get(n, "charges"), e);
     if (config_exists(config_get(n, "lines")))
         read_lines(r, key, n, e);

@@ -31,7 +31,7 @@ static const struct {
     {"/traits", " name type merge min ledger pending_days birthday search "},
     {"/traits/expires", NULL},
     {"/tags", " max_per_profile "},
-    {"/events/*", " key history_days keep_days metrics charges search "},
+    {"/events/*", " key history_days keep_days metrics charges search passive "},
     {"/events/*/earn", " counter of from until "},
     {"/events/*/earn/birthday", " of in "},
     {"/events/*/fields", NULL},

@@ -484,6 +484,12 @@ static void compare_event(const struct comparing *c, const struct schema_event *
     compare_fields(c, was, now);
     compare_earning(c, was, now);
     compare_search(c, "event", now->name, was->is_searched, now->is_searched);
+    if (now->is_passive && !was->is_passive)
+        say(c, SCHEMA_CHANGES, "event %s: later ones by One-ID keep nobody through an undo.",
+            now->name);
+    if (was->is_passive && !now->is_passive)
+        say(c, SCHEMA_CHANGES, "event %s: later ones keep their people through an undo.",
+            now->name);
     if (!now->parent)
         compare_history(c, was, now);
     if (now->keep_days > was->keep_days && !now->parent)

@@ -240,6 +240,8 @@ void catalogue_encode(const struct catalogue *c, struct buf *out)
         buf_put_u32(out, c->closed_import);
         buf_put_bytes(out, buf_bytes(&c->undone_imports));
     }
+    if (c->rules >= RULES_WITHDRAWALS)
+        buf_put_zigzag(out, c->relinks_from_ms);
     buf_put_varint(out, c->version);
     buf_put_varint(out, c->schema ? c->schema->number : 0);
     if (c->schema)
@@ -313,6 +315,7 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
     bool has_imports = rules >= RULES_IMPORTS && rules <= RULES_NEWEST;
     uint32_t closed = has_imports ? reader_u32(&r) : 0;
     struct bytes undone = has_imports ? reader_bytes(&r) : bytes_of(NULL, 0);
+    int64_t relinks_from_ms = has_imports && rules >= RULES_WITHDRAWALS ? reader_zigzag(&r) : 0;
     uint64_t version = reader_varint(&r);
     if (!r.ok || undone.len % sizeof closed != 0 ||
         (form != FORMAT_OF_OLDEST_RULES && form != FORMAT_WITH_RULES))
@@ -333,6 +336,7 @@ enum error_code catalogue_decode(struct bytes in, const struct schema *schema,
         (*out)->rules = (uint32_t)rules;
         (*out)->is_from_oldest = is_from_oldest;
         (*out)->closed_import = closed;
+        (*out)->relinks_from_ms = relinks_from_ms;
         buf_put(&(*out)->undone_imports, undone.data, undone.len);
     }
     schema_version_drop(own);

@@ -50,6 +50,7 @@ static enum error_code build(const struct catalogue *c, const struct change *cha
     (*out)->rules = c->rules;
     (*out)->is_from_oldest = c->is_from_oldest;
     (*out)->closed_import = c->closed_import;
+    (*out)->relinks_from_ms = c->relinks_from_ms;
     buf_put(&(*out)->undone_imports, c->undone_imports.data, c->undone_imports.len);
     return ERR_OK;
 }

@@ -120,6 +120,8 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
         rc = rules_require(rules, RULES_IMPORTS, "a schema that sets 'import_undo_days'", err);
     if (rc == ERR_OK && next->config->schema.has_search_key)
         rc = rules_require(rules, RULES_SEARCH, "a schema with the key 'search'", err);
+    if (rc == ERR_OK && next->config->schema.has_passive_key)
+        rc = rules_require(rules, RULES_WITHDRAWALS, "a schema with the key 'passive'", err);
     if (rc == ERR_OK && next->config->schema.programme_key)
         rc = rules_require(rules, RULES_PROGRAMME, next->config->schema.programme_key, err);
     if (rc == ERR_OK && was)

@@ -260,6 +260,8 @@ static void forget_former(struct machine *m, const struct notice *n, struct iden
     if (n->cause != CAUSE_ERASED || !former_parse(former, &freed, &key))
         return;
     refused_forget(m, key.digest);
+    if (machine_rules(m) >= RULES_WITHDRAWALS) /* a row for undos may name the former itself */
+        refused_forget(m, identity_digest(former));
     if (!barrier_get_by_key(m, key, &b))
         return;
     msec_t freed_at = ONE_ID_EPOCH_MS + (msec_t)one_id_lamport(freed);

@@ -322,6 +322,24 @@ bool part_has_data(struct machine *m, const struct record_id *id)
            (f.facts.len != facts_of_identity(m, id->id).len || fragment_has_imports(&f));
 }
 
+bool part_is_named(struct machine *m, const struct record *r, size_t at)
+{
+    for (size_t i = 0; i < r->n_edges; i++) {
+        if ((r->edges[i].a == at || r->edges[i].b == at) && r->edges[i].by.message_id.len > 0)
+            return true;
+    }
+    return part_has_data(m, &r->ids[at]);
+}
+
+bool part_is_shared(const struct machine *m, const struct record_id *id)
+{
+    const struct schema_namespace *ns =
+        id->id.ns == NAMESPACE_FORMER
+            ? schema_namespace_by_name(m->o.schema, former_namespace(id->id))
+            : schema_namespace_by_id(m->o.schema, id->id.ns);
+    return ns && !ns->bridges;
+}
+
 struct bytes part_former_facts(struct machine *m, struct bytes facts)
 {
     struct facts_iter it = facts_iter_of(facts);
@@ -384,6 +402,28 @@ static bool *drop_needless(struct machine *m, const struct record *r, const uint
     return needless;
 }
 
+/* Could a later displacement drop it without a former, while the import (0: none) stands? */
+static bool may_vanish(struct machine *m, const struct record_id *id, uint32_t import)
+{
+    const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, id->id.ns);
+    struct fragment f;
+    return ns && (ns->keeps_newest || ns->hash) && fragment_get(m, id->handle, &f) &&
+           f.facts.len == facts_of_identity(m, id->id).len && !layers_has(&f, import);
+}
+
+/* A displacement leaves a row for undos of each edge that it cuts (newest.c). An erase finds that
+ * row by either end, so the person must keep one of them, at least as a former. */
+static void keep_ends(struct machine *m, const struct record *r, const bool *leaves, bool *bare)
+{
+    for (size_t i = 0; i < r->n_edges; i++) {
+        const struct record_edge *e = &r->edges[i];
+        uint32_t goes = leaves[e->a] ? e->a : e->b, stays = leaves[e->a] ? e->b : e->a;
+        if (bare[goes] && !leaves[stays] &&
+            may_vanish(m, &r->ids[stays], marks_best_evidence(e).import))
+            bare[goes] = false;
+    }
+}
+
 static bool has_notes(struct machine *m, const struct record_id *id)
 {
     struct fragment f;
@@ -439,6 +479,8 @@ one_id part_free(struct machine *m, struct profile *p, const bool *leaves, const
             bare[i] = id->n_tags == 0;
         k++;
     }
+    if (p->rec.imports.len > 0 && machine_rules(m) >= RULES_WITHDRAWALS)
+        keep_ends(m, &p->rec, leaves, bare);
     keep_others(m, p, drop_needless(m, &p->rec, heads, bare));
     move_identities(m, p, &q, by ? attempt_of(by) : 0, true);
     emit_view(m, p);

@@ -30,6 +30,10 @@ void part_move(struct machine *m, struct record *from, struct record_id *id,
                struct record_moved moved);
 /* Does the identity's fragment hold any data? */
 bool part_has_data(struct machine *m, const struct record_id *id);
+/* Has it data, or the edge of a message? A hash that only routers have added has neither. */
+bool part_is_named(struct machine *m, const struct record *r, size_t at);
+/* Is it of a namespace that does not bridge, or the former of such an identity? */
+bool part_is_shared(const struct machine *m, const struct record_id *id);
 /* The facts of a fragment, as those of a former identity. */
 struct bytes part_former_facts(struct machine *m, struct bytes facts);
 

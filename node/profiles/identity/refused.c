@@ -232,17 +232,21 @@ bool refused_get(struct machine *m, uint64_t number, struct refused_row *out)
     return true;
 }
 
+static void empty_pair(struct machine *m, struct stored_pair *pair)
+{
+    pointer_drop(m, 'x', pair_hash(&pair->row), pair->row.number);
+    pair->is_empty = true;
+    put_pair(m, pair);
+}
+
 void refused_forget(struct machine *m, uint64_t digest)
 {
     struct stored_pair pair;
     uint64_t number = pointer_get(m, 'y', digest);
     if (number != 0)
         pointer_drop(m, 'y', digest, number);
-    for (; get_pair(m, number, &pair); number = pair.links[pair.links[0].digest != digest].older) {
-        pointer_drop(m, 'x', pair_hash(&pair.row), number);
-        pair.is_empty = true;
-        put_pair(m, &pair);
-    }
+    for (; get_pair(m, number, &pair); number = pair.links[pair.links[0].digest != digest].older)
+        empty_pair(m, &pair);
 }
 
 void refused_forget_undone(struct machine *m, uint64_t number)
@@ -251,9 +255,19 @@ void refused_forget_undone(struct machine *m, uint64_t number)
     if (number >= m->next_refused || !get_pair(m, number, &pair) || pair.is_empty ||
         import_fate(m, pair.row.import) != IMPORT_UNDONE)
         return;
-    pointer_drop(m, 'x', pair_hash(&pair.row), number);
-    pair.is_empty = true;
-    put_pair(m, &pair);
+    empty_pair(m, &pair);
+}
+
+uint64_t refused_forget_unneeded(struct machine *m, uint64_t number, uint32_t limit)
+{
+    const uint64_t first = refused_first(m, 0);
+    struct stored_pair pair;
+    for (uint32_t n = 0; number >= first && n < limit; n++, number--) {
+        if (get_pair(m, number, &pair) && is_for_undo(&pair.row) &&
+            pair.row.at < m->catalogue->relinks_from_ms)
+            empty_pair(m, &pair);
+    }
+    return number >= first ? number : 0;
 }
 
 /* --- listing --- */

@@ -37,6 +37,8 @@ void import_list_load_decisions(struct machine *m)
 void import_list_adopt(struct machine *m, const struct catalogue *was)
 {
     const struct catalogue *now = m->catalogue;
+    if (now->relinks_from_ms != was->relinks_from_ms)
+        import_queue_begin_round(m);
     if (now->closed_import == was->closed_import &&
         bytes_equal(buf_bytes(&now->undone_imports), buf_bytes(&was->undone_imports)))
         return;
@@ -163,10 +165,34 @@ static void close_due(struct machine *m, struct list l)
         decide(m, closed, 0);
 }
 
+/* Only shard 0 knows when an undo is over, and with it the need for the rows that it reads. */
+static void advance_relinks(struct machine *m, struct list l)
+{
+    struct catalogue *next = NULL;
+    struct error err;
+    size_t n = 0;
+    while (n < l.n && import_fate(m, l.items[n].id) != IMPORT_OPEN && !is_undoing(m, &l.items[n]))
+        n++;
+    msec_t from_ms = n < l.n ? entry_of(m, &l.items[n]).began_ms : m->clock;
+    msec_t was_ms = m->catalogue->relinks_from_ms;
+    if (n == 0 || from_ms <= was_ms || entry_of(m, &l.items[n - 1]).began_ms < was_ms)
+        return; /* no import has ended since */
+    if (catalogue_decide_imports(m->catalogue, 0, 0, &next, &err) != ERR_OK) {
+        m->error = err;
+        return;
+    }
+    next->relinks_from_ms = from_ms;
+    segments_adopt(m, next, NULL);
+}
+
 void import_list_close_due(struct machine *m)
 {
-    if (m->o.shard == SEGMENTS_AUTHORITY && machine_rules(m) >= RULES_IMPORTS)
-        close_due(m, list_get(m));
+    if (m->o.shard != SEGMENTS_AUTHORITY || machine_rules(m) < RULES_IMPORTS)
+        return;
+    struct list l = list_get(m);
+    close_due(m, l);
+    if (machine_rules(m) >= RULES_WITHDRAWALS)
+        advance_relinks(m, l);
 }
 
 uint32_t import_list_undoing(struct machine *m)

@@ -1,6 +1,8 @@
 /* Row 'u': zigzag time of the next step, then each import with a queue as u32.
  * Row 'U' be64 import: varint first block, varint next block, then the newest people as u64.
- * Row 'U' be64 import, 'q' be32 n: a block of older people. */
+ * Row 'U' be64 import, 'q' be32 n: a block of older people.
+ * Row 'j' 'r': zigzag `relinks_from_ms` of the catalogue, varint `next_pair`. Missing: both are 0.
+ */
 #include "erase.h"
 #include "undo.h"
 
@@ -12,13 +14,43 @@ enum { QUEUES_MAX = 4 * IMPORTS_OPEN_MAX, ID_AHEAD_MAX_S = 24 * 3600 };
 /* An undo is urgent. Closing is not, so it leaves most of the time to requests. */
 enum { UNDO_PAUSE_MS = 2, CLOSE_PAUSE_MS = 20, STUCK_PAUSE_MS = 200, STEP_SCRATCH_BYTES = 4 << 20 };
 
-static const char ROW_KEY[] = "u";
+enum { STEP_PAIRS = 512 };
+
+static const char ROW_KEY[] = "u", ROUND_KEY[] = "jr";
 
 struct queue {
     uint32_t import;
     uint32_t first, next; /* of its blocks */
     struct bytes newest;  /* in the scratch arena */
 };
+
+/* --- the round over the refused pairs --- */
+
+static void put_round(struct machine *m, uint64_t next_pair)
+{
+    m->imports.next_pair = next_pair;
+    buf_reset(&m->row);
+    buf_put_zigzag(&m->row, m->catalogue->relinks_from_ms);
+    buf_put_varint(&m->row, next_pair);
+    store_put(m->o.store, bytes_of_str(ROUND_KEY), buf_bytes(&m->row));
+}
+
+static void load_round(struct machine *m)
+{
+    struct bytes value;
+    if (!store_get(m->o.store, bytes_of_str(ROUND_KEY), &value))
+        return;
+    struct reader r = reader_of(value);
+    m->catalogue->relinks_from_ms = reader_zigzag(&r);
+    m->imports.next_pair = reader_varint(&r);
+    if (!r.ok || reader_left(&r) > 0)
+        machine_damaged(m, "round over refused pairs");
+}
+
+void import_queue_begin_round(struct machine *m)
+{
+    put_round(m, m->next_refused - 1);
+}
 
 /* --- the list of queues --- */
 
@@ -54,6 +86,7 @@ static void put_list(struct machine *m)
 void import_queue_load(struct machine *m)
 {
     struct bytes value;
+    load_round(m);
     if (!store_get(m->o.store, bytes_of_str(ROW_KEY), &value))
         return;
     struct reader r = reader_of(value);
@@ -83,7 +116,8 @@ bool import_queue_exists(const struct machine *m, uint32_t import)
 
 msec_t machine_imports_due(const struct machine *m)
 {
-    return m->imports.n_undone + m->imports.n_closed > 0 ? m->imports.next_ms : INT64_MAX;
+    bool has_work = m->imports.n_undone + m->imports.n_closed > 0 || m->imports.next_pair > 0;
+    return has_work ? m->imports.next_ms : INT64_MAX;
 }
 
 /* --- one queue --- */
@@ -244,11 +278,15 @@ void import_queue_step(struct machine *m, const struct command *c, struct arena 
     *out = (struct reply){.status = REPLY_OK};
     while (i < count_queues(m) && import_fate(m, import_at(m, i)) != wanted)
         i++;
-    if (i == count_queues(m))
+    if (i == count_queues(m) && m->imports.next_pair == 0)
         return;
-    msec_t pause = !step(m, import_at(m, i), c->limit) ? STUCK_PAUSE_MS
-                   : wanted == IMPORT_UNDONE           ? UNDO_PAUSE_MS
-                                                       : CLOSE_PAUSE_MS;
+    msec_t pause = CLOSE_PAUSE_MS;
+    if (i == count_queues(m))
+        put_round(m, refused_forget_unneeded(m, m->imports.next_pair, STEP_PAIRS));
+    else
+        pause = !step(m, import_at(m, i), c->limit) ? STUCK_PAUSE_MS
+                : wanted == IMPORT_UNDONE           ? UNDO_PAUSE_MS
+                                                    : CLOSE_PAUSE_MS;
     m->imports.next_ms = m->clock + pause;
     put_list(m);
 }

@@ -16,12 +16,15 @@ struct import_queues {
     struct buf imports; /* those with a queue, each as u32 */
     msec_t next_ms;     /* of the next step */
     size_t n_undone, n_closed;
-    uint32_t tried; /* in the machine of a preview: this import counts as undone */
+    uint64_t next_pair; /* of the round that empties unneeded rows for undos; 0: there is none */
+    uint32_t tried;     /* in the machine of a preview: this import counts as undone */
 };
 
 void import_queue_load(struct machine *m);
 /* After the catalogue has changed. */
 void import_queue_reconsider(struct machine *m);
+/* After the catalogue's `relinks_from_ms` has changed. */
+void import_queue_begin_round(struct machine *m);
 void import_queue_add(struct machine *m, uint32_t import, one_id person);
 bool import_queue_exists(const struct machine *m, uint32_t import);
 /* May an event of this import count here? If not, fills the reply. */

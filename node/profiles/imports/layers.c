@@ -45,6 +45,16 @@ struct bytes layers_whole(struct machine *m, const struct fragment *f)
     return facts_folded(m, parts, n);
 }
 
+bool layers_has(const struct fragment *f, uint32_t import)
+{
+    struct layer layer;
+    for (struct reader r = reader_of(f->layers); layer_next(&r, &layer);) {
+        if (layer.import == import)
+            return true;
+    }
+    return false;
+}
+
 void layers_each_import(struct machine *m, const struct record *r, import_cb cb, void *ctx)
 {
     struct fragment f;

@@ -13,6 +13,7 @@
 
 /* The join of its firm facts and its layers. */
 struct bytes layers_whole(struct machine *m, const struct fragment *f);
+bool layers_has(const struct fragment *f, uint32_t import);
 /* Names each import of which a fully fetched record has anything, perhaps often. An import with a
  * version in the book has a layer too. `cb` writes no row. */
 void layers_each_import(struct machine *m, const struct record *r, import_cb cb, void *ctx);

@@ -1,17 +1,7 @@
-#include "erase.h"
 #include "part.h"
 #include "undo.h"
 
 #include <stdlib.h>
-
-static bool is_shared(const struct machine *m, const struct record_id *id)
-{
-    const struct schema_namespace *ns =
-        id->id.ns == NAMESPACE_FORMER
-            ? schema_namespace_by_name(m->o.schema, former_namespace(id->id))
-            : schema_namespace_by_id(m->o.schema, id->id.ns);
-    return ns && !ns->bridges;
-}
 
 /* An edge to an identity that joins nobody, such as a device. */
 struct attachment {
@@ -43,12 +33,12 @@ static uint32_t *components_of(struct machine *m, const struct record *r, const 
     size_t n = 0;
     for (size_t i = 0; i < r->n_edges; i++) {
         const struct record_edge *e = &r->edges[i];
-        uint32_t shared = is_shared(m, &r->ids[e->b]) ? e->b : e->a;
+        uint32_t shared = part_is_shared(m, &r->ids[e->b]) ? e->b : e->a;
         struct evidence best = marks_best_evidence(e);
         bool is_firm = import_fate(m, best.import) == IMPORT_FIRM;
         if (groups && (groups[e->a] == GROUP_GONE || groups[e->b] == GROUP_GONE))
             continue;
-        if (is_shared(m, &r->ids[shared]) && e->by.message_id.len > 0 &&
+        if (part_is_shared(m, &r->ids[shared]) && e->by.message_id.len > 0 &&
             e->by.mandate != MANDATE_FORCE && best.mandate != MANDATE_FORCE &&
             (!before || part_root(before, e->a) == part_root(before, e->b)))
             attachments[n++] =

@@ -1,6 +1,8 @@
 #include "consents.h"
+#include "aliases.h"
 #include "erase.h"
 #include "layers.h"
+#include "part.h"
 
 #include <proto/consent.h>
 #include <proto/request.h>
@@ -122,6 +124,58 @@ struct bytes consents_admit(struct machine *m, struct bytes view, struct bytes e
     return facts_joined(m, bytes_of(event.data, event.len - said.len), facts_built(m, &a.kept));
 }
 
+/* --- a no by One-ID --- */
+
+/* The event itself reports it. */
+static void ignore_left_out(void *ctx, struct bytes what, enum refusal reason)
+{
+    (void)ctx, (void)what, (void)reason;
+}
+
+struct bytes consents_noes_of(struct machine *m, struct profile *p, struct bytes event)
+{
+    struct facts_builder noes;
+    struct consent_statement s;
+    struct fact f;
+    if (p->rec.n_ids == 1 || !facts_has_kind(event, FACT_STATEMENT))
+        return bytes_of(NULL, 0);
+    profile_load_view(m, p);
+    struct bytes all = consents_admit(m, p->view, event, m->clock, ignore_left_out, NULL);
+    facts_builder_init(&noes, &m->scratch);
+    for (struct facts_iter it = facts_iter_of(all); facts_next(&it, &f);) {
+        if ((f.kind == FACT_CONSENT && f.number != 0) ||
+            (f.kind == FACT_STATEMENT && consent_statement_take(&f, &s) && !s.is_given))
+            facts_builder_add(&noes, &f);
+    }
+    return facts_built(m, &noes);
+}
+
+/* Otherwise the hash needs no copy, and a copy would keep it through an undo. */
+static bool may_outlive_value(struct machine *m, const struct record *r, size_t hash, size_t value)
+{
+    return r->ids[value].marks.len > 0 && !bytes_equal(r->ids[hash].marks, r->ids[value].marks) &&
+           part_is_named(m, r, hash);
+}
+
+void consents_spread(struct machine *m, one_id person, uint32_t import, struct bytes noes)
+{
+    struct profile p;
+    struct fragment f;
+    if (!profile_load(m, person, &p))
+        return;
+    overflow_fetch_all(m, &p.rec);
+    const uint32_t *heads = aliases_heads(m, &p.rec);
+    for (size_t i = 0; i < p.rec.n_ids; i++) {
+        const struct record_id *id = &p.rec.ids[i];
+        if (part_is_shared(m, id) ||
+            (heads[i] != i && !may_outlive_value(m, &p.rec, i, heads[i])) ||
+            !fragment_get(m, id->handle, &f))
+            continue;
+        layers_add(m, &f, import_unless_closed(m, import), noes);
+        fragment_put(m, id->handle, &f);
+    }
+}
+
 /* --- answers --- */
 
 static void *keep(struct machine *m, const void *part, size_t size)
@@ -225,20 +279,54 @@ static int newest_first(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+static bool is_same_text(ProtobufCBinaryData a, ProtobufCBinaryData b)
+{
+    return bytes_equal(bytes_of_binary(a), bytes_of_binary(b));
+}
+
+/* Looks at the last of the `n` sorted statements, as far as they have its times. */
+static bool is_copy(Oneid__V1__ConsentStatement *const *listed, size_t n,
+                    const Oneid__V1__ConsentStatement *no)
+{
+    while (n-- > 0 && listed[n]->last_received == no->last_received && listed[n]->at == no->at) {
+        const Oneid__V1__ConsentStatement *s = listed[n];
+        if (!s->is_given && s->is_dated == no->is_dated && s->received == no->received &&
+            is_same_text(s->name, no->name) && is_same_text(s->source, no->source) &&
+            is_same_text(s->proof, no->proof))
+            return true;
+    }
+    return false;
+}
+
+/* A no that was spread is one statement. */
+static void drop_copies(Oneid__V1__Consents *all)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < all->n_statements; i++) {
+        if (all->statements[i]->is_given || !is_copy(all->statements, kept, all->statements[i]))
+            all->statements[kept++] = all->statements[i];
+    }
+    all->n_statements = kept;
+}
+
 bool consents_pack(struct machine *m, struct profile *p, struct arena *arena, struct bytes *out)
 {
     Oneid__V1__Consents all = {GENERATED(consents)};
     struct buf list = {0};
     shape_states(m, consent_facts_of(p->view), &all);
     overflow_fetch_ids(m, &p->rec);
+    bool may_have_copies = machine_rules(m) >= RULES_WITHDRAWALS;
+    size_t first = may_have_copies ? profile_witness(m, &p->rec) : 0; /* its copy is shown */
     for (size_t i = 0; i < p->rec.n_ids; i++)
-        list_statements(m, &p->rec.ids[i], &list);
+        list_statements(m, &p->rec.ids[(first + i) % p->rec.n_ids], &list);
     Oneid__V1__ConsentStatement *statements = (void *)list.data;
     all.n_statements = list.len / sizeof *statements;
     all.statements = arena_must(&m->scratch, all.n_statements * sizeof *all.statements);
     for (size_t i = 0; i < all.n_statements; i++)
         all.statements[i] = &statements[i];
     qsort(all.statements, all.n_statements, sizeof *all.statements, newest_first);
+    if (may_have_copies)
+        drop_copies(&all);
     buf_reset(&m->row);
     generated_pack(&all.base, &m->row);
     buf_free(&list);

@@ -14,6 +14,11 @@ enum { CONSENTS_ROOM_BYTES = 32 << 10 };
  * router's time may lag. */
 struct bytes consents_admit(struct machine *m, struct bytes view, struct bytes event,
                             msec_t arrived_ms, bounds_left_out_cb left_out, void *ctx);
+/* The withdrawals of an event, as consents_admit would take them now. May load the view. */
+struct bytes consents_noes_of(struct machine *m, struct profile *p, struct bytes event);
+/* Copies withdrawals that the view has to each bridging identity, so that all sides keep them if
+ * the person parts. No identity becomes firm. */
+void consents_spread(struct machine *m, one_id person, uint32_t import, struct bytes noes);
 /* Sets the consents of `out`, in the scratch arena. */
 void consents_shape(struct machine *m, struct bytes view, struct profile_view *out);
 /* Lists each no of the `whole` view that a side of an unlink lacks. */

@@ -1,6 +1,7 @@
 /* UPDATE: an event by One-ID. Choosing the identity and counting the event are one step at one LIVE
  * profile, so no merge, unlink, free or erase comes between them. The test of a scope belongs to
  * that step, and comes first: a duplicate or a refused spend would tell of an outsider. */
+#include "consents.h"
 #include "erase.h"
 #include "within.h"
 
@@ -50,7 +51,13 @@ void update_profile(struct machine *m, const struct command *c, struct arena *ar
             out->status = REPLY_ABSENT;
         return;
     }
+    bool is_by_one_id = c->n_ids == 0 || c->ids[0].ns == NAMESPACE_DIGEST;
+    struct bytes noes = {0};
+    if (is_by_one_id && machine_rules(m) >= RULES_WITHDRAWALS && !c->is_trial)
+        noes = consents_noes_of(m, &p, c->facts);
     uint64_t within = out->within;
     apply_to_witness(m, &p.rec, p.rec.ids[at].id, c, arena, out);
     out->within = within;
+    if (noes.len > 0 && out->status == REPLY_OK)
+        consents_spread(m, p.id, c->import, noes);
 }

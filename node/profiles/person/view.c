@@ -4,6 +4,7 @@
 #include "machine_internal.h"
 
 #include <base/birthday.h>
+#include <cluster/hashed.h>
 #include <proto/request.h>
 
 #include <stdio.h>
@@ -266,6 +267,18 @@ static void shape_ids(struct shaping *s, const struct record *r)
     }
 }
 
+static void shape_given_up(struct shaping *s, name_id id)
+{
+    const struct schema *schema = s->m->o.schema;
+    if (!s->v->given_up) /* a hash may be listed for itself too */
+        s->v->given_up = take(s, 2 * schema->n_namespaces, sizeof *s->v->given_up);
+    for (size_t i = 0; i < schema->n_namespaces && s->v->given_up; i++) {
+        const struct schema_namespace *ns = &schema->namespaces[i];
+        if (ns->id == id || (ns->hash && ns->hash->of == id))
+            s->v->given_up[s->v->n_given_up++] = bytes_of_str(ns->name);
+    }
+}
+
 static void shape_current(struct shaping *s, struct record *r)
 {
     const struct schema *schema = s->m->o.schema;
@@ -281,6 +294,8 @@ static void shape_current(struct shaping *s, struct record *r)
         if (at >= 0)
             s->v->current[s->v->n_current++] =
                 (struct named_identity){bytes_of_str(ns->name), r->ids[at].id.value};
+        else
+            shape_given_up(s, ns->id);
     }
 }
 

@@ -440,6 +440,8 @@ enum error_code machine_reshard(const struct machine_options *o, struct machine 
         take_source(&g);
     }
     take_refused(&g, sources, n);
+    if (g.to->catalogue->relinks_from_ms != 0) /* the pairs have new numbers */
+        import_queue_begin_round(g.to);
     tombstones_adopt_rules(g.to, RULES_WITHOUT_QUEUES);
     forgetting_reconsider(g.to);
     g.to->erasures = ERASURES;

@@ -42,6 +42,7 @@
  *   'f'                              how far the round of expiry has come
  *   'J', 'J' be64 import             the imports that can be undone, or were; at shard 0 only
  *   'j'                              the imports that are closed or undone
+ *   'j' 'r'                          how far the rows that only undos read have been emptied
  *   'u', 'U' be64 import             the queues of people who have something of an import
  *   'A'                              the last mark of each archive
  *   'O', 'o'                         its slots and splits; what it mirrors (profiles/split.h)

@@ -206,6 +206,7 @@ struct schema_event {
     const struct schema_earn *earn; /* by the id of their counter, then as in the file */
     size_t n_earn;
     bool is_searched; /* by the last part of its key */
+    bool is_passive;  /* by One-ID, it keeps nobody through the undo of an import */
 };
 
 /* Joins the parts of a key (docs/reference/orders.md). `scopes` has the trimmed value of each of
@@ -270,8 +271,9 @@ struct schema {
     size_t n_own_message_ids;
     /* Filled by schema_seal; while NULL, look-ups scan. */
     const struct schema_entry *namespace_index, *trait_index, *event_index;
-    uint32_t n_searched; /* namespaces, traits and events */
-    bool has_search_key; /* also as `false`; it needs RULES_SEARCH */
+    uint32_t n_searched;  /* namespaces, traits and events */
+    bool has_search_key;  /* also as `false`; it needs RULES_SEARCH */
+    bool has_passive_key; /* likewise RULES_WITHDRAWALS */
 };
 
 /* Builds the look-up tables in `arena`, which must outlive the schema. False: out of memory. Only

@@ -50,6 +50,8 @@ struct catalogue {
     size_t n;
     struct catalogue_entry *traits; /* computed traits, likewise */
     size_t n_traits;
+    /* From rules 20. No import that began before this time is open, or being undone. */
+    int64_t relinks_from_ms;
     /* From rules 17. The imports up to this id are closed, unless they are undone. */
     uint32_t closed_import;
     struct buf undone_imports; /* their ids, each as u32, rising */

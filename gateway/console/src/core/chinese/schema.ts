@@ -113,6 +113,8 @@ export const SCHEMA = {
   'kept for % days, not %': '保留期由 $2 天改为 $1 天',
   'Days beyond the old limit may be incomplete': '原保留期之外的数据可能不完整',
   'Older days are deleted': '更早的数据将被删除',
+  'later ones by One-ID keep nobody through an undo': '撤销导入时，此后按 One-ID 写入的该事件不再保留客户',
+  'later ones keep their people through an undo': '撤销导入时，此后写入的该事件会保留客户',
   'its fields or metrics change': '字段或指标有变化',
   'consent % goes, and takes no more statements': '删除授权 $1，不再接受新的记录',
   'Each stored yes and no holds again…': '重新添加后，已有的同意和拒绝仍然有效',
