@@ -63,6 +63,8 @@ static struct oneid_profile *profile_of(struct builder *b, const struct profile_
         .level = v->level.len ? builder_text(b, v->level) : NULL,
         .consents = consents_of(b, v->consents, v->n_consents),
         .n_consents = v->n_consents,
+        .given_up = builder_strs(b, v->given_up, v->n_given_up),
+        .n_given_up = v->n_given_up,
     };
     return p;
 }

@@ -3,6 +3,7 @@
 #include <base/alloc.h>
 #include <base/emit.h>
 #include <base/iso_time.h>
+#include <formats/profile.h>
 #include <formats/segments.h>
 
 #include <inttypes.h>
@@ -94,10 +95,13 @@ void message_webhook_id(uint64_t run, const struct oneid_transition *t,
                    run, t->shard, t->log_index, t->one_id);
 }
 
-static void emit_external_ids(struct emit *e, const struct oneid_identity *ids, size_t n_ids)
+static void emit_external_ids(struct emit *e, const struct oneid_identity *ids, size_t n_ids,
+                              const struct oneid_str *given_up, size_t n_given_up)
 {
     emit_array(e, "externalIds");
     for (size_t i = 0; i < n_ids; i++) {
+        if (profile_is_given_up(given_up, n_given_up, ids[i].ns))
+            continue;
         emit_object(e, NULL);
         emit_id_value(e, "id", &ids[i]);
         emit_string(e, "type", ids[i].ns);
@@ -122,7 +126,8 @@ static void emit_context(struct emit *e, const char *segment, const struct oneid
         segments_emit_cause(e, t);
         emit_end(e);
     }
-    emit_external_ids(e, t->ids, t->n_ids);
+    /* An exit names all values, so that the receiver can remove them from its list. */
+    emit_external_ids(e, t->ids, t->n_ids, t->given_up, t->enter ? t->n_given_up : 0);
     emit_end(e);
 }
 
@@ -178,13 +183,16 @@ void message_write_step(struct buf *out, const char *id, const struct message_st
     emit_string(&e, "key", s->key);
     emit_end(&e);
     emit_object(&e, "context");
-    emit_external_ids(&e, s->ids, s->n_ids);
+    emit_external_ids(&e, s->ids, s->n_ids, NULL, 0);
     emit_end(&e);
     emit_end(&e);
 }
 
-static bool is_wanted(const struct cluster_webhook *w, const struct oneid_identity *id)
+static bool is_wanted(const struct cluster_webhook *w, const struct oneid_profile *p, bool is_exit,
+                      const struct oneid_identity *id)
 {
+    if (!is_exit && profile_is_given_up(p->given_up, p->n_given_up, id->ns))
+        return false;
     for (size_t i = 0; i < w->n_ids; i++) {
         if (strcmp(w->ids[i], id->ns) == 0)
             return true;
@@ -200,16 +208,16 @@ bool message_is_current_id(const struct oneid_profile *p, const struct oneid_ide
 }
 
 struct oneid_identity *message_select_ids(const struct cluster_webhook *w,
-                                          const struct oneid_profile *p, size_t *n)
+                                          const struct oneid_profile *p, bool is_exit, size_t *n)
 {
     struct oneid_identity *out = zalloc_or_abort((p->n_current + p->n_ids + 1) * sizeof *out);
     *n = 0;
     for (size_t i = 0; i < p->n_current; i++) {
-        if (is_wanted(w, &p->current[i]))
+        if (is_wanted(w, p, is_exit, &p->current[i]))
             out[(*n)++] = p->current[i];
     }
     for (size_t i = 0; i < p->n_ids; i++) {
-        if (is_wanted(w, &p->ids[i]) && !message_is_current_id(p, &p->ids[i]))
+        if (is_wanted(w, p, is_exit, &p->ids[i]) && !message_is_current_id(p, &p->ids[i]))
             out[(*n)++] = p->ids[i];
     }
     return out;

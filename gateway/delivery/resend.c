@@ -134,7 +134,7 @@ void resend_with(struct delivery *d, const struct webhook_aside *a,
         t.watched_ids = id_fields.list;
     }
     if (profile && !t.is_gone && (a->enter || is_own))
-        t.ids = ids = message_select_ids(w, profile, &t.n_ids);
+        t.ids = ids = message_select_ids(w, profile, !a->enter, &t.n_ids);
     delivery_resend(d, &t, cursor);
     free(id_fields.others);
     free(ids);

@@ -41,6 +41,7 @@ static struct profile_view visible_part(const struct grant *g, const struct sche
     struct profile_view v = {.id = all->id,
                              .ids = all->ids,
                              .current = all->current,
+                             .given_up = all->given_up,
                              .traits = all->traits,
                              .counters = all->counters,
                              .tags = all->tags,
@@ -54,6 +55,10 @@ static struct profile_view visible_part(const struct grant *g, const struct sche
     for (size_t i = 0; i < all->n_current; i++) {
         if (sees_id(g, schema, all->current[i].ns))
             v.current[v.n_current++] = all->current[i];
+    }
+    for (size_t i = 0; i < all->n_given_up; i++) {
+        if (sees_id(g, schema, all->given_up[i]))
+            v.given_up[v.n_given_up++] = all->given_up[i];
     }
     for (size_t i = 0; i < all->n_tags; i++) {
         if (grant_may_see(g, DATUM_TAG, all->tags[i]))

@@ -36,6 +36,15 @@ static void *sorted(const void *from, size_t n, size_t size, int (*by)(const voi
     return to;
 }
 
+bool profile_is_given_up(const struct oneid_str *given_up, size_t n, const char *ns)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (bytes_equal(bytes_of_str_of(given_up[i]), bytes_of_str(ns)))
+            return true;
+    }
+    return false;
+}
+
 bool profile_is_current(const struct oneid_profile *p, const struct oneid_identity *id)
 {
     for (size_t i = 0; i < p->n_current; i++) {

@@ -427,6 +427,10 @@ struct oneid_profile {
     /* Only those that hold or are withdrawn. */
     const struct oneid_consent_state *const *consents;
     size_t n_consents;
+    /* The namespaces in which an event has said that no value is current, and those of their
+     * hashes. Their `ids` still find the person, but may have a new holder: send them nothing. */
+    const struct oneid_str *given_up;
+    size_t n_given_up;
 };
 
 /* Finds only the One-ID. ONEID_ERR_NOT_FOUND. */

@@ -223,6 +223,8 @@ struct oneid_transition {
     /* One for each field such as "id(phone)". Among `values`, that field is ONEID_NULL. */
     const struct oneid_watched_ids *const *watched_ids;
     size_t n_watched_ids;
+    const struct oneid_str *given_up; /* with `ids`: as in oneid_profile */
+    size_t n_given_up;
 };
 
 struct oneid_transitions {

@@ -33,9 +33,9 @@ void message_write_change(struct buf *out, const char *id, const struct oneid_tr
                           msec_t listed_ms);
 
 /* The identities that the webhook sends, the current ones first. They borrow from the profile. The
- * caller frees the array. */
+ * caller frees the array. Only an exit has the values that the person has given up. */
 struct oneid_identity *message_select_ids(const struct cluster_webhook *w,
-                                          const struct oneid_profile *p, size_t *n);
+                                          const struct oneid_profile *p, bool is_exit, size_t *n);
 bool message_is_current_id(const struct oneid_profile *p, const struct oneid_identity *id);
 
 struct message_step {
