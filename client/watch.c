@@ -190,6 +190,9 @@ static void add_identities(struct builder *b, const struct lookup *l, size_t fir
     }
     for (size_t i = 0; i < n; i++)
         ids[i] = builder_identity(b, bytes_of_str(ids[i].ns), value_of(&ids[i]));
+    struct oneid_str *given_up = builder_array(b, p->n_given_up, sizeof *given_up);
+    for (size_t i = 0; given_up && i < p->n_given_up; i++)
+        given_up[i] = builder_str(b, bytes_of(p->given_up[i].data, p->given_up[i].len));
     /* The One-ID of a merge's loser leads to the winner, who may still be a member. Its enter has
      * to name the person all the same: the winner's is a handover. A change must not, because
      * its values are not the person's. */
@@ -199,6 +202,8 @@ static void add_identities(struct builder *b, const struct lookup *l, size_t fir
             continue;
         l->by_member[i]->ids = ids;
         l->by_member[i]->n_ids = n;
+        l->by_member[i]->given_up = given_up;
+        l->by_member[i]->n_given_up = p->n_given_up;
     }
 }
 

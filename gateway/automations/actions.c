@@ -93,7 +93,7 @@ static void post(struct agenda_task *t, const struct oneid_profile *p)
     size_t n_ids;
     automation_record_of(&f->definition, &t->due, &done);
     write_id(t->person, done.key, id);
-    struct oneid_identity *ids = message_select_ids(w, p, &n_ids);
+    struct oneid_identity *ids = message_select_ids(w, p, false, &n_ids);
     const struct message_step step = {
         f->definition.name, t->due.step->name, done.key, t->person, ids, n_ids};
     message_write_step(&body, id, &step, clock_wall_ms());

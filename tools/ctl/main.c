@@ -79,6 +79,7 @@ static const char EXPORT_HELP[] =
     "  --history EVENT    a row for each such event of the members, net of refunds: order\n"
     "  --lines            with --history: a row for each line of these events\n"
     "  --consent NAME     only members with this consent; it is tested again for each page\n"
+    "                     It leaves out the numbers and addresses that they have given up\n"
     "  --format FORMAT    jsonl or csv (default: csv if --out ends in .csv, else jsonl)\n"
     "  --excel            csv that Excel opens as it is: Chinese, phones and long ids stay whole\n"
     "  --bom              csv: begin with a byte order mark, as --excel does\n"

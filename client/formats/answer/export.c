@@ -110,6 +110,8 @@ bool export_take_ids(struct export_id_list *lists, const struct export_plan *pla
                      const struct oneid_profile *p, struct arena *arena)
 {
     for (size_t i = 0; i < plan->ids.n; i++) {
+        if (plan->consent && profile_is_given_up(p->given_up, p->n_given_up, plan->ids.names[i]))
+            continue;
         if (!take_namespace(&lists[i], plan->ids.names[i], p, arena))
             return false;
     }
