@@ -98,7 +98,9 @@ static int show_preview(struct undo *u)
 
 static int decide(struct undo *u)
 {
-    if (!is_agreed(u->options, "Undo this import? Only importing it again brings it back."))
+    if (!is_agreed(u->options, "An undo is no erase: logs and backups keep the data. Erase first "
+                               "anybody who has asked for it.\n"
+                               "Undo this import? Only importing it again brings it back."))
         return EXIT_PROBLEM;
     interrupt_watch(u->session.client);
     struct oneid_result *r = session_wait(oneid_undo(u->session.client, u->id, 0));

@@ -24,6 +24,10 @@ const t = texts({
     'All other data stays. An undo cannot be stopped, but you can import the file again.',
     '其他数据不受影响。撤销开始后无法中止，但可以重新导入该文件。',
   ],
+  noErase: [
+    'An undo is no erase: logs and backups keep the data. Erase first anybody who has asked for it.',
+    '撤销不等于彻底删除：日志和备份中仍有这些数据。如有客户要求删除其数据，请先删除再撤销。',
+  ],
   undone: ['This import was undone already.', '这次导入已被撤销。'],
   too_old: ['This import can no longer be undone.', '这次导入已超过可撤销的期限。'],
   offer: ['Undo this import…', '撤销这次导入…'],
@@ -67,6 +71,7 @@ export function UndoDialog({ id, name, onClose }: { id: string; name: string; on
         <>
           <UndoPreview preview={preview.data} imports={imports.data ?? []} />
           <p>{t.final}</p>
+          {preview.data.identities > 0 && <p class="muted">{t.noErase}</p>}
         </>
       ) : preview.error ? (
         <Failure error={preview.error} onRetry={preview.reload} />
