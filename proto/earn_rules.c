@@ -73,6 +73,7 @@ void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct
                  .until = rule->until,
                  .lines = {bits, n_matching < v->n_lines ? (v->n_lines + 7) / 8 : 0},
                  .levels = {levels, rule->n_levels * sizeof(name_id)},
+                 .is_first = rule->is_first,
                  .birthday = SPANS[rule->birthday],
                  .birthday_of = rule->birthday_of ? rule->birthday_of->id : 0});
 }

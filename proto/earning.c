@@ -1,8 +1,10 @@
 /* z is a zigzag varint.
  *
  *   term   u8 base + the flags of its parts, u8 counter, varint rate; then the parts: u32 rule,
- *          u32 field, z from, z until, bytes lines, bytes levels, (u8 birthday, u32 its trait)
- *   stamp  each u8 match of a birthday and u32 its trait, or u8 3 and u32 level
+ *          u32 field, z from, z until, bytes lines, bytes levels, (u8 birthday + 4 if it is
+ *          for a first record, u32 the birthday's trait)
+ *   stamp  each u8 match of a birthday and u32 its trait, or u8 3 and u32 level, or u8 4 and u32
+ *          whether it is the first, or u8 5 (late) and u32 0
  */
 #include <proto/earning.h>
 
@@ -15,9 +17,11 @@ enum {
     HAS_UNTIL = 1 << 4,
     HAS_LINES = 1 << 5,
     HAS_LEVELS = 1 << 6,
-    HAS_BIRTHDAY = 1 << 7
+    HAS_OCCASION = 1 << 7
 };
-enum { ANSWER_IS_LEVEL = EARNING_ON_DAY + 1, ANSWER_BYTES = 5 };
+enum { FOR_FIRST = 4 };
+enum { ANSWER_IS_LEVEL = EARNING_ON_DAY + 1, ANSWER_IS_FIRST, ANSWER_IS_LATE };
+enum { ANSWER_BYTES = 5 };
 
 #define ONE_POINT ((wide_t)DECIMAL_ONE * DECIMAL_ONE)
 #define SUM_MAX (ONE_POINT * BOOKING_AMOUNT_MAX)
@@ -26,10 +30,11 @@ enum { ANSWER_IS_LEVEL = EARNING_ON_DAY + 1, ANSWER_BYTES = 5 };
 
 void earning_term_put(struct buf *out, const struct earning_term *t)
 {
+    uint8_t occasion = (uint8_t)((int)t->birthday | (t->is_first ? FOR_FIRST : 0));
     buf_put_u8(out,
                (uint8_t)((int)t->base | (t->field ? HAS_FIELD : 0) | (t->has_from ? HAS_FROM : 0) |
                          (t->has_until ? HAS_UNTIL : 0) | (t->lines.len ? HAS_LINES : 0) |
-                         (t->levels.len ? HAS_LEVELS : 0) | (t->birthday ? HAS_BIRTHDAY : 0)));
+                         (t->levels.len ? HAS_LEVELS : 0) | (occasion ? HAS_OCCASION : 0)));
     buf_put_u8(out, t->counter);
     buf_put_varint(out, (uint64_t)t->rate);
     if (t->base == EARNING_OF_LINES)
@@ -44,8 +49,8 @@ void earning_term_put(struct buf *out, const struct earning_term *t)
         buf_put_bytes(out, t->lines);
     if (t->levels.len)
         buf_put_bytes(out, t->levels);
-    if (t->birthday) {
-        buf_put_u8(out, (uint8_t)t->birthday);
+    if (occasion) {
+        buf_put_u8(out, occasion);
         buf_put_u32(out, t->birthday_of);
     }
 }
@@ -66,8 +71,10 @@ bool earning_term_next(struct reader *r, struct earning_term *out)
     out->until = out->has_until ? (int32_t)reader_zigzag(r) : 0;
     out->lines = flags & HAS_LINES ? reader_bytes(r) : bytes_of(NULL, 0);
     out->levels = flags & HAS_LEVELS ? reader_bytes(r) : bytes_of(NULL, 0);
-    out->birthday = flags & HAS_BIRTHDAY ? (enum earning_birthday)reader_u8(r) : EARNING_ANY_DAY;
-    out->birthday_of = flags & HAS_BIRTHDAY ? reader_u32(r) : 0;
+    uint8_t occasion = flags & HAS_OCCASION ? reader_u8(r) : 0;
+    out->is_first = (occasion & FOR_FIRST) != 0;
+    out->birthday = (enum earning_birthday)(occasion & ~FOR_FIRST);
+    out->birthday_of = flags & HAS_OCCASION ? reader_u32(r) : 0;
     r->ok = r->ok && out->base <= EARNING_OF_LINES && out->rate >= 0 &&
             out->birthday <= EARNING_ON_DAY && out->levels.len % sizeof(uint32_t) == 0;
     return r->ok;
@@ -85,6 +92,40 @@ void earning_stamp_birthday(struct buf *stamp, name_id trait, enum earning_birth
 {
     buf_put_u8(stamp, (uint8_t)match);
     buf_put_u32(stamp, trait);
+}
+
+void earning_stamp_first(struct buf *stamp, bool is_first)
+{
+    buf_put_u8(stamp, ANSWER_IS_FIRST);
+    buf_put_u32(stamp, is_first);
+}
+
+void earning_stamp_late(struct buf *stamp)
+{
+    buf_put_u8(stamp, ANSWER_IS_LATE);
+    buf_put_u32(stamp, 0);
+}
+
+static bool has_answer(struct bytes stamp, uint8_t kind, uint32_t value)
+{
+    for (struct reader r = reader_of(stamp); reader_left(&r) >= ANSWER_BYTES;) {
+        uint8_t answer = reader_u8(&r);
+        if (reader_u32(&r) == value && answer == kind)
+            return true;
+    }
+    return false;
+}
+
+bool earning_stamped_first(struct bytes stamp, bool *is_first)
+{
+    bool says_no = has_answer(stamp, ANSWER_IS_FIRST, 0);
+    *is_first = !says_no && has_answer(stamp, ANSWER_IS_FIRST, 1);
+    return says_no || *is_first;
+}
+
+bool earning_stamped_late(struct bytes stamp)
+{
+    return has_answer(stamp, ANSWER_IS_LATE, 0);
 }
 
 bool earning_stamped_level(struct bytes stamp, name_id *level)
@@ -137,8 +178,10 @@ static bool has_level(struct bytes levels, struct bytes stamp)
 static bool applies(const struct earning_term *t, const struct earning_basis *b)
 {
     enum earning_birthday match;
+    bool is_first;
     return (!t->has_from || b->day >= t->from) && (!t->has_until || b->day <= t->until) &&
            (t->levels.len == 0 || has_level(t->levels, b->stamp)) &&
+           (!t->is_first || (earning_stamped_first(b->stamp, &is_first) && is_first)) &&
            (!t->birthday ||
             (earning_stamped_birthday(b->stamp, t->birthday_of, &match) && match >= t->birthday));
 }

@@ -8,7 +8,7 @@
  *            digest, bytes source, in a refund bytes id, bytes currency, with one varint rate,
  *            bytes fields, bytes lines, bytes counters, bytes takes; if it is extended: u8 flags of
  *            its parts, and of these varint seq, varint charges, varint from_lines, in a void
- *            z void_day - day, bytes terms, bytes stamp
+ *            z void_day - day, bytes terms, bytes stamp, u8 keeps
  *   message  u32 event, bytes key, u64 plain message, version
  */
 #include <proto/records.h>
@@ -27,7 +27,8 @@ enum {
     HAS_FROM_LINES = 1 << 3,
     HAS_TERMS = 1 << 4,
     HAS_STAMP = 1 << 5,
-    PARTS_END = 1 << 6
+    HAS_KEEPS = 1 << 6,
+    PARTS_END = 1 << 7
 };
 _Static_assert(RECORD_VALUES_MAX <= 32, "each field of a version has a bit in a uint32_t");
 /* Microseconds of such a time, and their differences, fit 64 bits. */
@@ -173,6 +174,16 @@ bool record_counter_next(struct reader *r, struct record_counter *out)
     return r->ok;
 }
 
+bool record_counters_find(struct bytes counters, name_id id, bool is_spent,
+                          struct record_counter *out)
+{
+    for (struct reader r = reader_of(counters); record_counter_next(&r, out);) {
+        if (out->id == id && out->is_spent == is_spent)
+            return true;
+    }
+    return false;
+}
+
 void record_take_put(struct buf *out, const struct record_take *t)
 {
     buf_put_u32(out, t->counter);
@@ -199,7 +210,8 @@ static void put_extension(struct buf *out, const struct version *v)
     buf_put_u8(out,
                (uint8_t)((v->is_exchange ? IS_EXCHANGE : 0) | (v->seq ? HAS_SEQ : 0) |
                          (v->charges ? HAS_CHARGES : 0) | (v->from_lines ? HAS_FROM_LINES : 0) |
-                         (v->terms.len ? HAS_TERMS : 0) | (v->stamp.len ? HAS_STAMP : 0)));
+                         (v->terms.len ? HAS_TERMS : 0) | (v->stamp.len ? HAS_STAMP : 0) |
+                         (v->keeps ? HAS_KEEPS : 0)));
     if (v->seq)
         buf_put_varint(out, v->seq);
     if (v->charges)
@@ -212,6 +224,8 @@ static void put_extension(struct buf *out, const struct version *v)
         buf_put_bytes(out, v->terms);
     if (v->stamp.len)
         buf_put_bytes(out, v->stamp);
+    if (v->keeps)
+        buf_put_u8(out, v->keeps);
 }
 
 void version_put(struct buf *out, const struct version *v)
@@ -261,7 +275,9 @@ static void take_extension(struct reader *r, struct version *out)
         out->terms = reader_bytes(r);
     if (parts & HAS_STAMP)
         out->stamp = reader_bytes(r);
-    r->ok = r->ok && parts < PARTS_END;
+    if (parts & HAS_KEEPS)
+        out->keeps = reader_u8(r);
+    r->ok = r->ok && parts < PARTS_END && out->keeps < VERSION_KEEPS_END;
 }
 
 bool version_take(struct reader *r, struct version *out)
@@ -351,6 +367,7 @@ bool version_check(const struct version *v)
            v->refund_id.len <= MESSAGE_ID_MAX && v->currency.len <= CURRENCY_LEN &&
            has_values(reader_of(v->fields), v->fields.len > 0) &&
            (v->lines.len == 0 || lines_check(v->lines)) && counters_check(v) &&
+           (!v->keeps || !(v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND))) &&
            (!v->is_exchange || (v->flags & VERSION_IS_REFUND)) &&
            (v->terms.len + v->stamp.len == 0 || earning_check(v));
 }

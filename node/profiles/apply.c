@@ -74,8 +74,10 @@ static void tell_effect(struct applying *a, const struct profile *p,
                         const struct records_plan *plan)
 {
     if (a->c->want_effect)
-        a->out->content =
-            effect_tell(a->m, &(struct effect_event){a->c, p, a->record, plan, a->fresh}, a->arena);
+        a->out->content = effect_tell(
+            a->m,
+            &(struct effect_event){a->c, p, a->record, plan, a->fresh, a->out->status == REPLY_OK},
+            a->arena);
 }
 
 /* The message belongs to an erased person, or counted for `owner` before the identity was freed. */
@@ -549,7 +551,7 @@ static void note_decisions(struct applying *a)
         out->status == REPLY_MISSING)
         return;
     for (struct reader r = reader_of(a->c->bookings); booking_next(&r, &b);)
-        decisions |= b.is_spend ? DECISION_SPEND : 0;
+        decisions |= b.is_spend || b.is_paid ? DECISION_SPEND : 0;
     for (const struct skip *s = out->refused; s < out->refused + out->n_refused; s++)
         decisions |= marks_decision_of(s->reason);
     if (a->c->type == COMMAND_UPDATE && !apply_is_passive(a))

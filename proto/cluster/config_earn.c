@@ -8,8 +8,8 @@
 enum { GIVES_MAX = 1000000 };
 
 static const struct config_key RULE_KEYS[] = {
-    {"counter", true}, {"of", false},    {"rate", false},  {"gives", false},   {"from", false},
-    {"until", false},  {"where", false}, {"level", false}, {"birthday", false}};
+    {"counter", true}, {"of", false},    {"rate", false},  {"gives", false},    {"from", false},
+    {"until", false},  {"where", false}, {"level", false}, {"birthday", false}, {"first", false}};
 
 static const struct schema_trait *read_trait(struct config_node n, const struct schema *s,
                                              enum trait_type type)
@@ -137,6 +137,10 @@ static bool read_rule(struct config_node n, const struct schema *s, const struct
     if (!e->key && (rule->n_levels > 0 || rule->birthday_of))
         config_fail(config_get(n, rule->birthday_of ? "birthday" : "level"),
                     "expected a 'key' in '%s': only a record earns by level or birthday", e->name);
+    rule->is_first = config_bool(config_get(n, "first"), false);
+    if (!e->key && rule->is_first)
+        config_fail(config_get(n, "first"),
+                    "expected a 'key' in '%s': only a record earns as the first", e->name);
     return rule->counter && config_doc_ok(n.doc);
 }
 
@@ -151,7 +155,7 @@ static uint32_t id_of_rule(struct config_node n, const struct schema_event *e,
         hash = hash_u64(hash + parts[i]);
     for (size_t i = 0; i < rule->n_levels; i++)
         hash = hash_u64(hash + rule->levels[i]);
-    uint32_t id = (uint32_t)hash;
+    uint32_t id = (uint32_t)(rule->is_first ? hash_u64(hash) : hash);
     for (size_t i = 0; i < e->n_earn; i++) /* equal rules add up, so they need their own ids */
         id += e->earn[i].id == id;
     return id;
@@ -168,6 +172,7 @@ static void read_rules(struct config_node n, struct schema *s, struct schema_eve
         struct schema_earn rule = {.basis = EARN_FIXED};
         if (!read_rule(config_item(n, i), s, e, &rule))
             return;
+        s->has_first_key |= config_exists(config_get(config_item(n, i), "first"));
         rule.id = id_of_rule(config_item(n, i), e, &rule);
         size_t at = e->n_earn++;
         for (; at > 0 && rules[at - 1].counter->id > rule.counter->id; at--)

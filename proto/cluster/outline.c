@@ -32,7 +32,7 @@ static const struct {
     {"/traits/expires", NULL},
     {"/tags", " max_per_profile "},
     {"/events/*", " key history_days keep_days metrics charges search passive "},
-    {"/events/*/earn", " counter of from until "},
+    {"/events/*/earn", " counter of from until first "},
     {"/events/*/earn/birthday", " of in "},
     {"/events/*/fields", NULL},
     {"/events/*/lines", NULL},

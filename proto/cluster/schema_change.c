@@ -308,7 +308,7 @@ static bool is_same_rule(const struct schema_earn *a, const struct schema_earn *
     bool same = a->counter->id == b->counter->id && a->basis == b->basis &&
                 (a->basis == EARN_FIXED || a->of->id == b->of->id) && a->rate == b->rate &&
                 a->from == b->from && a->n_where == b->n_where && a->n_levels == b->n_levels &&
-                a->birthday == b->birthday &&
+                a->birthday == b->birthday && a->is_first == b->is_first &&
                 (a->birthday == EARN_ANY_DAY || a->birthday_of->id == b->birthday_of->id);
     for (size_t i = 0; i < a->n_where && same; i++)
         same = is_same_test(&a->where[i], &b->where[i]);

@@ -35,7 +35,8 @@ enum error_code adjustments_check(const struct request *q, const struct schema *
                                   const struct grant *grant, struct error *err)
 {
     const struct event_message *e = q->event;
-    if (!e->profile || e->message_id.len == 0 || e->n_spends || e->import || e->is_opening ||
+    if (!e->profile || e->message_id.len == 0 || e->n_spends || e->is_paid || e->import ||
+        e->is_opening ||
         (e->event.len > 0 && !bytes_equal(e->event, bytes_of_str(ADJUSTMENT_NOTE))))
         return error_set(err, ERR_INVALID,
                          "an adjustment has a One-ID and a message id, and no spend, import or "

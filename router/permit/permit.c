@@ -117,6 +117,10 @@ static enum error_code check_event(const struct grant *g, const struct schema *s
     if (e->profile && !writes_any_id(g, schema))
         return error_set(err, ERR_DENIED,
                          "one_id: the key may write no namespace; add one to the key's write=");
+    if (e->is_paid)
+        return error_set(
+            err, ERR_DENIED,
+            "paid: a spend without a test of the balance needs a key without restrictions");
     if (probes_balance(g, schema, e))
         return error_set(err, ERR_DENIED, "spend: it needs a key that may see the counter");
     return ERR_OK;

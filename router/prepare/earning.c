@@ -73,12 +73,14 @@ static enum error_code leave_out_personal_rules(struct preparing *r, const struc
     const struct schema_event *e = r->declared;
     for (size_t i = 0; i < e->n_earn; i++) {
         const struct schema_earn *rule = &e->earn[i];
-        if ((rule->n_levels > 0 || rule->birthday_of) && earn_rule_covers(rule, r->day) &&
-            !is_named(r->event, rule->counter) && earn_rule_holds(rule, v))
+        if ((rule->n_levels > 0 || rule->birthday_of || rule->is_first) &&
+            earn_rule_covers(rule, r->day) && !is_named(r->event, rule->counter) &&
+            earn_rule_holds(rule, v))
             return prepare_leave_out(
-                r, error_set(r->err, ERR_INVALID,
-                             "event: '%s' earns by level or birthday only with its key; send '%s'",
-                             e->name, schema_any_field_by_id(e, e->key)->name));
+                r,
+                error_set(r->err, ERR_INVALID, "event: '%s' earns %s only with its key; send '%s'",
+                          e->name, rule->is_first ? "as the first" : "by level or birthday",
+                          schema_any_field_by_id(e, e->key)->name));
     }
     return ERR_OK;
 }

@@ -32,3 +32,20 @@ enum error_code points_read_last_day(struct preparing *r)
     return rules_require(r->rules->active_rules, RULES_PROGRAMME, "an own last day of points",
                          r->err);
 }
+
+enum error_code points_check_marks(const struct preparing *r)
+{
+    _Static_assert((int)EVENT_KEEPS_SPEND == VERSION_KEEPS_SPEND &&
+                       (int)EVENT_KEEPS_LINES == VERSION_KEEPS_LINES &&
+                       (int)EVENT_KEEPS_OTHER_SPENDS == VERSION_KEEPS_OTHER_SPENDS,
+                   "a version has its event's bits");
+    const struct event_message *e = r->event;
+    if (e->keeps >= VERSION_KEEPS_END)
+        return error_set(r->err, ERR_INVALID, "keeps: an unknown part; expected spend or lines");
+    /* An importer sets this bit once another router has told it of the rules. */
+    if ((e->keeps & EVENT_KEEPS_OTHER_SPENDS) && r->rules->active_rules < RULES_SPENDS)
+        return error_set(r->err, ERR_BUSY,
+                         "the router has not yet got the rules that 'keeps' needs");
+    return rules_require(r->rules->active_rules, RULES_SPENDS, e->keeps ? "'keeps'" : "'paid'",
+                         r->err);
+}

@@ -11,6 +11,9 @@
  */
 enum error_code points_read_last_day(struct preparing *r);
 
+/* For an event with `paid` or `keeps`. */
+enum error_code points_check_marks(const struct preparing *r);
+
 /* An opening balance has waited in the system that it comes from. */
 static inline uint32_t points_pending_days(const struct preparing *r, const struct schema_trait *t)
 {
@@ -27,7 +30,8 @@ static inline struct booking points_booking(const struct preparing *r, const str
                                             int64_t amount, bool is_spend)
 {
     return (struct booking){.counter = t->id,
-                            .is_spend = is_spend,
+                            .is_spend = is_spend && !r->event->is_paid,
+                            .is_paid = is_spend && r->event->is_paid,
                             .amount = amount,
                             .pending_days = amount > 0 ? points_pending_days(r, t) : 0,
                             .last_day = amount > 0 ? points_last_day(r, t) : 0};

@@ -369,6 +369,8 @@ static enum error_code prepare_facts(struct preparing *r)
 {
     const struct event_message *e = r->event;
     enum error_code rc = e->last_day.len > 0 ? points_read_last_day(r) : ERR_OK;
+    if (rc == ERR_OK && (e->is_paid || e->keeps))
+        rc = points_check_marks(r);
     for (size_t i = 0; i < e->n_traits && rc == ERR_OK; i++)
         rc = prepare_leave_out(r, add_trait(r, &e->traits[i]));
     for (size_t i = 0; i < e->n_spends && rc == ERR_OK; i++)

@@ -468,6 +468,8 @@ static void extend(struct preparing *r, const struct event_values *values)
     }
     if (!r->is_whole)
         return;
+    v->keeps =
+        (uint8_t)(r->event->keeps & ~(values->n_lines > 0 ? (unsigned)EVENT_KEEPS_LINES : 0U));
     v->charges = earn_rules_charges(r->declared, values->fields);
     for (size_t i = 0; values->derived >> i; i++) {
         if (values->derived >> i & 1)

@@ -116,11 +116,11 @@ WRAP(bool, withdraw_begin, struct saga *s)
     return !lacks(MUTATION_REFUSAL_DROPS_NO) && __real_withdraw_begin(s);
 }
 
-WRAP(struct bytes, stamp_make, struct machine *m, const struct version *v, const struct sheet *was,
-     struct bytes view, struct bytes facts)
+WRAP(struct bytes, stamp_make, struct machine *m, name_id event, const struct version *v,
+     const struct sheet *was, struct bytes view, struct bytes facts)
 {
     facts.len = lacks(MUTATION_OWN_BIRTHDAY_UNSEEN) ? 0 : facts.len;
-    return __real_stamp_make(m, v, lacks(MUTATION_RATED_AGAIN) ? NULL : was, view, facts);
+    return __real_stamp_make(m, event, v, lacks(MUTATION_RATED_AGAIN) ? NULL : was, view, facts);
 }
 
 WRAP(bool, reversals_are_equal, const struct standing *a, const struct standing *b)

@@ -337,7 +337,11 @@ struct oneid_event {
     uint64_t keeps;        /* ONEID_KEEPS_*: the parts of its record that it leaves as they are */
 };
 
-enum { ONEID_KEEPS_SPEND = 1, ONEID_KEEPS_LINES = 2 };
+enum {
+    ONEID_KEEPS_SPEND = 1,       /* of each counter that is not in `spends` */
+    ONEID_KEEPS_LINES = 2,       /* unless it has lines */
+    ONEID_KEEPS_OTHER_SPENDS = 4 /* of each counter that is in neither `spends` nor `counters` */
+};
 
 /* An identity that was not linked. docs/reference/events.md lists the reasons. A reason of a later
  * server is "other". */
@@ -361,6 +365,13 @@ struct oneid_effect {
     /* From rules 20. */
     bool is_withheld;          /* an opening balance that has not counted, now or before */
     bool earns_before_opening; /* it has earned points, and is older than their opening balance */
+    /* From rules 20. The first three are points, added up over all counters. */
+    int64_t returned;        /* spent points that a version has given back */
+    int64_t debt;            /* the part of its paid spends that the balance did not cover */
+    int64_t still_spent;     /* after a refund in part that names no spend */
+    bool is_stripped;        /* the version has removed the lines, a field or a counter */
+    bool is_late;            /* it earns by level, and came after a later record */
+    bool has_unmatched_line; /* a refunded line matches none of the record's */
 };
 
 struct oneid_outcome {

@@ -85,7 +85,7 @@ bool schema_is_same(const struct machine *m, const struct command *c, struct rep
     bool is_early_list =
         machine_rules(m) < RULES_PROGRAMME && (c->spares_erased || facts_has_listed(c->facts));
     if (m->takes_events && !is_early_list && c->version == schema_number(m) &&
-        (!needs_imports || machine_rules(m) >= RULES_IMPORTS) && !records_is_early(m, c->record))
+        (!needs_imports || machine_rules(m) >= RULES_IMPORTS) && !records_is_early(m, c))
         return true;
     *out = (struct reply){.status = REPLY_STALE, .catalogue = m->catalogue->version};
     return false;
@@ -122,6 +122,8 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
         rc = rules_require(rules, RULES_SEARCH, "a schema with the key 'search'", err);
     if (rc == ERR_OK && next->config->schema.has_passive_key)
         rc = rules_require(rules, RULES_WITHDRAWALS, "a schema with the key 'passive'", err);
+    if (rc == ERR_OK && next->config->schema.has_first_key)
+        rc = rules_require(rules, RULES_RUNS, "an earning rule with the key 'first'", err);
     if (rc == ERR_OK && next->config->schema.programme_key)
         rc = rules_require(rules, RULES_PROGRAMME, next->config->schema.programme_key, err);
     if (rc == ERR_OK && was)

@@ -1,5 +1,7 @@
 #include "effect.h"
 #include "openings.h"
+#include "keeps.h"
+#include "warnings.h"
 
 #include <cluster/rules.h>
 #include <oneid/v1/client.pb-c.h>
@@ -111,7 +113,7 @@ static bool says_the_same(const struct version *a, const struct version *b)
 }
 
 /* A version is compared with its rivals alone, so refunds do not make an order differ. */
-static bool differs(const struct sheet *s, const struct version *v)
+static bool differs(const struct sheet *s, const struct version *v, struct arena *arena)
 {
     struct sheet_group g;
     if (!sheet_find_group(s, v, &g))
@@ -119,12 +121,13 @@ static bool differs(const struct sheet *s, const struct version *v)
     if (v->flags & VERSION_IS_VOID)
         return !g.is_cancelled;
     bool dates_record = (v->flags & (VERSION_IS_DATED | VERSION_IS_REFUND)) == VERSION_IS_DATED;
-    return g.is_cancelled || !says_the_same(v, &g.best->v) ||
+    struct version meant = keeps_complete(v, &g, g.n, arena);
+    return g.is_cancelled || !says_the_same(&meant, &keeps_version(&g, g.best, arena)->v) ||
            (dates_record && v->ts != sheet_timing(s)->ts);
 }
 
 /* `was` is NULL for a new record. */
-static void tell_record(struct machine *m, const struct version *v, const struct sheet *was,
+static void tell_record(struct machine *m, const struct effect_event *e, const struct sheet *was,
                         const struct sheet *now, Oneid__V1__Effect *out)
 {
     struct standing after = standing_of(now, &m->scratch), before = {.state = STANDING_AWAITED};
@@ -135,7 +138,10 @@ static void tell_record(struct machine *m, const struct version *v, const struct
     out->amount_before = amount_of(m->o.schema, &before);
     out->amount_after = amount_of(m->o.schema, &after);
     out->is_moved = out->stood && out->stands && before.ts != after.ts;
-    out->differs = was && after.state != STANDING_RETIRED && differs(now, v);
+    out->differs =
+        was && after.state != STANDING_RETIRED && differs(now, &e->record->version, &m->scratch);
+    if (e->plan && e->plan->is_kept)
+        out->warnings = warnings_of(m, e, &before, &after);
 }
 
 /* A duplicate lacks a sheet if it has counted without its key, or for another side of an unlink. */
@@ -150,7 +156,7 @@ static void tell_duplicate(struct machine *m, const struct effect_event *e, Onei
     struct sheet s;
     if (e->person->rec.book && book_open(m, e->person->rec.book, &book) &&
         book_get(&book, &like, &s))
-        tell_record(m, &r->version, &s, &s, out);
+        tell_record(m, e, &s, &s, out);
 }
 
 struct bytes effect_tell(struct machine *m, const struct effect_event *e, struct arena *arena)
@@ -168,10 +174,11 @@ struct bytes effect_tell(struct machine *m, const struct effect_event *e, struct
         const struct records_plan *plan = e->plan;
         out.key = binary_of_bytes(e->record->key);
         if (plan)
-            tell_record(m, &e->record->version, plan->has_was ? &plan->was : NULL, &plan->now,
-                        &out);
+            tell_record(m, e, plan->has_was ? &plan->was : NULL, &plan->now, &out);
         else
             tell_duplicate(m, e, &out);
+    } else if (e->person && e->has_counted) {
+        out.warnings = warnings_of(m, e, NULL, NULL);
     }
     buf_reset(&m->row);
     generated_pack(&out.base, &m->row);

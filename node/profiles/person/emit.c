@@ -298,7 +298,7 @@ static void diff_pending(struct view_diff *d, const struct fact *before, const s
     struct index_event first = {.day = pending_first_day(f)};
     struct index_op op = {
         .kind = INDEX_PENDING, .member = d->p->id, .name = t->id, .event = &first};
-    op.number = wide_bounded((after ? after->sum : 0) - (before ? before->sum : 0));
+    op.number = wide_bounded(pending_points(after) - pending_points(before));
     if (first.day > d->m->today)
         emit(d->m, &op);
     defer_trait(d, t);

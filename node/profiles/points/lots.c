@@ -151,7 +151,20 @@ static struct bytes book(struct machine *m, struct bytes view, struct bytes cove
     else if (b->is_spend)
         debit(pending_left_out(m, view), b, m->today, &lots);
     else
-        debit(view, b, day, &lots);
+        debit(b->is_paid ? pending_left_out(m, view) : view, b, day, &lots);
+    return facts_built(m, &lots);
+}
+
+/* An adjustment beyond the balance must be meant for pending points, so it takes those first. */
+static struct bytes book_correction(struct machine *m, struct bytes view,
+                                    const struct schema_trait *t, struct booking b)
+{
+    struct facts_builder lots;
+    facts_builder_init(&lots, &m->scratch);
+    b.amount = -pending_take(m, view, t, wide_bounded(-(wide_t)b.amount), &lots);
+    struct bytes usable = pending_left_out(m, view);
+    if (b.amount < 0)
+        debit(usable, &b, m->today, &lots);
     return facts_built(m, &lots);
 }
 
@@ -174,9 +187,12 @@ struct bytes lots_book(struct machine *m, struct bytes view, struct bytes cover,
     struct booking b;
     while (booking_next(&r, &b)) {
         const struct schema_trait *t = schema_trait_by_id(m->o.schema, b.counter);
-        if (!t || !(t->expires.months || b.pending_days))
+        bool takes_pending = t && b.amount < 0 && pending_adjustable(m, view, c, t) > 0 &&
+                             lots_trait(m, view, t).sum + b.amount < 0;
+        if (!t || !(t->expires.months || b.pending_days || takes_pending))
             continue;
-        struct bytes lots = book(m, view, cover, t, &b, (int32_t)c->day);
+        struct bytes lots = takes_pending ? book_correction(m, view, t, b)
+                                          : book(m, view, cover, t, &b, (int32_t)c->day);
         all = all.len ? facts_joined(m, all, lots) : lots;
         if (reader_left(&r) > 0)
             view = view_after(m, view, &b, lots);

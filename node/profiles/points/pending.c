@@ -2,6 +2,8 @@
 #include "day_key.h"
 #include "points.h"
 
+#include <cluster/rules.h>
+
 #include <assert.h>
 
 enum { SUB_SIZE = 2 * DAY_KEY_SIZE };
@@ -43,10 +45,61 @@ struct pending_iter pending_of(const struct machine *m, struct bytes view,
 bool pending_next(struct pending_iter *it, struct fact *out)
 {
     while (facts_next(&it->facts, out) && out->kind == FACT_PENDING && out->name == it->counter) {
-        if (pending_first_day(out) > it->today)
+        if (pending_first_day(out) > it->today && out->sum >= 0)
             return true;
     }
     return false;
+}
+
+int64_t pending_adjustable(const struct machine *m, struct bytes view, const struct command *c,
+                           const struct schema_trait *t)
+{
+    struct fact f;
+    wide_t sum = 0;
+    if (!c->is_adjustment || machine_rules(m) < RULES_SPENDS)
+        return 0;
+    for (struct pending_iter it = pending_of(m, view, t); pending_next(&it, &f);)
+        sum += f.sum;
+    return wide_bounded(sum);
+}
+
+/* Points that have paid a debt are in no lot. */
+static void take_from_lot(struct bytes view, const struct fact *pending, int64_t amount,
+                          struct facts_builder *out)
+{
+    struct bytes day = bytes_of(pending->sub.data + DAY_KEY_SIZE, DAY_KEY_SIZE);
+    struct fact lot;
+    if (!facts_find(view, FACT_LOT, pending->name, day, &lot))
+        return;
+    for (size_t i = 0; i < out->n; i++) {
+        if (out->items[i].kind == FACT_LOT && bytes_equal(out->items[i].sub, day))
+            lot.number += out->items[i].number;
+    }
+    if (lot.number > 0)
+        lots_add(out, lot.name, lot_last_day(&lot), lot.number < amount ? -lot.number : -amount);
+}
+
+int64_t pending_take(struct machine *m, struct bytes view, const struct schema_trait *t,
+                     int64_t amount, struct facts_builder *out)
+{
+    struct fact f;
+    wide_t later = 0; /* the points behind the fact at hand */
+    int64_t rest = amount;
+    assert(amount > 0);
+    for (struct pending_iter it = pending_of(m, view, t); pending_next(&it, &f);)
+        later += f.sum;
+    for (struct pending_iter it = pending_of(m, view, t); pending_next(&it, &f);) {
+        later -= f.sum;
+        int64_t taken = wide_bounded(amount - later < f.sum ? amount - later : f.sum);
+        if (taken <= 0)
+            continue;
+        pending_add(out, t->id, pending_first_day(&f), day_key_load(f.sub.data + DAY_KEY_SIZE),
+                    -taken);
+        take_from_lot(view, &f, taken, out);
+        rest -= taken;
+    }
+    assert(rest >= 0);
+    return rest;
 }
 
 static void subtract(struct facts_builder *b, const struct fact *pending)

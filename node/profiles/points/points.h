@@ -65,6 +65,12 @@ enum { PENDING_NO_LOT = INT32_MAX };
 void pending_add(struct facts_builder *b, name_id counter, int32_t first_day, int32_t last_day,
                  int64_t amount);
 int32_t pending_first_day(const struct fact *pending);
+/* Its points; `f` may be NULL. An adjustment leaves a negative sum if the points that it took go,
+ * as with a void. That is a debt, and does not wait. */
+static inline wide_t pending_points(const struct fact *f)
+{
+    return f && f->sum > 0 ? f->sum : 0;
+}
 /* Is it a FACT_PENDING that has lost its meaning? */
 static inline bool pending_has_begun(const struct machine *m, const struct fact *f)
 {
@@ -81,6 +87,13 @@ struct pending_iter {
 struct pending_iter pending_of(const struct machine *m, struct bytes view,
                                const struct schema_trait *t);
 bool pending_next(struct pending_iter *it, struct fact *out);
+
+/* The pending points that the command may take beside the balance: 0 unless it is an adjustment. */
+int64_t pending_adjustable(const struct machine *m, struct bytes view, const struct command *c,
+                           const struct schema_trait *t);
+/* Takes up to `amount` of them and of their lots, the latest first day first. Returns the rest. */
+int64_t pending_take(struct machine *m, struct bytes view, const struct schema_trait *t,
+                     int64_t amount, struct facts_builder *out);
 
 /* The view as a spend sees it: pending points are out of its sums and lots. A lot is negative there
  * if its pending points have paid a debt. */

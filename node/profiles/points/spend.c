@@ -22,11 +22,7 @@ struct verdict {
 static int64_t spent_by(const struct record_message *record, name_id counter)
 {
     struct record_counter c;
-    for (struct reader r = reader_of(record->version.counters); record_counter_next(&r, &c);) {
-        if (c.id == counter && c.is_spent)
-            return c.amount;
-    }
-    return 0;
+    return record_counters_find(record->version.counters, counter, true, &c) ? c.amount : 0;
 }
 
 /* A record is tested only for what it spends more than before. */
@@ -52,8 +48,10 @@ static struct verdict test_spends(struct machine *m, const struct profile *p,
             continue;
         const struct schema_trait *t = schema_trait_by_id(m->o.schema, b.counter);
         int64_t balance = t ? lots_trait(m, view, t).number : 0;
+        wide_t most =
+            (wide_t)(balance > 0 ? balance : 0) + (t ? pending_adjustable(m, view, c, t) : 0);
         struct verdict v = {b.counter, balance, balance,
-                            balance < bookings_spent(c->bookings, b.counter)};
+                            most < bookings_spent(c->bookings, b.counter)};
         if (records_is_keyed(record)) {
             struct records_plan plan = records_plan(m, p, c, record);
             v = test_record(m, &plan, v);

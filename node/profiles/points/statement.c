@@ -174,10 +174,10 @@ bool statement_pack(struct machine *m, struct profile *p, struct arena *arena, s
     overflow_fetch_ids(m, &p->rec);
     uint64_t all_rows = count_rows(m, &p->rec);
     /* At one time, records earn first and spend last. */
-    records_statement(m, p->rec.book, false, add_line, &l);
+    records_statement(m, p, false, add_line, &l);
     for (size_t i = 0; i < p->rec.n_ids; i++)
         add_ledger(m, p->rec.ids[i].handle, all_rows, &l);
-    records_statement(m, p->rec.book, true, add_line, &l);
+    records_statement(m, p, true, add_line, &l);
     for (size_t i = 0; i < s->n_traits; i++) {
         if (s->traits[i].expires.months)
             add_expiries(m, p->view, s->traits[i].id, &l);

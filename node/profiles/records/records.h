@@ -30,8 +30,10 @@ static inline bool records_adds_version(const struct records_plan *plan)
 {
     return plan && plan->is_kept && plan->now.n > (plan->has_was ? plan->was.n : 0);
 }
-/* The shard must first hear of RULES_PROGRAMME: until then its index file holds no reversals. */
-bool records_is_early(const struct machine *m, struct bytes record);
+/* The shard must first hear of the rules that the command's version or bookings need. Before
+ * RULES_PROGRAMME, its index file holds no reversals. */
+bool records_is_early(const struct machine *m, const struct command *c);
+bool records_version_is_early(const struct machine *m, const struct version *v);
 /* Adds the facts that the message gives its fragment. */
 void records_add_facts(struct machine *m, const struct record_message *r,
                        struct facts_builder *out);
@@ -91,7 +93,7 @@ typedef void (*records_entry_cb)(void *ctx, name_id counter, const struct statem
 /* The newest records' earnings, or spends, for counters with a ledger. Texts live as long as the
  * command.
  */
-void records_statement(struct machine *m, uint64_t book, bool of_spends, records_entry_cb cb,
-                       void *ctx);
+void records_statement(struct machine *m, const struct profile *p, bool of_spends,
+                       records_entry_cb cb, void *ctx);
 
 #endif

@@ -79,11 +79,20 @@ bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct
 
 /* --- plans --- */
 
-bool records_is_early(const struct machine *m, struct bytes record)
+bool records_version_is_early(const struct machine *m, const struct version *v)
+{
+    return (v->is_extended && machine_rules(m) < RULES_PROGRAMME) ||
+           (v->keeps && machine_rules(m) < RULES_SPENDS);
+}
+
+bool records_is_early(const struct machine *m, const struct command *c)
 {
     struct record_message r;
-    return record.len > 0 && machine_rules(m) < RULES_PROGRAMME &&
-           record_message_decode(record, &r) && r.version.is_extended;
+    if (machine_rules(m) >= RULES_SPENDS)
+        return false;
+    return bookings_have_paid(c->bookings) ||
+           (c->record.len > 0 && record_message_decode(c->record, &r) &&
+            records_version_is_early(m, &r.version));
 }
 
 /* A spend keeps the lots that the record has taken so far. Returns what those do not cover. */
@@ -217,8 +226,9 @@ static void plan_record(struct machine *m, const struct profile *p, const struct
     if (plan->has_was)
         s->versions->v.counters = with_first_rules(m, &plan->was, s->versions->v.counters);
     if (s->versions->v.is_extended)
-        s->versions->v.stamp = stamp_make(m, &s->versions->v, plan->has_was ? &plan->was : NULL,
-                                          p ? p->view : bytes_of(NULL, 0), c->facts);
+        s->versions->v.stamp =
+            stamp_make(m, s->event, &s->versions->v, plan->has_was ? &plan->was : NULL,
+                       p ? p->view : bytes_of(NULL, 0), c->facts);
     s->versions->v.takes = takes_of(m, p ? p->view : bytes_of(NULL, 0), c, plan);
     plan->now = sheet_unite(plan->has_was ? &plan->was : NULL, s, &m->scratch);
     plan->is_kept = true;

@@ -1,10 +1,16 @@
 /* A record's entries in a statement are derived from its versions, so they do not depend on the
  * order of arrival. All have the record's time. */
+#include "keeps.h"
 #include "records.h"
+#include "runs.h"
+#include "stamp.h"
 
+#include <cluster/rules.h>
 #include <proto/earning.h>
 
 enum { BYTES_READ_MAX = 4 << 20 };
+
+static const char RATED_ON_ARRIVAL[] = " (rated on arrival)"; /* the longest remark */
 
 struct telling {
     struct machine *m;
@@ -12,18 +18,18 @@ struct telling {
     void *ctx;
     size_t n_entries;
     bool of_spends;
+    struct bytes view;
     /* Of the record at hand. */
     const struct sheet *sheet;
     const struct standing *standing;
 };
 
-static void tell(struct telling *t, const struct record_counter *c, int64_t change,
-                 const struct version *by, const char *remark)
+static void put_entry(struct telling *t, const struct record_counter *c, int64_t change,
+                      const struct version *by, const char *remark)
 {
-    _Static_assert(RECORD_KEY_MAX + sizeof " (corrected)" <= MESSAGE_ID_MAX, "entries are bounded");
+    _Static_assert(RECORD_KEY_MAX + sizeof RATED_ON_ARRIVAL <= MESSAGE_ID_MAX,
+                   "entries are bounded");
     struct bytes key = schema_key_number(t->sheet->key), suffix = bytes_of_str(remark);
-    if (change == 0)
-        return;
     uint8_t *id = arena_must(&t->m->scratch, key.len + suffix.len);
     memcpy(id, key.data, key.len);
     memcpy(id + key.len, suffix.data, suffix.len);
@@ -34,6 +40,13 @@ static void tell(struct telling *t, const struct record_counter *c, int64_t chan
                                 .message_id = bytes_of(id, key.len + suffix.len)};
     t->cb(t->ctx, c->id, &e);
     t->n_entries++;
+}
+
+static void tell(struct telling *t, const struct record_counter *c, int64_t change,
+                 const struct version *by, const char *remark)
+{
+    if (change != 0)
+        put_entry(t, c, change, by, remark);
 }
 
 /* Returns its place among the version's counters; -1: it has none like it. */
@@ -48,14 +61,16 @@ static ptrdiff_t find_counter(const struct version *v, const struct record_count
     return -1;
 }
 
-static int64_t amount_in(const struct telling *t, const struct version *v,
-                         const struct record_counter *like)
+static int64_t amount_in(const struct telling *t, const struct sheet_group *g,
+                         const struct sheet_version *of, const struct record_counter *like)
 {
     struct record_counter c;
     struct arena_mark mark = arena_mark(&t->m->scratch);
+    const struct version *v = &keeps_version(g, of, &t->m->scratch)->v;
     ptrdiff_t place = find_counter(v, like, &c);
     if (place >= 0 && c.is_earned && v->terms.len > 0)
-        c.amount = earning_of_version(v, (size_t)place, t->standing->day, &t->m->scratch);
+        c.amount = int64_add_saturating(
+            c.amount, earning_of_version(v, (size_t)place, t->standing->day, &t->m->scratch));
     arena_rewind(&t->m->scratch, mark);
     return place >= 0 && c.amount > 0 ? c.amount : 0;
 }
@@ -70,6 +85,28 @@ static const char *remark_of_refunds(const struct standing *s)
     return " (exchange)";
 }
 
+/* Entries of 0, for points that the person may have expected. */
+static void tell_doubts(struct telling *t, const struct record_counter *c)
+{
+    const struct standing *s = t->standing;
+    struct record_counter own;
+    if (s->state != STANDING_STANDS || machine_rules(t->m) < RULES_SPENDS)
+        return;
+    if (c->is_spent && standing_still_spent(s, c->id) > 0)
+        put_entry(t, c, 0, s->refunds[s->n_refunds - 1].version, " (still spent)");
+    ptrdiff_t place = find_counter(&s->best->v, c, &own);
+    if (place >= 0 && own.is_earned && stamp_is_doubtful(t->m, s, (size_t)place, t->view))
+        put_entry(t, c, 0, &s->best->v, RATED_ON_ARRIVAL);
+}
+
+/* Has a merge brought the same step of an automation from another person? */
+static bool is_second_gift(const struct telling *t, const struct sheet_group *g,
+                           const struct sheet_version *v)
+{
+    return v > g->versions && v->owner != v[-1].owner && runs_is_step(t->m, t->sheet->event) &&
+           machine_rules(t->m) >= RULES_SPENDS;
+}
+
 static void tell_counter(struct telling *t, const struct sheet_group *g,
                          const struct record_counter *c)
 {
@@ -80,9 +117,16 @@ static void tell_counter(struct telling *t, const struct sheet_group *g,
     for (const struct sheet_version *v = g->versions; v < g->versions + g->n; v++) {
         if (v->v.flags & VERSION_IS_VOID)
             voided = &v->v;
+        if (told != 0 && is_second_gift(t, g, v)) {
+            int64_t gift = amount_in(t, g, v, c), stays = sheet_is_copy(g, v) ? told : gift;
+            tell(t, c, gift, &v->v, "");
+            tell(t, c, stays - gift - told, &v->v, " (merged)");
+            told = stays;
+            continue;
+        }
         if ((v->v.flags & VERSION_IS_VOID) || sheet_is_copy(g, v))
             continue;
-        int64_t amount = amount_in(t, &v->v, c);
+        int64_t amount = amount_in(t, g, v, c);
         tell(t, c, amount - told, &v->v, remark);
         told = amount;
         remark = told != 0 || remark[0] ? " (corrected)" : "";
@@ -92,6 +136,7 @@ static void tell_counter(struct telling *t, const struct sheet_group *g,
         tell(t, c, left - told, voided, " (void)");
     else if (s->n_refunds > 0)
         tell(t, c, left - told, s->refunds[s->n_refunds - 1].version, remark_of_refunds(s));
+    tell_doubts(t, c);
 }
 
 static bool is_first_mention(const struct sheet_group *g, const struct sheet_version *v,
@@ -124,15 +169,15 @@ static void tell_sheet(struct telling *t, const struct sheet *sheet)
     t->standing = NULL;
 }
 
-void records_statement(struct machine *m, uint64_t book, bool of_spends, records_entry_cb cb,
-                       void *ctx)
+void records_statement(struct machine *m, const struct profile *p, bool of_spends,
+                       records_entry_cb cb, void *ctx)
 {
-    struct telling t = {.m = m, .cb = cb, .ctx = ctx, .of_spends = of_spends};
+    struct telling t = {.m = m, .cb = cb, .ctx = ctx, .of_spends = of_spends, .view = p->view};
     struct book b;
     struct sheet_head h;
     struct sheet s;
     size_t bytes = 0;
-    if (!book || !book_open(m, book, &b))
+    if (!p->rec.book || !book_open(m, p->rec.book, &b))
         return;
     struct book_walk w = book_older_than(&b, NULL);
     while (bytes < BYTES_READ_MAX && t.n_entries < STATEMENT_ENTRIES_MAX && book_next(&w, &h)) {

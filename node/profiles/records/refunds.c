@@ -15,8 +15,9 @@ struct refunding {
     decimal_t gross, goods; /* its amount before any refund, and that less its charges */
     /* The amounts of all its lines, and of what refunds without an amount have taken of them. */
     wide_t listed, returned;
-    bool *is_gone; /* by line */
-    size_t *found; /* room for find_lines: twice the lines */
+    size_t unmatched; /* refunded lines that have matched none */
+    bool *is_gone;    /* by line */
+    size_t *found;    /* room for find_lines: twice the lines */
     /* By counter: what refunds have named (-1: nothing), and the goods that the others took. */
     wide_t *named, *unnamed;
 };
@@ -156,7 +157,9 @@ static wide_t refund_line(struct refunding *r, struct record_values back)
     const struct record_value *named = number_of(back, r->amount);
     wide_t worth = named ? named->number : 0;
     bool is_whole = !has_number(back, 0);
-    for (size_t k = 0, n = find_lines(r, back); k < n && (is_whole || has_number(back, 1)); k++) {
+    size_t n = find_lines(r, back);
+    r->unmatched += n == 0 && (!named || r->order->n_lines > 0);
+    for (size_t k = 0; k < n && (is_whole || has_number(back, 1)); k++) {
         size_t i = r->found[k];
         struct record_values line = r->order->lines[i];
         struct record_value *amount = number_of(line, r->amount);
@@ -379,7 +382,9 @@ static bool refund_one(struct refunding *r, struct standing_refund *refund,
         refund->amount = lower(amount, INT64_MAX);
         return true;
     }
+    r->unmatched = 0;
     wide_t of_lines = refund_lines(r, back);
+    refund->has_unmatched_line = r->unmatched > 0 && (!named || r->order->n_lines > 0);
     decimal_t charges = charges_left(r);
     refund->amount = named ? named->number : 0;
     lower_all(r->order->fields, back->fields);

@@ -2,6 +2,7 @@
  * receipt, varint n, n times (varint owner, with an import u8 128 and its u32 id, version as in
  * proto/records.c). */
 #include "sheet.h"
+#include "keeps.h"
 #include "record.h"
 
 #include <base/hash.h>
@@ -156,7 +157,8 @@ static int copy_compare(const struct version *a, const struct version *b)
 {
     if (!a->is_extended || !b->is_extended)
         return COMPARE(a->is_extended, b->is_extended);
-    int c = COMPARE(a->terms.len, b->terms.len);
+    int c = COMPARE(a->keeps, b->keeps);
+    c = c ? c : COMPARE(a->terms.len, b->terms.len);
     c = c ? c : bytes_compare(a->terms, b->terms);
     c = c ? c : bytes_compare(a->stamp, b->stamp);
     c = c ? c : bytes_compare(a->counters, b->counters);
@@ -381,7 +383,8 @@ static bool has_better(const struct sheet *s, size_t at, unsigned mask, unsigned
     for (const struct sheet_version *w = v + 1; w < end && group_compare(v, w) == 0; w++) {
         if (w->v.digest == v->v.digest) /* it was filed again while an import was open */
             continue;
-        if (w->owner == v->owner && outlasts(w, v->import) && (w->v.flags & mask) == flags)
+        if (w->owner == v->owner && outlasts(w, v->import) && (w->v.flags & mask) == flags &&
+            keeps_nothing_of(&w->v, &v->v))
             return true;
     }
     return false;

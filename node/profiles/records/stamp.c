@@ -1,8 +1,8 @@
 #include "stamp.h"
 #include "points.h"
-#include "standing.h"
 
 #include <base/birthday.h>
+#include <cluster/rules.h>
 #include <proto/earning.h>
 
 static struct bytes best_stamp(const struct sheet *s)
@@ -39,15 +39,45 @@ static name_id level_of(struct machine *m, struct bytes view)
     return 0;
 }
 
-/* 0: none. All rules of an event name the same trait. */
-static name_id birthday_asked(struct bytes terms)
+/* What terms ask about the person. */
+struct questions {
+    name_id birth; /* 0: none. All rules of an event name the same trait */
+    bool level, first;
+};
+
+static struct questions questions_of(struct bytes terms)
 {
+    struct questions q = {0};
     struct earning_term t;
     for (struct reader r = reader_of(terms); earning_term_next(&r, &t);) {
-        if (t.birthday != EARNING_ANY_DAY)
-            return t.birthday_of;
+        q.birth = !q.birth && t.birthday != EARNING_ANY_DAY ? t.birthday_of : q.birth;
+        q.level |= t.levels.len > 0;
+        q.first |= t.is_first;
     }
-    return 0;
+    return q;
+}
+
+static bool has_other_record(struct bytes view, name_id event, const struct sheet *was)
+{
+    struct fact count;
+    return facts_find(view, FACT_TOTAL, event, bytes_of(NULL, 0), &count) &&
+           count.number > (was && was->kind == SHEET_COUNTS ? 1 : 0);
+}
+
+/* While a first record did not stand, another may have taken its place. */
+static void put_first(struct buf *out, struct bytes kept, bool has_other, const struct sheet *was)
+{
+    bool is_first;
+    if (!earning_stamped_first(kept, &is_first) ||
+        (is_first && has_other && was && was->kind != SHEET_COUNTS))
+        earning_stamp_first(out, !has_other);
+}
+
+static bool has_later_record(struct bytes view, name_id event, msec_t ts)
+{
+    struct fact span;
+    return facts_find(view, FACT_EVENT, event, bytes_of(NULL, 0), &span) &&
+           (span.ts > ts || span.number > ts);
 }
 
 static int32_t day_of_record(const struct version *v, const struct sheet *was)
@@ -67,15 +97,16 @@ static enum earning_birthday match_of(const struct schema_trait *t, struct bytes
 }
 
 /* The level is stamped even if no term asks for it, since a backdated rule may. */
-struct bytes stamp_make(struct machine *m, const struct version *v, const struct sheet *was,
-                        struct bytes view, struct bytes facts)
+struct bytes stamp_make(struct machine *m, name_id event, const struct version *v,
+                        const struct sheet *was, struct bytes view, struct bytes facts)
 {
     if (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND))
         return bytes_of(NULL, 0);
     struct bytes kept = was ? best_stamp(was) : bytes_of(NULL, 0);
     if (v->terms.len == 0)
         return kept;
-    name_id level = 0, birth = birthday_asked(v->terms);
+    struct questions asked = questions_of(v->terms);
+    name_id level = 0, birth = asked.birth;
     enum earning_birthday match = EARNING_ANY_DAY;
     bool lacks_level = m->o.schema->level_by && !earning_stamped_level(kept, &level);
     bool lacks_birthday = birth && !earning_stamped_birthday(kept, birth, &match);
@@ -91,5 +122,42 @@ struct bytes stamp_make(struct machine *m, const struct version *v, const struct
         earning_stamp_level(&m->row, level);
     if (lacks_birthday)
         earning_stamp_birthday(&m->row, birth, match);
+    if (asked.first)
+        put_first(&m->row, kept, has_other_record(view, event, was), was);
+    if (lacks_level && asked.level && machine_rules(m) >= RULES_RUNS &&
+        has_later_record(view, event, v->ts))
+        earning_stamp_late(&m->row);
     return arena_must_copy(&m->scratch, buf_bytes(&m->row));
+}
+
+bool stamp_is_late(struct machine *m, const struct version *v, struct bytes view)
+{
+    name_id level;
+    if (!m->o.schema->level_by || !earning_stamped_late(v->stamp) ||
+        !earning_stamped_level(v->stamp, &level))
+        return false;
+    name_id lowest = level_of(m, bytes_of(NULL, 0));
+    return level != lowest || level_of(m, view) != lowest;
+}
+
+bool stamp_is_doubtful(struct machine *m, const struct standing *s, size_t counter,
+                       struct bytes view)
+{
+    const struct version *v = &s->best->v;
+    struct earning_term t;
+    enum earning_birthday then;
+    for (struct reader r = reader_of(v->terms); earning_term_next(&r, &t);) {
+        if (t.counter != counter || (t.has_from && s->day < t.from) ||
+            (t.has_until && s->day > t.until))
+            continue;
+        if (t.levels.len > 0 && stamp_is_late(m, v, view))
+            return true;
+        if (!t.birthday || !earning_stamped_birthday(v->stamp, t.birthday_of, &then))
+            continue;
+        enum earning_birthday now =
+            match_of(schema_trait_by_id(m->o.schema, t.birthday_of), view, s->day);
+        if ((now >= t.birthday) != (then >= t.birthday))
+            return true;
+    }
+    return false;
 }

@@ -1,13 +1,18 @@
-/* A record's stamp (proto/earning.h): the person's level and birthday, as the record found them. */
+/* A record's stamp (proto/earning.h): the level, birthday and other records that it found. */
 #ifndef PROFILES_STAMP_H
 #define PROFILES_STAMP_H
 
 #include "machine_internal.h"
-#include "sheet.h"
+#include "standing.h"
 
 /* The stamp for a new version of the sheet `was` (NULL: none), in the scratch arena. It keeps the
  * answers that the record has. `view` is the person's before the message, which brings `facts`. */
-struct bytes stamp_make(struct machine *m, const struct version *v, const struct sheet *was,
-                        struct bytes view, struct bytes facts);
+struct bytes stamp_make(struct machine *m, name_id event, const struct version *v,
+                        const struct sheet *was, struct bytes view, struct bytes facts);
+/* Did the record come after a later one, for a person who has left the lowest level? */
+bool stamp_is_late(struct machine *m, const struct version *v, struct bytes view);
+/* Might another order of arrival have given other points of the counter at that place? */
+bool stamp_is_doubtful(struct machine *m, const struct standing *s, size_t counter,
+                       struct bytes view);
 
 #endif

@@ -1,4 +1,5 @@
 #include "standing.h"
+#include "keeps.h"
 #include "points.h"
 #include "refunds.h"
 #include "reversals.h"
@@ -61,7 +62,7 @@ static const struct version *read_groups(const struct sheet *s, struct arena *ar
     for (size_t at = 0; at < s->n;) {
         struct sheet_group g = sheet_group_at(s, &at);
         if (!(g.best->v.flags & VERSION_IS_REFUND)) {
-            out->best = g.best;
+            out->best = keeps_version(&g, g.best, arena);
             out->is_corrected = is_corrected(&g);
             out->state = g.is_cancelled ? STANDING_VOID : STANDING_STANDS;
             voided = g.is_cancelled ? sheet_first_void(&g) : NULL;
@@ -231,6 +232,22 @@ int64_t standing_amount(const struct standing *s, name_id counter, bool is_spent
             return s->counters[i].amount;
     }
     return 0;
+}
+
+int64_t standing_still_spent(const struct standing *s, name_id counter)
+{
+    struct record_counter c;
+    bool has_taken = false;
+    int64_t spent = standing_amount(s, counter, true);
+    for (size_t i = 0; i < s->n_refunds && spent > 0; i++) {
+        const struct version *v = s->refunds[i].version;
+        has_taken |= s->refunds[i].taken > 0 && !v->is_exchange;
+        if (record_counters_find(v->counters, counter, true, &c))
+            return 0;
+    }
+    bool is_whole = has_taken && record_counters_find(s->best->v.counters, counter, true, &c) &&
+                    c.amount == spent;
+    return is_whole ? spent : 0;
 }
 
 /* --- comparing --- */

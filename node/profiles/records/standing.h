@@ -19,7 +19,8 @@ struct standing_refund {
     decimal_t amount; /* what it is worth; negative if the customer paid for an exchange */
     decimal_t taken;  /* the part of that which earlier refunds had left of the order */
     bool is_for_all;  /* it names no part of the order */
-    size_t n_lines;   /* of an exchange */
+    bool has_unmatched_line;
+    size_t n_lines; /* of an exchange */
 };
 
 /* See reversals.h. */
@@ -35,7 +36,7 @@ struct standing_reversal {
 struct standing {
     enum standing_state state;
     name_id event;
-    const struct sheet_version *best; /* NULL: awaited or retired */
+    const struct sheet_version *best; /* with its kept parts; NULL: awaited or retired */
     bool is_corrected;                /* the record has several versions that are not void */
     msec_t ts;
     int32_t day;
@@ -57,6 +58,8 @@ struct standing standing_of(const struct sheet *s, struct arena *arena);
 enum sheet_kind standing_kind(const struct standing *s);
 /* The amount of a counter that it has earned or spent; 0 unless it stands. */
 int64_t standing_amount(const struct standing *s, name_id counter, bool is_spent);
+/* Its spend of the counter, if a refund has taken money and no refund names that spend; else 0. */
+int64_t standing_still_spent(const struct standing *s, name_id counter);
 bool standing_counts_the_same(const struct standing *a, const struct standing *b);
 
 /* The event (`line` 0) or one of its lines (from 1). `sign` is 1, or -1 to take it back. */

@@ -29,6 +29,7 @@ struct earning_term {
     struct bytes levels; /* each the u32 id of its name; empty: any level, or none */
     enum earning_birthday birthday;
     name_id birthday_of; /* the trait, unless EARNING_ANY_DAY */
+    bool is_first;       /* needs RULES_RUNS */
 };
 
 void earning_term_put(struct buf *out, const struct earning_term *t);
@@ -40,7 +41,13 @@ bool earning_term_next(struct reader *r, struct earning_term *out);
 /* `level` 0: the person has none. */
 void earning_stamp_level(struct buf *stamp, name_id level);
 void earning_stamp_birthday(struct buf *stamp, name_id trait, enum earning_birthday match);
+/* These two need RULES_RUNS. A no overrules every yes. */
+void earning_stamp_first(struct buf *stamp, bool is_first);
+/* The level was taken while a later record stood. It changes no points. */
+void earning_stamp_late(struct buf *stamp);
 /* False: the stamp does not say. */
+bool earning_stamped_first(struct bytes stamp, bool *is_first);
+bool earning_stamped_late(struct bytes stamp);
 bool earning_stamped_level(struct bytes stamp, name_id *level);
 bool earning_stamped_birthday(struct bytes stamp, name_id trait, enum earning_birthday *match);
 
@@ -59,7 +66,7 @@ struct earning_used {
 /* The values that terms apply to. Money is in the schema's currency. */
 struct earning_basis {
     int32_t day;
-    struct bytes stamp; /* empty: terms with a level or a birthday give nothing */
+    struct bytes stamp; /* empty: terms that ask about the person give nothing */
     struct record_values fields;
     uint32_t charges;                  /* as in struct version */
     const struct record_values *lines; /* in the version's places; one that is gone is empty */

@@ -21,6 +21,7 @@ enum {
 struct booking {
     name_id counter;
     bool is_spend;  /* the balance must cover it; the amount is negative */
+    bool is_paid;   /* from rules 20, in place of is_spend: it was spent on the event's day */
     int64_t amount; /* never 0 */
     /* Of a positive amount, from rules 18. */
     uint32_t pending_days;
@@ -31,6 +32,7 @@ void booking_put(struct buf *out, const struct booking *b);
 /* False at the end, and at an invalid booking (then `r->ok` is false). */
 bool booking_next(struct reader *r, struct booking *out);
 bool bookings_check(struct bytes bookings);
+bool bookings_have_paid(struct bytes bookings);
 /* The sum of the spends from this counter, as a positive number. */
 int64_t bookings_spent(struct bytes bookings, name_id counter);
 

@@ -56,6 +56,8 @@ struct record_counter {
 void record_counter_put(struct buf *out, const struct record_counter *c);
 /* False at the end, and at an invalid one (then `r->ok` is false). */
 bool record_counter_next(struct reader *r, struct record_counter *out);
+bool record_counters_find(struct bytes counters, name_id id, bool is_spent,
+                          struct record_counter *out);
 
 /* The part of one lot that a spend took. */
 struct record_take {
@@ -79,6 +81,14 @@ enum version_flag {
     VERSION_FLAGS_END = 1 << 7
 };
 
+/* The parts that a version leaves to the record's other versions. Events have the same bits. */
+enum version_keeps {
+    VERSION_KEEPS_SPEND = 1 << 0, /* of each counter that it does not spend itself */
+    VERSION_KEEPS_LINES = 1 << 1,
+    VERSION_KEEPS_OTHER_SPENDS = 1 << 2, /* of each counter that it does not name at all */
+    VERSION_KEEPS_END = 1 << 3
+};
+
 struct version {
     unsigned flags;
     msec_t ts;
@@ -100,6 +110,7 @@ struct version {
      * is zero. Of these, the digest has only `is_exchange` and `seq`, and only if they are set. */
     bool is_extended;
     bool is_exchange; /* a refund whose numbers keep their signs: negative ones leave */
+    uint8_t keeps;    /* enum version_keeps; needs RULES_SPENDS. Never in a void or a refund */
     /* Bit i stands for the i-th of `fields`. */
     uint32_t charges;    /* money within `amount` that is not goods */
     uint32_t from_lines; /* enums that were taken from the greatest line */

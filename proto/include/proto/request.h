@@ -131,7 +131,7 @@ struct event_message {
 /* With a counter's name, the message id of its opening balance from any table. */
 #define OPENING_ID_PREFIX "opening-balance-"
 
-enum { EVENT_KEEPS_SPEND = 1, EVENT_KEEPS_LINES = 2 };
+enum { EVENT_KEEPS_SPEND = 1, EVENT_KEEPS_LINES = 2, EVENT_KEEPS_OTHER_SPENDS = 4 };
 
 /* It has a field of rules 20. */
 static inline bool event_tells_of_the_past(const struct event_message *e)

@@ -146,6 +146,10 @@ static void read_head(struct world *w, char *text, struct event_message *e)
             e->traits[e->n_traits++] = v;
         } else if (strstr(word, "likes=") || strstr(word, "mail=")) {
             read_change(word, v, e);
+        } else if (strncmp(word, "keeps=", 6) == 0) {
+            e->keeps = (uint32_t)v.integer;
+        } else if (strncmp(word, "paid=", 5) == 0) {
+            e->is_paid = v.integer != 0;
         } else if (strncmp(word, "spend=", 6) == 0) {
             v.name = bytes_of_str("points");
             e->spends[e->n_spends++] = v;

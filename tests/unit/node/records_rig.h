@@ -11,9 +11,10 @@ int records_setup_with(void **state, uint32_t rules);
 int records_setup_from(void **state, const char *yaml, uint32_t rules);
 
 /* "WHO... NAME=VALUE... | FIELD=VALUE... | LINE'S FIELD=VALUE... | ...". The names are id (of the
- * message), ago (days), event, spend, city, counters, the set likes (-likes removes, !likes
- * replaces) and the identity mail (!mail is current). `updated=N` is N minutes after the year
- * 2026 began. Digits are an integer, and a~b is a list. A refusal by the router has its text. */
+ * message), ago (days), event, spend, paid, keeps, city, counters, the set likes (-likes removes,
+ * !likes replaces) and the identity mail (!mail is current). `updated=N` is N minutes after the
+ * year 2026 began. Digits are an integer, and a~b is a list. A refusal by the router has its text.
+ */
 struct saga_answer send_event(struct world *w, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 /* The same event, for race_sagas. */

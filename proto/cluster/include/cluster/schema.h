@@ -182,6 +182,7 @@ struct schema_earn {
     size_t n_where;
     const name_id *levels; /* of kind NAME_LEVEL, sorted; none: the rule is for everybody */
     size_t n_levels;
+    bool is_first; /* only for a record that arrives while no other of its event stands */
     enum earn_birthday birthday;
     const struct schema_trait *birthday_of; /* the same in all of an event's rules that have one */
 };
@@ -263,9 +264,10 @@ struct schema {
     const char *currency;      /* of all money, such as "CNY"; NULL: none is named */
     struct schema_rate *rates;
     size_t n_rates;
-    bool has_records;  /* it uses a key of the cluster file that needs RULES_RECORDS */
-    bool has_pending;  /* a counter has pending_days */
-    uint32_t tags_max; /* tags a profile may hold */
+    bool has_records;   /* it uses a key of the cluster file that needs RULES_RECORDS */
+    bool has_first_key; /* in an earning rule, also as `false`; it needs RULES_RUNS */
+    bool has_pending;   /* a counter has pending_days */
+    uint32_t tags_max;  /* tags a profile may hold */
     /* Sources that number their own events; a trailing * matches any suffix. */
     struct bytes *own_message_ids;
     size_t n_own_message_ids;
