@@ -331,6 +331,32 @@ static bool read_spends(struct event_line *l, struct tree *v)
            refuse(l, "spend: an object of counters and whole numbers is expected");
 }
 
+bool event_line_may_spend(const struct oneid_event *e)
+{
+    for (size_t i = 0; i < e->n_counters; i++) {
+        if (e->counters[i].type != ONEID_INTEGER || e->counters[i].integer < 0)
+            return true;
+    }
+    return e->n_spends > 0;
+}
+
+/* An invalid list refuses the event; otherwise it would remove the parts that it should keep. */
+static bool read_keeps(struct event_line *l, const struct tree *v)
+{
+    bool ok = tree_is_array(v) || tree_is_null(v);
+    for (size_t i = 0; ok && i < tree_array_size(v); i++) {
+        const struct tree *part = tree_array_get(v, i);
+        const char *name = tree_is_string(part) ? tree_string_value(part) : "";
+        if (strcmp(name, "spend") == 0)
+            l->event.keeps |= ONEID_KEEPS_SPEND;
+        else if (strcmp(name, "lines") == 0)
+            l->event.keeps |= ONEID_KEEPS_LINES;
+        else
+            ok = false;
+    }
+    return ok || refuse(l, "keeps: a list with \"spend\", \"lines\" or both is expected");
+}
+
 static bool read_tags(struct event_line *l, struct tree *v)
 {
     struct oneid_event *e = &l->event;
@@ -508,8 +534,14 @@ static bool read_rare_key(struct event_line *l, const char *key, struct tree *v)
 {
     if (tree_key_is(key, "consent"))
         return read_consents(l, v);
+    if (tree_key_is(key, "keeps"))
+        return read_keeps(l, v);
     if (tree_key_is(key, "last_day"))
         l->event.last_day = word_for_router(l, v);
+    else if (tree_key_is(key, "paid") && (tree_is_boolean(v) || tree_is_null(v)))
+        l->event.is_paid = tree_is_true(v);
+    else if (tree_key_is(key, "paid"))
+        leave_out(l, "paid: true or false is expected");
     else
         leave_out(l, "unknown key '%s'", document_show(key).text);
     return true;
@@ -562,6 +594,7 @@ static bool read_line(struct event_line *l, struct bytes line)
         if (!read_key(l, key, v))
             return false;
     }
+    l->event.is_paid = l->event.is_paid && event_line_may_spend(&l->event);
     /* With fields, it may be a record. */
     if (l->event.message_id.len == 0 && l->event.n_fields == 0 && !l->may_lack_id)
         return refuse(l, "message_id is missing");

@@ -8,10 +8,10 @@
 #include <ctype.h>
 
 static const char *const ROLES[] = {
-    "skip",    "id",       "trait",   "balance",    "add",        "tag",           "line",
-    "field",   "tags",     "event",   "time",       "message_id", "source",        "currency",
-    "updated", "void",     "refund",  "refunded",   "refund_of",  "refund_amount", "exchange",
-    "seq",     "last_day", "consent", "consent_at", "optout",     "calendar"};
+    "skip",     "id",      "trait",    "balance", "add",        "spend",      "tag",
+    "line",     "field",   "tags",     "event",   "time",       "message_id", "source",
+    "currency", "updated", "void",     "refund",  "refunded",   "refund_of",  "refund_amount",
+    "exchange", "seq",     "last_day", "consent", "consent_at", "optout",     "calendar"};
 _Static_assert(sizeof ROLES / sizeof *ROLES == COLUMN_ROLES, "each role has a name");
 
 const char *column_role_name(enum column_role role)
@@ -57,8 +57,9 @@ static bool read_role(struct config_node n, struct column *c)
             return true;
         }
     }
-    config_fail(n, "expected id, trait, balance, add, line_add, tag, field or line with a name, or "
-                   "another role of docs/reference/csv-mapping.md, such as time or skip");
+    config_fail(
+        n, "expected id, trait, balance, add, line_add, tag, field or line with a name, or "
+           "another role of docs/reference/csv-mapping.md, such as spend points, time or skip");
     return false;
 }
 
@@ -72,6 +73,8 @@ static void find_trait(struct config_node n, const struct schema *s, struct colu
                     c->target);
     else if (c->role != COLUMN_TRAIT && c->trait->merge != MERGE_SUM)
         config_fail(n, "'%s' is not a counter: write 'trait'", c->target);
+    else if (c->role == COLUMN_SPEND && c->trait->type != TRAIT_COUNTER)
+        config_fail(n, "'%s' is not a counter, so it cannot be spent: write 'add'", c->target);
 }
 
 /* The column's field, in the first event that has it and that the rows may have. */
@@ -101,6 +104,11 @@ bool column_map_has_key(const struct column_map *m)
             return true;
     }
     return m->implied_key != NULL;
+}
+
+bool column_map_has_spend(const struct column_map *m)
+{
+    return column_map_find(m, COLUMN_SPEND) != NULL;
 }
 
 const struct schema_field *column_map_amount(const struct column_map *m)
@@ -256,6 +264,11 @@ static bool may_repeat(const struct column *c)
            c->role == COLUMN_VOID || c->role == COLUMN_OPTOUT;
 }
 
+static bool adds_and_spends(const struct column *a, const struct column *b)
+{
+    return a->role == COLUMN_ADD && b->role == COLUMN_SPEND;
+}
+
 static void check_column(struct config_node n, const struct column_map *m, struct column *c)
 {
     if (c->role == COLUMN_ID) {
@@ -263,7 +276,7 @@ static void check_column(struct config_node n, const struct column_map *m, struc
         if (!c->ns)
             config_fail(n, "the schema has no namespace '%s'", c->target);
     }
-    if (c->role == COLUMN_TRAIT || c->role == COLUMN_BALANCE || c->role == COLUMN_ADD)
+    if (c->role >= COLUMN_TRAIT && c->role <= COLUMN_SPEND)
         find_trait(n, m->schema, c);
     if (c->role == COLUMN_TAG && strlen(c->target) > TAG_MAX_LEN)
         config_fail(n, "a tag has at most %d bytes", TAG_MAX_LEN);
@@ -277,7 +290,8 @@ static void check_column(struct config_node n, const struct column_map *m, struc
     check_event_key(n, m, c);
     for (const struct column *other = m->columns; other < c && !may_repeat(c); other++) {
         if ((other->role == c->role && strcmp(other->target, c->target) == 0) ||
-            (c->trait && other->trait == c->trait))
+            (c->trait && other->trait == c->trait && !adds_and_spends(c, other) &&
+             !adds_and_spends(other, c)))
             config_fail(n, "an earlier column goes to the same place; skip one of them");
     }
 }
@@ -468,6 +482,16 @@ static struct notation read_notation(struct config_node root)
     return n;
 }
 
+static void read_keeps(struct config_node n, struct column_map *m)
+{
+    static const char *const PARTS[] = {"spend", "lines"};
+    if (!config_list(n, "part", 0, 2))
+        return;
+    for (size_t i = 0; i < config_count(n); i++)
+        *(config_choice(config_item(n, i), PARTS, 2, 0) == 0 ? &m->keeps_spend : &m->keeps_lines) =
+            true;
+}
+
 static void read_map(struct config_node root, struct column_map *m)
 {
     static const struct config_key KEYS[] = {
@@ -477,7 +501,8 @@ static void read_map(struct config_node root, struct column_map *m)
         {"dates", false},         {"decimal", false},      {"serial_dates", false},
         {"lists", false},         {"verbatim", false},     {"currency", false},
         {"tags_again", false},    {"reconcile", false},    {"negative", false},
-        {"revive_erased", false}, {"keep_deleted", false}, {"instants", false}};
+        {"revive_erased", false}, {"keep_deleted", false}, {"instants", false},
+        {"keeps", false}};
     if (!config_map_repeating(root, KEYS, sizeof KEYS / sizeof *KEYS, N_SECTIONS))
         return;
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
@@ -501,6 +526,7 @@ static void read_map(struct config_node root, struct column_map *m)
     m->keeps_deleted = config_bool(config_get(root, "keep_deleted"), false);
     m->instants = read_column_names(config_get(root, "instants"), &m->n_instants);
     m->key = read_column_names(config_get(root, "key"), &m->n_key);
+    read_keeps(config_get(root, "keeps"), m);
     read_sections(root, m);
 }
 

@@ -520,6 +520,8 @@ static void propose(struct guess *g)
     for (size_t i = 0; i < g->n_columns; i++)
         check_column(g, i);
     translate_genders(g);
+    if (g->event)
+        guess_spends(g);
     if (g->has_programme && !g->is_export)
         guess_companions(g);
 }
@@ -650,6 +652,7 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uin
     g->head = sample->head;
     g->known = known;
     g->has_programme = rules >= RULES_PROGRAMME;
+    g->has_spends = rules >= RULES_SPENDS;
     g->has_changes = sample->has_changes;
     g->rows = sample->rows;
     g->n_rows = sample->n_rows;

@@ -78,6 +78,7 @@ struct guess {
     char genders[2][8];      /* the file's first word for each */
     bool is_of_refunds;      /* each row is one */
     bool has_programme;      /* the cluster has RULES_PROGRAMME */
+    bool has_spends;         /* and RULES_SPENDS */
     const char *lunar_trait; /* its column's name says that all dates are lunar; may be NULL */
     bool has_changes;        /* as in the sample */
     bool has_time, has_events, has_person, is_export;
@@ -184,6 +185,8 @@ void guess_scopes(struct guess *g);
 bool guess_changes_scope(const struct guess *g, size_t row);
 /* Proposes charges, `seq` and `exchange`, after the order's amount and lines. */
 void guess_order_details(struct guess *g);
+/* Proposes `spend` in the rows of g->event. */
+void guess_spends(struct guess *g);
 /* Proposes `last_day` and `calendar`, after the counters and dates. */
 void guess_companions(struct guess *g);
 

@@ -152,6 +152,34 @@ void guess_order_details(struct guess *g)
 
 /* --- points and birthdays --- */
 
+/* A list of refunds may repeat the spend of the whole order. */
+static void take_spend(struct guess *g, struct proposal *p, const struct schema_trait *t)
+{
+    if (!g->has_spends) {
+        p->note = "spent points? they are not deducted before oneidctl upgrade";
+    } else if (g->is_of_refunds) {
+        p->note = "write spend NAME if the refund gives these points back";
+    } else if (guess_find_role(g, COLUMN_SPEND, t->name)) {
+        p->note = "an earlier column goes to the same place";
+    } else {
+        p->column = (struct column){.role = COLUMN_SPEND, .target = t->name, .trait = t};
+        p->note = "deducted; skip it for orders from before the opening balances";
+    }
+}
+
+void guess_spends(struct guess *g)
+{
+    const struct schema *s = g->schema;
+    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        for (const struct schema_trait *t = s->traits; t < s->traits + s->n_traits; t++) {
+            if (t->type == TRAIT_COUNTER && proposal_is_free(p) &&
+                csv_name_is_spend(&p->name, t->name) &&
+                guess_fit(g, guess_place(g, p), guess_is_number) != FIT_BADLY)
+                take_spend(g, p, t);
+        }
+    }
+}
+
 static const char EXPIRY[] = "expir|lastday|validuntil|到期|过期|失效|有效期|清零|";
 
 /* A card expires too, so in a list of people the name must speak of points. */
@@ -240,7 +268,8 @@ void guess_companions(struct guess *g)
 {
     for (const struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
         const struct schema_trait *t = p->column.trait;
-        if (t && t->expires.months > 0 && !guess_find_role(g, COLUMN_LAST_DAY, NULL))
+        if (t && t->expires.months > 0 && p->column.role != COLUMN_SPEND &&
+            !guess_find_role(g, COLUMN_LAST_DAY, NULL))
             take_last_day(g, t->name);
         if (t && t->type == TRAIT_DATE && csv_name_means(&p->name, "birth"))
             take_calendar(g, p);

@@ -446,6 +446,26 @@ bool csv_name_is_change(const struct csv_name *n, const char *word)
     return false;
 }
 
+/* 消费积分 may be earned, 积分抵扣 may be money, and 买家支付积分 are a marketplace's own. */
+bool csv_name_is_spend(const struct csv_name *n, const char *word)
+{
+    static const char *const BEFORE[] = {"used", "use",  "spent", "spend", "redeemed",
+                                         "使用", "消耗", "抵扣",  "抵用",  "扣减",
+                                         "扣除", "兑换", "支付"};
+    static const char *const AFTER[] = {"used", "spent", "redeemed", "使用", "消耗"};
+    char folded[COLUMN_NAME_MAX + 1];
+    struct bytes rest = bytes_of_str(n->text);
+    bool has_verb = false;
+    (void)fold(bytes_of_str(word), folded);
+    (void)(csv_cell_take(&rest, "本次") || csv_cell_take(&rest, "本单"));
+    (void)(csv_cell_take_last(&rest, "数量") || csv_cell_take_last(&rest, "数"));
+    for (size_t i = 0; i < COUNT(BEFORE) && !has_verb; i++)
+        has_verb = csv_cell_take(&rest, BEFORE[i]);
+    for (size_t i = 0; i < COUNT(AFTER) && !has_verb; i++)
+        has_verb = csv_cell_take_last(&rest, AFTER[i]);
+    return has_verb && is_same(rest, folded, synonyms_of(folded));
+}
+
 const char *csv_name_platform(const struct csv_name *n)
 {
     for (size_t i = 0; i < COUNT(PLATFORMS); i++) {

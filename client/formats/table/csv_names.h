@@ -34,6 +34,8 @@ static inline bool csv_name_means(const struct csv_name *n, const char *word)
 bool csv_name_is(const struct csv_name *n, const char *word);
 /* Does it name a change of the counter `word`, such as "points earned"? */
 bool csv_name_is_change(const struct csv_name *n, const char *word);
+/* Does it name a spend of that counter, such as "points used"? */
+bool csv_name_is_spend(const struct csv_name *n, const char *word);
 /* The marketplace that uses this name, as a word for its namespace. NULL: it tells of none. */
 const char *csv_name_platform(const struct csv_name *n);
 

@@ -111,6 +111,13 @@ class ClientTest(unittest.TestCase):
         self.client.drop_trait("spare")
         self.fails("NOT_FOUND", self.client.drop_trait, "spare")
 
+    def test_a_version_keeps_a_paid_spend(self):
+        ids, sale = {"member": "debtor"}, {"order_no": "P1", "amount": 5}
+        self.client.ingest(None, ids, name="sale", fields=sale, spends={"points": 7}, paid=True)
+        self.client.ingest(None, ids, name="sale", fields={**sale, "amount": 6}, keeps=["spend"])
+        self.assertEqual(self.client.get("member", "debtor")["counters"], {"points": -7})
+        self.assertRaises(ValueError, self.client.ingest, None, ids, keeps="spend")
+
     def test_an_import_is_undone(self):
         client, phone = self.client, "13700000001"
         client.ingest("own", {"member": "kept"}, traits={"city": "Wuhan"}, counters={"points": 5})

@@ -13,6 +13,7 @@ enum column_role {
     COLUMN_TRAIT,
     COLUMN_BALANCE, /* a counter's total */
     COLUMN_ADD,     /* a counter's change */
+    COLUMN_SPEND,   /* points that were spent; needs RULES_SPENDS */
     COLUMN_TAG,     /* yes or no */
     COLUMN_LINE,    /* a field of the event's lines */
     COLUMN_FIELD,
@@ -71,7 +72,7 @@ struct column {
     enum column_role role;
     const char *target;                /* the word after the role; "" if it takes none */
     const struct schema_namespace *ns; /* COLUMN_ID */
-    const struct schema_trait *trait;  /* COLUMN_TRAIT, COLUMN_BALANCE, COLUMN_ADD */
+    const struct schema_trait *trait;  /* COLUMN_TRAIT, COLUMN_BALANCE, COLUMN_ADD, COLUMN_SPEND */
     struct column_value *values;       /* readings with COLUMN_VOID, else translations */
     size_t n_values;
     const char **parts; /* `joined`: the columns of the file that make it */
@@ -118,6 +119,7 @@ struct column_map {
     bool leaves_out_negative; /* an order with money below 0 is a return that names no sale */
     const char **accepted;    /* the stops that `accept` calls false alarms */
     size_t n_accepted;
+    bool keeps_spend, keeps_lines; /* the list `keeps`; needs RULES_SPENDS */
     /* For the changes of a database. */
     bool keeps_deleted;    /* a deleted order stands */
     const char **instants; /* the columns whose numbers are no local times */
@@ -133,6 +135,8 @@ void column_map_close(struct column_map *m);
 const struct column *column_map_find(const struct column_map *m, enum column_role role);
 /* Is a column the key of an event that the rows may have? */
 bool column_map_has_key(const struct column_map *m);
+/* Has a column, or a constant, the role `spend`? */
+bool column_map_has_spend(const struct column_map *m);
 /* The number `amount` of the event that all rows have, or NULL. */
 const struct schema_field *column_map_amount(const struct column_map *m);
 /* The first of its words that needs RULES_PROGRAMME, or NULL. */
