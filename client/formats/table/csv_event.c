@@ -46,6 +46,7 @@ void csv_events_close(struct csv_events *e)
     buf_free(&e->traits);
     buf_free(&e->counters);
     buf_free(&e->balances);
+    buf_free(&e->spends);
     buf_free(&e->fields);
     buf_free(&e->tags_add);
     buf_free(&e->tags_remove);
@@ -224,6 +225,23 @@ static const char *read_trait(struct csv_events *e, const struct csv_row *row,
     return NULL;
 }
 
+/* A return's signs are ignored. In a sale, -100 may be points that were taken or given back. */
+static const char *read_spend(struct csv_events *e, const struct column *c, struct bytes text)
+{
+    struct oneid_value v = {.name = c->target};
+    if (csv_cell_is_no_value(text))
+        return NULL;
+    const char *why = read_number(e, text, true, &v);
+    if (why)
+        return why;
+    if (e->out.is_exchange)
+        return v.integer == 0 ? NULL : "an exchange has no points of its own; empty their cells";
+    if (v.integer < 0 && !e->out.is_refund && !e->is_void)
+        return "spent points are negative; write them without a sign";
+    buf_put(&e->spends, &v, sizeof v);
+    return NULL;
+}
+
 const char *csv_read_field(const struct csv_events *e, const struct csv_row *row,
                            const struct schema_field *f, struct bytes text, struct oneid_value *v)
 {
@@ -384,6 +402,8 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
     case COLUMN_BALANCE:
     case COLUMN_ADD:
         return read_trait(e, row, c, text);
+    case COLUMN_SPEND:
+        return read_spend(e, c, text);
     case COLUMN_TAG:
         return read_tag(e, c, text);
     case COLUMN_TAGS:
@@ -661,6 +681,8 @@ static void finish(struct csv_events *e)
         give_last_day(e);
     to->traits = items(&e->traits, sizeof *to->traits, &to->n_traits);
     to->counters = items(&e->counters, sizeof *to->counters, &to->n_counters);
+    to->spends = items(&e->spends, sizeof *to->spends, &to->n_spends);
+    to->is_paid = to->n_spends > 0;
     to->fields = items(&e->fields, sizeof *to->fields, &to->n_fields);
     to->tags_add = items(&e->tags_add, sizeof *to->tags_add, &to->n_tags_add);
     to->tags_remove = items(&e->tags_remove, sizeof *to->tags_remove, &to->n_tags_remove);
@@ -687,7 +709,7 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
                                   struct complaint *why)
 {
     arena_reset(&e->arena);
-    e->traits.len = e->counters.len = e->balances.len = e->fields.len = 0;
+    e->traits.len = e->counters.len = e->spends.len = e->balances.len = e->fields.len = 0;
     e->tags_add.len = e->tags_remove.len = e->lines.len = e->ignored.len = e->left_out.len = 0;
     e->sale = bytes_of(NULL, 0);
     e->lacks_figure = false;

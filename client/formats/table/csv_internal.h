@@ -44,6 +44,7 @@ struct csv_events {
     struct bytes sale; /* the key of the order that this return names; else empty */
     struct oneid_identity ids[EVENT_IDENTITIES_MAX];
     struct buf traits, counters, balances, fields; /* struct oneid_value */
+    struct buf spends;                             /* likewise */
     struct buf left_out;                           /* struct complaint */
     struct buf tags_add, tags_remove, ignored;     /* struct oneid_str */
     struct buf lines;                              /* struct oneid_line */

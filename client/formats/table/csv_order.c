@@ -257,6 +257,7 @@ static bool is_figure(const struct csv_events *e, size_t i)
 {
     if (csv_role_at(e, i) != COLUMN_FIELD)
         return (csv_role_at(e, i) == COLUMN_ADD && !e->places[i].column->is_per_line) ||
+               csv_role_at(e, i) == COLUMN_SPEND ||
                (csv_role_at(e, i) == COLUMN_REFUND_AMOUNT && e->out.is_refund);
     const struct schema_field *f =
         schema_field_by_name(e->behaviour, bytes_of_str(e->places[i].column->target));
@@ -286,7 +287,9 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
             return csv_refuse_cell(e, i,
                                    role == COLUMN_ADD ? CSV_ROWS_DIFFER
                                        "if each line has its own, write 'line_add' for 'add'"
-                                                      : CSV_ROWS_DIFFER
+                                   : role == COLUMN_SPEND ? CSV_ROWS_DIFFER
+                                       "write the whole order's spend into its first row"
+                                                          : CSV_ROWS_DIFFER
                                        "map the column as 'line NAME', or skip it",
                                    why);
         known = text.len ? text : known;

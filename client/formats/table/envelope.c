@@ -271,14 +271,16 @@ static enum csv_status compare_with_old(struct envelope *v, const struct csv_row
 {
     struct csv_events *e = v->table->events;
     struct csv_row old = *now;
-    if (!e->has_keys && !csv_event_of(e, now) && e->first_of[COLUMN_ADD] == e->n_places)
+    if (!e->has_keys && !csv_event_of(e, now) && e->first_of[COLUMN_ADD] == e->n_places &&
+        e->first_of[COLUMN_SPEND] == e->n_places)
         return CSV_ROW;
     enum csv_status status = v->frame.old ? read_image(v, true, &old, why) : CSV_ROW;
     if (status != CSV_ROW || !counts(e, &old))
         return status == CSV_FAILED ? status : CSV_ROW;
     if (!csv_order_has_key(e, &old)) {
         const struct csv_event *was = csv_events_read(e, &old, why);
-        v->change.has_counted = was && (was->event.name || was->event.n_counters > 0);
+        v->change.has_counted =
+            was && (was->event.name || was->event.n_counters + was->event.n_spends > 0);
         v->skipped[ENVELOPE_SKIP_UPDATE] += v->change.has_counted;
     } else if (!replaces(e, now, &old)) {
         v->former = old;

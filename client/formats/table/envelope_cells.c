@@ -57,8 +57,8 @@ static enum envelope_use use_of(const struct column_map *map, const struct colum
     if (role == COLUMN_TIME || role == COLUMN_UPDATED || role == COLUMN_LAST_DAY ||
         role == COLUMN_CONSENT_AT || role == COLUMN_OPTOUT || is_date_trait(c))
         return ENVELOPE_AS_TIME;
-    bool is_number = role == COLUMN_BALANCE || role == COLUMN_ADD || role == COLUMN_REFUNDED ||
-                     role == COLUMN_REFUND_AMOUNT ||
+    bool is_number = role == COLUMN_BALANCE || role == COLUMN_ADD || role == COLUMN_SPEND ||
+                     role == COLUMN_REFUNDED || role == COLUMN_REFUND_AMOUNT ||
                      (role == COLUMN_TRAIT && c->trait->type == TRAIT_NUMBER) ||
                      (role == COLUMN_FIELD && is_number_field(map->schema, c->target));
     if (is_number && c->n_values == 0)
