@@ -11,6 +11,14 @@ static void take_overruled(struct effects_row *row, const struct oneid_effect *e
         buf_put(&row->overruled, e->overruled[i], strlen(e->overruled[i]) + 1);
 }
 
+static void take_warnings(struct effects_row *row, const struct oneid_effect *e)
+{
+    const int64_t told[EFFECTS_WARNINGS] = {e->returned,    e->debt,    e->still_spent,
+                                            e->is_stripped, e->is_late, e->has_unmatched_line};
+    for (size_t i = 0; i < EFFECTS_WARNINGS; i++)
+        row->warnings[i] = told[i] ? told[i] : row->warnings[i];
+}
+
 void effects_row_begin(struct effects_row *row, uint64_t line, const struct oneid_effect *e)
 {
     row->is_taken = true;
@@ -32,6 +40,8 @@ void effects_row_begin(struct effects_row *row, uint64_t line, const struct onei
     row->differs = e->differs;
     row->new_people = e->new_people;
     row->merges = e->merges;
+    memset(row->warnings, 0, sizeof row->warnings);
+    take_warnings(row, e);
     take_overruled(row, e);
 }
 
@@ -41,6 +51,7 @@ void effects_row_add(struct effects_row *row, const struct oneid_effect *e)
 {
     row->new_people += e->new_people;
     row->merges += e->merges;
+    take_warnings(row, e);
     if (e->key.len == 0) {
         take_overruled(row, e);
         return;
@@ -115,6 +126,13 @@ static void count_told(struct effects *all, const struct effects_row *row)
         add(&all->orders[EFFECTS_MOVED], &row->order);
     if (row->differs)
         add(&all->orders[EFFECTS_DIFFERS], &row->order);
+    for (size_t i = 0; i < EFFECTS_WARNINGS; i++) {
+        if (!row->warnings[i])
+            continue;
+        struct effects_example x = row->order;
+        x.after = i <= EFFECTS_STILL_SPENT ? row->warnings[i] : 0;
+        add(&all->warnings[i], &x);
+    }
     for (size_t at = 0; at < row->overruled.len;) {
         const char *name = (const char *)row->overruled.data + at;
         add(tally_of_trait(all, name), &(struct effects_example){.line = row->order.line});
@@ -153,6 +171,36 @@ static void emit_amount(struct emit *e, const char *key, wide_t amount)
     emit_digits(e, key, bytes_of(text, len));
 }
 
+static void emit_place(const struct writing *w, uint64_t line)
+{
+    if (w->emit_line)
+        w->emit_line(w->ctx, w->e, line);
+    else
+        emit_unsigned(w->e, "line", line);
+}
+
+static void emit_warning(const struct writing *w, const char *key, const struct effects_tally *t)
+{
+    if (t->rows == 0)
+        return;
+    emit_object(w->e, key);
+    emit_unsigned(w->e, "rows", t->rows);
+    if (t->after)
+        emit_integer(w->e, "points", wide_bounded(t->after));
+    emit_array(w->e, "first");
+    for (const struct effects_example *x = t->first; x < t->first + t->n_first; x++) {
+        emit_object(w->e, NULL);
+        emit_place(w, x->line);
+        if (x->key[0])
+            emit_string(w->e, "key", x->key);
+        if (x->after)
+            emit_integer(w->e, "points", x->after);
+        emit_end(w->e);
+    }
+    emit_end(w->e);
+    emit_end(w->e);
+}
+
 static void emit_tally(const struct writing *w, const char *key, const struct effects_tally *t,
                        bool is_of_orders)
 {
@@ -165,10 +213,7 @@ static void emit_tally(const struct writing *w, const char *key, const struct ef
     emit_array(w->e, "first");
     for (const struct effects_example *x = t->first; x < t->first + t->n_first; x++) {
         emit_object(w->e, NULL);
-        if (w->emit_line)
-            w->emit_line(w->ctx, w->e, x->line);
-        else
-            emit_unsigned(w->e, "line", x->line);
+        emit_place(w, x->line);
         if (is_of_orders) {
             emit_string(w->e, "key", x->key);
             emit_amount(w->e, "before", x->before);
@@ -185,6 +230,8 @@ void effects_emit(struct emit *e, const char *key, const struct effects *all,
 {
     static const char *const NAMES[EFFECTS_KINDS] = {"new", "changed", "cancelled", "moved",
                                                      "differs"};
+    static const char *const WARNINGS[EFFECTS_WARNINGS] = {"returned", "debts", "still_spent",
+                                                           "stripped", "late",  "unmatched_lines"};
     const struct writing w = {e, emit_line, ctx};
     size_t n_traits;
     const struct effects_trait *traits = effects_traits(all, &n_traits);
@@ -203,6 +250,8 @@ void effects_emit(struct emit *e, const char *key, const struct effects *all,
     for (size_t i = 0; i < EFFECTS_KINDS; i++)
         emit_tally(&w, NAMES[i], &all->orders[i], true);
     emit_end(e);
+    for (size_t i = 0; i < EFFECTS_WARNINGS; i++)
+        emit_warning(&w, WARNINGS[i], &all->warnings[i]);
     emit_object(e, "overruled");
     for (size_t i = 0; i < n_traits; i++)
         emit_tally(&w, traits[i].name, &traits[i].overruled, false);

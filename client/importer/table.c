@@ -87,7 +87,7 @@ static enum error_code name_event(struct table *t, const struct csv_event *row,
 {
     struct oneid_event *e = &out->event;
     uint64_t hash = row->hash, count = out->was_begun ? t->pause.count : 0;
-    if (!e->name && e->n_counters == 0) {
+    if (!e->name && e->n_counters + e->n_spends == 0) {
         hash ^= t->map_hash ^ (e->time.len ? 0 : t->salt);
         out->sequel.mapping = 0;
     }
@@ -98,7 +98,7 @@ static enum error_code name_event(struct table *t, const struct csv_event *row,
     (void)snprintf(t->message_id, sizeof t->message_id, "csv-%016" PRIx64 "-%" PRIu64, hash, count);
     e->message_id = oneid_str_of(t->message_id);
     out->sequel.row += out->sequel.row ? 2 * count : 0; /* it stays odd */
-    out->sequel.adds = e->n_counters > 0;
+    out->sequel.adds = e->n_counters + e->n_spends > 0;
     return ERR_OK;
 }
 
@@ -151,6 +151,13 @@ static void date_version(struct table *t, struct oneid_event *e)
     e->fields = (const void *)t->fields.data;
 }
 
+/* A number in `add` may be net of the spend, so by default it replaces that of its counter. */
+static uint64_t keeps_of(const struct column_map *m)
+{
+    return ONEID_KEEPS_OTHER_SPENDS | (m->keeps_spend ? ONEID_KEEPS_SPEND : 0U) |
+           (m->keeps_lines ? ONEID_KEEPS_LINES : 0U);
+}
+
 static void plan_refund(const struct column_map *m, struct sequel_plan *plan)
 {
     plan->key = schema_any_field_by_id(m->event, m->event->key)->name;
@@ -190,25 +197,28 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
                                  struct complaint *why)
 {
     struct error err;
-    *out = (struct table_event){.event = e->event,
-                                .sequel = {.balances = e->balances,
-                                           .n_balances = e->n_balances,
-                                           .n_expiring = e->n_expiring,
-                                           .last_day = e->last_day,
-                                           .refunded = e->refunded,
-                                           .mapping = t->map_hash | 1,
-                                           .counts = e->event.name || e->event.n_counters > 0},
-                                .left_out = e->left_out,
-                                .is_unpaid = e->is_unpaid,
-                                .is_left_out = e->is_left_out,
-                                .is_record = e->record != 0,
-                                .is_refund = e->is_refund,
-                                .has_unsplit = e->has_unsplit,
-                                .is_early = is_early};
+    *out = (struct table_event){
+        .event = e->event,
+        .sequel = {.balances = e->balances,
+                   .n_balances = e->n_balances,
+                   .n_expiring = e->n_expiring,
+                   .last_day = e->last_day,
+                   .refunded = e->refunded,
+                   .mapping = t->map_hash | 1,
+                   .counts = e->event.name || e->event.n_counters + e->event.n_spends > 0},
+        .left_out = e->left_out,
+        .is_unpaid = e->is_unpaid,
+        .is_left_out = e->is_left_out,
+        .is_record = e->record != 0,
+        .is_refund = e->is_refund,
+        .has_unsplit = e->has_unsplit,
+        .is_early = is_early};
     if (!row->change)
         pause_recall(t, row, out);
     if (e->is_unpaid)
         return CSV_ROW;
+    if (e->record && t->rules >= RULES_SPENDS)
+        out->event.keeps = keeps_of(&t->map);
     if (e->refunded.name)
         plan_refund(&t->map, &out->sequel);
     if (row->change)
@@ -361,6 +371,10 @@ static enum error_code check_rules(const struct table *t, struct error *err)
 {
     const char *word = column_map_programme_word(&t->map);
     char feature[64];
+    if (column_map_has_spend(&t->map))
+        return rules_require(t->rules, RULES_SPENDS, "a mapping with 'spend'", err);
+    if (t->map.keeps_spend || t->map.keeps_lines)
+        return rules_require(t->rules, RULES_SPENDS, "a mapping with 'keeps'", err);
     if (!word)
         return ERR_OK;
     (void)snprintf(feature, sizeof feature, "a mapping with '%s'", word);

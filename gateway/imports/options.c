@@ -116,6 +116,14 @@ void options_emit(struct emit *e, const struct column_map *m, const struct csv_r
             emit_string(e, NULL, m->key[i]);
         emit_end(e);
     }
+    if (m->keeps_spend || m->keeps_lines) {
+        emit_array(e, "keeps");
+        if (m->keeps_spend)
+            emit_string(e, NULL, "spend");
+        if (m->keeps_lines)
+            emit_string(e, NULL, "lines");
+        emit_end(e);
+    }
     if (m->is_verbatim)
         emit_bool(e, "verbatim", true);
     if (m->tags_again)

@@ -174,6 +174,7 @@ static void emit_event(struct preview *p, uint64_t line, const struct csv_event 
     emit_values(e, "traits", event->traits, event->n_traits);
     emit_values(e, "balances", row->balances, row->n_balances);
     emit_values(e, "counters", event->counters, event->n_counters);
+    emit_values(e, "spend", event->spends, event->n_spends);
     struct oneid_value earned[EARN_RULES_MAX];
     emit_values(e, "earned", earned, table_foresees_points(&p->errand.table, row, earned));
     emit_unless_empty(e, "last_day", row->n_expiring > 0 ? row->last_day : event->last_day);

@@ -381,6 +381,7 @@ static const struct command COMMANDS[] = {
      "  --group            for a large first import: read all files, then send person by person.\n"
      "                     It needs about 400 bytes a row in $TMPDIR or /var/tmp\n"
      "  --no-undo          it cannot be undone, and costs less: for frequent jobs and first loads\n"
+     "  --paid             the spends have happened: test no balance, and list the debts\n"
      "  --preview          show the first rows and what the file adds up to; send nothing\n"
      "  --yes              do not ask for confirmation; it passes no stop\n"
      "  --rejects FILE     write refused lines there with line number and reason, and do not fail\n"

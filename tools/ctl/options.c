@@ -50,6 +50,7 @@ static const struct argument_row ROWS[] = {
     {"encoding", ARGUMENT_TEXT, AT(encoding), TAKES_TABLE | TAKES_EXPORT | TAKES_ROSTER},
     {"sheet", ARGUMENT_TEXT_ONCE, AT(sheet), TAKES_TABLE | TAKES_ROSTER},
     {"as-of", ARGUMENT_TEXT_ONCE, AT(as_of), TAKES_TABLE},
+    {"paid", ARGUMENT_FLAG, AT(paid), TAKES_TABLE},
     {"envelope", ARGUMENT_TEXT_ONCE, AT(envelope), TAKES_TABLE},
     {"table", ARGUMENT_TEXT_ONCE, AT(table), TAKES_TABLE},
     {"explain", ARGUMENT_FLAG, AT(explain), TAKES_EXPLAIN},

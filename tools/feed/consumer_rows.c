@@ -195,7 +195,8 @@ static void read_row(struct consumer *c)
 /* A spend that overtook the points which it needs would be refused for good. */
 static bool send_row(struct consumer *c)
 {
-    if (!feeder_has_room(&c->feeder) || (c->row.event.n_spends > 0 && c->feeder.n_pending > 0))
+    if (!feeder_has_room(&c->feeder) ||
+        (c->row.event.n_spends > 0 && !c->row.event.is_paid && c->feeder.n_pending > 0))
         return false;
     const struct parcel parcel = {.event = c->row.event, .sequel = c->row.sequel};
     if (feeder_send_parcel(&c->feeder, line_of_row(c), &parcel, c->current))

@@ -585,7 +585,7 @@ void orders_judge(struct reconcile *r)
     if (r->has_events) {
         judge_times(r);
         judge_keys(r);
-    } else if (!r->adds) {
+    } else if (!r->adds && !column_map_has_spend(r->map)) {
         judge_list(r);
     }
 }

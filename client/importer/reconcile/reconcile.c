@@ -86,7 +86,8 @@ static void open_column(struct reconcile *r, struct evidence *c, const struct cs
     c->is_unread = c->is_skipped || is_category || is_outlet || role_of(c) == COLUMN_SOURCE ||
                    (rest && rest->reading == READING_STANDS);
     c->is_enum = role_of(c) == COLUMN_TRAIT && c->column->trait->type == TRAIT_ENUM;
-    c->is_figure = role_of(c) == COLUMN_BALANCE || role_of(c) == COLUMN_ADD;
+    c->is_figure =
+        role_of(c) == COLUMN_BALANCE || role_of(c) == COLUMN_ADD || role_of(c) == COLUMN_SPEND;
     c->is_date = role_of(c) == COLUMN_TRAIT && c->column->trait->type == TRAIT_DATE;
     c->has_answers = role_of(c) == COLUMN_CONSENT || role_of(c) == COLUMN_OPTOUT ||
                      role_of(c) == COLUMN_CALENDAR;

@@ -161,6 +161,7 @@ static void on_begun(void *ctx)
 /* Of the line that was read last. */
 static void take_parcel(struct import *m, struct parcel *p)
 {
+    p->event.is_paid |= m->options->paid && event_line_may_spend(&p->event);
     if (m->options->group) {
         grouped_add(&m->grouped, place_of(m, m->line), p);
         if (grouped_is_full(&m->grouped))
@@ -532,7 +533,7 @@ static int import_open(struct import *m)
     struct feeder_plan plan = {.client = m->session.client,
                                .in_flight = m->options->in_flight,
                                .keeps_texts = m->options->rejects != NULL,
-                               .wants_effects = m->is_table || m->options->json,
+                               .wants_effects = m->is_table || m->options->json || m->options->paid,
                                .emit_line = emit_place,
                                .ctx = m,
                                .refuse = refuse,

@@ -45,6 +45,7 @@ static void show_event(const struct table *t, const struct csv_event *row)
     show_values("", e->traits, e->n_traits, "=");
     show_values("balance ", row->balances, row->n_balances, "=");
     show_values("", e->counters, e->n_counters, "+=");
+    show_values("spends ", e->spends, e->n_spends, "=");
     struct oneid_value earned[EARN_RULES_MAX];
     show_values("earns ", earned, table_foresees_points(t, row, earned), "+=");
     if (row->n_expiring > 0 || e->last_day.len > 0)

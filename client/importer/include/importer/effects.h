@@ -39,10 +39,22 @@ enum effects_kind {
     EFFECTS_KINDS
 };
 
+/* As in struct oneid_effect. The first three have points. */
+enum effects_warning {
+    EFFECTS_RETURNED,
+    EFFECTS_DEBTS,
+    EFFECTS_STILL_SPENT,
+    EFFECTS_STRIPPED,
+    EFFECTS_LATE,
+    EFFECTS_UNMATCHED_LINES,
+    EFFECTS_WARNINGS
+};
+
 /* Zero it to start. The owner only reads it. */
 struct effects {
     uint64_t told, untold; /* rows that the cluster has taken, with and without an effect */
     struct effects_tally orders[EFFECTS_KINDS];
+    struct effects_tally warnings[EFFECTS_WARNINGS]; /* `after` has whole points, or 0 */
     uint64_t new_people, merges;
     struct effects_tally merging; /* the rows that have made those merges */
     struct buf traits;            /* see effects_traits */
@@ -52,6 +64,7 @@ struct effects {
 struct effects_row {
     bool is_taken, is_told;
     bool stood, stands, is_moved, differs;
+    int64_t warnings[EFFECTS_WARNINGS]; /* points, or 1; 0: none */
     uint32_t new_people, merges;
     struct effects_example order;
     struct buf overruled; /* names, each with its NUL */

@@ -50,10 +50,11 @@ function groupsOf(schema: Schema, mapping: Mapping): [string, string[]][] {
   const plainTraits = traits.filter(({ type }) => type !== 'counter');
   const birthdays = traits.filter(({ birthday }) => birthday);
   const ofPeople = [...named('id', identities), ...named('trait', plainTraits), ...named('calendar', birthdays)];
+  const ofCounters = ['balance', 'add', 'spend'].flatMap((role) => named(role, counters));
   return [
     [t.people, [...ofPeople, 'tags', 'tag']],
     [t.consents, consents.flatMap((name) => ['consent', 'consent_at', 'optout'].map((role) => `${role} ${name}`))],
-    [t.counters, [...named('balance', counters), ...named('add', counters), ...(counters.length ? ['last_day'] : [])]],
+    [t.counters, [...ofCounters, ...(counters.length ? ['last_day'] : [])]],
     [t.order, [...new Set(ofEvents)]],
     [t.others, ['time', 'event', 'message_id', 'source']],
   ];

@@ -45,6 +45,37 @@ const t = texts({
   ],
 });
 
+const warnings = texts({
+  returned: [
+    (n: string, points: string) =>
+      `Orders that gave spent points back: ${n}, with ${points} points. If that is wrong, undo the import.`,
+    (n: string, points: string) => `${n} 笔订单退还了已使用的积分，共 ${points} 分。如非本意，请撤销导入。`,
+  ],
+  debts: [
+    (n: string, points: string) =>
+      `Rows that spent more than the person had: ${n}, by ${points} points. ` +
+      'If the opening balances include these spends, undo the import.',
+    (n: string, points: string) => `${n} 行使用的积分超过了客户的余额，共欠 ${points} 分。如果期初余额已扣除这些积分，请撤销导入。`,
+  ],
+  still_spent: [
+    (n: string, points: string) => `Partial refunds that gave no spent points back: ${n}. ${points} points stay spent.`,
+    (n: string, points: string) => `${n} 笔部分退款未退还订单使用的积分，共 ${points} 分。`,
+  ],
+  stripped: [
+    (n: string) => `Orders that lost items, fields or points which the file does not have: ${n}.`,
+    (n: string) => `${n} 笔订单原有的商品明细、字段或积分因文件中没有而被移除。`,
+  ],
+  late: [
+    (n: string) => `Orders that came after a later one: ${n}. They earn at the level that the person had on arrival.`,
+    (n: string) => `${n} 笔订单晚于其后的订单导入，积分按导入时的会员等级计算。`,
+  ],
+  unmatched_lines: [
+    (n: string) => `Refunds with an item that the order does not have: ${n}. Without an amount, it refunds nothing.`,
+    (n: string) => `${n} 笔退款中的商品不在原订单中。如果没有金额，该商品不计退款。`,
+  ],
+});
+const WARNINGS = ['returned', 'debts', 'still_spent', 'stripped', 'late', 'unmatched_lines'] as const;
+
 interface Tally {
   rows: number;
   first: { line: number; key?: string }[];
@@ -72,6 +103,11 @@ export function Effects({ effects }: { effects: Summary['effects'] }): JSX.Eleme
   const kinds = (['new', 'changed', 'cancelled'] as const).filter((kind) => orders[kind].rows > 0);
   return (
     <>
+      {WARNINGS.map((kind) => {
+        const tally = effects[kind];
+        const points = format.number(tally?.points ?? 0);
+        return tally && <Warning key={kind} of={tally} say={(n) => warnings[kind](n, points)} />;
+      })}
       <Warning of={orders.moved} say={t.moved} />
       <Warning of={orders.differs} say={t.differs} />
       {Object.entries(overruled).map(([trait, tally]) => (

@@ -42,6 +42,7 @@ function partsOf(row: Row): [name: string, value: string][] {
     ...listed(row.traits),
     ...listed(row.balances),
     ...listed(row.counters, '+'),
+    ...listed(row.spend).map(([name, value]): [string, string] => [`${roles.spend} · ${name}`, value]),
     ...listed(row.earned, '+').map(([name, value]): [string, string] => [t.earned(name), value]),
     ...listed(row.last_day ? { [roles.last_day]: row.last_day } : {}),
     ...(row.consents ?? []).map(({ name, given, at }): [string, string] => [

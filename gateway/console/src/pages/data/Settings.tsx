@@ -19,6 +19,8 @@ const t = texts({
   mac: ['From 1904 (old Macs)', '从 1904 年起（旧版 Mac）'],
   lists: ['Separators within lists', '列表分隔符'],
   currency: ['Currency of all rows', '所有行的币种'],
+  lines: ['Keep an order’s stored items if its row has none', '文件没有商品明细时，保留订单已有的明细'],
+  spend: ['Keep an order’s spent points also if its row changes points', '行内有积分变动时，仍保留订单已使用的积分'],
   again: ['Give tags again to people who have lost them', '对已移除标签的客户重新打标签'],
   revive: ['Bring erased people back', '允许重新导入已删除的客户'],
   asOf: ['When the orders were exported, in the cluster’s time', '订单的导出时刻（集群时区）'],
@@ -90,6 +92,14 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
           checked={options.revive_erased ?? false}
           onChange={(on) => set({ revive_erased: on })}
         />
+        {(['lines', 'spend'] as const).map((part) => (
+          <Check
+            key={part}
+            label={t[part]}
+            checked={options.keeps?.includes(part) ?? false}
+            onChange={(on) => set({ keeps: (options.keeps ?? []).filter((k) => k !== part).concat(on ? part : []) })}
+          />
+        ))}
         <Check label={t.again} checked={options.tags_again ?? false} onChange={(on) => set({ tags_again: on })} />
         <Check
           label={t.negative}

@@ -9,6 +9,7 @@ export const roles = texts({
   balance: ['Opening balance', '期初余额'],
   add: ['Change', '变动值'],
   line_add: ['Change of each item, added up', '每条明细的变动值（按订单累加）'],
+  spend: ['Spent', '使用（扣减）'],
   tags: ['List of tags', '标签列表'],
   tag: ['One tag (yes or no)', '单个标签（是/否）'],
   field: ['Field', '字段'],

@@ -56,6 +56,13 @@ const NOTES: Wording[] = [
     '管理员执行 oneidctl upgrade 完成升级后，才能导入历史数据或累加余额。',
   ],
   ["each line's own", 'The items of an order are added up.', '同一订单各条明细的值将累加。'],
+  [
+    'deducted; skip it',
+    'These points are deducted. Skip the column for orders from before the opening balances.',
+    '这些积分将被扣减。如果订单早于期初余额，请跳过此列。',
+  ],
+  ['write spend NAME', 'Choose “Spent” if the refund gives these points back.', '如果退款时退还这些积分，请选择“使用（扣减）”。'],
+  ['spent points? they', 'Spent points are not deducted until the cluster is upgraded.', '集群升级完成前，不会扣减使用的积分。'],
   ['the key: rows with', 'Rows with the same number are one order.', '订单号相同的行属于同一订单。'],
   [
     'cancelled, refunded and',
@@ -276,6 +283,7 @@ const ROWS: Wording[] = [
     'The rows of one order differ here. Choose “Change of each item, added up”.',
     '同一订单各行的此项不一致，请选择“每条明细的变动值（按订单累加）”。',
   ],
+  ['spent points are negative', 'Write spent points without a sign.', '使用的积分不能为负数，请去掉负号。'],
   ['the rows of one order differ', 'The rows of one order differ here.', '同一订单各行的此项不一致。'],
   ['is blocked: it stands', 'It stands for nobody.', '这是占位值，不指向具体的人。'],
   [/(?:traits: )?unknown trait '(.*?)'/, 'The trait “$1” is not defined.', '属性“$1”未定义。'],

@@ -47,7 +47,11 @@ const t = texts({
   carried: ['Carried forward', '期初结转'],
 });
 
+const REMARKED = /^(.*) \((corrected|refund|exchange|void|merged|still spent|rated on arrival)\)$/;
 const versions = texts({
+  merged: ['Counts once after a merge', '客户合并后只计一次'],
+  'still spent': ['The partial refund returned no spent points', '部分退款未退还已使用的积分'],
+  'rated on arrival': ['By the level and birthday known on arrival', '按订单写入时的等级和生日计算'],
   corrected: ['corrected', '改单'],
   refund: ['refund', '退款'],
   exchange: ['exchange', '换货'],
@@ -74,7 +78,7 @@ function causeOf({ entry }: Row): string {
   if (reason) return reason;
   if (entry.expired) return t.expired;
   if (/^csv-[0-9a-f]{16}-\d+$/.test(entry.message_id ?? '')) return t.imported;
-  const [, key, version] = /^(.*) \((corrected|refund|exchange|void)\)$/.exec(entry.message_id ?? '') ?? [];
+  const [, key, version] = REMARKED.exec(entry.message_id ?? '') ?? [];
   if (version) return `${key} · ${textOf(versions, version)}`;
   return [entry.amount > 0 ? t.earned : t.used, entry.message_id].filter(Boolean).join(' · ');
 }

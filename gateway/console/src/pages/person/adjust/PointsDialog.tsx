@@ -21,6 +21,7 @@ const t = texts({
   both: ['Giving and taking both use your allowance.', '增加和扣减都会占用额度。'],
   balance: ['Balance', '余额'],
   pending: [(days: number) => ` (in ${days} days)`, (days: number) => `（${days} 天后生效）`],
+  beyond: [' (pending points are taken first)', '（先扣减待生效的部分）'],
   over: [
     (left: string) => `You have only ${left} left today. Ask an admin to raise your allowance.`,
     (left: string) => `超出今日额度：今天还可调整 ${left}。如需更多，请联系管理员调高额度。`,
@@ -46,7 +47,9 @@ export function PointsDialog(props: PointsProps): JSX.Element {
   const amount = Math.max(0, Number(typed));
   const delta = way === 'give' ? amount : -amount;
   const balance = balances?.[counter] ?? 0;
-  const waits = delta > 0 && props.schema?.traits.find(({ name }) => name === counter)?.pending_days;
+  const days = props.schema?.traits.find(({ name }) => name === counter)?.pending_days;
+  const waits = delta > 0 && days;
+  const takesPending = Boolean(days) && delta < 0 && balance + delta < 0;
   const allowance = allowances.data?.find(({ name }) => name === counter);
   const isOver = allowances.data !== undefined && amount > (allowance?.left ?? 0);
   return (
@@ -70,7 +73,8 @@ export function PointsDialog(props: PointsProps): JSX.Element {
         </Field>
         <p>
           {t.balance} {format.number(balance)}
-          {amount > 0 && <strong> → {format.number(balance + delta)}</strong>}
+          {takesPending && t.beyond}
+          {amount > 0 && !takesPending && <strong> → {format.number(balance + delta)}</strong>}
           {waits && t.pending(waits)}
         </p>
         {allowance && <Left of={[allowance]} />}
