@@ -113,7 +113,7 @@ class ClientTest(unittest.TestCase):
 
     def test_a_version_keeps_a_paid_spend(self):
         ids, sale = {"member": "debtor"}, {"order_no": "P1", "amount": 5}
-        self.client.ingest(None, ids, name="sale", fields=sale, spends={"points": 7}, paid=True)
+        self.client.ingest(None, ids, name="sale", fields=sale, spends={"points": 7}, is_paid=True)
         self.client.ingest(None, ids, name="sale", fields={**sale, "amount": 6}, keeps=["spend"])
         self.assertEqual(self.client.get("member", "debtor")["counters"], {"points": -7})
         self.assertRaises(ValueError, self.client.ingest, None, ids, keeps="spend")
