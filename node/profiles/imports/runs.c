@@ -219,8 +219,13 @@ void runs_end_undone(struct machine *m, one_id person, uint32_t import)
     if (!m->o.schema->steps || m->imports.tried || !profile_load(m, person, &p))
         return;
     for (const struct newest_run *r = find_runs(m, &p); r; r = r->next) {
-        if (!r->has_ended && import_id_at(r->entry.ts + IMPORT_AHEAD_MS) >= import &&
+        if (!r->has_ended && runs_follows_import(r->entry.ts, import) &&
             profile_load(m, person, &p) && !would_have_entered(m, &p, &r->entry))
             record_exit(m, &p, r);
     }
+}
+
+bool runs_follows_import(msec_t ts, uint32_t import)
+{
+    return import_id_at(ts + IMPORT_AHEAD_MS) >= import;
 }

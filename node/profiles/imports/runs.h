@@ -13,6 +13,8 @@ static inline bool runs_is_step(const struct machine *m, name_id event)
     return m->o.schema->steps && m->o.schema->steps->id == event;
 }
 
+/* May a record of this time have come after the import began? */
+bool runs_follows_import(msec_t ts, uint32_t import);
 /* For a person who is saved after an undo. `import` is the oldest that it has taken back. */
 void runs_end_undone(struct machine *m, one_id person, uint32_t import);
 
