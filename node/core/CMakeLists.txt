@@ -11,7 +11,8 @@ oneid_layer(node_core
             membership/clocks.c membership/hello.c membership/members.c membership/meta.c
             shard/advance.c
             shard/ahead.c shard/applier.c shard/background.c shard/check.c shard/check_peers.c shard/checkpoint.c shard/duties.c
-            shard/fold.c shard/group.c shard/install.c shard/lead.c shard/reads.c shard/report.c shard/roster.c
+            shard/fold.c shard/group.c shard/install.c shard/lead.c shard/scans.c
+            shard/reads.c shard/report.c shard/roster.c
             shard/archives.c shard/child.c shard/parent.c shard/prune.c shard/relay.c shard/pulls.c shard/scrub.c shard/shard.c shard/writes.c
             transfer/fetch.c transfer/message.c transfer/serve.c
             turn/board.c turn/memory.c turn/bundle.c turn/cold.c turn/mail.c turn/pace.c turn/queues.c turn/turn.c turn/yield.c

@@ -1,5 +1,7 @@
 #include "loop.h"
 
+#include "shard/scans.h"
+
 #include <base/alloc.h>
 
 #include <stdlib.h>
@@ -109,6 +111,20 @@ static msec_t sooner(msec_t a, msec_t b)
     return a < b ? a : b;
 }
 
+static size_t behind(const struct loop *l, size_t i)
+{
+    return i + 1 < l->n ? i + 1 : 0;
+}
+
+/* The shards take turns at long pages. */
+static void step_shard(struct loop *l, size_t i)
+{
+    bool had_room = scans_may_begin(&l->turn);
+    l->due[i] = shard_step(l->shards[i]);
+    if (had_room && !scans_may_begin(&l->turn))
+        l->first = behind(l, i);
+}
+
 msec_t loop_step(struct loop *l)
 {
     struct turn *t = &l->turn;
@@ -122,9 +138,9 @@ msec_t loop_step(struct loop *l)
     if (t->now >= l->beat_ms)
         beat(l);
     msec_t next = l->beat_ms;
-    for (size_t i = 0; i < l->n; i++) {
+    for (size_t left = l->n, i = l->first; left > 0; left--, i = behind(l, i)) {
         if (l->due[i] <= t->now && !t->out->fatal)
-            l->due[i] = shard_step(l->shards[i]);
+            step_shard(l, i);
         next = sooner(next, l->due[i]);
     }
     return sooner(next, turn_end(t));

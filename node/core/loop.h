@@ -10,8 +10,9 @@ struct loop {
     uint16_t n_loops;
     size_t n; /* shards; id / n_loops is a shard's place in the two arrays */
     struct shard **shards;
-    msec_t *due;                 /* of their next steps */
-    msec_t beat_ms;              /* the next beat */
+    msec_t *due;    /* of their next steps */
+    size_t first;   /* the shard that is stepped first: the one behind the last long page */
+    msec_t beat_ms; /* the next beat */
     uint64_t epoch, saved_epoch; /* that all shards have seen */
 };
 

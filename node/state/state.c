@@ -403,11 +403,9 @@ void state_freeze(struct state *s, bool is_whole)
     store_freeze(s->store, s->applied);
 }
 
-void state_read(struct state *s, msec_t time_ms, const struct command *c, struct arena *arena,
-                struct reply *out)
+static void add_index_stats(struct state *s, struct arena *arena, struct reply *out)
 {
     struct index_stats index;
-    machine_read(s->machine, time_ms, c, arena, out);
     struct shard_stats *stats = out->stats ? arena_alloc(arena, sizeof *stats) : NULL;
     if (!stats)
         return;
@@ -420,6 +418,19 @@ void state_read(struct state *s, msec_t time_ms, const struct command *c, struct
         stats->profiles = index.members;
     stats->kernels = bytes_of_str(index_kernels());
     out->stats = stats;
+}
+
+uint64_t state_read(struct state *s, msec_t time_ms, const struct command *c, struct arena *arena,
+                    struct reply *out)
+{
+    enum { ROW_NANOS = 1000, BYTE_NANOS = 2 };
+    const struct store_reads before = store_reads(s->store);
+    machine_read(s->machine, time_ms, c, arena, out);
+    add_index_stats(s, arena, out);
+    const struct store_reads after = store_reads(s->store);
+    uint64_t nanos =
+        (after.rows - before.rows) * ROW_NANOS + (after.bytes - before.bytes) * BYTE_NANOS;
+    return nanos > out->nanos ? nanos : out->nanos;
 }
 
 bool state_add_finding(struct reply *r, const char *text, struct arena *arena)

@@ -29,7 +29,8 @@ struct store {
     bool frozen_is_tainted; /* frozen after a read had failed: must not be written */
     atomic_bool is_urgent;  /* the checkpoint must write at full speed */
     uint64_t frozen_index, durable_index;
-    uint64_t written;    /* see store_take_written */
+    uint64_t written; /* see store_take_written */
+    struct store_reads reads;
     struct error failed; /* sticky */
     store_damage_cb on_damage;
     void *damage_ctx;
@@ -205,9 +206,16 @@ bool store_get(struct store *s, struct bytes key, struct bytes *value)
     enum memtable_answer a = memtable_get(&s->active, hash, key, value);
     if (a == MEMTABLE_UNKNOWN && s->has_frozen)
         a = memtable_get(&s->frozen, hash, key, value);
-    if (a != MEMTABLE_UNKNOWN)
-        return a == MEMTABLE_PRESENT;
-    return get_written(s, hash, key, value);
+    bool is_present =
+        a == MEMTABLE_UNKNOWN ? get_written(s, hash, key, value) : a == MEMTABLE_PRESENT;
+    s->reads.rows++;
+    s->reads.bytes += is_present ? value->len : 0;
+    return is_present;
+}
+
+struct store_reads store_reads(const struct store *s)
+{
+    return s->reads;
 }
 
 void store_prefetch(const struct store *s, struct bytes key, enum store_hint hint)

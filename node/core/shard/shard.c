@@ -12,6 +12,7 @@
 #include "reads.h"
 #include "relay.h"
 #include "report.h"
+#include "scans.h"
 
 #include <base/alloc.h>
 #include <base/hash.h>
@@ -23,11 +24,9 @@ enum {
     OPEN_AGAIN_MS = 1000,
     STOP_PATIENCE_MS = 5000 /* for entries that no majority takes while the node stops */
 };
-/* A long answer takes only small profiles, so that reads of large ones cannot occupy the loop for
- * seconds. The router asks for the others again. */
+/* An answer that is long, or has taken much work, takes only small profiles and no further page. So
+ * one message cannot occupy the loop for seconds. The router asks for the rest again. */
 enum { LONG_ANSWER_BYTES = 4 << 20, SMALL_PROFILE_BYTES = 16 << 10 };
-/* The same after sidebars that took much work. */
-enum { LONG_BATCH_NANOS = 20000000 };
 
 struct shard {
     struct turn *turn;
@@ -40,6 +39,7 @@ struct shard {
     struct ahead ahead;
     struct writes writes;
     struct reads reads;
+    struct scans scans;
     struct pulls pulls;
     struct archives archives;
     struct duties duties;
@@ -77,6 +77,7 @@ static void init(struct shard *s, struct turn *t, shard_id id)
         .ahead = {.group = g},
         .writes = {.group = g, .lead = &s->lead, .applier = a},
         .reads = {.group = g},
+        .scans = {.turn = t},
         .pulls = {.writes = w, .checkpoint = c},
         .archives = {.group = g},
         .duties = {.writes = w},
@@ -104,6 +105,7 @@ static void close_parts(struct shard *s)
     mails_free(&s->ahead.back);
     writes_close(&s->writes);
     reads_close(&s->reads);
+    scans_close(&s->scans);
     mails_free(&s->pulls.waiting);
     check_close(&s->check);
     prune_close(&s->prune);
@@ -292,6 +294,7 @@ static void begin_drop(struct shard *s)
     group_board(&s->group)->is_leader = false;
     writes_abandon(&s->writes);
     reads_abandon(&s->reads);
+    scans_abandon(&s->scans);
     pulls_abandon(&s->pulls);
     applier_abandon(&s->applier);
     check_cancel(&s->check);
@@ -438,13 +441,18 @@ static void (*const HANDLERS[COMMAND_TYPE_END])(struct shard *, const struct com
                                                 struct arena *,
                                                 struct reply *) = {COMMAND_HANDLERS(SHELL)};
 
-static void read_command(struct shard *s, const struct command *c, struct arena *arena,
-                         struct reply *out)
+/* Appends the reply to `q`, and returns its work. */
+static uint64_t read_command(struct shard *s, const struct command *c, struct batch_request *q)
 {
+    struct turn *t = s->turn;
+    struct reply r = {0};
+    uint64_t nanos = 0;
     if (HANDLERS[c->type])
-        HANDLERS[c->type](s, c, arena, out);
+        HANDLERS[c->type](s, c, &t->scratch, &r);
     else
-        state_read(s->applier.state, board_time_ms(s->turn->board, s->turn->now), c, arena, out);
+        nanos = state_read(s->applier.state, board_time_ms(t->board, t->now), c, &t->scratch, &r);
+    batch_put_reply(q, &r);
+    return nanos;
 }
 
 /* Takes the request. */
@@ -458,17 +466,23 @@ static void answer_read(struct shard *s, struct mail *request)
         turn_refuse(t, request, err.code, err.msg);
         return;
     }
+    if (scans_defer(&s->scans, request, b->first)) {
+        batch_give(&t->spare, b);
+        return;
+    }
     uint64_t nanos = 0; /* as the reads estimate them */
     for (size_t i = 0; i < b->n_commands; i++) {
-        struct reply reply = {0};
         struct command *c = &b->first->commands[i];
-        bool is_long = b->first->answer.len > LONG_ANSWER_BYTES || nanos > LONG_BATCH_NANOS;
+        bool is_long = b->first->answer.len > LONG_ANSWER_BYTES || nanos > SCANS_LONG_NANOS;
         if (c->type == COMMAND_GET && is_long)
             c->limit = SMALL_PROFILE_BYTES;
         arena_reset(&t->scratch);
-        read_command(s, c, &t->scratch, &reply);
-        nanos += reply.nanos;
-        batch_put_reply(b->first, &reply);
+        if (!scans_is_page(c))
+            nanos += read_command(s, c, b->first);
+        else if (is_long)
+            batch_put_reply(b->first, &(struct reply){.status = REPLY_ERROR, .error = ERR_BUSY});
+        else
+            nanos += scans_answer(&s->scans, s->applier.state, c, request->number, b->first);
     }
     if (state_error(s->applier.state, &err) != ERR_OK)
         turn_fatal(t, s->id, "store_failed", &err, err.code == ERR_CORRUPT);
@@ -484,12 +498,15 @@ static void answer_read(struct shard *s, struct mail *request)
 /* Queries see all that was applied: the index lets none in before it is published. */
 static void answer_reads(struct shard *s)
 {
+    for (struct mail *m; (m = scans_next(&s->scans));)
+        answer_read(s, m);
     for (struct mail *m; (m = reads_next(&s->reads, s->applier.state->applied));) {
         if (m->envelope.type == MESSAGE_SHARD_QUERY)
             turn_forward(s->turn, MAIL_QUERY, m);
         else
             answer_read(s, m);
     }
+    scans_plan(&s->scans, s->applier.state->applied);
 }
 
 /* False: it is no CHECK of this very replica. */

@@ -45,6 +45,7 @@ void turn_start(struct turn *t, usec_t now_us, struct effects *out)
     t->now = now_us / 1000;
     t->out = out;
     t->apply_left = t->limits.turn;
+    t->page_nanos = 0;
     t->is_tick = t->now >= t->next_tick;
     t->next_tick = turn_tick_at(t, t->now + 1);
     turn_follow_map(t);

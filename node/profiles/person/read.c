@@ -1,5 +1,6 @@
 /* The read commands: LOCATE, GET, SWEEP and REFUSED. */
 #include "points.h"
+#include "book.h"
 #include "consents.h"
 #include "erase.h"
 #include "history.h"
@@ -229,12 +230,26 @@ static void pack_content(struct machine *m, msec_t now_ms, struct profile *p,
         reply_fail(out, ERR_NOMEM, "no memory for the profile");
 }
 
+/* These aspects may walk the whole book, however short their answer is. */
+static bool walks_large_book(struct machine *m, const struct profile *p, const struct command *c)
+{
+    enum { SMALL_BOOK_BYTES = 256 << 10 };
+    struct book book;
+    bool walks = c->aspect == ASPECT_HISTORY || c->aspect == ASPECT_STATEMENT ||
+                 c->aspect == ASPECT_UNLINK || c->aspect == ASPECT_FREE ||
+                 c->aspect == ASPECT_ERASE;
+    return walks && p->rec.book && book_open(m, p->rec.book, &book) &&
+           book.bytes > SMALL_BOOK_BYTES;
+}
+
 static void pack(struct machine *m, msec_t now_ms, struct profile *p, const struct command *c,
                  struct arena *arena, struct reply *out)
 {
     bool has_content = out->status == REPLY_HERE || out->status == REPLY_MERGING;
     bool is_erased = out->status == REPLY_ERASING || out->status == REPLY_ERASED;
-    if (has_content && c->aspect == ASPECT_HISTORY)
+    if (has_content && c->limit && walks_large_book(m, p, c))
+        reply_fail(out, ERR_BUSY, "the answer has no room for a long history");
+    else if (has_content && c->aspect == ASPECT_HISTORY)
         history_pack(m, p, c, arena, out);
     else if (has_content)
         pack_content(m, now_ms, p, c, arena, out);
@@ -378,6 +393,9 @@ void read_sweep(struct machine *m, msec_t now_ms, const struct command *c, struc
 
 /* --- REFUSED --- */
 
+/* Emptied and hidden rows fill no page, and a million of them may lie in a row. */
+enum { REFUSED_SKIPPED_MAX = 4096 };
+
 void read_refused(struct machine *m, const struct command *c, struct arena *arena,
                   struct reply *out)
 {
@@ -392,7 +410,8 @@ void read_refused(struct machine *m, const struct command *c, struct arena *aren
         reply_fail(out, ERR_NOMEM, "no memory for the reply");
         return;
     }
-    for (; out->n_refusals < n && number < m->next_refused; number++) {
+    const uint64_t end = number + (left < n + REFUSED_SKIPPED_MAX ? left : n + REFUSED_SKIPPED_MAX);
+    for (; out->n_refusals < n && number < end; number++) {
         struct refused_row *row = &out->refusals[out->n_refusals];
         if (!refused_get(m, number, row) || !refused_is_shown(m, row))
             continue;

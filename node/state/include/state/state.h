@@ -96,9 +96,10 @@ bool state_is_refilling(const struct state *s);
 /* Begins a checkpoint of the present state; the index must be published. `is_whole`: the index is
  * to be saved in one piece, so that its files keep no byte of earlier checkpoints. */
 void state_freeze(struct state *s, bool is_whole);
-/* The reply lives in `arena`. Check state_error before sending it. */
-void state_read(struct state *s, msec_t time_ms, const struct command *c, struct arena *arena,
-                struct reply *out);
+/* The reply lives in `arena`. Check state_error before sending it.
+ * Returns its work in nanoseconds, estimated from the rows that it has read or by the reply. */
+uint64_t state_read(struct state *s, msec_t time_ms, const struct command *c, struct arena *arena,
+                    struct reply *out);
 /* The sticky error of the store or the machine. */
 enum error_code state_error(const struct state *s, struct error *err);
 

@@ -67,6 +67,11 @@ const char *store_absent_file(const struct store *s);
  * next store_return_values, store_freeze, store_release_frozen or store_refresh. In a callback of
  * store_scan it is valid until that returns. */
 bool store_get(struct store *s, struct bytes key, struct bytes *value);
+/* The calls of store_get since the store was opened, and the bytes of their values. */
+struct store_reads {
+    uint64_t rows, bytes;
+};
+struct store_reads store_reads(const struct store *s);
 /* Frees the values that were put together from differences. Call it between commands. */
 void store_return_values(struct store *s);
 /* Hints that the key will be looked up soon. Call it twice, a few lookups apart: the first call

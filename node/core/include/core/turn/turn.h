@@ -40,6 +40,7 @@ struct turn {
     msec_t stopping_ms;       /* when STOP came; 0: not yet */
     msec_t hurry_until;       /* nothing is deferred until then */
     size_t apply_left;        /* of limits.turn */
+    uint64_t page_nanos;      /* the work of its pages so far: shard/scans.h */
     struct yield_count waits; /* of requests, since the last tick */
 
     const struct cluster_map *map; /* NULL: the node has none yet, and no shards */
