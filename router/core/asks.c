@@ -27,7 +27,7 @@ void asks_add(struct asks *a, shard_id shard, struct command c, msec_t delay_ms)
 {
     assert(shard < a->n_shards && a->all[shard].call == 0);
     a->last_call = a->last_call % UINT32_MAX + 1;
-    a->all[shard] = (struct ask){c, a->last_call, a->turn->now + delay_ms};
+    a->all[shard] = (struct ask){c, a->last_call, a->turn->now + delay_ms, 0};
     a->n_open++;
 }
 
@@ -39,6 +39,7 @@ bool asks_take(struct asks *a, shard_id shard, uint32_t call, const struct reply
     if (r->status == REPLY_WRONG_SHARD ||
         (r->status == REPLY_ERROR && error_is_retryable(r->error))) {
         k->send_ms = timers_earlier(k->send_ms, a->turn->now + LATER_MS);
+        k->doublings = 0;
         return false;
     }
     k->call = 0;
@@ -54,7 +55,8 @@ msec_t asks_flush(struct asks *a)
         if (k->call == 0)
             continue;
         if (k->send_ms <= a->turn->now) {
-            k->send_ms = a->turn->now + RESEND_MS;
+            k->send_ms = a->turn->now + ((msec_t)RESEND_MS << k->doublings);
+            k->doublings += k->doublings < a->turn->o.limits.doublings;
             shards_send(a->shards, i, command_is_write(k->command.type) ? LANE_WRITE : LANE_READ,
                         &k->command, task_ref(a->task, k->call));
         }

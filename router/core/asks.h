@@ -1,5 +1,6 @@
 /* The commands of one task to whole shards, one for each shard at a time. Each is repeated until
- * it has a reply that a retry would not change, so it must be safe to repeat. */
+ * it has a reply that a retry would not change, so it must be safe to repeat. The wait doubles
+ * while the shard is silent, since copies would make a slow one slower. */
 #ifndef ROUTE_ASKS_H
 #define ROUTE_ASKS_H
 
@@ -9,6 +10,7 @@ struct ask {
     struct command command; /* what it points to is kept */
     uint32_t call;          /* 0: none is open */
     msec_t send_ms;         /* when it is sent next */
+    uint32_t doublings;     /* of the wait after that; a reply resets it */
 };
 
 /* Set the first three fields and zero the rest to start. */

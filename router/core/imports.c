@@ -100,6 +100,8 @@ static bool end_pages(struct asking *a)
 static bool begin_pages(struct asking *a)
 {
     begin_round(a, STEP_PAGES);
+    /* A request that has waited long may be a client's copy, whose answer nobody reads. */
+    a->until_ms = timers_earlier(a->until_ms, a->task->began_us / 1000 + WORK_MS);
     if (undo_preview_open(&a->preview, a->import, a->asks.n_shards, buf_bytes(&a->cursor),
                           &a->scratch, &a->err) != ERR_OK)
         return fail(a);

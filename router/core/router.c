@@ -309,7 +309,8 @@ struct router_limits router_limits_of(const struct cluster_config *config)
                                   .sweep_quiet = 16,
                                   .sweep_rows = 64,
                                   .sweep_age_ms = 1000,
-                                  .report_ms = IGNORED_REPORT_MS};
+                                  .report_ms = IGNORED_REPORT_MS,
+                                  .doublings = 3};
 }
 
 static void wire_kinds(struct router *r)

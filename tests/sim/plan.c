@@ -108,6 +108,8 @@ static void plan_routers(struct world *w)
 {
     struct router_limits *l = &w->plan.limits;
 
+    /* The runs of kept seeds and of mutations depend on when routers repeat a command. */
+    l->doublings = w->mutation == MUTATION_NONE && !seed_is_before_automations(w->seed) ? 3 : 0;
     l->tasks = PICK(w, 32, 256, 256, 256);
     l->batches = PICK(w, 64, 512);
     l->first_sets = PICK(w, 1, 1, 1, 16);

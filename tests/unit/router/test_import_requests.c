@@ -512,11 +512,43 @@ static void test_a_closing_by_shard_0_spreads(void **state)
     assert_int_equal(fake.shards[1].version, fake.shards[0].version);
 }
 
+static void test_a_preview_that_has_waited_reads_one_page(void **state)
+{
+    (void)state;
+    start_with(RULES_IMPORTS, "");
+    w.pages = 20;
+    fake.shards[0].is_slow = true;
+    fake_send(
+        &(struct request){.type = REQUEST_UNDO_PREVIEW, .import = IMPORT, .deadline_ms = 20000}, 1);
+    run_for(2000);
+    fake.shards[0].is_slow = false;
+    fake_settle();
+    assert_int_equal(fake.shards[1].n_commands[COMMAND_UNDO_PREVIEW], 1);
+    assert_true(fake.last.code == ERR_OK && fake.last.cursor.len > 0);
+}
+
+static void test_a_slow_shard_gets_few_copies_of_a_page(void **state)
+{
+    (void)state;
+    start_with(RULES_IMPORTS, "");
+    fake.shards[1].is_slow = true;
+    fake_send(
+        &(struct request){.type = REQUEST_UNDO_PREVIEW, .import = IMPORT, .deadline_ms = 20000}, 1);
+    fake_settle();
+    run_for(12000);
+    fake.shards[1].is_slow = false;
+    fake_settle();
+    assert_int_equal(fake.shards[1].n_commands[COMMAND_UNDO_PREVIEW], 4); /* at 0, 1, 3 and 7 s */
+    assert_int_equal(fake.last.code, ERR_OK);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, fake_close)
     const struct CMUnitTest tests[] = {
         TEST(test_an_event_carries_its_import),
+        TEST(test_a_slow_shard_gets_few_copies_of_a_page),
+        TEST(test_a_preview_that_has_waited_reads_one_page),
         TEST(test_older_rules_keep_no_imports),
         TEST(test_the_router_names_sender_and_days),
         TEST(test_no_days_mean_no_import),

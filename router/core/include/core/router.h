@@ -40,6 +40,7 @@ struct router_limits {
     uint32_t sweep_rows;   /* of one sweep */
     uint32_t sweep_age_ms; /* sweeps finish merges that are older */
     uint32_t report_ms;    /* between two reports of listing.c; 0: it sends none */
+    uint32_t doublings;    /* of the wait before asks.c repeats an unanswered command */
 };
 /* The limits of a real router. */
 struct router_limits router_limits_of(const struct cluster_config *config);
