@@ -22,6 +22,7 @@ struct machine_watch {
     uint8_t len;
     int32_t asked;     /* the log's day of the last request for it; 0: before the first DAY */
     struct buf fields; /* each as `bytes`; empty for a segment */
+    one_id filled;     /* it has not begun, and profiles up to this one have digests; 0: it has */
 };
 struct machine_watches {
     struct machine_watch list[INDEX_WATCHES_MAX];

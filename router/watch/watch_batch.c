@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 enum { RESEND_DOUBLINGS = 4, UNWATCHED_MAX = 12, NEVER_SAYS_MS = 500, LATE_MS = 250 };
+enum { NEXT_PAGE_MS = 5 };     /* between two WATCH_STARTs that read profiles */
 enum { CALL_PART_SHIFT = 16 }; /* a call names its part, because another shard may answer it */
 
 enum part_state {
@@ -31,6 +32,7 @@ struct yield {
 struct part {
     enum part_state state;
     bool started;       /* the watch, in this batch */
+    bool is_preparing;  /* its last WATCH_START has read a page of profiles, and more are left */
     unsigned unwatched; /* reads that found no watch although it was started */
     uint16_t call;      /* of the newest request */
     bool is_drained;    /* it has given all that it had, so also all from before its forks */
@@ -127,10 +129,20 @@ static void date_open_places(struct watch_batch *f, msec_t now)
 
 static void finish(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx)
 {
-    size_t silent = 0, early = 0;
+    size_t silent = 0, early = 0, preparing = 0;
     for (size_t i = 0; i < f->n_parts; i++) {
+        preparing += f->parts[i].is_preparing;
         silent += is_silent(&f->parts[i]);
         early += f->parts[i].state == PART_EARLY;
+    }
+    if (preparing >
+        0) { /* a cursor would promise transitions that such a shard does not keep yet */
+        fail(f,
+             error_set(&f->err, ERR_BUSY,
+                       "the first watch on a namespace is still reading the profiles; ask again, "
+                       "and it goes on"),
+             fx);
+        return;
     }
     if (silent + early == f->n_parts) {
         fail(f, error_set(&f->err, ERR_TIMEOUT, "no shard answered within the deadline"), fx);
@@ -570,6 +582,7 @@ static void take_start(struct watch_batch *f, shard_id shard, msec_t now,
 {
     struct part *p = &f->parts[shard];
     p->started = true;
+    p->is_preparing = false;
     if (f->stops)
         p->state = PART_READ;
     else
@@ -591,6 +604,12 @@ void watch_batch_reply(struct watch_batch *f, shard_id from, uint32_t call, cons
     if (asked && (r->status == REPLY_STALE ||
                   r->status == REPLY_WRONG_SHARD)) /* it may have cut a wait short */
         p->resend_ms = now + WATCH_BATCH_RESEND_MS;
+    if (asked && p->state == PART_STARTING && r->error == ERR_BUSY && r->cursor != 0) {
+        p->is_preparing = true;
+        p->sends = RESEND_DOUBLINGS; /* a copy would lengthen the wait of other requests */
+        p->call++;
+        p->resend_ms = now + NEXT_PAGE_MS;
+    }
     if (!asked || later)
         return; /* the timer retries */
     bool starting = p->state == PART_STARTING;

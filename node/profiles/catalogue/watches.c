@@ -8,8 +8,9 @@
 #include <ctype.h>
 
 /* In the second version the fields follow. A watch on consenting members has its segment and its
- * consent in their place. */
-enum { ROW_VERSION = 1, ROW_VERSION_FIELDS = 2 };
+ * consent in their place. The third is of a watch that has not begun, with `filled` before them. */
+enum { ROW_VERSION = 1, ROW_VERSION_FIELDS = 2, ROW_VERSION_FILLING = 3 };
+enum { BELOW_ALL_ONE_IDS = 1 };
 enum { LISTED_BYTES = 120 }; /* of fields in an error */
 
 _Static_assert((int)WATCH_FIELDS_MARK == (int)INDEX_WATCH_FIELDS_MARK &&
@@ -37,8 +38,12 @@ static bool is_of_consenting(struct bytes name)
 static void put_row(struct machine *m, const struct machine_watch *w)
 {
     buf_reset(&m->row);
-    buf_put_u8(&m->row, w->fields.len ? ROW_VERSION_FIELDS : ROW_VERSION);
+    buf_put_u8(&m->row, w->filled       ? ROW_VERSION_FILLING
+                        : w->fields.len ? ROW_VERSION_FIELDS
+                                        : ROW_VERSION);
     buf_put_zigzag(&m->row, w->asked);
+    if (w->filled)
+        buf_put_u64(&m->row, w->filled);
     buf_put(&m->row, w->fields.data, w->fields.len);
     store_put(m->o.store, key_of_watch(m, name_of(w)), buf_bytes(&m->row));
 }
@@ -168,7 +173,9 @@ static bool load_row(void *ctx, struct bytes key, struct bytes value)
     int64_t asked = reader_zigzag(&r);
     struct bytes name = bytes_of(key.data + 1, key.len - 1);
     bool has_fields = index_watch_is_of_fields(name) || is_of_consenting(name);
-    uint8_t version = has_fields ? ROW_VERSION_FIELDS : ROW_VERSION;
+    bool is_filling = form == ROW_VERSION_FILLING && index_watch_is_of_fields(name);
+    uint8_t version = is_filling ? form : has_fields ? ROW_VERSION_FIELDS : ROW_VERSION;
+    one_id filled = is_filling ? reader_u64(&r) : 0;
     struct bytes fields = reader_take(&r, has_fields ? reader_left(&r) : 0);
     if (!machine_knows_row(m, value, version, "watch") || !r.ok || form != version ||
         has_fields != (fields.len > 0) || name.len == 0 || name.len > NAME_MAX_LEN ||
@@ -176,7 +183,9 @@ static bool load_row(void *ctx, struct bytes key, struct bytes value)
         machine_damaged(m, "watch");
         return false;
     }
-    add(m, name, fields)->asked = (int32_t)asked;
+    struct machine_watch *w = add(m, name, fields);
+    w->asked = (int32_t)asked;
+    w->filled = filled;
     return true;
 }
 
@@ -293,6 +302,19 @@ static enum error_code check_room(const struct machine *m, bool has_fields, stru
     return ERR_OK;
 }
 
+/* A first watch on a namespace begins once all profiles have their digests. Each WATCH_START reads
+ * a page of them. So all replicas begin in the same entry, and a repeated command is no waste. */
+static void fill(struct machine *m, struct machine_watch *w, struct reply *out)
+{
+    w->filled = followed_fill(m, w->filled);
+    if (w->filled == 0) {
+        m->watches.generation++;
+        return;
+    }
+    reply_fail(out, ERR_BUSY, "the shard is reading its profiles for this watch");
+    out->cursor = w->filled;
+}
+
 void watch_start(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
 {
     struct error err;
@@ -306,18 +328,26 @@ void watch_start(struct machine *m, const struct command *c, struct arena *arena
     bool is_new = !w;
     if (code == ERR_OK && is_new)
         code = check_room(m, takes_field_place(m, c->name, &fields), &err);
-    if (code == ERR_OK && is_new)
+    bool fills = code == ERR_OK && machine_rules(m) >= RULES_BOUNDED &&
+                 (is_new ? followed_lacks(m, buf_bytes(&fields)) : w->filled != 0);
+    if (fills)
+        followed_sync(m);
+    if (code == ERR_OK && is_new) {
         w = add(m, c->name, buf_bytes(&fields));
+        w->filled = fills ? BELOW_ALL_ONE_IDS : 0;
+    }
     buf_free(&fields);
     if (code != ERR_OK) {
         reply_fail_copy(out, code, err.msg, arena);
         return;
     }
-    if (is_new || w->asked != m->today) {
+    *out = (struct reply){.status = REPLY_OK};
+    if (fills)
+        fill(m, w, out);
+    if (is_new || fills || w->asked != m->today) {
         w->asked = m->today;
         put_row(m, w);
     }
-    *out = (struct reply){.status = REPLY_OK};
 }
 
 void watch_stop(struct machine *m, const struct command *c, struct arena *arena, struct reply *out)
@@ -412,8 +442,10 @@ static struct bytes text_of_consenting(const struct machine *m, struct bytes par
 
 size_t machine_watched(struct machine *m, struct arena *arena, struct index_watch *out)
 {
-    for (size_t i = 0; i < m->watches.n; i++) {
-        const struct machine_watch *w = &m->watches.list[i];
+    size_t i = 0;
+    for (const struct machine_watch *w = m->watches.list; w < m->watches.list + m->watches.n; w++) {
+        if (w->filled)
+            continue;
         out[i].name = name_of(w);
         if (is_of_consenting(name_of(w)))
             out[i].text = text_of_consenting(m, buf_bytes(&w->fields), arena);
@@ -421,6 +453,7 @@ size_t machine_watched(struct machine *m, struct arena *arena, struct index_watc
             out[i].text = text_of_fields(m, buf_bytes(&w->fields), arena);
         else
             out[i].text = text_of_segment(m, name_of(w), arena);
+        i++;
     }
-    return m->watches.n;
+    return i;
 }

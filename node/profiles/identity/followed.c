@@ -7,6 +7,9 @@
 #include <assert.h>
 #include <stdlib.h>
 
+/* Of a page. A profile has one to three. Another number needs new rules. */
+enum { FILL_ROWS = 8192 };
+
 struct followed_namespace {
     name_id id;
     bool has_current; /* it has `over_limit: newest` */
@@ -90,15 +93,32 @@ static bool emit_row(void *machine, struct bytes key, struct bytes value)
 
 /* --- the namespaces --- */
 
-static bool is_watched(const struct machine *m, const struct schema_namespace *ns)
+static bool names(struct bytes fields, const struct schema_namespace *ns)
 {
-    for (size_t i = 0; i < m->watches.n; i++) {
-        struct reader r = reader_of(buf_bytes(&m->watches.list[i].fields));
-        for (struct bytes name; r.ok && reader_left(&r) > 0;) {
-            if (watch_field_names_ids(reader_bytes(&r), &name) &&
-                bytes_equal(name, bytes_of_str(ns->name)))
-                return true;
-        }
+    struct reader r = reader_of(fields);
+    for (struct bytes name; r.ok && reader_left(&r) > 0;) {
+        if (watch_field_names_ids(reader_bytes(&r), &name) &&
+            bytes_equal(name, bytes_of_str(ns->name)))
+            return true;
+    }
+    return false;
+}
+
+static bool is_watched(const struct machine *m, const struct schema_namespace *ns, bool only_begun)
+{
+    for (const struct machine_watch *w = m->watches.list; w < m->watches.list + m->watches.n; w++) {
+        if (!(only_begun && w->filled) && names(buf_bytes(&w->fields), ns))
+            return true;
+    }
+    return false;
+}
+
+bool followed_lacks(const struct machine *m, struct bytes fields)
+{
+    for (size_t i = 0; i < m->o.schema->n_namespaces; i++) {
+        const struct schema_namespace *ns = &m->o.schema->namespaces[i];
+        if (names(fields, ns) && !is_watched(m, ns, true))
+            return true;
     }
     return false;
 }
@@ -115,7 +135,7 @@ void followed_load(struct machine *m)
         hashed += s->namespaces[i].hash ? s->namespaces[i].id : 0;
     for (size_t i = 0; i < s->n_namespaces; i++) {
         const struct schema_namespace *ns = &s->namespaces[i];
-        if (is_watched(m, ns))
+        if (is_watched(m, ns, false))
             f->list[f->n++] = (struct followed_namespace){ns->id, ns->keeps_newest,
                                                           ns->keeps_newest ? hashed : 0};
     }
@@ -136,7 +156,8 @@ static const struct followed_namespace *find(const struct followed *f, name_id n
     return NULL;
 }
 
-static void follow_watches(struct machine *m)
+/* True: the digests of a namespace are new, or have another meaning. */
+static bool follow_watches(struct machine *m)
 {
     const struct followed was = m->followed, *now = &m->followed;
     bool has_new = false;
@@ -151,8 +172,34 @@ static void follow_watches(struct machine *m)
                   old->hashed != now->list[i].hashed;
     }
     free(was.list);
-    if (has_new && m->o.emit)
+    return has_new;
+}
+
+void followed_sync(struct machine *m)
+{
+    if (m->followed.generation != m->watches.generation && follow_watches(m) && m->o.emit)
         store_scan(m->o.store, bytes_of_str("P"), emit_row, m);
+}
+
+/* The result is stored, so it must not depend on whether the machine has an index. */
+uint64_t followed_fill(struct machine *m, uint64_t after)
+{
+    assert(after != 0);
+    (void)follow_watches(m);
+    if (m->followed.has_filled)
+        return after;
+    const struct store_page page = store_keys(m->o.store, bytes_of_str("P"),
+                                              key_of_number(m, 'P', after), FILL_ROWS, &m->scratch);
+    for (size_t i = 0; m->o.emit && i < page.n; i++) {
+        (void)emit_row(m, page.keys[i], bytes_of(NULL, 0));
+        store_return_values(m->o.store);
+    }
+    if (page.n < FILL_ROWS)
+        return 0;
+    struct reader last = reader_of(page.keys[page.n - 1]);
+    (void)reader_u8(&last);
+    m->followed.has_filled = true;
+    return reader_be64(&last);
 }
 
 /* --- an entry --- */
@@ -168,8 +215,8 @@ void followed_note(struct machine *m, struct profile *p)
 void followed_end_entry(struct machine *m)
 {
     struct followed *f = &m->followed;
-    if (f->generation != m->watches.generation)
-        follow_watches(m);
+    followed_sync(m);
+    f->has_filled = false;
     one_id last = 0;
     for (struct reader r = reader_of(buf_bytes(&f->touched)); reader_left(&r) > 0;) {
         one_id member = reader_u64(&r);

@@ -530,10 +530,30 @@ static void test_fields_in_any_order_are_one_watch_and_follow_the_catalogue(void
     assert_int_equal(answer(r)->code, ERR_INVALID);
 }
 
+static void test_a_shard_that_reads_its_profiles_makes_the_batch_busy(void **state)
+{
+    struct rig *r = *state;
+    begin(r, "now", 0);
+    for (shard_id i = 1; i < SHARDS; i++) {
+        ok(r, i, 1);
+        events(r, i, 10, 0, 2);
+    }
+    for (msec_t now = 10; now < 100; now += 10) {
+        reply(r, 0, &(struct reply){.status = REPLY_ERROR, .error = ERR_BUSY, .cursor = 7}, now);
+        tick(r, now + 9);
+        assert_true(r->fx.n == 1 && r->fx.items[0].kind == WATCH_BATCH_START);
+    }
+    tick(r, WATCH_BATCH_STARTING_MS);
+    const struct response *a = answer(r);
+    assert_true(a && a->code == ERR_BUSY && a->cursor.len == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_starts_and_scans_are_costly, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_shard_that_reads_its_profiles_makes_the_batch_busy,
+                                        setup, teardown),
         TEST(test_follow_from_now_starts_the_watch_and_gives_a_token),
         TEST(test_fields_in_any_order_are_one_watch_and_follow_the_catalogue),
         TEST(test_mark_gives_the_beginning_of_a_listing),
