@@ -173,7 +173,10 @@ static enum error_code read_preview(struct oneid_result *out, const struct respo
         .with_writes = f->with_writes,
         .with_limits = f->with_limits,
         .overdrawn = f->overdrawn,
-        .lost_withdrawals = f->lost_withdrawals};
+        .lost_withdrawals = f->lost_withdrawals,
+        .with_gifts = f->with_gifts,
+        .gift_points = f->gift_points,
+        .with_exits = f->with_exits};
     out->imports.list = NULL;
     out->imports.preview = builder_copy(b, &preview, 1, sizeof preview);
     return ERR_OK;

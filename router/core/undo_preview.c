@@ -144,7 +144,10 @@ static void add_counts(Oneid__V1__UndoFigures *to, const Oneid__V1__UndoFigures 
     ADD(with_limits);
     ADD(lost_withdrawals);
     ADD(overdrawn);
+    ADD(with_gifts);
+    ADD(with_exits);
 #undef ADD
+    to->gift_points = int64_add_saturating(a->gift_points, b->gift_points);
 }
 
 enum error_code undo_preview_add(struct undo_preview *p, shard_id shard, const struct reply *page,

@@ -135,6 +135,14 @@ void imports_emit_preview(struct emit *e, const char *key, const struct oneid_un
     emit_unsigned(e, "links", p->links);
     if (p->lost_withdrawals > 0)
         emit_unsigned(e, "lost_withdrawals", p->lost_withdrawals);
+    if (p->with_gifts > 0) {
+        emit_object(e, "gifts");
+        emit_unsigned(e, "people", p->with_gifts);
+        emit_integer(e, "points", p->gift_points);
+        emit_end(e);
+    }
+    if (p->with_exits > 0)
+        emit_unsigned(e, "exits", p->with_exits);
     emit_amounts(e, p);
     emit_unsigned(e, "copies", p->copies);
     emit_array(e, "copying_imports");

@@ -83,6 +83,9 @@ struct oneid_undo_preview {
     uint64_t with_limits;        /* a size limit has kept something out */
     uint64_t overdrawn;          /* people of whom a balance turns negative */
     uint64_t lost_withdrawals;   /* people who lose a no to a consent */
+    uint64_t with_gifts;         /* people who keep steps of automations that it has caused */
+    int64_t gift_points;         /* the points of these steps */
+    uint64_t with_exits;         /* people whose run it has ended by the automation's `exit` */
 };
 
 /* Role admin. Changes nothing. Begin with the cursor NULL, and repeat the call with

@@ -1,16 +1,25 @@
 /* UNDO_PREVIEW: copies each person of a page into a machine in RAM, undoes the import there, and
  * compares. So the preview needs no rules of its own. */
+#include "gifts.h"
 #include "points.h"
 #include "undo.h"
 
+#include <cluster/rules.h>
 #include <proto/consent.h>
 #include <proto/imports.h>
+
+/* A page ends after the person with whom it has copied PAGE_BYTES. */
+enum { PAGE_BYTES = 256 << 10, BYTE_NANOS = 160 };
+/* A cursor is the place of a row of the queue, and above it the people of that row who are done. */
+enum { CURSOR_DONE_SHIFT = 32 };
 
 struct previewing {
     struct machine *m, trial;
     Oneid__V1__UndoFigures figures;
     struct buf sums;    /* facts: what goes */
     struct buf imports; /* whose spares count */
+    struct gifts gifts;
+    size_t bytes; /* of the people so far */
 };
 
 static bool open_trial(struct previewing *v, uint32_t import)
@@ -186,6 +195,7 @@ static void count_outcome(struct previewing *v, struct bytes before, const struc
     for (size_t i = 0; i < o->n_people && profile_load(&v->trial, o->people[i].id, &q); i++) {
         profile_load_view(&v->trial, &q);
         add_sums(v, q.view, -1);
+        gifts_count(&v->gifts, &v->trial, &q, v->trial.imports.tried, f);
         f->overdrawn += is_overdrawn(&v->trial, before, q.view);
         f->people_changed += o->n_people == 1 && has_other_traits(&v->trial, before, q.view);
         lost &= ~consents_in(&v->trial, q.view, CONSENT_WITHDRAWN);
@@ -204,6 +214,7 @@ static void try_person(struct previewing *v, one_id id)
     v->figures.people++;
     count_decisions(&v->figures, marks_decisions(&p.rec, t->imports.tried));
     content_encode(v->m, &p, &packed);
+    v->bytes += packed.len;
     if (content_decode(t, buf_bytes(&packed), &content)) {
         struct bytes before = merge_open_copy(t, id, &content);
         struct release release = {0};
@@ -260,19 +271,26 @@ static void pack_figures(struct previewing *v, struct buf *out)
     generated_pack(&figures->base, out);
 }
 
-/* Returns the place of the next page. */
+/* Returns the cursor of the next page. Under older rules a page ends only with a row, because the
+ * next leader may know no other cursor. */
 static uint64_t try_pages(struct previewing *v, const struct command *c)
 {
-    struct import_page page = {.next = c->cursor};
+    struct import_page page = {.next = (uint32_t)c->cursor};
+    const bool may_end_in_row = machine_rules(v->m) >= RULES_BOUNDED;
+    uint64_t done = c->cursor >> CURSOR_DONE_SHIFT;
     size_t n = 0;
     do {
-        page = import_queue_page(v->m, c->import, page.next);
+        const uint64_t place = page.next;
+        page = import_queue_page(v->m, c->import, place);
         struct arena_mark mark = arena_mark(&v->m->scratch);
-        for (struct reader r = reader_of(page.people); reader_left(&r) > 0; n++) {
-            try_person(v, reader_u64(&r));
+        for (; done < page.people.len / sizeof(one_id); done++, n++) {
+            if (may_end_in_row && v->bytes >= PAGE_BYTES)
+                return done << CURSOR_DONE_SHIFT | place;
+            try_person(v, bytes_load_u64(page.people.data + done * sizeof(one_id)));
             arena_rewind(&v->m->scratch, mark);
         }
-    } while (page.next != 0 && n < c->limit);
+        done = 0;
+    } while (page.next != 0 && n < c->limit && v->bytes < PAGE_BYTES);
     return page.next;
 }
 
@@ -288,6 +306,7 @@ void undo_preview_read(struct machine *m, msec_t now_ms, const struct command *c
         return;
     }
     *out = (struct reply){.status = REPLY_OK, .cursor = try_pages(v, c)};
+    out->nanos = v->bytes * BYTE_NANOS;
     pack_figures(v, &packed);
     out->content = arena_copy(arena, buf_bytes(&packed));
     if (v->trial.error.code != ERR_OK)
@@ -297,5 +316,6 @@ void undo_preview_read(struct machine *m, msec_t now_ms, const struct command *c
     buf_free(&packed);
     buf_free(&v->sums);
     buf_free(&v->imports);
+    gifts_close(&v->gifts);
     close_trial(v);
 }

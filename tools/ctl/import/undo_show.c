@@ -135,7 +135,7 @@ static void show_copies(FILE *out, const struct oneid_undo_preview *p)
 static void show_exceptions(FILE *out, const struct oneid_undo_preview *p)
 {
     if (p->with_spends + p->overdrawn + p->with_refused_links + p->with_operators + p->with_writes +
-            p->with_limits ==
+            p->with_limits + p->with_gifts + p->with_exits ==
         0)
         return;
     (void)fputs("People for whom not everything can be taken back:\n", out);
@@ -146,6 +146,13 @@ static void show_exceptions(FILE *out, const struct oneid_undo_preview *p)
     show_count(out, "unlinks and frees", p->with_operators, "; they stay");
     show_count(out, "writes by One-ID", p->with_writes, "; they stay, also if people part");
     show_count(out, "size limits", p->with_limits, "; what a limit has kept out stays out");
+    if (p->with_gifts > 0)
+        (void)fprintf(out,
+                      "  gifts: %" PRIu64 ", with %" PRId64 " points in all; the import began "
+                      "automations for them, and the finished steps stay\n",
+                      p->with_gifts, p->gift_points);
+    show_count(out, "exits", p->with_exits,
+               "; the import ended their run of an automation, and it stays ended");
 }
 
 void undo_show_preview(FILE *out, const struct oneid_undo_preview *p)

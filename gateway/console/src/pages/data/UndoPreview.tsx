@@ -33,6 +33,9 @@ const t = texts({
   ],
   copying: ['To remove that data, undo these imports too:', '如需一并移除，请同时撤销以下导入：'],
   stays: ['Not taken back', '无法撤回'],
+  gifted: ['People who keep steps of automations that this import began', '因本次导入而进入自动化的客户，已执行的步骤保持不变'],
+  giftPoints: ['Points that these steps gave', '这些步骤已赠送的积分'],
+  exits: ['People who left an automation because of this import', '因本次导入而退出自动化的客户，不会重新进入'],
   always: [
     'Exports, daily figures, and changes that were already sent to other systems stay as they are.',
     '已导出的文件、每日统计，以及已推送给其他系统的变动不会改变。',
@@ -88,6 +91,11 @@ export function UndoPreview({ preview, imports }: { preview: Preview; imports: I
   const standing = (Object.keys(stays) as (keyof typeof stays)[]).map(
     (name): Figure => [stays[name], preview.stays[name]],
   );
+  const automated: Figure[] = [
+    [t.gifted, preview.gifts?.people ?? 0],
+    [t.giftPoints, preview.gifts?.points ?? 0],
+    [t.exits, preview.exits ?? 0],
+  ];
   const lost = preview.lost_withdrawals ?? 0;
   const after = preview.people + preview.people_parted - preview.people_gone;
   const isSame = [...people, ...amounts].every(([, amount]) => !amount) && !preview.identities && !preview.links;
@@ -114,7 +122,7 @@ export function UndoPreview({ preview, imports }: { preview: Preview; imports: I
           ))}
         </Notice>
       )}
-      <Figures title={t.stays} of={standing} />
+      <Figures title={t.stays} of={[...standing, ...automated]} />
       <p class="muted small">{t.always}</p>
     </>
   );
