@@ -71,6 +71,12 @@ static bool confine_event(const struct starting *w, struct saga_ingest *in)
     return keep_scope(w, &within->text);
 }
 
+/* The cluster's own record of an automation. It always comes by One-ID. */
+static bool is_step(const struct schema *schema, const struct event_message *e)
+{
+    return schema->steps && schema_event_by_name(schema, e->event) == schema->steps;
+}
+
 /* Decoded fields live only as long as the message's arena: the saga keeps its own copy. */
 static enum error_code start_event(struct starts *s, struct starting *w, const struct request *q,
                                    struct error *err)
@@ -109,7 +115,8 @@ static enum error_code start_event(struct starts *s, struct starting *w, const s
     w->place->activity = (struct saga_activity){
         .day = in->day,
         .channel = in->source,
-        .is_event = in->n_ids > 0 || in->behaviour.len > 0 || in->record.len > 0};
+        .is_event = in->n_ids > 0 || ((in->behaviour.len > 0 || in->record.len > 0) &&
+                                      !is_step(rules.schema, q->event))};
     if (in->record.len > 0 && s->schemas->catalogue->rules >= RULES_BARRED &&
         !permit_barred(gate_grant(s->gate, w->task->caller), rules.schema,
                        saga_arena(w->place->saga), &in->barred))
