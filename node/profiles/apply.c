@@ -570,6 +570,13 @@ static bool is_stopped_early(struct applying *a)
     return true;
 }
 
+/* Each sending of a step has its own message id, so only the sheet tells a copy. */
+static bool is_copy_of_step(const struct applying *a, const struct records_plan *plan)
+{
+    return plan->has_was && !plan->is_kept && runs_is_step(a->m, a->record->event) &&
+           machine_rules(a->m) >= RULES_BOUNDED;
+}
+
 /* A record that is refused keeps its links, like a spend. */
 static void accept_event(struct applying *a)
 {
@@ -586,6 +593,11 @@ static void accept_event(struct applying *a)
                                  .profile = a->p.id,
                                  .error = plan.refusal,
                                  .text = bytes_of_str(plan.why)};
+        return;
+    }
+    if (may_touch_book && a->record && is_copy_of_step(a, &plan)) {
+        emit_view(a->m, &a->p);
+        reply_duplicate(a);
         return;
     }
     *a->out = (struct reply){
