@@ -124,6 +124,28 @@ static void count_points(struct follower *f)
     ask(f, oneid_report(f->runner->g->client, "true", &q, 0), on_count);
 }
 
+static void on_marks(void *ctx, const struct oneid_result *r)
+{
+    struct follower *f = ctx;
+    const struct oneid_table *t = oneid_result_table(r);
+    if (!end_asking(f, oneid_result_code(r), oneid_result_text(r)) || f->is_retired)
+        return;
+    int64_t before = f->n_marks;
+    f->n_marks = t->n_rows ? points_of(t->rows[0]->values) : 0;
+    if (f->n_marks <= before)
+        begin(f);
+}
+
+/* The definer marks people too. This gateway takes over once no mark has come between two ticks. */
+static void count_marks(struct follower *f)
+{
+    char count[TEXT_SIZE];
+    (void)snprintf(count, sizeof count, "sum(count(%s where automation = \"%s\"))",
+                   f->definition.event, f->definition.name);
+    const struct oneid_report_query q = {.size = sizeof q, .measures = count};
+    ask(f, oneid_report(f->runner->g->client, "true", &q, 0), on_marks);
+}
+
 static void on_paused(void *ctx, const struct oneid_result *r)
 {
     struct follower *f = ctx;
@@ -207,6 +229,7 @@ void follower_open(struct runner *r, const struct oneid_result *list,
     f->list = oneid_result_copy(list);
     f->stored = stored;
     f->has_begun = stored->begun;
+    f->n_marks = -1;
     if (step_event_parse_definition(oneid_result_automations(list), stored, &f->arena,
                                     &f->definition, &err) == ERR_OK)
         agenda_add_flow(&r->agenda, &f->flow, &f->definition, f);
@@ -226,7 +249,7 @@ void follower_advance(struct follower *f)
         return;
     enum agenda_budget budget = agenda_check_budget(&f->flow);
     if (!f->has_begun)
-        begin(f);
+        count_marks(f);
     else if (budget == AGENDA_BUDGET_COUNT)
         count_points(f);
     else if (budget == AGENDA_BUDGET_PAUSE)

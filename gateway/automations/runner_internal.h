@@ -20,6 +20,7 @@ struct follower {
     struct agenda_flow flow; /* without a definition if that cannot be read */
     struct baseline baseline;
     bool is_retired, has_begun;
+    int64_t n_marks;            /* at the last look before it has begun; -1: there was none */
     struct oneid_result *batch; /* the last one, for its cursor; NULL: watch from the start */
     uint64_t fetch;             /* the number of the open watch call; 0: none */
     bool wants_listing;
