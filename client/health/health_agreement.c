@@ -82,6 +82,27 @@ static void check_clocks(struct look *l, struct process *list, size_t n)
     }
 }
 
+bool router_state_has_other_schema(const struct router_state *r, const struct cluster_config *file)
+{
+    return file && r->serves && r->status->router &&
+           r->status->router->schema_digest != hash64(file->schema_text);
+}
+
+/* True: the file's schema was in force, and only the console has changed it since. The console
+ * cannot write the file, and `schema apply` refuses to take its edits back. */
+static bool is_edited_in_console(const struct router_state *r, const struct cluster_config *file)
+{
+    const struct oneid_result *result = r->results[ROUTER_SCHEMAS];
+    const struct oneid_schema_history *h = result ? oneid_result_schema_history(result) : NULL;
+    for (size_t i = 0; h && i < h->n_versions; i++) {
+        if (bytes_equal(bytes_of_str(h->versions[i]->text), file->schema_text))
+            return true;
+        if (!*h->versions[i]->source)
+            break;
+    }
+    return false;
+}
+
 /* The schema in force reaches the processes one by one through the log. So the file is current if
  * any process has its schema. 0: the process has no schema yet. */
 static void check_schema(struct look *l, const struct process *list, size_t n)
@@ -95,6 +116,10 @@ static void check_schema(struct look *l, const struct process *list, size_t n)
     }
     if (!is_known)
         return;
+    for (size_t i = 0; i < l->v->n_routers; i++) {
+        if (is_edited_in_console(&l->v->routers[i], file))
+            return;
+    }
     struct finding *f = finding_add(l, FINDING_SCHEMA_DIFFERS);
     finding_says(f, "%s differs from the schema in force", file->path);
     finding_remedy(f,

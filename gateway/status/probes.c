@@ -26,6 +26,8 @@ struct probe {
 
 struct probes {
     const struct gateway *g;
+    const struct cluster_config *config;
+    bool has_asked_schemas;      /* in this look */
     struct cluster_status *look; /* NULL: none is under way */
     size_t n_open;               /* its calls */
     probes_cb done;
@@ -46,20 +48,10 @@ static void on_result(void *ctx, const struct oneid_result *r)
 static void finish(struct probes *p)
 {
     struct cluster_status *v = p->look;
-    for (struct router_state *r = v->routers; r < v->routers + v->n_routers; r++) {
-        if (r->results[ROUTER_STATUS])
-            router_state_read(r);
+    for (struct router_state *r = v->routers; r < v->routers + v->n_routers; r++)
         v->n_answers += r->answers;
-    }
     p->look = NULL;
     p->done(p->ctx, v);
-}
-
-static void on_polled(void *ctx)
-{
-    struct probes *p = ctx;
-    if (p->look && p->n_open == 0)
-        finish(p);
 }
 
 static void ask(struct probe *r, enum router_result slot, struct oneid_call *call)
@@ -71,11 +63,36 @@ static void ask(struct probe *r, enum router_result slot, struct oneid_call *cal
         (void)snprintf(r->state->text, sizeof r->state->text, "%s", oneid_error_text());
 }
 
+/* The schema's history may be long, so one router is asked, and only if the file differs. */
+static void read_results(struct probes *p)
+{
+    for (struct probe *r = p->list; r < p->list + p->n; r++) {
+        if (r->state->results[ROUTER_STATUS])
+            router_state_read(r->state);
+        if (p->has_asked_schemas || !router_state_has_other_schema(r->state, p->config))
+            continue;
+        p->has_asked_schemas = true;
+        ask(r, ROUTER_SCHEMAS, oneid_schema_history(r->direct.client, DEADLINE_MS));
+        direct_send(&r->direct);
+    }
+}
+
+static void on_polled(void *ctx)
+{
+    struct probes *p = ctx;
+    if (!p->look || p->n_open > 0)
+        return;
+    read_results(p);
+    if (p->n_open == 0)
+        finish(p);
+}
+
 /* All questions go out together, so a router, a node and a shard that are down cost one wait. */
 void probes_look(struct probes *p, probes_cb done, void *ctx)
 {
     p->look = zalloc_or_abort(sizeof *p->look);
     p->look->is_of_gateway = true;
+    p->has_asked_schemas = false;
     p->done = done;
     p->ctx = ctx;
     for (struct probe *r = p->list; r < p->list + p->n; r++) {
@@ -100,6 +117,7 @@ enum error_code probes_open(const struct gateway *g, const struct cluster_config
     struct probes *p = zalloc_or_abort(sizeof *p + config->n_routers * sizeof *p->list);
     enum error_code rc = ERR_OK;
     p->g = g;
+    p->config = config;
     while (rc == ERR_OK && p->n < config->n_routers) {
         const struct cluster_router *router = &config->routers[p->n];
         struct probe *r = &p->list[p->n++];

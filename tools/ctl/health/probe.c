@@ -16,7 +16,8 @@ enum { LATE_MS = 250 }; /* for a request after the limit, which a healthy router
 
 struct probe {
     struct router_state *router;
-    struct session session; /* without a client: the router is not asked */
+    const struct cluster_config *file; /* NULL: none */
+    struct session session;            /* without a client: the router is not asked */
     bool wants_stats, has_thread;
     uint32_t limit_ms; /* of all its requests; 0: each has the session's deadline */
     pthread_t thread;
@@ -56,6 +57,8 @@ static void *ask(void *probe)
             r->results[ROUTER_WEBHOOKS] = session_wait(
                 oneid_directory_get(c, ONEID_ENTRY_WEBHOOK, NULL, time_left(p, began)));
     }
+    if (router_state_has_other_schema(r, p->file))
+        r->results[ROUTER_SCHEMAS] = session_wait(oneid_schema_history(c, time_left(p, began)));
     router_state_read(r);
     return NULL;
 }
@@ -83,7 +86,8 @@ static bool ask_some(struct cluster_status *v, size_t first, const struct option
     struct probe *probes = zalloc_or_abort(n * sizeof *probes);
     bool has_asked = false;
     for (size_t i = 0; i < n; i++) {
-        probes[i] = (struct probe){.router = &v->routers[first + i], .wants_stats = stats};
+        probes[i] = (struct probe){
+            .router = &v->routers[first + i], .file = v->config, .wants_stats = stats};
         has_asked |= open_probe(&probes[i], o, v->n_routers > 1, has_limit);
     }
     for (struct probe *p = probes + 1; p < probes + n; p++)

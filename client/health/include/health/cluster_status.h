@@ -15,6 +15,7 @@ enum router_result {
     ROUTER_BOOKMARKS,
     ROUTER_AUTOMATIONS,
     ROUTER_WEBHOOKS, /* of the directory; only admins and gateways get them */
+    ROUTER_SCHEMAS,  /* the history; asked for only if router_state_has_other_schema */
     ROUTER_RESULTS
 };
 
@@ -44,6 +45,8 @@ struct cluster_status {
 
 /* Fills the rest of `r` from its results. Only that of the status must be there. */
 void router_state_read(struct router_state *r);
+/* Does it serve, with another schema than that of the file? `file` may be NULL. */
+bool router_state_has_other_schema(const struct router_state *r, const struct cluster_config *file);
 /* Frees the results, the cluster file and the list of keys. */
 void cluster_status_close(struct cluster_status *v);
 
