@@ -179,6 +179,11 @@ target_include_directories(test_remains PRIVATE $<TARGET_PROPERTY:oneid_node_she
 oneid_test(NAME test_workers SOURCES test_workers.c process_rig.c USES oneid_node_shell THREADS)
 target_include_directories(test_workers PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
 target_link_options(test_workers PRIVATE -Wl,--wrap=state_jobs_checkpoint)
+oneid_test(NAME test_node_scans SOURCES test_node_scans.c node_rig.c USES oneid_node_core)
+target_link_options(test_node_scans PRIVATE -Wl,--wrap=machine_read)
+oneid_test(NAME test_read_bounds SOURCES test_read_bounds.c imports_rig.c machine_rig.c records_rig.c saga_rig.c
+    USES oneid_profiles oneid_prepare)
+target_include_directories(test_read_bounds PRIVATE $<TARGET_PROPERTY:oneid_profiles,PRIVATE_DIRS>)
 oneid_test(NAME test_queues SOURCES test_queues.c node_rig.c process_rig.c USES oneid_node_shell)
 foreach(test test_queues test_transfer_thread test_shard_install)
     target_include_directories(${test} PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
