@@ -149,13 +149,26 @@ static uint32_t attempt_of(const struct command *c)
     return (uint32_t)hash | 1;
 }
 
-void part_forget_moved(struct record *from, struct number_set *digests)
+/* Numbers that displace each other in turn must not fill the record. */
+enum { EARLIER_MOVES_MAX = 64 };
+
+void part_retire_moved(struct machine *m, struct record *from, struct number_set *digests)
 {
-    size_t kept = 0;
+    size_t room = machine_rules(m) >= RULES_WITHDRAWALS ? EARLIER_MOVES_MAX : 0, kept = 0;
+    struct number_set times = number_set_new(&m->scratch, from->n_moved);
     number_set_seal(digests);
     for (size_t i = 0; i < from->n_moved; i++) {
-        if (!number_set_has(digests, from->moved[i].digest))
-            from->moved[kept++] = from->moved[i];
+        struct record_moved *v = &from->moved[i];
+        v->is_earlier = v->is_earlier || number_set_has(digests, v->digest);
+        if (v->is_earlier)
+            times.items[times.n++] = one_id_lamport(v->to);
+    }
+    number_set_seal(&times);
+    for (size_t i = 0; i < from->n_moved; i++) {
+        const struct record_moved *v = &from->moved[i];
+        if (!v->is_earlier || times.n <= room ||
+            one_id_lamport(v->to) > times.items[times.n - room - 1])
+            from->moved[kept++] = *v;
     }
     from->n_moved = kept;
 }
@@ -177,7 +190,7 @@ static void move_identities(struct machine *m, struct profile *p, struct profile
     struct number_set digests = number_set_new(&m->scratch, q->rec.n_ids);
     for (size_t i = 0; i < q->rec.n_ids; i++)
         digests.items[digests.n++] = identity_digest(q->rec.ids[i].id);
-    part_forget_moved(&p->rec, &digests);
+    part_retire_moved(m, &p->rec, &digests);
     for (size_t i = 0; i < q->rec.n_ids; i++)
         part_move(m, &p->rec, &q->rec.ids[i],
                   (struct record_moved){.to = q->id, .attempt = attempt, .is_freed = is_freed});

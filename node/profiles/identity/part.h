@@ -23,8 +23,9 @@ uint32_t *part_singles(struct machine *m, size_t n);
 uint32_t part_root(uint32_t *parent, uint32_t i);
 /* False: they were joined already. */
 bool part_unite(uint32_t *parent, uint32_t a, uint32_t b);
-/* Before part_move: drops the earlier pointers of these digests, and seals the set. */
-void part_forget_moved(struct record *from, struct number_set *digests);
+/* Before part_move: retires the pointers of these digests, and seals the set. From rules 20 on, the
+ * record keeps its newest retired ones, for restores. */
+void part_retire_moved(struct machine *m, struct record *from, struct number_set *digests);
 /* Records where an identity has gone, and increments its version there. */
 void part_move(struct machine *m, struct record *from, struct record_id *id,
                struct record_moved moved);

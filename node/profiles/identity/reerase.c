@@ -28,13 +28,10 @@ static void *unpack(struct machine *m, const ProtobufCMessageDescriptor *type,
 static void take_tombstone(struct machine *m, struct profile *p)
 {
     struct record *r = &p->rec;
-    size_t kept = 0;
-    for (size_t i = 0; i < r->n_moved; i++) {
-        uint8_t room[IDENTITY_DIGEST_SIZE];
-        if (record_find(r, identity_of_digest(r->moved[i].digest, room)) < 0)
-            r->moved[kept++] = r->moved[i];
-    }
-    r->n_moved = kept;
+    struct number_set digests = number_set_new(&m->scratch, r->n_ids);
+    for (size_t i = 0; i < r->n_ids; i++)
+        digests.items[digests.n++] = identity_digest(r->ids[i].id);
+    part_retire_moved(m, r, &digests);
     for (size_t i = 0; i < r->n_ids; i++) {
         struct record_moved moved = {
             .digest = identity_digest(r->ids[i].id), .to = r->target, .version = r->ids[i].version};

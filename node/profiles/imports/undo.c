@@ -122,7 +122,7 @@ static void deal(struct undoing *u, struct release *release)
         if (u->groups[i] != 0)
             leaving.items[leaving.n++] = identity_digest(was->ids[i].id);
     }
-    part_forget_moved(&first->rec, &leaving);
+    part_retire_moved(m, &first->rec, &leaving);
     for (size_t i = 0; i < was->n_ids; i++) {
         struct profile *q = person_of(u, i);
         struct record *to = q ? &q->rec : &release->rec;

@@ -135,14 +135,14 @@ bool overflow_find_moved(struct machine *m, const struct record *r, struct ident
     uint64_t digest = identity_digest(id);
     for (size_t i = 0; i < r->n_moved; i++) {
         *out = r->moved[i];
-        if (out->digest == digest)
+        if (out->digest == digest && !out->is_earlier)
             return true;
     }
     struct table_iter it = table_row_of(m, &r->more, digest);
     struct table_entry e = {0};
     struct reader in;
     while (table_next(&it, &e)) {
-        if (e.hash == digest && is_kind(&e, 'm', &in) && moved_take(&in, out))
+        if (e.hash == digest && is_kind(&e, 'm', &in) && moved_take(&in, out) && !out->is_earlier)
             return true;
     }
     return false;

@@ -336,9 +336,11 @@ static void sweep_row_of(struct sweeping *s, one_id id, struct sweep_row *out)
         struct holder *h = &out->ids[out->n_ids++];
         *h = (struct holder){{from.ns, arena_copy(s->arena, from.value)}, p.rec.ids[i].version};
     }
-    for (size_t i = 0; i < p.rec.n_moved; i++)
-        out->ids[out->n_ids++] =
-            (struct holder){digest_in(s->arena, p.rec.moved[i].digest), p.rec.moved[i].version};
+    for (size_t i = 0; i < p.rec.n_moved; i++) {
+        if (!p.rec.moved[i].is_earlier)
+            out->ids[out->n_ids++] =
+                (struct holder){digest_in(s->arena, p.rec.moved[i].digest), p.rec.moved[i].version};
+    }
     for (size_t i = 0; i < p.rec.n_absorbed; i++)
         out->absorbed[out->n_absorbed++] = p.rec.absorbed[i];
 }

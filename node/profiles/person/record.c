@@ -124,13 +124,16 @@ bool evidence_take(struct reader *r, struct evidence *out)
     return ok;
 }
 
+enum { MOVED_IS_FREED = 1, MOVED_IS_EARLIER = 2 };
+
 void moved_put(struct buf *out, const struct record_moved *moved)
 {
     buf_put_u64(out, moved->digest);
     buf_put_u64(out, moved->to);
     buf_put_u32(out, moved->version);
     buf_put_u32(out, moved->attempt);
-    buf_put_u8(out, moved->is_freed);
+    buf_put_u8(out, (uint8_t)((moved->is_freed ? MOVED_IS_FREED : 0) |
+                              (moved->is_earlier ? MOVED_IS_EARLIER : 0)));
 }
 
 bool moved_take(struct reader *r, struct record_moved *out)
@@ -139,7 +142,9 @@ bool moved_take(struct reader *r, struct record_moved *out)
     out->to = reader_u64(r);
     out->version = reader_u32(r);
     out->attempt = reader_u32(r);
-    out->is_freed = reader_u8(r) != 0;
+    uint8_t flags = reader_u8(r);
+    out->is_freed = flags & MOVED_IS_FREED;
+    out->is_earlier = flags & MOVED_IS_EARLIER;
     return r->ok && out->to != 0;
 }
 

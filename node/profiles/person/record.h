@@ -54,13 +54,14 @@ struct record_edge {
     struct evidence by;
 };
 
-/* Where an identity went when it last left the profile. Ignored while it is held again. */
+/* Where an identity went when it left the profile. Ignored while it is held again. */
 struct record_moved {
     uint64_t digest;
     one_id to;
     uint32_t version; /* the identity's version in this profile */
     uint32_t attempt; /* recognises copies of the command that moved it */
     bool is_freed;
+    bool is_earlier; /* it has left again since; only a restore reads this entry */
 };
 
 /* The most entries of each kind in the record's row. Further entries, and the edges of further
