@@ -37,7 +37,7 @@ static bool may_lack_tombstones(const struct cut *c, const struct cut *end)
     return end->at_ms - c->at_ms >= MSEC_PER_DAY;
 }
 
-/* The limit of docs/internals/backup.md: a trail knows only the last move from a record. */
+/* The limit of docs/internals/backup.md: before rules 20, a record keeps only the last move. */
 static bool has_left_twice(const struct world *w, uint32_t message)
 {
     return w->left_twice >> w->messages[message].ids[0] & 1;

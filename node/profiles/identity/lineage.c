@@ -28,14 +28,26 @@ static int by_number(const void *a, const void *b)
     return *x < *y ? -1 : *x > *y;
 }
 
-static struct lineage_move *find_move(const struct lineage_record *r, uint64_t digest)
+/* The index of the first of the identity's moves; n_moved: it has none. */
+static size_t first_move(const struct lineage_record *r, uint64_t digest)
 {
-    return r->n_moved ? bsearch(&digest, r->moved, r->n_moved, sizeof *r->moved, by_number) : NULL;
+    const struct lineage_move *any =
+        r->n_moved ? bsearch(&digest, r->moved, r->n_moved, sizeof *r->moved, by_number) : NULL;
+    while (any && any > r->moved && any[-1].digest == digest)
+        any--;
+    return any ? (size_t)(any - r->moved) : r->n_moved;
 }
 
-const struct lineage_move *lineage_find_move(const struct lineage_record *r, uint64_t digest)
+const struct lineage_move *lineage_find_move(const struct lineage_record *r, uint64_t digest,
+                                             uint32_t version)
 {
-    return find_move(r, digest);
+    const struct lineage_move *first = NULL;
+    for (size_t i = first_move(r, digest); i < r->n_moved && r->moved[i].digest == digest; i++) {
+        const struct lineage_move *v = &r->moved[i];
+        if (!v->is_inferred && v->version >= version && (!first || v->version < first->version))
+            first = v;
+    }
+    return first;
 }
 
 const struct lineage_id *lineage_find_id(const struct lineage_record *r, uint64_t digest)
@@ -53,7 +65,7 @@ static void copy_pointers(const struct record *r, struct arena *arena, struct li
     out->moved = arena_must(arena, r->n_moved * sizeof *out->moved);
     for (const struct record_moved *v = r->moved; out->n_moved < r->n_moved; v++)
         out->moved[out->n_moved++] =
-            (struct lineage_move){v->digest, v->version, v->to, v->is_freed, 0};
+            (struct lineage_move){v->digest, v->version, v->to, v->is_freed, 0, false};
     out->absorbed = arena_must(arena, r->n_absorbed * sizeof *out->absorbed);
     for (; out->n_absorbed < r->n_absorbed; out->n_absorbed++)
         out->absorbed[out->n_absorbed] = r->absorbed[out->n_absorbed];
@@ -61,14 +73,42 @@ static void copy_pointers(const struct record *r, struct arena *arena, struct li
     qsort(out->absorbed, out->n_absorbed, sizeof *out->absorbed, by_number);
 }
 
-static void note_former(struct lineage_record *r, struct identity former)
+/* False: the record has no entry for that free. */
+static bool note_former(struct lineage_record *r, const struct lineage_move *freed)
 {
-    struct barrier_key key;
-    one_id number;
-    struct lineage_move *move =
-        former_parse(former, &number, &key) ? find_move(r, key.digest) : NULL;
-    if (move && move->to == number)
-        move->former = identity_digest(former);
+    for (size_t i = first_move(r, freed->digest);
+         i < r->n_moved && r->moved[i].digest == freed->digest; i++) {
+        if (r->moved[i].to == freed->to) {
+            r->moved[i].former = freed->former;
+            return true;
+        }
+    }
+    return false;
+}
+
+static void note_formers(const struct record *r, struct arena *arena, struct lineage_record *out)
+{
+    struct lineage_move *all = arena_must(arena, (r->n_ids + out->n_moved) * sizeof *all);
+    size_t n = 0;
+    for (size_t i = 0; i < r->n_ids; i++) {
+        struct identity id = r->ids[i].id;
+        struct barrier_key key;
+        one_id number;
+        if (id.ns != NAMESPACE_FORMER || !former_parse(id, &number, &key))
+            continue;
+        all[n] = (struct lineage_move){.digest = key.digest,
+                                       .to = number,
+                                       .is_freed = true,
+                                       .former = identity_digest(id),
+                                       .is_inferred = true};
+        if (!note_former(out, &all[n]))
+            n++;
+    }
+    for (size_t i = 0; i < out->n_moved; i++)
+        all[n++] = out->moved[i];
+    qsort(all, n, sizeof *all, by_number);
+    out->moved = all;
+    out->n_moved = n;
 }
 
 static void copy_ids(const struct record *r, struct arena *arena, struct lineage_record *out)
@@ -80,8 +120,6 @@ static void copy_ids(const struct record *r, struct arena *arena, struct lineage
         out->ids[out->n_ids++] = (struct lineage_id){
             has_key ? key_of(id) : (struct lineage_key){.digest = identity_digest(id)}, has_key,
             r->ids[i].version};
-        if (id.ns == NAMESPACE_FORMER)
-            note_former(out, id);
     }
     qsort(out->ids, out->n_ids, sizeof *out->ids, by_number);
 }
@@ -103,6 +141,7 @@ void lineage_load(struct machine *m, one_id id, struct arena *arena, struct line
     if (p.rec.state == PROFILE_ERASING) /* only its notice still has the values */
         (void)erase_read_notice(m, id, &p.rec, &messages);
     copy_ids(&p.rec, arena, out);
+    note_formers(&p.rec, arena, out);
 }
 
 uint64_t lineage_former(struct machine *m, const struct lineage_record *r,
@@ -113,7 +152,7 @@ uint64_t lineage_former(struct machine *m, const struct lineage_record *r,
     for (size_t i = 0; i < schema->n_namespaces; i++) {
         uint64_t digest = identity_digest(former_of_key(
             m, schema->namespaces[i].id, (struct barrier_key){key.digest, key.check}, move->to));
-        if (lineage_find_id(r, digest) || find_move(r, digest))
+        if (lineage_find_id(r, digest) || lineage_find_move(r, digest, 0))
             return digest;
     }
     return 0;

@@ -11,7 +11,7 @@ add_library(oneid_erased_rig STATIC erased_rig.c ${node_rigs})
 target_include_directories(oneid_erased_rig PUBLIC ${PROJECT_SOURCE_DIR}/tests/unit)
 target_link_libraries(oneid_erased_rig PUBLIC oneid_offline oneid_prepare
     PRIVATE oneid_warnings oneid_test_relaxed oneid_test_support PkgConfig::CMOCKA)
-foreach(name test_erased test_erased_gaps test_erased_random test_restored_imports test_settle)
+foreach(name test_erased test_erased_gaps test_erased_moves test_erased_random test_restored_imports test_settle)
     oneid_test(NAME ${name} SOURCES ${name}.c USES oneid_erased_rig)
 endforeach()
 oneid_test(NAME test_audit_log SOURCES test_audit_log.c ${PROJECT_SOURCE_DIR}/tools/backup/cli/audit_log.c

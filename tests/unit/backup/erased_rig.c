@@ -13,6 +13,7 @@
 
 enum { COPIES_MAX = 64, LATER_MS = 3600 * 1000 };
 
+static int (*set_up_world)(void **state) = records_setup;
 static void *copies[COPIES_MAX];
 static size_t n_copies, n_setup_entries[WORLD_SHARDS];
 
@@ -25,7 +26,13 @@ static void tick(struct world *w, unsigned shard, const struct command *c)
 
 int erased_setup(void **state)
 {
-    if (records_setup(state) != 0)
+    return erased_setup_by(state, records_setup);
+}
+
+int erased_setup_by(void **state, int (*setup)(void **state))
+{
+    set_up_world = setup;
+    if (setup(state) != 0)
         return -1;
     struct world *w = *state;
     w->before_write = tick;
@@ -49,7 +56,7 @@ int erased_teardown(void **state)
 struct world *copy_ragged(const struct world *w, const msec_t at_ms[WORLD_SHARDS])
 {
     assert_true(n_copies < COPIES_MAX);
-    assert_int_equal(records_setup(&copies[n_copies]), 0);
+    assert_int_equal(set_up_world(&copies[n_copies]), 0);
     struct world *copy = copies[n_copies++];
     for (unsigned i = 0; i < WORLD_SHARDS; i++) {
         size_t seen = 0, n;

@@ -17,6 +17,8 @@ struct restored {
 };
 
 int erased_setup(void **state);
+/* With another world than that of records_setup. */
+int erased_setup_by(void **state, int (*setup)(void **state));
 /* Also ends all copies. */
 int erased_teardown(void **state);
 

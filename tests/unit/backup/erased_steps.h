@@ -13,7 +13,19 @@
 #include <cmocka.h>
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, erased_setup, erased_teardown)
+#define TEST_OF_RULES_19(name)                                                                     \
+    cmocka_unit_test_setup_teardown(name, erased_setup_19, erased_teardown)
 #define assert_sends(w, code_, ...) assert_int_equal(send_event(w, __VA_ARGS__).code, code_)
+
+static inline int records_setup_19(void **state)
+{
+    return records_setup_with(state, 19);
+}
+
+static inline int erased_setup_19(void **state)
+{
+    return erased_setup_by(state, records_setup_19);
+}
 
 static inline const Oneid__V1__Receipt *receipt_of(struct world *w, one_id id)
 {

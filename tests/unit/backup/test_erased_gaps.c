@@ -86,7 +86,7 @@ static void test_a_free_in_a_dropped_record_is_reported(void **state)
     assert_report(r, 3, ERASED_UNSURE, id, r->reports[1].rest);
 }
 
-/* The record names only the unlink, so nobody can tell that the free left data. */
+/* Before rules 20 the record names only the unlink, so nobody can tell that the free left data. */
 static void test_a_free_before_an_unlink_of_the_same_identity_is_reported(void **state)
 {
     struct world *w = *state;
@@ -312,7 +312,7 @@ int main(void)
         TEST(test_a_shard_that_missed_the_erase_has_the_identity),
         TEST(test_a_dropped_tombstone_gives_only_what_the_person_had),
         TEST(test_a_free_in_a_dropped_record_is_reported),
-        TEST(test_a_free_before_an_unlink_of_the_same_identity_is_reported),
+        TEST_OF_RULES_19(test_a_free_before_an_unlink_of_the_same_identity_is_reported),
         TEST(test_a_merge_that_only_the_restore_finishes),
         TEST(test_a_lost_tombstone_s_former_identity_is_erased),
         TEST(test_a_free_counts_without_the_identity_s_shard),

@@ -116,13 +116,13 @@ bool forebear_is_complete(const struct forebear *f)
 /* A free leaves the data in the record, under a former identity. */
 bool trail_leaves(struct trail *t, const struct lineage_record *r)
 {
-    const struct lineage_move *move = lineage_find_move(r, t->digest);
-    if (move && move->version >= t->version && move->is_freed) {
+    const struct lineage_move *move = lineage_find_move(r, t->digest, t->version);
+    if (move && move->is_freed) {
         *t = (struct trail){
             .at = t->at, .digest = move->former, .freed_ms = time_of_one_id(move->to)};
-        move = lineage_find_move(r, t->digest);
+        move = lineage_find_move(r, t->digest, t->version);
     }
-    if (!move || move->version < t->version)
+    if (!move)
         return false;
     t->at = move->to;
     t->version = move->version + 1;
@@ -137,11 +137,11 @@ static bool is_confirmed(const struct trail *t, const struct forebear *end)
            lookup_find(&end->bars, t->digest);
 }
 
-/* Only an identity's last move from a record is kept. A gap in its versions shows an earlier one,
+/* A record may have dropped an identity's earlier move. A gap in its versions shows that move,
  * which may have been a free: then the data has stayed with the record. */
 static void note_lost_move(struct trail *t, const struct generation *g, const struct forebear *f)
 {
-    const struct lineage_move *move = lineage_find_move(&f->record, t->digest);
+    const struct lineage_move *move = lineage_find_move(&f->record, t->digest, t->version);
     if (!move || move->version <= t->version)
         return;
     for (size_t hops = 0; f && !f->is_end && hops < TRAIL_HOPS_MAX; hops++)

@@ -182,7 +182,7 @@ static void doubt(struct applying *a, struct duty *d, struct trail in_cut)
 static bool is_of_settling(const struct applying *a, const struct lineage_move *move,
                            const struct forebear *f)
 {
-    const struct lineage_move *later = lineage_find_move(&f->record, move->digest);
+    const struct lineage_move *later = lineage_find_move(&f->record, move->digest, move->version);
     return !move->is_freed && time_of_one_id(move->to) >= a->cut->now_ms &&
            forebear_is_complete(f) && !(later && later->to == move->to);
 }

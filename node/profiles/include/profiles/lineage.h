@@ -20,13 +20,14 @@ struct lineage_id {
     uint32_t version;
 };
 
-/* The last departure of an identity from a record. */
+/* A departure of an identity from a record. Before rules 20, a record keeps only the last one. */
 struct lineage_move {
     uint64_t digest;
     uint32_t version; /* which it had in the record */
     one_id to;
     bool is_freed;
-    uint64_t former; /* is_freed: the digest under which its data stayed; 0: none is known */
+    uint64_t former;  /* is_freed: the digest under which its data stayed; 0: none is known */
+    bool is_inferred; /* only the name of `former` tells of this free, so it has no version */
 };
 
 struct lineage_record {
@@ -43,7 +44,9 @@ struct lineage_record {
 void lineage_load(struct machine *m, one_id id, struct arena *arena, struct lineage_record *out);
 /* NULL: the record has no such entry. */
 const struct lineage_id *lineage_find_id(const struct lineage_record *r, uint64_t digest);
-const struct lineage_move *lineage_find_move(const struct lineage_record *r, uint64_t digest);
+/* The identity's first departure with this version or a later one. */
+const struct lineage_move *lineage_find_move(const struct lineage_record *r, uint64_t digest,
+                                             uint32_t version);
 bool lineage_has_absorbed(const struct lineage_record *r, one_id loser);
 /* Finds `former` of a free in `r`. A record without content knows it only with the key. */
 uint64_t lineage_former(struct machine *m, const struct lineage_record *r,
