@@ -2,6 +2,7 @@
  * webhook that was taken out of the cluster file stops being a finding. */
 #include "health_internal.h"
 
+#include <cluster/hold.h>
 #include <entries/webhooks.h>
 #include <health/status.h>
 
@@ -103,9 +104,27 @@ static bool needs_runner(const struct router_state *r)
     return false;
 }
 
+static bool is_held(const struct oneid_bookmarks *all)
+{
+    const struct oneid_bookmark *b =
+        all ? webhook_find_bookmark(all, &AUTOMATIONS_BOOKMARK[sizeof WEBHOOK_PREFIX - 1]) : NULL;
+    return b && hold_of(bytes_of(b->value.data, b->value.len)) != HOLD_NONE;
+}
+
+void health_warn_of_hold(const struct cluster_status *v, struct findings *f)
+{
+    for (size_t i = 0; i < v->n_routers; i++) {
+        if (is_held(v->routers[i].bookmarks) && !status_is_rehearsal(v))
+            warning_add(f, WARNING_RESTORE_HELD, bytes_of_str("all automations"));
+    }
+}
+
+/* During a hold, only the cluster file can tell that there is no gateway. */
 static void check_automations(struct look *l, const struct router_state *r)
 {
     struct webhook_state s;
+    if (is_held(r->bookmarks) && (!l->v->config || l->v->config->n_gateways > 0))
+        return;
     bool is_attended =
         find_attended(r->bookmarks, &AUTOMATIONS_BOOKMARK[sizeof WEBHOOK_PREFIX - 1], &s);
     if (is_attended && s.holder && s.trouble != WEBHOOK_WELL) {

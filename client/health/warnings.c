@@ -19,6 +19,9 @@ static const struct {
         {"rehearsal", "no webhook is posted, and no erase reaches production: ",
          "delete it when the rehearsal is over; only a restore without --rehearse can replace "
          "production"},
+    [WARNING_RESTORE_HELD] =
+        {"restore_held", "no step runs, because a restore holds ",
+         "oneidctl resume --hold, send the events again, then oneidctl resume --release"},
     [WARNING_KEYS_DIFFER] = {"keys_differ",
                              "these have another list of allowed keys than this machine, so they "
                              "may trust a revoked key or lack a new one: ",
@@ -105,6 +108,7 @@ void warnings_note(const struct cluster_status *v, struct findings *f)
 {
     if (status_is_rehearsal(v))
         warning_add(f, WARNING_REHEARSAL, bytes_of_str("this cluster is a rehearsal"));
+    health_warn_of_hold(v, f);
     health_warn_of_sources(v, f);
     health_warn_of_keys(v, f);
     health_warn_of_backups(v, f);

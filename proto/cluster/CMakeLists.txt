@@ -7,7 +7,7 @@ oneid_layer(cluster
             include/cluster/outline.h include/cluster/password.h include/cluster/placement.h include/cluster/rules.h
             include/cluster/schema.h include/cluster/schema_change.h include/cluster/schema_version.h
             include/cluster/slot.h include/cluster/split.h include/cluster/subnet.h include/cluster/walk_in.h
-            include/cluster/terms.h include/cluster/webhook_text.h include/cluster/webhooks.h
+            include/cluster/terms.h include/cluster/webhook_text.h include/cluster/webhooks.h include/cluster/hold.h
             include/cluster/schema_addition.h include/cluster/adjustment.h
     SOURCES account_name.c accounts.c column_map.c column_values.c config.c config_cluster.c config_consents.c
             config_earn.c config_events.c config_feeds.c config_gateways.c config_hash.c config_identities.c config_money.c

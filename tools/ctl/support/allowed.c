@@ -47,7 +47,8 @@ static const char STRINGS[] =
 /* Warnings whose text names no key and no source. */
 static const char WHOLE_WARNINGS[] =
     " backup_began_anew backup_deletion_fails backup_stale certificate_ends certificate_invalid "
-    "keys_differ no_backup rehearsal shard_large single_replica task_behind undo_unfinished "
+    "keys_differ no_backup rehearsal restore_held "
+    "shard_large single_replica task_behind undo_unfinished "
     "zone_shared ";
 
 /* Findings whose text is about files, disks, nodes and releases. */

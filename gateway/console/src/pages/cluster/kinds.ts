@@ -76,6 +76,7 @@ export const kinds = texts({
   keys_differ: ['Lists of allowed keys differ', '各机器的密钥许可名单不一致'],
   key_unused: ['A node key is unused', '存在未使用的节点密钥'],
   rehearsal: ['This cluster is a rehearsal', '此集群是恢复演练'],
+  restore_held: ['Automations are held after a restore', '恢复后自动化已暂缓执行'],
   certificate_invalid: ['A certificate is not valid', '证书已过期或尚未生效'],
   certificate_ends: ['A certificate ends soon', '证书即将过期'],
 });
