@@ -1,5 +1,6 @@
 oneid_layer(profiles
     HEADERS include/profiles/lineage.h include/profiles/machine.h include/profiles/reshard.h include/profiles/split.h
+            include/profiles/withdrawn.h
     PARTS identity records points person catalogue imports upkeep
     SOURCES apply.c apply_adjustment.c apply_enrolment.c apply_links.c machine.c number_set.c rows.c table.c
             catalogue/allowances.c
@@ -23,5 +24,5 @@ oneid_layer(profiles
             records/reversals.c records/sheet.c records/stamp.c records/standing.c
             records/keeps.c records/warnings.c
             upkeep/ahead.c upkeep/check.c upkeep/forgetting.c upkeep/inspect.c upkeep/mend.c upkeep/prune.c
-            upkeep/reshard.c upkeep/split.c upkeep/walk.c
+            upkeep/reshard.c upkeep/split.c upkeep/walk.c upkeep/withdrawn.c
     USES oneid_automation oneid_base oneid_cluster oneid_proto oneid_store oneid_segment_index oneid_segment)

@@ -139,6 +139,7 @@ class FaultTest(ArchiveCase):
         recorded = set(self.listed(c, 'count(step where automation = "call") >= 1'))
         c.start_gateway(1)
         c.events(events)
+        c.ctl("resume", "--release")
         self.assert_exact(c, [who for who in self.called if who not in recorded])
 
     def test_random_buyers(self):

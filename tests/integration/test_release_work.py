@@ -170,6 +170,7 @@ class OpenWork:
         self.assertEqual(self.till_status(1), 401)
         c.ctl("directory", "resume", "--yes", *PATIENT)
         c.ctl("webhook", "restart", "crm", "now", "--yes", *PATIENT)
+        c.ctl("resume", "--release", *PATIENT)
         self.go_on([1])
 
 

@@ -326,9 +326,12 @@ static const char LINK_HELP[] =
 
 static const char RESUME_HELP[] =
     "Starts the restored cluster, or waits for it: 120 s, or --deadline. Then it offers the later\n"
-    "schema and definitions, restarts webhooks, takes a backup and checks the cluster. It may be\n"
-    "repeated. Run it on a machine on which the restore has run.\n\n"
-    "  --skip A,B,...     say no to these: schema, definitions, webhooks, backup, check\n"
+    "schema, definitions and withdrawals of consent, restarts webhooks, takes a backup, checks\n"
+    "the cluster, and lets the automations run. It may be repeated. Run it on a machine on which\n"
+    "the restore has run.\n\n"
+    "  --hold             no automation runs until --release; send the events again meanwhile\n"
+    "  --release          only repeat the remaining withdrawals, and let the automations run\n"
+    "  --skip A,B,...     say no to: schema, definitions, withdrawals, webhooks, backup, check\n"
     "  --audit-log FILE   also list the later changes in this audit log, or those of this folder\n"
     "  --delete-old       delete this machine's old folders, if all is well\n"
     "  --yes              do not ask for confirmation\n";

@@ -102,6 +102,8 @@ static const struct argument_row ROWS[] = {
     {"skip", ARGUMENT_TEXT_ONCE, AT(skip), TAKES_RESUME},
     {"audit-log", ARGUMENT_TEXT_ONCE, AT(audit_log), TAKES_RESUME},
     {"delete-old", ARGUMENT_FLAG, AT(delete_old), TAKES_RESUME},
+    {"hold", ARGUMENT_FLAG, AT(holds), TAKES_RESUME},
+    {"release", ARGUMENT_FLAG, AT(releases), TAKES_RESUME},
     {"keys", ARGUMENT_FLAG, AT(keys), TAKES_KEYS},
     {"simulate", ARGUMENT_FLAG, AT(simulate), TAKES_SIMULATE},
     {"replicas", ARGUMENT_POSITIVE, AT(replicas), TAKES_SHAPE, 5},

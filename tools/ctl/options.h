@@ -52,7 +52,7 @@ enum {
 #define TAKES_REPORT (UINT64_C(1) << 41)  /* --measure, --of, --during, --where, optional --by */
 #define TAKES_UPDATE (UINT64_C(1) << 46)  /* --job, --last-day, --dry-run, and the changes */
 #define TAKES_ACCOUNT (UINT64_C(1) << 52) /* --role, permissions, and the password */
-#define TAKES_RESUME (UINT64_C(1) << 44)  /* --skip, --audit-log, --delete-old */
+#define TAKES_RESUME (UINT64_C(1) << 44)  /* --skip, --hold, and the others of resume */
 #define TAKES_SCOPE (UINT64_C(1) << 37)   /* --scope, --assign, --daily */
 #define TAKES_IN_CLUSTER (UINT64_C(1) << 60)
 #define TAKES_ROSTER (UINT64_C(1) << 61) /* the options of directory import */
@@ -127,7 +127,7 @@ struct options {
     struct edit edits[EDITS_MAX]; /* of update */
     size_t n_edits;
     const char *skip, *audit_log; /* of resume */
-    bool delete_old;
+    bool delete_old, holds, releases;
     const char *job, *last_day;
     bool dry_run, leave_out;
     uint32_t in_flight;

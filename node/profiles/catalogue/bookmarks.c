@@ -2,6 +2,7 @@
  * the whole memtable. */
 #include "machine_internal.h"
 
+#include <cluster/hold.h>
 #include <proto/bookmark.h>
 
 enum { ROW_VERSION = 1 };
@@ -72,6 +73,14 @@ void bookmarks_read(struct machine *m, msec_t now_ms, const struct command *c, s
     buf_free(&rows);
 }
 
+/* Nobody renews a hold. */
+static bool is_spared(struct machine *m, struct bytes name)
+{
+    return machine_rules(m) >= RULES_WITHDRAWALS &&
+           bytes_equal(name, bytes_of_str(AUTOMATIONS_BOOKMARK)) &&
+           hold_of(get_row(m, name).value) != HOLD_NONE;
+}
+
 /* Deletes the oldest bookmark if it has been idle for longer than a watch may be. */
 static bool evict(struct machine *m, struct bytes *names, size_t n)
 {
@@ -79,7 +88,7 @@ static bool evict(struct machine *m, struct bytes *names, size_t n)
     msec_t oldest_ms = m->clock - (msec_t)m->o.watch_idle_days * MSEC_PER_DAY;
     for (size_t i = 0; i < n; i++) {
         msec_t written_ms = get_row(m, names[i]).written_ms;
-        if (written_ms < oldest_ms) {
+        if (written_ms < oldest_ms && !is_spared(m, names[i])) {
             oldest = i;
             oldest_ms = written_ms;
         }

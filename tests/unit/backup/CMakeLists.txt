@@ -21,6 +21,7 @@ set(node_tests ${PROJECT_SOURCE_DIR}/tests/unit/node)
 oneid_test(NAME test_follow SOURCES test_follow.c ${node_tests}/node_rig.c USES oneid_follow oneid_node_core)
 target_include_directories(test_follow PRIVATE ${node_tests})
 target_link_options(test_follow PRIVATE -Wl,--wrap=replica_drop_cache)
+oneid_test(NAME test_withdrawals SOURCES test_withdrawals.c ${node_tests}/consent_rig.c USES oneid_erased_rig)
 oneid_test(NAME test_choice SOURCES test_choice.c USES oneid_restore)
 oneid_test(NAME test_lines SOURCES test_lines.c USES oneid_restore)
 oneid_test(NAME test_replay_forks SOURCES test_replay_forks.c archive_rig.c ${node_tests}/split_rig.c

@@ -1,6 +1,6 @@
 oneid_test(NAME test_ctl SOURCES test_ctl.c USES oneid_ctl)
 oneid_test(NAME test_ctl_plan SOURCES test_ctl_plan.c USES oneid_ctl)
-oneid_test(NAME test_resume_decide SOURCES test_resume_decide.c USES oneid_ctl)
+oneid_test(NAME test_resume_decide SOURCES test_resume_decide.c USES oneid_ctl PkgConfig::JANSSON)
 if(TARGET oneid_feed_offsets)
     oneid_test(NAME test_feed_offsets SOURCES test_feed_offsets.c USES oneid_feed_offsets)
 endif()

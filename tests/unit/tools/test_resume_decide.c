@@ -2,6 +2,8 @@
 #include "resume/audited.h"
 #include "resume/decide.h"
 
+#include <jansson.h>
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -165,6 +167,44 @@ static void test_erases_come_before_the_events_and_unlinks_after_them(void **sta
     assert_string_equal(kinds, "rehearsal ");
 }
 
+static void test_only_opt_outs_after_the_archive_s_end_are_taken(void **state)
+{
+    (void)state;
+    static const char LINE[] = "{\"time\":\"1970-01-01T00:00:15.000Z\",\"action\":\"adjust\","
+                               "\"changes\":[\"points +1\",\"opt_out ads\"],\"outcome\":\"OK\"}";
+    struct resume_note n = note;
+    for (size_t is_later = 0; is_later < 2; is_later++) {
+        struct audited a = {0};
+        n.withdrawals_until_ms = is_later ? 14999 : 15000;
+        audited_take(&a, &n, bytes_of_str(LINE));
+        audited_take(&a, &n, bytes_of_str(LINE));
+        take(&a, "", 15, "update_begin", "BEGUN");
+        take(&a, "", 15, "update_begin", "DENIED");
+        assert_int_equal(audited_count(&a), 2);
+        assert_int_equal(json_array_size(a.opt_outs), is_later);
+        audited_close(&a);
+    }
+}
+
+static void test_a_hold_ends_only_after_the_withdrawals(void **state)
+{
+    (void)state;
+    struct resume_wishes yes = {.is_confirmed = true}, mute = {.can_ask = false};
+    struct resume_wishes release = {.is_confirmed = true, .releases = true};
+    struct resume_facts f = {.hold = HOLD_RESTORED};
+    for (size_t i = 0; i < RESUME_STEPS; i++)
+        f.states[i] = RESUME_DONE;
+    assert_true(resume_ends_hold(&mute, &f));
+    f.states[RESUME_CHECK] = RESUME_FAILED;
+    assert_false(resume_ends_hold(&mute, &f));
+    assert_true(resume_ends_hold(&yes, &f));
+    f.hold = HOLD_KEPT;
+    assert_false(resume_ends_hold(&yes, &f));
+    assert_true(resume_ends_hold(&release, &f));
+    f.states[RESUME_WITHDRAWALS] = RESUME_FAILED;
+    assert_false(resume_ends_hold(&release, &f));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -175,6 +215,8 @@ int main(void)
         cmocka_unit_test(test_skips_name_known_steps),
         cmocka_unit_test(test_the_audit_log_gives_the_changes_that_were_taken_back),
         cmocka_unit_test(test_erases_come_before_the_events_and_unlinks_after_them),
+        cmocka_unit_test(test_only_opt_outs_after_the_archive_s_end_are_taken),
+        cmocka_unit_test(test_a_hold_ends_only_after_the_withdrawals),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -156,26 +156,70 @@ static void emit_restore(struct emit *e, const struct options *o, const struct p
     emit_unsigned(e, "data_lost", outcome->n_lost);
 }
 
-enum error_code handover_write(const struct options *o, struct work *w, const struct plan *p,
-                               const struct outcome *outcome, struct whole_file *file,
-                               struct error *err)
+static enum error_code open_file(const struct options *o, const struct plan *p, const char *kind,
+                                 struct whole_file *file, struct error *err)
 {
     struct work_path path =
-        work_path("%s/restore-%u.resume.json", o->config->data, generation_of_epoch(p->map.epoch));
+        work_path("%s/restore-%u.%s", o->config->data, generation_of_epoch(p->map.epoch), kind);
     struct stat data;
-    struct emit e;
     enum error_code rc = whole_file_open(file, path.text, 0600, err);
-    if (rc != ERR_OK)
-        return rc;
-    emit_init(&e, file->out);
-    emit_object(&e, NULL);
-    emit_restore(&e, o, p, outcome);
-    rc = emit_catalogues(&e, w, p, err);
-    emit_end(&e);
-    if (rc == ERR_OK && (fflush(file->out) != 0 || ferror(file->out)))
-        return error_set_sys(err, ERR_IO, errno, "cannot write %s", path.text);
     if (rc == ERR_OK && geteuid() == 0 && stat(o->config->data, &data) == 0 &&
         fchown(fileno(file->out), data.st_uid, data.st_gid) != 0)
         return error_set_sys(err, ERR_IO, errno, "cannot give %s to the data's owner", path.text);
     return rc;
+}
+
+static enum error_code flush_file(const struct whole_file *file, struct error *err)
+{
+    if (fflush(file->out) != 0 || ferror(file->out))
+        return error_set_sys(err, ERR_IO, errno, "cannot write %s", file->path);
+    return ERR_OK;
+}
+
+/* The list has a file of its own, because it may be long, and the operator may delete lines. */
+static enum error_code write_withdrawals(struct emit *note, const struct options *o,
+                                         const struct plan *p, struct whole_file *file,
+                                         struct error *err)
+{
+    const Oneid__Restore__Withdrawals *m = p->message->withdrawals;
+    emit_unsigned(note, "withdrawals", m->count);
+    emit_integer(note, "withdrawals_until_ms", m->until);
+    if (m->error.len > 0)
+        emit_text(note, "withdrawals_error", bytes_of(m->error.data, m->error.len));
+    if (m->count == 0)
+        return ERR_OK;
+    enum error_code rc = open_file(o, p, "withdrawals.jsonl", file, err);
+    if (rc != ERR_OK)
+        return rc;
+    (void)fwrite(m->list.data, 1, m->list.len, file->out);
+    return flush_file(file, err);
+}
+
+enum error_code handover_write(const struct options *o, struct work *w, const struct plan *p,
+                               const struct outcome *outcome, struct handover *h, struct error *err)
+{
+    struct emit e;
+    enum error_code rc = open_file(o, p, "resume.json", &h->note, err);
+    if (rc != ERR_OK)
+        return rc;
+    emit_init(&e, h->note.out);
+    emit_object(&e, NULL);
+    emit_restore(&e, o, p, outcome);
+    rc = emit_catalogues(&e, w, p, err);
+    if (rc == ERR_OK && p->message->withdrawals)
+        rc = write_withdrawals(&e, o, p, &h->withdrawals, err);
+    emit_end(&e);
+    return rc == ERR_OK ? flush_file(&h->note, err) : rc;
+}
+
+enum error_code handover_keep(struct handover *h, struct error *err)
+{
+    enum error_code rc = h->withdrawals.out ? whole_file_keep(&h->withdrawals, err) : ERR_OK;
+    return rc == ERR_OK ? whole_file_keep(&h->note, err) : rc;
+}
+
+void handover_close(struct handover *h)
+{
+    whole_file_drop(&h->withdrawals);
+    whole_file_drop(&h->note);
 }

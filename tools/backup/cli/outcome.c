@@ -203,6 +203,16 @@ void outcome_show_cluster(const struct plan *p, const struct cluster_config *c)
         (void)printf("rehearsal  posts no webhooks, and cannot back up to production's archive\n");
 }
 
+static void show_withdrawals(const Oneid__Restore__Withdrawals *w)
+{
+    if (w->count > 0)
+        (void)printf("consent    later withdrawals: %" PRIu64 "; oneidctl resume repeats them\n",
+                     w->count);
+    if (w->error.len > 0)
+        (void)printf("not read   the later withdrawals of consent: %.*s\n", (int)w->error.len,
+                     (const char *)w->error.data);
+}
+
 void outcome_show_plan(const struct outcome *out, const struct plan *p,
                        const struct cluster_config *c)
 {
@@ -218,6 +228,7 @@ void outcome_show_plan(const struct outcome *out, const struct plan *p,
     (void)printf("people     %" PRIu64 "\n", out->people);
     if (out->n_erased)
         (void)printf("erases     %" PRIu64 " profiles again, for later erases\n", out->n_erased);
+    show_withdrawals(p->message->withdrawals);
     if (out->n_elsewhere)
         (void)printf("not erased %" PRIu64 " people whom only another line has erased\n",
                      out->n_elsewhere);
@@ -249,7 +260,8 @@ static void show_next_steps(const struct outcome *out, const struct plan *p)
                      out->is_restored ? "other " : "", out->plan_path.text);
     if (!out->is_restored)
         return;
-    (void)printf("\nOnce all nodes are restored, run: oneidctl resume\n");
+    (void)printf("\nOnce all nodes are restored, run: oneidctl resume%s\n",
+                 p->message->is_held ? " --hold" : "");
     if (epoch_is_rehearsal(p->map.epoch))
         return;
     if (outcome_resend_from_ms(p))
@@ -257,6 +269,8 @@ static void show_next_steps(const struct outcome *out, const struct plan *p)
                      iso_time_local(outcome_resend_from_ms(p)).text);
     else
         (void)printf("Then send all events again, with the same message ids.\n");
+    if (p->message->is_held)
+        (void)printf("No automation runs until then. Last, run: oneidctl resume --release\n");
 }
 
 static void show_text(const struct outcome *out, const struct plan *p, const struct folders *f)
@@ -301,6 +315,8 @@ static void emit_made_plan(struct emit *e, const struct outcome *out, const stru
     emit_unsigned(e, "erased", out->n_erased);
     emit_unsigned(e, "to_judge", out->n_to_judge);
     emit_unsigned(e, "not_erased", out->n_elsewhere);
+    if (p->message->withdrawals->count > 0)
+        emit_unsigned(e, "withdrawals", p->message->withdrawals->count);
     emit_unsigned(e, "archived_replicas", p->archived_replicas);
     emit_path(e, "affected", &out->affected_path);
     emit_path(e, "plan", &out->plan_path);
@@ -327,6 +343,8 @@ static void show_json(const struct outcome *out, const struct plan *p, const str
     emit_unsigned(&e, "replicas", p->map.n_replicas);
     emit_bool(&e, "rehearsal", epoch_is_rehearsal(p->map.epoch));
     emit_time(&e, "resend_from", outcome_resend_from_ms(p));
+    if (p->message->is_held)
+        emit_string(&e, "automations", "held");
     if (p->is_made)
         emit_made_plan(&e, out, p);
     emit_array(&e, "restored");

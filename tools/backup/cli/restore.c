@@ -266,7 +266,7 @@ enum error_code restore_command(const struct options *o, struct error *err)
 {
     struct restoring *r = zalloc_or_abort(sizeof *r);
     struct work_path url;
-    struct whole_file note = {0};
+    struct handover note = {0};
     r->o = o;
     enum error_code rc = restore_find_nodes(o, r->folders.nodes, &r->folders.n, err);
     if (rc == ERR_OK && o->is_rehearsal) /* before the lock, whose refusal advises a stop */
@@ -281,8 +281,8 @@ enum error_code restore_command(const struct options *o, struct error *err)
     if (rc == ERR_OK)
         rc = folders_fill(&r->folders, &r->work, &r->plan, err);
     if (rc == ERR_OK)
-        rc = whole_file_keep(&note, err);
-    whole_file_drop(&note);
+        rc = handover_keep(&note, err);
+    handover_close(&note);
     r->outcome.is_restored = rc == ERR_OK;
     return finish(r, rc);
 }

@@ -1,10 +1,12 @@
 #include <offline/refound.h>
 
 #include <cluster/generation.h>
+#include <cluster/hold.h>
 #include <cluster/placement.h>
 #include <cluster/rules.h>
 #include <offline/settle.h>
 #include <profiles/split.h>
+#include <proto/bookmark.h>
 #include <proto/generated.h>
 #include <segment/catalogue.h>
 
@@ -92,6 +94,37 @@ enum error_code offline_put_map(struct offline *o, const struct cluster_map *map
     return rc;
 }
 
+static bool has_automations(const struct catalogue *c)
+{
+    for (size_t i = 0; i < c->n_traits; i++) {
+        if (segment_automation(c->traits[i].segment).len > 0)
+            return true;
+    }
+    return false;
+}
+
+bool offline_holds(const struct offline *o, const struct cluster_map *map)
+{
+    return !epoch_is_rehearsal(map->epoch) && has_automations(catalogue_at(o, 0));
+}
+
+/* If the list of bookmarks has no room for the hold, it has none for a gateway's lease either. */
+static enum error_code hold_automations(struct offline *o, struct error *err)
+{
+    struct command c = {.type = COMMAND_BOOKMARKS, .name = bytes_of_str(AUTOMATIONS_BOOKMARK)};
+    struct arena arena = {0};
+    struct bookmark_row row;
+    struct reply reply;
+    offline_ask(o, 0, &c, &arena, &reply);
+    struct reader rows = reader_of(reply.rows);
+    c.type = COMMAND_BOOKMARK_SET;
+    c.version = bookmark_row_next(&rows, &row) ? row.version : 0;
+    c.content = bytes_of_str(HOLD_RESTORED_VALUE);
+    arena_close(&arena);
+    enum error_code rc = demand(o, 0, &c, err);
+    return rc == ERR_TOO_LARGE ? ERR_OK : rc;
+}
+
 static uint32_t rules_for(const struct cluster_map *map)
 {
     if (epoch_is_rehearsal(map->epoch))
@@ -110,6 +143,8 @@ enum error_code offline_refound(struct offline *o, const struct refounding *r, s
         rc = offline_settle(o, err);
     if (rc == ERR_OK)
         rc = erased_apply(r->erased, o, r->on_erased, r->ctx, err);
+    if (rc == ERR_OK && offline_holds(o, r->map))
+        rc = hold_automations(o, err);
     if (rc == ERR_OK)
         rc = offline_put_map(o, r->map, err);
     return rc == ERR_OK ? offline_error(o, err) : rc;

@@ -115,7 +115,7 @@ enum error_code plan_cut(struct plan *p, struct work *w, const struct plan_order
     return rc;
 }
 
-/* --- later erases --- */
+/* --- later erases and withdrawals --- */
 
 static one_id *keep_people(struct plan *p, const struct erased *erased, size_t *n)
 {
@@ -175,7 +175,6 @@ static enum error_code find_edge(struct work *w, struct spans spans, Oneid__Rest
     return rc;
 }
 
-/* Most restores need no second replay, because no shard has counted an erasure since the cut. */
 static enum error_code find_later_erasures(const struct plan *p, struct work *w, bool *is_found,
                                            struct error *err)
 {
@@ -191,7 +190,8 @@ static enum error_code find_later_erasures(const struct plan *p, struct work *w,
     return rc;
 }
 
-/* `until`: the span whose end is the last time that counts; NULL: all of the generation does. */
+/* `until`: the span whose end is the last time that counts; NULL: all of the generation does.
+ * `erased` may be NULL. */
 static enum error_code collect_state(const struct plan *p, struct work *w, uint32_t generation,
                                      const struct archive_span *until, struct erased *erased,
                                      struct error *err)
@@ -204,11 +204,13 @@ static enum error_code collect_state(const struct plan *p, struct work *w, uint3
                                : order_everything(w, p->line.all, generation, order, err);
     if (rc == ERR_OK)
         rc = replay_run(w, order, &later, err);
-    if (rc == ERR_OK)
+    if (rc == ERR_OK && erased)
         rc = erased_collect(erased, later->offline, p->message->whole_until, err);
+    if (rc == ERR_OK && p->withdrawals)
+        rc = withdrawals_collect(p->withdrawals, later->offline, err);
     replay_free(later);
     free(order);
-    return rc == ERR_OK ? rc : error_wrap(err, "while looking for later erases");
+    return rc == ERR_OK || !erased ? rc : error_wrap(err, "while looking for later erases");
 }
 
 static enum error_code collect_generation(const struct plan *p, struct work *w, uint32_t generation,
@@ -221,20 +223,40 @@ static enum error_code collect_generation(const struct plan *p, struct work *w, 
     return collect_state(p, w, generation, until, erased, err);
 }
 
-static enum error_code collect_own(const struct plan *p, struct work *w, struct erased *erased,
+static msec_t end_of(struct spans spans)
+{
+    const struct archive_span *newest;
+    return choice_of_span(spans, 0, false, &newest, NULL) == ERR_OK ? choice_end_of(newest) : 0;
+}
+
+/* Damage after the cut may be the reason for an earlier time, so it does not stop the restore. */
+static enum error_code collect_only_withdrawals(struct plan *p, struct work *w, struct error *err)
+{
+    const Oneid__Restore__Plan *m = p->message;
+    struct error why;
+    if (end_of(line_spans_of(p->line.spans, m->generation)) <= m->at ||
+        collect_generation(p, w, m->generation, NULL, &why) == ERR_OK)
+        return ERR_OK;
+    m->withdrawals->error = binary_of_bytes(arena_copy(&p->arena, bytes_of_str(why.msg)));
+    return work_go_on(w, err);
+}
+
+static enum error_code collect_own(struct plan *p, struct work *w, struct erased *erased,
                                    struct error *err)
 {
     bool is_needed;
     if (p->salvage) /* it is the newest state itself */
         return erased_collect(erased, p->replay->offline, p->message->whole_until, err);
     enum error_code rc = find_later_erasures(p, w, &is_needed, err);
-    if (rc == ERR_OK && (is_needed || erased_count(erased) > 0))
-        rc = collect_generation(p, w, p->message->generation, erased, err);
-    return rc;
+    if (rc != ERR_OK)
+        return rc;
+    if (is_needed || erased_count(erased) > 0)
+        return collect_generation(p, w, p->message->generation, erased, err);
+    return collect_only_withdrawals(p, w, err);
 }
 
-static enum error_code collect_erases(const struct plan *p, struct work *w, struct erased *erased,
-                                      struct error *err)
+static enum error_code collect_later(struct plan *p, struct work *w, struct erased *erased,
+                                     struct error *err)
 {
     struct lines l = p->line.generations;
     enum error_code rc = collect_own(p, w, erased, err);
@@ -300,6 +322,35 @@ static void note_entries(struct plan *p)
         p->message->shards[i]->entries = keep(p, &o->shards[i].written);
         p->message->shards[i]->digest = machine_digest(o->shards[i].machine);
     }
+}
+
+static void note_withdrawals(struct plan *p)
+{
+    Oneid__Restore__Withdrawals *m = p->message->withdrawals;
+    struct buf list = {0};
+    m->count = withdrawals_put(p->withdrawals, &list);
+    m->list = keep(p, &list);
+    m->until = p->salvage || m->error.len > 0 ? p->message->whole_until : p->newest_ms;
+    buf_free(&list);
+}
+
+static enum error_code refound(struct plan *p, struct work *w, struct refounding *r,
+                               struct error *err)
+{
+    p->message->withdrawals = take(p, sizeof *p->message->withdrawals);
+    oneid__restore__withdrawals__init(p->message->withdrawals);
+    p->withdrawals = withdrawals_new(p->replay->offline);
+    enum error_code rc = collect_later(p, w, r->erased, err);
+    if (rc == ERR_OK)
+        rc = offline_refound(p->replay->offline, r, err);
+    if (rc == ERR_OK) {
+        note_entries(p);
+        note_withdrawals(p);
+        p->message->is_held = offline_holds(p->replay->offline, r->map);
+    }
+    withdrawals_free(p->withdrawals);
+    p->withdrawals = NULL;
+    return rc;
 }
 
 static void end_message(struct plan *p, const struct erased *erased)
@@ -373,11 +424,7 @@ enum error_code plan_finish(struct plan *p, struct work *w, struct refounding *r
     p->message->edge = take(p, sizeof *p->message->edge);
     enum error_code rc = find_edge(w, p->line.spans, p->message->edge, err);
     if (rc == ERR_OK)
-        rc = collect_erases(p, w, r->erased, err);
-    if (rc == ERR_OK)
-        rc = offline_refound(p->replay->offline, r, err);
-    if (rc == ERR_OK)
-        note_entries(p);
+        rc = refound(p, w, r, err);
     if (rc == ERR_OK && p->order.is_resharded)
         rc = plan_resharding(p, w, &planned, err);
     if (rc == ERR_OK)

@@ -6,6 +6,7 @@
 
 #include <base/alloc.h>
 #include <base/iso_time.h>
+#include <cluster/adjustment.h>
 #include <cluster/generation.h>
 
 #include <jansson.h>
@@ -18,8 +19,10 @@
 #include <sys/stat.h>
 
 static const char LINE_START[] = "{\"time\":\"";
-static const char *const DETAILS[] = {"segment", "trait", "automation", "import", "entry",
-                                      "result",  "name",  "source",     "ticket"};
+static const char *const DETAILS[] = {
+    "segment",   "trait",  "automation", "import", "entry",  "job",  "condition", "person",
+    "namespace", "result", "changes",    "people", "is_new", "name", "source",    "ticket"};
+static const char OPT_OUT[] = "opt_out ";
 
 static const char *text_of(const json_t *line, const char *key)
 {
@@ -34,18 +37,39 @@ static bool is_among(const char *words, const char *word)
     return strstr(words, spaced) != NULL;
 }
 
-/* A change that timed out may have been made. */
+/* A change that timed out may have been made. An update job has changed people however it ended. */
 static bool was_taken_back(const struct resume_note *note, const json_t *line, msec_t at_ms)
 {
     const char *action = text_of(line, "action");
+    if (is_among(" update_begin update_end ", action))
+        return at_ms > note->whole_until_ms && strcmp(text_of(line, "outcome"), "DENIED") != 0;
     if (!is_among(" OK TIMEOUT UNAVAILABLE ", text_of(line, "outcome")))
         return false;
     if (is_among(" unlink free link undo automation_define automation_drop automation_pause "
-                 "automation_resume directory_set directory_password ",
+                 "automation_resume directory_set directory_password adjust enrol ",
                  action))
         return at_ms > note->whole_until_ms;
     return at_ms > note->later_ms &&
            is_among(" schema_apply segment_define segment_drop trait_define trait_drop ", action);
+}
+
+/* The proof is the one that a gateway gives an adjustment. */
+static void take_opt_outs(struct audited *a, const json_t *line)
+{
+    const json_t *changes = json_object_get(line, "changes");
+    const char *time = text_of(line, "time"), *ticket = text_of(line, "ticket");
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        const char *change = json_string_value(json_array_get(changes, i));
+        if (!change || strncmp(change, OPT_OUT, strlen(OPT_OUT)) != 0)
+            continue;
+        json_t *no = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s++}", "one_id",
+                               text_of(line, "person"), "consent", change + strlen(OPT_OUT), "at",
+                               time, "received", time, "source", ADJUSTMENT_SOURCE, "proof",
+                               text_of(line, "source"), *ticket ? " " : "", ticket);
+        if (!a->opt_outs)
+            a->opt_outs = json_array();
+        (void)json_array_append_new(a->opt_outs, no);
+    }
 }
 
 /* A torn line has the next one behind it. A log may be read twice, from a copy. */
@@ -62,8 +86,12 @@ void audited_take(struct audited *a, const struct resume_note *note, struct byte
         iso_time_parse(bytes_of_str(text_of(json, "time")), &at_ms) && at_ms <= note->made_ms &&
         !generation_is_rehearsal((uint32_t)json_integer_value(json_object_get(json, "generation")));
     a->has_old_lines |= is_old;
-    if (is_old && was_taken_back(note, json, at_ms))
+    if (is_old && was_taken_back(note, json, at_ms) &&
+        !json_object_getn(a->lines, (const char *)line.data, line.len)) {
         (void)json_object_setn_nocheck(a->lines, (const char *)line.data, line.len, json);
+        if (at_ms > note->withdrawals_until_ms && strcmp(text_of(json, "action"), "adjust") == 0)
+            take_opt_outs(a, json);
+    }
     json_decref(json);
 }
 
@@ -148,19 +176,53 @@ static json_t **sorted(const struct audited *a)
     return all;
 }
 
+static void show_detail(FILE *out, const json_t *value)
+{
+    if (json_is_string(value))
+        show_text(out, oneid_str_of(json_string_value(value)));
+    else if (json_is_integer(value))
+        (void)fprintf(out, "%lld", (long long)json_integer_value(value));
+    else if (json_is_boolean(value))
+        (void)fputs(json_is_true(value) ? "yes" : "no", out);
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        (void)fputs(i > 0 ? ", " : "", out);
+        show_detail(out, json_array_get(value, i));
+    }
+}
+
 void audited_show(const struct audited *a, FILE *out)
 {
     json_t **all = sorted(a);
     for (json_t **line = all; *line; line++) {
         (void)fprintf(out, "  %s  %s", text_of(*line, "time"), text_of(*line, "action"));
         for (size_t i = 0; i < sizeof DETAILS / sizeof *DETAILS; i++) {
-            if (*text_of(*line, DETAILS[i]))
+            const json_t *value = json_object_get(*line, DETAILS[i]);
+            if (value && (!json_is_string(value) || json_string_length(value) > 0))
                 (void)fprintf(out, "  %s ", DETAILS[i]);
-            show_text(out, oneid_str_of(text_of(*line, DETAILS[i])));
+            show_detail(out, value);
         }
-        (void)fputs(strcmp(text_of(*line, "outcome"), "OK") ? "  (perhaps not made)\n" : "\n", out);
+        bool is_sure = is_among(" OK BEGUN ", text_of(*line, "outcome"));
+        (void)fputs(is_sure ? "\n" : "  (perhaps not made)\n", out);
     }
     free((void *)all);
+}
+
+static void emit_scalar(struct emit *e, const char *key, const json_t *value)
+{
+    if (json_is_string(value))
+        emit_string(e, key, json_string_value(value));
+    else if (json_is_integer(value))
+        emit_integer(e, key, json_integer_value(value));
+    else if (json_is_boolean(value))
+        emit_bool(e, key, json_is_true(value));
+}
+
+static void emit_scalars(struct emit *e, const char *key, const json_t *list)
+{
+    emit_array(e, key);
+    for (size_t i = 0; i < json_array_size(list); i++)
+        emit_scalar(e, NULL, json_array_get(list, i));
+    emit_end(e);
 }
 
 void audited_emit(const struct audited *a, struct emit *e, const char *key)
@@ -172,8 +234,7 @@ void audited_emit(const struct audited *a, struct emit *e, const char *key)
         emit_object(e, NULL);
         json_object_foreach(*line, name, value)
         {
-            if (json_is_string(value))
-                emit_string(e, name, json_string_value(value));
+            (json_is_array(value) ? emit_scalars : emit_scalar)(e, name, value);
         }
         emit_end(e);
     }
@@ -184,5 +245,6 @@ void audited_emit(const struct audited *a, struct emit *e, const char *key)
 void audited_close(struct audited *a)
 {
     json_decref(a->lines);
+    json_decref(a->opt_outs);
     *a = (struct audited){0};
 }

@@ -9,6 +9,9 @@
 /* Zero it. */
 struct audited {
     struct json_t *lines; /* an object: the text of a line, and its value */
+    /* An array, or NULL: those that the archive lacks, like the lines of the list of withdrawals.
+     */
+    struct json_t *opt_outs;
     size_t n_files;
     bool has_old_lines; /* some are from before the restore, so the logs have survived */
 };

@@ -10,8 +10,8 @@
 
 const char *resume_step_name(enum resume_step step)
 {
-    static const char *const NAMES[RESUME_STEPS] = {"schema", "definitions", "webhooks",
-                                                    "backup", "check",       "old_folders"};
+    static const char *const NAMES[RESUME_STEPS] = {
+        "schema", "definitions", "withdrawals", "webhooks", "backup", "check", "old_folders"};
     return NAMES[step];
 }
 
@@ -42,16 +42,18 @@ bool resume_parse_skips(const char *list, bool is_skipped[RESUME_STEPS])
 
 static bool is_recorded(enum resume_step step)
 {
-    return step <= RESUME_DEFINITIONS;
+    return step <= RESUME_WITHDRAWALS;
 }
 
-/* "GENERATION STATE STATE" */
+/* "GENERATION STATE STATE", and a third state unless that is open. Release 0.4 reads only two. */
 void resume_record_put(const struct resume_record *r, uint32_t generation, struct buf *out)
 {
     char text[64];
-    (void)snprintf(text, sizeof text, "%u %s %s", generation,
+    enum resume_state third = r->of[RESUME_WITHDRAWALS];
+    (void)snprintf(text, sizeof text, "%u %s %s%s%s", generation,
                    resume_state_name(r->of[RESUME_SCHEMA]),
-                   resume_state_name(r->of[RESUME_DEFINITIONS]));
+                   resume_state_name(r->of[RESUME_DEFINITIONS]), third == RESUME_OPEN ? "" : " ",
+                   third == RESUME_OPEN ? "" : resume_state_name(third));
     buf_put(out, text, strlen(text));
 }
 
@@ -59,10 +61,10 @@ struct resume_record resume_record_take(struct bytes value, uint32_t generation)
 {
     static const enum resume_state STATES[] = {RESUME_OPEN, RESUME_DONE, RESUME_DECLINED};
     const size_t n = sizeof STATES / sizeof *STATES;
-    struct resume_record found = {{RESUME_OPEN, RESUME_OPEN}};
+    struct resume_record found = {{RESUME_OPEN, RESUME_OPEN, RESUME_OPEN}};
     struct buf text = {0};
-    for (size_t i = 0; i < n * n; i++) {
-        struct resume_record r = {{STATES[i / n], STATES[i % n]}};
+    for (size_t i = 0; i < n * n * n; i++) {
+        struct resume_record r = {{STATES[i / n / n], STATES[i / n % n], STATES[i % n]}};
         buf_reset(&text);
         resume_record_put(&r, generation, &text);
         if (bytes_equal(buf_bytes(&text), value))
@@ -87,6 +89,8 @@ enum resume_state resume_state_at_start(enum resume_step step, const struct resu
 {
     if (note->is_rehearsal && (step == RESUME_WEBHOOKS || step == RESUME_BACKUP))
         return RESUME_WITHHELD;
+    if (step == RESUME_WITHDRAWALS) /* this run may have more audit logs */
+        return RESUME_OPEN;
     return is_recorded(step) && r->of[step] == RESUME_DONE ? RESUME_DONE : RESUME_OPEN;
 }
 
@@ -113,6 +117,17 @@ bool resume_is_well_before(enum resume_step step, const enum resume_state states
             return false;
     }
     return true;
+}
+
+/* With --yes a failed backup or check keeps no hold, because scripts of release 0.4 know of none.
+ */
+bool resume_ends_hold(const struct resume_wishes *w, const struct resume_facts *f)
+{
+    if (f->hold == HOLD_NONE || is_unfinished(f->states[RESUME_WITHDRAWALS]))
+        return false;
+    if (f->hold == HOLD_KEPT)
+        return w->releases;
+    return w->is_confirmed || resume_is_well_before(RESUME_STEPS, f->states);
 }
 
 /* --- the later catalogue --- */
@@ -179,7 +194,7 @@ static void add_unfinished(const struct listing *l)
     bool is_unasked = false;
     for (enum resume_step step = 0; step < RESUME_STEPS; step++) {
         is_unasked |= states[step] == RESUME_UNASKED;
-        if (states[step] == RESUME_FAILED && is_recorded(step))
+        if (states[step] == RESUME_FAILED && step <= RESUME_DEFINITIONS)
             add(l, "failed",
                 "The later %s did not come back, for the reason above. %s has the text.",
                 resume_step_name(step), l->f->note_path);
@@ -218,6 +233,38 @@ static void add_feeds(const struct listing *l)
             l->f->has_units ? "systemctl start oneid-feed@NAME" : "oneidctl up");
 }
 
+static void add_withdrawals(const struct listing *l)
+{
+    if (l->note->withdrawals_error)
+        add(l, "withdrawals",
+            "Send the later withdrawals of consent again. The archive's cannot be read: %s",
+            l->note->withdrawals_error);
+    if (l->f->n_unplaced > 0)
+        add(l, "withdrawals",
+            "Withdrawals of consent that were not repeated: %zu. Record them again; standard error "
+            "names each.",
+            l->f->n_unplaced);
+    if (l->f->states[RESUME_WITHDRAWALS] == RESUME_DECLINED)
+        add(l, "withdrawals",
+            "The later withdrawals of consent were left out. Record the true ones again.");
+}
+
+static void add_hold(const struct listing *l)
+{
+    if (l->f->hold != HOLD_NONE || l->f->is_released)
+        add(l, "posts",
+            "Warn the receivers of automations: posts after the restored time come again. For "
+            "people who were made since, they have new webhook ids.");
+    if (l->f->n_waiting > 0)
+        add(l, "withdrawals_wait",
+            "Withdrawals of consent that wait for their people: %zu. Export no audience before the "
+            "release, which repeats them.",
+            l->f->n_waiting);
+    if (l->f->hold != HOLD_NONE)
+        add(l, "release",
+            "Once the events are in, let the automations run: 'oneidctl resume --release'.");
+}
+
 static void add_people(const struct listing *l)
 {
     const struct resume_note *n = l->note;
@@ -228,12 +275,17 @@ static void add_people(const struct listing *l)
         add(l, "erases",
             "Before events are sent again, see to the list of affected people, if the plan came "
             "with one.");
+    add_withdrawals(l);
     add_directory(l);
     if (n->resend_from_ms)
         add(l, "resend", "Send the events since %s again, with the same message ids.",
             iso_time_local(n->resend_from_ms).text);
     else
         add(l, "resend", "Send all events again, with the same message ids.");
+    if (l->f->has_spends)
+        add(l, "spends",
+            "Send the spends that were paid with 'oneidctl import --paid', which needs rules 20. "
+            "Otherwise one that comes before its points is refused.");
     add_feeds(l);
     if (n->n_lost > 0)
         add(l, "data_lost", "Send the whole history of the identities with data_lost in %s.",
@@ -244,7 +296,7 @@ static void add_people(const struct listing *l)
             "expressions, so no program can.");
     if (!l->f->has_audit_logs)
         add(l, "audit_logs",
-            "Look for later unlinks, frees, links and undos in the audit logs of all routers: "
+            "Look for later opt-outs and other changes of people in the audit logs of all routers: "
             "--audit-log names their folder.");
 }
 
@@ -287,11 +339,15 @@ static void add_remains(const struct listing *l)
     if (l->f->has_plan)
         add(l, "plan", "Delete %s on each machine. It may name erased people.", l->note->plan);
     add(l, "note",
-        "After the last run of resume, delete %s on each machine. Its saved segments and blocked "
-        "values may name people.",
-        l->f->note_path);
+        "After %sthe last run of resume, delete %s on each machine. Its saved segments and "
+        "blocked values may name people.",
+        l->f->hold != HOLD_NONE ? "the release and " : "", l->f->note_path);
+    if (l->note->n_withdrawals > 0)
+        add(l, "withdrawals_list", "Delete %s together with it. It has identities.",
+            l->f->withdrawals_path);
     if (l->f->has_affected)
-        add(l, "affected", "Last, delete %s. It has personal data.", l->note->affected);
+        add(l, "affected", "When you have dealt with %s, delete it. It has personal data.",
+            l->note->affected);
 }
 
 void resume_left(const struct resume_note *note, const struct resume_facts *f, resume_left_cb cb,
@@ -308,4 +364,13 @@ void resume_left(const struct resume_note *note, const struct resume_facts *f, r
     add_people(&l);
     add_outward(&l);
     add_remains(&l);
+    add_hold(&l);
+}
+
+void resume_left_by_release(const struct resume_note *note, const struct resume_facts *f,
+                            resume_left_cb cb, void *ctx)
+{
+    struct listing l = {note, f, cb, ctx};
+    add_unfinished(&l);
+    add_withdrawals(&l);
 }

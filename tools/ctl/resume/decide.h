@@ -5,9 +5,12 @@
 
 #include "note.h"
 
+#include <cluster/hold.h>
+
 enum resume_step {
     RESUME_SCHEMA,
     RESUME_DEFINITIONS,
+    RESUME_WITHDRAWALS,
     RESUME_WEBHOOKS,
     RESUME_BACKUP,
     RESUME_CHECK,
@@ -32,10 +35,10 @@ bool resume_parse_skips(const char *list, bool is_skipped[RESUME_STEPS]);
 
 /* --- steps --- */
 
-/* The cluster keeps what became of the schema and the definitions, so that a later run on any
+/* The cluster keeps what became of the first three steps, so that a later run on any
  * machine undoes no decision. The other steps can see whether they are needed. */
 struct resume_record {
-    enum resume_state of[RESUME_DEFINITIONS + 1]; /* OPEN, DONE or DECLINED */
+    enum resume_state of[RESUME_WITHDRAWALS + 1]; /* OPEN, DONE or DECLINED */
 };
 /* The record of another generation counts as empty. */
 struct resume_record resume_record_take(struct bytes value, uint32_t generation);
@@ -47,6 +50,7 @@ struct resume_wishes {
     bool is_skipped[RESUME_STEPS];
     bool is_confirmed; /* --yes */
     bool can_ask;
+    bool releases; /* --release */
 };
 /* RESUME_OPEN: the step is to look for work. Else its state. */
 enum resume_state resume_state_at_start(enum resume_step step, const struct resume_note *note,
@@ -82,7 +86,13 @@ size_t resume_changes(const struct resume_note *note, const struct resume_catalo
 
 struct resume_facts {
     enum resume_state states[RESUME_STEPS];
-    const char *note_path;
+    const char *note_path, *withdrawals_path;
+    enum hold hold;
+    bool is_released;        /* this run has ended the hold */
+    int64_t n_due;           /* steps of automations at that moment; -1: unknown */
+    size_t n_waiting;        /* withdrawals that wait for their people */
+    size_t n_unplaced;       /* withdrawals that the cluster cannot take */
+    bool has_spends;         /* a counter has a `min` */
     bool is_followed;        /* a following backup runs */
     bool has_plan;           /* the plan's file still exists */
     bool has_affected;       /* and the list of affected people */
@@ -97,9 +107,15 @@ struct resume_facts {
     struct buf webhooks_start, webhooks_now; /* restarted ones: names, with commas between them */
 };
 
+/* After the steps. No hold ends while withdrawals are missing, unless they were declined. */
+bool resume_ends_hold(const struct resume_wishes *w, const struct resume_facts *f);
+
 typedef void (*resume_left_cb)(void *ctx, const char *kind, const char *text);
 /* In the order in which a person should do them. */
 void resume_left(const struct resume_note *note, const struct resume_facts *f, resume_left_cb cb,
                  void *ctx);
+/* The same after --release. */
+void resume_left_by_release(const struct resume_note *note, const struct resume_facts *f,
+                            resume_left_cb cb, void *ctx);
 
 #endif

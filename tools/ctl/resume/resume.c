@@ -1,4 +1,5 @@
 /* resume: does the steps that follow a restore, and lists what is left to a person. */
+#include "admin/schema.h"
 #include "commands.h"
 #include "directory/access.h"
 #include "interrupt.h"
@@ -50,6 +51,10 @@ static int read_note(struct resuming *r)
     struct error err;
     (void)snprintf(r->note_path, sizeof r->note_path, "%s/restore-%u.resume.json",
                    r->session.config->data, r->generation);
+    (void)snprintf(r->withdrawals_path, sizeof r->withdrawals_path,
+                   "%s/restore-%u.withdrawals.jsonl", r->session.config->data, r->generation);
+    r->facts.note_path = r->note_path;
+    r->facts.withdrawals_path = r->withdrawals_path;
     int fd = open(r->note_path, O_RDONLY | O_CLOEXEC);
     int sys = fd < 0 ? errno : file_read_rest(fd, NOTE_MAX, &text);
     enum error_code rc = sys ? error_set_sys(&err, ERR_IO, sys, "cannot read it")
@@ -66,14 +71,14 @@ static int read_note(struct resuming *r)
     return rc == ERR_OK ? EXIT_OK : EXIT_PROBLEM;
 }
 
-static int find_note(struct resuming *r)
+static int find_generation(struct resuming *r)
 {
     struct oneid_result *answer = session_wait(oneid_nodes(r->session.client, false, 0));
     int rc = result_check(answer);
     if (rc == EXIT_OK)
         r->generation = generation_of_epoch(oneid_result_map(answer)->epoch);
     oneid_result_free(answer);
-    return rc == EXIT_OK ? read_note(r) : rc;
+    return rc;
 }
 
 /* Takes the call, which reads or writes the bookmark. */
@@ -95,8 +100,14 @@ static int save_record(struct resuming *r)
 {
     struct buf value = {0};
     bool has_changed = false;
-    for (enum resume_step step = 0; step < RESUME_STEPS; step++)
-        has_changed |= resume_record_note(&r->record, step, r->facts.states[step]);
+    for (enum resume_step step = 0; step < RESUME_STEPS; step++) {
+        if (step == RESUME_WITHDRAWALS && r->is_list_open) {
+            has_changed |= r->record.of[step] != RESUME_OPEN;
+            r->record.of[step] = RESUME_OPEN;
+        } else {
+            has_changed |= resume_record_note(&r->record, step, r->facts.states[step]);
+        }
+    }
     if (!has_changed)
         return EXIT_OK;
     resume_record_put(&r->record, r->generation, &value);
@@ -150,10 +161,27 @@ static enum resume_state check(struct resuming *r)
     return run_check(&o) == EXIT_OK ? RESUME_DONE : RESUME_FAILED;
 }
 
+static enum resume_state withdraw(struct resuming *r)
+{
+    enum resume_state state = r->facts.states[RESUME_WITHDRAWALS] = resume_withdrawals(r);
+    return save_record(r) == EXIT_OK ? state : RESUME_FAILED;
+}
+
+static int look_at_counters(struct resuming *r)
+{
+    struct schema_version *version = NULL;
+    int rc = schema_fetch(&r->session, &version);
+    for (size_t i = 0; rc == EXIT_OK && i < schema_version_schema(version)->n_traits; i++)
+        r->facts.has_spends |= schema_version_schema(version)->traits[i].has_min;
+    schema_version_drop(version);
+    return rc;
+}
+
 /* The check comes late, because it would find what the other steps mend. */
 static int run_steps(struct resuming *r)
 {
     static enum resume_state (*const STEPS[RESUME_STEPS])(struct resuming *) = {
+        [RESUME_WITHDRAWALS] = withdraw,
         [RESUME_WEBHOOKS] = resume_webhooks,
         [RESUME_BACKUP] = resume_backup,
         [RESUME_CHECK] = check,
@@ -164,11 +192,14 @@ static int run_steps(struct resuming *r)
     enum resume_state pauses = resume_pause_automations(r);
     if (pauses == RESUME_FAILED)
         complain("outdated automations may not be paused; start no gateway, and run this again");
-    if (pauses == RESUME_FAILED || resume_start_gateways(r) != EXIT_OK)
+    if (pauses == RESUME_FAILED || resume_choose_hold(r) != EXIT_OK ||
+        resume_start_gateways(r) != EXIT_OK)
         return EXIT_PROBLEM;
     resume_catalogue(r, pauses);
     int rc = interrupted() ? EXIT_PROBLEM : save_record(r);
-    for (enum resume_step step = RESUME_WEBHOOKS; step < RESUME_STEPS && rc == EXIT_OK; step++) {
+    if (rc == EXIT_OK)
+        rc = look_at_counters(r);
+    for (enum resume_step step = RESUME_WITHDRAWALS; step < RESUME_STEPS && rc == EXIT_OK; step++) {
         interrupt_watch(r->session.client); /* a step's own session ends the watch */
         if (states[step] == RESUME_OPEN)
             states[step] = STEPS[step](r);
@@ -176,7 +207,8 @@ static int run_steps(struct resuming *r)
     }
     if (interrupted())
         complain("interrupted; run this again to go on");
-    return rc;
+    interrupt_watch(r->session.client);
+    return rc == EXIT_OK ? resume_end_hold(r) : rc;
 }
 
 /* The folder that the restore was given may be gone by now. */
@@ -216,7 +248,9 @@ static int resume(struct resuming *r)
         rc = resume_start(r, c);
     cluster_config_close(c);
     if (rc == EXIT_OK)
-        rc = find_note(r);
+        rc = find_generation(r);
+    if (rc == EXIT_OK)
+        rc = read_note(r);
     if (rc == EXIT_OK)
         rc = read_audit_logs(r);
     if (rc == EXIT_OK)
@@ -227,18 +261,58 @@ static int resume(struct resuming *r)
         rc = take_record(r, oneid_bookmarks(r->session.client, BOOKMARK, 0));
     if (rc != EXIT_OK)
         return rc;
-    r->facts.note_path = r->note_path;
     r->facts.has_plan = r->note.plan && access(r->note.plan, F_OK) == 0;
     r->facts.has_affected = r->note.affected && access(r->note.affected, F_OK) == 0;
     return run_steps(r);
 }
 
+static int prepare_release(struct resuming *r)
+{
+    if (!r->session.config && !(r->session.config = session_config(&r->o)))
+        return EXIT_PROBLEM;
+    int rc = read_note(r);
+    if (rc != EXIT_OK)
+        complain("without the note of the restore, --release needs --skip withdrawals");
+    if (rc == EXIT_OK)
+        rc = read_audit_logs(r);
+    if (rc == EXIT_OK)
+        rc = take_record(r, oneid_bookmarks(r->session.client, BOOKMARK, 0));
+    return rc == EXIT_OK && resume_pause_automations(r) == RESUME_FAILED ? EXIT_PROBLEM : rc;
+}
+
+/* Without the withdrawals it needs no note, so a hold can always be ended. */
+static int release(struct resuming *r)
+{
+    bool withdraws = !r->wishes.is_skipped[RESUME_WITHDRAWALS];
+    for (enum resume_step step = 0; step < RESUME_STEPS; step++)
+        r->facts.states[step] = RESUME_NEEDLESS;
+    int rc = session_open_interruptible(&r->session, &r->o);
+    if (rc == EXIT_OK)
+        rc = find_generation(r);
+    if (rc == EXIT_OK && withdraws)
+        rc = prepare_release(r);
+    if (rc == EXIT_OK)
+        rc = resume_choose_hold(r);
+    if (rc != EXIT_OK)
+        return rc;
+    enum resume_state state = withdraws ? withdraw(r) : RESUME_DECLINED;
+    r->facts.states[RESUME_WITHDRAWALS] = state;
+    return resume_end_hold(r);
+}
+
 /* --- the result --- */
+
+static bool is_shown(const struct resuming *r, enum resume_step step)
+{
+    if (step == RESUME_WITHDRAWALS)
+        return r->facts.states[step] != RESUME_NEEDLESS;
+    return !r->wishes.releases;
+}
 
 static const char *words_for(enum resume_step step, enum resume_state state)
 {
-    static const char *const DONE[RESUME_STEPS] = {"brought back", "brought back", "restarted",
-                                                   "taken",        "ok",           "deleted"};
+    static const char *const DONE[RESUME_STEPS] = {
+        "brought back", "brought back", "repeated", "restarted", "taken", "ok", "deleted"};
     static const char *const OTHERS[] = {[RESUME_NEEDLESS] = "nothing to do",
                                          [RESUME_DECLINED] = "left out",
                                          [RESUME_FAILED] = "FAILED",
@@ -252,23 +326,44 @@ static const char *words_for(enum resume_step step, enum resume_state state)
 static void show_left(void *number, const char *kind, const char *text)
 {
     (void)kind;
+    if (*(unsigned *)number == 0)
+        (void)printf("\nLeft to you:\n");
     (void)printf("%2u. %s\n", ++*(unsigned *)number, text);
+}
+
+static void show_hold(const struct resuming *r)
+{
+    if (r->facts.hold != HOLD_NONE)
+        (void)printf("automations  held\n");
+    else if (r->facts.is_released && r->facts.n_due >= 0)
+        (void)printf("automations  released; steps that are due: %lld\n",
+                     (long long)r->facts.n_due);
+    else if (r->facts.is_released)
+        (void)printf("automations  released\n");
+    else if (r->wishes.releases)
+        (void)printf("automations  were not held\n");
 }
 
 static void show_result(const struct resuming *r)
 {
     const char *folders = (const char *)r->old_folders.data;
     unsigned number = 0;
-    for (enum resume_step step = 0; step < RESUME_STEPS; step++)
-        (void)printf("%-12s %s\n",
-                     step == RESUME_OLD_FOLDERS ? "old folders" : resume_step_name(step),
-                     words_for(step, r->facts.states[step]));
+    for (enum resume_step step = 0; step < RESUME_STEPS; step++) {
+        if (is_shown(r, step))
+            (void)printf("%-12s %s\n",
+                         step == RESUME_OLD_FOLDERS ? "old folders" : resume_step_name(step),
+                         words_for(step, r->facts.states[step]));
+    }
     for (size_t at = 0; at < r->old_folders.len; at += strlen(folders + at) + 1)
         (void)printf("  %s\n", folders + at);
+    show_hold(r);
+    if (r->wishes.releases) {
+        resume_left_by_release(&r->note, &r->facts, show_left, &number);
+        return;
+    }
     if (r->facts.n_audited > 0)
         (void)printf("\nChanges that the restore has taken back, from the audit logs:\n");
     audited_show(&r->audited, stdout);
-    (void)printf("\nLeft to you:\n");
     resume_left(&r->note, &r->facts, show_left, &number);
 }
 
@@ -295,16 +390,22 @@ static void emit_result(const struct resuming *r)
     else
         emit_null(&e, "resend_from");
     emit_object(&e, "steps");
-    for (enum resume_step step = 0; step < RESUME_STEPS; step++)
-        emit_string(&e, resume_step_name(step), resume_state_name(r->facts.states[step]));
+    for (enum resume_step step = 0; step < RESUME_STEPS; step++) {
+        if (is_shown(r, step))
+            emit_string(&e, resume_step_name(step), resume_state_name(r->facts.states[step]));
+    }
     emit_end(&e);
+    if (r->facts.hold != HOLD_NONE || r->facts.is_released)
+        emit_string(&e, "automations", r->facts.is_released ? "released" : "held");
+    if (r->facts.is_released && r->facts.n_due >= 0)
+        emit_integer(&e, "due", r->facts.n_due);
     emit_array(&e, "old_folders");
     for (size_t at = 0; at < r->old_folders.len; at += strlen(folders + at) + 1)
         emit_string(&e, NULL, folders + at);
     emit_end(&e);
     audited_emit(&r->audited, &e, "audited");
     emit_array(&e, "left");
-    resume_left(&r->note, &r->facts, emit_left, &e);
+    (r->wishes.releases ? resume_left_by_release : resume_left)(&r->note, &r->facts, emit_left, &e);
     emit_end(&e);
     emit_end(&e);
 }
@@ -317,7 +418,7 @@ static int resume_on_standard_error(struct resuming *r)
         complain("standard output or standard error is closed");
         return EXIT_PROBLEM;
     }
-    int rc = resume(r);
+    int rc = r->wishes.releases ? release(r) : resume(r);
     (void)printf("%s", rc == EXIT_OK ? "\n" : "");
     (void)fflush(stdout);
     (void)dup2(output, STDOUT_FILENO);
@@ -327,9 +428,15 @@ static int resume_on_standard_error(struct resuming *r)
 
 int run_resume(const struct options *o)
 {
-    struct resume_wishes wishes = {.is_confirmed = o->yes, .can_ask = isatty(STDIN_FILENO) == 1};
+    struct resume_wishes wishes = {.is_confirmed = o->yes || o->releases,
+                                   .can_ask = isatty(STDIN_FILENO) == 1,
+                                   .releases = o->releases};
+    if (o->releases && (o->holds || o->delete_old)) {
+        complain("--release goes with neither --hold nor --delete-old; run it by itself");
+        return EXIT_USAGE;
+    }
     if (o->skip && !resume_parse_skips(o->skip, wishes.is_skipped)) {
-        complain("--skip takes some of: schema,definitions,webhooks,backup,check");
+        complain("--skip takes some of: schema,definitions,withdrawals,webhooks,backup,check");
         return EXIT_USAGE;
     }
     struct resuming *r = zalloc_or_abort(sizeof *r);

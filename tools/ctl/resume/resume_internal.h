@@ -14,13 +14,14 @@ struct resuming {
     struct resume_wishes wishes;
     struct session session;
     uint32_t generation;
-    char note_path[PATH_MAX];
+    char note_path[PATH_MAX], withdrawals_path[PATH_MAX];
     struct resume_note note;
     struct resume_record record;
     uint32_t record_version; /* of its bookmark; 0: there is none */
     struct resume_facts facts;
     struct resume_change *changes; /* of definitions that are still to be made */
     size_t n_changes;
+    bool is_list_open; /* some withdrawals of the list are left to a later run */
     struct audited audited;
     struct buf old_folders; /* paths, each with its NUL */
 };
@@ -43,6 +44,15 @@ bool resume_is_folder_in_use(const char *folder);
 enum resume_state resume_pause_automations(struct resuming *r);
 /* Sets the states of both steps, which depend on each other. The pauses count as definitions. */
 void resume_catalogue(struct resuming *r, enum resume_state pauses);
+
+/* --- withdrawals.c --- */
+enum resume_state resume_withdrawals(struct resuming *r);
+
+/* --- hold.c. Both return the exit status --- */
+/* Reads the hold, and keeps it if the operator wants that. */
+int resume_choose_hold(struct resuming *r);
+/* Ends it if resume_ends_hold says so. */
+int resume_end_hold(struct resuming *r);
 
 /* --- outward.c --- */
 enum resume_state resume_webhooks(struct resuming *r);

@@ -50,8 +50,7 @@ static int wait_until_serving(const struct resuming *r, msec_t end_ms)
         if (!waits)
             return rc;
         if (is_first)
-            complain("waiting for the cluster: start the nodes and routers of all its machines%s, "
-                     "but no gateway yet",
+            complain("waiting for the cluster: start the nodes and routers of all its machines%s",
                      r->facts.has_units ? ", with systemctl" : "");
         processes_rest();
     }

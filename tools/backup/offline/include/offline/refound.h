@@ -17,6 +17,8 @@ struct refounding {
 /* All shards must be open. Afterwards they have one catalogue, with at least RULES_BACKUP, and
  * nothing is in flight. */
 enum error_code offline_refound(struct offline *o, const struct refounding *r, struct error *err);
+/* Does it hold the automations (cluster/hold.h)? */
+bool offline_holds(const struct offline *o, const struct cluster_map *map);
 /* Its last step: gives shard 0 the first map of a generation. */
 enum error_code offline_put_map(struct offline *o, const struct cluster_map *map,
                                 struct error *err);

@@ -4,6 +4,7 @@
 #define RESTORE_PLAN_H
 
 #include <offline/refound.h>
+#include <offline/withdrawals.h>
 #include <restore/line.h>
 #include <restore/replay.h>
 
@@ -30,6 +31,7 @@ struct plan {
     /* Only where it is made: */
     bool is_made;
     struct plan_order order;
+    struct withdrawals *withdrawals; /* during plan_finish */
     uint32_t archived_replicas;
     bool is_elsewhere_unread;             /* another line could not be searched for erases */
     msec_t salvage;                       /* the id of the salvage base; 0: it is a cut */
@@ -48,8 +50,8 @@ enum error_code plan_look_elsewhere(struct plan *p, struct work *w, struct erase
 /* Is an erase in an audit log one of the plan's line? Generation 0 also stands for any cluster of
  * release 0.3. */
 bool plan_owns_erase(const struct plan *p, one_id person, uint32_t generation, msec_t at_ms);
-/* Step 3: adds the line's later erases to r->erased, and makes the states those of a new
- * cluster. It sets `map` and `is_salvage` of `r` itself. */
+/* Step 3: adds the line's later erases to r->erased, lists its later withdrawals, and makes the
+ * states those of a new cluster. It sets `map` and `is_salvage` of `r` itself. */
 enum error_code plan_finish(struct plan *p, struct work *w, struct refounding *r, msec_t now_ms,
                             struct error *err);
 bool plan_has_erase(const struct plan *p, one_id person);

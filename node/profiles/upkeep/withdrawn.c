@@ -1,0 +1,108 @@
+#include <profiles/withdrawn.h>
+
+#include "erase.h"
+#include "layers.h"
+
+#include <base/hash.h>
+#include <proto/consent.h>
+
+struct scan {
+    struct machine *m;
+    withdrawn_cb cb;
+    void *ctx;
+};
+
+static uint64_t digest_before_free(struct identity id)
+{
+    struct barrier_key key;
+    one_id number;
+    bool is_former = id.ns == NAMESPACE_FORMER && former_parse(id, &number, &key);
+    return is_former ? key.digest : identity_digest(id);
+}
+
+static void visit_identity(const struct scan *s, const struct profile *p,
+                           const struct record_id *id)
+{
+    struct machine *m = s->m;
+    struct fragment fragment;
+    struct consent_statement said;
+    struct fact f;
+    if (!fragment_get(m, id->handle, &fragment))
+        return;
+    struct bytes facts = arena_must_copy(&m->scratch, consent_facts_of(layers_whole(m, &fragment)));
+    for (struct facts_iter it = facts_iter_of(facts); facts_next(&it, &f);) {
+        if (f.kind != FACT_STATEMENT || !consent_statement_take(&f, &said) || said.is_given)
+            continue;
+        const struct schema_consent *declared = schema_consent_by_id(m->o.schema, said.name);
+        if (!declared)
+            continue;
+        struct identity to =
+            id->id.ns == NAMESPACE_FORMER ? p->rec.ids[profile_witness(m, &p->rec)].id : id->id;
+        const struct schema_namespace *ns = schema_namespace_by_id(m->o.schema, to.ns);
+        uint64_t origin =
+            hash_u64(digest_before_free(id->id) + said.name) + (uint64_t)said.first_received;
+        struct withdrawn w = {.digest = hash64_seed(f.sub, origin),
+                              .person = p->id,
+                              .id = to,
+                              .ns = ns ? ns->name : NULL,
+                              .consent = declared->name,
+                              .at_ms = consent_fact_of(&said).ts,
+                              .received_ms = said.last_received,
+                              .source = said.source,
+                              .proof = said.proof};
+        s->cb(s->ctx, &w);
+    }
+}
+
+static void visit_person(const struct scan *s, one_id id)
+{
+    struct profile p;
+    store_return_values(s->m->o.store);
+    arena_reset(&s->m->scratch);
+    if (profile_is_foreign(s->m, id) || !profile_load(s->m, id, &p) ||
+        (p.rec.state != PROFILE_LIVE && p.rec.state != PROFILE_MERGING))
+        return;
+    overflow_fetch_ids(s->m, &p.rec);
+    for (size_t i = 0; i < p.rec.n_ids; i++)
+        visit_identity(s, &p, &p.rec.ids[i]);
+}
+
+static bool on_row(void *people, struct bytes key, struct bytes value)
+{
+    struct reader k = reader_of(key);
+    (void)value;
+    (void)reader_u8(&k);
+    if (row_kind(key) == 'P')
+        buf_put_u64(people, reader_be64(&k));
+    return true;
+}
+
+void withdrawn_each(struct machine *m, withdrawn_cb cb, void *ctx)
+{
+    struct buf people = {0};
+    if (!m->o.schema || m->o.schema->n_consents == 0)
+        return;
+    store_scan(m->o.store, bytes_of_str("P"), on_row, &people);
+    for (struct reader r = reader_of(buf_bytes(&people)); reader_left(&r) > 0;)
+        visit_person(&(struct scan){m, cb, ctx}, reader_u64(&r));
+    buf_free(&people);
+}
+
+enum withdrawn_target withdrawn_target_of(struct machine *m, struct identity id, msec_t at_ms)
+{
+    struct barrier b;
+    struct entry e;
+    store_return_values(m->o.store);
+    arena_reset(&m->scratch);
+    if (entry_get(m, id, &e))
+        return WITHDRAWN_KNOWN;
+    return barrier_get(m, id, &b) && b.erased && at_ms <= b.until ? WITHDRAWN_ERASED
+                                                                  : WITHDRAWN_UNKNOWN;
+}
+
+uint32_t withdrawn_tenure_of(struct machine *m, struct identity id)
+{
+    struct barrier b;
+    arena_reset(&m->scratch);
+    return barrier_get(m, id, &b) ? b.next_version : 0;
+}

@@ -1,0 +1,164 @@
+#include <offline/withdrawals.h>
+
+#include "erased_internal.h"
+
+#include <base/alloc.h>
+#include <base/emit.h>
+#include <base/iso_time.h>
+#include <profiles/withdrawn.h>
+
+#include <stdlib.h>
+
+struct withdrawals {
+    struct offline *cut;
+    struct arena arena;
+    bool has_read_cut;
+    struct lookup in_cut; /* the digests of its withdrawals */
+    struct lookup later;  /* by digest: struct withdrawn */
+    struct lookup freed;  /* the digests of those whose identity was freed after the cut */
+};
+
+struct withdrawals *withdrawals_new(struct offline *cut)
+{
+    struct withdrawals *w = zalloc_or_abort(sizeof *w);
+    w->cut = cut;
+    return w;
+}
+
+void withdrawals_free(struct withdrawals *w)
+{
+    if (w)
+        arena_close(&w->arena);
+    free(w);
+}
+
+/* The copy has a NUL behind it. */
+static struct bytes keep(struct withdrawals *w, struct bytes text)
+{
+    uint8_t *copy = erased_alloc(&w->arena, text.len + 1);
+    if (text.len > 0)
+        memcpy(copy, text.data, text.len);
+    return bytes_of(copy, text.len);
+}
+
+static const char *keep_name(struct withdrawals *w, const char *name)
+{
+    return name ? (const char *)keep(w, bytes_of_str(name)).data : NULL;
+}
+
+static void on_earlier(void *ctx, const struct withdrawn *no)
+{
+    struct withdrawals *w = ctx;
+    (void)lookup_take(&w->in_cut, &w->arena, no->digest, 0);
+}
+
+static void on_later(void *ctx, const struct withdrawn *no)
+{
+    struct withdrawals *w = ctx;
+    if (lookup_find(&w->in_cut, no->digest))
+        return;
+    struct withdrawn *kept = lookup_take(&w->later, &w->arena, no->digest, sizeof *kept);
+    *kept = *no;
+    kept->id.value = keep(w, no->id.value);
+    kept->ns = keep_name(w, no->ns);
+    kept->consent = keep_name(w, no->consent);
+    kept->source = keep(w, no->source);
+    kept->proof = keep(w, no->proof);
+}
+
+static void scan(struct withdrawals *w, struct offline *o, withdrawn_cb cb)
+{
+    for (size_t i = 0; i < o->n_shards; i++) {
+        if (o->shards[i].machine)
+            withdrawn_each(o->shards[i].machine, cb, w);
+    }
+}
+
+/* NULL: its shard is closed. */
+static struct machine *machine_of(const struct offline *o, struct identity id)
+{
+    return o->shards[o->map->shard_of_slot[slot_of_identity(id)]].machine;
+}
+
+static void note_frees(struct withdrawals *w, const struct offline *later, size_t first)
+{
+    for (size_t i = first; i < w->later.n; i++) {
+        const struct withdrawn *no = w->later.items[i].value;
+        struct machine *m = machine_of(later, no->id);
+        if (m && withdrawn_tenure_of(m, no->id) >
+                     withdrawn_tenure_of(machine_of(w->cut, no->id), no->id))
+            (void)lookup_take(&w->freed, &w->arena, no->digest, 0);
+    }
+}
+
+enum error_code withdrawals_collect(struct withdrawals *w, struct offline *later, struct error *err)
+{
+    if (!w->has_read_cut)
+        scan(w, w->cut, on_earlier);
+    w->has_read_cut = true;
+    size_t first = w->later.n;
+    scan(w, later, on_later);
+    note_frees(w, later, first);
+    return offline_error(later, err);
+}
+
+static void put_line(const struct withdrawn *no, bool is_by_one_id, struct buf *out)
+{
+    char person[17];
+    struct emit e;
+    one_id_format(no->person, person);
+    emit_init_buf(&e, out);
+    emit_object(&e, NULL);
+    if (is_by_one_id) {
+        emit_string(&e, "one_id", person);
+    } else {
+        emit_string(&e, "namespace", no->ns);
+        emit_text(&e, "value", no->id.value);
+    }
+    emit_string(&e, "consent", no->consent);
+    emit_string(&e, "at", iso_time_stamp(no->at_ms, ISO_MILLISECONDS).text);
+    emit_string(&e, "received", iso_time_stamp(no->received_ms, ISO_MILLISECONDS).text);
+    emit_text(&e, "source", no->source);
+    emit_text(&e, "proof", no->proof);
+    emit_end(&e);
+}
+
+static uint8_t state_in_cut(struct withdrawals *w, one_id person)
+{
+    struct arena_mark mark = arena_mark(&w->arena);
+    struct lineage_record r;
+    lineage_load(machine_of_one_id(w->cut, person), person, &w->arena, &r);
+    arena_rewind(&w->arena, mark);
+    return r.state;
+}
+
+static enum withdrawn_target target_in_cut(const struct offline *cut, const struct withdrawn *no)
+{
+    if (!no->ns)
+        return WITHDRAWN_UNKNOWN;
+    return withdrawn_target_of(machine_of(cut, no->id), no->id, no->received_ms);
+}
+
+/* A person may have got the identity after the cut, from its owner in the cut or by a link that
+ * nobody sends again. So that person's One-ID gets a line too. `resume` tells of an unknown One-ID.
+ */
+uint64_t withdrawals_put(struct withdrawals *w, struct buf *out)
+{
+    uint64_t n = 0;
+    for (size_t i = 0; i < w->later.n; i++) {
+        const struct withdrawn *no = w->later.items[i].value;
+        enum withdrawn_target target = target_in_cut(w->cut, no);
+        uint8_t state = state_in_cut(w, no->person);
+        if (no->ns && target != WITHDRAWN_ERASED) {
+            put_line(no, false, out);
+            n++;
+        }
+        bool may_miss = target == WITHDRAWN_KNOWN ? lookup_find(&w->freed, no->digest) != NULL
+                                                  : state != 0 || !no->ns;
+        if (may_miss && state != PROFILE_ERASED) {
+            put_line(no, true, out);
+            n++;
+        }
+    }
+    return n;
+}
