@@ -166,7 +166,8 @@ class ChangesTest(RestoreCase):
         self.assertIn(["points +400"], [line.get("changes") for line in told["audited"]])
         text = c.ctl("resume", "--yes", "--skip", "backup,check").stdout
         self.assertRegex(text, r"adjust .*points \+400.*account:li")
-        self.assertRegex(text, r"enrol .*account:g1")
+        self.assertRegex(text, r"enrol .*namespace phone .*is_new yes .*account:g1")
+        self.assertRegex(text, r"update_end .*guide = .*people 1 .*account:an")
         self.assertIn(said["received"], [no["at"] for no in self.noes(c, "member:M1")])
         self.assertEqual([no["proof"] for no in self.noes(c, "member:M2")], [said["proof"]])
 
