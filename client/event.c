@@ -160,15 +160,15 @@ static struct event_message message_of(struct input *in, const struct oneid_even
     };
 }
 
-static struct oneid_call *send_event(struct oneid_client *c, enum request_type type,
-                                     const struct oneid_event *e, uint32_t deadline_ms)
+struct oneid_call *event_send(struct oneid_client *c, enum request_type type,
+                              const struct oneid_event *e, step_cb then, uint32_t deadline_ms)
 {
     _Alignas(ARENA_ALIGN) char room[EVENT_ROOM];
     struct input in = {.memory = {.room = room, .left = sizeof room}};
     struct oneid_event event;
     input_sized(&in, "event", e, SIZE_THROUGH(struct oneid_event, n_ignored), &event, sizeof event);
     struct event_message message = message_of(&in, &event);
-    struct step s = {.request = {.type = type, .event = &message}, .type = &INGEST};
+    struct step s = {.request = {.type = type, .event = &message}, .type = &INGEST, .then = then};
     if (request_is(type, REQUEST_IS_ADJUSTMENT) && message.ids && message.n_ids == 1) {
         s.request.id = message.ids[0];
         message.n_ids = 0;
@@ -179,19 +179,19 @@ static struct oneid_call *send_event(struct oneid_client *c, enum request_type t
 struct oneid_call *oneid_ingest(struct oneid_client *c, const struct oneid_event *e,
                                 uint32_t deadline_ms)
 {
-    return send_event(c, REQUEST_INGEST, e, deadline_ms);
+    return event_send(c, REQUEST_INGEST, e, NULL, deadline_ms);
 }
 
 struct oneid_call *oneid_enrol(struct oneid_client *c, const struct oneid_event *e,
                                uint32_t deadline_ms)
 {
-    return send_event(c, REQUEST_ENROL, e, deadline_ms);
+    return event_send(c, REQUEST_ENROL, e, NULL, deadline_ms);
 }
 
 struct oneid_call *oneid_adjust(struct oneid_client *c, const struct oneid_event *e, bool is_trial,
                                 uint32_t deadline_ms)
 {
-    return send_event(c, is_trial ? REQUEST_ADJUST_TRIAL : REQUEST_ADJUST, e, deadline_ms);
+    return event_send(c, is_trial ? REQUEST_ADJUST_TRIAL : REQUEST_ADJUST, e, NULL, deadline_ms);
 }
 
 /* --- the event of a result --- */

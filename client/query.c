@@ -1,4 +1,6 @@
 /* Counts and listings (segments.h), and the ping, which is a count. */
+#include "query.h"
+
 #include "client.h"
 #include "code.h"
 
@@ -199,7 +201,7 @@ static enum error_code read_members(struct oneid_result *out, const struct respo
     return read_totals(out, r, scratch);
 }
 
-static const struct result_type MEMBERS = {PART_TOTALS | PART_MEMBERS, read_members};
+const struct result_type MEMBERS_RESULT = {PART_TOTALS | PART_MEMBERS, read_members};
 
 struct oneid_call *oneid_list(struct oneid_client *c, const char *expr, const char *cursor,
                               uint32_t limit, uint32_t deadline_ms)
@@ -208,7 +210,7 @@ struct oneid_call *oneid_list(struct oneid_client *c, const char *expr, const ch
                                  .expr = bytes_of_str(expr),
                                  .cursor = bytes_of_str(cursor),
                                  .limit = limit},
-                     .type = &MEMBERS};
+                     .type = &MEMBERS_RESULT};
     return client_start(c, NULL, &s, deadline_ms);
 }
 
@@ -252,7 +254,7 @@ static enum error_code read_rows(struct oneid_result *out, const struct response
     return read_totals(out, r, scratch);
 }
 
-static const struct result_type ROWS = {PART_TOTALS | PART_ROWS, read_rows};
+const struct result_type ROWS_RESULT = {PART_TOTALS | PART_ROWS, read_rows};
 
 struct oneid_call *oneid_export(struct oneid_client *c, const char *expr, const char *const *fields,
                                 size_t n_fields, const char *cursor, uint32_t limit,
@@ -265,7 +267,7 @@ struct oneid_call *oneid_export(struct oneid_client *c, const char *expr, const 
                                  .fields = input_texts(&in, "fields", fields, n_fields),
                                  .n_fields = n_fields,
                                  .limit = limit},
-                     .type = &ROWS};
+                     .type = &ROWS_RESULT};
     return client_start(c, &in, &s, deadline_ms);
 }
 

@@ -1,4 +1,5 @@
 #include <cluster/placement.h>
+#include <proto/audit_job.h>
 #include <proto/bookmark.h>
 #include <proto/directory.h>
 #include <proto/ignored.h>
@@ -365,9 +366,19 @@ static bool check_link(struct checker *c, const struct request *r)
     return check_id_count(c, r->n_ids, 2, 2) && check_reason(c, r);
 }
 
+static bool check_job(struct checker *c, const struct request *r)
+{
+    return r->change.len <= AUDIT_JOB_BYTES || fail(c, ERR_TOO_LARGE, "change: more than 64 KiB");
+}
+
+static bool check_page(struct checker *c, const struct request *r)
+{
+    return check_query(c, r) && check_job(c, r);
+}
+
 static bool check_export(struct checker *c, const struct request *r)
 {
-    return check_query(c, r) && check_fields(c, r);
+    return check_page(c, r) && check_fields(c, r);
 }
 
 static bool check_figures(struct checker *c, const struct request *r)

@@ -3,10 +3,15 @@
  *
  * So each event's fingerprint is noted with its member. If a walk meets the fingerprint of another
  * member, it asks whether the two are one person by now. If so, it skips the event, and takes the
- * note over: a second event that looks the same is then written. Walks write one after another. */
+ * note over: a second event that looks the same is then written. Walks write one after another.
+ *
+ * An unlink or an undo takes events to a new One-ID, which has the slot of the old one and is the
+ * greatest there. So a second listing follows the last walk, and such members get a *late* walk.
+ * It skips the events that were written for the person whom they have left. */
 #include "layout.h"
 
 #include <base/clock.h>
+#include <cluster/slot.h>
 #include <exporter/written.h>
 
 #include <assert.h>
@@ -54,8 +59,14 @@ struct exporter {
     char last[NAME_MAX_LEN +
               sizeof "last(\"\")"]; /* the listing's field names the event in the audit log */
     struct request_slot listing;
+    bool is_late;                   /* the listing is the second one */
+    struct request_slot noting;     /* tells the audit log of the late members */
+    one_id greatest[SLOT_COUNT];    /* of the first listing; 0: it has nobody in the slot */
+    uint64_t members[PAGE_MEMBERS]; /* of the listing's page, those who get a walk */
+    size_t n_members;
+    bool has_members; /* they have been taken from the page */
     struct oneid_result *first;
-    size_t next_member;           /* in the listing's page */
+    size_t next_member;           /* of `members` */
     struct walk walks[WALKS_MAX]; /* a ring; only the oldest writes */
     size_t oldest, n_walks;
     size_t next_item; /* in the oldest walk's page */
@@ -130,30 +141,70 @@ static void ask_members(struct exporter *x, const char *cursor)
 {
     const char *field = x->last;
     x->next_member = 0;
+    x->n_members = 0;
+    x->has_members = false;
+    struct oneid_client *c = x->o.client(x->o.ctx);
     start(x, &x->listing,
-          oneid_export(x->o.client(x->o.ctx), x->expr, &field, 1, cursor, PAGE_MEMBERS, 0));
+          x->is_late ? oneid_list(c, x->expr, cursor, PAGE_MEMBERS, 0)
+                     : audited_export(c, x->o.job, x->expr, &field, 1, cursor, PAGE_MEMBERS));
+}
+
+static bool is_late_member(const struct exporter *x, one_id member)
+{
+    one_id greatest = x->greatest[slot_of_one_id(member)];
+    return x->is_late && greatest != 0 && member > greatest;
 }
 
 /* The cursor of a partial page goes on with the missing shard, so only an empty one is an error. */
+static bool take_members(struct exporter *x, const struct oneid_result *r)
+{
+    const struct oneid_rows *first = oneid_result_rows(r);
+    const struct oneid_members *second = oneid_result_members(r);
+    size_t n = first ? first->n_rows : second ? second->n_one_ids : 0;
+    if (oneid_result_is_partial(r) && n == 0)
+        return fail(x, ONEID_ERR_UNAVAILABLE, "not every shard answered within the deadline");
+    if (n > PAGE_MEMBERS)
+        return fail(x, ONEID_ERR_INTERNAL, "the router's page is longer than it was asked for");
+    for (size_t i = 0; i < n; i++) {
+        one_id member = first ? first->rows[i]->one_id : second->one_ids[i];
+        one_id *greatest = &x->greatest[slot_of_one_id(member)];
+        if (first && member > *greatest)
+            *greatest = member;
+        if (first || is_late_member(x, member))
+            x->members[x->n_members++] = member;
+    }
+    x->has_members = x->o.job->has_begun = true;
+    if (x->is_late && x->n_members > 0)
+        start(x, &x->noting,
+              audited_export_more(x->o.client(x->o.ctx), x->o.job, x->expr, x->members,
+                                  x->n_members));
+    return true;
+}
+
 static void begin_walks(struct exporter *x, struct buf *out)
 {
     const struct oneid_result *r = x->listing.result;
-    const struct oneid_rows *page = oneid_result_rows(r);
-    if (!page || (oneid_result_is_partial(r) && page->n_rows == 0)) {
-        fail(x, ONEID_ERR_UNAVAILABLE, "not every shard answered within the deadline");
+    if ((!x->has_members && !take_members(x, r)) || x->noting.is_open)
         return;
-    }
     if (!x->first) {
         x->progress.first = x->first = oneid_result_copy(r);
         export_write_head(out, &x->layout.plan);
     }
-    while (x->n_walks < WALKS_MAX && x->next_member < page->n_rows && !has_failed(x)) {
+    while (x->n_walks < WALKS_MAX && x->next_member < x->n_members && !has_failed(x)) {
         struct walk *w = &x->walks[(x->oldest + x->n_walks++) % WALKS_MAX];
-        w->member = page->rows[x->next_member++]->one_id;
+        w->member = x->members[x->next_member++];
+        x->progress.people++;
+        x->progress.late += x->is_late;
         ask_history(x, &w->history, w->member, FIRST_ITEMS, NULL);
     }
-    if (x->next_member == page->n_rows && *oneid_result_cursor(r))
+    if (x->next_member < x->n_members)
+        return;
+    if (*oneid_result_cursor(r)) {
         ask_members(x, oneid_result_cursor(r));
+    } else if (x->n_walks == 0 && !x->is_late && x->progress.people > 0) {
+        x->is_late = true;
+        ask_members(x, NULL);
+    }
 }
 
 /* A profile is read after its page, so its consent is that of everybody whose events are there. */
@@ -174,6 +225,17 @@ static uint64_t person_of(const struct request_slot *s)
     return oneid_result_history(s->result) ? oneid_result_one_id(s->result) : 0;
 }
 
+/* Can the oldest walk's person have left the member in question during the export? A merge only
+ * lowers a One-ID. */
+static bool has_left_other(const struct exporter *x)
+{
+    const struct kinship *k = &x->kin;
+    one_id member = x->walks[x->oldest].member, other = person_of(&k->other);
+    slot_id slot = slot_of_one_id(x->is_late ? member : k->person);
+    return (x->is_late || k->person > member) && !is_late_member(x, k->asked) &&
+           (slot_of_one_id(k->asked) == slot || (other && slot_of_one_id(other) == slot));
+}
+
 /* Two One-IDs prove two people only if ours still holds after the other was read. False: it waits.
  */
 static bool settle_question(struct exporter *x)
@@ -181,7 +243,7 @@ static bool settle_question(struct exporter *x)
     struct kinship *k = &x->kin;
     if (k->other.is_open || k->own.is_open)
         return false;
-    bool is_same = person_of(&k->other) == k->person;
+    bool is_same = person_of(&k->other) == k->person || has_left_other(x);
     if (!is_same && !k->own.result) {
         ask_history(x, &k->own, k->person, 1, NULL);
         return false;
@@ -368,6 +430,7 @@ void exporter_close(struct exporter *x)
         clear(&w->profile);
     }
     clear(&x->listing);
+    clear(&x->noting);
     clear(&x->kin.other);
     clear(&x->kin.own);
     oneid_result_free(x->first);

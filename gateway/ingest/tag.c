@@ -7,6 +7,7 @@
  * the summary. Only the members remember the job, so a repeat goes on at any gateway. */
 #include <ingest/tag.h>
 
+#include <audit/calls.h>
 #include <base/alloc.h>
 #include <formats/job.h>
 #include <formats/query.h>
@@ -34,6 +35,7 @@ struct tagging {
     char source[SOURCE_NAME_MAX + 1];
     struct query query;
     struct job job;
+    struct audited_job audited;
     struct job_tally tally;
     struct oneid_result *page; /* the latest; NULL: none of this listing */
     size_t pulled;             /* of the page's members */
@@ -101,6 +103,11 @@ static void finish(struct tagging *t)
     *at = t->next;
     loop_timer_stop(loop_of(t), &t->pause);
     oneid_result_free(t->page);
+    if (t->audited.has_begun)
+        (void)oneid_then(audited_end(exchange_client(t->x), &t->audited,
+                                     t->tally.changed + t->tally.failed_in_part,
+                                     t->code == ONEID_OK),
+                         NULL, NULL);
     job_close(&t->job);
     if (t->has_begun) {
         write_summary(t);
@@ -220,6 +227,7 @@ static void on_page(void *ctx, const struct oneid_result *r)
     bool is_dropped = oneid_result_code(r) == ONEID_ERR_TOO_OLD && ++t->listings < JOB_LISTINGS_MAX;
     oneid_result_free(t->page);
     t->page = page ? oneid_result_copy(r) : NULL;
+    t->audited.has_begun |= page != NULL;
     t->pulled = 0;
     t->tally.uncertain += result_totals(r).in_flight_merges;
     if (is_dropped)
@@ -247,7 +255,8 @@ static void ask_page(void *ctx)
         t->page_due_ms = loop_now(loop_of(t)) + (msec_t)size * RATE_PERIOD_MS / part;
     }
     const char *cursor = t->page ? oneid_result_cursor(t->page) : NULL;
-    start_call(t, oneid_list(exchange_client(t->x), t->query.expr, cursor, size, 0), on_page);
+    start_call(t, audited_list(exchange_client(t->x), &t->audited, t->query.expr, cursor, size),
+               on_page);
 }
 
 /* --- before the first member --- */
@@ -294,7 +303,7 @@ static struct edit edit_of(struct exchange *x, const struct oneid_value *v)
     return (struct edit){"set", text};
 }
 
-/* A sum would give credit to a whole segment, without an allowance or an audit line. */
+/* A sum would give credit to a whole segment, without an allowance. */
 static enum error_code check_trait(struct exchange *x, struct bytes name, struct error *err)
 {
     const struct schema_trait *t = schema_trait_by_name(intake_rules(x).schema, name);
@@ -385,6 +394,7 @@ static void begin(struct exchange *x, const char *allowed)
         return;
     }
     memcpy(t->source, exchange_source(x)->name, sizeof t->source);
+    t->audited = audited_job_of_update(&t->job.event);
     t->pause = (struct loop_timer){.fire = ask_page, .ctx = t};
     t->next = all->first;
     all->first = t;

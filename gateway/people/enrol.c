@@ -2,6 +2,7 @@
  * because it does not cover the traits of `assign`. The router tests the scope. */
 #include "job.h"
 
+#include <audit/calls.h>
 #include <cluster/terms.h>
 #include <oneid/people.h>
 #include <people/people.h>
@@ -15,7 +16,11 @@ struct enrolment {
     struct key key;
     struct oneid_value traits[QUERY_VALUES_MAX + TERMS_PAIRS_MAX];
     size_t n_traits;
+    char message_id[sizeof "enrol-" + (size_t)2 * ID_BYTES];
+    struct oneid_event event;
 };
+
+static const struct allowance_charge CHARGE = {"enrol", 1, true};
 
 static void on_enrolled(struct job *j, const struct oneid_result *r)
 {
@@ -44,19 +49,35 @@ _Static_assert(SOURCE_NAME_MAX <= crypto_generichash_KEYBYTES_MAX, "the name is 
 static void send_enrolment(struct job *j)
 {
     const struct enrolment *e = j->ctx;
-    char message_id[sizeof "enrol-" + (size_t)2 * ID_BYTES] = "enrol-";
-    name_message(j, message_id + strlen(message_id));
-    const struct oneid_event event = {.size = sizeof event,
-                                      .message_id = oneid_str_of(message_id),
-                                      .source = oneid_str_of("enrol"),
-                                      .ids = &e->key.id,
-                                      .n_ids = 1,
-                                      .traits = e->traits,
-                                      .n_traits = e->n_traits};
-    job_call(j, oneid_enrol(job_client(j), &event, 0), on_enrolled);
+    job_call(j, oneid_enrol(job_client(j), &e->event, 0), on_enrolled);
 }
 
-/* A mistyped number costs no allowance. */
+static void on_tried(struct job *j, const struct oneid_result *r)
+{
+    const struct query *q = &j->query;
+    if (job_check(j, r))
+        job_reserve(j, &(struct allowance_request){&CHARGE, 1, q->request_id, bytes_of_str(q->key)},
+                    send_enrolment);
+}
+
+/* A reservation is never given back, so the router first tries the enrolment. */
+static void enrol(struct job *j, struct enrolment *e)
+{
+    int64_t limit;
+    name_message(j, stpcpy(e->message_id, "enrol-"));
+    e->event = (struct oneid_event){.size = sizeof e->event,
+                                    .message_id = oneid_str_of(e->message_id),
+                                    .source = oneid_str_of("enrol"),
+                                    .ids = &e->key.id,
+                                    .n_ids = 1,
+                                    .traits = e->traits,
+                                    .n_traits = e->n_traits};
+    if (terms_daily(exchange_source(j->x)->daily, CHARGE.name, &limit))
+        job_call(j, audited_enrol_trial(job_client(j), &e->event), on_tried);
+    else
+        send_enrolment(j);
+}
+
 static bool check_identity(struct job *j, const struct oneid_identity *id)
 {
     struct bytes normal;
@@ -109,15 +130,13 @@ static bool take_traits(struct job *j, struct enrolment *e)
 
 static void start(struct job *j)
 {
-    static const struct allowance_charge CHARGE = {"enrol", 1, true};
     const struct query *q = &j->query;
     struct enrolment *e = j->ctx = exchange_alloc(j->x, sizeof *e);
     if (q->request_id && (!*q->request_id || strlen(q->request_id) > MESSAGE_ID_MAX))
         job_fail(j, 400, "invalid", "request_id: expected 1 to %d bytes", MESSAGE_ID_MAX);
     else if (job_identity(j, "key", q->key, &e->key) && check_identity(j, &e->key.id) &&
              take_traits(j, e))
-        job_reserve(j, &(struct allowance_request){&CHARGE, 1, q->request_id, bytes_of_str(q->key)},
-                    send_enrolment);
+        enrol(j, e);
 }
 
 void people_enrol(struct exchange *x)

@@ -27,6 +27,8 @@ struct stream {
     char source[SOURCE_NAME_MAX + 1];
     struct ask *ask;
     struct export_plan plan;
+    struct audited_job job;
+    uint64_t people;                /* written so far */
     struct oneid_result *page;      /* the latest; NULL: none yet */
     struct arena arena;             /* of the page's identities */
     struct export_id_list *lists;   /* by row and namespace */
@@ -58,6 +60,10 @@ static struct exchange *release(struct stream *s)
     while (*at != s)
         at = &(*at)->next;
     *at = s->next;
+    if (s->job.has_begun)
+        (void)oneid_then(
+            audited_end(exchange_client(s->ask->x), &s->job, s->people, s->code == ONEID_OK), NULL,
+            NULL);
     oneid_result_free(s->page);
     arena_close(&s->arena);
     exporter_close(s->exporter);
@@ -148,6 +154,7 @@ static void write_page(struct stream *s)
     export_write_page(&text, &s->plan, &kept, s->lists);
     exchange_write(s->ask->x, buf_bytes(&text));
     buf_free(&text);
+    s->people += kept.n_rows;
     if (*oneid_result_cursor(s->page))
         exchange_flush(s->ask->x, ask_page, s);
     else
@@ -205,6 +212,7 @@ static void on_page(void *ctx, const struct oneid_result *r)
     s->open--;
     oneid_result_free(s->page);
     s->page = oneid_result_copy(r);
+    s->job.has_begun |= page != NULL;
     if (!page)
         note_error(s, oneid_result_code(r), oneid_result_text(r));
     else if (oneid_result_is_partial(r) && page->n_rows == 0)
@@ -217,10 +225,10 @@ static void on_page(void *ctx, const struct oneid_result *r)
 static void ask_page(void *ctx)
 {
     struct stream *s = ctx;
-    struct oneid_call *call =
-        oneid_export(exchange_client(s->ask->x), s->ask->query.expr, s->plan.fields.names,
-                     s->plan.fields.n, s->page ? oneid_result_cursor(s->page) : NULL,
-                     export_reads_members(&s->plan) ? PAGE_ROWS_WITH_IDS : PAGE_ROWS, 0);
+    struct oneid_call *call = audited_export(
+        exchange_client(s->ask->x), &s->job, s->ask->query.expr, s->plan.fields.names,
+        s->plan.fields.n, s->page ? oneid_result_cursor(s->page) : NULL,
+        export_reads_members(&s->plan) ? PAGE_ROWS_WITH_IDS : PAGE_ROWS);
     s->ask->call = oneid_call_number(call);
     start_call(s, call, on_page, s);
     if (s->open == 0)
@@ -241,6 +249,7 @@ static void write_events(void *ctx)
     enum exporter_state state = exporter_step(s->exporter, &s->rows);
     if (state == EXPORTER_WAITS)
         return;
+    s->people = p->people;
     note_error(s, p->code, p->text);
     if (stop_if_failed(s))
         return;
@@ -279,6 +288,7 @@ static enum error_code open_exporter(struct stream *s, const struct oneid_schema
                                  .has_lines = q->lines,
                                  .plan = &s->plan,
                                  .schema = schema_version_schema(s->schema),
+                                 .job = &s->job,
                                  .client = client_of,
                                  .on_answer = write_events,
                                  .ctx = s};
@@ -361,6 +371,7 @@ void reads_export(struct exchange *x)
     struct stream *s = exchange_alloc(x, sizeof *s);
     s->ask = a;
     s->plan = plan;
+    s->job = audited_job_of_export(s->plan.ids.names, s->plan.ids.n);
     memcpy(s->source, exchange_source(x)->name, sizeof s->source);
     s->next = all->first;
     all->first = s;

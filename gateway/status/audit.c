@@ -102,11 +102,13 @@ static bool read_query(struct audit_request *a)
     uint64_t end;
     for (size_t i = 0; (name = exchange_query_name(a->x, i)); i++) {
         const char *value = exchange_query(a->x, name);
+        bool is_boolean = strcmp(value, "true") == 0 || strcmp(value, "false") == 0;
         if (strcmp(name, "contains") == 0)
             a->filter.contains = value;
-        else if (strcmp(name, "reads") == 0 &&
-                 (strcmp(value, "true") == 0 || strcmp(value, "false") == 0))
+        else if (strcmp(name, "reads") == 0 && is_boolean)
             a->filter.has_reads = *value == 't';
+        else if (strcmp(name, "by_job") == 0 && is_boolean)
+            a->filter.is_by_job = *value == 't';
         else if (query_take_text(&q, name, value, &err) != ERR_OK)
             return false;
     }
@@ -122,8 +124,8 @@ void status_get_audit(struct exchange *x)
     a->x = x;
     if (!read_query(a)) {
         exchange_fail(x, 400, "invalid",
-                      "expected only limit (1 to %d), contains, reads (true or false), and the "
-                      "cursor of the last answer",
+                      "expected only limit (1 to %d), contains, reads and by_job (true or false), "
+                      "and the cursor of the last answer",
                       QUERY_LIMIT_MAX);
         return;
     }

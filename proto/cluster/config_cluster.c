@@ -311,6 +311,7 @@ static const struct limit LIMITS[] = {
     LIMIT(election_ms, 200, 60000, 700),
     LIMIT(scrub_seconds, 1, 604800, 43200),
     LIMIT(memory_mb, MEMORY_MB_MIN, MEMORY_MB_MAX, 0),
+    LIMIT(audit_people_days, 1, 36600, 1100),
 };
 #undef LIMIT
 #undef SCHEMA_LIMIT

@@ -9,17 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-struct line {
-    struct buf text;
-    struct emit json; /* appends to `text` */
-    struct router_key_name key;
-    const char *action;
-};
-
-static void begin_line(struct line *l, const struct turn *t, const struct router_client *who,
-                       const char *action)
+void audit_line_begin(struct audit_line *l, const struct turn *t, const struct router_client *who,
+                      const char *action)
 {
-    *l = (struct line){.action = action};
+    *l = (struct audit_line){.action = action};
     t->o.ports->name_key(t->o.ctx, who, &l->key);
     emit_init_buf(&l->json, &l->text);
     l->json.has_numeric_escapes = true;
@@ -34,8 +27,8 @@ static void begin_line(struct line *l, const struct turn *t, const struct router
     emit_string(&l->json, "action", action);
 }
 
-static bool end_line(const struct turn *t, struct line *l, const char *outcome,
-                     enum audit_sync sync)
+int audit_line_end(struct audit_line *l, const struct turn *t, const char *outcome,
+                   enum audit_sync sync)
 {
     emit_string(&l->json, "outcome", outcome);
     emit_end(&l->json);
@@ -44,6 +37,13 @@ static bool end_line(const struct turn *t, struct line *l, const char *outcome,
         log_event(t->o.log, LOG_LEVEL_ERROR, "audit_write_failed",
                   "fingerprint=%s action=%s outcome=%s errno=%d", l->key.fingerprint, l->action,
                   outcome, sys);
+    return sys;
+}
+
+static bool end_line(const struct turn *t, struct audit_line *l, const char *outcome,
+                     enum audit_sync sync)
+{
+    int sys = audit_line_end(l, t, outcome, sync);
     buf_free(&l->text);
     return sys == 0;
 }
@@ -123,8 +123,8 @@ static void emit_subject(struct emit *json, enum request_type type, const char *
 bool audit_begin(const struct turn *t, const struct router_client *who, enum request_type type,
                  const char *subject)
 {
-    struct line l;
-    begin_line(&l, t, who, request_name(type));
+    struct audit_line l;
+    audit_line_begin(&l, t, who, request_name(type));
     emit_subject(&l.json, type, subject);
     return end_line(t, &l, "BEGUN", AUDIT_BEFORE_SENDING);
 }
@@ -133,8 +133,8 @@ bool audit_note(const struct turn *t, const struct router_client *who, enum requ
                 const char *subject, enum error_code outcome, one_id result)
 {
     char id[17];
-    struct line l;
-    begin_line(&l, t, who, request_name(type));
+    struct audit_line l;
+    audit_line_begin(&l, t, who, request_name(type));
     emit_subject(&l.json, type, subject);
     one_id_format(result, id);
     if (result)
@@ -151,8 +151,8 @@ static void emit_change(void *json, const struct schema_change *change)
 bool audit_schema(const struct turn *t, const struct router_client *who,
                   const struct response *answer)
 {
-    struct line l;
-    begin_line(&l, t, who, request_name(REQUEST_SCHEMA_APPLY));
+    struct audit_line l;
+    audit_line_begin(&l, t, who, request_name(REQUEST_SCHEMA_APPLY));
     emit_unsigned(&l.json, "version", answer->applied->number);
     if (answer->replaced)
         emit_unsigned(&l.json, "previous", answer->replaced->number);
@@ -167,8 +167,8 @@ bool audit_import(const struct turn *t, const struct router_client *who, enum re
                   const struct response *answer)
 {
     char id[16];
-    struct line l;
-    begin_line(&l, t, who, request_name(type));
+    struct audit_line l;
+    audit_line_begin(&l, t, who, request_name(type));
     (void)snprintf(id, sizeof id, "%u", answer->import);
     emit_subject(&l.json, type, id);
     if (type == REQUEST_IMPORT_END)
@@ -176,16 +176,19 @@ bool audit_import(const struct turn *t, const struct router_client *who, enum re
     return end_line(t, &l, error_name(ERR_OK), AUDIT_SOON);
 }
 
-bool audit_page(const struct turn *t, const struct router_client *who, const struct response *page)
+bool audit_enrolment(const struct turn *t, const struct router_client *who, const char *subject,
+                     const struct response *answer)
 {
-    struct line l;
-    begin_line(&l, t, who, request_name(REQUEST_EXPORT));
-    emit_array(&l.json, "fields");
-    for (size_t i = 0; i < page->n_fields; i++)
-        emit_text(&l.json, NULL, page->fields[i]);
-    emit_end(&l.json);
-    emit_unsigned(&l.json, "rows", page->n_rows);
-    return end_line(t, &l, error_name(ERR_OK), AUDIT_BEFORE_SENDING);
+    char id[17];
+    struct audit_line l;
+    audit_line_begin(&l, t, who, request_name(REQUEST_ENROL));
+    emit_subject(&l.json, REQUEST_ENROL, subject);
+    one_id_format(answer->profile, id);
+    if (answer->profile)
+        emit_string(&l.json, "result", id);
+    if (answer->code == ERR_OK)
+        emit_bool(&l.json, "is_new", !answer->duplicate);
+    return end_line(t, &l, error_name(answer->code), AUDIT_SOON);
 }
 
 /* A grant_name_cb. */
@@ -201,8 +204,8 @@ static void emit_visible(void *json, const char *prefix, struct bytes name)
 bool audit_summary(const struct turn *t, const struct router_client *who, const struct tally *tally,
                    const struct grant *grant, const struct schema *schema)
 {
-    struct line l;
-    begin_line(&l, t, who, "reads");
+    struct audit_line l;
+    audit_line_begin(&l, t, who, "reads");
     emit_string(&l.json, "since", iso_time_stamp(tally->since_ms, ISO_MILLISECONDS).text);
     emit_unsigned(&l.json, "people", tally->people);
     emit_unsigned(&l.json, "not_found", tally->not_found);

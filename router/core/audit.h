@@ -1,11 +1,13 @@
 /* Lines of the audit log, in JSON: changes of people, actions of admins, and summaries of reads.
- * They hold no personal data: One-IDs, names of segments and fields, but no expressions.
+ * They hold no personal data: One-IDs, names of segments and fields, and redacted conditions.
  *
  * Each function returns false if its line was not written, and has logged that. */
 #ifndef ROUTE_AUDIT_H
 #define ROUTE_AUDIT_H
 
 #include "turn.h"
+
+#include <base/emit.h>
 
 /* The reads and denials of one key since its last summary. */
 struct tally {
@@ -28,10 +30,25 @@ bool audit_schema(const struct turn *t, const struct router_client *who,
 /* Notes an IMPORT_BEGIN or IMPORT_END that has succeeded. A file's name may be personal data. */
 bool audit_import(const struct turn *t, const struct router_client *who, enum request_type type,
                   const struct response *answer);
-/* Notes a page of an export before it leaves. */
-bool audit_page(const struct turn *t, const struct router_client *who, const struct response *page);
+/* Notes an enrolment, with the person whom its caller is not told. */
+bool audit_enrolment(const struct turn *t, const struct router_client *who, const char *subject,
+                     const struct response *answer);
 bool audit_summary(const struct turn *t, const struct router_client *who, const struct tally *tally,
                    const struct grant *grant, const struct schema *schema);
+
+/* A line whose keys another module writes. */
+struct audit_line {
+    struct buf text;
+    struct emit json; /* appends to `text` */
+    struct router_key_name key;
+    const char *action;
+};
+
+void audit_line_begin(struct audit_line *l, const struct turn *t, const struct router_client *who,
+                      const char *action);
+/* Writes it. Returns 0, or an errno that it has logged. The caller frees `text`. */
+int audit_line_end(struct audit_line *l, const struct turn *t, const char *outcome,
+                   enum audit_sync sync);
 
 /* 0, or the errno for which lines cannot be written. */
 int audit_trouble(const struct turn *t);

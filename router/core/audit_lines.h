@@ -1,4 +1,4 @@
-/* Answers with recent lines of the router's own audit log. */
+/* The requests that concern only the router's own audit log: its lines, and its jobs. */
 #ifndef ROUTE_AUDIT_LINES_H
 #define ROUTE_AUDIT_LINES_H
 

@@ -119,7 +119,9 @@ static char *subject_of(const struct gate *g, const struct request *q)
                        q->force ? " forced" : "");
         return subject_of_change(what, q);
     case REQUEST_AUDIT_NAMESPACE:
-        ns = schema_namespace_by_name(schemas_current(g->schemas), q->id.ns);
+        ns = schema_namespace_by_name(schemas_current(g->schemas), q->event && q->event->n_ids > 0
+                                                                       ? q->event->ids[0].ns
+                                                                       : q->id.ns);
         return strdup(ns ? ns->name : "");
     case REQUEST_AUDIT_RULES:
         (void)snprintf(what, sizeof what, "%" PRIu32, q->rules);
@@ -232,6 +234,14 @@ static void limit_page(struct request *q, uint32_t rate)
         q->limit = rate;
 }
 
+/* The pages of a job fill the router's disk, which a reader must not. */
+static unsigned role_of(const struct request *q, enum request_type like)
+{
+    if (q->force)
+        return ROLE_ADMIN;
+    return like == REQUEST_LIST && audit_job_is_in(q) ? ROLE_WRITER : request_role(like);
+}
+
 enum error_code gate_check(struct gate *g, const struct router_client *who, struct request *q,
                            struct caller **caller, char **subject, struct error *err)
 {
@@ -245,7 +255,7 @@ enum error_code gate_check(struct gate *g, const struct router_client *who, stru
     *subject = c && is_audited ? subject_of(g, q) : NULL;
     if (!c || (is_audited && !*subject))
         return error_set(err, ERR_NOMEM, "request");
-    unsigned missing = (q->force ? ROLE_ADMIN : request_role(like)) & ~who->roles;
+    unsigned missing = role_of(q, like) & ~who->roles;
     enum error_code rc =
         missing ? error_set(err, ERR_DENIED, "%s needs a key with the role %s",
                             q->force ? "force" : request_name(like), role_name(missing))
@@ -302,12 +312,15 @@ static void apply_grant(struct gate *g, const struct caller *c, enum request_typ
 }
 
 static void write_line(struct gate *g, const struct caller *c, enum request_type type,
-                       const char *subject, struct response *resp)
+                       const char *subject, const struct audit_job *job, struct response *resp)
 {
-    if (request_answer(type) == REQUEST_ANSWER_ROWS && resp->code == ERR_OK) {
-        if (!audit_page(g->turn, &c->who, resp))
-            withhold(resp, audit_refuse(g->turn, "the page was not exported", &g->unaudited),
-                     g->unaudited.msg);
+    if ((job || request_answer(type) == REQUEST_ANSWER_ROWS) && resp->code == ERR_OK) {
+        if (audit_job_note(g->schemas, &c->who, type, job, resp, &g->unaudited) != ERR_OK)
+            withhold(resp, g->unaudited.code, g->unaudited.msg);
+    } else if (request_is(type, REQUEST_IS_ENROLMENT)) {
+        if (type == REQUEST_ENROL || resp->code != ERR_OK)
+            (void)audit_enrolment(g->turn, &c->who, subject, resp);
+        *resp = (struct response){.code = resp->code, .text = resp->text};
     } else if (type == REQUEST_SCHEMA_APPLY && resp->applied) {
         (void)audit_schema(g->turn, &c->who, resp);
     } else if (resp->import) {
@@ -343,7 +356,7 @@ static uint32_t count_read(struct gate *g, struct caller *c, enum request_type t
 }
 
 uint32_t gate_answer(struct gate *g, struct caller *c, enum request_type type, const char *subject,
-                     usec_t checked_us, struct response *resp)
+                     const struct audit_job *job, usec_t checked_us, struct response *resp)
 {
     assert(c->n_open > 0);
     c->n_open--;
@@ -351,8 +364,8 @@ uint32_t gate_answer(struct gate *g, struct caller *c, enum request_type type, c
         apply_grant(g, c, type, checked_us, resp);
     if (resp->code == ERR_DENIED)
         note_denial(g, c, type, subject, 0);
-    else if (subject)
-        write_line(g, c, type, subject, resp);
+    else if (subject || (job && resp->code == ERR_OK))
+        write_line(g, c, type, subject, job, resp);
     if (resp->code == ERR_DENIED && type == REQUEST_INGEST && c->who.source)
         resp->code = ERR_INVALID; /* as in check_grant */
     return gate_is_read(type) ? count_read(g, c, type, resp) : 0;

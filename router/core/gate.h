@@ -3,6 +3,7 @@
 #ifndef ROUTE_GATE_H
 #define ROUTE_GATE_H
 
+#include "audit_jobs.h"
 #include "callers.h"
 
 #include <permit/redact.h>
@@ -31,8 +32,8 @@ struct grant *gate_grant(struct gate *g, struct caller *c);
 bool gate_is_read(enum request_type type);
 /* Redacts, audits and counts the answer to a request that passed gate_check at `checked_us`.
  * Replaces an answer that must not leave by an error. `resp` is valid until the next call.
- * Returns the number of people that it shows. */
+ * Returns the number of people that it shows. `job` may be NULL. */
 uint32_t gate_answer(struct gate *g, struct caller *c, enum request_type type, const char *subject,
-                     usec_t checked_us, struct response *resp);
+                     const struct audit_job *job, usec_t checked_us, struct response *resp);
 
 #endif

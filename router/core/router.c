@@ -91,6 +91,7 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
 {
     struct router *r = ctx;
     struct caller *caller = NULL;
+    struct audit_job *job = NULL;
     char *subject = NULL;
     if (r->is_stranded && !request_is(q->type, REQUEST_IS_WITHOUT_MAP)) {
         /* Clients of all releases take this code to the next router, and stay there. */
@@ -98,18 +99,22 @@ static struct task *admit(void *ctx, struct client_message *c, struct request *q
                         "the router has no cluster map; oneidctl check says why");
         return NULL;
     }
-    if (request_check(q, err) != ERR_OK ||
+    if (request_check(q, err) != ERR_OK || audit_job_open(q, &job, err) != ERR_OK ||
         gate_check(&r->gate, &c->from, q, &caller, &subject, err) != ERR_OK) {
         if (request_has_event(q->type))
             list_refused(r, &c->from, q, err);
+        audit_job_close(job);
         return NULL;
     }
+    if (job)
+        q->change = bytes_of(NULL, 0); /* not for the shards */
     if (q->gateway)
         gateways_note(&r->gateways, q, r->turn.now);
     struct task *t = take_task(r, q, time_ms);
     assert(t); /* the intake has seen a free place */
     t->caller = caller;
     t->subject = subject;
+    t->job = job;
     return t;
 }
 

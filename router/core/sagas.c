@@ -137,9 +137,9 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
                         struct activity_figures figures)
 {
     struct saga_place *p = &s->places[t->number];
-    static const struct saga_answer ENROLLED = {.code = ERR_OK}; /* new, known or erased */
-    if (t->type == REQUEST_ENROL && (a->code == ERR_OK || a->code == ERR_ERASED))
-        a = &ENROLLED;
+    static const struct saga_answer KNOWN = {.code = ERR_OK, .duplicate = true};
+    if (t->type == REQUEST_ENROL && a->code == ERR_ERASED) /* the gate hides all but the code */
+        a = &KNOWN;
     if (p->n_ignored > 0)
         note_ignored(s, p, a->code == ERR_OK);
     struct named_refusal refused[EVENT_IDENTITIES_MAX * 2];
@@ -377,6 +377,10 @@ static void on_start(void *owner, struct task *t, const struct request *q)
     if (!begin(s, t, w))
         return;
     enum error_code rc = starts_prepare(&s->starts, w, q, &err);
+    if (rc == ERR_OK && q->type == REQUEST_ENROL_TRIAL) {
+        tasks_end(s->tasks, t, &(struct response){0});
+        return;
+    }
     if (rc == ERR_OK) {
         s->n_starting++;
         return;

@@ -42,7 +42,7 @@ static enum error_code prepare(struct starts *s, struct starting *w, const struc
                                const struct prepare_rules *rules, struct error *err)
 {
     struct saga_ingest *in = &w->start.in.ingest;
-    if (q->type == REQUEST_ENROL)
+    if (request_is(q->type, REQUEST_IS_ENROLMENT))
         return prepare_enrolment(q->event, rules, grant_within(w->task->caller->terms.grant),
                                  &s->scratch, in, err);
     enum error_code rc = prepare_event(q->event, rules, &s->scratch, in, &w->place->n_ignored, err);
@@ -301,7 +301,7 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
     if (schemas_number(s->schemas) ==
         0) /* the cluster file's schema could refuse valid events for good */
         return error_set(err, ERR_BUSY, "the router has not got the cluster's schema yet");
-    if (q->type == REQUEST_INGEST || q->type == REQUEST_ENROL)
+    if (q->type == REQUEST_INGEST || request_is(q->type, REQUEST_IS_ENROLMENT))
         return start_ingest(s, w, q, err);
     if (request_is(q->type, REQUEST_IS_ADJUSTMENT))
         return start_adjustment(s, w, q, err);

@@ -88,12 +88,17 @@ void tasks_answer(struct tasks *ts, struct task *t, struct response *resp)
 {
     if (!t->client)
         return;
-    uint32_t people = gate_answer(ts->gate, t->caller, t->type, t->subject, t->began_us, resp);
+    uint32_t people =
+        gate_answer(ts->gate, t->caller, t->type, t->subject, t->job, t->began_us, resp);
     if (people > 1)
         share_take_tokens(t->share, people - 1);
     if (t->subject) {
         free(t->subject);
         t->subject = NULL;
+    }
+    if (t->job) {
+        audit_job_close(t->job);
+        t->job = NULL;
     }
     latency_add(&ts->turn->figures.latency[t->type], ts->turn->now_us - t->began_us);
     if (log_wants(ts->turn->o.log, LOG_LEVEL_DEBUG))

@@ -42,6 +42,7 @@ struct task {
     uint32_t item;                 /* position in the client's message */
     enum request_type type;        /* REQUEST_TYPE_END: the router's own */
     char *subject;                 /* for the audit log; NULL: not audited. Owned */
+    struct audit_job *job;         /* NULL: the request is part of none. Owned */
     struct share *share;           /* NULL: the router's own */
     struct demand demand;          /* as booked in the share */
     usec_t began_us;

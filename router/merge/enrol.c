@@ -18,31 +18,34 @@ void enrol_send_probe(struct saga *s)
     saga_send(s, CALL_APPLY, 0, slot_of_identity(c->ids[0]), c);
 }
 
-static void answer_known(struct saga *s)
+static void answer_known(struct saga *s, one_id person)
 {
-    s->answer = (struct saga_answer){.code = ERR_OK, .duplicate = true};
+    s->answer = (struct saga_answer){.code = ERR_OK, .duplicate = true, .profile = person};
     ingest_conclude(s, 0);
 }
 
-static void on_probe(struct saga *s, bool is_known)
+static void on_probe(struct saga *s, const struct reply *r)
 {
     struct ingest *g = &s->u.ingest;
+    bool is_known = r->status != REPLY_ABSENT;
 
+    if (is_known)
+        g->holder = r->profile;
     g->next = NEXT_APPLY;
     if (g->sought > 0)
         g->sought = is_known ? 0 : g->sought + 1;
     else if (is_known)
         g->sought = (uint32_t)g->in.n_ids;
     else
-        answer_known(s);
+        answer_known(s, g->holder);
 }
 
 bool enrol_on_reply(struct saga *s, const struct reply *r)
 {
     if (enrol_is_probing(&s->u.ingest))
-        on_probe(s, r->status != REPLY_ABSENT);
+        on_probe(s, r);
     else if (r->status == REPLY_DUP && r->other == 0)
-        answer_known(s); /* the cache must not learn hashes that were not linked */
+        answer_known(s, r->profile); /* the cache must not learn hashes that were not linked */
     else
         return false;
     return true;

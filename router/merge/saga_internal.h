@@ -194,6 +194,7 @@ struct ingest {
     struct spending spend;
     struct identity witness; /* by One-ID: the digest to follow; an empty value: none yet */
     uint32_t sought;         /* with a scope, or enrolling: the index of the identity being tried */
+    one_id holder;           /* enrolling: of a known hash */
     bool has_met_erased;     /* with a scope, whose answer does not say so */
 };
 

@@ -52,7 +52,8 @@ enum error_code scoped_check(const struct grant *g, const struct schema *schema,
     if (!request_is(q->type, REQUEST_IS_SCOPED) || q->explain)
         return error_set(err, ERR_DENIED, "%s needs a key without a scope",
                          q->explain ? "explain" : request_name(q->type));
-    if (q->type == REQUEST_ENROL) /* it writes the traits of the scope (prepare/enrolment.h) */
+    /* It writes the traits of the scope (prepare/enrolment.h). */
+    if (request_is(q->type, REQUEST_IS_ENROLMENT))
         return ERR_OK;
     return request_has_event(q->type) ? check_event(g, schema, q->event, err) : ERR_OK;
 }

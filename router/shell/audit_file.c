@@ -11,14 +11,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PATH_SIZE = 1200 };
+enum { PATH_SIZE = 1200, OTHERS_MAX = 16 };
 
 struct audit_file {
     const char *folder;
     char path[PATH_SIZE];
     struct log *log;
-    int trouble;    /* errno of the last line; 0: it was written */
-    int barrier_fd; /* has lines for the next barrier; -1: none */
+    int trouble;            /* errno of the last line; 0: it was written */
+    int barrier_fd;         /* has lines for the next barrier; -1: none */
+    int others[OTHERS_MAX]; /* for the next barrier */
+    size_t n_others;
     pthread_t thread;
     pthread_mutex_t mutex; /* guards all below */
     pthread_cond_t changed;
@@ -71,10 +73,19 @@ static void *run_syncs(void *file)
 
 void audit_file_barrier(struct audit_file *f)
 {
+    while (f->n_others > 0)
+        sync_and_close(f, f->others[--f->n_others]);
     if (f->barrier_fd < 0)
         return;
     sync_lines(f, f->barrier_fd);
     f->barrier_fd = -1;
+}
+
+void audit_file_sync_at_barrier(struct audit_file *f, int fd)
+{
+    if (f->n_others == OTHERS_MAX)
+        audit_file_barrier(f);
+    f->others[f->n_others++] = fd;
 }
 
 /* --- appending --- */

@@ -18,6 +18,8 @@ void audit_file_close(struct audit_file *f);
 int audit_file_append(struct audit_file *f, struct bytes line, enum audit_sync sync);
 /* 0, or the errno for which lines cannot be written. It tries the disk only after a failed line. */
 int audit_file_trouble(struct audit_file *f);
+/* Takes the descriptor of another file or folder, which the next barrier syncs. */
+void audit_file_sync_at_barrier(struct audit_file *f, int fd);
 /* Returns when all AUDIT_BEFORE_SENDING lines are durable: one sync for all, none without them. */
 void audit_file_barrier(struct audit_file *f);
 

@@ -2,6 +2,7 @@
 
 #include "audit_file.h"
 #include "exporter.h"
+#include "job_files.h"
 
 #include <base/hash.h>
 #include <core/router.h>
@@ -39,6 +40,7 @@ struct serve {
     struct inbox *stop_inbox;
     struct outbox *stop_outbox;
     struct audit_file *audit;
+    struct job_files jobs;
     struct exporter exporter;
     struct http_server *http; /* NULL: the cluster file has no port for it */
 };
@@ -176,6 +178,25 @@ static int audit_read(void *ctx, uint64_t end, struct buf *lines, uint64_t *offs
     return audit_file_read(s->audit, end, lines, offset);
 }
 
+static int job_append(void *ctx, uint64_t job, enum job_file file, struct bytes data)
+{
+    struct serve *s = ctx;
+    return job_files_append(&s->jobs, job, file, data);
+}
+
+static int job_read(void *ctx, uint64_t job, enum job_file file, uint64_t offset, size_t max,
+                    struct buf *out)
+{
+    const struct serve *s = ctx;
+    return job_files_read(&s->jobs, job, file, offset, max, out);
+}
+
+static int job_list(void *ctx, struct buf *jobs)
+{
+    const struct serve *s = ctx;
+    return job_files_list(&s->jobs, jobs);
+}
+
 static enum error_code read_hash_key(void *ctx, const char *name, struct buf *out,
                                      struct error *err)
 {
@@ -205,6 +226,9 @@ static const struct router_ports PORTS = {.send_client = send_client,
                                           .audit = audit,
                                           .audit_trouble = audit_trouble,
                                           .audit_read = audit_read,
+                                          .job_append = job_append,
+                                          .job_read = job_read,
+                                          .job_list = job_list,
                                           .read_hash_key = read_hash_key,
                                           .set_timezone = set_timezone};
 
@@ -279,7 +303,8 @@ static bool wait_for_events(struct serve *s, struct waitable *waits, msec_t unti
 static msec_t run_turn(struct serve *s, const struct waitable *waits)
 {
     uint64_t dropped = server_dropped(s->server);
-    router_begin_turn(s->router, read_clocks());
+    struct router_time now = read_clocks();
+    router_begin_turn(s->router, now);
     router_on_dropped(s->router, dropped - s->dropped);
     s->dropped = dropped;
     for (size_t i = 0; i < s->n_links; i++) {
@@ -292,6 +317,7 @@ static msec_t run_turn(struct serve *s, const struct waitable *waits)
     msec_t due_ms = router_end_turn(s->router);
     if (s->inner)
         s->inner->flush(s->inner);
+    job_files_sweep(&s->jobs, now.wall_ms);
     return due_ms;
 }
 
@@ -392,6 +418,7 @@ enum error_code serve_open(const struct cluster_config *config, uint16_t id, uin
     enum error_code rc = open_sockets(s, self->bind ? self->bind : self->listen, log, err);
     if (rc == ERR_OK)
         rc = audit_file_open(config->data, id, log, &s->audit, err);
+    job_files_init(&s->jobs, config->data, id, config->audit_people_days, s->audit);
     if (rc == ERR_OK)
         rc = open_core(s, self->metrics, log, err);
     if (rc != ERR_OK) {
@@ -408,6 +435,7 @@ void serve_close(struct serve *s)
         return;
     http_stop(s->http);
     router_close(s->router);
+    job_files_close(&s->jobs);
     audit_file_close(s->audit);
     outbox_close(s->stop_outbox);
     inbox_close(s->stop_inbox);

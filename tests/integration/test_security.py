@@ -120,7 +120,8 @@ class SecurityTest(SecuredTest):
                           ("shop", "import_begin", None, "OK"), ("shop", "import_end", None, "OK"),
                           ("ann", "segment_define", "loyal", "DENIED"), ("ann", "export", None, "DENIED"),
                           ("shop", "segment_define", "loyal", "DENIED"), ("shop", "export", None, "DENIED"),
-                          ("boss", "segment_define", "loyal", "OK"), ("boss", "export", None, "OK"),
+                          ("boss", "segment_define", "loyal", "OK"), ("boss", "export_begin", None, "BEGUN"),
+                          ("boss", "export", None, "OK"), ("boss", "export_end", None, "OK"),
                           ("boss", "segment_drop", "loyal", "OK"), ("boss", "segment_drop", "loyal", "NOT_FOUND")])
         self.assertNotIn("13800138000", read(path) + self.cluster.log("router-1") + self.cluster.log("node-1"))
         self.assertTrue(all(re.fullmatch("[0-9a-f]{20}", n["fingerprint"]) for n in noted))

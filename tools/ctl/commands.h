@@ -38,6 +38,7 @@ int run_trait(const struct options *o);
 int run_automation(const struct options *o);
 int run_watch(const struct options *o);
 int run_webhook(const struct options *o);
+int run_audit(const struct options *o);
 int run_refused(const struct options *o);
 int run_ignored(const struct options *o);
 int run_check(const struct options *o);

@@ -459,6 +459,11 @@ static const struct command COMMANDS[] = {
      run_watch},
     {"webhook", "VERB", 1, TAKES_ROUTER | TAKES_MORE | TAKES_YES,
      "The gateways' webhooks: list, restart, aside, resend, discard", WEBHOOK_HELP, run_webhook},
+    {"audit", "VERB", 1, TAKES_ROUTER | TAKES_MORE,
+     "Show who has exported or updated whom: job, person",
+     "  audit job JOB      lists the One-IDs of an export or update; JOB is in the audit log\n"
+     "  audit person KEY   lists the jobs that had this person, also before a merge\n",
+     run_audit},
     {"refused", "", 0, TAKES_ROUTER | TAKES_LIMIT | TAKES_CURSOR | TAKES_KEYS,
      "List refused identities and tags, with reasons", REFUSED_HELP, run_refused},
     {"ignored", "[VERB]", 0, TAKES_ROUTER | TAKES_MORE,

@@ -40,7 +40,10 @@ static struct audit_part *newest(struct audit_part *parts, size_t n)
 static bool is_wanted(const char *line, const struct audit_filter *f)
 {
     bool is_read = strstr(line, "\"action\":\"reads\"") ||
-                   strstr(line, "\"action\":\"audit_lines\",\"outcome\":\"OK\"");
+                   strstr(line, "\"action\":\"audit_lines\",\"outcome\":\"OK\"") ||
+                   strstr(line, "\"action\":\"audit_people\",\"outcome\":\"OK\"");
+    if (f->is_by_job && strstr(line, "\"action\":\"export\",\"job\":"))
+        return false;
     return (f->has_reads || !is_read) && (!f->contains || strstr(line, f->contains));
 }
 
@@ -89,7 +92,9 @@ void audit_emit_page(struct emit *e, struct audit_part *parts, size_t n,
         buf_reset(&text);
         buf_put(&text, line.data, line.len);
         buf_put_u8(&text, 0);
-        if (is_wanted((const char *)text.data, f)) {
+        if (f->is_by_job && strstr((const char *)text.data, "_end\",\"job\":")) {
+            n_wanted += !emit_line(e, p->router, line);
+        } else if (is_wanted((const char *)text.data, f)) {
             n_wanted++;
             n_shown += emit_line(e, p->router, line);
         }

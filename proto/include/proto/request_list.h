@@ -4,7 +4,8 @@
  *
  * role       the role that a key needs (trust.h). EXPORT needs ADMIN because it returns all data of
  *            all members; UNWATCH, because it also ends the watches of others. A forced LINK needs
- *            ADMIN as well, and a TOP with fields is an export (request_judged_as).
+ *            ADMIN as well, and a TOP with fields is an export (request_judged_as). A LIST of a job
+ *            needs WRITER.
  * task kind  the router's handler (router/core/router.c)
  * command    the command that the shards get from a gather
  * check      validates the fields (proto/request_check.c)
@@ -60,6 +61,7 @@ enum request_flag {
     REQUEST_IS_SCOPED = 1 << 14,        /* callers with a scope may send it: it applies that */
     REQUEST_IS_OF_DIRECTORY = 1 << 20,  /* only for admins and gateways, from rules 19 */
     REQUEST_IS_ADJUSTMENT = 1 << 21,    /* only for gateways (router/core/adjustments.h) */
+    REQUEST_IS_ENROLMENT = 1 << 25,     /* only the audit log learns whom it has met */
     /* For gathers: */
     REQUEST_IS_ON_CATALOGUE = 1 << 9, /* starts by fetching the catalogue from shard 0 */
     REQUEST_IS_OF_TRAITS = 1 << 10,   /* `name` is a computed trait, and no saved segment */
@@ -79,9 +81,9 @@ enum request_flag {
       F(ns) F(value) F(profile) F(aspect) F(ids) F(stale_ok))                                      \
     X(COUNT, 4, "count", READER, GATHERS, COMMAND_COUNT, check_query,                              \
       COUNT, NO_LINE, IS(OPEN) IS(SCOPED) IS(QUERY), F(expr) F(explain) F(stale_ok))               \
-    X(LIST, 5, "list", READER, GATHERS, COMMAND_LIST, check_query,                                 \
+    X(LIST, 5, "list", READER, GATHERS, COMMAND_LIST, check_page,                                  \
       MEMBERS, NO_LINE, IS(OPEN) IS(SCOPED) IS(QUERY) IS(HELD_LIST),                               \
-      F(expr) F(cursor) F(limit) F(stale_ok))                                                      \
+      F(expr) F(cursor) F(limit) F(stale_ok) F(change))                                            \
     X(BREAKDOWN, 6, "breakdown", READER, GATHERS, COMMAND_BREAKDOWN, check_breakdown,              \
       GROUPS, NO_LINE, IS(OPEN) IS(SCOPED) IS(QUERY), F(expr) F(by) F(by2) F(limit) F(stale_ok))   \
     X(STATS, 7, "stats", READER, GATHERS, COMMAND_STATS, check_nothing,                            \
@@ -104,7 +106,7 @@ enum request_flag {
       OTHER, NO_LINE, IS(OPEN) IS(SCOPED) IS(QUERY), F(exprs) F(stale_ok))                         \
     X(EXPORT, 16, "export", ADMIN, GATHERS, COMMAND_ROWS, check_export,                            \
       ROWS, ACTION, IS(OPEN) IS(SCOPED) IS(HELD_LIST),                                             \
-      F(expr) F(fields) F(cursor) F(limit) F(stale_ok))                                            \
+      F(expr) F(fields) F(cursor) F(limit) F(stale_ok) F(change))                                  \
     X(WATCH, 17, "watch", READER, WATCH_BATCHES, 0, check_watch,                                   \
       TRANSITIONS, NO_LINE, IS(OPEN), F(name) F(cursor) F(limit) F(wait_ms))                       \
     X(UNWATCH, 18, "unwatch", ADMIN, WATCH_BATCHES, 0, check_name,                                 \
@@ -238,7 +240,15 @@ enum request_flag {
     X(SEARCH, 80, "search", READER, GATHERS, COMMAND_SEARCH, check_search,                         \
       OTHER, NO_LINE, IS(OPEN) IS(SCOPED) IS(QUERY), F(exprs))                                     \
     X(ENROL, 82, "enrol", WRITER, SAGAS, 0, check_ingest,                                          \
-      OTHER, ACTION, IS(SCOPED) IS(POINT), F(event))
+      OTHER, NAMESPACE, IS(SCOPED) IS(POINT) IS(ENROLMENT), F(event))                              \
+    X(ENROL_TRIAL, 96, "enrol_trial", WRITER, SAGAS, 0, check_ingest,                              \
+      OTHER, NAMESPACE, IS(SCOPED) IS(POINT) IS(ENROLMENT), F(event))                              \
+    X(EXPORT_MORE, 97, "export_more", ADMIN, AUDIT_LINES, 0, check_page,                           \
+      OTHER, ACTION, IS(OPEN) IS(SCOPED), F(expr) F(change))                                       \
+    X(JOB_END, 98, "job_end", WRITER, AUDIT_LINES, 0, check_job,                                   \
+      OTHER, ACTION, IS(OPEN) IS(SCOPED), F(change))                                               \
+    X(AUDIT_PEOPLE, 99, "audit_people", ADMIN, AUDIT_LINES, 0, check_job,                          \
+      OTHER, ACTION, IS(WITHOUT_MAP), F(change))
 /* clang-format on */
 
 #endif

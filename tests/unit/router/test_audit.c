@@ -1,6 +1,9 @@
 /* The exact bytes of the audit log's lines, which programs of operators read. */
 #include "audit.h"
+#include "audit_jobs.h"
 #include "proto/grant_rig.h"
+
+#include <segment/redacted.h>
 
 #define HEAD "{\"time\":\"2026-12-15T12:00:01.007Z\",\"fingerprint\":\"00ff\",\"name\":\"shop\","
 
@@ -51,12 +54,62 @@ static void test_escapes_in_a_name(void **state)
 
 static void test_line_of_a_page(void **state)
 {
-    struct bytes fields[] = {B("id:phone"), B("city")};
+    struct bytes fields[] = {B("tags"), B("city")};
     struct response page = {.fields = fields, .n_fields = 2, .n_rows = 500};
+    struct turn turn = {.o = {.config = config, .ports = &PORTS}, .wall_ms = TURN.wall_ms};
     (void)state;
-    assert_true(audit_page(&TURN, &WHO, &page));
-    assert_string_equal(line, HEAD "\"action\":\"export\",\"fields\":[\"id:phone\",\"city\"],"
+    assert_int_equal(
+        audit_job_note(&(struct schemas){.turn = &turn}, &WHO, REQUEST_EXPORT, NULL, &page, &err),
+        ERR_OK);
+    assert_string_equal(line, HEAD "\"action\":\"export\",\"fields\":[\"tags\",\"city\"],"
                                    "\"rows\":500,\"outcome\":\"OK\"}\n");
+}
+
+static void test_a_condition_loses_its_personal_data(void **state)
+{
+    static const char *const CASES[][2] = {
+        {"city in (上海, \"New York\") and birth > 1990-05-01",
+         "city in (上海, \"New York\") and birth > ?"},
+        {"nickname = 张伟 or nickname=\"Li \\\"Na\\\"\" OR nickname in (ann, 139)",
+         "nickname = ? or nickname=? OR nickname in (?, ?)"},
+        {"tag(ann) and not channel(bob, 7d) and has(phone)",
+         "tag(?) and not channel(?, 7d) and has(phone)"},
+        {"sum(order.amount where category = 奶粉, 30d) > 139.5",
+         "sum(order.amount where category = 奶粉, 30d) > ?"},
+        {"segment(会员) and age(birth) = 31 and bucket(\"ann\") < 5",
+         "segment(会员) and age(birth) = ? and bucket(?) < ?"},
+        {"case nickname = ann: bob, else \"张伟\"", "case nickname = ?: ?, else ?"},
+        {"true or nickname = ann", "true or nickname = ?"},
+        {"nmae = ann and city = bob", "? = ? and city = ?"},
+        {"nickname = \"ann", "nickname = ..."}};
+    const struct expr_scope scope = {.schema = &config->schema};
+    struct buf text = {0}, shown = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        redacted_put(B(CASES[i][0]), &scope, &shown);
+        buf_put_u8(&shown, 0);
+        assert_string_equal(shown.data, CASES[i][1]);
+        buf_reset(&shown);
+    }
+    for (int i = 0; i < 2000; i++)
+        buf_put(&text, "tag(a) or ", 10);
+    buf_put(&text, "true", 4);
+    redacted_put(buf_bytes(&text), &scope, &shown);
+    assert_in_range(shown.len, REDACTED_TEXT_MAX, REDACTED_TEXT_MAX + 4);
+    buf_free(&text);
+    buf_free(&shown);
+}
+
+static void test_malformed_jobs_are_refused(void **state)
+{
+    const struct request wrong[] = {{.type = REQUEST_JOB_END},
+                                    {.type = REQUEST_EXPORT, .change = B("\xff")},
+                                    {.type = REQUEST_EXPORT, .change = B("\tan-updat\x10\1")},
+                                    {.type = REQUEST_LIST, .change = B("\tan-expor")}};
+    struct audit_job *job;
+    (void)state;
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_int_equal(audit_job_open(&wrong[i], &job, &err), ERR_INVALID);
 }
 
 static void test_lines_of_summaries(void **state)
@@ -87,6 +140,8 @@ int main(void)
         cmocka_unit_test(test_lines_of_changes),
         cmocka_unit_test(test_escapes_in_a_name),
         cmocka_unit_test(test_line_of_a_page),
+        cmocka_unit_test(test_a_condition_loses_its_personal_data),
+        cmocka_unit_test(test_malformed_jobs_are_refused),
         cmocka_unit_test(test_lines_of_summaries),
     };
     return cmocka_run_group_tests(tests, grant_rig_open, grant_rig_close);

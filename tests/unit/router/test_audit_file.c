@@ -1,4 +1,5 @@
 #include "audit_file.h"
+#include "job_files.h"
 #include "tempdir.h"
 
 #include <errno.h>
@@ -114,6 +115,25 @@ static void test_a_trouble_lasts_as_long_as_its_cause(void **state)
     assert_int_equal(synced_bytes, 5);
 }
 
+static void test_the_people_of_a_job_are_synced_and_expire(void **state)
+{
+    struct job_files jobs;
+    struct buf people = {0};
+    (void)state;
+    job_files_init(&jobs, folder, 1, 10, file);
+    assert_int_equal(job_files_append(&jobs, 7, JOB_FILE_PEOPLE, bytes_of_str("person-1torn")), 0);
+    assert_int_equal(job_files_append(&jobs, 7, JOB_FILE_PEOPLE, bytes_of_str("person-2")), 0);
+    audit_file_barrier(file);
+    assert_int_equal(synced_bytes, 16);
+    job_files_sweep(&jobs, clock_wall_ms() + (msec_t)9 * MSEC_PER_DAY);
+    assert_int_equal(job_files_read(&jobs, 7, JOB_FILE_PEOPLE, 8, 100, &people), 0);
+    assert_true(bytes_equal(buf_bytes(&people), bytes_of_str("person-2")));
+    job_files_sweep(&jobs, clock_wall_ms() + (msec_t)11 * MSEC_PER_DAY);
+    assert_int_equal(job_files_read(&jobs, 7, JOB_FILE_PEOPLE, 0, 0, &people), ENOENT);
+    job_files_close(&jobs);
+    buf_free(&people);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -122,6 +142,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_rotated_file_is_synced_too, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_full_disk_leaves_no_half_line, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_trouble_lasts_as_long_as_its_cause, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_the_people_of_a_job_are_synced_and_expire, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -82,7 +82,7 @@ static struct response answer(enum request_type type, struct response resp)
 {
     struct caller *c = callers_find(&rig.gate.callers, &WHO);
     c->n_open++;
-    rig.charged += gate_answer(&rig.gate, c, type, request_is_audited(type) ? "" : NULL,
+    rig.charged += gate_answer(&rig.gate, c, type, request_is_audited(type) ? "" : NULL, NULL,
                                rig.turn.now_us, &resp);
     return resp;
 }
@@ -120,7 +120,7 @@ static void test_a_read_under_way_does_not_outlive_its_grant(void **state)
     assert_int_equal(check(&(struct request){.type = REQUEST_WATCH, .name = B("ill")}), ERR_OK);
     rig.terms.grant = grant_of("mask=tags");
     pass(1);
-    gate_answer(&rig.gate, rig.caller, REQUEST_WATCH, NULL, checked_us, &r);
+    gate_answer(&rig.gate, rig.caller, REQUEST_WATCH, NULL, NULL, checked_us, &r);
     assert_int_equal(r.code, ERR_BUSY);
     assert_int_equal(r.n_events, 0);
 }
@@ -198,6 +198,24 @@ static void test_a_page_leaves_only_after_its_line(void **state)
     assert_int_equal(page.rows.len, 0);
 }
 
+static void test_only_the_log_learns_whom_an_enrolment_has_met(void **state)
+{
+    struct response known = {.profile = 0xaa, .duplicate = true};
+    (void)state;
+    known = answer(REQUEST_ENROL, known);
+    assert_non_null(strstr(rig.line, "\"result\":\"00000000000000aa\",\"is_new\":false"));
+    assert_true(known.code == ERR_OK && known.profile == 0 && !known.duplicate);
+}
+
+static void test_a_reader_cannot_begin_a_job(void **state)
+{
+    const struct router_client reader = {.key = 3, .roles = ROLE_READER};
+    struct request q = {.type = REQUEST_LIST, .change = B("job")};
+    char *subject;
+    (void)state;
+    assert_int_equal(gate_check(&rig.gate, &reader, &q, &rig.caller, &subject, &err), ERR_DENIED);
+}
+
 static bool sees(const char *trait)
 {
     return grant_may_see(gate_grant(&rig.gate, rig.caller), DATUM_TRAIT, B(trait));
@@ -214,7 +232,7 @@ static void test_a_source_only_narrows_its_key(void **state)
     pass(1);
     assert_int_equal(check(&q), ERR_OK);
     assert_true(sees("city") && !sees("points") && !sees("birth"));
-    (void)gate_answer(&rig.gate, rig.caller, q.type, NULL, rig.turn.now_us,
+    (void)gate_answer(&rig.gate, rig.caller, q.type, NULL, NULL, rig.turn.now_us,
                       &(struct response){.n_members = 3});
     rig.terms.grant = NULL;
     pass(1);
@@ -255,7 +273,7 @@ static void test_idle_sources_make_room(void **state)
         assert_int_equal(check(&(struct request){.type = REQUEST_LIST, .source = B(name)}),
                          i < CALLERS_SOURCES_MAX ? ERR_OK : ERR_NOMEM);
     }
-    (void)gate_answer(&rig.gate, rig.caller, REQUEST_LIST, NULL, rig.turn.now_us,
+    (void)gate_answer(&rig.gate, rig.caller, REQUEST_LIST, NULL, NULL, rig.turn.now_us,
                       &(struct response){.n_members = 7});
     assert_int_equal(check(&(struct request){.type = REQUEST_LIST, .source = B(name)}), ERR_OK);
     assert_non_null(strstr(rig.line, "\"people\":7,"));
@@ -297,7 +315,7 @@ static void test_an_effect_under_way_does_not_outlive_its_grant(void **state)
     pass(1);
     struct caller *c = callers_find(&rig.gate.callers, &WHO);
     c->n_open++;
-    (void)gate_answer(&rig.gate, c, REQUEST_INGEST, NULL, checked_us, &r);
+    (void)gate_answer(&rig.gate, c, REQUEST_INGEST, NULL, NULL, checked_us, &r);
     assert_int_equal(r.code, ERR_OK);
     assert_int_equal(r.effect.len, 0);
 }
@@ -305,6 +323,9 @@ static void test_an_effect_under_way_does_not_outlive_its_grant(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_only_the_log_learns_whom_an_enrolment_has_met, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_reader_cannot_begin_a_job, setup, teardown),
         cmocka_unit_test_setup_teardown(test_only_restricted_keys_have_profiles_opened, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_the_answer_to_an_event_loses_hidden_data, setup,

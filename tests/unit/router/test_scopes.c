@@ -202,7 +202,7 @@ static void test_an_enrolment_stops_at_a_hash_unless_it_has_begun(void **state)
             assert_true(rig_only(&rig, COMMAND_APPLY)->is_enrolment);
             reply((struct reply){.status = REPLY_OK, .profile = Q});
         }
-        rig_assert_ok(&rig, has_begun ? Q : 0);
+        rig_assert_ok(&rig, Q);
     }
 }
 

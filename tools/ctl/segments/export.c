@@ -4,6 +4,7 @@
  * page is reported. An export with --history has no cursor. */
 #include "export.h"
 
+#include "audit/job_end.h"
 #include "commands.h"
 #include "interrupt.h"
 #include "other_case.h"
@@ -32,6 +33,7 @@ struct export
     struct session session;
     const char *expr;
     struct export_plan plan;
+    struct audited_job job;
     struct arena names; /* of the plan */
     struct buf text;    /* of a page */
     struct export_ids ids;
@@ -45,9 +47,10 @@ struct export
     bool at_end, failed, shows;
     bool is_lost; /* the cluster has dropped the listing */
     unsigned begun;
-    uint64_t uncertain; /* people who may be missing or duplicated */
-    uint64_t unchecked; /* of --history: see struct exporter_progress */
-    bool is_misused;    /* an option does not fit the schema */
+    uint64_t uncertain;    /* people who may be missing or duplicated */
+    uint64_t unchecked;    /* of --history: see struct exporter_progress */
+    uint64_t people, late; /* likewise */
+    bool is_misused;       /* an option does not fit the schema */
     uint64_t written;
     msec_t began_ms, shown_ms;
 };
@@ -175,8 +178,8 @@ static void show_progress(struct export *x, bool last)
 
 static struct oneid_call *start_page(const struct export *x, const char *cursor)
 {
-    return oneid_export(x->session.client, x->expr, x->plan.fields.names, x->plan.fields.n, cursor,
-                        x->plan.consent ? CONSENT_PAGE : EXPORT_PAGE, 0);
+    return audited_export(x->session.client, &x->job, x->expr, x->plan.fields.names,
+                          x->plan.fields.n, cursor, x->plan.consent ? CONSENT_PAGE : EXPORT_PAGE);
 }
 
 static void write_page(struct export *x, const struct oneid_rows *page, const char *cursor)
@@ -208,6 +211,7 @@ static const struct oneid_rows *check_page(struct export *x, const struct oneid_
         x->failed = true;
         return NULL;
     }
+    x->job.has_begun = true;
     result_tell_notes(r);
     x->uncertain += result_totals(r).in_flight_merges;
     if (!oneid_result_is_partial(r) || page->n_rows > 0)
@@ -274,6 +278,8 @@ static void drive(struct export *x, struct exporter *e)
     x->at_end = p->code == ONEID_OK;
     x->is_lost = p->code == ONEID_ERR_TOO_OLD;
     x->unchecked = p->unchecked;
+    x->people = p->people;
+    x->late = p->late;
     if (x->at_end) {
         result_tell_notes(p->first);
         x->uncertain = result_totals(p->first).in_flight_merges;
@@ -294,6 +300,7 @@ static void export_events(struct export *x, const struct cluster_config *config)
                                  .has_lines = x->o->lines,
                                  .plan = &x->plan,
                                  .schema = &config->schema,
+                                 .job = &x->job,
                                  .client = client_of,
                                  .ctx = x};
     if (clock_set_timezone(config->timezone) != 0) {
@@ -392,9 +399,9 @@ static int64_t count_merges(const struct export *x)
 static void tell_merges_since(const struct export *x, int64_t before)
 {
     int64_t now = before >= 0 && x->at_end && !x->failed ? count_merges(x) : -1;
-    if (x->at_end && x->unchecked && (now != before || now < 0))
-        complain("note: %" PRIu64 " events look like many others, so a merge during the export may "
-                 "have doubled some; give events a key or their exact time",
+    if (x->at_end && x->unchecked && (now != before || now < 0 || x->late))
+        complain("note: %" PRIu64 " events look like many others, so a merge or an unlink during "
+                 "the export may have doubled some; give events a key or their exact time",
                  x->unchecked);
     if (now > before && !x->o->history)
         complain("note: %" PRId64 " merges happened during the export: so many rows at most repeat "
@@ -411,6 +418,7 @@ static int run(struct export *x)
         rc = open_file(x);
     if (rc != EXIT_OK)
         return rc;
+    x->job = audited_job_of_export(x->plan.ids.names, x->plan.ids.n);
     x->began_ms = clock_mono_ms();
     x->shows = isatty(STDERR_FILENO) && x->o->out;
     int64_t merges = count_merges(x);
@@ -423,7 +431,9 @@ static int run(struct export *x)
     tell_merges_since(x, merges);
     if (x->at_end && x->written == 0 && !x->o->cursor)
         other_case_tell(x->o, x->session.client);
-    return conclude(x);
+    rc = conclude(x);
+    job_end_send(x->session.client, &x->job, x->o->history ? x->people : x->written, rc == EXIT_OK);
+    return rc;
 }
 
 int run_export(const struct options *o)

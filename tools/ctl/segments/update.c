@@ -1,5 +1,6 @@
 /* update: lists a segment page by page, and sends each member the job's event by One-ID. Only the
  * members remember the job, by its message id, so any step may be repeated. */
+#include "audit/job_end.h"
 #include "commands.h"
 #include "import/progress.h"
 #include "interrupt.h"
@@ -18,6 +19,7 @@ struct update {
     const struct options *o;
     struct oneid_client *client;
     struct job job;
+    struct audited_job audited;
     struct progress progress;
     size_t open;          /* events in flight */
     enum oneid_code code; /* not OK: the job stops */
@@ -94,10 +96,11 @@ static void send_listing(struct update *u)
         const char *cursor = last ? oneid_result_cursor(last) : NULL;
         await_room(u, u->o->in_flight - 1);
         struct oneid_result *r =
-            session_wait(oneid_list(u->client, u->o->args[0], cursor, PAGE, 0));
+            session_wait(audited_list(u->client, &u->audited, u->o->args[0], cursor, PAGE));
         const struct oneid_members *page = oneid_result_members(r);
         oneid_result_free(last);
         last = r;
+        u->audited.has_begun |= page != NULL;
         u->tally.uncertain += result_totals(r).in_flight_merges;
         if (!page)
             stop(u, oneid_result_code(r), oneid_result_text(r));
@@ -113,12 +116,15 @@ static void send_listing(struct update *u)
 
 static void send_all(struct update *u)
 {
+    u->audited = audited_job_of_update(&u->job.event);
     send_listing(u);
     for (int n = 1; u->code == ONEID_ERR_TOO_OLD && n < JOB_LISTINGS_MAX; n++) {
         complain("the cluster has dropped the listing: going on with a new one");
         u->code = ONEID_OK;
         send_listing(u);
     }
+    job_end_send(u->client, &u->audited, u->tally.changed + u->tally.failed_in_part,
+                 u->code == ONEID_OK);
 }
 
 /* --- before the first member --- */

@@ -4,6 +4,7 @@
 #ifndef EXPORTER_EXPORTER_H
 #define EXPORTER_EXPORTER_H
 
+#include <audit/calls.h>
 #include <cluster/schema.h>
 #include <formats/export.h>
 
@@ -13,6 +14,7 @@ struct exporter_options {
     bool has_lines;                 /* a row for each line */
     const struct export_plan *plan; /* without fields */
     const struct schema *schema;
+    struct audited_job *job;                   /* the caller ends it */
     struct oneid_client *(*client)(void *ctx); /* for one call */
     /* A call has ended. It may step, and close. May be NULL. */
     void (*on_answer)(void *ctx);
@@ -29,8 +31,9 @@ struct exporter_progress {
     const struct oneid_result
         *first; /* page of the listing, with notes and totals; NULL: none yet */
     uint64_t rows;
-    uint64_t unchecked;   /* events with too many twins, which a merge may have doubled */
-    enum oneid_code code; /* the first error */
+    uint64_t people, late; /* whose histories were read; of those, from the second listing */
+    uint64_t unchecked;    /* events with too many twins, which a merge may have doubled */
+    enum oneid_code code;  /* the first error */
     char text[240];
 };
 

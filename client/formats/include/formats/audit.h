@@ -14,6 +14,7 @@ struct audit_filter {
     size_t limit;
     const char *contains; /* NULL: all lines */
     bool has_reads;       /* summaries, and looks at the log itself */
+    bool is_by_job;       /* no pages of jobs, and all their ends, beyond `limit` and `contains` */
 };
 
 /* Adds `lines`, `damaged` and `cursor` to an open object, and uses the parts up. The page ends with

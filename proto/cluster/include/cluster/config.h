@@ -98,6 +98,7 @@ struct cluster_config {
     uint32_t watch_idle_days;   /* (schema) 7: an unpolled watch ends after this time */
     uint32_t import_undo_days;  /* (schema) 7: how long an import can be undone; 0: never */
     uint32_t election_ms;       /* 700: minimum election timeout */
+    uint32_t audit_people_days; /* 1100: how long a router keeps the One-IDs of a job */
     bool has_leases;            /* `leader_leases:` */
     bool is_strict;             /* (schema) `strict:` a field that does not fit refuses its event */
     enum unreadable unreadable; /* (schema) */

@@ -33,6 +33,12 @@ enum audit_sync {
     AUDIT_BEFORE_SENDING /* before any later message leaves */
 };
 
+/* The files of an export or an update, beside the audit log. */
+enum job_file {
+    JOB_FILE_PEOPLE, /* its One-IDs, each a u64 */
+    JOB_FILE_LINES   /* copies of the lines that begin and end it */
+};
+
 struct router_ports {
     /* A message may get lost. */
     void (*send_client)(void *ctx, uint64_t connection, struct bytes message);
@@ -67,6 +73,14 @@ struct router_ports {
     /* Gives the last lines before the offset `end` (0: the log's end), and their offset. Returns 0,
      * or an errno. The port may be NULL. */
     int (*audit_read)(void *ctx, uint64_t end, struct buf *lines, uint64_t *offset);
+    /* These return 0, or an errno. All three may be NULL. The first creates the file, and the data
+     * is durable before any later message leaves. */
+    int (*job_append)(void *ctx, uint64_t job, enum job_file file, struct bytes data);
+    /* Reads up to `max` bytes into the empty `out`. ENOENT: there is no such file. */
+    int (*job_read)(void *ctx, uint64_t job, enum job_file file, uint64_t offset, size_t max,
+                    struct buf *out);
+    /* Appends a u64 for each job. */
+    int (*job_list)(void *ctx, struct buf *jobs);
     /* As hash_key_read (net/hash_key.h). */
     enum error_code (*read_hash_key)(void *ctx, const char *name, struct buf *out,
                                      struct error *err);
