@@ -2,7 +2,7 @@
 import { RefreshCw } from 'lucide-preact';
 import type { AuditPage } from 'openapi';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { get } from '../../core/api';
 import * as format from '../../core/format';
 import { useLoad, useSettled } from '../../core/load';
@@ -13,6 +13,7 @@ import { Badge, type Column, Table } from '../../ui/data';
 import { Check } from '../../ui/fields';
 import { Card } from '../../ui/layout';
 import { Empty, Loaded, Notice, type Tone } from '../../ui/states';
+import { type Jobs, noJobs, rowsOf, searchOf } from './auditJobs';
 import { actions, detailsOf, type Line, outcomes } from './auditWords';
 import { Pager, Search, TYPING_MS, useTrail } from './inputs';
 import { actorOf, words } from './words';
@@ -28,7 +29,14 @@ const t = texts({
   damaged: [(n: number) => `Damaged lines left out: ${n}.`, (n: number) => `有 ${n} 条记录已损坏，未显示。`],
 });
 
-const TONES: Record<string, Tone> = { OK: 'good', BEGUN: 'plain', SUMMARY: 'plain', TIMEOUT: 'warn' };
+const TONES: Record<string, Tone> = {
+  OK: 'good',
+  BEGUN: 'plain',
+  SUMMARY: 'plain',
+  TIMEOUT: 'warn',
+  UNFINISHED: 'warn',
+  INCOMPLETE: 'warn',
+};
 
 const timeCell = ({ time }: Line): JSX.Element => (
   <>
@@ -43,7 +51,8 @@ const actionCell = (line: Line): JSX.Element => (
   </div>
 );
 
-function Lines({ lines, cursor, missing, damaged }: AuditPage): JSX.Element {
+function Lines({ lines, cursor, missing, damaged, jobs }: AuditPage & { jobs: Jobs }): JSX.Element {
+  const rows = rowsOf(lines.map(({ line }) => line), jobs);
   const columns: Column<Line>[] = [
     { title: words.time, cell: timeCell },
     { title: words.author, cell: ({ source, name }) => actorOf(source, name) },
@@ -57,8 +66,8 @@ function Lines({ lines, cursor, missing, damaged }: AuditPage): JSX.Element {
         </Notice>
       ))}
       {damaged > 0 && <Notice tone="warn">{t.damaged(damaged)}</Notice>}
-      {lines.length ? (
-        <Table label={words.audit} columns={columns} rows={lines.map(({ line }) => line)} />
+      {rows.length ? (
+        <Table label={words.audit} columns={columns} rows={rows} />
       ) : (
         <Empty title={cursor ? t.further : words.nothing} />
       )}
@@ -71,11 +80,12 @@ export function Audit(): JSX.Element {
   const [reads, setReads] = useState(false);
   const text = useSettled(typed.trim(), TYPING_MS);
   const action = Object.entries(actions).find(([, shown]) => shown === text)?.[0];
-  const contains = action ? `"action":"${action}"` : text;
+  const contains = action ? searchOf(action) : text;
   const question = String(new URLSearchParams({ limit: '50', reads: String(reads), ...(contains && { contains }) }));
   const trail = useTrail(question);
+  const jobs = useMemo(noJobs, [question]);
   const cursor = trail.cursors.at(-1);
-  const path = `/v1/audit?${question}${cursor ? `&cursor=${encodeURIComponent(cursor)}` : ''}`;
+  const path = `/v1/audit?by_job=true&${question}${cursor ? `&cursor=${encodeURIComponent(cursor)}` : ''}`;
   const page = useLoad((signal) => get<AuditPage>(path, signal), [path]);
   const controls = (
     <>
@@ -86,7 +96,7 @@ export function Audit(): JSX.Element {
   );
   return (
     <Card flush title={words.audit} hint={t.hint} actions={controls}>
-      <Loaded load={page}>{(data) => <Lines {...data} />}</Loaded>
+      <Loaded load={page}>{(data) => <Lines {...data} jobs={jobs} />}</Loaded>
       <Pager trail={trail} next={page.data?.cursor} />
     </Card>
   );

@@ -22,6 +22,7 @@ export const actions = texts({
   automation_resume: ['Resume an automation', '恢复自动化'],
   automation_drop: ['Delete an automation', '删除自动化'],
   export: ['Export', '导出'],
+  update: ['Tag, update or hand over', '打标签、批量修改或交接'],
   import_begin: ['Begin an import', '开始导入'],
   import_end: ['End an import', '结束导入'],
   undo_preview: ['Preview an undo', '预览撤销'],
@@ -35,6 +36,7 @@ export const actions = texts({
   erase: ['Erase', '删除客户'],
   reads: ['Reads', '查询'],
   audit_lines: ['Read the audit log', '查看审计日志'],
+  audit_people: ['Read the people of jobs', '查看任务涉及的客户'],
   upgrade: ['Upgrade', '升级'],
   node_task: ['Change nodes', '调整节点'],
 });
@@ -42,6 +44,8 @@ export const actions = texts({
 export const outcomes = texts({
   OK: ['Done', '成功'],
   BEGUN: ['Begun', '已开始'],
+  UNFINISHED: ['Unfinished', '未结束'],
+  INCOMPLETE: ['Stopped early', '已中断'],
   SUMMARY: ['Summary', '汇总'],
   DENIED: ['Denied', '无权限'],
   CONFLICT: ['Conflict', '冲突'],
@@ -74,6 +78,12 @@ const parts = texts({
   tags: ['tags', '标签'],
   added: ['added', '添加'],
   removed: ['removed', '移除'],
+  job: ['job', '任务编号'],
+  condition: ['condition', '条件'],
+  ids: ['identities', '身份标识'],
+  unset: ['clear', '清空'],
+  new_person: ['new', '新会员'],
+  known_person: ['already known', '已有记录'],
   rows: ['rows', '行数'],
   person: ['person', '客户'],
   result: ['person', '客户'],
@@ -93,8 +103,18 @@ const adjustmentOf = (text: string): string =>
     Object.hasOwn(parts, word) ? textOf(parts, word) : (text.startsWith('opt_out ') ? consentName : fieldName)(word),
   );
 
+/** Also "guide = g022", whose value stays as it is. */
+const updateOf = (text: string): string => text.replace(/^[^=]*/, adjustmentOf);
+
 function detailOf(line: Line, key: string): string {
   const value = line[key];
+  if (key === 'is_new') return value ? parts.new_person : parts.known_person;
+  if ('job' in line && Array.isArray(value)) {
+    const items = value.map(String);
+    if (key === 'changes') return items.map(updateOf).join(', ');
+    const names = items.map((name) => (key === 'ids' ? namespaceName(name) : fieldName(name)));
+    return names.length ? `${textOf(parts, key)} ${names.join(', ')}` : '';
+  }
   const wording = line.action === 'adjust' ? adjustmentOf : serverText;
   if (key === 'changes' && Array.isArray(value)) return value.map(String).map(wording).join(' ');
   const text = typeof value === 'string' ? value : JSON.stringify(value);
@@ -106,4 +126,8 @@ function detailOf(line: Line, key: string): string {
 }
 
 export const detailsOf = (line: Line): string =>
-  Object.keys(line).filter((key) => !IN_COLUMNS.includes(key)).map((key) => detailOf(line, key)).join(' · ');
+  Object.keys(line)
+    .filter((key) => !IN_COLUMNS.includes(key))
+    .map((key) => detailOf(line, key))
+    .filter(Boolean)
+    .join(' · ');
