@@ -9,6 +9,7 @@
 #include "erase.h"
 #include "layers.h"
 #include "records.h"
+#include "runs.h"
 #include "aliases.h"
 
 #include <base/hash.h>
