@@ -69,7 +69,8 @@ static enum error_code read_outcome(struct oneid_result *out, const struct respo
                                                  .refused = refused_of(b, r),
                                                  .n_refused = r->n_refused,
                                                  .counter = builder_text(b, r->counter),
-                                                 .balance = r->balance};
+                                                 .balance = r->balance,
+                                                 .doubts = r->doubts};
     if (r->effect.len > 0)
         out->ingest.outcome.effect = effect_of(b, r->effect, scratch);
     return ERR_OK;

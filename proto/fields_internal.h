@@ -247,6 +247,7 @@
     FIELD(X, 33, U32, merges, ANY)                                                                 \
     FIELD(X, 34, FIXED64, within, ANY)                                                             \
     FIELD(X, 35, BOOL, is_outside, ANY)                                                            \
+    FIELD(X, 41, U32, doubts, ANY)                                                                 \
     FIELD(X, 50, U32, counter, ANY)                                                                \
     FIELD(X, 51, S64, balance, ANY)
 
@@ -508,7 +509,8 @@
     FIELD(X, 52, BYTES, whole_map, ANY)                                                            \
     FIELD(X, 53, STRINGS, notes, ANY)                                                              \
     FIELD(X, 54, BYTES, effect, ANY)                                                               \
-    FIELD(X, 55, BYTES, step_event, ANY)
+    FIELD(X, 55, BYTES, step_event, ANY)                                                           \
+    FIELD(X, 61, U32, doubts, ANY)
 /* clang-format on */
 
 #endif

@@ -374,6 +374,14 @@ struct oneid_effect {
     bool has_unmatched_line; /* a refunded line matches none of the record's */
 };
 
+/* Signs that an event's result is not what its sender meant (docs/reference/doubts.md). */
+enum {
+    ONEID_DOUBT_LOST_VERSION = 1,
+    ONEID_DOUBT_SAME_NUMBER = 2,
+    ONEID_DOUBT_REPEATED_NO = 4,
+    ONEID_DOUBT_TAKEN_BACK = 8
+};
+
 struct oneid_outcome {
     bool duplicate;   /* the message had counted before */
     uint32_t ignored; /* parts that do not fit the schema and were left out */
@@ -383,6 +391,7 @@ struct oneid_outcome {
     int64_t balance;
     /* With want_effect and ONEID_OK. NULL before rules 17, and if the key may not see the data. */
     const struct oneid_effect *effect;
+    uint32_t doubts; /* ONEID_DOUBT_ bits. 0 before rules 20, and if the key may not see all data */
 };
 
 /* Role writer. ONEID_OK: the event is on the disks of a majority, and every later read sees it. */

@@ -25,6 +25,10 @@ enum {
     IGNORED_REPORT_MS = 1000 /* between two reports of a process */
 };
 
+/* Begins the reason of an HTTP request that has failed as a whole; one such reason. */
+#define IGNORED_REQUEST "refused request: "
+#define IGNORED_NO_PATH "there is no such path"
+
 /* Zero it. */
 struct ignored {
     struct buf sources;

@@ -297,6 +297,7 @@ struct response {
     struct bytes effect; /* INGEST with want_effect: a packed Effect; empty: it is not told */
     struct bytes view;   /* PROFILE, HISTORY, ERASE: packed ... */
     enum aspect aspect;  /* ... as this says */
+    uint32_t doubts;     /* INGEST: a set of proto/doubt.h */
     uint64_t count, population, in_flight;
     bool partial; /* a shard did not answer: the numbers cover the others */
     struct count_row *groups;

@@ -1,0 +1,38 @@
+#include <proto/doubt.h>
+
+const struct doubt_words DOUBT_WORDS[DOUBTS] = {
+    [DOUBT_LOST_VERSION] =
+        {"lost_version",
+         "a version without 'updated' was not taken, and the stored order says something else",
+         "If it is no old copy, send it again with the time of its change as 'updated'"},
+    [DOUBT_SAME_NUMBER] =
+        {"same_number",
+         "the person has this order number from another shop or time, and only one order counts",
+         "If two shops number their orders alike, put the shop into the key"},
+    [DOUBT_REPEATED_NO] = {"repeated_no",
+                           "the source has repeated an undated no, which ended a later yes",
+                           "If the no is the old one, undo the import. Give each no its date"},
+    [DOUBT_TAKEN_BACK] = {"taken_back", "a value from a handover or an update was replaced",
+                          "If the sender is out of date, correct it there. Then undo the import, "
+                          "or hand over again"},
+    [DOUBT_NO_KEY] = {"no_key",
+                      "a row without a key has counted, and counts again whenever its text changes",
+                      "If an earlier file had it with other text, undo the import. See 'key' in "
+                      "docs/reference/csv-repeats.md"},
+    [DOUBT_EQUAL_ROW] =
+        {"equal_row", "a row without a key was skipped, because an earlier import had an equal row",
+         "If it is another event, give the rows a time or a number"},
+    [DOUBT_LOST_OPT_OUT] = {
+        "lost_opt_out", "an opt-out may be lost, because its row names nobody or cannot be read",
+        "Correct the row, and import the file again"}};
+
+uint32_t doubt_pace_take(struct doubt_pace *p, uint32_t doubts, int64_t now_ms)
+{
+    if (p->minute != now_ms / 60000)
+        *p = (struct doubt_pace){.minute = now_ms / 60000};
+    for (enum doubt d = 0; d < DOUBTS; d++) {
+        if ((doubts & doubt_bit(d)) && p->lines[d]++ >= DOUBT_LINES_A_MINUTE)
+            doubts &= ~doubt_bit(d);
+    }
+    return doubts;
+}

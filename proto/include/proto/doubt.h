@@ -1,0 +1,46 @@
+/* A doubt is a sign that the result of an event or a row is not what its sender meant
+ * (docs/reference/doubts.md). It changes no result. */
+#ifndef PROTO_DOUBT_H
+#define PROTO_DOUBT_H
+
+#include <stdint.h>
+
+enum doubt {
+    /* Shards find these four. Their numbers are on the wire. */
+    DOUBT_LOST_VERSION,
+    DOUBT_SAME_NUMBER,
+    DOUBT_REPEATED_NO,
+    DOUBT_TAKEN_BACK,
+    /* The importer finds the rest. */
+    DOUBT_NO_KEY,
+    DOUBT_EQUAL_ROW,
+    DOUBT_LOST_OPT_OUT,
+    DOUBTS
+};
+
+/* A set has one bit for each. A later release may send bits beyond these. */
+enum { DOUBTS_OF_SHARDS = (1 << DOUBT_NO_KEY) - 1 };
+
+static inline uint32_t doubt_bit(enum doubt d)
+{
+    return UINT32_C(1) << d;
+}
+
+struct doubt_words {
+    const char *name, *text, *advice;
+};
+extern const struct doubt_words DOUBT_WORDS[DOUBTS];
+
+/* Begins a doubt's row in the list of proto/ignored.h. */
+#define DOUBT_LISTED "doubt: "
+
+/* Bounds the log lines of a process. Zero it. */
+struct doubt_pace {
+    int64_t minute;
+    unsigned lines[DOUBTS];
+};
+enum { DOUBT_LINES_A_MINUTE = 20 }; /* of each kind */
+/* The part of the set that may be logged now. */
+uint32_t doubt_pace_take(struct doubt_pace *p, uint32_t doubts, int64_t now_ms);
+
+#endif
