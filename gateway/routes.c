@@ -28,9 +28,9 @@
         method, path, SOURCE_WRITE, handle, ROUTE_CORS | ROUTE_LATE_KEY, "writeKey",               \
             sdk_segment_refuse                                                                     \
     }
-#define SENSORS(method, path, handle)                                                              \
+#define SENSORS(method, path, handle, flags)                                                       \
     {                                                                                              \
-        method, path, SOURCE_WRITE, handle, ROUTE_CORS | ROUTE_LATE_KEY, "token",                  \
+        method, path, SOURCE_WRITE, handle, ROUTE_CORS | ROUTE_LATE_KEY | (flags), "token",        \
             sdk_sensors_refuse                                                                     \
     }
 
@@ -100,7 +100,7 @@ static const struct route ROUTES[] = {
     {"POST", "/v1/segments/top", SOURCE_READ, reads_top, 0, NULL, NULL},
     {"GET", "/v1/segments", SOURCE_READ, reads_saved, 0, NULL, NULL},
     {"GET", "/v1/segments/{name}", SOURCE_READ, reads_saved, 0, NULL, NULL},
-    {"PUT", "/v1/segments/{name}", SOURCE_DEFINE, reads_define, 0, NULL, NULL},
+    {"PUT", "/v1/segments/{name}", SOURCE_DEFINE, reads_define, ROUTE_DRY_URL, NULL, NULL},
     {"DELETE", "/v1/segments/{name}", SOURCE_DEFINE, reads_drop, 0, NULL, NULL},
     {"GET", "/v1/segments/{name}/sizes", SOURCE_READ, reads_sizes, 0, NULL, NULL},
     {"GET", "/v1/sizes", SOURCE_READ, reads_sizes, 0, NULL, NULL},
@@ -108,16 +108,17 @@ static const struct route ROUTES[] = {
     {"GET", "/v1/activity", SOURCE_READ, reads_activity, 0, NULL, NULL},
     {"GET", "/v1/traits", SOURCE_READ, reads_computed, 0, NULL, NULL},
     {"GET", "/v1/traits/{name}", SOURCE_READ, reads_computed, 0, NULL, NULL},
-    {"PUT", "/v1/traits/{name}", SOURCE_DEFINE, reads_computed_define, 0, NULL, NULL},
+    {"PUT", "/v1/traits/{name}", SOURCE_DEFINE, reads_computed_define, ROUTE_DRY_URL, NULL, NULL},
     {"DELETE", "/v1/traits/{name}", SOURCE_DEFINE, reads_computed_drop, 0, NULL, NULL},
     {"GET", "/v1/automations", SOURCE_READ, reads_automations, 0, NULL, NULL},
     {"GET", "/v1/automations/{name}", SOURCE_READ, reads_automation, 0, NULL, NULL},
-    {"PUT", "/v1/automations/{name}", SOURCE_AUTOMATE, reads_automation_define, 0, NULL, NULL},
+    {"PUT", "/v1/automations/{name}", SOURCE_AUTOMATE, reads_automation_define, ROUTE_DRY_URL, NULL,
+     NULL},
     {"DELETE", "/v1/automations/{name}", SOURCE_AUTOMATE, reads_automation_drop, 0, NULL, NULL},
     {"POST", "/v1/automations/{name}/pause", SOURCE_AUTOMATE, reads_automation_pause, 0, NULL,
      NULL},
-    {"POST", "/v1/automations/{name}/resume", SOURCE_AUTOMATE, reads_automation_resume, 0, NULL,
-     NULL},
+    {"POST", "/v1/automations/{name}/resume", SOURCE_AUTOMATE, reads_automation_resume,
+     ROUTE_DRY_URL, NULL, NULL},
     {"GET", "/v1/status", SOURCE_STATUS, status_get, 0, NULL, NULL},
     {"GET", "/v1/check", SOURCE_STATUS, status_get_check, 0, NULL, NULL},
     {"GET", "/v1/feeds", SOURCE_STATUS, status_get_feeds, 0, NULL, NULL},
@@ -155,12 +156,12 @@ static const struct route ROUTES[] = {
     SEGMENT("GET", "/v1/projects/{key}/settings", sdk_segment_settings),
     RUDDER("GET", "/sourceConfig", sdk_rudder_config),
     RUDDER("POST", "/beacon/v1/batch", sdk_segment_batch),
-    SENSORS("GET", "/sa", sdk_sensors),
-    SENSORS("POST", "/sa", sdk_sensors),
-    SENSORS("GET", "/sa.gif", sdk_sensors),
-    SENSORS("POST", "/sa.gif", sdk_sensors),
-    SENSORS("GET", "/debug", sdk_sensors_debug),
-    SENSORS("POST", "/debug", sdk_sensors_debug),
+    SENSORS("GET", "/sa", sdk_sensors, 0),
+    SENSORS("POST", "/sa", sdk_sensors, 0),
+    SENSORS("GET", "/sa.gif", sdk_sensors, 0),
+    SENSORS("POST", "/sa.gif", sdk_sensors, 0),
+    SENSORS("GET", "/debug", sdk_sensors_debug, ROUTE_DRY_HEADER),
+    SENSORS("POST", "/debug", sdk_sensors_debug, ROUTE_DRY_HEADER),
     {"GET", "/v1/segments/{name}/watch", SOURCE_WATCH, push_watch, ROUTE_CORS, "key", NULL},
     {"POST", "/v1/segments/{name}/watch", SOURCE_WATCH, push_watch, ROUTE_CORS, "key", NULL},
     {"GET", "/v1/watch", SOURCE_WATCH, push_watch_fields, ROUTE_CORS, "key", NULL},

@@ -91,6 +91,6 @@ void listing_note_failure(const struct exchange *x, unsigned status, const char 
     char what[2 * IGNORED_WHAT_MAX];
     if (!(x->route ? x->route->needs == SOURCE_WRITE : x->is_post))
         return;
-    (void)snprintf(what, sizeof what, "refused request: %s", status < 500 ? text : x->code);
+    (void)snprintf(what, sizeof what, IGNORED_REQUEST "%s", status < 500 ? text : x->code);
     exchange_list(x, what);
 }

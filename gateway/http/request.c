@@ -20,7 +20,7 @@ enum {
 };
 
 static const struct refusal
-    NO_ROUTE = {404, "not_found", "there is no such path"},
+    NO_ROUTE = {404, "not_found", IGNORED_NO_PATH},
     NO_METHOD = {405, "method_not_allowed", "the path does not take this method; see Allow"},
     HAS_NUL = {400, "bad_request", "the URL contains %00"},
     TWO_LENGTHS = {400, "bad_request",
@@ -311,6 +311,8 @@ static bool read_head(struct exchange *x, const char *method)
     if (MHD_get_connection_info(c->mhd, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE)->header_size >
         HEAD_MAX)
         refuse(x, &LARGE_HEAD);
+    if (x->route && !x->is_preflight && !x->refusal.status)
+        refuse(x, dry_run_refusal(x));
     if (x->source && !x->refusal.status && x->route->flags & ROUTE_UPLOAD)
         refuse(x, upload_admit(x));
     const char *length = exchange_header(x, "Content-Length");

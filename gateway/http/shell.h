@@ -233,4 +233,7 @@ void listing_note_failure(const struct exchange *x, unsigned status, const char 
 void tally_exchange(const struct exchange *x);
 void tally_cut(struct server *s, enum cut_reason reason);
 
+/* dry_run.c. The exchange has a route. NULL: it may go on. */
+const struct refusal *dry_run_refusal(const struct exchange *x);
+
 #endif

@@ -160,7 +160,7 @@ void sdk_sensors_debug(struct exchange *x)
     in->read = read_for_debug;
     in->answer = answer_debug;
     in->hears_refusals = true;
-    in->is_dry_run = dry_run && strcasecmp(dry_run, "true") == 0;
+    in->is_dry_run = dry_run && (strcasecmp(dry_run, "true") == 0 || strcmp(dry_run, "1") == 0);
     if (!open_request(x, in))
         return;
     if (in->is_dry_run && count_items(in->batch) > DRY_RUN_MAX)

@@ -23,6 +23,10 @@ enum route_flag {
     ROUTE_LATE_KEY = 2,
     /* The body is a file: it has limits of its own (upload.c), and is not unpacked. */
     ROUTE_UPLOAD = 4,
+    /* Routes that write refuse a dry run (dry_run.c), unless their handler judges all parameters of
+     * the URL, or reads the header Dry-Run. */
+    ROUTE_DRY_URL = 8,
+    ROUTE_DRY_HEADER = 16,
 };
 
 /* A row of gateway/routes.c. The first row that matches wins. */
