@@ -171,6 +171,19 @@ static void note_error(struct batch *b, size_t position, enum oneid_code code, c
         refuse(b, r);
 }
 
+static void note_doubts(struct batch *b, struct batch_doubt d)
+{
+    struct batch_outcome *o = &b->outcome;
+    if (b->visit || !(b->lane->source->rights & SOURCE_READ) || o->n_doubtful == BATCH_REFUSALS_MAX)
+        return;
+    if (!o->doubtful)
+        o->doubtful = exchange_alloc(b->x, BATCH_REFUSALS_MAX * sizeof d);
+    size_t at = o->n_doubtful++;
+    for (; at > 0 && o->doubtful[at - 1].position > d.position; at--)
+        o->doubtful[at] = o->doubtful[at - 1];
+    o->doubtful[at] = d;
+}
+
 static int by_position(const void *a, const void *b)
 {
     const struct batch_refusal *x = a, *y = b;
@@ -231,6 +244,8 @@ static void on_result(void *ctx, const struct oneid_result *r)
     if (oneid_result_code(r) == ONEID_OK) {
         ++*(o->duplicate ? &b->outcome.duplicates : &b->outcome.accepted);
         b->outcome.ignored += o->ignored;
+        if (o->doubts)
+            note_doubts(b, (struct batch_doubt){f->position, o->doubts});
     } else {
         note_error(b, f->position, oneid_result_code(r), oneid_result_text(r), o);
     }

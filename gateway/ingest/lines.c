@@ -3,6 +3,7 @@
 #include <base/emit.h>
 #include <formats/event_line.h>
 #include <ingest/lines.h>
+#include <proto/doubt.h>
 
 struct lines {
     struct bytes rest;
@@ -80,6 +81,23 @@ static void emit_refusal(struct emit *e, const struct batch_refusal *r)
     emit_end(e);
 }
 
+static void emit_doubts(struct emit *e, const struct batch_outcome *o)
+{
+    emit_array(e, "doubts");
+    for (size_t i = 0; i < o->n_doubtful; i++) {
+        for (enum doubt d = 0; d < DOUBTS; d++) {
+            if (!(o->doubtful[i].doubts & DOUBTS_OF_SHARDS & doubt_bit(d)))
+                continue;
+            emit_object(e, NULL);
+            emit_unsigned(e, "line", o->doubtful[i].position);
+            emit_string(e, "code", DOUBT_WORDS[d].name);
+            emit_string(e, "reason", DOUBT_WORDS[d].text);
+            emit_end(e);
+        }
+    }
+    emit_end(e);
+}
+
 static void done(void *ctx, struct exchange *x, const struct batch_outcome *o)
 {
     struct lines *l = ctx;
@@ -99,6 +117,8 @@ static void done(void *ctx, struct exchange *x, const struct batch_outcome *o)
     for (size_t i = 0; i < o->n_refusals; i++)
         emit_refusal(&e, &o->refusals[i]);
     emit_end(&e);
+    if (o->n_doubtful > 0)
+        emit_doubts(&e, o);
     emit_end(&e);
     exchange_send(x, 200, EXCHANGE_JSON);
 }

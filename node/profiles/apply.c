@@ -5,6 +5,7 @@
 #include "backfill.h"
 #include "consents.h"
 #include "copies.h"
+#include "doubts.h"
 #include "effect.h"
 #include "erase.h"
 #include "layers.h"
@@ -74,11 +75,10 @@ static bool answer(struct applying *a, enum reply_status status, one_id profile)
 static void tell_effect(struct applying *a, const struct profile *p,
                         const struct records_plan *plan)
 {
+    const struct effect_event e = {a->c, p, a->record, plan, a->fresh};
+    a->out->doubts |= doubts_of_record(a->m, &e);
     if (a->c->want_effect)
-        a->out->content = effect_tell(
-            a->m,
-            &(struct effect_event){a->c, p, a->record, plan, a->fresh, a->out->status == REPLY_OK},
-            a->arena);
+        a->out->content = effect_tell(a->m, &e, a->arena);
 }
 
 /* The message belongs to an erased person, or counted for `owner` before the identity was freed. */
@@ -309,6 +309,8 @@ static void count_event(struct applying *a, struct records_plan *plan)
         a->arrival.facts = facts_joined(m, a->arrival.facts, lots);
         a->arrival.amounts = ledger_amounts(m, a->c->bookings);
     }
+    if (!a->fresh)
+        a->out->doubts = doubts_of_facts(m, a->c, p, a->facts);
     emit_join(m, p, a->facts);
     if (a->import)
         add_to_layer(a, plan);

@@ -303,6 +303,8 @@ static void apply_grant(struct gate *g, const struct caller *c, enum request_typ
     }
     if (checked_us < c->changed_us)
         resp->effect = bytes_of(NULL, 0);
+    if (grant_hides(c->terms.grant))
+        resp->doubts = 0;
     if (request_changes_person(type))
         return; /* the key was unrestricted when it asked, and the change is made */
     enum error_code rc =

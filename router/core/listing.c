@@ -4,6 +4,8 @@
 #include <cluster/rules.h>
 #include <prepare/prepare.h>
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -52,6 +54,23 @@ void listing_note_refusal(struct listing *l, struct bytes source, enum error_cod
         ignored_note_refusal(&l->outbox.open, restored(source, name),
                              prepare_without_values(text, room, sizeof room),
                              turn_cluster_ms(l->gathers->turn));
+}
+
+void listing_note_doubts(struct listing *l, struct bytes source, uint32_t doubts, one_id person)
+{
+    const struct turn *turn = l->gathers->turn;
+    uint32_t logged = doubt_pace_take(&l->pace, doubts, turn_cluster_ms(turn));
+    for (enum doubt d = 0; d < DOUBTS; d++) {
+        char what[IGNORED_WHAT_MAX + 1];
+        if (!(doubts & DOUBTS_OF_SHARDS & doubt_bit(d)))
+            continue;
+        (void)snprintf(what, sizeof what, DOUBT_LISTED "%s: %s", DOUBT_WORDS[d].name,
+                       DOUBT_WORDS[d].text);
+        listing_note(l, source, bytes_of_str(what), 1);
+        if (logged & doubt_bit(d))
+            log_event(turn->o.log, LOG_LEVEL_WARN, "event_doubt", "kind=%s one_id=%016" PRIx64,
+                      DOUBT_WORDS[d].name, person);
+    }
 }
 
 void listing_note_activity(struct listing *l, int32_t day, struct bytes channel,

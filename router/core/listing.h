@@ -9,6 +9,7 @@
 #include "gathers.h"
 
 #include <proto/activity.h>
+#include <proto/doubt.h>
 #include <proto/ignored.h>
 
 /* Set `gathers`, and zero the rest. */
@@ -17,6 +18,7 @@ struct listing {
     struct ignored_outbox outbox;
     struct ignored reported; /* since the router started; for its status */
     msec_t report_ms;        /* the next report leaves no earlier */
+    struct doubt_pace pace;
 
     struct activity_ledger activity;
     struct buf reported_days; /* the activity of the outbox's report */
@@ -38,6 +40,8 @@ void listing_note(struct listing *l, struct bytes source, struct bytes what, uin
 /* An event has ended with an error. It counts unless another attempt may succeed. */
 void listing_note_refusal(struct listing *l, struct bytes source, enum error_code code,
                           struct bytes text);
+/* Also logs the person, because the list names nobody. */
+void listing_note_doubts(struct listing *l, struct bytes source, uint32_t doubts, one_id person);
 void listing_note_activity(struct listing *l, int32_t day, struct bytes channel,
                            struct activity_figures f);
 /* Adds all that the router has counted since it started. */

@@ -175,6 +175,10 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
     if (resp.code != ERR_OK && request_has_event(t->type) &&
         (resp.code != ERR_NOT_FOUND || !p->is_by_one_id))
         listing_note_refusal(s->listing, p->source, resp.code, resp.text);
+    if (a->doubts) {
+        listing_note_doubts(s->listing, p->source, a->doubts, a->profile);
+        resp.doubts = a->doubts;
+    }
     if (p->sidebar)
         sidebar_finish(p->sidebar, &s->sidebar, &resp);
     tasks_answer(s->tasks, t, &resp);

@@ -201,6 +201,7 @@ void ingest_conclude(struct saga *s, one_id erasing)
         s->answer = *g->in.refusal;
         s->answer.refused = own.refused;
         s->answer.n_refused = own.n_refused;
+        s->answer.doubts = own.doubts;
     }
     saga_answer(s);
     g->help = erasing;
@@ -218,6 +219,7 @@ static void answer_ok(struct saga *s, const struct reply *r)
     s->answer = (struct saga_answer){.code = ERR_OK,
                                      .duplicate = r->status == REPLY_DUP,
                                      .was_missing = g->links != NULL,
+                                     .doubts = r->doubts,
                                      .profile = profile,
                                      .refused = refused,
                                      .n_refused = r->n_refused};

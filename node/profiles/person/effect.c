@@ -15,7 +15,7 @@ static bool is_single_value(enum fact_kind kind)
            kind == FACT_SOURCE;
 }
 
-static bool is_same_value(const struct fact *a, const struct fact *b)
+bool effect_is_same_value(const struct fact *a, const struct fact *b)
 {
     return a->type == b->type && (a->type != FACT_NUMBER || a->number == b->number) &&
            (a->type != FACT_TEXT || bytes_equal(a->text, b->text));
@@ -46,13 +46,13 @@ static void tell_overruled(struct machine *m, struct bytes offered, struct bytes
     while (facts_next(&it, &f) && f.kind <= FACT_SOURCE && out->n_overruled < schema->n_traits) {
         if (!is_single_value(f.kind) ||
             (!has_rivals && f.kind != FACT_SOURCE &&
-             facts_seek(&rest, f.kind, f.name, f.sub, &held) && is_same_value(&f, &held)))
+             facts_seek(&rest, f.kind, f.name, f.sub, &held) && effect_is_same_value(&f, &held)))
             continue;
         const struct schema_trait *t = schema_trait_by_id(schema, f.name);
         if (!t)
             continue;
         held = facts_trait(view, t);
-        if (is_same_value(&f, &held))
+        if (effect_is_same_value(&f, &held))
             continue;
         if (!out->overruled)
             out->overruled = arena_must(&m->scratch, schema->n_traits * sizeof *out->overruled);
@@ -113,7 +113,7 @@ static bool says_the_same(const struct version *a, const struct version *b)
 }
 
 /* A version is compared with its rivals alone, so refunds do not make an order differ. */
-static bool differs(const struct sheet *s, const struct version *v, struct arena *arena)
+bool effect_differs(const struct sheet *s, const struct version *v, struct arena *arena)
 {
     struct sheet_group g;
     if (!sheet_find_group(s, v, &g))
@@ -139,13 +139,13 @@ static void tell_record(struct machine *m, const struct effect_event *e, const s
     out->amount_after = amount_of(m->o.schema, &after);
     out->is_moved = out->stood && out->stands && before.ts != after.ts;
     out->differs =
-        was && after.state != STANDING_RETIRED && differs(now, &e->record->version, &m->scratch);
+        was && after.state != STANDING_RETIRED && effect_differs(now, &e->record->version, &m->scratch);
     if (e->plan && e->plan->is_kept)
         out->warnings = warnings_of(m, e, &before, &after);
 }
 
 /* A duplicate lacks a sheet if it has counted without its key, or for another side of an unlink. */
-static void tell_duplicate(struct machine *m, const struct effect_event *e, Oneid__V1__Effect *out)
+bool effect_find_sheet(struct machine *m, const struct effect_event *e, struct sheet *out)
 {
     const struct record_message *r = e->record;
     struct sheet like = {.place = {r->version.ts, sheet_hash(r->event, r->key)},
@@ -153,10 +153,8 @@ static void tell_duplicate(struct machine *m, const struct effect_event *e, Onei
                          .kind = SHEET_IDLE,
                          .key = r->key};
     struct book book;
-    struct sheet s;
-    if (e->person->rec.book && book_open(m, e->person->rec.book, &book) &&
-        book_get(&book, &like, &s))
-        tell_record(m, e, &s, &s, out);
+    return e->person->rec.book && book_open(m, e->person->rec.book, &book) &&
+           book_get(&book, &like, out);
 }
 
 struct bytes effect_tell(struct machine *m, const struct effect_event *e, struct arena *arena)
@@ -172,11 +170,12 @@ struct bytes effect_tell(struct machine *m, const struct effect_event *e, struct
         tell_overruled(m, e->command->facts, e->person->view, &out);
     if (e->person && records_is_keyed(e->record)) {
         const struct records_plan *plan = e->plan;
+        struct sheet s;
         out.key = binary_of_bytes(e->record->key);
         if (plan)
             tell_record(m, e, plan->has_was ? &plan->was : NULL, &plan->now, &out);
-        else
-            tell_duplicate(m, e, &out);
+        else if (effect_find_sheet(m, e, &s))
+            tell_record(m, e, &s, &s, &out);
     } else if (e->person && e->has_counted) {
         out.warnings = warnings_of(m, e, NULL, NULL);
     }

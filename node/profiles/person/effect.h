@@ -18,5 +18,10 @@ struct bytes effect_tell(struct machine *m, const struct effect_event *e, struct
 /* A trait of `offered` of which `view` has another value. NULL: none. */
 const struct schema_trait *effect_first_overruled(struct machine *m, struct bytes offered,
                                                   struct bytes view);
+bool effect_is_same_value(const struct fact *a, const struct fact *b);
+/* The stored sheet of a duplicate with a key. False: there is none. */
+bool effect_find_sheet(struct machine *m, const struct effect_event *e, struct sheet *out);
+/* Does another version count, and say something else than `v`? */
+bool effect_differs(const struct sheet *s, const struct version *v, struct arena *arena);
 
 #endif

@@ -27,6 +27,11 @@ struct batch_refusal {
     int64_t balance;
 };
 
+struct batch_doubt {
+    size_t position;
+    uint32_t doubts; /* a set of proto/doubt.h */
+};
+
 /* It lives as long as the exchange. For a public source, all that has reached the cluster counts as
  * accepted: the cluster's verdicts would tell about people. */
 struct batch_outcome {
@@ -38,6 +43,8 @@ struct batch_outcome {
     size_t ignored;                       /* parts of events that were left out */
     const struct batch_refusal *refusals; /* by position; at most BATCH_REFUSALS_MAX */
     size_t n_refusals;
+    struct batch_doubt *doubtful; /* likewise; only if the source may read */
+    size_t n_doubtful;
 };
 
 /* Fills the zeroed item. False: there are no more, and it has freed the last item's memory. */

@@ -160,6 +160,7 @@ struct saga_answer {
     int64_t balance;
     const struct skip *refused; /* INGEST: identities that were not linked, and why */
     size_t n_refused;
+    uint32_t doubts;          /* INGEST: as in a response */
     struct bytes effect;      /* INGEST with want_effect: as in a response */
     struct bytes content;     /* READ with want_profile: packed (proto/request.h, profile_decode);
                                  may borrow from the step's reply: perform ANSWER first */

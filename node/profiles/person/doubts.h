@@ -1,0 +1,14 @@
+/* Finds the doubts (proto/doubt.h) about an event. All sets are empty before rules 20. */
+#ifndef PROFILES_DOUBTS_H
+#define PROFILES_DOUBTS_H
+
+#include "effect.h"
+
+/* Call it before `facts` are joined to the person's view. For a write by One-ID it adds to the
+ * person's message ids, which the caller must save. */
+uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct profile *p,
+                         struct bytes facts);
+/* It writes nothing. */
+uint32_t doubts_of_record(struct machine *m, const struct effect_event *e);
+
+#endif
