@@ -15,6 +15,15 @@ static const struct {
         {"source_not_public",
          "browsers use the keys of these sources, so anybody can write for any person: ",
          "give their lines public: true and a list write; see docs/public-keys.md"},
+    [WARNING_REQUESTS_REFUSED] =
+        {"requests_refused",
+         "requests of these sources have failed in the last 24 hours, and some SDKs do not send "
+         "their events again: ",
+         "oneidctl ignored has the reasons and times; see docs/reference/doubts.md"},
+    [WARNING_EVENTS_DOUBTFUL] =
+        {"events_doubtful",
+         "events of these sources have had doubtful results in the last 24 hours: ",
+         "oneidctl ignored has the reasons and times; see docs/reference/doubts.md"},
     [WARNING_REHEARSAL] =
         {"rehearsal", "no webhook is posted, and no erase reaches production: ",
          "delete it when the rehearsal is over; only a restore without --rehearse can replace "

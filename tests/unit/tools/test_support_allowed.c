@@ -145,6 +145,7 @@ static void test_each_finding_and_warning_is_shown_or_withheld(void **state)
     (void)state;
     static const char WITHHELD[] =
         " handshake_fails key_not_listed key_refused key_unused keys_damaged router_refuses "
+        "events_doubtful requests_refused "
         "schema_differs source_not_public webhook_fails webhook_refused webhook_set_aside "
         "webhook_too_old webhook_unattended automation_fails automation_unattended "
         "automation_braked automation_budget_spent "

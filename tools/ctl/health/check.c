@@ -116,13 +116,17 @@ static bool has_hanging_disk(const struct findings *f)
 }
 
 /* Without an answer there is no warning: the findings say why. */
-static void look_for_undos(const struct options *o, const struct time_budget *b, struct findings *f)
+static void look_at_lists(const struct options *o, const struct time_budget *b, struct findings *f)
 {
     struct session s = {0};
     if ((f->n == 0 || !b->has_end) && session_open(&s, o) == EXIT_OK) {
         uint32_t deadline_ms = budget_request_ms(b, IMPORTS_MS);
+        struct oneid_call *ignored = oneid_ignored_get(s.client, NULL, deadline_ms);
         struct oneid_result *r = oneid_wait(oneid_imports(s.client, 0, deadline_ms));
         warnings_note_imports(oneid_result_imports(r), f);
+        oneid_result_free(r);
+        r = oneid_wait(ignored);
+        warnings_note_ignored(oneid_result_ignored(r), clock_wall_ms(), f);
         oneid_result_free(r);
     }
     session_close(&s);
@@ -151,7 +155,7 @@ int run_check(const struct options *o)
     b.ticker = ticker_open("check");
     int rc = health_look_within(o, &b, &f);
     if (rc == EXIT_OK)
-        look_for_undos(o, &b, &f);
+        look_at_lists(o, &b, &f);
     if (rc == EXIT_OK && !o->json)
         show_cluster(&f);
     if (rc == EXIT_OK && !o->quick)

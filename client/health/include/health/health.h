@@ -101,6 +101,8 @@ struct finding {
 /* Not a finding: the cluster works, and scripts that wait for `check` must go on. */
 enum warning_kind {
     WARNING_SOURCE_NOT_PUBLIC,
+    WARNING_REQUESTS_REFUSED,
+    WARNING_EVENTS_DOUBTFUL,
     WARNING_REHEARSAL,
     WARNING_RESTORE_HELD,
     WARNING_KEYS_DIFFER,
@@ -144,6 +146,9 @@ bool findings_confirm(struct findings *f, struct findings *again);
 void warnings_note(const struct cluster_status *v, struct findings *f);
 /* For the list of imports, which is no part of the status. `list` may be NULL. */
 void warnings_note_imports(const struct oneid_imports *list, struct findings *f);
+/* Likewise for the list of ignored input. */
+void warnings_note_ignored(const struct oneid_ignored_list *list, msec_t now_ms,
+                           struct findings *f);
 void warnings_emit(struct emit *e, const struct findings *f);
 void warnings_show(FILE *out, const struct findings *f);
 

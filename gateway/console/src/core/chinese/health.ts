@@ -1,5 +1,9 @@
 /** The findings and warnings of client/health, and their remedies. translate.ts explains the patterns. */
 export const HEALTH = {
+  'requests of these sources have failed in the last 24 hours, and some SDKs do not send their events again':
+    '以下来源在过去 24 小时内有请求失败，部分 SDK 不会重发事件',
+  'events of these sources have had doubtful results in the last 24 hours': '以下来源在过去 24 小时内有事件的结果存疑',
+  'oneidctl ignored has the reasons and times': '原因和时间见 oneidctl ignored',
   'node %': '节点 $1',
   'nodes ~': '节点 $1',
   'router %': '路由 $1',

@@ -9,6 +9,16 @@ export const REQUESTS = {
   password: '密码',
   missing: '缺失',
   'try again': '请重试',
+  "a version without 'updated' was not taken, and the stored order says something else":
+    '缺少 updated 的订单版本未被采用，且与已有订单不一致',
+  'the person has this order number from another shop or time, and only one order counts':
+    '该客户在其他店铺或其他时间已有同号订单，只计入其中一笔',
+  'the source has repeated an undated no, which ended a later yes': '来源重复了未注明日期的退订，使后来的同意失效',
+  'a value from a handover or an update was replaced': '通过交接或批量更新设置的值被覆盖',
+  'Its opt-out has not counted': '该行的退订未生效',
+  'this path has no such dry run or preview, so nothing was done': '此接口不支持这种试运行或预览，未执行任何操作',
+  'to make the change, leave out dry_run, preview and the header Dry-Run':
+    '如需执行，请去掉 dry_run、preview 和请求头 Dry-Run',
   "'%' has no field '%'": '“$1”没有字段“$2”',
   "'%' expects @": '“$1”应为$2',
   "'%' is not a counter": '“$1”不是累计值',
