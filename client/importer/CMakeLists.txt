@@ -7,7 +7,7 @@ oneid_layer(importer
             include/importer/reconcile.h include/importer/reconciliation.h include/importer/spellings.h
     PARTS reconcile
     SOURCES effects.c feeder.c groups.c lanes.c parcel.c pause.c preview.c scratch.c sequel.c sorter.c table.c tally.c
-            balances.c preview_points.c change.c messages.c spellings.c
+            balances.c opt_out.c preview_points.c change.c messages.c spellings.c
             reconcile/cells.c reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c
             reconcile/people.c reconcile/reconcile.c reconcile/reconciliation.c reconcile/refusals.c
             reconcile/answers.c reconcile/formatted.c reconcile/seen.c reconcile/stop.c

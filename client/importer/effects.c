@@ -1,5 +1,7 @@
 #include <importer/effects.h>
 
+#include <proto/doubt.h>
+
 #include <stdio.h>
 
 /* --- one row --- */
@@ -223,6 +225,23 @@ static void emit_tally(const struct writing *w, const char *key, const struct ef
     }
     emit_end(w->e);
     emit_end(w->e);
+}
+
+void effects_emit_doubts(struct emit *e, const struct effects_tally *doubts,
+                         effects_line_cb emit_line, void *ctx)
+{
+    size_t d = 0;
+    while (d < DOUBTS && doubts[d].rows == 0)
+        d++;
+    if (d == DOUBTS)
+        return;
+    emit_object(e, "doubts");
+    for (; d < DOUBTS; d++) {
+        if (doubts[d].rows > 0)
+            emit_tally(&(struct writing){e, emit_line, ctx}, DOUBT_WORDS[d].name, &doubts[d],
+                       false);
+    }
+    emit_end(e);
 }
 
 void effects_emit(struct emit *e, const char *key, const struct effects *all,

@@ -1,5 +1,7 @@
 #include <importer/feeder.h>
 
+#include "opt_out.h"
+
 #include <cluster/rules.h>
 #include <formats/imports.h>
 #include <formats/statement.h>
@@ -15,12 +17,59 @@ struct pending {
     uint64_t line;
     void *tag;
     size_t weight;
-    bool spares_erased, is_refund;
+    bool spares_erased, is_refund, lacks_key, is_bare;
+    uint32_t doubts; /* those that are counted */
     struct buf text; /* kept for the rejects file until the answer arrives */
     struct sequel sequel;
     struct effects_row effects;
     struct pending *next;
 };
+
+/* --- doubts --- */
+
+static void count_doubts(struct pending *p, uint32_t doubts)
+{
+    struct feeder *f = p->feeder;
+    doubts &= ~p->doubts;
+    if (doubts == 0)
+        return;
+    p->doubts |= doubts;
+    for (enum doubt d = 0; d < DOUBTS; d++) {
+        if (doubts & doubt_bit(d))
+            effects_tally_line(&f->doubts[d], p->line);
+    }
+    if (f->plan.on_doubts)
+        f->plan.on_doubts(f->plan.ctx, p->line, doubts);
+}
+
+/* A row that the effects name is not named twice. */
+static void on_doubts(void *pending, const struct oneid_outcome *out)
+{
+    struct pending *p = pending;
+    uint32_t doubts = p->feeder->plan.may_not_read ? 0 : out->doubts & DOUBTS_OF_SHARDS;
+    if (out->effect && out->effect->differs)
+        doubts &= ~doubt_bit(DOUBT_LOST_VERSION);
+    if (out->effect && out->effect->is_moved)
+        doubts &= ~doubt_bit(DOUBT_SAME_NUMBER);
+    count_doubts(p, doubts);
+}
+
+/* No earlier file has had the row of a new person. */
+static void doubt_row(struct pending *p, const struct oneid_outcome *out)
+{
+    on_doubts(p, out);
+    if (p->lacks_key && out->duplicate)
+        count_doubts(p, doubt_bit(DOUBT_EQUAL_ROW));
+    else if (p->lacks_key && !p->is_bare && !(out->effect && out->effect->new_people > 0))
+        count_doubts(p, doubt_bit(DOUBT_NO_KEY));
+}
+
+/* For an event that reaches no router, which would keep its noes. */
+static void doubt_unsent(struct pending *p, const struct oneid_event *e)
+{
+    for (size_t i = 0; i < e->n_consents; i++)
+        count_doubts(p, e->consents[i].is_given ? 0 : doubt_bit(DOUBT_LOST_OPT_OUT));
+}
 
 /* --- answers --- */
 
@@ -133,8 +182,27 @@ static void on_answer(void *ctx, const struct oneid_result *r)
         p->feeder->plan.wants_effects ? oneid_result_outcome(r)->effect : NULL;
     if (e && e->earns_before_opening)
         effects_tally_line(&p->feeder->balances.earned_before, p->line);
+    doubt_row(p, oneid_result_outcome(r));
     effects_row_begin(&p->effects, p->line, e);
     sequel_run(&p->sequel, r);
+}
+
+/* The row is already counted, as refused or as left out. Nobody writes to an erased person. */
+static void on_opt_out(void *pending, const struct oneid_result *r)
+{
+    struct pending *p = pending;
+    enum oneid_code code = oneid_result_code(r);
+    if (code == ONEID_OK) {
+        const struct oneid_outcome *out = oneid_result_outcome(r);
+        p->feeder->opt_outs++;
+        p->feeder->effects.new_people += out->effect ? out->effect->new_people : 0;
+        on_doubts(p, out);
+    } else if (is_refusal(code)) {
+        count_doubts(p, doubt_bit(DOUBT_LOST_OPT_OUT));
+    } else if (code != ONEID_ERR_ERASED) {
+        settle(p->feeder, p, r);
+    }
+    release(p);
 }
 
 static void on_effect(void *pending, const struct oneid_effect *e)
@@ -181,6 +249,17 @@ static void occupy(struct feeder *f, struct pending *p, const struct oneid_event
     f->pending_weight += p->weight;
 }
 
+static bool send_opt_out(struct feeder *f, struct pending *p, const struct oneid_event *e)
+{
+    enum oneid_code rc =
+        e->n_ids > 0 ? opt_out_send(&f->sequels, e, on_opt_out, p) : ONEID_ERR_INVALID;
+    if (is_refusal(rc))
+        count_doubts(p, doubt_bit(DOUBT_LOST_OPT_OUT));
+    else if (rc != ONEID_OK)
+        feeder_fail(f, p->line, rc, oneid_error_text());
+    return rc == ONEID_OK;
+}
+
 /* False: the line is refused or has failed. */
 static bool send_event(struct feeder *f, struct pending *p, const struct parcel *parcel)
 {
@@ -198,6 +277,11 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     e.is_backfill |= f->plan.is_backfill;
     /* The sequel needs to know whether the person is new. */
     e.want_effect |= parcel->sequel.n_balances > 0 && f->sequels.shard_adds_balances;
+    p->lacks_key = parcel->sequel.lacks_key;
+    p->is_bare = parcel->sequel.is_bare;
+    p->doubts = 0;
+    if (parcel->sequel.is_opt_out)
+        return send_opt_out(f, p, &e);
     enum oneid_code rc = oneid_then(oneid_ingest(writer_of(p), &e, 0), on_answer, p);
     if (rc == ONEID_OK) {
         f->sent++;
@@ -211,6 +295,7 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     struct complaint c = {0};
     (void)snprintf(c.reason, sizeof c.reason, "%s", why);
     feeder_refuse(f, p->line, &c, text);
+    doubt_unsent(p, &e);
     return false;
 }
 
@@ -373,6 +458,7 @@ bool feeder_open(struct feeder *f, const struct feeder_plan *plan)
                                   .on_end = on_end,
                                   .on_effect = on_effect,
                                   .on_withheld = on_withheld,
+                                  .on_doubts = on_doubts,
                                   .adds_balances = plan->adds_balances};
     feeder_know_rules(f, plan->rules);
     f->pool = calloc(plan->in_flight, sizeof *f->pool);
@@ -446,6 +532,9 @@ void feeder_emit_counts(struct emit *e, const struct feeder *f, struct feeder_su
     balances_emit(e, &f->balances, f->plan.emit_line, f->plan.ctx);
     if (f->plan.is_backfill)
         emit_bool(e, "backfill", true);
+    if (f->opt_outs > 0)
+        emit_unsigned(e, "opt_outs", f->opt_outs);
+    effects_emit_doubts(e, f->doubts, f->plan.emit_line, f->plan.ctx);
     if (f->plan.wants_effects)
         effects_emit(e, "effects", &f->effects, f->plan.emit_line, f->plan.ctx);
     feeder_emit_import(e, f);

@@ -1,5 +1,7 @@
 #include <importer/messages.h>
 
+#include "opt_out.h"
+
 #include <base/alloc.h>
 #include <base/hash.h>
 #include <cluster/rules.h>
@@ -92,11 +94,14 @@ enum csv_status messages_next(struct messages *m, struct csv_row *row, struct ta
                               struct complaint *why)
 {
     enum csv_status status = envelope_next(m->envelope, row, why);
+    out->sequel.is_opt_out = false;
     if (status == CSV_ROW) {
         struct table *t = table_at(m, row->change->table);
         const struct csv_event *e = csv_events_read(t->events, row, why);
         t->stream = m->stream;
         status = e ? table_make_event(t, row, e, false, out, why) : CSV_REFUSED;
+        if (!e)
+            opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);
     }
     row->line = row->change->row + 1;
     return status;

@@ -44,6 +44,9 @@
     ONE(u64, sequel.mapping)                                                                       \
     ONE(u64, sequel.row)                                                                           \
     ONE(flag, sequel.counts)                                                                       \
+    ONE(flag, sequel.lacks_key)                                                                    \
+    ONE(flag, sequel.is_bare)                                                                      \
+    ONE(flag, sequel.is_opt_out)                                                                   \
     ONE(flag, sequel.has_seq)                                                                      \
     ONE(flag, sequel.has_words)                                                                    \
     ONE(flag, sequel.adds)                                                                         \

@@ -83,6 +83,8 @@ static const struct oneid_outcome *outcome_of(struct sequel *s, const struct one
     const struct oneid_outcome *out = oneid_result_outcome(r);
     if (out->effect)
         s->all->on_effect(s->ctx, out->effect);
+    if (out->doubts)
+        s->all->on_doubts(s->ctx, out);
     return out;
 }
 

@@ -1,6 +1,7 @@
 #include <importer/table.h>
 
 #include "change.h"
+#include "opt_out.h"
 #include "pause.h"
 
 #include <base/clock.h>
@@ -44,6 +45,7 @@ static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row
     struct error err;
     uint64_t count = 0;
     enum csv_status status = csv_events_next(t->events, t->csv, may_wait, row, why);
+    t->was_read = status == CSV_ROW;
     if (status == CSV_REFUSED && row->is_footer && t->map.reconciles) {
         static const struct csv_event FOOTER = {
             .is_unpaid = true, .is_left_out = true, .is_footer = true};
@@ -79,6 +81,18 @@ enum csv_status table_read(struct table *t, bool may_wait, struct csv_row *row,
     return status;
 }
 
+static bool has_bare_rows(const struct table *t)
+{
+    size_t n;
+    const struct csv_place *places = csv_events_places(t->events, &n);
+    for (size_t i = 0; i < n; i++) {
+        const struct column *c = places[i].column;
+        if (!c || (c->role != COLUMN_ID && c->role != COLUMN_ADD))
+            return false;
+    }
+    return true;
+}
+
 /* The id is the row's hash and its number among equal rows. A row that only sets values may apply
  * again, so its id is of the mapping too. Without a time it may also recur with news (a city that
  * changes back), so its id is of this file and day. */
@@ -99,6 +113,8 @@ static enum error_code name_event(struct table *t, const struct csv_event *row,
     e->message_id = oneid_str_of(t->message_id);
     out->sequel.row += out->sequel.row ? 2 * count : 0; /* it stays odd */
     out->sequel.adds = e->n_counters + e->n_spends > 0;
+    out->sequel.lacks_key = out->sequel.counts && !row->record && t->map.n_key == 0;
+    out->sequel.is_bare = out->sequel.lacks_key && has_bare_rows(t);
     return ERR_OK;
 }
 
@@ -215,6 +231,8 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         .is_early = is_early};
     if (!row->change)
         pause_recall(t, row, out);
+    if (e->is_unpaid && !e->is_footer && !is_early)
+        opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);
     if (e->is_unpaid)
         return CSV_ROW;
     if (e->record && t->rules >= RULES_SPENDS)
@@ -247,6 +265,11 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
     enum csv_status status = table_read(t, true, row, &e, why);
     bool is_early = status == CSV_WAIT && (e = pause_peek(t, row)) != NULL;
     out->was_begun = status == CSV_REFUSED && row->line == t->pause.line;
+    if (status == CSV_REFUSED)
+        opt_out_plan(t, row,
+                     t->was_read ? csv_events_read_opt_out(t->events, row)
+                                 : csv_events_salvage_opt_out(t->events, row),
+                     out);
     if (status != CSV_ROW && !is_early)
         return status;
     return table_make_event(t, row, e, is_early, out, why);

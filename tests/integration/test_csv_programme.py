@@ -141,9 +141,10 @@ class ProgrammeTest(test_csv_shops.ShopTest):
         self.assertIn("'add' in place of 'balance'", summary)
 
     def test_a_refused_row_tells_of_its_opt_out(self):
-        out = self.run_import("m,p,c,o\nbad1,x,no,\nbad2,x,yes,\nbad3,x,,yes\n",
+        out = self.run_import("m,p,c,o\nbad1,x,no,\nbad2,x,yes,\n,x,,yes\n",
                               "columns: {m: id member, p: add points, c: consent marketing.sms, o: optout marketing}")
-        self.assertEqual(re.findall(r"line (\d).*Its opt-out has not counted", out.stderr), ["2", "4"])
+        self.assertEqual(re.findall(r"line (\d).*Its opt-out has not counted", out.stderr), ["4"])
+        self.assertIn("opt-outs: 1 taken", out.stdout)
 
     def test_an_exchange_agrees_with_the_totals(self):
         text = "订单号,会员号,下单时间,商品编码,数量,金额,换货单号,获得积分\n" + "".join(

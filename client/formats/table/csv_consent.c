@@ -2,6 +2,8 @@
  * gets the later time (docs/reference/csv-consent.md). */
 #include "csv_cell.h"
 #include "csv_internal.h"
+#include "csv_list.h"
+#include "csv_sheet.h"
 
 #include <formats/csv_look.h>
 #include <formats/value.h>
@@ -28,6 +30,11 @@ static void withdraw(struct statement *no, struct oneid_str at)
         no->at = at;
 }
 
+static bool is_uncomputed(struct bytes text)
+{
+    return bytes_equal(text, bytes_of_str(SHEET_NO_RESULT));
+}
+
 static struct statement read_optouts(struct csv_events *e, const struct csv_row *rows,
                                      const char *name)
 {
@@ -38,7 +45,7 @@ static struct statement read_optouts(struct csv_events *e, const struct csv_row 
         struct bytes text = csv_first_value(e, rows, i);
         enum csv_answer answer = csv_answer_of(COLUMN_OPTOUT, text);
         struct oneid_str at;
-        if (answer == CSV_ANSWER_NONE || answer == CSV_ANSWER_NO)
+        if (answer == CSV_ANSWER_NONE || answer == CSV_ANSWER_NO || is_uncomputed(text))
             continue;
         bool is_word = csv_read_optional_time(e, text, false, &at) != NULL;
         if (is_word || at.len > 0)
@@ -91,24 +98,94 @@ bool csv_consents_read(struct csv_events *e, const struct csv_row *rows, struct 
     return true;
 }
 
-static bool withdraws(struct csv_events *e, const struct csv_row *rows)
+/* --- rows that are refused or left out --- */
+
+static size_t read_noes(struct csv_events *e, const struct csv_row *rows)
 {
     const struct schema *s = e->map->schema;
-    for (size_t i = 0; i < s->n_consents; i++) {
-        const char *name = s->consents[i].name;
-        struct bytes word = csv_first_value(e, rows, csv_place_of(e, COLUMN_CONSENT, name));
-        if (csv_answer_of(COLUMN_CONSENT, word) == CSV_ANSWER_NO ||
-            read_optouts(e, rows, name).is_made)
-            return true;
+    size_t n = 0;
+    e->consents.len = 0;
+    for (size_t i = 0; i < s->n_consents; i++)
+        (void)read_consent(e, rows, s->consents[i].name, &(struct complaint){0});
+    struct oneid_consent *all = (void *)e->consents.data;
+    for (size_t i = 0; i < e->consents.len / sizeof *all; i++) {
+        if (!all[i].is_given)
+            all[n++] = all[i];
     }
-    return false;
+    return n;
+}
+
+/* Lower is stronger. The row's order may never come in, and a device may be shared. */
+static uint64_t rank_of(const struct csv_events *e, const char *name)
+{
+    const struct schema_namespace *ns =
+        schema_namespace_by_name(e->map->schema, bytes_of_str(name));
+    const struct column *key = e->map->implied_key;
+    bool is_weak = !ns->bridges || (key && key->ns == ns) || strcmp(name, "order") == 0;
+    return (uint64_t)is_weak << 32 | ns->priority;
+}
+
+static void add_identity(struct csv_events *e, struct oneid_identity id)
+{
+    struct bytes text = bytes_of_str_of(id.value);
+    if (e->out.event.n_ids == EVENT_IDENTITIES_MAX || is_uncomputed(text) ||
+        csv_cell_is_total(text) || csv_cell_is_footer(text) ||
+        csv_identity_problem(e->map->schema, &id, &e->arena, &(struct bytes){0}))
+        return;
+    size_t at = e->out.event.n_ids++;
+    for (; at > 0 && rank_of(e, e->ids[at - 1].ns) > rank_of(e, id.ns); at--)
+        e->ids[at] = e->ids[at - 1];
+    e->ids[at] = id;
+}
+
+static void read_identities(struct csv_events *e, const struct csv_row *rows)
+{
+    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_places; i++) {
+        struct bytes text = csv_first_value(e, rows, i);
+        struct oneid_value v = {0};
+        if (csv_role_at(e, i) != COLUMN_ID || text.len == 0)
+            continue;
+        if (!e->map->is_verbatim)
+            text = csv_cell_digits(text, e->map->notation.decimal, &e->arena);
+        (void)csv_list_split(e->map, text, &e->arena, &v);
+        for (size_t k = 0; k < v.n_list; k++)
+            add_identity(e, (struct oneid_identity){e->places[i].column->ns->name, v.list[k]});
+    }
+}
+
+const struct oneid_event *csv_events_read_opt_out(struct csv_events *e, const struct csv_row *rows)
+{
+    size_t n = e->has_consents && !envelope_is_gone(rows) ? read_noes(e, rows) : 0;
+    if (n == 0)
+        return NULL;
+    struct bytes source = csv_role_value(e, rows, COLUMN_SOURCE);
+    if (source.len == 0 || source.len > SOURCE_MAX_LEN)
+        source = bytes_of_str(e->map->source);
+    e->out.event = (struct oneid_event){.size = sizeof e->out.event,
+                                        .ids = e->ids,
+                                        .source = {(const char *)source.data, source.len},
+                                        .consents = (const void *)e->consents.data,
+                                        .n_consents = n};
+    read_identities(e, rows);
+    return e->out.event.n_ids == 0 && csv_is_total(rows) ? NULL : &e->out.event;
+}
+
+const struct oneid_event *csv_events_salvage_opt_out(struct csv_events *e,
+                                                     const struct csv_row *rows)
+{
+    static const struct oneid_event UNREADABLE = {.size = sizeof UNREADABLE};
+    if (!e->has_consents || rows->is_footer)
+        return NULL;
+    bool is_order = e->given.first && e->given.first->line == rows->line;
+    return is_order ? csv_events_read_opt_out(e, rows) : &UNREADABLE;
 }
 
 void csv_consents_note_refusal(struct csv_events *e, const struct csv_row *rows,
                                struct complaint *why)
 {
     static const char NOTE[] = CSV_LOST_OPTOUT;
-    if (!withdraws(e, rows))
+    const struct oneid_event *no = csv_events_read_opt_out(e, rows);
+    if (!no || no->n_ids > 0)
         return;
     size_t len = strnlen(why->reason, sizeof why->reason - sizeof NOTE);
     while (len > 0 && ((uint8_t)why->reason[len] & 0xC0) == 0x80) /* not within a character */

@@ -123,7 +123,7 @@ bool csv_line_leaves(const struct csv_events *e, const struct csv_row *row);
 
 /* Gives the event its statements. False: refused. */
 bool csv_consents_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why);
-/* If the refused rows withdraw a consent, adds to the reason that this has not counted. */
+/* If the refused rows withdraw a consent and name nobody, adds that to the reason. */
 void csv_consents_note_refusal(struct csv_events *e, const struct csv_row *rows,
                                struct complaint *why);
 

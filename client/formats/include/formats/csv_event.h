@@ -54,6 +54,14 @@ void csv_events_rewind(struct csv_events *e, struct csv *csv);
  * column counts cells. */
 struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *row,
                                   struct complaint *why);
+/* For rows that are refused or left out: an event with only their noes, their source, and their
+ * readable identities, the strongest first. It may have no identity. It takes the place of the
+ * event of csv_events_read. NULL: they say no to nothing. */
+const struct oneid_event *csv_events_read_opt_out(struct csv_events *e, const struct csv_row *rows);
+/* The same for rows that csv_events_next has refused. If their cells cannot be told apart, they may
+ * say no: the event is then empty. */
+const struct oneid_event *csv_events_salvage_opt_out(struct csv_events *e,
+                                                     const struct csv_row *rows);
 
 /* --- how rows were read; `rows` are those that csv_events_next gave, and `row` is one of them */
 

@@ -89,5 +89,8 @@ typedef void (*effects_line_cb)(void *ctx, struct emit *e, uint64_t line);
 /* Null unless a row's effect was told. `emit_line` may be NULL. */
 void effects_emit(struct emit *e, const char *key, const struct effects *all,
                   effects_line_cb emit_line, void *ctx);
+/* The tallies by enum doubt, as the key `doubts`. Nothing if all are empty. */
+void effects_emit_doubts(struct emit *e, const struct effects_tally *doubts,
+                         effects_line_cb emit_line, void *ctx);
 
 #endif

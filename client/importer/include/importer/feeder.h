@@ -9,12 +9,14 @@
 #include <importer/effects.h>
 #include <importer/parcel.h>
 #include <importer/table.h>
+#include <proto/doubt.h>
 
 struct feeder_plan {
     struct oneid_client *client; /* without restrictions */
     size_t in_flight;
     bool keeps_texts;   /* for `refuse` */
     bool wants_effects; /* only for an owner who may read people's data */
+    bool may_not_read;  /* the owner is not told the doubts of shards */
     void *ctx;
     /* `text` is the line; empty if it must not be stored. */
     void (*refuse)(void *ctx, uint64_t line, const struct complaint *c, struct bytes text);
@@ -26,6 +28,8 @@ struct feeder_plan {
     void (*on_room)(void *ctx);
     /* The same for a line of feeder_send_parcel with a tag. */
     void (*on_settled)(void *ctx, void *tag);
+    /* May be NULL. Tells of a line's set of doubts, before it is settled. */
+    void (*on_doubts)(void *ctx, uint64_t line, uint32_t doubts);
     effects_line_cb emit_line; /* NULL: a line is its number */
     /* The import's name in the cluster's list; it must outlive the feeder. NULL: no undo. */
     const char *file;
@@ -61,6 +65,8 @@ struct feeder {
     uint64_t short_spends;          /* among the rejected lines */
     struct effects_tally erased;    /* rows of a list that are left out, and not rejected */
     struct effects_tally unmatched; /* refunds that found no order that counts */
+    struct effects_tally doubts[DOUBTS];
+    uint64_t opt_outs; /* rows that are refused or left out, and whose noes count */
     struct sequels sequels;
     struct effects effects;
     struct balances balances;

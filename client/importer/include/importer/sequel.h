@@ -19,11 +19,14 @@ struct sequel_plan {
     size_t n_sets;
     /* Of the mapping, if the row's message id stays when that is corrected; else 0. */
     uint64_t mapping;
-    uint64_t row;   /* names it under every mapping, if it has a time; else 0 */
-    bool counts;    /* the row has a plain event or a counter */
-    bool adds;      /* it has a counter, and a message id that `event` or `key` would change */
-    bool has_seq;   /* its `seq` is the key of events, not a declared field */
-    bool has_words; /* it has consents, or is a list's row with tags under RULES_PROGRAMME */
+    uint64_t row;    /* names it under every mapping, if it has a time; else 0 */
+    bool counts;     /* the row has a plain event or a counter */
+    bool adds;       /* it has a counter, and a message id that `event` or `key` would change */
+    bool has_seq;    /* its `seq` is the key of events, not a declared field */
+    bool has_words;  /* it has consents, or is a list's row with tags under RULES_PROGRAMME */
+    bool lacks_key;  /* it counts, and nothing but its text or its position names it */
+    bool is_bare;    /* it has only identities and amounts, so another text is another event */
+    bool is_opt_out; /* the row is refused or left out, and the event has only its noes */
     struct oneid_value refunded; /* as in struct csv_event */
     const char *key; /* the name of the event's key, with `refunded`; it must outlive the sequel */
     const char *scopes[RECORD_KEY_PARTS_MAX - 1]; /* and of its other parts, or NULL */
@@ -42,6 +45,8 @@ struct sequels {
     void (*on_end)(void *ctx, const struct oneid_result *r, enum oneid_code code);
     /* Of a refund, or of the row's traits when they follow, if the row has asked for its own. */
     void (*on_effect)(void *ctx, const struct oneid_effect *e);
+    /* Of a message that has some (proto/doubt.h). */
+    void (*on_doubts)(void *ctx, const struct oneid_outcome *out);
     bool shard_tests_balances; /* the cluster's rules know `is_opening` */
     bool shard_adds_balances;  /* and `adds_balance` */
     bool adds_balances;        /* also for people who have the counter */

@@ -61,6 +61,7 @@ struct table {
     msec_t begun_ms;         /* the `updated` of changes without any time */
     msec_t corrected_ms;     /* the `updated` of all records with --correct; else 0 */
     /* Of the current row. */
+    bool was_read; /* it has reached csv_events_read */
     char message_id[MESSAGE_ID_MAX + 1];
     struct buf traits, sets, fields; /* struct oneid_value */
 };
@@ -70,7 +71,7 @@ struct table_event {
     struct oneid_event event; /* with a message id */
     struct sequel_plan sequel;
     const struct complaint *left_out; /* the cells that event.ignored stands for */
-    bool is_unpaid;                   /* nothing is sent */
+    bool is_unpaid;                   /* the row itself is not sent */
     bool is_record, is_refund, is_left_out, has_unsplit; /* as in struct csv_event */
     /* Only after a pause. An early order is to be sent, not noted: it comes again when it is whole.
      * It then `was_begun`, also with CSV_REFUSED; if it `was_sent`, it is only to be noted. */
@@ -103,7 +104,8 @@ enum error_code table_fill(struct table *t, struct error *err);
 bool table_is_sampling(const struct table *t);
 /* Might a pause of the input release rows? The table may be closed. */
 bool table_awaits_pause(const struct table *t);
-/* With CSV_ROW, `out` borrows until the next call or table_fill. */
+/* With CSV_ROW, `out` borrows until the next call or table_fill. If the row is refused or unpaid,
+ * `out->sequel.is_opt_out` says that its event is to be sent all the same. */
 enum csv_status table_next(struct table *t, struct csv_row *row, struct table_event *out,
                            struct complaint *why);
 
