@@ -215,6 +215,11 @@ static void take_row(struct run *r)
         r->has_read_all = true;
         break;
     }
+    if (status <= CSV_REFUSED && e.sequel.is_opt_out) {
+        exchange_charge(r->errand.x, 1);
+        (void)feeder_send_parcel(&r->feeder, row.line,
+                                 &(struct parcel){.event = e.event, .sequel = e.sequel}, NULL);
+    }
 }
 
 /* --- turns --- */
@@ -352,6 +357,7 @@ static void start_sending(struct errand *a)
                                .in_flight = IN_FLIGHT,
                                .keeps_texts = true,
                                .wants_effects = errand_may_read(a),
+                               .may_not_read = !errand_may_read(a),
                                .ctx = r,
                                .refuse = tell_refusal,
                                .leave_out = tell_left_out,

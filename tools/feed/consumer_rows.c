@@ -137,6 +137,21 @@ static void withhold(void *ctx, const struct balances_withheld *w)
               "partition=%d offset=%" PRId64 " counter=%s", m->partition, m->offset, w->counter);
 }
 
+/* A feed names a row by its position, so an equal row is only a replay. */
+static void on_doubts(void *ctx, uint64_t line, uint32_t doubts)
+{
+    struct consumer *c = ctx;
+    const rd_kafka_message_t *m = c->window.entries[line % OFFSETS_WINDOW].message;
+    doubts = doubt_pace_take(&c->doubt_pace, doubts & ~doubt_bit(DOUBT_EQUAL_ROW),
+                             loop_now(c->process->loop));
+    for (enum doubt d = 0; d < DOUBTS; d++) {
+        if (doubts & doubt_bit(d))
+            log_event(c->process->log, LOG_LEVEL_WARN, "feed_doubt",
+                      "kind=%s partition=%d offset=%" PRId64 " row=%" PRIu64, DOUBT_WORDS[d].name,
+                      m->partition, m->offset, line / OFFSETS_WINDOW);
+    }
+}
+
 /* --- rows --- */
 
 /* The feeder does not say which rows have failed, so all that end after a failure are sent again.
@@ -190,6 +205,7 @@ static void read_row(struct consumer *c)
         c->counts.unpaid++;
     else
         c->has_row = true;
+    c->has_row |= status <= CSV_REFUSED && c->row.sequel.is_opt_out;
 }
 
 /* A spend that overtook the points which it needs would be refused for good. */
@@ -208,11 +224,12 @@ static bool send_row(struct consumer *c)
 bool consumer_send(struct consumer *c)
 {
     while (c->current) {
-        if (c->feeder.failure || c->current->has_failed)
+        bool owes_no = c->has_row && c->row.sequel.is_opt_out; /* also if its row stops the feed */
+        if (c->feeder.failure || (c->current->has_failed && !owes_no))
             end_message(c, false);
         else if (c->n_rejects >= REJECTS_IN_FLIGHT || (c->has_row && !send_row(c)))
             return false;
-        else if (!c->feeder.failure)
+        else if (!c->feeder.failure && !c->current->has_failed)
             read_row(c);
     }
     return true;
@@ -270,6 +287,7 @@ enum error_code consumer_open_rows(struct consumer *c, struct error *err)
                                      .ctx = c,
                                      .refuse = refuse,
                                      .withhold = withhold,
+                                     .on_doubts = on_doubts,
                                      .on_settled = on_settled,
                                      .rules = c->contact.rules,
                                      .skips_erased = true};

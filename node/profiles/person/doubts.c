@@ -138,7 +138,7 @@ uint32_t doubts_of_record(struct machine *m, const struct effect_event *e)
     if (is_other_order(m->o.schema, was, v))
         return doubt_bit(DOUBT_SAME_NUMBER);
     bool is_ranked = v->flags & (VERSION_HAS_UPDATED | VERSION_IS_ORIGINAL);
-    return !is_ranked && effect_differs(e->plan ? &e->plan->now : was, v)
+    return !is_ranked && effect_differs(e->plan ? &e->plan->now : was, v, &m->scratch)
                ? doubt_bit(DOUBT_LOST_VERSION)
                : 0;
 }

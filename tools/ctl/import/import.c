@@ -80,12 +80,16 @@ static void emit_place(void *ctx, struct emit *e, uint64_t place)
     emit_unsigned(e, "line", line_at(place));
 }
 
-static void show_place(const void *ctx, uint64_t place)
+static void print_place(const struct import *m, FILE *out, uint64_t place)
 {
-    const struct import *m = ctx;
     bool has_file = m->options->n_args > 1;
-    show_text(stdout, oneid_str_of(has_file ? path_at(m, place) : "line"));
-    (void)printf("%c%" PRIu64, has_file ? ':' : ' ', line_at(place));
+    show_text(out, oneid_str_of(has_file ? path_at(m, place) : "line"));
+    (void)fprintf(out, "%c%" PRIu64, has_file ? ':' : ' ', line_at(place));
+}
+
+static void show_place(const void *import, uint64_t place)
+{
+    print_place(import, stdout, place);
 }
 
 /* --- refusals --- */
@@ -314,6 +318,8 @@ static void read_table(struct import *m)
             wait_for_answers(m);
             return;
         }
+        if (status <= CSV_REFUSED && e.sequel.is_opt_out)
+            take_parcel(m, &(struct parcel){.event = e.event, .sequel = e.sequel});
     }
 }
 
@@ -341,6 +347,9 @@ static void print_left_out(const struct feeder *f)
     if (f->refunds_not_made > 0)
         (void)printf("refunds: %" PRIu64 " left out, until their status says that they were made\n",
                      f->refunds_not_made);
+    if (f->opt_outs > 0)
+        (void)printf("opt-outs: %" PRIu64 " taken from rows that were refused or left out\n",
+                     f->opt_outs);
 }
 
 /* No answer tells whether somebody else has the order, so a correction's new ones are doubtful. */
@@ -404,6 +413,23 @@ static void print_notes(const struct import *m)
                      s->counted);
 }
 
+static void print_doubts(const struct import *m, FILE *out)
+{
+    for (enum doubt d = 0; d < DOUBTS; d++) {
+        const struct effects_tally *t = &m->feeder.doubts[d];
+        if (t->rows == 0)
+            continue;
+        (void)fprintf(out, "%s: %" PRIu64 " time%s, %s", DOUBT_WORDS[d].name, t->rows,
+                      plural(t->rows), DOUBT_WORDS[d].text);
+        for (size_t i = 0; i < t->n_first; i++) {
+            (void)fputs(i ? ", " : ": ", out);
+            print_place(m, out, t->first[i].line);
+        }
+        (void)fprintf(out, "%s\n  %s\n", t->rows > t->n_first ? ", ..." : "",
+                      DOUBT_WORDS[d].advice);
+    }
+}
+
 static void print_summary(const struct import *m, bool is_complete)
 {
     const struct feeder *s = &m->feeder;
@@ -430,6 +456,7 @@ static void print_summary(const struct import *m, bool is_complete)
     if (s->accepted > 0)
         news_show_summary(&m->setup.news);
     /* Programs read the summary of JSON lines as one line. */
+    print_doubts(m, m->is_table ? stdout : stderr);
     if (!m->is_table && isatty(STDOUT_FILENO) != 1)
         return;
     if (s->refused_links + s->sequels.refused > 0)
@@ -477,7 +504,7 @@ static int conclude(struct import *m, int status)
     if (status == EXIT_OK && m->rejects.n > 0 &&
         m->feeder.accepted + m->feeder.duplicates + m->feeder.short_spends == 0) {
         bool may_be_table = !m->is_table && m->feeder.sent == 0;
-        complain("nothing came in%s",
+        complain("nothing came in%s%s", m->feeder.opt_outs > 0 ? " but opt-outs" : "",
                  may_be_table ? "; if these are the rows of a table, not events, add --guess" : "");
         return EXIT_PROBLEM;
     }

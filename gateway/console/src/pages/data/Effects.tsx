@@ -37,11 +37,57 @@ const t = texts({
     (n: string, trait: string) => `Rows whose “${trait}” lost to a value of a better source or a later time: ${n}.`,
     (n: string, trait: string) => `${n} 行的“${trait}”未生效，因为已有来源优先级更高或时间更新的值。`,
   ],
+  optOuts: [
+    (n: string) => `Opt-outs taken from rows that were refused or left out: ${n}.`,
+    (n: string) => `有 ${n} 行被拒绝或未导入，但其中的退订已生效。`,
+  ],
   lines: [(list: string) => `In the rows ${list}`, (list: string) => `行号：${list}`],
   unknown: ['The cluster did not tell what these rows have changed.', '集群未返回这些行造成的变动。'],
   untold: [
     (n: string) => `Rows whose changes the cluster did not tell: ${n}.`,
     (n: string) => `有 ${n} 行造成的变动未知。`,
+  ],
+});
+
+/** By kind (docs/reference/doubts.md). */
+const doubtTexts: Record<string, (n: string) => string> = texts({
+  lost_version: [
+    (n: string) => `Orders that differ from the stored one, which stays: ${n}. Give the time of each change.`,
+    (n: string) => `${n} 笔订单与已有订单不一致，已有订单保持不变。请提供每次变更的时间。`,
+  ],
+  same_number: [
+    (n: string) => `Orders whose number the person has from another shop or time: ${n}. Only one of the two counts.`,
+    (n: string) => `${n} 笔订单与该客户在其他店铺或其他时间的订单同号，两笔中只计入一笔。`,
+  ],
+  repeated_no: [
+    (n: string) =>
+      `Rows that repeated an undated no, and ended a later yes: ${n}. ` +
+      'If the no is the old one, undo the import. Give each no its date.',
+    (n: string) => `${n} 行重复了未注明日期的退订，使客户后来的同意失效。如果是旧的退订，请撤销导入，并为退订注明日期。`,
+  ],
+  taken_back: [
+    (n: string) =>
+      `Rows that replaced a value from a handover or an update: ${n}. ` +
+      'If the file is out of date, undo the import, and correct the system that made the file.',
+    (n: string) => `${n} 行覆盖了通过交接或批量更新设置的值。如果文件已过时，请撤销导入，并在来源系统中更正。`,
+  ],
+  no_key: [
+    (n: string) =>
+      `Rows without a number that have counted: ${n}. ` +
+      'If an earlier file had them with other text, they now count twice: undo the import.',
+    (n: string) => `${n} 行没有单号，已计入。如果之前的文件已包含这些行而内容略有不同，它们会重复计入，请撤销导入。`,
+  ],
+  equal_row: [
+    (n: string) =>
+      `Rows without a number that were skipped, because an earlier import had equal rows: ${n}. ` +
+      'If they are other events, give them a time or a number.',
+    (n: string) => `${n} 行没有单号，且与之前导入的行完全相同，已跳过。如果它们是新的记录，请补充时间或单号。`,
+  ],
+  lost_opt_out: [
+    (n: string) =>
+      `Rows whose opt-out may be lost, because they name nobody or cannot be read: ${n}. ` +
+      'Correct them, and import the file again.',
+    (n: string) => `${n} 行无法识别客户或无法读取，其中的退订可能未生效。请更正后重新导入。`,
   ],
 });
 
@@ -95,6 +141,17 @@ function Warning({ of: { rows, first }, say }: { of: Tally; say: (n: string) => 
 export function Merges({ effects }: { effects: Summary['effects'] }): JSX.Element | null {
   if (!effects) return null;
   return <Warning of={effects.people.merging} say={() => t.merges(format.number(effects.people.merges))} />;
+}
+
+export function Doubts({ summary: { doubts, opt_outs } }: { summary: Summary }): JSX.Element {
+  return (
+    <>
+      {Object.entries(doubts ?? {}).map(([kind, tally]) => (
+        <Warning key={kind} of={tally} say={doubtTexts[kind] ?? ((n) => `${kind}: ${n}`)} />
+      ))}
+      {opt_outs !== undefined && <Notice tone="plain">{t.optOuts(format.number(opt_outs))}</Notice>}
+    </>
+  );
 }
 
 export function Effects({ effects }: { effects: Summary['effects'] }): JSX.Element {

@@ -10,7 +10,7 @@ import { Progress, Table } from '../../ui/data';
 import { Card, Stat } from '../../ui/layout';
 import { Failure, Notice } from '../../ui/states';
 import { Balances } from './Balances';
-import { Effects, Merges } from './Effects';
+import { Doubts, Effects, Merges } from './Effects';
 import { Details } from './Findings';
 import { automationsText } from './Questions';
 import { refusedFile } from './refusedFile';
@@ -187,7 +187,7 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
   const { file } = work.upload;
   const stops = summary?.reconciliation?.stops ?? [];
   const status = useRef<HTMLSpanElement>(null);
-  const isEmpty = stage === 'done' && summary?.accepted === 0 && summary.duplicates === 0;
+  const isEmpty = stage === 'done' && summary?.accepted === 0 && summary.duplicates === 0 && !summary.opt_outs;
   const title = (
     <span ref={status} class="row data-stage" role="status" tabIndex={-1}>
       {isRunning(now) && <LoaderCircle size={16} class="spin" />}
@@ -233,6 +233,7 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
           ))}
         </Notice>
       )}
+      {summary && <Doubts summary={summary} />}
       {summary?.effects !== undefined && summary.sent > 0 && <Effects effects={summary.effects} />}
       {refused.length > 0 && (
         <Refusals

@@ -19,6 +19,7 @@ const t = texts({
   refused: ['Event refused', '事件被拒绝'],
   request: ['Request refused', '请求被拒绝'],
   ignored: ['Part ignored', '部分被忽略'],
+  doubt: ['Doubtful result', '结果存疑'],
   refusedAll: ['Refused events', '被拒绝的事件'],
   requestAll: ['Refused requests', '被拒绝的请求'],
   ignoredAll: ['Ignored parts', '被忽略的内容'],
@@ -41,14 +42,17 @@ const t = texts({
 
 type Reason = List['ignored'][number];
 
-const TONES = { refused: 'bad', request: 'bad', ignored: 'warn' } as const;
+const TONES = { refused: 'bad', request: 'bad', ignored: 'warn', doubt: 'warn' } as const;
 const KINDS = ['refused', 'request', 'ignored'] as const;
 const STEP = 10;
 /** It begins the source of an account's events that name none. */
 const ACCOUNT = 'account--';
 
-const kindOf = ({ what }: Reason): (typeof KINDS)[number] =>
-  what.startsWith('refused: ') ? 'refused' : what.startsWith('refused request: ') ? 'request' : 'ignored';
+function kindOf({ what }: Reason): keyof typeof TONES {
+  if (what.startsWith('doubt: ')) return 'doubt';
+  return what.startsWith('refused: ') ? 'refused' : what.startsWith('refused request: ') ? 'request' : 'ignored';
+}
+
 const sumOf = (reasons: Reason[]): string => format.number(reasons.reduce((sum, { count }) => sum + count, 0));
 const badgeOf = (reason: Reason): JSX.Element => <Badge tone={TONES[kindOf(reason)]}>{t[kindOf(reason)]}</Badge>;
 
@@ -57,7 +61,7 @@ function Source({ name, reasons }: { name: string; reasons: Reason[] }): JSX.Ele
   const textOf = (reason: Reason): JSX.Element => (
     <>
       <div class="data-narrow">{badgeOf(reason)}</div>
-      {plain(reason.what.replace(/^refused( request)?: /, ''))}
+      {plain(reason.what.replace(/^(refused( request)?|doubt: \w+): /, ''))}
     </>
   );
   return (
