@@ -1,0 +1,224 @@
+"""Opt-outs in rows that do not come in, doubtful results, and dry runs on routes that have none."""
+import datetime
+import json
+import pathlib
+import re
+import time
+import unittest
+
+from described import Described
+from feeding import Feed
+from harness import ALL_RIGHTS, KEY, PATIENT, SharedClusterTest
+from kafka_broker import Broker, needs_kafka
+from test_gateway_imports import TYPE, form
+
+SCHEMA = """identities:
+  - {name: member, limit: 1}
+  - {name: order, limit: 100}
+  - {name: phone, limit: 3, normalize: phone}
+traits: [{name: guide, type: enum}, {name: city, type: enum}, {name: points, type: counter}]
+consents: {marketing: [email, sms]}
+events:
+  order:
+    key: order_no
+    fields: {order_no: text, amount: number, shop: enum}
+    metrics: [count, sum(amount)]
+    keep_days: 400
+"""
+SOURCES = {"test": (KEY, ALL_RIGHTS), "till": ("till", "write, import"),
+           "narrow": ("narrow", ALL_RIGHTS, None, "mask: [phone]")}
+OPTIONS = {"nodes": 1, "shards": 2, "schema": SCHEMA, "gateways": 1, "sources": SOURCES}
+DAY = str(datetime.date.today() - datetime.timedelta(9))
+HEAD = "no,m,p,t,s,sum,sms\n"
+ORDERS = """event: order
+columns: {no: field order_no, m: id member, p: id phone, t: time, s: void, sum: field amount,
+          sms: consent marketing.sms}
+values: {s: {已完成: stands, 待付款: unpaid, test: leave_out}}
+"""
+LIST = "source: crm\ncolumns: {m: id member, sms: consent marketing.sms}"
+GUIDES = "source: crm\ncolumns: {m: id member, g: trait guide, c: trait city}"
+
+
+def doubts_of(summary):
+    return {kind: [row["line"] for row in rows["first"]] for kind, rows in summary.get("doubts", {}).items()}
+
+
+def order(member, amount, ts=f"{DAY}T10:00:00", **more):
+    return {"ids": {"member": member}, "ts": ts, "event": {"name": "order", "order_no": "A", "amount": amount, **more}}
+
+
+class RowsCase(SharedClusterTest):
+    """Each case has people of its own."""
+
+    options = OPTIONS
+
+    def run_import(self, text, mapping, *options):
+        file, map_file = (pathlib.Path(self.cluster.folder, name) for name in ("rows.txt", "rows.yml"))
+        file.write_text(text, "utf-8")
+        map_file.write_text(mapping, "utf-8")
+        return self.cluster.ctl("import", str(file), "--map", str(map_file), *options, *PATIENT, check=False)
+
+    def load(self, text, mapping, *options):
+        out = self.run_import(text, mapping, "--json", *options)
+        self.assertTrue(out.stdout, out.stderr)
+        return json.loads(out.stdout)
+
+    def upload(self, text, mapping, key=KEY):
+        api = Described(self.cluster.gateway_ports[0], KEY)
+        return api.post("/v1/imports", form(file=text, mapping=mapping), headers=TYPE, key=key)[-1]["summary"]
+
+    def post(self, event, key=KEY):
+        answer = Described(self.cluster.gateway_ports[0], KEY).post("/v1/events", json.dumps(event).encode(), key=key)
+        self.assertEqual(answer["refusals"], [])
+        return [doubt["code"] for doubt in answer.get("doubts", [])]
+
+    def subscribe(self, city, people):
+        self.cluster.events([{"ids": ids, "traits": {"city": city}, "consent": {"marketing": True}} for ids in people])
+
+    def reached(self, city):
+        return self.cluster.count(f"city = {city} and consent(marketing.sms)")
+
+    def say_yes_again(self, member, city):
+        def holds():
+            now = time.time_ns() // 10**6
+            self.post({"message_id": f"yes-{now}", "ids": {"member": member}, "source": "web",
+                       "traits": {"city": city}, "consent": {"marketing.sms": {"given": True, "at": str(now)}}})
+            return self.reached(city) == 1
+
+        self.cluster.wait(holds, "the yes is later than the no")
+
+    def exists(self, key):
+        return self.cluster.ctl("get", key, *PATIENT, check=False).returncode == 0
+
+    def wait_warning(self, name, source):
+        self.cluster.wait(lambda: any(w["warning"] == name and source in w["text"].split(": ")[-1]
+                                      for w in self.cluster.json("check", "--quick", check=False)["warnings"]), name)
+
+
+class RowsTest(RowsCase):
+    def test_ten_opt_outs_give_ten(self):
+        for n, send in enumerate((self.load, self.upload, lambda *file: self.load(*file, "--group"))):
+            m, phone = f"ten{n}", f"139001800{n}"
+            self.subscribe(m, [{"member": f"{m}-{i}", "phone": f"{phone}{i}"} for i in range(10)])
+            summary = send(HEAD + f"""A0,{m}-0,,{DAY},已完成,much,no
+A1,{m}-1,,{DAY},已完成,10,no
+A2,{m}-2,,{DAY},待付款,10,no
+A3,{m}-3,,{DAY},test,10,no
+A4,{m}-4,,someday,已完成,10,no
+A5,{m}-5,,1990-01-01,已完成,10,no
+A6,{m}-6,1.39E+10,{DAY},已完成,10,no
+A7,,{phone}7,{DAY},待付款,10,no
+A8,{m}-new,{phone}8,{DAY},待付款,10,no
+A9,{m}-9,,{DAY},已完成,10,no
+A9,short
+A9,{m}-9,,{DAY},已完成,,no
+B1,,139****0000,{DAY},待付款,10,no
+B2,{m}-yes,,{DAY},待付款,10,yes
+""", ORDERS)
+            self.assertEqual(self.reached(m), 0)
+            self.assertEqual([summary[key] for key in ("accepted", "rejected", "opt_outs")], [1, 6, 8])
+            self.assertEqual(doubts_of(summary), {"lost_opt_out": [12, 14]})
+            self.assertFalse(self.exists(f"member:{m}-new") or self.exists(f"member:{m}-yes"))
+        self.cluster.ctl("import", "undo", summary["import"]["id"], "--yes", *PATIENT)
+        self.assertEqual(self.reached(m), 10)
+
+    def test_a_no_waits_for_its_person_and_counts_once(self):
+        text, mapping = f"{HEAD}W1,,13900190001,{DAY},待付款,10,no\n", ORDERS.replace("field order_no", "id order")
+        self.assertIn("opt-outs: 1 taken", self.run_import(text, mapping).stdout)
+        self.subscribe("waits", [{"member": "waits", "phone": "13900190001"}])
+        self.assertEqual(self.reached("waits"), 0)
+        self.say_yes_again("waits", "waits")
+        self.load(text, mapping)
+        self.assertEqual(self.reached("waits"), 1)
+
+    def test_a_no_brings_no_erased_person_back(self):
+        self.subscribe("gone", [{"member": "gone"}])
+        self.cluster.ctl("erase", "member:gone", "--yes", *PATIENT)
+        summary = self.load(f"{HEAD}G1,gone,,{DAY},待付款,10,no\n", ORDERS)
+        self.assertEqual((summary["rejected"], doubts_of(summary), self.exists("member:gone")), (0, {}, False))
+
+    def test_a_repeated_no_that_ends_a_yes_is_named(self):
+        self.subscribe("again", [{"member": "again"}])
+        text = "m,sms\nnever,no\nagain,no\n"
+        self.assertEqual(doubts_of(self.load(text, LIST)), {})
+        self.say_yes_again("again", "again")
+        summary = self.upload(text, LIST)
+        self.assertEqual((doubts_of(summary), self.reached("again")), ({"repeated_no": [3]}, 0))
+        self.cluster.ctl("import", "undo", summary["import"]["id"], "--yes", *PATIENT)
+        self.assertEqual(self.reached("again"), 1)
+
+    def test_a_list_that_takes_a_handover_back_is_named(self):
+        """Case 125, for lists."""
+        self.load("m,g,c\nh1,old,a\nh2,old,a\nh3,other,a\nh4,old,a\n", GUIDES)
+        self.cluster.ctl("update", "guide = old", "--set", "guide=heir", "--job", "handover", *PATIENT)
+        self.cluster.events([{"ids": {"phone": "13900190002"}}, {"ids": {"member": "h1", "phone": "13900190002"}}])
+        out = self.run_import("m,g,c\nh1,old,b\nh2,heir,b\nh3,third,b\n", GUIDES)
+        self.assertRegex(out.stdout, r"taken_back: 1 time, .*: line 2\n")
+        self.assertEqual(doubts_of(self.load("m,g,c\nh2,third,b\n", GUIDES)), {})
+        self.assertEqual(doubts_of(self.upload("m,g,c\nh4,old,b\n", GUIDES, key="till")), {})
+        self.wait_warning("events_doubtful", "crm")
+        self.assertRegex(self.cluster.ctl("ignored").stdout, r"2 .* crm +doubt: taken_back")
+
+    def test_an_order_that_changes_back_is_named(self):
+        self.assertEqual([self.post(order("back", amount)) for amount in (100, 80, 80, 100)],
+                         [[], [], [], ["lost_version"]])
+        self.assertEqual([self.post(order("back", 100), key) for key in ("till", "narrow")], [[], []])
+        self.assertEqual(self.post(order("back", 70, updated=f"{DAY}T11:00:00")), [])
+        self.assertRegex(self.cluster.events([order("back", 100)]).stderr, "lost_version: 1 time, .*: line 1")
+        line = f"event_doubt kind=lost_version one_id={self.cluster.json('get', 'member:back')['one_id']}"
+        self.cluster.wait(lambda: any(line in self.cluster.log(name) for name in self.cluster.processes), line)
+
+    def test_one_number_in_two_shops_is_named(self):
+        self.assertEqual([self.post(order("shops", n, shop=shop)) for n, shop in enumerate("aab", 1)],
+                         [[], [], ["same_number"]])
+        self.assertEqual([self.post(order("times", 5, f"{DAY}T{at}")) for at in ("10:00:30", "10:00:00", "15:00:00")],
+                         [[], [], ["same_number"]])
+
+    def test_rows_without_a_key_are_named(self):
+        for member, key, expected in (("k1", "", {"no_key": [2], "equal_row": [3]}), ("k2", "key: [m, n]", {})):
+            mapping = "columns: {m: id member, n: add points, s: skip}\n" + key
+            text = f"m,n,s\n{member},5,%s\n{member}b,7,sent\n"
+            self.assertEqual(doubts_of(self.load(text % "sent", mapping)), {})
+            self.assertEqual(doubts_of(self.upload(text % "done", mapping)), expected)
+        bare = [doubts_of(self.load("m,n\nk1,9\n", "columns: {m: id member, n: add points}")) for _ in range(2)]
+        self.assertEqual(bare, [{}, {"equal_row": [2]}])
+
+    def test_check_warns_of_a_wrong_key(self):
+        self.assertEqual(self.cluster.http("POST", "/sa?token=wrong", b"data=e30", key=None).status, 403)
+        self.wait_warning("requests_refused", "(unknown)")
+
+    def test_a_dry_run_records_nothing(self):
+        body, http = json.dumps(order("dry", 5)).encode(), self.cluster.http
+        for query in ("dry_run=true", "preview=true", "dryRun=1", "preview", "dry_run=false&dry_run=true"):
+            self.assertEqual(http("POST", f"/v1/events?{query}", body).status, 400, query)
+        self.assertEqual(http("POST", "/v1/events", body, headers={"Dry-Run": "true"}).status, 400)
+        self.assertFalse(self.exists("member:dry"))
+        self.assertEqual(http("POST", "/v1/events?dry_run=false&trace=7", body).status, 200)
+        self.assertTrue(self.exists("member:dry"))
+        for route in ("POST /v1/track", "POST /v1/batch", "GET /sa.gif", "POST /debug", "POST /v1/imports",
+                      "POST /v1/segments/tag", "PUT /v1/segments/a", "DELETE /v1/segments/a", "PUT /v1/traits/a"):
+            answer = http(*f"{route}?preview=true".split())
+            self.assertEqual(answer.status, 400, route)
+            self.assertRegex(answer.body.decode(), "no such dry run|unknown parameter", route)
+
+
+@needs_kafka
+class FeedTest(RowsCase):
+    def test_a_feed_keeps_opt_outs_and_logs_doubts(self):
+        broker = Broker()
+        self.addCleanup(broker.close)
+        feed = Feed(self.cluster, broker, "orders", "rows", {"orders": ORDERS})
+        self.subscribe("fed", [{"member": f"f{i}"} for i in range(4)])
+        self.post(order("f0", 5))
+        rows = (("f0", "已完成", 1), ("f1", "待付款", 1), ("", "test", 1), ("f2", "test", 1), ("f3", "已完成", "much"))
+        feed.send([json.dumps({"no": "A", "m": m, "t": DAY, "s": s, "sum": n, "sms": "no"}).encode()
+                   for m, s, n in rows])
+        feed.start().settle([4])  # the refused row stops it
+        self.addCleanup(feed.stop)
+        self.cluster.wait(lambda: self.reached("fed") == 0, "all have opted out")
+        self.assertEqual(set(re.findall(r"feed_doubt kind=(\w+) partition=0 offset=(\d)", feed.log())),
+                         {("same_number", "0"), ("lost_opt_out", "2")})
+
+
+if __name__ == "__main__":
+    unittest.main()
