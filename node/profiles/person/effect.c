@@ -138,8 +138,8 @@ static void tell_record(struct machine *m, const struct effect_event *e, const s
     out->amount_before = amount_of(m->o.schema, &before);
     out->amount_after = amount_of(m->o.schema, &after);
     out->is_moved = out->stood && out->stands && before.ts != after.ts;
-    out->differs =
-        was && after.state != STANDING_RETIRED && effect_differs(now, &e->record->version, &m->scratch);
+    out->differs = was && after.state != STANDING_RETIRED &&
+                   effect_differs(now, &e->record->version, &m->scratch);
     if (e->plan && e->plan->is_kept)
         out->warnings = warnings_of(m, e, &before, &after);
 }
