@@ -1,0 +1,143 @@
+"""The cluster of test_brand_year.py, with the ways in which a brand's systems and people reach it."""
+import csv
+import json
+import pathlib
+import subprocess
+
+from automating import NUMBERS, TravellingCluster, outcomes
+from browser import add_account, session_headers
+from harness import BIN, PATIENT, WAIT_S, read_files, with_clock
+from model_brand import NAMESPACES, by_strength
+from test_restore import iso
+from undoing import lines
+
+SCHEMA = """identities:
+  - {name: member, limit: 1}
+  - {name: tmall, limit: 5}
+  - {name: phone, limit: 2, over_limit: newest, normalize: phone}
+  - {name: email, limit: 1, over_limit: newest, normalize: email}
+traits:
+  - {name: guide, type: enum, merge: latest}
+  - {name: birth, type: date, merge: latest}
+  - {name: points, type: counter, min: 0, ledger: true, pending_days: 7, expires: {months: 36}}
+  - {name: bonus, type: counter, expires: {months: 12}}
+consents: {marketing: [email, sms]}
+events:
+  order:
+    key: order_no
+    fields: {order_no: text, amount: number}
+    metrics: [count, sum(amount)]
+    keep_days: 1100
+    earn: [{counter: points, of: amount, rate: 1, from: 2020-01-01}]
+  message: {passive: true, fields: {template: enum}, metrics: [count], keep_days: 400}
+"""
+PENDING_DAYS, UNDO_DAYS = 7, 30
+SETTINGS = f"limits: {{import_undo_days: {UNDO_DAYS}, scrub_seconds: 4}}\naccounts: ./accounts.yml\n"
+SOURCES = {"desk": ("desk", "read, adjust, update", None, "daily: {points: 1000000}"),
+           "guide": ("guide", "read, enrol", None, 'scope: "guide = g1", assign: {guide: g1}, daily: {enrol: 100}')}
+ROLES = {"member": "id member", "tmall": "id tmall", "phone": "id phone", "birth": "trait birth",
+         "balance": "balance points", "sms": "consent marketing.sms", "stop": "optout marketing.sms",
+         "order_no": "field order_no", "amount": "field amount", "spend": "spend points", "time": "time",
+         "updated": "updated"}
+REVENUE = "sum(order.amount, ever)"
+FIELDS = f"identities, points, pending(points), bonus, guide, {REVENUE}, consent(marketing.sms), history(step, 200)"
+
+
+def view_of(answer):
+    """Like Person.view of the model."""
+    if "measures" not in answer:
+        return answer
+    counters, measures = answer.get("counters", {}), answer["measures"]
+    return {"identities": by_strength(f"{ns}:{v}" for ns, values in answer["identities"].items() for v in values),
+            "points": counters.get("points", 0) + (measures["pending(points)"] or 0),
+            "bonus": counters.get("bonus", 0), "revenue": measures[REVENUE] or 0,
+            "consents": measures["consent(marketing.sms)"], "guide": answer.get("traits", {}).get("guide"),
+            "steps": outcomes(answer["history"]["step"])}
+
+
+class BrandCluster(TravellingCluster):
+    namespaces = NAMESPACES
+
+    def __init__(self, when, nodes):
+        super().__init__(when, nodes=nodes, replicas=nodes, schema=SCHEMA, sources=SOURCES, gateway_role="admin",
+                         gateway_options="console: true", limits=SETTINGS)
+        add_account(self, "analyst", "analyst")
+
+    def command(self, key, args):
+        """A client is too brief to meet a jump, so it need not read the clock's file at each call."""
+        return with_clock(args, self.clock) if key == "client" else super().command(key, args)
+
+    def views(self, keys):
+        out = self.ctl("get", "-", "--json", "--fields", FIELDS, *PATIENT, data="\n".join(keys) + "\n", check=False)
+        return dict(zip(keys, (view_of(json.loads(line)) for line in out.stdout.splitlines()), strict=True))
+
+    def totals(self):
+        """People, revenue and points, as the index has them at a moment without merges."""
+        measures, answer = f"count, sum({REVENUE}), sum(points), sum(pending(points))", {}
+
+        def is_exact():
+            answer.update(self.json("report", "true", "--measure", measures, *PATIENT))
+            return not answer["partial"] and not answer["in_flight_merges"]
+
+        self.wait(is_exact, "all shards report")
+        people, revenue, points, pending = (value or 0 for value in answer["rows"][0])
+        return [people, revenue, points + pending]
+
+    def one_ids(self, keys):
+        return [answer["one_id"] for answer in self.read(keys, "points")]
+
+    def take_posts(self):
+        posts = [self.receiver.posts.pop() for _ in range(len(self.receiver.posts))]
+        return {(post.key, *post.identities) for post in posts}
+
+    def stream(self, events, *flags):
+        """Sends them in their order, and returns the summary."""
+        return self.json("import", "-", "--in-flight", "1", *flags, *PATIENT, data=lines(events), check=False)
+
+    def mapping(self, columns):
+        path = pathlib.Path(self.folder, "mapping.yml")
+        event = {"event": "order"} if "order_no" in columns else {}
+        path.write_text(json.dumps({"columns": {name: ROLES[name] for name in columns}, **event}), encoding="utf-8")
+        return str(path)
+
+    def table(self, rows, *flags, check=True):
+        """Returns the summary."""
+        path, columns = f"{self.folder}/table.csv", [name for name in ROLES if any(name in row for row in rows)]
+        with open(path, "w", encoding="utf-8", newline="") as f:
+            writer = csv.DictWriter(f, columns)
+            writer.writeheader()
+            writer.writerows(rows)
+        return self.json("import", path, "--map", self.mapping(columns), *flags, *PATIENT, check=check)
+
+    def call(self, caller, path, body, method="POST"):
+        """Repeats the request after a 503, as the manual says."""
+        answers, access = [], (caller,) if caller in SOURCES else (None, session_headers(self, caller))
+
+        def is_answered():
+            answers.append(self.http(method, f"/v1/{path}", body, *access))
+            return answers[-1].status != 503
+
+        self.wait(is_answered, f"{path} is answered")
+        assert answers[-1].status in (200, 202), answers[-1].body
+        return answers[-1]
+
+    def adjust(self, key, **change):
+        self.call("desk", "people/adjust", {"key": key, "request_id": f"r{next(NUMBERS)}", "reason": "other", **change})
+
+    def archive(self, verb, *options):
+        command = [f"{BIN}/oneid-backup", verb, f"{self.folder}/archive", "-c", self.file, "--archive-key",
+                   f"{self.folder}/archive.secret", "--json", *options]
+        out = subprocess.run(self.command("client", command), stdin=subprocess.DEVNULL, capture_output=True,
+                             text=True, timeout=WAIT_S, check=False)
+        assert out.returncode == 0, out.stdout + out.stderr
+        return json.loads(out.stdout)
+
+    def back_up(self):
+        """Returns a time that has all earlier changes, and no later one."""
+        cut = self.archive("run")["restorable_ms"]
+        self.wait(lambda: self.seconds() * 1000 > cut + 500, "the cut has passed")
+        return iso(cut)
+
+    def files_with(self, values):
+        return [(path, value) for path, data in read_files(f"{self.folder}/data") for value in values
+                if value.encode() in data]

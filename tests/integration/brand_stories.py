@@ -1,0 +1,348 @@
+"""What happens to a brand in a year. Each act changes the cluster and the model's journal alike.
+
+A story is a generator, which yields after each act. Other stories go on in between. An act changes each person at
+most once, or only in ways that no automation tests, so it has one right result.
+"""
+import collections
+import dataclasses
+import itertools
+from datetime import date, datetime, time, timedelta
+
+import binlog
+from automating import message
+from brand import REVENUE, UNDO_DAYS
+from harness import PATIENT
+from model_brand import Message, Refund, Step, Version
+from undoing import lines
+
+ORDERS = binlog.Table("orders", {"order_no": binlog.TEXT, "member": binlog.TEXT, "tmall": binlog.TEXT,
+                                 "phone": binlog.TEXT, "amount": binlog.MONEY, "time": "datetime"})
+BRAKE = 3
+Sale = collections.namedtuple("Sale", "who time")
+
+
+def cells(*identities):
+    return dict(who.split(":") for who in identities)
+
+
+class Stories:
+    def __init__(self, test, rng, cluster, model):
+        self.test, self.rng, self.cluster, self.model = test, rng, cluster, model
+        self.numbers, self.seconds = itertools.count(1), itertools.count()
+        self.sent = []  # the events that the brand's systems can send again
+        self.sales = {}
+        self.open_imports = {}  # those that a story will undo, and their last days
+        self.reserved = set()  # identities that their own story merges, or needs later
+        self.erased = {}  # One-IDs, and the identities
+
+    # --- choices ---
+
+    def moment(self):
+        """Of this morning, and later each time. The cluster's clock is past noon."""
+        return datetime.combine(self.model.today, time(8)) + timedelta(seconds=next(self.seconds))
+
+    def phone(self):
+        return f"phone:+86139{self.rng.randrange(10000):04}{next(self.numbers):04}"
+
+    def newcomer(self, namespace="member"):
+        return f"{namespace}:card{next(self.numbers):05}", self.phone()
+
+    def birth(self):
+        return date(1990, 1, 1) + timedelta(self.rng.randrange(365))
+
+    def some(self, n, fits=lambda person: True):
+        people = [person for person in self.model.people() if fits(person)]
+        return self.rng.sample(people, min(n, len(people)))
+
+    def is_free(self, person):
+        return self.reserved.isdisjoint(person.identities)
+
+    def sale(self, who, spend, days_ago=0):
+        key = f"A{next(self.numbers)}"
+        self.sales[key] = Sale(who, self.moment() - timedelta(days_ago))
+        return Version(key, self.rng.randrange(200, 1200), spend)
+
+    def standing(self, n, fits=lambda order: True):
+        """Orders of different people."""
+        buyers = self.some(n, lambda person: any(map(fits, person.orders())))
+        return [self.rng.choice(list(filter(fits, person.orders()))) for person in buyers]
+
+    # --- the ways in ---
+
+    def event(self, *identities, **parts):
+        return message(*identities, **{"ts": self.moment().isoformat(), **parts})
+
+    def send(self, pairs):
+        """Each pair is an event, and the same for the journal."""
+        summary = self.cluster.stream([event for event, _ in pairs], "--no-undo")
+        self.test.assertEqual(summary["accepted"], len(pairs), summary)
+        self.sent += [event for event, _ in pairs]
+        self.model.journal += [entry for _, entry in pairs]
+
+    def note_import(self, summary, pairs):
+        batch = summary["import"]["id"]
+        self.model.journal += [dataclasses.replace(entry, batch=batch) for _, entry in pairs]
+        return batch
+
+    def table(self, pairs, *flags):
+        """Each pair is a row, and the same for the journal. Returns the import."""
+        batch = self.note_import(self.cluster.table([row for row, _ in pairs], *flags), pairs)
+        if "--backfill" in flags:
+            self.model.leave_out(batch)
+        return batch
+
+    def order_event(self, version):
+        who, when = self.sales[version.key]
+        state = {"amount": version.amount} if version.amount else {"void": True}
+        order = {"name": "order", "order_no": version.key, "updated": self.moment().isoformat(), **state}
+        spend = {"spend": {"points": version.spend}} if version.spend else {}
+        return self.event(who, ts=when.isoformat(), event=order, **spend), Message((who,), version=version)
+
+    def order_row(self, version, *more_identities):
+        who, when = self.sales[version.key]
+        row = {**cells(who, *more_identities), "order_no": version.key, "amount": version.amount, "time": when,
+               "updated": self.moment(), **({} if version.spend is None else {"spend": version.spend})}
+        return row, Message((who, *more_identities), version=version)
+
+    def member_row(self, ids):
+        birth, balance = self.birth(), self.rng.randrange(1, 9000)
+        return ({**cells(*ids), "birth": birth, "balance": balance, "sms": "yes"},
+                Message(ids, birth=birth, opening=balance, consent=(date.min, "agrees")))
+
+    def no(self, who, **more):
+        return Message((who,), consent=(self.model.today, "no"), **more)
+
+    def yes(self):
+        return {"marketing.sms": {"given": True, "at": self.moment().isoformat()}}
+
+    def join(self, customers):
+        pairs = []
+        for ids in customers:
+            birth, guide = self.birth(), self.rng.choice(("g1", "g2", "g3"))
+            pairs.append((self.event(*ids, traits={"birth": str(birth), "guide": guide}, consent=self.yes()),
+                          Message(ids, birth=birth, guide=guide, consent=(self.model.today, "agrees"))))
+        self.send(pairs)
+        return customers
+
+    def join_reserved(self, *namespaces):
+        customers = self.join([self.newcomer(namespace) for namespace in namespaces])
+        self.reserved.update(*customers)
+        return customers
+
+    def opt_out_at_desk(self, who):
+        self.cluster.adjust(who, opt_out=["marketing.sms"])
+        self.model.journal.append(self.no(who))
+
+    def enrol(self, phone):
+        self.cluster.call("guide", "people/enrol", {"key": phone, "request_id": f"e{next(self.numbers)}"})
+        self.model.journal.append(Message((phone,), enrolled_by="g1"))
+
+    def erase(self, identities):
+        self.erased[self.cluster.json("erase", identities[0], "--yes", *PATIENT)["one_id"]] = identities
+        self.model.erase(identities)
+
+    def keep_open(self, batch):
+        self.open_imports[batch] = self.model.today + timedelta(UNDO_DAYS - 1)
+        return batch
+
+    def undo(self, batch):
+        preview = self.cluster.json("import", "undo", batch, "--yes", *PATIENT)["preview"]
+        del self.open_imports[batch]
+        self.model.undo(batch)
+        return preview
+
+    def perhaps_undo(self, batch):
+        if self.rng.random() < 0.5:
+            self.keep_open(batch)
+            yield
+            self.undo(batch)
+        yield
+
+    # --- stories ---
+
+    def shopping(self):
+        """Orders in the app, paid partly with points. One member wants to spend a point too many."""
+        greedy, *buyers = (person.who for person in self.some(9))
+        most, *balances = (max(0, points) for points in self.cluster.points(greedy, *buyers))
+        refused = self.cluster.stream([self.event(greedy, spend={"points": most + 1})], "--no-undo")
+        self.test.assertEqual(refused["short"], 1)
+        self.send([self.order_event(self.sale(who, self.rng.choice((points, points // 2))))
+                   for who, points in zip(buyers, balances, strict=True)])
+        yield
+
+    def refunds(self):
+        cancelled, *returned = self.standing(4)
+        pairs = [self.order_event(Version(cancelled.key, None, None))]
+        for order in returned:
+            who, amount = self.sales[order.key].who, self.rng.randint(1, 40)
+            refund = {"name": "order", "order_no": order.key, "refund": f"R{next(self.numbers)}", "amount": amount}
+            pairs.append((self.event(who, event=refund), Message((who,), refund=Refund(order.key, amount))))
+        self.send(pairs)
+        yield
+
+    def corrections(self, n):
+        """New amounts for orders that were paid with points, by a system that knows nothing of points."""
+        return [Version(order.key, self.rng.randrange(200, 1200), None)
+                for order in self.standing(n, lambda order: order.spend)]
+
+    def evening_file(self):
+        card, phone = self.newcomer()
+        rows = [*map(self.order_row, self.corrections(4)), self.order_row(self.sale(card, None), phone)]
+        yield from self.perhaps_undo(self.table(rows))
+
+    def till_file(self):
+        """The till has taken the points already, whatever the balance is here."""
+        rows = [self.order_row(self.sale(person.who, self.rng.choice((None, 50, 3000)))) for person in self.some(5)]
+        yield from self.perhaps_undo(self.table(rows))
+
+    def database(self):
+        canal, messages = binlog.Canal(), []
+        pairs = [self.order_row(v) for v in (*self.corrections(3), self.sale(self.newcomer()[0], None))]
+        for row, _ in pairs[:-1]:
+            messages += canal.update(ORDERS, row["updated"], {**row, "amount": 1}, amount=row["amount"])
+        messages += canal.insert(ORDERS, self.moment(), pairs[-1][0])
+        summary = self.cluster.json("import", "-", "--envelope", "canal", "--table", "orders", "--map",
+                                    self.cluster.mapping(ORDERS.columns), *PATIENT, data=lines(messages))
+        yield from self.perhaps_undo(self.note_import(summary, pairs))
+
+    def old_shop(self):
+        """Its members and its orders are history. Two members have joined here meanwhile, and have their gift."""
+        known = self.join_reserved("member", "member")
+        yield
+        rows = [self.member_row(ids) for ids in (*known, *(self.newcomer() for _ in range(4)))]
+        self.reserved.update(*(entry.ids for _, entry in rows))
+        first = self.table(rows, "--backfill", "--add-balances")
+        yield from self.perhaps_undo(first)
+        self.table(rows, "--backfill", "--add-balances")
+        yield
+        orders = [self.sale(entry.ids[0], None, days_ago=400)._replace(amount=2000) for _, entry in rows[1:4]]
+        self.table([self.order_row(version) for version in orders], "--backfill")
+        yield
+
+    def wrong_list(self):
+        """Its people are welcomed, the receiver reports that, and a guide meets one of them."""
+        phones = [self.phone() for _ in range(8)]
+        self.reserved.update(phones)
+        batch = self.keep_open(self.table([self.member_row((phone,)) for phone in phones]))
+        yield
+        report = {"name": "message", "template": "greet"}
+        self.cluster.events([{"one_id": one_id, "event": report} for one_id in self.cluster.one_ids(phones)],
+                            deadline=("--no-undo", *PATIENT))
+        self.enrol(phones[0])
+        yield
+        self.undo(batch)
+        yield
+
+    def wrong_amount(self):
+        """It makes a member a VIP. The undo leaves the gift, and its preview says so."""
+        plain, = self.some(1, lambda p: all(step.automation != "vip" for step in p.steps()))
+        batch = self.keep_open(self.table([self.order_row(self.sale(plain.who, None)._replace(amount=99999))]))
+        self.cluster.outcome(plain.who, "vip/gift/ever")
+        self.model.record(plain, self.model.due("vip", self.model.person(plain.who)))
+        self.test.assertEqual(self.undo(batch)["gifts"], {"people": 1, "points": 500})
+        yield
+
+    def wrong_merge(self):
+        """An import joins strangers. One calls the desk; another opts out by the One-ID that they share."""
+        anna, ben, chen, dai = self.join_reserved("member", "tmall", "member", "tmall")
+        yield
+        batch = self.keep_open(self.table([(cells(*ids), Message(ids))
+                                           for ids in ((anna[0], ben[0]), (chen[0], dai[0]))]))
+        yield
+        self.cluster.adjust(ben[1], counters={"points": 20})
+        self.opt_out_at_desk(ben[1])
+        self.cluster.adjust(self.cluster.one_ids(dai)[0], opt_out=["marketing.sms"])
+        self.model.journal += [Message(ben[1:], points=20), self.no(chen[0]), self.no(dai[0])]
+        yield
+        self.undo(batch)
+        yield
+
+    def merge(self):
+        (a, _), (b, _) = self.join_reserved("member", "tmall")
+        yield
+        self.send([(self.event(a, b), Message((a, b)))])
+        yield
+        self.cluster.ctl("unlink", a, b, "--yes", *PATIENT)
+        self.model.unlink(a, b)
+        yield
+
+    def desk(self):
+        """A slip of two zeros is corrected at once. One member opts out, and another agrees again."""
+        lucky, tired, back = self.some(3, lambda person: person.points() >= 0)
+        for points in (10000, -9900):
+            self.cluster.adjust(lucky.who, counters={"points": points})
+        self.model.journal.append(Message((lucky.who,), points=100))
+        self.opt_out_at_desk(self.rng.choice(tired.identities))
+        self.send([(self.event(back.who, consent=self.yes()),
+                    Message((back.who,), consent=(self.model.today, "agrees")))])
+        yield
+
+    def bad_row(self):
+        """The row is refused for its amount. Its opt-out counts."""
+        leaver, buyer = self.some(2, lambda person: person.consents())
+        row, _ = self.order_row(self.sale(leaver.who, None))
+        pairs = [self.order_row(self.sale(buyer.who, None)),
+                 ({**row, "amount": "12..5", "stop": "yes"}, self.no(leaver.who))]
+        summary = self.cluster.table([row for row, _ in pairs], check=False)
+        self.test.assertEqual(summary["rejected"], 1)
+        self.note_import(summary, pairs)
+        yield
+
+    def number_given_up(self):
+        (card, _), = self.join_reserved("member")
+        yield
+        self.send([(self.event(card, current={"phone": None}), Message((card,), gives_up_phone=True))])
+        yield
+
+    def guides(self):
+        self.enrol(self.phone())
+        yield
+        old, new = self.rng.sample(("g1", "g2", "g3"), 2)
+        job = {"expr": f"guide = {old}", "job": f"handover-{next(self.numbers)}", "set": {"guide": new}}
+        self.cluster.call("desk", "segments/update", job)
+        self.model.journal += [Message((p.who,), guide=new) for p in self.model.people() if p.guide() == old]
+        yield
+
+    def erasure(self):
+        """One member asks for it. So does somebody whose first phone and address were displaced in an import."""
+        self.erase(self.some(1, self.is_free)[0].identities)
+        card, phone = self.newcomer()
+        first, second = (f"email:box{next(self.numbers)}@example.com" for _ in range(2))
+        later = [second, self.phone(), self.phone()]
+        self.cluster.stream([self.event(card, phone), self.event(phone, first)])
+        self.cluster.stream([self.event(card, who) for who in later], "--no-undo")
+        self.erase([card, phone, first, *later])
+        yield
+
+    def wider_audience(self):
+        """Only an operator's plain edit lets the new members enter."""
+        self.model.vip_from -= 300
+        condition, way = f"{REVENUE} >= {self.model.vip_from}", self.rng.choice(("analyst", "leave out", "plain"))
+        if way == "analyst":
+            self.cluster.call("analyst", "segments/vips", {"expr": condition}, "PUT")
+        else:
+            self.cluster.ctl("segment", "define", "vips", condition, *["--leave-out"] * (way != "plain"), *PATIENT)
+        if way != "plain":
+            self.model.leave_out()
+        yield
+
+    def flood(self):
+        """A tag goes to too many. The brake stops its gift, and the operator leaves the others out."""
+        c, name, people = self.cluster, f"promo{next(self.numbers)}", self.some(BRAKE + 4, self.is_free)
+        c.define(name, f"tag({name})", [{"name": "gift", "add": {"points": 7}}], since="now", brake=f"{BRAKE}/d")
+        self.send([(self.event(p.who, tags=[name]), Message((p.who,))) for p in people])
+        c.wait(lambda: c.state(name)["state"] == "paused" or c.records(name) > BRAKE, "the brake holds")
+        c.automation("resume", name, "--leave-out")
+        views = c.views([p.who for p in people])
+        lucky = [p for p in people if (f"{name}/gift/ever", "done") in views[p.who]["steps"]]
+        self.test.assertEqual(len(lucky), BRAKE)
+        for person in people:
+            step, outcome, adds = ("gift", "done", {"points": 7}) if person in lucky else ("before", "skipped", {})
+            self.model.record(person, Step(name, step, "ever", outcome, self.model.today, adds, True))
+        c.automation("drop", name)
+        yield
+
+    def all(self):
+        return [self.shopping, self.refunds, self.evening_file, self.till_file, self.database, self.old_shop,
+                self.wrong_list, self.wrong_amount, self.wrong_merge, self.merge, self.desk, self.bad_row,
+                self.number_given_up, self.guides, self.erasure, self.wider_audience, self.flood]

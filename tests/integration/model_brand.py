@@ -1,0 +1,197 @@
+"""A brand's people as a function of its journal of messages, written from the manual.
+
+An undo or an erase filters the journal, and all else is computed anew. Refused spends never enter it. The steps of
+automations do, because they depend on when something was true.
+"""
+import collections
+import dataclasses
+import datetime
+
+NAMESPACES = ("member", "tmall", "phone")  # the strongest first
+SMS = {"post": "sms", "consent": "marketing.sms"}
+BIRTHDAY_DAYS = BONUS_DAYS = 30
+AUTOMATIONS = {
+    "welcome": {"when": "has(phone)", "once": "ever", "steps": [
+        {"name": "gift", "add": {"points": 100}}, {"name": "greet", "wait": "1d", **SMS}]},
+    "vip": {"when": "segment(vips)", "once": "ever", "steps": [{"name": "gift", "add": {"points": 500}}]},
+    "birthday": {"when": f"since_anniversary(birth) <= {BIRTHDAY_DAYS}", "once": "day", "rest": "300d", "steps": [
+        {"name": "gift", "add": {"bonus": 200}, "last_day": f"{BONUS_DAYS}d"}]},
+    "letter": {"when": "consent(marketing.sms)", "once": "month", "steps": [{"name": "send", **SMS}]},
+}
+PERIODS = {"ever": "ever", "month": "%Y-%m", "day": "%Y-%m-%d"}
+
+# `amount` None: a void. `spend` None: it keeps that of the other versions.
+Version = collections.namedtuple("Version", "key amount spend")
+Refund = collections.namedtuple("Refund", "key amount")
+Step = collections.namedtuple("Step", "automation name period outcome day adds ends")
+
+
+def key_of(step):
+    return f"{step.automation}/{step.name}/{step.period}"
+
+
+def by_strength(identities):
+    return sorted(identities, key=lambda who: (NAMESPACES.index(who.split(":")[0]), who))
+
+
+@dataclasses.dataclass
+class Message:
+    """It links its identities, and its data lies under the first."""
+
+    ids: tuple
+    batch: str = None  # its import
+    is_passive: bool = False  # it keeps no identity through an undo
+    points: int = 0
+    opening: int = None
+    version: Version = None
+    refund: Refund = None
+    consent: tuple = None  # the day, and "no" or "agrees". Of one day the no wins
+    birth: datetime.date = None
+    guide: str = None
+    enrolled_by: str = None
+    gives_up_phone: bool = False
+    step: Step = None
+
+
+class Person:
+    def __init__(self, identities, messages):
+        self.identities, self.messages = by_strength(identities), messages
+        self.who = self.identities[0]
+
+    def all(self, part):
+        return [getattr(m, part) for m in self.messages if getattr(m, part) is not None]
+
+    def phones(self):
+        return [who for who in self.identities if who.startswith("phone:")]
+
+    def orders(self):
+        """The standing ones, less their refunds."""
+        newest = {v.key: v.amount for v in self.all("version")}
+        spends = {v.key: v.spend for v in self.all("version") if v.spend is not None}
+        return [Version(key, amount - sum(r.amount for r in self.all("refund") if r.key == key), spends.get(key, 0))
+                for key, amount in newest.items() if amount is not None]
+
+    def revenue(self):
+        return sum(order.amount for order in self.orders())
+
+    def steps(self):
+        """Merged people have each step once: done if either had it done, and on the earlier day."""
+        copies = collections.defaultdict(list)
+        for step in self.all("step"):
+            copies[key_of(step)].append(step)
+        return [min(same, key=lambda s: s.outcome != "done")._replace(day=min(s.day for s in same))
+                for same in copies.values()]
+
+    def points(self):
+        """With the pending ones. Each yuan earns one."""
+        opened = {m.ids[0]: m.opening for m in reversed(self.messages) if m.opening is not None}
+        gifts = sum(step.adds.get("points", 0) for step in self.steps())
+        spent = sum(order.spend for order in self.orders())
+        return sum(opened.values()) + self.revenue() + gifts + sum(self.all("points")) - spent
+
+    def bonus(self, today):
+        return sum(step.adds.get("bonus", 0) for step in self.steps() if (today - step.day).days <= BONUS_DAYS)
+
+    def consents(self):
+        return max(self.all("consent"), default=(None, "no"))[1] == "agrees"
+
+    def guide(self):
+        """An enrolment counts only for a person whom nothing has named before."""
+        first = next(m for m in self.messages if not m.is_passive)
+        return [first.enrolled_by, *self.all("guide")][-1]
+
+    def has_had_birthday(self, today):
+        days = [today - datetime.timedelta(n) for n in range(BIRTHDAY_DAYS + 1)]
+        return any((day.month, day.day) == (birth.month, birth.day) for birth in self.all("birth")[-1:] for day in days)
+
+    def view(self, today):
+        return {"identities": self.identities, "points": self.points(), "bonus": self.bonus(today),
+                "revenue": self.revenue(), "consents": self.consents(), "guide": self.guide(),
+                "steps": sorted((key_of(step), step.outcome) for step in self.steps())}
+
+
+class Brand:
+    def __init__(self, today):
+        self.today, self.vip_from, self.journal = today, 1500, []
+
+    def people(self):
+        groups = {}
+        for m in self.journal:
+            group = frozenset(m.ids).union(*(groups.get(who, ()) for who in m.ids))
+            groups.update(dict.fromkeys(group, group))
+        messages = collections.defaultdict(list)
+        for m in self.journal:
+            messages[groups[m.ids[0]]].append(m)
+        return [Person(*both) for both in messages.items()]
+
+    def person(self, who):
+        return next((p for p in self.people() if who in p.identities), None)
+
+    def matches(self, name, person):
+        return {"welcome": person.phones, "vip": lambda: person.revenue() >= self.vip_from,
+                "birthday": lambda: person.has_had_birthday(self.today), "letter": person.consents}[name]()
+
+    def period(self, name):
+        return self.today.strftime(PERIODS[AUTOMATIONS[name]["once"]])
+
+    def open_run(self, name, person):
+        own = [step for step in person.steps() if step.automation == name]
+        run = [step for step in own if step.period == max(s.period for s in own)]
+        return [] if any(step.ends for step in run) else run
+
+    def may_enter(self, name, person):
+        rest = int(AUTOMATIONS[name].get("rest", "0d")[:-1])
+        return self.matches(name, person) and not self.open_run(name, person) and all(
+            step.period != self.period(name) and (self.today - step.day).days >= rest
+            for step in person.steps() if step.automation == name)
+
+    def due(self, name, person):
+        run, steps = self.open_run(name, person), AUTOMATIONS[name]["steps"]
+        step = steps[len(run)]
+        if run and (self.today - max(s.day for s in run)).days < int(step.get("wait", "0d")[:-1]):
+            return None
+        if not run and not self.may_enter(name, person):
+            return None
+        outcome = "skipped" if "consent" in step and not person.consents() else "done"
+        return Step(name, step["name"], run[0].period if run else self.period(name), outcome, self.today,
+                    step.get("add", {}), step is steps[-1])
+
+    def record(self, person, step, batch=None):
+        person.messages.append(Message((person.who,), batch, is_passive=True, step=step))
+        self.journal.append(person.messages[-1])
+
+    def mark(self, person, name, mark, batch=None):
+        self.record(person, Step(name, mark, self.period(name), "skipped", self.today, {}, True), batch)
+
+    def leave_out(self, batch=None):
+        for person in self.people():
+            for name in AUTOMATIONS:
+                if self.may_enter(name, person):
+                    self.mark(person, name, "before", batch)
+
+    def take_steps(self):
+        """Returns the posts, each as its key and its identities."""
+        posts = set()
+        for person in self.people():
+            hidden = person.phones() if any(person.all("gives_up_phone")) else []
+            for name in AUTOMATIONS:
+                while step := self.due(name, person):
+                    self.record(person, step)
+                    if step.outcome == "done" and not step.adds:
+                        posts.add((key_of(step), *sorted(set(person.identities).difference(hidden))))
+        return posts
+
+    def undo(self, batch):
+        rest = [m for m in self.journal if m.batch != batch]
+        named = {who for m in rest if not m.is_passive for who in m.ids}
+        self.journal = [m for m in rest if m.ids[0] in named]
+        for person in self.people():
+            for name in AUTOMATIONS:
+                if self.open_run(name, person) and not self.matches(name, person):
+                    self.mark(person, name, "exit")
+
+    def unlink(self, a, b):
+        self.journal = [m for m in self.journal if set(m.ids) != {a, b}]
+
+    def erase(self, identities):
+        self.journal = [m for m in self.journal if m.ids[0] not in identities]

@@ -1,0 +1,180 @@
+"""One brand, one year: the stories of brand_stories.py meet each other, a split, kills and a restore.
+
+After each round, every person has the identities, points, revenue, consent, guide and steps of model_brand.py, and the
+receiver has got exactly the model's posts. ONEID_MODEL_SEED chooses another year.
+"""
+import os
+import pathlib
+import random
+import unittest
+from datetime import date, datetime, time, timedelta
+
+from brand import PENDING_DAYS, REVENUE, BrandCluster
+from brand_stories import Stories
+from harness import PATIENT, faketime_library
+from marks import long_form, unsanitized
+from model_brand import AUTOMATIONS, Brand, Message
+
+SEED = int(os.environ.get("ONEID_MODEL_SEED", "1"))
+JUMPS = (1, 1, 2, 7, 8, 20, 25, 28, 29, 35, 40, 45, 46, 47)  # in days. The restore completes the year
+RESTORE_DAYS = 31
+AT_ONCE = 4
+
+
+class Year:
+    def __init__(self, test, seed, nodes):
+        self.test, self.rng = test, random.Random(seed)
+        self.model = Brand(date(2027, 1, 1) + timedelta(self.rng.randrange(730)))
+        self.cluster = BrandCluster(self.noon(), nodes)
+        self.stories, self.told = Stories(test, self.rng, self.cluster, self.model), []
+
+    def noon(self):
+        return datetime.combine(self.model.today, time(12))
+
+    def compare(self, posts):
+        c, found = self.cluster, {}
+        wanted = {person.who: person.view(self.model.today) for person in self.model.people()}
+        moment = f"on {self.model.today}, after {', '.join(self.told)}"
+
+        def has_all_steps(keys):
+            found.update(c.views(keys))
+            keys[:] = [who for who in keys if set(found[who].get("steps", "?")) < set(wanted[who]["steps"])]
+            return not keys
+
+        try:
+            waiting = list(wanted)
+            c.wait(lambda: has_all_steps(waiting), "all due steps")
+        finally:
+            for who, view in found.items():
+                self.test.assertEqual(view, wanted[who], f"{who} {moment}")
+        self.test.assertEqual(c.take_posts(), posts, moment)
+        totals = [len(wanted), *(sum(view[part] for view in wanted.values()) for part in ("revenue", "points"))]
+        self.test.assertEqual(c.totals(), totals, f"people, revenue and points {moment}")
+
+    def end_round(self, name):
+        self.told.append(name)
+        self.compare(self.model.take_steps())
+
+    def begin(self):
+        c, s = self.cluster.start(), self.stories
+        c.ctl("segment", "define", "vips", f"{REVENUE} >= {self.model.vip_from}")
+        for name, definition in AUTOMATIONS.items():
+            c.define(name, since="now", **definition)
+        s.join([s.newcomer(self.rng.choice(("member", "tmall"))) for _ in range(10)])
+        s.table([s.member_row(s.newcomer()) for _ in range(10)])
+        self.end_round("the first members")
+        next(s.shopping())
+        self.end_round("the first orders")
+
+    def may_pass(self, days):
+        return all(self.model.today + timedelta(days) <= last for last in self.stories.open_imports.values())
+
+    def days(self, n):
+        self.model.today += timedelta(n)
+        self.cluster.travel(self.noon(), self.model.people()[0].who)  # a listing would delay the split
+        # A shard's points begin and expire with its next entry, and a definition is one in each shard.
+        self.cluster.ctl("segment", "define", "born", f"birth <= {self.model.today}", *PATIENT)
+        yield
+
+    def split(self):
+        self.cluster.ctl("shard", "split", str(self.rng.randrange(2)), "--yes", "--wait", *PATIENT)
+        yield
+
+    def restore(self):
+        """The cluster is down until the next month's letter is due, and comes back without its last changes."""
+        c, s, model = self.cluster, self.stories, self.model
+        cut, restored = c.back_up(), list(model.journal)
+        s.sent.clear()
+        caller, leaver = s.some(2, lambda person: person.consents() and s.is_free(person))
+        (card, _), = s.join([s.newcomer()])
+        self.end_round("a member after the backup")
+        next(self.days(PENDING_DAYS))
+        self.end_round("her gift can be spent")
+        s.send([s.order_event(s.sale(card, spend=100))])
+        c.adjust(card, counters={"points": 1})  # lost with the restore, and listed
+        model.journal.append(lost := Message((card,), points=1))
+        s.opt_out_at_desk(caller.identities[-1])
+        next(s.shopping())
+        self.end_round("changes after the backup")
+        s.erase(leaver.identities)
+        c.back_up()
+        c.terminate(*c.processes)
+
+        model.today += timedelta(RESTORE_DAYS - PENDING_DAYS)
+        c.set_clock(self.noon())
+        c.archive("restore", "--at", cut, "--yes")
+        c.start()
+        resumed = c.json("resume", "--hold", "--yes", "--skip", "check,backup", "--delete-old", *PATIENT)
+        self.test.assertIn("adjust", [line["action"] for line in resumed["audited"]])
+        self.test.assertEqual(c.stream(s.sent, "--no-undo", "--paid")["short"], 0)
+        model.journal = [m for m in model.journal if m is not lost and (not m.step or m in restored)]
+        self.told.append("the hold")
+        self.compare(set())
+        c.ctl("resume", "--release", *PATIENT)
+        for path in pathlib.Path(c.folder, "data").glob("restore-*"):  # as its list says
+            path.unlink()
+        yield
+
+    def crash(self, kind):
+        key = self.rng.choice(sorted(key for key in self.cluster.processes if key.startswith(kind)))
+        self.cluster.kill(key)
+        self.cluster.restart(key)
+        self.cluster.wait_serving()
+        self.cluster.wait_gateway(1)
+        self.told.append(f"a kill of {key}")
+
+    def play(self):
+        """Each story comes twice. Time does not pass an import that a story has yet to undo."""
+        self.begin()
+        coming = [(story(), 0) for story in (*self.stories.all() * 2, self.split)]
+        coming += [*((self.days(n), n) for n in JUMPS), (self.restore(), RESTORE_DAYS)]
+        self.rng.shuffle(coming)
+        crashes = dict(zip(self.rng.sample(range(len(coming)), 3), ("gateway", "node", "router"), strict=True))
+        rounds = 0
+        while coming:
+            chosen = self.rng.choice([both for both in coming if self.may_pass(both[1])][:AT_ONCE])
+            try:
+                next(chosen[0])
+            except StopIteration:
+                coming.remove(chosen)
+                continue
+            if rounds in crashes:
+                self.crash(crashes[rounds])
+            rounds += 1
+            self.end_round(chosen[0].__name__)
+        self.end()
+
+    def end(self):
+        c, erased = self.cluster, self.stories.erased
+        c.terminate("gateway-1")
+        self.compare(set())
+        channels = {row[1] for row in c.json("activity", "--days", "366", *PATIENT)["rows"]}
+        self.test.assertEqual(channels & {"desk", "automation"}, {"desk"})
+        c.wait(lambda: all(c.json("erased", one_id, *PATIENT)["files_clean"] for one_id in erased), "files are clean")
+        self.test.assertEqual(c.files_with([who.split(":")[1] for ids in erased.values() for who in ids]), [])
+
+
+@unsanitized
+@unittest.skipUnless(faketime_library(), "skipped: needs Debian's libfaketime")
+class BrandYearTest(unittest.TestCase):
+    maxDiff = None
+
+    def play(self, seed, nodes):
+        with self.subTest(seed=seed):
+            year = Year(self, seed, nodes)
+            try:
+                year.play()
+            finally:
+                year.cluster.stop()
+
+    def test_one_year(self):
+        self.play(SEED, nodes=1)
+
+    @long_form
+    def test_more_years_on_three_nodes(self):
+        for seed in range(SEED + 1, SEED + 5):
+            self.play(seed, nodes=3)
+
+
+if __name__ == "__main__":
+    unittest.main()
