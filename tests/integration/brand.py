@@ -56,7 +56,7 @@ def view_of(answer):
 
 
 class BrandCluster(TravellingCluster):
-    namespaces = NAMESPACES
+    namespaces, first_pause_s = NAMESPACES, 0.25
 
     def __init__(self, when, nodes):
         super().__init__(when, nodes=nodes, replicas=nodes, schema=SCHEMA, sources=SOURCES, gateway_role="admin",

@@ -137,6 +137,8 @@ def patient(text):
 
 
 class Cluster:
+    first_pause_s = 0.02  # between two polls
+
     def __init__(self, nodes=3, shards=6, routers=1, schema=SCHEMA, limits="", folder=None, name="test", replicas=1,
                  metrics=False, host_of=lambda key: "127.0.0.1", secure=SECURE, timezone="Asia/Shanghai",
                  gateways=0, gateway_options="", gateway_role="admin", sources=None, sections="", transport=TRANSPORT,
@@ -259,7 +261,7 @@ class Cluster:
             for key, p in self.processes.items():
                 if p.poll() is not None:
                     raise AssertionError(f"{key} exited with {p.returncode} while waiting: {what}\n{self.log_tails()}")
-            time.sleep(min(0.25, 0.02 + (time.monotonic() - began) / 20))  # most polls start a process
+            time.sleep(min(0.25, self.first_pause_s + (time.monotonic() - began) / 20))  # most polls start a process
 
     def kill(self, key):
         """kill -9; the process is expected to be gone."""

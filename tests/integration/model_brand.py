@@ -56,7 +56,15 @@ class Message:
 class Person:
     def __init__(self, identities, messages):
         self.identities, self.messages = by_strength(identities), messages
-        self.who = self.identities[0]
+        self.who, self.records = self.identities[0], {}
+        for step in self.all("step"):
+            self.add_step(step)
+
+    def add_step(self, step):
+        """Merged people have each step once: done if either had it done, and on the earlier day."""
+        if other := self.records.get(key_of(step)):
+            step = (other if other.outcome == "done" else step)._replace(day=min(step.day, other.day))
+        self.records[key_of(step)] = step
 
     def all(self, part):
         return [getattr(m, part) for m in self.messages if getattr(m, part) is not None]
@@ -75,12 +83,7 @@ class Person:
         return sum(order.amount for order in self.orders())
 
     def steps(self):
-        """Merged people have each step once: done if either had it done, and on the earlier day."""
-        copies = collections.defaultdict(list)
-        for step in self.all("step"):
-            copies[key_of(step)].append(step)
-        return [min(same, key=lambda s: s.outcome != "done")._replace(day=min(s.day for s in same))
-                for same in copies.values()]
+        return self.records.values()
 
     def points(self):
         """With the pending ones. Each yuan earns one."""
@@ -101,8 +104,8 @@ class Person:
         return [first.enrolled_by, *self.all("guide")][-1]
 
     def has_had_birthday(self, today):
-        days = [today - datetime.timedelta(n) for n in range(BIRTHDAY_DAYS + 1)]
-        return any((day.month, day.day) == (birth.month, birth.day) for birth in self.all("birth")[-1:] for day in days)
+        return any(0 <= (today - birth.replace(year=year)).days <= BIRTHDAY_DAYS
+                   for birth in self.all("birth")[-1:] for year in (today.year - 1, today.year))
 
     def view(self, today):
         return {"identities": self.identities, "points": self.points(), "bonus": self.bonus(today),
@@ -116,8 +119,8 @@ class Brand:
 
     def people(self):
         groups = {}
-        for m in self.journal:
-            group = frozenset(m.ids).union(*(groups.get(who, ()) for who in m.ids))
+        for ids in {m.ids for m in self.journal}:
+            group = frozenset(ids).union(*(groups.get(who, ()) for who in ids))
             groups.update(dict.fromkeys(group, group))
         messages = collections.defaultdict(list)
         for m in self.journal:
@@ -136,7 +139,8 @@ class Brand:
 
     def open_run(self, name, person):
         own = [step for step in person.steps() if step.automation == name]
-        run = [step for step in own if step.period == max(s.period for s in own)]
+        newest = max((step.period for step in own), default=None)
+        run = [step for step in own if step.period == newest]
         return [] if any(step.ends for step in run) else run
 
     def may_enter(self, name, person):
@@ -157,8 +161,8 @@ class Brand:
                     step.get("add", {}), step is steps[-1])
 
     def record(self, person, step, batch=None):
-        person.messages.append(Message((person.who,), batch, is_passive=True, step=step))
-        self.journal.append(person.messages[-1])
+        person.add_step(step)
+        self.journal.append(Message((person.who,), batch, is_passive=True, step=step))
 
     def mark(self, person, name, mark, batch=None):
         self.record(person, Step(name, mark, self.period(name), "skipped", self.today, {}, True), batch)
