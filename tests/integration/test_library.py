@@ -69,7 +69,8 @@ class PythonTest(ClusterTest):
     options = {"nodes": 1, "shards": 2, "secure": False,
                "schema": SCHEMA.replace("points, type: counter}", "points, type: counter, min: 0}\n  - {name: likes, type: set}").replace(
                    "events:\n", "events:\n  sale: {key: order_no, fields: {order_no: text, amount: number}, keep_days: 9,\n"
-                   "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n")}
+                   "    lines: {sku: enum, amount: number}, metrics: [count, sum(amount)]}\n").replace(
+                   "identities:\n", "identities:\n  - {name: mobile, limit: 2, over_limit: newest}\n")}
 
     def check(self, **env):
         self.cluster.ctl("segment", "define", "joined", "tag(joined)")

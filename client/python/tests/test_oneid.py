@@ -116,7 +116,7 @@ class ClientTest(unittest.TestCase):
         self.client.ingest(None, ids, name="sale", fields=sale, spends={"points": 7}, is_paid=True)
         self.client.ingest(None, ids, name="sale", fields={**sale, "amount": 6}, keeps=["spend"])
         self.assertEqual(self.client.get("member", "debtor")["counters"], {"points": -7})
-        self.assertRaises(ValueError, self.client.ingest, None, ids, keeps="spend")
+        self.assertRaises(ValueError, self.client.ingest, None, ids, keeps="spends")
 
     def test_an_import_is_undone(self):
         client, phone = self.client, "13700000001"
@@ -143,6 +143,7 @@ class ClientTest(unittest.TestCase):
         preview = client.undo_preview(begun)
         self.assertEqual([preview[key] for key in ("people_gone", "people_parted", "events", "sums", "counters")],
                          [21, 1, {"order": 20}, {"order.amount": 50}, {"points": 20}])
+        self.assertEqual([preview[key] for key in ("with_gifts", "gift_points", "with_exits")], [0, 0, 0])
 
         cursor = client.watch_fields("city", wait_ms=1)["cursor"]
         client.undo(begun)
@@ -265,6 +266,14 @@ class ClientTest(unittest.TestCase):
         self.assertEqual([change[key] for key in ("event", "one_id", "values", "ids")],
                          ["changed", one_id, {"points": 7, "level": None}, {"member": ["saver"]}])
         self.fails("USAGE", self.client.watch_fields, [])
+
+    def test_a_given_up_number_is_marked(self):
+        self.client.ingest("g1", {"member": "mover", "mobile": "1"}, ts_ms=1_700_000_000_000)
+        self.assertNotIn("given_up", self.client.get("member", "mover"))
+        cursor = self.client.watch_fields("qty", wait_ms=1)["cursor"]
+        self.client.ingest("g2", {"member": "mover"}, current={"mobile": None}, counters={"qty": 1})
+        change, = self.client.watch_fields("qty", cursor, ids="mobile", wait_ms=30_000)["transitions"]
+        self.assertEqual([told["given_up"] for told in (change, self.client.get("member", "mover"))], [["mobile"]] * 2)
 
     def earn_in_a_child(self, member):
         pid = os.fork()

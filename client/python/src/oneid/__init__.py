@@ -10,7 +10,7 @@ from ._automations import Automation, AutomationCalls
 from ._changes import Change, Changes, change_of
 from ._computed import ComputedTrait, computed_traits_of
 from ._consents import Consents, consents_of, parts_of, states_of, time_text
-from ._ffi import ARRAYS, CODES, HAS_PROGRAMME, STATES, ffi, lib
+from ._ffi import ARRAYS, CODES, HAS_0_5, HAS_PROGRAMME, STATES, ffi, lib
 from ._imports import Import, UndoPreview, imports_of, preview_of
 from ._reports import Activity, SegmentSize, Table, activity_of, joined, sizes_of, table_of
 from ._sidebar import Sidebar, sidebar_of
@@ -150,6 +150,10 @@ def _values(struct, field):
     return {_name(v.name): _value(v) for v in _items(struct, field)}
 
 
+def _given_up(person: Any) -> dict[str, list[str]]:
+    return {"given_up": [_text(ns) for ns in _items(person, "given_up")]} if HAS_0_5 and person.n_given_up else {}
+
+
 def _profile(p):
     ids = {}
     for i in _items(p, "ids"):
@@ -167,6 +171,7 @@ def _profile(p):
                     for m in _items(p, "metrics")},
         "level": _name(p.level),
         **({"consents": states_of(p, "consents")} if HAS_PROGRAMME and p.n_consents else {}),
+        **_given_up(p),
     }
 
 
@@ -210,6 +215,7 @@ def _transition(t: Any) -> dict[str, Any]:
         "from_one_id": t.from_one_id or None,
         "to_one_id": t.to_one_id or None,
         "handover": t.handover,
+        **_given_up(t),
     }
 
 

@@ -1,5 +1,5 @@
 """The results of a watch on fields. See docs/reference/watch.md."""
-from typing import Any, Literal, TypedDict
+from typing import Any, Literal, NotRequired, TypedDict
 
 
 class WatchedIds(TypedDict):
@@ -25,6 +25,7 @@ class Change(TypedDict):
     cause: str | None
     from_one_id: int | None
     to_one_id: int | None
+    given_up: NotRequired[list[str]]  # namespaces whose `ids` must get no message
 
 
 class Changes(TypedDict):
@@ -35,6 +36,9 @@ class Changes(TypedDict):
 
 def change_of(transition: dict[str, Any], values: dict[str, Value]) -> Change:
     t = transition
-    return Change(event="changed" if values else "gone", one_id=t["one_id"], values=values, at_ms=t["at_ms"],
-                  shard=t["shard"], log_index=t["log_index"], ids=t["ids"], cause=t["cause"],
-                  from_one_id=t["from_one_id"], to_one_id=t["to_one_id"])
+    change = Change(event="changed" if values else "gone", one_id=t["one_id"], values=values, at_ms=t["at_ms"],
+                    shard=t["shard"], log_index=t["log_index"], ids=t["ids"], cause=t["cause"],
+                    from_one_id=t["from_one_id"], to_one_id=t["to_one_id"])
+    if "given_up" in t:
+        change["given_up"] = t["given_up"]
+    return change

@@ -2,7 +2,7 @@
 import datetime
 from typing import Any, TypedDict
 
-from ._ffi import HAS_PROGRAMME, ffi, lib
+from ._ffi import HAS_0_5, HAS_PROGRAMME, ffi, lib
 
 
 class Import(TypedDict):
@@ -40,6 +40,9 @@ class UndoPreview(TypedDict):
     with_limits: int
     overdrawn: int
     lost_withdrawals: int
+    with_gifts: int
+    gift_points: int
+    with_exits: int
 
 
 def _name(pointer: Any) -> str:
@@ -71,4 +74,6 @@ def preview_of(result: Any) -> UndoPreview:
             "copies": p.copies, "copying_imports": [p.copying_imports[i] for i in range(p.n_copying_imports)],
             "with_spends": p.with_spends, "with_refused_links": p.with_refused_links,
             "with_operators": p.with_operators, "with_writes": p.with_writes, "with_limits": p.with_limits,
-            "overdrawn": p.overdrawn, "lost_withdrawals": p.lost_withdrawals if HAS_PROGRAMME else 0}
+            "overdrawn": p.overdrawn, "lost_withdrawals": p.lost_withdrawals if HAS_PROGRAMME else 0,
+            "with_gifts": p.with_gifts if HAS_0_5 else 0, "gift_points": p.gift_points if HAS_0_5 else 0,
+            "with_exits": p.with_exits if HAS_0_5 else 0}
