@@ -127,6 +127,17 @@ static void date_open_places(struct watch_batch *f, msec_t now)
     }
 }
 
+/* A client reports the text of its last attempt, which may be too short for any page. */
+static const char *hint_of_silence(const struct watch_batch *f)
+{
+    struct bytes ns;
+    for (size_t i = 0; !f->stops && f->parts[0].state == PART_STARTING && i < f->n_fields; i++) {
+        if (watch_field_names_ids(f->fields[i], &ns))
+            return "; a first watch on a namespace reads all profiles: ask again, and it goes on";
+    }
+    return "";
+}
+
 static void finish(struct watch_batch *f, msec_t now, struct watch_batch_effects *fx)
 {
     size_t silent = 0, early = 0, preparing = 0;
@@ -135,8 +146,8 @@ static void finish(struct watch_batch *f, msec_t now, struct watch_batch_effects
         silent += is_silent(&f->parts[i]);
         early += f->parts[i].state == PART_EARLY;
     }
-    if (preparing >
-        0) { /* a cursor would promise transitions that such a shard does not keep yet */
+    /* A cursor would promise transitions that such a shard does not keep yet. */
+    if (preparing > 0) {
         fail(f,
              error_set(&f->err, ERR_BUSY,
                        "the first watch on a namespace is still reading the profiles; ask again, "
@@ -145,7 +156,10 @@ static void finish(struct watch_batch *f, msec_t now, struct watch_batch_effects
         return;
     }
     if (silent + early == f->n_parts) {
-        fail(f, error_set(&f->err, ERR_TIMEOUT, "no shard answered within the deadline"), fx);
+        fail(f,
+             error_set(&f->err, ERR_TIMEOUT, "no shard answered within the deadline%s",
+                       hint_of_silence(f)),
+             fx);
         return;
     }
     f->answer.partial = silent > 0;

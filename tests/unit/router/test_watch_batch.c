@@ -546,6 +546,12 @@ static void test_a_shard_that_reads_its_profiles_makes_the_batch_busy(void **sta
     tick(r, WATCH_BATCH_STARTING_MS);
     const struct response *a = answer(r);
     assert_true(a && a->code == ERR_BUSY && a->cursor.len == 0);
+
+    struct bytes field = bytes_of_str("id(phone)");
+    begin_fields(r, &field, 1, "now");
+    tick(r, DEADLINE);
+    assert_int_equal(answer(r)->code, ERR_TIMEOUT);
+    assert_non_null(strstr((const char *)answer(r)->text.data, "reads all profiles"));
 }
 
 int main(void)
