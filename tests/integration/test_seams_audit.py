@@ -124,7 +124,7 @@ class JobsTest(SharedClusterTest):
         self.assertNotIn(found["one_id"], kept["members"])
         self.assertEqual(found["jobs"], [kept["job"]])
         self.assertEqual(self.audit("person", "openid:elder-1")["jobs"], [])
-        self.assertIn("not found", c.ctl("audit", "person", "openid:merged-1", check=False).stderr)
+        self.assertIn("not found", c.ctl("audit", "person", "openid:merged-1", *PATIENT, check=False).stderr)
         c.ctl("unlink", "openid:eldest-0", "openid:merged-0", "--yes", *PATIENT)
         out = c.ctl("audit", "person", "openid:merged-0", *PATIENT)
         self.assertIn(f"export  {kept['job']['job']}  OK\n  name       gateway-1\n  source     li\n", out.stdout)
@@ -173,7 +173,7 @@ class JobsTest(SharedClusterTest):
         c.http("POST", "/v1/segments/update", {"expr": "guide = old", "job": "leaving", "set": {"guide": "g022"}})
         kept = self.ended_job("update")
         self.assert_has(kept["job"], source="li", condition="guide = old", changes=["guide = g022"], people=3)
-        self.assertEqual(kept["members"], sorted(c.json("list", "guide = g022")["members"]))
+        self.assertEqual(kept["members"], sorted(c.json("list", "guide = g022", *PATIENT)["members"]))
         for more in ["--dry-run"], []:
             c.ctl("update", "guide = g022", "--job", "王芳", "--set", "name=王芳", "--unset", "birth", "--tag", "王芳",
                   "--add", "points=100", *more, *PATIENT)
@@ -190,7 +190,7 @@ class JobsTest(SharedClusterTest):
             self.assertEqual(self.enrol("g1", key, **traits).status, 400)
         self.assertEqual([self.enrol("g1", key).json for _ in range(2)], [{"accepted": True}] * 2)
         self.assertEqual(self.enrol("g1", key).status, 403)
-        person = c.json("get", key)["one_id"]
+        person = c.json("get", key, *PATIENT)["one_id"]
         self.assertEqual({(line["namespace"], line["outcome"], line.get("result"), line.get("is_new"))
                           for line in lines_of(c, "enrol") if line["source"] == "g1"},
                          {("phone", "INVALID", None, None), *(("phone", "OK", person, new) for new in (True, False))})
@@ -204,10 +204,12 @@ class JobsTest(SharedClusterTest):
         for member, phone, guide in ("guarded", "13900200000", None), ("unguarded", "13900200001", "g2"):
             self.enrol("g2", f"phone:{phone}")
             c.events([{"ids": {"openid": member, "phone": phone}}])
-            self.assertEqual(c.json("get", f"openid:{member}")["traits"].get("guide"), guide)
+            self.assertEqual(c.json("get", f"openid:{member}", *PATIENT)["traits"].get("guide"), guide)
 
     def test_an_export_of_orders_follows_people_who_part(self):
-        """Case 11, with an undo too. Some part before their orders are read, and some after."""
+        """Case 11, with an undo too. Some part before their orders are read, and some after.
+
+        One who also merges is not followed, so an undo together with a merge gives a warning."""
         c, people = self.cluster, customers("part", 1000)
         c.events([{**person, "event": {"name": "order", "order_no": f"A{i}", "amount": 10, "note": PADDING}}
                   for i, person in enumerate(people)])
@@ -215,7 +217,7 @@ class JobsTest(SharedClusterTest):
         unlinked = pairs[::10]
         for links in unlinked, [pair for pair in pairs if pair not in unlinked]:
             c.events([{"ids": {"openid": pair}} for pair in links])
-        wrong = max(entry["id"] for entry in c.json("imports")["imports"])
+        wrong = max(entry["id"] for entry in c.json("imports", *PATIENT)["imports"])
         export = begin_export(self, c, "guide = part")
         for pair in unlinked:
             c.ctl("unlink", *(f"openid:{value}" for value in pair), "--yes", *PATIENT)
@@ -225,6 +227,16 @@ class JobsTest(SharedClusterTest):
         self.assertCountEqual([row["order_no"] for row in rows], [f"A{i}" for i in range(1000)])
         self.assertTrue(900 < len({row["one_id"] for row in rows}) < 1000)
         self.assertEqual(len(self.audit("job", self.last_job())["members"]), 1000)
+
+        for undoes in False, True:
+            c.events([{"ids": {"openid": f"stray-{undoes}"}}])
+            stray = max(entry["id"] for entry in c.json("imports", *PATIENT)["imports"])
+            export = begin_export(self, c, "guide = part")
+            if undoes:
+                c.ctl("import", "undo", str(stray), "--yes", *PATIENT)
+            c.events([{"ids": {"openid": ["part-2", f"part-{3 + undoes}"]}}])
+            export.stdout.read()
+            self.assertEqual((export.wait(WAIT_S), b"may be missing" in export.stderr.read()), (0, undoes))
 
 
 class RowTest(ConsoleTest):

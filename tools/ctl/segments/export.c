@@ -14,6 +14,7 @@
 #include <formats/names.h>
 #include <base/clock.h>
 #include <base/whole_file.h>
+#include <oneid/imports.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -26,6 +27,7 @@
 
 enum { EXPORT_PAGE = 10000, BEGUN_MAX = 5, PROGRESS_MS = 500 };
 enum { CONSENT_PAGE = 500 }; /* a page may wait for a slow reader after its test */
+static const int64_t UNDO_RUNS = INT64_MAX;
 
 struct export
 {
@@ -396,9 +398,28 @@ static int64_t count_merges(const struct export *x)
     return n;
 }
 
-static void tell_merges_since(const struct export *x, int64_t before)
+/* When the newest undo was decided; 0: never, or unknown. UNDO_RUNS: one is under way. */
+static int64_t find_newest_undo(const struct export *x)
+{
+    struct oneid_result *r = session_wait(oneid_imports(x->session.client, 0, 0));
+    const struct oneid_imports *list = oneid_result_imports(r);
+    int64_t newest_ms = 0;
+    for (size_t i = 0; list && i < list->n_imports; i++) {
+        const struct oneid_import *import = list->imports[i];
+        int64_t ms = import->state == ONEID_IMPORT_UNDOING ? UNDO_RUNS : import->undone_ms;
+        newest_ms = ms > newest_ms ? ms : newest_ms;
+    }
+    oneid_result_free(r);
+    return newest_ms;
+}
+
+/* `before` and `undo_ms` are from the export's beginning. */
+static void tell_merges_since(const struct export *x, int64_t before, int64_t undo_ms)
 {
     int64_t now = before >= 0 && x->at_end && !x->failed ? count_merges(x) : -1;
+    if (now > before && x->o->history && (undo_ms == UNDO_RUNS || find_newest_undo(x) > undo_ms))
+        complain("warning: an import was undone during the export, and people merged. The events "
+                 "of a person who parted and merged may be missing; export again");
     if (x->at_end && x->unchecked && (now != before || now < 0 || x->late))
         complain("note: %" PRIu64 " events look like many others, so a merge or an unlink during "
                  "the export may have doubled some; give events a key or their exact time",
@@ -422,13 +443,14 @@ static int run(struct export *x)
     x->began_ms = clock_mono_ms();
     x->shows = isatty(STDERR_FILENO) && x->o->out;
     int64_t merges = count_merges(x);
+    int64_t undo_ms = merges >= 0 && x->o->history ? find_newest_undo(x) : 0;
     do {
         if (x->o->history)
             run_histories(x);
         else
             run_pages(x);
     } while (begin_again(x));
-    tell_merges_since(x, merges);
+    tell_merges_since(x, merges, undo_ms);
     if (x->at_end && x->written == 0 && !x->o->cursor)
         other_case_tell(x->o, x->session.client);
     rc = conclude(x);
