@@ -226,6 +226,7 @@ limits:
   watch_transitions: 1000000   # transitions of watches that each shard keeps
   watch_idle_days: 7       # a watch that nobody polls ends after this time
   # import_undo_days: 7    # how long an import can be undone; 0: never
+  # audit_people_days: 1100   # how long a router keeps the One-IDs of an export or update
   election_ms: 700         # election timeout, randomised up to twice this value
   # leader_leases: true    # reads ask no follower, but trust the clocks' rates (docs/reference/leases.md); default: false
   scrub_seconds: 43200     # an erased person is gone from all files of a running node within this time
