@@ -114,9 +114,9 @@ def faketime_library():
 
 def with_clock(args, path):
     """Wraps a command so that its wall clock has the offset that write_clock puts in `path`. Not
-    for sanitized programs."""
+    for sanitized programs. With libfaketime's "monotonic fix", a timed wait would end at once."""
     return ["env", f"LD_PRELOAD={faketime_library()}", f"FAKETIME_TIMESTAMP_FILE={path}", "FAKETIME_CACHE_DURATION=1",
-            "FAKETIME_DONT_FAKE_MONOTONIC=1"] + args
+            "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_FORCE_MONOTONIC_FIX=0"] + args
 
 
 def write_clock(path, seconds):
