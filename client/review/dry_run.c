@@ -104,5 +104,6 @@ void review_start_dry_run(struct review *r, struct arena *arena, const struct au
         {.ask = NULL},
     };
     *r = (struct review){.definition = *a, .is_dry_run = true, .arena = arena, .stage = STAGES};
-    risks_prepare(r, config);
+    risks_keep_webhooks(r, config);
+    risks_prepare(r);
 }

@@ -3,20 +3,38 @@
 
 #include <oneid/admin.h>
 
-void risks_prepare(struct review *r, const struct cluster_config *config)
+#include <regex.h>
+#include <stdlib.h>
+
+enum { DAY_MINUTES = 24 * 60 };
+
+/* A gateway may replace its webhooks while a call is open. */
+void risks_keep_webhooks(struct review *r, const struct cluster_config *config)
+{
+    r->webhooks_with_consent = r->webhooks_without = " ";
+    for (size_t i = 0; config && i < config->n_step_webhooks; i++) {
+        const struct cluster_webhook *w = &config->step_webhooks[i];
+        const char **names = w->consent ? &r->webhooks_with_consent : &r->webhooks_without;
+        *names = review_text(r, "%s%s ", *names, w->name);
+    }
+}
+
+void risks_prepare(struct review *r)
 {
     const char *steps = "";
+    bool is_sure = true;
     for (size_t i = 0; i < r->definition.n_steps; i++) {
         const struct automation_step *s = &r->definition.steps[i];
-        const struct cluster_webhook *w =
-            s->post && config ? cluster_step_webhook(config, s->post) : NULL;
-        if (s->post && !s->consent && !(w && w->consent))
-            steps = review_text(r, "%s%s%s", steps, *steps ? ", " : "", s->name);
+        const char *webhook = s->post ? review_text(r, " %s ", s->post) : NULL;
+        if (!webhook || s->consent || strstr(r->webhooks_with_consent, webhook))
+            continue;
+        steps = review_text(r, "%s%s%s", steps, *steps ? ", " : "", s->name);
+        is_sure = is_sure && strstr(r->webhooks_without, webhook);
     }
     if (*steps)
         r->consent_note = review_text(
             r, "these steps also post to people who have opted out%s: %s; give each a 'consent'",
-            config ? "" : ", unless their webhook has a consent", steps);
+            is_sure ? "" : ", unless their webhook has a consent", steps);
 }
 
 bool risks_needs_schema(const struct review *r)
@@ -49,9 +67,43 @@ void risks_take_schema(struct review *r, const struct oneid_result *result)
     r->consent_note = NULL;
 }
 
+/* The days after an order's own on which `when` still holds; -1: it has no usual form of that. */
+static long days_of_order(const char *when)
+{
+    enum { ALL, FORM, OR_EQUAL, DAYS, PARTS };
+    regmatch_t parts[PARTS];
+    regex_t pattern;
+    if (regcomp(&pattern, "(last\\(order[^()]*\\) *>(=)?|\\(order[^()]*,) *([1-9][0-9]{0,3})d",
+                REG_EXTENDED) != 0)
+        return -1;
+    const bool is_found = regexec(&pattern, when, PARTS, parts, 0) == 0;
+    regfree(&pattern);
+    return is_found ? strtol(when + parts[DAYS].rm_so, NULL, 10) - (parts[OR_EQUAL].rm_so < 0) : -1;
+}
+
+/* An order during a run gets its own when the run and its rest are over, if `when` holds then. */
+static void note_lost_orders(struct review *r)
+{
+    const struct automation *a = &r->definition;
+    uint32_t days = a->rest_days, minutes = a->rest_minutes;
+    for (size_t i = 0; i < a->n_steps; i++) {
+        days += a->steps[i].wait_days;
+        minutes += a->steps[i].wait_minutes;
+    }
+    days += (minutes + DAY_MINUTES - 1) / DAY_MINUTES;
+    const long holds = days_of_order(a->when);
+    if (holds >= 0 && holds < (long)days)
+        review_note(r, review_text(r,
+                                   "an order during a run may get no further run, because 'when' "
+                                   "ends too soon; write last(order) >= %ud ago, or more days",
+                                   days));
+}
+
 void risks_note(struct review *r)
 {
     const struct automation *a = &r->definition;
+    if (a->once == AUTOMATION_ORDER)
+        note_lost_orders(r);
     if (missed_is_possible(a))
         review_note(
             r, "'when' holds for one day, so people are missed in a pause or an outage; let "
@@ -78,7 +130,8 @@ void review_start_define(struct review *r, struct arena *arena, const struct aut
         .arena = arena,
         .stage = STAGES,
         .change = {.kind = REVIEW_AUTOMATION, .name = a->name, .text = (const char *)a->text.data}};
-    risks_prepare(r, config);
+    risks_keep_webhooks(r, config);
+    risks_prepare(r);
     risks_note(r);
     if (!risks_needs_schema(r))
         review_end(r);

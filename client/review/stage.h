@@ -48,7 +48,8 @@ void steps_take_definition(struct review *r, const struct oneid_result *result);
 struct review_step *steps_find(struct review *r, const struct oneid_value *name);
 
 /* The stage of risks.c, and its notes that need no call. */
-void risks_prepare(struct review *r, const struct cluster_config *config);
+void risks_keep_webhooks(struct review *r, const struct cluster_config *config);
+void risks_prepare(struct review *r);
 struct oneid_call *risks_ask_schema(struct review *r, struct oneid_client *client);
 void risks_take_schema(struct review *r, const struct oneid_result *result);
 bool risks_needs_schema(const struct review *r);

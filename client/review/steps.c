@@ -1,6 +1,7 @@
 /* The stages of `automation show`. */
 #include "stage.h"
 
+#include <cluster/hold.h>
 #include <health/health.h>
 
 struct oneid_call *steps_ask_definition(struct review *r, struct oneid_client *client)
@@ -21,6 +22,13 @@ void steps_take_definition(struct review *r, const struct oneid_result *result)
         missed_prepare(r);
 }
 
+static void take_definition(struct review *r, const struct oneid_result *result)
+{
+    steps_take_definition(r, result);
+    if (r->code == ONEID_OK)
+        risks_prepare(r);
+}
+
 static struct oneid_call *ask_lease(struct review *r, struct oneid_client *client)
 {
     (void)r;
@@ -30,10 +38,13 @@ static struct oneid_call *ask_lease(struct review *r, struct oneid_client *clien
 static void take_lease(struct review *r, const struct oneid_result *result)
 {
     const struct oneid_bookmarks *all = oneid_result_bookmarks(result);
+    const struct oneid_bookmark *b = all->n_bookmarks ? all->bookmarks[0] : NULL;
     struct webhook_state s;
     if (r->is_paused)
         return;
-    if (all->n_bookmarks == 0 || !webhook_is_attended(all->bookmarks[0], &s))
+    if (b && hold_of(bytes_of(b->value.data, b->value.len)) != HOLD_NONE)
+        review_note(r, "the automations are held after a restore, until oneidctl resume --release");
+    else if (!b || !webhook_is_attended(b, &s))
         review_note(r, "no gateway runs the automations at the moment; see oneidctl check");
     else if (s.trouble != WEBHOOK_WELL)
         review_note(r, review_text(r, "gateway %u reports a failure: %s", s.gateway, s.reason));
@@ -104,11 +115,12 @@ static void take_records(struct review *r, const struct oneid_result *result)
 }
 
 void review_start_show(struct review *r, struct arena *arena, const char *name, uint32_t days,
-                       const char *of)
+                       const char *of, const struct cluster_config *config)
 {
     static const struct review_stage STAGES[] = {
-        {.ask = steps_ask_definition, .take = steps_take_definition},
+        {.ask = steps_ask_definition, .take = take_definition},
         {.ask = ask_lease, .take = take_lease},
+        {.ask = risks_ask_schema, .take = risks_take_schema, .has_more = risks_needs_schema},
         {.ask = ask_places, .take = take_places},
         {.ask = ask_records, .take = take_records},
         {missed_ask, missed_take, missed_excuse, missed_has_more},
@@ -116,5 +128,6 @@ void review_start_show(struct review *r, struct arena *arena, const char *name, 
         {.ask = NULL},
     };
     *r = (struct review){.definition.name = name, .arena = arena, .stage = STAGES};
+    risks_keep_webhooks(r, config);
     effect_choose(r, days, of);
 }

@@ -11,7 +11,8 @@ void reads_automation(struct exchange *x)
     struct review r;
     if (!a)
         return;
-    review_start_show(&r, exchange_arena(x), exchange_param(x, "name"), a->query.days, a->query.of);
+    review_start_show(&r, exchange_arena(x), exchange_param(x, "name"), a->query.days, a->query.of,
+                      stored_join_file(exchange_gateway(x), exchange_arena(x)));
     reviewer_run(a, &r);
 }
 

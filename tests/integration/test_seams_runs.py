@@ -82,8 +82,19 @@ class EditTest(SharedClusterTest):
         notes = self.cluster.ctl("automation", "define", "risky", "-", *PATIENT, data=json.dumps(risky)).stderr
         self.assertRegex(notes, "(?s)holds for one day.*outside any allowance.*opted out: call;")
         self.assertEqual(len(self.api.call("PUT", "/v1/automations/risky", risky).body["notes"]), 3)
+        for shown in (self.cluster.automation("show", "risky"), self.api.get("/v1/automations/risky")):
+            self.assertIn("opted out: call;", " ".join(shown["notes"]))
         safe = {"when": "tag(risky)", "brake": "9/d", "steps": [GIFT, *steps[2:]]}
         self.assertNotIn("notes", self.api.call("PUT", "/v1/automations/risky", safe).body)
+        self.assertNotIn("opted out", " ".join(self.cluster.automation("show", "risky")["notes"]))
+
+    def test_define_tells_if_when_ends_before_the_further_run(self):
+        for when, is_short in (("last(order) >= 6d ago", True), ("last(order) >= 7d ago", False),
+                               ("last(order) > 7d ago", True), ("count(order, 7d) >= 1", True),
+                               ("count(order, 8d) >= 1", False), ("count(order, ever) >= 1", False)):
+            definition = {"when": when, "once": "order", "rest": "2h", "steps": [{**GIFT, "wait": "6d"}]}
+            notes = self.api.call("PUT", "/v1/automations/short?dry_run=true", definition).body["notes"]
+            self.assertEqual("write last(order) >= 7d ago" in " ".join(notes), is_short, when)
 
     def test_check_warns_of_a_spent_budget(self):
         """Case 05."""
@@ -153,6 +164,8 @@ class CalendarTest(unittest.TestCase):
     def order(self, c):
         c.send(["member:buyer"], event=ORDER, ts=self.ago(hours=3))
         c.define("thanks", "last(order) >= 3d ago", [GIFT], since="now", once="order")
+        c.define("review", "last(order) >= 3d ago", [{"name": "ask", "wait": "2d", "tag": ["asked"]}], once="order")
+        c.wait_records("review", 1)
         for hours in (2, 1):
             ts = self.ago(hours=hours)
             c.send(["member:buyer"], event=ORDER, ts=ts)
@@ -179,6 +192,7 @@ class CalendarTest(unittest.TestCase):
         c.wait(lambda: due(c, "caught") == 1, "the day begins")
         c.restart("gateway-1")
         c.wait_records("caught", 1)
+        c.wait_records("review", 3)
         for name in ("exact", "lapsed"):
             self.assertIn("missed in the last 30 days: 1;", " ".join(c.automation("show", name)["notes"]))
         self.assertEqual([due(c, name) for name in ("soon", "lapse", "week")], [0, 0, 1])
@@ -188,6 +202,8 @@ class CalendarTest(unittest.TestCase):
     def monday(self, c):
         c.travel(datetime(2027, 1, 4, 12))
         self.assertEqual(c.outcome("member:week", "week/call/ever"), "done")
+        c.wait_records("review", 4)  # two orders during the first run have got one further run
+        self.assertEqual((due(c, "review"), c.records("review")), (0, 4))
 
     def resume(self, c):
         c.travel(datetime(2027, 1, 10, 12))

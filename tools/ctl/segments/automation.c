@@ -73,7 +73,8 @@ static int show(struct session *s, const struct options *o)
 {
     struct arena arena = {0};
     struct review r;
-    review_start_show(&r, &arena, o->args[1], o->days, o->of);
+    review_start_show(&r, &arena, o->args[1], o->days, o->of,
+                      s->config ? webhooks_fetch(s, &arena) : NULL);
     int rc = reviewed_run(s, o, &r);
     arena_close(&arena);
     return rc;

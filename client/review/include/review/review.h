@@ -81,6 +81,7 @@ struct review {
     int64_t created_ms;
     const char *missed;       /* selects those whose only day has passed; NULL: nothing to count */
     const char *consent_note; /* holds if the schema has consents; NULL: nothing to ask */
+    const char *webhooks_with_consent, *webhooks_without; /* names between spaces */
     struct arena *arena;
     const struct review_stage *stage;
     size_t step; /* whose effect comes next; or the entrants that are counted next */
@@ -93,10 +94,11 @@ enum error_code review_read(const char *name, struct bytes text,
                             const struct cluster_config *config, struct arena *arena,
                             struct automation *out, struct error *err);
 
-/* Both keep their arguments, and allocate only from `arena`. `days` 0, `of` NULL: the defaults. */
+/* Both keep their arguments but `config`, and allocate only from `arena`. `days` 0, `of` NULL: the
+ * defaults. */
 void review_start_show(struct review *r, struct arena *arena, const char *name, uint32_t days,
-                       const char *of);
-/* `a` comes from review_read, with the same `config`, which is only borrowed. */
+                       const char *of, const struct cluster_config *config);
+/* `a` comes from review_read, with the same `config`. */
 void review_start_dry_run(struct review *r, struct arena *arena, const struct automation *a,
                           const struct cluster_config *config);
 

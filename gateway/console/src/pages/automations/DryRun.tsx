@@ -24,6 +24,11 @@ const t = texts({
     'This replaces the saved one. Members who have finished get no added step.',
     '将覆盖已保存的自动化。已走完流程的会员不会补发新增步骤。',
   ],
+  upgrade: [
+    'Templates and some settings work when an administrator has finished the upgrade, with oneidctl upgrade.',
+    '管理员执行 oneidctl upgrade 完成升级后，才能使用模板和部分设置。',
+  ],
+  meanwhile: ['Until then, begin with “New automation”.', '在此之前，请从“新建自动化”开始。'],
   start: ['Start', '启动'],
   replace: ['Save the changes', '保存修改'],
   saved: [(name: string) => `Saved “${name}”`, (name: string) => `已保存“${name}”`],
@@ -65,6 +70,12 @@ export function DryRunDialog({ name, definition, onClose }: Props): JSX.Element 
   const confirm = { ...save, text: run.data?.replaces ? t.replace : t.start, disabled: !run.data };
   return (
     <Dialog title={t.title(name)} onClose={onClose} confirm={confirm}>
+      {run.error?.message.includes('needs rules 20') && (
+        <Notice tone="accent">
+          <p>{t.upgrade}</p>
+          <p>{t.meanwhile}</p>
+        </Notice>
+      )}
       <Loaded load={run}>{(data) => <Outcome run={data} />}</Loaded>
       <Facts facts={definition.steps.map((step, i) => [`${i + 1}. ${step.name}`, stepText(step)])} />
     </Dialog>
