@@ -29,6 +29,7 @@ static void visit_identity(const struct scan *s, const struct profile *p,
     struct fact f;
     if (!fragment_get(m, id->handle, &fragment))
         return;
+    layers_settle(m, &fragment); /* an undo may not have reached the person yet */
     struct bytes facts = arena_must_copy(&m->scratch, consent_facts_of(layers_whole(m, &fragment)));
     for (struct facts_iter it = facts_iter_of(facts); facts_next(&it, &f);) {
         if (f.kind != FACT_STATEMENT || !consent_statement_take(&f, &said) || said.is_given)

@@ -92,6 +92,47 @@ static void test_a_no_under_a_later_identity_also_names_the_one_id(void **state)
     assert_non_null(strstr(list, person));
 }
 
+static void test_a_no_by_one_id_has_one_line_and_one_for_each_later_identity(void **state)
+{
+    struct world *w = *state;
+    TELL("m1 p1 id=a");
+    msec_t cut = w->now;
+    TELL("m1 p2 a1 id=b");
+    msec_t linked = w->now;
+    TELL("of:m1 id=c no:ads");
+    assert_int_equal(find(copy_at(w, linked), w), 1);
+    assert_non_null(strstr(list, "one_id"));
+    assert_int_equal(find(copy_at(w, cut), w), 3);
+    assert_null(strstr(list, "member"));
+}
+
+static void test_a_no_by_one_id_spares_a_side_that_had_left(void **state)
+{
+    struct world *w = *state;
+    TELL("m1 p1 id=a");
+    TELL("m1 a1 id=b");
+    msec_t cut = w->now;
+    assert_int_equal(change_person(w, COMMAND_UNLINK, "m1 a1").code, ERR_OK);
+    TELL("of:m1 id=c no:ads");
+    assert_int_equal(find(copy_at(w, cut), w), 2);
+    assert_null(strstr(list, "one_id"));
+}
+
+static void test_an_undone_import_has_no_withdrawals(void **state)
+{
+    struct world *w = *state;
+    TELL("m1 id=a");
+    msec_t cut = w->now;
+    uint32_t import = import_begin(w, 3);
+    TELL("m1 id=b no:ads import:%u", import);
+    assert_int_equal(find(copy_at(w, cut), w), 1);
+    assert_int_equal(import_decide_undo(w, import).error, ERR_OK);
+    import_sync(w);
+    assert_int_equal(find(copy_at(w, cut), w), 0);
+    import_settle(w);
+    assert_int_equal(find(copy_at(w, cut), w), 0);
+}
+
 /* The erase is of a later generation, or of an audit log. */
 static void test_an_erased_person_is_not_listed(void **state)
 {
@@ -137,6 +178,9 @@ int main(void)
         CASE(test_the_no_of_a_freed_number_stays_with_its_person),
         CASE(test_the_no_of_a_number_s_next_owner_is_not_taken_for_the_first_owner_s),
         CASE(test_a_no_under_a_later_identity_also_names_the_one_id),
+        CASE(test_a_no_by_one_id_has_one_line_and_one_for_each_later_identity),
+        CASE(test_a_no_by_one_id_spares_a_side_that_had_left),
+        CASE(test_an_undone_import_has_no_withdrawals),
         CASE(test_an_erased_person_is_not_listed),
         CASE(test_a_full_list_of_bookmarks_keeps_the_hold),
     };

@@ -4,6 +4,7 @@
 
 #include <base/alloc.h>
 #include <base/emit.h>
+#include <base/hash.h>
 #include <base/iso_time.h>
 #include <profiles/withdrawn.h>
 
@@ -16,6 +17,7 @@ struct withdrawals {
     struct lookup in_cut; /* the digests of its withdrawals */
     struct lookup later;  /* by digest: struct withdrawn */
     struct lookup freed;  /* the digests of those whose identity was freed after the cut */
+    struct lookup spread; /* the digests of copies that a no by One-ID would make again */
 };
 
 struct withdrawals *withdrawals_new(struct offline *cut)
@@ -91,6 +93,49 @@ static void note_frees(struct withdrawals *w, const struct offline *later, size_
     }
 }
 
+/* It is the same for the copies of a no under several identities of one person. */
+static uint64_t statement_of(const struct withdrawn *no)
+{
+    uint64_t hash =
+        hash_u64(hash_u64(no->person) + (uint64_t)no->at_ms) + (uint64_t)no->received_ms;
+    hash = hash64_seed(bytes_of_str(no->consent), hash);
+    return hash64_seed(no->proof, hash64_seed(no->source, hash));
+}
+
+/* Has the person this identity in the cut, and none that has left since? */
+static bool is_same_person(struct withdrawals *w, struct offline *later, const struct withdrawn *no)
+{
+    struct machine *m = machine_of_one_id(later, no->person);
+    if (!m)
+        return false;
+    struct arena_mark mark = arena_mark(&w->arena);
+    struct lineage_record was, is;
+    lineage_load(machine_of_one_id(w->cut, no->person), no->person, &w->arena, &was);
+    lineage_load(m, no->person, &w->arena, &is);
+    bool is_same = was.state == PROFILE_LIVE && lineage_find_id(&was, identity_digest(no->id));
+    for (size_t i = 0; is_same && i < was.n_ids; i++)
+        is_same = lineage_find_id(&is, was.ids[i].key.digest) != NULL;
+    arena_rewind(&w->arena, mark);
+    return is_same;
+}
+
+/* An event for each copy would keep an import's identities through its undo. */
+static void note_spread(struct withdrawals *w, struct offline *later, size_t first)
+{
+    struct lookup copies = {0};
+    for (size_t i = first; i < w->later.n; i++) {
+        size_t *n =
+            lookup_take(&copies, &w->arena, statement_of(w->later.items[i].value), sizeof *n);
+        ++*n;
+    }
+    for (size_t i = first; i < w->later.n; i++) {
+        const struct withdrawn *no = w->later.items[i].value;
+        const size_t *n = lookup_find(&copies, statement_of(no));
+        if (*n > 1 && is_same_person(w, later, no))
+            (void)lookup_take(&w->spread, &w->arena, no->digest, 0);
+    }
+}
+
 enum error_code withdrawals_collect(struct withdrawals *w, struct offline *later, struct error *err)
 {
     if (!w->has_read_cut)
@@ -99,6 +144,7 @@ enum error_code withdrawals_collect(struct withdrawals *w, struct offline *later
     size_t first = w->later.n;
     scan(w, later, on_later);
     note_frees(w, later, first);
+    note_spread(w, later, first);
     return offline_error(later, err);
 }
 
@@ -144,18 +190,22 @@ static enum withdrawn_target target_in_cut(const struct offline *cut, const stru
  */
 uint64_t withdrawals_put(struct withdrawals *w, struct buf *out)
 {
+    struct lookup by_one_id = {0}; /* the statements that have such a line */
     uint64_t n = 0;
     for (size_t i = 0; i < w->later.n; i++) {
         const struct withdrawn *no = w->later.items[i].value;
         enum withdrawn_target target = target_in_cut(w->cut, no);
         uint8_t state = state_in_cut(w, no->person);
-        if (no->ns && target != WITHDRAWN_ERASED) {
+        bool is_spread = state == PROFILE_LIVE && lookup_find(&w->spread, no->digest);
+        if (!is_spread && no->ns && target != WITHDRAWN_ERASED) {
             put_line(no, false, out);
             n++;
         }
         bool may_miss = target == WITHDRAWN_KNOWN ? lookup_find(&w->freed, no->digest) != NULL
                                                   : state != 0 || !no->ns;
-        if (may_miss && state != PROFILE_ERASED) {
+        if ((is_spread || may_miss) && state != PROFILE_ERASED &&
+            !lookup_find(&by_one_id, statement_of(no))) {
+            (void)lookup_take(&by_one_id, &w->arena, statement_of(no), 0);
             put_line(no, true, out);
             n++;
         }
