@@ -79,6 +79,9 @@ class HoldTest(RestoreCase):
         self.assertEqual((c.count("true"), c.count("consent(marketing.sms)")), (3, 2))
         self.assertEqual(self.resume(c, "--yes")["automations"], "held")
         self.assertEqual(self.health(c) & {"restore_held", "automation_unattended"}, {"restore_held"})
+        restart = c.ctl("webhook", "restart", "automations.all", "now", "--yes", *PATIENT, check=False)
+        self.assertIn("held after a restore", restart.stderr)
+        self.assertIn("held after a restore", c.automation("show", "welcome")["notes"][0])
 
         c.events(resent)
         self.assertEqual((c.records("welcome"), c.receiver.attempts), (0, []))
@@ -170,6 +173,38 @@ class ChangesTest(RestoreCase):
         self.assertRegex(text, r"update_end .*guide = .*people 1 .*account:an")
         self.assertIn(said["received"], [no["at"] for no in self.noes(c, "member:M1")])
         self.assertEqual([no["proof"] for no in self.noes(c, "member:M2")], [said["proof"]])
+
+    def test_noes_by_one_id_of_refused_rows_of_undone_imports_and_of_erased_people(self):
+        c = self.new_cluster(nodes=1, shards=2, schema=SCHEMA).start()
+        mapping = pathlib.Path(self.top, "list.yml")
+        mapping.write_text("source: list\ncolumns: {m: id member, p: id phone, n: add points, "
+                           "sms: consent marketing.sms}\n", encoding="ascii")
+
+        def load(*rows):
+            table = pathlib.Path(self.top, "list.csv")
+            table.write_text("\n".join(("m,p,n,sms", *rows, "")), encoding="ascii")
+            return c.json("import", str(table), "--map", str(mapping), *PATIENT, check=False)
+
+        def undo(summary):
+            c.ctl("import", "undo", summary["import"]["id"], "--yes", *PATIENT)
+
+        c.events([message(f"member:M{i}", f"phone:1390000000{i}", consent=YES) for i in range(1, 7)])
+        wrong_phone = load("M1,13900000009,,")
+        cut = self.back_up(c)
+        c.events([{"one_id": c.json("get", f"member:M{i}", *PATIENT)["one_id"], "consent": NO} for i in (1, 4, 5)])
+        self.assertEqual(load("M6,,1,", "M2,,much,no", "M7,,much,no")["opt_outs"], 2)
+        undo(load("M6,,2,no", "M3,,much,no"))
+        c.ctl("erase", "member:M4", "--yes", *PATIENT)
+        self.back_up(c)
+        for who in ("member:M5", "member:M7"):  # only the audit log has these
+            c.ctl("erase", who, "--yes", *PATIENT)
+        self.assertEqual(self.go_back(c, "--at", cut)["withdrawals"], 2)
+        self.assertNotIn("withdrawals", kinds(self.resume(c, "--yes")))
+        self.assertEqual([len(self.noes(c, f"member:M{i}")) for i in (1, 2, 3, 6)], [1, 1, 0, 0])
+        undo(wrong_phone)
+        self.assertEqual((c.count("true"), c.count("consent(marketing.sms)")), (4, 2))
+        c.ctl("unlink", "member:M1", "phone:13900000001", "--yes", *PATIENT)
+        self.assertEqual([len(self.noes(c, who)) for who in ("member:M1", "phone:13900000001")], [1, 1])
 
     def test_damage_after_the_restored_time_is_told(self):
         c = self.new_cluster(nodes=1, shards=1, schema=SCHEMA).start()

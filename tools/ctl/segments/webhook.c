@@ -3,6 +3,7 @@
 #include "webhook.h"
 
 #include <base/hash.h>
+#include <cluster/hold.h>
 #include <entries/webhooks.h>
 #include <health/health.h>
 #include <begin/begin.h>
@@ -105,13 +106,17 @@ static int list(const struct options *o, const struct session *s)
     return rc;
 }
 
-/* Returns the result of the last call. */
+/* Returns the result of the last call; NULL: the bookmark is a restore's hold. */
 static struct oneid_result *edit_once(struct oneid_client *c, const char *bookmark,
                                       webhook_edit_cb edit, void *ctx)
 {
     struct oneid_result *r = session_wait(oneid_bookmarks(c, bookmark, 0));
     const struct oneid_bookmarks *found = oneid_result_bookmarks(r);
     const struct oneid_bookmark *b = found && found->n_bookmarks ? found->bookmarks[0] : NULL;
+    if (b && hold_of(bytes_of(b->value.data, b->value.len)) != HOLD_NONE) {
+        oneid_result_free(r);
+        return NULL;
+    }
     struct webhook_state s;
     struct buf value = {0};
     bool is_state = b && webhook_state_take(bytes_of(b->value.data, b->value.len), &s);
@@ -130,9 +135,13 @@ int webhook_edit(struct oneid_client *c, const char *name, webhook_edit_cb edit,
     char bookmark[WEBHOOK_BOOKMARK_SIZE];
     webhook_bookmark_name(name, bookmark);
     struct oneid_result *r = edit_once(c, bookmark, edit, ctx);
-    for (int i = 0; oneid_result_code(r) == ONEID_ERR_CONFLICT && i < EDIT_TRIES; i++) {
+    for (int i = 0; r && oneid_result_code(r) == ONEID_ERR_CONFLICT && i < EDIT_TRIES; i++) {
         oneid_result_free(r);
         r = edit_once(c, bookmark, edit, ctx);
+    }
+    if (!r) { /* a gateway of release 0.4 advises a restart */
+        complain("the automations are held after a restore; end that with oneidctl resume");
+        return EXIT_PROBLEM;
     }
     int rc = result_check(r);
     oneid_result_free(r);
