@@ -141,49 +141,121 @@ static void test_kept_parts_leave_with_their_version(void **state)
     world_check(w);
 }
 
-enum { VERSIONS = 6, TEXT_MAX = 160 };
-struct expected {
-    int64_t earned, spent, growth;
+/* --- a model: the versions that are left, applied in the order of `updated` --- */
+
+enum { VERSIONS = 7, SENDERS = 3, BOTH_SIDES = 3, NO_SPEND = -1 };
+
+struct drawn {
+    unsigned keeps, side; /* side: which of the person's two identities has it */
+    int spend;
+    bool adds, has_lines, is_void;
+    unsigned senders; /* a bit for each that has sent it. Sender 0 is no import */
 };
 
-/* Draws the next version by rank, and applies it to `e`. */
-static void draw_version(struct rng *rng, unsigned rank, struct expected *e, char *text)
+static struct drawn draw_version(struct rng *rng)
 {
-    static const char *const POINTS[] = {"", "", "points=9", "spend=0", "spend=20", "spend=30"};
-    static const int64_t SPENT[] = {0, 0, 0, 0, 20, 30};
-    unsigned keeps = (unsigned)rng_below(rng, 8), k = (unsigned)rng_below(rng, 6);
-    bool has_lines = rng_below(rng, 3) == 0;
-    bool keeps_spend =
-        (k < 3 && (keeps & EVENT_KEEPS_SPEND)) || (k < 2 && (keeps & EVENT_KEEPS_OTHER_SPENDS));
-    e->earned = k == 2 ? 9 : 500;
-    e->spent = keeps_spend ? e->spent : SPENT[k];
-    e->growth = has_lines ? rank : keeps & EVENT_KEEPS_LINES ? e->growth : 0;
-    int n = snprintf(text, TEXT_MAX, "paid=1 keeps=%u %s | no=A amount=500 updated=%u", keeps,
-                     POINTS[k], rank);
-    if (has_lines)
-        (void)snprintf(text + n, (size_t)(TEXT_MAX - n), " | sku=M category=milk amount=%u0", rank);
+    static const int SPENDS[] = {NO_SPEND, NO_SPEND, NO_SPEND, 0, 20, 30};
+    struct drawn v = {.keeps = (unsigned)rng_below(rng, 8)};
+    v.side = rng_below(rng, 3) == 0;
+    v.spend = SPENDS[rng_below(rng, 6)];
+    v.adds = rng_below(rng, 4) == 0;
+    v.has_lines = rng_below(rng, 3) == 0;
+    v.is_void = rng_below(rng, 8) == 0;
+    return v;
 }
 
-static void test_neither_arrival_nor_identity_matters(void **state)
+static void send_version(struct world *w, uint32_t import, unsigned person, const struct drawn *v,
+                         unsigned rank)
 {
-    struct world *w = *state;
-    struct rng rng = rng_of_seed(1);
-    for (unsigned person = 1; person < 200; person += 2) {
-        char texts[VERSIONS][TEXT_MAX];
-        struct expected e = {0};
-        for (unsigned i = 0; i < VERSIONS; i++)
-            draw_version(&rng, i + 1, &e, texts[i]);
-        for (unsigned left = VERSIONS; left > 0; left--) {
-            char *text = texts[rng_below(&rng, left)];
-            SEND("%u %s", person + (rng_below(&rng, 3) == 0), text);
-            memmove(text, texts[left - 1], TEXT_MAX);
-        }
-        SEND("%u %u id=link", person, person + 1);
-        assert_points(person, e.earned - e.spent);
-        assert_counter(person, "growth", e.growth);
-        assert_int_equal(statement(w, person).carried, 0);
+    char spend[32] = "", line[64] = "";
+    if (v->spend != NO_SPEND)
+        (void)snprintf(spend, sizeof spend, "spend=%d", v->spend);
+    if (v->has_lines)
+        (void)snprintf(line, sizeof line, " | sku=M category=milk amount=%u0", rank);
+    if (v->is_void)
+        IMPORT(import, "a%u | no=A void=1 updated=%u", person + v->side, rank);
+    else
+        IMPORT(import, "a%u paid=1 keeps=%u %s %s | no=A amount=500 updated=%u%s", person + v->side,
+               v->keeps, spend, v->adds ? "points=9" : "", rank, line);
+}
+
+/* `sides` and `senders` have a bit for each whose versions count. */
+static void assert_model(struct world *w, unsigned person, const struct drawn *versions,
+                         unsigned sides, unsigned senders)
+{
+    int64_t earned = 0, spent = 0, growth = 0;
+    bool stands = false;
+    for (unsigned i = 0; i < VERSIONS; i++) {
+        const struct drawn *v = &versions[i];
+        if (!(v->senders & senders) || !(sides >> v->side & 1))
+            continue;
+        stands = !v->is_void;
+        if (v->is_void)
+            continue;
+        bool keeps_spend =
+            (v->keeps & EVENT_KEEPS_SPEND) || ((v->keeps & EVENT_KEEPS_OTHER_SPENDS) && !v->adds);
+        earned = v->adds ? 9 : 500;
+        spent = v->spend != NO_SPEND ? v->spend : keeps_spend ? spent : 0;
+        growth = v->has_lines ? i + 1 : v->keeps & EVENT_KEEPS_LINES ? growth : 0;
     }
-    world_check(w);
+    assert_points(person, stands ? earned - spent : 0);
+    assert_counter(person, "growth", stands ? growth : 0);
+    assert_int_equal(statement(w, person).carried, 0);
+}
+
+/* Only force joins people who were unlinked. */
+static void link_people(struct world *w, unsigned person, unsigned step)
+{
+    char text[64];
+    (void)snprintf(text, sizeof text, "a%u a%u id=link%u", person, person + 1, step);
+    struct saga_start link = import_start(w, 0, text);
+    link.in.ingest.mandate = MANDATE_FORCE;
+    assert_int_equal(run_saga(w, &link).code, ERR_OK);
+}
+
+static void run_seed(struct world *w, unsigned seed)
+{
+    struct rng rng = rng_of_seed(seed);
+    struct drawn versions[VERSIONS];
+    uint32_t imports[SENDERS] = {0};
+    unsigned person = 2 * seed + 1, senders = (1U << SENDERS) - 1;
+    bool is_linked = false;
+    for (unsigned i = 0; i < VERSIONS; i++)
+        versions[i] = draw_version(&rng);
+    for (unsigned i = 1; i < SENDERS; i++)
+        imports[i] = import_begin(w, 7);
+    FIRM("a%u id=one points=0", person);
+    FIRM("a%u id=other points=0", person + 1);
+    for (unsigned step = 0; senders > 1; step++) {
+        unsigned act = (unsigned)rng_below(&rng, 6), at = (unsigned)rng_below(&rng, VERSIONS),
+                 sender = (unsigned)rng_below(&rng, SENDERS);
+        if (!(senders >> sender & 1))
+            continue;
+        if (act == 0) {
+            if (is_linked)
+                unlink_people(w, person, person + 1);
+            else
+                link_people(w, person, step);
+            is_linked = !is_linked;
+        } else if (act < 3 && sender > 0 && step > VERSIONS) {
+            import_undo(w, imports[sender]);
+            senders &= ~(1U << sender);
+        } else {
+            send_version(w, imports[sender], person, &versions[at], at + 1);
+            versions[at].senders |= 1U << sender;
+        }
+        for (unsigned side = 0; side < 2; side++)
+            assert_model(w, person + side, versions, is_linked ? BOTH_SIDES : 1U << side, senders);
+    }
+}
+
+static void test_any_order_of_arrival_undo_and_unlink_gives_the_model(void **state)
+{
+    for (unsigned seed = 0; seed < setting("KEEPS_SEEDS", 100); seed++) {
+        run_seed(*state, seed);
+        assert_int_equal(world_teardown(state), 0);
+        assert_int_equal(setup(state), 0);
+    }
 }
 
 static void test_a_paid_spend_takes_the_lots_of_its_own_day(void **state)
@@ -235,7 +307,7 @@ int main(void)
         TEST(test_the_marks_make_no_new_message),
         TEST(test_kept_lines_earn_and_can_be_returned),
         TEST(test_kept_parts_leave_with_their_version),
-        TEST(test_neither_arrival_nor_identity_matters),
+        TEST(test_any_order_of_arrival_undo_and_unlink_gives_the_model),
         TEST(test_a_paid_spend_takes_the_lots_of_its_own_day),
         TEST(test_a_first_order_that_comes_back_gets_no_second_gift),
         TEST(test_the_marks_need_their_rules),
