@@ -1,0 +1,170 @@
+"""Today's programs on the folder of release 0.4, before and after the switch to rules 20."""
+import json
+import pathlib
+import sys
+import unittest
+
+from browser import session_headers
+from harness import PATIENT
+from marks import unsanitized
+from released import ROOT
+from test_gateway_imports import TYPE, form
+from test_releases import needs_clock
+
+sys.path.append(str(ROOT / "tests/releases"))
+from pinned import HERE, OPENED_AT, PinnedCluster  # noqa: E402
+from story import PASSWORD  # noqa: E402
+
+REFUSAL = "needs rules 20, and the cluster has 19: run 'oneidctl upgrade'"
+AT = "2026-06-14T10:00:00"
+ORDERS = "event: order\ncolumns: {会员号: id member, 订单号: field order_no, 实付金额: field amount, 支付时间: time}\n"
+BALANCES = "columns: {会员号: id member, 积分: balance points}\n"
+ORDER = {"name": "order", "order_no": "A1", "amount": 200}
+# The points that each new input leaves its member with.
+POINTS = {"backfill": 70, "added": 70, "withheld": 70, "spend": -30, "keeps": 0, "lines-backfill": 5, "lines-paid": -5,
+          "paid": -5, "event-keeps": 0, "http-paid": -5, "up-backfill": 70, "up-added": 70, "up-spend": -30}
+
+
+def orders(member, more=""):
+    return f"会员号,订单号,实付金额,支付时间{more and ',使用积分'}\n{member},A1,200,{AT}{more}\n"
+
+
+def balances(member):
+    return f"会员号,积分\n{member},70\n"
+
+
+def line(member, **event):
+    return json.dumps({"message_id": "m", "ids": {"member": member}, **event}) + "\n"
+
+
+@unsanitized
+@needs_clock
+class SwitchTest(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(PinnedCluster(OPENED_AT, gateways=1))
+        self.cluster.thaw(HERE / "0.4/stopped.tar.xz")
+        self.cluster.serve()
+        self.admin = session_headers(self.cluster, "boss1", PASSWORD)
+
+    # These return whether the input was taken, and all that the user is told.
+
+    def ctl(self, *args, data=None):
+        out = self.cluster.ctl(*args, *PATIENT, data=data, check=False)
+        return out.returncode == 0, out.stdout + out.stderr
+
+    def post(self, event):
+        answer = self.cluster.http("POST", "/v1/events", event)
+        return answer.json.get("accepted") == 1, answer.body.decode()
+
+    def upload(self, table, mapping, **fields):
+        answer = self.cluster.http("POST", "/v1/imports", form(file=table, mapping=mapping, **fields), None,
+                                   self.admin | TYPE)
+        return answer.status == 200, answer.body.decode()
+
+    def define(self, name, keys="", step=""):
+        text = f"{{{keys} when: tag(nobody), from: start, steps: [{{{step} name: gift, add: {{points: 1}}}}]}}"
+        return self.ctl("automation", "define", name, "-", data=text)
+
+    def apply(self, after, key):
+        file = pathlib.Path(self.cluster.file)
+        text = file.read_text()
+        file.write_text(text.replace(after, after + key))
+        is_taken, told = self.ctl("schema", "apply", "--yes")
+        if not is_taken:
+            file.write_text(text)
+        return is_taken, told
+
+    def importing(self, table, mapping):
+        """The arguments. Each table is written once, so it keeps its time."""
+        file, map_file = self.cluster.path / f"{table.splitlines()[1].split(',')[0]}.csv", self.cluster.path / "map.yml"
+        if not file.exists():
+            file.write_text(table)
+        map_file.write_text(mapping or "")
+        return "import", str(file), "--yes", *(("--map", str(map_file)) if mapping else ("--guess",))
+
+    def new_inputs(self):
+        """Tries each, and yields it with the word by which its refusal names it."""
+        spends, spend = ORDERS + "columns: {使用积分: spend points}\n", {"spend": {"points": 5}}
+        yield "backfill", self.ctl(*self.importing(balances("backfill"), BALANCES), "--backfill")
+        yield "balance", self.ctl(*self.importing(balances("added"), BALANCES), "--add-balances")
+        yield "--withheld", self.ctl(*self.importing(balances("withheld"), BALANCES), "--withheld",
+                                     f"{self.cluster.folder}/left.csv")
+        yield "spend", self.ctl(*self.importing(orders("spend", ",30"), spends))
+        yield "keeps", self.ctl(*self.importing(orders("keeps"), ORDERS + "keeps: [lines]\n"))
+        yield "backfill", self.ctl("import", "-", "--backfill", data=line("lines-backfill", counters={"points": 5}))
+        yield "paid", self.ctl("import", "-", "--paid", data=line("lines-paid", **spend))
+        yield "paid", self.ctl("import", "-", data=line("paid", paid=True, **spend))
+        yield "keeps", self.ctl("import", "-", data=line("event-keeps", keeps=["spend"], event=ORDER))
+        yield "paid", self.post(line("http-paid", paid=True, **spend))
+        yield "backfill", self.upload(balances("up-backfill"), BALANCES, backfill="true")
+        yield "balance", self.upload(balances("up-added"), BALANCES, add_balances="true")
+        yield "spend", self.upload(orders("up-spend", ",30"), spends)
+        for name, keys in (("brake", "brake: 10/d,"), ("rest", "once: day, rest: 30d,"), ("once", "once: order,")):
+            yield name, self.define(f"with_{name}", keys=keys)
+        for name, value in (("skip_after", "3d"), ("days", "[mon]"), ("last_day", "30d")):
+            yield name, self.define(f"with_{name}", step=f"wait: 1d, {name}: {value},")
+        for name, of in (("since_anniversary", "birth"), ("minute_of", "last(order)")):
+            yield name, self.ctl("count", f"{name}({of}) <= 2")
+            yield name, self.ctl("get", "member:asked1", "--fields", f"{name}({of})")
+            yield name, self.ctl("segment", "define", f"by_{name}", f"{name}({of}) <= 2")
+            yield name, self.ctl("trait", "define", f"my_{name}", f"{name}({of})")
+        yield "passive", self.apply("  view:\n", "    passive: true\n")
+        yield "first", self.apply("    earn:\n", "      - {counter: gifts, gives: 5, first: true, from: 2026-01-01}\n")
+
+    def points(self, member):
+        """None: there is no such member."""
+        out = self.cluster.ctl("get", f"member:{member}", "--json", *PATIENT, check=False)
+        return None if out.returncode == 1 else json.loads(out.stdout)["counters"].get("points", 0)
+
+    def load(self, table, mapping):
+        return self.cluster.json(*self.importing(table, mapping), *PATIENT)
+
+    def load_old_files(self):
+        """Returns the duplicates of each."""
+        return [self.load(*file)["duplicates"] for file in (
+            (orders("mapped"), ORDERS), (orders("guessed"), None), (balances("listed"), BALANCES))]
+
+    def do_plain_work(self, member):
+        """Returns the points of a member who has paid an order with 60 of 80, while a file has that order too."""
+        c = self.cluster
+        self.load(balances(member), BALANCES)
+        body = {"key": f"member:{member}", "request_id": member, "reason": "other", "counters": {"points": 10}}
+        answer = c.http("POST", "/v1/people/adjust", body, None, session_headers(c, "desk1", PASSWORD))
+        self.assertEqual(answer.status, 200, answer.body)
+        self.assertTrue(*self.post(line(member, ts=AT, tags=[member], spend={"points": 60},
+                                        event=ORDER | {"updated": AT})))
+        summary = json.loads(self.upload(orders(member), ORDERS)[1].splitlines()[-1])["summary"]
+        points = self.points(member)
+        for options in ((), ("--history", "order")):
+            self.assertIn(member, c.ctl("export", f"tag({member})", "--ids", "member", *options, *PATIENT).stdout)
+        self.assertTrue(c.json("import", "undo", summary["import"]["id"], "--yes", *PATIENT)["done"])
+        self.assertEqual(self.points(member), 20)
+        return points
+
+    def test_new_inputs_wait_for_the_switch_and_old_ones_do_not(self):
+        c = self.cluster
+        for name, (is_taken, told) in self.new_inputs():
+            with self.subTest(name, rules=19):
+                self.assertFalse(is_taken, told)
+                self.assertRegex(told, f"{name}.*{REFUSAL}")
+        self.assertEqual([member for member in POINTS if self.points(member) is not None], [])
+        self.assertEqual(self.load_old_files(), [0, 0, 0])
+        self.assertEqual(self.do_plain_work("earlier"), 80)
+        self.assertTrue(*self.define("plain"))
+        c.ctl("automation", "pause", "plain", *PATIENT)
+        c.ctl("automation", "resume", "plain", "--leave-out", *PATIENT)
+
+        c.ctl("upgrade", "--yes", *PATIENT)
+        self.assertEqual(self.do_plain_work("later"), 20)
+        for name, (is_taken, told) in self.new_inputs():
+            with self.subTest(name, rules=20):
+                self.assertTrue(is_taken, told)
+        self.assertEqual({member: self.points(member) for member in POINTS}, POINTS)
+        self.assertEqual(self.load_old_files(), [1, 1, 1])
+        c.ctl(*self.importing(balances("listed"), BALANCES), "--add-balances", *PATIENT)
+        self.assertEqual(self.points("listed"), 70)
+        self.assertEqual(c.json("check", *PATIENT, check=False)["findings"], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
