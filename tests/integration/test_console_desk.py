@@ -6,6 +6,7 @@ import time
 import unittest
 
 from browser import ConsoleTest
+from harness import PATIENT
 from test_activity import zone_at_noon
 
 ZONE, NOW = zone_at_noon()
@@ -203,6 +204,28 @@ class CounterTest(ConsoleTest):
         self.assertEqual([(line["reason"], *line["changes"]) for line in lines],
                          [("goodwill", "points +300"), ("correction", "points -200"), ("correction", "trait birth"),
                           ("customer_request", "opt_out marketing.sms")])
+        self.check_wrong_merge(b)
+
+    def check_wrong_merge(self, b):
+        """Case 03: the note goes with the caller's phone, and both keep the opt-out."""
+        def write(note):
+            b.click("写备注")
+            b.fill("备注内容", note)
+            self.confirm(b, "保存")
+            b.see(note)
+
+        c, both = self.cluster, ("member:m2", "phone:13900180002")
+        b.fill("查找客户", "13900180002\n")
+        b.find("h1", "李娜")
+        write("for the caller")
+        b.click("登记退订")
+        b.click("营销 · 短信")
+        self.confirm(b, "确认退订", "客户本人要求")
+        c.ctl("unlink", *both, "--yes", *PATIENT)
+        write("for the page")
+        self.assertEqual([[item["fields"]["text"] for item in c.json("history", key, "--event", "note")["items"]]
+                          for key in both], [["for the page"], ["for the caller"]])
+        self.assertEqual([self.person(key)["consents"]["marketing.sms"] for key in both], [False, False])
 
     def check_search(self, b):
         self.lists(b, ["张伟"])  # a sample has orders, and not notes

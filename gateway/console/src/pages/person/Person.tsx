@@ -8,6 +8,8 @@ import { isGuide } from '../../core/session';
 import { texts } from '../../core/texts';
 import { Loaded, Loading, toast } from '../../ui/states';
 import { Customers } from '../guide/Customers';
+import { Found } from './adjust/found';
+import type { Match } from './answers';
 import type { Done } from './changes/ChangeDialog';
 import { Result } from './changes/Result';
 import { Gone } from './Gone';
@@ -58,23 +60,27 @@ export default function Person({ parts }: PageProps): JSX.Element {
   const oneId = parts[0]?.toLowerCase();
   const schema = useSchema();
   const [round, setRound] = useState(0);
+  const [found, setFound] = useState<Match>();
   const [result, setResult] = useState<{ done: Done; on?: string }>();
   // After a link, the result follows the person to the One-ID that has survived.
   const hasResult = result && (result.on === oneId || (result.done.action === 'link' && result.done.oneId === oneId));
   useEffect(() => {
     scrollTo(0, 0);
     if (!hasResult) setResult(undefined);
+    setFound((match) => (match?.one_id === oneId ? match : undefined));
   }, [oneId, round]);
   const onDone = (done: Done): void => {
     setResult({ done, on: oneId });
     setRound((n) => n + 1);
   };
-  const open = (other: string): void => (other === oneId ? setRound((n) => n + 1) : go('person', other));
+  const open = (match: Match): void => {
+    setFound(match);
+    if (match.one_id === oneId) setRound((n) => n + 1);
+    else go('person', match.one_id);
+  };
   // A phone's keyboard would cover a guide's list.
   const takesFocus = !oneId && !isGuide();
-  const search = (
-    <Search key={oneId} label={t.find} takesFocus={takesFocus} withErased onPick={(match) => open(match.one_id)} />
-  );
+  const search = <Search key={oneId} label={t.find} takesFocus={takesFocus} withErased onPick={open} />;
   if (!oneId && isGuide()) return <Customers schema={schema} search={search} />;
   if (!oneId) return <Start schema={schema} search={search} />;
   return (
@@ -82,7 +88,9 @@ export default function Person({ parts }: PageProps): JSX.Element {
       {search}
       {hasResult && <Result key={result} done={result.done} here={oneId} onClose={() => setResult(undefined)} />}
       {isOneId(oneId) ? (
-        <Opened key={`${oneId} ${round}`} oneId={oneId} schema={schema.data} onDone={onDone} />
+        <Found.Provider value={found}>
+          <Opened key={`${oneId} ${round}`} oneId={oneId} schema={schema.data} onDone={onDone} />
+        </Found.Provider>
       ) : (
         <Gone />
       )}

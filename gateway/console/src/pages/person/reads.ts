@@ -21,5 +21,9 @@ export const readProfile = (key: string, fields: string[], signal?: AbortSignal)
 export const readReceipt = (key: string, signal?: AbortSignal): Promise<Receipt | null> =>
   unlessMissing(post<Receipt>('/v1/people/receipt', { key }, signal));
 
+/** The One-ID of the person who has the identity now, if anybody has. /v1/profiles takes no ref. */
+export const readHolder = async (ref: string): Promise<string | undefined> =>
+  (await unlessMissing(post<{ one_id: string }>('/v1/people/statement', { key: ref })))?.one_id;
+
 export const readGraph = (oneId: string, signal: AbortSignal): Promise<Graph> =>
   post<Graph>('/v1/people/graph', { key: oneId }, signal);

@@ -1,7 +1,7 @@
 /** The course of every adjustment: its inputs, a reason, and a request that counts once however often it is sent. */
 import type { LucideIcon } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useContext, useState } from 'preact/hooks';
 import { post } from '../../../core/api';
 import { useAction } from '../../../core/load';
 import type { Schema } from '../../../core/schema';
@@ -12,6 +12,7 @@ import { toast } from '../../../ui/states';
 import type { Profile } from '../answers';
 import { type Reason, useReason } from '../changes/reason';
 import { isUnsure, Unsure, useRequestId } from '../changes/repeats';
+import { Found, keyOf } from './found';
 
 const t = texts({ saved: ['Saved.', '已保存。'] });
 
@@ -45,6 +46,7 @@ interface FrameProps extends AdjustProps {
 /** After a lost answer the inputs are locked, because other inputs would be a second adjustment. */
 export function AdjustDialog({ oneId, change, onAdjusted, onClose, ...props }: FrameProps): JSX.Element {
   const reason = useReason(props.reasons);
+  const found = useContext(Found);
   const request_id = useRequestId(change);
   const [unanswered, setUnanswered] = useState<object>();
   const isLocked = unanswered !== undefined;
@@ -54,7 +56,8 @@ export function AdjustDialog({ oneId, change, onAdjusted, onClose, ...props }: F
     onClose();
   };
   const save = useAction(async () => {
-    const body = unanswered ?? { key: oneId, request_id, ...reason.values, ...change };
+    const match = change && 'opt_out' in change ? undefined : found; // all sides keep a no by One-ID
+    const body = unanswered ?? { key: await keyOf(oneId, match), request_id, ...reason.values, ...change };
     try {
       await post('/v1/people/adjust', body);
     } catch (error) {
