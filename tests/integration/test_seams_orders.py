@@ -116,6 +116,15 @@ class OrdersTest(test_csv_shops.ShopTest):
             self.assertEqual(self.load(table("c107", 2000, 300))["duplicates"], duplicates)
             self.assertEqual(self.points("c107"), 300)
 
+    def test_the_guess_deducts_nothing_twice_or_in_part(self):
+        for member, head, rows, points in (("net", "实付金额,积分变动", ["50,200,150"], 150),
+                                           ("gross", "实付金额,获得积分", ["50,200,200"], 150),
+                                           ("items", "商品编码,数量,商品金额", ["10,a,1,100", "5,b,1,60"], 160)):
+            out = self.run_import(f"会员号,订单号,支付时间,使用积分,{head}\n"
+                                  + "".join(f"{member},A1,{T},{row}\n" for row in rows), None)
+            self.assertEqual((out.returncode, "not deducted" in out.stdout), (0, member != "gross"), out.stdout)
+            self.assertEqual(self.points(member), points)
+
     def test_an_upload_lists_its_debts(self):
         text = table("debtor", 500)
         preview = self.api.post("/v1/imports/preview", form(file=text), headers=TYPE)

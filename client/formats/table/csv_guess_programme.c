@@ -155,10 +155,15 @@ void guess_order_details(struct guess *g)
 /* A list of refunds may repeat the spend of the whole order. */
 static void take_spend(struct guess *g, struct proposal *p, const struct schema_trait *t)
 {
+    const struct proposal *added = guess_with_role(g, COLUMN_ADD, t->name);
     if (!g->has_spends) {
         p->note = "spent points? they are not deducted before oneidctl upgrade";
     } else if (g->is_of_refunds) {
         p->note = "write spend NAME if the refund gives these points back";
+    } else if (added && csv_cell_mentions(added->name.text, "change|变动|")) {
+        p->note = "not deducted, as the change of points may include them; if not: spend NAME";
+    } else if (g->key && guess_varies_in_order(g, p)) {
+        p->note = "not deducted, as an order's rows differ; spend NAME needs the order's total";
     } else if (guess_find_role(g, COLUMN_SPEND, t->name)) {
         p->note = "an earlier column goes to the same place";
     } else {

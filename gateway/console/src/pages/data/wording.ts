@@ -61,6 +61,16 @@ const NOTES: Wording[] = [
     'These points are deducted. Skip the column for orders from before the opening balances.',
     '这些积分将被扣减。如果订单早于期初余额，请跳过此列。',
   ],
+  [
+    'not deducted, as the change',
+    'Not deducted, because the change of points may include them. If it does not, choose “Spent”.',
+    '未扣减：积分变动可能已包含这些积分。如未包含，请选择“使用（扣减）”。',
+  ],
+  [
+    'not deducted, as an order',
+    'Not deducted, because the rows of an order differ. “Spent” needs the order’s total.',
+    '未扣减：同一订单各行的数值不同。“使用（扣减）”需要整单的合计。',
+  ],
   ['write spend NAME', 'Choose “Spent” if the refund gives these points back.', '如果退款时退还这些积分，请选择“使用（扣减）”。'],
   ['spent points? they', 'Spent points are not deducted until the cluster is upgraded.', '集群升级完成前，不会扣减使用的积分。'],
   ['the key: rows with', 'Rows with the same number are one order.', '订单号相同的行属于同一订单。'],
