@@ -15,6 +15,12 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
     [DOUBT_TAKEN_BACK] = {"taken_back", "a value from a handover or an update was replaced",
                           "If the sender is out of date, correct it there. Then undo the import, "
                           "or hand over again"},
+    [DOUBT_UNMARKED] =
+        {"unmarked", "the person has too many events for a backfill, and may enter automations",
+         "Read the person's steps. Keep an account for walk-ins out of each automation's 'when'"},
+    [DOUBT_OLD_SPEND] =
+        {"old_spend", "an order has spent points, but is older than the person's opening balance",
+         "If the balance includes the spend, undo the import, or send the order with a spend of 0"},
     [DOUBT_NO_KEY] = {"no_key",
                       "a row without a key has counted, and counts again whenever its text changes",
                       "If an earlier file had it with other text, undo the import. See 'key' in "

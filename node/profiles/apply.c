@@ -7,6 +7,7 @@
 #include "copies.h"
 #include "doubts.h"
 #include "effect.h"
+#include "openings.h"
 #include "erase.h"
 #include "layers.h"
 #include "records.h"
@@ -14,6 +15,7 @@
 #include "aliases.h"
 
 #include <base/hash.h>
+#include <proto/doubt.h>
 #include <proto/consent.h>
 
 /* --- the event's facts --- */
@@ -77,6 +79,8 @@ static void tell_effect(struct applying *a, const struct profile *p,
 {
     const struct effect_event e = {a->c, p, a->record, plan, a->fresh, a->out->status == REPLY_OK};
     a->out->doubts |= doubts_of_record(a->m, &e);
+    if (openings_is_spent_before(a->m, &e))
+        a->out->doubts |= doubt_bit(DOUBT_OLD_SPEND);
     if (a->c->want_effect)
         a->out->content = effect_tell(a->m, &e, a->arena);
 }
@@ -679,7 +683,7 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
         return;
     }
     if (c->is_backfill && !a.fresh)
-        a.waiting = backfill_waiting(m, &a.p);
+        a.waiting = backfill_waiting(m, c, &a.p);
     apply_settle_links(&a);
     if (a.n_missing) {
         emit_view(m, &a.p);
@@ -709,6 +713,6 @@ void apply_event(struct machine *m, const struct command *c, struct arena *arena
     }
     note_decisions(&a);
     profile_save(m, &a.p);
-    if (c->is_backfill)
-        backfill_mark(m, a.p.id, a.waiting, a.import);
+    if (c->is_backfill && !backfill_mark(m, c, a.p.id, a.waiting, a.import))
+        out->doubts |= doubt_bit(DOUBT_UNMARKED);
 }

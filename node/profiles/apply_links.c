@@ -93,7 +93,7 @@ static void merge_with(struct applying *a, size_t j, struct profile *q)
         return;
     }
     if (a->c->is_backfill)
-        a->waiting |= backfill_waiting(m, q);
+        a->waiting |= backfill_waiting(m, a->c, q);
     if (a->fresh) {
         merge_fresh(m, q, p);
         a->fresh = false;

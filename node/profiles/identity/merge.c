@@ -480,11 +480,11 @@ void merge_absorb(struct machine *m, const struct command *c, struct arena *aren
         return;
     }
     size_t first = w.rec.n_ids;
-    const uint32_t waiting = content.evidence.is_backfill ? backfill_waiting(m, &w) : 0;
+    const uint32_t waiting = content.evidence.is_backfill ? backfill_waiting(m, c, &w) : 0;
     absorb(m, &w, c, &content, view);
     reply_absorbed(&w, first, &content, arena, out);
-    if (content.evidence.is_backfill)
-        backfill_mark(m, w.id, waiting, content.evidence.import);
+    if (content.evidence.is_backfill) /* the APPLY that follows tells of a doubt */
+        (void)backfill_mark(m, c, w.id, waiting, content.evidence.import);
 }
 
 /* --- DONE and ABORT --- */

@@ -11,12 +11,20 @@
 
 _Static_assert(CATALOGUE_AUTOMATIONS_MAX <= 32, "each automation needs a bit");
 
-/* Each row may read all events of its person, and a till's account for walk-ins has no end of them.
- */
-static const struct person_bounds BOUNDS = {.event_bytes = 128 << 10, .steps = UINT64_MAX};
+/* A test may read all events of its person. A list names a person once, but a till's account for
+ * walk-ins has no end of orders. */
+static const struct person_bounds *bounds_of(const struct command *c)
+{
+    static const struct person_bounds OF_EVENT = {.event_bytes = 128 << 10, .steps = UINT64_MAX};
+    static const struct person_bounds OF_LIST = {.event_bytes = 1 << 20, .steps = UINT64_MAX};
+    if (!c)
+        return NULL;
+    return c->record.len > 0 || c->behaviour.len > 0 ? &OF_EVENT : &OF_LIST;
+}
 
 struct entries {
     uint32_t bits;
+    bool is_unsure; /* a test has met the bound */
     struct {
         struct bytes field; /* of the automation */
         uint32_t run;
@@ -32,15 +40,16 @@ static const struct measure *unpaused(const struct measure *due)
 }
 
 /* The trait's last case is the entry. Its condition often fails without a read of events. */
-static bool would_enter(struct person *person, const struct measure *due, uint32_t *run)
+static bool would_enter(struct person *person, const struct measure *due, uint32_t *run,
+                        struct error *err)
 {
     const struct expr *entry =
         due->kind == MEASURE_CASE ? due->conditions[due->n_operands - 1] : NULL;
     struct measure_value v;
     bool matches = true;
     if (entry)
-        (void)person_matches(person, entry, &matches, NULL);
-    return matches && person_measure(person, due, &v, NULL) == ERR_OK && v.is_present &&
+        (void)person_matches(person, entry, &matches, err);
+    return matches && person_measure(person, due, &v, err) == ERR_OK && v.is_present &&
            automation_value_begins(wide_bounded(v.above / v.below), run);
 }
 
@@ -50,12 +59,13 @@ static bool has_automations(const struct machine *m)
 }
 
 /* It does not test those in `known`. Returns the bits of all automations. */
-static uint32_t find_entries(struct machine *m, const struct profile *p, uint32_t known,
+static uint32_t find_entries(struct machine *m, const struct profile *p,
+                             const struct person_bounds *bounds, uint32_t known,
                              struct entries *out)
 {
     const struct catalogue *c = m->catalogue;
     struct person *person =
-        person_open(m, p, moment_of(m->today, moment_now_of_ms(m->clock)), &BOUNDS);
+        person_open(m, p, moment_of(m->today, moment_now_of_ms(m->clock)), bounds);
     uint32_t all = 0;
     out->bits = 0;
     for (size_t i = 0, n = 0; i < c->n_traits && n < CATALOGUE_AUTOMATIONS_MAX; i++) {
@@ -64,8 +74,10 @@ static uint32_t find_entries(struct machine *m, const struct profile *p, uint32_
             continue;
         const struct measure *due = unpaused(segment_measure(s));
         const uint32_t bit = UINT32_C(1) << n;
-        if (due && !(known & bit) && would_enter(person, due, &out->at[n].run))
+        struct error err = {0};
+        if (due && !(known & bit) && would_enter(person, due, &out->at[n].run, &err))
             out->bits |= bit;
+        out->is_unsure |= err.code == ERR_TOO_LARGE;
         out->at[n++].field = segment_name(s);
         all |= bit;
     }
@@ -73,22 +85,23 @@ static uint32_t find_entries(struct machine *m, const struct profile *p, uint32_
     return all;
 }
 
-uint32_t backfill_waiting(struct machine *m, const struct profile *p)
+uint32_t backfill_waiting(struct machine *m, const struct command *c, const struct profile *p)
 {
     struct entries found = {0};
     if (has_automations(m))
-        (void)find_entries(m, p, 0, &found);
+        (void)find_entries(m, p, bounds_of(c), 0, &found);
     return found.bits;
 }
 
 /* Another automation's `when` may count a mark, so the rest is tested again. */
-void backfill_mark(struct machine *m, one_id person, uint32_t waiting, uint32_t import)
+bool backfill_mark(struct machine *m, const struct command *c, one_id person, uint32_t waiting,
+                   uint32_t import)
 {
     struct entries found = {0};
     struct profile p;
     while (has_automations(m) && profile_load(m, person, &p) && p.rec.state == PROFILE_LIVE) {
         profile_load_view(m, &p);
-        const uint32_t all = find_entries(m, &p, waiting, &found);
+        const uint32_t all = find_entries(m, &p, bounds_of(c), waiting, &found);
         assert((found.bits & waiting) == 0);
         for (size_t i = 0; i < CATALOGUE_AUTOMATIONS_MAX; i++) {
             if (found.bits >> i & 1)
@@ -96,8 +109,9 @@ void backfill_mark(struct machine *m, one_id person, uint32_t waiting, uint32_t 
         }
         waiting |= found.bits;
         if (found.bits == 0 || waiting == all)
-            return;
+            break;
     }
+    return !found.is_unsure;
 }
 
 /* A preview would show the marks as a change of the import's events. */
@@ -123,5 +137,5 @@ void backfill_mark_again(struct machine *m, one_id person, uint32_t waiting)
         marks_decide(m, &p, DECISION_BACKFILL, 0);
         profile_save(m, &p);
     }
-    backfill_mark(m, person, waiting, heir);
+    (void)backfill_mark(m, NULL, person, waiting, heir);
 }

@@ -6,10 +6,13 @@
 #include "machine_internal.h"
 
 /* The automations that the person would enter now, also paused ones, as bits in the catalogue's
- * order. The profile is as stored, and has its view loaded. */
-uint32_t backfill_waiting(struct machine *m, const struct profile *p);
-/* For a person who is saved: marks those that are not in `waiting`. `import` may be 0. */
-void backfill_mark(struct machine *m, one_id person, uint32_t waiting, uint32_t import);
+ * order. The profile is as stored, and has its view loaded. `c` bounds the events that are read;
+ * NULL: all are. */
+uint32_t backfill_waiting(struct machine *m, const struct command *c, const struct profile *p);
+/* For a person who is saved: marks those that are not in `waiting`. `import` may be 0. False: the
+ * person has too many events, and may enter. */
+bool backfill_mark(struct machine *m, const struct command *c, one_id person, uint32_t waiting,
+                   uint32_t import);
 
 /* A later backfill relies on the marks and the data of earlier imports. Has one named the person
  * beside an import that is now undone? */

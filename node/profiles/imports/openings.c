@@ -28,13 +28,13 @@ static bool was_opened_after(struct machine *m, const struct profile *p, name_id
     return opened_s > 0 && ts < opened_s * 1000 - IMPORT_AHEAD_MS;
 }
 
-static bool earns(struct machine *m, const struct sheet *sheet, name_id counter)
+static bool counts(struct machine *m, const struct sheet *sheet, const struct record_counter *c)
 {
     const struct standing s = standing_of(sheet, &m->scratch);
-    return standing_amount(&s, counter, false) != 0;
+    return standing_amount(&s, c->id, c->is_spent) != 0;
 }
 
-bool openings_is_earned_before(struct machine *m, const struct effect_event *e)
+static bool counts_before(struct machine *m, const struct effect_event *e, bool is_spend)
 {
     const struct records_plan *plan = e->plan;
     struct record_counter c;
@@ -42,9 +42,19 @@ bool openings_is_earned_before(struct machine *m, const struct effect_event *e)
         return false;
     const struct version *v = &e->record->version;
     for (struct reader r = reader_of(v->counters); record_counter_next(&r, &c);) {
-        if (c.is_earned && was_opened_after(m, e->person, c.id, v->ts) &&
-            earns(m, &plan->now, c.id) && !(plan->has_was && earns(m, &plan->was, c.id)))
+        if ((is_spend ? c.is_spent : c.is_earned) && was_opened_after(m, e->person, c.id, v->ts) &&
+            counts(m, &plan->now, &c) && !(plan->has_was && counts(m, &plan->was, &c)))
             return true;
     }
     return false;
+}
+
+bool openings_is_earned_before(struct machine *m, const struct effect_event *e)
+{
+    return counts_before(m, e, false);
+}
+
+bool openings_is_spent_before(struct machine *m, const struct effect_event *e)
+{
+    return e->person && machine_rules(m) >= RULES_BALANCES && counts_before(m, e, true);
 }

@@ -6,11 +6,13 @@
 #include <stdint.h>
 
 enum doubt {
-    /* Shards find these four. Their numbers are on the wire. */
+    /* Shards find these six. Their numbers are on the wire. */
     DOUBT_LOST_VERSION,
     DOUBT_SAME_NUMBER,
     DOUBT_REPEATED_NO,
     DOUBT_TAKEN_BACK,
+    DOUBT_UNMARKED,
+    DOUBT_OLD_SPEND,
     /* The importer finds the rest. */
     DOUBT_NO_KEY,
     DOUBT_EQUAL_ROW,

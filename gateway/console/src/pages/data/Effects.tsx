@@ -71,6 +71,16 @@ const doubtTexts: Record<string, (n: string) => string> = texts({
       'If the file is out of date, undo the import, and correct the system that made the file.',
     (n: string) => `${n} 行覆盖了通过交接或批量更新设置的值。如果文件已过时，请撤销导入，并在来源系统中更正。`,
   ],
+  unmarked: [
+    (n: string) => `Rows of people with too many events to treat as history: ${n}. They may enter automations.`,
+    (n: string) => `${n} 行所属客户的事件过多，无法按历史数据处理，这些客户仍可能触发自动化。`,
+  ],
+  old_spend: [
+    (n: string) =>
+      `Orders that spent points, but are older than the person’s opening balance: ${n}. ` +
+      'If the balance includes these spends, undo the import.',
+    (n: string) => `${n} 笔订单早于客户的期初余额，但仍扣除了积分。如果期初余额已扣除这些积分，请撤销导入。`,
+  ],
   no_key: [
     (n: string) =>
       `Rows without a number that have counted: ${n}. ` +
