@@ -65,3 +65,13 @@ void balances_close(struct balances *all)
 {
     buf_free(&all->counters);
 }
+
+enum error_code balances_check_backfill(const struct column_map *m, struct error *err)
+{
+    if (!column_map_has_spend(m))
+        return ERR_OK;
+    return error_set(err, ERR_CONFIG,
+                     "a backfill takes no 'spend', because opening balances include old spends; "
+                     "skip the column '%s' for it",
+                     column_map_find(m, COLUMN_SPEND)->name);
+}

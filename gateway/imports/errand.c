@@ -191,6 +191,8 @@ enum error_code errand_take_map(struct errand *a, struct bytes text, bool for_pr
     enum error_code rc = table_take_map(&a->table, "mapping", text, for_preview, &a->err);
     if (rc == ERR_OK)
         rc = table_begin(&a->table, a->corrects, &a->err);
+    if (rc == ERR_OK && a->is_backfill)
+        rc = balances_check_backfill(&a->table.map, &a->err);
     if (rc == ERR_OK)
         rc = check_rights(a->grant, &a->table.map, &a->err);
     return a->err.code = rc;

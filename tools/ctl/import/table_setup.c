@@ -151,6 +151,11 @@ static enum error_code take_map(struct table_setup *s, size_t file, bool for_pre
     const struct options *o = s->options;
     struct bytes text = buf_bytes(o->guess ? &s->files[file].guess : &s->map);
     enum error_code rc = table_take_map(t, o->guess ? "the guess" : o->map, text, for_preview, err);
+    if (rc == ERR_OK && o->backfill && balances_check_backfill(&t->map, err) != ERR_OK) {
+        if (o->guess && !o->out)
+            complain("note: to change the guess, save it with --out FILE, and import with --map");
+        return err->code;
+    }
     return rc == ERR_OK ? table_begin(t, o->correct, err) : rc;
 }
 

@@ -3,6 +3,7 @@
 #ifndef IMPORTER_BALANCES_H
 #define IMPORTER_BALANCES_H
 
+#include <cluster/column_map.h>
 #include <importer/effects.h>
 
 struct balances_withheld {
@@ -31,5 +32,8 @@ const struct balances_counter *balances_counters(const struct balances *all, siz
 void balances_emit(struct emit *e, const struct balances *all, effects_line_cb emit_line,
                    void *ctx);
 void balances_close(struct balances *all);
+
+/* For the mapping of a backfill. ERR_CONFIG: it would deduct old spends. */
+enum error_code balances_check_backfill(const struct column_map *m, struct error *err);
 
 #endif

@@ -12,6 +12,10 @@ import { type Work, work } from './work';
 const t = texts({
   choose: ['Choose…', '请选择…'],
   open: ['Answer the questions first.', '请先回答问题。'],
+  spends: [
+    (column: string) => `Opening balances include old spends. For history, skip the column “${column}”.`,
+    (column: string) => `期初余额已扣除历史订单使用的积分。导入历史数据时，请跳过“${column}”列。`,
+  ],
   kind: ['History or news?', '历史数据还是新数据？'],
   history: ['History: old members or old orders', '历史数据：老会员或历史订单'],
   news: ['News: it has just happened', '新数据：刚刚发生'],
@@ -50,6 +54,8 @@ export function useQuestions(at: Work, mapping: Mapping, automations?: string[])
   const holders = useLoad(expr && may('read') && !hidesFields() ? count : null, [expr]);
   const ofBalances = expr !== '' && !holders.isLoading && holders.data?.count !== 0;
   if (!automations) return { ofBalances };
+  const spend = at.isBackfill && mapping.columns.find(({ role }) => role === 'spend');
+  if (spend) return { automations, ofBalances, obstacle: t.spends(spend.name) };
   const isOpen = at.isBackfill === undefined || (ofBalances && at.addsBalances === undefined);
   return { automations, ofBalances, obstacle: isOpen ? t.open : holders.isLoading ? '' : undefined };
 }
