@@ -77,6 +77,11 @@ static const struct {
         {"undo_unfinished",
          "the undo of these imports is not over, so some of their data still counts: ",
          "oneidctl import undo ID shows its progress; it needs a router and all shards"},
+    [WARNING_FEED_SNAPSHOT_IS_NEWS] =
+        {"feed_snapshot_is_news",
+         "a snapshot in these feeds may have started automations in the last 24 hours: ",
+         "if its rows are old, pause the automations, give the feed `snapshots: backfill`, and "
+         "resume them with --leave-out"},
     [WARNING_FEED_REFUSES] =
         {"feed_refuses", "these feeds have refused rows in the last 24 hours: ",
          "their `rejects` topics have the rows and the reasons; correct the rows at their source"},

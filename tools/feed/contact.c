@@ -6,6 +6,7 @@
 #include <oneid/v1/feeds.pb-c.h>
 #include <proto/generated.h>
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #define REWIND_PREFIX "rewind:"
@@ -94,6 +95,10 @@ static void on_state(void *ctx, const struct oneid_result *r)
     c->sent = report;
     report.rows -= c->stored.rows;
     report.refused -= c->stored.refused;
+    report.news = c->has_steps ? report.news - c->stored.news : 0;
+    if (report.news > 0)
+        log_event(c->process->log, LOG_LEVEL_WARN, "feed_snapshot_is_news", "rows=%" PRIu64,
+                  report.news);
     feed_state_merge(b, &report, &value);
     ask(c, store(c, FEED_BOOKMARK_PREFIX, value, b ? b->version : 0), on_reported);
 }
@@ -149,6 +154,7 @@ static void on_schema(void *ctx, const struct oneid_result *r)
         c->schema_hash = hash64(text);
     }
     c->rules = live->rules;
+    c->has_steps = live->step_event[0] != '\0';
     ask(c, oneid_bookmarks(c->process->client, name_of(c, REWIND_PREFIX).text, 0), on_rewind);
 }
 

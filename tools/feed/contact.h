@@ -12,7 +12,7 @@
 /* The owner zeroes it, sets the first three, and only reads the rest. */
 struct contact {
     const struct process *process;
-    /* Fills in the report. Its `rows` and `refused` count since the start. NULL: none is stored. */
+    /* Fills in the report. Its counts are those since the start. NULL: none is stored. */
     void (*report)(void *ctx, struct feed_report *out);
     void *ctx;
 
@@ -24,6 +24,7 @@ struct contact {
     struct schema_version *schema;   /* it changes with the text */
     uint64_t schema_hash;
     uint32_t rules, generation;
+    bool has_steps; /* the cluster has ever had an automation */
     struct offsets_history history;
     struct offsets_move moves[OFFSETS_PARTITIONS_MAX]; /* of `history.rewind`, by partition */
     size_t n_moves;

@@ -4,6 +4,7 @@
 #include <base/hash.h>
 #include <cluster/rules.h>
 #include <feed/offsets.h>
+#include <importer/balances.h>
 #include <proto/facts.h>
 
 #include <inttypes.h>
@@ -11,8 +12,23 @@
 
 enum { UNPACKED_MAX = 16 << 20 };
 
+static enum error_code add_table(struct decoder *d, const struct cluster_feed_table *t,
+                                 struct bytes text, struct error *err)
+{
+    struct column_map map = {0};
+    enum error_code rc = messages_add_table(d->tables, t->name, t->mapping, text, err);
+    if (rc != ERR_OK || !d->feed->backfills_snapshots)
+        return rc;
+    struct error why;
+    if (column_map_parse(t->mapping, text, schema_version_schema(d->schema), &map, &why) ||
+        balances_check_backfill(&map, &why))
+        rc = error_set(err, why.code, "snapshots: %s: %s", t->name, why.msg);
+    column_map_close(&map);
+    return rc;
+}
+
 /* `into` NULL: it only reads the files. */
-static enum error_code add_tables(const struct cluster_feed *feed, struct messages *into,
+static enum error_code add_tables(const struct cluster_feed *feed, struct decoder *into,
                                   struct error *err)
 {
     struct buf text = {0};
@@ -26,7 +42,7 @@ static enum error_code add_tables(const struct cluster_feed *feed, struct messag
         else if (text.len > TABLE_MAP_MAX)
             rc = error_set(err, ERR_CONFIG, "%s: a mapping has at most 1 MiB", t->mapping);
         else if (into)
-            rc = messages_add_table(into, t->name, t->mapping, buf_bytes(&text), err);
+            rc = add_table(into, t, buf_bytes(&text), err);
     }
     buf_free(&text);
     return rc;
@@ -46,7 +62,7 @@ static enum error_code open_tables(struct decoder *d, struct error *err)
         rules_require(d->rules, RULES_BACKFILL, "snapshots: backfill", err) != ERR_OK)
         return err->code;
     enum error_code rc = messages_open(format, d->schema, d->rules, &d->tables, err);
-    return rc == ERR_OK ? add_tables(d->feed, d->tables, err) : rc;
+    return rc == ERR_OK ? add_tables(d->feed, d, err) : rc;
 }
 
 static bool open_reader(struct decoder *d, const struct mapping *mapping)
@@ -91,7 +107,7 @@ uint64_t decoder_skipped(const struct decoder *d, enum envelope_skip kind)
 
 void decoder_close(struct decoder *d)
 {
-    struct decoder closed = {0};
+    struct decoder closed = {.news = d->news};
     for (enum envelope_skip kind = 0; kind < ENVELOPE_SKIPS; kind++)
         closed.skipped[kind] = decoder_skipped(d, kind);
     messages_close(d->tables);
@@ -191,8 +207,10 @@ enum csv_status decoder_next(struct decoder *d, uint64_t *row, struct table_even
         return read_item(d, out, why);
     }
     enum csv_status status = messages_next(d->tables, &cells, out, why);
-    if (status == CSV_ROW && cells.change->op == ENVELOPE_SNAPSHOT)
+    if ((status == CSV_ROW || out->sequel.is_opt_out) && cells.change->op == ENVELOPE_SNAPSHOT) {
         out->event.is_backfill = d->feed->backfills_snapshots;
+        d->news += !d->feed->backfills_snapshots;
+    }
     *row = cells.line;
     return status;
 }

@@ -23,6 +23,7 @@ struct decoder {
     struct sdk_reader *calls;
     struct sdk_places *places;
     uint64_t skipped[ENVELOPE_SKIPS]; /* without those of `tables`; it outlasts a close */
+    uint64_t news;                    /* rows of snapshots that were no backfill; likewise */
     /* Of the current message. */
     struct decoder_message message;
     char stream[FEED_NAME_MAX + FEED_TOPIC_MAX + 40], message_id[64];

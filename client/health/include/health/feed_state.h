@@ -31,6 +31,7 @@ struct feed_report {
     uint64_t rows, refused; /* since this copy's last report that was stored */
     const char *trouble;    /* why the topic cannot be read; NULL or "": it can */
     msec_t rewound_ms;      /* only from --rewind: its time, at least 1 */
+    uint64_t news;          /* like `rows`: those of snapshots that may have started automations */
 };
 
 /* Appends the bookmark's next value. `stored` NULL: there is no bookmark yet. */
@@ -53,6 +54,7 @@ struct feed_summary {
     msec_t behind_ms;      /* the age of the oldest message that is not settled */
     msec_t refused_age_ms; /* of the last refusal, if there was one */
     msec_t rewind_ms;      /* a restore needs the messages since then again; 0: none does */
+    bool has_news;         /* a report of the last day had some */
     char reason[FEED_STATE_REASON_SIZE + 32]; /* of STOPPED and FAILS */
 };
 

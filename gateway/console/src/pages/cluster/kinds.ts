@@ -55,6 +55,7 @@ export const kinds = texts({
   feed_lags: ['A feed is behind', '数据流有延迟'],
   requests_refused: ['Requests with events have failed', '有上报事件的请求失败'],
   events_doubtful: ['Events have had doubtful results', '有事件的结果存疑'],
+  feed_snapshot_is_news: ['A feed’s snapshot may have started automations', '数据流的全量快照可能已触发自动化'],
   feed_refuses: ['A feed has refused rows', '数据流有被拒绝的行'],
   feed_not_rewound: ['A feed must be rewound after a restore', '恢复后数据流需要回退位点'],
   cluster_waits: ['The new cluster waits for a node', '新集群正在等待节点'],
