@@ -172,7 +172,7 @@ int session_open_interruptible(struct session *s, const struct options *o)
     return rc;
 }
 
-bool session_may_be_admin(const struct session *s)
+static bool has_whole_role(const struct session *s, unsigned role, bool if_unlisted)
 {
     const char *path = s->config ? s->config->security.allowed : s->keys.trust_file;
     const struct trusted *own = NULL;
@@ -182,10 +182,20 @@ bool session_may_be_admin(const struct session *s)
     if (path && s->keys.key_file && key_pair_load(s->keys.key_file, &pair, &err) == ERR_OK &&
         trust_read(path, &list, &err) == ERR_OK)
         own = trust_find(list, pair.public_key);
-    bool may = !own || (own->roles & ROLE_ADMIN && !own->grant);
+    bool may = own ? own->roles & role && !own->grant : if_unlisted;
     key_pair_wipe(&pair);
     trust_free(list);
     return may;
+}
+
+bool session_may_be_admin(const struct session *s)
+{
+    return has_whole_role(s, ROLE_ADMIN, true);
+}
+
+bool session_may_read_all(const struct session *s, bool if_unlisted)
+{
+    return !s->keys.key_file || has_whole_role(s, ROLE_READER, if_unlisted);
 }
 
 void session_close(struct session *s)

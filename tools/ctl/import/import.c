@@ -453,9 +453,9 @@ static void print_summary(const struct import *m, bool is_complete)
         (void)printf("rows: %" PRIu64 "; the line above counts orders, not rows\n", s->rows);
     table_setup_summarize(&m->setup, s->erased.rows > 0);
     print_notes(m);
-    if (s->accepted > 0)
-        news_show_summary(&m->setup.news);
     /* Programs read the summary of JSON lines as one line. */
+    if (s->accepted > 0)
+        news_show_summary(&m->setup.news, m->is_table || m->options->backfill ? stdout : stderr);
     print_doubts(m, m->is_table ? stdout : stderr);
     if (!m->is_table && isatty(STDOUT_FILENO) != 1)
         return;
@@ -489,6 +489,10 @@ static int conclude(struct import *m, int status)
 {
     struct error err;
     end_import(m, status == EXIT_OK);
+    if (!m->is_table && m->feeder.accepted > 0 && !m->feeder.failure &&
+        !m->feeder.import.is_unlisted &&
+        session_may_read_all(&m->session, isatty(STDOUT_FILENO) == 1))
+        news_fetch(&m->setup.news, &m->session, m->options->backfill);
     session_close(&m->session);
     if (m->feeder.failure)
         feeder_fail(&m->feeder, grouped_first_unsent(&m->grouped), m->feeder.failure, "");
@@ -583,8 +587,6 @@ static int import_open(struct import *m)
         status = grouped_open(&m->grouped, &m->session, &m->feeder);
     if (status == EXIT_OK && m->is_table)
         status = table_setup_open(&m->setup, m->options, &m->session);
-    else if (status == EXIT_OK && (m->options->backfill || isatty(STDOUT_FILENO) == 1))
-        news_fetch(&m->setup.news, &m->session, m->options->backfill);
     feeder_know_rules(&m->feeder, m->setup.rules);
     return status;
 }

@@ -23,30 +23,30 @@ bool news_has_automations(const struct news *n)
     return list_of(n) != NULL;
 }
 
-static void show(const struct news *n, const char *margin, const char *advice)
+static void show(const struct news *n, FILE *out, const char *margin, const char *advice)
 {
     const struct oneid_automations *all = list_of(n);
     if (!all)
         return;
-    (void)printf("%sautomations: %s", margin,
-                 n->is_backfill ? "these rows are history, and let nobody enter"
-                                : "these rows are news, so people who now match enter");
+    (void)fprintf(out, "%sautomations: %s", margin,
+                  n->is_backfill ? "these rows are history, and let nobody enter"
+                                 : "these rows are news, so people who now match enter");
     for (size_t i = 0; i < all->n_automations; i++)
-        (void)printf("%s %s%s", i ? "," : "", all->automations[i]->name,
-                     all->automations[i]->paused ? " (when it resumes)" : "");
-    (void)putchar('\n');
+        (void)fprintf(out, "%s %s%s", i ? "," : "", all->automations[i]->name,
+                      all->automations[i]->paused ? " (when it resumes)" : "");
+    (void)fputc('\n', out);
     if (!n->is_backfill)
-        (void)printf("%s  %s\n", margin, advice);
+        (void)fprintf(out, "%s  %s\n", margin, advice);
 }
 
 void news_show_preview(const struct news *n)
 {
-    show(n, "# ", "If they are old members or old orders, add --backfill");
+    show(n, stdout, "# ", "If they are old members or old orders, add --backfill");
 }
 
-void news_show_summary(const struct news *n)
+void news_show_summary(const struct news *n, FILE *out)
 {
-    show(n, "",
+    show(n, out, "",
          "If they are old members or old orders, undo the import, and repeat it with --backfill");
 }
 

@@ -16,7 +16,7 @@ struct news {
 void news_fetch(struct news *n, struct session *s, bool is_backfill);
 bool news_has_automations(const struct news *n);
 void news_show_preview(const struct news *n);
-void news_show_summary(const struct news *n);
+void news_show_summary(const struct news *n, FILE *out);
 /* Into an object that is open. */
 void news_emit(const struct news *n, struct emit *e);
 void news_close(struct news *n);
