@@ -2,6 +2,7 @@
 import type { ImportEntry, UndoPreview as Preview } from 'openapi';
 import type { JSX } from 'preact';
 import * as format from '../../core/format';
+import { useSchema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { Notice } from '../../ui/states';
@@ -22,6 +23,7 @@ const t = texts({
   goes: ['Taken away', '将撤回'],
   returns: ['Given back', '将恢复'],
   identities: ['Identities, such as phones and cards', '身份标识（手机号、会员卡号等）'],
+  records: ['Records of automations, also of people who were left out', '自动化记录（含未进入自动化的标记）'],
   links: ['Links between identities', '身份之间的关联'],
   copies: [
     (n: string) => `Some of this data was sent again later, and stays. Such messages: ${n}.`,
@@ -74,17 +76,19 @@ function Figures({ title, of }: { title: string; of: Figure[] }): JSX.Element | 
   );
 }
 
-const amountsOf = ({ events, counters }: Preview): Figure[] => [
+const amountsOf = ({ events, counters }: Preview, steps?: string): Figure[] => [
   ...events.flatMap(({ event, count, sums }): Figure[] => [
-    [fieldName(event), count],
-    ...Object.entries(sums).map(([field, sum]): Figure => [`${fieldName(event)} · ${fieldName(field)}`, sum]),
+    [event === steps ? t.records : fieldName(event), count],
+    ...Object.entries(sums)
+      .filter(() => event !== steps)
+      .map(([field, sum]): Figure => [`${fieldName(event)} · ${fieldName(field)}`, sum]),
   ]),
   ...Object.entries(counters).map(([counter, sum]): Figure => [fieldName(counter), sum]),
 ];
 
 /** `imports` gives names to those that have sent copies. */
 export function UndoPreview({ preview, imports }: { preview: Preview; imports: ImportEntry[] }): JSX.Element {
-  const amounts = amountsOf(preview);
+  const amounts = amountsOf(preview, useSchema().data?.step_event);
   const people = (['people_gone', 'people_parted', 'people_changed'] as const).map(
     (name): Figure => [t[name], preview[name]],
   );
