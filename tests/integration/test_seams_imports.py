@@ -2,9 +2,11 @@
 import csv
 import json
 import pathlib
+import re
 import unittest
+from datetime import timedelta
 
-from automating import GIFT, AutomatedCluster, message
+from automating import GIFT, AutomatedCluster, message, outcomes
 from binlog import TEXT, Debezium, Table
 from described import Described
 from feeding import Feed, now
@@ -15,6 +17,7 @@ from test_gateway_imports import TYPE, form, of_kind
 from undoing import lines
 
 SCHEMA = """identities: [{name: member, limit: 1}, {name: openid, limit: 5}]
+consents: {marketing: [sms]}
 own_message_ids: [till]
 traits: [{name: city, type: enum}, {name: points, type: counter}]
 events:
@@ -24,6 +27,7 @@ events:
 BALANCES = "columns: {card: id member, points: balance points}\n"
 MEMBERS = "columns: {card: id member, wx: id openid, city: trait city, points: balance points}\n"
 ORDERS = "event: order\ncolumns: {card: id member, city: trait city, at: time, paid: field amount%s}\n"
+SPENDS = ORDERS % ", no: field order_no, used: spend points"
 LONG_AGO = f"{now().year - 2}-03-01 10:00"
 
 
@@ -106,6 +110,40 @@ class BalancesTest(SharedClusterTest):
         self.assertRegex(table(self.cluster, text, mapping).stdout, "earned before opening: 1 .*: line 2\n")
         self.assertNotIn("earned before", table(self.cluster, text, mapping).stdout)
 
+    def test_old_spends_stop_a_backfill_and_are_named_without_one(self):
+        c = self.cluster
+        table(c, "card,points\nspender,500\n", BALANCES)
+        text = f"card,city,at,paid,no,used\nspender,,{LONG_AGO},0,C1,100\nspender,,{now():%F %T},0,C2,20\n"
+        for options in ([], ["--preview"]):
+            out = table(c, text, SPENDS, "--backfill", *options, check=False)
+            self.assertEqual(out.returncode, 1)
+            self.assertIn("skip the column 'used'", out.stderr)
+        answer = c.http("POST", "/v1/imports", form(file=text, mapping=SPENDS, backfill="true"), KEY, TYPE)
+        self.assertEqual((answer.status, points(c, "spender")), (400, [500]))
+        self.assertIn(b"skip the column 'used'", answer.body)
+        self.assertRegex(table(c, text, SPENDS).stdout, "old_spend: 1 time, .*: line 2\n")
+        self.assertNotIn("old_spend", table(c, text, SPENDS).stdout)
+
+    def test_json_lines_name_the_automations_beside_their_one_line(self):
+        out = self.cluster.events([message("member:line")])
+        self.assertEqual(out.stdout.count("\n"), 1)
+        self.assertRegex(out.stderr, "automations: these rows are news.* welcome\n.*--backfill")
+
+    def test_a_large_person_is_marked_by_a_list_and_named_by_an_order(self):
+        c = self.cluster
+        orders = [message("member:large", event={"name": "order", "order_no": f"L{i:059}"}) for i in range(1500)]
+        c.events(orders[1:])
+        self.assertNotIn("unmarked", table(c, "card,wx,city,points\nlarge,wx,large,\n", MEMBERS, "--backfill").stdout)
+        self.assertEqual(c.count("city = large and count(step where step = before) = 1"), 1)
+        self.assertRegex(c.events(orders[:1], (*PATIENT, "--backfill")).stderr, "unmarked: 1 time, .*: line 1\n")
+
+    def test_the_opt_out_of_a_refused_row_is_history_too(self):
+        text = "wx,sms,points\nrefused,no,many\n"
+        mapping = "columns: {wx: id openid, sms: consent marketing, points: add points}\n"
+        self.assertIn("rejected 1", table(self.cluster, text, mapping, "--backfill", check=False).stdout)
+        steps = self.cluster.json("history", "openid:refused", "--event", "step", "--all", *PATIENT)
+        self.assertEqual(outcomes(steps), [("welcome/before/ever", "skipped")])
+
     def test_an_upload_takes_both_answers(self):
         def post(path, key="blind", **fields):
             body = form(file=members("http", 2, 70), mapping=MEMBERS, **fields)
@@ -167,6 +205,16 @@ class BackfillTest(unittest.TestCase):
         await_count(c, "city = shop and points = 100", 2)
         self.assertEqual(c.points("member:s1", "member:s2", "member:s3"), [100, 0, 100])
 
+    def test_old_orders_use_up_no_run_no_rest_and_no_brake(self):
+        c, head = self.cluster, "card,city,at,paid\n"
+        c.define("each", "city = till", [GIFT], "now", once="order", rest="30d", brake="3/d")
+        rows = "".join(f"t{i},till,{now() - timedelta(days):%F %T},5\n" for days in (9, 2, 5) for i in range(10))
+        table(c, head + rows, ORDERS % "", "--backfill")
+        table(c, f"{head}t0,till,{now():%F %T},5\n", ORDERS % "")
+        await_count(c, "city = till and points = 100", 1)
+        self.assertEqual(c.count("city = till and count(step) >= 1 and count(step where step != before) = 0"), 9)
+        self.assertEqual((c.points("member:t0"), c.state("each")["state"]), ([100], "running"))
+
 
 @needs_kafka
 class SnapshotTest(SharedClusterTest):
@@ -186,6 +234,21 @@ class SnapshotTest(SharedClusterTest):
         self.assertEqual(points(c, "old", "known"), [70, 5])
         self.assertEqual(c.count("count(step where step = before) = 1"), 2)
         self.assertIn("feed_balance_withheld", feed.log())
+        self.assertNotIn("feed_snapshot_is_news", feed.log())
+
+        plain = Feed(c, broker, "plain", "debezium", {"members": BALANCES}).start()
+        self.addCleanup(plain.stop)
+        plain.send(db.snapshot(rows, now(), {"card": "greeted", "points": 70}))
+        c.wait(lambda: re.search("feed_snapshot_is_news: .*: plain\n", c.ctl("check", "--quick", check=False).stdout),
+               "check warns of the snapshot")
+        self.assertIn("feed_snapshot_is_news", plain.log())
+
+    def test_a_feed_that_would_deduct_old_spends_waits(self):
+        broker = Broker()
+        self.addCleanup(broker.close)
+        feed = Feed(self.cluster, broker, "shop", "debezium", {"orders": SPENDS}, snapshots="backfill").start()
+        self.addCleanup(feed.stop)
+        self.cluster.wait(lambda: "skip the column 'used'" in feed.log(), "the feed says why it waits")
 
 
 class PageTest(FileTest):
@@ -209,7 +272,7 @@ class PageTest(FileTest):
         self.assertEqual(c.count("count(step where step = before) = 1"), 1)
 
         browser.click("Undo this import…")
-        self.assertIn("Points\n8,700", browser.find("section", "Taken away").text)
+        self.assertIn("who were left out\n1\nPoints\n8,700", browser.find("section", "Taken away").text)
         browser.click("Undo the import")
         browser.see("The import is undone")
         self.assertEqual((points(c, "m1"), c.count("true")), ([100], 1))
@@ -218,6 +281,12 @@ class PageTest(FileTest):
         browser.choose(question, "Yes: leave people with points alone")
         browser.click("Start the import")
         browser.see("Balances that have never counted: 1 (Points 8,000). Rows: 2")
+
+        browser.click("Import another file")
+        self.give(browser, "orders.csv", f"订单号,会员号,支付时间,实付金额,使用积分\nA1,m1,{LONG_AGO},30,100\n".encode())
+        browser.choose("History or news?", "History: old members or old orders")
+        browser.see("For history, skip the column “使用积分”.")
+        self.assertIsNone(browser.peek("button", "Start the import"))
 
 
 if __name__ == "__main__":
