@@ -44,19 +44,12 @@ static const struct oneid_effect *effect_of(struct builder *b, struct bytes pack
                                 .is_moved = from->is_moved,
                                 .differs = from->differs,
                                 .is_withheld = from->is_withheld,
-                                .earns_before_opening = from->earns_before_opening,
+                                .returned = from->returned,
+                                .debt = from->debt,
                                 .amount_before = from->amount_before,
                                 .amount_after = from->amount_after,
                                 .new_people = from->new_people,
                                 .merges = from->merges};
-    if (from->warnings) {
-        to->returned = from->warnings->returned;
-        to->debt = from->warnings->debt;
-        to->still_spent = from->warnings->still_spent;
-        to->is_stripped = from->warnings->is_stripped;
-        to->is_late = from->warnings->is_late;
-        to->has_unmatched_line = from->warnings->has_unmatched_line;
-    }
     return to;
 }
 

@@ -15,6 +15,30 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
     [DOUBT_TAKEN_BACK] = {"taken_back", "a value from a handover or an update was replaced",
                           "If the sender is out of date, correct it there. Then undo the import, "
                           "or hand over again"},
+    [DOUBT_RETURNED] = {"returned", "a version gave its order's spent points back",
+                        "If the order was paid with them, undo the import, and add keeps: [spend] "
+                        "or correct the spend"},
+    [DOUBT_DEBTS] =
+        {"debts", "a paid spend took more than the person had",
+         "Later points pay a debt. If the opening balance includes the spend, undo the import"},
+    [DOUBT_STILL_SPENT] = {"still_spent",
+                           "a partial refund gave none of its order's spent points back",
+                           "Name the points to give back in the refund's 'spend', or 0"},
+    [DOUBT_STRIPPED] =
+        {"stripped", "a version removed lines or fields or points that its order had",
+         "If they should stay, undo the import, and send them too or add keeps: [lines]"},
+    [DOUBT_LATE] = {"late", "an order came after a later one, so the rates by level may be off",
+                    "An order earns at the level of its arrival. Send orders by time, or with "
+                    "their own points"},
+    [DOUBT_UNMATCHED_LINES] = {"unmatched_lines",
+                               "a refund has a line that its order does not have",
+                               "Without an amount, such a line refunds nothing. Send the refund "
+                               "again with the order's sku"},
+    [DOUBT_EARNED_BEFORE_OPENING] =
+        {"earned_before_opening",
+         "an order from before the person's opening balance has earned points",
+         "If the balance includes them, they count twice: undo the import, and let the earning "
+         "rule begin later"},
     [DOUBT_NO_KEY] = {"no_key",
                       "a row without a key has counted, and counts again whenever its text changes",
                       "If an earlier file had it with other text, undo the import. See 'key' in "

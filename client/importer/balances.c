@@ -44,11 +44,6 @@ void balances_emit(struct emit *e, const struct balances *all, effects_line_cb e
 {
     size_t n;
     const struct balances_counter *counters = balances_counters(all, &n);
-    if (all->earned_before.rows > 0) {
-        emit_object(e, "earned_before_opening");
-        emit_rows(e, &all->earned_before, emit_line, ctx);
-        emit_end(e);
-    }
     if (n == 0)
         return;
     emit_object(e, "balances_withheld");

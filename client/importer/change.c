@@ -109,7 +109,9 @@ enum error_code change_stamp(struct table *t, const struct csv_row *row, const s
         stamp_values(t->stream, ms, offset, event);
     if (event->message_id.len > 0)
         return ERR_OK;
-    out->sequel.lacks_key = out->sequel.counts && !e->record && t->map.n_key == 0;
+    /* A database inserts a row once, but a snapshot or a plain row may come again. */
+    out->sequel.lacks_key = out->sequel.counts && !e->record && t->map.n_key == 0 &&
+                            (c->op == ENVELOPE_PLAIN || c->op == ENVELOPE_SNAPSHOT);
     uint64_t hash = c->hash + (out->sequel.counts ? 0 : t->map_hash);
     if (out->sequel.counts && t->map.n_key > 0) /* as in a file of the table */
         (void)snprintf(t->message_id, sizeof t->message_id, "csv-%016" PRIx64 "-1", e->hash);

@@ -13,14 +13,6 @@ static void take_overruled(struct effects_row *row, const struct oneid_effect *e
         buf_put(&row->overruled, e->overruled[i], strlen(e->overruled[i]) + 1);
 }
 
-static void take_warnings(struct effects_row *row, const struct oneid_effect *e)
-{
-    const int64_t told[EFFECTS_WARNINGS] = {e->returned,    e->debt,    e->still_spent,
-                                            e->is_stripped, e->is_late, e->has_unmatched_line};
-    for (size_t i = 0; i < EFFECTS_WARNINGS; i++)
-        row->warnings[i] = told[i] ? told[i] : row->warnings[i];
-}
-
 void effects_row_begin(struct effects_row *row, uint64_t line, const struct oneid_effect *e)
 {
     row->is_taken = true;
@@ -42,8 +34,6 @@ void effects_row_begin(struct effects_row *row, uint64_t line, const struct onei
     row->differs = e->differs;
     row->new_people = e->new_people;
     row->merges = e->merges;
-    memset(row->warnings, 0, sizeof row->warnings);
-    take_warnings(row, e);
     take_overruled(row, e);
 }
 
@@ -53,7 +43,6 @@ void effects_row_add(struct effects_row *row, const struct oneid_effect *e)
 {
     row->new_people += e->new_people;
     row->merges += e->merges;
-    take_warnings(row, e);
     if (e->key.len == 0) {
         take_overruled(row, e);
         return;
@@ -128,13 +117,6 @@ static void count_told(struct effects *all, const struct effects_row *row)
         add(&all->orders[EFFECTS_MOVED], &row->order);
     if (row->differs)
         add(&all->orders[EFFECTS_DIFFERS], &row->order);
-    for (size_t i = 0; i < EFFECTS_WARNINGS; i++) {
-        if (!row->warnings[i])
-            continue;
-        struct effects_example x = row->order;
-        x.after = i <= EFFECTS_STILL_SPENT ? row->warnings[i] : 0;
-        add(&all->warnings[i], &x);
-    }
     for (size_t at = 0; at < row->overruled.len;) {
         const char *name = (const char *)row->overruled.data + at;
         add(tally_of_trait(all, name), &(struct effects_example){.line = row->order.line});
@@ -181,28 +163,6 @@ static void emit_place(const struct writing *w, uint64_t line)
         emit_unsigned(w->e, "line", line);
 }
 
-static void emit_warning(const struct writing *w, const char *key, const struct effects_tally *t)
-{
-    if (t->rows == 0)
-        return;
-    emit_object(w->e, key);
-    emit_unsigned(w->e, "rows", t->rows);
-    if (t->after)
-        emit_integer(w->e, "points", wide_bounded(t->after));
-    emit_array(w->e, "first");
-    for (const struct effects_example *x = t->first; x < t->first + t->n_first; x++) {
-        emit_object(w->e, NULL);
-        emit_place(w, x->line);
-        if (x->key[0])
-            emit_string(w->e, "key", x->key);
-        if (x->after)
-            emit_integer(w->e, "points", x->after);
-        emit_end(w->e);
-    }
-    emit_end(w->e);
-    emit_end(w->e);
-}
-
 static void emit_tally(const struct writing *w, const char *key, const struct effects_tally *t,
                        bool is_of_orders)
 {
@@ -211,6 +171,8 @@ static void emit_tally(const struct writing *w, const char *key, const struct ef
     if (is_of_orders) {
         emit_amount(w->e, "before", t->before);
         emit_amount(w->e, "after", t->after);
+    } else if (t->after) {
+        emit_integer(w->e, "points", wide_bounded(t->after));
     }
     emit_array(w->e, "first");
     for (const struct effects_example *x = t->first; x < t->first + t->n_first; x++) {
@@ -249,8 +211,6 @@ void effects_emit(struct emit *e, const char *key, const struct effects *all,
 {
     static const char *const NAMES[EFFECTS_KINDS] = {"new", "changed", "cancelled", "moved",
                                                      "differs"};
-    static const char *const WARNINGS[EFFECTS_WARNINGS] = {"returned", "debts", "still_spent",
-                                                           "stripped", "late",  "unmatched_lines"};
     const struct writing w = {e, emit_line, ctx};
     size_t n_traits;
     const struct effects_trait *traits = effects_traits(all, &n_traits);
@@ -269,8 +229,6 @@ void effects_emit(struct emit *e, const char *key, const struct effects *all,
     for (size_t i = 0; i < EFFECTS_KINDS; i++)
         emit_tally(&w, NAMES[i], &all->orders[i], true);
     emit_end(e);
-    for (size_t i = 0; i < EFFECTS_WARNINGS; i++)
-        emit_warning(&w, WARNINGS[i], &all->warnings[i]);
     emit_object(e, "overruled");
     for (size_t i = 0; i < n_traits; i++)
         emit_tally(&w, traits[i].name, &traits[i].overruled, false);

@@ -42,15 +42,21 @@ static void count_doubts(struct pending *p, uint32_t doubts)
         f->plan.on_doubts(f->plan.ctx, p->line, doubts);
 }
 
-/* A row that the effects name is not named twice. */
+/* A row that the effects name is not named twice. A shard does not doubt a spend that a version
+ * lowers expressly, but a summary counts all points that came back. */
 static void on_doubts(void *pending, const struct oneid_outcome *out)
 {
     struct pending *p = pending;
-    uint32_t doubts = p->feeder->plan.may_not_read ? 0 : out->doubts & DOUBTS_OF_SHARDS;
-    if (out->effect && out->effect->differs)
-        doubts &= ~doubt_bit(DOUBT_LOST_VERSION);
-    if (out->effect && out->effect->is_moved)
-        doubts &= ~doubt_bit(DOUBT_SAME_NUMBER);
+    struct feeder *f = p->feeder;
+    const struct oneid_effect *e = f->plan.wants_effects ? out->effect : NULL;
+    uint32_t doubts = f->plan.may_not_read ? 0 : out->doubts & DOUBTS_OF_SHARDS;
+    if (e) {
+        doubts &=
+            ~(doubt_if(e->differs, DOUBT_LOST_VERSION) | doubt_if(e->is_moved, DOUBT_SAME_NUMBER));
+        doubts |= doubt_if(e->returned > 0, DOUBT_RETURNED);
+        f->doubts[DOUBT_RETURNED].after += e->returned;
+        f->doubts[DOUBT_DEBTS].after += e->debt;
+    }
     count_doubts(p, doubts);
 }
 
@@ -180,8 +186,6 @@ static void on_answer(void *ctx, const struct oneid_result *r)
         effects_tally_line(&p->feeder->unmatched, p->line);
     const struct oneid_effect *e =
         p->feeder->plan.wants_effects ? oneid_result_outcome(r)->effect : NULL;
-    if (e && e->earns_before_opening)
-        effects_tally_line(&p->feeder->balances.earned_before, p->line);
     doubt_row(p, oneid_result_outcome(r));
     effects_row_begin(&p->effects, p->line, e);
     sequel_run(&p->sequel, r);

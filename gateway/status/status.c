@@ -4,14 +4,17 @@
 #include <base/alloc.h>
 #include <health/health.h>
 #include <health/status.h>
+#include <oneid/admin.h>
 #include <status/status.h>
 
 #include <stdlib.h>
 
 enum {
-    FRESH_MS = 1000,   /* a look that ended within this time answers a request */
-    RELATED_MS = 5000, /* an older look confirms no finding */
-    IDLE_MS = 60000    /* without a look; then the connections are closed */
+    FRESH_MS = 1000,      /* a look that ended within this time answers a request */
+    RELATED_MS = 5000,    /* an older look confirms no finding */
+    LIST_FRESH_MS = 5000, /* the list of ignored input is not read again within this time */
+    LIST_DEADLINE_MS = 500,
+    IDLE_MS = 60000 /* without a look; then the connections are closed */
 };
 
 struct waiter {
@@ -35,6 +38,8 @@ struct looks {
     struct cluster_status *last; /* NULL: none */
     struct findings seen;        /* in `last`, confirmed or not */
     unsigned n_unclear;          /* looks in a row whose findings the one before did not have */
+    struct findings listed;      /* only the warnings from the list of ignored input */
+    msec_t list_due_ms;
     struct answer status, check, feeds;
 };
 
@@ -78,6 +83,7 @@ static void judge(struct looks *s, const struct cluster_status *v)
     s->n_unclear = is_clear ? 0 : s->n_unclear + 1;
     buf_reset(&s->check.json);
     if (is_clear || s->n_unclear >= HEALTH_LOOKS_MAX) {
+        memcpy(confirmed.warned, s->listed.warned, sizeof confirmed.warned);
         warnings_note(v, &confirmed);
         write_check(&confirmed, &s->check.json);
     }
@@ -145,6 +151,20 @@ static void rest(void *ctx)
     s->probes = NULL;
 }
 
+/* Without an answer, the last warnings stay. */
+static void on_list(void *ctx, const struct oneid_result *r)
+{
+    struct looks *s = ctx;
+    if (oneid_result_code(r) == ONEID_OK) {
+        memset(s->listed.warned, 0, sizeof s->listed.warned);
+        warnings_note_ignored(oneid_result_ignored(r), clock_wall_ms(), &s->listed);
+    }
+    s->began_ms = loop_now(s->g->loop);
+    s->list_due_ms = s->began_ms + LIST_FRESH_MS;
+    if (s->probes) /* else the gateway is stopping */
+        probes_look(s->probes, on_look, s);
+}
+
 static void begin_look(void *ctx)
 {
     struct looks *s = ctx;
@@ -166,7 +186,9 @@ static void begin_look(void *ctx)
     }
     s->is_looking = true;
     loop_timer_stop(s->g->loop, &s->idle);
-    probes_look(s->probes, on_look, s);
+    if (s->began_ms < s->list_due_ms ||
+        oneid_then(oneid_ignored_get(s->g->client, NULL, LIST_DEADLINE_MS), on_list, s) != ONEID_OK)
+        probes_look(s->probes, on_look, s);
 }
 
 /* --- routes --- */

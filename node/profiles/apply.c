@@ -75,8 +75,13 @@ static bool answer(struct applying *a, enum reply_status status, one_id profile)
 static void tell_effect(struct applying *a, const struct profile *p,
                         const struct records_plan *plan)
 {
-    const struct effect_event e = {a->c, p, a->record, plan, a->fresh, a->out->status == REPLY_OK};
-    a->out->doubts |= doubts_of_record(a->m, &e);
+    struct effect_event e = {.command = a->c,
+                             .person = p,
+                             .record = a->record,
+                             .plan = plan,
+                             .is_new = a->fresh,
+                             .has_counted = a->out->status == REPLY_OK};
+    a->out->doubts |= doubts_of_event(a->m, &e);
     if (a->c->want_effect)
         a->out->content = effect_tell(a->m, &e, a->arena);
 }

@@ -103,8 +103,8 @@ class BalancesTest(SharedClusterTest):
         text = (f"card,city,at,paid,no\npaid,,{LONG_AGO},30,B1\nother,,{LONG_AGO},30,B2\n"
                 f"paid,,{now():%F %T},30,B3\npaid,,2019-03-01 10:00,30,B4\n")
         mapping = ORDERS % ", no: field order_no"
-        self.assertRegex(table(self.cluster, text, mapping).stdout, "earned before opening: 1 .*: line 2\n")
-        self.assertNotIn("earned before", table(self.cluster, text, mapping).stdout)
+        self.assertRegex(table(self.cluster, text, mapping).stdout, "earned_before_opening: 1 .*: line 2\n")
+        self.assertNotIn("earned_before", table(self.cluster, text, mapping).stdout)
 
     def test_an_upload_takes_both_answers(self):
         def post(path, key="blind", **fields):

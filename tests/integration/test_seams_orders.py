@@ -59,10 +59,10 @@ class OrdersTest(test_csv_shops.ShopTest):
                                 data="".join(f"{json.dumps(e)}\n" for e in events))
 
     def send(self, member, *events):
-        """Returns the effects."""
+        """Returns the doubts."""
         out = self.lines([{"ids": {"member": member}, **e} for e in events], "--json")
         self.assertEqual(out.returncode, 0, out.stderr)
-        return json.loads(out.stdout)["effects"]
+        return json.loads(out.stdout).get("doubts", {})
 
     def give(self, member, points):
         self.send(member, {"message_id": "old", "ts": day(-20), "counters": {"points": points}})
@@ -105,8 +105,7 @@ class OrdersTest(test_csv_shops.ShopTest):
             self.pay(member)
             summary = self.run_import(table(member, cell), mapping).stdout
             self.assertEqual(self.points(member), points)
-            self.assertEqual("returned: 1 gave spent points back, 1000 points in all: A1 (line 2)" in summary,
-                             points > 1000, summary)
+            self.assertEqual("spent points back, 1000 points in all: line 2" in summary, points > 1000, summary)
 
     def test_the_guess_finds_the_spend(self):
         """Case 107."""
@@ -121,8 +120,7 @@ class OrdersTest(test_csv_shops.ShopTest):
         preview = self.api.post("/v1/imports/preview", form(file=text), headers=TYPE)
         self.assertEqual((preview["rows"][0]["spend"], preview["options"]["keeps"]), ({"points": 500}, ["lines"]))
         summary = self.api.post("/v1/imports", form(file=text, mapping=preview["mapping"]), headers=TYPE)[-1]["summary"]
-        self.assertEqual(summary["effects"]["debts"],
-                         {"rows": 1, "points": 300, "first": [{"line": 2, "key": "A1", "points": 300}]})
+        self.assertEqual(summary["doubts"], {"debts": {"rows": 1, "points": 300, "first": [{"line": 2}]}})
         self.assertEqual(self.points("debtor"), -300)
 
     def test_changes_of_a_database_spend(self):
@@ -143,7 +141,7 @@ class OrdersTest(test_csv_shops.ShopTest):
     def test_lines_stay_or_their_loss_is_told(self):
         for member, mapping, left in (("l1", None, LINES), ("l2", PLAIN, [])):
             self.send(member, {"ts": T, "event": order(lines=LINES)})
-            self.assertEqual("stripped" in self.load(table(member), mapping)["effects"], not left)
+            self.assertEqual("stripped" in self.load(table(member), mapping).get("doubts", {}), not left)
             self.send(member, {"keeps": ["spend", "lines"], "event": order(amount=190)})
             self.assertEqual(self.cluster.json("history", f"member:{member}")["items"][0]["lines"], left)
 
@@ -162,7 +160,7 @@ class OrdersTest(test_csv_shops.ShopTest):
         events = [{"ids": {"member": f"again{k}"}, **e} for k in range(10)
                   for e in ({"message_id": "join", "tags": ["again"]}, {"message_id": "tea", "spend": {"points": 100}})]
         self.assertEqual(json.loads(self.lines(events[:12], "--json").stdout)["short"], 6)
-        self.assertIn("debts: 10 spent more than the person had, 1000 points", self.lines(events, "--paid").stdout)
+        self.assertRegex(self.lines(events, "--paid").stderr, "debts: 10 times, .*, 1000 points")
         self.automate("again")
         self.cluster.wait(lambda: self.cluster.count("tag(again) and points = 0") == 10, "the gifts pay the debts")
         self.assertEqual(json.loads(self.lines(events, "--json").stdout)["duplicates"], 20)
@@ -201,10 +199,10 @@ class OrdersTest(test_csv_shops.ShopTest):
     def test_a_refund_says_what_it_has_left(self):
         self.give("part", 1000)
         self.pay("part", lines=LINES)
-        effects = self.send("part", {"event": order(refund="R0", lines=[{"sku": "milk", "qty": 1}])},
-                            {"event": order(refund="R1", amount=190)})
-        self.assertEqual(effects["unmatched_lines"]["first"], [{"line": 1, "key": "A1"}])
-        self.assertEqual(effects["still_spent"]["first"], [{"line": 2, "key": "A1", "points": 1000}])
+        doubts = self.send("part", {"event": order(refund="R0", lines=[{"sku": "milk", "qty": 1}])},
+                           {"event": order(refund="R1", amount=190)})
+        self.assertEqual(doubts["unmatched_lines"]["first"], [{"line": 1}])
+        self.assertEqual(doubts["still_spent"]["first"], [{"line": 2}])
         self.assertEqual(self.entries("part")[-1], ("A1 (still spent)", 0))
         self.assertNotIn("still_spent",
                          self.send("part", {"spend": {"points": 950}, "event": order(refund="R1", amount=190)}))
@@ -215,7 +213,7 @@ class OrdersTest(test_csv_shops.ShopTest):
         second = {"ts": day(-8), "event": order("A2", amount=40)}
         self.assertNotIn("late", self.send("sorted", first, second))
         self.assertEqual(self.entries("sorted"), [("A1", 100), ("A2", 80)])
-        self.assertEqual(self.send("shuffled", second, first)["late"]["first"], [{"line": 2, "key": "A1"}])
+        self.assertEqual(self.send("shuffled", second, first)["late"]["first"], [{"line": 2}])
         self.assertEqual(self.entries("shuffled"), [("A1", 100), ("A1 (rated on arrival)", 0), ("A2", 40)])
         self.send("born", second, {"message_id": "b", "traits": {"birth": f"2000{day(-8)[4:]}"}})
         self.assertEqual(self.entries("born"), [("A2", 40), ("A2 (rated on arrival)", 0)])

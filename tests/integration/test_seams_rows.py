@@ -25,7 +25,7 @@ events:
     metrics: [count, sum(amount)]
     keep_days: 400
 """
-SOURCES = {"test": (KEY, ALL_RIGHTS), "till": ("till", "write, import"),
+SOURCES = {"test": (KEY, f"{ALL_RIGHTS}, status"), "till": ("till", "write, import"),
            "narrow": ("narrow", ALL_RIGHTS, None, "mask: [phone]")}
 OPTIONS = {"nodes": 1, "shards": 2, "schema": SCHEMA, "gateways": 1, "sources": SOURCES}
 DAY = str(datetime.date.today() - datetime.timedelta(9))
@@ -93,6 +93,7 @@ class RowsCase(SharedClusterTest):
     def wait_warning(self, name, source):
         self.cluster.wait(lambda: any(w["warning"] == name and source in w["text"].split(": ")[-1]
                                       for w in self.cluster.json("check", "--quick", check=False)["warnings"]), name)
+        self.cluster.wait(lambda: name in self.cluster.http("GET", "/v1/check").body.decode(), f"the gateway's {name}")
 
 
 class RowsTest(RowsCase):
@@ -174,6 +175,11 @@ B2,{m}-yes,,{DAY},待付款,10,yes
         self.assertEqual([self.post(order("times", 5, f"{DAY}T{at}")) for at in ("10:00:30", "10:00:00", "15:00:00")],
                          [[], [], ["same_number"]])
 
+    def test_a_confirmation_page_that_is_loaded_again_is_no_other_order(self):
+        self.assertEqual([self.post(order("page", amount, f"{DAY}T{at}:00:00", original=True))
+                          for at, amount in ((10, 5), (11, 5), (12, 9))], [[], [], ["same_number"]])
+        self.assertEqual(self.post(order("page", 5, f"{DAY}T09:55:00")), [])
+
     def test_rows_without_a_key_are_named(self):
         for member, key, expected in (("k1", "", {"no_key": [2], "equal_row": [3]}), ("k2", "key: [m, n]", {})):
             mapping = "columns: {m: id member, n: add points, s: skip}\n" + key
@@ -200,6 +206,60 @@ B2,{m}-yes,,{DAY},待付款,10,yes
             answer = http(*f"{route}?preview=true".split())
             self.assertEqual(answer.status, 400, route)
             self.assertRegex(answer.body.decode(), "no such dry run|unknown parameter", route)
+
+
+class LivePointsTest(RowsCase):
+    """The doubts about points reach senders that ask for no effect."""
+
+    MORNING = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(hours=2)
+    TEA = [{"sku": "tea", "qty": 2, "amount": 200}]
+    options = {**OPTIONS, "timezone": "UTC", "schema": """identities: [{name: member, limit: 1}]
+traits: [{name: points, type: counter, min: 0}, {name: growth, type: counter}, {name: stars, type: counter}]
+levels: {by: growth, steps: {silver: 100}}
+events:
+  order:
+    key: order_no
+    fields: {order_no: text, amount: number}
+    lines: {sku: enum, qty: number, amount: number}
+    metrics: [count]
+    keep_days: 400
+    earn:
+      - {counter: growth, of: amount, rate: 1, from: 2020-01-01}
+      - {counter: points, of: amount, rate: 1, from: 2020-01-01, level: [silver]}
+      - {counter: stars, of: amount, rate: 1, from: %s}
+""" % MORNING.date()}
+
+    def pay(self, member):
+        self.post({"message_id": "gift", "ids": {"member": member}, "counters": {"points": 1000}})
+        self.assertEqual(self.post({**order(member, 200, lines=self.TEA), "spend": {"points": 1000}}), [])
+
+    def test_a_version_that_removes_parts(self):
+        self.pay("bare")
+        self.assertEqual(self.post({**order("bare", 190), "source": "app"}), ["returned", "stripped"])
+        self.wait_warning("events_doubtful", "app")
+
+    def test_refunds_and_debts(self):
+        self.pay("part")
+        self.assertEqual(self.post(order("part", 190, refund="R", lines=[{"sku": "milk"}])),
+                         ["still_spent", "unmatched_lines"])
+        self.assertEqual(self.post({**order("part", 1, order_no="B"), "spend": {"points": 9}, "paid": True}), ["debts"])
+
+    def test_changes_that_say_what_they_mean_are_not_doubted(self):
+        self.pay("sure")
+        for event in ({**order("sure", 190), "keeps": ["spend", "lines"]},
+                      {**order("sure", 180, lines=self.TEA), "spend": {"points": 800}},
+                      {**order("sure", 20, refund="R"), "spend": {"points": 0}},
+                      {**order("sure", 0, lines=self.TEA), "spend": {"points": 0}}, order("sure", 0, void=True)):
+            self.assertEqual([self.post(event), self.post(event)], [[], []], event)
+
+    def test_a_late_order_is_doubted_only_across_a_change_of_level(self):
+        doubts = [self.post(order("late", 100, f"{DAY}T{at}:00:00", order_no=str(at))) for at in (12, 18, 16, 14, 10)]
+        self.assertEqual(doubts, [[], [], [], [], ["late"]])
+
+    def test_a_rule_that_begins_before_the_opening_balance(self):
+        for counter, doubts in (("growth", ["earned_before_opening"]), ("stars", [])):
+            self.load(f"m,n\n{counter},5\n", f"columns: {{m: id member, n: balance {counter}}}")
+            self.assertEqual(self.post(order(counter, 30, f"{self.MORNING:%FT%T}")), doubts)
 
 
 @needs_kafka

@@ -363,15 +363,9 @@ struct oneid_effect {
     int64_t amount_before, amount_after;
     uint32_t new_people, merges; /* people that it has added; merges of two people into one */
     /* From rules 20. */
-    bool is_withheld;          /* an opening balance that has not counted, now or before */
-    bool earns_before_opening; /* it has earned points, and is older than their opening balance */
-    /* From rules 20. The first three are points, added up over all counters. */
-    int64_t returned;        /* spent points that a version has given back */
-    int64_t debt;            /* the part of its paid spends that the balance did not cover */
-    int64_t still_spent;     /* after a refund in part that names no spend */
-    bool is_stripped;        /* the version has removed the lines, a field or a counter */
-    bool is_late;            /* it earns by level, and came after a later record */
-    bool has_unmatched_line; /* a refunded line matches none of the record's */
+    bool is_withheld; /* an opening balance that has not counted, now or before */
+    int64_t returned; /* spent points that a version has given back, over all counters */
+    int64_t debt;     /* the points of its paid spends that the balances did not cover */
 };
 
 /* Signs that an event's result is not what its sender meant (docs/reference/doubts.md). */
@@ -379,7 +373,14 @@ enum {
     ONEID_DOUBT_LOST_VERSION = 1,
     ONEID_DOUBT_SAME_NUMBER = 2,
     ONEID_DOUBT_REPEATED_NO = 4,
-    ONEID_DOUBT_TAKEN_BACK = 8
+    ONEID_DOUBT_TAKEN_BACK = 8,
+    ONEID_DOUBT_RETURNED = 16,
+    ONEID_DOUBT_DEBTS = 32,
+    ONEID_DOUBT_STILL_SPENT = 64,
+    ONEID_DOUBT_STRIPPED = 128,
+    ONEID_DOUBT_LATE = 256,
+    ONEID_DOUBT_UNMATCHED_LINES = 512,
+    ONEID_DOUBT_EARNED_BEFORE_OPENING = 1024
 };
 
 struct oneid_outcome {

@@ -1,11 +1,7 @@
 #include "openings.h"
 #include "copies.h"
-#include "runs.h"
 
 #include <base/hash.h>
-#include <proto/request.h>
-
-#include <stdio.h>
 
 bool openings_is_withheld(struct machine *m, const struct effect_event *e)
 {
@@ -15,36 +11,4 @@ bool openings_is_withheld(struct machine *m, const struct effect_event *e)
     const uint64_t message = hash64_seed(c->message_id, c->scope);
     return !memory_has(m, &e->person->memory, message) &&
            !copies_is_spared(m, e->person, c, message);
-}
-
-static bool was_opened_after(struct machine *m, const struct profile *p, name_id counter, msec_t ts)
-{
-    const struct schema_trait *t = schema_trait_by_id(m->o.schema, counter);
-    char id[MESSAGE_ID_MAX];
-    if (!t)
-        return false;
-    (void)snprintf(id, sizeof id, OPENING_ID_PREFIX "%s", t->name);
-    const msec_t opened_s = memory_receipt(m, &p->memory, hash64_seed(bytes_of_str(id), 0));
-    return opened_s > 0 && ts < opened_s * 1000 - IMPORT_AHEAD_MS;
-}
-
-static bool earns(struct machine *m, const struct sheet *sheet, name_id counter)
-{
-    const struct standing s = standing_of(sheet, &m->scratch);
-    return standing_amount(&s, counter, false) != 0;
-}
-
-bool openings_is_earned_before(struct machine *m, const struct effect_event *e)
-{
-    const struct records_plan *plan = e->plan;
-    struct record_counter c;
-    if (!plan || !records_is_keyed(e->record))
-        return false;
-    const struct version *v = &e->record->version;
-    for (struct reader r = reader_of(v->counters); record_counter_next(&r, &c);) {
-        if (c.is_earned && was_opened_after(m, e->person, c.id, v->ts) &&
-            earns(m, &plan->now, c.id) && !(plan->has_was && earns(m, &plan->was, c.id)))
-            return true;
-    }
-    return false;
 }

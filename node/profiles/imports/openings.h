@@ -1,4 +1,4 @@
-/* What an event's effect tells of opening balances (docs/reference/balances.md). Both are for a
+/* What an event's effect tells of opening balances (docs/reference/balances.md). It is for a
  * person who has just taken the event, or has found it to be a duplicate. */
 #ifndef PROFILES_OPENINGS_H
 #define PROFILES_OPENINGS_H
@@ -7,7 +7,5 @@
 
 /* Is it an opening balance that has counted neither now nor before? */
 bool openings_is_withheld(struct machine *m, const struct effect_event *e);
-/* Has its record begun to earn points that a later opening balance may include? */
-bool openings_is_earned_before(struct machine *m, const struct effect_event *e);
 
 #endif

@@ -1,12 +1,21 @@
 #include "doubts.h"
+#include "points.h"
 #include "runs.h"
+#include "stamp.h"
 
 #include <base/hash.h>
 #include <cluster/rules.h>
 #include <proto/consent.h>
 #include <proto/doubt.h>
+#include <proto/earning.h>
+#include <proto/request.h>
 
-enum { SAME_TIME_MS = 60000 }; /* a file may lack the seconds that the order's event had */
+#include <stdio.h>
+
+enum {
+    SAME_TIME_MS = 60000, /* a file may lack the seconds that the order's event had */
+    LATER_SHEETS_MAX = 64 /* that a late order is compared with */
+};
 
 /* --- handovers --- */
 
@@ -92,7 +101,7 @@ uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct prof
     return doubts;
 }
 
-/* --- records --- */
+/* --- rival versions --- */
 
 /* Empty: the version names none. */
 static struct bytes shop_of(const struct schema_event *e, const struct version *v)
@@ -119,26 +128,192 @@ static bool is_other_order(const struct schema *schema, const struct sheet *was,
     if (shop.len > 0 && known.len > 0)
         return !bytes_equal(shop, known);
     const struct version *timing = sheet_timing(was);
+    /* An original has the time at which a page was loaded, perhaps again. */
+    if (((v->flags | timing->flags) & VERSION_IS_ORIGINAL) &&
+        (!(v->flags & g.best->v.flags & VERSION_IS_ORIGINAL) ||
+         bytes_equal(v->fields, g.best->v.fields)))
+        return false;
     wide_t gap_ms = (wide_t)v->ts - timing->ts;
     return (v->flags & timing->flags & VERSION_IS_DATED) &&
            (gap_ms >= SAME_TIME_MS || gap_ms <= -SAME_TIME_MS);
 }
 
-uint32_t doubts_of_record(struct machine *m, const struct effect_event *e)
+static uint32_t doubts_of_rivals(struct machine *m, const struct version *v,
+                                 const struct sheet *was, const struct sheet *now)
 {
-    struct sheet stored;
-    if (!e->person || !records_is_keyed(e->record) || (e->plan && !e->plan->has_was) ||
-        machine_rules(m) < RULES_WITHDRAWALS || runs_is_step(m, e->record->event) ||
-        (!e->plan && !effect_find_sheet(m, e, &stored)))
-        return 0;
-    const struct sheet *was = e->plan ? &e->plan->was : &stored;
-    const struct version *v = &e->record->version;
     if (was->kind == SHEET_RETIRED)
         return 0;
     if (is_other_order(m->o.schema, was, v))
         return doubt_bit(DOUBT_SAME_NUMBER);
     bool is_ranked = v->flags & (VERSION_HAS_UPDATED | VERSION_IS_ORIGINAL);
-    return !is_ranked && effect_differs(e->plan ? &e->plan->now : was, v, &m->scratch)
-               ? doubt_bit(DOUBT_LOST_VERSION)
-               : 0;
+    return doubt_if(!is_ranked && effect_differs(now, v, &m->scratch), DOUBT_LOST_VERSION);
+}
+
+/* --- earning --- */
+
+/* The order of arrival does not matter if the level has stayed since the next punctual record. */
+static bool is_late(struct machine *m, const struct effect_event *e, const struct version *v)
+{
+    const struct sheet *own = &e->plan->now;
+    struct bytes view = e->person->view;
+    struct book book;
+    struct sheet_head head;
+    struct sheet next;
+    if (!stamp_is_late(m, v, view))
+        return false;
+    if (!stamp_has_level(m, v, view) || !book_find(m, e->person->rec.book, &book))
+        return true;
+    struct book_walk walk = book_newer_than(&book, &own->place);
+    for (size_t i = 0; i < LATER_SHEETS_MAX && book_next(&walk, &head); i++) {
+        if (head.event != own->event || head.kind != SHEET_COUNTS ||
+            !book_read(&book, &head, &next))
+            continue;
+        const struct version *later = &sheet_group_at(&next, &(size_t){0}).best->v;
+        if (!earning_stamped_late(later->stamp))
+            return !stamp_has_level(m, later, view);
+    }
+    return true;
+}
+
+/* 0: the person has no opening balance. */
+static msec_t opening_ms(struct machine *m, const struct profile *p, const char *counter)
+{
+    char id[MESSAGE_ID_MAX];
+    (void)snprintf(id, sizeof id, OPENING_ID_PREFIX "%s", counter);
+    msec_t opened_s = memory_receipt(m, &p->memory, hash64_seed(bytes_of_str(id), 0));
+    return opened_s > 0 ? opened_s * 1000 - IMPORT_AHEAD_MS : 0;
+}
+
+static bool earns(struct machine *m, const struct sheet *sheet, name_id counter)
+{
+    const struct standing s = standing_of(sheet, &m->scratch);
+    return standing_amount(&s, counter, false) != 0;
+}
+
+/* Balances are imported on their rule's first day, when the shops may be open already. */
+static bool earns_before_opening(struct machine *m, const struct effect_event *e)
+{
+    const struct records_plan *plan = e->plan;
+    const struct version *v = &e->record->version;
+    const struct schema_event *event =
+        v->counters.len > 0 ? schema_event_by_id(m->o.schema, e->record->event) : NULL;
+    const struct schema_trait *t = NULL;
+    struct record_counter c;
+    msec_t opened_ms = 0;
+    for (size_t i = 0; event && i < event->n_earn; i++) {
+        const struct version *timing = sheet_timing(&plan->now);
+        const struct schema_earn *rule = &event->earn[i];
+        if (rule->counter != t) {
+            t = rule->counter;
+            opened_ms = opening_ms(m, e->person, t->name);
+        }
+        bool is_first_day = rule->from >= timing->day && timing->ts > opened_ms - MSEC_PER_DAY;
+        if (opened_ms > 0 && timing->ts < opened_ms && !is_first_day &&
+            record_counters_find(v->counters, t->id, false, &c) && c.is_earned &&
+            earns(m, &plan->now, t->id) && !(plan->has_was && earns(m, &plan->was, t->id)))
+            return true;
+    }
+    return false;
+}
+
+/* --- what a version has changed --- */
+
+/* `after` NULL: the event has no earlier version, so all of its spend is new. */
+static int64_t new_debt(struct machine *m, const struct effect_event *e,
+                        const struct standing *before, const struct standing *after)
+{
+    struct booking b;
+    wide_t debt = 0;
+    for (struct reader r = reader_of(e->command->bookings); booking_next(&r, &b);) {
+        const struct schema_trait *t =
+            b.is_paid ? schema_trait_by_id(m->o.schema, b.counter) : NULL;
+        if (!t)
+            continue;
+        wide_t owed = -(wide_t)lots_trait(m, e->person->view, t).number;
+        int64_t spent =
+            after ? standing_amount(after, t->id, true) - standing_amount(before, t->id, true)
+                  : -b.amount;
+        if (owed > 0 && spent > 0)
+            debt += owed < spent ? owed : spent;
+    }
+    return wide_bounded(debt);
+}
+
+/* A number that the version names is meant, also if it is lower. */
+static uint32_t doubts_of_version(struct effect_event *e, const struct standing *before,
+                                  const struct standing *after)
+{
+    const struct version *v = &after->best->v;
+    struct record_counter named;
+    uint32_t doubts = doubt_if(before->best->v.lines.len > 0 && v->lines.len == 0, DOUBT_STRIPPED);
+    for (size_t i = 0; i < before->fields.n; i++)
+        doubts |= doubt_if(!record_values_find(after->fields, before->fields.items[i].id),
+                           DOUBT_STRIPPED);
+    for (size_t i = 0; i < before->n_counters; i++) {
+        const struct record_counter *c = &before->counters[i];
+        wide_t less = (wide_t)c->amount - standing_amount(after, c->id, c->is_spent);
+        if (less > 0 && c->is_spent)
+            e->returned = wide_bounded(e->returned + less);
+        if (less > 0 && !record_counters_find(v->counters, c->id, c->is_spent, &named))
+            doubts |= doubt_bit(c->is_spent ? DOUBT_RETURNED : DOUBT_STRIPPED);
+    }
+    return doubts;
+}
+
+/* A refund may come before its order. Then the order's version gets its doubts. */
+static uint32_t doubts_of_refunds(const struct standing *s, const struct version *v)
+{
+    uint32_t doubts = 0;
+    for (size_t i = 0; i < s->n_refunds; i++) {
+        if (!(v->flags & VERSION_IS_REFUND) || s->refunds[i].version->digest == v->digest)
+            doubts |= doubt_if(s->refunds[i].has_unmatched_line, DOUBT_UNMATCHED_LINES);
+    }
+    for (size_t i = 0; i < s->n_counters; i++)
+        doubts |= doubt_if(standing_still_spent(s, s->counters[i].id) > 0, DOUBT_STILL_SPENT);
+    return doubts;
+}
+
+static uint32_t doubts_of_change(struct machine *m, struct effect_event *e)
+{
+    const struct version *v = &e->record->version;
+    if (e->plan->now.kind != SHEET_COUNTS || (v->flags & VERSION_IS_VOID))
+        return 0;
+    const struct standing before = standing_of(&e->plan->was, &m->scratch);
+    const struct standing after = standing_of(&e->plan->now, &m->scratch);
+    e->debt = new_debt(m, e, &before, &after);
+    bool is_replaced = before.state == STANDING_STANDS && !(v->flags & VERSION_IS_REFUND);
+    return (is_replaced ? doubts_of_version(e, &before, &after) : doubts_of_refunds(&after, v)) |
+           doubt_if(!before.best && is_late(m, e, &after.best->v), DOUBT_LATE);
+}
+
+/* Most records are new, so these get by without a standing. */
+static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
+{
+    const struct records_plan *plan = e->plan;
+    const struct version *v = &e->record->version;
+    struct sheet stored;
+    if (!plan)
+        return effect_find_sheet(m, e, &stored) ? doubts_of_rivals(m, v, &stored, &stored) : 0;
+    uint32_t doubts = plan->has_was ? doubts_of_rivals(m, v, &plan->was, &plan->now) : 0;
+    if (!plan->is_kept)
+        return doubts;
+    if (plan->has_was) {
+        doubts |= doubts_of_change(m, e);
+    } else if (plan->now.kind == SHEET_COUNTS) {
+        e->debt = new_debt(m, e, NULL, NULL);
+        doubts |= doubt_if(is_late(m, e, &plan->now.versions[0].v), DOUBT_LATE);
+    }
+    return doubts | doubt_if(earns_before_opening(m, e), DOUBT_EARNED_BEFORE_OPENING);
+}
+
+uint32_t doubts_of_event(struct machine *m, struct effect_event *e)
+{
+    uint32_t doubts = 0;
+    if (!e->person || machine_rules(m) < RULES_WITHDRAWALS)
+        return 0;
+    if (!records_is_keyed(e->record))
+        e->debt = e->has_counted ? new_debt(m, e, NULL, NULL) : 0;
+    else if (!runs_is_step(m, e->record->event))
+        doubts = doubts_of_record(m, e);
+    return doubts | doubt_if(e->debt > 0, DOUBT_DEBTS);
 }

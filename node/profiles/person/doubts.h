@@ -8,7 +8,7 @@
  * person's message ids, which the caller must save. */
 uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct profile *p,
                          struct bytes facts);
-/* It writes nothing. */
-uint32_t doubts_of_record(struct machine *m, const struct effect_event *e);
+/* Of its record and its spends. It sets the points of `e`, and stores nothing. */
+uint32_t doubts_of_event(struct machine *m, struct effect_event *e);
 
 #endif

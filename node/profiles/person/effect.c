@@ -1,7 +1,6 @@
 #include "effect.h"
 #include "openings.h"
 #include "keeps.h"
-#include "warnings.h"
 
 #include <cluster/rules.h>
 #include <oneid/v1/client.pb-c.h>
@@ -140,8 +139,6 @@ static void tell_record(struct machine *m, const struct effect_event *e, const s
     out->is_moved = out->stood && out->stands && before.ts != after.ts;
     out->differs = was && after.state != STANDING_RETIRED &&
                    effect_differs(now, &e->record->version, &m->scratch);
-    if (e->plan && e->plan->is_kept)
-        out->warnings = warnings_of(m, e, &before, &after);
 }
 
 /* A duplicate lacks a sheet if it has counted without its key, or for another side of an unlink. */
@@ -159,13 +156,12 @@ bool effect_find_sheet(struct machine *m, const struct effect_event *e, struct s
 
 struct bytes effect_tell(struct machine *m, const struct effect_event *e, struct arena *arena)
 {
-    Oneid__V1__Effect out = {GENERATED(effect), .is_told = true};
+    Oneid__V1__Effect out = {GENERATED(effect), .is_told = true, .returned = e->returned,
+                             .debt = e->debt};
     if (machine_rules(m) < RULES_IMPORTS)
         return bytes_of(NULL, 0);
-    if (e->person && machine_rules(m) >= RULES_BALANCES) {
+    if (e->person && machine_rules(m) >= RULES_BALANCES)
         out.is_withheld = openings_is_withheld(m, e);
-        out.earns_before_opening = openings_is_earned_before(m, e);
-    }
     if (e->person && !e->is_new)
         tell_overruled(m, e->command->facts, e->person->view, &out);
     if (e->person && records_is_keyed(e->record)) {
@@ -176,8 +172,6 @@ struct bytes effect_tell(struct machine *m, const struct effect_event *e, struct
             tell_record(m, e, plan->has_was ? &plan->was : NULL, &plan->now, &out);
         else if (effect_find_sheet(m, e, &s))
             tell_record(m, e, &s, &s, &out);
-    } else if (e->person && e->has_counted) {
-        out.warnings = warnings_of(m, e, NULL, NULL);
     }
     buf_reset(&m->row);
     generated_pack(&out.base, &m->row);

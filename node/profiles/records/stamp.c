@@ -39,6 +39,13 @@ static name_id level_of(struct machine *m, struct bytes view)
     return 0;
 }
 
+bool stamp_has_level(struct machine *m, const struct version *v, struct bytes view)
+{
+    name_id level;
+    return m->o.schema->level_by && earning_stamped_level(v->stamp, &level) &&
+           level == level_of(m, view);
+}
+
 /* What terms ask about the person. */
 struct questions {
     name_id birth; /* 0: none. All rules of an event name the same trait */

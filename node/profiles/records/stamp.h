@@ -11,6 +11,8 @@ struct bytes stamp_make(struct machine *m, name_id event, const struct version *
                         const struct sheet *was, struct bytes view, struct bytes facts);
 /* Did the record come after a later one, for a person who has left the lowest level? */
 bool stamp_is_late(struct machine *m, const struct version *v, struct bytes view);
+/* Was it rated at the level that the person has now? */
+bool stamp_has_level(struct machine *m, const struct version *v, struct bytes view);
 /* Might another order of arrival have given other points of the counter at that place? */
 bool stamp_is_doubtful(struct machine *m, const struct standing *s, size_t counter,
                        struct bytes view);

@@ -3,14 +3,22 @@
 #ifndef PROTO_DOUBT_H
 #define PROTO_DOUBT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum doubt {
-    /* Shards find these four. Their numbers are on the wire. */
+    /* Shards find these. Their numbers are on the wire. */
     DOUBT_LOST_VERSION,
     DOUBT_SAME_NUMBER,
     DOUBT_REPEATED_NO,
     DOUBT_TAKEN_BACK,
+    DOUBT_RETURNED,
+    DOUBT_DEBTS,
+    DOUBT_STILL_SPENT,
+    DOUBT_STRIPPED,
+    DOUBT_LATE,
+    DOUBT_UNMATCHED_LINES,
+    DOUBT_EARNED_BEFORE_OPENING,
     /* The importer finds the rest. */
     DOUBT_NO_KEY,
     DOUBT_EQUAL_ROW,
@@ -24,6 +32,11 @@ enum { DOUBTS_OF_SHARDS = (1 << DOUBT_NO_KEY) - 1 };
 static inline uint32_t doubt_bit(enum doubt d)
 {
     return UINT32_C(1) << d;
+}
+
+static inline uint32_t doubt_if(bool applies, enum doubt d)
+{
+    return applies ? doubt_bit(d) : 0;
 }
 
 struct doubt_words {

@@ -421,6 +421,8 @@ static void print_doubts(const struct import *m, FILE *out)
             continue;
         (void)fprintf(out, "%s: %" PRIu64 " time%s, %s", DOUBT_WORDS[d].name, t->rows,
                       plural(t->rows), DOUBT_WORDS[d].text);
+        if (t->after)
+            (void)fprintf(out, ", %" PRId64 " points in all", wide_bounded(t->after));
         for (size_t i = 0; i < t->n_first; i++) {
             (void)fputs(i ? ", " : ": ", out);
             print_place(m, out, t->first[i].line);

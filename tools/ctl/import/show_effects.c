@@ -68,36 +68,6 @@ static void show_doubt(const struct showing *s, const char *name, const struct e
     (void)printf("  %s\n", advice);
 }
 
-static void show_warnings(const struct showing *s, const struct effects *all)
-{
-    static const struct {
-        const char *name, *text, *advice;
-    } WARNINGS[EFFECTS_WARNINGS] = {
-        {"returned", "gave spent points back",
-         "If the orders were paid with them, undo the import, and add keeps: [spend] or correct "
-         "the spends"},
-        {"debts", "spent more than the person had",
-         "Later points pay a debt. If the opening balances include these spends, undo the import"},
-        {"still spent", "refunded a part of an order, and none of its spend",
-         "To give points back, name them in the refund's 'spend'"},
-        {"stripped", "removed lines, fields or points that the stored order had",
-         "A version replaces its order. If they should stay, undo the import, and send them too or "
-         "add keeps: [lines]"},
-        {"late", "came after a later order, so the rates by level may be off",
-         "An order earns at the level of its arrival. Import orders by time, or with their own "
-         "points"},
-        {"unmatched lines", "refunded a line that the order does not have",
-         "Without an amount, such a line refunds nothing. Send the refund again with the order's "
-         "sku"}};
-    for (size_t i = 0; i < EFFECTS_WARNINGS; i++) {
-        const struct effects_tally *t = &all->warnings[i];
-        char text[128];
-        (void)snprintf(text, sizeof text, "%s, %" PRId64 " points in all", WARNINGS[i].text,
-                       wide_bounded(t->after));
-        show_doubt(s, WARNINGS[i].name, t, t->after ? text : WARNINGS[i].text, WARNINGS[i].advice);
-    }
-}
-
 void show_effects(const struct effects *all, bool has_as_of, show_effects_line_cb show_line,
                   const void *ctx)
 {
@@ -106,7 +76,6 @@ void show_effects(const struct effects *all, bool has_as_of, show_effects_line_c
     const struct effects_trait *traits = effects_traits(all, &n_traits);
     show_people(&s, all);
     show_money(&s, all);
-    show_warnings(&s, all);
     show_doubt(&s, "moved", &all->orders[EFFECTS_MOVED], "with another time than before",
                "If two shops number their orders alike, one has replaced the other: put the shop "
                "into the key");
@@ -151,10 +120,6 @@ void show_effects_balances(const struct balances *all, bool are_added,
                          "Read their statements, and adjust them; --withheld FILE lists all"
                        : "  If the list does not include the points that these people got in "
                          "oneid, import it again with --add-balances; --withheld FILE lists all");
-    show_doubt(&s, "earned before opening", &all->earned_before,
-               "with points, but older than the person's opening balance",
-               "If the balance includes these orders, they count twice: undo the import, and let "
-               "the earning rule begin later");
 }
 
 void show_effects_unmatched(const struct effects_tally *rows, show_effects_line_cb show_line,

@@ -1,4 +1,4 @@
-/* Adds up the rows of an import whose points may be missing or doubled beside an opening balance
+/* Adds up the rows of an import whose opening balance is withheld
  * (docs/reference/balances.md). No I/O. */
 #ifndef IMPORTER_BALANCES_H
 #define IMPORTER_BALANCES_H
@@ -20,14 +20,12 @@ struct balances_counter {
 /* Zero it to start. */
 struct balances {
     struct buf counters; /* see balances_counters */
-    struct effects_tally
-        earned_before; /* orders that have earned, and are older than the balance */
 };
 
 void balances_withhold(struct balances *all, const struct balances_withheld *w);
 /* The counters with withheld balances. */
 const struct balances_counter *balances_counters(const struct balances *all, size_t *n);
-/* Writes the keys that have rows into an object that is open. `emit_line` may be NULL. */
+/* Writes `balances_withheld`, if any, into an object that is open. `emit_line` may be NULL. */
 void balances_emit(struct emit *e, const struct balances *all, effects_line_cb emit_line,
                    void *ctx);
 void balances_close(struct balances *all);

@@ -39,22 +39,10 @@ enum effects_kind {
     EFFECTS_KINDS
 };
 
-/* As in struct oneid_effect. The first three have points. */
-enum effects_warning {
-    EFFECTS_RETURNED,
-    EFFECTS_DEBTS,
-    EFFECTS_STILL_SPENT,
-    EFFECTS_STRIPPED,
-    EFFECTS_LATE,
-    EFFECTS_UNMATCHED_LINES,
-    EFFECTS_WARNINGS
-};
-
 /* Zero it to start. The owner only reads it. */
 struct effects {
     uint64_t told, untold; /* rows that the cluster has taken, with and without an effect */
     struct effects_tally orders[EFFECTS_KINDS];
-    struct effects_tally warnings[EFFECTS_WARNINGS]; /* `after` has whole points, or 0 */
     uint64_t new_people, merges;
     struct effects_tally merging; /* the rows that have made those merges */
     struct buf traits;            /* see effects_traits */
@@ -64,7 +52,6 @@ struct effects {
 struct effects_row {
     bool is_taken, is_told;
     bool stood, stands, is_moved, differs;
-    int64_t warnings[EFFECTS_WARNINGS]; /* points, or 1; 0: none */
     uint32_t new_people, merges;
     struct effects_example order;
     struct buf overruled; /* names, each with its NUL */
@@ -89,7 +76,8 @@ typedef void (*effects_line_cb)(void *ctx, struct emit *e, uint64_t line);
 /* Null unless a row's effect was told. `emit_line` may be NULL. */
 void effects_emit(struct emit *e, const char *key, const struct effects *all,
                   effects_line_cb emit_line, void *ctx);
-/* The tallies by enum doubt, as the key `doubts`. Nothing if all are empty. */
+/* The tallies by enum doubt, as the key `doubts`. Their `after` has whole points. Nothing if all
+ * are empty. */
 void effects_emit_doubts(struct emit *e, const struct effects_tally *doubts,
                          effects_line_cb emit_line, void *ctx);
 

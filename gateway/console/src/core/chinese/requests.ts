@@ -15,6 +15,13 @@ export const REQUESTS = {
     '该客户在其他店铺或其他时间已有同号订单，只计入其中一笔',
   'the source has repeated an undated no, which ended a later yes': '来源重复了未注明日期的退订，使后来的同意失效',
   'a value from a handover or an update was replaced': '通过交接或批量更新设置的值被覆盖',
+  "a version gave its order's spent points back": '订单的新版本退还了已使用的积分',
+  'a paid spend took more than the person had': '已使用的积分超过了客户的余额',
+  "a partial refund gave none of its order's spent points back": '部分退款未退还订单使用的积分',
+  'a version removed lines or fields or points that its order had': '订单的新版本移除了原有的商品明细、字段或积分',
+  'an order came after a later one, so the rates by level may be off': '订单晚于其后的订单到达，按等级计算的积分可能有误',
+  'a refund has a line that its order does not have': '退款中的商品不在原订单中',
+  "an order from before the person's opening balance has earned points": '早于客户期初余额的订单获得了积分',
   'Its opt-out has not counted': '该行的退订未生效',
   'this path has no such dry run or preview, so nothing was done': '此接口不支持这种试运行或预览，未执行任何操作',
   'to make the change, leave out dry_run, preview and the header Dry-Run':

@@ -50,7 +50,7 @@ const t = texts({
 });
 
 /** By kind (docs/reference/doubts.md). */
-const doubtTexts: Record<string, (n: string) => string> = texts({
+const doubtTexts: Record<string, (n: string, points: string) => string> = texts({
   lost_version: [
     (n: string) => `Orders that differ from the stored one, which stays: ${n}. Give the time of each change.`,
     (n: string) => `${n} 笔订单与已有订单不一致，已有订单保持不变。请提供每次变更的时间。`,
@@ -89,9 +89,6 @@ const doubtTexts: Record<string, (n: string) => string> = texts({
       'Correct them, and import the file again.',
     (n: string) => `${n} 行无法识别客户或无法读取，其中的退订可能未生效。请更正后重新导入。`,
   ],
-});
-
-const warnings = texts({
   returned: [
     (n: string, points: string) =>
       `Orders that gave spent points back: ${n}, with ${points} points. If that is wrong, undo the import.`,
@@ -104,8 +101,8 @@ const warnings = texts({
     (n: string, points: string) => `${n} 行使用的积分超过了客户的余额，共欠 ${points} 分。如果期初余额已扣除这些积分，请撤销导入。`,
   ],
   still_spent: [
-    (n: string, points: string) => `Partial refunds that gave no spent points back: ${n}. ${points} points stay spent.`,
-    (n: string, points: string) => `${n} 笔部分退款未退还订单使用的积分，共 ${points} 分。`,
+    (n: string) => `Partial refunds that gave no spent points back: ${n}.`,
+    (n: string) => `${n} 笔部分退款未退还订单使用的积分。`,
   ],
   stripped: [
     (n: string) => `Orders that lost items, fields or points which the file does not have: ${n}.`,
@@ -119,8 +116,15 @@ const warnings = texts({
     (n: string) => `Refunds with an item that the order does not have: ${n}. Without an amount, it refunds nothing.`,
     (n: string) => `${n} 笔退款中的商品不在原订单中。如果没有金额，该商品不计退款。`,
   ],
+  earned_before_opening: [
+    (n: string) =>
+      `Orders that earned points, but are older than the person’s opening balance: ${n}. ` +
+      'If the balance includes them, they count twice: undo the import, and let the earning rule begin later.',
+    (n: string) =>
+      `${n} 笔订单早于客户的期初余额，但仍获得了积分。` +
+      '如果期初余额已包含这些订单，积分会重复计算：请撤销导入，并推迟积分规则的开始日期。',
+  ],
 });
-const WARNINGS = ['returned', 'debts', 'still_spent', 'stripped', 'late', 'unmatched_lines'] as const;
 
 interface Tally {
   rows: number;
@@ -147,7 +151,11 @@ export function Doubts({ summary: { doubts, opt_outs } }: { summary: Summary }):
   return (
     <>
       {Object.entries(doubts ?? {}).map(([kind, tally]) => (
-        <Warning key={kind} of={tally} say={doubtTexts[kind] ?? ((n) => `${kind}: ${n}`)} />
+        <Warning
+          key={kind}
+          of={tally}
+          say={(n) => doubtTexts[kind]?.(n, format.number(tally.points ?? 0)) ?? `${kind}: ${n}`}
+        />
       ))}
       {opt_outs !== undefined && <Notice tone="plain">{t.optOuts(format.number(opt_outs))}</Notice>}
     </>
@@ -160,11 +168,6 @@ export function Effects({ effects }: { effects: Summary['effects'] }): JSX.Eleme
   const kinds = (['new', 'changed', 'cancelled'] as const).filter((kind) => orders[kind].rows > 0);
   return (
     <>
-      {WARNINGS.map((kind) => {
-        const tally = effects[kind];
-        const points = format.number(tally?.points ?? 0);
-        return tally && <Warning key={kind} of={tally} say={(n) => warnings[kind](n, points)} />;
-      })}
       <Warning of={orders.moved} say={t.moved} />
       <Warning of={orders.differs} say={t.differs} />
       {Object.entries(overruled).map(([trait, tally]) => (
