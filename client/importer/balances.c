@@ -44,11 +44,6 @@ void balances_emit(struct emit *e, const struct balances *all, effects_line_cb e
 {
     size_t n;
     const struct balances_counter *counters = balances_counters(all, &n);
-    if (all->earned_before.rows > 0) {
-        emit_object(e, "earned_before_opening");
-        emit_rows(e, &all->earned_before, emit_line, ctx);
-        emit_end(e);
-    }
     if (n == 0)
         return;
     emit_object(e, "balances_withheld");
@@ -64,4 +59,14 @@ void balances_emit(struct emit *e, const struct balances *all, effects_line_cb e
 void balances_close(struct balances *all)
 {
     buf_free(&all->counters);
+}
+
+enum error_code balances_check_backfill(const struct column_map *m, struct error *err)
+{
+    if (!column_map_has_spend(m))
+        return ERR_OK;
+    return error_set(err, ERR_CONFIG,
+                     "a backfill takes no 'spend', because opening balances include old spends; "
+                     "skip the column '%s' for it",
+                     column_map_find(m, COLUMN_SPEND)->name);
 }

@@ -1,8 +1,9 @@
-/* Adds up the rows of an import whose points may be missing or doubled beside an opening balance
+/* Adds up the rows of an import whose opening balance is withheld
  * (docs/reference/balances.md). No I/O. */
 #ifndef IMPORTER_BALANCES_H
 #define IMPORTER_BALANCES_H
 
+#include <cluster/column_map.h>
 #include <importer/effects.h>
 
 struct balances_withheld {
@@ -20,16 +21,17 @@ struct balances_counter {
 /* Zero it to start. */
 struct balances {
     struct buf counters; /* see balances_counters */
-    struct effects_tally
-        earned_before; /* orders that have earned, and are older than the balance */
 };
 
 void balances_withhold(struct balances *all, const struct balances_withheld *w);
 /* The counters with withheld balances. */
 const struct balances_counter *balances_counters(const struct balances *all, size_t *n);
-/* Writes the keys that have rows into an object that is open. `emit_line` may be NULL. */
+/* Writes `balances_withheld`, if any, into an object that is open. `emit_line` may be NULL. */
 void balances_emit(struct emit *e, const struct balances *all, effects_line_cb emit_line,
                    void *ctx);
 void balances_close(struct balances *all);
+
+/* For the mapping of a backfill. ERR_CONFIG: it would deduct old spends. */
+enum error_code balances_check_backfill(const struct column_map *m, struct error *err);
 
 #endif
