@@ -5,7 +5,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
  * For a block with inputs above their results: it keeps its greatest height, until the window changes.
  * A scrolled page that gets shorter would move the inputs away under the pointer.
  */
-export function useKeptHeight(): RefObject<HTMLDivElement> {
+export function useKeptHeight(): RefObject<HTMLDivElement | null> {
   const ref = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const block = ref.current;
