@@ -83,6 +83,7 @@ class ExamplesTest(PageTest):
                 self.follow(self.page(name), self.top)
                 self.assertEqual((self.top / "cluster.yml").read_text(encoding="utf-8"), self.file)
                 self.assert_nothing_crashed()
+        self.assertNotRegex(self.shell("oneidctl ignored\n")[0], "doubt: |refused request: ", "check would warn")
 
     def follow_reference(self, page):
         blocks = BLOCK.findall(page)
