@@ -26,6 +26,7 @@ events:
   order:
     key: order_no
     fields: {order_no: text, amount: number}
+    lines: {qty: number}
     metrics: [count, sum(amount)]
     keep_days: 1100
     earn: [{counter: points, of: amount, rate: 1, from: 2020-01-01}]
@@ -39,8 +40,8 @@ ROLES = {"member": "id member", "tmall": "id tmall", "phone": "id phone", "birth
          "balance": "balance points", "sms": "consent marketing.sms", "stop": "optout marketing.sms",
          "order_no": "field order_no", "amount": "field amount", "spend": "spend points", "time": "time",
          "updated": "updated"}
-REVENUE = "sum(order.amount, ever)"
-FIELDS = f"identities, points, pending(points), bonus, guide, {REVENUE}, consent(marketing.sms), history(step, 200)"
+REVENUE, LINES = "sum(order.amount, ever)", "count(order.line, ever)"
+FIELDS = f"identities, counters, pending(points), guide, {REVENUE}, {LINES}, consent(marketing.sms), history(step, 200)"
 
 
 def view_of(answer):
@@ -50,7 +51,7 @@ def view_of(answer):
     counters, measures = answer.get("counters", {}), answer["measures"]
     return {"identities": by_strength(f"{ns}:{v}" for ns, values in answer["identities"].items() for v in values),
             "points": counters.get("points", 0) + (measures["pending(points)"] or 0),
-            "bonus": counters.get("bonus", 0), "revenue": measures[REVENUE] or 0,
+            "bonus": counters.get("bonus", 0), "revenue": measures[REVENUE] or 0, "lines": measures[LINES],
             "consents": measures["consent(marketing.sms)"], "guide": answer.get("traits", {}).get("guide"),
             "steps": outcomes(answer["history"]["step"])}
 
@@ -96,7 +97,7 @@ class BrandCluster(TravellingCluster):
 
     def mapping(self, columns):
         path = pathlib.Path(self.folder, "mapping.yml")
-        event = {"event": "order"} if "order_no" in columns else {}
+        event = {"event": "order", "keeps": ["lines"]} if "order_no" in columns else {}
         path.write_text(json.dumps({"columns": {name: ROLES[name] for name in columns}, **event}), encoding="utf-8")
         return str(path)
 

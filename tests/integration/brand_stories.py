@@ -6,10 +6,11 @@ most once, or only in ways that no automation tests, so it has one right result.
 import collections
 import dataclasses
 import itertools
+import json
 from datetime import date, datetime, time, timedelta
 
 import binlog
-from automating import message
+from automating import GIFT, message
 from brand import REVENUE, UNDO_DAYS
 from harness import PATIENT
 from model_brand import Message, Refund, Step, Version
@@ -17,7 +18,7 @@ from undoing import lines
 
 ORDERS = binlog.Table("orders", {"order_no": binlog.TEXT, "member": binlog.TEXT, "tmall": binlog.TEXT,
                                  "phone": binlog.TEXT, "amount": binlog.MONEY, "time": "datetime"})
-BRAKE = 3
+BRAKE, CROWD = 3, 1200
 Sale = collections.namedtuple("Sale", "who time")
 
 
@@ -92,8 +93,8 @@ class Stories:
         return batch
 
     def order_event(self, version):
-        who, when = self.sales[version.key]
-        state = {"amount": version.amount} if version.amount else {"void": True}
+        (who, when), version = self.sales[version.key], version._replace(has_line=True)
+        state = {"amount": version.amount, "lines": [{"qty": 1}]} if version.amount else {"void": True}
         order = {"name": "order", "order_no": version.key, "updated": self.moment().isoformat(), **state}
         spend = {"spend": {"points": version.spend}} if version.spend else {}
         return self.event(who, ts=when.isoformat(), event=order, **spend), Message((who,), version=version)
@@ -211,7 +212,9 @@ class Stories:
         yield
         rows = [self.member_row(ids) for ids in (*known, *(self.newcomer() for _ in range(4)))]
         self.reserved.update(*(entry.ids for _, entry in rows))
+        self.cluster.automation("pause", "letter")
         first = self.table(rows, "--backfill", "--add-balances")
+        self.cluster.automation("resume", "letter")
         yield from self.perhaps_undo(first)
         self.table(rows, "--backfill", "--add-balances")
         yield
@@ -315,15 +318,28 @@ class Stories:
         yield
 
     def wider_audience(self):
-        """Only an operator's plain edit lets the new members enter."""
-        self.model.vip_from -= 300
-        condition, way = f"{REVENUE} >= {self.model.vip_from}", self.rng.choice(("analyst", "leave out", "plain"))
-        if way == "analyst":
-            self.cluster.call("analyst", "segments/vips", {"expr": condition}, "PUT")
-        else:
-            self.cluster.ctl("segment", "define", "vips", condition, *["--leave-out"] * (way != "plain"), *PATIENT)
-        if way != "plain":
-            self.model.leave_out()
+        """Each edit reaches at least one more buyer. Only an operator's plain edit lets them enter."""
+        for way in self.rng.sample(("analyst", "leave out", "plain"), 3):
+            self.model.vip_from -= 100
+            self.send([self.order_event(self.sale(self.newcomer()[0], 0)._replace(amount=self.model.vip_from))])
+            condition = f"{REVENUE} >= {self.model.vip_from}"
+            if way == "analyst":
+                self.cluster.call("analyst", "segments/vips", {"expr": condition}, "PUT")
+            else:
+                self.cluster.ctl("segment", "define", "vips", condition, *["--leave-out"] * (way != "plain"), *PATIENT)
+            if way != "plain":
+                self.model.leave_out()
+            yield
+
+    def crowd(self):
+        """The balances of a long list race with its gifts. An automation is defined for them, and all is undone."""
+        c, rich = self.cluster, "points = 1000000"
+        summary = c.table([{"phone": f"137{i:08}", "balance": 1000000} for i in range(CROWD)])
+        self.test.assertEqual(c.count(rich), CROWD)
+        definition = json.dumps({"when": rich, "steps": [GIFT]})
+        self.test.assertEqual(c.ctl("automation", "define", "rich", "-", *PATIENT, data=definition).stderr, "")
+        c.automation("drop", "rich")
+        self.undo(self.keep_open(summary["import"]["id"]))
         yield
 
     def flood(self):

@@ -20,8 +20,8 @@ AUTOMATIONS = {
 }
 PERIODS = {"ever": "ever", "month": "%Y-%m", "day": "%Y-%m-%d"}
 
-# `amount` None: a void. `spend` None: it keeps that of the other versions.
-Version = collections.namedtuple("Version", "key amount spend")
+# `amount` None: a void. `spend` None: it keeps that of the other versions. The line is always kept.
+Version = collections.namedtuple("Version", "key amount spend has_line", defaults=[False])
 Refund = collections.namedtuple("Refund", "key amount")
 Step = collections.namedtuple("Step", "automation name period outcome day adds ends")
 
@@ -82,6 +82,9 @@ class Person:
     def revenue(self):
         return sum(order.amount for order in self.orders())
 
+    def lines(self):
+        return len({v.key for v in self.all("version") if v.has_line} & {order.key for order in self.orders()})
+
     def steps(self):
         return self.records.values()
 
@@ -109,7 +112,7 @@ class Person:
 
     def view(self, today):
         return {"identities": self.identities, "points": self.points(), "bonus": self.bonus(today),
-                "revenue": self.revenue(), "consents": self.consents(), "guide": self.guide(),
+                "revenue": self.revenue(), "lines": self.lines(), "consents": self.consents(), "guide": self.guide(),
                 "steps": sorted((key_of(step), step.outcome) for step in self.steps())}
 
 

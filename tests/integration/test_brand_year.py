@@ -85,7 +85,7 @@ class Year:
         c, s, model = self.cluster, self.stories, self.model
         cut, restored = c.back_up(), list(model.journal)
         s.sent.clear()
-        caller, leaver = s.some(2, lambda person: person.consents() and s.is_free(person))
+        caller, late_caller, leaver = s.some(3, lambda person: person.consents() and s.is_free(person))
         (card, _), = s.join([s.newcomer()])
         self.end_round("a member after the backup")
         next(self.days(PENDING_DAYS))
@@ -98,6 +98,7 @@ class Year:
         self.end_round("changes after the backup")
         s.erase(leaver.identities)
         c.back_up()
+        s.opt_out_at_desk(late_caller.who)  # only the audit log has it
         c.terminate(*c.processes)
 
         model.today += timedelta(RESTORE_DAYS - PENDING_DAYS)
@@ -124,9 +125,9 @@ class Year:
         self.told.append(f"a kill of {key}")
 
     def play(self):
-        """Each story comes twice. Time does not pass an import that a story has yet to undo."""
+        """Most stories come twice. Time does not pass an import that a story has yet to undo."""
         self.begin()
-        coming = [(story(), 0) for story in (*self.stories.all() * 2, self.split)]
+        coming = [(story(), 0) for story in (*self.stories.all() * 2, self.stories.crowd, self.split)]
         coming += [*((self.days(n), n) for n in JUMPS), (self.restore(), RESTORE_DAYS)]
         self.rng.shuffle(coming)
         crashes = dict(zip(self.rng.sample(range(len(coming)), 3), ("gateway", "node", "router"), strict=True))
