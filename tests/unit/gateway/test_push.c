@@ -62,8 +62,8 @@ static void test_an_identity_cannot_end_an_event(void **state)
     (void)state;
     struct oneid_identity id = {"member", oneid_str_of("a\r\n\nid: x")};
     struct oneid_transition t = {
-        0xab, false, 1614265330007, 3,    44, &id,   1,    ONEID_CAUSE_MERGE,
-        0xab, 0xaa,  true,          NULL, 0,  false, NULL, 0};
+        0xab, false, 1614265330007, 3,    44, &id,  1, ONEID_CAUSE_MERGE, 0xab, 0xaa, true,
+        NULL, 0,     false,         NULL, 0,  NULL, 0};
     char *text = NULL;
     size_t len;
     FILE *out = open_memstream(&text, &len);
