@@ -21,6 +21,7 @@ traits:
   - {name: birth, type: date, merge: latest}
   - {name: points, type: counter, min: 0, ledger: true, pending_days: 7, expires: {months: 36}}
   - {name: bonus, type: counter, expires: {months: 12}}
+  - {name: growth, type: counter}
 consents: {marketing: [email, sms]}
 events:
   order:
@@ -39,9 +40,13 @@ SOURCES = {"desk": ("desk", "read, adjust, update", None, "daily: {points: 10000
 ROLES = {"member": "id member", "tmall": "id tmall", "phone": "id phone", "birth": "trait birth",
          "balance": "balance points", "sms": "consent marketing.sms", "stop": "optout marketing.sms",
          "order_no": "field order_no", "amount": "field amount", "spend": "spend points", "time": "time",
-         "updated": "updated"}
+         "updated": "updated", "growth": "balance growth"}
 REVENUE, LINES = "sum(order.amount, ever)", "count(order.line, ever)"
 FIELDS = f"identities, counters, pending(points), guide, {REVENUE}, {LINES}, consent(marketing.sms), history(step, 200)"
+
+
+def vips(least_revenue):
+    return f"{REVENUE} >= {least_revenue} or growth > 0"
 
 
 def view_of(answer):
@@ -97,7 +102,7 @@ class BrandCluster(TravellingCluster):
 
     def mapping(self, columns):
         path = pathlib.Path(self.folder, "mapping.yml")
-        event = {"event": "order", "keeps": ["lines"]} if "order_no" in columns else {}
+        event = {"source": "till", "event": "order", "keeps": ["lines"]} if "order_no" in columns else {"source": "crm"}
         path.write_text(json.dumps({"columns": {name: ROLES[name] for name in columns}, **event}), encoding="utf-8")
         return str(path)
 

@@ -11,7 +11,7 @@ from datetime import date, datetime, time, timedelta
 
 import binlog
 from automating import GIFT, message
-from brand import REVENUE, UNDO_DAYS
+from brand import UNDO_DAYS, vips
 from harness import PATIENT
 from model_brand import Message, Refund, Step, Version
 from undoing import lines
@@ -71,7 +71,7 @@ class Stories:
     # --- the ways in ---
 
     def event(self, *identities, **parts):
-        return message(*identities, **{"ts": self.moment().isoformat(), **parts})
+        return message(*identities, source="app", **{"ts": self.moment().isoformat(), **parts})
 
     def send(self, pairs):
         """Each pair is an event, and the same for the journal."""
@@ -211,6 +211,7 @@ class Stories:
         known = self.join_reserved("member", "member")
         yield
         rows = [self.member_row(ids) for ids in (*known, *(self.newcomer() for _ in range(4)))]
+        rows[-1][0]["growth"] = rows[-1][1].growth = 5000
         self.reserved.update(*(entry.ids for _, entry in rows))
         self.cluster.automation("pause", "letter")
         first = self.table(rows, "--backfill", "--add-balances")
@@ -322,7 +323,7 @@ class Stories:
         for way in self.rng.sample(("analyst", "leave out", "plain"), 3):
             self.model.vip_from -= 100
             self.send([self.order_event(self.sale(self.newcomer()[0], 0)._replace(amount=self.model.vip_from))])
-            condition = f"{REVENUE} >= {self.model.vip_from}"
+            condition = vips(self.model.vip_from)
             if way == "analyst":
                 self.cluster.call("analyst", "segments/vips", {"expr": condition}, "PUT")
             else:

@@ -43,6 +43,7 @@ class Message:
     is_passive: bool = False  # it keeps no identity through an undo
     points: int = 0
     opening: int = None
+    growth: int = None
     version: Version = None
     refund: Refund = None
     consent: tuple = None  # the day, and "no" or "agrees". Of one day the no wins
@@ -134,7 +135,7 @@ class Brand:
         return next((p for p in self.people() if who in p.identities), None)
 
     def matches(self, name, person):
-        return {"welcome": person.phones, "vip": lambda: person.revenue() >= self.vip_from,
+        return {"welcome": person.phones, "vip": lambda: person.revenue() >= self.vip_from or person.all("growth"),
                 "birthday": lambda: person.has_had_birthday(self.today), "letter": person.consents}[name]()
 
     def period(self, name):

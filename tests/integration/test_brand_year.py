@@ -9,7 +9,7 @@ import random
 import unittest
 from datetime import date, datetime, time, timedelta
 
-from brand import PENDING_DAYS, REVENUE, BrandCluster
+from brand import PENDING_DAYS, BrandCluster, vips
 from brand_stories import Stories
 from harness import PATIENT, faketime_library
 from marks import long_form, unsanitized
@@ -57,7 +57,7 @@ class Year:
 
     def begin(self):
         c, s = self.cluster.start(), self.stories
-        c.ctl("segment", "define", "vips", f"{REVENUE} >= {self.model.vip_from}")
+        c.ctl("segment", "define", "vips", vips(self.model.vip_from))
         for name, definition in AUTOMATIONS.items():
             c.define(name, since="now", **definition)
         s.join([s.newcomer(self.rng.choice(("member", "tmall"))) for _ in range(10)])
@@ -105,7 +105,9 @@ class Year:
         c.set_clock(self.noon())
         c.archive("restore", "--at", cut, "--yes")
         c.start()
+        self.test.assertIn("restore_held", c.ctl("check", "--quick", "--json", *PATIENT, check=False).stdout)
         resumed = c.json("resume", "--hold", "--yes", "--skip", "check,backup", "--delete-old", *PATIENT)
+        self.test.assertEqual(resumed["automations"], "held")
         self.test.assertIn("adjust", [line["action"] for line in resumed["audited"]])
         self.test.assertEqual(c.stream(s.sent, "--no-undo", "--paid")["short"], 0)
         model.journal = [m for m in model.journal if m is not lost and (not m.step or m in restored)]
@@ -148,9 +150,11 @@ class Year:
     def end(self):
         c, erased = self.cluster, self.stories.erased
         c.terminate("gateway-1")
+        next(self.stories.erasure())  # its import is still open when the files are read
         self.compare(set())
-        channels = {row[1] for row in c.json("activity", "--days", "366", *PATIENT)["rows"]}
-        self.test.assertEqual(channels & {"desk", "automation"}, {"desk"})
+        days = c.json("activity", "--days", "366", *PATIENT)["rows"]
+        self.test.assertLess(sum(events or 0 for _, channel, events, *_ in days if not channel),
+                             sum(m.step is not None for m in self.model.journal) / 2, "steps count as activity")
         c.wait(lambda: all(c.json("erased", one_id, *PATIENT)["files_clean"] for one_id in erased), "files are clean")
         self.test.assertEqual(c.files_with([who.split(":")[1] for ids in erased.values() for who in ids]), [])
 
