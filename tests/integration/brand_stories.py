@@ -313,8 +313,8 @@ class Stories:
         card, phone = self.newcomer()
         first, second = (f"email:box{next(self.numbers)}@example.com" for _ in range(2))
         later = [second, self.phone(), self.phone()]
-        self.cluster.stream([self.event(card, phone), self.event(phone, first)])
-        self.cluster.stream([self.event(card, who) for who in later], "--no-undo")
+        self.cluster.stream([message(card, phone), message(phone, first)])
+        self.cluster.stream([message(card, who) for who in later], "--no-undo")
         self.erase([card, phone, first, *later])
         yield
 
