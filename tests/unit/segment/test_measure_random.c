@@ -30,6 +30,7 @@ static const char *const RULES[128] = {
     ['i'] = ("2|-7|0|~points|~\"growth\" * 1|~expiring(points, 3d)|count($e$h, $w)"
              "|count(order, ever)|days($e$h)|distinct(order.shop, $w)|bucket(\"s\\\\\")|$i -3"
              "|$i * $i|($i - $i)|-($i + 1)|-abs($i)|floor($n)|($d - ($d))|anniversary($d)"
+             "|since_anniversary($d)|~minute_of(last(order))"
              "|age($d)|year($d)|month($d)|day($d)|@five|(($c) + 0)"),
     ['n'] = ("1.5|-0.000001|$i|$i|~score|sum($e.amount$h, $w)|avg($e.amount$h)"
              "|min($e.amount, $w)|max($e.amount$h)|$n + $n|$n-$n|$n * $n|$n / $n|($n)|abs($n)"
