@@ -57,7 +57,9 @@ class RecordsTest(SharedClusterTest):
         self.assertEqual(self.keys("tmall:half"), [])
         self.assertNotEqual(c.ctl("get", "member:invented", check=False).returncode, 0)
         self.assertEqual(c.count("count(step where step = exit and state = ended and run = 0) = 1 and points = 200"), 1)
+        c.ctl("automation", "pause", "all", *PATIENT)  # or the check misses a gateway after some seconds
         c.ctl("check", *PATIENT)
+        c.ctl("automation", "resume", "all", *PATIENT)
 
     def test_a_step_is_remembered_for_decades(self):
         c = self.cluster
