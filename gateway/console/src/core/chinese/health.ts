@@ -3,6 +3,9 @@ export const HEALTH = {
   'requests of these sources have failed in the last 24 hours, and some SDKs do not send their events again':
     '以下来源在过去 24 小时内有请求失败，部分 SDK 不会重发事件',
   'events of these sources have had doubtful results in the last 24 hours': '以下来源在过去 24 小时内有事件的结果存疑',
+  'a snapshot in these feeds may have started automations in the last 24 hours': '以下数据流的快照在过去 24 小时内可能触发了自动化',
+  'if its rows are old, pause the automations, give the feed `snapshots: backfill`, and resume them with --leave-out':
+    '若快照是历史数据，请先暂停自动化，为数据流设置 snapshots: backfill，再恢复运行并排除等待进入的会员',
   'oneidctl ignored has the reasons and times': '原因和时间见 oneidctl ignored',
   'node %': '节点 $1',
   'nodes ~': '节点 $1',
