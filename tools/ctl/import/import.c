@@ -380,6 +380,9 @@ static void print_notes(const struct import *m)
         (void)printf("opened before: %" PRIu64
                      " of these, by an earlier list or row; a person gets one opening balance\n",
                      s->balances_opened_before);
+    if (s->balances_opened_before > 0 && s->balances_opened > 0 && !m->options->add_balances)
+        (void)puts("  If a first list has several parts of a person's balance, undo it, and map "
+                   "'add' in place of 'balance'. In a later list that would double the points");
     show_effects_balances(&m->feeder.balances, m->options->add_balances, show_place, m);
     if (s->tags_withheld > 0)
         (void)printf("tags and elements: %" PRIu64
