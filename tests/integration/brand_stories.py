@@ -356,7 +356,6 @@ class Stories:
         for person in people:
             step, outcome, adds = ("gift", "done", {"points": 7}) if person in lucky else ("before", "skipped", {})
             self.model.record(person, Step(name, step, "ever", outcome, self.model.today, adds, True))
-        c.automation("drop", name)
         yield
 
     def all(self):
