@@ -1,4 +1,4 @@
-/* What an event's effect tells of opening balances (docs/reference/balances.md). It is for a
+/* The opening balances in an event's effect (docs/reference/balances.md). It is for a
  * person who has just taken the event, or has found it to be a duplicate. */
 #ifndef PROFILES_OPENINGS_H
 #define PROFILES_OPENINGS_H

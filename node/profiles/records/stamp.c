@@ -46,7 +46,7 @@ bool stamp_has_level(struct machine *m, const struct version *v, struct bytes vi
            level == level_of(m, view);
 }
 
-/* What terms ask about the person. */
+/* The terms' questions about the person. */
 struct questions {
     name_id birth; /* 0: none. All rules of an event name the same trait */
     bool level, first;

@@ -22,7 +22,7 @@ typedef void (*withdrawn_cb)(void *ctx, const struct withdrawn *w);
 void withdrawn_each(struct machine *m, withdrawn_cb cb, void *ctx);
 
 enum withdrawn_target { WITHDRAWN_UNKNOWN, WITHDRAWN_KNOWN, WITHDRAWN_ERASED };
-/* What the identity's shard knows of the person who had it at that time. */
+/* The fate of the person who had the identity at that time, as its shard knows it. */
 enum withdrawn_target withdrawn_target_of(struct machine *m, struct identity id, msec_t at_ms);
 /* At the identity's shard: a number that grows with each free or erase of the identity. */
 uint32_t withdrawn_tenure_of(struct machine *m, struct identity id);
