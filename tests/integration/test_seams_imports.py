@@ -125,7 +125,8 @@ class BalancesTest(SharedClusterTest):
         self.assertNotIn("old_spend", table(c, text, SPENDS).stdout)
 
     def test_json_lines_name_the_automations_beside_their_one_line(self):
-        out = self.cluster.events([message("member:line")])
+        self.assertEqual(self.cluster.events([message("member:line")]).stderr, "")
+        out = self.cluster.events([message("member:line2"), message("member:line3")])
         self.assertEqual(out.stdout.count("\n"), 1)
         self.assertRegex(out.stderr, "automations: these rows are news.* welcome\n.*--backfill")
 

@@ -494,8 +494,9 @@ static int conclude(struct import *m, int status)
 {
     struct error err;
     end_import(m, status == EXIT_OK);
-    if (!m->is_table && m->feeder.accepted > 0 && !m->feeder.failure &&
-        !m->feeder.import.is_unlisted &&
+    /* A single line is a script's event, not a list. */
+    if (!m->is_table && m->feeder.accepted > (m->options->backfill ? 0U : 1U) &&
+        !m->feeder.failure && !m->feeder.import.is_unlisted &&
         session_may_read_all(&m->session, isatty(STDOUT_FILENO) == 1))
         news_fetch(&m->setup.news, &m->session, m->options->backfill);
     session_close(&m->session);
