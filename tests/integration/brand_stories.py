@@ -13,7 +13,7 @@ import binlog
 from automating import GIFT, message
 from brand import UNDO_DAYS, vips
 from harness import PATIENT
-from model_brand import Message, Refund, Step, Version
+from model_brand import AUTOMATIONS, Message, Refund, Step, Version
 from undoing import lines
 
 ORDERS = binlog.Table("orders", {"order_no": binlog.TEXT, "member": binlog.TEXT, "tmall": binlog.TEXT,
@@ -239,7 +239,13 @@ class Stories:
 
     def wrong_amount(self):
         """It makes a member a VIP. The undo leaves the gift, and its preview says so."""
-        plain, = self.some(1, lambda p: all(step.automation != "vip" for step in p.steps()))
+        def is_plain(person):
+            """The preview also counts a gift of the minute before, if its condition has ended for another reason."""
+            recent = {s.automation for s in person.steps() if s.adds and s.day == self.model.today} & AUTOMATIONS.keys()
+            return (all(step.automation != "vip" for step in person.steps())
+                    and all(self.model.matches(name, person) for name in recent))
+
+        plain, = self.some(1, is_plain)
         batch = self.keep_open(self.table([self.order_row(self.sale(plain.who, None)._replace(amount=99999))]))
         self.cluster.outcome(plain.who, "vip/gift/ever")
         self.model.record(plain, self.model.due("vip", self.model.person(plain.who)))
