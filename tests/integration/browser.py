@@ -154,7 +154,8 @@ class Browser:
         """Takes the one downloaded file: its name and its bytes."""
         def names():
             found = os.listdir(self.downloads) if os.path.isdir(self.downloads) else []
-            return [name for name in found if not name.startswith(".") and not name.endswith(".crdownload")]
+            # Chromium creates the final name as an empty file, and then moves the partial file over it.
+            return [] if any(name.startswith(".") or name.endswith(".crdownload") for name in found) else found
 
         name, = self.wait(names, "a file is downloaded")
         with open(os.path.join(self.downloads, name), "rb") as f:
