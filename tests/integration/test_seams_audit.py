@@ -217,7 +217,7 @@ class JobsTest(SharedClusterTest):
         unlinked = pairs[::10]
         for links in unlinked, [pair for pair in pairs if pair not in unlinked]:
             c.events([{"ids": {"openid": pair}} for pair in links])
-        wrong = max(entry["id"] for entry in c.json("imports", *PATIENT)["imports"])
+        wrong = max(int(entry["id"]) for entry in c.json("imports", *PATIENT)["imports"])
         export = begin_export(self, c, "guide = part")
         for pair in unlinked:
             c.ctl("unlink", *(f"openid:{value}" for value in pair), "--yes", *PATIENT)
@@ -230,7 +230,7 @@ class JobsTest(SharedClusterTest):
 
         for undoes in False, True:
             c.events([{"ids": {"openid": f"stray-{undoes}"}}])
-            stray = max(entry["id"] for entry in c.json("imports", *PATIENT)["imports"])
+            stray = max(int(entry["id"]) for entry in c.json("imports", *PATIENT)["imports"])
             export = begin_export(self, c, "guide = part")
             if undoes:
                 c.ctl("import", "undo", str(stray), "--yes", *PATIENT)
