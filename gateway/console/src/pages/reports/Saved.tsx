@@ -64,7 +64,8 @@ interface Props {
 
 function ListDialog({ onOpen, onClose }: Props & { onClose: () => void }): JSX.Element {
   const [doomed, setDoomed] = useState('');
-  const names = useLoad(doomed ? null : readNames, []);
+  const [deletions, setDeletions] = useState(0);
+  const names = useLoad(readNames, [deletions]);
   const open = useAction(async (name: string) => {
     if (!onOpen(await get<SavedReport>(pathOf(name)))) throw new Error(t.unknown);
     toast(t.opened(name));
@@ -72,6 +73,7 @@ function ListDialog({ onOpen, onClose }: Props & { onClose: () => void }): JSX.E
   });
   const drop = useAction(async () => {
     await send('DELETE', pathOf(doomed));
+    setDeletions((n) => n + 1);
     setDoomed('');
   });
   const row = (name: string): JSX.Element => (
