@@ -42,6 +42,23 @@ return [...document.querySelectorAll(`${arguments[0]} button.drill`)].map((butto
     return [parseInt(button.innerText), expr];
 });
 """
+# The driver measures, presses and releases in three steps, and an answer may move the element between them.
+# Until the element has its click, the mouse reaches nothing else.
+AIM = """
+const [element] = arguments;
+const aim = window.oneidAim = new AbortController();
+for (const type of ['mousedown', 'mouseup', 'click']) addEventListener(type, (event) => {
+    if (!event.isTrusted) return;
+    if (!event.composedPath().includes(element)) {
+        event.preventDefault();
+        event.stopImmediatePropagation();
+    } else if (type === 'click') aim.abort();
+}, {capture: true, signal: aim.signal});
+"""
+# True if the click has missed. A click that has loaded a new document leaves no aim.
+END_AIM = "const missed = window.oneidAim?.signal.aborted === false; window.oneidAim?.abort(); return missed"
+# The list of an earlier keystroke is disabled, and takes no click.
+COMPLETION = ".cm-tooltip:not(.cm-tooltip-autocomplete-disabled) .cm-completionLabel"
 CLICKABLE = "button, a, summary, [role=option], [role=button], [type=checkbox], [type=radio]"
 FILLABLE = "input, textarea, [contenteditable=true]"
 
@@ -96,7 +113,7 @@ class Browser:
                 if result := condition():
                     return result
             except (exceptions.StaleElementReferenceException, exceptions.ElementClickInterceptedException,
-                    exceptions.NoSuchElementException):
+                    exceptions.NoSuchElementException, exceptions.ElementNotInteractableException):
                 pass
             time.sleep(0.05)
         raise AssertionError(f"timed out: {what}\n{self.text()}\n{self.faults()}")
@@ -119,7 +136,17 @@ class Browser:
         return self.wait(attempt, f"{name} can be used")
 
     def click(self, name, within=None):
-        self.act(CLICKABLE, name, within, lambda e: e.click())
+        """The element gets exactly one click, even on a page that still moves."""
+        def press(element):
+            self.script(AIM, element)
+            try:
+                element.click()
+            finally:
+                has_missed = self.script(END_AIM)
+            if has_missed:
+                raise exceptions.ElementClickInterceptedException(f"{name} has moved")
+
+        self.act(CLICKABLE, name, within, press)
 
     def fill(self, name, text, within=None):
         """Types over what is there. A line feed presses Enter."""
@@ -146,7 +173,8 @@ class Browser:
         self.script("location.hash = arguments[0]", "#/" + "/".join(parts))
 
     def sign_in(self, name, password=PASSWORD):
-        self.find("[autocomplete=username]").send_keys(name)
+        # After a sign-out, a read that is refused may show the form once before the console loads anew.
+        self.act("[autocomplete=username]", None, None, lambda e: e.send_keys(name))
         self.find("[type=password]").send_keys(password + "\n")
         self.find("nav")
 

@@ -102,7 +102,7 @@ class AudiencesTest(browser.ConsoleTest):
     def complete_values(self):
         b = self.b
         b.fill("Condition", "city = im")
-        b.act(".cm-completionLabel", HOSTILE, None, lambda option: option.click())
+        b.act(browser.COMPLETION, HOSTILE, None, lambda option: option.click())
         self.counts(f'city = "{HOSTILE}"', 20)
         self.editor().send_keys(browser.webdriver.Keys.TAB)
         self.assertFalse(b.script("return document.activeElement.matches('.editor-box')"))

@@ -1,7 +1,7 @@
 """The console shows consent, pending points, exchanges and lunar birthdays, and selects members by them."""
 import json
 
-from browser import PHONE, ConsoleTest
+from browser import COMPLETION, PHONE, ConsoleTest
 from marks import promise
 
 SCHEMA = """identities:
@@ -27,8 +27,6 @@ consents: {marketing: [email, sms], profiling: []}
 """
 MARKUP = "<img src=x onerror=alert(1)>"
 NUMBER = "13900010001"
-# The list of an earlier keystroke is disabled, and takes no click.
-COMPLETION = ".cm-tooltip:not(.cm-tooltip-autocomplete-disabled) .cm-completionLabel"
 
 
 def events():
