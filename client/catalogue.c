@@ -20,7 +20,8 @@ static enum error_code read_catalogue(struct oneid_result *out, const struct res
                                                     .segments = segments_of(b, r),
                                                     .n_segments = r->n_segments,
                                                     .pending = builder_pending(b, r),
-                                                    .n_pending = r->n_pending};
+                                                    .n_pending = r->n_pending,
+                                                    .has_steps = r->step_event.len > 0};
     return ERR_OK;
 }
 

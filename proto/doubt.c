@@ -27,9 +27,10 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
     [DOUBT_STRIPPED] =
         {"stripped", "a version removed lines or fields or points that its order had",
          "If they should stay, undo the import, and send them too or add keeps: [lines]"},
-    [DOUBT_LATE] = {"late", "an order came after a later one, so the rates by level may be off",
-                    "An order earns at the level of its arrival. Send orders by time, or with "
-                    "their own points"},
+    [DOUBT_LATE] =
+        {"late", "an order or a level came after a later order, so the rates by level may be off",
+         "An order earns at the level of its arrival. Send levels first, and orders by time or "
+         "with their own points"},
     [DOUBT_UNMATCHED_LINES] = {"unmatched_lines",
                                "a refund has a line that its order does not have",
                                "Without an amount, such a line refunds nothing. Send the refund "

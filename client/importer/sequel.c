@@ -289,6 +289,8 @@ static void on_balance(void *ctx, const struct oneid_result *r)
         return;
     }
     const struct oneid_outcome *out = oneid_result_outcome(r);
+    if (out->doubts)
+        s->all->on_doubts(s->ctx, out);
     if (out->effect && out->effect->is_withheld)
         s->all->on_withheld(s->ctx, oneid_result_one_id(r), &s->balance);
     else if (out->effect)

@@ -9,6 +9,7 @@
 #include "effect.h"
 #include "erase.h"
 #include "layers.h"
+#include "openings.h"
 #include "records.h"
 #include "runs.h"
 #include "aliases.h"
@@ -81,6 +82,7 @@ static void tell_effect(struct applying *a, const struct profile *p,
                              .record = a->record,
                              .plan = plan,
                              .is_new = a->fresh,
+                             .level_since = a->level_since,
                              .has_counted = a->out->status == REPLY_OK};
     a->out->doubts |= doubts_of_event(a->m, &e);
     if (a->c->want_effect)
@@ -315,8 +317,10 @@ static void count_event(struct applying *a, struct records_plan *plan)
         a->arrival.facts = facts_joined(m, a->arrival.facts, lots);
         a->arrival.amounts = ledger_amounts(m, a->c->bookings);
     }
-    if (!a->fresh)
+    if (!a->fresh) {
         a->out->doubts = doubts_of_facts(m, a->c, p, a->facts);
+        a->level_since = doubts_level_since(m, a->c, p, a->facts);
+    }
     emit_join(m, p, a->facts);
     if (a->import)
         add_to_layer(a, plan);
@@ -448,6 +452,10 @@ static bool load_content(struct applying *a)
         profile_load_view(a->m, &a->p);
     else if (fragment_get(a->m, r->ids[0].handle, &a->fragment))
         profile_view_is(a->m, &a->p, &a->fragment);
+    if (a->c->is_opening) {
+        a->c = openings_as_first_sent(a->m, &a->p, a->c);
+        a->message = hash64_seed(a->c->message_id, a->c->scope);
+    }
     return a->m->error.code == ERR_OK;
 }
 

@@ -30,6 +30,7 @@ struct applying {
     uint64_t message;         /* hash of its id */
     uint32_t import;          /* 0: none, or it is closed */
     uint32_t waiting;         /* of a backfill: backfill_waiting of all whom it joins */
+    msec_t level_since;       /* see doubts_level_since */
     enum mandate mandate;
     struct refused *refused; /* refused by this shard, not by the router */
     size_t n_refused, cap_refused;

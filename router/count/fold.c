@@ -329,6 +329,8 @@ void fold_finish(struct gather *g)
         a->partial = true; /* for clients that do not repeat the request */
     if (g->names_segments && g->catalogue)
         a->catalogue = g->catalogue->version;
+    if (g->type == REQUEST_SEGMENTS && g->catalogue && g->catalogue->schema)
+        a->step_event = schema_version_step_event(g->catalogue->schema);
     bool is_of_schema = g->type == REQUEST_SCHEMA || g->type == REQUEST_SCHEMA_APPLY;
     if (is_of_schema && g->catalogue && g->catalogue->schema) {
         a->schema = schema_version_text(g->catalogue->schema);

@@ -193,9 +193,9 @@ bool session_may_be_admin(const struct session *s)
     return has_whole_role(s, ROLE_ADMIN, true);
 }
 
-bool session_may_read_all(const struct session *s, bool if_unlisted)
+bool session_may_read_all(const struct session *s)
 {
-    return !s->keys.key_file || has_whole_role(s, ROLE_READER, if_unlisted);
+    return !s->keys.key_file || has_whole_role(s, ROLE_READER, false);
 }
 
 void session_close(struct session *s)

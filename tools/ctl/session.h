@@ -27,8 +27,8 @@ void session_close(struct session *s);
 /* False if the list of keys says that the session's key is no unrestricted admin's. Routers count
  * denials, and an alert watches them, so ask this before an optional request. */
 bool session_may_be_admin(const struct session *s);
-/* The same for an unrestricted reader. `if_unlisted`: the answer if no list here has the key. */
-bool session_may_read_all(const struct session *s, bool if_unlisted);
+/* The same for an unrestricted reader. It is also false if no list here has the key. */
+bool session_may_read_all(const struct session *s);
 /* As oneid_wait, but a Ctrl-C that came before the call cancels it too. */
 struct oneid_result *session_wait(struct oneid_call *call);
 

@@ -133,6 +133,7 @@ struct oneid_catalogue {
     /* Shards that still lack the change. They get it before they answer a query that needs it. */
     const uint16_t *pending;
     size_t n_pending;
+    bool has_steps; /* an automation was ever defined; only of oneid_segments */
 };
 
 /* Role admin. Defines or replaces segment(name). A name has 1 to 64 bytes. */

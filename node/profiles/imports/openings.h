@@ -1,11 +1,15 @@
-/* The opening balances in an event's effect (docs/reference/balances.md). It is for a
- * person who has just taken the event, or has found it to be a duplicate. */
+/* Tells whether a person has had an opening balance (docs/reference/balances.md). */
 #ifndef PROFILES_OPENINGS_H
 #define PROFILES_OPENINGS_H
 
 #include "effect.h"
 
-/* Is it an opening balance that has counted neither now nor before? */
+/* Before rules 20, the id of a balance from a source in `own_message_ids` had that source and its
+ * day as a scope. If the person has such an id, this returns a copy of `c` with its scope, in the
+ * scratch arena. Else it returns `c`. */
+const struct command *openings_as_first_sent(struct machine *m, const struct profile *p,
+                                             const struct command *c);
+/* After the event: is it an opening balance that has counted neither now nor before? */
 bool openings_is_withheld(struct machine *m, const struct effect_event *e);
 
 #endif

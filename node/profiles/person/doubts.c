@@ -10,11 +10,12 @@
 #include <proto/earning.h>
 #include <proto/request.h>
 
+#include <assert.h>
 #include <stdio.h>
 
 enum {
     SAME_TIME_MS = 60000, /* a file may lack the seconds that the order's event had */
-    LATER_SHEETS_MAX = 64 /* that a late order is compared with */
+    LATER_SHEETS_MAX = 64 /* that a late message is compared with */
 };
 
 /* --- handovers --- */
@@ -235,6 +236,58 @@ static bool earns_before_opening(struct machine *m, const struct effect_event *e
     return false;
 }
 
+/* --- balances and levels that come after their orders --- */
+
+/* An opening balance and a list's first value have no date, and may be older than any order. */
+msec_t doubts_level_since(struct machine *m, const struct command *c, const struct profile *p,
+                          struct bytes facts)
+{
+    if (c->facts.len == 0 || !p->rec.book || !stamp_level_changes(m, p->view, facts))
+        return 0;
+    const struct schema_trait *by = m->o.schema->level_by;
+    bool is_first = by->type != TRAIT_COUNTER && facts_trait(p->view, by).type == FACT_NULL;
+    return c->is_opening || (c->import && is_first) ? 1 : c->ts;
+}
+
+static uint32_t doubts_of_overlap(const struct command *c, const struct standing *s)
+{
+    uint32_t doubts = 0;
+    struct fact f;
+    assert(c->is_opening);
+    for (struct facts_iter it = facts_iter_of(c->facts); facts_next(&it, &f);) {
+        if (f.kind == FACT_SUM)
+            doubts |= doubt_if(standing_amount(s, f.name, false) > 0, DOUBT_EARNED_BEFORE_OPENING) |
+                      doubt_if(standing_amount(s, f.name, true) > 0, DOUBT_OLD_SPEND);
+    }
+    return doubts;
+}
+
+static uint32_t doubts_of_stored_orders(struct machine *m, const struct effect_event *e)
+{
+    const struct command *c = e->command;
+    uint32_t doubts = 0;
+    struct book book;
+    struct sheet_head head;
+    struct sheet sheet;
+    assert(e->has_counted);
+    if (!e->person->rec.book || !book_find(m, e->person->rec.book, &book))
+        return 0;
+    struct book_walk walk = book_older_than(&book, NULL);
+    for (size_t n = 0;
+         n < LATER_SHEETS_MAX && book_next(&walk, &head) && head.place.ts > e->level_since;) {
+        if (head.kind != SHEET_COUNTS || runs_is_step(m, head.event) ||
+            !book_read(&book, &head, &sheet))
+            continue;
+        n++;
+        const struct standing s = standing_of(&sheet, &m->scratch);
+        if (c->is_opening)
+            doubts |= doubts_of_overlap(c, &s);
+        if (e->level_since && stamp_asks_level(&s.best->v))
+            doubts |= doubt_if(!stamp_has_level(m, &s.best->v, e->person->view), DOUBT_LATE);
+    }
+    return doubts;
+}
+
 /* --- what a version has changed --- */
 
 /* `after` NULL: the event has no earlier version, so all of its spend is new. */
@@ -335,5 +388,7 @@ uint32_t doubts_of_event(struct machine *m, struct effect_event *e)
         e->debt = e->has_counted ? new_debt(m, e, NULL, NULL) : 0;
     else if (!runs_is_step(m, e->record->event))
         doubts = doubts_of_record(m, e);
+    if (e->has_counted && (e->level_since || e->command->adds_balance))
+        doubts |= doubts_of_stored_orders(m, e);
     return doubts | doubt_if(e->debt > 0, DOUBT_DEBTS);
 }

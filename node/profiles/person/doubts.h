@@ -8,6 +8,10 @@
  * person's message ids, which the caller must save. */
 uint32_t doubts_of_facts(struct machine *m, const struct command *c, struct profile *p,
                          struct bytes facts);
+/* Likewise before the join. The time from which `facts` change the person's level; 0: they do not,
+ * or no order can depend on it. */
+msec_t doubts_level_since(struct machine *m, const struct command *c, const struct profile *p,
+                          struct bytes facts);
 /* Of its record and its spends. It sets the points of `e`, and stores nothing. */
 uint32_t doubts_of_event(struct machine *m, struct effect_event *e);
 

@@ -11,6 +11,7 @@ struct effect_event {
     const struct records_plan *plan;     /* by which it was filed; NULL: it is a duplicate */
     bool is_new;                         /* the person has no other data */
     bool has_counted;                    /* it is no duplicate */
+    msec_t level_since;                  /* see doubts_level_since */
     int64_t returned, debt;              /* points; set by doubts_of_event */
 };
 

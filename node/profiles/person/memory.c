@@ -331,7 +331,7 @@ void memory_delete(struct machine *m, struct memory *mem)
     mem->has_filter = false;
 }
 
-struct seen_list memory_take_out(struct machine *m, struct memory *mem)
+static struct seen_list not_undone(struct machine *m, const struct memory *mem)
 {
     size_t n;
     struct seen_list kept = {all_of(m, mem, &n), 0};
@@ -339,8 +339,22 @@ struct seen_list memory_take_out(struct machine *m, struct memory *mem)
         if (!is_undone(m, kept.items[i].at_s))
             kept.items[kept.n++] = kept.items[i];
     }
+    return kept;
+}
+
+struct seen_list memory_take_out(struct machine *m, struct memory *mem)
+{
+    struct seen_list kept = not_undone(m, mem);
     memory_delete(m, mem);
     return kept;
+}
+
+struct seen_list memory_receipts(struct machine *m, const struct memory *mem)
+{
+    struct seen_list all = not_undone(m, mem);
+    for (size_t i = 0; i < all.n; i++)
+        all.items[i].at_s = receipt_of(all.items[i].at_s);
+    return all;
 }
 
 static int newest_first(const void *a, const void *b)

@@ -47,6 +47,8 @@ struct seen_list {
 };
 /* Empties it, and returns its ids without those of undone imports. */
 struct seen_list memory_take_out(struct machine *m, struct memory *mem);
+/* A copy of those ids, each with its memory_receipt. */
+struct seen_list memory_receipts(struct machine *m, const struct memory *mem);
 /* At most `n` of them. It may reorder the list. */
 struct seen_list memory_newest(struct seen_list all, size_t n);
 void memory_fill(struct machine *m, struct memory *empty, struct seen_list ids);

@@ -46,6 +46,17 @@ bool stamp_has_level(struct machine *m, const struct version *v, struct bytes vi
            level == level_of(m, view);
 }
 
+bool stamp_level_changes(struct machine *m, struct bytes view, struct bytes facts)
+{
+    const struct schema_trait *by = m->o.schema->level_by;
+    struct fact f;
+    for (struct facts_iter it = facts_iter_of(facts); by && facts_next(&it, &f);) {
+        if (f.name == by->id)
+            return level_of(m, view) != level_of(m, facts_joined(m, view, facts));
+    }
+    return false;
+}
+
 /* The terms' questions about the person. */
 struct questions {
     name_id birth; /* 0: none. All rules of an event name the same trait */
@@ -62,6 +73,11 @@ static struct questions questions_of(struct bytes terms)
         q.first |= t.is_first;
     }
     return q;
+}
+
+bool stamp_asks_level(const struct version *v)
+{
+    return questions_of(v->terms).level;
 }
 
 static bool has_other_record(struct bytes view, name_id event, const struct sheet *was)

@@ -13,6 +13,10 @@ struct bytes stamp_make(struct machine *m, name_id event, const struct version *
 bool stamp_is_late(struct machine *m, const struct version *v, struct bytes view);
 /* Was it rated at the level that the person has now? */
 bool stamp_has_level(struct machine *m, const struct version *v, struct bytes view);
+/* Does it earn by level? */
+bool stamp_asks_level(const struct version *v);
+/* Would `facts` bring the person to another level? */
+bool stamp_level_changes(struct machine *m, struct bytes view, struct bytes facts);
 /* Might another order of arrival have given other points of the counter at that place? */
 bool stamp_is_doubtful(struct machine *m, const struct standing *s, size_t counter,
                        struct bytes view);

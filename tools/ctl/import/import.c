@@ -489,16 +489,25 @@ static bool conclude_balances(struct import *m)
     return false;
 }
 
+/* A script's single line is an event, not a list. */
+static void fetch_news_of_lines(struct import *m)
+{
+    const bool is_backfill = m->options->backfill, is_terminal = isatty(STDOUT_FILENO) == 1;
+    if (m->feeder.accepted < (is_backfill || is_terminal ? 1U : 2U))
+        return;
+    if (session_may_read_all(&m->session))
+        news_fetch(&m->setup.news, &m->session, is_backfill);
+    else
+        news_fetch_unnamed(&m->setup.news, &m->session, is_backfill);
+}
+
 /* Cancels in-flight events first: only then is the first unsettled line known. */
 static int conclude(struct import *m, int status)
 {
     struct error err;
     end_import(m, status == EXIT_OK);
-    /* A single line is a script's event, not a list. */
-    if (!m->is_table && m->feeder.accepted > (m->options->backfill ? 0U : 1U) &&
-        !m->feeder.failure && !m->feeder.import.is_unlisted &&
-        session_may_read_all(&m->session, isatty(STDOUT_FILENO) == 1))
-        news_fetch(&m->setup.news, &m->session, m->options->backfill);
+    if (!m->is_table && !m->feeder.failure && !m->feeder.import.is_unlisted)
+        fetch_news_of_lines(m);
     session_close(&m->session);
     if (m->feeder.failure)
         feeder_fail(&m->feeder, grouped_first_unsent(&m->grouped), m->feeder.failure, "");

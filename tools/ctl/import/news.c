@@ -4,11 +4,21 @@
 
 #include <stdio.h>
 
+enum { DEADLINE_MS = 5000 };
+
 void news_fetch(struct news *n, struct session *s, bool is_backfill)
 {
-    enum { DEADLINE_MS = 5000 };
     n->list = session_wait(oneid_automations(s->client, NULL, DEADLINE_MS));
     n->is_backfill = is_backfill;
+}
+
+void news_fetch_unnamed(struct news *n, struct session *s, bool is_backfill)
+{
+    struct oneid_result *r = session_wait(oneid_segments(s->client, NULL, DEADLINE_MS));
+    const struct oneid_catalogue *catalogue = oneid_result_catalogue(r);
+    n->are_hidden = catalogue && catalogue->has_steps;
+    n->is_backfill = is_backfill;
+    oneid_result_free(r);
 }
 
 /* NULL: there are none. */
@@ -26,15 +36,15 @@ bool news_has_automations(const struct news *n)
 static void show(const struct news *n, FILE *out, const char *margin, const char *advice)
 {
     const struct oneid_automations *all = list_of(n);
-    if (!all)
+    if (!all && !n->are_hidden)
         return;
     (void)fprintf(out, "%sautomations: %s", margin,
                   n->is_backfill ? "these rows are history, and let nobody enter"
                                  : "these rows are news, so people who now match enter");
-    for (size_t i = 0; i < all->n_automations; i++)
+    for (size_t i = 0; all && i < all->n_automations; i++)
         (void)fprintf(out, "%s %s%s", i ? "," : "", all->automations[i]->name,
                       all->automations[i]->paused ? " (when it resumes)" : "");
-    (void)fputc('\n', out);
+    (void)fputs(all ? "\n" : " any that run\n", out);
     if (!n->is_backfill)
         (void)fprintf(out, "%s  %s\n", margin, advice);
 }
@@ -53,6 +63,8 @@ void news_show_summary(const struct news *n, FILE *out)
 void news_emit(const struct news *n, struct emit *e)
 {
     const struct oneid_automations *all = list_of(n);
+    if (n->are_hidden)
+        emit_bool(e, "automations_hidden", true);
     if (!all)
         return;
     emit_array(e, "automations");

@@ -10,10 +10,14 @@
 struct news {
     struct oneid_result *list;
     bool is_backfill;
+    bool are_hidden; /* the cluster has had automations, and the key may not list them */
 };
 
 /* The import goes on without an answer. */
 void news_fetch(struct news *n, struct session *s, bool is_backfill);
+/* For a key that may be restricted. It asks only what such a key may, because an alert watches
+ * denials. */
+void news_fetch_unnamed(struct news *n, struct session *s, bool is_backfill);
 bool news_has_automations(const struct news *n);
 void news_show_preview(const struct news *n);
 void news_show_summary(const struct news *n, FILE *out);

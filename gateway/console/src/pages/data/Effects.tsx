@@ -119,8 +119,8 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
     (n: string) => `${n} 笔订单原有的商品明细、字段或积分因文件中没有而被移除。`,
   ],
   late: [
-    (n: string) => `Orders that came after a later one: ${n}. They earn at the level that the person had on arrival.`,
-    (n: string) => `${n} 笔订单晚于其后的订单导入，积分按导入时的会员等级计算。`,
+    (n: string) => `Orders or levels that came after a later order: ${n}. An order earns at the level of its arrival.`,
+    (n: string) => `${n} 条订单或等级数据晚于其后的订单导入，积分按订单导入时的会员等级计算。`,
   ],
   unmatched_lines: [
     (n: string) => `Refunds with an item that the order does not have: ${n}. Without an amount, it refunds nothing.`,
