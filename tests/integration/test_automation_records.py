@@ -15,23 +15,10 @@ def message(number, who, *tags, **ids):
     return {"message_id": f"m{number}", "ids": {"member": who, **ids}, "tags": tags}
 
 
-class UnattendedCluster(Cluster):
-    """Pauses "all" during a check, which misses a gateway once a running automation is 5 seconds old."""
-
-    def ctl(self, *args, **kw):
-        if args[0] != "check":
-            return super().ctl(*args, **kw)
-        super().ctl("automation", "pause", "all", *PATIENT)
-        try:
-            return super().ctl(*args, **kw)
-        finally:
-            super().ctl("automation", "resume", "all", *PATIENT)
-
-
 class RecordsTest(SharedClusterTest):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = UnattendedCluster(nodes=1, shards=2, schema=SCHEMA)
+        cls.cluster = Cluster(nodes=1, shards=2, schema=SCHEMA)
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.start()
         for name, when in (("listed", "tag(listed)"), ("all", "has(member)")):
@@ -70,7 +57,9 @@ class RecordsTest(SharedClusterTest):
         self.assertEqual(self.keys("tmall:half"), [])
         self.assertNotEqual(c.ctl("get", "member:invented", check=False).returncode, 0)
         self.assertEqual(c.count("count(step where step = exit and state = ended and run = 0) = 1 and points = 200"), 1)
+        c.ctl("automation", "pause", "all", *PATIENT)  # or the check misses a gateway after some seconds
         c.ctl("check", *PATIENT)
+        c.ctl("automation", "resume", "all", *PATIENT)
 
     def test_a_step_is_remembered_for_decades(self):
         c = self.cluster

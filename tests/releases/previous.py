@@ -31,6 +31,8 @@ REASONS = ("insides", "added", "wrong")
 # The release's tests look for these in their own tree. tools/packages installs them into ours.
 INSTALLED = ("gateway/console/node_modules", "build/sdks", "build/duckdb", "build/seaweedfs", "build/minio",
              "build/minio-old")
+# Nothing runs beside this one: its check misses a gateway once its automation is 5 seconds old.
+ALONE = "test_automation_records.RecordsTest"
 NO_HISTORY = "history"
 SKIPPED = 77
 
@@ -113,6 +115,7 @@ def list_cases() -> str:
     for test in read_may_fail(MAY_FAIL.read_text(encoding="utf-8")):
         if test not in cases and test.rpartition(".")[0] not in cases:
             sys.exit(f"{MAY_FAIL.name}: release {RELEASE} has no {test}. Remove its line")
+    cases.get(ALONE, []).append("alone")
     return ";".join(",".join([name, *marks, *["sample"] * is_sampled(name, marks)]) for name, marks in cases.items())
 
 
