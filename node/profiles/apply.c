@@ -506,9 +506,38 @@ static bool has_data(const struct profile *p)
     return false;
 }
 
+/* A new profile is visible before its event counts, so marks and steps may reach it first. Each
+ * has one message id. 0 also if the view shows another event. */
+static uint64_t count_early_steps(const struct applying *a)
+{
+    uint64_t steps = 0;
+    struct fact f;
+    if (machine_rules(a->m) < RULES_BACKFILL || memory_count(&a->p.memory) >= a->m->o.dedup_min)
+        return 0;
+    for (struct facts_iter it = facts_iter_of(a->p.view); facts_next(&it, &f);) {
+        if (f.kind == FACT_CHANNEL || (f.kind == FACT_HAS && f.name == NAMESPACE_FORMER) ||
+            (f.kind == FACT_TOTAL && !runs_is_step(a->m, f.name)))
+            return 0;
+        if (f.kind == FACT_TOTAL && f.sub.len == 0)
+            steps = (uint64_t)f.number;
+    }
+    return steps;
+}
+
+/* Beside those from the primary's barrier. */
+static bool has_n_message_ids(const struct applying *a, uint64_t n)
+{
+    struct barrier barrier;
+    (void)barrier_get(a->m, a->c->ids[0], &barrier);
+    return memory_count(&a->p.memory) == n + barrier_count_messages(a->m, &barrier);
+}
+
 static bool is_being_enrolled(const struct applying *a)
 {
-    return memory_has(a->m, &a->p.memory, enrolment_mark(&a->p)) && !has_data(&a->p);
+    if (!memory_has(a->m, &a->p.memory, enrolment_mark(&a->p)))
+        return false;
+    const uint64_t steps = count_early_steps(a);
+    return steps > 0 ? has_n_message_ids(a, steps + 1) : !has_data(&a->p);
 }
 
 /* A concurrent event may have linked other identities to the new profile. */
@@ -522,19 +551,18 @@ static bool enrols_known_person(const struct applying *a)
     return named < a->p.rec.n_ids || !is_being_enrolled(a);
 }
 
-/* True if the profile has no data, and only the message ids from the primary's barrier. */
+/* True if the profile has only early steps, and the message ids from the primary's barrier. */
 static bool is_empty_profile(const struct applying *a)
 {
-    struct barrier barrier;
-    if (has_data(&a->p))
+    const uint64_t steps = count_early_steps(a);
+    if (steps == 0 && has_data(&a->p))
         return false;
-    for (size_t i = 0; i < a->p.rec.n_ids && memory_count(&a->p.memory) > 0; i++) {
+    for (size_t i = 0; i < a->p.rec.n_ids && memory_count(&a->p.memory) > steps; i++) {
         const struct record_id *id = &a->p.rec.ids[i];
         if (i == 0 ? !identity_equal(id->id, a->c->ids[0]) : id->version > 1)
             return false; /* an unlink may have given them to a person without data */
     }
-    (void)barrier_get(a->m, a->c->ids[0], &barrier);
-    return memory_count(&a->p.memory) == barrier_count_messages(a->m, &barrier);
+    return has_n_message_ids(a, steps);
 }
 
 /* An event that names an erased identity counts for another existing person, if there is one. It
