@@ -1,5 +1,7 @@
 #include "copies.h"
+#include "book.h"
 #include "layers.h"
+#include "runs.h"
 
 #include <base/hash.h>
 
@@ -24,6 +26,43 @@ bool copies_is_withheld(const struct machine *m, const struct profile *p, const 
     return find_counter(m, p, c) != 0;
 }
 
+static bool has_firm_counter(const struct sheet *s, name_id counter)
+{
+    struct record_counter c;
+    for (const struct sheet_version *v = s->versions; v < s->versions + s->n; v++) {
+        for (struct reader r = reader_of(v->v.counters); record_counter_next(&r, &c);) {
+            if (v->import == 0 && c.id == counter)
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Is the person new since an open import of `openers`, and are steps the only firm records with the
+ * counter? Without that import, a later list would have opened its balance beside these gifts. */
+static bool has_only_gifts(struct machine *m, const struct profile *p, name_id counter,
+                           struct bytes openers)
+{
+    struct book book;
+    struct sheet_head head;
+    struct sheet sheet;
+    bool has_gift = false;
+    if (machine_rules(m) < RULES_BALANCES || !m->o.schema->steps || openers.len == 0 ||
+        import_set_has_fate(m, openers, IMPORT_FIRM) ||
+        !runs_follows_import(p->rec.created, bytes_load_u32(openers.data)) || !p->rec.book ||
+        !book_find(m, p->rec.book, &book))
+        return false;
+    for (struct book_walk w = book_older_than(&book, NULL); book_next(&w, &head);) {
+        if (head.kind == SHEET_PLAIN || !book_read(&book, &head, &sheet) ||
+            !has_firm_counter(&sheet, counter))
+            continue;
+        if (!runs_is_step(m, head.event))
+            return false;
+        has_gift = true;
+    }
+    return has_gift;
+}
+
 /* An earlier spare would withhold the balance too, once it counts. */
 static struct bytes with_counter(struct machine *m, struct profile *p, uint32_t own,
                                  name_id counter, struct bytes imports)
@@ -31,11 +70,16 @@ static struct bytes with_counter(struct machine *m, struct profile *p, uint32_t 
     struct fragment f;
     if (p->rec.imports.len == (marks_has_import(&p->rec, own) ? RECORD_IMPORT_SIZE : 0))
         return import_set_with(m, imports, 0);
+    const bool ignores_gifts = has_only_gifts(m, p, counter, imports);
     struct record all = overflow_whole(m, &p->rec);
     for (size_t i = 0; i < all.n_ids && !import_set_has(imports, 0); i++) {
-        if (fragment_get(m, all.ids[i].handle, &f))
-            imports =
-                layers_with_counter(m, &f, counter, notes_with_counter(m, &f, counter, imports));
+        struct fact sum;
+        if (!fragment_get(m, all.ids[i].handle, &f))
+            continue;
+        if (ignores_gifts && facts_find(f.facts, FACT_SUM, counter, bytes_of(NULL, 0), &sum) &&
+            sum.number == 0)
+            f.facts = bytes_of(NULL, 0); /* a record leaves only a zero here */
+        imports = layers_with_counter(m, &f, counter, notes_with_counter(m, &f, counter, imports));
     }
     return imports;
 }
