@@ -29,11 +29,23 @@ const struct command *openings_as_first_sent(struct machine *m, const struct pro
     return c;
 }
 
+static bool lacks_counter(const struct profile *p, const struct command *c)
+{
+    struct fact f, had;
+    for (struct facts_iter it = facts_iter_of(c->facts); facts_next(&it, &f);) {
+        if (f.kind == FACT_SUM && !facts_find(p->view, FACT_SUM, f.name, f.sub, &had))
+            return true;
+    }
+    return false;
+}
+
 bool openings_is_withheld(struct machine *m, const struct effect_event *e)
 {
     const struct command *c = e->command;
     if (!c->is_opening)
         return false;
+    if (!e->has_counted && lacks_counter(e->person, c))
+        return true; /* its id is inherited from another person */
     const uint64_t message = hash64_seed(c->message_id, c->scope);
     return !memory_has(m, &e->person->memory, message) &&
            !copies_is_spared(m, e->person, c, message);

@@ -116,7 +116,8 @@ void show_effects_balances(const struct balances *all, bool are_added,
     }
     if (n > 0)
         (void)puts(are_added
-                       ? "  These people have too many messages to rule out an earlier opening. "
+                       ? "  These people have too many messages to rule out an earlier opening, "
+                         "or once shared an identity with somebody who had one. "
                          "Read their statements, and adjust them; --withheld FILE lists all"
                        : "  If the list does not include the points that these people got in "
                          "oneid, import it again with --add-balances; --withheld FILE lists all");

@@ -16,8 +16,9 @@ const t = texts({
     '如果文件中的余额不包含本系统发放的积分，请返回字段对应，选择累加后重新导入。',
   ],
   adjust: [
-    'These people have too many messages to rule out an earlier opening. Read their statements, and adjust them.',
-    '这些客户的消息过多，无法确定是否已计入期初余额。请核对积分明细后人工调整。',
+    'These people have too many messages to rule out an earlier opening, ' +
+      'or once shared an identity with somebody who had one. Read their statements, and adjust them.',
+    '这些客户的消息过多，或曾与已有期初余额的客户共用身份标识，无法确定是否已计入期初余额。请核对积分明细后人工调整。',
   ],
   rows: [(list: string) => `Rows: ${list}`, (list: string) => `行号：${list}`],
 });
