@@ -12,6 +12,7 @@
 #include "openings.h"
 #include "records.h"
 #include "runs.h"
+#include "stamp.h"
 #include "aliases.h"
 
 #include <base/hash.h>
@@ -675,6 +676,12 @@ static bool try_spare(struct machine *m, const struct command *c)
     if (!begin(&a, m, c, &m->scratch, &unheard) || !find_profile(&a) || !load_content(&a))
         return false;
     a.is_spare = true;
+    struct record_message stamped;
+    if (records_is_keyed(a.record)) {
+        stamped = *a.record;
+        stamped.version.stamp = stamp_of_spare(m, &a.p, a.record);
+        a.record = &stamped;
+    }
     if (has_message(&a))
         copies_keep(m, &a.p, c, lenders_of(&a));
     else

@@ -1,9 +1,12 @@
 #include "stamp.h"
+#include "book.h"
 #include "points.h"
 
 #include <base/birthday.h>
 #include <cluster/rules.h>
 #include <proto/earning.h>
+
+enum { LATER_RECORDS_MAX = 64 }; /* that a spare is compared with */
 
 static struct bytes best_stamp(const struct sheet *s)
 {
@@ -96,6 +99,34 @@ static void put_first(struct buf *out, struct bytes kept, bool has_other, const 
         earning_stamp_first(out, !has_other);
 }
 
+struct bytes stamp_of_spare(struct machine *m, const struct profile *p,
+                            const struct record_message *r)
+{
+    struct book book;
+    struct sheet_head head;
+    struct sheet sheet;
+    size_t n = 0;
+    bool is_first;
+    if (!questions_of(r->version.terms).first || !p->rec.book || !book_find(m, p->rec.book, &book))
+        return bytes_of(NULL, 0);
+    for (struct book_walk w = book_newer_than(&book, NULL); book_next(&w, &head);) {
+        if (head.event != r->event || head.kind != SHEET_COUNTS)
+            continue;
+        if (head.place.ts < r->version.ts || ++n > LATER_RECORDS_MAX ||
+            !book_read(&book, &head, &sheet) ||
+            !earning_stamped_first(best_stamp(&sheet), &is_first) || is_first)
+            return bytes_of(NULL, 0);
+    }
+    /* Retired records and plain events are others too. */
+    struct fact count;
+    if (facts_find(p->view, FACT_TOTAL, r->event, bytes_of(NULL, 0), &count) &&
+        count.number > (int64_t)n)
+        return bytes_of(NULL, 0);
+    buf_reset(&m->row);
+    earning_stamp_first(&m->row, true);
+    return arena_must_copy(&m->scratch, buf_bytes(&m->row));
+}
+
 static bool has_later_record(struct bytes view, name_id event, msec_t ts)
 {
     struct fact span;
@@ -146,7 +177,7 @@ struct bytes stamp_make(struct machine *m, name_id event, const struct version *
     if (lacks_birthday)
         earning_stamp_birthday(&m->row, birth, match);
     if (asked.first)
-        put_first(&m->row, kept, has_other_record(view, event, was), was);
+        put_first(&m->row, kept, v->stamp.len == 0 && has_other_record(view, event, was), was);
     if (lacks_level && asked.level && machine_rules(m) >= RULES_RUNS &&
         has_later_record(view, event, v->ts))
         earning_stamp_late(&m->row);

@@ -13,6 +13,11 @@ struct bytes stamp_make(struct machine *m, name_id event, const struct version *
 bool stamp_is_late(struct machine *m, const struct version *v, struct bytes view);
 /* Was it rated at the level that the person has now? */
 bool stamp_has_level(struct machine *m, const struct version *v, struct bytes view);
+/* A spare counts after the records that followed it. It is still the first if none of those that
+ * stand is older or may be a first one. Its version then takes this stamp to stamp_make. In the
+ * scratch arena; empty otherwise. */
+struct bytes stamp_of_spare(struct machine *m, const struct profile *p,
+                            const struct record_message *r);
 /* Does it earn by level? */
 bool stamp_asks_level(const struct version *v);
 /* Would `facts` bring the person to another level? */
