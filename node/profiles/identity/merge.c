@@ -410,6 +410,7 @@ static bool must_wait(struct machine *m, const struct content *content)
 {
     return content->schema > schema_number(m) || marks_has_undone(m, content->imports) ||
            import_fate(m, content->evidence.import) == IMPORT_UNDONE ||
+           (content->evidence.is_backfill && machine_rules(m) < RULES_BACKFILL) ||
            records_are_early(m, content->book);
 }
 

@@ -90,7 +90,7 @@ bool records_is_early(const struct machine *m, const struct command *c)
     struct record_message r;
     if (machine_rules(m) >= RULES_SPENDS)
         return false;
-    return bookings_have_paid(c->bookings) ||
+    return c->is_backfill || c->adds_balance || bookings_have_paid(c->bookings) ||
            (c->record.len > 0 && record_message_decode(c->record, &r) &&
             records_version_is_early(m, &r.version));
 }

@@ -16,16 +16,21 @@ static const char SCHEMA[] =
     " traits: [{name: points, type: counter, expires: {months: 2}}, {name: city, type: enum}]}";
 
 /* Automations need a schema in the log. */
-static struct world *found(void **state)
+static struct world *found_under(void **state, uint32_t rules)
 {
     struct world *w = *state;
     struct command c = {.type = COMMAND_SCHEMA,
                         .content = bytes_of_str(SCHEMA),
-                        .rules = RULES_NEWEST,
+                        .rules = rules,
                         .catalogue = machine_catalogue(w->machines[0])->version};
     assert_int_equal(world_run_at(w, 0, &c).status, REPLY_OK);
     import_sync(w);
     return w;
+}
+
+static struct world *found(void **state)
+{
+    return found_under(state, RULES_NEWEST);
 }
 
 static void define(struct world *w, const char *name, const char *when, const char *once)
@@ -201,6 +206,29 @@ static void test_no_balance_is_added_once_its_id_may_have_expired(void **state)
     assert_int_equal(balance(w, 1), 8002);
 }
 
+static void test_a_shard_under_older_rules_takes_neither_flag(void **state)
+{
+    struct world *w = found_under(state, RULES_BACKFILL - 1);
+    const one_id member = send_as(w, NEWS, 0, "m1").profile;
+    struct identity pair[] = {named(w, "a2"), named(w, "m1")};
+    struct command c = {.type = COMMAND_APPLY,
+                        .ids = pair,
+                        .n_ids = 1,
+                        .version = 1,
+                        .message_id = bytes_of_str("row"),
+                        .adds_balance = true};
+    assert_int_equal(world_run(w, &c).status, REPLY_STALE);
+    c.adds_balance = false;
+    c.is_backfill = true;
+    assert_int_equal(world_run(w, &c).status, REPLY_STALE);
+    struct command claim = world_pair(COMMAND_CLAIM, member, 0, 0, pair);
+    claim.is_backfill = true;
+    assert_int_equal(world_run(w, &claim).status, REPLY_CLAIMED);
+    assert_int_not_equal(send_as(w, NEWS, 0, "a2").profile, member);
+    c.is_backfill = false;
+    assert_int_equal(world_run(w, &c).status, REPLY_OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +239,7 @@ int main(void)
         IMPORTS_TEST(test_a_later_backfill_outlasts_the_undo_of_an_earlier_one),
         IMPORTS_TEST(test_an_added_balance_counts_once_and_replaces_an_undone_one),
         IMPORTS_TEST(test_no_balance_is_added_once_its_id_may_have_expired),
+        IMPORTS_TEST(test_a_shard_under_older_rules_takes_neither_flag),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
