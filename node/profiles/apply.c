@@ -390,7 +390,7 @@ static void keep_copy(struct applying *a, struct bytes lenders)
 {
     if (lenders.len == 0)
         return;
-    copies_keep(a->m, &a->p, a->c, lenders);
+    copies_keep(a->m, &a->p, a->sent, lenders);
     for (size_t i = 0; i < a->c->n_skips; i++)
         keep_refusal(a, &a->c->skips[i]);
     for (size_t i = 0; i < a->n_refused; i++)
@@ -660,7 +660,7 @@ static bool begin(struct applying *a, struct machine *m, const struct command *c
     memset(a, 0, offsetof(struct applying, missing));
     a->n_missing = 0;
     a->m = m;
-    a->c = c;
+    a->c = a->sent = c;
     a->arena = arena;
     a->out = out;
     a->message = hash64_seed(c->message_id, c->scope);

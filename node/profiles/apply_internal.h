@@ -15,6 +15,7 @@ struct refused {
 struct applying {
     struct machine *m;
     const struct command *c;
+    const struct command *sent; /* `c` before openings_as_first_sent */
     struct arena *arena;
     struct reply *out;
     struct profile p;
