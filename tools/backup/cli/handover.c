@@ -6,6 +6,7 @@
 #include <cluster/generation.h>
 #include <restore/order.h>
 #include <segment/catalogue.h>
+#include <segment/expand.h>
 
 #include <errno.h>
 #include <stdlib.h>
@@ -41,14 +42,36 @@ static void emit_catalogue(struct emit *e, const char *key, const struct catalog
     emit_end(e);
 }
 
-/* The fields of the automations that were later edited, paused, resumed or dropped. */
+/* With its saved segments and computed traits written out. Empty: it is unusable. */
+static struct bytes expanded(const struct catalogue *c, struct bytes field, struct arena *arena)
+{
+    struct bytes text;
+    struct error unused;
+    bool ok = catalogue_expand_measure(c, field, NULL, arena, &text, &unused) == ERR_OK;
+    return ok ? text : bytes_of_str("");
+}
+
+/* `resume` repeats the edit of a segment or a trait, but not the marks of its --leave-out. */
+static bool is_outdated(const struct catalogue *restored, const struct catalogue *later,
+                        struct bytes field)
+{
+    struct bytes was = catalogue_automation(restored, field);
+    if (!bytes_equal(was, catalogue_automation(later, field)))
+        return true;
+    struct arena arena = {0};
+    bool differs = was.len > 0 &&
+                   !bytes_equal(expanded(restored, field, &arena), expanded(later, field, &arena));
+    arena_close(&arena);
+    return differs;
+}
+
 static void emit_outdated(struct emit *e, const struct catalogue *restored,
                           const struct catalogue *later)
 {
     emit_array(e, "outdated_automations");
     for (size_t i = 0; i < restored->n_traits; i++) {
         const struct segment *s = restored->traits[i].segment;
-        if (!bytes_equal(segment_automation(s), catalogue_automation(later, segment_name(s))))
+        if (is_outdated(restored, later, segment_name(s)))
             emit_text(e, NULL, segment_name(s));
     }
     emit_end(e);

@@ -249,9 +249,27 @@ static void add_withdrawals(const struct listing *l)
             "The later withdrawals of consent were left out. Record the true ones again.");
 }
 
+static bool has_automations(const struct resume_facts *f)
+{
+    return f->hold != HOLD_NONE || f->is_released;
+}
+
+static void add_resend(const struct listing *l)
+{
+    static const char OPTIONS[] =
+        " Give imports their former --backfill and --add-balances. If an automation has left "
+        "people out since, pause it first, and afterwards resume it with --leave-out.";
+    const char *options = has_automations(l->f) ? OPTIONS : "";
+    if (l->note->resend_from_ms)
+        add(l, "resend", "Send the events since %s again, with the same message ids.%s",
+            iso_time_local(l->note->resend_from_ms).text, options);
+    else
+        add(l, "resend", "Send all events again, with the same message ids.%s", options);
+}
+
 static void add_hold(const struct listing *l)
 {
-    if (l->f->hold != HOLD_NONE || l->f->is_released)
+    if (has_automations(l->f))
         add(l, "posts",
             "Warn the receivers of automations: posts after the restored time come again. For "
             "people who were made since, they have new webhook ids.");
@@ -277,11 +295,7 @@ static void add_people(const struct listing *l)
             "with one.");
     add_withdrawals(l);
     add_directory(l);
-    if (n->resend_from_ms)
-        add(l, "resend", "Send the events since %s again, with the same message ids.",
-            iso_time_local(n->resend_from_ms).text);
-    else
-        add(l, "resend", "Send all events again, with the same message ids.");
+    add_resend(l);
     if (l->f->has_spends)
         add(l, "spends",
             "Send the spends that were paid with 'oneidctl import --paid', which needs rules 20. "

@@ -41,7 +41,7 @@ struct resume_note {
 
 /* ERR_MALFORMED. Close `out` in any case. */
 enum error_code resume_note_parse(struct bytes text, struct resume_note *out, struct error *err);
-/* Was the automation with this field changed or dropped after the restored time? */
+/* Was the automation with this field, or a definition that it uses, later changed or dropped? */
 bool resume_note_is_outdated(const struct resume_note *n, const char *field);
 void resume_note_close(struct resume_note *n);
 
