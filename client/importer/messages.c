@@ -90,6 +90,17 @@ void messages_take(struct messages *m, struct bytes value, struct message_positi
     envelope_take(m->envelope, value, 0);
 }
 
+/* A message that is refused as a whole has no hash, and may be of any table. */
+static void plan_lost_opt_out(struct messages *m, const struct csv_row *row,
+                              struct table_event *out)
+{
+    for (size_t i = 0; i < m->tables.len / sizeof(struct table *) && !out->sequel.is_opt_out; i++) {
+        struct table *t = table_at(m, i);
+        if (row->change->hash == 0 || row->change->table == i)
+            opt_out_plan(t, row, csv_events_salvage_opt_out(t->events, row), out);
+    }
+}
+
 enum csv_status messages_next(struct messages *m, struct csv_row *row, struct table_event *out,
                               struct complaint *why)
 {
@@ -102,6 +113,8 @@ enum csv_status messages_next(struct messages *m, struct csv_row *row, struct ta
         status = e ? table_make_event(t, row, e, false, out, why) : CSV_REFUSED;
         if (!e)
             opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);
+    } else if (status == CSV_REFUSED) {
+        plan_lost_opt_out(m, row, out);
     }
     row->line = row->change->row + 1;
     return status;

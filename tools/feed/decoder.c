@@ -207,7 +207,8 @@ enum csv_status decoder_next(struct decoder *d, uint64_t *row, struct table_even
         return read_item(d, out, why);
     }
     enum csv_status status = messages_next(d->tables, &cells, out, why);
-    if ((status == CSV_ROW || out->sequel.is_opt_out) && cells.change->op == ENVELOPE_SNAPSHOT) {
+    bool sends_no = out->sequel.is_opt_out && out->event.n_ids > 0;
+    if ((status == CSV_ROW || sends_no) && cells.change->op == ENVELOPE_SNAPSHOT) {
         out->event.is_backfill = d->feed->backfills_snapshots;
         d->news += !d->feed->backfills_snapshots;
     }
