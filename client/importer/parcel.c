@@ -41,6 +41,7 @@
     MANY(value, sequel.balances, sequel.n_balances)                                                \
     MANY(str, sequel.tags, sequel.n_tags)                                                          \
     MANY(value, sequel.sets, sequel.n_sets)                                                        \
+    ONE(u64, sequel.sole_balances)                                                                 \
     ONE(u64, sequel.mapping)                                                                       \
     ONE(u64, sequel.row)                                                                           \
     ONE(flag, sequel.counts)                                                                       \

@@ -30,6 +30,7 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->all = all;
     s->ctx = ctx;
     s->mapping = plan->mapping;
+    s->sole_balances = plan->sole_balances;
     s->counts = plan->counts;
     s->adds = plan->adds;
     s->has_seq = plan->has_seq;
@@ -265,11 +266,14 @@ static void count_withheld(struct sequel *s)
  *
  * With `adds_balance`, the message id alone decides. */
 
-/* A list cannot include points that its own new person has got since, such as a welcome gift. */
+/* A list cannot include points that its own new person has got since, such as a welcome gift. But
+ * it may include those of its own orders. */
 static bool adds_balance(const struct sequel *s)
 {
     const struct oneid_effect *e = oneid_result_outcome(s->row)->effect;
-    const bool is_new = e && e->new_people == 1 && e->merges == 0;
+    const size_t at = s->balances.len / sizeof s->balance;
+    const bool is_sole = at < 64 && (s->sole_balances >> at & 1);
+    const bool is_new = is_sole && e && e->new_people == 1 && e->merges == 0;
     return s->all->shard_adds_balances && (s->all->adds_balances || is_new);
 }
 
@@ -369,8 +373,25 @@ static void on_profile(void *ctx, const struct oneid_result *r)
         end(s, NULL, ONEID_ERR_NOMEM);
 }
 
+/* Without an effect the person may be new, and the balance then races with a welcome gift. A
+ * refused balance ends the sequel, so it overtakes only parts that repeat the row. */
+static bool is_balance_urgent(const struct sequel *s)
+{
+    const struct oneid_outcome *row = oneid_result_outcome(s->row);
+    return s->balances.len > 0 && s->all->shard_adds_balances && !s->tests_balances &&
+           !row->effect && !row->duplicate && !s->refunded.name;
+}
+
+static void follow_with_values(struct sequel *s);
+
 static void go_on(struct sequel *s)
 {
+    if (is_balance_urgent(s) && open_balance(s))
+        return;
+    if (s->owes_values) {
+        follow_with_values(s);
+        return;
+    }
     if (s->refunded.name) {
         send_refund(s);
         return;
@@ -460,16 +481,23 @@ static void send_under_mapping(struct sequel *s)
     send_values(s, id, 0, on_values);
 }
 
+static void follow_with_values(struct sequel *s)
+{
+    s->owes_values = false;
+    (s->row_name && !oneid_result_outcome(s->row)->duplicate ? try_next_rank
+                                                             : send_under_mapping)(s);
+}
+
 void sequel_run(struct sequel *s, const struct oneid_result *r)
 {
     bool is_duplicate = oneid_result_outcome(r)->duplicate;
     bool is_ranked = s->row_name && !is_duplicate;
-    bool sends_values = (is_ranked || s->mapping) && has_values(oneid_result_event(r));
+    s->owes_values = (is_ranked || s->mapping) && has_values(oneid_result_event(r));
     s->all->counted += s->counts && is_duplicate;
     s->all->added += s->adds && !is_duplicate;
     s->restating = is_duplicate || s->mapping ? s->restating : 0;
     s->checks_words = s->has_words && oneid_result_event(r) && says_yes(oneid_result_event(r));
-    if (!sends_values && !s->refunded.name && !s->restating && !s->checks_words &&
+    if (!s->owes_values && !s->refunded.name && !s->restating && !s->checks_words &&
         s->balances.len + s->tags.len == 0) {
         end(s, NULL, ONEID_OK);
         return;
@@ -478,8 +506,6 @@ void sequel_run(struct sequel *s, const struct oneid_result *r)
     s->row = oneid_result_copy(r);
     if (!oneid_result_event(s->row))
         end(s, NULL, ONEID_ERR_NOMEM);
-    else if (!sends_values)
-        go_on(s);
     else
-        (is_ranked ? try_next_rank : send_under_mapping)(s);
+        go_on(s);
 }

@@ -174,6 +174,29 @@ static uint64_t keeps_of(const struct column_map *m)
            (m->keeps_lines ? ONEID_KEEPS_LINES : 0U);
 }
 
+static bool may_earn(const struct column_map *m, const char *counter)
+{
+    const struct schema *s = m->schema;
+    for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
+        for (size_t i = 0; i < e->n_earn; i++) {
+            if (strcmp(e->earn[i].counter->name, counter) == 0 &&
+                (e == m->event || column_map_find(m, COLUMN_EVENT)))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* The mapping decides, because a person's next row may arrive before this row's balance. It cannot
+ * have `add` or `spend` for a balance's counter. */
+static uint64_t find_sole_balances(const struct column_map *m, const struct csv_event *e)
+{
+    uint64_t bits = 0;
+    for (size_t i = 0; i < e->n_balances && i < 64; i++)
+        bits |= (uint64_t)!may_earn(m, e->balances[i].name) << i;
+    return bits;
+}
+
 static void plan_refund(const struct column_map *m, struct sequel_plan *plan)
 {
     plan->key = schema_any_field_by_id(m->event, m->event->key)->name;
@@ -217,6 +240,7 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         .event = e->event,
         .sequel = {.balances = e->balances,
                    .n_balances = e->n_balances,
+                   .sole_balances = find_sole_balances(&t->map, e),
                    .n_expiring = e->n_expiring,
                    .last_day = e->last_day,
                    .refunded = e->refunded,
@@ -340,6 +364,8 @@ static enum error_code guess(struct table *t, bool is_whole, struct buf *text, c
         return error_set(err, ERR_INVALID, "no head line; the first row must name the columns");
     }
     struct csv_sample *sample = csv_sample_open(&t->head);
+    if (sample && t->is_restricted)
+        csv_sample_restrict(sample);
     enum error_code rc =
         sample ? draw_sample(t, is_whole, sample, err) : error_set(err, ERR_NOMEM, "out of memory");
     if (rc == ERR_OK && !csv_guess(sample, schema, t->rules, t->known, text, notes, problem))

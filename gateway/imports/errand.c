@@ -138,6 +138,7 @@ enum error_code errand_reopen(struct errand *a)
     table_close(&a->table);
     a->table.tally.memory_max = TALLY_MAX;
     a->table.rules = a->rules;
+    a->table.is_restricted = a->grant != NULL;
     a->table.as_of = a->as_of[0] ? a->as_of : NULL;
     enum error_code rc = open_input(a, &a->err);
     if (rc == ERR_OK)
@@ -180,6 +181,11 @@ static enum error_code check_rights(const struct grant *g, const struct column_m
     for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
         if (!may_write(g, c))
             return error_set(err, ERR_DENIED, "you may not write '%s'; skip its column", c->target);
+        if (g && c->role == COLUMN_SPEND)
+            return error_set(
+                err, ERR_DENIED,
+                "'spend' needs a source or an account without restrictions; skip the column '%s'",
+                c->name);
     }
     if (m->event && !grant_may_write(g, DATUM_EVENT, bytes_of_str(m->event->name)))
         return error_set(err, ERR_DENIED, "you may not write the event '%s'", m->event->name);

@@ -653,6 +653,7 @@ bool csv_guess(const struct csv_sample *sample, const struct schema *schema, uin
     g->known = known;
     g->has_programme = rules >= RULES_PROGRAMME;
     g->has_spends = rules >= RULES_SPENDS;
+    g->is_restricted = sample->is_restricted;
     g->has_changes = sample->has_changes;
     g->rows = sample->rows;
     g->n_rows = sample->n_rows;

@@ -24,6 +24,7 @@ struct csv_sample {
     size_t n_rows;
     bool has_first;        /* the first rows are complete */
     bool has_changes;      /* the rows are from messages: those with one key are versions */
+    bool is_restricted;    /* see csv_sample_restrict */
     struct sights *sights; /* of each column */
 };
 
@@ -79,6 +80,7 @@ struct guess {
     bool is_of_refunds;      /* each row is one */
     bool has_programme;      /* the cluster has RULES_PROGRAMME */
     bool has_spends;         /* and RULES_SPENDS */
+    bool is_restricted;      /* as in the sample */
     const char *lunar_trait; /* its column's name says that all dates are lunar; may be NULL */
     bool has_changes;        /* as in the sample */
     bool has_time, has_events, has_person, is_export;

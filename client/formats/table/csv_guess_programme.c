@@ -156,7 +156,9 @@ void guess_order_details(struct guess *g)
 static void take_spend(struct guess *g, struct proposal *p, const struct schema_trait *t)
 {
     const struct proposal *added = guess_with_role(g, COLUMN_ADD, t->name);
-    if (!g->has_spends) {
+    if (g->is_restricted) {
+        p->note = "not deducted, as that needs a source or an account without restrictions";
+    } else if (!g->has_spends) {
         p->note = "spent points? they are not deducted before oneidctl upgrade";
     } else if (g->is_of_refunds) {
         p->note = "write spend NAME if the refund gives these points back";

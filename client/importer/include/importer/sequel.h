@@ -11,7 +11,8 @@
 struct sequel_plan {
     const struct oneid_value *balances; /* their names must outlive the sequel */
     size_t n_balances;
-    size_t n_expiring; /* these two are as in struct csv_event */
+    uint64_t sole_balances; /* bit i: no event of the table changes the counter of balance i */
+    size_t n_expiring;      /* these two are as in struct csv_event */
     struct oneid_str last_day;
     const struct oneid_str *tags; /* a person gets each of them from one list only */
     size_t n_tags;
@@ -67,7 +68,7 @@ struct sequel {
     void *ctx;
     struct buf balances; /* struct oneid_value */
     struct buf tags;     /* and elements: each is its text, and then a struct listed */
-    uint64_t mapping, row_name;
+    uint64_t mapping, row_name, sole_balances;
     uint32_t rank; /* of the mapping among those that the row has come with */
     struct oneid_value refunded;
     const char *key, *scopes[RECORD_KEY_PARTS_MAX - 1];
@@ -77,6 +78,7 @@ struct sequel {
     bool checks_words; /* a look-up is to tell whether the row's yes has counted */
     int64_t moment, sent_us;
     bool counts, adds, has_seq, has_words, lacks_tag;
+    bool owes_values;           /* the row's traits and tags are still to follow */
     bool tests_balances;        /* by a look-up, and not at the shard */
     struct oneid_value balance; /* the one that is being opened */
     struct oneid_result *row, *profile;

@@ -43,8 +43,9 @@ struct table {
     bool at_end;
     struct schema_version *schema; /* of the running cluster */
     struct bytes known;            /* the caller may lend it to a guess; see csv_guess */
-    uint32_t rules;    /* the cluster's active ones; the caller sets them. 0: the oldest */
-    const char *as_of; /* the caller may lend it: the `updated` of records that have none */
+    uint32_t rules;     /* the cluster's active ones; the caller sets them. 0: the oldest */
+    bool is_restricted; /* the caller may set it; see csv_sample_restrict */
+    const char *as_of;  /* the caller may lend it: the `updated` of records that have none */
     /* If the lines are messages, the caller lends both before table_open. */
     struct envelope *envelope;
     struct table_stream *stream;
