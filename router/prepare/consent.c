@@ -79,6 +79,14 @@ static enum error_code refuse_name(struct preparing *r, const struct consent_mes
     return r->event->keeps_rest || (c->is_given && c->name.len) ? prepare_leave_out(r, rc) : rc;
 }
 
+/* The router's time steps back when it hears from a slower node, but a no must not come before the
+ * yes that it follows. A long step corrects a wrong clock. */
+static msec_t receipt_of_no(const struct prepare_rules *rules)
+{
+    msec_t step_ms = rules->receipt_us / 1000 - rules->now_ms;
+    return rules->now_ms + (step_ms > 0 && step_ms <= CONSENT_AHEAD_MS ? step_ms : 0);
+}
+
 static enum error_code add_statement(struct preparing *r, const struct consent_message *c)
 {
     const struct schema_consent *declared = schema_consent_by_name(r->schema, c->name);
@@ -96,6 +104,8 @@ static enum error_code add_statement(struct preparing *r, const struct consent_m
     enum error_code of_time = take_time(r, c, &s), rc = prepare_leave_out(r, of_time);
     if (rc != ERR_OK || (of_time != ERR_OK && c->is_given && !s.is_dated))
         return rc;
+    if (!s.is_given && !s.is_dated)
+        s.first_received = s.last_received = receipt_of_no(r->rules);
     rc = prepare_leave_out(r, take_proof(r, c->proof, &s.proof));
     consent_statement_add(&r->builder, &s);
     return rc;

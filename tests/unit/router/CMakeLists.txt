@@ -60,3 +60,4 @@ oneid_test(NAME test_event_reports SOURCES test_event_reports.c report_rig.c ../
     USES oneid_count oneid_node_shell)
 target_include_directories(test_event_reports PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
 oneid_test(NAME test_prepare_orders SOURCES test_prepare_orders.c USES oneid_prepare)
+oneid_test(NAME test_prepare_consent SOURCES test_prepare_consent.c USES oneid_prepare)
