@@ -2,6 +2,7 @@
 #include "imports_rig.h"
 
 #include <automation/automation.h>
+#include <proto/records.h>
 #include <segment/catalogue.h>
 
 #include <setjmp.h>
@@ -16,21 +17,21 @@ static const char SCHEMA[] =
     " traits: [{name: points, type: counter, expires: {months: 2}}, {name: city, type: enum}]}";
 
 /* Automations need a schema in the log. */
-static struct world *found_under(void **state, uint32_t rules)
+static struct world *found(void **state)
 {
     struct world *w = *state;
     struct command c = {.type = COMMAND_SCHEMA,
                         .content = bytes_of_str(SCHEMA),
-                        .rules = rules,
+                        .rules = records_rules,
                         .catalogue = machine_catalogue(w->machines[0])->version};
     assert_int_equal(world_run_at(w, 0, &c).status, REPLY_OK);
     import_sync(w);
     return w;
 }
 
-static struct world *found(void **state)
+static int setup_older(void **state)
 {
-    return found_under(state, RULES_NEWEST);
+    return records_setup_with(state, RULES_BACKFILL - 1);
 }
 
 static void define(struct world *w, const char *name, const char *when, const char *once)
@@ -206,15 +207,56 @@ static void test_no_balance_is_added_once_its_id_may_have_expired(void **state)
     assert_int_equal(balance(w, 1), 8002);
 }
 
+/* Between the commands of a message, once its profile is open. */
+static void give_early(struct world *w, unsigned shard, const struct command *c)
+{
+    (void)shard;
+    if (c->type != COMMAND_CLAIM)
+        return;
+    w->before_write = NULL;
+    struct buf counters = {0}, record = {0};
+    const struct schema *schema = machine_schema(w->machines[0]);
+    record_counter_put(
+        &counters,
+        &(struct record_counter){.id = schema_trait_by_name(schema, bytes_of_str("points"))->id,
+                                 .amount = 100});
+    const struct record_message gift = {.event = schema->steps->id,
+                                        .key = bytes_of_str("a/gift/0"),
+                                        .version = {.day = today(w),
+                                                    .ts = today(w) * (msec_t)MSEC_PER_DAY,
+                                                    .digest = 1,
+                                                    .counters = buf_bytes(&counters)}};
+    record_message_encode(&gift, &record);
+    struct command step = {.type = COMMAND_UPDATE,
+                           .profile = c->profile,
+                           .version = machine_catalogue(w->machines[0])->schema->number,
+                           .message_id = gift.key,
+                           .record = buf_bytes(&record)};
+    assert_int_equal(world_run(w, &step).status, REPLY_OK);
+    buf_free(&counters);
+    buf_free(&record);
+}
+
+static struct saga_answer send_after_gift(struct world *w, bool is_enrolment, const char *text)
+{
+    struct saga_start start = import_start(w, 0, text);
+    start.in.ingest.schema = machine_catalogue(w->machines[0])->schema->number;
+    start.in.ingest.spares_erased = true;
+    start.in.ingest.is_enrolment = is_enrolment;
+    w->before_write = give_early;
+    const struct saga_answer a = run_saga(w, &start);
+    assert_null(w->before_write);
+    return a;
+}
+
 static void test_a_shard_under_older_rules_takes_neither_flag(void **state)
 {
-    struct world *w = found_under(state, RULES_BACKFILL - 1);
-    const one_id member = send_as(w, NEWS, 0, "m1").profile;
-    struct identity pair[] = {named(w, "a2"), named(w, "m1")};
+    struct world *w = *state;
+    const one_id member = send_as(w, NEWS, 0, "a1").profile;
+    struct identity pair[] = {named(w, "a2"), named(w, "a1")};
     struct command c = {.type = COMMAND_APPLY,
                         .ids = pair,
                         .n_ids = 1,
-                        .version = 1,
                         .message_id = bytes_of_str("row"),
                         .adds_balance = true};
     assert_int_equal(world_run(w, &c).status, REPLY_STALE);
@@ -229,6 +271,26 @@ static void test_a_shard_under_older_rules_takes_neither_flag(void **state)
     assert_int_equal(world_run(w, &c).status, REPLY_OK);
 }
 
+static void test_an_early_gift_brings_no_erased_person_back(void **state)
+{
+    struct world *w = found(state);
+    define(w, "a", "has(member)", "ever");
+    send_as(w, NEWS, 0, "a2");
+    assert_int_equal(change_person(w, COMMAND_ERASE, "a2").code, ERR_OK);
+    assert_int_equal(send_after_gift(w, false, "m1 a2 city=x").code, ERR_ERASED);
+    import_settle(w);
+    assert_int_equal(count_people(w), 0);
+    world_check(w);
+}
+
+static void test_an_early_gift_makes_no_enrolment_a_duplicate(void **state)
+{
+    struct world *w = found(state);
+    define(w, "a", "has(member)", "ever");
+    assert_false(send_after_gift(w, true, "m1 a2 city=x").duplicate);
+    assert_int_equal(matching(w, "city = x and points = 100"), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -239,7 +301,10 @@ int main(void)
         IMPORTS_TEST(test_a_later_backfill_outlasts_the_undo_of_an_earlier_one),
         IMPORTS_TEST(test_an_added_balance_counts_once_and_replaces_an_undone_one),
         IMPORTS_TEST(test_no_balance_is_added_once_its_id_may_have_expired),
-        IMPORTS_TEST(test_a_shard_under_older_rules_takes_neither_flag),
+        cmocka_unit_test_setup_teardown(test_a_shard_under_older_rules_takes_neither_flag,
+                                        setup_older, world_teardown),
+        IMPORTS_TEST(test_an_early_gift_brings_no_erased_person_back),
+        IMPORTS_TEST(test_an_early_gift_makes_no_enrolment_a_duplicate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
