@@ -106,14 +106,18 @@ class BrandCluster(TravellingCluster):
         path.write_text(json.dumps({"columns": {name: ROLES[name] for name in columns}, **event}), encoding="utf-8")
         return str(path)
 
-    def table(self, rows, *flags, check=True):
-        """Returns the summary."""
+    def import_words(self, rows):
+        """Writes the table and its mapping."""
         path, columns = f"{self.folder}/table.csv", [name for name in ROLES if any(name in row for row in rows)]
         with open(path, "w", encoding="utf-8", newline="") as f:
             writer = csv.DictWriter(f, columns)
             writer.writeheader()
             writer.writerows(rows)
-        return self.json("import", path, "--map", self.mapping(columns), *flags, *PATIENT, check=check)
+        return "import", path, "--map", self.mapping(columns), *PATIENT
+
+    def table(self, rows, *flags, check=True):
+        """Returns the summary."""
+        return self.json(*self.import_words(rows), *flags, check=check)
 
     def call(self, caller, path, body, method="POST"):
         """Repeats the request after a 503, as the manual says."""

@@ -138,6 +138,14 @@ class Stories:
         self.cluster.call("guide", "people/enrol", {"key": phone, "request_id": f"e{next(self.numbers)}"})
         self.model.journal.append(Message((phone,), enrolled_by="g1"))
 
+    def repeat_welcome(self, who):
+        """As a gateway does that has missed the answer."""
+        person, = self.cluster.read([who], "history(step, 200)")
+        gift, = (step for step in person["history"]["step"]["items"] if step["key"] == "welcome/gift/ever")
+        copy = {"one_id": person["one_id"], "source": "automation", "counters": {"points": 100},
+                "event": {"name": "step", **gift["fields"]}}
+        self.test.assertEqual(self.cluster.stream([copy], "--no-undo")["duplicates"], 1, "the copy of a step")
+
     def erase(self, identities):
         self.erased[self.cluster.json("erase", identities[0], "--yes", *PATIENT)["one_id"]] = identities
         self.model.erase(identities)
@@ -213,14 +221,26 @@ class Stories:
         rows = [self.member_row(ids) for ids in (*known, *(self.newcomer() for _ in range(4)))]
         rows[-1][0]["growth"] = rows[-1][1].growth = 5000
         self.reserved.update(*(entry.ids for _, entry in rows))
+        preview = self.cluster.ctl(*self.cluster.import_words([row for row, _ in rows]), "--preview").stdout
+        self.test.assertRegex(preview, "automations: these rows are news.* welcome")
+        trial = self.cluster.table([{**cells(card), "balance": 70} for card, _ in known])
+        self.test.assertEqual(trial.get("balances_withheld", {}).get("points", {}).get("points"), 140, "withheld")
         self.cluster.automation("pause", "letter")
         first = self.table(rows, "--backfill", "--add-balances")
         self.cluster.automation("resume", "letter")
         yield from self.perhaps_undo(first)
         self.table(rows, "--backfill", "--add-balances")
         yield
-        orders = [self.sale(entry.ids[0], None, days_ago=400)._replace(amount=2000) for _, entry in rows[1:4]]
-        self.table([self.order_row(version) for version in orders], "--backfill")
+        yield from self.old_orders([entry.ids[0] for _, entry in rows[1:4]])
+
+    def old_orders(self, buyers):
+        """The file is stopped for its spends. Without them it comes twice, and the first import is undone."""
+        rows = [self.order_row(self.sale(who, None, days_ago=400)._replace(amount=2000)) for who in buyers]
+        words = self.cluster.import_words([{**row, "spend": 50} for row, _ in rows])
+        self.test.assertIn("takes no 'spend'", self.cluster.ctl(*words, "--backfill", check=False).stderr)
+        first, second = (self.table(rows, "--backfill") for _ in range(2))
+        self.undo(self.keep_open(first))
+        self.model.leave_out(second)
         yield
 
     def wrong_list(self):
@@ -270,6 +290,7 @@ class Stories:
     def merge(self):
         (a, _), (b, _) = self.join_reserved("member", "tmall")
         yield
+        self.repeat_welcome(a)
         self.send([(self.event(a, b), Message((a, b)))])
         yield
         self.cluster.ctl("unlink", a, b, "--yes", *PATIENT)
@@ -314,14 +335,16 @@ class Stories:
         yield
 
     def erasure(self):
-        """One member asks for it. So does somebody whose first phone and address were displaced in an import."""
+        """One member asks for it. So do two whose imported phone and address were displaced, in either order."""
         self.erase(self.some(1, self.is_free)[0].identities)
-        card, phone = self.newcomer()
-        first, second = (f"email:box{next(self.numbers)}@example.com" for _ in range(2))
-        later = [second, self.phone(), self.phone()]
-        self.cluster.stream([message(card, phone), message(phone, first)])
-        self.cluster.stream([message(card, who) for who in later], "--no-undo")
-        self.erase([card, phone, first, *later])
+        one = (*self.newcomer(), self.phone(), self.phone())
+        other = [who.replace("card", "pass").replace("+86139", "+86138") for who in one]
+        for (card, phone, *phones), order in (one, list), (other, reversed):
+            first, second = (f"email:box{next(self.numbers)}@example.com" for _ in range(2))
+            later = [second, *phones]
+            self.cluster.stream([message(card, phone), message(phone, first)])
+            self.cluster.stream([message(card, who) for who in order(later)], "--no-undo")
+            self.erase([card, phone, first, *later])
         yield
 
     def wider_audience(self):

@@ -6,6 +6,7 @@ receiver has got exactly the model's posts. ONEID_MODEL_SEED chooses another yea
 import os
 import pathlib
 import random
+import re
 import unittest
 from datetime import date, datetime, time, timedelta
 
@@ -152,6 +153,10 @@ class Year:
         c.terminate("gateway-1")
         next(self.stories.erasure())  # its import is still open when the files are read
         self.compare(set())
+        export = c.ctl("export", "true", "--ids", "phone", "--consent", "marketing.sms", *PATIENT).stdout
+        reached = [p for p in self.model.people() if p.consents() and not any(p.all("gives_up_phone"))]
+        self.test.assertEqual({f"phone:{number}" for number in re.findall(r"\+\d+", export)},
+                              {phone for p in reached for phone in p.phones()}, "the export for text messages")
         days = c.json("activity", "--days", "366", *PATIENT)["rows"]
         self.test.assertLess(sum(events or 0 for _, channel, events, *_ in days if not channel),
                              sum(m.step is not None for m in self.model.journal) / 2, "steps count as activity")
