@@ -347,6 +347,14 @@ class Stories:
             self.erase([card, phone, first, *later])
         yield
 
+    def list_with_erased(self):
+        """An old list has an erased buyer with unknown cards and phones. Several rows reach several shards."""
+        buyer, = self.join([self.newcomer("tmall")])
+        self.erase(buyer)
+        rows = [self.member_row((buyer[0], *self.newcomer()))[0] for _ in range(12)]
+        self.test.assertEqual(self.cluster.table(rows, "--backfill")["erased"], len(rows), "she stays out")
+        yield
+
     def wider_audience(self):
         """Each edit reaches at least one more buyer. Only an operator's plain edit lets them enter."""
         for way in self.rng.sample(("analyst", "leave out", "plain"), 3):

@@ -162,6 +162,8 @@ class Year:
                              sum(m.step is not None for m in self.model.journal) / 2, "steps count as activity")
         c.wait(lambda: all(c.json("erased", one_id, *PATIENT)["files_clean"] for one_id in erased), "files are clean")
         self.test.assertEqual(c.files_with([who.split(":")[1] for ids in erased.values() for who in ids]), [])
+        next(self.stories.list_with_erased())  # last, because its rows may put her identity into a log again
+        self.compare(set())
 
 
 @unsanitized
