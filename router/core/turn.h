@@ -11,6 +11,7 @@ struct turn {
     msec_t wall_ms;      /* this machine's clock, which may be wrong */
     msec_t time_ahead;   /* the cluster's time minus `now` ... */
     bool has_time;       /* ... once a shard has told it */
+    msec_t eased_at;     /* when `time_ahead` last gave up a millisecond */
     uint32_t generation; /* of the map; 0 without one */
     uint64_t draws;      /* of random numbers */
     struct router_figures figures;
