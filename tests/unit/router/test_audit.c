@@ -88,7 +88,7 @@ static void test_a_condition_loses_its_personal_data(void **state)
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
         redacted_put(B(CASES[i][0]), &scope, &shown);
         buf_put_u8(&shown, 0);
-        assert_string_equal(shown.data, CASES[i][1]);
+        assert_string_equal((const char *)shown.data, CASES[i][1]);
         buf_reset(&shown);
     }
     for (int i = 0; i < 2000; i++)
