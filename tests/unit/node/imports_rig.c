@@ -39,7 +39,12 @@ static struct hashers hashers;
 
 int imports_setup(void **state)
 {
-    if (records_setup_from(state, YAML, RULES_NEWEST) != 0)
+    return imports_setup_with(state, RULES_NEWEST);
+}
+
+int imports_setup_with(void **state, uint32_t rules)
+{
+    if (records_setup_from(state, YAML, rules) != 0)
         return -1;
     const struct world *w = *state;
     return hashers_load(&hashers, w->schema, NULL, NULL) ? 0 : -1;

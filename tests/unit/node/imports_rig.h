@@ -8,6 +8,7 @@
 
 /* The orders of records_rig.h, with members, devices, and phones that have hashes. */
 int imports_setup(void **state);
+int imports_setup_with(void **state, uint32_t rules);
 #define IMPORTS_TEST(name) cmocka_unit_test_setup_teardown(name, imports_setup, world_teardown)
 
 /* A number from the environment. */

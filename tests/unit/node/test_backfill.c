@@ -31,7 +31,7 @@ static struct world *found(void **state)
 
 static int setup_older(void **state)
 {
-    return records_setup_with(state, RULES_BACKFILL - 1);
+    return imports_setup_with(state, RULES_BACKFILL - 1);
 }
 
 static void define(struct world *w, const char *name, const char *when, const char *once)
