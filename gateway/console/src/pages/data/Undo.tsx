@@ -8,6 +8,7 @@ import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
 import { go } from '../../core/route';
 import { may } from '../../core/session';
+import { useSchema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { Button, Dialog } from '../../ui/controls';
 import { Failure, Notice } from '../../ui/states';
@@ -60,18 +61,20 @@ export function UndoDialog({ id, name, onClose }: { id: string; name: string; on
     go('data', 'history', id);
     forgetRun(id);
   });
+  const schema = useSchema();
+  const shown = (schema.data ?? schema.error) && preview.data;
   const final = finalOf(preview.error ?? decide.error);
-  const confirm = { ...decide, text: t.confirm, danger: true, disabled: !preview.data };
+  const confirm = { ...decide, text: t.confirm, danger: true, disabled: !shown };
   return (
     <Dialog title={t.title} confirm={final ? undefined : confirm} onClose={onClose}>
       <strong class="data-identity">{name}</strong>
       {final ? (
         <Notice tone="warn">{final}</Notice>
-      ) : preview.data ? (
+      ) : shown ? (
         <>
-          <UndoPreview preview={preview.data} imports={imports.data ?? []} />
+          <UndoPreview preview={shown} imports={imports.data ?? []} stepEvent={schema.data?.step_event} />
           <p>{t.final}</p>
-          {preview.data.identities > 0 && <p class="muted">{t.noErase}</p>}
+          {shown.identities > 0 && <p class="muted">{t.noErase}</p>}
         </>
       ) : preview.error ? (
         <Failure error={preview.error} onRetry={preview.reload} />

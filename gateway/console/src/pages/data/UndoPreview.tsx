@@ -2,7 +2,6 @@
 import type { ImportEntry, UndoPreview as Preview } from 'openapi';
 import type { JSX } from 'preact';
 import * as format from '../../core/format';
-import { useSchema } from '../../core/schema';
 import { texts } from '../../core/texts';
 import { fieldName } from '../../core/words';
 import { Notice } from '../../ui/states';
@@ -86,9 +85,15 @@ const amountsOf = ({ events, counters }: Preview, steps?: string): Figure[] => [
   ...Object.entries(counters).map(([counter, sum]): Figure => [fieldName(counter), sum]),
 ];
 
-/** `imports` gives names to those that have sent copies. */
-export function UndoPreview({ preview, imports }: { preview: Preview; imports: ImportEntry[] }): JSX.Element {
-  const amounts = amountsOf(preview, useSchema().data?.step_event);
+interface Props {
+  preview: Preview;
+  /** Gives names to those that have sent copies. */
+  imports: ImportEntry[];
+  stepEvent?: string;
+}
+
+export function UndoPreview({ preview, imports, stepEvent }: Props): JSX.Element {
+  const amounts = amountsOf(preview, stepEvent);
   const people = (['people_gone', 'people_parted', 'people_changed'] as const).map(
     (name): Figure => [t[name], preview[name]],
   );
