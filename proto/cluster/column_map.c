@@ -6,6 +6,7 @@
 #include <base/hash.h>
 
 #include <ctype.h>
+#include <stdio.h>
 
 static const char *const ROLES[] = {
     "skip",     "id",      "trait",    "balance", "add",        "spend",      "tag",
@@ -323,6 +324,8 @@ static struct column *put_column(struct listing *l, struct column *c, const char
     c = c ? c : &l->map->columns[l->map->n_columns++];
     l->nodes[c - l->map->columns] = at;
     *c = (struct column){.name = name, .target = ""};
+    c->is_of_items =
+        l->map->items.item_column && strncmp(name, COLUMN_ITEMS, strlen(COLUMN_ITEMS)) == 0;
     return c;
 }
 
@@ -330,6 +333,18 @@ static bool read_plain(struct listing *l, struct config_node key, struct config_
 {
     const char *name = config_text(key, COLUMN_NAME_MAX);
     return read_role(role, put_column(l, find_named(l->map, name, false), name, role));
+}
+
+static bool read_item(struct listing *l, struct config_node key, struct config_node role)
+{
+    const char *own = config_text(key, COLUMN_NAME_MAX - strlen(COLUMN_ITEMS));
+    size_t size = sizeof COLUMN_ITEMS + strlen(own);
+    char *name = config_doc_alloc(key.doc, size, 1);
+    if (!name)
+        return false;
+    (void)snprintf(name, size, COLUMN_ITEMS "%s", own);
+    struct column *c = put_column(l, find_named(l->map, name, false), name, role);
+    return read_role(role, c);
 }
 
 static bool read_joined(struct listing *l, struct config_node key, struct config_node n)
@@ -440,11 +455,18 @@ static void read_sections(struct config_node root, struct column_map *m)
     size_t room = count_entries(root);
     if (room == 0)
         return;
+    struct config_node items = config_get(config_get(root, "items"), "columns");
+    size_t n_items = config_free_map(items, "column", 1, COLUMNS_MAX) ? config_count(items) : 0;
+    room += n_items;
     struct listing l = {m, config_doc_alloc(root.doc, room, sizeof *l.nodes)};
     m->columns = config_doc_alloc(root.doc, room, sizeof *m->columns);
     m->accepted = config_doc_alloc(root.doc, room, sizeof *m->accepted);
     if (!l.nodes || !m->columns || !m->accepted)
         return;
+    for (size_t i = 0; i < n_items; i++) {
+        if (!read_item(&l, config_pair_key(items, i), config_pair_value(items, i)))
+            return;
+    }
     for (const struct section *s = SECTIONS; s < SECTIONS + N_SECTIONS; s++) {
         if (!read_section(root, s, &l))
             return;
@@ -467,6 +489,22 @@ static const char **read_column_names(struct config_node n, size_t *count)
     for (; names && *count < config_count(n); ++*count)
         names[*count] = config_text(config_item(n, *count), COLUMN_NAME_MAX);
     return names;
+}
+
+static void read_items(struct config_node n, struct column_items *items)
+{
+    static const struct config_key KEYS[] = {
+        {"match", true}, {"columns", true}, {"table", false}, {"key", false}};
+    items->table = "";
+    if (!config_exists(n) || !config_map(n, KEYS, sizeof KEYS / sizeof *KEYS))
+        return;
+    struct config_node match = config_get(n, "match");
+    if (!config_free_map(match, "column", 1, 1))
+        return;
+    items->item_column = config_text(config_pair_key(match, 0), COLUMN_NAME_MAX);
+    items->order_column = config_text(config_pair_value(match, 0), COLUMN_NAME_MAX);
+    items->table = config_text(config_get(n, "table"), COLUMN_NAME_MAX);
+    items->key = read_column_names(config_get(n, "key"), &items->n_key);
 }
 
 static struct notation read_notation(struct config_node root)
@@ -502,7 +540,7 @@ static void read_map(struct config_node root, struct column_map *m)
         {"lists", false},         {"verbatim", false},     {"currency", false},
         {"tags_again", false},    {"reconcile", false},    {"negative", false},
         {"revive_erased", false}, {"keep_deleted", false}, {"instants", false},
-        {"keeps", false}};
+        {"keeps", false},         {"items", false},        {"hold", false}};
     if (!config_map_repeating(root, KEYS, sizeof KEYS / sizeof *KEYS, N_SECTIONS))
         return;
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
@@ -527,6 +565,8 @@ static void read_map(struct config_node root, struct column_map *m)
     m->instants = read_column_names(config_get(root, "instants"), &m->n_instants);
     m->key = read_column_names(config_get(root, "key"), &m->n_key);
     read_keeps(config_get(root, "keeps"), m);
+    m->hold = config_name(config_get(root, "hold"));
+    read_items(config_get(root, "items"), &m->items);
     read_sections(root, m);
 }
 

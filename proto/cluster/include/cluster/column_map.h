@@ -80,6 +80,7 @@ struct column {
     const char *constant; /* `constants`: the cell of every row; else NULL */
     bool is_per_line;     /* COLUMN_ADD as `line_add`: an order's rows add up */
     enum column_format format;
+    bool is_of_items; /* of the second table; its name begins with COLUMN_ITEMS */
 };
 
 /* The mapping makes it; the file does not have it. */
@@ -95,6 +96,16 @@ struct notation {
     enum date_order dates;
     int serial_dates; /* 1900 or 1904: the year in which a spreadsheet's day numbers begin */
     char decimal;     /* '.' or ',' */
+};
+
+#define COLUMN_ITEMS "items."
+
+/* The section `items`: a second table, with an order's lines. These names lack COLUMN_ITEMS. */
+struct column_items {
+    const char *table;                      /* a pattern, for changes; may be "" */
+    const char *item_column, *order_column; /* `match`; NULL: there is no such section */
+    const char **key;                       /* the columns that tell items apart */
+    size_t n_key;
 };
 
 struct column_map {
@@ -120,6 +131,8 @@ struct column_map {
     const char **accepted;    /* the stops that `accept` calls false alarms */
     size_t n_accepted;
     bool keeps_spend, keeps_lines; /* the list `keeps`; needs RULES_SPENDS */
+    struct column_items items;
+    const char *hold; /* may be ""; needs RULES_HOLDS */
     /* For the changes of a database. */
     bool keeps_deleted;    /* a deleted order stands */
     const char **instants; /* the columns whose numbers are no local times */

@@ -31,6 +31,7 @@
  *      shard 0 has the directory
  *  20  backfills; added balances; paid spends, and versions that keep parts;
  *      brakes, rests and last moments of automations; a no follows the person
+ *  21  shards hold the rows of orders and items; `spread`, `carry` and `entries`
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -70,7 +71,9 @@ enum {
     RULES_RUNS = 20,
     RULES_WITHDRAWALS = 20,
     RULES_BOUNDED = 20,
-    RULES_NEWEST = 20,
+    RULES_HOLDS = 21,
+    RULES_PAID = 21,
+    RULES_NEWEST = 21,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */
