@@ -154,6 +154,9 @@ events:
     lines: {sku: enum, category: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 1100
+    # spread: paid                   # order.line.paid: a line after the order's discount
+    # carry: [shop, channel, guide]  # lines, refunds, voids and entries get these fields
+    # entries: true                  # order.entry: a refund counts on its own day (docs/reference/paid.md)
     # earn: [{counter: points, of: amount, rate: 1, from: 2025-01-01}]
   view:
     fields: {category: enum}

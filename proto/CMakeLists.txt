@@ -34,6 +34,6 @@ oneid_layer(proto
     SOURCES activity.c batch_clock.c bookmark.c budget.c codec.c command.c consent.c earn_rules.c earning.c envelope.c
             facts.c facts_join.c facts_set.c facts_tags.c frame.c generated.c grant.c graph.c history.c ignored.c
             link_sums.c nearest.c pb.c points.c reason.c records.c request.c request_check.c role.c rows.c sidebar.c
-            search.c source_check.c status.c watch.c directory.c doubt.c
+            search.c shares.c source_check.c status.c watch.c directory.c doubt.c
     USES oneid_base oneid_cluster oneid_segment oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

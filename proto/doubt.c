@@ -46,6 +46,10 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
     [DOUBT_OLD_SPEND] =
         {"old_spend", "an order has spent points, but is older than the person's opening balance",
          "If the balance includes the spend, undo the import, or send the order with a spend of 0"},
+    [DOUBT_CLOSED_MONTH] =
+        {"closed_month", "a correction or a late message has changed the entries of a closed month",
+         "Report that month again. Send returns as refunds with their own time, and history with "
+         "--backfill"},
     [DOUBT_NO_KEY] = {"no_key",
                       "a row without a key has counted, and counts again whenever its text changes",
                       "If an earlier file had it with other text, undo the import. See 'key' in "

@@ -60,22 +60,25 @@ void earn_rule_put(struct buf *out, const struct schema_earn *rule, const struct
         return;
     for (size_t i = 0; i < rule->n_levels; i++)
         bytes_store_u32(levels + i * sizeof(name_id), rule->levels[i]);
-    earning_term_put(
-        out, &(struct earning_term){
-                 .counter = (uint8_t)counter,
-                 .rule = rule->id,
-                 .base = BASES[rule->basis],
-                 .field = rule->of && strcmp(rule->of->name, "amount") != 0 ? rule->of->id : 0,
-                 .rate = rule->rate,
-                 .has_from = with_days,
-                 .has_until = with_days && rule->until != INT32_MAX,
-                 .from = rule->from,
-                 .until = rule->until,
-                 .lines = {bits, n_matching < v->n_lines ? (v->n_lines + 7) / 8 : 0},
-                 .levels = {levels, rule->n_levels * sizeof(name_id)},
-                 .is_first = rule->is_first,
-                 .birthday = SPANS[rule->birthday],
-                 .birthday_of = rule->birthday_of ? rule->birthday_of->id : 0});
+    bool is_of_shares = rule->of && rule->of->is_derived;
+    earning_term_put(out,
+                     &(struct earning_term){
+                         .counter = (uint8_t)counter,
+                         .rule = rule->id,
+                         .base = is_of_shares ? EARNING_OF_SHARES : BASES[rule->basis],
+                         .field = rule->of && !is_of_shares && strcmp(rule->of->name, "amount") != 0
+                                      ? rule->of->id
+                                      : 0,
+                         .rate = rule->rate,
+                         .has_from = with_days,
+                         .has_until = with_days && rule->until != INT32_MAX,
+                         .from = rule->from,
+                         .until = rule->until,
+                         .lines = {bits, n_matching < v->n_lines ? (v->n_lines + 7) / 8 : 0},
+                         .levels = {levels, rule->n_levels * sizeof(name_id)},
+                         .is_first = rule->is_first,
+                         .birthday = SPANS[rule->birthday],
+                         .birthday_of = rule->birthday_of ? rule->birthday_of->id : 0});
 }
 
 uint32_t earn_rules_charges(const struct schema_event *e, struct record_values fields)

@@ -8,7 +8,11 @@
  */
 #include <proto/earning.h>
 
+#include <base/alloc.h>
 #include <proto/points.h>
+#include <proto/shares.h>
+
+#include <stdlib.h>
 
 enum {
     BASE_MASK = 3,
@@ -75,8 +79,8 @@ bool earning_term_next(struct reader *r, struct earning_term *out)
     out->is_first = (occasion & FOR_FIRST) != 0;
     out->birthday = (enum earning_birthday)(occasion & ~FOR_FIRST);
     out->birthday_of = flags & HAS_OCCASION ? reader_u32(r) : 0;
-    r->ok = r->ok && out->base <= EARNING_OF_LINES && out->rate >= 0 &&
-            out->birthday <= EARNING_ON_DAY && out->levels.len % sizeof(uint32_t) == 0;
+    r->ok = r->ok && out->rate >= 0 && out->birthday <= EARNING_ON_DAY &&
+            out->levels.len % sizeof(uint32_t) == 0;
     return r->ok;
 }
 
@@ -192,11 +196,38 @@ static decimal_t number_of(struct record_values v, name_id field)
     return found && found->type == FIELD_NUMBER ? found->number : 0;
 }
 
+static bool has_line(struct bytes matches, size_t i)
+{
+    return matches.len == 0 || (i / 8 < matches.len && (matches.data[i / 8] >> i % 8 & 1));
+}
+
+static decimal_t *new_shares(const struct earning_basis *b, const struct record_values *lines,
+                             size_t n)
+{
+    decimal_t *shares = zalloc_or_abort((n + 1) * sizeof *shares);
+    shares_spread(b->fields, b->charges, lines, n, shares);
+    return shares;
+}
+
+static decimal_t sum_of_shares(struct bytes matches, const struct earning_basis *b)
+{
+    struct earning_used *all = b->used;
+    if (all && !all->shares)
+        all->shares = new_shares(b, all->lines, all->n_lines);
+    decimal_t *own = all ? NULL : new_shares(b, b->lines, b->n_lines);
+    const decimal_t *shares = all ? all->shares + (b->lines - all->lines) : own;
+    wide_t sum = 0;
+    for (size_t i = 0; i < b->n_lines; i++)
+        sum += has_line(matches, i) ? shares[i] : 0;
+    free(own);
+    return wide_bounded(sum);
+}
+
 static decimal_t sum_of_lines(struct bytes matches, name_id field, const struct earning_basis *b)
 {
     wide_t sum = 0;
     for (size_t i = 0; i < b->n_lines; i++) {
-        if (matches.len == 0 || (i / 8 < matches.len && (matches.data[i / 8] >> i % 8 & 1)))
+        if (has_line(matches, i))
             sum += number_of(b->lines[i], field);
     }
     return wide_bounded(sum);
@@ -228,6 +259,8 @@ static decimal_t units_of(const struct earning_term *t, const struct earning_bas
                                    (wide_t)record_values_charges(b->fields, b->charges));
     if (t->base == EARNING_OF_FIELD)
         return goods;
+    if (t->base == EARNING_OF_SHARES)
+        return sum_of_shares(t->lines, b);
     decimal_t listed = sum_of_lines(t->lines, amount, b);
     if (!record_values_find(b->fields, amount))
         return listed;

@@ -66,6 +66,9 @@ static void add_columns(struct export_layout *l)
         return;
     add_column(l, "", "line", NULL);
     add_fields(l, l->line);
+    const struct schema_field *share = schema_spread_field(l->line);
+    if (share)
+        add_column(l, "line", share->name, share);
 }
 
 enum error_code export_layout_init(struct export_layout *l, const struct exporter_options *o,
@@ -111,7 +114,7 @@ static struct oneid_value find_value(const struct schema_field *f, const struct 
 static bool are_declared(const struct schema_event *e, const struct oneid_value *values, size_t n)
 {
     size_t found = 0;
-    for (size_t i = 0; i < e->n_fields; i++)
+    for (size_t i = 0; i < schema_n_indexed(e); i++)
         found += find_value(&e->fields[i], values, n).type != ONEID_NULL;
     for (size_t i = 0; i < e->n_texts; i++)
         found += find_value(&e->texts[i], values, n).type != ONEID_NULL;

@@ -433,6 +433,9 @@ static inline int64_t emit_second_of(msec_t ts)
 }
 /* emit_rows.c. `has_sheet`: the book has the event, so it can be emitted singly again. */
 void emit_behaviour(struct machine *m, one_id member, const struct behaviour *b, bool has_sheet);
+/* The same for an event `e` of the book whose derived fields are set in `row`. */
+void emit_derived(struct machine *m, one_id member, const struct schema_event *e,
+                  const struct behaviour *b, struct index_event *row);
 /* The events that count in the fragments of a fully fetched record. Their sheets lie in the stored
  * `book` (0: none), or are the valid `sheets` of its content. */
 void emit_fragments(struct machine *m, one_id member, const struct record *r, uint64_t book,

@@ -11,6 +11,7 @@ oneid_layer(cluster
             include/cluster/schema_addition.h include/cluster/adjustment.h
     SOURCES account_name.c accounts.c column_map.c column_values.c config.c config_cluster.c config_consents.c
             config_earn.c config_events.c config_feeds.c config_gateways.c config_hash.c config_identities.c config_money.c
+            config_paid.c
             config_names.c config_network.c config_node.c config_suspect.c config_search.c config_steps.c config_text.c config_traits.c
             config_webhooks.c earn_where.c expiry.c generation.c hashed.c listen.c map.c map_codec.c mapping.c nobody.c
             normalize.c outline.c password.c pattern.c phone.c phone_plans.c placement.c placement_codec.c

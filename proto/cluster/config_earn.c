@@ -30,9 +30,11 @@ static void read_of(struct config_node n, const struct schema_event *e, struct s
     const char *name = config_text(n, NAME_MAX_LEN + prefix);
     bool is_of_lines = e->lines && strncmp(name, EARN_LINE_PREFIX, prefix) == 0;
     rule->basis = is_of_lines ? EARN_LINES : EARN_FIELD;
-    rule->of = is_of_lines ? schema_field_by_name(e + 1, bytes_of_str(name + prefix))
+    rule->of = is_of_lines ? schema_indexed_field_by_name(e + 1, bytes_of_str(name + prefix))
                            : schema_field_by_name(e, bytes_of_str(name));
-    if (!rule->of || rule->of->type != FIELD_NUMBER)
+    if (!rule->of && is_of_lines && strcmp(name + prefix, "paid") == 0)
+        config_fail(n, "expected 'spread: paid' in '%s' too", e->name);
+    else if (!rule->of || rule->of->type != FIELD_NUMBER)
         config_fail(n, "expected a number field of '%s'%s; found %s", e->name,
                     e->lines ? ", or line.FIELD for one of its lines" : "", config_show(n, shown));
 }

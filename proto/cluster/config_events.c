@@ -13,7 +13,8 @@ enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN
 static const struct config_key EVENT_KEYS[] = {
     {"fields", false},       {"metrics", true}, {"keep_days", true},    {"key", false},
     {"history_days", false}, {"lines", false},  {"key_default", false}, {"charges", false},
-    {"earn", false},         {"search", false}, {"passive", false}};
+    {"earn", false},         {"search", false}, {"passive", false},     {"spread", false},
+    {"carry", false},        {"entries", false}};
 enum { N_EVENT_KEYS = sizeof EVENT_KEYS / sizeof *EVENT_KEYS };
 
 struct events_reading {
@@ -262,7 +263,9 @@ static void add_reversal(struct config_doc *d, struct schema *s, const struct sc
                          enum reversal kind)
 {
     const struct schema_field *amount = schema_field_by_name(parent, bytes_of_str("amount"));
-    const char *suffix = kind == REVERSAL_REFUND ? REFUND_SUFFIX : VOID_SUFFIX;
+    const char *suffix = kind == REVERSAL_REFUND ? REFUND_SUFFIX
+                         : kind == REVERSAL_VOID ? VOID_SUFFIX
+                                                 : ENTRY_SUFFIX;
     char *name = config_doc_alloc(d, NAME_MAX_LEN + 1, 1);
     name_id id = schema_reversal_id(parent->id, kind);
     if (!name || snprintf(name, NAME_MAX_LEN + 1, "%s%s", parent->name, suffix) > NAME_MAX_LEN ||
@@ -295,7 +298,7 @@ void config_read_events(struct config_node n, struct cluster_config *c)
     if (most > CONFIG_EVENTS_MAX)
         config_fail(n, "expected at most %d events; one with lines counts twice",
                     CONFIG_EVENTS_MAX);
-    s->events = config_doc_alloc(n.doc, most + 2 * n_keyed + 1, sizeof *s->events);
+    s->events = config_doc_alloc(n.doc, most + 3 * n_keyed + 1, sizeof *s->events);
     struct events_reading r = {
         s, config_names_of(n.doc, NAME_EVENT, most),
         config_names_of(n.doc, NAME_FIELD, most * (EVENT_FIELDS_MAX + EVENT_TEXTS_MAX))};
@@ -306,6 +309,15 @@ void config_read_events(struct config_node n, struct cluster_config *c)
             continue;
         add_reversal(n.doc, s, &s->events[i], REVERSAL_REFUND);
         add_reversal(n.doc, s, &s->events[i], REVERSAL_VOID);
+    }
+    for (size_t i = 0, k = 0; s->events && i < most && config_doc_ok(n.doc); i++) {
+        struct schema_event *e = &s->events[i];
+        if (e->parent)
+            continue;
+        struct config_node own = config_pair_value(n, k++);
+        if (config_bool(config_get(own, "entries"), false) && e->key)
+            add_reversal(n.doc, s, e, REVERSAL_ENTRY);
+        config_read_paid(own, &r.fields, s, e);
     }
 }
 

@@ -112,4 +112,8 @@ struct config_names config_names_of(struct config_doc *d, enum name_kind kind, s
 name_id config_names_add(struct config_names *s, struct config_node at, const char *name,
                          bool may_repeat);
 
+/* Reads `spread`, `carry` and `entries` from the node of `e`, whose reversals are in the schema. */
+void config_read_paid(struct config_node n, struct config_names *fields, struct schema *s,
+                      struct schema_event *e);
+
 #endif

@@ -125,6 +125,13 @@ name_id schema_reversal_id(name_id parent, enum reversal kind)
     return id ? id : 1;
 }
 
+const struct schema_event *schema_reversal_of(const struct schema *s, name_id parent,
+                                              enum reversal kind)
+{
+    const struct schema_event *e = schema_event_by_id(s, schema_reversal_id(parent, kind));
+    return e && e->parent == parent && e->reversal == kind ? e : NULL;
+}
+
 static bool has_suffix(struct bytes name, const char *suffix)
 {
     size_t n = strlen(suffix);
@@ -133,12 +140,13 @@ static bool has_suffix(struct bytes name, const char *suffix)
 
 static const struct schema_event *reversal_by_name(const struct schema *s, struct bytes name)
 {
-    bool is_refund = has_suffix(name, REFUND_SUFFIX);
-    if (!is_refund && !has_suffix(name, VOID_SUFFIX))
+    struct bytes stem = schema_event_stem(name);
+    if (stem.len == name.len)
         return NULL;
-    name_id parent = name_id_of(NAME_EVENT, schema_event_stem(name));
-    const struct schema_event *e = schema_event_by_id(
-        s, schema_reversal_id(parent, is_refund ? REVERSAL_REFUND : REVERSAL_VOID));
+    enum reversal kind = has_suffix(name, REFUND_SUFFIX) ? REVERSAL_REFUND
+                         : has_suffix(name, VOID_SUFFIX) ? REVERSAL_VOID
+                                                         : REVERSAL_ENTRY;
+    const struct schema_event *e = schema_reversal_of(s, name_id_of(NAME_EVENT, stem), kind);
     return e && name_is(e->name, name) ? e : NULL;
 }
 
@@ -156,6 +164,8 @@ struct bytes schema_event_stem(struct bytes name)
         name.len -= strlen(REFUND_SUFFIX);
     else if (has_suffix(name, VOID_SUFFIX))
         name.len -= strlen(VOID_SUFFIX);
+    else if (has_suffix(name, ENTRY_SUFFIX))
+        name.len -= strlen(ENTRY_SUFFIX);
     return name;
 }
 
@@ -181,6 +191,22 @@ const struct schema_field *schema_field_by_name(const struct schema_event *e, st
             return &e->fields[i];
     }
     return NULL;
+}
+
+const struct schema_field *schema_indexed_field_by_name(const struct schema_event *e,
+                                                        struct bytes name)
+{
+    for (size_t i = 0; i < schema_n_indexed(e); i++) {
+        if (name_is(e->fields[i].name, name))
+            return &e->fields[i];
+    }
+    return NULL;
+}
+
+const struct schema_field *schema_spread_field(const struct schema_event *e)
+{
+    const struct schema_field *first = e->fields + e->n_fields;
+    return e->n_derived > 0 && first->type == FIELD_NUMBER ? first : NULL;
 }
 
 const struct schema_field *schema_any_field_by_id(const struct schema_event *e, name_id id)

@@ -306,9 +306,11 @@ static bool is_same_test(const struct earn_test *a, const struct earn_test *b)
 static bool is_same_rule(const struct schema_earn *a, const struct schema_earn *b)
 {
     bool same = a->counter->id == b->counter->id && a->basis == b->basis &&
-                (a->basis == EARN_FIXED || a->of->id == b->of->id) && a->rate == b->rate &&
-                a->from == b->from && a->n_where == b->n_where && a->n_levels == b->n_levels &&
-                a->birthday == b->birthday && a->is_first == b->is_first &&
+                (a->basis == EARN_FIXED ||
+                 (a->of->id == b->of->id && a->of->is_derived == b->of->is_derived)) &&
+                a->rate == b->rate && a->from == b->from && a->n_where == b->n_where &&
+                a->n_levels == b->n_levels && a->birthday == b->birthday &&
+                a->is_first == b->is_first &&
                 (a->birthday == EARN_ANY_DAY || a->birthday_of->id == b->birthday_of->id);
     for (size_t i = 0; i < a->n_where && same; i++)
         same = is_same_test(&a->where[i], &b->where[i]);
@@ -347,6 +349,11 @@ static void say_rule(const struct comparing *c, const struct schema_event *e,
         e->key ? for_records : "Stored events stay as they are.");
 }
 
+static bool is_before_discounts(const struct schema_earn *rule)
+{
+    return rule->basis == EARN_LINES && strcmp(rule->of->name, "amount") == 0;
+}
+
 static void compare_earning(const struct comparing *c, const struct schema_event *was,
                             const struct schema_event *now)
 {
@@ -368,6 +375,11 @@ static void compare_earning(const struct comparing *c, const struct schema_event
             say_rule(c, now, &now->earn[i], "had another end",
                      "A stored record between the two ends changes only with its next version, or "
                      "with 'oneidctl import --correct'.");
+        if (!p.old_of[i] && now->key && is_before_discounts(&now->earn[i]))
+            say(c, SCHEMA_CHANGES,
+                "event %s: line.amount is before the order's discount. To earn on what was paid, "
+                "use spread and line.paid.",
+                now->name);
     }
 }
 
@@ -503,6 +515,43 @@ static void compare_event(const struct comparing *c, const struct schema_event *
         say(c, SCHEMA_CHANGES, "event %s: its fields or metrics change.", now->name);
 }
 
+/* `e` may be NULL. */
+static bool derives(const struct schema_event *e, const struct schema_field *like)
+{
+    const struct schema_field *f =
+        e ? schema_indexed_field_by_name(e, bytes_of_str(like->name)) : NULL;
+    return f && f->is_derived && f->type == like->type;
+}
+
+static void compare_derived(const struct comparing *c, const struct schema *was,
+                            const struct schema *now)
+{
+    for (size_t i = 0; i < was->n_events; i++) {
+        const struct schema_event *old = &was->events[i], *e = schema_event_by_id(now, old->id);
+        if (!e && old->reversal == REVERSAL_ENTRY)
+            say(c, SCHEMA_CHANGES, "event %s goes. Stored events stay as they are.", old->name);
+        for (size_t k = old->n_fields; e && k < schema_n_indexed(old); k++) {
+            if (!derives(e, &old->fields[k]))
+                say(c, SCHEMA_CHANGES, "event %s: %s is no longer derived from the order.", e->name,
+                    old->fields[k].name);
+        }
+    }
+    for (size_t i = 0; i < now->n_events; i++) {
+        const struct schema_event *e = &now->events[i], *old = schema_event_by_id(was, e->id);
+        if (!old && e->reversal == REVERSAL_ENTRY)
+            say(c, SCHEMA_CHANGES,
+                "event %s is new. It covers stored orders too. A closed month still changes with a "
+                "correction, a late message, an undo or an erase.",
+                e->name);
+        for (size_t k = e->n_fields; old && k < schema_n_indexed(e); k++) {
+            if (!derives(old, &e->fields[k]))
+                say(c, SCHEMA_CHANGES,
+                    "event %s: %s is derived from the order, for all orders that the history has.",
+                    e->name, e->fields[k].name);
+        }
+    }
+}
+
 static void compare_events(const struct comparing *c, const struct schema *was,
                            const struct schema *now)
 {
@@ -625,6 +674,7 @@ void schema_compare(const struct cluster_config *was, const struct cluster_confi
     compare_namespaces(&c, &was->schema, &now->schema);
     compare_traits(&c, &was->schema, &now->schema);
     compare_events(&c, &was->schema, &now->schema);
+    compare_derived(&c, &was->schema, &now->schema);
     compare_consents(&c, &was->schema, &now->schema);
     compare_money(&c, &was->schema, &now->schema);
     if (!has_same_levels(&was->schema, &now->schema))
@@ -679,11 +729,22 @@ static bool changes_singles(const struct schema_event *was, const struct schema_
     return now->history_days > was->history_days || (was->history_days && !now->history_days);
 }
 
+static bool has_same_derived(const struct schema_event *a, const struct schema_event *b)
+{
+    const struct schema_field *x = a->fields + a->n_fields, *y = b->fields + b->n_fields;
+    bool same = a->n_derived == b->n_derived;
+    for (size_t i = 0; i < a->n_derived && same; i++)
+        same = x[i].id == y[i].id && x[i].type == y[i].type;
+    return same;
+}
+
 bool schema_changes_event(const struct schema *was, const struct schema_event *e, bool has_singles)
 {
     const struct schema_event *old = schema_event_by_id(was, e->id);
-    return old && (!has_same_fields(old, e) || e->keep_days > old->keep_days ||
-                   (has_singles && changes_singles(old, e)));
+    if (!old && e->reversal == REVERSAL_ENTRY)
+        return schema_event_by_id(was, e->parent) != NULL;
+    return old && (!has_same_fields(old, e) || !has_same_derived(old, e) ||
+                   e->keep_days > old->keep_days || (has_singles && changes_singles(old, e)));
 }
 
 bool schema_changes_consent(const struct schema *was, const struct schema_consent *c)

@@ -117,7 +117,7 @@ enum error_code check_event(struct parser *p, const struct token *name,
 enum error_code check_field(struct parser *p, const struct schema_event *event,
                             const struct token *name, const struct schema_field **out)
 {
-    *out = schema_field_by_name(event, name->text);
+    *out = schema_indexed_field_by_name(event, name->text);
     if (*out)
         return ERR_OK;
     enum error_code rc = check_misplaced_field(p, event, name);
@@ -125,7 +125,7 @@ enum error_code check_field(struct parser *p, const struct schema_event *event,
         return rc;
     char what[NAME_MAX_LEN + 32];
     struct suggestion s = {.wanted = name->text};
-    for (size_t i = 0; i < event->n_fields; i++)
+    for (size_t i = 0; i < schema_n_indexed(event); i++)
         suggest(&s, event->fields[i].name);
     snprintf(what, sizeof what, "field of event '%s':", event->name);
     if (!is_safe_to_echo(name))

@@ -207,7 +207,8 @@ static bool counts_last_hours(const struct measure *m)
 {
     const struct measure_events *e = &m->events;
     return m->kind == MEASURE_EVENTS && e->fold == FOLD_COUNT && e->n_wheres == 0 &&
-           e->period.kind == PERIOD_SECONDS && e->period.back_to == 0;
+           e->period.kind == PERIOD_SECONDS && e->period.back_to == 0 &&
+           e->event->reversal != REVERSAL_ENTRY;
 }
 
 /* Does the comparison of a count ask for some events (1), for none (0), or for more (-1)? */

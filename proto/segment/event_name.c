@@ -59,13 +59,18 @@ enum error_code parse_derived(struct parser *p, bool before_field,
     if (p->token.kind != TOKEN_DOT)
         return ERR_OK;
     struct token word = lexer_peek(&p->lexer, 1);
-    enum reversal kind = reversal_of(&word);
+    bool is_entry = is_spelt(&word, "entry") && !schema_any_field_by_name(e, word.text);
+    enum reversal kind = is_entry ? REVERSAL_ENTRY : reversal_of(&word);
     if (!kind && !is_spelt(&word, "line"))
         return check_plural(p, e, &word);
     const struct schema_event *derived =
         schema_event_by_id(p->schema, kind ? schema_reversal_id(e->id, kind) : e->lines);
     if (before_field && means_field(p, e, &word, derived != NULL))
         return ERR_OK;
+    if (!derived && is_entry)
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         "column %u: '%s' has no entries; give it 'entries: true' in cluster.yml",
+                         word.column, e->name);
     if (!derived)
         return error_set(p->err, ERR_INVALID,
                          "column %u: expected an event with %s; '%s' declares none", word.column,
@@ -84,9 +89,14 @@ enum error_code check_misplaced_field(struct parser *p, const struct schema_even
                          "column %u: expected an enum or number field; '%s' of event '%s' is a "
                          "text, which only the history keeps",
                          name->column, f->name, event->name);
+    if (event->parent && !event->reversal && is_spelt(name, "paid") && !schema_spread_field(event))
+        return error_set(
+            p->err, ERR_UNKNOWN_NAME,
+            "column %u: '%s' has no field 'paid'; give its event 'spread: paid' in cluster.yml",
+            name->column, event->name);
     name_id kin = event->lines ? event->lines : event->parent;
     const struct schema_event *other = kin ? schema_event_by_id(p->schema, kin) : NULL;
-    f = other ? schema_field_by_name(other, name->text) : NULL;
+    f = other ? schema_indexed_field_by_name(other, name->text) : NULL;
     if (!f)
         return ERR_OK;
     return error_set(p->err, ERR_UNKNOWN_NAME,

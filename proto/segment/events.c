@@ -142,6 +142,12 @@ static enum error_code parse_rest(struct parser *p, struct measure_events *e,
 
 static enum error_code check_ever(struct parser *p, const struct measure_events *e, uint32_t column)
 {
+    if (e->period.kind == PERIOD_EVER &&
+        (e->event->reversal == REVERSAL_ENTRY || (e->field && e->field->is_derived)))
+        return error_set(
+            p->err, ERR_INVALID,
+            "column %u: entries and derived fields are kept only within keep_days; write %ud",
+            column, e->event->keep_days);
     if (e->period.kind != PERIOD_EVER ||
         (e->n_wheres == 0 &&
          (e->fold == FOLD_COUNT || e->fold == FOLD_SUM || fold_is_day(e->fold))))
@@ -207,7 +213,8 @@ enum error_code parse_events(struct parser *p, enum events_fold fold, struct ope
         rc = parse_where(p, e);
     if (!rc)
         rc = parse_rest(p, e, ends);
-    if (!rc && e->fold == FOLD_FIRST_VALUE && e->period.kind == PERIOD_KEPT && e->n_wheres == 0)
+    if (!rc && e->fold == FOLD_FIRST_VALUE && e->period.kind == PERIOD_KEPT && e->n_wheres == 0 &&
+        e->event->reversal != REVERSAL_ENTRY)
         rc = span_all_events(p, &m);
     m.n_operands = e->period.kind == PERIOD_OWN ? 2 : 0;
     if (!rc)

@@ -85,7 +85,7 @@ enum error_code parser_take_name(struct parser *p, const char *expected, struct 
 enum error_code parser_take_field(struct parser *p, const struct schema_event *event,
                                   const char *expected, struct token *out)
 {
-    if (p->token.keyword != KEYWORD_NONE && schema_field_by_name(event, p->token.text)) {
+    if (p->token.keyword != KEYWORD_NONE && schema_indexed_field_by_name(event, p->token.text)) {
         p->token.keyword = KEYWORD_NONE;
         p->has_bare_keyword = true;
     }

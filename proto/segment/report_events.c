@@ -21,26 +21,22 @@ static enum error_code refuse_order_field(struct parser *p, uint32_t column,
                                           const struct schema_event *of,
                                           const struct schema_field *field)
 {
-    if (of->reversal)
-        return error_set(p->err, ERR_INVALID,
-                         "column %u: '%s' does not have its order's '%s'; report the orders, whose "
-                         "sums are net of it",
-                         column, of->name, field->name);
-    return error_set(
-        p->err, ERR_INVALID,
-        "column %u: '%s' does not have its order's '%s'; declare it under lines: in cluster.yml "
-        "too, and send it with each line; for older orders, use export --history --lines",
-        column, of->name, field->name);
+    return error_set(p->err, ERR_INVALID,
+                     "column %u: '%s' does not have its order's '%s'; list it under 'carry' in "
+                     "cluster.yml, or %s",
+                     column, of->name, field->name,
+                     of->reversal ? "report the orders"
+                                  : "declare it under lines: and send it with each line");
 }
 
 /* The enum field of this name that `of` lacks and its order has, or NULL. */
 static const struct schema_field *find_order_field(const struct parser *p,
                                                    const struct schema_event *of, struct bytes name)
 {
-    if (!of->parent || schema_field_by_name(of, name))
+    if (!of->parent || schema_indexed_field_by_name(of, name))
         return NULL;
     const struct schema_field *f =
-        schema_field_by_name(schema_event_by_id(p->schema, of->parent), name);
+        schema_indexed_field_by_name(schema_event_by_id(p->schema, of->parent), name);
     return f && f->type == FIELD_ENUM ? f : NULL;
 }
 
@@ -225,7 +221,7 @@ enum error_code report_events_add_hint(struct report_reading *r, const struct to
         return error_set(p->err, ERR_UNKNOWN_NAME,
                          "column %u: 'people' needs --of; without it, 'count' counts the members",
                          name->column);
-    if (of && (token_is_word(name, "day") || schema_field_by_name(of, name->text)))
+    if (of && (token_is_word(name, "day") || schema_indexed_field_by_name(of, name->text)))
         return error_set(p->err, ERR_UNKNOWN_NAME,
                          "column %u: unknown trait; did you mean %s.%.*s?", name->column, of->name,
                          (int)name->text.len, (const char *)name->text.data);
@@ -262,7 +258,7 @@ static enum error_code parse_where(struct parser *p, struct measure_events *e)
     const struct schema_field *of_order = find_order_field(p, e->event, p->token.text);
     if (lexer_peek(&p->lexer, 1).kind == TOKEN_DOT)
         return parser_invalid(p, p->token.column, "expected a field's name without its event");
-    if (token_is_word(&p->token, "day") && !schema_field_by_name(e->event, p->token.text))
+    if (token_is_word(&p->token, "day") && !schema_indexed_field_by_name(e->event, p->token.text))
         return parser_invalid(p, p->token.column, "expected a field; choose days with --during");
     return of_order ? refuse_order_field(p, p->token.column, e->event, of_order)
                     : parse_conditions(p, e);

@@ -25,13 +25,16 @@ __attribute__((format(printf, 2, 3))) static void note(struct gather *g, const c
     a->n_notes += a->notes[a->n_notes].len > 0;
 }
 
-static void note_kept_days(struct gather *g, const struct schema_event *e)
+/* `field` may be NULL. */
+static void note_kept_days(struct gather *g, const struct schema_event *e,
+                           const struct schema_field *field)
 {
+    bool is_derived = e->reversal == REVERSAL_ENTRY || (field && field->is_derived);
     note(g,
          "a measure of '%s' has no window, so it covers only the last %u days "
-         "(keep_days); write %ud to confirm that, or 'ever' for a count, sum or avg of "
-         "all time",
-         e->name, e->keep_days, e->keep_days);
+         "(keep_days); write %ud to confirm that%s",
+         e->name, e->keep_days, e->keep_days,
+         is_derived ? "" : ", or 'ever' for a count, sum or avg of all time");
 }
 
 /* The catalogue has checked that references end, and that they expand to a bounded size. */
@@ -39,7 +42,7 @@ static bool on_term(void *ctx, const struct expr *e)
 {
     struct gather *g = ctx;
     if ((e->kind == EXPR_COUNT || e->kind == EXPR_SUM) && e->window_days == 0)
-        note_kept_days(g, e->event);
+        note_kept_days(g, e->event, e->field);
     const struct expr *saved = e->kind == EXPR_SEGMENT && g->catalogue && !g->grant
                                    ? catalogue_expr(g->catalogue, e->name)
                                    : NULL;
@@ -75,7 +78,7 @@ static void note_own_window(struct gather *g, const struct measure *m)
 static bool on_measure(void *ctx, const struct measure *m)
 {
     if (m->kind == MEASURE_EVENTS && m->events.period.kind == PERIOD_KEPT)
-        note_kept_days(ctx, m->events.event);
+        note_kept_days(ctx, m->events.event, m->events.field);
     if (m->kind == MEASURE_EVENTS && m->events.period.kind == PERIOD_OWN)
         note_own_window(ctx, m);
     return true;
@@ -101,7 +104,7 @@ void notes_take_measure(struct gather *g, const struct measure *m)
 void notes_take_field(struct gather *g, const struct expr_field *f)
 {
     if (f->window_days == 0)
-        note_kept_days(g, f->event);
+        note_kept_days(g, f->event, f->field);
 }
 
 void notes_take_definition(struct gather *g)
@@ -116,11 +119,41 @@ void notes_take_definition(struct gather *g)
         notes_take_measure(g, m);
 }
 
+static bool has_total(const struct report *r, const struct schema_field *field)
+{
+    for (size_t i = 0; field && i < r->n_totals; i++) {
+        if (r->totals[i].measure && r->totals[i].measure->events.field == field)
+            return true;
+    }
+    return false;
+}
+
+/* Lines follow their order in the schema. */
+static void note_discounts(struct gather *g, const struct report *r)
+{
+    const struct schema_event *e = r->of->events.event;
+    const struct schema_field *paid = schema_spread_field(e);
+    const struct bytes amount = bytes_of_str("amount");
+    if (!e->parent || e->reversal || !schema_field_by_name(e - 1, amount) ||
+        !has_total(r, schema_field_by_name(e, amount)) || has_total(r, paid))
+        return;
+    if (paid)
+        note(g, "%s.amount is before the order's discount; the field '%s' has what was paid",
+             e->name, paid->name);
+    else
+        note(g,
+             "%s.amount is before the order's discount; for what was paid, give the event 'spread: "
+             "paid' in cluster.yml",
+             e->name);
+}
+
 void notes_take_report(struct gather *g, const struct report *r)
 {
     if (r->of && r->of->events.period.kind == PERIOD_KEPT)
         note(g, "without --during, the report covers only the last %u days of '%s' (keep_days)",
              r->of->events.event->keep_days, r->of->events.event->name);
+    if (r->of)
+        note_discounts(g, r);
     for (size_t k = 0; k < r->n_keys; k++) {
         if (r->keys[k].by == REPORT_BY_FIELD)
             note(g,

@@ -1,4 +1,5 @@
 #include "doubts.h"
+#include "derived.h"
 #include "points.h"
 #include "runs.h"
 #include "stamp.h"
@@ -379,6 +380,14 @@ static uint32_t doubts_of_record(struct machine *m, struct effect_event *e)
     return doubts | doubt_if(earns_before_opening(m, e), DOUBT_EARNED_BEFORE_OPENING);
 }
 
+/* A backfill says that it brings the past. */
+static bool changes_closed_month(struct machine *m, const struct effect_event *e)
+{
+    const struct records_plan *plan = e->plan;
+    return plan && plan->is_kept && !e->command->is_backfill &&
+           derived_changes_closed_month(m, plan->has_was ? &plan->was : NULL, &plan->now);
+}
+
 uint32_t doubts_of_event(struct machine *m, struct effect_event *e)
 {
     uint32_t doubts = 0;
@@ -388,6 +397,8 @@ uint32_t doubts_of_event(struct machine *m, struct effect_event *e)
         e->debt = e->has_counted ? new_debt(m, e, NULL, NULL) : 0;
     else if (!runs_is_step(m, e->record->event))
         doubts = doubts_of_record(m, e);
+    if (m->o.schema->has_paid_key)
+        doubts |= doubt_if(changes_closed_month(m, e), DOUBT_CLOSED_MONTH);
     if (e->has_counted && (e->level_since || e->command->adds_balance))
         doubts |= doubts_of_stored_orders(m, e);
     return doubts | doubt_if(e->debt > 0, DOUBT_DEBTS);

@@ -2,6 +2,8 @@
  *
  * An event without a key counts in a cell of its fragment. If it has a sheet too, it is emitted
  * singly, and the cell without it. So a whole profile gives the rows that its events gave. */
+#include "derived.h"
+#include "order_entries.h"
 #include "records.h"
 
 #include <base/hash.h>
@@ -15,8 +17,8 @@ static bool keeps_singles(const struct machine *m, const struct schema_event *e)
     return e && e->history_days > 0 && machine_rules(m) >= RULES_MEASURES;
 }
 
-static void emit_row(struct machine *m, one_id member, const struct schema_event *e,
-                     struct index_event *row, const struct behaviour_field *fields, size_t n)
+static inline void set_declared(const struct schema_event *e, struct index_event *row,
+                                const struct behaviour_field *fields, size_t n)
 {
     for (size_t i = 0; i < e->n_fields; i++) {
         for (size_t k = 0; k < n; k++) {
@@ -25,11 +27,68 @@ static void emit_row(struct machine *m, one_id member, const struct schema_event
             row->fields[i].present = true;
             row->fields[i].text = fields[k].text;
             row->fields[i].sum = fields[k].number;
+            break;
         }
     }
+}
+
+static void put_row(struct machine *m, one_id member, const struct schema_event *e,
+                    const struct index_event *row)
+{
     struct index_op op = {
         .kind = INDEX_EVENT, .member = member, .name = e->id, .on = true, .event = row};
     m->o.emit(m->o.emit_ctx, &op);
+}
+
+/* An order without a key is a sale that never changes. */
+static void emit_plain_sale(struct machine *m, one_id member, const struct schema_event *order,
+                            const struct index_event *of_order)
+{
+    const struct schema_event *e = schema_reversal_of(m->o.schema, order->id, REVERSAL_ENTRY);
+    struct index_event row = {
+        .day = of_order->day, .count = of_order->count, .second = of_order->second};
+    if (!e)
+        return;
+    for (size_t i = 0; i < schema_n_indexed(e); i++) {
+        if (i != ENTRY_FIELD_KIND)
+            row.fields[i] =
+                of_order->fields[schema_any_field_by_id(order, e->fields[i].id) - order->fields];
+    }
+    row.fields[ENTRY_FIELD_KIND].present = true;
+    row.fields[ENTRY_FIELD_KIND].text = bytes_of_str(ENTRY_SALE);
+    put_row(m, member, e, &row);
+}
+
+/* A line without a sheet has no known order, so it bears no discount. */
+__attribute__((cold)) static void derive_from_row(struct machine *m, one_id member,
+                                                  const struct schema_event *e,
+                                                  struct index_event *row)
+{
+    if (!e->parent)
+        emit_plain_sale(m, member, e, row);
+    else if (schema_spread_field(e))
+        row->fields[e->n_fields] =
+            row->fields[schema_field_by_name(e, bytes_of_str("amount")) - e->fields];
+}
+
+static void emit_row(struct machine *m, one_id member, const struct schema_event *e,
+                     struct index_event *row, const struct behaviour_field *fields, size_t n)
+{
+    set_declared(e, row, fields, n);
+    if (e->is_deriving)
+        derive_from_row(m, member, e, row);
+    put_row(m, member, e, row);
+}
+
+void emit_derived(struct machine *m, one_id member, const struct schema_event *e,
+                  const struct behaviour *b, struct index_event *row)
+{
+    row->day = b->day;
+    row->count = b->count;
+    row->second = emit_second_of(b->ts);
+    set_declared(e, row, b->fields, b->n_fields);
+    if (m->o.emit)
+        put_row(m, member, e, row);
 }
 
 void emit_behaviour(struct machine *m, one_id member, const struct behaviour *b, bool has_sheet)
@@ -167,7 +226,7 @@ static wide_t *taken_of(struct share *s, const struct behaviour_field *f)
 }
 
 /* False: no cell counts it. The cell has expired, or is another person's. */
-static bool emit_share(struct emission *x, uint64_t owner, const struct behaviour *b)
+static bool take_share(struct emission *x, uint64_t owner, const struct behaviour *b)
 {
     struct share *s = find_share(x, cell_hash(owner, b->event, b->day, b->fields, b->n_fields));
     if (!s || s->count < 1)
@@ -178,7 +237,6 @@ static bool emit_share(struct emission *x, uint64_t owner, const struct behaviou
         if (taken)
             *taken += b->fields[i].number;
     }
-    emit_behaviour(x->m, x->member, b, true);
     return true;
 }
 
@@ -186,10 +244,17 @@ static bool emit_share(struct emission *x, uint64_t owner, const struct behaviou
 static void emit_version(struct emission *x, struct sheet one, uint64_t owner)
 {
     struct standing s = standing_of(&one, &x->m->scratch);
+    struct derived d = {0};
+    if (s.n_lines > 0 && derived_applies(x->m->o.schema, s.event))
+        d = derived_of(x->m->o.schema, &s, &x->m->scratch);
     for (size_t line = 0; s.state == STANDING_STANDS && line <= s.n_lines; line++) {
         struct behaviour b = standing_behaviour(&s, line, 1);
-        if (!emit_share(x, owner, &b) && behaviour_drop_enums(&b))
-            (void)emit_share(x, owner, &b);
+        if (!take_share(x, owner, &b) && !(behaviour_drop_enums(&b) && take_share(x, owner, &b)))
+            continue;
+        if (d.standing && line > 0)
+            derived_emit_line(x->m, x->member, &d, line - 1, &b);
+        else
+            emit_behaviour(x->m, x->member, &b, true);
     }
 }
 

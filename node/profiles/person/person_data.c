@@ -94,7 +94,7 @@ static void take_row(void *person, const struct index_op *op)
     if (!rows)
         rows = add_rows(p, op->name);
     const struct index_event *from = op->event;
-    size_t n = rows->event->n_fields;
+    size_t n = schema_n_indexed(rows->event);
     struct person_row *row = arena_must(&p->arena, sizeof *row + n * sizeof *row->fields);
     *row = (struct person_row){.next = rows->first,
                                .day = from->day,

@@ -1,4 +1,5 @@
 #include "filing.h"
+#include "derived.h"
 #include "points.h"
 #include "reversals.h"
 #include "searched.h"
@@ -200,6 +201,10 @@ static struct bytes reversals_respanned(struct book *b, struct bytes facts, name
 
 static void emit_standing(struct machine *m, one_id member, const struct standing *s, int sign)
 {
+    if (derived_applies(m->o.schema, s->event)) {
+        derived_emit(m, member, s, sign);
+        return;
+    }
     for (size_t i = 0; member && m->o.emit && s->state == STANDING_STANDS && i <= s->n_lines; i++) {
         struct behaviour b = standing_behaviour(s, i, sign);
         emit_behaviour(m, member, &b, true);
@@ -298,9 +303,13 @@ struct bytes filing_put(struct filing *f, const struct sheet *was, struct sheet 
     if (has_lots(&after))
         book_set_covered(&f->book);
     forgetting_expect(m, filing_expiry_day(m->o.schema, now));
-    if (standing_counts_the_same(&before, &after))
-        return bytes_of(NULL, 0);
-    return count_change(f, &before, &after);
+    if (!standing_counts_the_same(&before, &after))
+        return count_change(f, &before, &after);
+    if (derived_applies(m->o.schema, now->event) && !derived_is_same(m, &before, &after)) {
+        derived_emit(m, f->member, &before, -1);
+        derived_emit(m, f->member, &after, 1);
+    }
+    return bytes_of(NULL, 0);
 }
 
 uint64_t filing_add(struct filing *f, const struct sheet *s)

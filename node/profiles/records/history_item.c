@@ -1,4 +1,5 @@
 #include "history_item.h"
+#include "derived.h"
 #include "record.h"
 #include "standing.h"
 
@@ -46,13 +47,28 @@ static struct line_message name_fields(const struct schema_event *e, struct byte
     return out;
 }
 
-static void name_lines(const struct schema_event *of_lines, const struct standing *s,
-                       struct arena *arena, struct history_item *out)
+/* A share takes the room that name_fields has left for a key. */
+static void name_shares(const struct schema_field *f, struct derived d, struct history_item *out)
 {
+    decimal_t share;
+    for (size_t i = 0; i < out->n_lines; i++) {
+        struct line_message *line = &out->lines[i];
+        if (derived_share(&d, i, &share))
+            line->fields[line->n_fields++] = (struct named_value){
+                .name = bytes_of_str(f->name), .type = VALUE_REAL, .real = real_of(share)};
+    }
+}
+
+static void name_lines(const struct schema *schema, const struct standing *s, struct arena *arena,
+                       struct history_item *out)
+{
+    const struct schema_event *of_lines = schema_event_by_id(schema, s->line_event);
     out->lines = arena_must(arena, s->n_lines * sizeof *out->lines);
     out->n_lines = s->n_lines;
     for (size_t i = 0; i < s->n_lines; i++)
         out->lines[i] = name_fields(of_lines, bytes_of(NULL, 0), s->lines[i], arena);
+    if (of_lines->is_deriving && schema_spread_field(of_lines))
+        name_shares(schema_spread_field(of_lines), derived_of(schema, s, arena), out);
 }
 
 /* --- counters --- */
@@ -153,7 +169,7 @@ struct history_item history_item_of(const struct schema *schema, const struct sc
         out.rate = real_of(best->rate);
     }
     if (standing.n_lines > 0 && e->lines == standing.line_event)
-        name_lines(schema_event_by_id(schema, e->lines), &standing, arena, &out);
+        name_lines(schema, &standing, arena, &out);
     if (standing.n_counters > 0)
         name_counters(schema, &standing, arena, &out);
     if (standing.n_refunds > 0)

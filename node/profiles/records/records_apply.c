@@ -1,3 +1,4 @@
+#include "derived.h"
 #include "layers.h"
 #include "points.h"
 #include "records.h"
@@ -70,8 +71,14 @@ bool records_add_lines(struct machine *m, one_id member, uint64_t handle, struct
     for (size_t i = 0; i < s.n_lines; i++)
         lines[i] = standing_behaviour(&s, i + 1, 1);
     bool is_whole = behaviour_add(m, handle, f, lines, s.n_lines);
-    for (size_t i = 0; i < s.n_lines; i++)
-        emit_behaviour(m, member, &lines[i], has_sheet);
+    if (has_sheet && derived_applies(m->o.schema, s.event)) {
+        struct derived d = derived_of(m->o.schema, &s, &m->scratch);
+        for (size_t i = 0; i < s.n_lines; i++)
+            derived_emit_line(m, member, &d, i, &lines[i]);
+    } else {
+        for (size_t i = 0; i < s.n_lines; i++)
+            emit_behaviour(m, member, &lines[i], has_sheet);
+    }
     for (size_t i = 0; cells && i < s.n_lines; i++)
         notes_put_cell(m, cells, &lines[i]);
     return is_whole;

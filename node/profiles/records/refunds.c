@@ -478,6 +478,7 @@ struct refunds_result refunds_apply(struct standing *s, struct arena *arena)
     }
     deal_taken(s, repaid + r.gross - amount_in(&r, s->fields), arena);
     lower_counters(&r);
+    out.n_lines = s->n_lines;
     out.lines = drop_gone_lines(&r, arena);
     out.named = r.named;
     out.has_no_goods = r.bought > 0 && goods_left(&r) == 0;

@@ -11,7 +11,7 @@ struct refunds_result {
     /* The order's own lines, then those of each exchange. One that is gone is empty. They share
      * their values with the standing's lines. */
     const struct record_values *lines;
-    size_t n_own_lines;
+    size_t n_lines, n_own_lines;
     const wide_t *named; /* by counter: the points that refunds have named; -1: none has */
 };
 

@@ -7,6 +7,7 @@
 #include <proto/earning.h>
 
 #include <assert.h>
+#include <stdlib.h>
 
 /* --- reading --- */
 
@@ -127,7 +128,7 @@ static bool find_counter(const struct version *v, name_id id, bool is_earned, si
 static int64_t earned_on_rest(const struct standing *s, const struct refunds_result *left,
                               size_t counter)
 {
-    struct earning_used used = {.n = 0};
+    struct earning_used used = {.lines = left->lines, .n_lines = left->n_lines};
     struct earning_basis b = basis_of(s);
     if (left->has_no_goods)
         return 0;
@@ -142,6 +143,7 @@ static int64_t earned_on_rest(const struct standing *s, const struct refunds_res
         if (v->is_exchange && find_counter(v, s->counters[counter].id, true, &place))
             sum += earning_sum(v->terms, place, &b);
     }
+    free(used.shares);
     return earning_points(sum);
 }
 

@@ -258,7 +258,7 @@ static void apply_event(struct core *c, const struct index_op *op, uint32_t ordi
     uint32_t tuple[EVENT_FIELDS_MAX] = {0};
     struct metric_row row = {.count = op->event->count};
     uint32_t lacks = (1u << x->n_sums) - 1;
-    for (size_t i = 0; i < e->schema->n_fields; i++) {
+    for (size_t i = 0, n = schema_n_indexed(e->schema); i < n; i++) {
         if (!op->event->fields[i].present)
             continue;
         if (x->enum_of[i] >= 0) {

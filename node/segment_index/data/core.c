@@ -121,6 +121,9 @@ static void move_columns(const struct core *from, struct core *to)
             to->events[i].schema = to->events[i].metric.event = &to->schema->events[i];
             *old = (struct event_index){.schema = old->schema};
             metric_init(&old->metric, old->schema, false);
+        } else { /* new entries cover stored orders */
+            to->events[i].is_refilling =
+                schema_changes_event(from->schema, &to->schema->events[i], to->has_measures);
         }
     }
 }
@@ -268,9 +271,9 @@ void core_expire(struct core *c, int32_t today)
 int core_sum_column(const struct event_index *e, name_id field)
 {
     size_t k = 0;
-    while (k < e->schema->n_fields && e->schema->fields[k].id != field)
+    while (k < schema_n_indexed(e->schema) && e->schema->fields[k].id != field)
         k++;
-    return k == e->schema->n_fields ? -1 : e->metric.sum_of[k];
+    return k == schema_n_indexed(e->schema) ? -1 : e->metric.sum_of[k];
 }
 
 size_t core_level_of(const struct schema *s, int64_t value)

@@ -13,7 +13,7 @@ void metric_init(struct metric *x, const struct schema_event *event, bool has_si
     *x = (struct metric){.event = event, .kept_from = INT32_MIN, .has_singles = has_singles};
     for (size_t i = 0; i < EVENT_FIELDS_MAX; i++)
         x->enum_of[i] = x->sum_of[i] = -1;
-    for (size_t i = 0; i < event->n_fields; i++) {
+    for (size_t i = 0; i < schema_n_indexed(event); i++) {
         if (event->fields[i].type == FIELD_ENUM)
             x->enum_of[i] = (int8_t)x->n_enums++;
         else if (event->fields[i].summed)
@@ -23,7 +23,7 @@ void metric_init(struct metric *x, const struct schema_event *event, bool has_si
 
 int metric_field_place(const struct metric *x, const struct schema_field *f)
 {
-    for (size_t i = 0; f && i < x->event->n_fields; i++)
+    for (size_t i = 0; f && i < schema_n_indexed(x->event); i++)
         if (x->event->fields[i].id == f->id)
             return (int)i;
     return -1;

@@ -93,8 +93,9 @@ void refill_begin(struct core *c, const struct schema *next)
             empty_trait(c, core_trait(c, next->traits[i].id));
     }
     for (size_t i = 0; i < next->n_events; i++) {
-        if (schema_changes_event(c->schema, &next->events[i], c->has_measures))
-            empty_event(c, core_event(c, next->events[i].id), &next->events[i]);
+        struct event_index *e = core_event(c, next->events[i].id);
+        if (e && schema_changes_event(c->schema, &next->events[i], c->has_measures))
+            empty_event(c, e, &next->events[i]);
     }
 }
 

@@ -24,7 +24,7 @@ uint64_t file_schema_digest(const struct core *c)
         if (c->has_measures)
             buf_put_u32(&b, e->history_days);
         buf_put_varint(&b, e->n_fields);
-        for (size_t k = 0; k < e->n_fields; k++) {
+        for (size_t k = 0; k < schema_n_indexed(e); k++) {
             buf_put_u32(&b, e->fields[k].id);
             buf_put_u8(&b, (uint8_t)e->fields[k].type);
             buf_put_u8(&b, e->fields[k].summed);

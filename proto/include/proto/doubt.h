@@ -21,6 +21,7 @@ enum doubt {
     DOUBT_EARNED_BEFORE_OPENING,
     DOUBT_UNMARKED,
     DOUBT_OLD_SPEND,
+    DOUBT_CLOSED_MONTH,
     /* The importer finds the rest. */
     DOUBT_NO_KEY,
     DOUBT_EQUAL_ROW,

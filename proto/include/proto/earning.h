@@ -11,7 +11,8 @@
 enum earning_base {
     EARNING_FIXED,    /* `gives` */
     EARNING_OF_FIELD, /* a number of the event */
-    EARNING_OF_LINES  /* the sum of a number of its lines */
+    EARNING_OF_LINES, /* the sum of a number of its lines */
+    EARNING_OF_SHARES /* the sum of their shares (proto/shares.h); needs RULES_PAID */
 };
 /* How near a day is to a birthday. A nearer one also meets a term that asks for less. */
 enum earning_birthday { EARNING_ANY_DAY, EARNING_IN_MONTH, EARNING_ON_DAY };
@@ -61,6 +62,10 @@ struct earning_used {
     uint32_t rules[2 * EARN_RULES_MAX];
     decimal_t amounts[2 * EARN_RULES_MAX];
     size_t n;
+    /* The lines of the order and of all its exchanges. Those of each basis lie within them. */
+    const struct record_values *lines;
+    size_t n_lines;
+    decimal_t *shares; /* of these lines, once a term has needed them; the caller frees it */
 };
 
 /* The values that terms apply to. Money is in the schema's currency. */

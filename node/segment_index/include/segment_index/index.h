@@ -116,7 +116,7 @@ struct index_event {
     int32_t count;  /* may be negative */
     int64_t second; /* since 1970; 0: unknown, as in the sum of a day's events without history */
     /* Per field in the schema's order of the event: an enum's value or a number's sum (millionths).
-     * n_fields is that of the schema's event. */
+     * There are schema_n_indexed of them. */
     struct {
         struct bytes text;
         int64_t sum;

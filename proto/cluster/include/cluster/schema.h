@@ -132,9 +132,10 @@ struct schema_field {
     const char *name;
     name_id id;
     enum field_type type;
-    bool summed;    /* a metric sum(field) is kept */
-    bool is_money;  /* a number of type `money`, or one that is called `amount` */
-    bool is_charge; /* a part of `amount` that is not goods, such as shipping */
+    bool summed;     /* a metric sum(field) is kept */
+    bool is_money;   /* a number of type `money`, or one that is called `amount` */
+    bool is_charge;  /* a part of `amount` that is not goods, such as shipping */
+    bool is_derived; /* from `spread`, `carry` or `entries`: no message has it */
 };
 
 /* The lines of `order` are the event `order.line`. It follows its parent in the schema's array. */
@@ -144,10 +145,14 @@ struct schema_field {
  * events in the schema's array, and have rows only under RULES_PROGRAMME. */
 #define REFUND_SUFFIX ".refund"
 #define VOID_SUFFIX ".void"
-enum reversal { REVERSAL_NONE, REVERSAL_REFUND, REVERSAL_VOID };
+/* With `entries`, `order.entry` stands among them. It has rows, but no totals, first or last. */
+#define ENTRY_SUFFIX ".entry"
+enum reversal { REVERSAL_NONE, REVERSAL_REFUND, REVERSAL_VOID, REVERSAL_ENTRY };
+/* The places of an entry's own fields. The carried ones follow. */
+enum { ENTRY_FIELD_AMOUNT, ENTRY_FIELD_KIND };
 /* A reversal's id is not the hash of its name, so a shard finds it without the schema. */
 name_id schema_reversal_id(name_id parent, enum reversal kind);
-/* `order` for `order`, `order.line`, `order.refund` and `order.void`. */
+/* `order` for `order`, `order.line`, `order.refund`, `order.void` and `order.entry`. */
 struct bytes schema_event_stem(struct bytes name);
 
 /* The built-in event that records the steps of automations, its name in a cluster that used the
@@ -208,7 +213,18 @@ struct schema_event {
     size_t n_earn;
     bool is_searched; /* by the last part of its key */
     bool is_passive;  /* by One-ID, it keeps nobody through the undo of an import */
+    /* See docs/reference/paid.md. Derived fields follow the `n_fields` declared ones. */
+    uint8_t n_derived;
+    bool is_deriving; /* it has one of the three keys, or is the lines of an event that has */
 };
+
+/* The fields that the index has, and that expressions may name. */
+static inline size_t schema_n_indexed(const struct schema_event *e)
+{
+    return e->n_fields + e->n_derived;
+}
+/* The field of `spread` in the lines `e`. NULL: there is none. */
+const struct schema_field *schema_spread_field(const struct schema_event *e);
 
 /* Joins the parts of a key (docs/reference/orders.md). `scopes` has the trimmed value of each of
  * the event's scopes; an empty one stands for its default. If all have their default, the result
@@ -276,6 +292,7 @@ struct schema {
     uint32_t n_searched;  /* namespaces, traits and events */
     bool has_search_key;  /* also as `false`; it needs RULES_SEARCH */
     bool has_passive_key; /* likewise RULES_WITHDRAWALS */
+    bool has_paid_key;    /* `spread`, `carry` or `entries`; likewise RULES_PAID */
 };
 
 /* Builds the look-up tables in `arena`, which must outlive the schema. False: out of memory. Only
@@ -290,6 +307,11 @@ const struct schema_trait *schema_trait_by_id(const struct schema *s, name_id id
 const struct schema_event *schema_event_by_name(const struct schema *s, struct bytes name);
 const struct schema_event *schema_event_by_id(const struct schema *s, name_id id);
 const struct schema_field *schema_field_by_name(const struct schema_event *e, struct bytes name);
+/* Also finds derived fields. */
+const struct schema_field *schema_indexed_field_by_name(const struct schema_event *e,
+                                                        struct bytes name);
+const struct schema_event *schema_reversal_of(const struct schema *s, name_id parent,
+                                              enum reversal kind);
 /* These two scan. */
 const struct schema_consent *schema_consent_by_name(const struct schema *s, struct bytes name);
 const struct schema_consent *schema_consent_by_id(const struct schema *s, name_id id);

@@ -1,0 +1,194 @@
+#include "derived.h"
+#include "order_entries.h"
+#include "reversals.h"
+
+#include <base/clock.h>
+#include <proto/shares.h>
+
+#include <assert.h>
+
+/* A month's last orders come with the next day's file. */
+enum { CLOSING_DAYS = 1 };
+
+/* --- fields --- */
+
+static struct record_values sent_fields(const struct standing *s, struct arena *arena)
+{
+    struct standing read = {0};
+    if (s->best)
+        standing_read(&(struct version){.fields = s->best->v.fields}, arena, &read);
+    return read.fields;
+}
+
+/* Refunds may have removed fields, which moves the others. */
+static uint32_t charges_of(const struct standing *s, struct record_values sent)
+{
+    uint32_t bits = 0;
+    for (size_t i = 0; i < s->fields.n; i++) {
+        const struct record_value *v = record_values_find(sent, s->fields.items[i].id);
+        bits |= v ? (s->best->v.charges >> (v - sent.items) & 1) << i : 0;
+    }
+    return bits;
+}
+
+struct derived derived_of(const struct schema *schema, const struct standing *s,
+                          struct arena *arena)
+{
+    assert(s->best);
+    const struct schema_event *line = schema_event_by_id(schema, s->line_event);
+    struct derived d = {.standing = s, .sent = sent_fields(s, arena)};
+    if (s->n_lines == 0 || !line || !schema_spread_field(line))
+        return d;
+    decimal_t *shares = arena_must(arena, s->n_lines * sizeof *shares);
+    shares_spread(s->fields, charges_of(s, d.sent), s->lines, s->n_lines, shares);
+    d.shares = shares;
+    return d;
+}
+
+bool derived_share(const struct derived *d, size_t line, decimal_t *out)
+{
+    assert(line < d->standing->n_lines);
+    if (!d->shares)
+        return false;
+    *out = d->shares[line];
+    name_id amount = name_id_of(NAME_FIELD, bytes_of_str("amount"));
+    return record_values_find(d->standing->lines[line], amount) != NULL;
+}
+
+/* Empty: the order has none. */
+static struct bytes enum_of(struct record_values sent, const struct schema_field *f)
+{
+    const struct record_value *v = record_values_find(sent, f->id);
+    return v && v->type == FIELD_ENUM ? v->text : bytes_of(NULL, 0);
+}
+
+static size_t first_carried(const struct schema_event *e)
+{
+    return e->n_fields + (e->reversal == REVERSAL_ENTRY || schema_spread_field(e));
+}
+
+/* --- rows --- */
+
+static void emit_carrying(struct machine *m, one_id member, const struct derived *d,
+                          const struct schema_event *e, const struct behaviour *b,
+                          struct index_event *row)
+{
+    for (size_t i = first_carried(e); i < schema_n_indexed(e); i++) {
+        row->fields[i].text = enum_of(d->sent, &e->fields[i]);
+        row->fields[i].present = row->fields[i].text.len > 0;
+    }
+    emit_derived(m, member, e, b, row);
+}
+
+void derived_emit_line(struct machine *m, one_id member, const struct derived *d, size_t line,
+                       const struct behaviour *b)
+{
+    const struct schema_event *e = schema_event_by_id(m->o.schema, b->event);
+    struct index_event row = {0};
+    decimal_t share;
+    if (!e)
+        return;
+    if (derived_share(d, line, &share)) {
+        row.fields[e->n_fields].present = true;
+        row.fields[e->n_fields].sum = share * b->count;
+    }
+    emit_carrying(m, member, d, e, b, &row);
+}
+
+static void emit_part(struct machine *m, one_id member, const struct derived *d, struct behaviour b)
+{
+    const struct schema_event *e = schema_event_by_id(m->o.schema, b.event);
+    if (e)
+        emit_carrying(m, member, d, e, &b, &(struct index_event){0});
+}
+
+static void emit_entries(struct machine *m, one_id member, const struct derived *d, int sign)
+{
+    const struct schema_event *e =
+        schema_reversal_of(m->o.schema, d->standing->event, REVERSAL_ENTRY);
+    if (!e)
+        return;
+    struct order_entries all = order_entries_of(d->standing, &m->scratch);
+    for (size_t i = 0; i < all.n; i++) {
+        const struct order_entry *item = &all.items[i];
+        struct behaviour b = {.ts = item->ts, .day = item->day, .count = sign};
+        struct index_event row = {0};
+        row.fields[ENTRY_FIELD_AMOUNT].present = row.fields[ENTRY_FIELD_KIND].present = true;
+        row.fields[ENTRY_FIELD_AMOUNT].sum = item->amount * sign;
+        row.fields[ENTRY_FIELD_KIND].text = bytes_of_str(item->kind);
+        emit_carrying(m, member, d, e, &b, &row);
+    }
+}
+
+void derived_emit(struct machine *m, one_id member, const struct standing *s, int sign)
+{
+    if (!member || !m->o.emit || !s->best)
+        return;
+    struct derived d = derived_of(m->o.schema, s, &m->scratch);
+    if (s->state == STANDING_STANDS)
+        emit_part(m, member, &d, standing_behaviour(s, 0, sign));
+    for (size_t i = 0; s->state == STANDING_STANDS && i < s->n_lines; i++) {
+        struct behaviour b = standing_behaviour(s, i + 1, sign);
+        derived_emit_line(m, member, &d, i, &b);
+    }
+    for (size_t i = 0; i < s->n_reversals; i++)
+        emit_part(m, member, &d, reversals_behaviour(&s->reversals[i], sign));
+    emit_entries(m, member, &d, sign);
+}
+
+/* --- changes --- */
+
+bool derived_is_same(struct machine *m, const struct standing *a, const struct standing *b)
+{
+    if (!a->best || !b->best) /* one has no rows, so neither has */
+        return true;
+    return bytes_equal(a->best->v.fields, b->best->v.fields) &&
+           a->best->v.charges == b->best->v.charges &&
+           order_entries_are_equal(order_entries_of(a, &m->scratch),
+                                   order_entries_of(b, &m->scratch));
+}
+
+static wide_t sum_of_month(struct order_entries all, int32_t day)
+{
+    int32_t from = clock_month_start(day, 0), end = clock_month_start(day, 1);
+    wide_t sum = 0;
+    for (size_t i = 0; i < all.n; i++)
+        sum += all.items[i].day >= from && all.items[i].day < end ? all.items[i].amount : 0;
+    return sum;
+}
+
+static bool carries_the_same(const struct schema_event *e, struct record_values a,
+                             struct record_values b)
+{
+    for (size_t i = first_carried(e); i < schema_n_indexed(e); i++) {
+        if (!bytes_equal(enum_of(a, &e->fields[i]), enum_of(b, &e->fields[i])))
+            return false;
+    }
+    return true;
+}
+
+bool derived_changes_closed_month(struct machine *m, const struct sheet *was,
+                                  const struct sheet *now)
+{
+    const struct schema_event *e = schema_reversal_of(m->o.schema, now->event, REVERSAL_ENTRY);
+    int32_t open = clock_month_start(m->today - CLOSING_DAYS, 0);
+    struct arena *scratch = &m->scratch;
+    if (!e || (!was && sheet_timing(now)->day >= open))
+        return false;
+    struct standing before = {.state = STANDING_AWAITED}, after = standing_of(now, scratch);
+    if (was)
+        before = standing_of(was, scratch);
+    struct order_entries had = order_entries_of(&before, scratch),
+                         has = order_entries_of(&after, scratch);
+    bool has_moved =
+        !carries_the_same(e, sent_fields(&before, scratch), sent_fields(&after, scratch));
+    for (size_t i = 0; i < had.n + has.n; i++) {
+        int32_t day = i < had.n ? had.items[i].day : has.items[i - had.n].day;
+        if (day >= open || (int64_t)day + e->keep_days <= m->today)
+            continue;
+        wide_t sum = sum_of_month(has, day);
+        if (sum != sum_of_month(had, day) || (has_moved && sum != 0))
+            return true;
+    }
+    return false;
+}

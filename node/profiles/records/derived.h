@@ -1,0 +1,39 @@
+/* What the schema's `spread`, `carry` and `entries` derive from a standing
+ * (docs/reference/paid.md). Only the index and reads get it, so no stored fact depends on these
+ * keys. */
+#ifndef PROFILES_DERIVED_H
+#define PROFILES_DERIVED_H
+
+#include "machine_internal.h"
+#include "standing.h"
+
+/* Has the event one of the keys? */
+static inline bool derived_applies(const struct schema *schema, name_id event)
+{
+    const struct schema_event *e = schema->has_paid_key ? schema_event_by_id(schema, event) : NULL;
+    return e && e->is_deriving;
+}
+
+struct derived {
+    const struct standing *standing;
+    struct record_values sent; /* the order's fields before any refund */
+    const decimal_t *shares;   /* by line; NULL: the event has no `spread` */
+};
+
+/* `s` has a best version. The result borrows it, and lives in `arena`. */
+struct derived derived_of(const struct schema *schema, const struct standing *s,
+                          struct arena *arena);
+/* False: there is no `spread`, or the line (from 0) has no amount. */
+bool derived_share(const struct derived *d, size_t line, decimal_t *out);
+/* Emits `b`, which is that line, with its derived fields. */
+void derived_emit_line(struct machine *m, one_id member, const struct derived *d, size_t line,
+                       const struct behaviour *b);
+/* Emits all rows of a record. `sign` is 1, or -1 to take them back. */
+void derived_emit(struct machine *m, one_id member, const struct standing *s, int sign);
+/* For standings that count the same: are their derived rows sure to be the same too? */
+bool derived_is_same(struct machine *m, const struct standing *a, const struct standing *b);
+/* Do the entries of a closed month have another sum, for any carried values? `was` may be NULL. */
+bool derived_changes_closed_month(struct machine *m, const struct sheet *was,
+                                  const struct sheet *now);
+
+#endif

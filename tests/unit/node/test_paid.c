@@ -1,0 +1,353 @@
+/* `spread`, `carry` and `entries`, from the schema to the index. */
+#include "imports_rig.h"
+
+#include <base/hash.h>
+#include <base/rng.h>
+#include <cluster/rules.h>
+#include <cluster/schema_version.h>
+#include <proto/doubt.h>
+#include <proto/shares.h>
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+enum { SEEDS = 25, MESSAGES = 14, MESSAGE_LEN = 256, LINES = 9, CENT = 10000 };
+enum { CLOSED_AGO = 10 }; /* it is 2026-11-10, so October ended that many days ago */
+
+#define SCHEMA(more)                                                                               \
+    "timezone: UTC\n"                                                                              \
+    "identities: [{name: order, limit: 1000}]\n"                                                   \
+    "traits: [{name: points, type: counter}]\n"                                                    \
+    "currency: CNY\n"                                                                              \
+    "rates: {USD: 7.123457}\n"                                                                     \
+    "events: {order: {keep_days: 90, history_days: 90, metrics: [count, sum(amount)],\n"           \
+    "  fields: {no: text, amount: number, shipping: money, category: enum, shop: enum,\n"          \
+    "           a: enum, b: enum, c: enum, kind: enum}, charges: [shipping],\n"                    \
+    "  lines: {sku: enum, category: enum, qty: number, amount: number},\n  " more "}}\n"
+#define EARN "earn: [{counter: points, of: line.paid, rate: 1, from: 2026-01-01, where: sku != T}]"
+
+static const char YAML[] =
+    "cluster: paid\n"
+    "data: ./data\n"
+    "shards: 6\n"
+    "security: none\n"
+    "replicas: 1\n"
+    "nodes: [{id: 1, listen: \"tcp://127.0.0.1:7101\"}]\n"
+    "routers: [{id: 1, listen: \"tcp://127.0.0.1:7001\"}]\n" SCHEMA(
+        "key: no, spread: paid, carry: [shop, category], entries: true, " EARN);
+
+static int setup(void **state)
+{
+    return records_setup_from(state, YAML, RULES_NEWEST);
+}
+
+#define assert_one(condition) assert_int_equal(count(w, condition), 1)
+#define assert_paid(sku, sum) assert_one("sum(order.line.paid where sku = \"" sku "\") = " sum)
+#define assert_months(october, november)                                                           \
+    assert_one("sum(order.entry.amount, last_month) = " october                                    \
+               " and sum(order.entry.amount, this_month) = " november)
+#define assert_told(is_told, ...)                                                                  \
+    assert_int_equal(send_event(w, __VA_ARGS__).doubts >> DOUBT_CLOSED_MONTH & 1, is_told)
+#define FOOD "| sku=F category=food qty=2 amount=200 "
+#define TOBACCO "| sku=T category=tobacco qty=1 amount=200 "
+
+/* --- the schema --- */
+
+static void test_mistakes_are_named(void **state)
+{
+    static const char *const CASES[][2] = {
+        {SCHEMA("spread: paid"), "expected a 'key'"},
+        {SCHEMA("key: no, spread: true"), "write 'spread: paid'"},
+        {SCHEMA("key: no, spread: qty"), "has a field 'qty' already"},
+        {SCHEMA("key: no, carry: [shipping]"), "a field of type enum"},
+        {SCHEMA("key: no, carry: [shop, shop]"), "has a field 'shop' already"},
+        {SCHEMA("key: no, carry: [kind], entries: true"), "has a field 'kind' already"},
+        {SCHEMA("key: no, carry: [shop, a, b, c], spread: paid"), "at most 8"},
+        {SCHEMA("key: no, " EARN), "expected 'spread: paid'"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        struct schema_version *v = NULL;
+        struct error err;
+        assert_int_equal(schema_version_open(1, bytes_of_str(CASES[i][0]), &v, &err), ERR_CONFIG);
+        if (!strstr(err.msg, CASES[i][1]))
+            fail_msg("%s", err.msg);
+    }
+}
+
+static void test_the_keys_wait_for_their_rules(void **state)
+{
+    assert_int_equal(world_setup_with(state, YAML), 0);
+    struct world *w = *state;
+    struct command c = {
+        .type = COMMAND_SCHEMA, .content = w->config->schema_text, .rules = RULES_PAID - 1};
+    assert_int_equal(world_run_at(w, 0, &c).error, ERR_CONFLICT);
+    c.rules = RULES_PAID;
+    assert_int_equal(world_run_at(w, 0, &c).status, REPLY_OK);
+}
+
+/* --- shares --- */
+
+static void test_shares_add_up_and_never_exceed_a_line(void **state)
+{
+    static const uint64_t UNITS[] = {1, 37, CENT, UINT64_C(1000000000000000)};
+    struct record_value total = {.id = name_id_of(NAME_FIELD, bytes_of_str("amount"))};
+    (void)state;
+    for (uint64_t seed = 1; seed <= 5000; seed++) {
+        struct rng rng = rng_of_seed(seed);
+        struct record_value amounts[LINES];
+        struct record_values lines[LINES];
+        decimal_t shares[LINES];
+        uint64_t unit = UNITS[seed % 4];
+        size_t n = 1 + rng_below(&rng, LINES);
+        wide_t listed = 0, sum = 0;
+        total.number = (decimal_t)(rng_below(&rng, 9000) * unit);
+        for (size_t i = 0; i < n; i++) {
+            amounts[i] = total;
+            amounts[i].number = (decimal_t)(rng_below(&rng, 3000) * unit);
+            lines[i] = (struct record_values){&amounts[i], 1};
+            listed += amounts[i].number;
+        }
+        shares_spread((struct record_values){&total, 1}, 0, lines, n, shares);
+        wide_t goods = listed < total.number ? listed : total.number;
+        for (size_t i = 0; i < n && listed > 0; i++) {
+            wide_t off = shares[i] - amounts[i].number * goods / listed;
+            assert_true(shares[i] >= 0 && shares[i] <= amounts[i].number);
+            assert_true(off >= -CENT && off <= CENT && (unit < CENT || shares[i] % CENT == 0));
+            sum += shares[i];
+        }
+        assert_true(sum == goods);
+    }
+}
+
+static void test_shares_follow_refunds_and_exchanges(void **state)
+{
+    struct world *w = *state;
+    SEND("1 | no=A amount=312 shipping=12 " FOOD TOBACCO);
+    assert_paid("F", "150");
+    assert_int_equal(balance(w, 1), 150);
+    SEND("1 | no=A exchange=E amount=0 | sku=T qty=-1 | sku=N qty=1 amount=400");
+    assert_paid("N", "200");
+    assert_int_equal(balance(w, 1), 300);
+    SEND("1 | no=A refund=R | sku=F");
+    assert_paid("N", "200");
+    assert_int_equal(balance(w, 1), 200);
+    world_check(w);
+}
+
+static void test_coupons_return_receipts_and_currencies(void **state)
+{
+    struct world *w = *state;
+    SEND("1 | no=A " FOOD TOBACCO "| sku=C amount=-100");
+    SEND("1 | no=B amount=-90 | sku=R amount=-100");
+    SEND("1 | no=C amount=1 currency=USD | sku=U amount=1 | sku=V amount=1");
+    assert_paid("F", "150");
+    assert_paid("R", "-90");
+    assert_paid("U", "3.563457");
+    assert_one("sum(order.line.paid) = sum(order.amount)");
+    world_check(w);
+}
+
+static void test_orders_without_a_key_are_covered(void **state)
+{
+    struct world *w = *state;
+    SEND("1 id=a | shop=north amount=300 " FOOD TOBACCO);
+    assert_one("sum(order.line.paid where sku = \"F\" and shop = \"north\") = 150");
+    assert_int_equal(balance(w, 1), 150);
+    w->options.book_bytes_max = 2; /* the next one gets no sheet */
+    world_reopen(w);
+    SEND("1 id=b | shop=north amount=30 | sku=X amount=40");
+    assert_paid("X", "40");
+    assert_one("sum(order.entry.amount where shop = \"north\" and kind = \"sale\") = 330");
+    world_check(w);
+}
+
+/* --- entries --- */
+
+static void test_a_void_order_follows_its_shop_and_day(void **state)
+{
+    struct world *w = *state;
+    SEND("1 ago=20 | no=A shop=north amount=100 updated=1");
+    SEND("1 | no=A void=true");
+    assert_months("100", "-100");
+    assert_told(true, "1 ago=20 | no=A shop=south amount=100 updated=2");
+    assert_one("count(order.void where shop = \"south\") = 1");
+    assert_told(true, "1 ago=2 | no=A shop=south amount=100 updated=3");
+    assert_months("0", "0");
+    world_check(w);
+}
+
+static void test_only_changes_of_a_closed_month_are_told(void **state)
+{
+    struct world *w = *state;
+    assert_told(true, "1 ago=20 | no=A amount=400 updated=1 " FOOD TOBACCO);
+    assert_told(false, "1 ago=20 | no=A amount=400 a=sent updated=2 " FOOD TOBACCO);
+    assert_told(false, "1 | no=A exchange=E | sku=T amount=-200 | sku=N amount=250");
+    assert_told(false, "1 | no=A refund=R amount=70");
+    assert_months("400", "-20");
+    assert_one("sum(order.entry.amount where kind = \"exchange\") = 50");
+    assert_told(true, "1 ago=15 | no=A refund=S amount=5");
+    assert_told(true, "1 | no=A refund=S void=true");
+    assert_told(true, "1 | no=A amount=390 updated=3 " FOOD TOBACCO);
+    assert_months("390", "-20");
+    go_to_day(w, date("2026-12-01"));
+    assert_told(false, "1 ago=1 | no=B amount=1");
+}
+
+static void test_a_refund_outlasts_its_sale(void **state)
+{
+    struct world *w = *state;
+    SEND("1 ago=88 | no=A shop=north amount=1000");
+    SEND("1 | no=A refund=R amount=400");
+    pass_days(w, 30);
+    world_check(w); /* also expires the index */
+    assert_one("sum(order.entry.amount where shop = \"north\") = -400");
+    assert_one("first(order.entry) = 2026-11-10 and first(order.entry.kind) = \"refund\"");
+}
+
+static void test_a_huge_order_adds_up_without_a_replay(void **state)
+{
+    static const char LINE[] = "|sku=S amount=1";
+    struct world *w = *state;
+    struct buf lines = {0};
+    for (int i = 0; i < 800; i++)
+        buf_put(&lines, LINE, strlen(LINE));
+    SEND("1 ago=20 | no=A amount=900 %.*s", (int)lines.len, (const char *)lines.data);
+    SEND("1 | no=A refund=S amount=30");
+    SEND("1 ago=15 | no=A refund=R %.*s", (int)lines.len, (const char *)lines.data);
+    buf_free(&lines);
+    assert_months("100", "-30");
+}
+
+/* --- random orders --- */
+
+/* The first two are the sales, and the first half lies in October. */
+static void draw_message(struct world *w, struct rng *rng, unsigned i, char *out)
+{
+    static const char *const CHANGES[][2] = {{"refund", "amount=33.33"},
+                                             {"refund", "amount=170"},
+                                             {"refund", "shipping=5"},
+                                             {"refund", "| sku=F qty=1"},
+                                             {"refund", "| sku=F"},
+                                             {"refund", "| sku=T"},
+                                             {"refund", ""},
+                                             {"exchange", "| sku=T qty=-1 | sku=N amount=260"},
+                                             {"exchange", "| sku=F qty=-1 | sku=T amount=20"}};
+    enum { N = sizeof CHANGES / sizeof *CHANGES };
+    unsigned pick = (unsigned)rng_below(rng, N + 1), number = (unsigned)rng_below(rng, 100);
+    int ago = (int)rng_below(rng, CLOSED_AGO) + (i < MESSAGES / 2 ? CLOSED_AGO : 0);
+    if (i < 2)
+        (void)snprintf(
+            out, MESSAGE_LEN,
+            "ago=25 | no=A%u shop=s%u amount=3%02u.07 shipping=9 currency=%s " FOOD TOBACCO, i, i,
+            number, pick % 2 ? "USD" : "CNY");
+    else if (pick == N)
+        (void)snprintf(out, MESSAGE_LEN, "| no=A%u void=true updated=%d", i % 2,
+                       (today(w) - ago - date("2026-01-01")) * 24 * 60);
+    else
+        (void)snprintf(out, MESSAGE_LEN, "ago=%d | no=A%u %s=R%u-%u %s", ago, i % 2,
+                       CHANGES[pick][0], number, i, CHANGES[pick][1]);
+}
+
+struct month {
+    one_id member;
+    name_id event;
+    int32_t last_day;
+    uint64_t digest;
+};
+
+static void add_entry(void *ctx, const struct index_op *op)
+{
+    struct month *m = ctx;
+    if (op->kind != INDEX_EVENT || op->member != m->member || op->name != m->event ||
+        op->event->day > m->last_day)
+        return;
+    uint64_t hash = (uint64_t)op->event->second;
+    for (size_t i = 0; i < EVENT_FIELDS_MAX; i++)
+        hash = hash64_seed(op->event->fields[i].text, hash + (uint64_t)op->event->fields[i].sum);
+    m->digest += hash;
+}
+
+static uint64_t entries_until(struct world *w, unsigned person, int ago)
+{
+    struct month m = {.member = world_view(w, 0, id_of(w, person))->id,
+                      .event = schema_reversal_id(w->schema->events[0].id, REVERSAL_ENTRY),
+                      .last_day = today(w) - ago};
+    machine_rebuild(w->machines[shard_of_profile(w, m.member)], add_entry, &m);
+    return m.digest;
+}
+
+/* world_check compares the live index with one that is filled from the profiles. */
+static void assert_sound(struct world *w)
+{
+    assert_int_equal(
+        count(w, "sum(order.entry.amount) != sum(order.amount) or "
+                 "sum(order.entry.amount where shop = \"s0\") != sum(order.amount where shop = "
+                 "\"s0\") or "
+                 "sum(order.line.paid) > least(sum(order.amount), sum(order.line.amount))"),
+        0);
+    world_check(w);
+}
+
+/* Person 1 gets October and then November. Two others share all, shuffled, and then merge. */
+static void run_seed(struct world *w, uint64_t seed)
+{
+    char messages[MESSAGES][MESSAGE_LEN];
+    unsigned other = seed % 2 ? 3 : 2 + WORLD_SHARDS;
+    struct rng rng = rng_of_seed(seed);
+    for (unsigned i = 0; i < MESSAGES; i++)
+        draw_message(w, &rng, i, messages[i]);
+    for (size_t i = 0; i < MESSAGES / 2; i++)
+        SEND("1 %s", messages[i]);
+    uint64_t october = entries_until(w, 1, CLOSED_AGO);
+    assert_int_not_equal(october, 0);
+    for (size_t i = MESSAGES / 2; i < MESSAGES; i++) {
+        assert_told(false, "1 %s", messages[i]);
+        assert_true(entries_until(w, 1, CLOSED_AGO) == october);
+    }
+    for (size_t i = (size_t)2 * MESSAGES; i-- > 0;) {
+        const char *message = messages[i < MESSAGES ? i : rng_below(&rng, MESSAGES)];
+        SEND("%u %s", rng_below(&rng, 2) ? 2 : other, message);
+    }
+    uint64_t alone = entries_until(w, 2, 0);
+    assert_sound(w);
+    SEND("2 %u id=link", other);
+    assert_true(entries_until(w, 1, 0) == entries_until(w, 2, 0));
+    assert_sound(w);
+    unlink_people(w, 2, other);
+    assert_true(entries_until(w, 2, 0) == alone);
+    assert_sound(w);
+}
+
+static void test_a_closed_month_stays_in_any_order_of_arrival(void **state)
+{
+    for (unsigned seed = 1; seed <= setting("PAID_SEEDS", SEEDS); seed++) {
+        print_message("seed %u\n", seed);
+        run_seed(*state, seed);
+        assert_int_equal(world_teardown(state), 0);
+        assert_int_equal(setup(state), 0);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_mistakes_are_named),
+        cmocka_unit_test_teardown(test_the_keys_wait_for_their_rules, world_teardown),
+        cmocka_unit_test(test_shares_add_up_and_never_exceed_a_line),
+        TEST(test_shares_follow_refunds_and_exchanges),
+        TEST(test_coupons_return_receipts_and_currencies),
+        TEST(test_orders_without_a_key_are_covered),
+        TEST(test_a_void_order_follows_its_shop_and_day),
+        TEST(test_only_changes_of_a_closed_month_are_told),
+        TEST(test_a_refund_outlasts_its_sale),
+        TEST(test_a_huge_order_adds_up_without_a_replay),
+        TEST(test_a_closed_month_stays_in_any_order_of_arrival),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
