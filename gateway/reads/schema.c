@@ -107,6 +107,22 @@ static void emit_earns(struct emit *e, const struct schema *s, const struct sche
     emit_end(e);
 }
 
+static void emit_derived(struct emit *e, const struct schema *s, const struct schema_event *event)
+{
+    const struct schema_field *share = event->lines ? schema_spread_field(event + 1) : NULL;
+    const struct schema_event *voids = schema_reversal_of(s, event->id, REVERSAL_VOID);
+    if (share)
+        emit_string(e, "spread", share->name);
+    if (schema_reversal_of(s, event->id, REVERSAL_ENTRY))
+        emit_bool(e, "entries", true);
+    if (!voids || voids->n_derived == 0)
+        return;
+    emit_array(e, "carry");
+    for (size_t i = voids->n_fields; i < schema_n_indexed(voids); i++)
+        emit_string(e, NULL, voids->fields[i].name);
+    emit_end(e);
+}
+
 static void emit_events(struct emit *e, const struct schema *s, const struct grant *g)
 {
     emit_array(e, "events");
@@ -127,6 +143,8 @@ static void emit_events(struct emit *e, const struct schema *s, const struct gra
             emit_key_parts(e, event);
         if (event->n_earn > 0)
             emit_earns(e, s, event, g);
+        if (event->is_deriving)
+            emit_derived(e, s, event);
         emit_end(e);
     }
     emit_end(e);

@@ -81,6 +81,10 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       'If the balance includes these spends, undo the import.',
     (n: string) => `${n} 笔订单早于客户的期初余额，但仍扣除了积分。如果期初余额已扣除这些积分，请撤销导入。`,
   ],
+  closed_month: [
+    (n: string) => `Rows that changed the entries of a closed month: ${n}. Report that month again.`,
+    (n: string) => `${n} 行改变了已结月份的流水，请重新出具该月报表。`,
+  ],
   no_key: [
     (n: string) =>
       `Rows without a number that have counted: ${n}. ` +
