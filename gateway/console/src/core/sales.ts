@@ -41,17 +41,24 @@ export function orderFigures(order: SchemaEvent): SalesFigure[] {
 }
 
 export function lineFigures(order: SchemaEvent): SalesFigure[] {
+  const paid = order.spread && `sum(${quoted(order.name)}.line.${quoted(order.spread)})`;
   const sumOf = (pattern: RegExp): string | undefined => {
     const field = order.lines.find(({ name, type }) => type === 'number' && pattern.test(name));
     return field && `sum(${quoted(order.name)}.line.${quoted(field.name)})`;
   };
   return present([
-    ['revenue', sumOf(/^(amount|total|paid|revenue|金额)$/i)],
+    ['revenue', paid ?? sumOf(/^(amount|total|paid|revenue|金额)$/i)],
     ['quantity', sumOf(/^(qty|quantity|数量)$/i)],
     ['buyers', 'people'],
     ['lines', 'count'],
   ]);
 }
+
+export const entryFigures = (order: SchemaEvent): SalesFigure[] =>
+  present([
+    ['revenue', `sum(${quoted(order.name)}.entry.amount)`],
+    ['buyers', 'people'],
+  ]);
 
 export const columnsOf = (figures: SalesFigure[]): string => figures.map(({ column }) => column).join(', ');
 

@@ -19,6 +19,9 @@ const fields = texts({
   line: ['Line', '明细'],
   refund: ['Refund', '退款'],
   void: ['Cancellation', '取消'],
+  entry: ['Entry', '流水'],
+  kind: ['Kind', '类型'],
+  paid: ['Paid', '实付金额'],
   shop: ['Shop', '店铺'],
   channel: ['Channel', '渠道'],
   guide: ['Guide', '导购'],
@@ -103,6 +106,7 @@ const VALUES: Record<string, object> = {
     console: '控制台',
     automation: '自动化',
   },
+  kind: { sale: '销售', refund: '退款', void: '取消', exchange: '换货补款' },
   outcome: { done: '已执行', skipped: '已跳过', control: '对照组' },
   group: { treated: '实验组', control: '对照组' },
   state: { open: '进行中', ended: '已结束' },
@@ -121,13 +125,17 @@ export const consentName = (name: string): string =>
 const namespaceLabel = (name: string): string | undefined => (name === 'order' ? undefined : ownLabel(name));
 export const namespaceName = (name: string): string => namespaceLabel(name) ?? textOf(namespaces, name);
 
+/** A carried field has the labels of its order's field. */
+const ofOrder = (path: string): string => path.replace(/\.(refund|void|entry)\./, '.');
+
 /** Of a trait or an event, or of a field such as order.line.sku, without its event's name. */
-export const fieldName = (path: string): string => ownLabel(path) ?? textOf(fields, lastOf(path));
+export const fieldName = (path: string): string =>
+  ownLabel(path) ?? ownLabel(ofOrder(path)) ?? textOf(fields, lastOf(path));
 
 /** `path` is that of a trait or a field, or `level`, `tag` or `channel`, also in the plural. */
 export function valueName(path: string, value: string): string {
   const of = path.replace(/^(tag|channel)s$/, '$1');
-  const own = ownLabel(`${of}.${value}`) ?? ownLabel(`${lastOf(of)}.${value}`);
+  const own = ownLabel(`${of}.${value}`) ?? ownLabel(`${ofOrder(of)}.${value}`) ?? ownLabel(`${lastOf(of)}.${value}`);
   return own ?? (isChinese() ? textOf({ ...VALUES[lastOf(of)] }, value) : value);
 }
 

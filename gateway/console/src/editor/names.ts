@@ -59,7 +59,7 @@ export const pendingOf = ({ schema }: Names): string[] =>
   schema.traits.filter((trait) => trait.pending_days).map(({ name }) => name);
 
 export interface Behaviour {
-  /** As it is written: `order`, `order.line`, `order.refund` or `order.void`. */
+  /** As it is written: `order`, `order.line`, `order.refund`, `order.void` or `order.entry`. */
   path: string;
   /** Those that expressions can read. */
   fields: EventField[];
@@ -79,10 +79,18 @@ export const behavioursOf = ({ schema }: Names): Behaviour[] =>
     const amount = event.fields
       .filter(({ name, type }) => name === 'amount' && type === 'number')
       .map((field) => ({ ...field, summed: true }));
+    const carried = event.fields.filter(({ name }) => event.carry?.includes(name));
+    const lines: EventField[] = [
+      ...event.lines,
+      ...(event.spread ? [{ name: event.spread, type: 'number' as const, summed: true }] : []),
+      ...carried.filter(({ name }) => !event.lines.some((own) => own.name === name)),
+    ];
+    const entry: EventField[] = [...amount, { name: 'kind', type: 'enum', summed: false }, ...carried];
     return [
       of(path, event.fields),
-      ...(event.lines.length > 0 ? [of(`${path}.line`, event.lines)] : []),
-      ...(event.key ? ['refund', 'void'] : []).map((kind) => of(`${path}.${kind}`, amount)),
+      ...(event.lines.length > 0 ? [of(`${path}.line`, lines)] : []),
+      ...(event.key ? ['refund', 'void'] : []).map((kind) => of(`${path}.${kind}`, [...amount, ...carried])),
+      ...(event.entries ? [of(`${path}.entry`, entry)] : []),
     ];
   });
 

@@ -90,7 +90,7 @@ function subjectOf(names: Names, tokens: Token[]): Subject | undefined {
     if (is(tokens[open - 1], 'first', 'last')) return { name: '', type: 'date' };
     const [fold, inner] = [tokens[open - 1], tokens.slice(open + 1)];
     const behaviour = is(fold, 'top') ? behaviourOf(names, inner) : undefined;
-    return behaviour && fieldOf(behaviour, inner[behaviour.path.endsWith('.line') ? 4 : 2]?.value ?? '');
+    return behaviour && fieldOf(behaviour, inner[behaviour.path.includes('.') ? 4 : 2]?.value ?? '');
   }
   const open = openOf(tokens);
   const behaviour = is(tokens[open - 1], ...FOLDS) ? behaviourOf(names, tokens.slice(open + 1)) : undefined;

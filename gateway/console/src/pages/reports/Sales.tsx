@@ -25,6 +25,14 @@ const t = texts({
     'These are the amounts of the lines, which may differ from those of the orders.',
     '按订单明细统计，合计可能与订单金额不同。',
   ],
+  paid: [
+    'Each line bears its share of the order’s discount. Charges are on no line.',
+    '整单优惠已分摊到各商品，不含运费等附加费用。',
+  ],
+  entry: [
+    'Refunds and cancellations count on their own days, and so do their buyers.',
+    '退款和取消计在发生当天，人数也包含这些会员。',
+  ],
   member: ['Members are in their groups of today.', '分组以会员当前的情况为准。'],
   newness: [
     'A buyer is new in the interval of the first order. A total goes by the whole range.',
@@ -79,7 +87,9 @@ function Drawing({ catalogue, sold }: AnswerProps): JSX.Element | null {
   if (!shown || (!by && !unit)) return null;
   const title = by ? words.title(salesWords[shown.name], by.label) : salesWords[shown.name];
   const parts = (by ? groups.slice(0, -1) : groups).map((one) => ({ ...one, name: nameOf(catalogue, sold, one.key) }));
-  const addsUp = shown.name !== 'average' && (shown.name !== 'buyers' || !by?.field);
+  // Entries may be negative, so they are no parts of a whole.
+  const hasParts = shown.name !== 'average' && by?.kind !== 'entry';
+  const addsUp = hasParts && (shown.name !== 'buyers' || !by?.field);
   return (
     <Card title={title} hint={`${daysName(sold.days)} · ${t.net}`}>
       {unit ? (
@@ -95,7 +105,7 @@ function Drawing({ catalogue, sold }: AnswerProps): JSX.Element | null {
           rows={parts
             .slice(0, GROUPS_FIRST + 1)
             .map(({ name, values }) => ({ label: name, value: values[figure] ?? 0 }))}
-          whole={shown.name === 'average' ? undefined : (groups.at(-1)?.values[figure] ?? 0)}
+          whole={hasParts ? (groups.at(-1)?.values[figure] ?? 0) : undefined}
           write={(value) => written(shown, value)}
         />
       )}
@@ -154,7 +164,7 @@ function Answer(props: AnswerProps): JSX.Element {
       </div>
       <Drawing {...props} />
       <TableCard
-        hint={sold.by && t[sold.by.kind]}
+        hint={sold.by && t[sold.by.kind === 'line' && sold.order.spread ? 'paid' : sold.by.kind]}
         file={`sales-${sold.days.from}-${sold.days.to}.csv`}
         source={(reader) => readSheet(catalogue, sold, reader)}
       >

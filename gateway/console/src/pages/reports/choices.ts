@@ -129,6 +129,11 @@ function totalsOfEvent(event: SchemaEvent, window: string): Pair[] {
     const words = nameOf(event, field);
     return [[`sum${of}`, t.total(words)], ...(event.counted ? [[`avg${of}`, t.average(words)] as Pair] : [])];
   });
+  const derived = [...(event.spread ? [['line', event.spread]] : []), ...(event.entries ? [['entry', 'amount']] : [])];
+  for (const [part = '', field = ''] of derived) {
+    const words = `${nameOf(event, part)} ${menuField(`${event.name}.${part}.${field}`)}`;
+    sums.push([`sum(${quoted(event.name)}.${part}.${quoted(field)}, ${window})`, t.total(words)]);
+  }
   const label = nameOf(event);
   return event.counted ? [[`count(${count} >= 1)`, t.with(label)], [count, t.count(label)], ...sums] : sums;
 }

@@ -1,7 +1,8 @@
 /** Sales by group and by step of time. The cluster computes "others" and each total, because buyers do not add up. */
 import type { Catalogue } from '../../core/catalogue';
 import type { Sheet } from '../../core/csv';
-import { columnsOf, lineFigures, orderFigures, type SalesFigure, salesWords, valuesOf } from '../../core/sales';
+import { columnsOf, entryFigures, lineFigures, orderFigures, salesWords, valuesOf } from '../../core/sales';
+import type { SalesFigure } from '../../core/sales';
 import type { EventField, SchemaEvent } from '../../core/schema';
 import { allOf, anyOf } from '../../editor/joins';
 import { texts } from '../../core/texts';
@@ -19,13 +20,15 @@ const t = texts({
   lines: ['Products', '商品'],
   buyers: ['Buyers', '会员'],
   level: ['Level', '会员等级'],
+  entries: ['Refunds on their own days', '退款计在退款当天'],
+  ofEntry: [(field: string) => `${field} of the entry`, (field: string) => `流水${field}`],
   ofLine: [(field: string) => `${field} of the product`, (field: string) => `商品${field}`],
 });
 
 /** A key of sales. All but `newness` have texts as values. */
 export interface Dimension extends Choice {
-  kind: 'order' | 'line' | 'member' | 'newness';
-  /** Of an order or a line. */
+  kind: 'order' | 'line' | 'entry' | 'member' | 'newness';
+  /** Of an order, a line or an entry. */
   field?: string;
 }
 
@@ -44,11 +47,19 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
       group: t[`${kind}s`],
     };
   };
+  const ofEntry = (name: string): Dimension => ({
+    kind: 'entry',
+    field: quoted(name),
+    text: `${event}.entry.${quoted(name)}`,
+    label: t.ofEntry(fieldName(`${order.name}.entry.${name}`)),
+    group: t.entries,
+  });
   const ofMember = (text: string, label: string): Dimension => ({ kind: 'member', text, label, group: t.buyers });
   const computed = traits.filter(({ type }) => type === 'text').map(({ name }) => name);
   return [
     ...enums(order.fields).map((name) => ofField('order', name)),
     ...enums(order.lines).map((name) => ofField('line', name)),
+    ...(order.entries ? [...(order.carry ?? []), 'kind'] : []).map(ofEntry),
     { ...ofMember(`first(${event})`, salesWords.newness), kind: 'newness' },
     ...(schema.levels.length > 0 ? [ofMember('level', t.level)] : []),
     ...[...enums(schema.traits), ...computed].map((name) => ofMember(quoted(name), fieldName(name))),
@@ -56,7 +67,7 @@ export function dimensionsOf({ schema, traits }: Catalogue, order: SchemaEvent):
 }
 
 export const figuresOf = (order: SchemaEvent, by?: Dimension): SalesFigure[] =>
-  by?.kind === 'line' ? lineFigures(order) : orderFigures(order);
+  by?.kind === 'line' ? lineFigures(order) : by?.kind === 'entry' ? entryFigures(order) : orderFigures(order);
 
 export interface SalesQuestion {
   expr: string;
@@ -85,7 +96,8 @@ export interface Sold extends SalesQuestion {
   groups: SalesGroup[];
 }
 
-const eventOf = ({ order, by }: SalesQuestion): string => `${quoted(order.name)}${by?.kind === 'line' ? '.line' : ''}`;
+const eventOf = ({ order, by }: SalesQuestion): string =>
+  quoted(order.name) + (by?.kind === 'line' || by?.kind === 'entry' ? `.${by.kind}` : '');
 const timeOf = (q: SalesQuestion): string | undefined => q.unit && stepKey(`${eventOf(q)}.day`, q.unit);
 
 const queryOf = (q: SalesQuestion, ...keys: (string | undefined)[]): Query => ({
