@@ -1,5 +1,7 @@
 #include <importer/preview.h>
 
+#include "joiner.h"
+
 #include <base/clock.h>
 #include <base/iso_time.h>
 #include <formats/csv_look.h>
@@ -86,6 +88,7 @@ struct preview_count table_preview(struct table *t, preview_row_cb show, void *c
             show(ctx, row.line, is_refused ? NULL : e, &why);
     }
     csv_events_rewind(t->events, t->csv);
+    joiner_rewind(t);
     tally_close(&t->tally);
     return n;
 }

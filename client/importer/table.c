@@ -1,6 +1,7 @@
 #include <importer/table.h>
 
 #include "change.h"
+#include "joiner.h"
 #include "opt_out.h"
 #include "pause.h"
 
@@ -44,7 +45,8 @@ static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row
 {
     struct error err;
     uint64_t count = 0;
-    enum csv_status status = csv_events_next(t->events, t->csv, may_wait, row, why);
+    enum csv_status status = t->joiner ? joiner_next(t, row, why)
+                                       : csv_events_next(t->events, t->csv, may_wait, row, why);
     t->was_read = status == CSV_ROW;
     if (status == CSV_REFUSED && row->is_footer && t->map.reconciles) {
         static const struct csv_event FOOTER = {
@@ -55,14 +57,19 @@ static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row
     if (status != CSV_ROW)
         return status;
     const struct csv_event *e = *event = csv_events_read(t->events, row, why);
+    if (!e && t->items)
+        csv_join_blame(t->join, row, why);
     if (!e)
         return CSV_REFUSED;
     if (e->record && !row->change && tally_add(&t->tally, e->record, &count, &err) != ERR_OK)
         return fail(&err, why);
     if (count < 2)
         return CSV_ROW;
-    *why = (struct complaint){.reason = "this order is in earlier rows too, and only those count; "
-                                        "sort the file by order number and import it again"};
+    *why = (struct complaint){0};
+    (void)snprintf(why->reason, sizeof why->reason,
+                   "this order is in earlier rows too, and only those count; %s",
+                   t->joiner ? "give each order its own number"
+                             : "sort the file by order number and import it again");
     return CSV_REFUSED;
 }
 
@@ -151,6 +158,20 @@ static void rank_version(struct table *t, struct oneid_event *e, const char *nam
     buf_put(&t->fields, &rank, sizeof rank);
     e->n_fields = t->fields.len / sizeof rank;
     e->fields = (const void *)t->fields.data;
+}
+
+/* An item may change while its order's `updated` stays. The later export then wins by its `seq`. */
+static void rank_export(struct table *t, struct table_event *out)
+{
+    struct oneid_event *e = &out->event;
+    msec_t ms;
+    if (t->rules < RULES_PROGRAMME || !t->map.event || column_map_find(&t->map, COLUMN_SEQ) ||
+        schema_any_field_by_name(t->map.event, bytes_of_str("seq")) ||
+        oneid_find_value(e->fields, e->n_fields, "original") ||
+        !iso_time_parse(bytes_of_str(t->as_of), &ms))
+        return;
+    rank_version(t, e, "seq", ms / 1000);
+    out->sequel.has_seq = true;
 }
 
 /* An original lacks a figure, and must go on losing to complete versions. */
@@ -273,6 +294,9 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         rank_version(t, &out->event, "original", 1);
     else if (e->record && t->corrected_ms) /* new whatever its content, and undoes a void */
         rank_version(t, &out->event, "updated", t->corrected_ms);
+    else if (e->record && t->as_of && t->items &&
+             oneid_find_value(e->event.fields, e->event.n_fields, "updated"))
+        rank_export(t, out);
     else if (e->record && t->as_of)
         date_version(t, &out->event);
     if (e->event.message_id.len == 0 && name_event(t, e, out, &err) != ERR_OK)
@@ -289,7 +313,12 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
     enum csv_status status = table_read(t, true, row, &e, why);
     bool is_early = status == CSV_WAIT && (e = pause_peek(t, row)) != NULL;
     out->was_begun = status == CSV_REFUSED && row->line == t->pause.line;
-    if (status == CSV_REFUSED)
+    if (status == CSV_REFUSED && t->items && row->n_cells > 0 && why->column > 0 &&
+        csv_join_item_column(t->join, why->column - 1) > 0)
+        why->column = 0; /* the order's line has no such cell */
+    if (status == CSV_REFUSED && csv_row_is_item(row))
+        opt_out_plan(t, row, NULL, out);
+    else if (status == CSV_REFUSED)
         opt_out_plan(t, row,
                      t->was_read ? csv_events_read_opt_out(t->events, row)
                                  : csv_events_salvage_opt_out(t->events, row),
@@ -325,11 +354,18 @@ static enum error_code find_head(struct table *t, uint64_t ahead, csv_name_cb is
     return ERR_OK;
 }
 
+enum error_code table_find_head(struct table *t, csv_name_cb is_known, const void *ctx,
+                                struct error *err)
+{
+    return find_head(t, TABLE_SAMPLE, is_known, ctx, err);
+}
+
 enum error_code table_open(struct table *t, struct unpack *input, bool is_converted,
                            struct schema_version *schema, struct error *err)
 {
     bool is_workbook = unpack_is_workbook(input);
     t->input = input;
+    t->is_converted = is_converted;
     t->schema = schema_version_keep(schema);
     enum error_code rc =
         csv_open(is_workbook || is_converted || t->envelope ? "utf-8" : NULL, &t->csv, err);
@@ -442,6 +478,12 @@ enum error_code table_begin(struct table *t, bool corrects, struct error *err)
 {
     if (t->envelope)
         t->head = envelope_head(t->envelope);
+    if (t->map.items.item_column && !t->items && !t->envelope)
+        return error_set(err, ERR_CONFIG,
+                         "the mapping has 'items', and without them the orders would lose their "
+                         "lines; give both files to oneidctl import ORDERS --items ITEMS");
+    if ((t->items || t->sorts) && joiner_open(t, err) != ERR_OK)
+        return err->code;
     if (csv_events_open(&t->map, &t->head, &t->events, err) != ERR_OK)
         return err->code;
     if (t->envelope && begin_changes(t, err) != ERR_OK)
@@ -456,7 +498,7 @@ enum error_code table_begin(struct table *t, bool corrects, struct error *err)
     t->begun_ms = clock_wall_ms();
     t->corrected_ms = corrects ? t->begun_ms : 0;
     t->map_hash = column_map_hash(&t->map) + (uint64_t)t->corrected_ms; /* a new mapping */
-    return ERR_OK;
+    return t->joiner ? joiner_load(t, err) : ERR_OK;
 }
 
 void table_close(struct table *t)
@@ -467,6 +509,7 @@ void table_close(struct table *t)
     reconcile_close(t->reconcile);
     tally_close(&t->tally);
     csv_events_close(t->events);
+    joiner_close(t);
     column_map_close(&t->map);
     csv_close(t->csv);
     schema_version_drop(t->schema);

@@ -79,16 +79,13 @@ static enum error_code take_flag(const char *name, struct bytes value, bool *to,
 static enum error_code read_form(struct errand *a, struct error *err)
 {
     struct bytes sheet = {0}, encoding = {0}, correct = {0}, undo = {0}, as_of = {0};
-    struct bytes backfill = {0}, add_balances = {0};
-    const struct multipart_field fields[] = {{"file", &a->file, &a->file_name},
-                                             {"mapping", &a->mapping, NULL},
-                                             {"sheet", &sheet, NULL},
-                                             {"encoding", &encoding, NULL},
-                                             {"correct", &correct, NULL},
-                                             {"undo", &undo, NULL},
-                                             {"backfill", &backfill, NULL},
-                                             {"add_balances", &add_balances, NULL},
-                                             {"as_of", &as_of, NULL}};
+    struct bytes backfill = {0}, add_balances = {0}, expect = {0};
+    const struct multipart_field fields[] = {
+        {"file", &a->file, &a->file_name}, {"mapping", &a->mapping, NULL},
+        {"sheet", &sheet, NULL},           {"encoding", &encoding, NULL},
+        {"correct", &correct, NULL},       {"undo", &undo, NULL},
+        {"backfill", &backfill, NULL},     {"add_balances", &add_balances, NULL},
+        {"expect", &expect, NULL},         {"as_of", &as_of, NULL}};
     a->keeps_undo = true;
     if (multipart_read(a->type, a->body, fields, sizeof fields / sizeof *fields, err) ||
         take_text("sheet", sheet, a->sheet, sizeof a->sheet, err) ||
@@ -99,6 +96,8 @@ static enum error_code read_form(struct errand *a, struct error *err)
         take_flag("add_balances", add_balances, &a->adds_balances, err) ||
         take_flag("undo", undo, &a->keeps_undo, err))
         return ERR_INVALID;
+    if (expect.len > 0 && expected_parse(expect, &a->expected, err) != ERR_OK)
+        return error_wrap(err, "expect");
     if (a->mapping.len >= TABLE_MAP_MAX)
         return error_set(err, ERR_TOO_LARGE, "mapping: expected less than 1 MiB");
     return a->file.data ? ERR_OK : error_set(err, ERR_INVALID, "file: missing");
@@ -138,6 +137,7 @@ enum error_code errand_reopen(struct errand *a)
     table_close(&a->table);
     a->table.tally.memory_max = TALLY_MAX;
     a->table.rules = a->rules;
+    a->table.expected = a->expected;
     a->table.is_restricted = a->grant != NULL;
     a->table.as_of = a->as_of[0] ? a->as_of : NULL;
     enum error_code rc = open_input(a, &a->err);

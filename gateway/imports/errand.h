@@ -57,6 +57,7 @@ struct errand {
     struct oneid_result *schema, *automations; /* the latter may be NULL */
     bool shows_automations;
     char sheet[256], encoding[64], as_of[64];
+    struct expected expected;
     struct schema_version *version;
     struct unpack *unpack;
     pthread_t thread;

@@ -303,13 +303,18 @@ static void take_turn(void *run)
 
 /* --- beginning and ending --- */
 
+static bool has_first_pass(const struct errand *a)
+{
+    return a->table.map.reconciles || a->table.expected.has_amount;
+}
+
 static void prepare(struct errand *a)
 {
     if (a->err.code == ERR_OK && a->mapping.len == 0)
         (void)error_set(&a->err, ERR_INVALID, "mapping: missing; /v1/imports/preview proposes one");
     if (a->err.code != ERR_OK || errand_take_map(a, a->mapping, false) != ERR_OK)
         return;
-    if (!a->table.map.reconciles)
+    if (!has_first_pass(a))
         a->err.code = reconcile_start(&a->table, &a->err);
     else if (errand_pass(a) == ERR_OK)
         (void)errand_reread(a);
@@ -322,11 +327,14 @@ static void refuse_file(struct errand *a, const struct reconciliation *found)
 {
     char message[1024];
     struct emit e;
+    size_t n = reconciled_count_enforced(found, a->table.map.reconciles);
+    const struct reconciled_stop *first = found->stops;
+    while (!reconciled_is_enforced(first, a->table.map.reconciles))
+        first++;
     (void)snprintf(message, sizeof message,
                    "nothing was imported: the file has %zu open %s; settle %s in the mapping, as "
                    "`reconciliation.stops` says. The first: %s",
-                   found->n_stops, found->n_stops == 1 ? "stop" : "stops",
-                   found->n_stops == 1 ? "it" : "them", found->stops[0].text);
+                   n, n == 1 ? "stop" : "stops", n == 1 ? "it" : "them", first->text);
     emit_init(&e, exchange_out(a->x));
     emit_object(&e, NULL);
     emit_object(&e, "error");
@@ -384,14 +392,14 @@ static void start_sending(struct errand *a)
 static void on_learnt(struct errand *a)
 {
     const struct reconciliation *found = NULL;
-    if (a->err.code == ERR_OK && a->table.map.reconciles) {
+    if (a->err.code == ERR_OK && has_first_pass(a)) {
         found = reconcile_result(a->table.reconcile);
         if (!found)
             (void)error_set(&a->err, ERR_NOMEM, "out of memory");
     }
     if (a->is_cancelled)
         errand_abandon(a);
-    else if (found && found->n_stops > 0)
+    else if (found && reconciled_count_enforced(found, a->table.map.reconciles) > 0)
         refuse_file(a, found);
     else
         start_sending(a);

@@ -295,7 +295,69 @@ static void show_sums(struct section *s, const struct reconciliation *r)
     }
 }
 
-static void show_totals(FILE *out, const struct reconciliation *r)
+static void put_label(FILE *out, const char *label, const char *path)
+{
+    (void)fprintf(out, "%s: ", label);
+    if (path) {
+        put_whole(out, bytes_of_str(path));
+        (void)fputs(": ", out);
+    }
+}
+
+static void put_count(FILE *out, const char *mark, const char *what, struct csv_join_count count,
+                      const char *table)
+{
+    if (count.rows > 0)
+        (void)fprintf(out, "%s  %s: %" PRIu64 ", first in line %" PRIu64 " of the %s\n", mark, what,
+                      count.rows, count.line, table);
+}
+
+static void put_items(FILE *out, const char *mark, const struct csv_join_counts *n)
+{
+    (void)fprintf(out, "%sitems: ", mark);
+    put_rows(out, n->items.rows);
+    (void)fputs("\n", out);
+    put_count(out, mark, "replaced by a later row of their key", n->repeated, "items");
+    put_count(out, mark, "void or left out", n->dropped, "items");
+    put_count(out, mark, "without an order", n->no_order, "items");
+    put_count(out, mark, "orders without items", n->no_items, "orders");
+    put_count(out, mark, "copies and older versions of orders", n->repeated_orders, "orders");
+}
+
+static void put_orders(FILE *out, decimal_t money, uint64_t n)
+{
+    put_money(out, money);
+    (void)fprintf(out, " in %" PRIu64 " order%s", n, n == 1 ? "" : "s");
+}
+
+/* The lines that a preview and a summary share. Each begins with `mark`. */
+static void put_notes(FILE *out, const char *mark, const char *path, const struct reconciliation *r)
+{
+    if (r->items)
+        put_items(out, mark, r->items);
+    if (r->expected.matches) {
+        (void)fprintf(out, "%sexpected total: matches, ", mark);
+        put_orders(out, r->expected.amount, r->expected.orders);
+        if (r->expected.without_buyer != 0) {
+            (void)fputs("; of that, ", out);
+            put_money(out, r->expected.without_buyer);
+            (void)fputs(" has no buyer and does not come in", out);
+        }
+        (void)fputs("\n", out);
+    }
+    if (r->old.orders == 0)
+        return;
+    (void)fputs(mark, out);
+    put_label(out, "older than keep_days", path);
+    put_orders(out, r->old.money, r->old.orders);
+    (void)fprintf(out,
+                  ". Windows and sales reports cover only %" PRIu32 " days\n"
+                  "%s  To include them, raise keep_days and history_days in the schema before the "
+                  "import\n",
+                  r->old.keep_days, mark);
+}
+
+void findings_show_totals(FILE *out, const struct reconciliation *r)
 {
     struct section s;
     section_begin(&s, out, "Totals", "<  >  >  ");
@@ -321,6 +383,7 @@ static void show_totals(FILE *out, const struct reconciliation *r)
     }
     if (r->is_partial)
         (void)fputs("# The file has too many identities or keys to compare them all.\n", out);
+    put_notes(out, "# ", NULL, r);
 }
 
 static void show_refusals(FILE *out, const struct reconciliation *r)
@@ -335,7 +398,7 @@ static void show_refusals(FILE *out, const struct reconciliation *r)
     (void)grid_end(&s.grid);
 }
 
-void findings_show(FILE *out, const struct reconciliation *r)
+static void show_details(FILE *out, const struct reconciliation *r)
 {
     show_statuses(out, r);
     show_skipped(out, r);
@@ -343,7 +406,19 @@ void findings_show(FILE *out, const struct reconciliation *r)
     show_groups(out, r);
     show_fresh(out, r);
     show_refusals(out, r);
-    show_totals(out, r);
+}
+
+void findings_show(FILE *out, const struct reconciliation *r)
+{
+    show_details(out, r);
+    findings_show_totals(out, r);
+}
+
+void findings_show_without_totals(FILE *out, const struct reconciliation *r)
+{
+    struct reconciliation shown = *r;
+    shown.has_money = false;
+    show_details(out, &shown);
 }
 
 /* --- stops --- */
@@ -404,7 +479,8 @@ void findings_show_stops(FILE *out, const struct reconciliation *r, bool are_enf
             show_alike(out, r, stop);
             continue;
         }
-        (void)fprintf(out, "#\n# %s: ", are_enforced ? "STOP" : "WARNING");
+        (void)fprintf(out,
+                      "#\n# %s: ", reconciled_is_enforced(stop, are_enforced) ? "STOP" : "WARNING");
         put_whole(out, bytes_of_str(stop->text));
         (void)fputs("\n", out);
         if (stop->value.len > 0)
@@ -417,15 +493,6 @@ void findings_show_stops(FILE *out, const struct reconciliation *r, bool are_enf
 }
 
 /* --- the summary --- */
-
-static void put_label(FILE *out, const char *label, const char *path)
-{
-    (void)fprintf(out, "%s: ", label);
-    if (path) {
-        put_whole(out, bytes_of_str(path));
-        (void)fputs(": ", out);
-    }
-}
 
 static void put_bracketed_money(FILE *out, const struct reconciliation *r, decimal_t money)
 {
@@ -461,6 +528,7 @@ void findings_summarize(FILE *out, const char *path, const struct reconciliation
 {
     if (are_enforced)
         summarize_totals(out, path, r);
+    put_notes(out, "", path, r);
     if (are_enforced || r->n_stops == 0)
         return;
     size_t told = 0;

@@ -62,6 +62,12 @@ static uint64_t place_of(const struct import *m, uint64_t line)
     return (uint64_t)m->file << LINE_BITS | line;
 }
 
+/* The file of --items has the number after the last argument. */
+static uint64_t place_of_row(const struct import *m, const struct csv_row *row)
+{
+    return (uint64_t)(csv_row_is_item(row) ? m->options->n_args : m->file) << LINE_BITS | row->line;
+}
+
 static uint64_t line_at(uint64_t place)
 {
     return place & ((UINT64_C(1) << LINE_BITS) - 1);
@@ -69,7 +75,8 @@ static uint64_t line_at(uint64_t place)
 
 static const char *path_at(const struct import *m, uint64_t place)
 {
-    return m->options->args[place >> LINE_BITS];
+    size_t file = place >> LINE_BITS;
+    return file < m->options->n_args ? m->options->args[file] : m->options->items;
 }
 
 static void emit_place(void *ctx, struct emit *e, uint64_t place)
@@ -97,7 +104,7 @@ static void show_place(const void *import, uint64_t place)
 static void prepare_to_tell(struct import *m, uint64_t place)
 {
     progress_clear(&m->progress);
-    m->rejects.input = m->options->n_args > 1 ? path_at(m, place) : NULL;
+    m->rejects.input = m->options->n_args > 1 || m->options->items ? path_at(m, place) : NULL;
 }
 
 static void refuse(void *ctx, uint64_t place, const struct complaint *c, struct bytes text)
@@ -302,7 +309,7 @@ static void read_table(struct import *m)
                 take_parcel(m, &(struct parcel){e.event, e.sequel, row.text});
             break;
         case CSV_REFUSED:
-            feeder_refuse(&m->feeder, place_of(m, row.line), &c, row.text);
+            feeder_refuse(&m->feeder, place_of_row(m, &row), &c, row.text);
             if (e.was_begun)
                 complain("note: line %" PRIu64 ": the order is refused, but its first rows were "
                          "sent when the pipe paused. They count until it is imported again",
@@ -537,9 +544,13 @@ static int conclude(struct import *m, int status)
     if (!m->feeder.failure)
         return rc;
     complain("import stopped: %s", m->feeder.why);
-    complain("all lines up to %" PRIu64 " are settled; run it again: what counted is not counted "
-             "twice",
-             line_at(m->feeder.open_line) - 1);
+    if (m->options->sorts || m->options->items)
+        complain("run it again: what counted is not counted twice");
+    else
+        complain("all lines up to %" PRIu64
+                 " are settled; run it again: what counted is not counted "
+                 "twice",
+                 line_at(m->feeder.open_line) - 1);
     undo_hint(stderr, &m->feeder.import);
     return EXIT_PROBLEM;
 }
@@ -564,6 +575,8 @@ static int import_open(struct import *m)
     enum error_code rc = ERR_OK;
     for (size_t i = 0; i < m->options->n_args && rc == ERR_OK; i++)
         rc = input_check(m->options->args[i], &err);
+    if (rc == ERR_OK && m->options->items)
+        rc = input_check(m->options->items, &err);
     if (rc == ERR_OK)
         rc = rejects_open(&m->rejects, m->options->rejects, &err);
     if (rc == ERR_OK && m->options->withheld)
@@ -699,8 +712,21 @@ static const char *find_misuse(const struct options *o)
 {
     if (o->map && o->guess)
         return "give --map or --guess, not both";
+    if (o->items && !o->map)
+        return "--items needs --map FILE, with the section 'items' (docs/reference/items.md)";
+    if (o->items_sheet && !o->items)
+        return "--items-sheet chooses among the sheets of --items";
+    if (o->sort)
+        return "--sort takes no value, and follows the word import";
+    if ((o->items || o->sorts || o->expect) && o->n_args > 1)
+        return "--items, --sort and --expect are for one file of orders; import each by itself";
+    if ((o->items || o->sorts) && o->envelope)
+        return "--items and --sort are for tables, not for the messages of --envelope";
+    if (o->items && strcmp(o->items, "-") == 0 && strcmp(o->args[0], "-") == 0)
+        return "only one of the two tables can be standard input";
     if (!o->map && !o->guess &&
-        (names_table(o) || o->sheet || o->preview || o->correct || o->envelope))
+        (names_table(o) || o->sheet || o->preview || o->correct || o->envelope || o->sorts ||
+         o->expect))
         return NEEDS_MAPPING;
     if (o->envelope && strcmp(o->envelope, "canal") != 0 && strcmp(o->envelope, "debezium") != 0)
         return "--envelope is canal or debezium";

@@ -69,7 +69,7 @@ enum error_code input_open(struct input *in, const char *path, const struct opti
                                .on_piece = on_piece,
                                .ctx = in,
                                .encoding = o->encoding,
-                               .sheet = o->sheet};
+                               .sheet = in->is_items ? o->items_sheet : o->sheet};
     return unpack_open(&plan, &in->unpack, err) == ERR_OK ? ERR_OK : error_wrap(err, "%s", path);
 }
 

@@ -20,6 +20,7 @@ struct input {
     struct seal *seal;         /* may be set before input_open: the file is read through it */
     struct progress *progress; /* may be set: it follows the reading */
     size_t n_pieces;           /* read through the seal */
+    bool is_items;             /* may be set before input_open: it is the file of --items */
     bool may_block;
     uint8_t piece[UNPACK_PIECE_MAX];
 };

@@ -96,9 +96,13 @@ static void tell_unmapped(const struct table *t)
 {
     for (size_t i = 0; i < t->head.n_cells; i++) {
         struct bytes name = t->head.cells[i];
-        if (name.len == 0 || csv_is_mapped(&t->map, name))
+        if (name.len == 0 || csv_is_mapped(&t->map, name) ||
+            (t->items && csv_join_uses(t->join, i)))
             continue;
-        if (t->envelope)
+        if (t->items && csv_join_item_column(t->join, i) > 0)
+            complain("note: column %zu of the items is not in the mapping, and is left out",
+                     csv_join_item_column(t->join, i));
+        else if (t->envelope)
             complain("note: the column '%.*s' is not in the mapping, and is left out",
                      (int)name.len, (const char *)name.data);
         else
@@ -138,11 +142,30 @@ static enum error_code open_table(struct table_setup *s, size_t file, struct tab
     const struct options *o = s->options;
     t->rules = s->rules;
     t->as_of = o->as_of;
+    t->sorts = o->sorts;
+    t->expected = s->expected;
     if (o->envelope)
         open_envelope(s, t);
     in->seal = s->files[file].seal.path ? &s->files[file].seal : NULL;
     enum error_code rc = input_open(in, o->args[file], o, err);
     return rc == ERR_OK ? table_open(t, in->unpack, o->encoding != NULL, s->schema, err) : rc;
+}
+
+static enum error_code begin_table(struct table_setup *s, struct table *t, struct error *err)
+{
+    const struct options *o = s->options;
+    if (!o->items)
+        return table_begin(t, o->correct, err);
+    input_close(&s->items);
+    s->items.is_items = true;
+    s->items.seal = s->items_seal.path ? &s->items_seal : NULL;
+    if (input_open(&s->items, o->items, o, err) != ERR_OK) {
+        if (strstr(err->msg, "--sheet"))
+            complain("note: the sheet of the items is chosen with --items-sheet");
+        return err->code;
+    }
+    t->items = s->items.unpack;
+    return table_begin(t, o->correct, err);
 }
 
 static enum error_code take_map(struct table_setup *s, size_t file, bool for_preview,
@@ -156,7 +179,7 @@ static enum error_code take_map(struct table_setup *s, size_t file, bool for_pre
             complain("note: to change the guess, save it with --out FILE, and import with --map");
         return err->code;
     }
-    return rc == ERR_OK ? table_begin(t, o->correct, err) : rc;
+    return rc == ERR_OK ? begin_table(s, t, err) : rc;
 }
 
 /* The cluster's values of an enum trait. */
@@ -248,6 +271,8 @@ static const struct reconciliation *keep_findings(struct table_setup *s, size_t 
     const struct options *o = s->options;
     struct table_file *f = &s->files[file];
     const struct reconciliation *r = reconcile_result(t->reconcile);
+    free(f->findings);
+    f->findings = NULL;
     FILE *out = r ? open_memstream(&f->findings, &f->findings_len) : NULL;
     if (!out)
         return NULL;
@@ -335,11 +360,27 @@ static void tell_of_balances(const struct table_setup *s, const struct column_ma
     }
 }
 
+/* A person who has seen the file's total would only repeat it. False: nobody is to be asked. */
+static bool hold_back_totals(struct table_setup *s, const struct reconciliation *r)
+{
+    const struct options *o = s->options;
+    if (!o->guess || o->yes || o->preview || o->expect || o->envelope || o->n_args > 1 ||
+        !r->has_money || r->n_stops > 0 || isatty(STDIN_FILENO) != 1 || isatty(STDOUT_FILENO) != 1)
+        return false;
+    FILE *out = open_memstream(&s->totals, &s->totals_len);
+    if (!out)
+        return false;
+    findings_show_totals(out, r);
+    (void)fclose(out);
+    return s->totals != NULL;
+}
+
 static enum error_code check(struct table_setup *s, size_t file, struct pass *p, struct error *err)
 {
     const struct options *o = s->options;
     struct table *t = &p->table;
-    bool shows_all = (o->guess || o->preview) && !o->json;
+    bool is_again = s->totals != NULL; /* for a total that was typed */
+    bool shows_all = (o->guess || o->preview) && !o->json && !is_again;
     enum error_code rc = take_map(s, file, shows_all, t, err);
     progress_clear(&p->progress);
     if (rc != ERR_OK)
@@ -362,13 +403,19 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     if (r->has_unchecked_formats)
         complain("warning: some formatted numbers could not be looked up; if the cluster has "
                  "the plain numbers, add to the mapping: formats: {COLUMN: plain}");
-    if (shows_all)
+    if (is_again)
+        findings_show_totals(stdout, r);
+    else if (shows_all && hold_back_totals(s, r))
+        findings_show_without_totals(stdout, r);
+    else if (shows_all)
         findings_show(stdout, r);
     else if (r->n_stops > 0)
         show_path(s, file);
     if (!o->json)
         findings_show_stops(stdout, r, t->map.reconciles);
-    s->n_stops += t->map.reconciles ? r->n_stops : 0;
+    s->n_stops += reconciled_count_enforced(r, t->map.reconciles);
+    for (size_t i = 0; i < r->n_stops; i++)
+        s->lacks_choice |= r->stops[i].n_choices == 0;
     return ERR_OK;
 }
 
@@ -398,6 +445,8 @@ static enum error_code check_file(struct table_setup *s, size_t file, struct err
         show_path(s, file);
     if (o->guess || !o->preview) /* it is read again */
         rc = seal_open(&s->files[file].seal, o->args[file], err);
+    if (rc == ERR_OK && o->items && !o->preview)
+        rc = seal_open(&s->items_seal, o->items, err);
     if (rc == ERR_OK && o->guess)
         rc = run_pass(s, file, "guessing ", guess, err);
     return rc == ERR_OK ? run_pass(s, file, "checking ", check, err) : rc;
@@ -408,13 +457,65 @@ static void tell_next_step(const struct table_setup *s)
     const struct options *o = s->options;
     const char *map = o->guess ? o->out : o->map;
     complain("nothing was sent: %zu stop%s open", s->n_stops, s->n_stops == 1 ? " is" : "s are");
-    if (!map)
+    if (s->n_stops == 1 && s->lacks_choice)
+        complain(
+            "compare the totals of --preview with your report (docs/reference/expected-totals.md)");
+    else if (!map)
         complain(
             "save the mapping with --guess --out FILE, add the lines that you choose, and import "
             "with --map FILE");
     else
         complain("for each stop, add a line that it offers to the end of %s, and import again%s%s",
                  map, o->guess ? " with --map " : "", o->guess ? map : "");
+}
+
+static const char QUESTION[] = "Import the file like this?";
+
+/* It is one prompt with the confirmation, so that a script's y or n still answers it. Returns the
+ * answer's first character, or '?' for a total. */
+static char ask_for_total(struct expected *out)
+{
+    char answer[128] = "amount=";
+    char *typed = answer + strlen(answer);
+    struct error err;
+    (void)fflush(stdout);
+    for (;;) {
+        (void)fprintf(
+            stderr,
+            "\nTo check the file, type the total of your shop's own report, after refunds.\n"
+            "Without one, type ? to see the file's totals.\n%s [y/N] ",
+            QUESTION);
+        if (!fgets(typed, (int)(answer + sizeof answer - typed), stdin))
+            return 'n';
+        typed[strcspn(typed, "\r\n")] = '\0';
+        if (strcmp(typed, "？") == 0)
+            return '?';
+        if (!strpbrk(typed, "0123456789"))
+            return typed[0];
+        if (expected_parse(bytes_of_str(answer), out, &err) == ERR_OK)
+            return '?';
+        complain("write the total as a number, such as 56136.50");
+    }
+}
+
+static bool confirm_guess(struct table_setup *s)
+{
+    const struct options *o = s->options;
+    struct error err;
+    if (!s->totals)
+        return is_agreed(o, o->n_args > 1 ? "Import the files like this?" : QUESTION);
+    char answer = ask_for_total(&s->expected);
+    if (!s->expected.has_amount) {
+        (void)fputs(s->totals, stdout);
+    } else if (run_pass(s, 0, "checking ", check, &err) != ERR_OK) {
+        (void)report(&err);
+        return false;
+    }
+    if (s->n_stops > 0) {
+        tell_next_step(s);
+        return false;
+    }
+    return answer == '?' ? is_agreed(o, QUESTION) : answer == 'y' || answer == 'Y';
 }
 
 static int check_files(struct table_setup *s)
@@ -441,9 +542,10 @@ static int check_files(struct table_setup *s)
     }
     if (o->preview)
         return EXIT_OK;
-    if (o->guess &&
-        !is_agreed(o, o->n_args > 1 ? "Import the files like this?" : "Import the file like this?"))
+    if (o->guess && !confirm_guess(s))
         return EXIT_PROBLEM;
+    if (o->items && seal_check(&s->items_seal, &err) != ERR_OK)
+        return report(&err);
     for (size_t i = 0; i < o->n_args; i++) {
         if (seal_check(&s->files[i].seal, &err) != ERR_OK)
             return report(&err);
@@ -458,8 +560,12 @@ int table_setup_open(struct table_setup *s, const struct options *o, struct sess
     struct error err;
     s->options = o;
     s->session = session;
-    s->has_first_pass = o->guess || o->preview;
+    s->has_first_pass = o->guess || o->preview || o->items || o->sorts || o->expect;
     s->files = zalloc_or_abort(o->n_args * sizeof *s->files);
+    if (o->expect && expected_parse(bytes_of_str(o->expect), &s->expected, &err) != ERR_OK) {
+        (void)error_wrap(&err, "--expect");
+        return report(&err);
+    }
     bool has_steps;
     int rc = fetch_schema(session, &s->schema, &s->rules, &has_steps);
     if (rc != EXIT_OK)
@@ -488,6 +594,9 @@ void table_setup_close(struct table_setup *s)
         free(s->files[i].findings);
     }
     free(s->files);
+    free(s->totals);
+    input_close(&s->items);
+    seal_close(&s->items_seal);
     news_close(&s->news);
     buf_free(&s->map);
     envelope_close(s->envelope);
@@ -525,6 +634,8 @@ void table_setup_summarize(const struct table_setup *s, bool has_erased)
     }
     if (has_totals && has_erased)
         (void)puts("  These are the file's totals, before the rows of erased people were left out");
+    if (s->totals && !s->expected.has_amount)
+        (void)puts("expected total: not checked; compare the totals with your shop's own report");
     show_skipped(s);
 }
 

@@ -30,6 +30,13 @@ struct table_setup {
     struct news news;
     size_t n_stops;           /* that are enforced, in all files */
     struct table_file *files; /* one for each argument */
+    struct input items;       /* of --items */
+    struct seal items_seal;
+    struct expected expected; /* of --expect, or as typed */
+    /* The text of the totals, if they waited for the user's own; else NULL. */
+    char *totals;
+    size_t totals_len;
+    bool lacks_choice; /* a stop offers no line */
     /* With --envelope. */
     struct envelope *envelope; /* of the table that was opened last */
     struct table_stream stream;

@@ -6,8 +6,10 @@
 
 #include <cluster/schema_version.h>
 #include <formats/csv_event.h>
+#include <formats/csv_join.h>
 #include <formats/envelope.h>
 #include <formats/unpack.h>
+#include <importer/expected.h>
 #include <importer/sequel.h>
 #include <importer/tally.h>
 
@@ -40,7 +42,14 @@ struct table_stream {
 struct table {
     struct unpack *input;
     uint64_t taken; /* bytes read */
-    bool at_end;
+    bool at_end, is_converted;
+    /* The caller may set these three before table_begin. With `items` or `sorts`, that reads all
+     * input, which must not pause; the table must not move, and cannot be reread. */
+    struct expected expected;
+    struct unpack *items;  /* of the mapping's `items`; it stays the caller's */
+    bool sorts;            /* an order's rows need not follow each other */
+    struct csv_join *join; /* these two are NULL without `items` or `sorts` */
+    struct joiner *joiner;
     struct schema_version *schema; /* of the running cluster */
     struct bytes known;            /* the caller may lend it to a guess; see csv_guess */
     uint32_t rules;     /* the cluster's active ones; the caller sets them. 0: the oldest */
@@ -113,6 +122,9 @@ enum csv_status table_next(struct table *t, struct csv_row *row, struct table_ev
 /* Only for this folder. `may_wait`: see csv_events_next. */
 enum csv_status table_read(struct table *t, bool may_wait, struct csv_row *row,
                            const struct csv_event **event, struct complaint *why);
+/* Likewise. */
+enum error_code table_find_head(struct table *t, csv_name_cb is_known, const void *ctx,
+                                struct error *err);
 /* Likewise: the second half of table_next. */
 enum csv_status table_make_event(struct table *t, const struct csv_row *row,
                                  const struct csv_event *e, bool is_early, struct table_event *out,
