@@ -1,14 +1,15 @@
 # The messages of an import, and the counting of their answers. oneidctl and the gateway drive it.
 oneid_layer(importer
     HEADERS include/importer/feeder.h include/importer/preview.h include/importer/sequel.h include/importer/table.h
-            include/importer/scratch.h include/importer/tally.h
+            include/importer/scratch.h include/importer/tally.h include/importer/expected.h
             include/importer/balances.h include/importer/effects.h include/importer/messages.h
             include/importer/groups.h include/importer/lanes.h include/importer/parcel.h include/importer/sorter.h
             include/importer/reconcile.h include/importer/reconciliation.h include/importer/spellings.h
     PARTS reconcile
-    SOURCES effects.c feeder.c groups.c lanes.c parcel.c pause.c preview.c scratch.c sequel.c sorter.c table.c tally.c
+    SOURCES effects.c feeder.c groups.c joiner.c lanes.c parcel.c pause.c preview.c scratch.c sequel.c sorter.c table.c tally.c
             balances.c opt_out.c preview_points.c change.c messages.c spellings.c
             reconcile/cells.c reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c
+            reconcile/expected.c reconcile/items.c
             reconcile/people.c reconcile/reconcile.c reconcile/reconciliation.c reconcile/refusals.c
             reconcile/answers.c reconcile/formatted.c reconcile/seen.c reconcile/stop.c
     USES oneid_client oneid_formats oneid_unpack)

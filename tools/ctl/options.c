@@ -35,11 +35,14 @@ static const struct argument_row ROWS[] = {
     {"of", ARGUMENT_TEXT_ONCE, AT(of), TAKES_REPORT | TAKES_AUTOMATION},
     {"during", ARGUMENT_TEXT_ONCE, AT(during), TAKES_REPORT},
     {"where", ARGUMENT_TEXT_ONCE, AT(where), TAKES_REPORT},
-    {"sort", ARGUMENT_TEXT_ONCE, AT(sort), TAKES_SORT},
+    {"sort", ARGUMENT_TEXT_ONCE, AT(sort), TAKES_SORT | TAKES_TABLE},
     {"ascending", ARGUMENT_FLAG, AT(ascending), TAKES_SORT},
     {"backfill", ARGUMENT_FLAG, AT(backfill), TAKES_TABLE},
     {"add-balances", ARGUMENT_FLAG, AT(add_balances), TAKES_TABLE},
     {"withheld", ARGUMENT_TEXT, AT(withheld), TAKES_TABLE},
+    {"items", ARGUMENT_TEXT_ONCE, AT(items), TAKES_TABLE},
+    {"items-sheet", ARGUMENT_TEXT_ONCE, AT(items_sheet), TAKES_TABLE},
+    {"expect", ARGUMENT_TEXT_ONCE, AT(expect), TAKES_TABLE},
     {"rejects", ARGUMENT_TEXT, AT(rejects), TAKES_REJECTS},
     {"in-flight", ARGUMENT_POSITIVE, AT(in_flight), TAKES_IN_FLIGHT, IN_FLIGHT_MAX},
     {"map", ARGUMENT_TEXT_ONCE, AT(map), TAKES_TABLE},
@@ -239,19 +242,34 @@ static enum error_code check(const struct arguments *a, const struct options *o,
     return check_lists(o, err);
 }
 
+/* An import's --sort has no value. */
+static void make_sort_a_flag(struct argument_row *rows)
+{
+    while (rows->field != offsetof(struct options, sort))
+        rows++;
+    rows->type = ARGUMENT_FLAG;
+    rows->field = offsetof(struct options, sorts);
+}
+
 enum error_code options_parse(int argc, char **argv, const struct command *commands,
                               struct options *out, struct error *err)
 {
     *out = (struct options){
         .config = "cluster.yml", .deadline_ms = DEADLINE_MS, .in_flight = IN_FLIGHT};
     struct arguments a;
-    arguments_init(&a, &OPTIONS, argc, argv, out);
+    struct argument_row rows[sizeof ROWS / sizeof *ROWS];
+    const struct argument_table table = {OPTIONS.syntax, rows, OPTIONS.n_rows};
+    memcpy(rows, ROWS, sizeof rows);
+    arguments_init(&a, &table, argc, argv, out);
     for (enum argument_step step; (step = arguments_next(&a)) != ARGUMENT_END;) {
         enum error_code rc = step == ARGUMENT_WORD     ? take_word(a.typed, commands, out, err)
                              : step == ARGUMENT_OPTION ? take_option(&a, out, err)
                                                        : refuse(&a, step, err);
         if (rc != ERR_OK)
             return rc;
+        if (step == ARGUMENT_WORD && out->n_args == 0 && out->command &&
+            out->command->takes & TAKES_TABLE)
+            make_sort_a_flag(rows);
     }
     return check(&a, out, err);
 }

@@ -97,6 +97,8 @@ struct options {
     bool lines;
     bool backfill, add_balances;
     const char *withheld;
+    const char *items, *items_sheet, *expect; /* of import */
+    bool sorts;                               /* its --sort */
     const char *encoding;
     const char *measure, *sort;      /* of report and list */
     const char *of, *during, *where; /* of report */

@@ -39,6 +39,8 @@ struct csv {
     uint8_t separator;
     struct json_table json;
     struct envelope *envelope; /* may be NULL */
+    csv_next_cb source;        /* may be NULL */
+    void *source_ctx;
     struct csv_sheet sheet;
     bool takes_new_keys, is_verbatim, hashes_new_keys; /* see csv_allow_new_keys */
     uint64_t new_key_line;
@@ -96,6 +98,12 @@ void csv_count_rows(struct csv *c)
 void csv_unwrap(struct csv *c, struct envelope *v)
 {
     c->envelope = v;
+}
+
+void csv_redirect(struct csv *c, csv_next_cb next, void *ctx)
+{
+    c->source = next;
+    c->source_ctx = ctx;
 }
 
 void csv_feed(struct csv *c, struct bytes piece)
@@ -759,6 +767,8 @@ static enum csv_status fit_to_head(struct csv *c, struct csv_row *row, struct co
 
 enum csv_status csv_next(struct csv *c, struct csv_row *row, struct complaint *why)
 {
+    if (c->source)
+        return c->source(c->source_ctx, row, why);
     if (c->envelope)
         return read_change(c, row, why);
     for (;;) {

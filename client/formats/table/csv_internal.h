@@ -154,6 +154,8 @@ void csv_order_close(struct csv_events *e);
 
 /* Chooses the reading of a workbook's cells by their roles. `row` is fresh from csv_next. */
 void csv_sheet_settle(struct csv_events *e, struct csv_row *row);
+/* The same for a row of a second table, whose columns begin at place `first`. */
+void csv_sheet_settle_item(const struct csv_events *e, const struct csv_row *row, size_t first);
 /* False: a column that is read has a formula without its result. */
 bool csv_sheet_check(const struct csv_events *e, const struct csv_row *rows, struct complaint *why);
 

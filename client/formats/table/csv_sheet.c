@@ -192,6 +192,17 @@ void csv_sheet_settle(struct csv_events *e, struct csv_row *row)
     write_text(s, row);
 }
 
+void csv_sheet_settle_item(const struct csv_events *e, const struct csv_row *row, size_t first)
+{
+    struct csv_sheet *s = row->sheet;
+    for (size_t i = 0; s && i < s->n; i++) {
+        const struct column *c = e->places[first + i].column;
+        s->chosen[i] = choose(e, c, &s->cells[i]);
+        if (s->cells[i].marks & SHEET_MERGED && is_figure(e, c))
+            s->chosen[i].len = 0;
+    }
+}
+
 /* It goes by the text, so a file of refused rows is refused again until it is mended. */
 bool csv_sheet_check(const struct csv_events *e, const struct csv_row *rows, struct complaint *why)
 {

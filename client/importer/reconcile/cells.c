@@ -82,15 +82,15 @@ static struct value *keep(struct reconcile *r, struct evidence *c, const struct 
     return *slot;
 }
 
-static void add_value(struct value *v, const struct order *o, const struct csv_row *row,
-                      const struct line *l, struct csv_reading status)
+static void add_value(struct value *v, const struct order *o, uint64_t line, const struct line *l,
+                      struct csv_reading status)
 {
-    share_add(&v->all, 1, l->money, row->line);
+    share_add(&v->all, 1, l->money, line);
     v->reading = status.reading;
     if (status.certainty >= CSV_UNKNOWN)
-        share_add(&v->unknown, 1, l->money, row->line);
+        share_add(&v->unknown, 1, l->money, line);
     else if (v->doubt && !l->is_void && meanings_contradict(v->doubt, o))
-        share_add(&v->doubtful, 1, l->money, row->line);
+        share_add(&v->doubtful, 1, l->money, line);
 }
 
 /* A row of totals has the sum of the rows since the last one, of all rows, or of its order's. */
@@ -129,6 +129,7 @@ static void add_cell(struct reconcile *r, struct evidence *c, const struct order
         c->kinds[CSV_KIND_EMPTY]++;
         return;
     }
+    uint64_t line = c->is_of_items ? row->item_line : row->line;
     bool is_listing = !c->has_more || c->values_max > VALUES_USUAL;
     struct value *v = is_listing ? *slot_of(c, hash64(text)) : NULL;
     struct look look = v ? v->look : text.len ? look_at(r, c, text) : (struct look){0};
@@ -136,15 +137,15 @@ static void add_cell(struct reconcile *r, struct evidence *c, const struct order
     if (!v && (is_listing || c->is_unread))
         v = keep(r, c, o, text, &look, status.certainty >= CSV_UNKNOWN);
     if (v)
-        add_value(v, o, row, l, status);
+        add_value(v, o, line, l, status);
     if (v && o->counts && o->outcome == RECONCILED_COUNTED && !l->is_void) {
-        share_add(&v->counted, 1, l->money, row->line);
+        share_add(&v->counted, 1, l->money, line);
         v->orders += c->now.filled == 0 || v != c->last;
     }
     c->now.is_new |= !v || v != c->last;
     c->last = v;
     if (look.shape)
-        share_add(&look.shape->all, 1, 0, row->line);
+        share_add(&look.shape->all, 1, 0, line);
     if (look.kind == CSV_KIND_NUMBER)
         add_number(r, c, l, look.number);
     c->kinds[look.kind]++;

@@ -49,6 +49,8 @@ static void outdo(struct reconcile *r, const struct record *old)
     r->n_events -= outcome == RECONCILED_COUNTED;
     r->refunded_sum -= outcome == RECONCILED_COUNTED ? old->refunded : 0;
     share_add(&r->outcomes[RECONCILED_DUPLICATE], old->rows, old->money, 0);
+    if (outcome == RECONCILED_COUNTED)
+        expected_count(r, -1, old->seconds, old->money, old->refunded);
 }
 
 void orders_name(struct reconcile *r, struct order *o)

@@ -1,13 +1,23 @@
 /* Reads a table into its reconciliation. */
 #include "reconcile_internal.h"
 
+#include <base/clock.h>
+
 #include <inttypes.h>
 
 enum error_code reconcile_start(struct table *t, struct error *err)
 {
     reconcile_close(t->reconcile);
     t->reconcile = reconcile_open(&t->map, &t->head, t->events, t->tally.memory_max);
-    return t->reconcile ? ERR_OK : error_set(err, ERR_NOMEM, "out of memory");
+    struct reconcile *r = t->reconcile;
+    if (!r)
+        return error_set(err, ERR_NOMEM, "out of memory");
+    r->standing.stated = t->expected;
+    r->standing.today = clock_day_of_ms(t->begun_ms);
+    r->items = t->items ? csv_join_counts(t->join) : NULL;
+    for (size_t i = 0; t->items && i < r->n_cells; i++)
+        r->columns[i].is_of_items = csv_join_item_column(t->join, i) > 0;
+    return ERR_OK;
 }
 
 enum error_code reconcile_pass(struct table *t, struct error *err)

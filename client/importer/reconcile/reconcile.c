@@ -254,7 +254,7 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
     if (rows->n_cells == 0) {
         share_add(&r->file, 1, 0, rows->line);
         share_add(&r->outcomes[RECONCILED_REFUSED], 1, 0, rows->line);
-        if (why)
+        if (why && !csv_row_is_item(rows))
             refusals_add(r, why, &(struct share){1, rows->line, 0});
         return;
     }
@@ -280,6 +280,7 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
     if (o.outcome == RECONCILED_REFUSED && why)
         refusals_add(r, why, &(struct share){o.n_rows, rows->line, o.account.money});
     count(r, &o);
+    expected_add(r, &o);
 }
 
 void reconcile_reserve(struct reconcile *r, size_t rows)
@@ -343,6 +344,8 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     orders_judge(r);
     people_judge(r, out);
     refusals_judge(r);
+    items_judge(r, out);
+    expected_judge(r, out);
     out->is_whole = r->has_ended;
     /* The table itself refuses a key that comes again, unless as a version. */
     out->is_partial =

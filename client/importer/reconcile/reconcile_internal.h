@@ -157,6 +157,9 @@ struct evidence {
     /* formatted.c */
     bool is_formatted;               /* a number format changes whom or what a cell names */
     struct formatted_sample *sample; /* may be NULL */
+
+    wide_t standing, standing_per_order; /* expected.c: its sums over the orders that stand */
+    bool is_of_items;                    /* it is of a second file */
 };
 
 /* One event's rows. */
@@ -235,6 +238,16 @@ struct cause {
     uint64_t times; /* the rows of an order are refused together */
 };
 
+/* The orders that stand, beyond what the outcomes say. */
+struct standing {
+    struct expected stated;
+    int32_t today;                          /* 0: no order is old */
+    int64_t n_old, n_returned;              /* the latter: refunded in full by their own rows */
+    uint64_t n_nobodys;                     /* orders without a buyer */
+    wide_t old, nobodys;                    /* their money, after refunds */
+    wide_t nobodys_in[RECONCILED_OUTCOMES]; /* the part of each outcome that has no buyer */
+};
+
 struct reconcile {
     const struct column_map *map;
     bool has_changes;          /* the rows are from messages */
@@ -292,6 +305,10 @@ struct reconcile {
 
     /* refusals.c */
     struct cause causes[GROUPS_MAX];
+
+    /* expected.c and items.c */
+    struct standing standing;
+    const struct csv_join_counts *items; /* NULL: there is no second file */
 
     /* stop.c */
     struct buf stops, choices, edits;
@@ -383,6 +400,17 @@ void formatted_close(struct evidence *c);
 void refusals_add(struct reconcile *r, const struct complaint *why, const struct share *rows);
 /* After the other judges. */
 void refusals_judge(struct reconcile *r);
+
+/* --- expected.c and items.c --- */
+
+/* After cells_add. */
+void expected_add(struct reconcile *r, const struct order *o);
+/* `sign` 1: an order counts. -1: a later version has outdone it. */
+void expected_count(struct reconcile *r, int sign, int64_t seconds, decimal_t money,
+                    decimal_t refunded);
+/* These two come after refusals_judge. */
+void items_judge(struct reconcile *r, struct reconciliation *out);
+void expected_judge(struct reconcile *r, struct reconciliation *out);
 
 /* --- stop.c: stop_begin, then for each choice stop_choose and its edits, then stop_end --- */
 

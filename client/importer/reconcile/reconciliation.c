@@ -7,6 +7,20 @@ const char *reconciled_outcome_name(enum reconciled_outcome outcome)
     return NAMES[outcome];
 }
 
+bool reconciled_is_enforced(const struct reconciled_stop *s, bool reconciles)
+{
+    return reconciles || strcmp(s->kind, "unexpected_total") == 0 ||
+           strcmp(s->kind, "no_order") == 0;
+}
+
+size_t reconciled_count_enforced(const struct reconciliation *r, bool reconciles)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < r->n_stops; i++)
+        n += reconciled_is_enforced(&r->stops[i], reconciles);
+    return n;
+}
+
 static void emit_money(struct emit *e, const char *key, decimal_t money)
 {
     char text[DECIMAL_TEXT_MAX];
@@ -178,6 +192,57 @@ static void emit_group(struct emit *e, const struct reconciled_group *g)
     emit_end(e);
 }
 
+static void emit_expected(struct emit *e, const struct reconciled_expected *x)
+{
+    emit_object(e, "expected");
+    emit_bool(e, "matches", x->matches);
+    emit_money(e, "amount", x->stated.amount);
+    if (x->stated.has_orders)
+        emit_unsigned(e, "orders", x->stated.orders);
+    emit_money(e, "found_amount", x->amount);
+    emit_unsigned(e, "found_orders", x->orders);
+    emit_money(e, "without_buyer", x->without_buyer);
+    emit_texts(e, "columns", x->columns, x->n_columns);
+    emit_array(e, "outcomes");
+    for (enum reconciled_outcome o = 0; o < RECONCILED_OUTCOMES; o++) {
+        if (x->is_outcome[o])
+            emit_string(e, NULL, reconciled_outcome_name(o));
+    }
+    emit_end(e);
+    emit_end(e);
+}
+
+static void emit_old(struct emit *e, const struct reconciled_old *old)
+{
+    emit_object(e, "old");
+    emit_unsigned(e, "orders", old->orders);
+    emit_money(e, "money", old->money);
+    emit_unsigned(e, "keep_days", old->keep_days);
+    emit_end(e);
+}
+
+static void emit_count(struct emit *e, const char *key, struct csv_join_count count)
+{
+    if (count.rows == 0)
+        return;
+    emit_object(e, key);
+    emit_unsigned(e, "rows", count.rows);
+    emit_unsigned(e, "line", count.line);
+    emit_end(e);
+}
+
+static void emit_items(struct emit *e, const struct csv_join_counts *n)
+{
+    emit_object(e, "items");
+    emit_unsigned(e, "rows", n->items.rows);
+    emit_count(e, "repeated", n->repeated);
+    emit_count(e, "dropped", n->dropped);
+    emit_count(e, "no_order", n->no_order);
+    emit_count(e, "no_items", n->no_items);
+    emit_count(e, "repeated_orders", n->repeated_orders);
+    emit_end(e);
+}
+
 void reconciliation_emit(struct emit *e, const char *key, const struct reconciliation *r)
 {
     emit_object(e, key);
@@ -186,6 +251,12 @@ void reconciliation_emit(struct emit *e, const char *key, const struct reconcili
     if (r->has_unchecked_formats)
         emit_bool(e, "unchecked_formats", true);
     emit_totals(e, r);
+    if (r->expected.stated.has_amount)
+        emit_expected(e, &r->expected);
+    if (r->old.orders > 0)
+        emit_old(e, &r->old);
+    if (r->items)
+        emit_items(e, r->items);
     emit_columns(e, "statuses", STATUSES, r);
     emit_columns(e, "skipped", SKIPPED, r);
     emit_columns(e, "columns", MAPPED, r);

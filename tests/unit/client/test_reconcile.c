@@ -453,6 +453,26 @@ static void test_little_memory_still_finds_traps(void **state)
     buf_free(&file);
 }
 
+static void test_an_expected_total_stops_if_duplicates_may_be_hidden(void **state)
+{
+    struct buf file = {0};
+    (void)state;
+    put(&file, "no,m,t,sum,u\n");
+    for (unsigned i = 0; i < 5000; i++)
+        put(&file, "A%u,m%u," T ",1," T "\n", i, i);
+    for (int is_tight = 0; is_tight < 2; is_tight++) {
+        struct run run = {.memory_max = is_tight ? 256 << 10 : 0};
+        assert_int_equal(expected_parse(bytes_of_str("amount=5,000"), &run.table.expected, NULL),
+                         ERR_OK);
+        const struct reconciliation *r =
+            pass(&run, ORDERS "columns: {u: updated}\n", buf_bytes(&file));
+        assert_int_equal(r->expected.amount, r->expected.stated.amount);
+        assert_int_equal(reconciled_count_enforced(r, false), is_tight);
+        end(&run);
+    }
+    buf_free(&file);
+}
+
 /* The table of identities has 2,048 entries, and the traces have room for 26,000. */
 static void test_a_long_list_is_partial_only_if_a_stop_may_be_missed(void **state)
 {
@@ -714,6 +734,7 @@ int main(void)
         cmocka_unit_test(test_many_notes_with_a_few_digits_are_no_marks),
         cmocka_unit_test(test_a_trap_in_the_last_row_stops),
         cmocka_unit_test(test_little_memory_still_finds_traps),
+        cmocka_unit_test(test_an_expected_total_stops_if_duplicates_may_be_hidden),
         cmocka_unit_test(test_a_long_list_is_partial_only_if_a_stop_may_be_missed),
         cmocka_unit_test(test_totals_and_footers_are_left_out_only_with_reconcile),
         cmocka_unit_test(test_good_customers_are_no_shared_card),

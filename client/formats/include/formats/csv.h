@@ -30,7 +30,14 @@ struct csv_row {
     /* The plain text of each cell that is read with its number format, although `formats` does not
      * ask for that; else empty. May be NULL. Of an order's rows, only the first has them. */
     const struct bytes *plain;
+    uint64_t item_line; /* of its item in a second table (formats/csv_join.h); else 0 */
 };
+
+/* Is it a refused row of the second table alone? Then `line` is of that table too. */
+static inline bool csv_row_is_item(const struct csv_row *row)
+{
+    return row->item_line > 0 && row->n_cells == 0;
+}
 
 struct csv;
 /* `encoding`: a name that iconv knows, or NULL. ERR_USAGE, ERR_NOMEM. */
@@ -51,6 +58,9 @@ enum csv_status csv_find_head(struct csv *c, csv_name_cb is_known, const void *c
                               struct csv_row *head, struct complaint *why);
 /* Skips empty rows and repeated heads. The row lives until the next call or csv_feed. */
 enum csv_status csv_next(struct csv *c, struct csv_row *row, struct complaint *why);
+typedef enum csv_status (*csv_next_cb)(void *ctx, struct csv_row *row, struct complaint *why);
+/* From now on, csv_next gives the rows of `next`. */
+void csv_redirect(struct csv *c, csv_next_cb next, void *ctx);
 /* Returns to the first row. Only if csv_feed was not called since the head was found. */
 void csv_rewind(struct csv *c);
 /* A hash of the text's beginning. Valid once the head is found. */

@@ -4,7 +4,7 @@
  * A first pass:   table_begin, [table_preview], reconcile_pass, reconcile_result, reconcile_reread.
  * While sending:  table_begin, reconcile_start, table_next ..., reconcile_result.
  *
- * The caller enforces the stops, and only if the mapping says `reconcile: true`. */
+ * The caller enforces the stops: see reconciled_is_enforced. */
 #ifndef IMPORTER_RECONCILE_H
 #define IMPORTER_RECONCILE_H
 

@@ -8,6 +8,8 @@
 
 #include <base/decimal.h>
 #include <base/emit.h>
+#include <formats/csv_join.h>
+#include <importer/expected.h>
 
 struct reconciled_sum {
     uint64_t rows;
@@ -97,8 +99,29 @@ struct reconciled_stop {
     uint64_t line;              /* the first; 0: it concerns the whole file */
     struct reconciled_sum sum;
     const char *text; /* what, where and what to do; it names columns, but has no cell */
-    const struct reconciled_choice *choices; /* at least one */
+    const struct reconciled_choice *choices; /* only `unexpected_total` may have none */
     size_t n_choices;
+};
+
+enum { RECONCILED_CAUSES_MAX = 8 };
+
+/* The user's figures, beside those of the file. All zero if none were stated. */
+struct reconciled_expected {
+    struct expected stated;
+    bool matches;
+    decimal_t amount, without_buyer; /* the former includes the latter */
+    uint64_t orders;
+    /* The columns and outcomes whose sum is the difference. */
+    struct bytes columns[RECONCILED_CAUSES_MAX];
+    size_t n_columns;
+    bool is_outcome[RECONCILED_OUTCOMES];
+};
+
+/* The counted orders that lie before their event's longest window. */
+struct reconciled_old {
+    uint64_t orders;
+    decimal_t money;
+    uint32_t keep_days;
 };
 
 struct reconciliation {
@@ -118,7 +141,14 @@ struct reconciliation {
     const struct reconciled_stop *stops;
     size_t n_stops;
     bool has_unchecked_formats; /* some were not looked up (importer/spellings.h) */
+    struct reconciled_expected expected;
+    struct reconciled_old old;
+    const struct csv_join_counts *items; /* the table's; NULL: it has no second file */
 };
+
+/* Does the stop hold the import back? `reconciles`: as the mapping says. */
+bool reconciled_is_enforced(const struct reconciled_stop *s, bool reconciles);
+size_t reconciled_count_enforced(const struct reconciliation *r, bool reconciles);
 
 /* "counted", "left_out", ... */
 const char *reconciled_outcome_name(enum reconciled_outcome outcome);
