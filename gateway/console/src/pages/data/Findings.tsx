@@ -6,6 +6,7 @@ import { namespaceName } from '../../core/words';
 import { Badge, type Column, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
 import type { Tone } from '../../ui/states';
+import { ExpectedNotes } from './Expected';
 import { meaningName, readings } from './meanings';
 import type { Findings } from './routes';
 import { plain } from './wording';
@@ -227,6 +228,9 @@ export function Details(props: { found: Findings; isOld?: boolean; onTranslate?:
   const perOrder: Column<Sums> = { title: t.perOrder, number: true, cell: (one) => format.number(one.sum_per_order) };
   return (
     <div class={isOld ? 'stack data-findings old' : 'stack data-findings'}>
+      <section class="stack tight data-totals-notes">
+        <ExpectedNotes found={found} nameOf={(outcome) => textOf(outcomes, outcome)} />
+      </section>
       <div>
         <Totals found={found} />
         {found.statuses.map(({ column, values, more_values }) => (

@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 import { useStore } from '../../core/store';
 import { texts } from '../../core/texts';
 import { Notice } from '../../ui/states';
+import { amountOf, ExpectedQuestion } from './Expected';
 import { Outcome } from './Outcome';
 import { FILE_MAX } from './routes';
 import { Setup } from './Setup';
@@ -31,12 +32,13 @@ const t = texts({
 function DropZone(): JSX.Element {
   const [isOver, setOver] = useState(false);
   const [problem, setProblem] = useState<'large' | 'several'>();
+  const [typed, setTyped] = useState('');
   const take = (files?: FileList | null): void => {
     const file = files?.[0];
     if (!file) return;
     if (files.length > 1) setProblem('several');
     else if (file.size > FILE_MAX) setProblem('large');
-    else work.set({ upload: { file, sheet: '', encoding: '' }, corrects: false });
+    else work.set({ upload: { file, sheet: '', encoding: '', expected: amountOf(typed) }, corrects: false });
   };
   const onDrag = (event: DragEvent): void => {
     event.preventDefault();
@@ -46,6 +48,7 @@ function DropZone(): JSX.Element {
   return (
     <>
       {problem && <Notice tone="bad">{t[problem]}</Notice>}
+      <ExpectedQuestion value={typed} onInput={setTyped} />
       <label class={isOver ? 'data-drop over' : 'data-drop'} onDragOver={onDrag} onDragLeave={onDrag} onDrop={onDrag}>
         <FileUp size={32} strokeWidth={1.5} />
         <h2>{t.drop}</h2>

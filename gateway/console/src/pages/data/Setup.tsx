@@ -14,6 +14,7 @@ import { Failure, Loaded, Loading, Notice, toast } from '../../ui/states';
 import { type Check, judgedOf, useCheck } from './check';
 import { Columns } from './Columns';
 import { decide, withDecisions } from './decisions';
+import { ExpectedField } from './Expected';
 import { Details } from './Findings';
 import { fileOf, type Mapping, mappingOf, placeOf, withEdit, withOption } from './mapping';
 import { Questions, useQuestions } from './Questions';
@@ -54,6 +55,10 @@ function FileBar({ at, sheets }: { at: Work; sheets: string[] }): JSX.Element {
         <strong>{upload.file.name}</strong>
         <div class="muted small">{format.bytes(upload.file.size)}</div>
       </div>
+      <ExpectedField
+        value={upload.expected}
+        onChange={(expected) => work.set({ ...at, upload: { ...upload, expected } })}
+      />
       <Choice
         label={t[name]}
         value={upload[name]}

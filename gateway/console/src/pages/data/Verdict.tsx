@@ -65,6 +65,7 @@ const isCurrent = ({ whole, isStale }: Check): boolean => !isStale && !whole.isL
 export function obstacleOf(check: Check, { options }: Mapping): string | undefined {
   const { rows, whole, isStale } = check;
   if (rows.isLoading || rows.error || rows.data?.problem) return '';
+  if (!isStale && whole.data?.reconciliation?.expected?.matches === false) return t.settleFirst;
   if (!options.reconcile) return undefined;
   if (isStale) return t.checkFirst;
   if (whole.data?.unread || !whole.data?.reconciliation) return t.unread;
@@ -144,6 +145,7 @@ function Stops(props: Deciding): JSX.Element | null {
             </div>
             <select
               aria-label={`${subjectOf(stop)} ${causeOf(stop)}`.trim()}
+              disabled={stop.choices.length === 0}
               value={choice ? stop.choices.indexOf(choice) : -1}
               onChange={(event) => props.onDecide(stop, stop.choices[Number(event.currentTarget.value)])}
             >
@@ -195,7 +197,9 @@ export function Verdict(props: Deciding): JSX.Element {
         )}
         {found?.partial && <Notice tone="warn">{t.tooMany}</Notice>}
         {found?.unchecked_formats && <Notice tone="warn">{t.formats}</Notice>}
-        {!base.options.reconcile && Boolean(found?.stops.length) && <Notice tone="warn">{t.lenient}</Notice>}
+        {!base.options.reconcile && Boolean(found?.stops.length) && found?.expected?.matches !== false && (
+          <Notice tone="warn">{t.lenient}</Notice>
+        )}
         <Stops {...props} />
         {check.isLarge && (
           <div class="row">

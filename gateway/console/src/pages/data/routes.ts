@@ -28,6 +28,8 @@ export interface Upload {
   /** Empty: the gateway finds out. */
   sheet: string;
   encoding: string;
+  /** The total that the user states; may be empty. */
+  expected: string;
 }
 
 export type Column = Preview['columns'][number];
@@ -53,9 +55,10 @@ interface Terms {
   asOf?: string;
 }
 
-function formOf({ file, sheet, encoding }: Upload, content: Blob, mapping: string, terms: Terms = {}): FormData {
+function formOf(upload: Upload, content: Blob, mapping: string, terms: Terms = {}): FormData {
+  const { file, sheet, encoding, expected } = upload;
   const flags = { correct: terms.corrects, backfill: terms.isBackfill, add_balances: terms.addsBalances };
-  const parts = { mapping, sheet, encoding, as_of: terms.asOf, ...flags };
+  const parts = { mapping, sheet, encoding, as_of: terms.asOf, expect: expected && `amount=${expected}`, ...flags };
   const form = new FormData();
   for (const [name, value] of Object.entries(parts)) {
     if (value) form.set(name, String(value));

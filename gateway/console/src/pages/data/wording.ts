@@ -166,6 +166,12 @@ const NOTES: Wording[] = [
 ];
 
 const FILES: Wording[] = [
+  ['expect: write', 'Write the expected total as a number, such as 56136.50.', '预期总金额须为数字，例如 56136.50。'],
+  [
+    "the mapping has 'items'",
+    'This mapping needs a second file with the items. Import both with oneidctl import --items.',
+    '此对应关系还需要一份商品明细文件，请用 oneidctl import --items 一并导入。',
+  ],
   [
     'no column is an identity',
     'Choose a column that identifies the person.',
