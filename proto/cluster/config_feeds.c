@@ -59,11 +59,20 @@ static void read_snapshots(struct config_node n, struct cluster_feed *f)
         config_fail(n, "expected no such key: only canal and debezium mark the rows of a snapshot");
 }
 
+/* Debezium writes a topic for each table, so users try a list or a pattern. */
+static const char *read_own_topic(struct config_node n)
+{
+    if (config_exists(n) && (config_count(n) > 0 || strpbrk(config_text(n, PATH_LEN_MAX), ",*^|")))
+        config_fail(n, "expected the name of one topic; give each topic a feed, or join them with "
+                       "Debezium's ByLogicalTableRouter");
+    return config_read_topic(n);
+}
+
 static void read_input(struct config_node n, struct cluster_feed *f)
 {
     static const char *const FROM[] = {"start", "now"};
     struct config_node rejects = config_get(n, "rejects");
-    f->topic = config_read_topic(config_get(n, "topic"));
+    f->topic = read_own_topic(config_get(n, "topic"));
     f->format = (enum feed_format)config_choice(config_get(n, "format"), FEED_FORMAT_NAMES,
                                                 FEED_FORMATS, FEED_EVENTS);
     f->from_start = config_choice(config_get(n, "from"), FROM, 2, 0) == 0;

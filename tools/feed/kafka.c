@@ -49,6 +49,18 @@ static void on_log(const rd_kafka_t *handle, int level, const char *facility, co
     log_event(k->plan.log, warns ? LOG_LEVEL_WARN : LOG_LEVEL_DEBUG, "kafka", "text=\"%s\"", line);
 }
 
+/* Before 2.6.1, librdkafka repeats its nonce, and Kafka 4 calls that invalid credentials. The hint
+ * comes first, because reports cut a reason short. */
+static const char *hint_for(int code, const char *text)
+{
+    enum { SCRAM_MENDED = 0x02060100 };
+    bool applies = code == RD_KAFKA_RESP_ERR__AUTHENTICATION && strstr(text, "SCRAM") &&
+                   rd_kafka_version() < SCRAM_MENDED;
+    return applies ? "SCRAM has failed; with Kafka 4 it needs librdkafka 2.6.1, so upgrade that, "
+                     "or use PLAIN over TLS: "
+                   : "";
+}
+
 static void on_error(rd_kafka_t *handle, int code, const char *text, void *ctx)
 {
     struct kafka *k = ctx;
@@ -58,10 +70,14 @@ static void on_error(rd_kafka_t *handle, int code, const char *text, void *ctx)
     if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN)
         return; /* it would hide the cause */
     msec_t now = clock_mono_ms();
+    const char *hint = hint_for(code, text);
     clean(k, text, line);
     if (k->is_broken || now / QUIET_MS != k->trouble_ms / QUIET_MS)
-        log_event(k->plan.log, LOG_LEVEL_WARN, "kafka", "text=\"%s\"", line);
-    (void)snprintf(k->trouble, sizeof k->trouble, "%.239s", line);
+        log_event(k->plan.log, LOG_LEVEL_WARN, "kafka", "text=\"%s%s\"", hint, line);
+    size_t len = (size_t)snprintf(k->trouble, sizeof k->trouble, "%s", hint);
+    size_t kept = strnlen(line, sizeof k->trouble - 1 - len);
+    memcpy(k->trouble + len, line, kept);
+    k->trouble[len + kept] = '\0';
     k->trouble_ms = now;
 }
 

@@ -51,6 +51,8 @@ static void test_mistakes_are_named(void **state)
         {FEED "topic: t}", "", "format"},
         {FEED "format: events}", "", "topic"},
         {FEED "topic: '^t.*', format: events}", "", "one topic"},
+        {FEED "topic: [a, b], format: events}", "", "ByLogicalTableRouter"},
+        {FEED "topic: 'orders_*', format: events}", "", "ByLogicalTableRouter"},
         {FEED "topic: t, tables: {a: a}, format: avro}", "", "sensors"},
         {FEED "topic: t, format: canal}", "", "tables:"},
         {FEED "topic: t, format: rows, tables: {a: a, b: b}}", "", "one table"},
