@@ -169,7 +169,8 @@ static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_so
     return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
 }
 
-/* Without QUICK_EXIT, the end of a post waits for a slow name server, and blocks the loop. */
+/* Without QUICK_EXIT, the end of a post waits for a slow name server, and blocks the loop. With
+ * it, the thread of that look-up lives on until the name server answers or times out. */
 static bool set_options(struct post *post, const struct post_request *r)
 {
 #define SET(option, value) (curl_easy_setopt(post->easy, CURLOPT_##option, value) == CURLE_OK)
