@@ -1,5 +1,7 @@
 #include <health/feed_state.h>
 
+#include "feed_intake.h"
+
 #include <base/alloc.h>
 #include <oneid/v1/feeds.pb-c.h>
 #include <proto/bookmark.h>
@@ -178,6 +180,9 @@ void feed_state_merge(const struct oneid_bookmark *stored, const struct feed_rep
     s.news += r->news;
     if (r->news > 0)
         s.news_age_ms = 0;
+    struct feed_intake_message merged;
+    feed_intake_merge(s.intake, r, &merged);
+    s.intake = &merged.intake;
     fit(&s);
     generated_pack(&s.base, out);
     assert(out->len - len <= BOOKMARK_VALUE_MAX);
@@ -248,6 +253,8 @@ struct feed_summary feed_state_sum(const struct oneid_bookmark *stored, uint32_t
                                .rewind_ms = bounded(s.rewind_ms)};
     if (is_attended)
         sum_attended(&sum, &s);
+    if (stored && s.intake)
+        feed_intake_judge(s.intake, stored->age_ms, &sum);
     arena_close(&arena);
     return sum;
 }

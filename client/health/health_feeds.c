@@ -78,6 +78,19 @@ void health_check_feeds(struct look *l)
         check_feed(l, list.feeds[i]->name, &list.sums[i]);
 }
 
+struct concerned {
+    char text[FEED_NAME_MAX + FEED_WARNING_DETAIL_SIZE + 4];
+};
+
+static struct concerned name_concerned(const char *feed, const char *detail)
+{
+    struct concerned c;
+    (void)snprintf(c.text, sizeof c.text, "%.*s%s%.*s%s", FEED_NAME_MAX, feed,
+                   detail[0] ? " (" : "", FEED_WARNING_DETAIL_SIZE - 1, detail,
+                   detail[0] ? ")" : "");
+    return c;
+}
+
 void health_warn_of_feeds(const struct cluster_status *v, struct findings *f)
 {
     struct feed_list list;
@@ -90,12 +103,39 @@ void health_warn_of_feeds(const struct cluster_status *v, struct findings *f)
             warning_add(f, WARNING_FEED_REFUSES, bytes_of_str(list.feeds[i]->name));
         if (s->has_news)
             warning_add(f, WARNING_FEED_SNAPSHOT_IS_NEWS, bytes_of_str(list.feeds[i]->name));
+        for (int k = 0; k < FEED_WARNINGS; k++) {
+            if (s->warns[k])
+                warning_add(f, (enum warning_kind)(WARNING_OF_FEEDS + k),
+                            bytes_of_str(name_concerned(list.feeds[i]->name, s->details[k]).text));
+        }
         if (s->rewind_ms == 0)
             continue;
         (void)snprintf(text, sizeof text, "%s since %s", list.feeds[i]->name,
                        feed_rewind_text(s->rewind_ms).text);
         warning_add(f, WARNING_FEED_NOT_REWOUND, bytes_of_str(text));
     }
+}
+
+static void emit_warnings(struct emit *e, const char *feed, const struct feed_summary *s)
+{
+    char text[512];
+    size_t n = 0;
+    for (enum feed_warning k = 0; k < FEED_WARNINGS; k++) {
+        const struct warning_words *words = warning_of_feeds(k);
+        if (!s->warns[k])
+            continue;
+        if (n++ == 0)
+            emit_array(e, "warnings");
+        (void)snprintf(text, sizeof text, "%s%s", words->text,
+                       name_concerned(feed, s->details[k]).text);
+        emit_object(e, NULL);
+        emit_string(e, "warning", words->name);
+        emit_string(e, "text", text);
+        emit_string(e, "remedy", words->remedy);
+        emit_end(e);
+    }
+    if (n > 0)
+        emit_end(e);
 }
 
 static void emit_feed(struct emit *e, const struct cluster_feed *feed, const struct feed_summary *s)
@@ -120,6 +160,9 @@ static void emit_feed(struct emit *e, const struct cluster_feed *feed, const str
         emit_integer(e, "refused_age_ms", s->refused_age_ms);
     if (s->rewind_ms > 0)
         emit_string(e, "rewind", feed_rewind_text(s->rewind_ms).text);
+    if (s->changed_ms > 0)
+        emit_integer(e, "last_change_ms", s->changed_ms);
+    emit_warnings(e, feed->name, s);
     emit_end(e);
 }
 

@@ -8,9 +8,7 @@
 static const char RENEW[] = "renew the files of its `tls`, and send it SIGHUP (systemctl reload "
                             "oneid-gateway@N); see docs/reference/certificates.md";
 
-static const struct {
-    const char *name, *text, *remedy;
-} WARNINGS[WARNING_KINDS] = {
+static const struct warning_words WARNINGS[WARNING_KINDS] = {
     [WARNING_SOURCE_NOT_PUBLIC] =
         {"source_not_public",
          "browsers use the keys of these sources, so anybody can write for any person: ",
@@ -84,15 +82,55 @@ static const struct {
          "resume them with --leave-out"},
     [WARNING_FEED_REFUSES] =
         {"feed_refuses", "these feeds have refused rows in the last 24 hours: ",
-         "their `rejects` topics have the rows and the reasons; correct the rows at their source"},
+         "their `rejects` topics have the rows and the reasons; correct the rows at their source; "
+         "a reject has all columns, so let the producer leave out passwords"},
     [WARNING_FEED_NOT_REWOUND] = {"feed_not_rewound",
                                   "a restore has taken back messages of these feeds: ",
                                   "oneid-feed -c FILE -f NAME --rewind TIME, with that time"},
+    [WARNING_OF_FEEDS +
+        FEED_WARNING_SKIPS] = {"feed_skips",
+                               "no pattern fits the tables of the messages, so all are skipped: ",
+                               "correct `tables` and rewind the feed, or correct --table; for "
+                               "PostgreSQL, write SCHEMA.TABLE"},
+    [WARNING_OF_FEEDS + FEED_WARNING_SOURCE_SILENT] =
+        {"feed_source_silent",
+         "these feeds have had no message for unusually long, since the time shown: ",
+         "unless the shop is closed, check that Canal, Debezium or the other producer runs"},
+    [WARNING_OF_FEEDS + FEED_WARNING_SOURCE_LAGS] =
+        {"feed_source_lags",
+         "the sources of these feeds are over an hour behind, at the database's time shown: ",
+         "wait if that time catches up; else check Canal or Debezium, and the database's replica "
+         "and clock"},
+    [WARNING_OF_FEEDS + FEED_WARNING_STATUS_CODES] =
+        {"feed_status_codes",
+         "a status has codes that its mapping does not list, so the wrong orders may count: ",
+         "give each code of the table its reading under `values`; then import an export of its "
+         "orders with --correct"},
+    [WARNING_OF_FEEDS +
+        FEED_WARNING_NO_OLD_ROW] = {"feed_no_old_row",
+                                    "changes lack their old row, so an order still counts after it "
+                                    "was deleted, moved or made unpaid: ",
+                                    "in PostgreSQL, run `ALTER TABLE name REPLICA IDENTITY FULL`; "
+                                    "cancel such orders by an import with --correct"},
+    [WARNING_OF_FEEDS + FEED_WARNING_LOST_DELETE] =
+        {"feed_lost_delete",
+         "a tombstone has come without its delete, so a deleted order may still count: ",
+         "give the topic `cleanup.policy=delete`; the tombstone's key names the row; cancel such "
+         "orders by an import with --correct"},
+    [WARNING_OF_FEEDS + FEED_WARNING_OUT_OF_ORDER] =
+        {"feed_out_of_order",
+         "a change has come over a minute late, and has lost to an earlier message of its order: ",
+         "compare that order with the database; if it differs, import its row with --correct"},
     [WARNING_SHARD_LARGE] = {"shard_large", "these shards have grown large enough to split: ", ""},
     [WARNING_ZONE_SHARED] = {
         "zone_shared",
         "these shards have replicas in one zone, although another zone has none of them: ",
         "oneidctl rebalance"}};
+
+const struct warning_words *warning_of_feeds(enum feed_warning kind)
+{
+    return &WARNINGS[WARNING_OF_FEEDS + (int)kind];
+}
 
 static const char *remedy_of(const struct findings *f, size_t kind)
 {

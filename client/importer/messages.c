@@ -34,6 +34,11 @@ enum error_code messages_open(enum envelope_format format, struct schema_version
     return ERR_OK;
 }
 
+void messages_set_monitor(struct messages *m, struct envelope_monitor *monitor)
+{
+    envelope_set_monitor(m->envelope, monitor);
+}
+
 static struct table *table_at(const struct messages *m, size_t i)
 {
     return ((struct table **)(void *)m->tables.data)[i];

@@ -370,3 +370,10 @@ groups:
         annotations:
           summary: "feed {{ $labels.feed }} has refused rows"
           action: "its topic of rejects has them, with the reasons"
+      - alert: OneidFeedWarns
+        expr: max by (feed, kind) (oneid_feed_warning) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "feed {{ $labels.feed }} has the warning {{ $labels.kind }}"
+          action: "oneidctl check has the remedy"

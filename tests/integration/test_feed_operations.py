@@ -78,8 +78,8 @@ class FeedOperationsTest(test_init.FolderTest):
         page, alerts, dashboard = (set(re.findall(r"\boneid_feed_\w+", text)) for text in texts)
         wait(lambda: "oneid_feed_lag{" in self.read_metrics())
         there = {name for name in scrape(self.read_metrics())[0] if name.startswith("oneid_feed_")}
-        self.assertEqual(there, page)
-        self.assertLessEqual(alerts | dashboard, there)
+        self.assertEqual(there, page - {"oneid_feed_warning"})  # test_shops_feed.py raises it
+        self.assertLessEqual(alerts | dashboard, page)
 
     def test_the_guide_and_a_restore(self):
         self.add(f"    metrics: {self.metrics}\n"

@@ -221,6 +221,7 @@ tests:
       - {series: 'oneid_feed_partitions{feed="f",instance="a"}', values: 1x69 0x9 1x90}
       - {series: 'oneid_feed_partitions{feed="f",instance="b"}', values: 0x170}
       - {series: 'oneid_feed_rows_total{feed="f",outcome="refused"}', values: 0x89 1x80}
+      - {series: 'oneid_feed_warning{feed="f",kind="feed_skips"}', values: 0x161 1x8}
     promql_expr_test:
       - {expr: *firing, eval_time: 19m, exp_samples: []}
       - {expr: *firing, eval_time: 35m, exp_samples: [{labels: '{alertname="OneidFeedLags"}', value: 1}]}
@@ -229,3 +230,4 @@ tests:
       - {expr: *firing, eval_time: 78m, exp_samples: [{labels: '{alertname="OneidFeedIdle"}', value: 1}]}
       - {expr: *firing, eval_time: 95m, exp_samples: [{labels: '{alertname="OneidFeedRefuses"}', value: 1}]}
       - {expr: *firing, eval_time: 160m, exp_samples: []}
+      - {expr: *firing, eval_time: 169m, exp_samples: [{labels: '{alertname="OneidFeedWarns"}', value: 1}]}

@@ -68,6 +68,8 @@ static rd_kafka_resp_err_t assign(struct consumer *c, bool reads)
             continue;
         p->lane.is_blocked = false;
         p->stamp = p->lane.settled.stamp;
+        p->resumed_at = p->lane.settled.offset;
+        p->n_deletes = 0;
         rd_kafka_topic_partition_list_add(list, c->topic.name, i)->offset = p->lane.settled.offset;
     }
     rd_kafka_resp_err_t code = rd_kafka_assign(c->topic.kafka.handle, list);
@@ -155,6 +157,7 @@ static void place(struct consumer *c, int32_t id)
                                                     .is_placed = !STOPS[origin],
                                                     .lane.settled = at,
                                                     .committed = -1,
+                                                    .found = f->commit.place,
                                                     .end = f->end};
     if (STOPS[origin])
         consumer_stop_partition(c, id, at.offset, STOPS[origin]);
@@ -222,6 +225,7 @@ static enum error_code resume(struct consumer *c, struct error *err)
         if (decoder_open(&c->decoder, p->feed, &p->config->mapping, c->contact.schema,
                          c->contact.rules, err))
             return err->code;
+        consumer_open_monitor(c);
     }
     if (!c->is_member)
         return join(c, err);
@@ -272,6 +276,7 @@ static void take(struct consumer *c, rd_kafka_message_t *m)
     bool is_wanted = c->is_reading && m->partition >= 0 && m->partition < c->n_partitions &&
                      c->partitions[m->partition].is_placed;
     if (is_data && is_wanted) {
+        consumer_monitor(c, m);
         consumer_take(c, m);
         return;
     }

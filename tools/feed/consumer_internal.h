@@ -1,5 +1,5 @@
-/* Shared by consumer.c (the group and its offsets), consumer_rows.c (from a message to its answers)
- * and consumer_status.c (metrics and reports). */
+/* Shared by consumer.c (the group and its offsets), consumer_rows.c (from a message to its
+ * answers), consumer_status.c (metrics and reports) and consumer_warnings.c. */
 #ifndef FEED_CONSUMER_INTERNAL_H
 #define FEED_CONSUMER_INTERNAL_H
 
@@ -13,10 +13,13 @@ struct consumer_partition {
     bool is_owned;
     bool is_placed; /* its lane has an offset that may be read and committed */
     struct offsets_lane lane;
-    int64_t committed; /* the last offset that was sent; below 0: send it again */
-    int64_t end;       /* as last heard */
-    int64_t stamp;     /* of the last message that was read */
-    msec_t settled_ms; /* Kafka's time at the settled offset; 0: unknown */
+    int64_t committed;          /* the last offset that was sent; below 0: send it again */
+    int64_t end;                /* as last heard */
+    int64_t stamp;              /* of the last message that was read */
+    msec_t settled_ms;          /* Kafka's time at the settled offset; 0: unknown */
+    struct offsets_place found; /* Kafka's commit when it was placed */
+    int64_t resumed_at;         /* these two are for struct envelope_position */
+    uint64_t n_deletes;
     int64_t stopped_at;
     char stopped[288]; /* the reason; "": it runs */
 };
@@ -62,6 +65,10 @@ struct consumer {
     msec_t trouble_until_ms, trouble_quiet_ms, refusal_quiet_ms, withheld_quiet_ms;
     struct doubt_pace doubt_pace;
     struct feed_partition_report reports[OFFSETS_PARTITIONS_MAX];
+
+    struct envelope_monitor monitor;
+    struct feed_intake intake;
+    uint64_t n_warned[FEED_WARNINGS]; /* in the minute of the last one */
 };
 
 /* consumer_rows.c */
@@ -78,6 +85,16 @@ bool consumer_send(struct consumer *c);
 void consumer_settle(struct consumer *c);
 /* A loop_ready_cb for a struct kafka. */
 void consumer_on_wake(void *kafka, int fd, unsigned events);
+
+/* consumer_warnings.c */
+/* After each opening of the decoder. */
+void consumer_open_monitor(struct consumer *c);
+/* Before each consumer_take. */
+void consumer_monitor(struct consumer *c, const rd_kafka_message_t *m);
+/* Logs the message's position, and raises the warning for a day. `detail` may be "". */
+void consumer_warn(struct consumer *c, enum feed_warning kind, int32_t partition, int64_t offset,
+                   const char *detail);
+const struct feed_intake *consumer_intake(struct consumer *c, msec_t now_ms);
 
 /* consumer_status.c */
 void consumer_stop_partition(struct consumer *c, int32_t id, int64_t offset, const char *reason);

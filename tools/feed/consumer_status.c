@@ -1,5 +1,6 @@
 #include "consumer_internal.h"
 
+#include <health/health.h>
 #include <metrics/metrics.h>
 
 #include <inttypes.h>
@@ -85,6 +86,7 @@ void consumer_report(void *consumer, struct feed_report *out)
     out->refused = n.rejects;
     out->news = c->decoder.news;
     out->trouble = current_trouble(c);
+    out->intake = c->is_member ? consumer_intake(c, out->now_ms) : NULL;
 }
 
 struct family {
@@ -135,6 +137,18 @@ static void put_counts(struct family *f, const struct consumer *c)
     put(f, NULL, NULL, n.ignored);
 }
 
+static void put_warnings(struct family *f, const struct feed_summary *s)
+{
+    size_t n = 0;
+    for (enum feed_warning kind = 0; kind < FEED_WARNINGS; kind++) {
+        if (!s->warns[kind])
+            continue;
+        if (n++ == 0)
+            begin(f, "oneid_feed_warning", "1: the feed has this warning, from any of its copies.");
+        put(f, "kind", warning_of_feeds(kind)->name, 1);
+    }
+}
+
 void consumer_metrics(void *consumer, struct buf *out)
 {
     struct consumer *c = consumer;
@@ -152,5 +166,6 @@ void consumer_metrics(void *consumer, struct buf *out)
     put(&f, NULL, NULL, c->contact.is_good);
     begin(&f, "oneid_feed_broker_up", "1: the brokers answer for the topic.");
     put(&f, NULL, NULL, c->is_broker_up);
+    put_warnings(&f, &c->contact.summary);
     put_counts(&f, c);
 }

@@ -2,6 +2,7 @@
 
 #include <base/hash.h>
 #include <cluster/generation.h>
+#include <health/health.h>
 #include <oneid/admin.h>
 #include <oneid/v1/feeds.pb-c.h>
 #include <proto/generated.h>
@@ -83,6 +84,20 @@ static void on_reported(void *ctx, const struct oneid_result *r)
     ping(c);
 }
 
+static void summarize(struct contact *c, struct bytes state)
+{
+    const struct oneid_bookmark b = {.value = {(const char *)state.data, state.len}};
+    struct feed_summary sum = feed_state_sum(&b, c->generation);
+    for (enum feed_warning kind = 0; kind < FEED_WARNINGS; kind++) {
+        const struct warning_words *words = warning_of_feeds(kind);
+        if (sum.warns[kind] && !c->summary.warns[kind])
+            log_event(c->process->log, LOG_LEVEL_WARN, "feed_warning",
+                      "kind=%s detail=\"%s\" remedy=\"%s\"", words->name, sum.details[kind],
+                      words->remedy);
+    }
+    c->summary = sum;
+}
+
 static void on_state(void *ctx, const struct oneid_result *r)
 {
     struct contact *c = ctx;
@@ -100,6 +115,8 @@ static void on_state(void *ctx, const struct oneid_result *r)
         log_event(c->process->log, LOG_LEVEL_WARN, "feed_snapshot_is_news", "rows=%" PRIu64,
                   report.news);
     feed_state_merge(b, &report, &value);
+    if (report.intake)
+        summarize(c, buf_bytes(&value));
     ask(c, store(c, FEED_BOOKMARK_PREFIX, value, b ? b->version : 0), on_reported);
 }
 

@@ -21,6 +21,7 @@ struct contact {
     struct error trouble;            /* else its reason */
     bool has_reported;               /* in the last round; another copy may have been faster */
     struct feed_report sent, stored; /* only their counts are used */
+    struct feed_summary summary;     /* of all copies, with the last report */
     struct schema_version *schema;   /* it changes with the text */
     uint64_t schema_hash;
     uint32_t rules, generation;

@@ -58,6 +58,15 @@ int64_t offsets_next_stamp(int64_t last, msec_t time_ms)
     return own <= last && last / MOMENTS_A_MS - time_ms <= STEP_BACK_MAX_MS ? last + 1 : own;
 }
 
+int64_t offsets_regain_stamp(struct offsets_place at, struct offsets_place *committed)
+{
+    if (at.offset < committed->offset)
+        return at.stamp;
+    int64_t stamp = committed->stamp > at.stamp ? committed->stamp : at.stamp;
+    committed->stamp = 0;
+    return stamp;
+}
+
 void offsets_write_note(struct offsets_history h, int64_t stamp, char out[OFFSETS_NOTE_SIZE])
 {
     (void)snprintf(out, OFFSETS_NOTE_SIZE, "oneid %" PRIu32 " %" PRIu64 " %" PRId64, h.generation,

@@ -188,9 +188,19 @@ static void test_stamps_step_back_only_by_more_than_a_minute(void **state)
     assert_int_equal(offsets_next_stamp(last, 39999), 39999 * MOMENTS_A_MS);
 }
 
+static void test_a_replay_regains_the_latest_time_at_its_commit(void **state)
+{
+    (void)state;
+    struct offsets_place committed = {10, 44000};
+    assert_int_equal(offsets_regain_stamp((struct offsets_place){9, 0}, &committed), 0);
+    assert_int_equal(offsets_regain_stamp((struct offsets_place){11, 43000}, &committed), 44000);
+    assert_int_equal(offsets_regain_stamp((struct offsets_place){12, 5}, &committed), 5);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_replay_regains_the_latest_time_at_its_commit),
         cmocka_unit_test(test_no_commit_passes_an_open_or_failed_part),
         cmocka_unit_test(test_the_window_is_bounded_by_messages_and_bytes),
         cmocka_unit_test(test_origins),

@@ -9,6 +9,8 @@
 
 #define NOW INT64_C(1772330400000)
 #define MINUTE INT64_C(60000)
+#define HOUR (60 * MINUTE)
+#define DAY (24 * HOUR)
 
 static struct buf value;
 static struct oneid_bookmark stored;
@@ -24,7 +26,7 @@ static int forget(void **state)
 static struct feed_summary report(struct feed_report r)
 {
     struct buf next = {0};
-    r.now_ms = NOW;
+    r.now_ms = r.now_ms ? r.now_ms : NOW;
     feed_state_merge(stored.version ? &stored : NULL, &r, &next);
     buf_free(&value);
     value = next;
@@ -105,6 +107,92 @@ static void test_many_stopped_partitions_fit_and_damage_is_survived(void **state
     assert_int_equal(partition(0, 3, 0, NULL).lag, 3);
 }
 
+/* The feed's warnings as bits, after the report of a copy that has read all. */
+static unsigned warnings_at(msec_t now_ms, struct feed_intake intake)
+{
+    const struct feed_partition_report p = {0};
+    struct feed_summary s = report((struct feed_report){
+        .now_ms = now_ms, .partitions = &p, .n_partitions = 1, .intake = &intake});
+    unsigned bits = 0;
+    for (unsigned i = 0; i < FEED_WARNINGS; i++)
+        bits |= (unsigned)s.warns[i] << i;
+    return bits;
+}
+#define AT(now_ms, ...) warnings_at(now_ms, (struct feed_intake){__VA_ARGS__})
+#define BIT(kind) (1U << FEED_WARNING_##kind)
+
+/* Three weeks without a warning. Returns the time of the last message. */
+static msec_t trade(msec_t open_ms)
+{
+    msec_t heard_ms = 0;
+    for (msec_t t = 0; t < 21 * DAY; t += 10 * MINUTE) {
+        heard_ms = t % DAY <= open_ms ? NOW + t : heard_ms;
+        assert_int_equal(AT(NOW + t, .heard_ms = heard_ms), 0);
+    }
+    return heard_ms;
+}
+
+static void test_a_small_shops_night_is_no_silence(void **state)
+{
+    (void)state;
+    msec_t last = trade(8 * HOUR);
+    assert_int_equal(AT(last + 31 * HOUR, 0), 0);
+    assert_int_equal(AT(last + 33 * HOUR, 0), BIT(SOURCE_SILENT));
+}
+
+static void test_a_busy_shops_silence_is_told_after_an_hour(void **state)
+{
+    (void)state;
+    msec_t last = trade(DAY);
+    assert_int_equal(AT(last + 59 * MINUTE, 0), 0);
+    assert_int_equal(AT(last + 61 * MINUTE, 0), BIT(SOURCE_SILENT));
+    assert_int_equal(AT(last + 2 * HOUR, .heard_ms = last + 2 * HOUR), 0);
+}
+
+static void test_an_empty_topic_is_told_after_a_day(void **state)
+{
+    (void)state;
+    assert_int_equal(AT(NOW, 0), 0);
+    assert_int_equal(AT(NOW + 25 * HOUR, 0), BIT(SOURCE_SILENT));
+    stored.age_ms = FEED_STATE_STALE_MS; /* nobody would hear a message */
+    assert_false(feed_state_sum(&stored, 0).warns[FEED_WARNING_SOURCE_SILENT]);
+}
+
+static void test_a_source_lags_until_it_catches_up_or_ends(void **state)
+{
+    (void)state;
+    assert_int_equal(AT(NOW, .sent_ms = NOW - 9 * HOUR, .changed_ms = NOW - 9 * HOUR), 0);
+    assert_int_equal(AT(NOW, .sent_ms = NOW, .changed_ms = NOW - 3 * HOUR), BIT(SOURCE_LAGS));
+    assert_int_equal(AT(NOW + HOUR, 0), 0);
+    assert_int_equal(AT(NOW + 2 * HOUR, .sent_ms = NOW + 2 * HOUR), BIT(SOURCE_LAGS));
+    assert_int_equal(AT(NOW + 2 * HOUR, .changed_ms = NOW + 2 * HOUR), 0);
+}
+
+static void test_skips_count_only_if_no_copy_takes_messages(void **state)
+{
+    (void)state;
+    assert_int_equal(AT(NOW, .seen_ms[FEED_WARNING_SKIPS] = NOW), BIT(SKIPS));
+    assert_int_equal(AT(NOW, .taken_ms = NOW - 14 * HOUR), 0);
+    assert_int_equal(AT(NOW, .seen_ms[FEED_WARNING_SKIPS] = NOW), 0);
+    assert_int_equal(AT(NOW + 11 * HOUR, .seen_ms[FEED_WARNING_SKIPS] = NOW + 11 * HOUR),
+                     BIT(SKIPS));
+    assert_int_equal(AT(NOW, .patterns = 1, .taken_ms = NOW), 0);
+    assert_int_equal(AT(NOW, .patterns = 2, .seen_ms[FEED_WARNING_SKIPS] = NOW), BIT(SKIPS));
+    assert_int_equal(AT(NOW, .patterns = 3), 0);
+}
+
+static void test_a_warning_outlasts_its_copy_for_a_day(void **state)
+{
+    (void)state;
+    assert_int_equal(AT(NOW, .seen_ms[FEED_WARNING_NO_OLD_ROW] = NOW,
+                        .details[FEED_WARNING_NO_OLD_ROW] = "订单\033"),
+                     BIT(NO_OLD_ROW));
+    assert_int_equal(AT(NOW + 23 * HOUR, .heard_ms = NOW + 23 * HOUR), BIT(NO_OLD_ROW));
+    struct feed_summary s = feed_state_sum(&stored, 0);
+    assert_string_equal((const char *)s.details[FEED_WARNING_NO_OLD_ROW], "订单?");
+    assert_int_equal(AT(NOW + DAY, 0), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -112,6 +200,12 @@ int main(void)
         cmocka_unit_test_teardown(test_a_well_copy_hides_no_other, forget),
         cmocka_unit_test_teardown(test_a_restore_asks_for_the_oldest_unsettled_message, forget),
         cmocka_unit_test_teardown(test_many_stopped_partitions_fit_and_damage_is_survived, forget),
+        cmocka_unit_test_teardown(test_a_small_shops_night_is_no_silence, forget),
+        cmocka_unit_test_teardown(test_a_busy_shops_silence_is_told_after_an_hour, forget),
+        cmocka_unit_test_teardown(test_an_empty_topic_is_told_after_a_day, forget),
+        cmocka_unit_test_teardown(test_a_source_lags_until_it_catches_up_or_ends, forget),
+        cmocka_unit_test_teardown(test_skips_count_only_if_no_copy_takes_messages, forget),
+        cmocka_unit_test_teardown(test_a_warning_outlasts_its_copy_for_a_day, forget),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

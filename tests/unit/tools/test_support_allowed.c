@@ -150,7 +150,8 @@ static void test_each_finding_and_warning_is_shown_or_withheld(void **state)
         "webhook_too_old webhook_unattended automation_fails automation_unattended "
         "automation_braked automation_budget_spent "
         "feed_fails feed_lags feed_not_rewound feed_refuses feed_snapshot_is_news feed_stopped "
-        "feed_unattended ";
+        "feed_skips feed_source_silent feed_source_lags feed_status_codes feed_no_old_row "
+        "feed_lost_delete feed_out_of_order feed_unattended ";
 #define X(name, text) {.kind = FINDING_##name, .what = "seen"},
     static struct finding all[] = {FINDING_LIST(X)};
 #undef X

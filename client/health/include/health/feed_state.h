@@ -6,6 +6,7 @@
 #include <base/bytes.h>
 #include <base/iso_time.h>
 #include <oneid/segments.h>
+#include <proto/feed_warning.h>
 
 #define FEED_BOOKMARK_PREFIX "feed:"
 
@@ -23,6 +24,14 @@ struct feed_partition_report {
     const char *stopped; /* the reason, without personal data; NULL or "": it runs */
 };
 
+/* The messages that one copy has read since its start. FeedIntake in feeds.proto has the fields. */
+struct feed_intake {
+    uint64_t patterns;
+    msec_t heard_ms, taken_ms, sent_ms, changed_ms;
+    msec_t seen_ms[FEED_WARNINGS];
+    char details[FEED_WARNINGS][FEED_WARNING_DETAIL_SIZE];
+};
+
 struct feed_report {
     msec_t now_ms;                                  /* since 1970 UTC */
     uint32_t generation;                            /* of the cluster */
@@ -32,6 +41,7 @@ struct feed_report {
     const char *trouble;    /* why the topic cannot be read; NULL or "": it can */
     msec_t rewound_ms;      /* only from --rewind: its time, at least 1 */
     uint64_t news;          /* like `rows`: those of snapshots that may have started automations */
+    const struct feed_intake *intake; /* may be NULL */
 };
 
 /* Appends the bookmark's next value. `stored` NULL: there is no bookmark yet. */
@@ -56,6 +66,9 @@ struct feed_summary {
     msec_t rewind_ms;      /* a restore needs the messages since then again; 0: none does */
     bool has_news;         /* a report of the last day had some */
     char reason[FEED_STATE_REASON_SIZE + 32]; /* of STOPPED and FAILS */
+    msec_t changed_ms;                        /* the database's time of the last change; 0: none */
+    bool warns[FEED_WARNINGS];
+    char details[FEED_WARNINGS][FEED_WARNING_DETAIL_SIZE];
 };
 
 /* NULL: that feed has never reported. */

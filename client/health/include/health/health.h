@@ -5,6 +5,7 @@
 #include <base/emit.h>
 #include <health/cluster_status.h>
 #include <oneid/imports.h>
+#include <proto/feed_warning.h>
 
 /* Each finding's name and automatic remedy. */
 #define FINDING_LIST(X)                                                                            \
@@ -123,8 +124,14 @@ enum warning_kind {
     WARNING_FEED_SNAPSHOT_IS_NEWS,
     WARNING_FEED_REFUSES,
     WARNING_FEED_NOT_REWOUND,
-    WARNING_KINDS
+    WARNING_OF_FEEDS, /* the first of enum feed_warning */
+    WARNING_KINDS = WARNING_OF_FEEDS + FEED_WARNINGS
 };
+
+struct warning_words {
+    const char *name, *text, *remedy; /* the names of those concerned follow the text */
+};
+const struct warning_words *warning_of_feeds(enum feed_warning kind);
 
 struct findings {
     struct finding *list;

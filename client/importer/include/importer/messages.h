@@ -1,10 +1,11 @@
 /* Turns the messages of a topic into events, one message at a time and through the mappings of its
- * tables (docs/reference/envelopes.md). Ids and versions depend only on a message and its position,
- * so a replay may begin anywhere. No I/O. One owner, one thread. */
+ * tables (docs/reference/envelopes.md). Ids and versions depend only on a message, its position
+ * and the monitor's latest time. No I/O. One owner, one thread. */
 #ifndef IMPORTER_MESSAGES_H
 #define IMPORTER_MESSAGES_H
 
 #include <formats/envelope.h>
+#include <formats/envelope_monitor.h>
 #include <importer/table.h>
 
 struct message_position {
@@ -20,6 +21,8 @@ enum error_code messages_open(enum envelope_format format, struct schema_version
                               uint32_t rules, struct messages **out, struct error *err);
 /* No event may be pending, because sequels borrow names. Takes NULL. */
 void messages_close(struct messages *m);
+/* As envelope_set_monitor. */
+void messages_set_monitor(struct messages *m, struct envelope_monitor *monitor);
 /* `table`: a pattern of envelope_add_table. ENVELOPE_ROWS uses the first
  * mapping. `name` stands for `mapping` in errors. Copies all. ERR_CONFIG, ERR_CONFLICT, ERR_NOMEM:
  * then close it. */

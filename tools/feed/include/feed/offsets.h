@@ -14,7 +14,8 @@ enum { OFFSETS_WINDOW = 8192, OFFSETS_WINDOW_BYTES = 16 << 20, OFFSETS_PARTITION
 /* A place between two messages. */
 struct offsets_place {
     int64_t offset; /* of the next one; below 0: none */
-    int64_t stamp;  /* the last of offsets_next_stamp before it */
+    int64_t
+        stamp; /* the last of offsets_next_stamp before it; of changes, their latest time in ms */
 };
 
 /* One partition. The owner may set it while the window is empty. */
@@ -51,6 +52,10 @@ const struct offsets_entry *offsets_pop(struct offsets_window *w);
 /* The moment (proto/facts.h) for an event without a time, in a message of that time. Stamps rise
  * with the offsets, unless the times step back by more than a minute. */
 int64_t offsets_next_stamp(int64_t last, msec_t time_ms);
+
+/* A rewind forgets the latest time of the changes. This gives it back once the replay has reached
+ * the commit that it began with, and then takes it out of `committed`. */
+int64_t offsets_regain_stamp(struct offsets_place at, struct offsets_place *committed);
 
 /* The data that a commit belongs to. */
 struct offsets_history {

@@ -108,6 +108,8 @@ export const HEALTH = {
   'after a restore or lost offsets, rewind it': '若曾从备份恢复或位点丢失，请回退位点',
   'see %': '参见 $1',
   'see oneidctl ~': '请查看 oneidctl $1',
+  'SCRAM has failed': 'SCRAM 认证失败',
+  'with Kafka 4 it needs librdkafka 2.6.1…': '连接 Kafka 4 需要 librdkafka 2.6.1，请升级，或改用 TLS 上的 PLAIN',
   'feed % cannot go on': '数据流 $1 无法继续',
   'see its log': '请查看其日志',
   'see its log (~)': '请查看其日志（$1）',
@@ -291,6 +293,36 @@ export const HEALTH = {
   'these feeds have refused rows…': '以下数据流在最近 24 小时内有被拒绝的行',
   'their `rejects` topics have…': '这些行及原因在其 `rejects` 主题中',
   'correct the rows at their source': '请在源头更正',
+  'a reject has all columns, so let the producer leave out passwords': '被拒绝的消息含有全部列，请在生产者处过滤密码列',
+  'no pattern fits the tables of the messages, so all are skipped': '消息所属的表与所有表名规则都不匹配，已全部跳过',
+  'correct `tables` and rewind the feed, or correct --table': '请修改 `tables` 并回退数据流，或修改 --table',
+  'for PostgreSQL, write SCHEMA.TABLE': 'PostgreSQL 请写成 SCHEMA.TABLE',
+  'these feeds have had no message for unusually long, since the time shown':
+    '以下数据流自所示时间起没有收到消息，间隔异常',
+  'unless the shop is closed, check that Canal, Debezium or the other producer runs':
+    '若并非停业，请检查 Canal、Debezium 或其他生产者是否在运行',
+  "the sources of these feeds are over an hour behind, at the database's time shown":
+    '以下数据流的上游延迟超过一小时，目前只同步到所示的数据库时间',
+  'wait if that time catches up': '若该时间正在追上，请等待',
+  "else check Canal or Debezium, and the database's replica and clock":
+    '否则请检查 Canal 或 Debezium，以及数据库的从库和时钟',
+  'a status has codes that its mapping does not list, so the wrong orders may count':
+    '状态列含有对应关系未列出的代码，计入的订单可能有误',
+  'give each code of the table its reading under `values`': '请在 `values` 中写明该表每个代码的含义',
+  'then import an export of its orders with --correct': '然后导出其订单，用 --correct 导入',
+  'changes lack their old row, so an order still counts after it was deleted, moved or made unpaid':
+    '变更缺少旧行，订单被删除、转给他人或改为未付款后仍会计入',
+  'in PostgreSQL, run `ALTER TABLE name REPLICA IDENTITY FULL`':
+    '请在 PostgreSQL 中执行 `ALTER TABLE name REPLICA IDENTITY FULL`',
+  'cancel such orders by an import with --correct': '请用 --correct 导入来取消这些订单',
+  'a tombstone has come without its delete, so a deleted order may still count':
+    '收到墓碑消息但缺少对应的删除消息，已删除的订单可能仍被计入',
+  'give the topic `cleanup.policy=delete`': '请为主题设置 `cleanup.policy=delete`',
+  "the tombstone's key names the row": '墓碑消息的键指明了是哪一行',
+  'a change has come over a minute late, and has lost to an earlier message of its order':
+    '有变更迟到超过一分钟，未能覆盖同一订单较早的消息',
+  'compare that order with the database': '请将该订单与数据库核对',
+  'if it differs, import its row with --correct': '若不一致，请用 --correct 导入该行',
   'a restore has taken back messages of these feeds': '恢复后缺少以下数据流的部分消息',
   '~, with that time': '请用上述时间执行 $1',
   'these shards have grown large enough to split': '以下分片已大到需要拆分',

@@ -15,6 +15,7 @@ const t = texts({
   feed: ['Feed', '数据流'],
   state: ['State', '状态'],
   lag: ['Messages waiting', '积压消息'],
+  changed: ['Last change in the database', '数据库最近变更'],
   rows: ['Rows accepted', '已接收行数'],
   refused: ['Rows refused', '被拒绝行数'],
   runs: ['Running', '运行中'],
@@ -55,7 +56,7 @@ const lagOf = ({ lag, behind_ms: ms }: Feed): JSX.Element =>
 const refusedOf = ({ refused, refused_age_ms: ms }: Feed): JSX.Element =>
   withHint(format.number(refused), ms === undefined ? '' : t.last(format.duration(ms)));
 
-function Notices({ name, reason, rewind, rejects, refused_age_ms: age = DAY_MS }: Feed): JSX.Element {
+function Notices({ name, reason, rewind, rejects, warnings, refused_age_ms: age = DAY_MS }: Feed): JSX.Element {
   const notice = (tone: 'bad' | 'warn', text: string): JSX.Element => (
     <Notice tone={tone}>
       <strong>{name}</strong> · {text}
@@ -66,6 +67,11 @@ function Notices({ name, reason, rewind, rejects, refused_age_ms: age = DAY_MS }
       {reason && notice('bad', serverText(reason))}
       {rewind && notice('bad', t.rewind)}
       {rejects && age < DAY_MS && notice('warn', t.rejects(rejects))}
+      {warnings?.map(({ warning, text, remedy }) => (
+        <Notice key={warning} tone="warn">
+          {withHint(serverText(text), serverText(remedy))}
+        </Notice>
+      ))}
     </>
   );
 }
@@ -92,6 +98,7 @@ function Listed({ feeds }: FeedList): JSX.Element {
             { title: t.feed, cell: (feed) => withHint(feed.name, `${feed.topic} · ${feed.format}`) },
             { title: t.state, cell: ({ state }) => <Badge tone={TONES[state]}>{t[state]}</Badge> },
             { title: t.lag, cell: lagOf, number: true },
+            { title: t.changed, cell: ({ last_change_ms: ms }) => (ms ? format.time(ms) : '–'), wideOnly: true },
             { title: t.rows, cell: ({ rows }) => format.number(rows), number: true, wideOnly: true },
             { title: t.refused, cell: refusedOf, number: true, wideOnly: true },
           ]}

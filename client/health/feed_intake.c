@@ -1,0 +1,123 @@
+/* Each copy repeats its latest times in each report, and the greatest stays. So a lost report, a
+ * replay, and a copy that reads only other tables change nothing. */
+#include "feed_intake.h"
+
+#include <proto/generated.h>
+
+#include <stdio.h>
+
+enum {
+    HOUR_MS = 3600000,
+    DAY_MS = 24 * HOUR_MS,
+    WEEK_MS = 7 * DAY_MS,
+    FIRST_PAUSE_MS = 12 * HOUR_MS, /* assumed of a new feed */
+    SILENCE_MIN_MS = HOUR_MS,
+    SILENCE_MAX_MS = 3 * DAY_MS
+};
+
+static uint64_t greater(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+static uint64_t time_between(uint64_t from_ms, uint64_t to_ms)
+{
+    return to_ms > from_ms ? to_ms - from_ms : 0;
+}
+
+static void load(const Oneid__V1__FeedIntake *stored, struct feed_intake_message *out)
+{
+    out->intake = *stored;
+    out->intake.base.n_unknown_fields = 0;
+    out->intake.warnings = out->list;
+    out->intake.n_warnings = FEED_WARNINGS;
+    for (size_t i = 0; i < FEED_WARNINGS; i++) {
+        Oneid__V1__FeedWarning *w = out->list[i] = &out->warnings[i];
+        *w = (Oneid__V1__FeedWarning){GENERATED(feed_warning)};
+        if (i < stored->n_warnings && stored->warnings[i]->detail.len < FEED_WARNING_DETAIL_SIZE) {
+            w->seen_ms = stored->warnings[i]->seen_ms;
+            w->detail = stored->warnings[i]->detail;
+        }
+    }
+}
+
+static void merge_pauses(Oneid__V1__FeedIntake *s, uint64_t heard_ms)
+{
+    if (s->heard_ms > 0 && heard_ms / WEEK_MS > greater(s->heard_ms, s->begun_ms) / WEEK_MS) {
+        s->former_pause_ms = s->pause_ms;
+        s->pause_ms = 0;
+    }
+    if (s->heard_ms >= s->begun_ms) /* a first load passes days between two reports */
+        s->pause_ms = greater(s->pause_ms, time_between(s->heard_ms, heard_ms));
+    s->heard_ms = greater(s->heard_ms, heard_ms);
+}
+
+void feed_intake_merge(const Oneid__V1__FeedIntake *stored, const struct feed_report *r,
+                       struct feed_intake_message *out)
+{
+    const Oneid__V1__FeedIntake fresh = {GENERATED(feed_intake), .begun_ms = (uint64_t)r->now_ms,
+                                         .pause_ms = FIRST_PAUSE_MS};
+    const struct feed_intake *in = r->intake;
+    Oneid__V1__FeedIntake *s = &out->intake;
+    load(stored ? stored : &fresh, out);
+    s->reported_ms = (uint64_t)r->now_ms;
+    if (!in)
+        return;
+    if (s->patterns != in->patterns)
+        s->taken_ms = out->warnings[FEED_WARNING_SKIPS].seen_ms = 0;
+    s->patterns = in->patterns;
+    merge_pauses(s, (uint64_t)in->heard_ms);
+    s->taken_ms = greater(s->taken_ms, (uint64_t)in->taken_ms);
+    s->sent_ms = greater(s->sent_ms, (uint64_t)in->sent_ms);
+    s->changed_ms = greater(s->changed_ms, (uint64_t)in->changed_ms);
+    for (size_t i = 0; i < FEED_WARNINGS; i++) {
+        if ((uint64_t)in->seen_ms[i] < out->warnings[i].seen_ms)
+            continue;
+        out->warnings[i].seen_ms = (uint64_t)in->seen_ms[i];
+        out->warnings[i].detail = binary_of_bytes(bytes_of_str(in->details[i]));
+    }
+}
+
+/* Any writer can set a bookmark. */
+static msec_t shown_time(uint64_t ms)
+{
+    return (msec_t)(ms & ((UINT64_C(1) << 47) - 1));
+}
+
+static void judge_source(const Oneid__V1__FeedIntake *s, uint64_t now_ms, struct feed_summary *sum)
+{
+    uint64_t heard_ms = s->heard_ms ? s->heard_ms : s->begun_ms;
+    uint64_t allowed_ms = greater(2 * greater(s->pause_ms, s->former_pause_ms), SILENCE_MIN_MS);
+    uint64_t silence_ms = time_between(heard_ms, now_ms);
+    bool has_read_all =
+        sum->condition == FEED_CONDITION_RUNS && sum->n_partitions > 0 && sum->lag == 0;
+    sum->warns[FEED_WARNING_SOURCE_SILENT] =
+        has_read_all && (silence_ms > allowed_ms || silence_ms > SILENCE_MAX_MS);
+    (void)snprintf(sum->details[FEED_WARNING_SOURCE_SILENT], FEED_WARNING_DETAIL_SIZE, "%s",
+                   iso_time_stamp(shown_time(heard_ms), ISO_SECONDS).text);
+
+    /* A source that has caught up at night sends nothing that would show it. */
+    sum->warns[FEED_WARNING_SOURCE_LAGS] = time_between(s->changed_ms, s->sent_ms) > HOUR_MS &&
+                                           time_between(s->sent_ms, now_ms) < HOUR_MS;
+    sum->changed_ms = shown_time(s->changed_ms);
+    (void)snprintf(sum->details[FEED_WARNING_SOURCE_LAGS], FEED_WARNING_DETAIL_SIZE, "%s",
+                   iso_time_stamp(sum->changed_ms, ISO_SECONDS).text);
+}
+
+void feed_intake_judge(const Oneid__V1__FeedIntake *stored, msec_t age_ms, struct feed_summary *sum)
+{
+    struct feed_intake_message m;
+    uint64_t now_ms = stored->reported_ms + (age_ms > 0 ? (uint64_t)age_ms : 0);
+    load(stored, &m);
+    for (size_t i = 0; i < FEED_WARNINGS; i++) {
+        const Oneid__V1__FeedWarning *w = &m.warnings[i];
+        sum->warns[i] = i == FEED_WARNING_SKIPS
+                            ? time_between(stored->taken_ms, w->seen_ms) > DAY_MS
+                            : w->seen_ms > 0 && time_between(w->seen_ms, now_ms) < DAY_MS;
+        for (size_t k = 0; k < w->detail.len; k++) {
+            uint8_t c = w->detail.data[k];
+            sum->details[i][k] = (char)(c < ' ' || c == 0x7F || c == '"' ? '?' : c);
+        }
+    }
+    judge_source(stored, now_ms, sum);
+}

@@ -1,0 +1,22 @@
+/* The warnings about a feed's messages (docs/reference/feed-warnings.md). Their words are in
+ * client/health/warnings.c. */
+#ifndef PROTO_FEED_WARNING_H
+#define PROTO_FEED_WARNING_H
+
+/* The numbers are stored, so add new ones at the end. Each lasts for a day after its last message,
+ * except the first three. */
+enum feed_warning {
+    FEED_WARNING_SKIPS,
+    FEED_WARNING_SOURCE_SILENT,
+    FEED_WARNING_SOURCE_LAGS,
+    FEED_WARNING_STATUS_CODES,
+    FEED_WARNING_NO_OLD_ROW,
+    FEED_WARNING_LOST_DELETE,
+    FEED_WARNING_OUT_OF_ORDER,
+    FEED_WARNINGS
+};
+
+/* A detail names tables, a column or a time. It never has a cell. */
+enum { FEED_WARNING_DETAIL_SIZE = 160 };
+
+#endif

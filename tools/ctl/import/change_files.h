@@ -1,0 +1,16 @@
+/* Follows the files of `import --envelope` as a feed follows a partition, and prints the same
+ * warnings (docs/reference/feed-warnings.md). */
+#ifndef CTL_CHANGE_FILES_H
+#define CTL_CHANGE_FILES_H
+
+#include <stddef.h>
+
+struct change_files;
+struct envelope;
+
+/* Before each reading of a file. `*files` is NULL at first; free it in the end. */
+void change_files_begin(struct change_files **files, size_t file, struct envelope *v);
+/* Prints the warnings of that reading to standard error. `path` may be NULL. */
+void change_files_warn(const struct change_files *files, const char *path);
+
+#endif
