@@ -13,6 +13,7 @@ oneid_layer(formats
             include/formats/shared_keys.h include/formats/sidebar.h include/formats/sign_in.h
             include/formats/statement.h include/formats/table.h include/formats/token.h include/formats/value.h
             include/formats/access_form.h include/formats/envelope.h include/formats/design.h include/formats/schema_preview.h
+            include/formats/envelope_monitor.h
             include/formats/audit.h include/formats/csv_join.h
     PARTS json table sdk answer
     SOURCES access_form.c design.c event_line.c gzip.c multipart.c names.c order_line.c query.c sign_in.c token.c value.c
@@ -30,7 +31,7 @@ oneid_layer(formats
             table/csv_join.c
             table/csv_names.c table/csv_order.c table/csv_place.c table/csv_reading.c table/csv_sheet.c
             table/csv_status.c table/csv_status_words.c table/csv_time.c table/json_table.c
-            table/envelope.c table/envelope_cells.c table/envelope_frame.c
+            table/envelope.c table/envelope_cells.c table/envelope_frame.c table/envelope_monitor.c
     USES oneid_client oneid_cluster oneid_segment
     OWNS oneid_quick PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::ZLIB)
 

@@ -25,6 +25,7 @@ struct envelope {
     enum envelope_format format;
     struct mapped_table *first, *last;
     uint64_t skipped[ENVELOPE_SKIPS];
+    struct envelope_monitor *monitor; /* may be NULL */
 
     /* Of the current message. */
     struct bytes text;
@@ -66,6 +67,11 @@ void envelope_close(struct envelope *v)
     }
     arena_close(&v->arena);
     free(v);
+}
+
+void envelope_set_monitor(struct envelope *v, struct envelope_monitor *m)
+{
+    v->monitor = m;
 }
 
 /* --- tables --- */
@@ -173,6 +179,7 @@ void envelope_rewind(struct envelope *v)
     envelope_take(v, bytes_of(NULL, 0), 0);
     v->is_unread = false;
     memset(v->skipped, 0, sizeof v->skipped);
+    envelope_monitor_rewind(v->monitor);
 }
 
 const uint64_t *envelope_skipped(const struct envelope *v)
@@ -197,6 +204,7 @@ static enum csv_status open_message(struct envelope *v, struct complaint *why)
         return strcmp(why->reason, COMPLAINT_NO_MEMORY) == 0 ? CSV_FAILED : CSV_REFUSED;
     while (t && !is_of(f, t))
         t = t->next;
+    envelope_monitor_take(v->monitor, f, v->text, v->line, t != NULL);
     if (f->skip < ENVELOPE_SKIPS || !t) {
         v->skipped[f->skip < ENVELOPE_SKIPS ? f->skip : ENVELOPE_SKIP_TABLE]++;
         return CSV_END;
@@ -306,6 +314,9 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
         v->skipped[ENVELOPE_SKIP_DELETE]++;
         return CSV_END;
     }
+    if (status == CSV_ROW &&
+        !envelope_monitor_check(v->monitor, &v->frame, e, row, &v->change.time_ms, why))
+        return CSV_REFUSED;
     return status == CSV_ROW && v->change.op == ENVELOPE_UPDATE ? compare_with_old(v, row, why)
                                                                 : status;
 }

@@ -5,6 +5,7 @@
 #include "document.h"
 
 #include <formats/envelope.h>
+#include <formats/envelope_monitor.h>
 
 /* --- envelope_frame.c --- */
 
@@ -27,6 +28,17 @@ struct envelope_frame {
 /* False: it is no JSON object. */
 bool envelope_frame_read(struct envelope_frame *f, enum envelope_format format, struct arena *arena,
                          struct bytes text, struct complaint *why);
+
+/* --- envelope_monitor.c: each does nothing if `m` is NULL --- */
+
+/* Once for each message, before its time is used. It may raise `f->time_ms`. */
+void envelope_monitor_take(struct envelope_monitor *m, struct envelope_frame *f, struct bytes text,
+                           uint64_t line, bool is_mapped);
+/* For each row of that message that is not skipped. Sets its time. False: it is refused. */
+bool envelope_monitor_check(struct envelope_monitor *m, const struct envelope_frame *f,
+                            struct csv_events *e, const struct csv_row *row, msec_t *time_ms,
+                            struct complaint *why);
+void envelope_monitor_rewind(struct envelope_monitor *m);
 
 /* --- envelope_cells.c --- */
 

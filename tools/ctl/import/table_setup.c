@@ -1,5 +1,6 @@
 #include "table_setup.h"
 
+#include "change_files.h"
 #include "findings.h"
 #include "show.h"
 
@@ -144,8 +145,10 @@ static enum error_code open_table(struct table_setup *s, size_t file, struct tab
     t->as_of = o->as_of;
     t->sorts = o->sorts;
     t->expected = s->expected;
-    if (o->envelope)
+    if (o->envelope) {
         open_envelope(s, t);
+        change_files_begin(&s->changes, file, t->envelope);
+    }
     in->seal = s->files[file].seal.path ? &s->files[file].seal : NULL;
     enum error_code rc = input_open(in, o->args[file], o, err);
     return rc == ERR_OK ? table_open(t, in->unpack, o->encoding != NULL, s->schema, err) : rc;
@@ -277,6 +280,8 @@ static const struct reconciliation *keep_findings(struct table_setup *s, size_t 
     if (!out)
         return NULL;
     tell_assumed_times(t);
+    if (t->envelope)
+        change_files_warn(s->changes, o->n_args > 1 ? o->args[file] : NULL);
     for (size_t i = 0; t->envelope && i < ENVELOPE_SKIPS; i++)
         s->skipped[i] += envelope_skipped(t->envelope)[i];
     struct emit e;
@@ -600,6 +605,7 @@ void table_setup_close(struct table_setup *s)
     news_close(&s->news);
     buf_free(&s->map);
     envelope_close(s->envelope);
+    free(s->changes);
     schema_version_drop(s->schema);
     *s = (struct table_setup){0};
 }

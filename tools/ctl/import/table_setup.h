@@ -40,6 +40,7 @@ struct table_setup {
     /* With --envelope. */
     struct envelope *envelope; /* of the table that was opened last */
     struct table_stream stream;
+    struct change_files *changes;
     uint64_t skipped[ENVELOPE_SKIPS]; /* in all files */
 };
 
