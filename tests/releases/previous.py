@@ -15,6 +15,7 @@ import shutil
 import subprocess
 import sys
 import unittest
+import zlib
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -24,7 +25,8 @@ CASES = "tests/integration"
 RELEASE, COMMIT = list(runpy.run_path(str(ROOT / CASES / "released.py"))["COMMITS"].items())[-1]
 FOLDER = ROOT / "build/previous" / RELEASE
 TREE = FOLDER / "tree"
-LISTING = FOLDER / f"cases-{COMMIT}"
+ADDED_NOTES = ROOT / "tests/releases/added_notes.patch"
+LISTING = FOLDER / f"cases-{COMMIT}-{zlib.crc32(ADDED_NOTES.read_bytes()):08x}"
 MAY_FAIL = ROOT / "tests/releases/may_fail.txt"
 OUTSIDE_CASES = ROOT / "tests/releases" / RELEASE / "cases.tar.xz"  # inputs that the release's own tree lacks
 REASONS = ("insides", "added", "wrong")
@@ -50,6 +52,7 @@ def check_out() -> None:
     shutil.rmtree(FOLDER, ignore_errors=True)
     git("clone", "--quiet", "--shared", "--no-checkout", git("rev-parse", "--show-toplevel"), TREE)
     git("-C", TREE, "checkout", "--quiet", "--detach", COMMIT)
+    git("-C", TREE, "apply", "--allow-empty", "--include=docs/*", ADDED_NOTES)
     links = {TREE / name: ROOT / name for name in INSTALLED} | {FOLDER / "shared/data": ROOT.parent / "shared/data"}
     for link, target in links.items():
         link.parent.mkdir(parents=True, exist_ok=True)
