@@ -84,6 +84,11 @@ enum { CSV_TIME_MAX = 48 };
  * day of iso_time_parse_day. */
 const char *csv_cell_time(struct bytes text, const struct notation *n, bool is_date,
                           char out[CSV_TIME_MAX]);
+/* The same, where a time of day without an offset gets that of `zone`, which may be NULL. */
+const char *csv_cell_time_in(struct bytes text, const struct notation *n, const struct zone *zone,
+                             bool is_date, char out[CSV_TIME_MAX]);
+/* 0, 0000-00-00 or 1970-01-01: a database's time that is not set yet. */
+bool csv_cell_is_zero_time(struct bytes text);
 /* Writes a text of base/birthday.h. The cell may lack its year, or name its own calendar. */
 const char *csv_cell_birthday(struct bytes text, const struct notation *n, bool is_lunar,
                               char out[CSV_TIME_MAX]);

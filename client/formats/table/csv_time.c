@@ -4,6 +4,7 @@
 #include <base/birthday.h>
 #include <base/clock.h>
 #include <base/iso_time.h>
+#include <cluster/zone.h>
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -18,7 +19,7 @@ const char CSV_UNCLEAR_SERIAL[] =
 
 struct moment {
     int year, month, day, hour, minute, second, ms;
-    bool has_zone;
+    bool has_clock, has_zone;
     int zone_minutes; /* east of UTC */
 };
 
@@ -168,6 +169,7 @@ static void take_fraction(struct bytes *t, struct moment *m)
 
 static bool take_clock(struct bytes *t, struct moment *m)
 {
+    m->has_clock = true;
     (void)TAKE(t, "T", ",");
     skip_spaces(t);
     bool is_am = TAKE(t, "上午"), is_pm = !is_am && TAKE(t, "下午");
@@ -207,6 +209,7 @@ static const char *take_serial(struct bytes *t, const struct notation *n, struct
     int32_t zero =
         n->serial_dates == 1904 ? clock_day_of_date(1904, 1, 1) : clock_day_of_date(1899, 12, 30);
     clock_date_of_day(zero + days + seconds / 86400, &m->year, &m->month, &m->day);
+    m->has_clock = scale > 1;
     m->hour = seconds / 3600 % 24;
     m->minute = seconds / 60 % 60;
     m->second = seconds % 60;
@@ -246,8 +249,27 @@ static void write_moment(const struct moment *m, char out[CSV_TIME_MAX])
                        m->zone_minutes < 0 ? '-' : '+', zone / 60, zone % 60);
 }
 
+static void give_zone(struct moment *m, const struct zone *zone)
+{
+    int64_t day = clock_day_of_date(m->year, m->month, m->day);
+    m->zone_minutes = zone_offset_s(zone, ((day * 24 + m->hour) * 60 + m->minute) * 60) / 60;
+    m->has_zone = true;
+}
+
+bool csv_cell_is_zero_time(struct bytes text)
+{
+    return csv_cell_is_among(text, "0|") || csv_cell_take(&text, "0000-00-00") ||
+           csv_cell_take(&text, "1970-01-01");
+}
+
 const char *csv_cell_time(struct bytes text, const struct notation *n, bool is_date,
                           char out[CSV_TIME_MAX])
+{
+    return csv_cell_time_in(text, n, NULL, is_date, out);
+}
+
+const char *csv_cell_time_in(struct bytes text, const struct notation *n, const struct zone *zone,
+                             bool is_date, char out[CSV_TIME_MAX])
 {
     struct moment m = {0};
     text = csv_cell_trim(text);
@@ -263,6 +285,8 @@ const char *csv_cell_time(struct bytes text, const struct notation *n, bool is_d
         return why;
     if ((text.len > 0 && !take_clock(&text, &m)) || text.len > 0 || !is_real_day(&m))
         return NOT_A_DATE;
+    if (zone && m.has_clock && !m.has_zone && !is_date)
+        give_zone(&m, zone);
     write_moment(&m, out);
     int32_t day;
     if (is_date && !iso_time_parse_day(bytes_of_str(out), &day))

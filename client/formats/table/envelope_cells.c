@@ -7,7 +7,9 @@
 #include <base/alloc.h>
 #include <base/iso_time.h>
 #include <formats/csv_look.h>
+#include <proto/doubt.h>
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -85,6 +87,58 @@ static bool is_made(const struct column_map *map, const char *name)
     return false;
 }
 
+static bool is_listed(const char *name, const char *const *names, size_t n)
+{
+    while (n > 0 && strcasecmp(names[n - 1], name) != 0)
+        n--;
+    return n > 0;
+}
+
+static bool is_in_event_key(const struct column_map *map, const char *name)
+{
+    const struct schema *s = map->schema;
+    for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
+        const struct schema_field *f = schema_any_field_by_name(e, bytes_of_str(name));
+        bool is_part = f && f->id == e->key;
+        for (size_t k = 0; f && k < e->n_scopes; k++)
+            is_part |= e->scopes[k].field->id == f->id;
+        if (is_part && (e == map->event || column_map_find(map, COLUMN_EVENT)))
+            return true;
+    }
+    return false;
+}
+
+static bool is_name(const struct column_map *map, const struct column *c)
+{
+    const struct column *refund = column_map_find(map, COLUMN_REFUND);
+    return c->role == COLUMN_ID || c->role == COLUMN_MESSAGE_ID || c->role == COLUMN_REFUND_OF ||
+           ((c->role == COLUMN_REFUND || c->role == COLUMN_EXCHANGE) && c->n_parts > 1) ||
+           (c->role == COLUMN_TIME && refund) || /* it names a refund that has no id */
+           (c->role == COLUMN_FIELD && is_in_event_key(map, c->target)) ||
+           is_listed(c->name, map->key, map->n_key);
+}
+
+static struct envelope_column describe(const struct column_map *map, const char *name)
+{
+    struct envelope_column d = {.is_name = is_listed(name, map->key, map->n_key)};
+    bool has_currency = map->currency[0] || column_map_find(map, COLUMN_CURRENCY);
+    for (const struct column *c = map->columns; c < map->columns + map->n_columns; c++) {
+        if (c->role == COLUMN_SKIP || !(column_is_made(c) ? is_listed(name, c->parts, c->n_parts)
+                                                          : is_listed(name, &c->name, 1)))
+            continue;
+        const struct schema_field *f = column_number_field(map, c);
+        bool is_money =
+            f ? f->is_money : c->role == COLUMN_REFUNDED || c->role == COLUMN_REFUND_AMOUNT;
+        if (!d.mapped || (c->n_values > 0 && d.mapped->n_values == 0))
+            d.mapped = c;
+        if (map->lists[0] && (c->role == COLUMN_TAGS || (c->trait && c->trait->type == TRAIT_SET)))
+            d.separators = map->lists;
+        d.is_name |= is_name(map, c);
+        d.is_unscaled_money |= is_money && !c->scale && !has_currency;
+    }
+    return d;
+}
+
 enum error_code envelope_head_map(struct envelope_head *h, const struct column_map *map,
                                   struct error *err)
 {
@@ -104,6 +158,8 @@ enum error_code envelope_head_map(struct envelope_head *h, const struct column_m
         if (!is_made(map, map->key[i]))
             add_column(h, map->key[i], ENVELOPE_AS_TEXT);
     }
+    for (size_t i = 0; i < h->n; i++)
+        h->columns[i] = describe(map, h->texts[i]);
     for (size_t k = 0; k < map->n_instants; k++) {
         size_t i = find_column(h, map->instants[k]);
         if (i == h->n || h->uses[i] < ENVELOPE_AS_TIME)
@@ -120,22 +176,31 @@ void envelope_head_close(struct envelope_head *h)
     for (size_t i = 0; i < h->n; i++)
         free(h->texts[i]);
     buf_free(&h->scratch);
+    buf_free(&h->labels);
 }
 
 /* --- Debezium's types --- */
 
-/* The last word of the column's logical type, such as "Date"; may be "". */
-static const char *type_of(const struct tree *types, const char *name)
+static const char UNAVAILABLE[] = "__debezium_unavailable_value";
+static const char LEFT_OUT[] = "Debezium has left out the value; set REPLICA IDENTITY FULL";
+
+/* The column's entry in the schema, or NULL. */
+static const struct tree *field_of(const struct tree *types, const char *name)
 {
     for (size_t i = 0; i < tree_array_size(types); i++) {
         const char *field = tree_string_value(tree_object_get(&types->items[i], "field"));
-        if (!field || !tree_key_is(field, name))
-            continue;
-        const char *type = tree_string_value(tree_object_get(&types->items[i], "name"));
-        const char *dot = type ? strrchr(type, '.') : NULL;
-        return dot ? dot + 1 : "";
+        if (field && tree_key_is(field, name))
+            return &types->items[i];
     }
-    return "";
+    return NULL;
+}
+
+/* The last word of its logical type, such as "Date"; may be "". */
+static const char *type_of(const struct tree *field)
+{
+    const char *type = tree_string_value(tree_object_get(field, "name"));
+    const char *dot = type ? strrchr(type, '.') : NULL;
+    return dot ? dot + 1 : "";
 }
 
 /* Without a schema, the size tells the unit. 0 and 1, 19900102 and seconds since 1970 stay.
@@ -179,6 +244,19 @@ static bool looks_like_base64(const struct tree *v)
            !csv_cell_is_among(bytes_of(v->text, len), "null|none|");
 }
 
+/* Any text may be an id, so this only raises a doubt. A positive number begins with A to f. */
+static bool may_be_encoded_id(const struct tree *v)
+{
+    size_t len = tree_string_length(v);
+    bool has_sign = false;
+    if (len == 0 || len > 12 || v->text[0] < 'A' || v->text[0] > 'f' || !looks_like_base64(v))
+        return false;
+    for (size_t i = 1; i < len; i++)
+        has_sign |=
+            v->text[i] == '=' || (islower((uint8_t)v->text[i - 1]) && isupper((uint8_t)v->text[i]));
+    return has_sign;
+}
+
 /* --- a row --- */
 
 struct filling {
@@ -187,6 +265,7 @@ struct filling {
     struct arena *arena;
     struct complaint *why;
     enum csv_status status;
+    uint32_t doubts;
     size_t width;         /* cells of a row */
     struct bytes **lines; /* cells of the arrays' objects; no data: not set */
     size_t n_lines;
@@ -223,24 +302,95 @@ static struct bytes text_of(struct filling *f, const struct tree *v)
     return text;
 }
 
+static struct bytes labels_text(struct filling *f)
+{
+    struct buf *labels = &f->head->labels;
+    buf_put_u8(labels, 0);
+    return text_of(f, &(struct tree){.kind = TREE_STRING,
+                                     .text = (const char *)labels->data,
+                                     .len = (uint32_t)labels->len - 1});
+}
+
+static void doubt_money(struct filling *f, size_t column, const char *type)
+{
+    if (!type || !f->head->columns[column].is_unscaled_money)
+        return;
+    f->doubts |= doubt_if(strstr(type, "int") || strstr(type, "INT"), DOUBT_WHOLE_MONEY);
+}
+
+static struct bytes canal_text_of(struct filling *f, const struct tree *v, size_t column)
+{
+    struct envelope_head *h = f->head;
+    bool may_be_number = tree_is_string(v) && (isdigit((uint8_t)v->text[0]) || v->text[0] == '-');
+    const char *type =
+        may_be_number ? tree_string_value(tree_object_get(f->frame->declared, v->key)) : NULL;
+    if (!type)
+        return text_of(f, v);
+    doubt_money(f, column, type);
+    enum envelope_labels labels =
+        envelope_labels_read(&h->columns[column], bytes_of_str(type), v->text, &h->labels);
+    if (labels == ENVELOPE_LABELS_TOO_FEW && h->columns[column].mapped)
+        refuse(f, v->key,
+               "its ENUM or SET has no such label in 'mysqlType'; let Canal read the table's "
+               "definition again");
+    f->doubts |=
+        doubt_if(labels == ENVELOPE_LABELS_UNSURE && h->columns[column].mapped, DOUBT_ENUM_NUMBER);
+    return labels == ENVELOPE_LABELS_FOUND ? labels_text(f) : text_of(f, v);
+}
+
+/* The types that Debezium writes as texts. With `isostring`, local times and dates end with a Z. */
+static struct bytes typed_text_of(struct filling *f, const struct tree *v, size_t column,
+                                  const char *type)
+{
+    struct envelope_head *h = f->head;
+    const struct envelope_column *c = &h->columns[column];
+    if (tree_is_string(v) && c->separators && !c->is_name && c->mapped->n_values == 0 &&
+        strcmp(type, "EnumSet") == 0) {
+        buf_reset(&h->labels);
+        for (size_t at = 0, len; at < v->len; at += len + 1) {
+            len = strcspn(v->text + at, ",");
+            envelope_labels_append(&h->labels, bytes_of(v->text + at, len), c->separators);
+        }
+        return labels_text(f);
+    }
+    struct bytes text = text_of(f, v);
+    if (bytes_equal(text, bytes_of_str("1970-01-01Z"))) /* MySQL's 0000-00-00 is no birthday */
+        return text;
+    bool is_time = h->uses[column] == ENVELOPE_AS_TIME;
+    bool is_local = strncmp(type, "Iso", 3) == 0 && h->uses[column] != ENVELOPE_AS_INSTANT;
+    if ((is_local && !c->is_name) || (is_time && text.len == strlen("1990-01-01Z")))
+        (void)csv_cell_take_last(&text, "Z");
+    else
+        f->doubts |= doubt_if(is_local && is_time, DOUBT_WRONG_ZONE);
+    return text;
+}
+
 static struct bytes debezium_text_of(struct filling *f, const struct tree *v, size_t column)
 {
     enum envelope_use use = f->head->uses[column];
     const struct tree *types = f->frame->types;
-    const char *type = type_of(types, v->key);
+    const struct tree *field = field_of(types, v->key);
+    const char *type = type_of(field);
     struct iso_text time;
     bool is_instant = use == ENVELOPE_AS_INSTANT, is_assumed = !types && use == ENVELOPE_AS_TIME;
     if (is_assumed || (is_instant && !type[0]))
         type = type_by_size(tree_integer_value(v), f->head->is_date[column]);
+    if (f->head->is_date[column] && tree_is_integer(v) && v->integer == 0 &&
+        strcmp(type, "Date") == 0 && tree_object_get(field, "optional") &&
+        !tree_is_true(tree_object_get(field, "optional")))
+        type = ""; /* 0000-00-00 in a NOT NULL column is no birthday */
     f->head->is_assumed_local[column] |= is_assumed && strstr(type, "Timestamp");
     if (type[0] && tree_is_integer(v) && write_time(type, v->integer, is_instant, &time))
         return text_of(f, &(struct tree){.kind = TREE_STRING,
                                          .text = time.text,
                                          .len = (uint32_t)strlen(time.text)});
-    struct bytes text = text_of(f, v); /* an array has the placeholder as its only element */
-    if (use != ENVELOPE_UNUSED && text.data &&
-        bytes_equal(text, bytes_of_str("__debezium_unavailable_value")))
-        refuse(f, v->key, "Debezium has left out the value; set REPLICA IDENTITY FULL");
+    struct bytes text = typed_text_of(f, v, column, type);
+    doubt_money(f, column, tree_string_value(tree_object_get(field, "type")));
+    if (!types && f->head->columns[column].is_name && may_be_encoded_id(v))
+        f->doubts |= doubt_bit(DOUBT_ENCODED_ID);
+    /* An array has the placeholder as its only element. */
+    if (use != ENVELOPE_UNUSED && text.data && bytes_equal(text, bytes_of_str(UNAVAILABLE)))
+        refuse(f, v->key, LEFT_OUT);
     bool is_encoded = types ? strstr(type, "Decimal") && !tree_is_number(v) && !tree_is_null(v)
                             : use == ENVELOPE_AS_NUMBER && looks_like_base64(v);
     if (is_encoded && (f->head->is_mapped ? use != ENVELOPE_UNUSED : use == ENVELOPE_AS_NUMBER)) {
@@ -322,6 +472,9 @@ static bool put_inner(struct filling *f, struct bytes *cells, const char *name,
     bool may_have_parts = !tree_is_string(v) || v->text[0] == '[' || v->text[0] == '{';
     if (!is_wanted && !(f->head->is_exploring && !f->head->is_mapped && may_have_parts))
         return false;
+    const char *only = tree_string_value(tree_is_array(v) ? tree_array_get(v, 0) : v);
+    if (is_wanted && only && strcmp(only, UNAVAILABLE) == 0)
+        refuse(f, name, LEFT_OUT);
     v = parse_inner(f, v);
     if (tree_is_object(v))
         put_object(f, cells, name, v);
@@ -351,11 +504,30 @@ static void put_value(struct filling *f, struct bytes *cells, const char *name,
     size_t i = find_column(h, name);
     if (i == h->n && h->is_exploring && !has_parts && can_be_mapped(name))
         add_column(h, name, h->is_mapped ? ENVELOPE_UNUSED : guess_use(name));
-    bool is_typed = f->frame->format == ENVELOPE_DEBEZIUM && name == v->key;
+    enum envelope_format format = name == v->key ? f->frame->format : ENVELOPE_ROWS;
     if (i < h->n)
-        cells[i] = is_typed ? debezium_text_of(f, v, i) : text_of(f, v);
+        cells[i] = format == ENVELOPE_DEBEZIUM ? debezium_text_of(f, v, i)
+                   : format == ENVELOPE_CANAL  ? canal_text_of(f, v, i)
+                                               : text_of(f, v);
 }
 /* NOLINTEND(misc-no-recursion) */
+
+/* ExtractNewRecordState drops the types, so a DATETIME cannot be told from a BIGINT. */
+static void doubt_flattened(struct filling *f, const struct tree *row)
+{
+    const struct envelope_head *h = f->head;
+    const struct tree *deleted = tree_object_get(row, "__deleted");
+    if (!deleted && !tree_object_get(row, "__op"))
+        return;
+    bool is_misread = tree_is_string(deleted) && strcmp(deleted->text, "true") == 0 &&
+                      find_column(h, "__deleted") == h->n && find_column(h, "__op") == h->n;
+    for (size_t k = 0; k < row->len; k++) {
+        size_t i = find_column(h, row->items[k].key);
+        is_misread |= i < h->n && h->uses[i] == ENVELOPE_AS_TIME &&
+                      type_by_size(tree_integer_value(&row->items[k]), false)[0];
+    }
+    f->doubts |= doubt_if(is_misread, DOUBT_FLATTENED);
+}
 
 /* A version replaces its order, so a part of a row would wipe the rest. */
 static void check_whole(struct filling *f)
@@ -368,7 +540,8 @@ static void check_whole(struct filling *f)
         if (h->is_mapped && h->uses[i] != ENVELOPE_UNUSED && f->frame->format != ENVELOPE_ROWS &&
             !tree_object_get(f->frame->declared, h->texts[i]))
             refuse(f, h->texts[i],
-                   "the row lacks this column; correct the mapping, or set binlog_row_image=FULL");
+                   "the row lacks this column; correct the mapping, or set binlog_row_image=FULL "
+                   "or REPLICA IDENTITY FULL");
     }
 }
 
@@ -418,7 +591,10 @@ enum csv_status envelope_cells_read(struct envelope_head *h, struct envelope_fra
     if (frame->rows[i].len > COLUMNS_MAX)
         refuse(&f, "the row", "more than 1,024 columns; leave some out at the producer");
     put_columns(&f, &frame->rows[i], is_old ? &frame->old[i] : NULL);
+    if (frame->format == ENVELOPE_ROWS)
+        doubt_flattened(&f, &frame->rows[i]);
     check_whole(&f);
+    row->doubts = f.doubts;
     if (f.status == CSV_ROW)
         link_lines(&f, row);
     return f.status;

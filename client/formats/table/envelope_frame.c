@@ -58,7 +58,10 @@ static void read_canal_rows(struct envelope_frame *f, const struct tree *root, c
     f->rows = tree_array_get(data, 0);
     f->n_rows = tree_array_size(data);
     f->old = f->op == ENVELOPE_UPDATE ? tree_array_get(old, 0) : NULL;
-    if (!are_objects(data))
+    if (tree_is_object(data))
+        f->problem = "not a message of Canal, but perhaps of Maxwell: 'data' is no array; use "
+                     "Canal's or Debezium's format";
+    else if (!are_objects(data))
         f->problem = NO_ROWS;
     else if (f->old && tree_array_size(old) != f->n_rows)
         f->problem = "'old' and 'data' differ in length; give each row its old values";
@@ -73,10 +76,12 @@ static void read_canal(struct envelope_frame *f, const struct tree *root)
         read_canal_rows(f, root, type);
     else if (is_among(type, "truncate|"))
         f->problem = TRUNCATED;
+    else if (is_among(type, "xarollback|"))
+        f->skip = ENVELOPE_SKIP_ROLLBACK;
     else if (tree_is_true(tree_object_get(root, "isDdl")) ||
              is_among(type, "create|alter|erase|rename|cindex|dindex|"))
         f->skip = ENVELOPE_SKIP_DDL;
-    else if (is_among(type, "query|gtid|xacommit|xarollback|mheartbeat|tidb_watermark|"))
+    else if (is_among(type, "query|gtid|xacommit|mheartbeat|tidb_watermark|"))
         f->skip = ENVELOPE_SKIP_CONTROL;
     else
         f->problem = "not a message of Canal: it has no known 'type'; check the format";
@@ -107,7 +112,10 @@ static void read_debezium_row(struct envelope_frame *f, const struct tree *root,
     f->rows = f->op == ENVELOPE_DELETE ? before : tree_object_get(root, "after");
     f->old = f->op == ENVELOPE_UPDATE && tree_is_object(before) ? before : NULL;
     f->n_rows = 1;
-    if (!tree_is_object(f->rows))
+    if (tree_is_string(f->rows) || (!tree_is_object(f->rows) && text_at(source, "collection")))
+        f->problem =
+            "the row is no JSON object, but perhaps a document of MongoDB; send rows of tables";
+    else if (!tree_is_object(f->rows))
         f->problem = NO_ROWS;
 }
 

@@ -40,6 +40,29 @@ bool envelope_monitor_check(struct envelope_monitor *m, const struct envelope_fr
                             struct complaint *why);
 void envelope_monitor_rewind(struct envelope_monitor *m);
 
+/* --- envelope_labels.c --- */
+
+/* What a mapping makes of a column. */
+struct envelope_column {
+    const struct column *mapped; /* itself, or a joined one; may be NULL */
+    const char *separators;      /* NULL unless it is read as a list */
+    bool is_name; /* of a person, a record or a message: another text would count again */
+    bool is_unscaled_money;
+};
+
+enum envelope_labels {
+    ENVELOPE_LABELS_NONE, /* it is no ENUM or SET, or the mapping names its numbers */
+    ENVELOPE_LABELS_FOUND,
+    ENVELOPE_LABELS_UNSURE, /* the number stays, and may be misread */
+    ENVELOPE_LABELS_TOO_FEW
+};
+
+/* `type`: from Canal's `mysqlType`. If they are found, `out` has only the labels. */
+enum envelope_labels envelope_labels_read(const struct envelope_column *c, struct bytes type,
+                                          const char *cell, struct buf *out);
+/* Adds an element to a list. Without `separators`, it writes a comma, as MySQL does. */
+void envelope_labels_append(struct buf *out, struct bytes label, const char *separators);
+
 /* --- envelope_cells.c --- */
 
 enum envelope_use {
@@ -55,13 +78,14 @@ struct envelope_head {
     char *texts[COLUMNS_MAX];
     struct bytes names[COLUMNS_MAX]; /* the same, as the cells of a head */
     enum envelope_use uses[COLUMNS_MAX];
+    struct envelope_column columns[COLUMNS_MAX];
     bool is_date[COLUMNS_MAX]; /* of a date trait */
     bool is_assumed_local[COLUMNS_MAX];
     size_t n;
     bool is_mapped;    /* otherwise the names suggest the uses */
     bool is_exploring; /* see envelope_explore */
     bool has_inner;    /* a used name has a dot */
-    struct buf scratch;
+    struct buf scratch, labels;
 };
 
 /* ERR_CONFIG. */

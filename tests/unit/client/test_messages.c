@@ -1,8 +1,12 @@
-/* Messages of Canal and Debezium, and plain rows, as events. In the messages, ' stands for ". */
+/* Messages of Canal and Debezium, and plain rows, as events. In the messages, ' stands for ", and `
+ * for '. */
+#include <base/iso_time.h>
 #include <base/rng.h>
 #include <cluster/rules.h>
+#include <cluster/zone.h>
 #include <formats/value.h>
 #include <importer/messages.h>
+#include <proto/doubt.h>
 #include <proto/facts.h>
 
 #include <setjmp.h>
@@ -13,7 +17,8 @@
 
 static const char SCHEMA[] =
     "timezone: Asia/Shanghai\n"
-    "identities: [{name: member, limit: 1}]\n"
+    "identities: [{name: member, limit: 1}, {name: mail, limit: 3, over_limit: newest}]\n"
+    "consents: {news: []}\n"
     "traits: [{name: city, type: enum}, {name: birth, type: date}, {name: points, type: counter}]\n"
     "events: {order: {key: no, fields: {no: text, amount: number}, metrics: [count],\n"
     "                 lines: {sku: enum, qty: number}, keep_days: 9}}\n";
@@ -53,7 +58,7 @@ static void take(struct messages *m, const char *text, uint64_t offset)
     size_t len = strlen(text);
     assert_true(len < sizeof json);
     for (size_t i = 0; i < len; i++)
-        json[i] = (char)(text[i] == '\'' ? '"' : text[i]);
+        json[i] = (char)(text[i] == '\'' ? '"' : text[i] == '`' ? '\'' : text[i]);
     messages_take(m, bytes_of(json, len),
                   (struct message_position){"f/t/0", offset, 1700000009000});
 }
@@ -77,6 +82,14 @@ static void put_event(FILE *out, const struct oneid_event *e)
     put_values(out, e->counters, e->n_counters);
     for (size_t i = 0; i < e->n_lines; i++)
         put_values(out, e->lines[i].fields, e->lines[i].n_fields);
+    for (size_t i = 0; i < e->n_tags_add; i++)
+        (void)fprintf(out, " #%.*s", (int)e->tags_add[i].len, e->tags_add[i].data);
+    for (size_t i = 0; i < e->n_consents; i++)
+        (void)fputs(e->consents[i].is_given ? " yes" : " no", out);
+    for (size_t i = 0; i < e->n_current; i++) {
+        struct oneid_str value = e->current[i].value;
+        (void)fprintf(out, " current=%.*s", (int)value.len, value.len ? value.data : "");
+    }
     if (e->time.len > 0)
         (void)fprintf(out, " at %.*s", (int)e->time.len, e->time.data);
 }
@@ -99,6 +112,10 @@ static void check(enum envelope_format format, const char *mapping, const char *
                           why.reason);
         else if (!e.is_unpaid)
             put_event(out, &e.event);
+        for (enum doubt d = 0; s == CSV_ROW && d < DOUBTS; d++) {
+            if (e.sequel.doubts & doubt_bit(d))
+                (void)fprintf(out, " %s?", DOUBT_WORDS[d].name);
+        }
     }
     for (enum envelope_skip i = 0; i < ENVELOPE_SKIPS; i++) {
         for (uint64_t n = messages_skipped(m)[i]; n > 0; n--)
@@ -245,6 +262,182 @@ static void test_lines_come_as_an_array(void **state)
     messages_close(m);
 }
 
+#define DECLARED(type, x)                                                                          \
+    "{'type':'INSERT','mysqlType':{'x':'" type "'},'data':[" ROW(",'x':'" x "'") "]}"
+
+static void test_enums_and_sets_get_their_labels(void **state)
+{
+    (void)state;
+    const char *city = MEMBERS("x: trait city"), *tags = MEMBERS("x: tags");
+    canal(ORDERS(", x: void"), DECLARED("enum(`paid`,`cancelled`)", "1"), STANDS);
+    canal(city, DECLARED("ENUM(``, `a,b)`, `Xi``an`)", "3"), "M1 city=Xi'an;");
+    canal(city, DECLARED("enum(`a`)", "0"), "M1;");
+    canal(city, DECLARED("enum(`a`)", "a"), "M1 city=a;");
+    canal(city, DECLARED("enum(`a`)", "2"),
+          "1! x: its ENUM or SET has no such label in 'mysqlType';");
+    canal(city, DECLARED("enum", "2"), "M1 city=2 enum_number?;");
+    canal(city, DECLARED("set(`a`,`b`,`c`)", "5"), "M1 city=a,c;");
+    canal(tags, DECLARED("set(`a;z`,`b`,`c`)", "5"), "M1 #a;z #c;");
+    canal(MEMBERS("x: tags") "lists: 、", DECLARED("set(`a`,`b`)", "3"), "M1 #a #b;");
+    debezium(tags, TYPED("io.debezium.data.EnumSet", ROW(",'x':'a,c'")), "M1 #a #c;");
+}
+
+static void test_names_and_listed_numbers_stay_numbers(void **state)
+{
+    (void)state;
+    const char *word = DECLARED("enum(`a`,`b`)", "2"), *digit = DECLARED("enum(`0`,`1`)", "1");
+    canal("columns: {x: id member}", word, "2 enum_number?;");
+    canal("columns: {x: id member}\nvalues: {x: {2: b}}", word, "b;");
+    canal(MEMBERS("a: field amount") "event: order\njoined: {k: {of: [x, n], as: field no}}", word,
+          "M1 amount=100 no=2 A enum_number?;");
+    canal(ORDERS(", x: void 2;3"), word, "M1 no=A amount=100 void=1;");
+    canal(MEMBERS("x: trait city") "values: {x: {b: z}}", word, "M1 city=z;");
+    canal(ORDERS(", x: void"), digit, STANDS);
+    canal(ORDERS("") "values: {x: {0: stands, 1: void}}", digit, STANDS);
+    canal(ORDERS("") "values: {x: {1: stands, 2: void}}", digit, STANDS);
+    canal(ORDERS(", x: void 1"), digit, "M1 no=A amount=100 void=1 enum_number?;");
+}
+
+static void test_an_update_sets_only_what_has_changed(void **state)
+{
+    (void)state;
+    const char *map =
+        MEMBERS("e: id mail, c: trait city, t: tags, k: consent news") "updates: changed\ncurrent: "
+                                                                       "[mail]\nvalues: {c: {test: "
+                                                                       "leave_out}}";
+    const char *all = "M1 city=x #v no current=e1;";
+#define MEMBER "{'m':'M1','e':'e1','c':'x','t':'v','k':'no'}"
+    canal(map, UPDATE(MEMBER, "{'c':'y','t':'v'}"), "M1 city=x;");
+    canal(map, UPDATE(MEMBER, "{'k':'yes'}"), "M1 no;");
+    canal(map, UPDATE(MEMBER, "{'e':'e0'}"), "M1 current=e1;");
+    canal(map, UPDATE(MEMBER, "{'t':'v;w'}"), "M1 #v not_followed?;");
+    canal(map, UPDATE(MEMBER, "{'m':'M0'}"), all);
+    canal(map, UPDATE(MEMBER, "{'c':'test'}"), all);
+    canal(map, UPDATE(MEMBER, "{'k':'unreadable'}"), all);
+    debezium(map, DEBEZIUM("u", "null", MEMBER), all);
+    debezium(map, DEBEZIUM("u", MEMBER, "{'m':'M1','e':null,'c':null,'t':'v','k':'no'}"),
+             "M1 current= not_followed?;");
+    canal(MEMBERS("c: trait city"), UPDATE(MEMBER, "{'k':'yes'}"), "M1 city=x;");
+}
+
+static void test_numbers_are_scaled(void **state)
+{
+    (void)state;
+    const char *map = ORDERS("") "scale: {A: 0.01}\nvalues: {a: {-1: 7}}";
+#define AMOUNT(a) CANAL("INSERT", "{'n':'A','m':'M1','a':'" a "'}")
+    canal(map, AMOUNT("19,901"), "M1 no=A amount=199.01;");
+    canal(map, AMOUNT("123.4"), "M1 no=A amount=1.234;");
+    canal(map, AMOUNT("-100"), "M1 no=A amount=-1;");
+    canal(map, AMOUNT("-1"), "M1 no=A amount=7;");
+    canal(map, AMOUNT("$5"), "1! a: not a number such as 1234.5;");
+    canal(ORDERS("") "scale: {a: 9000000000}", AMOUNT("9000000000"),
+          "1! a: the number is beyond ±9e12;");
+    canal(ORDERS(", items.q: line qty") "scale: {items.q: 0.001}",
+          CANAL("INSERT", ROW(",'items':[{'q':1500},{'q':2}]")),
+          "M1 no=A amount=100 qty=1.5 qty=0.002;");
+    canal(MEMBERS("x: field amount") "event: order", DECLARED("bigint(20)", "5"),
+          "M1 amount=5 whole_money?;");
+    canal(MEMBERS("x: field amount") "event: order\nscale: {x: 1}", DECLARED("int", "5"),
+          "M1 amount=5;");
+}
+
+#define AT(time) CREATE(ROW(",'x':" time))
+#define STANDS_AT(time) "M1 no=A amount=100 at " time ";"
+
+static void test_times_get_their_zone(void **state)
+{
+    (void)state;
+    const char *map = ORDERS(", x: time") "timezone: Europe/Berlin";
+    debezium(map, AT("1529476623000"), STANDS_AT("2018-06-20T06:37:03+02:00"));
+    debezium(map, AT("'2023-10-29 02:30'"), STANDS_AT("2023-10-29T02:30:00+02:00"));
+    debezium(map, AT("'2023-10-29 03:00'"), STANDS_AT("2023-10-29T03:00:00+01:00"));
+    debezium(map, AT("'2023-10-29 03:00Z'"), STANDS_AT("2023-10-29T03:00:00+00:00"));
+    debezium(map, AT("'2023-10-29'"), STANDS_AT("2023-10-29T00:00:00"));
+    debezium(ORDERS(", x: time") "timezone: -03:30", AT("'2023-10-29 03:00'"),
+             STANDS_AT("2023-10-29T03:00:00-03:30"));
+    debezium(MEMBERS("x: trait birth") "timezone: UTC", AT("'1990-01-01 16:00'"),
+             "M1 birth=1990-01-01;");
+    debezium(MEMBERS("x: trait birth"), AT("'1970-01-01Z'"), "M1;");
+    debezium(MEMBERS("x: trait birth"),
+             TYPED("time.Date','optional':false,'type':'int32", ROW(",'x':0")), "M1;");
+    debezium(MEMBERS("x: trait birth"), AT("'1990-01-01Z'"), "M1 birth=1990-01-01;");
+    debezium(ORDERS(", x: time"), TYPED("time.IsoTimestamp", ROW(",'x':'2020-01-01T20:00:00Z'")),
+             STANDS_AT("2020-01-01T20:00:00"));
+}
+
+static void test_zones_agree_with_libc(void **state)
+{
+    (void)state;
+    const char *const names[] = {"America/Los_Angeles", "Australia/Lord_Howe", "Europe/Dublin",
+                                 "America/Santiago", "Asia/Shanghai"};
+    struct arena arena = {0};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const struct zone *zone = zone_open(names[i], &arena);
+        assert_non_null(zone);
+        assert_int_equal(clock_set_timezone(names[i]), 0);
+        for (int64_t day = 6000; day < 27000; day += 3) {
+            int64_t noon_s = day * 86400 + 43200;
+            msec_t ms = 0;
+            assert_true(
+                iso_time_parse(bytes_of(iso_time_stamp(noon_s * 1000, ISO_SECONDS).text, 19), &ms));
+            assert_int_equal(zone_offset_s(zone, noon_s), noon_s - ms / 1000);
+        }
+    }
+    arena_close(&arena);
+}
+
+/* The messages are of 2023-11-14 22:13:20 in UTC. */
+static void test_misread_messages_raise_doubts(void **state)
+{
+    (void)state;
+    const char *map = ORDERS(", x: time");
+    assert_int_equal(clock_set_timezone("Asia/Shanghai"), 0);
+    debezium(map, AT("'2023-11-15 06:13:20'"), STANDS_AT("2023-11-15T06:13:20"));
+    debezium(map, AT("'2023-11-14 22:13:20Z'"), STANDS_AT("2023-11-14T22:13:20+00:00"));
+    debezium(map, AT("'2023-11-14 22:13:19'"), STANDS_AT("2023-11-14T22:13:19 wrong_zone?"));
+    debezium(map, AT("'2023-11-15 06:13:20Z'"), STANDS_AT("2023-11-15T06:13:20+00:00 wrong_zone?"));
+    check(ENVELOPE_ROWS, map, ROW(",'x':1700028809000"), STANDS_AT("1700028809000 wrong_zone?"));
+    check(ENVELOPE_ROWS, map, ROW(",'x':1529476623000,'__op':'c'"),
+          STANDS_AT("1529476623000 flattened?"));
+    check(ENVELOPE_ROWS, ORDERS(""), ROW(",'__deleted':'true'"), "M1 no=A amount=100 flattened?;");
+    check(ENVELOPE_ROWS, ORDERS(""), ROW(",'__deleted':'false'"), STANDS);
+    debezium("columns: {x: id member}", AT("'AeJA'"), "AeJA encoded_id?;");
+    debezium("columns: {x: id member}", AT("'M001'"), "M001;");
+    canal(map, "{'type':'XAROLLBACK','table':''}", "rollback");
+    canal(map, "{'type':'insert','data':" ROW("") "}", "1! not a message of Canal;");
+}
+
+static void test_a_void_needs_no_time(void **state)
+{
+    (void)state;
+    const char *map = ORDERS(", x: time, s: void"), *cancelled = "M1 no=A amount=100 void=1;";
+    debezium(map, AT("0,'s':'cancelled'"), cancelled);
+    debezium(map, AT("'0000-00-00 00:00:00.000','s':'cancelled'"), cancelled);
+    debezium(map, AT("'1970-01-01T00:00:00Z','s':'cancelled'"), cancelled);
+    debezium(map, AT("0,'s':'paid'"),
+             "1! x: not a date such as 2024-01-31 or 2024-01-31 10:20:30;");
+}
+
+static void test_wrong_options_are_refused(void **state)
+{
+    (void)state;
+    static const char *const WRONG[][2] = {
+        {"timezone: Mars", "expected UTC"}, {"timezone: '+8'", "expected UTC"},
+        {"scale: {n: 2}", "as a number"},   {"scale: {z: 2}", "as a number"},
+        {"scale: {a: 0}", "above 0"},       {"scale: {a: 0.0000015}", "six decimals"},
+        {"current: [a]", "mapped as 'id'"}, {"current: [m]", "over_limit"},
+        {"current: [e, mail]", "only one"}, {"updates: changed", "members"}};
+    for (size_t i = 0; i < sizeof WRONG / sizeof *WRONG; i++) {
+        char map[200];
+        struct error err;
+        struct messages *m = open_with(ENVELOPE_CANAL, ORDERS(""));
+        (void)snprintf(map, sizeof map, ORDERS(", e: id mail") "%s", WRONG[i][0]);
+        assert_int_equal(messages_add_table(m, "t", "map", bytes_of_str(map), &err), ERR_CONFIG);
+        assert_non_null(strstr(err.msg, WRONG[i][1]));
+        messages_close(m);
+    }
+}
+
 static bool next(struct messages *m, struct table_event *e)
 {
     enum csv_status status = messages_next(m, &(struct csv_row){0}, e, &(struct complaint){0});
@@ -343,6 +536,15 @@ int main(void)
         cmocka_unit_test(test_archived_orders_can_stand),
         cmocka_unit_test(test_flinks_messages),
         cmocka_unit_test(test_lines_come_as_an_array),
+        cmocka_unit_test(test_enums_and_sets_get_their_labels),
+        cmocka_unit_test(test_names_and_listed_numbers_stay_numbers),
+        cmocka_unit_test(test_an_update_sets_only_what_has_changed),
+        cmocka_unit_test(test_numbers_are_scaled),
+        cmocka_unit_test(test_times_get_their_zone),
+        cmocka_unit_test(test_zones_agree_with_libc),
+        cmocka_unit_test(test_misread_messages_raise_doubts),
+        cmocka_unit_test(test_a_void_needs_no_time),
+        cmocka_unit_test(test_wrong_options_are_refused),
         cmocka_unit_test(test_a_members_stamps_rise_within_a_second),
         cmocka_unit_test(test_any_order_of_delivery_ends_like_the_table),
     };

@@ -1,0 +1,118 @@
+#include "column_options.h"
+
+#include <base/hash.h>
+#include <cluster/zone.h>
+
+#include <strings.h>
+
+/* NULL: there is none. */
+static struct column *find_column(const struct column_map *m, const char *name)
+{
+    struct column *found = NULL;
+    for (struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (!c->constant && (found ? strcmp : strcasecmp)(c->name, name) == 0)
+            found = c;
+    }
+    return found;
+}
+
+const struct schema_field *column_number_field(const struct column_map *m, const struct column *c)
+{
+    const struct schema *s = m->schema;
+    struct bytes name = bytes_of_str(c->target);
+    for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
+        const struct schema_event *lines = schema_event_by_id(s, e->lines);
+        const struct schema_field *f = c->role == COLUMN_FIELD ? schema_field_by_name(e, name)
+                                       : c->role == COLUMN_LINE && lines
+                                           ? schema_line_input(lines, name)
+                                           : NULL;
+        if (f && f->type == FIELD_NUMBER && (e == m->event || column_map_find(m, COLUMN_EVENT)))
+            return f;
+    }
+    return NULL;
+}
+
+static bool is_number(const struct column_map *m, const struct column *c)
+{
+    if (c->trait)
+        return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
+    return c->role == COLUMN_REFUNDED || c->role == COLUMN_REFUND_AMOUNT ||
+           column_number_field(m, c);
+}
+
+static void read_scale(struct config_node name, struct config_node factor, struct column_map *m)
+{
+    struct column *c = find_column(m, config_text(name, COLUMN_NAME_MAX));
+    struct bytes text;
+    if (!c || !is_number(m, c)) {
+        config_fail(name,
+                    "no column of this name is mapped as a number; correct or remove the entry");
+        return;
+    }
+    bool is_sound = config_scalar(factor, &text, &(bool){false}) && decimal_parse(text, &c->scale);
+    const uint8_t *point = is_sound ? memchr(text.data, '.', text.len) : NULL;
+    if (!is_sound || c->scale <= 0 || (point && text.data + text.len - point > 7))
+        config_fail(factor, "expected a factor above 0 with at most six decimals, such as 0.01");
+    m->has_scales = true;
+}
+
+static void read_current(struct config_node n, struct column_map *m)
+{
+    const char *name = config_text(n, COLUMN_NAME_MAX);
+    struct column *c = find_column(m, name), *end = m->columns + m->n_columns;
+    for (struct column *other = m->columns; other < end && !(c && c->ns); other++)
+        c = other->ns && strcmp(other->ns->name, name) == 0 ? other : NULL;
+    if (!c || !c->ns) {
+        config_fail(n, "expected a column that is mapped as 'id', or its namespace");
+        return;
+    }
+    if (!c->ns->keeps_newest)
+        config_fail(n, "'%s' has no current value; give it 'over_limit: newest' in the schema",
+                    c->ns->name);
+    for (const struct column *other = m->columns; other < end; other++) {
+        if (other->is_current && other->ns == c->ns)
+            config_fail(n, "only one value of '%s' can be current; name one column", c->ns->name);
+    }
+    c->is_current = true;
+}
+
+static void read_updates(struct config_node n, struct column_map *m)
+{
+    static const char *const WORDS[] = {"all", "changed"};
+    m->sets_only_changed = config_choice(n, WORDS, 2, 0) == 1;
+    if (m->sets_only_changed && (m->event || column_map_find(m, COLUMN_EVENT) ||
+                                 column_map_find(m, COLUMN_ADD) || column_map_has_spend(m)))
+        config_fail(
+            n,
+            "'changed' is for a table of members, without an event, 'add' or 'spend'; remove it");
+}
+
+void column_options_read(struct config_node root, struct column_map *m)
+{
+    struct config_node zone = config_get(root, "timezone"), scale = config_get(root, "scale");
+    struct config_node current = config_get(root, "current");
+    if (!config_doc_ok(root.doc))
+        return;
+    m->timezone = config_text(zone, COLUMN_NAME_MAX);
+    m->zone = m->timezone[0] ? zone_open(m->timezone, &m->arena) : NULL;
+    if (m->timezone[0] && !m->zone)
+        config_fail(zone, "expected UTC, an offset such as \"+08:00\", or a zone of the package "
+                          "tzdata such as Asia/Shanghai");
+    size_t n = config_free_map(scale, "column", 0, COLUMNS_MAX) ? config_count(scale) : 0;
+    for (size_t i = 0; i < n; i++)
+        read_scale(config_pair_key(scale, i), config_pair_value(scale, i), m);
+    n = config_list(current, "column", 0, COLUMN_CURRENT_MAX) ? config_count(current) : 0;
+    for (size_t i = 0; i < n; i++)
+        read_current(config_item(current, i), m);
+    read_updates(config_get(root, "updates"), m);
+}
+
+uint64_t column_options_hash(const struct column_map *m)
+{
+    uint64_t hash = (m->zone ? hash64(bytes_of_str(m->timezone)) : 0) + m->sets_only_changed;
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (c->scale || c->is_current)
+            hash += hash64_seed(bytes_of_str(c->name), (uint64_t)c->scale);
+    }
+    return hash;
+}

@@ -1,0 +1,115 @@
+"""Changes keep their meaning: labels, zones, cents and members' updates (docs/reference/envelopes.md)."""
+import json
+import time
+import unittest
+from datetime import date, timedelta
+
+import test_csv_shops
+from harness import Cluster
+from test_sdks import shipped_schema
+
+DAY = date.today() - timedelta(days=11)
+ORDERS = "reconcile: true\nevent: order\ncolumns: {n: field order_no, m: id member, a: field amount}\n"
+
+
+def canal(row, old=None, *, ago=60, **types):
+    return {"table": "t", "es": (int(time.time()) - ago) * 1000, "type": "UPDATE" if old else "INSERT", "data": [row],
+            "old": old and [old], "mysqlType": types}
+
+
+class ChangesTest(test_csv_shops.ShopTest):
+    @classmethod
+    def setUpClass(cls):
+        schema = shipped_schema().replace("limit: 3, over_limit", "limit: 1, over_limit")
+        cls.cluster = Cluster(nodes=1, shards=2, schema=schema + "\nconsents: {marketing: [sms]}\n").start()
+        cls.addClassCleanup(cls.cluster.stop)
+
+    def send(self, messages, mapping, *options, form="canal", status=0):
+        out = self.run_import("".join(json.dumps(m) + "\n" for m in messages), mapping, "--envelope", form, *options)
+        self.assertEqual(out.returncode, status, out.stdout + out.stderr)
+        return out.stdout + out.stderr
+
+    def measure(self, key, text):
+        return next(iter(self.cluster.json("get", key, "--fields", f"({text})")["measures"].values()))
+
+    def test_times_in_utc(self):
+        """Case 117."""
+        text = f"n,m,a,date_created_gmt\nA,c117,500,{DAY} 16:05:00\n"
+        mapping = ORDERS + "columns: {date_created_gmt: time}\n"
+        first = self.load(text, mapping)
+        self.assertEqual(first["doubts"], {"wrong_zone": {"rows": 1, "first": [{"line": 2}]}})
+        self.cluster.ctl("import", "undo", str(first["import"]["id"]), "--yes")
+        self.assertNotIn("doubts", self.load(text, mapping + "timezone: UTC"))
+        self.assertEqual(self.measure("member:c117", "last(order)"), str(DAY + timedelta(days=1)))
+
+    def test_enums_and_sets(self):
+        """Case 118."""
+        row = {"n": "A", "m": "c118", "a": "280.00", "s": "1", "t": f"{DAY} 10:00:00"}
+        kind = "enum('paid','shipped','cancelled')"
+        self.send([canal(row, {"a": "300.00"}, s=kind), canal(row | {"n": "B", "s": "3"}, s=kind)],
+                  ORDERS + "columns: {s: void, t: time}")
+        types = {"k": "enum('N','Y')", "g": "enum('female','male')", "i": "set('tea','milk','wine')"}
+        self.send([canal({"m": m, "k": k, "g": "1", "i": "5"}, **types) for m, k in (("c118", "1"), ("y118", "2"))],
+                  "columns: {m: id member, k: consent marketing.sms, g: trait gender, i: trait interests}")
+        self.assertEqual(self.figures("member:c118"), (1, 280))
+        self.assertEqual(self.get("member:c118")["traits"], {"gender": "female", "interests": ["tea", "wine"]})
+        self.assertEqual([self.get(f"member:{m}")["consents"]["marketing.sms"] for m in ("c118", "y118")],
+                         [False, True])
+
+    def test_a_large_column_that_is_left_out(self):
+        """Case 120."""
+        change = {"op": "u", "after": {"n": "A", "m": "c120", "a": "3", "items": "__debezium_unavailable_value"}}
+        self.assertIn("REPLICA IDENTITY FULL",
+                      self.send([change], ORDERS + "columns: {items.sku: line sku}", form="debezium", status=1))
+
+    def test_a_new_city_keeps_a_handover(self):
+        """Case 125."""
+        mapping = "columns: {m: id member, g: trait guide, c: trait city}\nupdates: changed"
+        self.load("m,g,c\nc125,left,上海\n", mapping)
+        self.cluster.ctl("update", "guide = left", "--set", "guide=next", "--job", "handover")
+        handed = int(time.time())
+        self.cluster.wait(lambda: int(time.time()) > handed, "a change is stamped after the handover")
+        self.send([canal({"m": "c125", "g": "left", "c": "杭州"}, {"c": "上海"}, ago=0)], mapping)
+        self.assertEqual(self.get("member:c125")["traits"], {"city": "杭州", "guide": "next"})
+
+    def test_a_phone_is_handed_on_also_in_a_replay(self):
+        mapping = "columns: {m: id member, p: id phone, b: balance points}\nupdates: changed\ncurrent: [phone]"
+        old, new = "+8613900170001", "+8613900170002"
+        changes = [canal({"m": "hand1", "p": old, "b": "500"}, ago=90),
+                   canal({"m": "hand1", "p": new, "b": "100"}, {"p": old, "b": "500"}, ago=80),
+                   canal({"m": "hand2", "p": old, "b": "1"}, ago=70)]
+        for _ in range(2):
+            self.assertRegex(self.send(changes, mapping, "--group"), "not_followed: .*line 2")
+            self.assertEqual([self.get(f"member:hand{i}")["current"]["phone"] for i in "12"], [new, old])
+
+    def test_a_list_makes_an_old_address_current(self):
+        mapping = "columns: {m: id member, e: id email}\n"
+        for address, more, current in (("a", "", "a"), ("b", "", "b"), ("a", "", "b"), ("a", "current: [e]", "a")):
+            self.load(f"m,e\nlisted,{address}@example.com\n", mapping + more)
+            self.assertEqual(self.get("member:listed")["current"]["email"], f"{current}@example.com")
+
+    def test_cents_agree_with_the_totals(self):
+        text = f"n,m,a,t,sku,price,back\nA,fen,19900,{DAY},x,9950,901\nA,fen,19900,{DAY},y,9950,901\n"
+        summary = self.load(text, ORDERS + "columns: {t: time, sku: line sku, price: line price, back: refunded}\n"
+                                           "scale: {a: 0.01, price: 0.01, back: 0.01}")
+        self.assertEqual(summary["reconciliation"]["totals"]["counted"], {"rows": 2, "money": 199})
+        self.assertEqual(self.figures("member:fen"), (1, 189.99))
+
+    def test_a_scale_does_not_count_a_row_again(self):
+        text, mapping = f"m,p,t\nagain,500,{DAY}\n", "columns: {m: id member, p: add points, t: time}\n"
+        self.assertEqual([self.load(text, mapping + more)["accepted"] for more in ("scale: {p: 0.01}", "")], [1, 0])
+        self.assertEqual(self.get("member:again")["counters"]["points"], 5)
+
+    def test_a_rollback_is_told(self):
+        changes = [canal({"m": "xa"}), {"type": "XAROLLBACK"}]
+        self.assertIn("rolled back", self.send(changes, "columns: {m: id member}"))
+
+    def test_a_guess_proposes_no_plain_line(self):
+        row = {"order_no": "A1", "member_id": "M17", "sku": "x", "price": "5.00", "created_at": f"{DAY} 10:00:00"}
+        out = self.send([canal(row)], None, status=1)
+        self.assertIn("single items", out)
+        self.assertNotIn(": line ", out)
+
+
+if __name__ == "__main__":
+    unittest.main()
