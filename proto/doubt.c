@@ -57,6 +57,27 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
     [DOUBT_EQUAL_ROW] =
         {"equal_row", "a row without a key was skipped, because an earlier import had an equal row",
          "If it is another event, give the rows a time or a number"},
+    [DOUBT_WRONG_ZONE] =
+        {"wrong_zone",
+         "a time seems to be in another zone, by its column's name or the time of its change",
+         "If the table has UTC, add timezone: UTC to the mapping. See "
+         "docs/reference/envelopes.md#zones"},
+    [DOUBT_WHOLE_MONEY] =
+        {"whole_money", "money comes from a column of integers, and may be in cents",
+         "Add scale: {COLUMN: 0.01} to the mapping, or scale: {COLUMN: 1} for whole units"},
+    [DOUBT_ENUM_NUMBER] =
+        {"enum_number", "an ENUM or a SET was read as its number, and an export has its label",
+         "Translate the numbers under 'values'. See docs/reference/envelopes.md#enum-and-set"},
+    [DOUBT_ENCODED_ID] = {"encoded_id", "an identity or a key looks like a DECIMAL in base64",
+                          "If it is one, set Debezium's decimal.handling.mode to string. If not, "
+                          "turn its schemas on"},
+    [DOUBT_FLATTENED] = {"flattened",
+                         "a flattened row of Debezium has a DATETIME that is read as UTC, or is a "
+                         "delete that counts",
+                         "Remove the transform ExtractNewRecordState, and use format: debezium"},
+    [DOUBT_NOT_FOLLOWED] =
+        {"not_followed", "an update changed a balance or removed a value, and the stored one stays",
+         "Map a table of point changes as 'add'. Remove values by an event or an update"},
     [DOUBT_LOST_OPT_OUT] = {
         "lost_opt_out", "an opt-out may be lost, because its row names nobody or cannot be read",
         "Correct the row, and import the file again"}};

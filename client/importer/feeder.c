@@ -286,6 +286,7 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     p->doubts = 0;
     if (parcel->sequel.is_opt_out)
         return send_opt_out(f, p, &e);
+    count_doubts(p, (uint32_t)parcel->sequel.doubts);
     enum oneid_code rc = oneid_then(oneid_ingest(writer_of(p), &e, 0), on_answer, p);
     if (rc == ONEID_OK) {
         f->sent++;

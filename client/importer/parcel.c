@@ -54,6 +54,7 @@
     ONE(value, sequel.refunded)                                                                    \
     ONE(u64, sequel.n_expiring)                                                                    \
     ONE(str, sequel.last_day)                                                                      \
+    ONE(u64, sequel.doubts)                                                                        \
     ONE(u64, sequel.restating)                                                                     \
     ONE(name, sequel.scopes[0])                                                                    \
     ONE(name, sequel.scopes[1])                                                                    \

@@ -12,6 +12,7 @@
 #include <formats/value.h>
 #include <importer/preview.h>
 #include <importer/reconcile.h>
+#include <proto/doubt.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -280,6 +281,9 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);
     if (e->is_unpaid)
         return CSV_ROW;
+    bool doubts_zone =
+        !is_early && csv_events_doubt_zone(t->events, row, t->stream ? t->stream->time_ms : 0);
+    out->sequel.doubts = row->doubts | doubt_if(doubts_zone, DOUBT_WRONG_ZONE);
     if (e->record && t->rules >= RULES_SPENDS)
         out->event.keeps = keeps_of(&t->map);
     if (e->refunded.name)

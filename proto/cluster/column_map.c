@@ -1,5 +1,6 @@
 #include <cluster/column_map.h>
 
+#include "column_options.h"
 #include "column_values.h"
 
 #include <base/character.h>
@@ -167,7 +168,7 @@ uint64_t column_map_hash(const struct column_map *m)
     }
     for (size_t i = 0; i < m->n_instants; i++)
         hash += hash_text(m->instants[i], 0);
-    return hash;
+    return hash + column_options_hash(m);
 }
 
 static void check_order_column(struct config_node n, const struct column_map *m,
@@ -540,7 +541,9 @@ static void read_map(struct config_node root, struct column_map *m)
         {"lists", false},         {"verbatim", false},     {"currency", false},
         {"tags_again", false},    {"reconcile", false},    {"negative", false},
         {"revive_erased", false}, {"keep_deleted", false}, {"instants", false},
-        {"keeps", false},         {"items", false},        {"hold", false}};
+        {"keeps", false},         {"items", false},        {"hold", false},
+        {"timezone", false},      {"scale", false},        {"current", false},
+        {"updates", false}};
     if (!config_map_repeating(root, KEYS, sizeof KEYS / sizeof *KEYS, N_SECTIONS))
         return;
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
@@ -568,6 +571,7 @@ static void read_map(struct config_node root, struct column_map *m)
     m->hold = config_name(config_get(root, "hold"));
     read_items(config_get(root, "items"), &m->items);
     read_sections(root, m);
+    column_options_read(root, m);
 }
 
 /* Any text is a tag or a source, so nothing else would show the slip. */

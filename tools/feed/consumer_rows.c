@@ -192,7 +192,12 @@ static void end_message(struct consumer *c, bool is_whole)
 static void read_row(struct consumer *c)
 {
     struct complaint why;
+    uint64_t rollbacks = decoder_skipped(&c->decoder, ENVELOPE_SKIP_ROLLBACK);
     enum csv_status status = decoder_next(&c->decoder, &c->row_number, &c->row, &why);
+    if (decoder_skipped(&c->decoder, ENVELOPE_SKIP_ROLLBACK) > rollbacks)
+        log_event(c->process->log, LOG_LEVEL_WARN, "feed_rollback",
+                  "partition=%" PRId32 " offset=%" PRId64, c->decoder.message.partition,
+                  c->decoder.message.offset);
     if (status == CSV_END)
         end_message(c, true);
     else if (status == CSV_REFUSED)

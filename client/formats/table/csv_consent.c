@@ -64,6 +64,8 @@ static void put(struct csv_events *e, const char *name, bool is_given, struct on
 static bool read_consent(struct csv_events *e, const struct csv_row *rows, const char *name,
                          struct complaint *why)
 {
+    if (rows->before && csv_update_skips_consent(e, rows, name))
+        return true;
     size_t word = csv_place_of(e, COLUMN_CONSENT, name),
            time = csv_place_of(e, COLUMN_CONSENT_AT, name);
     enum csv_answer answer = csv_answer_of(COLUMN_CONSENT, csv_first_value(e, rows, word));

@@ -139,7 +139,8 @@ static const char *read_time(struct csv_events *e, struct bytes text, bool is_da
                              struct oneid_str *out)
 {
     char *iso = arena_alloc(&e->arena, CSV_TIME_MAX);
-    const char *why = iso ? csv_cell_time(text, &e->map->notation, is_date, iso) : NO_MEMORY;
+    const char *why =
+        iso ? csv_cell_time_in(text, &e->map->notation, e->map->zone, is_date, iso) : NO_MEMORY;
     if (!why)
         *out = oneid_str_of(iso);
     return why;
@@ -159,7 +160,7 @@ const char *csv_read_optional_time(struct csv_events *e, struct bytes text, bool
     enum { DAY_LEN = 10 };
     struct oneid_str time;
     *out = (struct oneid_str){0};
-    if (text.len == 0 || csv_cell_is_no_value(text) || csv_cell_is_among(text, "0|"))
+    if (text.len == 0 || csv_cell_is_no_value(text) || csv_cell_is_zero_time(text))
         return NULL;
     const char *why = read_time(e, text, is_date, &time);
     if (!why && !is_no_day((struct oneid_str){time.data, DAY_LEN}) &&
@@ -423,7 +424,8 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
     case COLUMN_REFUNDED:
         return read_refunded(e, row, text);
     case COLUMN_TIME:
-        return read_time(e, text, false, &event->time);
+        return e->is_void && csv_cell_is_zero_time(text) ? NULL
+                                                         : read_time(e, text, false, &event->time);
     case COLUMN_EVENT:
         e->behaviour = schema_event_by_name(e->map->schema, text);
         return e->behaviour && !e->behaviour->parent
@@ -519,8 +521,10 @@ static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i
     const struct csv_place *p = &e->places[i];
     const char *reason = NULL;
     e->out.hash += csv_hash_cell(e, i, row->cells[i]);
-    if (!p->column || (row->change && !is_read_in_change(e, row, p->column)))
+    if (!p->column || (row->change && !is_read_in_change(e, row, p->column)) ||
+        (row->before && csv_update_skips(e, row, i)))
         return true;
+    size_t first_id = e->out.event.n_ids;
     bool is_sale = e->sale.len > 0 && i == csv_key_place(e, e->behaviour);
     struct bytes text = is_sale ? e->sale : csv_first_value(e, row, i);
     if (text.len > 0)
@@ -530,6 +534,8 @@ static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i
         reason = "the time is missing; fill it in";
     if (!reason && text.len > 0 && p->column == e->map->implied_key)
         reason = read_field(e, row, &(struct column){.target = key_name(e)}, text);
+    if (p->column->is_current)
+        csv_update_put_current(e, row, i, first_id);
     return !reason || leave_out(e, i, reason) || csv_refuse_cell(e, i, reason, why);
 }
 

@@ -230,7 +230,7 @@ static void name_column(struct guess *g, size_t i)
     if (is_twice || p->is_repeat)
         guess_skip(p, "two columns have this name; rename one");
     else if (p->name.is_in_cents)
-        guess_skip(p, "in cents; divide it by 100 first");
+        guess_skip(p, "in cents; map it, and give it 0.01 under scale");
     else if (p->is_inner)
         guess_skip(p, "within a column of JSON");
 }

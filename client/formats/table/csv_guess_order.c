@@ -382,6 +382,19 @@ static void find_amount(struct guess *g)
     found->note = "the only column that may be it; is it what was paid?";
 }
 
+/* A message replaces its whole order, so a plain column cannot be a line. */
+static void skip_plain_lines(struct guess *g)
+{
+    for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
+        if (p->column.role != COLUMN_LINE || p->is_inner)
+            continue;
+        guess_skip(p, "of an item, but each row replaces its whole order");
+        g->problem =
+            "these rows have single items, so they may be no whole orders; map their table under "
+            "'items', send lines as a JSON array, or write the mapping yourself";
+    }
+}
+
 void guess_order(struct guess *g)
 {
     const struct schema_field *field = schema_any_field_by_id(g->event, g->event->key);
@@ -410,6 +423,8 @@ void guess_order(struct guess *g)
         take_inner_lines(g, line);
     if (is_of_lines && line && !guess_find_role(g, COLUMN_LINE, NULL))
         take_lines(g, line);
+    if (g->has_changes)
+        skip_plain_lines(g);
     if (is_of_lines)
         find_line_counters(g);
     guess_take(g, "updated", guess_is_time, COLUMN_UPDATED, "");

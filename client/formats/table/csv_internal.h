@@ -24,6 +24,7 @@ struct csv_events {
     size_t first_of[COLUMN_ROLES]; /* the first place of each role; n_places: none */
     size_t *parts;                 /* COLUMN_PARTS_MAX places for each made column */
     struct arena made;             /* the cells of the last row, if columns are made */
+    struct arena *scaled;          /* is `made`; also for readers that change nothing else */
     bool has_types;                /* `values` reads something as a refund */
     bool leaves_out;               /* or as to be left out */
     bool has_exchanges, has_consents;
@@ -42,7 +43,7 @@ struct csv_events {
     bool is_void;
     bool lacks_figure; /* the version must not replace one that has it */
     struct bytes sale; /* the key of the order that this return names; else empty */
-    struct oneid_identity ids[EVENT_IDENTITIES_MAX];
+    struct oneid_identity ids[EVENT_IDENTITIES_MAX], current[COLUMN_CURRENT_MAX];
     struct buf traits, counters, balances, fields; /* struct oneid_value */
     struct buf spends;                             /* likewise */
     struct buf left_out;                           /* struct complaint */
@@ -149,6 +150,24 @@ const char *csv_read_field(const struct csv_events *e, const struct csv_row *row
 bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why);
 bool csv_order_has_key(const struct csv_events *e, const struct csv_row *row);
 void csv_order_close(struct csv_events *e);
+
+/* --- csv_scale.c --- */
+
+/* The product lives as long as the made cells. If there is none, the result is no number, so its
+ * reader refuses it. */
+struct bytes csv_scale(const struct csv_events *e, const struct column *c, struct bytes text);
+
+/* --- csv_update.c --- */
+
+/* Gives a member's updated row its `before`, which borrows from `old`, and its doubts. */
+void csv_update_compare(struct csv_events *e, struct csv_row *row, const struct csv_row *old);
+/* Does `updates: changed` leave out this place, or this consent? The row has a `before`. */
+bool csv_update_skips(const struct csv_events *e, const struct csv_row *row, size_t i);
+bool csv_update_skips_consent(const struct csv_events *e, const struct csv_row *row,
+                              const char *name);
+/* Place `i` is under `current`, and has given the event's identities from `first_id` on. */
+void csv_update_put_current(struct csv_events *e, const struct csv_row *row, size_t i,
+                            size_t first_id);
 
 /* --- csv_sheet.c --- */
 

@@ -212,7 +212,7 @@ enum csv_status csv_events_next(struct csv_events *e, struct csv *csv, bool may_
         enum csv_status status = csv_next(csv, row, why);
         if (row->change) /* a message has its whole order */
             return status;
-        if (e->n_places > e->n_cells)
+        if (e->n_places > e->n_cells || e->map->has_scales)
             arena_reset(&e->made);
         if (status == CSV_ROW)
             csv_sheet_settle(e, row);

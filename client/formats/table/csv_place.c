@@ -113,6 +113,7 @@ enum error_code csv_places_bind(struct csv_events *e, const struct csv_row *head
     e->parts = calloc(n_made + 1, COLUMN_PARTS_MAX * sizeof *e->parts);
     if (!e->parts)
         return error_set(err, ERR_NOMEM, "reading a table");
+    e->scaled = &e->made;
     e->n_places = e->n_cells = head->n_cells;
     for (size_t i = 0; i < head->n_cells; i++)
         e->places[i] = (struct csv_place){
@@ -208,12 +209,13 @@ const struct column_value *csv_listed(const struct csv_events *e, const struct c
 struct bytes csv_value(const struct csv_events *e, const struct csv_row *row, size_t i)
 {
     const struct column *c = e->places[i].column;
-    if ((!c || c->n_values == 0) && csv_cell_is_ordinary(row->cells[i]))
+    if ((!c || (c->n_values == 0 && !c->scale)) && csv_cell_is_ordinary(row->cells[i]))
         return row->cells[i];
     const struct column_value *v = csv_role_at(e, i) == COLUMN_VOID ? NULL : csv_listed(e, row, i);
     if (v && v->reading == READING_TEXT)
         return v->to;
-    return unless_missing(e, csv_cell_text(row->cells[i], e->map->is_verbatim));
+    struct bytes text = unless_missing(e, csv_cell_text(row->cells[i], e->map->is_verbatim));
+    return c && c->scale ? csv_scale(e, c, text) : text;
 }
 
 struct bytes csv_first_value(const struct csv_events *e, const struct csv_row *rows, size_t i)

@@ -42,8 +42,8 @@ struct envelope {
 
 const char *envelope_skip_name(enum envelope_skip skip)
 {
-    static const char *const NAMES[ENVELOPE_SKIPS] = {"ddl",   "tombstone", "control",
-                                                      "table", "delete",    "update"};
+    static const char *const NAMES[ENVELOPE_SKIPS] = {"ddl",    "tombstone", "control", "table",
+                                                      "delete", "update",    "rollback"};
     assert(skip < ENVELOPE_SKIPS);
     return NAMES[skip];
 }
@@ -274,14 +274,17 @@ static bool replaces(struct csv_events *e, const struct csv_row *now, const stru
 }
 
 /* An old row that cannot be read was refused in its time. */
-static enum csv_status compare_with_old(struct envelope *v, const struct csv_row *now,
+static enum csv_status compare_with_old(struct envelope *v, struct csv_row *now,
                                         struct complaint *why)
 {
     struct csv_events *e = v->table->events;
     struct csv_row old = *now;
     if (!e->has_keys && !csv_event_of(e, now) && e->first_of[COLUMN_ADD] == e->n_places &&
-        e->first_of[COLUMN_SPEND] == e->n_places)
+        e->first_of[COLUMN_SPEND] == e->n_places) {
+        if (v->frame.old && read_image(v, true, &old, why) == CSV_ROW)
+            csv_update_compare(e, now, &old);
         return CSV_ROW;
+    }
     enum csv_status status = v->frame.old ? read_image(v, true, &old, why) : CSV_ROW;
     if (status != CSV_ROW || !counts(e, &old))
         return status == CSV_FAILED ? status : CSV_ROW;

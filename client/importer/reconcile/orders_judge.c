@@ -88,7 +88,7 @@ static void choose_amounts(struct reconcile *r, column_cb fits)
     }
 }
 
-/* A mapping cannot divide, so no choice offers these. */
+/* These need a `scale` too, so no choice offers them. */
 static const char *name_cents(struct reconcile *r)
 {
     const char *text = "";
@@ -97,7 +97,7 @@ static const char *name_cents(struct reconcile *r)
         if (c->is_skipped && (c->hints & CSV_NAME_CENTS) && n++ < CANDIDATES_MAX)
             text = reconcile_print(r, "%s. '%.*s' is in cents", text, NAME_OF(c));
     }
-    return n ? reconcile_print(r, "%s: divide by 100 first, and rename the column", text) : text;
+    return n ? reconcile_print(r, "%s: map it, and add scale: {COLUMN: 0.01}", text) : text;
 }
 
 static void judge_missing_amount(struct reconcile *r)

@@ -25,6 +25,12 @@ enum doubt {
     /* The importer finds the rest. */
     DOUBT_NO_KEY,
     DOUBT_EQUAL_ROW,
+    DOUBT_WRONG_ZONE,
+    DOUBT_WHOLE_MONEY,
+    DOUBT_ENUM_NUMBER,
+    DOUBT_ENCODED_ID,
+    DOUBT_FLATTENED,
+    DOUBT_NOT_FOLLOWED,
     DOUBT_LOST_OPT_OUT,
     DOUBTS
 };

@@ -116,9 +116,10 @@ static void tell_assumed_times(const struct table *t)
     for (size_t i = 0; t->envelope && i < t->head.n_cells; i++) {
         struct bytes name = t->head.cells[i];
         if (envelope_assumes_local(t->envelope, i))
-            complain("note: a number is read as a DATETIME in the cluster's zone; if the column is "
+            complain("note: a number is read as a DATETIME in the %s zone; if the column is "
                      "a BIGINT, add to the mapping: instants: [%.*s]",
-                     (int)name.len, (const char *)name.data);
+                     t->map.zone ? "mapping's" : "cluster's", (int)name.len,
+                     (const char *)name.data);
     }
 }
 
@@ -304,6 +305,9 @@ static void show_skipped(const struct table_setup *s)
     }
     if (has_any)
         (void)puts(" (docs/reference/envelopes.md)");
+    if (s->skipped[ENVELOPE_SKIP_ROLLBACK] > 0)
+        (void)puts("  The rows of an XA transaction count although it was rolled back. Compare the "
+                   "orders before each XAROLLBACK with the database");
 }
 
 /* --- the first pass --- */
@@ -658,8 +662,10 @@ void table_setup_emit(const struct table_setup *s, struct emit *e)
         return;
     if (s->envelope) {
         emit_object(e, "skipped");
-        for (enum envelope_skip i = 0; i < ENVELOPE_SKIPS; i++)
-            emit_unsigned(e, envelope_skip_name(i), s->skipped[i]);
+        for (enum envelope_skip i = 0; i < ENVELOPE_SKIPS; i++) {
+            if (i != ENVELOPE_SKIP_ROLLBACK || s->skipped[i] > 0)
+                emit_unsigned(e, envelope_skip_name(i), s->skipped[i]);
+        }
         emit_end(e);
     }
     if (s->options->n_args == 1) {

@@ -31,6 +31,7 @@ struct sequel_plan {
     struct oneid_value refunded; /* as in struct csv_event */
     const char *key; /* the name of the event's key, with `refunded`; it must outlive the sequel */
     const char *scopes[RECORD_KEY_PARTS_MAX - 1]; /* and of its other parts, or NULL */
+    uint64_t doubts;    /* those that reading the row has raised (proto/doubt.h) */
     uint64_t restating; /* salts the id under which its tags and consents follow; 0: they do not */
     /* Stamps for the balances (proto/facts.h) and for the refund; 0: the client stamps them. */
     int64_t moment, sent_us;

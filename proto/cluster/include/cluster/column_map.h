@@ -6,6 +6,7 @@
 #include <cluster/schema.h>
 
 enum { COLUMNS_MAX = 1024, COLUMN_NAME_MAX = 200, COLUMN_VALUES_MAX = 1000, COLUMN_PARTS_MAX = 8 };
+enum { COLUMN_CURRENT_MAX = 8 };
 
 enum column_role {
     COLUMN_SKIP,
@@ -80,6 +81,8 @@ struct column {
     const char *constant; /* `constants`: the cell of every row; else NULL */
     bool is_per_line;     /* COLUMN_ADD as `line_add`: an order's rows add up */
     enum column_format format;
+    decimal_t scale;  /* multiplies its numbers; 0: the mapping names none */
+    bool is_current;  /* COLUMN_ID: its value becomes the current one */
     bool is_of_items; /* of the second table; its name begins with COLUMN_ITEMS */
 };
 
@@ -123,8 +126,12 @@ struct column_map {
     const char *currency;             /* of every row; may be "" */
     const char *lists;                /* each character separates the elements of a list */
     struct notation notation;
-    bool is_verbatim; /* text keeps its spaces, and NULL or N/A are texts */
-    bool tags_again;  /* a list gives a tag also to those who have lost it since an earlier list */
+    const struct zone *zone; /* of times without an offset; NULL: the cluster's */
+    const char *timezone;    /* its name */
+    bool has_scales;         /* in any column */
+    bool sets_only_changed;  /* `updates: changed` */
+    bool is_verbatim;        /* text keeps its spaces, and NULL or N/A are texts */
+    bool tags_again; /* a list gives a tag also to those who have lost it since an earlier list */
     bool revives_erased;      /* a row without a time may bring an erased person back */
     bool reconciles;          /* what is not understood stops the import */
     bool leaves_out_negative; /* an order with money below 0 is a return that names no sale */
@@ -152,6 +159,8 @@ bool column_map_has_key(const struct column_map *m);
 bool column_map_has_spend(const struct column_map *m);
 /* The number `amount` of the event that all rows have, or NULL. */
 const struct schema_field *column_map_amount(const struct column_map *m);
+/* The field of a `field` or a `line`, if it is a number; else NULL. */
+const struct schema_field *column_number_field(const struct column_map *m, const struct column *c);
 /* The first of its words that needs RULES_PROGRAMME, or NULL. */
 const char *column_map_programme_word(const struct column_map *m);
 /* Changes with all that decides which values a row sets. */
