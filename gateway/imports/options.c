@@ -63,6 +63,17 @@ static void emit_format(struct emit *e, const char *name, const struct column *c
     emit_string(e, name, column_format_name(c->format));
 }
 
+static bool has_scale(const struct column *c)
+{
+    return c->scale > 0;
+}
+
+static void emit_scale(struct emit *e, const char *name, const struct column *c)
+{
+    char text[DECIMAL_TEXT_MAX];
+    emit_text(e, name, bytes_of(text, decimal_format(c->scale, text)));
+}
+
 /* A mapping may spell a name otherwise than the head, whose spelling the answer's `columns` have.
  */
 static struct bytes name_of(const struct column_map *m, const struct csv_row *head,
@@ -89,6 +100,19 @@ static void emit_section(struct emit *e, const char *key, const struct column_ma
         if (e->depth == depth)
             emit_object(e, key);
         emit(e, text, c);
+    }
+    if (e->depth > depth)
+        emit_end(e);
+}
+
+static void emit_current(struct emit *e, const struct column_map *m, const struct csv_row *head)
+{
+    unsigned depth = e->depth;
+    for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
+        if (c->is_current && e->depth == depth)
+            emit_array(e, "current");
+        if (c->is_current)
+            emit_text(e, NULL, name_of(m, head, c));
     }
     if (e->depth > depth)
         emit_end(e);
@@ -138,6 +162,12 @@ void options_emit(struct emit *e, const struct column_map *m, const struct csv_r
     emit_section(e, "joined", m, head, is_joined, emit_joined);
     emit_section(e, "constants", m, head, is_constant, emit_constant);
     emit_section(e, "formats", m, head, has_format, emit_format);
+    emit_section(e, "scale", m, head, has_scale, emit_scale);
+    emit_current(e, m, head);
+    if (m->zone)
+        emit_string(e, "timezone", m->timezone);
+    if (m->sets_only_changed)
+        emit_string(e, "updates", "changed");
     if (m->n_accepted > 0) {
         emit_object(e, "accept");
         for (size_t i = 0; i < m->n_accepted; i++)

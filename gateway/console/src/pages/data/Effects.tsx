@@ -97,6 +97,12 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       'If they are other events, give them a time or a number.',
     (n: string) => `${n} 行没有单号，且与之前导入的行完全相同，已跳过。如果它们是新的记录，请补充时间或单号。`,
   ],
+  wrong_zone: [
+    (n: string) =>
+      `Rows whose time seems to be in UTC, but was read as local: ${n}. ` +
+      'Undo the import, and name the time zone under “More settings”.',
+    (n: string) => `${n} 行的时间可能是 UTC，但已按集群时区读取。请撤销导入，并在“更多设置”中指定时区。`,
+  ],
   lost_opt_out: [
     (n: string) =>
       `Rows whose opt-out may be lost, because they name nobody or cannot be read: ${n}. ` +

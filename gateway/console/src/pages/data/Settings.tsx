@@ -3,8 +3,8 @@ import type { JSX } from 'preact';
 import { texts } from '../../core/texts';
 import { Field } from '../../ui/controls';
 import { Check, Choice } from '../../ui/fields';
-import type { Mapping } from './mapping';
-import type { Options } from './routes';
+import { type Mapping, withOption } from './mapping';
+import type { Column, Options } from './routes';
 import { type Work, work } from './work';
 
 const t = texts({
@@ -19,6 +19,8 @@ const t = texts({
   mac: ['From 1904 (old Macs)', '从 1904 年起（旧版 Mac）'],
   lists: ['Separators within lists', '列表分隔符'],
   currency: ['Currency of all rows', '所有行的币种'],
+  timezone: ['Time zone of the file, such as UTC', '文件中时间的时区，如 UTC'],
+  cents: [(name: string) => `“${name}” is in cents`, (name: string) => `“${name}”的单位是分`],
   lines: ['Keep an order’s stored items if its row has none', '文件没有商品明细时，保留订单已有的明细'],
   spend: ['Keep an order’s spent points also if its row changes points', '行内有积分变动时，仍保留订单已使用的积分'],
   again: ['Give tags again to people who have lost them', '对已移除标签的客户重新打标签'],
@@ -31,11 +33,13 @@ const t = texts({
   ],
 });
 
+const isMoney = ({ role, target }: Column): boolean => /(amount|price|refunded|discount)$/.test(target || role);
+
 export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping: Mapping) => void }): JSX.Element {
   const { at, mapping, onChange } = props;
   const { options } = mapping;
   const set = (part: Options): void => onChange({ ...mapping, options: { ...options, ...part } });
-  const text = (name: 'lists' | 'currency', usual: string): JSX.Element => (
+  const text = (name: 'lists' | 'currency' | 'timezone', usual: string): JSX.Element => (
     <Field label={t[name]}>
       <input
         placeholder={usual}
@@ -80,6 +84,7 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
         />
         {text('lists', ';')}
         {text('currency', '')}
+        {text('timezone', '')}
         <Field label={t.asOf}>
           <input
             type="datetime-local"
@@ -98,6 +103,14 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
             label={t[part]}
             checked={options.keeps?.includes(part) ?? false}
             onChange={(on) => set({ keeps: (options.keeps ?? []).filter((k) => k !== part).concat(on ? part : []) })}
+          />
+        ))}
+        {mapping.columns.filter(isMoney).map(({ name }) => (
+          <Check
+            key={name}
+            label={t.cents(name)}
+            checked={options.scale?.[name] === '0.01'}
+            onChange={(on) => onChange(withOption(mapping, ['scale', name], on ? '0.01' : undefined))}
           />
         ))}
         <Check label={t.again} checked={options.tags_again ?? false} onChange={(on) => set({ tags_again: on })} />

@@ -42,7 +42,8 @@ export function withMeaning(mapping: Mapping, name: string, meaning: string): Ma
   const columns = mapping.columns.map((column) =>
     column.name === name ? { ...column, role, target: target.join(' '), note: undefined } : column,
   );
-  return { ...(keepsRole ? mapping : withOption(mapping, ['values', name], undefined)), columns };
+  const rest = role === 'skip' ? withOption(mapping, ['scale', name], undefined) : mapping;
+  return { ...(keepsRole ? rest : withOption(rest, ['values', name], undefined)), columns };
 }
 
 /** `values` make a skipped column a status. */

@@ -65,8 +65,8 @@ const advice = texts({
   ],
   skipped_refund: ['Subtract the refunds from the amounts in the file.', '请先在文件中将退款从金额里扣除。'],
   no_amount: [
-    'Export the file with the amounts that were paid. Divide amounts in cents by 100 first.',
-    '请在导出时包含实付金额；以分为单位的金额请先除以 100。',
+    'Export the file with the amounts that were paid. Mark amounts in cents under “More settings”.',
+    '请在导出时包含实付金额；以分为单位的金额请在“更多设置”中勾选。',
   ],
   no_time: ['Choose the column of times under “Columns”.', '请在“字段对应”中指定时间列。'],
   no_key: ['Choose the column of order numbers under “Columns”.', '请在“字段对应”中指定订单号列。'],

@@ -7,7 +7,7 @@ type Wording = [beginning: RegExp | string, en: string, zh: string];
 
 const NOTES: Wording[] = [
   ['two columns have this name', 'Two columns have this name. Rename one.', '有两列同名，请重命名其中一列。'],
-  ['in cents;', 'It is in cents. Divide it by 100 first.', '单位是分，请先除以 100。'],
+  ['in cents;', 'It is in cents. Map it, and mark it under “More settings”.', '单位是分，请指定字段后在“更多设置”中勾选。'],
   ['a consent?', 'If this is a consent, choose “One tag”.', '如果这是订阅授权，请选择“单个标签”。'],
   ['a declared consent?', 'If this is a consent or an opt-out, choose it.', '如果这是授权或退订，请选择对应的项。'],
   ['a no holds until', 'A no holds until a later yes that has its time.', '拒绝一直有效，除非之后有注明时间的同意。'],
