@@ -42,6 +42,18 @@ static msec_t rank(struct envelope_monitor *m, msec_t own_ms)
     return rank_ms;
 }
 
+/* A row of an incremental snapshot is newer than the changes before it, and older than those after
+ * it. Its own stamp is the connector's clock, which may be far ahead of the log. */
+static void rank_incremental(const struct envelope_monitor *m, struct envelope_frame *f)
+{
+    const struct tree *payload = tree_object_get(f->document.root, "payload");
+    const struct tree *source = tree_object_get(payload ? payload : f->document.root, "source");
+    const char *kind = tree_string_value(tree_object_get(source, "snapshot"));
+    msec_t latest_ms = *m->at.latest_ms, limit_ms = f->time_ms + ENVELOPE_RAISE_MAX_MS;
+    if (kind && strcmp(kind, "incremental") == 0) /* envelope_time takes the day off again */
+        raise_to(&f->time_ms, (latest_ms < limit_ms ? latest_ms : limit_ms) + MSEC_PER_DAY);
+}
+
 static void note_skipped(struct envelope_monitor *m, const struct envelope_frame *f)
 {
     struct dotted name = join(f->database, f->table);
@@ -93,6 +105,8 @@ void envelope_monitor_take(struct envelope_monitor *m, struct envelope_frame *f,
     raise_to(&m->taken_ms, m->at.sent_ms);
     if (is_change)
         f->time_ms = rank(m, f->time_ms);
+    else if (f->time_ms > 0)
+        rank_incremental(m, f);
 }
 
 void envelope_monitor_rewind(struct envelope_monitor *m)

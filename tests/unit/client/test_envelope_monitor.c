@@ -127,6 +127,17 @@ static void test_a_producers_repetition_ends_as_before(void **state)
     }
 }
 
+static void test_an_incremental_snapshot_ranks_at_its_position(void **state)
+{
+    (void)state;
+    open_with(ORDERS(""));
+    assert_int_equal(rank_of('c', 10), 10);
+    (void)change("orders','snapshot':'incremental", 'r', 3600, "null", PAID);
+    const struct envelope_change row = {.op = ENVELOPE_SNAPSHOT, .time_ms = rank_ms};
+    assert_int_equal(envelope_time(&row, 0), (START + 10) * 1000);
+    assert_int_equal(rank_of('u', 11), 11);
+}
+
 static void test_a_time_far_ahead_is_forgotten(void **state)
 {
     (void)state;
@@ -220,6 +231,7 @@ int main(void)
         cmocka_unit_test(test_a_time_is_raised_by_at_most_a_minute),
         cmocka_unit_test(test_a_producers_repetition_ends_as_before),
         cmocka_unit_test(test_a_time_far_ahead_is_forgotten),
+        cmocka_unit_test(test_an_incremental_snapshot_ranks_at_its_position),
         cmocka_unit_test(test_no_rank_reverses_changes_that_are_in_order),
         cmocka_unit_test(test_codes_need_their_readings),
         cmocka_unit_test(test_only_events_need_their_old_rows),
