@@ -2,6 +2,7 @@
 
 #include <base/hash.h>
 #include <cluster/schema.h>
+#include <formats/csv_event.h>
 #include <formats/value.h>
 #include <proto/facts.h>
 #include <proto/request.h>
@@ -37,6 +38,8 @@ void sequel_plan(struct sequel *s, struct sequels *all, const struct sequel_plan
     s->tests_balances = !all->shard_tests_balances;
     s->row_name = plan->row;
     s->refunded = plan->refunded;
+    buf_reset(&s->returned);
+    buf_put(&s->returned, plan->returned, plan->n_returned * sizeof *plan->returned);
     s->key = plan->key;
     memcpy((void *)s->scopes, (const void *)plan->scopes, sizeof s->scopes);
     s->restating = plan->restating;
@@ -57,6 +60,7 @@ void sequel_close(struct sequel *s)
 {
     buf_free(&s->balances);
     buf_free(&s->tags);
+    buf_free(&s->returned);
 }
 
 static void end(struct sequel *s, const struct oneid_result *r, enum oneid_code code)
@@ -333,6 +337,47 @@ static bool open_balance(struct sequel *s)
  *
  * It is one refund, which the sum of a later file replaces. So points follow it, too. */
 
+/* Appends the values of a refunded line, and counts them. A part of its money leaves its pieces. */
+static size_t put_returned(struct buf *values, const struct oneid_line *line, decimal_t returned)
+{
+    size_t start = values->len;
+    bool is_named = false, has_number = false;
+    for (size_t i = 0; i < line->n_fields; i++) {
+        struct oneid_value v = line->fields[i];
+        if (v.type != ONEID_TEXT && returned != CSV_WHOLE_LINE) {
+            if (strcmp(v.name, "amount") != 0)
+                continue;
+            v.type = ONEID_REAL;
+            v.real = (double)returned / DECIMAL_ONE;
+        }
+        is_named |= v.type == ONEID_TEXT;
+        has_number |= v.type != ONEID_TEXT;
+        buf_put(values, &v, sizeof v);
+    }
+    if (!is_named ||
+        !(has_number || returned == CSV_WHOLE_LINE)) /* it would match none, or take all */
+        values->len = start;
+    return (values->len - start) / sizeof *line->fields;
+}
+
+/* The lines point into `values`. */
+static void list_returned(const struct sequel *s, struct buf *lines, struct buf *values)
+{
+    const struct oneid_event *row = oneid_result_event(s->row);
+    const decimal_t *returned = (const void *)s->returned.data;
+    for (size_t k = 0; k < row->n_lines && k < s->returned.len / sizeof *returned; k++) {
+        struct oneid_line line = {
+            .n_fields = returned[k] ? put_returned(values, &row->lines[k], returned[k]) : 0};
+        buf_put(lines, &line, line.n_fields ? sizeof line : 0);
+    }
+    struct oneid_line *all = (void *)lines->data;
+    const struct oneid_value *next = (const void *)values->data;
+    for (size_t k = 0; k < lines->len / sizeof *all; k++) {
+        all[k].fields = next;
+        next += all[k].n_fields;
+    }
+}
+
 static void send_refund(struct sequel *s)
 {
     const struct oneid_event *row = oneid_result_event(s->row);
@@ -353,8 +398,14 @@ static void send_refund(struct sequel *s)
         if (v)
             fields[part.n_fields++] = *v;
     }
+    struct buf lines = {0}, values = {0};
+    list_returned(s, &lines, &values);
+    part.lines = (const void *)lines.data;
+    part.n_lines = lines.len / sizeof *part.lines;
     s->refunded.name = NULL;
     send_part(s, part, "", on_part);
+    buf_free(&lines);
+    buf_free(&values);
 }
 
 /* --- the steps --- */

@@ -1,6 +1,7 @@
 #include <cluster/column_map.h>
 
 #include "column_options.h"
+#include "column_lines.h"
 #include "column_values.h"
 
 #include <base/character.h>
@@ -10,10 +11,12 @@
 #include <stdio.h>
 
 static const char *const ROLES[] = {
-    "skip",     "id",      "trait",    "balance", "add",        "spend",      "tag",
-    "line",     "field",   "tags",     "event",   "time",       "message_id", "source",
-    "currency", "updated", "void",     "refund",  "refunded",   "refund_of",  "refund_amount",
-    "exchange", "seq",     "last_day", "consent", "consent_at", "optout",     "calendar"};
+    "skip",       "id",       "trait",     "balance",       "add",           "spend",
+    "tag",        "line",     "field",     "tags",          "event",         "time",
+    "message_id", "source",   "currency",  "line_discount", "updated",       "void",
+    "refund",     "refunded", "refund_of", "refund_amount", "line_refunded", "after_refunds",
+    "exchange",   "seq",      "last_day",  "consent",       "consent_at",    "optout",
+    "calendar"};
 _Static_assert(sizeof ROLES / sizeof *ROLES == COLUMN_ROLES, "each role has a name");
 
 const char *column_role_name(enum column_role role)
@@ -32,7 +35,7 @@ static const char LINE_ADD[] = "line_add";
 
 const char *column_role_word(const struct column *c)
 {
-    return c->is_per_line ? LINE_ADD : ROLES[c->role];
+    return c->is_per_line && c->role == COLUMN_ADD ? LINE_ADD : ROLES[c->role];
 }
 
 const struct column *column_map_find(const struct column_map *m, enum column_role role)
@@ -56,6 +59,7 @@ static bool read_role(struct config_node n, struct column *c)
         if (bytes_equal(word, bytes_of_str(ROLES[i])) &&
             (i == COLUMN_VOID || takes_target == (c->target[0] != '\0'))) {
             c->role = (enum column_role)i;
+            c->is_per_line |= i == COLUMN_LINE_DISCOUNT || i == COLUMN_LINE_REFUNDED;
             return true;
         }
     }
@@ -181,7 +185,10 @@ static void check_order_column(struct config_node n, const struct column_map *m,
         const struct schema_trait *t = schema_trait_by_name(m->schema, bytes_of_str(c->target));
         config_fail(n, "'%s' is not a field of the lines of the event that 'event:' names%s",
                     c->target,
-                    t && t->merge == MERGE_SUM ? "; for a counter, write 'line_add'" : "");
+                    t && t->merge == MERGE_SUM           ? "; for a counter, write 'line_add'"
+                    : strcmp(c->target, "refunded") == 0 ? "; write 'line_refunded'"
+                    : strcmp(c->target, "discount") == 0 ? "; write 'line_discount'"
+                                                         : "");
     }
     if (needs_key && !column_map_has_key(m))
         config_fail(n, "'%s' needs the event's key; map the order's number to 'field KEY'",
@@ -289,6 +296,7 @@ static void check_column(struct config_node n, const struct column_map *m, struc
         config_fail(n, "the schema has no consent '%s'; declare it under 'consents'", c->target);
     check_order_column(n, m, c);
     check_companion(n, m, c);
+    column_lines_check(n, m, c);
     check_event_key(n, m, c);
     for (const struct column *other = m->columns; other < c && !may_repeat(c); other++) {
         if ((other->role == c->role && strcmp(other->target, c->target) == 0) ||
@@ -543,7 +551,7 @@ static void read_map(struct config_node root, struct column_map *m)
         {"revive_erased", false}, {"keep_deleted", false}, {"instants", false},
         {"keeps", false},         {"items", false},        {"hold", false},
         {"timezone", false},      {"scale", false},        {"current", false},
-        {"updates", false}};
+        {"updates", false},       {"first_row", false}};
     if (!config_map_repeating(root, KEYS, sizeof KEYS / sizeof *KEYS, N_SECTIONS))
         return;
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
@@ -572,6 +580,7 @@ static void read_map(struct config_node root, struct column_map *m)
     read_items(config_get(root, "items"), &m->items);
     read_sections(root, m);
     column_options_read(root, m);
+    column_lines_read_first_row(config_get(root, "first_row"), m);
 }
 
 /* Any text is a tag or a source, so nothing else would show the slip. */

@@ -3,9 +3,9 @@
 #include <assert.h>
 #include <strings.h>
 
-static const char *const READINGS[] = {"stands", "unpaid", "void",    "leave_out",
-                                       "refund", "known",  "exchange"};
-enum { N_READINGS = sizeof READINGS / sizeof *READINGS, EXCHANGE = N_READINGS - 1 };
+static const char *const READINGS[] = {"stands", "unpaid", "void",     "leave_out",
+                                       "refund", "known",  "exchange", "refunded"};
+enum { N_READINGS = sizeof READINGS / sizeof *READINGS, EXCHANGE = READING_KNOWN + 1, REFUNDED };
 
 const char *column_reading_name(enum column_reading reading)
 {
@@ -51,11 +51,14 @@ static struct column_value read_value(struct config_node cell, struct config_nod
 {
     const char *text = config_text_or_empty(to, COLUMN_NAME_MAX);
     struct column_value v = {bytes_of_str(config_text_or_empty(cell, COLUMN_NAME_MAX)),
-                             bytes_of_str(text), READING_TEXT, false};
+                             bytes_of_str(text), READING_TEXT, false, false};
     if (is_status) {
         size_t word = (size_t)config_choice(to, READINGS, N_READINGS, 0);
         v.is_exchange = word == EXCHANGE;
-        v.reading = v.is_exchange ? READING_REFUND : (enum column_reading)word;
+        v.is_refunded = word == REFUNDED;
+        v.reading = v.is_exchange   ? READING_REFUND
+                    : v.is_refunded ? READING_STANDS
+                                    : (enum column_reading)word;
     } else if (strcmp(text, READINGS[READING_LEAVE_OUT]) == 0) {
         v.reading = READING_LEAVE_OUT;
     }

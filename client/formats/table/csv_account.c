@@ -44,7 +44,7 @@ static struct bytes line_value(const struct csv_events *e, const struct csv_row 
     return i < e->n_places ? csv_value(e, row, i) : bytes_of(NULL, 0);
 }
 
-static bool line_money(const struct csv_events *e, const struct csv_row *row, decimal_t *out)
+bool csv_line_gross(const struct csv_events *e, const struct csv_row *row, decimal_t *out)
 {
     decimal_t price, qty = DECIMAL_ONE;
     struct bytes amount = line_value(e, row, "amount");
@@ -75,6 +75,7 @@ struct pricing {
     struct bytes own; /* the amount of the order itself */
     decimal_t rate;
     bool is_refund, is_exchange;
+    bool has_head, is_of_head; /* the first row is no line; `own` is its `line amount` */
 };
 
 static struct pricing pricing_of(const struct csv_events *e, const struct csv_row *rows)
@@ -82,10 +83,13 @@ static struct pricing pricing_of(const struct csv_events *e, const struct csv_ro
     struct pricing p = {.rate = rate_of(e, rows), .is_refund = csv_refund_of(e, rows).len > 0};
     size_t i = e->first_of[COLUMN_REFUND_AMOUNT];
     p.is_exchange = p.is_refund && csv_is_exchange(e, rows);
+    p.has_head = csv_is_head(e, rows, rows);
     if (p.is_exchange)
         return p;
     p.own = csv_first_value(
         e, rows, p.is_refund && i < e->n_places ? i : csv_place_of(e, COLUMN_FIELD, "amount"));
+    p.is_of_head = p.has_head && p.own.len == 0;
+    p.own = p.is_of_head ? csv_head_amount(e, rows) : p.own;
     return p;
 }
 
@@ -94,8 +98,12 @@ static bool share_of(const struct csv_events *e, const struct pricing *p, bool i
 {
     decimal_t money = 0;
     *out = 0;
-    if (p->rate == 0 ||
-        !(p->own.len > 0 ? !is_first || number_of(e, p->own, &money) : line_money(e, row, &money)))
+    bool is_known = true;
+    if (p->own.len == 0)
+        is_known = !(is_first && p->has_head) && csv_line_money(e, row, &money);
+    else if (is_first)
+        is_known = p->is_of_head ? csv_head_money(e, row, &money) : number_of(e, p->own, &money);
+    if (p->rate == 0 || !is_known)
         return false;
     *out = times(money, p->is_refund && money < 0 ? -p->rate : p->rate);
     if (p->is_exchange && !csv_line_leaves(e, row))
@@ -131,6 +139,11 @@ static struct csv_account account_for(struct csv_events *e, const struct csv_row
     decimal_t back;
     if (a.outcome == CSV_COUNTED && number_of(e, csv_role_value(e, rows, COLUMN_REFUNDED), &back))
         a.refunded = times(back, back < 0 ? -p.rate : p.rate);
+    if (a.outcome == CSV_COUNTED && e->derives_refund) {
+        back = csv_refunds_of(e, rows).total;
+        back = back > 0 ? times(back, p.rate) : 0;
+        a.refunded = back > a.money && a.money > 0 ? a.money : back;
+    }
     return a;
 }
 

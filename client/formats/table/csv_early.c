@@ -32,6 +32,8 @@ enum csv_early csv_events_judge_early(const struct csv_events *e, const struct c
 {
     if (e->out.is_unpaid || e->out.is_exchange || (e->out.record && e->is_void && e->has_lines))
         return CSV_EARLY_NOT;
+    if (e->derives_refund && e->out.refunded.name) /* later lines change its sum */
+        return CSV_EARLY_NOT;
     if (!e->out.record || e->is_void || !may_gain(e, rows) ||
         csv_role_value(e, rows, COLUMN_UPDATED).len > 0)
         return CSV_EARLY_VERSION;

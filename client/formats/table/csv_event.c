@@ -127,6 +127,8 @@ static const char *read_line_sum(struct csv_events *e, const struct csv_row *row
             return why;
         sum += number;
         has_any = true;
+        if (csv_is_head(e, rows, row)) /* it has their sum */
+            break;
     }
     if (wide_bounded(sum) != sum)
         return "the sum of the order's lines is too large; correct them";
@@ -172,6 +174,7 @@ const char *csv_read_optional_time(struct csv_events *e, struct bytes text, bool
 static const char *read_date(struct csv_events *e, const struct csv_row *row,
                              const struct column *c, struct bytes text, struct oneid_str *out)
 {
+    char yearless[CSV_TIME_MAX];
     const char *why = read_time(e, text, true, out);
     enum csv_answer lunar = csv_answer_of(
         COLUMN_CALENDAR, csv_first_value(e, row, csv_place_of(e, COLUMN_CALENDAR, c->target)));
@@ -181,6 +184,9 @@ static const char *read_date(struct csv_events *e, const struct csv_row *row,
         return "its calendar is not understood; translate it to lunar or solar under 'values'";
     if (lunar == CSV_ANSWER_NONE && csv_cell_looks_lunar(text))
         lunar = CSV_ANSWER_YES;
+    if (!c->trait->is_birthday && lunar != CSV_ANSWER_YES && strstr(c->target, "birth") &&
+        !csv_cell_birthday(text, &e->map->notation, false, yearless) && yearless[0] == '-')
+        return "not a date with a year; to keep it, give the trait 'birthday: true' in the schema";
     if (!c->trait->is_birthday)
         return lunar == CSV_ANSWER_YES
                    ? "a lunar date needs 'birthday: true' on the trait; add that to the schema"
@@ -438,6 +444,9 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
         event->source = str_of(text);
         return text.len <= SOURCE_MAX_LEN ? NULL : "a source has at most 64 bytes; shorten it";
     case COLUMN_LINE: /* these are of all of an order's rows */
+    case COLUMN_LINE_DISCOUNT:
+    case COLUMN_LINE_REFUNDED:
+    case COLUMN_AFTER_REFUNDS:
     case COLUMN_CURRENCY:
     case COLUMN_VOID:
     case COLUMN_REFUND:
@@ -528,8 +537,9 @@ static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i
     bool is_sale = e->sale.len > 0 && i == csv_key_place(e, e->behaviour);
     struct bytes text = is_sale ? e->sale : csv_first_value(e, row, i);
     if (text.len > 0)
-        reason =
-            p->column->is_per_line ? read_line_sum(e, row, i) : read_cell(e, row, p->column, text);
+        reason = p->column->is_per_line && p->column->role == COLUMN_ADD
+                     ? read_line_sum(e, row, i)
+                     : read_cell(e, row, p->column, text);
     else if (p->column->role == COLUMN_TIME && !e->is_void && !e->out.is_refund)
         reason = "the time is missing; fill it in";
     if (!reason && text.len > 0 && p->column == e->map->implied_key)
@@ -575,13 +585,15 @@ static bool is_footer(const struct csv_events *e, const struct csv_row *row)
            (csv_first_value(e, row, time).len == 0 || e->places[time].column->constant);
 }
 
-/* Somebody may be called Sum. So a total is left out unasked only if it can be nobody's row. */
+/* Somebody may be called Sum. So a total is left out unasked only if it can be nobody's row. A
+ * filler such as NA also stands in place of the time. */
 static bool is_nobodys(const struct csv_events *e, const struct csv_row *row)
 {
     for (size_t i = e->first_of[COLUMN_ID]; i < e->n_cells; i++) {
         struct bytes text =
             csv_role_at(e, i) == COLUMN_ID ? csv_value(e, row, i) : bytes_of(NULL, 0);
-        if (text.len > 0 && !csv_cell_is_footer(text) && !csv_cell_is_total(text))
+        if (text.len > 0 && !csv_cell_is_footer(text) && !csv_cell_is_total(text) &&
+            !bytes_equal(text, csv_role_value(e, row, COLUMN_TIME)))
             return false;
     }
     return !row->next;
@@ -622,6 +634,9 @@ static bool needs_escape(struct bytes text)
     return false;
 }
 
+#define NO_IDS CSV_NO_IDENTITY "its id columns are empty"
+#define LEAVE_OUT "; to leave such rows out, add values: {\"%s\": {\"%.*s\": leave_out}}"
+
 /* The reason may quote a word for a walk-in customer, because that is nobody's data. */
 static struct csv_event *refuse_nobody(const struct csv_events *e, const struct csv_row *rows,
                                        struct complaint *why)
@@ -633,13 +648,29 @@ static struct csv_event *refuse_nobody(const struct csv_events *e, const struct 
             column_value_find(c, word) || needs_escape(word) || needs_escape(bytes_of_str(c->name)))
             continue;
         if (snprintf(why->reason, sizeof why->reason,
-                     CSV_NO_IDENTITY "its id columns name a walk-in customer; to leave such rows "
-                                     "out, add values: {\"%s\": {\"%.*s\": leave_out}}",
-                     c->name, (int)word.len, (const char *)word.data) < (int)sizeof why->reason)
+                     CSV_NO_IDENTITY "its id columns name a walk-in customer" LEAVE_OUT, c->name,
+                     (int)word.len, (const char *)word.data) < (int)sizeof why->reason)
             return NULL;
     }
     return refuse(why, CSV_NO_IDENTITY "its id columns name a walk-in customer or a masked or "
                                        "invalid value; such a row belongs to nobody");
+}
+
+/* A till writes dashes for a walk-in customer. Beside a second id column, they say less. */
+static struct csv_event *refuse_empty(const struct csv_events *e, const struct csv_row *rows,
+                                      struct complaint *why)
+{
+    size_t i = e->first_of[COLUMN_ID], n = 0;
+    for (size_t k = i; k < e->n_places; k++)
+        n += csv_role_at(e, k) == COLUMN_ID;
+    struct bytes word = csv_cell_trim(rows->cells[i]);
+    const char *name = e->places[i].column->name;
+    if (n == 1 && e->map->reconciles && csv_cell_is_among(word, "-|--|—|–|/|") &&
+        !needs_escape(bytes_of_str(name)) &&
+        snprintf(why->reason, sizeof why->reason, NO_IDS LEAVE_OUT, name, (int)word.len,
+                 (const char *)word.data) < (int)sizeof why->reason)
+        return NULL;
+    return refuse(why, NO_IDS);
 }
 
 static const void *items(struct buf *b, size_t size, size_t *n)
@@ -751,7 +782,7 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
     if (e->behaviour)
         put_order_fields(e, row);
     if (e->out.event.n_ids == 0)
-        return refuse(why, CSV_NO_IDENTITY "its id columns are empty");
+        return refuse_empty(e, row, why);
     if (!names_somebody(e))
         return refuse_nobody(e, row, why);
     finish(e);

@@ -17,6 +17,12 @@ struct held_rows {
     bool has_bad_row; /* a row that could not be read lies among them */
 };
 
+/* The refund `total` of an order, if no column `refunded` states it. */
+struct csv_refunds {
+    decimal_t total;         /* -1: the cells give none that makes sense */
+    decimal_t goods, listed; /* what was paid for the lines, and their sum; neither is below 0 */
+};
+
 struct csv_events {
     const struct column_map *map;
     struct csv_place places[COLUMNS_MAX];
@@ -28,6 +34,7 @@ struct csv_events {
     bool has_types;                /* `values` reads something as a refund */
     bool leaves_out;               /* or as to be left out */
     bool has_exchanges, has_consents;
+    bool derives_refund;      /* from refunded lines, or from `after_refunds` */
     bool has_keys, has_lines; /* a column is the key of an event; a field of its lines */
     struct held_rows open, given;
     bool follows_bad_row;
@@ -50,8 +57,11 @@ struct csv_events {
     struct buf tags_add, tags_remove, ignored;     /* struct oneid_str */
     struct buf lines;                              /* struct oneid_line */
     struct buf consents;                           /* struct oneid_consent */
+    struct buf returned;                           /* decimal_t */
+    struct csv_refunds refunds;
 };
 
+#define CSV_FAILED_FORMULA "a formula has failed; write the number, or empty the cell"
 #define CSV_YES "1|1.0|y|yes|t|true|x|是|有|√|✓|"
 #define CSV_NO "0|0.0|n|no|f|false|否|无|×|"
 #define CSV_SUBSCRIBED "subscribed|已订阅|"
@@ -117,8 +127,34 @@ bool csv_check_statuses(struct csv_events *e, const struct csv_row *rows, struct
 /* Is the money of an order that stands below 0? */
 bool csv_is_negative(struct csv_events *e, const struct csv_row *rows);
 
+/* A line's amount, or its price times its quantity. False: it has none that can be read. */
+bool csv_line_gross(const struct csv_events *e, const struct csv_row *row, decimal_t *out);
 /* Is its quantity or its money below 0? */
 bool csv_line_leaves(const struct csv_events *e, const struct csv_row *row);
+
+/* --- csv_lines.c --- */
+
+/* Is the row the order itself, and no line? */
+bool csv_is_head(const struct csv_events *e, const struct csv_row *rows, const struct csv_row *row);
+/* A head row's `line amount`, if that is the order's amount; else empty. */
+struct bytes csv_head_amount(const struct csv_events *e, const struct csv_row *rows);
+/* These two are net of `line_discount`. False: there is none that can be read. */
+bool csv_head_money(const struct csv_events *e, const struct csv_row *rows, decimal_t *out);
+bool csv_line_money(const struct csv_events *e, const struct csv_row *row, decimal_t *out);
+/* Subtracts the discount from the `amount` among the row's finished values. */
+void csv_line_lower(const struct csv_events *e, const struct csv_row *row,
+                    struct oneid_value *values, size_t n);
+/* Only with `derives_refund`. */
+struct csv_refunds csv_refunds_of(struct csv_events *e, const struct csv_row *rows);
+/* The row's entry in `returned` of struct csv_event. */
+decimal_t csv_line_returned(const struct csv_events *e, const struct csv_refunds *r,
+                            const struct csv_row *rows, const struct csv_row *row);
+/* These check a row's discount and refund, give the event its head row's amount, and give it its
+ * refund. False: refused. */
+bool csv_line_check(const struct csv_events *e, const struct csv_row *rows,
+                    const struct csv_row *row, struct complaint *why);
+bool csv_head_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why);
+bool csv_refunds_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why);
 
 /* --- csv_consent.c --- */
 
@@ -149,6 +185,9 @@ const char *csv_read_field(const struct csv_events *e, const struct csv_row *row
  * hash of its record. False: refused. */
 bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct complaint *why);
 bool csv_order_has_key(const struct csv_events *e, const struct csv_row *row);
+/* Has the row a text of a line, such as its sku? */
+bool csv_has_item(const struct csv_events *e, const struct schema_event *event,
+                  const struct csv_row *row);
 void csv_order_close(struct csv_events *e);
 
 /* --- csv_scale.c --- */

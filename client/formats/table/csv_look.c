@@ -229,6 +229,7 @@ uint32_t csv_look_name(struct bytes name)
                  ? CSV_NAME_TYPE
                  : 0;
     hints |= csv_name_is(&n, "action") ? CSV_NAME_KIND : 0;
+    hints |= csv_name_means(&n, "sku") ? CSV_NAME_SKU : 0;
     hints |= n.is_net ? CSV_NAME_NET : 0;
     hints |=
         csv_name_means(&n, "status") || csv_name_means(&n, "payment status") ? CSV_NAME_STATUS : 0;

@@ -34,21 +34,28 @@ static const struct schema_field *line_field_at(const struct csv_events *e,
     return line ? schema_line_input(line, bytes_of_str(e->places[i].column->target)) : NULL;
 }
 
+bool csv_has_item(const struct csv_events *e, const struct schema_event *event,
+                  const struct csv_row *row)
+{
+    for (size_t i = e->first_of[COLUMN_LINE]; i < e->n_places; i++) {
+        const struct schema_field *f =
+            csv_role_at(e, i) == COLUMN_LINE ? line_field_at(e, event, i) : NULL;
+        struct bytes text = f && f->type != FIELD_NUMBER ? csv_value(e, row, i) : bytes_of(NULL, 0);
+        if (text.len > 0 && !csv_cell_is_footer(text))
+            return true;
+    }
+    return false;
+}
+
 /* Merged cells leave only the item in an order's later rows. A row of sums has only numbers. */
 static bool is_bare_line(const struct csv_events *e, const struct schema_event *event,
                          const struct csv_row *row)
 {
-    bool has_item = false;
-    for (size_t i = 0; i < e->n_places; i++) {
-        if (csv_value(e, row, i).len == 0)
-            continue;
-        if (csv_role_at(e, i) == COLUMN_ID)
+    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_places; i++) {
+        if (csv_role_at(e, i) == COLUMN_ID && csv_value(e, row, i).len > 0)
             return false;
-        const struct schema_field *f =
-            csv_role_at(e, i) == COLUMN_LINE ? line_field_at(e, event, i) : NULL;
-        has_item |= f && f->type != FIELD_NUMBER && !csv_cell_is_footer(csv_value(e, row, i));
     }
-    return has_item && !csv_is_total(row);
+    return csv_has_item(e, event, row) && !csv_is_total(row);
 }
 
 static bool differ(struct bytes a, struct bytes b)
@@ -249,6 +256,7 @@ void csv_order_close(struct csv_events *e)
     buf_free(&e->open.text);
     buf_free(&e->given.text);
     buf_free(&e->lines);
+    buf_free(&e->returned);
 }
 
 /* --- reading them --- */
@@ -271,9 +279,11 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
 {
     enum column_role role = csv_role_at(e, i);
     struct bytes known = {0};
-    if (!is_figure(e, i) && role != COLUMN_FIELD && role != COLUMN_CURRENCY &&
-        role != COLUMN_UPDATED && role != COLUMN_REFUNDED && role != COLUMN_SEQ &&
-        role != COLUMN_LAST_DAY)
+    bool is_number = is_figure(e, i) || role == COLUMN_REFUNDED || role == COLUMN_AFTER_REFUNDS;
+    if (!is_number && role != COLUMN_FIELD && role != COLUMN_CURRENCY && role != COLUMN_UPDATED &&
+        role != COLUMN_SEQ && role != COLUMN_LAST_DAY)
+        return true;
+    if (is_number && csv_is_head(e, rows, rows) && csv_value(e, rows, i).len > 0)
         return true;
     for (; rows; rows = rows->next) {
         struct bytes text = csv_value(e, rows, i);
@@ -282,16 +292,18 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
                                    "the order has several rows; map the columns of its lines as "
                                    "'line NAME', or the time of its versions as 'updated'",
                                    why);
-        if (differ(known, text) && !((is_figure(e, i) || role == COLUMN_REFUNDED) &&
-                                     csv_cell_is_same_number(known, text, &e->map->notation)))
-            return csv_refuse_cell(e, i,
-                                   role == COLUMN_ADD ? CSV_ROWS_DIFFER
-                                       "if each line has its own, write 'line_add' for 'add'"
-                                   : role == COLUMN_SPEND ? CSV_ROWS_DIFFER
-                                       "write the whole order's spend into its first row"
-                                                          : CSV_ROWS_DIFFER
-                                       "map the column as 'line NAME', or skip it",
-                                   why);
+        if (differ(known, text) &&
+            !(is_number && csv_cell_is_same_number(known, text, &e->map->notation)))
+            return csv_refuse_cell(
+                e, i,
+                role == COLUMN_ADD ? CSV_ROWS_DIFFER
+                    "if each line has its own, write 'line_add' for 'add'"
+                : role == COLUMN_REFUNDED ? CSV_ROWS_DIFFER
+                    "if each line has its own, write 'line_refunded' for 'refunded'"
+                : role == COLUMN_SPEND
+                    ? CSV_ROWS_DIFFER "write the whole order's spend into its first row"
+                    : CSV_ROWS_DIFFER "map the column as 'line NAME', or skip it",
+                why);
         known = text.len ? text : known;
     }
     return true;
@@ -302,6 +314,10 @@ static bool read_line(struct csv_events *e, const struct csv_row *rows, const st
 {
     struct oneid_value values[ORDER_LINE_VALUES_MAX];
     size_t n = 0;
+    if (!csv_line_check(e, rows, row, why))
+        return false;
+    if (csv_is_head(e, rows, row))
+        return csv_head_read(e, rows, why);
     for (size_t i = 0; i < e->n_places; i++) {
         struct bytes text =
             csv_role_at(e, i) == COLUMN_LINE ? csv_value(e, row, i) : bytes_of(NULL, 0);
@@ -319,6 +335,11 @@ static bool read_line(struct csv_events *e, const struct csv_row *rows, const st
         return true;
     n = order_line_finish(schema_event_by_id(e->map->schema, e->behaviour->lines), values, n,
                           e->out.is_refund);
+    csv_line_lower(e, row, values, n);
+    if (e->refunds.total > 0) {
+        decimal_t returned = csv_line_returned(e, &e->refunds, rows, row);
+        buf_put(&e->returned, &returned, sizeof returned);
+    }
     struct bytes kept = arena_copy(&e->arena, bytes_of(values, n * sizeof *values));
     buf_put(&e->lines, &(struct oneid_line){(const void *)kept.data, n}, sizeof(struct oneid_line));
     return kept.data || n == 0 || csv_refuse_cell(e, 0, COMPLAINT_NO_MEMORY, why);
@@ -338,6 +359,8 @@ static bool read_lines(struct csv_events *e, const struct csv_row *rows, struct 
     }
     e->out.event.lines = (const void *)e->lines.data;
     e->out.event.n_lines = e->lines.len / sizeof *e->out.event.lines;
+    e->out.returned = (const void *)e->returned.data;
+    e->out.n_returned = e->returned.len / sizeof *e->out.returned;
     return true;
 }
 
@@ -393,8 +416,7 @@ static bool check_figures(struct csv_events *e, const struct csv_row *rows, stru
                 continue;
             if (role == COLUMN_ADD ? e->places[i].column->is_per_line
                                    : is_figure(e, i) || is_line_number(e, i))
-                return csv_refuse_cell(
-                    e, i, "a formula has failed; write the number, or empty the cell", why);
+                return csv_refuse_cell(e, i, CSV_FAILED_FORMULA, why);
             e->lacks_figure |= role == COLUMN_ADD && csv_first_value(e, rows, i).len == 0;
         }
     }
@@ -408,18 +430,27 @@ static bool refuse_role(const struct csv_events *e, enum column_role role, const
     return csv_refuse_cell(e, e->first_of[role] < e->n_places ? e->first_of[role] : 0, reason, why);
 }
 
+/* Below a head row, tills also list the payments. */
+static bool is_beside_lines(const struct csv_events *e, const struct csv_row *rows,
+                            const struct csv_row *row)
+{
+    return csv_is_head(e, rows, rows) && row != rows && csv_is_left_out(e, row) &&
+           !csv_has_item(e, e->behaviour, row);
+}
+
 /* Single lines may be cancelled or left out, if the order's figures are those of its lines. */
 static bool check_dropped(struct csv_events *e, const struct csv_row *rows, struct complaint *why)
 {
-    bool any = false, is_sum = e->has_lines;
+    bool any = false, is_sum = e->has_lines && csv_head_amount(e, rows).len == 0;
     for (const struct csv_row *row = rows; rows->next && row; row = row->next)
-        any |= csv_is_dropped(e, rows, row);
+        any |= csv_is_dropped(e, rows, row) && !is_beside_lines(e, rows, row);
     for (size_t i = 0; any && i < e->n_places; i++)
         is_sum &= !is_figure(e, i);
     return !any || e->is_void || is_sum ||
            refuse_role(e, COLUMN_VOID,
-                       "only some of the order's rows are cancelled; map its amounts as "
-                       "'line amount' and 'line_add', or the time of its versions as 'updated'",
+                       CSV_SOME_CANCELLED
+                       "read them as 'refunded', or map its amounts as 'line amount' and "
+                       "'line_add', or its versions' time as 'updated'",
                        why);
 }
 
@@ -485,7 +516,7 @@ bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct com
         e->out.record = hash64_seed(key, hash_message(e, rows) + e->behaviour->id +
                                              csv_scope_hash(e, e->behaviour, rows)) |
                         1;
-    if (!envelope_is_gone(rows) && !read_lines(e, rows, why))
+    if (!envelope_is_gone(rows) && !(csv_refunds_read(e, rows, why) && read_lines(e, rows, why)))
         return false;
     if (e->out.is_exchange && !e->is_void)
         return check_exchange(e, rows, why);

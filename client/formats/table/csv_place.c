@@ -122,6 +122,7 @@ enum error_code csv_places_bind(struct csv_events *e, const struct csv_row *head
         if (c->role != COLUMN_SKIP && !bind_column(e, c, err))
             return ERR_CONFIG;
         e->has_types |= column_reads(c, READING_REFUND);
+        e->derives_refund |= column_refunds_lines(c) || c->role == COLUMN_AFTER_REFUNDS;
         e->has_exchanges |= column_marks_exchanges(c);
         e->has_consents |= column_role_is_of_consent(c->role);
         e->leaves_out |= column_reads(c, READING_LEAVE_OUT);

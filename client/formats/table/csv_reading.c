@@ -178,6 +178,24 @@ static enum column_reading state_of(struct csv_events *e, enum csv_subject subje
                                              : status_of(e, subject, first, row);
 }
 
+/* Does a known status cancel the sale, so that the one in place `i` need not be understood? A value
+ * outside a list still must: it may be a type. */
+static bool is_cancelled_anyway(struct csv_events *e, enum csv_subject subject,
+                                const struct csv_row *row, size_t i)
+{
+    if (subject != CSV_OF_ORDER || !e->map->reconciles ||
+        (e->places[i].column->n_values > 0 && !csv_listed(e, row, i)))
+        return false;
+    for (size_t k = e->first_of[COLUMN_VOID]; k < e->n_places; k++) {
+        if (csv_role_at(e, k) != COLUMN_VOID)
+            continue;
+        struct csv_reading said = read_status(e, subject, row, k);
+        if (said.reading == READING_VOID && said.certainty < CSV_UNKNOWN)
+            return true;
+    }
+    return false;
+}
+
 /* The status of a row that its type leaves out need not be understood. */
 struct csv_reading csv_events_status(struct csv_events *e, const struct csv_row *rows,
                                      const struct csv_row *row, size_t i)
@@ -185,6 +203,8 @@ struct csv_reading csv_events_status(struct csv_events *e, const struct csv_row 
     struct csv_reading said = read_status(e, subject_of(e, rows), row, i);
     if (said.certainty >= CSV_UNKNOWN && csv_is_left_out(e, row))
         return (struct csv_reading){READING_LEAVE_OUT, CSV_KNOWN, said.is_of_refund};
+    if (said.certainty >= CSV_UNKNOWN && is_cancelled_anyway(e, subject_of(e, rows), row, i))
+        return (struct csv_reading){READING_VOID, CSV_KNOWN, false};
     return said;
 }
 
@@ -228,7 +248,8 @@ static const char *problem_of(struct csv_events *e, enum csv_subject subject,
         return "the status is only a part of a word after 'void'; put ';' between the words, and "
                "after the last one";
     if ((!e->map->reconciles && c->n_values == 0) ||
-        read_status(e, subject, row, i).certainty < CSV_UNKNOWN || csv_is_left_out(e, row))
+        read_status(e, subject, row, i).certainty < CSV_UNKNOWN || csv_is_left_out(e, row) ||
+        is_cancelled_anyway(e, subject, row, i))
         return NULL;
     return c->n_values > 0 ? "the value is not in the column's list under 'values'; add it there"
                            : "the status is not understood; give its reading under 'values'";

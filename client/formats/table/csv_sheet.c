@@ -85,7 +85,8 @@ static bool is_number(const struct csv_events *e, const struct column *c)
     if (c->trait)
         return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
     if (c->role != COLUMN_FIELD && c->role != COLUMN_LINE)
-        return c->role == COLUMN_REFUNDED || c->role == COLUMN_REFUND_AMOUNT;
+        return c->role == COLUMN_REFUNDED || c->role == COLUMN_REFUND_AMOUNT ||
+               c->role == COLUMN_AFTER_REFUNDS || c->is_per_line;
     if (!column_map_find(e->map, COLUMN_EVENT))
         return e->map->event && is_number_of(e, e->map->event, c);
     for (const struct schema_event *event = s->events; event < s->events + s->n_events; event++) {

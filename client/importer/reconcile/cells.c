@@ -190,7 +190,8 @@ void cells_add(struct reconcile *r, const struct order *o)
         for (const struct csv_row *row = o->rows; row; row = row->next)
             add_cell(r, c, o, row, l++);
         c->sum += c->now.sum;
-        c->sum_per_order += c->now.differ ? c->now.sum : c->now.own;
+        bool is_of_head = r->map->has_head_rows && cell_of(r, o->rows, c).len > 0;
+        c->sum_per_order += c->now.differ && !is_of_head ? c->now.sum : c->now.own;
         if (o->e && c->now.filled > 0 && (c == r->time || c->is_date))
             add_time(c, o);
     }
@@ -245,7 +246,11 @@ static void describe_values(struct reconcile *r, struct evidence *c, struct reco
     qsort((void *)c->values, c->n_values, sizeof(struct value *), compare_values);
     for (size_t i = 0; all && fresh && i < c->n_values; i++) {
         const struct value *v = c->values[i];
-        const char *reading = v->unknown.rows ? "unknown" : column_reading_name(v->reading);
+        const struct column_value *listed =
+            c->is_status ? column_value_find(c->column, v->text) : NULL;
+        const char *reading = v->unknown.rows                 ? "unknown"
+                              : listed && listed->is_refunded ? "refunded"
+                                                              : column_reading_name(v->reading);
         all[i] = (struct reconciled_value){v->text, share_sum(&v->all), v->all.line,
                                            c->is_status ? reading : NULL};
         if (cells_is_fresh(c, v))

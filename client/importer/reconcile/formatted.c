@@ -2,8 +2,6 @@
  * cluster's answers about them (importer/spellings.h). */
 #include "reconcile_internal.h"
 
-#include <importer/spellings.h>
-
 /* A sample has evenly spaced cells, the last cells, and the lowest number. That number is often
  * the oldest member's, however the file is sorted. */
 enum {
@@ -190,7 +188,7 @@ static bool next_question(struct formatted_sample *s, struct spellings_question 
 bool spellings_next_question(struct reconcile *r, struct spellings_question *out)
 {
     for (struct evidence *c = r->columns; c < r->end; c++) {
-        if (c->sample && next_question(c->sample, out))
+        if ((c->sample && next_question(c->sample, out)) || former_key_next_question(r, c, out))
             return true;
     }
     return false;

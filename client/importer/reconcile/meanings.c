@@ -15,6 +15,12 @@ static bool is_listed(const struct evidence *c, struct bytes text)
     return c->column && column_value_find(c->column, text);
 }
 
+/* A list of people has no rows that would count wrongly. */
+static bool is_list(const struct reconcile *r)
+{
+    return !r->has_events && !r->adds && !column_map_has_spend(r->map);
+}
+
 /* --- one value --- */
 
 static bool says_sale(struct csv_reading said)
@@ -103,7 +109,7 @@ enum doubt meanings_doubt(const struct reconcile *r, const struct evidence *c, s
     if (sense == CSV_SENSE_YES || sense == CSV_SENSE_NO)
         doubt = doubt_flag(r, c, sense == CSV_SENSE_YES, look);
     else if (sense == CSV_SENSE_CANCEL && !(c->hints & CSV_NAME_REFUND))
-        doubt = is_trade || (!r->has_events && !r->adds) ? DOUBT_NO_SALE : DOUBT_NONE;
+        doubt = is_trade ? DOUBT_NO_SALE : DOUBT_NONE;
     else if (is_trade && sense == CSV_SENSE_REFUND)
         doubt = DOUBT_REFUND;
     else if (is_trade && sense == CSV_SENSE_EXCHANGE)
@@ -242,25 +248,13 @@ static bool has_refund_state(const struct reconcile *r)
     return false;
 }
 
-/* People have many details of their own. A mark has one or two words, or names another member. */
-static bool is_no_detail(const struct reconcile *r, const struct evidence *c)
-{
-    for (const struct evidence *id = r->columns; id < r->end; id++) {
-        if (role_of(id) == COLUMN_ID && id->column->ns->normalize == NORMALIZE_NONE &&
-            id->shortest == c->shortest &&
-            strcmp(id->shapes[0].shape.text, c->shapes[0].shape.text) == 0)
-            return true;
-    }
-    return !c->has_more && c->n_values + !!c->kinds[CSV_KIND_EMPTY] <= 3 &&
-           c->greatest <= DECIMAL_ONE;
-}
-
 /* Might it mark exceptional rows? A name that is not understood may. */
 static bool may_mark(const struct reconcile *r, const struct evidence *c)
 {
-    bool is_list = !r->has_events && !r->adds;
-    if (!c->is_skipped || r->n_sales < SALES_MIN || !(r->sale || is_list))
+    if (!c->is_skipped || r->n_sales < SALES_MIN || !(r->sale || is_list(r)))
         return false;
+    if (is_list(r))
+        return (c->hints & CSV_NAME_OPT_OUT) && !stop_is_accepted(r, "skipped_status", c);
     if (c->hints & CSV_NAME_REFUND) /* judge_filled has its sums and times */
         return r->sale && !r->refunded && !r->is_net && !has_refund_state(r) &&
                r->outcomes[RECONCILED_REFUNDS].rows == 0 &&
@@ -269,14 +263,13 @@ static bool may_mark(const struct reconcile *r, const struct evidence *c)
         return true;
     if (c->hints & (CSV_NAME_ASIDE | CSV_NAME_DETAIL | CSV_NAME_QUANTITY | CSV_NAME_CONSENT))
         return false;
-    if ((c->hints & CSV_NAME_REASON) ||
-        (is_list && (c->hints & (CSV_NAME_STATE | CSV_NAME_FLAG)) && (c->hints & CSV_NAME_KIND)))
+    if (c->hints & CSV_NAME_REASON)
         return true;
     if (cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT))
         return !is_beside(c) && !(c->hints & CSV_NAME_LIFETIME);
-    if (!is_list && (c->hints & CSV_NAME_REMARK) && cells_are_money(c)) /* so it is no remark */
+    if ((c->hints & CSV_NAME_REMARK) && cells_are_money(c)) /* so it is no remark */
         return true;
-    return !is_beside(c) && (!is_list || is_no_detail(r, c));
+    return !is_beside(c);
 }
 
 static bool says_nothing(const struct value *v)
@@ -323,13 +316,14 @@ static bool doubt_rare(const struct reconcile *r, struct evidence *c)
         return false;
     for (size_t i = 0; i < c->n_values; i++) {
         struct value *v = c->values[i];
-        if (v == usual || (v->doubt && v->doubt != DOUBT_WORD) || is_listed(c, v->text) ||
+        if (v == usual || v->orders >= r->n_sales || (v->doubt && v->doubt != DOUBT_WORD) ||
+            is_listed(c, v->text) ||
             (is_sparse ? says_nothing(v) : csv_look_is_undisclosed(v->text)) ||
             csv_look_is_harmless(v->text) ||
             (csv_look_sense(v->text, false) == CSV_SENSE_NONE && v->look.kind == CSV_KIND_WORDS &&
              says_sale(csv_status_of(v->text, false))))
             continue;
-        v->doubt = DOUBT_RARE;
+        v->doubt = is_list(r) ? DOUBT_OPT_OUT : DOUBT_RARE;
         v->doubtful = v->counted;
     }
     return false;
@@ -340,7 +334,10 @@ static bool is_doubtful(const struct reconcile *r, const struct evidence *c, con
     bool has_others = false; /* another code may stand only beside refunds, which are read */
     for (size_t i = 0; v->doubt == DOUBT_CODE && i < c->n_values; i++)
         has_others |= c->values[i] != v && c->values[i]->counted.rows > 0;
-    return v->doubtful.rows > 0 && v->doubt != DOUBT_OPT_OUT &&
+    if (r->map->has_head_rows && v->doubt == DOUBT_WORD && v->orders >= r->n_sales &&
+        c->split.rows > 0)
+        return false; /* it tells each order's lines from its head row */
+    return v->doubtful.rows > 0 && !is_list(r) && v->doubt != DOUBT_OPT_OUT &&
            (v->doubt != DOUBT_SPEND || r->adds->least >= 0) &&
            (v->doubt != DOUBT_WORD || v->orders < c->ordinary) &&
            (v->doubt != DOUBT_CODE || has_others) && (v->doubt != DOUBT_REFUND || !r->is_net);
@@ -366,14 +363,14 @@ static const char *text_of_doubt(enum doubt doubt)
 /* A list under `values` must be whole. A column of statuses leaves the rest to the usual words. A
  * skipped one gets its values that are not in question, or with many a "*", behind which words that
  * matter are still found. */
-void meanings_choose(struct reconcile *r, const struct evidence *c, struct bytes value,
-                     enum column_reading reading)
+static void choose_word(struct reconcile *r, const struct evidence *c, struct bytes value,
+                        const char *word)
 {
     const char *stands = column_reading_name(READING_STANDS);
     if (value.len > COLUMN_NAME_MAX) /* no mapping can name it */
         return;
-    stop_choose(r, column_reading_name(reading), NULL);
-    stop_edit_value(r, c, value, column_reading_name(reading));
+    stop_choose(r, word, NULL);
+    stop_edit_value(r, c, value, word);
     if (c->is_status && c->column->n_values == 0)
         stop_edit_value(r, c, bytes_of_str("*"), column_reading_name(READING_KNOWN));
     if (role_of(c) != COLUMN_SKIP)
@@ -390,17 +387,71 @@ void meanings_choose(struct reconcile *r, const struct evidence *c, struct bytes
     }
 }
 
+void meanings_choose(struct reconcile *r, const struct evidence *c, struct bytes value,
+                     enum column_reading reading)
+{
+    choose_word(r, c, value, column_reading_name(reading));
+}
+
+/* Can the mapping gain a refund `total`? */
+static bool may_refund(const struct reconcile *r)
+{
+    return r->key && r->sale && !r->refunded && !column_map_find(r->map, COLUMN_REFUND) &&
+           !column_map_find(r->map, COLUMN_REFUND_OF);
+}
+
+/* Does a column that differs within orders say that the money has gone back? */
+static bool is_refunded_line(const struct reconcile *r, const struct evidence *c,
+                             const struct value *v)
+{
+    const struct evidence *money = r->line_amount ? r->line_amount : r->price;
+    return may_refund(r) && money && c->split.rows > 0 && (c->is_skipped || c->is_status) &&
+           v->text.len <= COLUMN_NAME_MAX && v->all.money >= 0 &&
+           csv_look_sense(v->text, false) == CSV_SENSE_REFUND &&
+           csv_status_of(v->text, false).reading == READING_VOID;
+}
+
+void meanings_choose_refunded(struct reconcile *r)
+{
+    bool has_begun = false;
+    for (const struct evidence *c = r->columns; c < r->end; c++) {
+        bool has_any = false;
+        for (size_t i = 0; c->is_status && i < c->n_values; i++) {
+            if (!is_refunded_line(r, c, c->values[i]))
+                continue;
+            if (!has_begun)
+                stop_choose(r, "refunded", NULL);
+            stop_edit_value(r, c, c->values[i]->text, "refunded");
+            has_begun = has_any = true;
+        }
+        if (has_any && c->column->n_values == 0)
+            stop_edit_value(r, c, bytes_of_str("*"), column_reading_name(READING_KNOWN));
+    }
+}
+
+/* Most orders of an export stand. And where the status cancels orders, a mark beside one that it
+ * lets stand says something else. */
+static bool seems_to_stand(const struct reconcile *r, const struct evidence *c,
+                           const struct value *v)
+{
+    if (v->doubt == DOUBT_RARE)
+        return r->outcomes[RECONCILED_CANCELLED].rows > 0 && !(c->hints & CSV_NAME_CANCEL);
+    return 2 * v->orders > r->n_sales &&
+           (v->doubt == DOUBT_CODE || csv_look_sense(v->text, false) == CSV_SENSE_NONE);
+}
+
 /* Only an order with a key can be cancelled. */
 static void choose_readings(struct reconcile *r, const struct evidence *c, const struct value *v)
 {
     bool is_return =
         v->doubt == DOUBT_REFUND || v->doubt == DOUBT_EXCHANGE || v->doubt == DOUBT_NOT_MADE;
+    bool stands_first = v->unknown.rows || seems_to_stand(r, c, v);
     bool is_left_out_first = is_return || !r->key;
     if (!c->is_skipped && !c->is_status) {
         meanings_choose(r, c, v->text, READING_LEAVE_OUT);
         return;
     }
-    if (v->unknown.rows)
+    if (stands_first)
         meanings_choose(r, c, v->text, READING_STANDS);
     if (is_left_out_first)
         meanings_choose(r, c, v->text, READING_LEAVE_OUT);
@@ -410,19 +461,72 @@ static void choose_readings(struct reconcile *r, const struct evidence *c, const
     }
     if (!is_left_out_first)
         meanings_choose(r, c, v->text, READING_LEAVE_OUT);
-    if (!v->unknown.rows)
+    if (!stands_first)
         meanings_choose(r, c, v->text, READING_STANDS);
 }
 
 static bool may_subtract(const struct reconcile *r)
 {
-    return r->key && r->sale && !r->refunded && r->amount && role_of(r->amount) == COLUMN_FIELD;
+    for (const struct evidence *c = r->columns; c < r->end; c++) {
+        if (c->column && column_refunds_lines(c->column))
+            return false;
+    }
+    return may_refund(r) && r->amount && role_of(r->amount) == COLUMN_FIELD;
+}
+
+/* An order's sum stands alike in its rows. `size` may be NULL. False: no role fits. */
+static bool choose_refund_size(struct reconcile *r, const struct evidence *size)
+{
+    if (!size || !(size->split.rows > 0 ? may_refund(r) : may_subtract(r)))
+        return false;
+    stop_choose_column(r, "refunded", size, size->split.rows > 0 ? "line_refunded" : "refunded",
+                       NULL);
+    return true;
+}
+
+/* The text that `c` has before the whole name of `other`; may be empty. */
+static struct bytes prefix_of(const struct evidence *c, const struct evidence *other)
+{
+    size_t len = c->name.len > other->name.len ? c->name.len - other->name.len : 0;
+    bool ends_so = other->name.len > 0 &&
+                   bytes_equal(bytes_of(c->name.data + len, c->name.len - len), other->name);
+    return bytes_of(c->name.data, ends_so ? len : 0);
+}
+
+static bool has_prefix(const struct evidence *c, struct bytes prefix)
+{
+    return prefix.len > 0 && c->name.len > prefix.len &&
+           memcmp(c->name.data, prefix.data, prefix.len) == 0;
+}
+
+/* Some exports state a changed order's figures again, each with one word before its name. Returns
+ * the column that does so for the amount, or NULL. */
+static const struct evidence *find_restated(const struct reconcile *r)
+{
+    if (r->refunded && role_of(r->refunded) == COLUMN_AFTER_REFUNDS)
+        return r->refunded;
+    if (!may_subtract(r))
+        return NULL;
+    for (const struct evidence *c = r->columns; c < r->end; c++) {
+        struct bytes prefix = prefix_of(c, r->amount);
+        if (prefix.len == 0 || (c->hints & CSV_NAME_REFUND) || c->exceeds || !cells_are_money(c) ||
+            !may_mark(r, c) || 5 * c->filled.rows > 2 * r->sales.rows)
+            continue;
+        for (const struct evidence *a = r->columns; a < r->end; a++) {
+            for (const struct evidence *b = r->columns;
+                 a != c && has_prefix(a, prefix) && b < r->end; b++) {
+                if (prefix_of(a, b).len == prefix.len)
+                    return c;
+            }
+        }
+    }
+    return NULL;
 }
 
 /* True: a value has a stop, or would have one if the mapping did not accept it. */
 static bool judge_values(struct reconcile *r, const struct evidence *c)
 {
-    const struct evidence *size = may_subtract(r) ? find_refund_size(r) : NULL;
+    const struct evidence *size = find_refund_size(r);
     bool any = false;
     for (size_t i = 0; i < c->n_values; i++) {
         const struct value *v = c->values[i];
@@ -431,12 +535,17 @@ static bool judge_values(struct reconcile *r, const struct evidence *c)
                        "has a status that is not understood; say whether such rows count");
         } else if (is_doubtful(r, c, v)) {
             stop_begin(r, "skipped_status", c, v->text, &v->doubtful, text_of_doubt(v->doubt));
-            if (size && v->doubt == DOUBT_REFUND)
-                stop_choose_column(r, "refunded", size, "refunded", NULL);
+            if (v->doubt == DOUBT_REFUND && !choose_refund_size(r, size) &&
+                is_refunded_line(r, c, v))
+                choose_word(r, c, v->text, "refunded");
         } else {
             continue;
         }
-        choose_readings(r, c, v);
+        /* An order with a total of its own would be refused without one of its rows. */
+        if (!v->unknown.rows && is_refunded_line(r, c, v) && may_subtract(r))
+            meanings_choose(r, c, v->text, READING_STANDS);
+        else
+            choose_readings(r, c, v);
         stop_end(r, v->unknown.rows == 0);
         any = true;
     }
@@ -464,6 +573,21 @@ static void choose_tag(struct reconcile *r, const struct evidence *c)
     }
 }
 
+/* Any time says yes, but for those that stand for none. */
+static void choose_dated_tag(struct reconcile *r, const struct evidence *c)
+{
+    stop_choose_column(r, "tag", c, "tag opted_out", NULL);
+    stop_edit_value(r, c, bytes_of_str("*"), "yes");
+    for (size_t i = 0; i < c->n_values; i++) {
+        const struct value *v = c->values[i];
+        const char *text = (const char *)v->text.data;
+        int64_t seconds = csv_look_cell_seconds(v->text, &r->map->notation);
+        if (says_nothing(v) || strncmp(text, "0000", 4) == 0 ||
+            (seconds < 86400 && (seconds != 0 || strstr(text, "1970"))))
+            stop_edit_value(r, c, v->text, "");
+    }
+}
+
 static void judge_opt_outs(struct reconcile *r, const struct evidence *c)
 {
     struct share all = {0};
@@ -486,14 +610,19 @@ static void judge_opt_outs(struct reconcile *r, const struct evidence *c)
                    : "is skipped, but says who does not want messages; keep it as a tag, or "
                      "declare 'consents' in the schema and guess again");
     answers_choose_consents(r, c);
-    if (!c->has_more && c->is_skipped && !cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT))
+    if (c->is_skipped && cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT)) {
+        if (c->hints & CSV_NAME_OPT_OUT)
+            choose_dated_tag(r, c);
+    } else if (!c->has_more && c->is_skipped) {
         choose_tag(r, c);
+    }
     stop_end(r, true);
 }
 
 /* A refund's sum or time, a cancellation's time, the number of an earlier sale, or what few rows
  * have. */
-static void judge_filled(struct reconcile *r, const struct evidence *c, bool is_sparse)
+static void judge_filled(struct reconcile *r, const struct evidence *c, bool is_sparse,
+                         bool is_restated)
 {
     bool is_refund = c->hints & CSV_NAME_REFUND;
     bool is_named = (r->sale || r->amount) && (c->hints & (CSV_NAME_REFUND | CSV_NAME_CANCEL)) &&
@@ -505,15 +634,16 @@ static void judge_filled(struct reconcile *r, const struct evidence *c, bool is_
         stop_begin(r, "skipped_refund", c, (struct bytes){0}, &c->filled,
                    "is skipped, but has sums that were paid back; subtract them, unless the amount "
                    "is net of them");
-        if (may_subtract(r))
-            stop_choose_column(r, "refunded", c, "refunded", NULL);
+        (void)choose_refund_size(r, c);
     } else {
         const char *named = "is skipped, but by its name it marks returns or cancellations; say "
                             "whether such rows count";
         stop_begin(r, "skipped_status", c, (struct bytes){0}, &c->filled,
                    is_named ? named : text_of_doubt(DOUBT_RARE));
-        if (!is_named && cells_are_money(c) && !c->exceeds && may_subtract(r))
-            stop_choose_column(r, "refunded", c, "refunded", NULL);
+        if (!is_named && is_restated)
+            stop_choose_column(r, "use_column", c, "after_refunds", NULL);
+        if (!is_named && cells_are_money(c) && !c->exceeds)
+            (void)choose_refund_size(r, c);
         if (r->key && (!is_named || cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT)))
             stop_choose_column(r, "void", c, "void *", NULL);
         else if (r->key && (c->hints & CSV_NAME_ORIGIN))
@@ -585,6 +715,7 @@ void meanings_judge(struct reconcile *r)
 {
     bool asks_refunds = lacks_refund_states(r);
     r->is_net = is_net(r);
+    const struct evidence *restated = find_restated(r);
     for (struct evidence *c = r->columns; c < r->end; c++) {
         if (c->has_answers) {
             answers_judge(r, c);
@@ -596,9 +727,11 @@ void meanings_judge(struct reconcile *r)
         judge_genders(r, c);
         if (c->is_date && !r->map->is_verbatim)
             judge_dates(r, c);
-        bool is_sparse = may_mark(r, c) && doubt_rare(r, c);
+        bool is_companion = restated && c != restated && cells_are_money(c) &&
+                            has_prefix(c, prefix_of(restated, r->amount));
+        bool is_sparse = !is_companion && may_mark(r, c) && doubt_rare(r, c);
         if (!judge_values(r, c))
-            judge_filled(r, c, is_sparse);
+            judge_filled(r, c, is_sparse, c == restated);
         judge_opt_outs(r, c);
     }
 }

@@ -10,7 +10,6 @@ enum {
     SAME_ORDER_SECONDS = 600, /* a till stamps each line as it is scanned */
     RUN_MIN = 3,              /* rows whose sum is a total, whatever it is called */
     RUN_SURE = 6,
-    CENT = DECIMAL_ONE / 100,
     LABEL_MAX = 9, /* bytes of "Subtotal:", but not of an article such as "Total Care" */
 };
 
@@ -235,11 +234,6 @@ static void find_totals(struct reconcile *r, const struct order *o)
 
 /* --- an order that counts --- */
 
-static bool is_about(wide_t a, wide_t b, size_t n_rows)
-{
-    return (a > b ? a - b : b - a) <= (wide_t)n_rows * CENT;
-}
-
 static bool is_near(wide_t number, wide_t money)
 {
     return money > 0 && 2 * number >= money && 4 * number <= 5 * money;
@@ -316,6 +310,7 @@ static void compare_lines(struct reconcile *r, const struct order *o)
     r->with_rows += now->differ || o->counts;
     if (now->differ || !o->counts)
         return;
+    r->has_totals |= r->qty && r->qty->now.differ;
     bool is_of_line = all > 0 && are_equal && now->own <= first && !is_about(now->own, all, 0);
     if (role_of(r->amount) == COLUMN_LINE ? !is_of_line : is_of_line || !r->price) {
         share_add(&r->repeated, o->n_rows, o->account.money, o->rows->line);
@@ -426,7 +421,7 @@ static void add_sale(struct reconcile *r, const struct order *o)
 /* Also for an order that is refused, because that often has the same cause. */
 static void compare_rows(struct reconcile *r, const struct order *o)
 {
-    if (r->amount)
+    if (r->amount && !r->map->has_head_rows)
         compare_lines(r, o);
     if (has_several_times(r, o))
         share_add(&r->reused, o->n_rows, o->account.money, o->rows->line);
@@ -434,6 +429,14 @@ static void compare_rows(struct reconcile *r, const struct order *o)
         if (c->now.differ)
             share_add(&c->split, o->n_rows, o->account.money, o->rows->line);
     }
+}
+
+/* A till names the buyer once. Without a key, the rows of the goods below are refused. */
+static void follow_nameless(struct reconcile *r)
+{
+    for (struct evidence *c = r->columns; c < r->end; c++)
+        c->stays +=
+            (c->hints & CSV_NAME_KEY) && c->now.filled > 0 && hash64(c->now.first) == c->above;
 }
 
 void orders_add(struct reconcile *r, const struct order *o)
@@ -445,5 +448,7 @@ void orders_add(struct reconcile *r, const struct order *o)
         compare_rows(r, o);
     if (is_sale)
         add_sale(r, o);
+    else if (!r->key && r->money_above != 0 && o->why && strstr(o->why->reason, CSV_NO_IDENTITY))
+        follow_nameless(r);
     r->money_above = is_sale ? o->account.money : 0;
 }

@@ -134,15 +134,15 @@ static void judge_other_amount(struct reconcile *r)
     stop_end(r, true);
 }
 
-/* Without prices, only its name can show that a repeated amount is the order's total, or that
- * orders of several rows cost more than those of one. */
+/* Without prices, a repeated amount is the order's total if its name says so, if the quantities
+ * differ, or if orders of several rows cost more than those of one. */
 static bool may_be_of_lines(const struct reconcile *r)
 {
     for (struct evidence *c = r->columns; c < r->end; c++) {
         if (c != r->amount && c->split.rows > 0 && cells_are_money(c))
             return false; /* the lines have amounts of their own */
     }
-    if ((r->amount->hints & CSV_NAME_WHOLE) || !r->has_lines)
+    if ((r->amount->hints & CSV_NAME_WHOLE) || !r->has_lines || r->has_totals)
         return false;
     return r->singles.rows == 0 ||
            4 * (r->repeated.money / r->n_repeated) < 5 * (r->singles.money / r->singles.rows);
@@ -304,7 +304,7 @@ static bool is_shop(const struct evidence *c)
            role_of(c) == COLUMN_SOURCE;
 }
 
-static const char *key_role(struct reconcile *r)
+const char *orders_key_role(struct reconcile *r)
 {
     const struct schema_event *e = r->map->event;
     if (r->key && role_of(r->key) == COLUMN_FIELD)
@@ -391,7 +391,7 @@ static void judge_scope(struct reconcile *r, const struct schema_key_scope *s)
 
 static void judge_keys(struct reconcile *r)
 {
-    const char *role = key_role(r);
+    const char *role = orders_key_role(r);
     if (!r->key) {
         judge_missing_key(r, role);
         return;
@@ -564,21 +564,22 @@ static void judge_totals(struct reconcile *r)
 
 void orders_judge(struct reconcile *r)
 {
+    bool is_explained = structure_judge(r);
     judge_totals(r);
     for (size_t k = 0; r->key && r->map->event && k < r->map->event->n_scopes; k++)
         judge_scope(r, &r->map->event->scopes[k]);
-    if (r->sale && r->amount)
+    if (r->sale && r->amount && !is_explained)
         judge_repeated_amount(r);
     if (r->sales.rows == 0) {
-        if (r->sale && r->key && key_role(r)) /* two shops in one order refuse it */
-            judge_reused_key(r, key_role(r));
+        if (r->sale && r->key && orders_key_role(r)) /* two shops in one order refuse it */
+            judge_reused_key(r, orders_key_role(r));
         return;
     }
     if (r->sale)
         judge_missing_amount(r);
     if (r->sale && r->with_money > 0)
         judge_other_amount(r);
-    if (r->sale && r->amount && r->repeated.rows == 0)
+    if (r->sale && r->amount && r->repeated.rows == 0 && !is_explained)
         judge_echoes(r);
     judge_negative(r);
     judge_currency(r);

@@ -103,7 +103,9 @@ static void find_roles(struct reconcile *r)
 {
     const struct schema_event *event = r->map->event;
     r->amount = find(r, COLUMN_FIELD, "amount");
-    r->amount = r->amount ? r->amount : find(r, COLUMN_LINE, "amount");
+    r->line_amount = find(r, COLUMN_LINE, "amount");
+    r->amount = r->amount ? r->amount : r->line_amount;
+    r->discount = find(r, COLUMN_LINE_DISCOUNT, NULL);
     r->price = find(r, COLUMN_LINE, "price");
     r->qty = find(r, COLUMN_LINE, "qty");
     r->qty = r->qty ? r->qty : find(r, COLUMN_LINE, "quantity");
@@ -111,6 +113,8 @@ static void find_roles(struct reconcile *r)
     r->key = find_key(r);
     r->seq = find(r, COLUMN_SEQ, NULL);
     r->refunded = find(r, COLUMN_REFUNDED, NULL);
+    r->refunded = r->refunded ? r->refunded : find(r, COLUMN_LINE_REFUNDED, NULL);
+    r->refunded = r->refunded ? r->refunded : find(r, COLUMN_AFTER_REFUNDS, NULL);
     r->balance = find(r, COLUMN_BALANCE, NULL);
     r->name = find(r, COLUMN_TRAIT, "name");
     r->sale = column_map_amount(r->map) ? event : NULL;
@@ -272,6 +276,7 @@ void reconcile_add(struct reconcile *r, const struct csv_row *rows, const struct
     o.is_negative = o.outcome == RECONCILED_COUNTED && o.account.money < 0;
     cells_add(r, &o);
     orders_add(r, &o);
+    structure_add(r, &o);
     /* A member whose name or phone has changed is no second person. */
     if (o.e && !why && (!rows->change || rows->change->op < ENVELOPE_UPDATE))
         people_add(r, &o);

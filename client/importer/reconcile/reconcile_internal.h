@@ -9,6 +9,7 @@
 #include <base/wide.h>
 #include <formats/csv_look.h>
 #include <importer/reconcile.h>
+#include <importer/spellings.h>
 
 enum {
     FEW_VALUES = 20,   /* a skipped column with no more is shown */
@@ -37,6 +38,27 @@ static inline struct reconciled_sum share_sum(const struct share *s)
 {
     return (struct reconciled_sum){s->rows, wide_bounded(s->money)};
 }
+
+/* Each row may be rounded to the cent. */
+static inline bool is_about(wide_t a, wide_t b, size_t n_rows)
+{
+    return (a > b ? a - b : b - a) <= (wide_t)n_rows * (DECIMAL_ONE / 100);
+}
+
+/* How often the sign of a layout could be tested, and how often it held. */
+struct pattern {
+    uint64_t cases, fits;
+    struct share all;
+};
+
+/* Consecutive orders with one value in a column. */
+struct streak {
+    uint64_t hash, orders;
+    decimal_t amount; /* of the last one */
+    bool varies;      /* another had another amount */
+    wide_t lines;     /* the money of all their lines */
+    struct share all;
+};
 
 struct look {
     enum csv_kind kind;
@@ -160,6 +182,10 @@ struct evidence {
 
     wide_t standing, standing_per_order; /* expected.c: its sums over the orders that stand */
     bool is_of_items;                    /* it is of a second file */
+    /* structure.c and former_key.c */
+    struct streak streak;
+    struct pattern grouping;          /* of its streaks */
+    struct former_key_sample *former; /* may be NULL */
 };
 
 /* One event's rows. */
@@ -258,6 +284,7 @@ struct reconcile {
     size_t n_columns, n_cells; /* with the made ones; of the file */
     /* Each may be NULL. `amount`: the order's own, or else that of its lines. */
     struct evidence *amount, *price, *qty, *time, *key, *refunded, *balance, *adds, *name, *seq;
+    struct evidence *line_amount, *discount;
     const struct schema_event *sale; /* of all rows, if it has an amount */
     bool has_events, has_lines;
     bool is_net; /* the amount has lost its refunds; known at the end */
@@ -280,6 +307,7 @@ struct reconcile {
     decimal_t money_above;
     bool has_money;                 /* one has an amount, even if that is 0 */
     uint64_t with_rows, with_money; /* orders of several rows; with an amount other than 0 */
+    bool has_totals;                /* rows with different quantities repeat one amount */
     struct share singles;           /* sales of one row */
     struct bytes return_keys[GROUPS_MAX];
     size_t n_returns;
@@ -302,6 +330,10 @@ struct reconcile {
 
     /* formatted.c */
     size_t n_samples;
+
+    /* structure.c and former_key.c */
+    struct pattern heads;
+    size_t n_formers;
 
     /* refusals.c */
     struct cause causes[GROUPS_MAX];
@@ -357,6 +389,8 @@ bool meanings_contradict(enum doubt doubt, const struct order *o);
 /* Adds a choice that gives one value of a column that reading. */
 void meanings_choose(struct reconcile *r, const struct evidence *c, struct bytes value,
                      enum column_reading reading);
+/* Adds a choice that reads the known words for refunds in columns of statuses as refunded lines. */
+void meanings_choose_refunded(struct reconcile *r);
 void meanings_judge(struct reconcile *r);
 
 /* --- answers.c --- */
@@ -378,6 +412,20 @@ size_t orders_entry_size(void);
 /* After cells_add. */
 void orders_add(struct reconcile *r, const struct order *o);
 void orders_judge(struct reconcile *r);
+/* Such as "field order_no". NULL: the event has no key. */
+const char *orders_key_role(struct reconcile *r);
+
+/* --- structure.c and former_key.c --- */
+
+/* After cells_add. */
+void structure_add(struct reconcile *r, const struct order *o);
+/* True: the layout explains why amounts repeat. */
+bool structure_judge(struct reconcile *r);
+void former_key_add(struct reconcile *r, const struct order *o);
+/* As spellings_next_question, for one column. */
+bool former_key_next_question(struct reconcile *r, struct evidence *c,
+                              struct spellings_question *out);
+void former_key_judge(struct reconcile *r);
 
 /* --- people.c --- */
 

@@ -60,6 +60,10 @@ static void choose_lines(struct reconcile *r, const struct evidence *c)
     const struct schema_event *lines =
         r->map->event ? schema_event_by_id(r->map->schema, r->map->event->lines) : NULL;
     const char *target = c->column->target;
+    if (role_of(c) == COLUMN_REFUNDED) {
+        stop_choose_column(r, "use_column", c, "line_refunded", NULL);
+        return;
+    }
     if (role_of(c) == COLUMN_ADD) {
         stop_choose_column(r, "use_column", c, reconcile_print(r, "line_add %s", target), NULL);
         return;
@@ -86,7 +90,7 @@ static void judge_cause(struct reconcile *r, const struct cause *cause)
     size_t cell = cause->why.column;
     const struct evidence *c = cell > 0 && cell <= r->n_cells ? &r->columns[cell - 1] : NULL;
     if (c && (has_stop(r, c, "unknown_status") || has_stop(r, c, "unknown_word") ||
-              has_stop(r, c, "no_shop")))
+              has_stop(r, c, "no_shop") || has_stop(r, c, "head_rows")))
         return;
     if (c && strncmp(reason, (const char *)c->name.data, c->name.len) == 0 &&
         strncmp(reason + c->name.len, ": ", 2) == 0)
@@ -99,6 +103,8 @@ static void judge_cause(struct reconcile *r, const struct cause *cause)
     choose_notation(r, reason);
     if (c && c->column && strstr(reason, CSV_ROWS_DIFFER))
         choose_lines(r, c);
+    if (strstr(reason, CSV_SOME_CANCELLED))
+        meanings_choose_refunded(r);
     if (c && may_skip(r, c)) {
         stop_choose(r, "skip", NULL);
         stop_edit_role(r, c, "skip");

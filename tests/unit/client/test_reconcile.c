@@ -150,6 +150,12 @@ static void put(struct buf *b, const char *format, ...)
 #define THREE "no,m,t,sum\nA1,m1," T ",5\nA2,m2," T ",6\nA3,m3," T ",8\n"
 #define TWICE(n) "A" n ",m" n "," T ",x,1" n ",3\nA" n ",m" n "," T ",y,4" n ",5\n"
 #define SPLIT "no,m,t,sku,sum,p\n" TWICE("1") TWICE("2") TWICE("3")
+#define PARTS(a, b) "no,m,t,x,sku,sum,p\nA1,m1," T ",801,S1," a "\nA2,m1," T ",801,S2," b "\n"
+#define SLIP(head) "no,m,t,sku,n,sum\nA,m1," T "," head "\nA,,,S1,1,30\nA,,,S2,2,50\n"
+#define BACK(n, a, b) "A" n ",m" n "," T ",S1,80,30," a "\nA" n ",m" n "," T ",S2,80,50," b "\n"
+#define BACKS(column, a, b)                                                                        \
+    "no,m,t,sku,sum,p," column "\n" BACK("1", a, b) BACK("2", a, b) BACK("3", a, b)
+#define PRICED ITEMS ", sum: field amount, p: line price}\n"
 #define FIVE(row) row row row row row
 
 static const struct layout {
@@ -169,7 +175,7 @@ static const struct layout {
     {"skipped_status 备注 顾客退货;", ORDERS, TWO("备注", "周末送", "顾客退货")},
     {"skipped_status 作废时间 ;", ORDERS, TWO("作废时间", "", T2)},
     {"skipped_status 原单号 ;", ORDERS, TWO("原单号", "", "A1")},
-    {"skipped_status 会员状态 已注销;", LIST "}\n", "m,会员状态\nm1,正常\nm2,已注销\n"},
+    {"", LIST "}\n", "m,会员状态\nm1,正常\nm2,已注销\n"},
     {"skipped_status 结果 挂起;", ORDERS, TWO("结果", "已完成", "挂起")},
     {"skipped_status Type R;skipped_status Type S;", ORDERS, TWO("Type", "S", "R")},
     {"", ORDERS, TWO("Fulfillment Status", "fulfilled", "pending")},
@@ -249,6 +255,24 @@ static const struct layout {
     {"", ITEMS ", sum: field amount}\n",
      "no,m,t,sku,sum\nA,m1," T ",S1,118\nA,m1," T ",S2,118\nB,m2," T ",S1,59\n"},
 
+    {"", ITEMS ", n: line qty, sum: field amount}\n",
+     "no,m,t,sku,n,sum\nA,m1," T ",S1,1,59\nA,m1," T ",S2,3,59\n"},
+    {"finer_key no ;", PRICED, PARTS("80,30", "80,50")},
+    {"", PRICED, PARTS("40,40", "40,40")},
+    {"", PRICED, PARTS("30,30", "50,50")},
+    {"head_rows sum ;", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",,80")},
+    {"head_rows sum ;", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",3,75")},
+    {"head_rows sum ;", ORDERS, SLIP(",3,80")},
+    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP("S0,3,80")},
+    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",1,12")},
+    {"skipped_refund 退款金额 ;", PRICED, BACKS("退款金额", "0", "50")},
+    {"skipped_status x 退款成功;", PRICED, BACKS("x", "", "退款成功")},
+    {"refused_rows x ;", PRICED "columns: {x: void}\n", BACKS("x", "已完成", "退款成功")},
+    {"refused_rows x ;", PRICED "columns: {x: refunded}\n", BACKS("x", "0", "50")},
+    {"", LIST "}\n", "m,kids_count\na,0\nb,0\nc,0\nd,0\ne,0\nf,1\ng,2\nh,3+\n"},
+    {"skipped_opt_out 免打扰 ;", LIST "}\n",
+     "m,免打扰\nm1,\nm2,\nm3,\nm4,\nm5,\nm6,\nm7,\nm8,已设置\n"},
+
     {"no_time x ;", MAP "event: order\ncolumns: {m: id member, sum: field amount}\n",
      "m,x,sum\nm1,2024/12/1,5\n"},
     {"no_time_of_day x ;", ORDERS, "no,m,t,sum,x\nA,m1,2024-12-01,5,11:30\n"},
@@ -290,7 +314,7 @@ static const struct layout {
     {"skipped_status x 1;", ORDERS, NINE("x", "0", "1")},
     {"skipped_status x ;", ORDERS, NINE("x", "", T2)},
     {"skipped_status 撤单人 小王;", ORDERS, NINE("撤单人", "", "小王")},
-    {"skipped_status x 已故;", LIST "}\n", "m,x\nm1,\nm2,\nm3,\nm4,\nm5,\nm6,\nm7,\nm8,已故\n"},
+    {"", LIST "}\n", "m,x\nm1,\nm2,\nm3,\nm4,\nm5,\nm6,\nm7,\nm8,已故\n"},
     {"", ORDERS, NINE("x", "堂食", "外卖")},
     {"", ORDERS, NINE("备注,优惠券,Company,发货时间,推荐人", ",,,,", "甲,乙,Acme," T2 ",小王")},
     {"", STATUSES, NINE("s,关闭原因", "已完成,", "已取消,缺货")},

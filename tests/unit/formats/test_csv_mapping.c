@@ -81,7 +81,11 @@ static void show_event(struct csv_events *events, const struct csv_row *row)
     for (size_t i = 0; i < v->n_lines; i++) {
         show(" +");
         show_values(v->lines[i].fields, v->lines[i].n_fields);
+        if (i < e->n_returned && e->returned[i])
+            show(e->returned[i] == CSV_WHOLE_LINE ? " gone" : " lowered");
     }
+    if (e->n_returned > 0)
+        show(" back=%" PRId64, e->refunded.integer);
 }
 
 static void show_hash(struct csv_events *events, const struct csv_row *row)
@@ -299,6 +303,13 @@ static void test_wrong_keys_are_named(void **state)
         {ORDERS "joined: {j: {of: [s]}}", "'as'"},
         {ORDERS "constants: {trait shoe: 1}", "no trait 'shoe'"},
         {ORDERS "columns: {s: refund_of, t: refunded}", "both be subtracted"},
+        {ORDERS "columns: {s: line_refunded, t: refunded}", "both be subtracted"},
+        {ORDERS "columns: {t: refunded}\nvalues: {s: {a: refunded}}", "both be subtracted"},
+        {ORDERS "columns: {s: line_discount}", "lowers a line"},
+        {LINES "columns: {s: after_refunds}", "the amount before them"},
+        {LINES "columns: {s: line refunded}", "write 'line_refunded'"},
+        {"columns: {m: id member}\nvalues: {s: {a: refunded}}", "the reading 'refunded' needs"},
+        {"columns: {m: id member}\nfirst_row: order", "'first_row: order' needs"},
         {ORDERS "event: order", "twice"},
         {"columns: {m: id member}\nvalues: {s: {a: void}}", "needs the event's key"}};
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++)
@@ -557,6 +568,52 @@ static void test_footers_are_no_people(void **state)
     says(LINES, "no,m,sku,sum\nA,a,x,5\n,,一店 汇总,5\n", "amount=5 qty=1|no identity");
 }
 
+/* --- head rows, discounts and refunded lines --- */
+
+static void test_a_head_row_is_the_order(void **state)
+{
+    (void)state;
+    static const char MAP[] = LINES "first_row: order\ncolumns: {p: line_add points}";
+    reads(MAP, "no,m,sku,sum,p\nA,a,,75,8\n,,x,30,3\n,,y,50,5\n",
+          "a points=8 amount=75 no=A + sku=x amount=30 qty=1 + sku=y amount=50 qty=1");
+    reads(MAP, "no,m,sku,sum,p\nA,a,,9,\nB,b,x,5,\nC,c,,,\n,,y,7,2\n",
+          "a amount=9 no=A|b no=B + sku=x amount=5 qty=1|c points=2 no=C + sku=y amount=7 qty=1");
+    says(MAP, "no,m,sku,sum,p\nA,a,,much,\n,,x,30,\n", "sum: ");
+    static const char TYPED[] = LINES "first_row: order\nvalues: {s: {pay: leave_out, off: void}}";
+    reads(TYPED, "no,m,sku,sum,s\nA,a,,30,\nA,,x,30,\nA,,,30,pay\n",
+          "a amount=30 no=A + sku=x amount=30 qty=1");
+    says(TYPED, "no,m,sku,sum,s\nA,a,,30,\nA,,x,30,off\n", "only some");
+}
+
+static void test_a_discount_lowers_its_line(void **state)
+{
+    (void)state;
+    static const char MAP[] = LINES "columns: {d: line_discount}";
+    static const char ROWS[] = "no,m,sku,sum,d\nA,a,x,30,-5\nA,a,y,50,5\nA,a,z,-20,5\n";
+    reads(MAP, ROWS,
+          "a no=A + sku=x amount=25 qty=1 + sku=y amount=45 qty=1 + sku=z amount=-15 qty=1");
+    assert_string_equal(run(MAP, ROWS, show_account), "counted 55");
+    says(MAP, "no,m,sku,sum,d\nA,a,x,30,31\n", "greater than its line");
+    says(MAP, "no,m,sku,sum,d\nA,a,x,30,half\n", "d: ");
+    says(MAP, "no,m,sku,sum,d\nA,a,x,30,#REF!\n", "a formula has failed");
+}
+
+static void test_a_refunded_line_returns_what_was_paid_for_it(void **state)
+{
+    (void)state;
+    static const char MAP[] =
+        LINES "columns: {all: field amount, b: line_refunded}\nvalues: {s: {r: refunded}}";
+#define PAIR(all, x, y) "no,m,all,sku,sum,b,s\nA,a," all ",x," x "\nA,a,,y," y "\n"
+    says(MAP, PAIR("300", "200,,r", "200,,"), "gone + sku=y amount=200 qty=1 back=150");
+    says(MAP, PAIR("410", "200,,", "200,,r"), "gone back=200");
+    says(MAP, PAIR("410", "200,,r", "200,,r"), "gone back=410");
+    says(MAP, PAIR("300", "200,0,", "200,-150,"), "gone back=150");
+    says(MAP, PAIR("", "200,,r", "200,20,r"), "lowered back=220");
+    says(MAP, PAIR("300", "200,,", ",,r"), "has no price");
+    says(MAP, "no,m,all,sku,sum,b,s\n,a,5,x,5,5,\n", "needs its order's number");
+    says(ORDERS "columns: {left: after_refunds}", "no,m,sum,left\nA,a,5,6\n", "above the order's");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -585,6 +642,9 @@ int main(void)
         cmocka_unit_test(test_the_refusal_of_a_walk_in_has_the_line_that_leaves_it_out),
         cmocka_unit_test(test_a_reversed_receipt_is_cancelled),
         cmocka_unit_test(test_footers_are_no_people),
+        cmocka_unit_test(test_a_head_row_is_the_order),
+        cmocka_unit_test(test_a_discount_lowers_its_line),
+        cmocka_unit_test(test_a_refunded_line_returns_what_was_paid_for_it),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -5,6 +5,8 @@
 #include <cluster/column_map.h>
 #include <formats/csv.h>
 
+#define CSV_WHOLE_LINE INT64_MAX
+
 struct csv_event {
     struct oneid_event event;           /* message_id is empty unless the row has one */
     const struct oneid_value *balances; /* totals of counters; not part of the event */
@@ -12,6 +14,8 @@ struct csv_event {
     size_t n_expiring;           /* so many of the balances, from the first, have `last_day` */
     struct oneid_str last_day;   /* may be empty */
     struct oneid_value refunded; /* the `amount` that the order has lost; no name: none */
+    const decimal_t *returned;   /* each line's part in that, or CSV_WHOLE_LINE */
+    size_t n_returned;           /* 0, or as many as the event has lines */
     uint64_t hash;   /* of the key columns' text, in any order, and of the event's name */
     uint64_t record; /* 0: no key. Two events with one value here would replace each other */
     const struct complaint *left_out; /* the cells that event.ignored stands for, as many */
@@ -27,6 +31,7 @@ struct csv_event {
  * ends one that a later row of an order has caused. */
 #define CSV_NO_IDENTITY "no identity: "
 #define CSV_ROWS_DIFFER "the rows of one order differ here; "
+#define CSV_SOME_CANCELLED "only some of the order's rows are cancelled; "
 #define CSV_IN_LINE " (in line "
 #define CSV_LOST_OPTOUT ". Its opt-out has not counted" /* may end any reason */
 
@@ -123,7 +128,7 @@ struct csv_account {
     bool has_money;
     decimal_t money;
     decimal_t cancelled; /* lines that are cancelled or left out; not part of `money` */
-    decimal_t refunded;  /* the column `refunded` */
+    decimal_t refunded;  /* the refund `total` */
     struct bytes key;    /* of the order; for a return, of its sale */
     uint64_t scope;      /* a hash of the key's other parts, such as the shop */
     size_t n_rows;

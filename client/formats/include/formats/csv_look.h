@@ -64,6 +64,7 @@ enum {
     CSV_NAME_LIFETIME = 1 << 27, /* a time in a person's life, such as the last visit */
     CSV_NAME_DETAIL = 1 << 28,   /* that only some ordinary rows have: a gift, a company */
     CSV_NAME_REASON = 1 << 29,   /* why or by whom something was done to the row */
+    CSV_NAME_SKU = 1 << 30,
 };
 uint32_t csv_look_name(struct bytes name);
 /* Does the name speak of the reason, the campaign or the method of something? */

@@ -4,6 +4,7 @@
 #define IMPORTER_SEQUEL_H
 
 #include <base/bytes.h>
+#include <base/decimal.h>
 #include <cluster/schema.h>
 #include <oneid/oneid.h>
 
@@ -28,7 +29,9 @@ struct sequel_plan {
     bool lacks_key;  /* it counts, and nothing but its text or its position names it */
     bool is_bare;    /* it has only identities and amounts, so another text is another event */
     bool is_opt_out; /* the row is refused or left out, and the event has only its noes */
-    struct oneid_value refunded; /* as in struct csv_event */
+    struct oneid_value refunded; /* these three are as in struct csv_event */
+    const decimal_t *returned;
+    size_t n_returned;
     const char *key; /* the name of the event's key, with `refunded`; it must outlive the sequel */
     const char *scopes[RECORD_KEY_PARTS_MAX - 1]; /* and of its other parts, or NULL */
     uint64_t doubts;    /* those that reading the row has raised (proto/doubt.h) */
@@ -72,6 +75,7 @@ struct sequel {
     uint64_t mapping, row_name, sole_balances;
     uint32_t rank; /* of the mapping among those that the row has come with */
     struct oneid_value refunded;
+    struct buf returned; /* decimal_t */
     const char *key, *scopes[RECORD_KEY_PARTS_MAX - 1];
     size_t n_expiring;
     char last_day[sizeof "2024-01-31"];

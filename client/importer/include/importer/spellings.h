@@ -2,6 +2,8 @@
  * A reconciliation samples such identities and order numbers. It stops if the cluster has one of
  * them only in the plain spelling (docs/reference/reconciliation.md#formatted-numbers).
  *
+ * The same look-up asks whether the cluster has orders under the numbers of their parts.
+ *
  * Look them up after the last row, and before reconcile_result. One thread at a time. */
 #ifndef IMPORTER_SPELLINGS_H
 #define IMPORTER_SPELLINGS_H
@@ -55,8 +57,8 @@ struct spellings_lookup {
 
 /* The error text of an import whose look-up has failed. */
 #define SPELLINGS_FAILURE                                                                          \
-    "nothing was sent: the cluster has not answered whether it has the file's formatted numbers; " \
-    "try again"
+    "nothing was sent: the cluster has not answered whether it has the file's formatted numbers "  \
+    "or sub-orders; try again"
 
 /* Asks all questions, or until a failure. True: `on_end` runs once, in oneid_poll or oneid_close,
  * and `l` must live until then. False: no call was made, and `on_end` does not run. */

@@ -24,12 +24,15 @@ enum column_role {
     COLUMN_MESSAGE_ID,
     COLUMN_SOURCE,
     COLUMN_CURRENCY,
+    COLUMN_LINE_DISCOUNT,
     COLUMN_UPDATED,
     COLUMN_VOID, /* its target may list the words that cancel */
     COLUMN_REFUND,
     COLUMN_REFUNDED,      /* the sum of the order's refunds so far */
     COLUMN_REFUND_OF,     /* the sale that a return names */
     COLUMN_REFUND_AMOUNT, /* the `amount` of a refund's row */
+    COLUMN_LINE_REFUNDED, /* the sum of a line's refunds so far */
+    COLUMN_AFTER_REFUNDS, /* what they have left of the order; 0: it has none */
     /* These need RULES_PROGRAMME. */
     COLUMN_EXCHANGE,
     COLUMN_SEQ,
@@ -62,6 +65,7 @@ struct column_value {
     struct bytes cell, to;
     enum column_reading reading;
     bool is_exchange; /* READING_REFUND, written as `exchange` */
+    bool is_refunded; /* READING_STANDS, written as `refunded`: the line was paid back */
 };
 
 /* An entry of `formats`: whether a workbook's 124 with the format "VIP"000000 gives 124 or
@@ -79,7 +83,7 @@ struct column {
     const char **parts; /* `joined`: the columns of the file that make it */
     size_t n_parts;
     const char *constant; /* `constants`: the cell of every row; else NULL */
-    bool is_per_line;     /* COLUMN_ADD as `line_add`: an order's rows add up */
+    bool is_per_line;     /* `line_add`, which is COLUMN_ADD, and the other `line_` roles */
     enum column_format format;
     decimal_t scale;  /* multiplies its numbers; 0: the mapping names none */
     bool is_current;  /* COLUMN_ID: its value becomes the current one */
@@ -135,6 +139,7 @@ struct column_map {
     bool revives_erased;      /* a row without a time may bring an erased person back */
     bool reconciles;          /* what is not understood stops the import */
     bool leaves_out_negative; /* an order with money below 0 is a return that names no sale */
+    bool has_head_rows;       /* `first_row: order` */
     const char **accepted;    /* the stops that `accept` calls false alarms */
     size_t n_accepted;
     bool keeps_spend, keeps_lines; /* the list `keeps`; needs RULES_SPENDS */
@@ -177,6 +182,8 @@ const char *column_format_name(enum column_format format);
 bool column_reads(const struct column *c, enum column_reading reading);
 /* May it call a row an exchange, by its role or by its `values`? */
 bool column_marks_exchanges(const struct column *c);
+/* May it say that a line was refunded, by its role or by its `values`? */
+bool column_refunds_lines(const struct column *c);
 /* The entry for a cell, in any case of ASCII letters, or NULL. "*" is a cell like any other. */
 const struct column_value *column_value_find(const struct column *c, struct bytes cell);
 

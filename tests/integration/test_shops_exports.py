@@ -1,0 +1,168 @@
+"""Exports whose stops are settled by their first offers, and the money of lines (docs/reference/csv-lines.md)."""
+import json
+import re
+import unittest
+import zipfile
+from datetime import date
+from pathlib import Path
+
+from harness import PATIENT, Cluster
+from test_sdks import shipped_schema
+
+CASES = Path(__file__).resolve().parents[1] / "cases/exports"
+YEAR = date.today().year - 1
+T = f"{YEAR}-11-02 10:00:00"
+SOLD = {"SKU-A": 523.92, "SKU-B": 731.26, "SKU-C": 399.07, "SKU-D": 238.75, "SKU-E": 1199}
+UNREFUNDED = SOLD | {"SKU-A": 434.92}  # without the order that has a refund
+# The file, what only its user can know, its stops, its orders and their money, and the money by product.
+EXPORTS = [
+    ("erp-split-orders-300.csv", "", ["finer_key"], [313, 56136], None),
+    ("erp-sub-orders.csv", "", ["finer_key"], [3, 472], {"SKU-35": 105, "SKU-89": 89, "SKU-139": 278}),
+    ("till-head-and-goods.csv", "", ["head_rows"], [3, 866],
+     {"6900000000035": 70, "6900000000139": 278, "6900000000259": 518}),
+    ("amazon.txt", "columns: {item-promotion-discount: line_discount}", [], [10, 3003], UNREFUNDED),
+    ("shipinhao.xlsx", "columns: {收件人手机: id phone}", ["skipped_status", "skipped_refund"], [11, 3092],
+     {"SKU-A": 534, "SKU-B": 777, "SKU-C": 417, "SKU-D": 245, "SKU-E": 1299}),
+    ("wangdiantong.csv", "", ["unknown_status", "skipped_status"], [11, 3092], SOLD),
+    ("etsy.csv", "", ["skipped_status"], [11, 3092], None),
+    ("meituan.xlsx", "", ["skipped_status", "skipped_status"], [11, 3092], None),
+    ("lightspeed.csv", "", ["skipped_status", "skipped_status", "no_key", "head_rows"], [10, 3003], UNREFUNDED),
+    ("status-to-review.csv", "", ["unknown_status"], [6, 600], None),
+]
+LINES = "event: order\ncolumns: {no: field order_no, m: id member, t: time, paid: field amount}\n"
+
+
+def redated(data):
+    """Last year's orders are within keep_days."""
+    data = re.sub(rb"2026(?=[-/]1[012])", b"%d" % YEAR, data)
+    return re.sub(rb"(?<=11/\d\d/)26", b"%d" % (YEAR % 100), data)
+
+
+class ExportsTest(unittest.TestCase):
+    def start(self):
+        """An empty cluster: the files have the same people and products."""
+        self.doCleanups()
+        self.cluster = Cluster(nodes=1, shards=1, schema=shipped_schema() + "\nrates: {USD: 1}\n").start()
+        self.addCleanup(self.cluster.stop)
+        self.folder = Path(self.cluster.folder)
+        self.mapping = self.folder / "map.yml"
+        self.imports = []
+
+    def guess(self, name, *options):
+        path = self.folder / name
+        if path.suffix == ".xlsx":
+            with zipfile.ZipFile(CASES / name) as old, zipfile.ZipFile(path, "w") as new:
+                for part in old.namelist():
+                    new.writestr(part, redated(old.read(part)))
+        else:
+            path.write_bytes(redated((CASES / name).read_bytes()))
+        self.mapping.unlink(missing_ok=True)
+        self.cluster.ctl("import", path, "--guess", "--preview", "--out", self.mapping, *options, *PATIENT, check=False)
+        return path
+
+    def add(self, *lines):
+        with self.mapping.open("a", encoding="utf-8") as f:
+            f.writelines(line + "\n" for line in lines)
+
+    def attempt(self, path, *options):
+        out = self.cluster.ctl("import", path, "--map", self.mapping, "--json", *options, *PATIENT, check=False)
+        self.assertTrue(out.stdout, out.stderr)
+        summary = json.loads(out.stdout)
+        if summary["sent"]:
+            self.imports.append(summary["import"]["id"])
+        return out, summary["reconciliation"]["stops"]
+
+    def settle(self, path, *options):
+        """Adds each stop's first offer, and the lines that refusals name, until the status is 0. Returns the stops."""
+        kinds = []
+        for _ in range(4):
+            out, stops = self.attempt(path, *options)
+            if out.returncode == 0:
+                return kinds
+            kinds += [stop["kind"] for stop in stops]
+            self.add(*(stop["choices"][0]["yaml"] for stop in stops), *re.findall(r"add (values: .*)", out.stderr))
+        raise AssertionError(f"{kinds}\n{out.stderr}\n{self.mapping.read_text(encoding='utf-8')}")
+
+    def report(self, event, measure, *by):
+        return self.cluster.json("report", "true", "--of", event, "--measure", measure, *by, *PATIENT)["rows"]
+
+    def sales(self):
+        return self.report("order", "count, sum(order.amount)")[0]
+
+    def products(self, figure="amount"):
+        return dict(self.report("order.line", f"sum(order.line.{figure})", "--by", "order.line.sku"))
+
+    def test_the_first_offers_lead_to_the_right_result(self):
+        for name, known, stops, sales, products in EXPORTS:
+            with self.subTest(name):
+                self.start()
+                path = self.guess(name)
+                self.add(known)
+                self.assertEqual((self.settle(path), self.sales()), (stops, sales))
+                if products:
+                    self.assertEqual(self.products(), products)
+                self.assertEqual((self.settle(path), self.sales()), ([], sales))
+
+    def test_lists_of_people(self):
+        self.start()
+        path = self.guess("mailchimp-unsub.csv")
+        self.assertEqual(self.settle(path), ["skipped_opt_out"])
+        self.assertIn("'birthday: true'", self.attempt(path)[0].stderr)
+        self.assertEqual(self.cluster.count("tag(opted_out)"), 9)
+        self.start()
+        encoding = "--encoding", "windows-1252"
+        self.assertEqual(self.settle(self.guess("shopify-customers.csv", *encoding), *encoding), [])
+        self.assertEqual(self.cluster.count("true"), 9)
+
+    def test_orders_under_the_numbers_of_their_parts_do_not_count_again(self):
+        """With `accept`, the file is read as release 0.4 reads it."""
+        self.start()
+        path = self.guess("erp-split-orders-300.csv")
+        self.add("accept: {finer_key 子订单编号: yes}")
+        self.assertEqual((self.settle(path), self.sales()), ([], [428, 95694]))
+        self.guess(path.name)
+        self.assertEqual((self.settle(path), self.sales()), (["finer_key", "former_key"], [428, 56136]))
+        for batch in reversed(self.imports):
+            self.cluster.ctl("import", "undo", batch, "--yes", *PATIENT)
+        self.guess(path.name)
+        self.assertEqual((self.settle(path), self.sales()), (["finer_key"], [313, 56136]))
+
+    def test_slips_that_came_without_first_row_do_not_count_again(self):
+        keyless = "accept: {no_key Receipt Number: yes}\nvalues: {Status: {CLOSED: stands, VOIDED: leave_out}}"
+        for name, old, before, after in (("lightspeed.csv", keyless, [10, 3003], [10, 3003]),
+                                         ("till-head-and-goods.csv", "accept: {head_rows 实收金额: yes}",
+                                          [3, 1732], [3, 866])):
+            with self.subTest(name):
+                self.start()
+                path = self.guess(name)
+                self.add(old)
+                self.attempt(path)
+                self.assertEqual(self.sales(), before)
+                self.settle(self.guess(name))
+                self.assertEqual(self.sales(), after)
+
+    def test_a_later_file_replaces_the_refund_of_lines(self):
+        self.start()
+        path = self.folder / "orders.csv"
+        self.add(LINES, "columns: {sku: line sku, n: line qty, sum: line amount, back: line_refunded}")
+        for back, option, left, money, pieces in ((20, "--group", 280, {"tea": 180}, {"tea": 2}),
+                                                  (150, "--yes", 150, {}, {})):
+            path.write_text(f"no,m,t,paid,sku,n,sum,back\nA,m1,{T},300,cup,1,200,\nA,m1,{T},300,tea,2,200,{back}\n")
+            self.settle(path, option)
+            self.assertEqual((self.sales(), self.products(), self.products("qty")),
+                             ([1, left], {"cup": 200} | money, {"cup": 1} | pieces))
+        self.assertEqual(self.report("order.refund", "count, sum(order.refund.amount)"), [[1, 150]])
+
+    def test_the_items_of_a_change_have_discounts_and_refunds(self):
+        self.start()
+        path = self.folder / "changes.jsonl"
+        items = [{"sku": "tea", "sum": 220, "off": 20, "back": 30, "state": "sent"},
+                 {"sku": "cup", "sum": 110, "off": 10, "back": 0, "state": "back"}]
+        row = {"no": "B", "m": "m2", "t": T, "paid": "300", "items": json.dumps(items)}
+        ms = (date(YEAR, 11, 3) - date(1970, 1, 1)).days * 86_400_000
+        path.write_text(json.dumps({"database": "shop", "table": "orders", "type": "INSERT", "isDdl": False,
+                                    "es": ms, "ts": ms, "pkNames": ["no"], "data": [row]}) + "\n")
+        self.add(LINES, "columns: {items.sku: line sku, items.sum: line amount, items.off: line_discount}",
+                 "columns: {items.back: line_refunded}", "values: {items.state: {sent: stands, back: refunded}}")
+        self.settle(path, "--envelope", "canal")
+        self.assertEqual((self.sales(), self.products()), ([1, 170], {"tea": 170}))
