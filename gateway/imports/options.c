@@ -154,6 +154,8 @@ void options_emit(struct emit *e, const struct column_map *m, const struct csv_r
         emit_bool(e, "tags_again", true);
     if (m->revives_erased)
         emit_bool(e, "revive_erased", true);
+    if (m->has_head_rows)
+        emit_string(e, "first_row", "order");
     if (m->leaves_out_negative)
         emit_string(e, "negative", "leave_out");
     if (m->reconciles)

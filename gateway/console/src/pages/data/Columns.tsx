@@ -7,7 +7,7 @@ import { texts } from '../../core/texts';
 import { menuName } from '../../core/words';
 import { Choice } from '../../ui/fields';
 import { Additions, Values } from './Additions';
-import { type Mapping, meaningOf, OF_RECORD, valuesOf, withEvent, withMeaning } from './mapping';
+import { type Mapping, meaningOf, OF_RECORD, OF_SALE, valuesOf, withEvent, withMeaning } from './mapping';
 import { meaningName } from './meanings';
 import { NewField } from './NewField';
 import type { Column } from './routes';
@@ -45,6 +45,7 @@ function groupsOf(schema: Schema, mapping: Mapping): [string, string[]][] {
       ...(lines.some(({ name }) => name === 'amount') ? ['line qty', 'line price'] : []),
       ...(key ? named('line_add', counters) : []),
       ...(key ? OF_RECORD : []),
+      ...(key && fields.some(({ name }) => name === 'amount') ? OF_SALE : []),
       ...(currency ? ['currency'] : []),
     ]);
   const plainTraits = traits.filter(({ type }) => type !== 'counter');

@@ -26,6 +26,7 @@ const t = texts({
   again: ['Give tags again to people who have lost them', '对已移除标签的客户重新打标签'],
   revive: ['Bring erased people back', '允许重新导入已删除的客户'],
   asOf: ['When the orders were exported, in the cluster’s time', '订单的导出时刻（集群时区）'],
+  firstRow: ['An order’s first row is its total, and no item', '每个订单的第一行是整单合计，不是商品明细'],
   negative: ['Leave out orders with a negative amount or quantity', '不导入金额或数量为负的订单'],
   correct: [
     'Correct an earlier import: these rows replace their orders, also newer changes',
@@ -118,6 +119,11 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
           label={t.negative}
           checked={options.negative === 'leave_out'}
           onChange={(on) => set({ negative: on ? 'leave_out' : undefined })}
+        />
+        <Check
+          label={t.firstRow}
+          checked={options.first_row === 'order'}
+          onChange={(on) => set({ first_row: on ? 'order' : undefined })}
         />
         <Check label={t.correct} checked={at.corrects} onChange={(corrects) => work.set({ ...at, corrects })} />
       </div>

@@ -91,13 +91,16 @@ export function placeOf(problem: string, { columns }: Mapping): { column?: Colum
 
 /** The roles that need an event's key. */
 export const OF_RECORD = ['void', 'updated', 'seq', 'refund', 'refunded', 'refund_of', 'refund_amount', 'exchange'];
-const OF_EVENT = ['field', 'line', ...OF_RECORD];
+/** And those that need its amount too. */
+export const OF_SALE = ['after_refunds', 'line_refunded', 'line_discount'];
+const OF_EVENT = ['field', 'line', ...OF_RECORD, ...OF_SALE];
 const isOfEvent = (meaning: string): boolean => OF_EVENT.includes(meaning.split(' ')[0] ?? '');
 
 /** The columns of the earlier event are skipped, and those that the mapping made for it go. */
 export function withEvent(mapping: Mapping, event: string): Mapping {
   const { joined = {}, constants = {} } = mapping.options;
   const gone = [
+    ['first_row'],
     ...Object.entries(joined).flatMap(([name, { as }]) =>
       isOfEvent(as) ? ['joined', 'values'].map((key) => [key, name]) : [],
     ),

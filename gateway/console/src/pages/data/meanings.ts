@@ -19,6 +19,9 @@ export const roles = texts({
   void: ['Status', '订单状态'],
   refund: ['Refund number', '退款单号'],
   refunded: ['Refunded amount', '已退款金额'],
+  after_refunds: ['Amount after refunds', '退款后的订单金额'],
+  line_refunded: ['Refunded amount of the item', '商品明细的已退款金额'],
+  line_discount: ['Discount of the item', '商品明细的优惠金额'],
   refund_of: ['Sale that a return names', '退货对应的原订单号'],
   refund_amount: ['Amount of the refund', '本笔退款金额'],
   exchange: ['Exchange number', '换货单号'],
@@ -41,6 +44,7 @@ export const readings = texts({
   leave_out: ['Leave the row out', '不导入该行'],
   refund: ['A return', '退货'],
   exchange: ['An exchange', '换货'],
+  refunded: ['The item was refunded', '该商品已退款'],
   known: ['By the usual words', '按常用词识别'],
   unknown: ['Not understood', '无法识别'],
 });

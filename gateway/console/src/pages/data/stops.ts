@@ -22,6 +22,15 @@ const kinds = texts({
     'These look like orders or refunds, but each row is read as a person. Choose their event under “Columns”',
     '数据像是订单或退款，但每行被当作一位客户。请在“字段对应”中选择事件',
   ],
+  finer_key: [
+    'This number is of an order’s parts, so the total would count for each. Undo earlier imports before you change it',
+    '该列是子订单编号，整单金额将被重复计入。更换订单号列之前，请先撤销此前的导入',
+  ],
+  former_key: [
+    'The cluster has these orders under this column’s numbers, so they would count twice. Undo that import first',
+    '集群中已有按该列编号导入的这些订单，将被重复计入。请先撤销那次导入',
+  ],
+  head_rows: ['An order’s first row is the sum of its items', '订单的第一行是其下各商品的合计'],
   empty_key: ['Some rows have no order number', '部分行没有订单号'],
   reused_key: ['One order number has several times or shops', '同一订单号对应多个时间或店铺'],
   empty_amount: ['Some amounts are empty, and a skipped column has them', '部分金额为空，而被跳过的列中有金额'],
@@ -102,6 +111,7 @@ const advice = texts({
 
 const codes = texts({
   no_value: ['Treat the value as empty', '将该值视为空'],
+  first_row: ['The first row is the order, and no item', '第一行是整单合计，不作为商品明细'],
   skip: ['Skip the column', '跳过该列'],
   currency: ['The currency of all rows is', '所有行的币种为'],
   plain: ['They are the same: use the plain numbers', '是已有的记录：使用不带格式的原始数字'],

@@ -235,6 +235,10 @@ const FILES: Wording[] = [
   [/'\w+' needs the event's key/, 'It needs a column with the order’s number.', '需要先指定订单号所在的列。'],
   ['expected id, trait, balance', 'It needs a name.', '请填写名称。'],
   ["'consent_at' dates", 'It needs a column with the consent’s yes or no.', '需要先指定该授权的“是/否”列。'],
+  [/.* would both be subtracted/, 'Two columns would subtract one refund.', '有两列会重复扣减退款，请只保留一列。'],
+  [/.* needs 'event:' with the number/, 'It needs orders with their numbers.', '需要先选择订单事件，并指定订单号列。'],
+  ["'after_refunds' needs the amount", 'It needs the column of the order’s amount.', '需要先指定订单金额列。'],
+  ["'line_discount' lowers", 'It needs the item’s amount or price.', '需要先指定商品的金额或单价列。'],
   ["'last_day' needs", 'It needs a column of points that expire.', '需要先指定有有效期的积分列。'],
   ["'calendar' needs", 'It needs the column of that date.', '需要先指定对应的日期列。'],
   ["'exchange' needs the lines", 'It needs the columns of the items.', '需要先指定商品明细列。'],
@@ -249,6 +253,7 @@ const FILES: Wording[] = [
 ];
 
 const ROWS: Wording[] = [
+  ['not a date with a year', 'This cluster keeps no birthdays without a year.', '集群尚未启用不带年份的生日。'],
   ['no identity: its id columns are', 'Nothing in the row identifies a person.', '该行没有任何身份标识。'],
   [
     'no identity: its id columns name',
@@ -279,6 +284,9 @@ const ROWS: Wording[] = [
   ['the year has two digits', 'The year needs four digits.', '年份必须是四位数。'],
   ['expected yes or no', 'It must be yes or no.', '必须为“是”或“否”。'],
   ["a part of the order's key is", 'The order’s shop is missing.', '缺少订单所属的店铺。'],
+  ['the discount is greater', 'The discount is greater than its item.', '优惠金额大于该商品的金额。'],
+  ['a refunded line has no', 'A refunded item has no price.', '已退款的商品缺少金额。'],
+  ['the amount after refunds', 'It must be between 0 and the order’s amount.', '必须介于 0 和订单金额之间。'],
   ['nothing comes back in', 'Give the returned items a negative quantity.', '换货中退回的商品，数量须为负数。'],
   ['expected a whole number from 0', 'It must be a whole number from 0.', '必须是不小于 0 的整数。'],
   ['its calendar is not', 'It is not clear whether the date is lunar or solar.', '无法识别是农历还是公历。'],
@@ -299,6 +307,16 @@ const ROWS: Wording[] = [
     'the order has several rows',
     'The order has several rows. Choose the columns of its items.',
     '该订单有多行，请指定商品明细列。',
+  ],
+  [
+    "only some of the order's rows",
+    'Only some items are cancelled. If they were paid back, read their status as “The item was refunded”.',
+    '该订单只有部分商品被取消。如已退款，请将其状态设为“该商品已退款”。',
+  ],
+  [
+    "the rows of one order differ here; if each line has its own, write 'line_refunded'",
+    'The rows of one order differ here. Choose “Refunded amount of the item”.',
+    '同一订单各行的此项不一致，请选择“商品明细的已退款金额”。',
   ],
   [
     'the rows of one order differ here; if each line',
