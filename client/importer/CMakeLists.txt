@@ -12,4 +12,5 @@ oneid_layer(importer
             reconcile/expected.c reconcile/items.c
             reconcile/people.c reconcile/reconcile.c reconcile/reconciliation.c reconcile/refusals.c
             reconcile/answers.c reconcile/formatted.c reconcile/seen.c reconcile/stop.c
+            reconcile/former_key.c reconcile/structure.c
     USES oneid_client oneid_formats oneid_unpack)

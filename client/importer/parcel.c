@@ -52,6 +52,7 @@
     ONE(flag, sequel.has_words)                                                                    \
     ONE(flag, sequel.adds)                                                                         \
     ONE(value, sequel.refunded)                                                                    \
+    MANY(signed, sequel.returned, sequel.n_returned)                                               \
     ONE(u64, sequel.n_expiring)                                                                    \
     ONE(str, sequel.last_day)                                                                      \
     ONE(u64, sequel.doubts)                                                                        \
@@ -130,6 +131,7 @@ static const char *take_name(struct unpacking *u)
 }
 
 ARRAY_OF(str, struct oneid_str)
+ARRAY_OF(signed, int64_t)
 
 static void put_identity(struct buf *b, struct oneid_identity id)
 {

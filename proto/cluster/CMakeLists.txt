@@ -10,6 +10,7 @@ oneid_layer(cluster
             include/cluster/terms.h include/cluster/webhook_text.h include/cluster/webhooks.h include/cluster/hold.h
             include/cluster/schema_addition.h include/cluster/adjustment.h include/cluster/zone.h
     SOURCES account_name.c accounts.c column_map.c column_values.c config.c config_cluster.c config_consents.c
+            column_lines.c
             config_earn.c config_events.c config_feeds.c config_gateways.c config_hash.c config_identities.c config_money.c
             config_paid.c
             config_names.c config_network.c config_node.c config_suspect.c config_search.c config_steps.c config_text.c config_traits.c

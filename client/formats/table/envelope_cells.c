@@ -61,6 +61,7 @@ static enum envelope_use use_of(const struct column_map *map, const struct colum
         return ENVELOPE_AS_TIME;
     bool is_number = role == COLUMN_BALANCE || role == COLUMN_ADD || role == COLUMN_SPEND ||
                      role == COLUMN_REFUNDED || role == COLUMN_REFUND_AMOUNT ||
+                     role == COLUMN_AFTER_REFUNDS ||
                      (role == COLUMN_TRAIT && c->trait->type == TRAIT_NUMBER) ||
                      (role == COLUMN_FIELD && is_number_field(map->schema, c->target));
     if (is_number && c->n_values == 0)
