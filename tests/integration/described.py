@@ -28,10 +28,9 @@ class Described:
     def operations(self):
         return {(method.upper(), path) for path, item in self.description["paths"].items() for method in item if method != "parameters"}
 
-    def operations_of(self, tag):
-        """`tag` None: those without one."""
+    def operations_of(self, *tags):
         return {(method, path) for method, path in self.operations()
-                if tag in self.description["paths"][path][method.lower()].get("tags", [None])}
+                if self.description["paths"][path][method.lower()]["tags"][0] in tags}
 
     def open(self, method, url, body=None, key=None, headers=None):
         """An unchecked response, which owns its connection. `key` "": none."""

@@ -199,11 +199,13 @@ class DescriptionTest(unittest.TestCase):
         self.assertEqual(api.operations(), {tuple(line.split()[:2]) for line in table.splitlines()})
         api.call("PUT", "/v1/segments/vips", {"expr": "tag(vip)"})
         api.call("PUT", "/v1/traits/vips", {"measure": "points * 2"})
-        untagged = api.operations_of(None)  # the test of each tag tries its routes
-        for method, path in sorted(untagged, key=lambda o: (o[0] == "DELETE", o)):
+        # The test of each other tag tries its routes.
+        operations = api.operations_of("events", "exports", "gateway", "profiles", "reports", "sdks", "segments",
+                                       "spaces", "traits", "watches")
+        for method, path in sorted(operations, key=lambda o: (o[0] == "DELETE", o)):
             with self.subTest(method=method, path=path):
                 self.try_route(api, method, path)
-        self.assertEqual(api.succeeded, untagged)
+        self.assertEqual(api.succeeded, operations)
 
     def try_route(self, api, method, path):
         """One valid request, and one without a key where the route needs one."""
