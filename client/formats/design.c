@@ -58,9 +58,12 @@ static enum error_code read_edit(json_t *root, struct arena *arena, struct desig
 {
     json_t *text = NULL, *add = NULL, *version = NULL, *replaces = NULL;
     int convert = 0;
-    if (json_unpack(root, "{s?o s?o s?o s?o s?b !}", "text", &text, "add", &add, "version",
-                    &version, "replaces", &replaces, "convert", &convert) != 0 ||
-        (text != NULL) + (add != NULL) + (version != NULL) != 1)
+    int rc = json_unpack(root, "{s?o s?o s?o s?o s?b !}", "text", &text, "add", &add, "version",
+                         &version, "replaces", &replaces, "convert", &convert);
+    /* Generated clients send an empty object for a part that the caller has not set. */
+    if ((text || version) && json_is_object(add) && json_object_size(add) == 0)
+        add = NULL;
+    if (rc != 0 || (text != NULL) + (add != NULL) + (version != NULL) != 1)
         return error_set(err, ERR_INVALID,
                          "expected one of text, add and version, and besides only replaces and "
                          "convert (true or false)");

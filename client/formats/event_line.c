@@ -130,7 +130,8 @@ static bool read_one_id(struct event_line *l, const struct tree *v)
         l->event.one_id == 0)
         return refuse(l, "one_id: a text of 16 hex digits is expected");
     v = tree_object_get(l->doc.root, "current");
-    return !v || tree_is_null(v) || refuse(l, "current: it needs ids in place of one_id");
+    return !v || tree_is_null(v) || (tree_is_object(v) && tree_object_size(v) == 0) ||
+           refuse(l, "current: it needs ids in place of one_id");
 }
 
 /* After the ids, to which it adds. */

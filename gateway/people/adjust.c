@@ -26,6 +26,12 @@ static bool is_given(const char *text)
     return text && text[0];
 }
 
+/* Generated clients send an empty object for a part that the caller has not set. */
+static bool has_entries(const char *json)
+{
+    return json && strcmp(json, "{}") != 0 && strcmp(json, "[]") != 0;
+}
+
 /* --- the event --- */
 
 static void emit_nested(struct emit *e, const char *key, const char *json)
@@ -222,7 +228,8 @@ static bool check_note(struct job *j)
     const struct query *q = &j->query;
     const struct schema_event *e =
         schema_event_by_name(job_schema(j), bytes_of_str(ADJUSTMENT_NOTE));
-    if (q->counters || q->traits || q->tags || q->opt_out.n > 0)
+    if (has_entries(q->counters) || has_entries(q->traits) || has_entries(q->tags) ||
+        q->opt_out.n > 0)
         return job_fail(j, 400, "invalid", "note: send it without other changes");
     if (schema_trimmed(bytes_of_str(q->note)).len == 0)
         return job_fail(j, 400, "invalid", "note: expected a text that is not blank");
@@ -237,8 +244,9 @@ static bool check_request(struct job *j, bool is_guide)
 {
     const struct query *q = &j->query;
     struct bytes list;
-    bool changes_data = q->traits || q->opt_out.n > 0;
-    bool needs_reason = changes_data || q->counters || (q->tags && !is_guide);
+    bool changes_data = has_entries(q->traits) || q->opt_out.n > 0;
+    bool needs_reason =
+        changes_data || has_entries(q->counters) || (has_entries(q->tags) && !is_guide);
     if (!is_given(q->request_id) || strlen(q->request_id) > MESSAGE_ID_MAX)
         return job_fail(j, 400, "invalid",
                         "request_id: expected a text of 1 to %d bytes, the same in each retry",
