@@ -19,6 +19,7 @@ from pages import ROOT, STEP, PageTest, read, with_free_ports
 
 RECIPES = sorted(f"recipes/{page.name}" for page in (ROOT / "docs/recipes").glob("*.md") if page.name != "README.md")
 NEEDS_POSTGRESQL = "recipes/bi-tool.md"  # test_export_orders.py runs it
+NEEDS_MAVEN = "recipes/java.md"  # tests/clients runs it
 LANGUAGE = ["concepts.md",
             *(f"reference/{name}.md" for name in ("segment-language", "measures", "computed-traits", "reports"))]
 REFERENCE = [f"reference/{name}.md" for name in ("orders", "points", "sidebar", "updates", "watch", "people", "events")]
@@ -78,7 +79,7 @@ class ExamplesTest(PageTest):
 
     def follow_recipes(self, names):
         self.assertGreaterEqual(len(names), 12)
-        for name in (name for name in names if name != NEEDS_POSTGRESQL):
+        for name in (name for name in names if name not in (NEEDS_POSTGRESQL, NEEDS_MAVEN)):
             with self.subTest(name):
                 self.follow(self.page(name), self.top)
                 self.assertEqual((self.top / "cluster.yml").read_text(encoding="utf-8"), self.file)
