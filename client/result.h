@@ -58,6 +58,7 @@ enum result_part {
 #define PART_MATCHES (UINT64_C(1) << 38)
 #define PART_ALLOWANCES (UINT64_C(1) << 40)
 #define PART_AUDIT_LINES (UINT64_C(1) << 44)
+#define PART_HELD_ROWS (UINT64_C(1) << 45)
 
 /* An ingest's event, decoded on demand. */
 struct decoded_event {
@@ -135,6 +136,7 @@ struct oneid_result {
         struct oneid_ignored_list ignored;
         struct oneid_mends mends;
         struct oneid_audit_lines audit_lines;
+        struct oneid_str held_rows;
         struct {
             const struct oneid_imports *list;         /* either this ... */
             const struct oneid_undo_preview *preview; /* ... or this is NULL */

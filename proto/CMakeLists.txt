@@ -3,7 +3,7 @@ set(contract oneid/v1/envelope.proto oneid/v1/client.proto oneid/v1/status.proto
     oneid/v1/cross.proto oneid/v1/report.proto oneid/v1/sidebar.proto oneid/v1/sizes.proto
     oneid/v1/activity.proto oneid/v1/schema.proto oneid/v1/imports.proto oneid/v1/automations.proto
     oneid/v1/allowances.proto oneid/v1/feeds.proto oneid/v1/search.proto oneid/v1/directory.proto
-    oneid/v1/audit.proto)
+    oneid/v1/audit.proto oneid/v1/row_holds.proto)
 install(FILES ${contract} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/oneid/v1 COMPONENT headers)
 
 # protobuf-c's code for the contract. It compiles without our warnings.
@@ -31,10 +31,10 @@ oneid_layer(proto
             include/proto/points.h include/proto/reason.h include/proto/records.h include/proto/request.h
             include/proto/request_list.h include/proto/role.h include/proto/rows.h include/proto/sidebar.h
             include/proto/source_check.h include/proto/status.h include/proto/watch.h include/proto/directory.h
-            include/proto/search.h include/proto/audit_job.h include/proto/doubt.h
+            include/proto/search.h include/proto/audit_job.h include/proto/doubt.h include/proto/row_hold.h
     SOURCES activity.c batch_clock.c bookmark.c budget.c codec.c command.c consent.c earn_rules.c earning.c envelope.c
             facts.c facts_join.c facts_set.c facts_tags.c frame.c generated.c grant.c graph.c history.c ignored.c
             link_sums.c nearest.c pb.c points.c reason.c records.c request.c request_check.c role.c rows.c sidebar.c
-            search.c shares.c source_check.c status.c watch.c directory.c doubt.c
+            search.c shares.c source_check.c status.c watch.c directory.c doubt.c row_hold.c
     USES oneid_base oneid_cluster oneid_segment oneid_proto_generated)
 target_include_directories(oneid_proto PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -7,6 +7,7 @@
 #include <proto/history.h>
 #include <proto/imports.h>
 #include <proto/reason.h>
+#include <proto/row_hold.h>
 #include <proto/request.h>
 #include <proto/watch.h>
 
@@ -541,6 +542,12 @@ static bool check_reservation(struct checker *c, const struct request *r)
     if (r->change.len == 0 || r->change.len > PACKED_MAX)
         return fail(c, ERR_INVALID, "reservation: expected an id, and 1 to 64 charges");
     return check_holder(c, r);
+}
+
+static bool check_row_holds(struct checker *c, const struct request *r)
+{
+    return r->change.len <= ROW_HOLD_REQUEST_MAX ||
+           fail(c, ERR_TOO_LARGE, "rows to hold: more than 2 MiB; send fewer in one request");
 }
 
 static bool check_node(struct checker *c, const struct request *r)

@@ -14,7 +14,7 @@ oneid_layer(formats
             include/formats/statement.h include/formats/table.h include/formats/token.h include/formats/value.h
             include/formats/access_form.h include/formats/envelope.h include/formats/design.h include/formats/schema_preview.h
             include/formats/envelope_monitor.h
-            include/formats/audit.h include/formats/csv_join.h
+            include/formats/audit.h include/formats/csv_join.h include/formats/holding.h
     PARTS json table sdk answer
     SOURCES access_form.c design.c event_line.c gzip.c multipart.c names.c order_line.c query.c sign_in.c token.c value.c
             answer/consents.c answer/export.c answer/history.c answer/imports.c answer/job.c answer/overlap.c
@@ -24,6 +24,7 @@ oneid_layer(formats
             sdk/sdk_batch.c sdk/sdk_details.c sdk/sdk_event.c sdk/sdk_identities.c sdk/sdk_money.c sdk/sdk_names.c
             sdk/sdk_order.c sdk/sdk_places.c sdk/sdk_segment.c sdk/sdk_sensors.c sdk/sdk_slim.c sdk/sdk_time.c
             sdk/sdk_values.c
+            table/envelope_holds.c table/holding.c table/holding_join.c table/holding_trial.c
             table/charset.c table/csv.c table/csv_account.c table/csv_answer.c table/csv_cell.c table/csv_code.c table/csv_consent.c
             table/csv_early.c table/csv_event.c table/csv_guess.c table/csv_guess_consent.c table/csv_guess_ledger.c
             table/csv_guess_order.c table/csv_guess_outlet.c table/csv_guess_person.c table/csv_guess_programme.c

@@ -75,6 +75,14 @@ static const struct warning_words WARNINGS[WARNING_KINDS] = {
         {"undo_unfinished",
          "the undo of these imports is not over, so some of their data still counts: ",
          "oneidctl import undo ID shows its progress; it needs a router and all shards"},
+    [WARNING_FEED_WAITS] = {"feed_waits",
+                            "the lines of some orders could not follow their items in these feeds "
+                            "in the last 24 hours: ",
+                            "send a snapshot of both tables, as docs/reference/holds.md says"},
+    [WARNING_FEED_MIXED_TABLES] =
+        {"feed_mixed_tables",
+         "one pattern reads tables with different columns as orders in these feeds: ",
+         "find the tables in the log, and narrow the pattern or accept mixed_tables"},
     [WARNING_FEED_SNAPSHOT_IS_NEWS] =
         {"feed_snapshot_is_news",
          "a snapshot in these feeds may have started automations in the last 24 hours: ",

@@ -21,23 +21,36 @@ static void put_rank(struct buf *fields, const char *name, int64_t value)
         buf_put(fields, &v, sizeof v);
 }
 
-/* A column `updated` cannot rank a delete, so only plain rows keep theirs. */
-static void rank_record(struct table *t, const struct csv_row *row, uint64_t offset,
-                        struct oneid_event *e)
+struct envelope_rank change_rank(const void *table, const struct csv_row *row)
 {
+    const struct table *t = table;
     const struct envelope_change *c = row->change;
+    if (c->held.check)
+        return c->held.rank;
     msec_t ms = t->corrected_ms ? t->corrected_ms : envelope_time(c, t->stream->time_ms);
+    uint64_t offset = t->stream->offset + row->line;
     uint64_t seq = (offset << ROW_BITS | c->row) << 1 | !envelope_is_gone(row);
     assert(c->row >> ROW_BITS == 0);
+    return (struct envelope_rank){ms > 0 ? ms : t->begun_ms, seq & INT64_MAX};
+}
+
+/* A column `updated` cannot rank a delete, so only plain rows keep theirs. */
+static void rank_record(struct table *t, const struct csv_row *row, struct oneid_event *e)
+{
+    const struct envelope_change *c = row->change;
+    struct envelope_rank rank = change_rank(t, row);
     t->fields.len = 0;
     for (const struct oneid_value *v = e->fields; v < e->fields + e->n_fields; v++) {
+        /* Its money is in lines that are gone or kept. As an original, it would lose. */
+        if (c->held.lacks_lines && strcmp(v->name, "original") == 0)
+            continue;
         if (c->op == ENVELOPE_PLAIN ||
             (strcmp(v->name, "updated") != 0 && strcmp(v->name, "seq") != 0))
             buf_put(&t->fields, v, sizeof *v);
     }
     /* A time that equals `updated` would not count as the order's. */
-    put_rank(&t->fields, "updated", (ms > 0 ? ms : t->begun_ms) + 1);
-    put_rank(&t->fields, "seq", (int64_t)(seq & INT64_MAX));
+    put_rank(&t->fields, "updated", rank.time_ms + 1);
+    put_rank(&t->fields, "seq", (int64_t)rank.seq);
     e->fields = (const void *)t->fields.data;
     e->n_fields = t->fields.len / sizeof *e->fields;
 }
@@ -88,6 +101,30 @@ static void drop_counted(struct table_event *out)
     out->sequel.refunded.name = NULL;
 }
 
+/* All senders give one revision of a hold the same event. */
+static void stamp_held(struct table *t, const struct envelope_held *held, const struct csv_event *e,
+                       struct table_event *out)
+{
+    struct oneid_event *event = &out->event;
+    out->sequel.hold_id = held->id;
+    out->sequel.hold_check = held->check;
+    out->sequel.hold_revision = held->rank.seq % 2 ? held->rank.seq / 2 : 0;
+    if (held->lacks_lines)
+        event->n_lines = 0;
+    if (held->keeps_lines)
+        event->keeps |= ONEID_KEEPS_LINES;
+    if (event->time.len == 0)
+        event->ts_ms = held->order_ms;
+    if (event->message_id.len > 0)
+        return;
+    if (t->map.n_key > 0)
+        (void)snprintf(t->message_id, sizeof t->message_id, "csv-%016" PRIx64 "-1", e->hash);
+    else
+        (void)snprintf(t->message_id, sizeof t->message_id, "held-%016" PRIx64 "-%" PRIu64,
+                       held->id, held->rank.seq);
+    event->message_id = oneid_str_of(t->message_id);
+}
+
 enum error_code change_stamp(struct table *t, const struct csv_row *row, const struct csv_event *e,
                              struct table_event *out, struct error *err)
 {
@@ -102,7 +139,11 @@ enum error_code change_stamp(struct table *t, const struct csv_row *row, const s
         drop_counted(out);
         event->message_id.len = 0;
     } else if (e->record) {
-        rank_record(t, row, offset, event);
+        rank_record(t, row, event);
+    }
+    if (c->held.check) {
+        stamp_held(t, &c->held, e, out);
+        return ERR_OK;
     }
     msec_t ms = envelope_time(c, t->stream->time_ms);
     if (event->time.len == 0 && ms > 0)

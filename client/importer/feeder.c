@@ -2,6 +2,7 @@
 
 #include "opt_out.h"
 
+#include <client/row_holds.h>
 #include <cluster/rules.h>
 #include <formats/imports.h>
 #include <formats/statement.h>
@@ -20,6 +21,7 @@ struct pending {
     bool spares_erased, is_refund, lacks_key, is_bare;
     uint32_t doubts; /* those that are counted */
     struct buf text; /* kept for the rejects file until the answer arrives */
+    uint64_t hold_id, hold_check, hold_revision; /* as in struct sequel_plan */
     struct sequel sequel;
     struct effects_row effects;
     struct pending *next;
@@ -171,6 +173,21 @@ static bool finds_no_order(const struct oneid_outcome *out)
     return e && !out->duplicate && e->key.len > 0 && !e->stood && !e->stands;
 }
 
+static void on_hold_erased(void *pending, const struct oneid_result *r)
+{
+    on_end(pending, NULL, oneid_result_code(r));
+}
+
+/* The hold's shard does not know who is erased, so it has taken the order's cells. */
+static void erase_held(struct pending *p)
+{
+    struct oneid_call *call = client_erase_held_order(p->feeder->plan.client, p->hold_id,
+                                                      p->hold_check, p->hold_revision);
+    enum oneid_code code = oneid_then(call, on_hold_erased, p);
+    if (code != ONEID_OK)
+        on_end(p, NULL, code);
+}
+
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct pending *p = ctx;
@@ -178,6 +195,10 @@ static void on_answer(void *ctx, const struct oneid_result *r)
         effects_tally_line(&p->feeder->erased, p->line);
     else
         settle(p->feeder, p, r);
+    if (p->hold_revision && oneid_result_code(r) == ONEID_ERR_ERASED) {
+        erase_held(p);
+        return;
+    }
     if (oneid_result_code(r) != ONEID_OK) {
         release(p);
         return;
@@ -283,6 +304,9 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     e.want_effect |= parcel->sequel.n_balances > 0 && f->sequels.shard_adds_balances;
     p->lacks_key = parcel->sequel.lacks_key;
     p->is_bare = parcel->sequel.is_bare;
+    p->hold_id = parcel->sequel.hold_id;
+    p->hold_check = parcel->sequel.hold_check;
+    p->hold_revision = parcel->sequel.hold_revision;
     p->doubts = 0;
     if (parcel->sequel.is_opt_out)
         return send_opt_out(f, p, &e);

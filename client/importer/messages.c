@@ -31,6 +31,7 @@ enum error_code messages_open(enum envelope_format format, struct schema_version
     *out = zalloc_or_abort(sizeof **out);
     **out = (struct messages){
         .envelope = envelope_open(format), .schema = schema_version_keep(schema), .rules = rules};
+    messages_tag(*out, 0);
     return ERR_OK;
 }
 
@@ -92,6 +93,8 @@ void messages_take(struct messages *m, struct bytes value, struct message_positi
     m->stream->name = at.stream;
     m->stream->offset = at.offset;
     m->stream->time_ms = at.time_ms > 0 && at.time_ms < INT64_MAX / 2 ? at.time_ms : 0;
+    for (size_t i = 0; i < m->tables.len / sizeof(struct table *); i++)
+        table_at(m, i)->stream = m->stream;
     envelope_take(m->envelope, value, 0);
 }
 
@@ -106,23 +109,50 @@ static void plan_lost_opt_out(struct messages *m, const struct csv_row *row,
     }
 }
 
-enum csv_status messages_next(struct messages *m, struct csv_row *row, struct table_event *out,
-                              struct complaint *why)
+static enum csv_status make_event(struct messages *m, enum csv_status status,
+                                  const struct csv_row *row, struct table_event *out,
+                                  struct complaint *why)
 {
-    enum csv_status status = envelope_next(m->envelope, row, why);
     out->sequel.is_opt_out = false;
     if (status == CSV_ROW) {
         struct table *t = table_at(m, row->change->table);
         const struct csv_event *e = csv_events_read(t->events, row, why);
-        t->stream = m->stream;
         status = e ? table_make_event(t, row, e, false, out, why) : CSV_REFUSED;
         if (!e)
             opt_out_plan(t, row, csv_events_read_opt_out(t->events, row), out);
     } else if (status == CSV_REFUSED) {
         plan_lost_opt_out(m, row, out);
     }
+    return status;
+}
+
+enum csv_status messages_next(struct messages *m, struct csv_row *row, struct table_event *out,
+                              struct complaint *why)
+{
+    enum csv_status status = make_event(m, envelope_next(m->envelope, row, why), row, out, why);
     row->line = row->change->row + 1;
     return status;
+}
+
+void messages_tag(struct messages *m, uint64_t tag)
+{
+    envelope_tag(m->envelope, tag);
+}
+
+struct holding *messages_holding(struct messages *m)
+{
+    return envelope_holding(m->envelope);
+}
+
+enum csv_status messages_next_held(struct messages *m, struct holding_batch *b, struct csv_row *row,
+                                   struct table_event *out, struct complaint *why)
+{
+    return make_event(m, holding_next(messages_holding(m), b, row, why), row, out, why);
+}
+
+const struct envelope_mixture *messages_mixture(const struct messages *m)
+{
+    return envelope_mixture(m->envelope);
 }
 
 const uint64_t *messages_skipped(const struct messages *m)

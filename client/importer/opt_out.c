@@ -14,7 +14,9 @@ static uint64_t hash_of(const struct table *t, const struct csv_row *row,
                         const struct oneid_event *no)
 {
     uint64_t hash = hash64(row->text);
-    if (row->change)
+    if (row->change && row->change->held.check)
+        hash = row->change->held.id + (uint64_t)row->change->held.order_ms;
+    else if (row->change)
         hash += hash_u64(t->stream->name ? t->stream->offset : 0) + row->change->row;
     else if (!column_map_find(&t->map, COLUMN_TIME) && !column_map_find(&t->map, COLUMN_MESSAGE_ID))
         hash += t->run;

@@ -43,6 +43,9 @@
     MANY(value, sequel.sets, sequel.n_sets)                                                        \
     ONE(u64, sequel.sole_balances)                                                                 \
     ONE(u64, sequel.mapping)                                                                       \
+    ONE(u64, sequel.hold_id)                                                                       \
+    ONE(u64, sequel.hold_check)                                                                    \
+    ONE(u64, sequel.hold_revision)                                                                 \
     ONE(u64, sequel.row)                                                                           \
     ONE(flag, sequel.counts)                                                                       \
     ONE(flag, sequel.lacks_key)                                                                    \

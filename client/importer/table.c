@@ -475,6 +475,9 @@ static enum error_code check_rules(const struct table *t, struct error *err)
 static enum error_code begin_changes(struct table *t, struct error *err)
 {
     envelope_bind(t->envelope, t->events);
+    if (t->map.hold[0] && (rules_require(t->rules, RULES_HOLDS, "a mapping with 'hold'", err) ||
+                           envelope_bind_hold(t->envelope, change_rank, t, err)))
+        return err->code;
     if (!t->map.notation.decimal)
         t->map.notation.decimal = '.';
     return rules_require(t->rules, RULES_PROGRAMME, "--envelope", err);

@@ -3,6 +3,7 @@
 #include "import_list.h"
 #include "part.h"
 #include "peek.h"
+#include "row_holds.h"
 #include "undo.h"
 #include "searched.h"
 
@@ -131,6 +132,7 @@ static enum error_code load(struct machine *m, struct error *err)
     followed_load(m);
     tombstones_load(m);
     forgetting_load(m);
+    row_holds_load(m);
     archives_load(m);
     barrier_load(m);
     (void)store_take_written(m->o.store);

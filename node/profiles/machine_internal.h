@@ -64,6 +64,7 @@ struct machine {
     struct table_memo table_memo;
     struct tombstones tombstones;
     struct forgetting forgetting;
+    msec_t row_holds_due_ms; /* of their next step of expiry; FORGETTING_NEVER: there are none */
     struct import_queues imports;
     struct machine_archives archives;
     struct machine_split split;

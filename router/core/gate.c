@@ -203,6 +203,12 @@ static enum error_code check_gateway(struct gate *g, const struct router_client 
         !callers_is_gateway(&g->callers, key))
         return error_set(err, ERR_DENIED,
                          "the directory needs an admin, or a key that is listed as gateway-N");
+    /* The answers name buyers, and the audit log does not count them. */
+    if (q->type == REQUEST_ROW_HOLDS && !(who->roles & ROLE_ADMIN) &&
+        !callers_delivers_webhooks(&g->callers, key))
+        return error_set(err, ERR_DENIED,
+                         "a mapping with 'hold' needs an admin, or a key that is listed as feed or "
+                         "feed-N");
     if (moves_webhook(q) && !(who->roles & ROLE_ADMIN) &&
         !callers_delivers_webhooks(&g->callers, key))
         return error_set(err, ERR_DENIED,

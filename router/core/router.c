@@ -9,6 +9,7 @@
 #include "gate.h"
 #include "imports.h"
 #include "intake.h"
+#include "row_holds.h"
 #include "status_polls.h"
 #include "sweeps.h"
 
@@ -56,6 +57,7 @@ struct router {
 #define TASK_SAGAS &SAGAS_KIND, &r->sagas
 #define TASK_GATHERS &GATHERS_KIND, &r->gathers
 #define TASK_IMPORTS &IMPORTS_KIND, &r->gathers
+#define TASK_ROW_HOLDS &ROW_HOLDS_KIND, &r->gathers
 #define TASK_LISTING &LISTING_KIND, &r->listing
 #define TASK_CROSS_CHECKS &CROSS_CHECKS_KIND, &r->cross_checks
 #define TASK_WATCH_BATCHES &WATCH_BATCHES_KIND, &r->watch_batches

@@ -161,7 +161,7 @@ class ExamplesTest(PageTest):
 
 class ChineseTest(unittest.TestCase):
     def test_the_chinese_pages_have_the_examples_of_the_english_ones(self):
-        names = ["tutorial.md", "concepts.md", "recipes/README.md", *RECIPES]
+        names = ["tutorial.md", "concepts.md", "kafka.md", "recipes/README.md", *RECIPES]
         chinese = ROOT / "docs/zh-CN"
         self.assertEqual({str(page.relative_to(chinese)) for page in chinese.rglob("*.md")}, set(names))
         for name in names:

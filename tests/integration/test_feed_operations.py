@@ -19,13 +19,15 @@ from test_prometheus import scrape
 
 YESTERDAY = datetime.date.today() - datetime.timedelta(days=1)
 GUIDE = read("kafka.md").replace("2026-03-01", str(YESTERDAY)).replace("1772330400000", f"{int(time.time())}000")
-MESSAGES, MAPPING, PREVIEW, FEEDS, UP, COUNT = re.findall(r"^```(?:json|yaml|sh)\n(.*?)^```", GUIDE, re.M | re.S)
+MESSAGES, MEMBERS, MAPPING, PREVIEW, FEEDS, UP, COUNT, REPORT = re.findall(
+    r"^```(?:json|yaml|sh)\n(.*?)^```", GUIDE, re.M | re.S)
 KEY = "key-of-the-operator"
 
 
 def order(number, **cells):
     message = json.loads(MESSAGES.splitlines()[0])
-    return {**message, "data": [{**message["data"][0], "order_no": f"SO-{number}", "member": f"A{number}", **cells}]}
+    own = {"id": str(number), "order_no": f"SO-{number}", "member": f"A{number}"}
+    return {**message, "data": [{**message["data"][0], **own, **cells}]}
 
 
 @needs_kafka
@@ -34,13 +36,14 @@ class FeedOperationsTest(test_init.FolderTest):
         super().setUp()
         self.broker = Broker()
         self.addCleanup(self.broker.close)
-        self.topic, self.rejects = self.broker.topic("shop.orders", 2), self.broker.topic("oneid.rejects")
+        self.topic, self.rejects = self.broker.topic("shop.changes", 2), self.broker.topic("oneid.rejects")
         self.metrics, = free_ports(1)
         self.init()
-        for name, text in ("sample.jsonl", MESSAGES), ("orders.yml", MAPPING), ("kafka.secret", QUICK):
+        for name, text in (("sample.jsonl", MESSAGES), ("members.yml", MEMBERS), ("orders.yml", MAPPING),
+                           ("kafka.secret", QUICK)):
             (self.folder / name).touch(0o600)
-            (self.folder / name).write_text(text)
-        self.add(FEEDS.replace("kafka1:9092", self.broker.address).replace("shop.orders", self.topic)
+            (self.folder / name).write_text(text, "utf-8")
+        self.add(FEEDS.replace("kafka1:9092", self.broker.address).replace("shop.changes", self.topic)
                  .replace("oneid.rejects", self.rejects) + "    options_file: kafka.secret\n")
         with open(self.folder / "keys/sources.yml", "a") as sources:
             print(source_line("operator", KEY, "status"), file=sources)
@@ -90,6 +93,8 @@ class FeedOperationsTest(test_init.FolderTest):
         self.assertRegex(self.ctl("ps").stdout, r"feed-orders +pid")
         self.wait_for("orders", {"rows": 3}, state="runs", partitions=2, lag=0)
         self.assertEqual(self.sh(COUNT), "1 of 2 members\n")
+        self.assertCountEqual(json.loads(self.sh(REPORT + " --json"))["rows"], [["N1", 220, 2], ["D2", 160, 2]])
+        self.assertEqual(self.sh("oneidctl count 'city = 上海 and sum(order.line.qty) = 3'"), "1 of 2 members\n")
         self.compare_metrics()
         self.assertEqual(self.check(), {})
         self.sh("oneidctl support-bundle --out bundle.zip")

@@ -331,7 +331,9 @@ static bool work(void *state)
         commit(c);
     if (c->is_member && generation_is_rehearsal(c->contact.generation))
         c->is_member = rd_kafka_unsubscribe(c->topic.kafka.handle) != RD_KAFKA_RESP_ERR_NO_ERROR;
-    return read_messages(c, now);
+    bool has_more = read_messages(c, now);
+    (void)consumer_put_held(c, !has_more);
+    return has_more || consumer_settle_held(c);
 }
 
 /* --- starting and stopping --- */

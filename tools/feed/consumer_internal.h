@@ -27,6 +27,24 @@ struct consumer_partition {
 /* Since the start. */
 struct consumer_counts {
     uint64_t messages, accepted, duplicates, refused, rejects, erased, unpaid, left_out, ignored;
+    uint64_t waits, mixed;
+};
+
+enum { CONSUMER_BATCHES = 8 };
+
+struct consumer_batch {
+    struct feeder *feeder;
+    struct holding_batch *rows; /* NULL: all its versions are sent */
+    bool is_asking;
+    struct buf entries;            /* struct offsets_entry *: its messages */
+    struct offsets_entry versions; /* of no window: a part for `rows`, and one for each version */
+};
+
+struct consumer_holds {
+    struct consumer_batch batches[CONSUMER_BATCHES]; /* a ring */
+    size_t first, n;
+    struct buf entries; /* of the batch that is still open */
+    msec_t quiet_ms;
 };
 
 /* Times are monotonic. */
@@ -52,12 +70,13 @@ struct consumer {
     struct decoder decoder;
     struct feeder feeder;
     struct offsets_entry *current; /* the decoder has its message; NULL: none */
-    struct table_event row;        /* of that message, if `has_row`; it waits to be sent */
-    uint64_t row_number;
+    struct table_event row;        /* of that message or else of a batch, if `has_row` */
+    uint64_t row_number, row_line; /* within its message; for the feeder */
     bool has_row;
     size_t n_rejects; /* in flight */
     struct buf reject;
     bool has_reject[OFFSETS_WINDOW]; /* by entry */
+    struct consumer_holds holds;
 
     struct consumer_counts counts; /* without those of `feeder` */
     bool is_broker_up;
@@ -81,6 +100,11 @@ void consumer_close_rows(struct consumer *c);
 void consumer_take(struct consumer *c, rd_kafka_message_t *m);
 /* Sends the rows of the current message. False: some must wait. */
 bool consumer_send(struct consumer *c);
+/* Counts or refuses the row that was just read, or sets `has_row`. */
+void consumer_take_row(struct consumer *c, uint64_t line, enum csv_status status,
+                       const struct complaint *why);
+/* Sends that row, if there is one, as a part of `e`. False: the next one must not be read yet. */
+bool consumer_send_row(struct consumer *c, struct offsets_entry *e);
 /* Frees the messages that are done. */
 void consumer_settle(struct consumer *c);
 /* A loop_ready_cb for a struct kafka. */
@@ -95,6 +119,18 @@ void consumer_monitor(struct consumer *c, const rd_kafka_message_t *m);
 void consumer_warn(struct consumer *c, enum feed_warning kind, int32_t partition, int64_t offset,
                    const char *detail);
 const struct feed_intake *consumer_intake(struct consumer *c, msec_t now_ms);
+
+/* consumer_holds.c */
+/* At the end of the current message: it stays open as long as the open batch. */
+void consumer_hold_message(struct consumer *c);
+/* Sends the open batch if it is due. `is_idle`: no message can be read now. False: it is full, and
+ * must wait. */
+bool consumer_put_held(struct consumer *c, bool is_idle);
+/* Between two messages: sends the versions of answered batches. False: some must wait. */
+bool consumer_send_held(struct consumer *c);
+/* Ends the parts of the batches that are done. Returns whether there were any. */
+bool consumer_settle_held(struct consumer *c);
+void consumer_close_held(struct consumer *c);
 
 /* consumer_status.c */
 void consumer_stop_partition(struct consumer *c, int32_t id, int64_t offset, const char *reason);

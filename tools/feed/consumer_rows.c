@@ -175,15 +175,30 @@ void consumer_take(struct consumer *c, rd_kafka_message_t *m)
     c->counts.messages++;
     c->current = e;
     c->has_reject[e - c->window.entries] = false;
+    if (c->decoder.tables)
+        messages_tag(c->decoder.tables, (uint64_t)(e - c->window.entries));
     decoder_take(&c->decoder,
                  (struct decoder_message){bytes_of(m->payload, m->len), m->partition, m->offset,
                                           time_ms > 0 ? time_ms : 0, &p->stamp});
+}
+
+static void count_mixture(struct consumer *c)
+{
+    const struct envelope_mixture *m = messages_mixture(c->decoder.tables);
+    if (m->messages > 0 && c->decoder.mixed == 0)
+        log_event(c->process->log, LOG_LEVEL_WARN, "feed_mixed_tables", "first=\"%s\" other=\"%s\"",
+                  m->first, m->other);
+    c->counts.mixed += m->messages - c->decoder.mixed;
+    c->decoder.mixed = m->messages;
 }
 
 static void end_message(struct consumer *c, bool is_whole)
 {
     const rd_kafka_message_t *m = c->current->message;
     c->current->after.stamp = c->partitions[m->partition].stamp;
+    if (c->decoder.tables)
+        count_mixture(c);
+    consumer_hold_message(c);
     offsets_end_part(c->current, is_whole);
     c->current = NULL;
     c->has_row = false;
@@ -200,10 +215,18 @@ static void read_row(struct consumer *c)
                   c->decoder.message.offset);
     if (status == CSV_END)
         end_message(c, true);
-    else if (status == CSV_REFUSED)
-        refuse(c, line_of_row(c), &why, bytes_of(NULL, 0));
+    else
+        consumer_take_row(c, line_of_row(c), status, &why);
+}
+
+void consumer_take_row(struct consumer *c, uint64_t line, enum csv_status status,
+                       const struct complaint *why)
+{
+    c->row_line = line;
+    if (status == CSV_REFUSED)
+        refuse(c, line, why, bytes_of(NULL, 0));
     else if (status != CSV_ROW)
-        feeder_fail(&c->feeder, line_of_row(c), ONEID_ERR_NOMEM, "");
+        feeder_fail(&c->feeder, line, ONEID_ERR_NOMEM, "");
     else if (c->row.is_left_out)
         c->counts.left_out++;
     else if (c->row.is_unpaid)
@@ -214,14 +237,18 @@ static void read_row(struct consumer *c)
 }
 
 /* A spend that overtook the points which it needs would be refused for good. */
-static bool send_row(struct consumer *c)
+bool consumer_send_row(struct consumer *c, struct offsets_entry *e)
 {
+    if (c->n_rejects >= REJECTS_IN_FLIGHT)
+        return false;
+    if (!c->has_row)
+        return true;
     if (!feeder_has_room(&c->feeder) ||
         (c->row.event.n_spends > 0 && !c->row.event.is_paid && c->feeder.n_pending > 0))
         return false;
     const struct parcel parcel = {.event = c->row.event, .sequel = c->row.sequel};
-    if (feeder_send_parcel(&c->feeder, line_of_row(c), &parcel, c->current))
-        offsets_add_part(c->current);
+    if (feeder_send_parcel(&c->feeder, c->row_line, &parcel, e))
+        offsets_add_part(e);
     c->has_row = false;
     return true;
 }
@@ -232,17 +259,18 @@ bool consumer_send(struct consumer *c)
         bool owes_no = c->has_row && c->row.sequel.is_opt_out; /* also if its row stops the feed */
         if (c->feeder.failure || (c->current->has_failed && !owes_no))
             end_message(c, false);
-        else if (c->n_rejects >= REJECTS_IN_FLIGHT || (c->has_row && !send_row(c)))
+        else if (!consumer_send_row(c, c->current))
             return false;
         else if (!c->feeder.failure && !c->current->has_failed)
             read_row(c);
     }
-    return true;
+    return consumer_send_held(c) && consumer_put_held(c, false);
 }
 
 void consumer_settle(struct consumer *c)
 {
     const struct offsets_entry *e;
+    (void)consumer_settle_held(c);
     while ((e = offsets_pop(&c->window))) {
         rd_kafka_message_t *m = e->message;
         struct consumer_partition *p = &c->partitions[m->partition];
@@ -310,6 +338,7 @@ void consumer_close_rows(struct consumer *c)
     for (size_t i = 0; i < c->window.n; i++)
         rd_kafka_message_destroy(c->window.entries[(c->window.first + i) % OFFSETS_WINDOW].message);
     feeder_close(&c->feeder);
+    consumer_close_held(c);
     decoder_close(&c->decoder);
     buf_free(&c->reject);
 }

@@ -198,6 +198,24 @@ static enum csv_status read_item(struct decoder *d, struct table_event *out, str
     return CSV_ROW;
 }
 
+static void mark_snapshot(struct decoder *d, enum csv_status status, const struct csv_row *row,
+                          struct table_event *out)
+{
+    bool sends_no = out->sequel.is_opt_out && out->event.n_ids > 0;
+    if ((status == CSV_ROW || sends_no) && row->change->op == ENVELOPE_SNAPSHOT) {
+        out->event.is_backfill = d->feed->backfills_snapshots;
+        d->news += !d->feed->backfills_snapshots;
+    }
+}
+
+enum csv_status decoder_next_held(struct decoder *d, struct holding_batch *b, struct csv_row *row,
+                                  struct table_event *out, struct complaint *why)
+{
+    enum csv_status status = messages_next_held(d->tables, b, row, out, why);
+    mark_snapshot(d, status, row, out);
+    return status;
+}
+
 enum csv_status decoder_next(struct decoder *d, uint64_t *row, struct table_event *out,
                              struct complaint *why)
 {
@@ -207,11 +225,7 @@ enum csv_status decoder_next(struct decoder *d, uint64_t *row, struct table_even
         return read_item(d, out, why);
     }
     enum csv_status status = messages_next(d->tables, &cells, out, why);
-    bool sends_no = out->sequel.is_opt_out && out->event.n_ids > 0;
-    if ((status == CSV_ROW || sends_no) && cells.change->op == ENVELOPE_SNAPSHOT) {
-        out->event.is_backfill = d->feed->backfills_snapshots;
-        d->news += !d->feed->backfills_snapshots;
-    }
+    mark_snapshot(d, status, &cells, out);
     *row = cells.line;
     return status;
 }

@@ -24,6 +24,7 @@ struct decoder {
     struct sdk_places *places;
     uint64_t skipped[ENVELOPE_SKIPS]; /* without those of `tables`; it outlasts a close */
     uint64_t news;                    /* rows of snapshots that were no backfill; likewise */
+    uint64_t mixed; /* the messages of its envelope_mixture that the owner has counted */
     /* Of the current message. */
     struct decoder_message message;
     char stream[FEED_NAME_MAX + FEED_TOPIC_MAX + 40], message_id[64];
@@ -46,6 +47,9 @@ void decoder_take(struct decoder *d, struct decoder_message m);
 /* As messages_next. `row` counts from 1. */
 enum csv_status decoder_next(struct decoder *d, uint64_t *row, struct table_event *out,
                              struct complaint *why);
+/* As messages_next_held. */
+enum csv_status decoder_next_held(struct decoder *d, struct holding_batch *b, struct csv_row *row,
+                                  struct table_event *out, struct complaint *why);
 uint64_t decoder_skipped(const struct decoder *d, enum envelope_skip kind);
 
 #endif

@@ -769,8 +769,11 @@ enum csv_status csv_next(struct csv *c, struct csv_row *row, struct complaint *w
 {
     if (c->source)
         return c->source(c->source_ctx, row, why);
-    if (c->envelope)
-        return read_change(c, row, why);
+    if (c->envelope) {
+        enum csv_status status = read_change(c, row, why);
+        bool is_dry = status == CSV_WAIT || status == CSV_END;
+        return is_dry && envelope_flush(c->envelope) ? read_change(c, row, why) : status;
+    }
     for (;;) {
         enum csv_status status = read_cells(c, row, why);
         if (status == CSV_ROW && c->is_json)

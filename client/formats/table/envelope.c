@@ -1,6 +1,6 @@
 /* Decides which rows of a message are read, and which records they void. */
 #include "csv_internal.h"
-#include "envelope_internal.h"
+#include "envelope_holds.h"
 
 #include <base/alloc.h>
 #include <base/hash.h>
@@ -18,6 +18,14 @@ struct mapped_table {
     size_t number;
     struct envelope_head head;
     struct csv_events *events; /* NULL: not bound yet */
+    /* Of the first table that has fitted: hashes of its name without digits, and of its columns. */
+    uint64_t stem, shape;
+    char name[sizeof((struct envelope_mixture *)0)->first];
+    /* With `hold`; else NULL. */
+    struct envelope_items *items;
+    struct holding_table *held;
+    envelope_rank_cb rank;
+    const void *rank_ctx;
     struct mapped_table *next;
 };
 
@@ -38,6 +46,13 @@ struct envelope {
     size_t next_row;
     struct envelope_change change;
     struct csv_row former; /* without cells: no void is due */
+    bool is_of_items;
+
+    struct envelope_mixture mixture;
+    struct holding holding;
+    struct envelope_file file;
+    bool is_tagged;
+    uint64_t tag;
 };
 
 const char *envelope_skip_name(enum envelope_skip skip)
@@ -63,8 +78,11 @@ void envelope_close(struct envelope *v)
         next = t->next;
         buf_free(&t->pattern);
         envelope_head_close(&t->head);
+        envelope_items_close(t->items);
+        free(t->held);
         free(t);
     }
+    envelope_file_reset(&v->file, &v->holding);
     arena_close(&v->arena);
     free(v);
 }
@@ -92,10 +110,11 @@ static enum error_code check_orders(const struct column_map *map, struct error *
     for (const struct column *c = map->columns; c < map->columns + map->n_columns; c++) {
         if ((c->role == COLUMN_LINE || c->is_per_line) && !column_is_made(c) &&
             !strchr(c->name, '.'))
-            return error_set(err, ERR_CONFIG,
-                             "'%s' is mapped as a line, but each row replaces its whole order; "
-                             "send lines as a JSON array (docs/reference/envelopes.md#lines)",
-                             c->name);
+            return error_set(
+                err, ERR_CONFIG,
+                "'%s' is mapped as a line, but each row replaces its whole order; "
+                "send lines as a JSON array, or add 'items' (docs/reference/envelopes.md#lines)",
+                c->name);
     }
     for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
         if (e->key && (e == map->event || column_map_find(map, COLUMN_EVENT)) &&
@@ -111,7 +130,10 @@ static enum error_code check_orders(const struct column_map *map, struct error *
 enum error_code envelope_take_map(struct envelope *v, const struct column_map *map,
                                   struct error *err)
 {
-    if (envelope_head_map(&v->last->head, map, err) != ERR_OK)
+    struct mapped_table *t = v->last;
+    if (envelope_holds_check(v->format, map, err) != ERR_OK ||
+        (map->items.item_column ? envelope_items_open(&t->head, map, &t->items, err)
+                                : envelope_head_map(&t->head, map, err)) != ERR_OK)
         return err->code;
     return column_map_has_key(map) ? check_orders(map, err) : ERR_OK;
 }
@@ -140,9 +162,8 @@ void envelope_explore(struct envelope *v, bool is_on)
     v->last->head.is_exploring = is_on;
 }
 
-static bool is_of(const struct envelope_frame *f, const struct mapped_table *t)
+static bool fits(const struct envelope_frame *f, const char *pattern)
 {
-    const char *pattern = (const char *)t->pattern.data;
     char name[TABLE_NAME_MAX];
     if (!pattern || !f->table)
         return true;
@@ -150,6 +171,57 @@ static bool is_of(const struct envelope_frame *f, const struct mapped_table *t)
         return fnmatch(pattern, f->table, 0) == 0;
     (void)snprintf(name, sizeof name, "%s.%s", f->database ? f->database : "", f->table);
     return fnmatch(pattern, name, 0) == 0;
+}
+
+static bool is_of(const struct envelope_frame *f, const struct mapped_table *t)
+{
+    return fits(f, (const char *)t->pattern.data);
+}
+
+/* Items come first, because a pattern such as order_* also fits order_item. May be NULL. */
+static struct mapped_table *find_items(const struct envelope *v)
+{
+    struct mapped_table *t = v->frame.table ? v->first : NULL;
+    while (t && !(t->items && fits(&v->frame, t->items->map.items.table)))
+        t = t->next;
+    return t;
+}
+
+/* The shards of a table differ only in digits, also while a new column reaches one after another.
+ */
+static void compare_with_first(struct envelope *v, struct mapped_table *t)
+{
+    const struct envelope_frame *f = &v->frame;
+    const struct tree *columns = tree_is_object(f->declared) ? f->declared : f->rows;
+    uint64_t stem = 1, shape = 0;
+    for (const char *c = f->table; *c; c++)
+        stem = (*c >= '0' && *c <= '9') || *c == '_' ? stem : 131 * stem + (uint8_t)*c;
+    if (stem == t->stem)
+        return;
+    for (size_t i = 0; i < tree_object_size(columns); i++)
+        shape += hash64(bytes_of_str(columns->items[i].key));
+    if (t->stem == 0) {
+        t->stem = stem;
+        t->shape = shape;
+        (void)snprintf(t->name, sizeof t->name, "%.90s", document_show(f->table).text);
+    } else if (shape != t->shape && v->mixture.messages++ == 0) {
+        memcpy(v->mixture.first, t->name, sizeof t->name);
+        (void)snprintf(v->mixture.other, sizeof t->name, "%.90s", document_show(f->table).text);
+    }
+}
+
+static bool accepts_mixture(const struct column_map *map)
+{
+    for (size_t i = 0; i < map->n_accepted; i++) {
+        if (strcmp(map->accepted[i], "mixed_tables") == 0)
+            return true;
+    }
+    return false;
+}
+
+const struct envelope_mixture *envelope_mixture(const struct envelope *v)
+{
+    return &v->mixture;
 }
 
 static bool is_second_table(const struct envelope_frame *f, struct mapped_table *t)
@@ -176,6 +248,7 @@ void envelope_take(struct envelope *v, struct bytes text, uint64_t line)
 
 void envelope_rewind(struct envelope *v)
 {
+    envelope_file_reset(&v->file, &v->holding);
     envelope_take(v, bytes_of(NULL, 0), 0);
     v->is_unread = false;
     memset(v->skipped, 0, sizeof v->skipped);
@@ -202,7 +275,10 @@ static enum csv_status open_message(struct envelope *v, struct complaint *why)
     arena_shrink(&v->arena, ARENA_KEPT);
     if (!envelope_frame_read(f, v->format, &v->arena, v->text, why))
         return strcmp(why->reason, COMPLAINT_NO_MEMORY) == 0 ? CSV_FAILED : CSV_REFUSED;
-    while (t && !is_of(f, t))
+    struct mapped_table *with_items = find_items(v);
+    v->is_of_items = with_items != NULL;
+    t = with_items ? with_items : t;
+    while (t && !with_items && !is_of(f, t))
         t = t->next;
     envelope_monitor_take(v->monitor, f, v->text, v->line, t != NULL);
     if (f->skip < ENVELOPE_SKIPS || !t) {
@@ -213,12 +289,19 @@ static enum csv_status open_message(struct envelope *v, struct complaint *why)
         return say(why, CSV_REFUSED, f->problem);
     if (!f->table && t->next && v->format != ENVELOPE_ROWS)
         return say(why, CSV_REFUSED, "the message names no table; give its feed only one mapping");
-    if (is_second_table(f, t)) {
+    if (!f->table && t->items)
+        return say(why, CSV_REFUSED,
+                   "the message names no table, so it may be an order or an item; send the "
+                   "messages of Canal or Debezium unchanged");
+    if (!with_items && is_second_table(f, t)) {
         (void)snprintf(why->reason, sizeof why->reason,
                        "'%s' is a second table; choose one with --table NAME, or --table 'NAME_*'",
                        document_show(f->table).text);
         return CSV_FAILED;
     }
+    if (!with_items && f->table && t->events && t->events->has_keys &&
+        !accepts_mixture(t->events->map))
+        compare_with_first(v, t);
     v->table = t;
     v->parsed = arena_mark(&v->arena);
     v->change = (struct envelope_change){
@@ -299,6 +382,93 @@ static enum csv_status compare_with_old(struct envelope *v, struct csv_row *now,
     return CSV_ROW;
 }
 
+/* --- held rows --- */
+
+enum error_code envelope_bind_hold(struct envelope *v, envelope_rank_cb rank, const void *ctx,
+                                   struct error *err)
+{
+    struct mapped_table *t = v->last;
+    t->rank = rank;
+    t->rank_ctx = ctx;
+    t->held = holding_bind(t->events);
+    return t->held ? ERR_OK
+                   : error_set(err, ERR_CONFIG,
+                               "items: 'match' and 'key' must name columns of the two tables, and "
+                               "no joined ones");
+}
+
+bool envelope_joins_by(const struct envelope *v, size_t column)
+{
+    return v->last->items && column < v->last->items->head.n;
+}
+
+struct holding *envelope_holding(struct envelope *v)
+{
+    return &v->holding;
+}
+
+void envelope_tag(struct envelope *v, uint64_t tag)
+{
+    v->is_tagged = true;
+    v->tag = tag;
+}
+
+void envelope_use_cluster(struct envelope *v, struct envelope_cluster cluster)
+{
+    v->file.cluster = cluster;
+}
+
+bool envelope_flush(struct envelope *v)
+{
+    if (!v->file.batch)
+        v->file.batch = holding_seal(&v->holding);
+    return v->file.batch != NULL;
+}
+
+static enum csv_status read_item(struct envelope *v, bool is_old, struct csv_row *row,
+                                 struct complaint *why)
+{
+    *row = empty_row(v);
+    return envelope_cells_read(&v->table->items->head, &v->frame, v->change.row, is_old, row, why);
+}
+
+/* CSV_END: it is in the batch. */
+static enum csv_status hold_row(struct envelope *v, const struct csv_row *now,
+                                struct complaint *why)
+{
+    const struct envelope_frame *f = &v->frame;
+    struct csv_row old;
+    enum csv_status status =
+        f->old ? (v->is_of_items ? read_item : read_image)(v, true, &old, why) : CSV_END;
+    if (status == CSV_FAILED)
+        return status;
+    const struct holding_change change = {
+        .is_item = v->is_of_items,
+        .table = hash64_seed(bytes_of_str(f->table), hash64(bytes_of_str(f->database))) | 1,
+        .now = now,
+        .old = status == CSV_ROW ? &old : NULL,
+        .rank = v->table->rank(v->table->rank_ctx, now),
+        .line = v->is_tagged ? v->tag : v->line,
+        .text = v->is_tagged ? bytes_of(NULL, 0) : v->text};
+    const char *refusal = holding_add(&v->holding, v->table->held, &change);
+    return refusal ? say(why, CSV_REFUSED, refusal) : CSV_END;
+}
+
+static enum csv_status hold_item(struct envelope *v, struct complaint *why)
+{
+    struct csv_row item;
+    if (!v->table->held) /* the head is still being explored */
+        return CSV_END;
+    if (v->change.op == ENVELOPE_DELETE && v->table->events->map->keeps_deleted) {
+        v->skipped[ENVELOPE_SKIP_DELETE]++;
+        return CSV_END;
+    }
+    enum csv_status status = read_item(v, false, &item, why);
+    return status == CSV_ROW ? hold_row(v, &item, why) : status;
+}
+
+/* --- the next row --- */
+
 /* CSV_END: this row is skipped. */
 static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct complaint *why)
 {
@@ -307,6 +477,8 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
     v->change.op = v->frame.op;
     v->change.row = v->next_row++;
     v->change.has_counted = false;
+    if (v->is_of_items)
+        return hold_item(v, why);
     if (!e)
         return read_image(v, false, row, why);
     arena_reset(&e->made);
@@ -320,6 +492,8 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
     if (status == CSV_ROW &&
         !envelope_monitor_check(v->monitor, &v->frame, e, row, &v->change.time_ms, why))
         return CSV_REFUSED;
+    if (event && event->key && v->table->held)
+        return hold_row(v, row, why);
     return status == CSV_ROW && v->change.op == ENVELOPE_UPDATE ? compare_with_old(v, row, why)
                                                                 : status;
 }
@@ -342,5 +516,11 @@ enum csv_status envelope_next(struct envelope *v, struct csv_row *row, struct co
                                                : CSV_END;
     while (status == CSV_END && v->table && v->next_row < v->frame.n_rows)
         status = read_row(v, row, why);
-    return status;
+    if (status == CSV_FAILED && v->holding.open) /* those lines are not settled either */
+        row->line = holding_first_line(v->holding.open);
+    if (status != CSV_END || v->is_tagged)
+        return status;
+    if (holding_is_full(&v->holding))
+        (void)envelope_flush(v);
+    return envelope_file_next(&v->file, &v->holding, row, why);
 }

@@ -5,6 +5,7 @@
 #include "causes.h"
 #include "number_set.h"
 #include "records.h"
+#include "row_holds.h"
 
 #include <proto/graph.h>
 
@@ -260,6 +261,7 @@ static void forget_former(struct machine *m, const struct notice *n, struct iden
     if (n->cause != CAUSE_ERASED || !former_parse(former, &freed, &key))
         return;
     refused_forget(m, key.digest);
+    row_holds_forget(m, key.digest, false);
     if (machine_rules(m) >= RULES_WITHDRAWALS) /* a row for undos may name the former itself */
         refused_forget(m, identity_digest(former));
     if (!barrier_get_by_key(m, key, &b))
@@ -282,8 +284,10 @@ static void forget(struct machine *m, const struct notice *n, const struct recor
     }
     if (machine_owns(m, slot_of_identity(id->id)))
         put_barrier(m, n, id);
-    if (n->cause == CAUSE_ERASED)
-        refused_forget(m, identity_digest(id->id));
+    if (n->cause != CAUSE_ERASED)
+        return;
+    refused_forget(m, identity_digest(id->id));
+    row_holds_forget(m, identity_digest(id->id), true);
 }
 
 void erase_forget(struct machine *m, const struct command *c, struct arena *arena,

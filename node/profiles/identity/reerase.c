@@ -4,6 +4,7 @@
 #include "cross.h"
 #include "erase.h"
 #include "part.h"
+#include "row_holds.h"
 
 #include <oneid/v1/cluster.pb-c.h>
 
@@ -175,8 +176,10 @@ void reerase_bar(struct machine *m, const struct command *c, struct arena *arena
     }
     for (size_t i = 0; i < in->n_identities; i++)
         bar(m, in, in->identities[i], &joined);
-    for (size_t i = 0; i < in->n_forgotten; i++)
+    for (size_t i = 0; i < in->n_forgotten; i++) {
         refused_forget(m, in->forgotten[i]);
+        row_holds_forget(m, in->forgotten[i], false);
+    }
     erase_mark_files(m);
     *out = (struct reply){.status = REPLY_OK};
 }

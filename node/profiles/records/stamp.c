@@ -150,6 +150,23 @@ static enum earning_birthday match_of(const struct schema_trait *t, struct bytes
                                                  : EARNING_ANY_DAY;
 }
 
+/* An order's lines may follow after the person's next order. Their rules then need the answers of
+ * now. False: no rule will ask. */
+static bool ask_for_later_lines(const struct machine *m, name_id event, const struct version *v,
+                                struct questions *asked)
+{
+    if (!(v->keeps & VERSION_KEEPS_LINES) || machine_rules(m) < RULES_HOLDS)
+        return false;
+    const struct schema_event *e = schema_event_by_id(m->o.schema, event);
+    bool asks = false;
+    for (size_t i = 0; e && i < e->n_earn; i++) {
+        const struct schema_earn *rule = &e->earn[i];
+        asks |= rule->basis == EARN_LINES && (rule->is_first || rule->n_levels > 0);
+        asked->first |= rule->basis == EARN_LINES && rule->is_first;
+    }
+    return asks;
+}
+
 /* The level is stamped even if no term asks for it, since a backdated rule may. */
 struct bytes stamp_make(struct machine *m, name_id event, const struct version *v,
                         const struct sheet *was, struct bytes view, struct bytes facts)
@@ -157,9 +174,9 @@ struct bytes stamp_make(struct machine *m, name_id event, const struct version *
     if (v->flags & (VERSION_IS_VOID | VERSION_IS_REFUND))
         return bytes_of(NULL, 0);
     struct bytes kept = was ? best_stamp(was) : bytes_of(NULL, 0);
-    if (v->terms.len == 0)
-        return kept;
     struct questions asked = questions_of(v->terms);
+    if (!ask_for_later_lines(m, event, v, &asked) && v->terms.len == 0)
+        return kept;
     name_id level = 0, birth = asked.birth;
     enum earning_birthday match = EARNING_ANY_DAY;
     bool lacks_level = m->o.schema->level_by && !earning_stamped_level(kept, &level);

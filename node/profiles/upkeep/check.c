@@ -5,6 +5,7 @@
 #include "layers.h"
 #include "part.h"
 #include "records.h"
+#include "row_holds.h"
 
 #include <proto/link_sums.h>
 
@@ -15,6 +16,7 @@ enum { FINDINGS_MAX = 1000 };
 
 struct checking {
     struct machine *m;
+    uint64_t held_buyers, held_buyers_found;
     struct arena *arena;
     struct count_row *rows;
     size_t n;
@@ -307,6 +309,27 @@ static bool count_barred_messages(void *ctx, struct bytes key, struct bytes valu
     return go_on(c);
 }
 
+static bool check_row_hold(void *ctx, struct bytes key, struct bytes value)
+{
+    struct checking *c = ctx;
+    arena_reset(&c->m->scratch);
+    const char *problem = row_holds_finding(c->m, key, value, &c->held_buyers);
+    if (problem)
+        found(c, 0, "%s", problem);
+    else if (is_left_over(c->m, row_holds_slot_of(key)))
+        found(c, 0, "a row hold belongs to another shard, but was not pruned");
+    return go_on(c);
+}
+
+static bool count_held_buyer(void *ctx, struct bytes key, struct bytes value)
+{
+    struct checking *c = ctx;
+    (void)key;
+    (void)value;
+    c->held_buyers_found++;
+    return go_on(c);
+}
+
 static bool visit_row(void *ctx, struct bytes key, struct bytes value)
 {
     (void)key;
@@ -349,6 +372,11 @@ static void walk_rows(struct checking *c)
                  {"F", count_fragment, false},
                  {"D", count_entries, false},
                  {"z", count_barred_messages, false},
+                 {"W", check_row_hold, false},
+                 {"e", count_held_buyer, false},
+                 {"c", visit_row, true},
+                 {"Q", visit_row, true},
+                 {"k", visit_row, true},
                  {"Z", visit_row, true},
                  {"x", visit_row, true},
                  {"y", visit_row, true},
@@ -401,6 +429,7 @@ static void check_totals(struct checking *c)
     check_count(c, "entries of tables", c->table_entries + c->of_books.table_entries,
                 c->table_entries_found);
     check_count(c, "rows of books", c->of_books.books, c->book_rows_found);
+    check_count(c, "buyers of row holds", c->held_buyers, c->held_buyers_found);
     check_count(c, "blocks of ledgers", c->ledger_blocks, c->ledger_blocks_found);
 }
 

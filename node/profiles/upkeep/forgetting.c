@@ -3,6 +3,7 @@
  *
  * Row 'f': varint left, zigzag next_ms, zigzag due_day. Missing: nothing will expire. */
 #include "records.h"
+#include "row_holds.h"
 
 enum { FORGETTING_RULES = 7, ROUND_MS = 7 * MSEC_PER_DAY };
 /* A step ends after the fragment with which it has read this much. */
@@ -48,10 +49,15 @@ void forgetting_reconsider(struct machine *m)
         forgetting_expect(m, m->today);
 }
 
-msec_t machine_expiry_due(const struct machine *m)
+static msec_t round_due(const struct machine *m)
 {
     const struct forgetting *f = &m->forgetting;
     return f->left > 0 || f->due_day <= m->today ? f->next_ms : FORGETTING_NEVER;
+}
+
+msec_t machine_expiry_due(const struct machine *m)
+{
+    return round_due(m) < m->row_holds_due_ms ? round_due(m) : m->row_holds_due_ms;
 }
 
 /* Returns the bytes that it has read. A handle may be a book's, a table's, or of one that is gone.
@@ -82,8 +88,9 @@ void forgetting_step(struct machine *m, const struct command *c, struct arena *a
         return;
     }
     *out = (struct reply){.status = REPLY_OK};
+    row_holds_expire(m);
     uint64_t handles = m->next_handle - 1, visited = 0;
-    msec_t due = machine_expiry_due(m);
+    msec_t due = round_due(m);
     if (due == FORGETTING_NEVER || m->clock < due || handles == 0)
         return;
     if (f->left == 0)

@@ -4,6 +4,7 @@
  * record stands for its view, fragments, book, tables and its rows 'm' and 't'. */
 #include "cross.h"
 #include "erase.h"
+#include "row_holds.h"
 
 #include <assert.h>
 
@@ -11,7 +12,7 @@
 enum { PRUNE_ROWS = 512, ROWS_A_PROFILE = 4, PAGE_KEYS = 1024 };
 
 /* The first bytes of keys that may be foreign, in their order. */
-static const char KINDS[] = "BIJKPXabinqvxy";
+static const char KINDS[] = "BIJKPWXabinqvxy";
 
 static uint64_t number_of(struct bytes key)
 {
@@ -30,6 +31,8 @@ static bool is_foreign(struct machine *m, struct bytes key)
         return key.len >= 9 && row_kind(key) != 'V' && profile_is_foreign(m, number_of(key));
     case 'I':
         return key.len > 5 && entry_is_foreign(m, inspect_identity_of(key));
+    case 'W':
+        return !machine_owns(m, row_holds_slot_of(key));
     case 'X':
         return number_of(key) < m->refused_from;
     case 'x':
@@ -70,7 +73,7 @@ static bool find_of_kind(struct machine *m, const char *kind, struct buf *place,
             if (is_foreign(m, key)) {
                 if (*rows >= PRUNE_ROWS)
                     return false;
-                *rows += is_record(key) ? ROWS_A_PROFILE : 1;
+                *rows += is_record(key) || *kind == 'W' ? ROWS_A_PROFILE : 1;
                 buf_put_bytes(out, key);
             }
             buf_reset(place);
@@ -128,6 +131,8 @@ static void prune_rows(struct machine *m, struct bytes keys)
             continue;
         if (is_record(key))
             prune_profile(m, number_of(key));
+        else if (key.data[0] == 'W')
+            row_holds_delete(m, key);
         else
             store_del(m->o.store, key);
     }

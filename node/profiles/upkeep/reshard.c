@@ -5,6 +5,7 @@
 #include "cross.h"
 #include "erase.h"
 #include "marks.h"
+#include "row_holds.h"
 
 #include <base/alloc.h>
 #include <proto/generated.h>
@@ -170,6 +171,14 @@ static bool on_entry(void *ctx, struct bytes key, struct bytes value)
     struct resharding *g = ctx;
     if (takes(g, slot_of_identity(inspect_identity_of(key))))
         store_put(g->to->o.store, key, value);
+    return go_on(g);
+}
+
+static bool on_row_hold(void *ctx, struct bytes key, struct bytes value)
+{
+    struct resharding *g = ctx;
+    if (takes(g, row_holds_slot_of(key)))
+        row_holds_adopt(g->to, key, value);
     return go_on(g);
 }
 
@@ -360,6 +369,7 @@ static void take_source(struct resharding *g)
     scan(g, 'D', on_table);
     free(g->uses);
     scan(g, 'I', on_entry);
+    scan(g, 'W', on_row_hold);
     scan(g, 't', on_tombstone);
     scan(g, 'Z', on_barrier);
     take_barred_messages(g);

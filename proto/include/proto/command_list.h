@@ -147,7 +147,8 @@ enum command_flag {
     X(DIRECTORY_RESUME, 105, WRITE, directory_rows_resume, , 0, 0, , )                             \
     X(SEARCH, 109, QUERY, candidates_run, IS(WHOLE), 0, 0,                                         \
       , F(content) F(version) F(today) F(now) F(deadline_ms) F(catalogue) F(within))               \
-    X(CONFIRM, 110, READ, searched_confirm, IS(WHOLE), 0, 0, F(content), F(within))
+    X(CONFIRM, 110, READ, searched_confirm, IS(WHOLE), 0, 0, F(content), F(within))                \
+    X(ROW_HOLDS, 111, WRITE, row_holds_put, IS(WHOLE), 0, 0, F(content), )
 /* clang-format on */
 
 /* Initializes an array, indexed by type, with the handlers of one place. */

@@ -248,7 +248,9 @@ enum request_flag {
     X(JOB_END, 98, "job_end", WRITER, AUDIT_LINES, 0, check_job,                                   \
       OTHER, ACTION, IS(OPEN) IS(SCOPED), F(change))                                               \
     X(AUDIT_PEOPLE, 99, "audit_people", ADMIN, AUDIT_LINES, 0, check_job,                          \
-      OTHER, ACTION, IS(WITHOUT_MAP), F(change))
+      OTHER, ACTION, IS(WITHOUT_MAP), F(change))                                                   \
+    X(ROW_HOLDS, 100, "row_holds", WRITER, ROW_HOLDS, 0, check_row_holds,                          \
+      OTHER, NO_LINE, IS(POINT), F(change))
 /* clang-format on */
 
 #endif

@@ -15,6 +15,9 @@ from .truth import Mismatch
 
 MAPPING = "event: order\ncolumns: {no: field order_no, buyer: id member, paid: time, shop: field shop, " \
           "amount: field amount}\n"
+WITH_LINES = MAPPING.replace("}", ", items.sku: line sku, items.qty: line qty, items.price: line price}")
+WITH_ITEMS = MAPPING + "hold: shop\nitems: {table: order_items, match: {no: no}, key: [id], " \
+                       "columns: {sku: line sku, qty: line qty, price: line price}}\n"
 ROWS_A_PARTITION = 25000  # the mock keeps 5 MB of each
 ROWS_A_PERSON = 10
 
@@ -54,12 +57,12 @@ def empty_cluster(ctx):
 
 
 @contextlib.contextmanager
-def idle_feed(ctx, form, rows):
+def idle_feed(ctx, form, rows, mapping=MAPPING):
     """A cluster, and a feed whose topic has room for these rows."""
     from feeding import Feed
     from kafka_broker import Broker
     with contextlib.closing(Broker()) as broker, empty_cluster(ctx) as system:
-        yield system, Feed(system.cluster, broker, "orders", form, {"orders": MAPPING}, -(-rows // ROWS_A_PARTITION))
+        yield system, Feed(system.cluster, broker, "orders", form, {"orders": mapping}, -(-rows // ROWS_A_PARTITION))
 
 
 def fill(feed, messages):
@@ -117,6 +120,53 @@ def compare(ctx, orders):
                          {"rows a CPU second": ratio(other[2], feed[2])}, at_least=0.8)
 
 
+def baskets(n):
+    """Canal's messages for orders of three items: as whole orders, and from two tables. Each order has a list."""
+    from binlog import MONEY, TEXT, Canal, Table
+    from feeding import now
+    rng, when, db = random.Random(n), now(), Canal()
+    orders = Table("orders", {"no": TEXT, "buyer": TEXT, "paid": "datetime", "shop": TEXT, "amount": MONEY})
+    items = Table("order_items", {"id": "bigint", "no": TEXT, "sku": TEXT, "qty": "bigint", "price": MONEY})
+    joined = Table("orders", {**orders.columns, "items": "json"})
+    whole, apart = [], []
+    for i in range(n):
+        lines = [{"sku": f"S{rng.randrange(500)}", "qty": 1, "price": rng.randint(5, 200)} for _ in range(3)]
+        row = {"no": f"SO{i:09}", "buyer": f"M{rng.randrange(n // ROWS_A_PERSON):08}", "shop": f"{i % 12}号店",
+               "paid": when - timedelta(seconds=rng.randrange(365 * 86400)), "amount": sum(x["price"] for x in lines)}
+        own = ({**line, "id": 3 * i + k, "no": row["no"]} for k, line in enumerate(lines))
+        whole.append([json.dumps(m) for m in db.insert(joined, when, {**row, "items": lines})])
+        apart.append([json.dumps(m) for m in db.insert(orders, when, row) + db.insert(items, when, *own)])
+    return whole, apart
+
+
+def measure_baskets(ctx, mapping, orders):
+    """Orders a second, and the feed's peak memory in MiB. An order's messages share a partition."""
+    from feeding import sales
+    with idle_feed(ctx, "canal", 4 * len(orders), mapping) as (system, feed):
+        partitions, n_messages = feed.broker.partitions[feed.topic], sum(map(len, orders))
+        for p in range(partitions):
+            feed.send([message for order in orders[p::partitions] for message in order], p)
+        feed.start()
+        begin = poll(lambda: "feed_assigned" in feed.log(), "the feed has its partitions")
+        end = poll(lambda: sum(feed.committed()) == n_messages, "the feed has committed all")
+        (n, *totals), lines = sales(system.cluster), sales(system.cluster, "order.line")
+        if n != len(orders) or lines != (3 * n, *totals):
+            raise Mismatch(f"{len(orders)} orders of three items gave {(n, *totals)}, and the lines {lines}")
+        return n / (end - begin), system.cluster.peak_memory_kb(feed.key()) / 1024
+
+
+def compare_baskets(ctx, n):
+    cases = dict(zip((WITH_LINES, WITH_ITEMS), baskets(n)))
+    runs = {mapping: [] for mapping in cases}
+    for i in range(ctx.size.rounds):
+        for mapping in list(cases)[::-1 if i % 2 else 1]:
+            runs[mapping].append(measure_baskets(ctx, mapping, cases[mapping]))
+    whole, apart = ([Sample(figure) for figure in zip(*run)] for run in runs.values())
+    ctx.rows.add(f"feed of {n:,} orders with three items, two tables", "orders/s", apart[0], {"whole orders": whole[0]})
+    ctx.rows.add("  two tables to whole orders", "x", ratio(apart[0], whole[0]), at_least=0.5)
+    ctx.rows.add("  peak memory of that feed", "MiB", apart[1], {"whole orders": whole[1]})
+
+
 def measure_delays(feed, messages):
     """Milliseconds from sending each message until a report counts its order."""
     from feeding import sales
@@ -155,4 +205,5 @@ def feeds(ctx):
     orders = Orders(ctx, min(ctx.size.load_requests, 300000))
     ctx.quiet()
     compare(ctx, orders)
+    compare_baskets(ctx, min(orders.n, 100000))
     trickle_and_outage(ctx, orders)

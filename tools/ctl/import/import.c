@@ -1,6 +1,7 @@
 /* import: sends events from JSON lines or a table, many in flight, each counted exactly once. */
 #include "commands.h"
 #include "grouped.h"
+#include "held.h"
 #include "import_calls.h"
 #include "input.h"
 #include "lines.h"
@@ -55,6 +56,7 @@ struct import {
     struct feeder feeder;
     struct buf name;        /* in the list of imports */
     struct grouped grouped; /* with --group */
+    struct held_import held;
 };
 
 static uint64_t place_of(const struct import *m, uint64_t line)
@@ -411,6 +413,7 @@ static void print_notes(const struct import *m)
     show_effects(&m->feeder.effects, m->options->as_of != NULL, show_place, m);
     show_effects_unmatched(&m->feeder.unmatched, show_place, m);
     print_left_out(&m->feeder);
+    held_summarize(&m->held);
     print_order_notes(m);
     if (m->rejects.left_out > 0)
         (void)printf("cells: %" PRIu64 " left out, because they cannot be read\n",
@@ -453,6 +456,7 @@ static void print_summary(const struct import *m, bool is_complete)
             &e, s, (struct feeder_summary){m->lines_before, m->busy_ms, m->is_table, is_complete});
         table_setup_emit(&m->setup, &e);
         news_emit(&m->setup.news, &e);
+        held_emit(&m->held, &e);
         emit_end(&e);
         return;
     }
@@ -652,7 +656,12 @@ static int import_file(struct import *m, size_t file)
         m->came_before = count_events(m);
         progress_init(&m->progress, m->input.size);
         m->progress.step = o->group ? "reading " : NULL;
+        if (m->table.envelope)
+            envelope_use_cluster(m->table.envelope,
+                                 held_begin(&m->held, &m->feeder, place_of(m, 0)));
         (m->is_table ? read_table : read_lines)(m);
+        if (m->table.envelope)
+            held_end(&m->held, envelope_holding(m->table.envelope));
         progress_clear(&m->progress);
         m->lines_before += m->line;
         m->busy_ms += clock_mono_ms() - m->progress.start_ms;

@@ -98,7 +98,8 @@ static void tell_unmapped(const struct table *t)
     for (size_t i = 0; i < t->head.n_cells; i++) {
         struct bytes name = t->head.cells[i];
         if (name.len == 0 || csv_is_mapped(&t->map, name) ||
-            (t->items && csv_join_uses(t->join, i)))
+            (t->items && csv_join_uses(t->join, i)) ||
+            (t->envelope && envelope_joins_by(t->envelope, i)))
             continue;
         if (t->items && csv_join_item_column(t->join, i) > 0)
             complain("note: column %zu of the items is not in the mapping, and is left out",
@@ -121,6 +122,18 @@ static void tell_assumed_times(const struct table *t)
                      t->map.zone ? "mapping's" : "cluster's", (int)name.len,
                      (const char *)name.data);
     }
+}
+
+static void tell_mixture(struct table_setup *s, const struct table *t)
+{
+    const struct envelope_mixture *m = t->envelope ? envelope_mixture(t->envelope) : NULL;
+    if (!m || m->messages == 0)
+        return;
+    s->n_stops += t->map.reconciles;
+    complain("%s mixed_tables: '%s' and '%s' have different columns, but both are read as orders. "
+             "Narrow --table, as in 'order_[0-9]*'. If both have orders, add to the mapping: "
+             "accept: {mixed_tables: yes}",
+             t->map.reconciles ? "stop" : "warning:", m->first, m->other);
 }
 
 /* --- a file --- */
@@ -280,6 +293,7 @@ static const struct reconciliation *keep_findings(struct table_setup *s, size_t 
     FILE *out = r ? open_memstream(&f->findings, &f->findings_len) : NULL;
     if (!out)
         return NULL;
+    tell_mixture(s, t);
     tell_assumed_times(t);
     if (t->envelope)
         change_files_warn(s->changes, o->n_args > 1 ? o->args[file] : NULL);

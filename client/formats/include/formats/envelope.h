@@ -35,8 +35,30 @@ enum envelope_op {
     ENVELOPE_FORMER /* the old row of an update, if the new one does not replace its record */
 };
 
+/* The place of a change among those of its row. */
+struct envelope_rank {
+    msec_t time_ms;
+    uint64_t seq;
+};
+
+/* Of an order that was read from its row hold (holding.h). */
+struct envelope_held {
+    uint64_t id, check; /* of the hold; `check` 0: the row is from none */
+    struct envelope_rank rank;
+    msec_t order_ms;  /* of the last change of the order's own row */
+    bool lacks_lines; /* no item counts, whatever the mapping's constants make of the row */
+    bool keeps_lines; /* the hold does not know the items */
+};
+
+/* Tables with other names and columns that one pattern of orders has fitted. */
+struct envelope_mixture {
+    uint64_t messages;         /* of tables that are unlike the first */
+    char first[96], other[96]; /* two such names, fit for printing */
+};
+
 /* The origin of a row. */
 struct envelope_change {
+    struct envelope_held held;
     enum envelope_op op;
     size_t table;     /* by the order of envelope_add_table */
     size_t row;       /* within its message, from 0 */
@@ -49,6 +71,8 @@ struct envelope_change {
  * snapshot takes. */
 static inline msec_t envelope_time(const struct envelope_change *c, msec_t fallback_ms)
 {
+    if (c->held.check)
+        return c->held.rank.time_ms;
     msec_t ms = c->time_ms ? c->time_ms : fallback_ms;
     return c->op == ENVELOPE_SNAPSHOT && ms > MSEC_PER_DAY ? ms - MSEC_PER_DAY : ms;
 }
@@ -89,5 +113,30 @@ enum csv_status envelope_next(struct envelope *v, struct csv_row *row, struct co
 void envelope_rewind(struct envelope *v);
 /* By enum envelope_skip. */
 const uint64_t *envelope_skipped(const struct envelope *v);
+const struct envelope_mixture *envelope_mixture(const struct envelope *v);
+
+/* --- mappings with `hold`: envelope_next adds their rows to a batch (holding.h) --- */
+
+struct holding_batch;
+typedef struct envelope_rank (*envelope_rank_cb)(const void *ctx, const struct csv_row *row);
+/* After envelope_bind. ERR_CONFIG. */
+enum error_code envelope_bind_hold(struct envelope *v, envelope_rank_cb rank, const void *ctx,
+                                   struct error *err);
+/* Does the join with the items use this column of the head? */
+bool envelope_joins_by(const struct envelope *v, size_t column);
+struct holding *envelope_holding(struct envelope *v);
+/* A feed sends the batches itself. The next message's orders come back with `tag` as their line. */
+void envelope_tag(struct envelope *v, uint64_t tag);
+
+/* Otherwise envelope_next also gives the whole orders. By default their holds are in memory. */
+struct envelope_cluster {
+    void *ctx;
+    uint32_t (*import)(void *ctx); /* its id, or 0 */
+    /* Returns after holding_answer. False: it has failed. */
+    bool (*put)(void *ctx, struct holding_batch *b, struct bytes request);
+};
+void envelope_use_cluster(struct envelope *v, struct envelope_cluster cluster);
+/* After CSV_END, if no further message is at hand. True: envelope_next has more to give. */
+bool envelope_flush(struct envelope *v);
 
 #endif

@@ -4,7 +4,7 @@
 #ifndef IMPORTER_MESSAGES_H
 #define IMPORTER_MESSAGES_H
 
-#include <formats/envelope.h>
+#include <formats/holding.h>
 #include <formats/envelope_monitor.h>
 #include <importer/table.h>
 
@@ -38,5 +38,17 @@ enum csv_status messages_next(struct messages *m, struct csv_row *row, struct ta
                               struct complaint *why);
 /* Since messages_open, by enum envelope_skip. */
 const uint64_t *messages_skipped(const struct messages *m);
+const struct envelope_mixture *messages_mixture(const struct messages *m);
+
+/* Under a mapping with `hold`, messages_next adds the rows to this, and the owner sends its
+ * batches.
+ */
+struct holding *messages_holding(struct messages *m);
+/* Names the next message. */
+void messages_tag(struct messages *m, uint64_t tag);
+/* As messages_next, for a batch that has its answer; only between two messages. `row->line` is the
+ * tag of one of the order's messages. */
+enum csv_status messages_next_held(struct messages *m, struct holding_batch *b, struct csv_row *row,
+                                   struct table_event *out, struct complaint *why);
 
 #endif

@@ -36,6 +36,8 @@ struct sequel_plan {
     const char *scopes[RECORD_KEY_PARTS_MAX - 1]; /* and of its other parts, or NULL */
     uint64_t doubts;    /* those that reading the row has raised (proto/doubt.h) */
     uint64_t restating; /* salts the id under which its tags and consents follow; 0: they do not */
+    /* The row hold that has this version's cells; `hold_revision` 0: none. */
+    uint64_t hold_id, hold_check, hold_revision;
     /* Stamps for the balances (proto/facts.h) and for the refund; 0: the client stamps them. */
     int64_t moment, sent_us;
 };

@@ -3,6 +3,12 @@ export const HEALTH = {
   'requests of these sources have failed in the last 24 hours, and some SDKs do not send their events again':
     '以下来源在过去 24 小时内有请求失败，部分 SDK 不会重发事件',
   'events of these sources have had doubtful results in the last 24 hours': '以下来源在过去 24 小时内有事件的结果存疑',
+  'the lines of some orders could not follow their items in these feeds in the last 24 hours':
+    '以下数据流在过去 24 小时内有订单的商品行未能随明细表更新',
+  'send a snapshot of both tables, as docs/reference/holds.md says': '请对两张表重新做全量快照，见 docs/reference/holds.md',
+  'one pattern reads tables with different columns as orders in these feeds': '以下数据流的表名模式把列不同的表都当作订单读取',
+  'find the tables in the log, and narrow the pattern or accept mixed_tables':
+    '请在日志中查看表名，然后缩小模式的范围，或在映射的 accept 中加入 mixed_tables',
   'a snapshot in these feeds may have started automations in the last 24 hours': '以下数据流的快照在过去 24 小时内可能触发了自动化',
   'if its rows are old, pause the automations, give the feed `snapshots: backfill`, and resume them with --leave-out':
     '若快照是历史数据，请先暂停自动化，为数据流设置 snapshots: backfill，再恢复运行并排除等待进入的会员',

@@ -55,6 +55,8 @@ export const kinds = texts({
   feed_lags: ['A feed is behind', '数据流有延迟'],
   requests_refused: ['Requests with events have failed', '有上报事件的请求失败'],
   events_doubtful: ['Events have had doubtful results', '有事件的结果存疑'],
+  feed_waits: ['Some orders’ lines could not follow their items', '部分订单的商品行未能随明细表更新'],
+  feed_mixed_tables: ['A feed reads unlike tables as orders', '数据流把结构不同的表都当作订单读取'],
   feed_snapshot_is_news: ['A feed’s snapshot may have started automations', '数据流的全量快照可能已触发自动化'],
   feed_skips: ['A feed skips all messages', '数据流跳过了全部消息'],
   feed_source_silent: ['A feed’s source may have stopped', '数据流的上游可能已停止'],

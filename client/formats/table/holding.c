@@ -1,0 +1,470 @@
+/* Turns changed rows into puts. */
+#include "csv_cell.h"
+#include "holding_internal.h"
+
+#include <base/alloc.h>
+#include <base/hash.h>
+
+#include <assert.h>
+
+enum { ROW_BYTES_MAX = 256 << 10, PUT_BYTES = 128 << 10, CELL_BYTES = 8 };
+enum { BATCH_BYTES = 1 << 20, REQUEST_BYTES = 512 << 10 };
+
+/* --- tables --- */
+
+static bool find_place(const struct csv_events *e, const char *prefix, const char *name, size_t *at)
+{
+    for (*at = 0; *at < e->n_cells; ++*at) {
+        struct bytes rest = e->places[*at].name;
+        if (csv_cell_take(&rest, prefix) && csv_cell_take(&rest, name) && rest.len == 0)
+            return true;
+    }
+    return false;
+}
+
+static void add_column(struct holding_columns *to, size_t place, struct bytes name)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < name.len; i++)
+        hash = hash_u64(hash + csv_cell_lower(name.data[i]));
+    to->places[to->n] = place;
+    to->hashes[to->n++] = (uint32_t)hash;
+}
+
+static bool bind_items(struct holding_table *t)
+{
+    const struct column_items *items = &t->events->map->items;
+    for (size_t i = 0; i < items->n_key; i++) {
+        if (!find_place(t->events, COLUMN_ITEMS, items->key[i], &t->key[i]))
+            return false;
+    }
+    if (!find_place(t->events, COLUMN_ITEMS, items->item_column, &t->item.match))
+        return false;
+    if (t->item.n == 0) /* a held row needs a cell */
+        add_column(&t->item, t->item.match, t->events->places[t->item.match].name);
+    return find_place(t->events, "", items->order_column, &t->order.match);
+}
+
+struct holding_table *holding_bind(struct csv_events *events)
+{
+    const struct column_map *map = events->map;
+    struct holding_table *t = zalloc_or_abort(sizeof *t);
+    t->events = events;
+    t->seed = hash64(bytes_of_str(map->hold));
+    t->has_items = map->items.item_column != NULL;
+    for (size_t i = 0; i < map->schema->n_events; i++) {
+        const struct schema_event *e = &map->schema->events[i];
+        if ((e == map->event || column_map_find(map, COLUMN_EVENT)) &&
+            e->history_days > t->keep_days)
+            t->keep_days = e->history_days;
+    }
+    for (size_t i = 0; i < events->n_cells; i++) {
+        const struct csv_place *p = &events->places[i];
+        struct bytes rest = p->name;
+        if (p->column || p->is_part || (p->is_key && map->n_key > 0))
+            add_column(t->has_items && csv_cell_take(&rest, COLUMN_ITEMS) ? &t->item : &t->order, i,
+                       p->name);
+    }
+    if (!t->has_items || bind_items(t))
+        return t;
+    free(t);
+    return NULL;
+}
+
+/* --- hashes --- */
+
+static uint64_t hash_key(const struct csv_events *e, const struct csv_row *row, uint64_t seed)
+{
+    const struct schema_event *event = csv_event_of(e, row);
+    struct bytes refund = csv_refund_of(e, row);
+    uint64_t hash = hash64_seed(csv_key_of(e, event, row),
+                                seed + csv_scope_hash(e, event, row) + (event ? event->id : 0));
+    if (refund.len == 0)
+        return hash;
+    hash = hash64_seed(refund, hash);
+    return csv_cell_is_among(refund, CSV_YES) /* its time is its id */
+               ? hash64_seed(csv_role_value(e, row, COLUMN_TIME), hash)
+               : hash;
+}
+
+/* Two rows with one hash are versions of one record. Never 0. */
+static uint32_t hash_record(const struct csv_events *e, const struct csv_row *row)
+{
+    uint64_t hash = hash_key(e, row, 0);
+    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_places; i++) {
+        if (csv_role_at(e, i) == COLUMN_ID)
+            hash += hash64_seed(csv_value(e, row, i),
+                                hash64(bytes_of_str(e->places[i].column->target)));
+    }
+    return (uint32_t)hash | 1;
+}
+
+/* All 0: the row belongs to no hold. */
+struct address {
+    uint64_t id, check;
+};
+
+static struct address address_of(const struct holding_table *t, bool is_item,
+                                 const struct csv_row *row)
+{
+    if (!t->has_items)
+        return (struct address){hash_key(t->events, row, t->seed),
+                                hash_key(t->events, row, ~t->seed) | 1};
+    struct bytes value = csv_cell_trim(row->cells[is_item ? t->item.match : t->order.match]);
+    if (value.len == 0)
+        return (struct address){0};
+    return (struct address){hash64_seed(value, t->seed), hash64_seed(value, ~t->seed) | 1};
+}
+
+static bool is_same_address(struct address a, struct address b)
+{
+    return a.id == b.id && a.check == b.check;
+}
+
+/* --- rows --- */
+
+struct adding {
+    struct holding_batch *batch;
+    const struct holding_table *table;
+    const struct holding_change *change;
+    const struct holding_columns *columns;
+    enum envelope_op op;
+};
+
+static size_t measure_cells(const struct holding_columns *columns, const struct csv_row *rows)
+{
+    size_t bytes = 0;
+    for (; rows; rows = rows->next) {
+        for (size_t i = 0; i < columns->n; i++)
+            bytes += CELL_BYTES + rows->cells[columns->places[i]].len;
+    }
+    return bytes;
+}
+
+static void *copy_of(const struct adding *a, const void *from, size_t size)
+{
+    void *to = holding_alloc(&a->batch->arena, size);
+    return size ? memcpy(to, from, size) : to;
+}
+
+static Oneid__V1__HeldRow *new_row(const struct adding *a, Oneid__V1__HeldState state)
+{
+    const struct holding_change *c = a->change;
+    Oneid__V1__HeldRow row = {GENERATED(held_row), .table = c->table,
+                              .time_ms = (uint64_t)c->rank.time_ms, .seq = c->rank.seq,
+                              .state = state};
+    return copy_of(a, &row, sizeof row);
+}
+
+static Oneid__V1__HeldRow *copy_cells(const struct adding *a, const struct csv_row *rows)
+{
+    Oneid__V1__HeldRow *to = new_row(a, HELD(CELLS));
+    size_t n_lines = 0, n = to->n_columns = a->columns->n;
+    for (const struct csv_row *row = rows; row; row = row->next)
+        n_lines++;
+    to->columns = copy_of(a, a->columns->hashes, n * sizeof *to->columns);
+    to->cells = holding_alloc(&a->batch->arena, n_lines * n * sizeof *to->cells);
+    for (; rows; rows = rows->next) {
+        for (size_t i = 0; i < n; i++) {
+            struct bytes cell = rows->cells[a->columns->places[i]];
+            to->cells[to->n_cells++] =
+                (ProtobufCBinaryData){cell.len, copy_of(a, cell.data, cell.len)};
+        }
+    }
+    return to;
+}
+
+/* --- groups --- */
+
+static void take_origin(const struct adding *a, struct holding_group *g)
+{
+    struct holding_batch *b = a->batch;
+    const struct holding_change *c = a->change;
+    if (c->text.len > 0 && (b->text.len == 0 || b->text_line != c->line)) {
+        b->text = bytes_of(copy_of(a, c->text.data, c->text.len), c->text.len);
+        b->text_line = c->line;
+    }
+    g->change = *c->now->change;
+    g->line = c->line;
+    g->text = b->text;
+}
+
+/* Each change of the order has its own put. Otherwise a sale that is cancelled within the batch
+ * would never be seen, and reports would depend on the feed's lag. */
+static struct holding_group *group_at(const struct adding *a, struct address at)
+{
+    struct holding_batch *b = a->batch;
+    struct holding_group **bucket = &b->buckets[at.id % HOLDING_BUCKETS], *g = *bucket;
+    while (g && !is_same_address((struct address){g->put.id, g->put.check}, at))
+        g = g->in_bucket;
+    if (g && g->table == a->table && (a->change->is_item || !g->order) &&
+        g->put.n_rows < ROW_HOLD_PUT_ROWS_MAX && g->bytes < PUT_BYTES)
+        return g;
+    g = holding_alloc(&b->arena, sizeof *g);
+    g->put = (Oneid__V1__RowHoldPut){GENERATED(row_hold_put), .id = at.id, .check = at.check,
+                                     .keep_days = a->table->keep_days};
+    g->table = a->table;
+    g->is_snapshot = true;
+    take_origin(a, g);
+    g->in_bucket = *bucket;
+    *(b->last ? &b->last->next : &b->first) = g;
+    *bucket = b->last = g;
+    b->n_groups++;
+    return g;
+}
+
+static struct holding_group *put_row(const struct adding *a, struct address at,
+                                     Oneid__V1__HeldRow *row)
+{
+    struct holding_group *g = group_at(a, at);
+    if (g->put.n_rows == g->room) {
+        g->room = 2 * g->room + 4;
+        Oneid__V1__HeldRow **rows = holding_alloc(&a->batch->arena, g->room * sizeof(void *));
+        for (size_t i = 0; i < g->put.n_rows; i++)
+            rows[i] = g->put.rows[i];
+        g->put.rows = rows;
+    }
+    g->put.rows[g->put.n_rows++] = row;
+    g->bytes += row->item.len + measure_cells(a->columns, a->change->now);
+    g->is_snapshot &= a->op == ENVELOPE_SNAPSHOT;
+    return g;
+}
+
+/* --- items --- */
+
+enum { KEY_BYTES_MAX = 512 };
+
+/* Empty: it has no value, or is too long. */
+static struct bytes key_of_item(const struct adding *a, const struct csv_row *row)
+{
+    uint8_t key[KEY_BYTES_MAX];
+    size_t len = 0, n = a->table->events->map->items.n_key;
+    for (size_t i = 0; i < n; i++) {
+        struct bytes cell = row->cells[a->table->key[i]];
+        if (cell.len >= sizeof key - len)
+            return bytes_of(NULL, 0);
+        if (cell.len > 0)
+            memcpy(key + len, cell.data, cell.len);
+        len += cell.len;
+        key[len++] = '\0';
+    }
+    return len > n ? bytes_of(copy_of(a, key, len), len - 1) : bytes_of(NULL, 0);
+}
+
+static void delete_item(const struct adding *a, struct address at, struct bytes key)
+{
+    Oneid__V1__HeldRow *row = new_row(a, HELD(DELETED));
+    row->item = binary_of_bytes(key);
+    if (at.check && key.len > 0)
+        (void)put_row(a, at, row);
+}
+
+/* For a column that PostgreSQL has left out, Debezium writes null, or the zero of its type. */
+static bool is_blank(struct bytes cell)
+{
+    while (csv_cell_take(&cell, "0") || csv_cell_take(&cell, "."))
+        ;
+    return cell.len == 0;
+}
+
+static bool has_only_key(const struct adding *a, const struct csv_row *row)
+{
+    for (size_t i = 0; i < a->columns->n; i++) {
+        if (!is_blank(row->cells[a->columns->places[i]]))
+            return false;
+    }
+    return is_blank(row->cells[a->columns->match]);
+}
+
+static const char *add_item(const struct adding *a)
+{
+    const struct holding_change *c = a->change;
+    struct address at = address_of(a->table, true, c->now),
+                   was = c->old ? address_of(a->table, true, c->old) : at;
+    struct bytes key = key_of_item(a, c->now), old_key = c->old ? key_of_item(a, c->old) : key;
+    if (key.len == 0)
+        return "the item's key is empty, or has over 500 bytes; give its primary key as 'key' "
+               "under 'items'";
+    if (a->op == ENVELOPE_DELETE && has_only_key(a, c->now))
+        return "the deleted item names no order, so its line still counts; give the table REPLICA "
+               "IDENTITY FULL";
+    if (!is_same_address(at, was) || !bytes_equal(key, old_key))
+        delete_item(a, was, old_key);
+    if (a->op == ENVELOPE_DELETE) {
+        delete_item(a, at, key);
+    } else if (at.check) {
+        Oneid__V1__HeldRow *row = copy_cells(a, c->now);
+        row->item = binary_of_bytes(key);
+        put_row(a, at, row)->put.knows_items |=
+            a->op != ENVELOPE_UPDATE || !is_same_address(at, was);
+    }
+    return NULL;
+}
+
+/* --- orders --- */
+
+/* By its cells, also if it is deleted. */
+static enum csv_outcome outcome_of(struct csv_events *e, struct csv_row row)
+{
+    row.change = NULL;
+    return csv_outcome_of(e, &row);
+}
+
+/* Read as a void, the row needs only what names its record. False: it names nobody. */
+static bool find_buyers(const struct adding *a, struct csv_row row, Oneid__V1__HeldRow *to)
+{
+    static const struct envelope_change AS_VOID = {.op = ENVELOPE_FORMER};
+    struct csv_events *e = a->table->events;
+    const struct schema_namespace *strongest = NULL;
+    struct complaint unused;
+    row.change = &AS_VOID;
+    const struct csv_event *read = csv_events_read(e, &row, &unused);
+    size_t n = read ? read->event.n_ids : 0;
+    to->buyers = holding_alloc(&a->batch->arena, n * sizeof *to->buyers);
+    for (size_t i = 0; i < n; i++) {
+        const struct oneid_identity *id = &read->event.ids[i];
+        const struct schema_namespace *ns =
+            schema_namespace_by_name(e->map->schema, bytes_of_str(id->ns));
+        struct bytes value;
+        if (csv_identity_problem(e->map->schema, id, &e->arena, &value))
+            continue;
+        size_t at = to->n_buyers++;
+        if (!strongest || ns->priority < strongest->priority) {
+            strongest = ns;
+            to->buyers[at] = to->buyers[0];
+            at = 0;
+        }
+        to->buyers[at] = identity_digest((struct identity){ns->id, value});
+    }
+    return to->n_buyers > 0;
+}
+
+/* Only an order that counts leaves its cells in the cluster. Another may name somebody who has no
+ * profile, and whom no erase could reach. */
+static struct holding_group *put_order(const struct adding *a, struct address at,
+                                       const struct csv_row *row, bool is_deleted)
+{
+    struct csv_events *e = a->table->events;
+    enum csv_outcome outcome = outcome_of(e, *row);
+    Oneid__V1__HeldRow *image = copy_cells(a, row), *held = image;
+    uint32_t record = hash_record(e, row);
+    if (holding_counts(outcome) || outcome == CSV_CANCELLED || outcome == CSV_REFUND_WITHDRAWN)
+        image->record = record;
+    if (is_deleted || !holding_counts(outcome) || !find_buyers(a, *row, image))
+        held = new_row(a, is_deleted ? HELD(DELETED) : HELD(IDLE));
+    held->record = is_deleted ? 0 : image->record;
+    held->number = a->table->has_items ? (uint32_t)hash_key(e, row, 0) : record;
+    struct holding_group *g = put_row(a, at, held);
+    take_origin(a, g);
+    g->order = held;
+    g->now = image;
+    return g;
+}
+
+static const char *add_order(const struct adding *a)
+{
+    const struct holding_change *c = a->change;
+    struct csv_events *e = a->table->events;
+    struct address at = address_of(a->table, false, c->now),
+                   was = c->old ? address_of(a->table, false, c->old) : at;
+    bool has_key = csv_order_has_key(e, c->now), had_key = c->old && csv_order_has_key(e, c->old);
+    if (!at.check)
+        return "the order's column of 'match' is empty; match on a column that each order has";
+    if (!has_key && holding_counts(outcome_of(e, *c->now)))
+        return "a mapping with 'hold' needs each order's number; fill it in";
+    if (had_key && was.check && (!has_key || !is_same_address(at, was)))
+        (void)put_order(a, was, c->old, true);
+    if (!has_key)
+        return NULL;
+    struct holding_group *g = put_order(a, at, c->now, a->op == ENVELOPE_DELETE);
+    if (had_key && is_same_address(at, was) && hash_record(e, c->old) != g->now->record &&
+        holding_counts(outcome_of(e, *c->old))) {
+        g->old = copy_cells(a, c->old);
+        g->old->record = hash_record(e, c->old);
+    }
+    return NULL;
+}
+
+/* --- batches --- */
+
+const char *holding_add(struct holding *h, const struct holding_table *t,
+                        const struct holding_change *c)
+{
+    const struct holding_columns *columns = c->is_item ? &t->item : &t->order;
+    assert(t->has_items || !c->is_item);
+    if (measure_cells(columns, c->now) > ROW_BYTES_MAX)
+        return "the row's mapped cells have over 256 KiB, which 'hold' cannot keep; map fewer";
+    if (!h->open) {
+        h->open = zalloc_or_abort(sizeof *h->open);
+        h->open->first_line = c->line;
+    }
+    const struct adding a = {h->open, t, c, columns, c->now->change->op};
+    const char *refusal = c->is_item ? add_item(&a) : add_order(&a);
+    h->rows += !refusal;
+    return refusal;
+}
+
+bool holding_is_full(const struct holding *h)
+{
+    return h->open &&
+           (h->open->n_groups >= ROW_HOLD_PUTS_MAX || h->open->arena.used >= BATCH_BYTES);
+}
+
+struct holding_batch *holding_seal(struct holding *h)
+{
+    struct holding_batch *b = h->open;
+    h->open = NULL;
+    return b;
+}
+
+void holding_batch_free(struct holding_batch *b)
+{
+    if (!b)
+        return;
+    arena_close(&b->arena);
+    arena_close(&b->answer);
+    arena_close(&b->joined);
+    buf_free(&b->request);
+    free(b);
+}
+
+uint64_t holding_first_line(const struct holding_batch *b)
+{
+    return b->first_line;
+}
+
+static ProtobufCBinaryData pack_put(struct holding_batch *b, struct holding_group *g,
+                                    uint32_t import)
+{
+    if (g->order && g->order->state == HELD(CELLS))
+        g->order->import = import;
+    uint8_t *data = holding_alloc(&b->answer, protobuf_c_message_get_packed_size(&g->put.base));
+    return (ProtobufCBinaryData){protobuf_c_message_pack(&g->put.base, data), data};
+}
+
+struct bytes holding_request(struct holding_batch *b, uint32_t import)
+{
+    ProtobufCBinaryData packed[ROW_HOLD_PUTS_MAX];
+    uint64_t ids[ROW_HOLD_PUTS_MAX];
+    size_t n = 0;
+    arena_reset(&b->answer);
+    while (b->first && b->first->is_answered)
+        b->first = b->first->next;
+    for (struct holding_group *g = b->first;
+         g && n < ROW_HOLD_PUTS_MAX && b->answer.used < REQUEST_BYTES; g = g->next) {
+        if (g->is_answered)
+            continue;
+        packed[n] = pack_put(b, g, import);
+        ids[n] = g->put.id;
+        b->asked[n++] = g;
+    }
+    b->n_asked = n;
+    b->n_steps = 0;
+    b->answers = NULL;
+    Oneid__V1__RowHoldPuts all = {GENERATED(row_hold_puts), .n_puts = n, .puts = packed, .n_ids = n,
+                                  .ids = ids};
+    buf_reset(&b->request);
+    generated_pack(&all.base, &b->request);
+    assert(b->request.len <= ROW_HOLD_REQUEST_MAX);
+    return buf_bytes(&b->request);
+}

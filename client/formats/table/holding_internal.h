@@ -1,0 +1,81 @@
+/* Shared by holding.c (the puts) and holding_join.c (the answers). */
+#ifndef FORMATS_HOLDING_INTERNAL_H
+#define FORMATS_HOLDING_INTERNAL_H
+
+#include "csv_internal.h"
+
+#include <formats/holding.h>
+#include <proto/row_hold.h>
+
+#include <stdlib.h>
+
+/* The held columns of one table. */
+struct holding_columns {
+    size_t n;
+    size_t places[COLUMNS_MAX];
+    uint32_t hashes[COLUMNS_MAX];
+    size_t match; /* a place */
+};
+
+struct holding_table {
+    struct csv_events *events;
+    uint64_t seed; /* of the hold's name */
+    uint32_t keep_days;
+    bool has_items;
+    struct holding_columns order, item;
+    size_t key[COLUMNS_MAX]; /* places of the items' key */
+};
+
+/* One put: at most one change of the order, and any of its items. */
+struct holding_group {
+    Oneid__V1__RowHoldPut put;
+    size_t room, bytes; /* of its rows */
+    const struct holding_table *table;
+    Oneid__V1__HeldRow *order;     /* among its rows; may be NULL */
+    Oneid__V1__HeldRow *now, *old; /* that change, always with cells; may be NULL */
+    bool is_snapshot, is_answered;
+    /* Of the order's message, or else of the first one. */
+    struct envelope_change change;
+    uint64_t line;
+    struct bytes text;
+    struct holding_group *next, *in_bucket;
+};
+
+enum { HOLDING_BUCKETS = 1024 };
+
+struct holding_batch {
+    struct arena arena;
+    struct holding_group *first, *last; /* `first` moves behind the answered ones */
+    struct holding_group *buckets[HOLDING_BUCKETS];
+    size_t n_groups;
+    uint64_t first_line, text_line;
+    struct bytes text; /* the copy of that line */
+
+    /* Of the current request. */
+    struct buf request;
+    struct holding_group *asked[ROW_HOLD_PUTS_MAX];
+    size_t n_asked, n_steps;
+    struct arena answer;
+    const Oneid__V1__RowHoldAnswers *answers;
+
+    /* Of the current group. */
+    struct arena joined;
+    const Oneid__V1__RowHold *hold;
+    struct envelope_change change;
+};
+
+/* Zeroed. */
+static inline void *holding_alloc(struct arena *arena, size_t size)
+{
+    void *p = arena_zalloc(arena, size ? size : 1);
+    if (!p)
+        abort();
+    return p;
+}
+
+static inline bool holding_counts(enum csv_outcome outcome)
+{
+    return outcome == CSV_COUNTED || outcome == CSV_REFUND;
+}
+
+#endif

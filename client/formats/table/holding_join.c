@@ -1,0 +1,226 @@
+/* Reads the answered holds as the rows of whole orders, and decides which records are voided. */
+#include "holding_internal.h"
+
+#include <stdio.h>
+
+/* For each answer, in this order. */
+enum step { STEP_OPEN, STEP_VERSION, STEP_VOID_NOW, STEP_VOID_OLD, STEPS };
+
+struct joining {
+    struct holding *holding;
+    struct holding_batch *batch;
+    const struct holding_group *group;
+    struct csv_events *events;
+    struct csv_row *row;
+    struct complaint *why;
+};
+
+bool holding_answer(struct holding_batch *b, struct bytes answer)
+{
+    struct error err;
+    bool has_any = false;
+    const Oneid__V1__RowHoldAnswers *all =
+        generated_unpack(&oneid__v1__row_hold_answers__descriptor, answer, &b->answer, &err);
+    if (!all || all->n_answers != b->n_asked)
+        return false;
+    for (size_t i = 0; i < b->n_asked; i++) {
+        b->asked[i]->is_answered = all->answers[i]->outcome != ROW_HOLD(DEFERRED);
+        has_any |= b->asked[i]->is_answered;
+    }
+    b->answers = all;
+    return has_any;
+}
+
+static enum csv_status say(const struct joining *j, enum csv_status status, const char *reason)
+{
+    (void)snprintf(j->why->reason, sizeof j->why->reason, "%s", reason);
+    return status;
+}
+
+static void note_wait(const struct joining *j)
+{
+    j->holding->waits++;
+    j->holding->waiting_line = j->group->line;
+}
+
+/* --- cells --- */
+
+/* Gives `row` a copy of its cells, with those of one held line. False: that lacks a column, because
+ * it was held under another mapping. */
+static bool spread(const struct joining *j, const struct holding_columns *columns,
+                   const Oneid__V1__HeldRow *from, size_t line, struct csv_row *row)
+{
+    size_t n = j->events->n_cells;
+    struct bytes *cells = holding_alloc(&j->batch->joined, n * sizeof *cells);
+    bool is_whole = true;
+    for (size_t i = 0; i < n; i++)
+        cells[i] = row->cells ? row->cells[i] : bytes_of("", 0);
+    for (size_t i = 0; i < columns->n; i++) {
+        size_t k = i < from->n_columns && from->columns[i] == columns->hashes[i] ? i : 0;
+        while (k < from->n_columns && from->columns[k] != columns->hashes[i])
+            k++;
+        is_whole &= k < from->n_columns;
+        if (k < from->n_columns && from->cells[line * from->n_columns + k].len > 0)
+            cells[columns->places[i]] = bytes_of_binary(from->cells[line * from->n_columns + k]);
+    }
+    row->cells = cells;
+    row->n_cells = n;
+    if (!csv_places_make(j->events, row))
+        abort();
+    return is_whole;
+}
+
+/* `last` NULL: it is the first. */
+static struct csv_row *append(const struct joining *j, struct csv_row *last, struct csv_row line)
+{
+    struct csv_row *to = last ? holding_alloc(&j->batch->joined, sizeof *to) : j->row;
+    *to = line;
+    if (last)
+        last->next = to;
+    return to;
+}
+
+static bool read_order(const struct joining *j, const Oneid__V1__HeldRow *image)
+{
+    const struct csv_row empty = *j->row;
+    struct csv_row *last = NULL;
+    arena_reset(&j->events->made);
+    for (size_t i = 0; i * image->n_columns < image->n_cells; i++) {
+        struct csv_row line = empty;
+        if (!spread(j, &j->group->table->order, image, i, &line))
+            return false;
+        last = append(j, last, line);
+    }
+    return last != NULL;
+}
+
+/* The order counts, so only an item's own cells can drop its line. */
+static enum csv_status read_items(const struct joining *j)
+{
+    const Oneid__V1__RowHold *h = j->batch->hold;
+    struct csv_row order = *j->row, *last = NULL;
+    size_t n_lines = 0, at = row_hold_count_orders(h);
+    bool is_whole = h->knows_items || at == h->n_rows;
+    order.next = NULL;
+    while (h->knows_items && at < h->n_rows) {
+        const Oneid__V1__HeldRow *item = row_hold_next(h, &at);
+        struct csv_row line = order;
+        if (!item)
+            continue;
+        is_whole &= spread(j, &j->group->table->item, item, 0, &line);
+        if (csv_is_dropped(j->events, &line, &line))
+            continue;
+        if (++n_lines > EVENT_LINES_MAX)
+            return say(j, CSV_REFUSED,
+                       "the order has more than 2,000 items; give its parts their own numbers");
+        last = append(j, last, line);
+    }
+    if (!is_whole)
+        note_wait(j);
+    j->batch->change.held.lacks_lines = n_lines == 0;
+    j->batch->change.held.keeps_lines = !h->knows_items;
+    return CSV_ROW;
+}
+
+/* --- the steps; CSV_END: this one gives no row --- */
+
+static void rank(const struct joining *j, uint64_t time_ms, uint64_t seq, uint64_t order_ms)
+{
+    j->batch->change.held = (struct envelope_held){.id = j->group->put.id,
+                                                   .check = j->group->put.check,
+                                                   .rank = {(msec_t)time_ms, seq},
+                                                   .order_ms = (msec_t)order_ms};
+}
+
+static enum csv_status open_answer(const struct joining *j, const Oneid__V1__RowHoldAnswer *a)
+{
+    struct holding_batch *b = j->batch;
+    arena_reset(&b->joined);
+    b->hold = NULL;
+    if (a->outcome == ROW_HOLD(DEFERRED))
+        return CSV_END;
+    if (a->outcome != ROW_HOLD(TAKEN) && a->outcome != ROW_HOLD(OTHER_ORDER))
+        return say(
+            j, CSV_REFUSED,
+            "the order's held rows would exceed 8,192 or 1 MiB; check 'match' under 'items'");
+    b->hold = row_hold_decode(bytes_of_binary(a->hold), &b->joined);
+    if (!b->hold)
+        return say(j, CSV_FAILED, HOLDING_MALFORMED);
+    if (a->outcome == ROW_HOLD(TAKEN))
+        return CSV_END;
+    return say(j, CSV_REFUSED,
+               j->group->table->has_items
+                   ? "an order with another number has this id in another table, and gets the "
+                     "items of both; match on the order's number, under a new name for 'hold'"
+                   : "another table has this order's number for another buyer; give the tables "
+                     "mappings with different names for 'hold'");
+}
+
+static enum csv_status give_version(const struct joining *j)
+{
+    const Oneid__V1__RowHold *h = j->batch->hold;
+    const struct holding_group *g = j->group;
+    const Oneid__V1__HeldRow *order = row_hold_order(h);
+    if (h->waits || (row_hold_count_orders(h) == 0 && !h->knows_items))
+        note_wait(j);
+    if (!order)
+        return CSV_END;
+    bool is_own =
+        g->order && g->order->table == order->table && row_hold_compare_ranks(g->order, order) == 0;
+    if (!is_own && order->state != HELD(CELLS))
+        return CSV_END;
+    if (!read_order(j, is_own ? g->now : order)) {
+        note_wait(j);
+        return CSV_END;
+    }
+    if (!holding_counts(csv_outcome_of(j->events, j->row))) {
+        rank(j, h->void_ms, 2 * h->void_revision + 1, order->time_ms);
+        j->batch->change.held.lacks_lines = g->table->has_items;
+        return CSV_ROW;
+    }
+    rank(j, row_hold_time_ms(h), 2 * h->revision + 1, order->time_ms);
+    return g->table->has_items ? read_items(j) : CSV_ROW;
+}
+
+/* The held order decides, since the message's own new row may be outdated. If the two records are
+ * one after all, the void loses to the held order's version. */
+static enum csv_status give_void(const struct joining *j, const Oneid__V1__HeldRow *image)
+{
+    const Oneid__V1__RowHold *h = j->batch->hold;
+    const Oneid__V1__HeldRow *order = row_hold_order(h);
+    if (!image || !image->record)
+        return CSV_END;
+    bool uncovers_idle =
+        j->group->order->state == HELD(DELETED) && order && order->state == HELD(IDLE);
+    if ((order && order->record == image->record && !uncovers_idle) || !read_order(j, image))
+        return CSV_END;
+    rank(j, h->void_ms, 2 * h->void_revision, image->time_ms);
+    bool is_delete = !order && j->group->change.op == ENVELOPE_DELETE;
+    j->batch->change.op = is_delete ? ENVELOPE_DELETE : ENVELOPE_FORMER;
+    /* An earlier row that cannot be read was refused in its time. */
+    return is_delete || csv_events_read(j->events, j->row, &(struct complaint){0}) ? CSV_ROW
+                                                                                   : CSV_END;
+}
+
+enum csv_status holding_next(struct holding *h, struct holding_batch *b, struct csv_row *row,
+                             struct complaint *why)
+{
+    enum csv_status status = CSV_END;
+    *why = (struct complaint){0};
+    for (; status == CSV_END && b->answers && b->n_steps < STEPS * b->n_asked; b->n_steps++) {
+        const struct holding_group *g = b->asked[b->n_steps / STEPS];
+        const Oneid__V1__RowHoldAnswer *a = b->answers->answers[b->n_steps / STEPS];
+        const struct joining j = {h, b, g, g->table->events, row, why};
+        size_t step = b->n_steps % STEPS;
+        b->change = g->change;
+        b->change.op = g->is_snapshot ? ENVELOPE_SNAPSHOT : ENVELOPE_UPDATE;
+        *row = (struct csv_row){.line = g->line, .text = g->text, .change = &b->change};
+        if (step == STEP_OPEN)
+            status = open_answer(&j, a);
+        else if (step == STEP_VERSION && b->hold)
+            status = give_version(&j);
+        else if (b->hold && a->outcome == ROW_HOLD(TAKEN))
+            status = give_void(&j, step == STEP_VOID_NOW ? g->now : g->old);
+    }
+    return status;
+}

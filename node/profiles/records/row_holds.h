@@ -1,0 +1,30 @@
+/* A shard's row holds, their index by buyer, and their queue of expiry
+ * (docs/internals/row-holds.md).
+ *
+ * Invariants: the index names exactly the holds that have cells of a buyer. Each hold stands in the
+ * queue under its `queue_day`. */
+#ifndef PROFILES_ROW_HOLDS_H
+#define PROFILES_ROW_HOLDS_H
+
+#include "machine_internal.h"
+
+void row_holds_load(struct machine *m);
+/* ROW_HOLDS. */
+void row_holds_put(struct machine *m, const struct command *c, struct arena *arena,
+                   struct reply *out);
+/* Drops the cells of all orders that name the identity. Without `is_own`, it may have a new owner.
+ */
+void row_holds_forget(struct machine *m, uint64_t digest, bool is_own);
+/* One step, if one is due. */
+void row_holds_expire(struct machine *m);
+
+/* These take the key of a 'W' row. */
+slot_id row_holds_slot_of(struct bytes key);
+void row_holds_delete(struct machine *m, struct bytes key);
+/* Stores the row of another shard. */
+void row_holds_adopt(struct machine *m, struct bytes key, struct bytes value);
+/* Describes a problem with the row; NULL: none. Adds the number of its index entries. */
+const char *row_holds_finding(struct machine *m, struct bytes key, struct bytes value,
+                              uint64_t *n_entries);
+
+#endif

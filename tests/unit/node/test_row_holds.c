@@ -1,0 +1,251 @@
+/* Row holds in the machine: ranks, limits, expiry, erases and splits. */
+#include "split_rig.h"
+
+#include <cluster/rules.h>
+#include <oneid/v1/cluster.pb-c.h>
+#include <proto/row_hold.h>
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+enum { KEEP_DAYS = 30, BUYER = 77 };
+
+/* `item` NULL: the order. `cell` NULL: a delete. */
+struct change {
+    uint64_t hold, time_ms;
+    const char *item, *cell;
+};
+
+static ProtobufCBinaryData pack(struct world *w, const ProtobufCMessage *m)
+{
+    uint8_t *data = arena_alloc(&w->arena, protobuf_c_message_get_packed_size(m) + 1);
+    return (ProtobufCBinaryData){protobuf_c_message_pack(m, data), data};
+}
+
+/* One command, with a put for each of the `n` holds from c.hold on. */
+static struct reply run(struct world *w, struct change c, size_t n)
+{
+    ProtobufCBinaryData cell = binary_of_bytes(bytes_of_str(c.cell)), packed[ROW_HOLD_PUTS_MAX];
+    Oneid__V1__HeldRow row = {GENERATED(held_row),
+                              .item = binary_of_bytes(bytes_of_str(c.item)),
+                              .table = 1,
+                              .time_ms = c.time_ms,
+                              .state = c.cell ? HELD(CELLS) : HELD(DELETED),
+                              .n_columns = c.cell != NULL,
+                              .columns = &(uint32_t){1},
+                              .n_cells = c.cell != NULL,
+                              .cells = &cell,
+                              .n_buyers = c.cell && !c.item,
+                              .buyers = &(uint64_t){BUYER}};
+    Oneid__V1__HeldRow *only = &row;
+    for (size_t i = 0; i < n; i++) {
+        Oneid__V1__RowHoldPut one = {
+            GENERATED(row_hold_put), .id = c.hold + i,      .check = 1, .n_rows = 1,
+            .rows = &only,           .keep_days = KEEP_DAYS};
+        packed[i] = pack(w, &one.base);
+    }
+    Oneid__V1__RowHoldPuts all = {GENERATED(row_hold_puts), .n_puts = n, .puts = packed};
+    return world_run_at(w, w->map->shard_of_slot[row_hold_slot(c.hold)],
+                        &(struct command){.type = COMMAND_ROW_HOLDS,
+                                          .content = bytes_of_binary(pack(w, &all.base))});
+}
+
+static const Oneid__V1__RowHoldAnswer *last_answer(struct world *w, struct reply r)
+{
+    struct error err;
+    assert_int_equal(r.status, REPLY_OK);
+    const Oneid__V1__RowHoldAnswers *all =
+        generated_unpack(&oneid__v1__row_hold_answers__descriptor, r.content, &w->arena, &err);
+    return all->answers[all->n_answers - 1];
+}
+
+static const Oneid__V1__RowHold *put(struct world *w, struct change c)
+{
+    const Oneid__V1__RowHoldAnswer *a = last_answer(w, run(w, c, 1));
+    assert_int_equal(a->outcome, ROW_HOLD(TAKEN));
+    return row_hold_decode(bytes_of_binary(a->hold), &w->arena);
+}
+
+static size_t count_rows(struct world *w, unsigned shard, const char *kinds)
+{
+    size_t n = 0;
+    for (; *kinds; kinds++)
+        n += store_keys(w->stores[shard], bytes_of(kinds, 1), bytes_of(NULL, 0), 4096, &w->arena).n;
+    return n;
+}
+
+/* Returns the number of steps. */
+static unsigned expire_after(struct world *w, int days)
+{
+    unsigned steps = 0;
+    w->now += (msec_t)days * MSEC_PER_DAY;
+    for (; machine_expiry_due(w->machines[0]) <= w->now && steps < 100; steps++)
+        (void)world_run_at(w, 0, &(struct command){.type = COMMAND_EXPIRE, .limit = 1});
+    world_check(w);
+    return steps;
+}
+
+static void bar(struct world *w, unsigned shard, uint64_t digest)
+{
+    Oneid__V1__Barring in = {GENERATED(barring), .person = 1, .n_forgotten = 1,
+                             .forgotten = &digest};
+    struct command c = {.type = COMMAND_BAR, .content = bytes_of_binary(pack(w, &in.base))};
+    assert_int_equal(world_run_at(w, shard, &c).status, REPLY_OK);
+}
+
+static void test_a_replay_changes_nothing_unless_its_cells_differ(void **state)
+{
+    struct world *w = *state;
+    uint64_t first = put(w, (struct change){1, 20, "a", "220"})->revision;
+    assert_true(first >= (uint64_t)w->now * 1000);
+    assert_int_equal(put(w, (struct change){1, 20, "a", "220"})->revision, first);
+    assert_int_equal(put(w, (struct change){1, 10, "a", NULL})->revision, first);
+    assert_true(put(w, (struct change){1, 20, "a", "2.2"})->revision > first);
+}
+
+static void test_a_void_ranks_between_the_versions(void **state)
+{
+    struct world *w = *state;
+    (void)put(w, (struct change){1, 10, NULL, "ann"});
+    uint64_t before = put(w, (struct change){1, 30, "a", "220"})->revision;
+    uint64_t after = put(w, (struct change){1, 20, NULL, "ben"})->revision;
+    const Oneid__V1__RowHold *h = put(w, (struct change){1, 40, "b", "80"});
+    assert_int_equal(h->void_ms, 30);
+    assert_in_range(h->void_revision, before + 1, after);
+}
+
+static void test_a_change_of_any_table_replaces_the_row_of_an_export(void **state)
+{
+    struct world *w = *state;
+    Oneid__V1__RowHold h = {GENERATED(row_hold)};
+    Oneid__V1__HeldRow exported = {GENERATED(held_row), .time_ms = 10, .state = HELD(IDLE)};
+    Oneid__V1__HeldRow deleted = {GENERATED(held_row), .table = 3, .time_ms = 20,
+                                  .state = HELD(DELETED)};
+    Oneid__V1__HeldRow *rows[] = {&exported, &deleted, &exported};
+    Oneid__V1__RowHoldPut all = {GENERATED(row_hold_put), .n_rows = 3, .rows = rows};
+    assert_int_equal(row_hold_merge(&h, &all, w->now, &w->arena), ROW_HOLD(TAKEN));
+    assert_null(row_hold_order(&h));
+}
+
+static void test_cells_expire_first_and_then_all_rows(void **state)
+{
+    struct world *w = *state;
+    (void)put(w, (struct change){1, 10, NULL, "buyer-ann"});
+    (void)put(w, (struct change){1, 10, "a", "some-milk"});
+    assert_int_equal(expire_after(w, ROW_HOLD_CELLS_DAYS), 0);
+    world_reopen(w);
+    assert_int_equal(expire_after(w, 1), 1);
+    assert_false(store_has_text(w->stores[0], "buyer-ann", ""));
+    assert_false(put(w, (struct change){1, 20, "a", "some-milk"})->waits);
+    assert_true(put(w, (struct change){1, 20, "b", "tea"})->waits);
+    assert_true(put(w, (struct change){1, 5, NULL, "buyer-old"})->waits);
+    assert_false(put(w, (struct change){1, 30, NULL, "buyer-ann"})->waits);
+    (void)expire_after(w, ROW_HOLD_CELLS_DAYS + 1);
+    assert_false(store_has_text(w->stores[0], "buyer-ann", ""));
+    (void)expire_after(w, KEEP_DAYS - ROW_HOLD_CELLS_DAYS - 1);
+    assert_true(store_has_text(w->stores[0], "some-milk", ""));
+    (void)expire_after(w, 1);
+    assert_int_equal(count_rows(w, 0, "WecQk"), 0);
+    world_replay(w);
+}
+
+static void test_expiry_goes_in_steps(void **state)
+{
+    struct world *w = *state;
+    for (uint64_t i = 0; i < 6; i++)
+        (void)last_answer(w, run(w, (struct change){250 * i, 10, NULL, "ann"}, 250));
+    assert_int_equal(expire_after(w, ROW_HOLD_CELLS_DAYS + 1), 2);
+    assert_int_equal(count_rows(w, 0, "Wec"), 1500);
+    assert_int_equal(expire_after(w, KEEP_DAYS), 2);
+    assert_int_equal(count_rows(w, 0, "WQk"), 0);
+}
+
+static void test_a_hold_and_an_answer_are_bounded(void **state)
+{
+    struct world *w = *state;
+    static char large[ROW_HOLD_BYTES_MAX / 2 + 1];
+    memset(large, 'x', sizeof large - 1);
+    assert_int_equal(last_answer(w, run(w, (struct change){1, 10, "a", large}, 3))->outcome,
+                     ROW_HOLD(DEFERRED));
+    assert_int_equal(count_rows(w, 0, "W"), 2);
+    assert_int_equal(last_answer(w, run(w, (struct change){1, 10, "b", large}, 1))->outcome,
+                     ROW_HOLD(FULL));
+    assert_int_equal(put(w, (struct change){1, 20, "a", NULL})->n_rows, 1);
+}
+
+static void test_a_split_divides_them_with_their_index(void **state)
+{
+    struct world *w = *state;
+    (void)put(w, (struct change){1, 10, NULL, "buyer-low"});
+    (void)put(w, (struct change){SLOT_COUNT - 1, 10, NULL, "buyer-high"});
+    split_now(w, 0, 1);
+    assert_int_equal(put(w, (struct change){SLOT_COUNT - 1, 10, "a", "tea"})->n_rows, 2);
+    for (unsigned shard = 0; shard < 2; shard++) {
+        split_prune(w, shard);
+        assert_int_equal(count_rows(w, shard, "Wec"), 3);
+        bar(w, shard, BUYER + 1);
+        assert_true(store_has_text(w->stores[shard], shard ? "buyer-high" : "buyer-low", ""));
+        bar(w, shard, BUYER);
+        assert_false(store_has_text(w->stores[shard], "buyer-", ""));
+    }
+    world_check(w);
+}
+
+static void test_check_finds_a_hold_that_no_erase_would_reach(void **state)
+{
+    struct world *w = *state;
+    (void)put(w, (struct change){1, 10, NULL, "ann"});
+    struct bytes key =
+        store_keys(w->stores[0], bytes_of_str("e"), bytes_of(NULL, 0), 1, &w->arena).keys[0];
+    store_del(w->stores[0], key);
+    assert_int_equal(world_run_at(w, 0, &(struct command){.type = COMMAND_CHECK}).n_counts, 2);
+    store_put(w->stores[0], key, bytes_of("", 0));
+    world_check(w);
+}
+
+static void test_malformed_puts_store_nothing(void **state)
+{
+    struct world *w = *state;
+    assert_int_equal(run(w, (struct change){1, UINT64_MAX, "a", "tea"}, 1).error, ERR_INVALID);
+    assert_int_equal(run(w, (struct change){1, 10, "", "an order of nobody"}, 1).error,
+                     ERR_INVALID);
+    assert_int_equal(count_rows(w, 0, "WecQk"), 0);
+}
+
+static void test_older_rules_hold_nothing(void **state)
+{
+    assert_int_equal(run(*state, (struct change){1, 10, "a", "tea"}, 1).status, REPLY_ERROR);
+    assert_int_equal(count_rows(*state, 0, "W"), 0);
+}
+
+static int setup(void **state)
+{
+    return split_setup_with(state, RULES_HOLDS);
+}
+
+static int old_setup(void **state)
+{
+    return split_setup_with(state, RULES_HOLDS - 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, world_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(test_a_replay_changes_nothing_unless_its_cells_differ),
+        TEST(test_a_void_ranks_between_the_versions),
+        TEST(test_a_change_of_any_table_replaces_the_row_of_an_export),
+        TEST(test_cells_expire_first_and_then_all_rows),
+        TEST(test_expiry_goes_in_steps),
+        TEST(test_a_hold_and_an_answer_are_bounded),
+        TEST(test_a_split_divides_them_with_their_index),
+        TEST(test_check_finds_a_hold_that_no_erase_would_reach),
+        TEST(test_malformed_puts_store_nothing),
+        cmocka_unit_test_setup_teardown(test_older_rules_hold_nothing, old_setup, world_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

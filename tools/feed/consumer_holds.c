@@ -1,0 +1,149 @@
+/* The batches of held rows that are in flight. A batch keeps a part of each of its messages open,
+ * until its puts and all their versions are answered. */
+#include "consumer_internal.h"
+
+#include <client/row_holds.h>
+
+#include <assert.h>
+#include <inttypes.h>
+
+static struct holding *holding_of(const struct consumer *c)
+{
+    return c->decoder.tables ? messages_holding(c->decoder.tables) : NULL;
+}
+
+static struct consumer_batch *batch_at(struct consumer *c, size_t i)
+{
+    return &c->holds.batches[(c->holds.first + i) % CONSUMER_BATCHES];
+}
+
+void consumer_hold_message(struct consumer *c)
+{
+    const struct holding *h = holding_of(c);
+    if (!h || !h->open)
+        return;
+    offsets_add_part(c->current);
+    buf_put(&c->holds.entries, (const void *)&c->current, sizeof(void *));
+}
+
+/* --- requests --- */
+
+static void on_answer(void *batch, const struct oneid_result *r)
+{
+    struct consumer_batch *b = batch;
+    b->is_asking = false;
+    if (oneid_result_code(r) != ONEID_OK)
+        feeder_fail(b->feeder, 1, oneid_result_code(r), oneid_result_text(r));
+    else if (!holding_answer(b->rows, client_held_rows(r)))
+        feeder_fail(b->feeder, 1, ONEID_ERR_INTERNAL, HOLDING_MALFORMED);
+}
+
+/* Sends its next request, or frees its rows. */
+static void ask(struct consumer_batch *b)
+{
+    struct feeder *f = b->feeder;
+    struct bytes request = f->failure ? bytes_of(NULL, 0) : holding_request(b->rows, 0);
+    if (request.len > 0) {
+        enum oneid_code code = oneid_then(client_put_rows(f->plan.client, request), on_answer, b);
+        b->is_asking = code == ONEID_OK;
+        if (b->is_asking)
+            return;
+        feeder_fail(f, 1, code, oneid_error_text());
+    }
+    holding_batch_free(b->rows);
+    b->rows = NULL;
+    offsets_end_part(&b->versions, !f->failure);
+}
+
+bool consumer_put_held(struct consumer *c, bool is_idle)
+{
+    struct holding *h = holding_of(c);
+    if (!h || !h->open || c->current)
+        return true;
+    bool is_full = holding_is_full(h);
+    if (c->holds.n == CONSUMER_BATCHES)
+        return !is_full;
+    /* While the last batch awaits its answer, more rows of the same orders may come. */
+    if (!is_full && (!is_idle || (c->holds.n > 0 && batch_at(c, c->holds.n - 1)->is_asking)))
+        return true;
+    struct consumer_batch *b = batch_at(c, c->holds.n++);
+    *b = (struct consumer_batch){.feeder = &c->feeder,
+                                 .rows = holding_seal(h),
+                                 .entries = c->holds.entries,
+                                 .versions.n_open = 1};
+    c->holds.entries = (struct buf){0};
+    ask(b);
+    return true;
+}
+
+/* --- answers --- */
+
+static void log_wait(struct consumer *c, uint64_t entry)
+{
+    const rd_kafka_message_t *m = c->window.entries[entry].message;
+    msec_t now = loop_now(c->process->loop);
+    if (now < c->holds.quiet_ms)
+        return;
+    c->holds.quiet_ms = now + 1000;
+    log_event(c->process->log, LOG_LEVEL_WARN, "feed_waits", "partition=%d offset=%" PRId64,
+              m->partition, m->offset);
+}
+
+/* False: its answer has no further row. */
+static bool read_row(struct consumer *c, struct consumer_batch *b)
+{
+    struct holding *h = messages_holding(c->decoder.tables);
+    struct csv_row row;
+    struct complaint why;
+    enum csv_status status = decoder_next_held(&c->decoder, b->rows, &row, &c->row, &why);
+    if (h->waits > 0)
+        log_wait(c, h->waiting_line);
+    c->counts.waits += h->waits;
+    h->waits = 0;
+    if (status == CSV_END)
+        return false;
+    consumer_take_row(c, (row.change->row + 1) * OFFSETS_WINDOW + row.line, status, &why);
+    return true;
+}
+
+/* In the order of the batches, because the order of arrival decides which order is a first one. */
+bool consumer_send_held(struct consumer *c)
+{
+    assert(!c->current);
+    for (size_t i = 0; i < c->holds.n; i++) {
+        struct consumer_batch *b = batch_at(c, i);
+        while (b->rows) {
+            if (b->is_asking)
+                return true;
+            c->has_row &= !c->feeder.failure;
+            if (!consumer_send_row(c, &b->versions))
+                return false;
+            if (c->feeder.failure || !read_row(c, b))
+                ask(b);
+        }
+    }
+    return true;
+}
+
+bool consumer_settle_held(struct consumer *c)
+{
+    size_t before = c->holds.n;
+    for (; c->holds.n > 0 && batch_at(c, 0)->versions.n_open == 0; c->holds.n--) {
+        struct consumer_batch *b = batch_at(c, 0);
+        struct offsets_entry **entries = (struct offsets_entry **)(void *)b->entries.data;
+        for (size_t i = 0; i < b->entries.len / sizeof(void *); i++)
+            offsets_end_part(entries[i], !b->versions.has_failed);
+        buf_free(&b->entries);
+        c->holds.first = (c->holds.first + 1) % CONSUMER_BATCHES;
+    }
+    return c->holds.n < before;
+}
+
+void consumer_close_held(struct consumer *c)
+{
+    for (size_t i = 0; i < c->holds.n; i++) {
+        holding_batch_free(batch_at(c, i)->rows);
+        buf_free(&batch_at(c, i)->entries);
+    }
+    buf_free(&c->holds.entries);
+}
