@@ -23,10 +23,12 @@ def sales(cluster, event="order"):
 
 
 class Feed:
-    def __init__(self, cluster, broker, name, form, tables=None, partitions=1, rejects=False, options="", **keys):
-        """Creates the topics, and adds the feed to the cluster file. `tables` has the texts of the mappings."""
+    def __init__(self, cluster, broker, name, form, tables=None, partitions=1, rejects=False, options="", reads=None,
+                 **keys):
+        """Creates the topics, and adds the feed to the cluster file. `tables` has the texts of the mappings.
+        `reads` names a topic that exists."""
         self.cluster, self.broker, self.name, self.ports = cluster, broker, name + broker.suffix, {}
-        self.topic = broker.topic(f"shop.{name}", partitions)
+        self.topic = reads or broker.topic(f"shop.{name}", partitions)
         self.rejects = broker.topic(f"rejects.{name}") if rejects else None
         self.mappings = {table: self.write(f"{i}.yml", text) for i, (table, text) in enumerate((tables or {}).items())}
         entry = {"name": self.name, "brokers": broker.address, "topic": self.topic, "format": form,

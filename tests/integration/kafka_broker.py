@@ -58,9 +58,9 @@ class Mock:
 
 
 class Broker:
-    def __init__(self):
-        self.mock = None if REAL else Mock()
-        self.address = REAL or self.mock.call("cluster_bootstraps").decode()
+    def __init__(self, real=REAL):
+        self.mock = None if real else Mock()
+        self.address = real or self.mock.call("cluster_bootstraps").decode()
         self.suffix = f"-{secrets.token_hex(4)}" if REAL else ""  # keeps the topics and groups of runs apart
         self.settings = {"bootstrap.servers": self.address, "log_level": 0, "reconnect.backoff.max.ms": 200}
         self.producer = kafka.Producer({**self.settings, "compression.type": "lz4", "max.in.flight": 1,
