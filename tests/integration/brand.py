@@ -27,7 +27,9 @@ events:
   order:
     key: order_no
     fields: {order_no: text, amount: number}
-    lines: {qty: number}
+    lines: {qty: number, amount: number}
+    spread: paid
+    entries: true
     metrics: [count, sum(amount)]
     keep_days: 1100
     earn: [{counter: points, of: amount, rate: 1, from: 2020-01-01}]
@@ -42,7 +44,9 @@ ROLES = {"member": "id member", "tmall": "id tmall", "phone": "id phone", "birth
          "order_no": "field order_no", "amount": "field amount", "spend": "spend points", "time": "time",
          "updated": "updated", "growth": "balance growth"}
 REVENUE, LINES = "sum(order.amount, ever)", "count(order.line, ever)"
-FIELDS = f"identities, counters, pending(points), guide, {REVENUE}, {LINES}, consent(marketing.sms), history(step, 200)"
+PAID, ENTRIES = "sum(order.line.paid, 1100d)", "sum(order.entry.amount, 1100d)"
+FIELDS = (f"identities, counters, pending(points), guide, {REVENUE}, {LINES}, {PAID}, {ENTRIES}, "
+          "consent(marketing.sms), history(step, 200)")
 
 
 def vips(least_revenue):
@@ -58,6 +62,7 @@ def view_of(answer):
             "points": counters.get("points", 0) + (measures["pending(points)"] or 0),
             "bonus": counters.get("bonus", 0), "revenue": measures[REVENUE] or 0, "lines": measures[LINES],
             "consents": measures["consent(marketing.sms)"], "guide": answer.get("traits", {}).get("guide"),
+            "paid": measures[PAID] or 0, "entries": measures[ENTRIES] or 0,
             "steps": outcomes(answer["history"]["step"])}
 
 

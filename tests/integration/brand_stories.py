@@ -12,6 +12,7 @@ from datetime import date, datetime, time, timedelta
 import binlog
 from automating import GIFT, message
 from brand import UNDO_DAYS, vips
+from brand_shop import MEMBERS, Shop
 from harness import PATIENT
 from model_brand import AUTOMATIONS, Message, Refund, Step, Version
 from undoing import lines
@@ -31,7 +32,7 @@ class Stories:
         self.test, self.rng, self.cluster, self.model = test, rng, cluster, model
         self.numbers, self.seconds = itertools.count(1), itertools.count()
         self.sent = []  # the events that the brand's systems can send again
-        self.sales = {}
+        self.sales, self.shop = {}, Shop(cluster, self.moment)
         self.open_imports = {}  # those that a story will undo, and their last days
         self.reserved = set()  # identities that their own story merges, or needs later
         self.erased = {}  # One-IDs, and the identities
@@ -93,8 +94,8 @@ class Stories:
         return batch
 
     def order_event(self, version):
-        (who, when), version = self.sales[version.key], version._replace(has_line=True)
-        state = {"amount": version.amount, "lines": [{"qty": 1}]} if version.amount else {"void": True}
+        (who, when), version = self.sales[version.key], version._replace(lines=version.amount and (900,))
+        state = {"amount": version.amount, "lines": [{"qty": 1, "amount": 900}]} if version.amount else {"void": True}
         order = {"name": "order", "order_no": version.key, "updated": self.moment().isoformat(), **state}
         spend = {"spend": {"points": version.spend}} if version.spend else {}
         return self.event(who, ts=when.isoformat(), event=order, **spend), Message((who,), version=version)
@@ -104,6 +105,19 @@ class Stories:
         row = {**cells(who, *more_identities), "order_no": version.key, "amount": version.amount, "time": when,
                "updated": self.moment(), **({} if version.spend is None else {"spend": version.spend})}
         return row, Message((who, *more_identities), version=version)
+
+    def baskets(self, buyers):
+        """New orders of the web shop. Returns their numbers, and the messages."""
+        versions = [self.sale(who, None)._replace(lines=self.rng.sample(range(100, 600), 4)) for who in buyers]
+        return [v.key for v in versions], [m for v in versions for m in self.shop.sell(v, self.sales[v.key])]
+
+    def note_baskets(self, summary, keys):
+        versions = [Version(key, amount, None, items) for key in keys for amount, items in [self.shop.amounts(key)]]
+        return self.note_import(summary, [(None, Message((self.sales[v.key].who,), version=v)) for v in versions])
+
+    def shop_changes(self, keys, messages):
+        self.rng.shuffle(messages)
+        return self.note_baskets(self.shop.deliver(messages), keys)
 
     def member_row(self, ids):
         birth, balance = self.birth(), self.rng.randrange(1, 9000)
@@ -213,6 +227,41 @@ class Stories:
         summary = self.cluster.json("import", "-", "--envelope", "canal", "--table", "orders", "--map",
                                     self.cluster.mapping(ORDERS.columns), *PATIENT, data=lines(messages))
         yield from self.perhaps_undo(self.note_import(summary, pairs))
+
+    def web_shop(self):
+        """Orders come from two files and from two tables. Then items are deleted and amounts change."""
+        def of_unerased():
+            return [key for key in exported + streamed if any(m.version and m.version.key == key
+                                                              for m in self.model.journal)]
+
+        def repriced(keys):
+            return [m for key in keys for m in self.shop.reprice(key, self.rng.randrange(200, 1200))]
+
+        def shortened(keys):
+            return [m for key in keys for m in self.shop.drop_item(key)]
+
+        buyers, began = [person.who for person in self.some(6)], self.model.today
+        (exported, _), (streamed, messages) = self.baskets(buyers[:3]), self.baskets(buyers[3:])
+        self.note_baskets(self.shop.import_export(exported), exported)
+        self.shop_changes(streamed, messages)
+        yield
+        keys = of_unerased()  # after a week, an item waits for its order's next change
+        self.shop_changes(keys, shortened(keys) + repriced(keys * ((self.model.today - began).days >= 7)))
+        yield
+        keys = of_unerased()
+        self.shop_changes(keys, repriced(keys))
+        yield
+        keys = of_unerased()
+        yield from self.perhaps_undo(self.shop_changes(keys, shortened(keys) + repriced(keys)))
+
+    def shop_profile(self):
+        """The web shop corrects a birthday. Its row still names a guide who has left."""
+        (card, _), = self.join_reserved("member")
+        yield
+        row, birth = {**cells(card), "birth": date(1980, 1, 1), "guide": "left"}, self.birth()
+        summary = self.shop.deliver(self.shop.canal.update(MEMBERS, self.moment(), row, birth=birth), "members")
+        self.note_import(summary, [(row, Message((card,), birth=birth))])
+        yield
 
     def old_shop(self):
         """Its members and its orders are history. Two members have joined here meanwhile, and have their gift."""
@@ -335,7 +384,10 @@ class Stories:
         yield
 
     def erasure(self):
-        """One member asks for it. So do two whose imported phone and address were displaced, in either order."""
+        """One member asks for it. So do two whose imported phone and address were displaced, in either order.
+
+        The web shop's orders of these two are still held.
+        """
         self.erase(self.some(1, self.is_free)[0].identities)
         one = (*self.newcomer(), self.phone(), self.phone())
         other = [who.replace("card", "pass").replace("+86139", "+86138") for who in one]
@@ -343,6 +395,7 @@ class Stories:
             first, second = (f"email:box{next(self.numbers)}@example.com" for _ in range(2))
             later = [second, *phones]
             self.cluster.stream([message(card, phone), message(phone, first)])
+            self.shop.deliver(self.baskets([card])[1])
             self.cluster.stream([message(card, who) for who in order(later)], "--no-undo")
             self.erase([card, phone, first, *later])
         yield
@@ -398,4 +451,5 @@ class Stories:
     def all(self):
         return [self.shopping, self.refunds, self.evening_file, self.till_file, self.database, self.old_shop,
                 self.wrong_list, self.wrong_amount, self.wrong_merge, self.merge, self.desk, self.bad_row,
-                self.number_given_up, self.guides, self.erasure, self.wider_audience, self.flood]
+                self.number_given_up, self.guides, self.erasure, self.wider_audience, self.flood, self.web_shop,
+                self.shop_profile]

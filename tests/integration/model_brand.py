@@ -20,8 +20,8 @@ AUTOMATIONS = {
 }
 PERIODS = {"ever": "ever", "month": "%Y-%m", "day": "%Y-%m-%d"}
 
-# `amount` None: a void. `spend` None: it keeps that of the other versions. The line is always kept.
-Version = collections.namedtuple("Version", "key amount spend has_line", defaults=[False])
+# `amount` None: a void. `lines` are amounts. `spend` or `lines` None: it keeps those of the other versions.
+Version = collections.namedtuple("Version", "key amount spend lines", defaults=[None])
 Refund = collections.namedtuple("Refund", "key amount")
 Step = collections.namedtuple("Step", "automation name period outcome day adds ends")
 
@@ -77,14 +77,19 @@ class Person:
         """The standing ones, less their refunds."""
         newest = {v.key: v.amount for v in self.all("version")}
         spends = {v.key: v.spend for v in self.all("version") if v.spend is not None}
-        return [Version(key, amount - sum(r.amount for r in self.all("refund") if r.key == key), spends.get(key, 0))
+        lines = {v.key: v.lines for v in self.all("version") if v.lines is not None}
+        return [Version(key, amount - sum(r.amount for r in self.all("refund") if r.key == key), spends.get(key, 0),
+                        lines.get(key, ()))
                 for key, amount in newest.items() if amount is not None]
 
     def revenue(self):
         return sum(order.amount for order in self.orders())
 
     def lines(self):
-        return len({v.key for v in self.all("version") if v.has_line} & {order.key for order in self.orders()})
+        return sum(len(order.lines) for order in self.orders())
+
+    def paid_for_lines(self):
+        return sum(min(order.amount, sum(order.lines)) for order in self.orders())
 
     def steps(self):
         return self.records.values()
@@ -114,6 +119,7 @@ class Person:
     def view(self, today):
         return {"identities": self.identities, "points": self.points(), "bonus": self.bonus(today),
                 "revenue": self.revenue(), "lines": self.lines(), "consents": self.consents(), "guide": self.guide(),
+                "paid": self.paid_for_lines(), "entries": self.revenue(),
                 "steps": sorted((key_of(step), step.outcome) for step in self.steps())}
 
 
