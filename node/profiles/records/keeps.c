@@ -73,7 +73,7 @@ static void put_terms(struct buf *out, const struct version *from, struct bytes 
     struct earning_term t;
     struct record_counter c;
     for (struct reader terms = reader_of(from->terms); earning_term_next(&terms, &t);) {
-        if (only_of_lines && t.base != EARNING_OF_LINES)
+        if (only_of_lines && t.base != EARNING_OF_LINES && t.base != EARNING_OF_SHARES)
             continue;
         name_id counter = counter_at(from->counters, t.counter);
         t.counter = 0;
