@@ -61,7 +61,9 @@ static const char PLAIN_SALE_TEXT[] = "  sale: {fields: {amount: number, kind: e
 static const char SALE_TEXT[] =
     "  sale: {fields: {amount: number, kind: enum, no: text, note: text%s}, metrics: [count, "
     "sum(amount)], keep_days: %u, history_days: %u, key: no, lines: {sku: enum, kind: enum, qty: "
-    "number, amount: number}%s%s}\n";
+    "number, amount: number}%s%s%s}\n";
+static const char *const PAID_TEXTS[] = {"", ", spread: paid, entries: true",
+                                         ", spread: paid, carry: [kind]"};
 
 WRAP(uint32_t, members_common_rules, const struct members *m)
 {
@@ -92,7 +94,7 @@ WRAP(enum error_code, schema_version_open, uint32_t number, struct bytes text,
 static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool devices_bridge,
                                     uint32_t history_days)
 {
-    char nodes[64 * NODES_MAX] = "", sale[sizeof SALE_TEXT + REWARDS_TEXT_MAX + 80] = "";
+    char nodes[64 * NODES_MAX] = "", sale[sizeof SALE_TEXT + REWARDS_TEXT_MAX + 120] = "";
     char traits[sizeof PROGRAMME_TEXT + 30] = "", rules[REWARDS_TEXT_MAX] = "";
     char text[sizeof FILE_TEXT + sizeof nodes + sizeof traits + sizeof sale + 100];
     char days[32] = "";
@@ -114,7 +116,8 @@ static struct cluster_config *parse(const struct plan *p, uint32_t phones, bool 
     if (p->has_sales && history_days)
         snprintf(sale, sizeof sale, SALE_TEXT, p->has_programme ? ", shipping: money" : "",
                  SALE_KEEP_DAYS, history_days,
-                 p->has_programme ? ", charges: [shipping], earn: " : "", rules);
+                 p->has_programme ? ", charges: [shipping], earn: " : "", rules,
+                 p->first_rules >= RULES_PAID ? PAID_TEXTS[(history_days + p->n_shards) % 3] : "");
     else if (p->has_sales)
         snprintf(sale, sizeof sale, PLAIN_SALE_TEXT, SALE_KEEP_DAYS);
     snprintf(text, sizeof text, FILE_TEXT, p->n_shards, p->n_replicas, nodes, phones,
