@@ -205,7 +205,7 @@ static decimal_t *new_shares(const struct earning_basis *b, const struct record_
                              size_t n)
 {
     decimal_t *shares = zalloc_or_abort((n + 1) * sizeof *shares);
-    shares_spread(b->fields, b->charges, lines, n, shares);
+    shares_spread(b->fields, b->charges, lines, b->used ? b->used->weights : NULL, n, shares);
     return shares;
 }
 

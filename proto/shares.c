@@ -51,13 +51,13 @@ static decimal_t positive_part(wide_t n)
 }
 
 void shares_spread(struct record_values fields, uint32_t charges, const struct record_values *lines,
-                   size_t n, decimal_t *out)
+                   const decimal_t *weights, size_t n, decimal_t *out)
 {
     name_id id = name_id_of(NAME_FIELD, bytes_of_str("amount"));
     const struct record_value *total = record_values_find(fields, id);
     for (size_t i = 0; i < n; i++) {
         const struct record_value *own = record_values_find(lines[i], id);
-        out[i] = own && own->type == FIELD_NUMBER ? own->number : 0;
+        out[i] = weights ? weights[i] : own && own->type == FIELD_NUMBER ? own->number : 0;
     }
     if (!total || total->type != FIELD_NUMBER)
         return;
@@ -73,4 +73,37 @@ void shares_spread(struct record_values fields, uint32_t charges, const struct r
         lower_to(goods, listed, out, n);
     for (size_t i = 0; i < n; i++)
         out[i] *= sign;
+}
+
+/* The discount that went with the money that was paid back for a line. */
+static decimal_t discount_of(const struct shares_refunded *r, const decimal_t *amounts, size_t i)
+{
+    wide_t discount = (wide_t)r->repaid[i] * (r->listed - r->goods) / r->goods;
+    return discount < amounts[i] ? (decimal_t)discount : amounts[i];
+}
+
+/* A refund may name a line's price or what was paid for it. In the second case the line's amount
+ * keeps the discount, so the lines exceed what the order's money buys. That excess is taken off. */
+void shares_weigh(const struct shares_refunded *r, decimal_t *amounts, size_t n)
+{
+    assert(r->goods > 0 && r->goods < r->listed);
+    wide_t left = 0, discounts = 0;
+    for (size_t i = 0; i < n; i++) {
+        left += amounts[i];
+        discounts += discount_of(r, amounts, i);
+    }
+    decimal_t excess = positive_part(left - (wide_t)r->goods_left * r->listed / r->goods);
+    for (size_t i = 0; i < n; i++) {
+        decimal_t off = discount_of(r, amounts, i);
+        off = excess < discounts ? (decimal_t)((wide_t)off * excess / discounts) : off;
+        amounts[i] -= off;
+        left -= off;
+    }
+    for (size_t i = 0; i < n; i++) { /* the shop has rounded the share that it paid back */
+        if (r->repaid[i] > 0 && (wide_t)amounts[i] * r->goods / r->listed < CENT &&
+            left - amounts[i] >= r->goods_left) {
+            left -= amounts[i];
+            amounts[i] = 0;
+        }
+    }
 }

@@ -134,10 +134,12 @@ static void note_discounts(struct gather *g, const struct report *r)
     const struct schema_event *e = r->of->events.event;
     const struct schema_field *paid = schema_spread_field(e);
     const struct bytes amount = bytes_of_str("amount");
+    if (!paid) /* the shop may send it */
+        paid = schema_field_by_name(e, bytes_of_str("paid"));
     if (!e->parent || e->reversal || !schema_field_by_name(e - 1, amount) ||
         !has_total(r, schema_field_by_name(e, amount)) || has_total(r, paid))
         return;
-    if (paid)
+    if (paid && paid->type == FIELD_NUMBER)
         note(g, "%s.amount is before the order's discount; the field '%s' has what was paid",
              e->name, paid->name);
     else

@@ -8,6 +8,7 @@ from pathlib import Path
 import browser
 from harness import PATIENT, ClusterTest, SharedClusterTest
 from test_activity import zone_at_noon
+from test_restore import ArchiveCase
 
 ZONE, NOW = zone_at_noon()
 PLAIN = """
@@ -33,7 +34,7 @@ SOLD = str((NOW.date() - datetime.timedelta(70)).replace(day=1))
 RETURNED = str(NOW.date().replace(day=1))
 BY_MONTH = "order.entry.shop, month_of(order.entry.day)"
 MONTHS = [["north", SOLD, 1000], ["north", RETURNED, -400]]
-BLIND = "blind-key-0123456789abcdef"
+BLIND, NORTH = "blind-key-0123456789abcdef", "north-key-0123456789abcdef"
 
 
 def order(member, amount, lines=None, ts=None, **fields):
@@ -59,7 +60,8 @@ def rows(*question):
 
 class PaidTest(SharedClusterTest):
     options = {"nodes": 1, "shards": 2, "gateways": 1, "timezone": ZONE, "schema": PLAIN + KEYS + EARN,
-               "sources": {"blind": (BLIND, "read", None, "mask: [order]")}}
+               "sources": {"blind": (BLIND, "read", None, "mask: [order]"),
+                           "north": (NORTH, "read", None, "scope: 'store = north'")}}
 
     def value(self, member, measure):
         value, = self.cluster.json("get", f"member:{member}", "--fields", f"({measure})")["measures"].values()
@@ -125,6 +127,38 @@ class PaidTest(SharedClusterTest):
             answer = self.cluster.http("POST", "/v1/segments/count", {"expr": expr}, key=BLIND)
             self.assertEqual(answer.status, status)
 
+    def test_a_scope_has_the_entries_of_its_people_in_all_shops(self):
+        self.cluster.events([*sale_and_refund("g1"), *sale_and_refund("g2"),
+                             {**order("g1", 70, ts=SOLD, order_no="away", shop="south"), "traits": {"store": "north"}}])
+        answer = self.cluster.http("POST", "/v1/segments/report", {
+            "expr": "true", "of": "order.entry", "by": BY_MONTH, "measure": "sum(order.entry.amount)"}, key=NORTH)
+        self.assertEqual(sorted(answer.json["rows"]), [*MONTHS, ["south", SOLD, 70]])
+
+    def test_a_tables_refunded_lines_lose_what_was_paid_back(self):
+        c = self.cluster
+        table, mapping = Path(c.folder, "h.csv"), Path(c.folder, "h.yml")
+        table.write_text("who,key,sum,sku,worth,off,back\nh1,h1,450,food,220,20,20\nh1,h1,450,toys,200,,150\n"
+                         "h1,h1,450,cup,200,,\n", encoding="utf-8")
+        mapping.write_text("event: order\ncolumns: {who: id member, key: field order_no, sum: field amount, "
+                           "sku: line sku, worth: line amount, 'off': line_discount, back: line_refunded}\n",
+                           encoding="utf-8")
+        c.ctl("import", str(table), "--map", str(mapping), *PATIENT)
+        measures = ("points", "sum(order.line.paid where sku = cup)", "sum(order.entry.amount where kind = refund)")
+        self.assertEqual([self.value("h1", measure) for measure in measures], [130, 150, -170])
+
+
+class RestoreTest(ArchiveCase):
+    def test_shares_and_entries_come_back(self):
+        c = self.new_cluster(nodes=1, shards=1, timezone=ZONE, schema=PLAIN + KEYS).start()
+        c.events(sale_and_refund("m1"))
+        self.backup(c, "run")
+        c.events([order("m1", 100, refund="lost")])
+        c.terminate("router-1", "node-1")
+        self.restore(c)
+        c.start()
+        self.assertEqual(rows(c, "true", "order.entry.amount", BY_MONTH), MONTHS)
+        self.assertEqual(rows(c, "true", "order.line.paid", "order.line.guide"), [["li", 600]])
+
 
 class StoredOrdersTest(ClusterTest):
     options = {"nodes": 1, "shards": 2, "timezone": ZONE, "schema": PLAIN}
@@ -138,6 +172,12 @@ class StoredOrdersTest(ClusterTest):
         self.assertEqual(rows(self.cluster, "true", "order.entry.amount", BY_MONTH),
                          [[shop, month, n * amount] for shop, month, amount in MONTHS])
         self.assertEqual(rows(self.cluster, "true", "order.line.paid", "order.line.guide"), [["li", n * 600]])
+
+    def test_the_note_names_a_paid_that_the_shop_sends(self):
+        self.text = Path(self.cluster.file).read_text(encoding="utf-8")
+        self.apply("  sale: {fields: {amount: money}, lines: {amount: money, paid: money}, metrics: [count], "
+                   "keep_days: 400}\n")
+        self.assertIn("the field 'paid'", report(self.cluster, "true", "sale.line.amount", "store")["notes"][0])
 
     def test_the_keys_cover_stored_orders(self):
         c = self.cluster

@@ -40,7 +40,7 @@ struct derived derived_of(const struct schema *schema, const struct standing *s,
     if (s->n_lines == 0 || !line || !schema_spread_field(line))
         return d;
     decimal_t *shares = arena_must(arena, s->n_lines * sizeof *shares);
-    shares_spread(s->fields, charges_of(s, d.sent), s->lines, s->n_lines, shares);
+    shares_spread(s->fields, charges_of(s, d.sent), s->lines, s->weights, s->n_lines, shares);
     d.shares = shares;
     return d;
 }
@@ -138,12 +138,17 @@ void derived_emit(struct machine *m, one_id member, const struct standing *s, in
 
 /* --- changes --- */
 
+static struct bytes weights_of(const struct standing *s)
+{
+    return bytes_of(s->weights, s->weights ? s->n_lines * sizeof *s->weights : 0);
+}
+
 bool derived_is_same(struct machine *m, const struct standing *a, const struct standing *b)
 {
     if (!a->best || !b->best) /* one has no rows, so neither has */
         return true;
     return bytes_equal(a->best->v.fields, b->best->v.fields) &&
-           a->best->v.charges == b->best->v.charges &&
+           bytes_equal(weights_of(a), weights_of(b)) && a->best->v.charges == b->best->v.charges &&
            order_entries_are_equal(order_entries_of(a, &m->scratch),
                                    order_entries_of(b, &m->scratch));
 }

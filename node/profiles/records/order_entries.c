@@ -35,8 +35,7 @@ static int by_time(const void *x, const void *y)
     return (a->version > b->version) - (a->version < b->version); /* as in their sheet */
 }
 
-/* `last` NULL: as it was sold. Refunds from before RULES_PROGRAMME have no day, and always count.
- */
+/* `last` NULL: as it was sold. Refunds from before RULES_PROGRAMME always count. */
 static decimal_t amount_after(const struct standing *s, const struct standing_refund *last,
                               struct arena *arena)
 {

@@ -3,6 +3,8 @@
 #include "refunds.h"
 #include "record.h"
 
+#include <proto/shares.h>
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -15,9 +17,10 @@ struct refunding {
     decimal_t gross, goods; /* its amount before any refund, and that less its charges */
     /* The amounts of all its lines, and of what refunds without an amount have taken of them. */
     wide_t listed, returned;
-    size_t unmatched; /* refunded lines that have matched none */
-    bool *is_gone;    /* by line */
-    size_t *found;    /* room for find_lines: twice the lines */
+    size_t unmatched;  /* refunded lines that have matched none */
+    bool *is_gone;     /* by line */
+    decimal_t *repaid; /* see proto/shares.h; NULL during exchanges, and without a discount */
+    size_t *found;     /* room for find_lines: twice the lines */
     /* By counter: what refunds have named (-1: nothing), and the goods that the others took. */
     wide_t *named, *unnamed;
 };
@@ -169,6 +172,8 @@ static wide_t refund_line(struct refunding *r, struct record_values back)
         decimal_t left = amount && !is_whole ? amount->number : 0;
         r->is_gone[i] = r->is_gone[i] || (had > 0 && left == 0);
         r->returned += named || had <= 0 ? 0 : had - left;
+        if (r->repaid && named && had > 0)
+            r->repaid[i] += had - left;
     }
     return worth;
 }
@@ -200,6 +205,28 @@ static void take_stock(struct refunding *r)
         decimal_t amount = r->is_gone[i] ? 0 : amount_in(r, r->order->lines[i]);
         r->listed += amount > 0 ? amount : 0;
     }
+}
+
+/* Gives the order the weights of the lines that are left, in the schema's currency. Returns those
+ * of all lines. */
+static const decimal_t *weigh_lines(const struct refunding *r, struct arena *arena)
+{
+    struct standing *s = r->order;
+    struct shares_refunded refunded = {r->goods, (decimal_t)r->listed, goods_left(r), r->repaid};
+    decimal_t *all = arena_must(arena, 2 * s->n_lines * sizeof *all);
+    for (size_t i = 0; i < s->n_lines; i++) {
+        decimal_t amount = r->is_gone[i] ? 0 : amount_in(r, s->lines[i]);
+        all[i] = amount > 0 ? amount : 0;
+    }
+    shares_weigh(&refunded, all, s->n_lines);
+    s->weights = all + s->n_lines;
+    for (size_t i = 0, n = 0; i < s->n_lines; i++) {
+        if (s->best->v.currency.len > 0)
+            all[i] = record_share(all[i], s->best->v.rate, DECIMAL_ONE);
+        if (!r->is_gone[i])
+            s->weights[n++] = all[i];
+    }
+    return all;
 }
 
 /* Returns all lines in their places. */
@@ -471,6 +498,8 @@ struct refunds_result refunds_apply(struct standing *s, struct arena *arena)
     struct refunding r = begin(s, exchanged, arena);
     wide_t repaid = exchange_all(&r, backs);
     take_stock(&r);
+    if (s->best && r.goods > 0 && r.goods < r.listed && r.listed <= INT64_MAX)
+        r.repaid = zeroes(arena, s->n_lines * sizeof *r.repaid);
     out.is_whole = repaid > 0 && r.gross <= 0;
     for (size_t i = 0; i < s->n_refunds; i++) {
         if (!s->refunds[i].version->is_exchange && refund_one(&r, &s->refunds[i], &backs[i]))
@@ -479,6 +508,7 @@ struct refunds_result refunds_apply(struct standing *s, struct arena *arena)
     deal_taken(s, repaid + r.gross - amount_in(&r, s->fields), arena);
     lower_counters(&r);
     out.n_lines = s->n_lines;
+    out.weights = r.repaid ? weigh_lines(&r, arena) : NULL;
     out.lines = drop_gone_lines(&r, arena);
     out.named = r.named;
     out.has_no_goods = r.bought > 0 && goods_left(&r) == 0;

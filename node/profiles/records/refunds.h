@@ -12,7 +12,8 @@ struct refunds_result {
      * their values with the standing's lines. */
     const struct record_values *lines;
     size_t n_lines, n_own_lines;
-    const wide_t *named; /* by counter: the points that refunds have named; -1: none has */
+    const decimal_t *weights; /* of `lines`, as in a standing */
+    const wide_t *named;      /* by counter: the points that refunds have named; -1: none has */
 };
 
 /* Changes `s`, whose money is in its own currency, and sets the amounts of its refunds. */

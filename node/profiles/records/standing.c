@@ -37,6 +37,7 @@ void standing_read(const struct version *v, struct arena *arena, struct standing
     struct record_counter c;
     out->fields = take_values(&fields, arena);
     out->n_lines = 0;
+    out->weights = NULL;
     if (v->lines.len > 0)
         read_lines(v->lines, arena, out);
     out->n_counters = 0;
@@ -128,7 +129,8 @@ static bool find_counter(const struct version *v, name_id id, bool is_earned, si
 static int64_t earned_on_rest(const struct standing *s, const struct refunds_result *left,
                               size_t counter)
 {
-    struct earning_used used = {.lines = left->lines, .n_lines = left->n_lines};
+    struct earning_used used = {
+        .lines = left->lines, .n_lines = left->n_lines, .weights = left->weights};
     struct earning_basis b = basis_of(s);
     if (left->has_no_goods)
         return 0;

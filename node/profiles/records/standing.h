@@ -45,6 +45,7 @@ struct standing {
     name_id line_event;
     struct record_values *lines;
     size_t n_lines;
+    decimal_t *weights; /* of the lines (proto/shares.h); NULL: their amounts */
     struct record_counter *counters;
     size_t n_counters;
     struct standing_refund *refunds; /* that are not withdrawn, by their ids */

@@ -65,7 +65,8 @@ struct earning_used {
     /* The lines of the order and of all its exchanges. Those of each basis lie within them. */
     const struct record_values *lines;
     size_t n_lines;
-    decimal_t *shares; /* of these lines, once a term has needed them; the caller frees it */
+    const decimal_t *weights; /* see proto/shares.h */
+    decimal_t *shares;        /* of these lines, once a term has needed them; the caller frees it */
 };
 
 /* The values that terms apply to. Money is in the schema's currency. */

@@ -7,8 +7,17 @@
 #include <proto/records.h>
 
 /* Sets a share for each of the `n` lines, between 0 and its `amount`. The shares add up to the
- * goods, unless the lines are worth less. `charges` is as in struct version. */
+ * goods, unless the lines are worth less. `charges` is as in struct version. The shares go by
+ * `weights`, or by the lines' amounts if that is NULL. */
 void shares_spread(struct record_values fields, uint32_t charges, const struct record_values *lines,
-                   size_t n, decimal_t *out);
+                   const decimal_t *weights, size_t n, decimal_t *out);
+
+struct shares_refunded {
+    decimal_t goods, listed; /* before refunds; 0 < goods < listed */
+    decimal_t goods_left;
+    const decimal_t *repaid; /* by line: the amounts that refunds have named and taken from it */
+};
+/* Turns the amounts that refunds have left of `n` lines, none negative, into their weights. */
+void shares_weigh(const struct shares_refunded *r, decimal_t *amounts, size_t n);
 
 #endif

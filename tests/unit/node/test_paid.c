@@ -111,7 +111,7 @@ static void test_shares_add_up_and_never_exceed_a_line(void **state)
             lines[i] = (struct record_values){&amounts[i], 1};
             listed += amounts[i].number;
         }
-        shares_spread((struct record_values){&total, 1}, 0, lines, n, shares);
+        shares_spread((struct record_values){&total, 1}, 0, lines, NULL, n, shares);
         wide_t goods = listed < total.number ? listed : total.number;
         for (size_t i = 0; i < n && listed > 0; i++) {
             wide_t off = shares[i] - amounts[i].number * goods / listed;
@@ -135,6 +135,49 @@ static void test_shares_follow_refunds_and_exchanges(void **state)
     SEND("1 | no=A refund=R | sku=F");
     assert_paid("N", "200");
     assert_int_equal(balance(w, 1), 200);
+    world_check(w);
+}
+
+static void test_a_refunded_line_leaves_the_other_shares(void **state)
+{
+    static const struct {
+        const char *refund;
+        int food;
+    } CASES[] = {{"| sku=F amount=150", 0},
+                 {"amount=162 shipping=12 | sku=F amount=150", 0},
+                 {"amount=150 | sku=F amount=200", 0},
+                 {"| sku=F amount=20", 130},
+                 {"| sku=F qty=1", 75},
+                 {"| sku=F qty=1 amount=75", 75},
+                 {"amount=75 | sku=F qty=1 amount=100", 75}};
+    struct world *w = *state;
+    SEND("1 | no=A amount=312 shipping=12 " FOOD TOBACCO);
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        SEND("1 | no=A refund=R updated=%zu %s", i + 1, CASES[i].refund);
+        assert_paid("T", "150");
+        assert_int_equal(balance(w, 1), CASES[i].food);
+        world_check(w);
+    }
+    SEND("1 | no=B amount=100 currency=USD | sku=X amount=50 | sku=Y amount=50 | sku=Z amount=50");
+    SEND("1 | no=B refund=R | sku=X amount=33.33");
+    assert_paid("X", "0");
+    assert_one("sum(order.line.paid) + 12 = sum(order.amount)");
+}
+
+static void test_late_and_kept_lines_earn(void **state)
+{
+    struct world *w = *state;
+    SEND("1 ago=20 | no=A amount=300 updated=1");
+    assert_told(false, "1 ago=20 | no=A amount=300 updated=2 | sku=F amount=200");
+    assert_int_equal(balance(w, 1), 200);
+    assert_told(false,
+                "1 ago=20 | no=A amount=300 updated=3 | sku=F amount=200 | sku=T amount=200");
+    assert_int_equal(balance(w, 1), 150);
+    assert_told(false, "1 keeps=%d | no=A amount=300 a=sent updated=4", EVENT_KEEPS_LINES);
+    assert_int_equal(balance(w, 1), 150);
+    assert_told(true, "1 keeps=%d | no=A amount=200 updated=5", EVENT_KEEPS_LINES);
+    assert_int_equal(balance(w, 1), 100);
+    assert_paid("F", "100");
     world_check(w);
 }
 
@@ -233,6 +276,7 @@ static void draw_message(struct world *w, struct rng *rng, unsigned i, char *out
                                              {"refund", "| sku=F qty=1"},
                                              {"refund", "| sku=F"},
                                              {"refund", "| sku=T"},
+                                             {"refund", "| sku=T amount=70"},
                                              {"refund", ""},
                                              {"exchange", "| sku=T qty=-1 | sku=N amount=260"},
                                              {"exchange", "| sku=F qty=-1 | sku=T amount=20"}};
@@ -341,6 +385,8 @@ int main(void)
         cmocka_unit_test_teardown(test_the_keys_wait_for_their_rules, world_teardown),
         cmocka_unit_test(test_shares_add_up_and_never_exceed_a_line),
         TEST(test_shares_follow_refunds_and_exchanges),
+        TEST(test_a_refunded_line_leaves_the_other_shares),
+        TEST(test_late_and_kept_lines_earn),
         TEST(test_coupons_return_receipts_and_currencies),
         TEST(test_orders_without_a_key_are_covered),
         TEST(test_a_void_order_follows_its_shop_and_day),
