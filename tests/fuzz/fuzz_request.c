@@ -8,6 +8,7 @@
 #include <proto/graph.h>
 #include <proto/history.h>
 #include <proto/request.h>
+#include <proto/row_hold.h>
 
 #include <stdlib.h>
 
@@ -17,6 +18,30 @@ static void again(bool same)
 {
     if (!same)
         abort();
+}
+
+/* A shard stops if it cannot read a hold that it has stored. All puts go to one hold. */
+static void try_row_holds(struct bytes change)
+{
+    struct arena arena;
+    struct error err;
+    arena_init(&arena, 0);
+    const Oneid__V1__RowHoldPuts *in =
+        generated_unpack(&oneid__v1__row_hold_puts__descriptor, change, &arena, &err);
+    Oneid__V1__RowHold *h = row_hold_decode(bytes_of(NULL, 0), &arena);
+    for (size_t i = 0; in && i < in->n_puts && i < ROW_HOLD_PUTS_MAX; i++) {
+        const Oneid__V1__RowHoldPut *put =
+            row_hold_decode_put(bytes_of_binary(in->puts[i]), &arena);
+        uint64_t revision = h->revision, time_ms = row_hold_time_ms(h);
+        struct buf stored = {0};
+        if (!put || row_hold_merge(h, put, MSEC_PER_DAY, &arena) == ROW_HOLD(FULL))
+            break;
+        generated_pack(&h->base, &stored);
+        h = row_hold_decode(buf_bytes(&stored), &arena);
+        again(h && h->revision >= revision && row_hold_time_ms(h) >= time_ms);
+        buf_free(&stored);
+    }
+    arena_close(&arena);
 }
 
 static void try_requests(const struct envelope *e, struct arena *arena)
@@ -31,6 +56,8 @@ static void try_requests(const struct envelope *e, struct arena *arena)
         return;
     for (size_t i = 0; i < n; i++) {
         (void)request_check(&r[i], &err);
+        if (r[i].type == REQUEST_ROW_HOLDS)
+            try_row_holds(r[i].change);
         request_encode(&r[i], &one);
     }
     code = request_decode(buf_bytes(&one), (uint32_t)n, arena, &d, &m, NULL);

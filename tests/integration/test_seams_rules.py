@@ -1,4 +1,4 @@
-"""Today's programs on the folder of release 0.4, before and after the switch to rules 20."""
+"""Today's programs on the folder of release 0.4, before and after the switch to the newest rules."""
 import json
 import pathlib
 import sys
@@ -22,7 +22,7 @@ BALANCES = "columns: {会员号: id member, 积分: balance points}\n"
 ORDER = {"name": "order", "order_no": "A1", "amount": 200}
 # The points that each new input leaves its member with.
 POINTS = {"backfill": 70, "added": 70, "withheld": 70, "spend": -30, "keeps": 0, "lines-backfill": 5, "lines-paid": -5,
-          "paid": -5, "event-keeps": 0, "http-paid": -5, "up-backfill": 70, "up-added": 70, "up-spend": -30}
+          "paid": -5, "event-keeps": 0, "http-paid": -5, "up-backfill": 70, "up-added": 70, "up-spend": -30, "held": 0}
 
 
 def orders(member, more=""):
@@ -111,6 +111,16 @@ class SwitchTest(unittest.TestCase):
         yield "passive", self.apply("  view:\n", "    passive: true\n")
         yield "first", self.apply("    earn:\n", "      - {counter: gifts, gives: 5, first: true, from: 2026-01-01}\n")
 
+    def inputs_of_rules_21(self):
+        """Likewise."""
+        file, map_file = self.cluster.path / "changes.jsonl", self.cluster.path / "hold.yml"
+        row = {"会员号": "held", "订单号": "A1", "实付金额": "200", "支付时间": AT}
+        file.write_text(json.dumps({"database": "shop", "table": "orders", "type": "INSERT", "data": [row]}) + "\n")
+        map_file.write_text(ORDERS + "hold: shop\n")
+        yield "hold", self.ctl("import", str(file), "--envelope", "canal", "--table", "orders", "--map", str(map_file))
+        for name, value in (("spread", "paid"), ("carry", "[shop]"), ("entries", "true")):
+            yield name, self.apply("    key: order_no\n", f"    {name}: {value}\n")
+
     def points(self, member):
         """None: there is no such member."""
         out = self.cluster.ctl("get", f"member:{member}", "--json", *PATIENT, check=False)
@@ -147,6 +157,10 @@ class SwitchTest(unittest.TestCase):
             with self.subTest(name, rules=19):
                 self.assertFalse(is_taken, told)
                 self.assertRegex(told, f"{name}.*{REFUSAL}")
+        for name, (is_taken, told) in self.inputs_of_rules_21():
+            with self.subTest(name, rules=19):
+                self.assertFalse(is_taken, told)
+                self.assertRegex(told, f"{name}.*{REFUSAL.replace('20', '21')}")
         self.assertEqual([member for member in POINTS if self.points(member) is not None], [])
         self.assertEqual(self.load_old_files(), [0, 0, 0])
         self.assertEqual(self.do_plain_work("earlier"), 80)
@@ -156,8 +170,8 @@ class SwitchTest(unittest.TestCase):
 
         c.ctl("upgrade", "--yes", *PATIENT)
         self.assertEqual(self.do_plain_work("later"), 20)
-        for name, (is_taken, told) in self.new_inputs():
-            with self.subTest(name, rules=20):
+        for name, (is_taken, told) in (*self.new_inputs(), *self.inputs_of_rules_21()):
+            with self.subTest(name, rules=21):
                 self.assertTrue(is_taken, told)
         self.assertEqual({member: self.points(member) for member in POINTS}, POINTS)
         self.assertEqual(self.load_old_files(), [1, 1, 1])

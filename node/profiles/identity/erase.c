@@ -261,12 +261,12 @@ static void forget_former(struct machine *m, const struct notice *n, struct iden
     if (n->cause != CAUSE_ERASED || !former_parse(former, &freed, &key))
         return;
     refused_forget(m, key.digest);
-    row_holds_forget(m, key.digest, false);
+    msec_t freed_at = ONE_ID_EPOCH_MS + (msec_t)one_id_lamport(freed);
+    row_holds_forget(m, key.digest, freed_at);
     if (machine_rules(m) >= RULES_WITHDRAWALS) /* a row for undos may name the former itself */
         refused_forget(m, identity_digest(former));
     if (!barrier_get_by_key(m, key, &b))
         return;
-    msec_t freed_at = ONE_ID_EPOCH_MS + (msec_t)one_id_lamport(freed);
     if (b.messages == freed)
         b.owner = n->number;
     if (b.until < freed_at || b.messages == freed)
@@ -287,7 +287,7 @@ static void forget(struct machine *m, const struct notice *n, const struct recor
     if (n->cause != CAUSE_ERASED)
         return;
     refused_forget(m, identity_digest(id->id));
-    row_holds_forget(m, identity_digest(id->id), true);
+    row_holds_forget(m, identity_digest(id->id), n->until);
 }
 
 void erase_forget(struct machine *m, const struct command *c, struct arena *arena,

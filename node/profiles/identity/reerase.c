@@ -178,7 +178,7 @@ void reerase_bar(struct machine *m, const struct command *c, struct arena *arena
         bar(m, in, in->identities[i], &joined);
     for (size_t i = 0; i < in->n_forgotten; i++) {
         refused_forget(m, in->forgotten[i]);
-        row_holds_forget(m, in->forgotten[i], false);
+        row_holds_forget(m, in->forgotten[i], in->until);
     }
     erase_mark_files(m);
     *out = (struct reply){.status = REPLY_OK};

@@ -91,14 +91,30 @@ static struct number_set buyers_of(struct machine *m, const Oneid__V1__RowHold *
     return all;
 }
 
-/* A listing walks all memtables. This count spares it to the erases of other people. */
-static uint64_t count_entries(struct machine *m, uint64_t digest)
+/* A missing row is 0. */
+static uint64_t number_at(struct machine *m, char kind, uint64_t digest)
 {
     struct bytes value;
-    if (!store_get(m->o.store, key_of_number(m, 'c', digest), &value))
+    if (!store_get(m->o.store, key_of_number(m, kind, digest), &value))
         return 0;
     struct reader r = reader_of(value);
     return reader_varint(&r);
+}
+
+static void put_number(struct machine *m, char kind, uint64_t digest, uint64_t number)
+{
+    buf_reset(&m->row);
+    buf_put_varint(&m->row, number);
+    if (number > 0)
+        store_put(m->o.store, key_of_number(m, kind, digest), buf_bytes(&m->row));
+    else
+        store_del(m->o.store, key_of_number(m, kind, digest));
+}
+
+/* A listing walks all memtables. With this count, only the erase of a buyer needs one. */
+static uint64_t count_entries(struct machine *m, uint64_t digest)
+{
+    return number_at(m, 'c', digest);
 }
 
 static void set_entry(struct machine *m, uint64_t digest, struct hold_name name, bool is_present)
@@ -108,13 +124,7 @@ static void set_entry(struct machine *m, uint64_t digest, struct hold_name name,
         store_put(m->o.store, key_under(m, 'e', digest, name), bytes_of("", 0));
     else
         store_del(m->o.store, key_under(m, 'e', digest, name));
-    if (!is_present && n <= 1) {
-        store_del(m->o.store, key_of_number(m, 'c', digest));
-        return;
-    }
-    buf_reset(&m->row);
-    buf_put_varint(&m->row, is_present ? n + 1 : n - 1);
-    store_put(m->o.store, key_of_number(m, 'c', digest), buf_bytes(&m->row));
+    put_number(m, 'c', digest, is_present ? n + 1 : n - (n > 0));
 }
 
 static void update_index(struct machine *m, struct loaded_hold *l)
@@ -129,6 +139,20 @@ static void update_index(struct machine *m, struct loaded_hold *l)
             set_entry(m, now.items[i], l->name, true);
     }
     l->buyers = now;
+}
+
+/* --- the times of erases --- */
+
+/* 0: none is known. */
+static uint64_t erased_ms(struct machine *m, uint64_t digest)
+{
+    return number_at(m, 'E', digest);
+}
+
+static void note_erase(struct machine *m, uint64_t digest, uint64_t ms)
+{
+    if (ms > erased_ms(m, digest))
+        put_number(m, 'E', digest, ms);
 }
 
 /* --- holds --- */
@@ -323,15 +347,31 @@ static bool drop_undone(const struct machine *m, Oneid__V1__RowHold *h)
     return has_dropped;
 }
 
-/* The log then has an erased person's cells again. */
-static bool repeats_erased(const Oneid__V1__RowHold *h, const Oneid__V1__RowHoldPut *put)
+/* Such a row makes no version, so no refusal would tell its sender of an erase. */
+static bool is_outdated(const Oneid__V1__RowHold *h, const Oneid__V1__HeldRow *row)
 {
-    const Oneid__V1__HeldRow *order = row_hold_order(h);
-    for (size_t i = 0; order && order->state == HELD(ERASED) && i < put->n_rows; i++) {
-        if (put->rows[i]->n_buyers > 0)
+    for (size_t i = row_hold_count_orders(h); i-- > 0;) {
+        if (row_hold_compare_ranks(h->rows[i], row) > 0 &&
+            (h->rows[i]->state != HELD(DELETED) || h->rows[i]->table == row->table))
             return true;
     }
-    return put->erased_revision != 0;
+    return false;
+}
+
+/* Drops the cells of an arriving row if they name an erased person. True: it has. */
+static bool drop_erased(struct machine *m, const Oneid__V1__RowHold *h, Oneid__V1__HeldRow *row)
+{
+    if (row->n_buyers == 0)
+        return false;
+    const Oneid__V1__HeldRow *order = row_hold_order(h);
+    if (order && order->state == HELD(ERASED) && row_hold_compare_ranks(row, order) <= 0)
+        row_hold_drop_cells(row, row->record == order->record ? HELD(ERASED) : HELD(EXPIRED));
+    for (size_t i = 0; i < row->n_buyers; i++) {
+        uint64_t ms = erased_ms(m, row->buyers[i]);
+        if (ms && (row->time_ms <= ms || is_outdated(h, row)))
+            row_hold_drop_cells(row, i == 0 && row->time_ms <= ms ? HELD(ERASED) : HELD(EXPIRED));
+    }
+    return row->n_buyers == 0;
 }
 
 static void apply_put(struct machine *m, const Oneid__V1__RowHoldPut *put,
@@ -346,7 +386,10 @@ static void apply_put(struct machine *m, const Oneid__V1__RowHoldPut *put,
     bool has_dropped = drop_undone(m, h);
     if (put->erased_revision >= h->void_revision)
         has_dropped |= drop_order_cells(h, HELD(ERASED));
-    if (repeats_erased(h, put))
+    bool log_names_erased = put->erased_revision != 0;
+    for (size_t i = 0; i < put->n_rows; i++)
+        log_names_erased |= drop_erased(m, h, put->rows[i]);
+    if (log_names_erased)
         erase_mark_files(m);
     out->outcome = row_hold_merge(h, put, m->clock, &m->scratch);
     if (out->outcome != ROW_HOLD(FULL) && (has_dropped || h->revision != revision)) {
@@ -408,8 +451,8 @@ void row_holds_put(struct machine *m, const struct command *c, struct arena *are
 
 /* --- erases --- */
 
-/* An order that has the identity only as a weaker one may be somebody else's. */
-static void forget_in(struct machine *m, struct hold_name name, uint64_t digest, bool is_own)
+/* A later change, or an order with the identity as a weaker one, may be somebody else's. */
+static void forget_in(struct machine *m, struct hold_name name, uint64_t digest, msec_t until_ms)
 {
     struct loaded_hold l;
     if (!load(m, name, &l))
@@ -417,23 +460,27 @@ static void forget_in(struct machine *m, struct hold_name name, uint64_t digest,
     for (size_t i = row_hold_count_orders(l.hold); i-- > 0;) {
         Oneid__V1__HeldRow *row = l.hold->rows[i];
         for (size_t k = 0; k < row->n_buyers; k++) {
-            if (row->buyers[k] == digest)
-                row_hold_drop_cells(row, is_own && k == 0 ? HELD(ERASED) : HELD(EXPIRED));
+            if (row->buyers[k] != digest)
+                continue;
+            bool is_own = k == 0 && (until_ms == 0 || (msec_t)row->time_ms <= until_ms);
+            row_hold_drop_cells(row, is_own ? HELD(ERASED) : HELD(EXPIRED));
         }
     }
     save(m, &l);
 }
 
-void row_holds_forget(struct machine *m, uint64_t digest, bool is_own)
+void row_holds_forget(struct machine *m, uint64_t digest, msec_t until_ms)
 {
     if (m->row_holds_due_ms == FORGETTING_NEVER) /* it has no holds */
         return;
+    /* A forced link may end "forever", and this shard would not hear of it. */
+    note_erase(m, digest, (uint64_t)(until_ms == INT64_MAX ? m->clock : until_ms));
     for (uint64_t pages = (count_entries(m, digest) + PAGE_KEYS - 1) / PAGE_KEYS; pages-- > 0;) {
         struct store_page page = store_keys(m->o.store, key_of_number(m, 'e', digest),
                                             bytes_of(NULL, 0), PAGE_KEYS, &m->scratch);
         struct arena_mark mark = arena_mark(&m->scratch);
         for (size_t i = 0; i < page.n; i++) {
-            forget_in(m, name_in(page.keys[i]), digest, is_own);
+            forget_in(m, name_in(page.keys[i]), digest, until_ms);
             arena_rewind(&m->scratch, mark);
         }
     }
@@ -467,6 +514,12 @@ void row_holds_adopt(struct machine *m, struct bytes key, struct bytes value)
     save(m, &l);
 }
 
+void row_holds_adopt_erase(struct machine *m, uint64_t digest, struct bytes value)
+{
+    struct reader r = reader_of(value);
+    note_erase(m, digest, reader_varint(&r));
+}
+
 const char *row_holds_finding(struct machine *m, struct bytes key, struct bytes value,
                               uint64_t *n_entries)
 {
@@ -474,6 +527,8 @@ const char *row_holds_finding(struct machine *m, struct bytes key, struct bytes 
     if (key.len != 1 + NAME_SIZE || !decode(m, name_in(key), value, &l))
         return "a row hold is damaged";
     *n_entries += l.buyers.n;
+    if (!store_get(m->o.store, bytes_of_str(DUE_KEY), &value))
+        return "a row hold would neither expire nor be erased";
     for (size_t i = 0; i < l.buyers.n; i++) {
         if (!store_get(m->o.store, key_under(m, 'e', l.buyers.items[i], l.name), &value) ||
             count_entries(m, l.buyers.items[i]) == 0)

@@ -12,9 +12,11 @@ void row_holds_load(struct machine *m);
 /* ROW_HOLDS. */
 void row_holds_put(struct machine *m, const struct command *c, struct arena *arena,
                    struct reply *out);
-/* Drops the cells of all orders that name the identity. Without `is_own`, it may have a new owner.
- */
-void row_holds_forget(struct machine *m, uint64_t digest, bool is_own);
+/* Drops the cells of all orders that name the identity. It was the erased person's until
+ * `until_ms`, so changes up to then leave no cells when they come again. 0: a BAR will say. */
+void row_holds_forget(struct machine *m, uint64_t digest, msec_t until_ms);
+/* Takes the value of another shard's 'E' row. */
+void row_holds_adopt_erase(struct machine *m, uint64_t digest, struct bytes value);
 /* One step, if one is due. */
 void row_holds_expire(struct machine *m);
 

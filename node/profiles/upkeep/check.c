@@ -375,6 +375,7 @@ static void walk_rows(struct checking *c)
                  {"W", check_row_hold, false},
                  {"e", count_held_buyer, false},
                  {"c", visit_row, true},
+                 {"E", visit_row, true},
                  {"Q", visit_row, true},
                  {"k", visit_row, true},
                  {"Z", visit_row, true},

@@ -182,6 +182,13 @@ static bool on_row_hold(void *ctx, struct bytes key, struct bytes value)
     return go_on(g);
 }
 
+static bool on_erase_time(void *ctx, struct bytes key, struct bytes value)
+{
+    struct resharding *g = ctx;
+    row_holds_adopt_erase(g->to, number_of(key), value);
+    return go_on(g);
+}
+
 /* Without its links, as in rules 6. The queues are made at the end. */
 static bool on_tombstone(void *ctx, struct bytes key, struct bytes value)
 {
@@ -370,6 +377,7 @@ static void take_source(struct resharding *g)
     free(g->uses);
     scan(g, 'I', on_entry);
     scan(g, 'W', on_row_hold);
+    scan(g, 'E', on_erase_time);
     scan(g, 't', on_tombstone);
     scan(g, 'Z', on_barrier);
     take_barred_messages(g);

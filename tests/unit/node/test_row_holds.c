@@ -1,6 +1,7 @@
 /* Row holds in the machine: ranks, limits, expiry, erases and splits. */
 #include "split_rig.h"
 
+#include <base/rng.h>
 #include <cluster/rules.h>
 #include <oneid/v1/cluster.pb-c.h>
 #include <proto/row_hold.h>
@@ -26,12 +27,13 @@ static ProtobufCBinaryData pack(struct world *w, const ProtobufCMessage *m)
 }
 
 /* One command, with a put for each of the `n` holds from c.hold on. */
-static struct reply run(struct world *w, struct change c, size_t n)
+static struct reply run_from(struct world *w, uint64_t table, uint64_t buyer, struct change c,
+                             size_t n)
 {
     ProtobufCBinaryData cell = binary_of_bytes(bytes_of_str(c.cell)), packed[ROW_HOLD_PUTS_MAX];
     Oneid__V1__HeldRow row = {GENERATED(held_row),
                               .item = binary_of_bytes(bytes_of_str(c.item)),
-                              .table = 1,
+                              .table = table,
                               .time_ms = c.time_ms,
                               .state = c.cell ? HELD(CELLS) : HELD(DELETED),
                               .n_columns = c.cell != NULL,
@@ -39,7 +41,7 @@ static struct reply run(struct world *w, struct change c, size_t n)
                               .n_cells = c.cell != NULL,
                               .cells = &cell,
                               .n_buyers = c.cell && !c.item,
-                              .buyers = &(uint64_t){BUYER}};
+                              .buyers = &buyer};
     Oneid__V1__HeldRow *only = &row;
     for (size_t i = 0; i < n; i++) {
         Oneid__V1__RowHoldPut one = {
@@ -51,6 +53,11 @@ static struct reply run(struct world *w, struct change c, size_t n)
     return world_run_at(w, w->map->shard_of_slot[row_hold_slot(c.hold)],
                         &(struct command){.type = COMMAND_ROW_HOLDS,
                                           .content = bytes_of_binary(pack(w, &all.base))});
+}
+
+static struct reply run(struct world *w, struct change c, size_t n)
+{
+    return run_from(w, 1, BUYER, c, n);
 }
 
 static const Oneid__V1__RowHoldAnswer *last_answer(struct world *w, struct reply r)
@@ -90,7 +97,7 @@ static unsigned expire_after(struct world *w, int days)
 
 static void bar(struct world *w, unsigned shard, uint64_t digest)
 {
-    Oneid__V1__Barring in = {GENERATED(barring), .person = 1, .n_forgotten = 1,
+    Oneid__V1__Barring in = {GENERATED(barring), .person = 1, .until = w->now, .n_forgotten = 1,
                              .forgotten = &digest};
     struct command c = {.type = COMMAND_BAR, .content = bytes_of_binary(pack(w, &in.base))};
     assert_int_equal(world_run_at(w, shard, &c).status, REPLY_OK);
@@ -204,7 +211,147 @@ static void test_check_finds_a_hold_that_no_erase_would_reach(void **state)
     assert_int_equal(world_run_at(w, 0, &(struct command){.type = COMMAND_CHECK}).n_counts, 2);
     store_put(w->stores[0], key, bytes_of("", 0));
     world_check(w);
+    store_del(w->stores[0], bytes_of_str("k"));
+    assert_int_equal(world_run_at(w, 0, &(struct command){.type = COMMAND_CHECK}).n_counts, 1);
 }
+
+static void test_an_outdated_change_of_an_erased_buyer_is_scrubbed(void **state)
+{
+    struct world *w = *state;
+    uint64_t now = (uint64_t)w->now;
+    (void)put(w, (struct change){1, now + 2, NULL, NULL});
+    bar(w, 0, BUYER);
+    for (uint64_t ms = now; ms < now + 2; ms++) {
+        uint64_t erasures = machine_erasures(w->machines[0]);
+        (void)put(w, (struct change){1, ms, NULL, "ann"});
+        assert_true(machine_erasures(w->machines[0]) > erasures);
+    }
+}
+
+static void test_a_late_forget_does_not_silence_the_next_owner(void **state)
+{
+    struct world *w = *state;
+    struct change order = {1, (uint64_t)w->now + 1, NULL, "buyer-next"};
+    uint64_t buyer = identity_digest(id_of(w, 1));
+    one_id p = world_open(w, id_of(w, 1));
+    (void)world_simple(w, COMMAND_ERASE, p, world_locate(w, p, (struct identity){0}, false).epoch);
+    struct command forget = {.type = COMMAND_FORGET,
+                             .content = world_locate(w, p, (struct identity){0}, true).content};
+    assert_int_equal(world_run_at(w, 0, &forget).status, REPLY_OK);
+    assert_int_equal(count_rows(w, 0, "E"), 0); /* it has no holds yet */
+    (void)run_from(w, 1, buyer, order, 1);
+    (void)world_run_at(w, 0, &forget);
+    assert_true(put(w, (struct change){1, order.time_ms, "a", "tea"})->waits);
+    (void)run_from(w, 1, buyer, order, 1);
+    assert_true(store_has_text(w->stores[0], order.cell, ""));
+}
+
+/* --- random runs --- */
+
+enum { SEEDS = 8, STEPS = 240, HOLDS = 12, BUYERS = 8 };
+
+struct random_run {
+    struct world *w;
+    struct rng rng;
+    struct mirror mirror;
+    uint64_t revisions[HOLDS];
+    bool is_erased[BUYERS];
+};
+
+static const char *const NAMES[BUYERS] = {"buyer-a", "buyer-b", "buyer-c", "buyer-d",
+                                          "buyer-e", "buyer-f", "buyer-g", "buyer-h"};
+
+/* All changes are older than the erases, and their senders die before they send a version. */
+static void put_any(struct random_run *r, size_t hold)
+{
+    uint64_t buyer = rng_below(&r->rng, BUYERS), kind = rng_below(&r->rng, 5);
+    struct change c = {hold * (SLOT_COUNT / HOLDS), 1 + rng_below(&r->rng, 50),
+                       kind == 0 ? "a" : NULL, kind == 0 ? "tea" : NAMES[buyer]};
+    if (kind == 1)
+        c.cell = NULL;
+    const struct machine *m = r->w->machines[r->w->map->shard_of_slot[c.hold]];
+    uint64_t erasures = machine_erasures(m);
+    struct reply reply = run_from(r->w, 1 + rng_below(&r->rng, 3),
+                                  identity_digest(id_of(r->w, 1 + (unsigned)buyer)), c, 1);
+    const Oneid__V1__RowHold *h =
+        row_hold_decode(bytes_of_binary(last_answer(r->w, reply)->hold), &r->w->arena);
+    assert_true(h->revision >= r->revisions[hold]);
+    r->revisions[hold] = h->revision;
+    assert_true(kind < 2 || !r->is_erased[buyer] || machine_erasures(m) > erasures);
+}
+
+static void erase_any(struct random_run *r)
+{
+    unsigned buyer = (unsigned)rng_below(&r->rng, BUYERS);
+    if (r->is_erased[buyer])
+        return;
+    struct command c = {.type = COMMAND_ERASE, .profile = world_open(r->w, id_of(r->w, 1 + buyer))};
+    c.epoch = world_locate(r->w, c.profile, (struct identity){0}, false).epoch;
+    struct saga_start start = {.kind = SAGA_CHANGE, .in.change.command = &c};
+    assert_int_equal(run_saga(r->w, &start).code, ERR_OK);
+    r->is_erased[buyer] = true;
+}
+
+static void advance_split(struct random_run *r, unsigned shard)
+{
+    struct world *w = r->w;
+    struct mirror *x = &r->mirror;
+    if (x->machine) {
+        mirror_follow(w, x);
+        (void)split_log_step(w, x->parent, x->split, STEP(FORK), split_border(w, x->parent));
+        mirror_settle(w, x);
+        return;
+    }
+    split_prune(w, shard);
+    if (w->map->n_shards < WORLD_SHARDS) {
+        mirror_open(w, x, shard, w->map->n_shards);
+        (void)split_log_step(w, shard, x->split, STEP(READY), 0);
+    }
+}
+
+static void take_any_step(struct random_run *r)
+{
+    struct world *w = r->w;
+    unsigned shard = (unsigned)rng_below(&r->rng, w->map->n_shards);
+    uint64_t choice = rng_below(&r->rng, 32);
+    if (choice == 0) {
+        erase_any(r);
+    } else if (choice == 1) {
+        advance_split(r, shard);
+    } else if (choice == 2) {
+        world_reopen(w);
+    } else if (choice < 5) {
+        w->now += MSEC_PER_DAY;
+        (void)world_run_at(w, shard, &(struct command){.type = COMMAND_EXPIRE, .limit = 1});
+    } else {
+        put_any(r, rng_below(&r->rng, HOLDS));
+    }
+    for (size_t i = 0; i < BUYERS; i++) {
+        for (unsigned k = 0; r->is_erased[i] && k < w->map->n_shards; k++)
+            assert_false(store_has_text(w->stores[k], NAMES[i], ""));
+    }
+}
+
+static void test_no_erased_buyer_stays_through_splits_restarts_and_replays(void **state)
+{
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        assert_int_equal(split_setup_with(state, RULES_HOLDS), 0);
+        struct random_run r = {.w = *state, .rng = rng_of_seed(seed)};
+        for (size_t i = 0; i < HOLDS; i++)
+            put_any(&r, i);
+        for (size_t i = 0; i < STEPS || r.mirror.machine; i++)
+            take_any_step(&r);
+        world_check(r.w);
+        r.w->now += (msec_t)(KEEP_DAYS + 1) * MSEC_PER_DAY;
+        for (unsigned i = 0; i < r.w->map->n_shards; i++) {
+            (void)world_run_at(r.w, i, &(struct command){.type = COMMAND_EXPIRE, .limit = 1});
+            assert_int_equal(count_rows(r.w, i, "WecQk"), 0);
+        }
+        (void)world_teardown(state);
+    }
+}
+
+/* --- refusals --- */
 
 static void test_malformed_puts_store_nothing(void **state)
 {
@@ -244,6 +391,9 @@ int main(void)
         TEST(test_a_hold_and_an_answer_are_bounded),
         TEST(test_a_split_divides_them_with_their_index),
         TEST(test_check_finds_a_hold_that_no_erase_would_reach),
+        TEST(test_an_outdated_change_of_an_erased_buyer_is_scrubbed),
+        TEST(test_a_late_forget_does_not_silence_the_next_owner),
+        cmocka_unit_test(test_no_erased_buyer_stays_through_splits_restarts_and_replays),
         TEST(test_malformed_puts_store_nothing),
         cmocka_unit_test_setup_teardown(test_older_rules_hold_nothing, old_setup, world_teardown),
     };
