@@ -1,5 +1,7 @@
 #include <proto/row_hold.h>
 
+#include "pb.h"
+
 #include <proto/command.h>
 
 #include <assert.h>
@@ -41,9 +43,26 @@ Oneid__V1__RowHold *row_hold_decode(struct bytes in, struct arena *arena)
                : NULL;
 }
 
+/* Before it is unpacked, since an empty row of 2 bytes would take about 200. */
+static bool has_few_fields(struct bytes put)
+{
+    enum { OTHER_FIELDS_MAX = 16 };
+    struct pb_reader r = pb_reader_of(put);
+    for (uint32_t n = 0, tag; r.p != r.end; n++) {
+        if (n == ROW_HOLD_PUT_ROWS_MAX + OTHER_FIELDS_MAX || !pb_read_short(&r, &tag))
+            return false;
+        r.p = pb_skip(r, tag);
+        if (!r.p)
+            return false;
+    }
+    return true;
+}
+
 Oneid__V1__RowHoldPut *row_hold_decode_put(struct bytes in, struct arena *arena)
 {
     struct error err;
+    if (!has_few_fields(in))
+        return NULL;
     Oneid__V1__RowHoldPut *p =
         generated_unpack(&oneid__v1__row_hold_put__descriptor, in, arena, &err);
     if (!p || p->n_rows > ROW_HOLD_PUT_ROWS_MAX || p->keep_days > ROW_HOLD_KEEP_DAYS_MAX)

@@ -189,6 +189,7 @@ static void save(struct machine *m, struct loaded_hold *l)
     update_index(m, l);
     if (l->hold->n_rows == 0) {
         store_del(m->o.store, hold_key(m, l->name));
+        l->packed = bytes_of(NULL, 0);
         return;
     }
     buf_reset(&m->row);

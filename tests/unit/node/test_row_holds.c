@@ -362,6 +362,18 @@ static void test_malformed_puts_store_nothing(void **state)
     assert_int_equal(count_rows(w, 0, "WecQk"), 0);
 }
 
+static void test_too_many_rows_are_refused_before_they_take_memory(void **state)
+{
+    struct world *w = *state;
+    struct buf rows = {0};
+    size_t used = w->arena.used;
+    while (rows.len < ROW_HOLD_REQUEST_MAX)
+        buf_put(&rows, "\x1a\0", 2);
+    assert_null(row_hold_decode_put(buf_bytes(&rows), &w->arena));
+    assert_int_equal(w->arena.used, used);
+    buf_free(&rows);
+}
+
 static void test_older_rules_hold_nothing(void **state)
 {
     assert_int_equal(run(*state, (struct change){1, 10, "a", "tea"}, 1).status, REPLY_ERROR);
@@ -394,6 +406,7 @@ int main(void)
         TEST(test_an_outdated_change_of_an_erased_buyer_is_scrubbed),
         TEST(test_a_late_forget_does_not_silence_the_next_owner),
         cmocka_unit_test(test_no_erased_buyer_stays_through_splits_restarts_and_replays),
+        TEST(test_too_many_rows_are_refused_before_they_take_memory),
         TEST(test_malformed_puts_store_nothing),
         cmocka_unit_test_setup_teardown(test_older_rules_hold_nothing, old_setup, world_teardown),
     };

@@ -25,6 +25,7 @@
  *   'F' be64 handle, 'h' be32 n      block n of that book
  *   'D' be64 number, 'r' be32 n      row of a hash table: a person's large collections
  *   'W', 'e', 'c', 'Q', 'k'          row holds, their index by buyer, and their queue of expiry
+ *   'E' be64 digest                  the time of an identity's erase, for row holds
  *   'X' be64 number                  refused pairs
  *   'x' be64 hash                    where the row of such a pair is
  *   'y' be64 digest                  the newest such row that names an identity
