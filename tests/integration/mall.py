@@ -110,7 +110,7 @@ class Mall(Cluster):
                 "consents": self.exported("member", "--consent", "marketing.sms"),
                 "orders": self.exported("order_no member time amount shipping", "--history", "order"),
                 "lines": self.exported("order_no line.sku line.qty line.amount", "--history", "order", "--lines"),
-                "revenue": self.reported("--measure", "sum(count(order)), sum(sum(order.amount))")}
+                "revenue": self.reported("--measure", "sum(count(order, ever)), sum(sum(order.amount, ever))")}
 
     def answers(self):
         return {**self.stored(),
