@@ -110,6 +110,13 @@ const Oneid__V1__HeldRow *row_hold_order(const Oneid__V1__RowHold *h)
     return row_hold_count_orders(h) > 0 ? row_hold_next(h, &(size_t){0}) : NULL;
 }
 
+const Oneid__V1__HeldRow *row_hold_start(const Oneid__V1__RowHold *h)
+{
+    size_t at = row_hold_count_orders(h);
+    const Oneid__V1__HeldRow *row = at < h->n_rows ? h->rows[at] : NULL;
+    return row && row->item.len == 1 && row->item.data[0] == 0 ? row : NULL;
+}
+
 static uint64_t greater(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
@@ -117,7 +124,7 @@ static uint64_t greater(uint64_t a, uint64_t b)
 
 uint64_t row_hold_time_ms(const Oneid__V1__RowHold *h)
 {
-    uint64_t ms = 0;
+    uint64_t ms = h->void_ms; /* it outlasts undone rows */
     for (size_t i = 0; i < h->n_rows; i++)
         ms = greater(ms, h->rows[i]->time_ms);
     return ms;
@@ -153,6 +160,18 @@ static bool replaces(const Oneid__V1__HeldRow *row, const Oneid__V1__HeldRow *he
     return order > 0 || (order == 0 && held->state != HELD(ERASED) && !says_the_same(row, held));
 }
 
+/* Among one item's rows from `at` on, an export replaces the newest, and rather no deleted one. */
+static size_t find_exported(const Oneid__V1__RowHold *h, size_t at)
+{
+    size_t end = at, best = at;
+    const Oneid__V1__HeldRow *live = row_hold_next(h, &end);
+    for (; at < end; at++) {
+        if (live ? h->rows[at] == live : row_hold_compare_ranks(h->rows[at], h->rows[best]) > 0)
+            best = at;
+    }
+    return best;
+}
+
 /* The place of the same row, or else the place for a new one. */
 static bool find(const Oneid__V1__RowHold *h, const Oneid__V1__HeldRow *row, size_t *at)
 {
@@ -165,6 +184,8 @@ static bool find(const Oneid__V1__RowHold *h, const Oneid__V1__HeldRow *row, siz
             end = middle;
     }
     for (; *at < h->n_rows && compare_items(h->rows[*at], row) == 0; ++*at) {
+        if (!row->table)
+            *at = find_exported(h, *at);
         if (h->rows[*at]->table == row->table || !h->rows[*at]->table || !row->table)
             return true;
     }

@@ -334,16 +334,33 @@ void row_holds_expire(struct machine *m)
 
 /* --- ROW_HOLDS --- */
 
-/* Otherwise an item's next change would bring the undone order back. */
+static bool is_undone(const struct machine *m, const Oneid__V1__HeldRow *row)
+{
+    return row->import && catalogue_has_undone(m->catalogue, row->import);
+}
+
+/* Otherwise the next change would bring undone rows back. They may have replaced others, so the
+ * hold no longer knows the items. */
 static bool drop_undone(const struct machine *m, Oneid__V1__RowHold *h)
 {
-    bool has_dropped = false;
-    for (size_t i = row_hold_count_orders(h); i-- > 0;) {
-        if (h->rows[i]->state == HELD(CELLS) && h->rows[i]->import &&
-            catalogue_has_undone(m->catalogue, h->rows[i]->import)) {
-            row_hold_drop_cells(h->rows[i], HELD(EXPIRED));
-            has_dropped = true;
+    const Oneid__V1__HeldRow *start = NULL;
+    uint64_t time_ms = row_hold_time_ms(h);
+    size_t n = 0;
+    for (size_t i = row_hold_count_orders(h); i < h->n_rows; i++) {
+        if (is_undone(m, h->rows[i])) {
+            start = row_hold_start(h);
+            h->knows_items = false;
         }
+    }
+    for (size_t i = 0; i < h->n_rows; i++) {
+        if (h->rows[i] != start && !is_undone(m, h->rows[i]))
+            h->rows[n++] = h->rows[i];
+    }
+    bool has_dropped = n < h->n_rows;
+    h->n_rows = n;
+    if (has_dropped) {
+        h->void_ms = time_ms;
+        h->revision++;
     }
     return has_dropped;
 }

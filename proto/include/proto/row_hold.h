@@ -44,6 +44,9 @@ size_t row_hold_count_orders(const Oneid__V1__RowHold *h);
 const Oneid__V1__HeldRow *row_hold_order(const Oneid__V1__RowHold *h);
 /* The same for the item whose rows begin at `*at`, which moves behind them. */
 const Oneid__V1__HeldRow *row_hold_next(const Oneid__V1__RowHold *h, size_t *at);
+/* The mark that no item is from before the hold: a deleted item whose key is one zero. Items that
+ * rank below it do not count. May be NULL. */
+const Oneid__V1__HeldRow *row_hold_start(const Oneid__V1__RowHold *h);
 /* The greatest time of its rows. */
 uint64_t row_hold_time_ms(const Oneid__V1__RowHold *h);
 int row_hold_compare_ranks(const Oneid__V1__HeldRow *a, const Oneid__V1__HeldRow *b);
