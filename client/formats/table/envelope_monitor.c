@@ -130,9 +130,9 @@ static bool has_only(struct bytes cell, const char *characters)
 
 /* A mapping that reconciles refuses such a row. */
 static void check_statuses(struct envelope_monitor *m, const struct envelope_frame *f,
-                           const struct csv_events *e, const struct csv_row *row)
+                           const struct csv_events *e, const struct csv_row *row, size_t n_places)
 {
-    for (size_t i = e->first_of[COLUMN_VOID]; i < e->n_places && !e->map->reconciles; i++) {
+    for (size_t i = e->first_of[COLUMN_VOID]; i < n_places && !e->map->reconciles; i++) {
         const struct column *c = e->places[i].column;
         if (csv_role_at(e, i) != COLUMN_VOID || c->n_values > 0 ||
             strpbrk(c->target, "*0123456789"))
@@ -179,15 +179,11 @@ static bool lacks_old_row(const struct envelope_frame *f, const struct csv_event
 
 /* If a producer repeats old messages, each ranks a minute after its own time, and these times step
  * back again. So a change is also compared with the earlier ones of its order. */
-static msec_t rank_in_order(struct envelope_monitor *m, const struct envelope_frame *f,
-                            const struct csv_events *e, const struct csv_row *row)
+static msec_t rank_in_record(struct envelope_monitor *m, const struct envelope_frame *f,
+                             uint64_t record)
 {
-    const struct schema_event *event = csv_event_of(e, row);
-    struct bytes key = csv_key_of(e, event, row);
-    if (key.len == 0 || f->time_ms == 0 || f->op == ENVELOPE_SNAPSHOT)
+    if (f->time_ms == 0 || f->op == ENVELOPE_SNAPSHOT)
         return f->time_ms;
-    uint64_t seed = hash64_seed(csv_refund_of(e, row), (uint64_t)m->at.partition);
-    uint64_t record = hash64_seed(key, seed + row->change->table + csv_scope_hash(e, event, row));
     struct envelope_recent *last = &m->recent[record % ENVELOPE_RECENT];
     bool follows = last->record == record && last->offset <= m->offset;
     if (!follows || last->rank_ms <= f->time_ms) {
@@ -202,13 +198,37 @@ static msec_t rank_in_order(struct envelope_monitor *m, const struct envelope_fr
     return f->time_ms;
 }
 
+static msec_t rank_in_order(struct envelope_monitor *m, const struct envelope_frame *f,
+                            const struct csv_events *e, const struct csv_row *row)
+{
+    const struct schema_event *event = csv_event_of(e, row);
+    struct bytes key = csv_key_of(e, event, row);
+    if (key.len == 0)
+        return f->time_ms;
+    uint64_t seed = hash64_seed(csv_refund_of(e, row), (uint64_t)m->at.partition);
+    uint64_t record = hash64_seed(key, seed + row->change->table + csv_scope_hash(e, event, row));
+    return rank_in_record(m, f, record);
+}
+
+void envelope_monitor_check_item(struct envelope_monitor *m, const struct envelope_frame *f,
+                                 const struct csv_events *e, const struct csv_row *row,
+                                 uint64_t item, msec_t *time_ms)
+{
+    if (!m)
+        return;
+    check_statuses(m, f, e, row, row->n_cells);
+    *time_ms = rank_in_record(m, f, item + (uint64_t)m->at.partition);
+    if (f->format == ENVELOPE_DEBEZIUM && f->op == ENVELOPE_UPDATE && !f->old)
+        m->warn(m->ctx, FEED_WARNING_NO_OLD_ROW, join(f->database, f->table).text);
+}
+
 bool envelope_monitor_check(struct envelope_monitor *m, const struct envelope_frame *f,
                             struct csv_events *e, const struct csv_row *row, msec_t *time_ms,
                             struct complaint *why)
 {
     if (!m)
         return true;
-    check_statuses(m, f, e, row);
+    check_statuses(m, f, e, row, e->n_places);
     *time_ms = rank_in_order(m, f, e, row);
     if (!lacks_old_row(f, e, row))
         return true;
