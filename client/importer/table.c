@@ -10,6 +10,7 @@
 #include <base/iso_time.h>
 #include <cluster/rules.h>
 #include <formats/value.h>
+#include <importer/export_holds.h>
 #include <importer/preview.h>
 #include <importer/reconcile.h>
 #include <proto/doubt.h>
@@ -498,6 +499,8 @@ enum error_code table_begin(struct table *t, bool corrects, struct error *err)
     if (t->envelope && begin_changes(t, err) != ERR_OK)
         return err->code;
     if (check_rules(t, err) != ERR_OK || (t->as_of && check_as_of(t, corrects, err) != ERR_OK))
+        return err->code;
+    if (export_holds_check(t, err) != ERR_OK)
         return err->code;
     if (corrects && !t->envelope && column_map_find(&t->map, COLUMN_UPDATED))
         return error_set(err, ERR_USAGE,

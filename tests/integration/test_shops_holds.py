@@ -1,5 +1,6 @@
 """Orders whose items lie in a second table, or which move between tables: the mapping's `hold` and `items`."""
 import contextlib
+import csv
 import itertools
 import json
 import os
@@ -9,13 +10,14 @@ import unittest
 from datetime import datetime, timedelta, timezone
 
 import test_init
-from binlog import MONEY, TEXT, Canal, Debezium, Table
+from binlog import MONEY, TEXT, Canal, Debezium, Table, ms_of
 from feeding import Feed, now
 from harness import PATIENT, SharedClusterTest
 from kafka_broker import Broker, needs_kafka
 
 SCHEMA = """identities: [{name: member, limit: 1}, {name: phone, limit: 3}]
-traits: [{name: points, type: counter}, {name: bonus, type: counter}, {name: gifts, type: counter}]
+traits: [{name: points, type: counter}, {name: bonus, type: counter}, {name: gifts, type: counter},
+         {name: shares, type: counter}]
 events:
   order:
     key: order_no
@@ -23,7 +25,9 @@ events:
     lines: {sku: enum, qty: number, amount: number}
     metrics: [count, sum(amount)]
     keep_days: 400
+    spread: paid
     earn:
+      - {counter: shares, of: line.paid, where: sku = food, rate: 1, first: true, from: 2020-01-01}
       - {counter: points, of: line.amount, rate: 1, from: 2020-01-01}
       - {counter: bonus, of: line.amount, rate: 1, first: true, from: 2020-01-01}
 """
@@ -60,6 +64,10 @@ def item(name, price, **more):
     return {"id": f"{name}-{price}", "order_id": name, "sku": f"s{price}", "qty": 1, "price": price, "gone": 0, **more}
 
 
+def both_items(*names):
+    return [item(name, price) for name in names for price in (220, 80)]
+
+
 def basket(name, db=DB, **more):
     """Three messages: an order of 300, and its items of 220 and 80."""
     return db.insert(ORDERS, T, order(name, **more)) + [db.insert(ITEMS, T, item(name, p))[0] for p in (220, 80)]
@@ -72,7 +80,7 @@ class Shop:
         self.rng, self.db, self.prefix = rng, db, prefix
         self.buyers = [f"{prefix}{i}" for i in range(5)]
         self.orders, self.items, self.messages = {}, {}, []
-        for step in range(700):
+        for step in range(-700 * 61, 0, 61):  # within a minute, the later message of a partition wins
             self.messages += filter(None, rng.choice((self.change_order, self.change_item))(at(step)))
 
     def some_order(self):
@@ -128,6 +136,18 @@ class Importing:
 
     def send(self, messages, mapping=JOIN, *options):
         return json.loads(self.run_import(messages, mapping, "--json", *options).stdout)
+
+    def export(self, orders, items, seconds=10, mapping=JOIN, *options, **how):
+        """Imports two files as of `at(seconds)`, or without a time."""
+        (self.folder / "map.yml").write_text(mapping)
+        for table, rows in (ORDERS, orders), (ITEMS, items):
+            with open(self.folder / f"{table.name}.csv", "w", encoding="utf-8") as out:
+                writer = csv.DictWriter(out, table.columns)
+                writer.writeheader()
+                writer.writerows(rows)
+        as_of = ("--as-of", str(at(seconds))) if seconds else ()
+        return self.ctl("import", f"{self.folder / ORDERS.name}.csv", "--items", f"{self.folder / ITEMS.name}.csv",
+                        "--map", str(self.folder / "map.yml"), *as_of, *options, *PATIENT, **how)
 
     def standing(self, buyer):
         page = json.loads(self.ctl("history", f"member:{buyer}", "--limit", "1000", "--json", *PATIENT).stdout)
@@ -227,6 +247,8 @@ class HoldsTest(Importing, SharedClusterTest):
         self.assertRegex(self.refusal(messages, PLAIN + "reconcile: true\n"), "(?s)order_item_01.*nothing was sent")
         self.assertIn("warning: mixed_tables: 'order_03' and 'order_item_01'", self.run_import(messages, PLAIN).stderr)
         self.assertNotIn("mixed_tables", self.run_import(messages, PLAIN + "accept: {mixed_tables: yes}\n").stderr)
+        for row in order("mixed"), order("online", amount=80):
+            self.send(messages[:1] + DB.insert(wide, T, row), PLAIN + "reconcile: true\n")
         messages[1]["table"] = MOVED.name
         self.assertNotIn("mixed_tables", self.run_import(messages, PLAIN).stderr)
 
@@ -260,7 +282,107 @@ class HoldsTest(Importing, SharedClusterTest):
         self.send(basket("old"), JOIN.replace("hold: shop", "hold: earlier"))
         self.assertNotIn("waits", self.send(DB.update(ORDERS, at(1), order("old"), status=2)))
         self.assertEqual(self.send(DB.update(ITEMS, at(2), item("old", 80), qty=2))["waits"], 1)
+        self.assertEqual(self.send(DB.insert(ITEMS, at(3), item("old", 5)))["waits"], 1)
         self.assert_lines("old", 220, 80)
+        self.export([order("old")], [item("old", 220), item("old", 5)])
+        self.assert_lines("old", 220, 5)
+
+    def test_changes_go_on_from_an_export(self):
+        orders = [order("x1"), order("x2", status=0), order("x3", buyer=""), order("x4", id="17.0"), order("x5")]
+        items = both_items("x1", "x2", "x3") + [item("17", 220, id="8.0"), item("17", 80, gone=1)]
+        summary = json.loads(self.export(orders, items, 10, JOIN, "--json", check=False).stdout)
+        self.assertEqual([summary[key] for key in ("accepted", "unpaid", "rejected", "held")], [3, 1, 1, 11])
+        self.assert_lines("x1", 220, 80)
+        summary = self.send(DB.insert(ITEMS, at(9), item("x1", 7)) + DB.delete(ITEMS, at(10), item("x1", 80))
+                            + DB.update(ORDERS, at(11), orders[1], status=1)
+                            + DB.update(ORDERS, at(11), orders[2], buyer="x3")
+                            + DB.update(ITEMS, at(11), item("17", 220, id="8"), qty=2)
+                            + DB.update(ITEMS, at(11), item("17", 80, gone=1), gone=0)
+                            + DB.insert(ITEMS, at(11), item("x5", 9)))
+        self.assertFalse(summary.keys() & {"waits", "no_order"})
+        for name, *lines in ("x1", 220), ("x2", 220, 80), ("x3", 220, 80), ("x4", 440, 80), ("x5", 9):
+            self.assert_lines(name, *lines)
+
+    def test_an_export_ends_older_items_and_keeps_newer_changes(self):
+        self.send(basket("ends") + DB.insert(ITEMS, at(20), item("ends", 5)))
+        for price in 220, 80:
+            self.export([order("ends")], [item("ends", price)])
+            self.assert_lines("ends", price, 5)
+
+    def test_a_moved_order_is_deleted_after_an_export(self):
+        row = order("went")
+        self.send(basket("went") + DB.insert(MOVED, at(1), row) + DB.delete(ORDERS, at(2), row))
+        self.export([row], both_items("went"))
+        self.send(DB.delete(MOVED, at(20), row))
+        self.assertEqual(self.standing("went"), {})
+
+    def test_an_export_of_several_batches(self):
+        names = [f"many{i}" for i in range(300)]
+        items = both_items(*names) + [item("many7", 1, id=i) for i in range(600)]
+        orders = [order(name, buyer="many") for name in names]
+        self.assertIn("sent 300,", self.export(orders, items, 10, JOIN, "--group").stdout)
+        self.assertEqual(self.cluster.count("count(order) = 300 and sum(order.line.amount) = 90600"), 1)
+
+    def test_an_export_says_what_it_cannot_hold(self):
+        self.assertIn("'hold' is not filled", self.export([order("x6")], both_items("x6"), None).stderr)
+        self.assertIn("item's key is empty", self.export([order("x7")], [item("x7", 1, id="")], check=False).stderr)
+
+    def test_an_export_leaves_no_erased_buyer_and_no_skipped_column(self):
+        secret, mapping = "exported-buyer", JOIN.replace("mobile: id phone", "mobile: skip")
+        self.export([order("x8", buyer=secret, mobile="skipped-cell")], both_items("x8"), 10, mapping)
+        self.assertEqual((self.files_have(secret), self.files_have("skipped-cell")), (True, False))
+        self.ctl("erase", f"member:{secret}", "--yes", *PATIENT)
+        again = self.export([order(name, buyer=secret) for name in ("x8", "x9")], both_items("x8", "x9"), check=False)
+        self.assertIn("erased", again.stderr)
+        self.cluster.wait(lambda: not self.files_have(secret), "no file names the buyer")
+
+    def test_an_undone_export_leaves_no_rows(self):
+        self.send(basket("back"))
+        summary = json.loads(self.export([order("back")], [item("back", 999)], 30, JOIN, "--json").stdout)
+        self.ctl("import", "undo", str(summary["import"]["id"]), "--yes", *PATIENT)
+        self.send(DB.update(ORDERS, at(40), order("back"), status=2))
+        self.assert_lines("back", 220, 80)
+        self.export([order("back")], [item("back", 300)], 20)
+        self.assert_lines("back", 300)
+
+    def test_items_without_an_order_are_told(self):
+        wrong = JOIN.replace("{order_id: id}", "{order_id: sn}")
+        self.assertIn("1 order in this file, first in line 2",
+                      self.run_import(basket("lost"), wrong, "--preview").stderr)
+        self.assertIn("no_order: items lack at least 1 order, first in line 2",
+                      self.run_import(basket("lost"), wrong).stdout)
+        head, *items = basket("found")
+        (self.folder / "second.jsonl").write_text(json.dumps(head))
+        self.assertNotIn("no_order", self.send(items, JOIN, str(self.folder / "second.jsonl")))
+
+    def test_an_order_that_gets_a_new_id_at_once_stands(self):
+        names = [f"quick{i}" for i in range(4)]
+        self.send([m for n in names for m in DB.insert(ORDERS, T, order(n, id=f"{n}-first"))
+                   + DB.delete(ORDERS, T, order(n, id=f"{n}-first")) + basket(n)])
+        for name in names:
+            self.assert_lines(name, 220, 80)
+
+    def test_late_items_with_labels_cents_discounts_and_refunds(self):
+        table = Table(ITEMS.name, {**ITEMS.columns, "off": MONEY, "back": MONEY})
+        mapping = (JOIN.replace("gone: void", "gone: void, off: line_discount, back: line_refunded")
+                   .replace("values: {", "values: {items.gone: {kept: stands, dropped: void}, ")
+                   + "scale: {items.price: 0.01}\ntimezone: UTC\nreconcile: true\n")
+        rows = [item("rich", 25000, off=50, gone=1, sku="food"), item("rich", 20000, gone=1), item("rich", 1, gone=2)]
+
+        def send(message):
+            message["mysqlType"] = {**table.columns, "gone": "enum('kept','dropped')"}
+            self.send([message], mapping)
+
+        paid = T - timedelta(days=3)
+        self.send(DB.insert(ORDERS, T, order("rich", paid=paid)), mapping)
+        self.send(basket("rich2", buyer="rich", amount=1, paid=T - timedelta(days=1))[:1], mapping)
+        for row in rows:
+            send(*DB.insert(table, at(1), row))
+        self.assertEqual(self.standing("rich")["SO-rich"], (300, [200, 200]))
+        self.assertEqual(self.cluster.count("shares = 150 and count(order) = 2"), 1)
+        self.assertIn(str(ms_of(paid, timezone.utc)), self.ctl("history", "member:rich", "--json").stdout)
+        send(*DB.update(table, at(2), rows[1], back=150))
+        self.assertEqual(self.cluster.count("shares = 150 and sum(order.amount) = 151"), 1)
 
     def test_a_new_column_is_told_until_a_replay_fills_it(self):
         messages = basket("grown")[:1] + DB.insert(ITEMS, T, item("grown", 150, qty=2))

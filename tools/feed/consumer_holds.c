@@ -26,6 +26,35 @@ void consumer_hold_message(struct consumer *c)
     buf_put(&c->holds.entries, (const void *)&c->current, sizeof(void *));
 }
 
+/* --- items without an order --- */
+
+static uint64_t place_of(void *consumer, uint64_t entry)
+{
+    const rd_kafka_message_t *m = ((struct consumer *)consumer)->window.entries[entry].message;
+    return (uint64_t)m->offset * OFFSETS_PARTITIONS_MAX + (uint64_t)m->partition;
+}
+
+static void ask_orphans(struct consumer *c, struct holding *h)
+{
+    h->orphans = &c->holds.orphans;
+    h->orphans->place_of = place_of;
+    h->orphans->ctx = c;
+    holding_ask_orphans(h, loop_now(c->process->loop));
+}
+
+static void tell_orphans(struct consumer *c)
+{
+    struct holding_orphans *all = &c->holds.orphans;
+    if (all->overdue == 0)
+        return;
+    all->overdue = 0;
+    int32_t partition = (int32_t)(all->overdue_place % OFFSETS_PARTITIONS_MAX);
+    int64_t offset = (int64_t)(all->overdue_place / OFFSETS_PARTITIONS_MAX);
+    c->counts.waits++;
+    log_event(c->process->log, LOG_LEVEL_WARN, "feed_waits", "partition=%d offset=%" PRId64,
+              partition, offset);
+}
+
 /* --- requests --- */
 
 static void on_answer(void *batch, const struct oneid_result *r)
@@ -66,6 +95,7 @@ bool consumer_put_held(struct consumer *c, bool is_idle)
     /* While the last batch awaits its answer, more rows of the same orders may come. */
     if (!is_full && (!is_idle || (c->holds.n > 0 && batch_at(c, c->holds.n - 1)->is_asking)))
         return true;
+    ask_orphans(c, h);
     struct consumer_batch *b = batch_at(c, c->holds.n++);
     *b = (struct consumer_batch){.feeder = &c->feeder,
                                  .rows = holding_seal(h),
@@ -136,6 +166,7 @@ bool consumer_settle_held(struct consumer *c)
         buf_free(&b->entries);
         c->holds.first = (c->holds.first + 1) % CONSUMER_BATCHES;
     }
+    tell_orphans(c);
     return c->holds.n < before;
 }
 

@@ -41,6 +41,7 @@ struct consumer_batch {
 };
 
 struct consumer_holds {
+    struct holding_orphans orphans;
     struct consumer_batch batches[CONSUMER_BATCHES]; /* a ring */
     size_t first, n;
     struct buf entries; /* of the batch that is still open */

@@ -1,6 +1,7 @@
 /* Decides which rows of a message are read, and which records they void. */
-#include "csv_internal.h"
+#include "csv_cell.h"
 #include "envelope_holds.h"
+#include "holding_internal.h"
 
 #include <base/alloc.h>
 #include <base/hash.h>
@@ -10,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ARENA_KEPT = 1 << 20, TABLE_NAME_MAX = 512 };
+enum { ARENA_KEPT = 1 << 20, TABLE_NAME_MAX = 512, RECENT_ORDERS = 4096 };
 
 struct mapped_table {
     struct buf pattern; /* with a NUL; empty: any */
@@ -46,11 +47,16 @@ struct envelope {
     size_t next_row;
     struct envelope_change change;
     struct csv_row former; /* without cells: no void is due */
-    bool is_of_items;
+    bool is_of_items, is_unlike;
 
     struct envelope_mixture mixture;
+    struct recent_order {
+        uint32_t record;
+        bool is_unlike;
+        decimal_t amount;
+    } recent[RECENT_ORDERS];
     struct holding holding;
-    struct envelope_file file;
+    struct holding_file file;
     bool is_tagged;
     uint64_t tag;
 };
@@ -82,7 +88,7 @@ void envelope_close(struct envelope *v)
         free(t->held);
         free(t);
     }
-    envelope_file_reset(&v->file, &v->holding);
+    holding_file_reset(&v->file, &v->holding);
     arena_close(&v->arena);
     free(v);
 }
@@ -196,10 +202,12 @@ static void compare_with_first(struct envelope *v, struct mapped_table *t)
     uint64_t stem = 1, shape = 0;
     for (const char *c = f->table; *c; c++)
         stem = (*c >= '0' && *c <= '9') || *c == '_' ? stem : 131 * stem + (uint8_t)*c;
+    v->is_unlike = false;
     if (stem == t->stem)
         return;
     for (size_t i = 0; i < tree_object_size(columns); i++)
         shape += hash64(bytes_of_str(columns->items[i].key));
+    v->is_unlike = t->stem != 0 && shape != t->shape;
     if (t->stem == 0) {
         t->stem = stem;
         t->shape = shape;
@@ -208,6 +216,21 @@ static void compare_with_first(struct envelope *v, struct mapped_table *t)
         memcpy(v->mixture.first, t->name, sizeof t->name);
         (void)snprintf(v->mixture.other, sizeof t->name, "%.90s", document_show(f->table).text);
     }
+}
+
+/* Tables of online and of shop orders are unlike too, and so may be an archive. */
+static void compare_amounts(struct envelope *v, const struct csv_events *e,
+                            const struct csv_row *row)
+{
+    struct recent_order now = {.record = holding_record(e, row), .is_unlike = v->is_unlike};
+    struct recent_order *was = &v->recent[now.record / 2 % RECENT_ORDERS];
+    struct bytes amount = csv_first_value(e, row, csv_place_of(e, COLUMN_FIELD, "amount"));
+    if (amount.len == 0 || !csv_order_has_key(e, row) ||
+        csv_cell_number(amount, &e->map->notation, &now.amount))
+        return;
+    v->mixture.has_replaced |= v->change.op < ENVELOPE_UPDATE && was->record == now.record &&
+                               was->is_unlike != now.is_unlike && was->amount != now.amount;
+    *was = now;
 }
 
 static bool accepts_mixture(const struct column_map *map)
@@ -248,9 +271,10 @@ void envelope_take(struct envelope *v, struct bytes text, uint64_t line)
 
 void envelope_rewind(struct envelope *v)
 {
-    envelope_file_reset(&v->file, &v->holding);
+    holding_file_reset(&v->file, &v->holding);
     envelope_take(v, bytes_of(NULL, 0), 0);
     v->is_unread = false;
+    memset(v->recent, 0, sizeof v->recent);
     memset(v->skipped, 0, sizeof v->skipped);
     envelope_monitor_rewind(v->monitor);
 }
@@ -464,7 +488,12 @@ static enum csv_status hold_item(struct envelope *v, struct complaint *why)
         return CSV_END;
     }
     enum csv_status status = read_item(v, false, &item, why);
-    return status == CSV_ROW ? hold_row(v, &item, why) : status;
+    if (status != CSV_ROW)
+        return status;
+    arena_reset(&v->table->events->made);
+    envelope_monitor_check_item(v->monitor, &v->frame, v->table->events, &item,
+                                holding_item_hash(v->table->held, &item), &v->change.time_ms);
+    return hold_row(v, &item, why);
 }
 
 /* --- the next row --- */
@@ -492,6 +521,8 @@ static enum csv_status read_row(struct envelope *v, struct csv_row *row, struct 
     if (status == CSV_ROW &&
         !envelope_monitor_check(v->monitor, &v->frame, e, row, &v->change.time_ms, why))
         return CSV_REFUSED;
+    if (event && event->key && e->map->reconciles && !v->is_tagged)
+        compare_amounts(v, e, row);
     if (event && event->key && v->table->held)
         return hold_row(v, row, why);
     return status == CSV_ROW && v->change.op == ENVELOPE_UPDATE ? compare_with_old(v, row, why)
@@ -522,5 +553,5 @@ enum csv_status envelope_next(struct envelope *v, struct csv_row *row, struct co
         return status;
     if (holding_is_full(&v->holding))
         (void)envelope_flush(v);
-    return envelope_file_next(&v->file, &v->holding, row, why);
+    return holding_file_next(&v->file, &v->holding, row, why);
 }

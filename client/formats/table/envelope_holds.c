@@ -34,12 +34,13 @@ static bool is_of_order(const struct column *c)
            column_role_is_of_consent(role);
 }
 
-static enum error_code check_items(const struct column_map *map, struct error *err)
+enum error_code holding_check_items(const struct column_map *map, struct error *err)
 {
     if (!map->hold[0] || !map->items.table[0] || map->items.n_key == 0)
-        return error_set(err, ERR_CONFIG,
-                         "for changes, 'items' needs its 'table' and its 'key', and the mapping "
-                         "needs 'hold: NAME' (docs/reference/holds.md)");
+        return error_set(
+            err, ERR_CONFIG,
+            "to follow changes, 'items' needs its 'table' and its 'key', and the mapping "
+            "needs 'hold: NAME' (docs/reference/holds.md)");
     for (const struct column *c = map->columns; c < map->columns + map->n_columns; c++) {
         if (!reads_items(c))
             continue;
@@ -71,7 +72,7 @@ enum error_code envelope_holds_check(enum envelope_format format, const struct c
     if (!column_map_has_key(map))
         return error_set(err, ERR_CONFIG,
                          "'hold' and 'items' are for orders with a key; map the order's number");
-    return map->items.item_column ? check_items(map, err) : ERR_OK;
+    return map->items.item_column ? holding_check_items(map, err) : ERR_OK;
 }
 
 /* --- the two heads --- */
@@ -137,8 +138,8 @@ void envelope_items_close(struct envelope_items *items)
 
 /* --- files --- */
 
-enum csv_status envelope_file_next(struct envelope_file *f, struct holding *h, struct csv_row *row,
-                                   struct complaint *why)
+enum csv_status holding_file_next(struct holding_file *f, struct holding *h, struct csv_row *row,
+                                  struct complaint *why)
 {
     while (f->batch) {
         enum csv_status status = holding_next(h, f->batch, row, why);
@@ -151,7 +152,7 @@ enum csv_status envelope_file_next(struct envelope_file *f, struct holding *h, s
             holding_batch_free(f->batch);
             f->batch = NULL;
         } else if (!c->put) {
-            holding_trial_put(&f->trial, f->batch);
+            h->has_forgotten |= !holding_trial_put(&f->trial, f->batch);
         } else if (!c->put(c->ctx, f->batch, request)) {
             row->line = holding_first_line(f->batch);
             *why = (struct complaint){.reason = "the cluster has not held the rows"};
@@ -161,7 +162,7 @@ enum csv_status envelope_file_next(struct envelope_file *f, struct holding *h, s
     return CSV_END;
 }
 
-void envelope_file_reset(struct envelope_file *f, struct holding *h)
+void holding_file_reset(struct holding_file *f, struct holding *h)
 {
     holding_batch_free(holding_seal(h));
     *h = (struct holding){0};

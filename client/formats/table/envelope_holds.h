@@ -22,17 +22,4 @@ enum error_code envelope_items_open(struct envelope_head *orders, const struct c
 /* Takes NULL. */
 void envelope_items_close(struct envelope_items *items);
 
-/* A file's reader waits for the answer to each batch. Zero it to start. */
-struct envelope_file {
-    struct envelope_cluster cluster; /* without `put`, the trial answers */
-    struct holding_trial trial;
-    struct holding_batch *batch; /* whose orders are being given; may be NULL */
-};
-
-/* CSV_END: there is no batch, or it is done. */
-enum csv_status envelope_file_next(struct envelope_file *f, struct holding *h, struct csv_row *row,
-                                   struct complaint *why);
-/* Frees all but the cluster. */
-void envelope_file_reset(struct envelope_file *f, struct holding *h);
-
 #endif

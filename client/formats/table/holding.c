@@ -14,12 +14,18 @@ enum { BATCH_BYTES = 1 << 20, REQUEST_BYTES = 512 << 10 };
 
 static bool find_place(const struct csv_events *e, const char *prefix, const char *name, size_t *at)
 {
-    for (*at = 0; *at < e->n_cells; ++*at) {
-        struct bytes rest = e->places[*at].name;
-        if (csv_cell_take(&rest, prefix) && csv_cell_take(&rest, name) && rest.len == 0)
-            return true;
+    bool is_found = false;
+    for (size_t i = 0; i < e->n_cells; i++) {
+        struct bytes rest = e->places[i].name;
+        if (!csv_cell_take(&rest, prefix))
+            continue;
+        if (bytes_equal(rest, bytes_of_str(name)) ||
+            (!is_found && csv_cell_take(&rest, name) && rest.len == 0)) {
+            *at = i;
+            is_found = true;
+        }
     }
-    return false;
+    return is_found;
 }
 
 static void add_column(struct holding_columns *to, size_t place, struct bytes name)
@@ -61,7 +67,8 @@ struct holding_table *holding_bind(struct csv_events *events)
     for (size_t i = 0; i < events->n_cells; i++) {
         const struct csv_place *p = &events->places[i];
         struct bytes rest = p->name;
-        if (p->column || p->is_part || (p->is_key && map->n_key > 0))
+        bool is_read = p->column && (p->column->role != COLUMN_SKIP || p->column->n_values > 0);
+        if (is_read || p->is_part || (p->is_key && map->n_key > 0))
             add_column(t->has_items && csv_cell_take(&rest, COLUMN_ITEMS) ? &t->item : &t->order, i,
                        p->name);
     }
@@ -87,8 +94,7 @@ static uint64_t hash_key(const struct csv_events *e, const struct csv_row *row, 
                : hash;
 }
 
-/* Two rows with one hash are versions of one record. Never 0. */
-static uint32_t hash_record(const struct csv_events *e, const struct csv_row *row)
+uint32_t holding_record(const struct csv_events *e, const struct csv_row *row)
 {
     uint64_t hash = hash_key(e, row, 0);
     for (size_t i = e->first_of[COLUMN_ID]; i < e->n_places; i++) {
@@ -97,6 +103,26 @@ static uint32_t hash_record(const struct csv_events *e, const struct csv_row *ro
                                 hash64(bytes_of_str(e->places[i].column->target)));
     }
     return (uint32_t)hash | 1;
+}
+
+/* An export may have 17.0 or '17 where a message has 17. It lives as long as the made cells. */
+static struct bytes plain_text(const struct holding_table *t, struct bytes cell)
+{
+    const struct column_map *map = t->events->map;
+    struct bytes text = csv_cell_text(cell, map->is_verbatim);
+    if (map->is_verbatim)
+        return text;
+    return csv_cell_is_missing(text)
+               ? bytes_of("", 0)
+               : csv_cell_digits(text, map->notation.decimal, &t->events->made);
+}
+
+uint64_t holding_item_hash(const struct holding_table *t, const struct csv_row *row)
+{
+    uint64_t hash = hash64_seed(row->cells[t->item.match], t->seed);
+    for (size_t i = 0; i < t->events->map->items.n_key; i++)
+        hash = hash64_seed(row->cells[t->key[i]], hash);
+    return hash | 1;
 }
 
 /* All 0: the row belongs to no hold. */
@@ -110,7 +136,7 @@ static struct address address_of(const struct holding_table *t, bool is_item,
     if (!t->has_items)
         return (struct address){hash_key(t->events, row, t->seed),
                                 hash_key(t->events, row, ~t->seed) | 1};
-    struct bytes value = csv_cell_trim(row->cells[is_item ? t->item.match : t->order.match]);
+    struct bytes value = plain_text(t, row->cells[is_item ? t->item.match : t->order.match]);
     if (value.len == 0)
         return (struct address){0};
     return (struct address){hash64_seed(value, t->seed), hash64_seed(value, ~t->seed) | 1};
@@ -189,6 +215,16 @@ static void take_origin(const struct adding *a, struct holding_group *g)
     g->text = b->text;
 }
 
+static struct holding_group *new_group(struct holding_batch *b, struct address at)
+{
+    struct holding_group *g = holding_alloc(&b->arena, sizeof *g);
+    g->put = (Oneid__V1__RowHoldPut){GENERATED(row_hold_put), .id = at.id, .check = at.check};
+    *(b->last ? &b->last->next : &b->first) = g;
+    b->last = g;
+    b->n_groups++;
+    return g;
+}
+
 /* Each change of the order has its own put. Otherwise a sale that is cancelled within the batch
  * would never be seen, and reports would depend on the feed's lag. */
 static struct holding_group *group_at(const struct adding *a, struct address at)
@@ -200,16 +236,13 @@ static struct holding_group *group_at(const struct adding *a, struct address at)
     if (g && g->table == a->table && (a->change->is_item || !g->order) &&
         g->put.n_rows < ROW_HOLD_PUT_ROWS_MAX && g->bytes < PUT_BYTES)
         return g;
-    g = holding_alloc(&b->arena, sizeof *g);
-    g->put = (Oneid__V1__RowHoldPut){GENERATED(row_hold_put), .id = at.id, .check = at.check,
-                                     .keep_days = a->table->keep_days};
+    g = new_group(b, at);
+    g->put.keep_days = a->table->keep_days;
     g->table = a->table;
     g->is_snapshot = true;
     take_origin(a, g);
     g->in_bucket = *bucket;
-    *(b->last ? &b->last->next : &b->first) = g;
-    *bucket = b->last = g;
-    b->n_groups++;
+    *bucket = g;
     return g;
 }
 
@@ -227,7 +260,25 @@ static struct holding_group *put_row(const struct adding *a, struct address at,
     g->put.rows[g->put.n_rows++] = row;
     g->bytes += row->item.len + measure_cells(a->columns, a->change->now);
     g->is_snapshot &= a->op == ENVELOPE_SNAPSHOT;
+    *(a->change->is_item ? &g->item_doubts : &g->doubts) |= a->change->now->doubts;
     return g;
+}
+
+/* A deleted item whose key is `len` zeros, which no real one has. */
+static struct holding_group *put_mark(const struct adding *a, struct address at, size_t len,
+                                      struct envelope_rank rank)
+{
+    Oneid__V1__HeldRow row = {GENERATED(held_row), .state = HELD(DELETED),
+                              .item = {len, holding_alloc(&a->batch->arena, len)},
+                              .time_ms = (uint64_t)rank.time_ms, .seq = rank.seq};
+    return put_row(a, at, copy_of(a, &row, sizeof row));
+}
+
+/* See row_hold_start. */
+static void put_start(const struct adding *a, struct address at, struct envelope_rank rank)
+{
+    if (!group_at(a, at)->has_start)
+        put_mark(a, at, 1, rank)->has_start = true;
 }
 
 /* --- items --- */
@@ -240,7 +291,7 @@ static struct bytes key_of_item(const struct adding *a, const struct csv_row *ro
     uint8_t key[KEY_BYTES_MAX];
     size_t len = 0, n = a->table->events->map->items.n_key;
     for (size_t i = 0; i < n; i++) {
-        struct bytes cell = row->cells[a->table->key[i]];
+        struct bytes cell = plain_text(a->table, row->cells[a->table->key[i]]);
         if (cell.len >= sizeof key - len)
             return bytes_of(NULL, 0);
         if (cell.len > 0)
@@ -276,6 +327,9 @@ static bool has_only_key(const struct adding *a, const struct csv_row *row)
     return is_blank(row->cells[a->columns->match]);
 }
 
+static const char BAD_KEY[] =
+    "the item's key is empty, or has over 500 bytes; give its primary key as 'key' under 'items'";
+
 static const char *add_item(const struct adding *a)
 {
     const struct holding_change *c = a->change;
@@ -283,8 +337,7 @@ static const char *add_item(const struct adding *a)
                    was = c->old ? address_of(a->table, true, c->old) : at;
     struct bytes key = key_of_item(a, c->now), old_key = c->old ? key_of_item(a, c->old) : key;
     if (key.len == 0)
-        return "the item's key is empty, or has over 500 bytes; give its primary key as 'key' "
-               "under 'items'";
+        return BAD_KEY;
     if (a->op == ENVELOPE_DELETE && has_only_key(a, c->now))
         return "the deleted item names no order, so its line still counts; give the table REPLICA "
                "IDENTITY FULL";
@@ -297,6 +350,8 @@ static const char *add_item(const struct adding *a)
         row->item = binary_of_bytes(key);
         put_row(a, at, row)->put.knows_items |=
             a->op != ENVELOPE_UPDATE || !is_same_address(at, was);
+        if (a->op == ENVELOPE_SNAPSHOT && c->table)
+            put_start(a, at, (struct envelope_rank){0});
     }
     return NULL;
 }
@@ -347,7 +402,7 @@ static struct holding_group *put_order(const struct adding *a, struct address at
     struct csv_events *e = a->table->events;
     enum csv_outcome outcome = outcome_of(e, *row);
     Oneid__V1__HeldRow *image = copy_cells(a, row), *held = image;
-    uint32_t record = hash_record(e, row);
+    uint32_t record = holding_record(e, row);
     if (holding_counts(outcome) || outcome == CSV_CANCELLED || outcome == CSV_REFUND_WITHDRAWN)
         image->record = record;
     if (is_deleted || !holding_counts(outcome) || !find_buyers(a, *row, image))
@@ -356,9 +411,22 @@ static struct holding_group *put_order(const struct adding *a, struct address at
     held->number = a->table->has_items ? (uint32_t)hash_key(e, row, 0) : record;
     struct holding_group *g = put_row(a, at, held);
     take_origin(a, g);
+    a->batch->has_deleted_order |= is_deleted;
     g->order = held;
     g->now = image;
     return g;
+}
+
+/* An order may be deleted, and inserted under a new id. Revisions cannot rank two holds that one
+ * request changes, so the new hold's time passes that of the void. */
+static void outrank_deleted(const struct adding *a, struct address at)
+{
+    struct envelope_rank rank = {a->change->rank.time_ms, 0};
+    uint32_t record = holding_record(a->table->events, a->change->now);
+    for (const struct holding_group *g = a->batch->first; g; g = g->next)
+        rank.time_ms += g->order && g->order->state == HELD(DELETED) && g->now->record == record;
+    if (rank.time_ms > a->change->rank.time_ms)
+        (void)put_mark(a, at, 2, rank);
 }
 
 static const char *add_order(const struct adding *a)
@@ -370,22 +438,39 @@ static const char *add_order(const struct adding *a)
     bool has_key = csv_order_has_key(e, c->now), had_key = c->old && csv_order_has_key(e, c->old);
     if (!at.check)
         return "the order's column of 'match' is empty; match on a column that each order has";
+    bool is_new = a->op < ENVELOPE_UPDATE || !is_same_address(at, was);
+    if (a->table->has_items && is_new)
+        put_start(a, at, (struct envelope_rank){0});
     if (!has_key && holding_counts(outcome_of(e, *c->now)))
         return "a mapping with 'hold' needs each order's number; fill it in";
     if (had_key && was.check && (!has_key || !is_same_address(at, was)))
         (void)put_order(a, was, c->old, true);
     if (!has_key)
         return NULL;
+    if (a->table->has_items && is_new && a->batch->has_deleted_order)
+        outrank_deleted(a, at);
     struct holding_group *g = put_order(a, at, c->now, a->op == ENVELOPE_DELETE);
-    if (had_key && is_same_address(at, was) && hash_record(e, c->old) != g->now->record &&
+    if (had_key && is_same_address(at, was) && holding_record(e, c->old) != g->now->record &&
         holding_counts(outcome_of(e, *c->old))) {
         g->old = copy_cells(a, c->old);
-        g->old->record = hash_record(e, c->old);
+        g->old->record = holding_record(e, c->old);
     }
     return NULL;
 }
 
 /* --- batches --- */
+
+static const char TOO_LARGE[] =
+    "the row's mapped cells have over 256 KiB, which 'hold' cannot keep; map fewer";
+
+static struct holding_batch *open_batch(struct holding *h, uint64_t line)
+{
+    if (!h->open) {
+        h->open = zalloc_or_abort(sizeof *h->open);
+        h->open->first_line = line;
+    }
+    return h->open;
+}
 
 const char *holding_add(struct holding *h, const struct holding_table *t,
                         const struct holding_change *c)
@@ -393,15 +478,79 @@ const char *holding_add(struct holding *h, const struct holding_table *t,
     const struct holding_columns *columns = c->is_item ? &t->item : &t->order;
     assert(t->has_items || !c->is_item);
     if (measure_cells(columns, c->now) > ROW_BYTES_MAX)
-        return "the row's mapped cells have over 256 KiB, which 'hold' cannot keep; map fewer";
-    if (!h->open) {
-        h->open = zalloc_or_abort(sizeof *h->open);
-        h->open->first_line = c->line;
-    }
-    const struct adding a = {h->open, t, c, columns, c->now->change->op};
+        return TOO_LARGE;
+    const struct adding a = {open_batch(h, c->line), t, c, columns, c->now->change->op};
     const char *refusal = c->is_item ? add_item(&a) : add_order(&a);
     h->rows += !refusal;
     return refusal;
+}
+
+bool holding_can_export(const struct holding_table *t, const struct csv_row *rows)
+{
+    return csv_order_has_key(t->events, rows) && address_of(t, false, rows).check;
+}
+
+static struct csv_row exported(const struct csv_row *row)
+{
+    static const struct envelope_change SNAPSHOT = {.op = ENVELOPE_SNAPSHOT};
+    struct csv_row alone = *row;
+    alone.next = NULL;
+    alone.change = &SNAPSHOT;
+    return alone;
+}
+
+/* As a message has it: no item decides whether it counts. */
+static struct csv_row exported_order(const struct adding *a, const struct csv_row *rows)
+{
+    struct csv_row order = exported(rows);
+    struct bytes *cells = copy_of(a, rows->cells, rows->n_cells * sizeof *cells);
+    for (size_t i = 0; i < a->table->item.n; i++)
+        cells[a->table->item.places[i]].len = 0;
+    order.cells = cells;
+    if (!csv_places_make(a->table->events, &order))
+        abort();
+    return order;
+}
+
+const char *holding_add_export(struct holding *h, const struct holding_table *t,
+                               const struct csv_row *rows, struct envelope_rank rank,
+                               bool with_order)
+{
+    struct csv_row one;
+    struct holding_change c = {
+        .is_item = true, .now = &one, .rank = rank, .line = rows->line, .text = rows->text};
+    const struct adding a = {open_batch(h, c.line), t, &c, &t->item, ENVELOPE_SNAPSHOT};
+    struct address at = address_of(t, false, rows);
+    for (const struct csv_row *row = rows; row; row = row->next) {
+        one = exported(row);
+        if (measure_cells(&t->item, &one) + measure_cells(&t->order, &one) > ROW_BYTES_MAX)
+            return TOO_LARGE;
+        if (row->item_line && key_of_item(&a, row).len == 0)
+            return BAD_KEY;
+    }
+    for (const struct csv_row *row = rows; row && row->item_line; row = row->next) {
+        one = exported(row);
+        (void)holding_add(h, t, &c);
+    }
+    one = exported_order(&a, rows);
+    group_at(&a, at)->put.knows_items = true;
+    put_start(&a, at, rank);
+    c.is_item = false;
+    return with_order ? holding_add(h, t, &c) : NULL;
+}
+
+void holding_ask_orphans(struct holding *h, msec_t now_ms)
+{
+    struct holding_orphans *all = h->orphans;
+    if (all->now_ms / 1000 == now_ms / 1000)
+        return;
+    all->now_ms = now_ms;
+    for (struct holding_orphan *o = all->slots; o < all->slots + HOLDING_ORPHANS; o++) {
+        if (o->check && o->since_ms + HOLDING_ORPHAN_MS <= now_ms) {
+            new_group(h->open, (struct address){o->id, o->check})->line = o->place;
+            o->check = 0;
+        }
+    }
 }
 
 bool holding_is_full(const struct holding *h)
@@ -436,8 +585,8 @@ uint64_t holding_first_line(const struct holding_batch *b)
 static ProtobufCBinaryData pack_put(struct holding_batch *b, struct holding_group *g,
                                     uint32_t import)
 {
-    if (g->order && g->order->state == HELD(CELLS))
-        g->order->import = import;
+    for (size_t i = 0; i < g->put.n_rows; i++)
+        g->put.rows[i]->import = import;
     uint8_t *data = holding_alloc(&b->answer, protobuf_c_message_get_packed_size(&g->put.base));
     return (ProtobufCBinaryData){protobuf_c_message_pack(&g->put.base, data), data};
 }

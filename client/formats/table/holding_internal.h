@@ -29,11 +29,12 @@ struct holding_table {
 /* One put: at most one change of the order, and any of its items. */
 struct holding_group {
     Oneid__V1__RowHoldPut put;
-    size_t room, bytes; /* of its rows */
-    const struct holding_table *table;
-    Oneid__V1__HeldRow *order;     /* among its rows; may be NULL */
-    Oneid__V1__HeldRow *now, *old; /* that change, always with cells; may be NULL */
-    bool is_snapshot, is_answered;
+    size_t room, bytes;                /* of its rows */
+    const struct holding_table *table; /* NULL: it only reads an orphan again */
+    Oneid__V1__HeldRow *order;         /* among its rows; may be NULL */
+    Oneid__V1__HeldRow *now, *old;     /* that change, always with cells; may be NULL */
+    bool is_snapshot, is_answered, has_start;
+    uint32_t doubts, item_doubts;
     /* Of the order's message, or else of the first one. */
     struct envelope_change change;
     uint64_t line;
@@ -48,6 +49,7 @@ struct holding_batch {
     struct holding_group *first, *last; /* `first` moves behind the answered ones */
     struct holding_group *buckets[HOLDING_BUCKETS];
     size_t n_groups;
+    bool has_deleted_order;
     uint64_t first_line, text_line;
     struct bytes text; /* the copy of that line */
 
@@ -63,6 +65,11 @@ struct holding_batch {
     const Oneid__V1__RowHold *hold;
     struct envelope_change change;
 };
+
+/* Two rows with one hash are versions of one record. Never 0. */
+uint32_t holding_record(const struct csv_events *e, const struct csv_row *row);
+/* Likewise, of one item. */
+uint64_t holding_item_hash(const struct holding_table *t, const struct csv_row *row);
 
 /* Zeroed. */
 static inline void *holding_alloc(struct arena *arena, size_t size)

@@ -43,6 +43,52 @@ static void note_wait(const struct joining *j)
     j->holding->waiting_line = j->group->line;
 }
 
+static bool is_item(const Oneid__V1__HeldRow *row)
+{
+    for (size_t i = 0; i < row->item.len; i++) {
+        if (row->item.data[i])
+            return true;
+    }
+    return false;
+}
+
+/* Also deleted ones. */
+static bool has_items(const Oneid__V1__RowHold *h)
+{
+    for (size_t i = 0; i < h->n_rows; i++) {
+        if (is_item(h->rows[i]))
+            return true;
+    }
+    return false;
+}
+
+static bool is_orphan(const Oneid__V1__RowHold *h)
+{
+    for (size_t i = 0; i < h->n_rows && h->rows[i]->item.len > 0; i++) {
+        if (h->rows[i]->state == HELD(CELLS))
+            return h->knows_items;
+    }
+    return false;
+}
+
+static void note_orphan(const struct joining *j)
+{
+    const struct holding_group *g = j->group;
+    struct holding_orphans *all = j->holding->orphans;
+    if (!all)
+        return;
+    struct holding_orphan *o = &all->slots[g->put.id % HOLDING_ORPHANS];
+    if (!is_orphan(j->batch->hold)) {
+        o->check = o->id == g->put.id ? 0 : o->check;
+    } else if (!g->table) {
+        all->overdue++;
+        all->overdue_place = g->line;
+    } else if (!o->check) {
+        uint64_t place = all->place_of ? all->place_of(all->ctx, g->line) : g->line;
+        *o = (struct holding_orphan){g->put.id, g->put.check, place, all->now_ms};
+    }
+}
+
 /* --- cells --- */
 
 /* Gives `row` a copy of its cells, with those of one held line. False: that lacks a column, because
@@ -100,12 +146,13 @@ static enum csv_status read_items(const struct joining *j)
     const Oneid__V1__RowHold *h = j->batch->hold;
     struct csv_row order = *j->row, *last = NULL;
     size_t n_lines = 0, at = row_hold_count_orders(h);
-    bool is_whole = h->knows_items || at == h->n_rows;
+    const Oneid__V1__HeldRow *start = h->knows_items ? row_hold_start(h) : NULL;
+    bool is_whole = start || !has_items(h);
     order.next = NULL;
-    while (h->knows_items && at < h->n_rows) {
+    while (start && at < h->n_rows) {
         const Oneid__V1__HeldRow *item = row_hold_next(h, &at);
         struct csv_row line = order;
-        if (!item)
+        if (!item || row_hold_compare_ranks(item, start) < 0)
             continue;
         is_whole &= spread(j, &j->group->table->item, item, 0, &line);
         if (csv_is_dropped(j->events, &line, &line))
@@ -118,7 +165,7 @@ static enum csv_status read_items(const struct joining *j)
     if (!is_whole)
         note_wait(j);
     j->batch->change.held.lacks_lines = n_lines == 0;
-    j->batch->change.held.keeps_lines = !h->knows_items;
+    j->batch->change.held.keeps_lines = !start;
     return CSV_ROW;
 }
 
@@ -137,7 +184,7 @@ static enum csv_status open_answer(const struct joining *j, const Oneid__V1__Row
     struct holding_batch *b = j->batch;
     arena_reset(&b->joined);
     b->hold = NULL;
-    if (a->outcome == ROW_HOLD(DEFERRED))
+    if (a->outcome == ROW_HOLD(DEFERRED) || (!j->group->table && a->outcome != ROW_HOLD(TAKEN)))
         return CSV_END;
     if (a->outcome != ROW_HOLD(TAKEN) && a->outcome != ROW_HOLD(OTHER_ORDER))
         return say(
@@ -146,6 +193,8 @@ static enum csv_status open_answer(const struct joining *j, const Oneid__V1__Row
     b->hold = row_hold_decode(bytes_of_binary(a->hold), &b->joined);
     if (!b->hold)
         return say(j, CSV_FAILED, HOLDING_MALFORMED);
+    note_orphan(j);
+    j->holding->doubts |= j->group->item_doubts;
     if (a->outcome == ROW_HOLD(TAKEN))
         return CSV_END;
     return say(j, CSV_REFUSED,
@@ -161,7 +210,7 @@ static enum csv_status give_version(const struct joining *j)
     const Oneid__V1__RowHold *h = j->batch->hold;
     const struct holding_group *g = j->group;
     const Oneid__V1__HeldRow *order = row_hold_order(h);
-    if (h->waits || (row_hold_count_orders(h) == 0 && !h->knows_items))
+    if (h->waits || (row_hold_count_orders(h) == 0 && !h->knows_items && has_items(h)))
         note_wait(j);
     if (!order)
         return CSV_END;
@@ -179,6 +228,8 @@ static enum csv_status give_version(const struct joining *j)
         return CSV_ROW;
     }
     rank(j, row_hold_time_ms(h), 2 * h->revision + 1, order->time_ms);
+    j->row->doubts |= j->holding->doubts;
+    j->holding->doubts = 0;
     return g->table->has_items ? read_items(j) : CSV_ROW;
 }
 
@@ -210,16 +261,19 @@ enum csv_status holding_next(struct holding *h, struct holding_batch *b, struct 
     for (; status == CSV_END && b->answers && b->n_steps < STEPS * b->n_asked; b->n_steps++) {
         const struct holding_group *g = b->asked[b->n_steps / STEPS];
         const Oneid__V1__RowHoldAnswer *a = b->answers->answers[b->n_steps / STEPS];
-        const struct joining j = {h, b, g, g->table->events, row, why};
+        const struct joining j = {h, b, g, g->table ? g->table->events : NULL, row, why};
         size_t step = b->n_steps % STEPS;
         b->change = g->change;
         b->change.op = g->is_snapshot ? ENVELOPE_SNAPSHOT : ENVELOPE_UPDATE;
-        *row = (struct csv_row){.line = g->line, .text = g->text, .change = &b->change};
+        *row = (struct csv_row){
+            .line = g->line, .text = g->text, .change = &b->change, .doubts = g->doubts};
         if (step == STEP_OPEN)
             status = open_answer(&j, a);
-        else if (step == STEP_VERSION && b->hold)
+        else if (!b->hold || !g->table)
+            continue;
+        else if (step == STEP_VERSION)
             status = give_version(&j);
-        else if (b->hold && a->outcome == ROW_HOLD(TAKEN))
+        else if (a->outcome == ROW_HOLD(TAKEN))
             status = give_void(&j, step == STEP_VOID_NOW ? g->now : g->old);
     }
     return status;

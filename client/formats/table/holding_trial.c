@@ -53,10 +53,11 @@ static Oneid__V1__RowHoldAnswer merge(struct holding_trial *t, const Oneid__V1__
     return answer;
 }
 
-void holding_trial_put(struct holding_trial *t, struct holding_batch *b)
+bool holding_trial_put(struct holding_trial *t, struct holding_batch *b)
 {
     struct buf packed = {0};
-    if (t->bytes > BYTES_MAX)
+    bool has_room = t->bytes <= BYTES_MAX;
+    if (!has_room)
         holding_trial_close(t);
     if (!t->buckets)
         t->buckets = (struct holding_entry **)zalloc_or_abort(BUCKETS * sizeof(void *));
@@ -70,4 +71,5 @@ void holding_trial_put(struct holding_trial *t, struct holding_batch *b)
     if (!holding_answer(b, buf_bytes(&packed)))
         abort();
     buf_free(&packed);
+    return has_room;
 }

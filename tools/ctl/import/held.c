@@ -1,6 +1,9 @@
 #include "held.h"
 
+#include "session.h"
+
 #include <client/row_holds.h>
+#include <importer/reconcile.h>
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -47,38 +50,104 @@ static bool put(void *held, struct holding_batch *b, struct bytes request)
     return !h->feeder->failure;
 }
 
-struct envelope_cluster held_begin(struct held_import *h, struct feeder *f, uint64_t file_place)
+static uint64_t place_of(void *held, uint64_t line)
 {
+    return ((const struct held_import *)held)->file_place + line;
+}
+
+void held_begin(struct held_import *h, struct table *t, struct feeder *f, uint64_t file_place)
+{
+    const struct envelope_cluster cluster = {.ctx = h, .import = begin_import, .put = put};
     h->feeder = f;
     h->file_place = file_place;
-    return (struct envelope_cluster){.ctx = h, .import = begin_import, .put = put};
+    h->orphans.place_of = place_of;
+    h->orphans.ctx = h;
+    if (t->envelope) {
+        envelope_use_cluster(t->envelope, cluster);
+        envelope_holding(t->envelope)->orphans = &h->orphans;
+    } else if (export_holds_apply(t)) {
+        export_holds_open(&h->export, t, cluster);
+    }
 }
 
-void held_end(struct held_import *h, const struct holding *of_file)
+void held_end(struct held_import *h, const struct table *t)
 {
+    const struct holding *of_file =
+        t->envelope ? envelope_holding(t->envelope) : &h->export.holding;
     h->rows += of_file->rows;
     if (of_file->waits > 0)
-        h->waiting_line = of_file->waiting_line;
+        h->waiting_place = h->file_place + of_file->waiting_line;
     h->waits += of_file->waits;
+    export_holds_close(&h->export);
 }
 
-void held_summarize(const struct held_import *h)
+/* With the first one's place as `line`. */
+static struct csv_join_count count_orphans(const struct holding_orphans *all)
 {
+    struct csv_join_count n = {0};
+    for (const struct holding_orphan *o = all->slots; o < all->slots + HOLDING_ORPHANS; o++) {
+        if (o->check && (n.rows++ == 0 || o->place < n.line))
+            n.line = o->place;
+    }
+    return n;
+}
+
+static const char *plural(uint64_t n)
+{
+    return n == 1 ? "" : "s";
+}
+
+void held_summarize(const struct held_import *h, show_effects_line_cb show_place, const void *ctx)
+{
+    struct csv_join_count orphans = count_orphans(&h->orphans);
     if (h->rows > 0)
         (void)printf("held: %" PRIu64
                      " row%s; an item counts once its order has come and is paid\n",
-                     h->rows, h->rows == 1 ? "" : "s");
-    if (h->waits > 0)
-        (void)printf("waits: %" PRIu64 " time%s, last in line %" PRIu64
-                     ", an order's lines could not follow its items; send a snapshot of both "
-                     "tables (docs/reference/holds.md#items-that-wait)\n",
-                     h->waits, h->waits == 1 ? "" : "s", h->waiting_line);
+                     h->rows, plural(h->rows));
+    if (h->waits > 0) {
+        (void)printf("waits: %" PRIu64 " time%s, last in ", h->waits, plural(h->waits));
+        show_place(ctx, h->waiting_place);
+        (void)puts(", an order's lines could not follow its items; send a snapshot or an export of "
+                   "both tables (docs/reference/holds.md#items-that-wait)");
+    }
+    if (orphans.rows > 0) {
+        (void)printf("no_order: items lack at least %" PRIu64 " order%s, first in ", orphans.rows,
+                     plural(orphans.rows));
+        show_place(ctx, orphans.line);
+        (void)puts("; import the orders too, or correct 'match' under 'items'");
+    }
 }
 
 void held_emit(const struct held_import *h, struct emit *e)
 {
+    uint64_t orphans = count_orphans(&h->orphans).rows;
     if (h->rows > 0)
         emit_unsigned(e, "held", h->rows);
     if (h->waits > 0)
         emit_unsigned(e, "waits", h->waits);
+    if (orphans > 0)
+        emit_unsigned(e, "no_order", orphans);
+}
+
+enum error_code held_check(struct table *t, bool is_preview, struct error *err)
+{
+    if (t->items && t->map.hold[0] && !t->as_of)
+        complain("warning: without --as-of, 'hold' is not filled, and a feed cannot follow these "
+                 "orders' items; give the time of the export (docs/reference/holds.md#exports)");
+    if (!t->envelope || !t->map.hold[0])
+        return reconcile_pass(t, err);
+    struct holding_orphans orphans = {0};
+    struct holding *h = envelope_holding(t->envelope);
+    h->orphans = &orphans;
+    enum error_code rc = reconcile_pass(t, err);
+    h->orphans = NULL;
+    struct csv_join_count n = count_orphans(&orphans);
+    if (h->has_forgotten)
+        complain("warning: the held rows exceed 256 MiB, so the file's totals may lack some lines; "
+                 "the import itself joins them all");
+    else if (rc == ERR_OK && is_preview && n.rows > 0)
+        complain("note: items lack at least %" PRIu64
+                 " order%s in this file, first in line %" PRIu64 "; check 'match' under 'items'",
+                 n.rows, plural(n.rows), n.line);
+    return rc;
 }

@@ -300,7 +300,7 @@ static void read_table(struct import *m)
     struct table_event e;
     struct complaint c;
     while (!m->feeder.failure) {
-        enum csv_status status = table_next(&m->table, &row, &e, &c);
+        enum csv_status status = export_holds_next(&m->held.export, &m->table, &row, &e, &c);
         m->line = status <= CSV_REFUSED ? row.line : row.line - 1;
         if (status <= CSV_REFUSED)
             feeder_count_rows(&m->feeder, &row, status == CSV_ROW ? &e : NULL);
@@ -413,7 +413,7 @@ static void print_notes(const struct import *m)
     show_effects(&m->feeder.effects, m->options->as_of != NULL, show_place, m);
     show_effects_unmatched(&m->feeder.unmatched, show_place, m);
     print_left_out(&m->feeder);
-    held_summarize(&m->held);
+    held_summarize(&m->held, show_place, m);
     print_order_notes(m);
     if (m->rejects.left_out > 0)
         (void)printf("cells: %" PRIu64 " left out, because they cannot be read\n",
@@ -656,12 +656,9 @@ static int import_file(struct import *m, size_t file)
         m->came_before = count_events(m);
         progress_init(&m->progress, m->input.size);
         m->progress.step = o->group ? "reading " : NULL;
-        if (m->table.envelope)
-            envelope_use_cluster(m->table.envelope,
-                                 held_begin(&m->held, &m->feeder, place_of(m, 0)));
+        held_begin(&m->held, &m->table, &m->feeder, place_of(m, 0));
         (m->is_table ? read_table : read_lines)(m);
-        if (m->table.envelope)
-            held_end(&m->held, envelope_holding(m->table.envelope));
+        held_end(&m->held, &m->table);
         progress_clear(&m->progress);
         m->lines_before += m->line;
         m->busy_ms += clock_mono_ms() - m->progress.start_ms;

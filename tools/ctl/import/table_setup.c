@@ -2,6 +2,7 @@
 
 #include "change_files.h"
 #include "findings.h"
+#include "held.h"
 #include "show.h"
 
 #include <base/alloc.h>
@@ -129,11 +130,11 @@ static void tell_mixture(struct table_setup *s, const struct table *t)
     const struct envelope_mixture *m = t->envelope ? envelope_mixture(t->envelope) : NULL;
     if (!m || m->messages == 0)
         return;
-    s->n_stops += t->map.reconciles;
+    s->n_stops += m->has_replaced;
     complain("%s mixed_tables: '%s' and '%s' have different columns, but both are read as orders. "
              "Narrow --table, as in 'order_[0-9]*'. If both have orders, add to the mapping: "
              "accept: {mixed_tables: yes}",
-             t->map.reconciles ? "stop" : "warning:", m->first, m->other);
+             m->has_replaced ? "stop" : "warning:", m->first, m->other);
 }
 
 /* --- a file --- */
@@ -413,7 +414,7 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
         table_show_preview(t);
         tell_of_balances(s, &t->map);
     }
-    rc = reconcile_pass(t, err);
+    rc = held_check(t, o->preview, err);
     if (rc == ERR_OK)
         rc = look_up_spellings(s, t, err);
     progress_clear(&p->progress);

@@ -54,6 +54,7 @@ struct envelope_held {
 struct envelope_mixture {
     uint64_t messages;         /* of tables that are unlike the first */
     char first[96], other[96]; /* two such names, fit for printing */
+    bool has_replaced; /* a new row gave an unlike table's order another amount; with `reconcile` */
 };
 
 /* The origin of a row. */

@@ -15,14 +15,36 @@
 struct holding_batch;
 struct holding_table;
 
-/* Zero it to start. */
-struct holding {
-    struct holding_batch *open; /* NULL: no row waits */
-    uint64_t rows;              /* ever added */
-    uint64_t waits;             /* orders that could not be given with all their items */
-    uint64_t waiting_line;      /* of the last one */
+enum { HOLDING_ORPHANS = 4096, HOLDING_ORPHAN_MS = 600000 };
+
+/* Holds that had items and no order when they last answered. Of two with one slot, the first
+ * stays. Zero it to start. */
+struct holding_orphans {
+    /* Gives a line a name that outlasts its message. NULL: the line itself. */
+    uint64_t (*place_of)(void *ctx, uint64_t line);
+    void *ctx;
+    msec_t now_ms;
+    uint64_t overdue, overdue_place; /* see holding_ask_orphans; of the last one */
+    struct holding_orphan {
+        uint64_t id, check; /* `check` 0: the slot is free */
+        uint64_t place;
+        msec_t since_ms;
+    } slots[HOLDING_ORPHANS];
 };
 
+/* Zero it to start. */
+struct holding {
+    struct holding_batch *open;      /* NULL: no row waits */
+    uint64_t rows;                   /* ever added */
+    uint64_t waits;                  /* orders that could not be given with all their items */
+    uint64_t waiting_line;           /* of the last one */
+    struct holding_orphans *orphans; /* the owner may lend it */
+    uint32_t doubts;    /* of items whose orders made no version; the next version tells them */
+    bool has_forgotten; /* a trial has begun anew */
+};
+
+/* Can the mapping's `items` be held? ERR_CONFIG. */
+enum error_code holding_check_items(const struct column_map *map, struct error *err);
 /* The head of `events` has the order's columns and `items.NAME`, with those of `match` and of the
  * items' `key`. Keeps `events`. NULL: it lacks one. Free it with free(). */
 struct holding_table *holding_bind(struct csv_events *events);
@@ -42,6 +64,15 @@ struct holding_change {
 /* Copies the change. Returns NULL, or why it is refused. */
 const char *holding_add(struct holding *h, const struct holding_table *t,
                         const struct holding_change *c);
+/* Has this order of csv_join_next a number, and a value to match? */
+bool holding_can_export(const struct holding_table *t, const struct csv_row *rows);
+/* Adds its items, which end all older ones, and perhaps the order. Returns as holding_add. */
+const char *holding_add_export(struct holding *h, const struct holding_table *t,
+                               const struct csv_row *rows, struct envelope_rank rank,
+                               bool with_order);
+/* For a feed, whose orders may come through another process. The open batch reads the orphans
+ * that are HOLDING_ORPHAN_MS old again. Those that still lack their order count as `overdue`. */
+void holding_ask_orphans(struct holding *h, msec_t now_ms);
 /* Is the open batch worth a request of its own? */
 bool holding_is_full(const struct holding *h);
 /* Gives the open batch away; may be NULL. */
@@ -65,8 +96,21 @@ struct holding_trial {
     size_t bytes;
     struct arena scratch;
 };
-/* Answers the batch's request as a cluster would. */
-void holding_trial_put(struct holding_trial *t, struct holding_batch *b);
+/* Answers the batch's request as a cluster would. False: it has begun anew. */
+bool holding_trial_put(struct holding_trial *t, struct holding_batch *b);
 void holding_trial_close(struct holding_trial *t);
+
+/* A file's reader waits for the answer to each batch. Zero it to start. */
+struct holding_file {
+    struct envelope_cluster cluster; /* without `put`, the trial answers */
+    struct holding_trial trial;
+    struct holding_batch *batch; /* whose orders are being given; may be NULL */
+};
+
+/* CSV_END: there is no batch, or it is done. */
+enum csv_status holding_file_next(struct holding_file *f, struct holding *h, struct csv_row *row,
+                                  struct complaint *why);
+/* Frees all but the cluster. */
+void holding_file_reset(struct holding_file *f, struct holding *h);
 
 #endif
