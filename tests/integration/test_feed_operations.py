@@ -19,7 +19,7 @@ from test_prometheus import scrape
 
 YESTERDAY = datetime.date.today() - datetime.timedelta(days=1)
 GUIDE = read("kafka.md").replace("2026-03-01", str(YESTERDAY)).replace("1772330400000", f"{int(time.time())}000")
-MESSAGES, MEMBERS, MAPPING, PREVIEW, FEEDS, UP, COUNT, REPORT = re.findall(
+MESSAGES, MEMBERS, MAPPING, PREVIEW, LOAD, FEEDS, UP, COUNT, REPORT = re.findall(
     r"^```(?:json|yaml|sh)\n(.*?)^```", GUIDE, re.M | re.S)
 KEY = "key-of-the-operator"
 
@@ -84,6 +84,16 @@ class FeedOperationsTest(test_init.FolderTest):
         self.assertEqual(there, page - {"oneid_feed_warning"})  # test_shops_feed.py raises it
         self.assertLessEqual(alerts | dashboard, page)
 
+    def load_exports(self):
+        """They are older than the messages, and must change nothing."""
+        for name, text in (("list.yml", MEMBERS + re.search("`(constants: .*?)`", GUIDE)[1]),
+                           ("members.csv", "id,phone,city\nA1,13900078001,北京"),
+                           ("orders.csv", f"id,order_no,member,amount,status,ordered_at\n1,SO-1,A1,5,1,{YESTERDAY}"),
+                           ("order_items.csv", "id,order_id,sku,qty,price\n1,1,N1,1,5")):
+            (self.folder / name).write_text(text + "\n", "utf-8")
+        for command in LOAD.splitlines():
+            self.sh(command)
+
     def test_the_guide_and_a_restore(self):
         self.add(f"    metrics: {self.metrics}\n"
                  f"webhooks: [{{name: out, fields: [city], topic: {self.broker.topic('out')}}}]\n")
@@ -93,7 +103,11 @@ class FeedOperationsTest(test_init.FolderTest):
         self.assertRegex(self.ctl("ps").stdout, r"feed-orders +pid")
         self.wait_for("orders", {"rows": 3}, state="runs", partitions=2, lag=0)
         self.assertEqual(self.sh(COUNT), "1 of 2 members\n")
-        self.assertCountEqual(json.loads(self.sh(REPORT + " --json"))["rows"], [["N1", 220, 2], ["D2", 160, 2]])
+        self.load_exports()
+        self.edit(lambda text: text.replace("# spread: paid", "spread: paid"))
+        apply, report = REPORT.splitlines()
+        self.sh(apply + " --yes")
+        self.assertCountEqual(json.loads(self.sh(report + " --json"))["rows"], [["N1", 198, 2], ["D2", 152, 2]])
         self.assertEqual(self.sh("oneidctl count 'city = 上海 and sum(order.line.qty) = 3'"), "1 of 2 members\n")
         self.compare_metrics()
         self.assertEqual(self.check(), {})
