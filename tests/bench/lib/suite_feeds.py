@@ -120,11 +120,11 @@ def compare(ctx, orders):
                          {"rows a CPU second": ratio(other[2], feed[2])}, at_least=0.8)
 
 
-def baskets(n):
-    """Canal's messages for orders of three items: as whole orders, and from two tables. Each order has a list."""
-    from binlog import MONEY, TEXT, Canal, Table
+def baskets(n, db):
+    """The messages for orders of three items: as whole orders, and from two tables. Each order has a list."""
+    from binlog import MONEY, TEXT, Table
     from feeding import now
-    rng, when, db = random.Random(n), now(), Canal()
+    rng, when = random.Random(n), now()
     orders = Table("orders", {"no": TEXT, "buyer": TEXT, "paid": "datetime", "shop": TEXT, "amount": MONEY})
     items = Table("order_items", {"id": "bigint", "no": TEXT, "sku": TEXT, "qty": "bigint", "price": MONEY})
     joined = Table("orders", {**orders.columns, "items": "json"})
@@ -139,32 +139,38 @@ def baskets(n):
     return whole, apart
 
 
-def measure_baskets(ctx, mapping, orders):
-    """Orders a second, and the feed's peak memory in MiB. An order's messages share a partition."""
-    from feeding import sales
-    with idle_feed(ctx, "canal", 4 * len(orders), mapping) as (system, feed):
-        partitions, n_messages = feed.broker.partitions[feed.topic], sum(map(len, orders))
-        for p in range(partitions):
-            feed.send([message for order in orders[p::partitions] for message in order], p)
-        feed.start()
-        begin = poll(lambda: "feed_assigned" in feed.log(), "the feed has its partitions")
-        end = poll(lambda: sum(feed.committed()) == n_messages, "the feed has committed all")
+def measure_baskets(ctx, form, mapping, orders):
+    """Orders a second, and a feed's peak memory in MiB. Debezium's items have their own topic and feed."""
+    from feeding import Feed, sales
+    with idle_feed(ctx, form, 4 * len(orders), mapping) as (system, first):
+        partitions, n_messages = first.broker.partitions[first.topic], sum(map(len, orders))
+        parts = {first: slice(None)}
+        if (form, mapping) == ("debezium", WITH_ITEMS):
+            second = Feed(system.cluster, first.broker, "items", form, {"orders": mapping}, partitions)
+            parts = {first: slice(1), second: slice(1, None)}
+        for feed, part in parts.items():
+            for p in range(partitions):
+                feed.send([message for order in orders[p::partitions] for message in order[part]], p)
+        for feed in parts:
+            feed.start()
+        begin = poll(lambda: any("feed_assigned" in f.log() for f in parts), "a feed has its partitions")
+        end = poll(lambda: sum(sum(f.committed()) for f in parts) == n_messages, "the feeds have committed all")
         (n, *totals), lines = sales(system.cluster), sales(system.cluster, "order.line")
         if n != len(orders) or lines != (3 * n, *totals):
             raise Mismatch(f"{len(orders)} orders of three items gave {(n, *totals)}, and the lines {lines}")
-        return n / (end - begin), system.cluster.peak_memory_kb(feed.key()) / 1024
+        return n / (end - begin), max(system.cluster.peak_memory_kb(f.key()) for f in parts) / 1024
 
 
-def compare_baskets(ctx, n):
-    cases = dict(zip((WITH_LINES, WITH_ITEMS), baskets(n)))
+def compare_baskets(ctx, n, db, name, **goal):
+    cases = dict(zip((WITH_LINES, WITH_ITEMS), baskets(n, db)))
     runs = {mapping: [] for mapping in cases}
     for i in range(ctx.size.rounds):
         for mapping in list(cases)[::-1 if i % 2 else 1]:
-            runs[mapping].append(measure_baskets(ctx, mapping, cases[mapping]))
+            runs[mapping].append(measure_baskets(ctx, db.format, mapping, cases[mapping]))
     whole, apart = ([Sample(figure) for figure in zip(*run)] for run in runs.values())
-    ctx.rows.add(f"feed of {n:,} orders with three items, two tables", "orders/s", apart[0], {"whole orders": whole[0]})
-    ctx.rows.add("  two tables to whole orders", "x", ratio(apart[0], whole[0]), at_least=0.5)
-    ctx.rows.add("  peak memory of that feed", "MiB", apart[1], {"whole orders": whole[1]})
+    ctx.rows.add(f"feed of {n:,} orders with three items, {name}", "orders/s", apart[0], {"whole orders": whole[0]})
+    ctx.rows.add(f"  {name} to whole orders", "x", ratio(apart[0], whole[0]), **goal)
+    ctx.rows.add(f"  peak memory with {name}", "MiB", apart[1], {"whole orders": whole[1]})
 
 
 def measure_delays(feed, messages):
@@ -202,8 +208,10 @@ def feeds(ctx):
     if not kafka or not os.path.exists(f"{ctx.programs}/oneid-feed"):
         ctx.rows.skip("feeds", "needs oneid-feed and Debian's python3-confluent-kafka")
         return
+    from binlog import Canal, Debezium
     orders = Orders(ctx, min(ctx.size.load_requests, 300000))
     ctx.quiet()
     compare(ctx, orders)
-    compare_baskets(ctx, min(orders.n, 100000))
+    compare_baskets(ctx, min(orders.n, 100000), Canal(), "two tables", at_least=0.5)
+    compare_baskets(ctx, min(orders.n, 100000), Debezium(), "two topics")
     trickle_and_outage(ctx, orders)
