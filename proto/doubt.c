@@ -68,16 +68,19 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
     [DOUBT_ENUM_NUMBER] =
         {"enum_number", "an ENUM or a SET was read as its number, and an export has its label",
          "Translate the numbers under 'values'. See docs/reference/envelopes.md#enum-and-set"},
-    [DOUBT_ENCODED_ID] = {"encoded_id", "an identity or a key looks like a DECIMAL in base64",
-                          "If it is one, set Debezium's decimal.handling.mode to string. If not, "
-                          "turn its schemas on"},
+    [DOUBT_ENCODED_ID] = {"encoded_id",
+                          "an identity or a key looks like a DECIMAL in base64, or like a BIGINT "
+                          "UNSIGNED that has become negative",
+                          "Compare it with the database. Debezium's settings are in "
+                          "docs/reference/envelopes.md#dates-and-decimals"},
     [DOUBT_FLATTENED] = {"flattened",
                          "a flattened row of Debezium has a DATETIME that is read as UTC, or is a "
                          "delete that counts",
                          "Remove the transform ExtractNewRecordState, and use format: debezium"},
     [DOUBT_NOT_FOLLOWED] =
         {"not_followed", "an update changed a balance or removed a value, and the stored one stays",
-         "Map a table of point changes as 'add'. Remove values by an event or an update"},
+         "Map a table of point changes as 'add', in place of 'balance'. Remove values by an event "
+         "or an update"},
     [DOUBT_LOST_OPT_OUT] = {
         "lost_opt_out", "an opt-out may be lost, because its row names nobody or cannot be read",
         "Correct the row, and import the file again"}};

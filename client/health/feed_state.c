@@ -56,8 +56,6 @@ static bool take(const struct oneid_bookmark *b, uint32_t generation, struct are
         return false;
     *out = *s;
     out->base.n_unknown_fields = 0;
-    out->waits_age_ms = s->waits > 0 ? aged(s->waits_age_ms, b) : 0;
-    out->mixed_age_ms = s->mixed > 0 ? aged(s->mixed_age_ms, b) : 0;
     out->refused_age_ms = aged(s->refused_age_ms, b);
     out->news_age_ms = s->news > 0 ? aged(s->news_age_ms, b) : 0;
     out->trouble_age_ms = aged(s->trouble_age_ms, b);
@@ -176,12 +174,6 @@ void feed_state_merge(const struct oneid_bookmark *stored, const struct feed_rep
     if (r->rewound_ms > 0)
         merge_rewind(&s, (uint64_t)r->rewound_ms);
     s.rows += r->rows;
-    s.waits += r->waits;
-    if (r->waits > 0)
-        s.waits_age_ms = 0;
-    s.mixed += r->mixed;
-    if (r->mixed > 0)
-        s.mixed_age_ms = 0;
     s.refused += r->refused;
     if (r->refused > 0)
         s.refused_age_ms = 0;
@@ -259,8 +251,6 @@ struct feed_summary feed_state_sum(const struct oneid_bookmark *stored, uint32_t
                                .has_news = s.news > 0 && bounded(s.news_age_ms) < MSEC_PER_DAY,
                                .refused_age_ms = bounded(s.refused_age_ms),
                                .rewind_ms = bounded(s.rewind_ms)};
-    sum.has_waits = s.waits > 0 && bounded(s.waits_age_ms) < MSEC_PER_DAY;
-    sum.has_mixed = s.mixed > 0 && bounded(s.mixed_age_ms) < MSEC_PER_DAY;
     if (is_attended)
         sum_attended(&sum, &s);
     if (stored && s.intake)

@@ -75,14 +75,6 @@ static const struct warning_words WARNINGS[WARNING_KINDS] = {
         {"undo_unfinished",
          "the undo of these imports is not over, so some of their data still counts: ",
          "oneidctl import undo ID shows its progress; it needs a router and all shards"},
-    [WARNING_FEED_WAITS] = {"feed_waits",
-                            "the lines of some orders could not follow their items in these feeds "
-                            "in the last 24 hours: ",
-                            "send a snapshot of both tables, as docs/reference/holds.md says"},
-    [WARNING_FEED_MIXED_TABLES] =
-        {"feed_mixed_tables",
-         "one pattern reads tables with different columns as orders in these feeds: ",
-         "find the tables in the log, and narrow the pattern or accept mixed_tables"},
     [WARNING_FEED_SNAPSHOT_IS_NEWS] =
         {"feed_snapshot_is_news",
          "a snapshot in these feeds may have started automations in the last 24 hours: ",
@@ -129,6 +121,23 @@ static const struct warning_words WARNINGS[WARNING_KINDS] = {
         {"feed_out_of_order",
          "a change has come over a minute late, and has lost to an earlier message of its order: ",
          "compare that order with the database; if it differs, import its row with --correct"},
+    [WARNING_OF_FEEDS +
+        FEED_WARNING_ROLLBACK] = {"feed_rollback",
+                                  "an XA transaction was rolled back, and its rows still count: ",
+                                  "compare the rows before that message with the database; cancel "
+                                  "such orders by an import with --correct"},
+    [WARNING_OF_FEEDS +
+        FEED_WARNING_WAITS] = {"feed_waits",
+                               "the lines of some orders could not follow their items in these "
+                               "feeds in the last 24 hours: ",
+                               "send a snapshot of both tables, as docs/reference/holds.md says"},
+    [WARNING_OF_FEEDS + FEED_WARNING_MIXED_TABLES] =
+        {"feed_mixed_tables",
+         "one pattern reads tables with different columns as orders in these feeds: ",
+         "narrow the pattern, or accept mixed_tables in the mapping"},
+    [WARNING_OF_FEEDS + FEED_WARNING_DOUBTS] =
+        {"feed_doubts", "these feeds seem to misread a column, by the doubt shown: ",
+         "correct the mapping or the producer, as docs/reference/doubts.md says"},
     [WARNING_SHARD_LARGE] = {"shard_large", "these shards have grown large enough to split: ", ""},
     [WARNING_ZONE_SHARED] = {
         "zone_shared",

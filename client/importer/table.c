@@ -276,6 +276,7 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         .is_left_out = e->is_left_out,
         .is_record = e->record != 0,
         .is_refund = e->is_refund,
+        .releases = e->releases,
         .has_unsplit = e->has_unsplit,
         .is_early = is_early};
     if (!row->change)

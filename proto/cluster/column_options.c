@@ -32,12 +32,18 @@ const struct schema_field *column_number_field(const struct column_map *m, const
     return NULL;
 }
 
+bool column_role_is_money(enum column_role role)
+{
+    return role == COLUMN_REFUNDED || role == COLUMN_REFUND_AMOUNT ||
+           role == COLUMN_AFTER_REFUNDS || role == COLUMN_LINE_DISCOUNT ||
+           role == COLUMN_LINE_REFUNDED;
+}
+
 static bool is_number(const struct column_map *m, const struct column *c)
 {
     if (c->trait)
         return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
-    return c->role == COLUMN_REFUNDED || c->role == COLUMN_REFUND_AMOUNT ||
-           column_number_field(m, c);
+    return column_role_is_money(c->role) || column_number_field(m, c);
 }
 
 static void read_scale(struct config_node name, struct config_node factor, struct column_map *m)

@@ -33,6 +33,7 @@ class RecordedTest(unittest.TestCase):
                 feed.send([value and STAMPS.sub(lambda m: f"{m[1]}{int(m[2]) + age}", value)], partition, key=key)
         for feed in mall.feeds:
             feed.settle()
+            self.assertNotRegex(feed.log(), "feed_doubt|feed_warn")
         for name, rows in mall.stored().items():
             with self.subTest(name):
                 self.assertTrue(rows)

@@ -2,10 +2,12 @@
 import json
 import time
 import unittest
-from datetime import date, timedelta
+from datetime import UTC, date, datetime, timedelta
 
 import test_csv_shops
+from feeding import ZONE, Feed
 from harness import Cluster
+from kafka_broker import Broker, needs_kafka
 from test_sdks import shipped_schema
 
 DAY = date.today() - timedelta(days=11)
@@ -100,9 +102,75 @@ class ChangesTest(test_csv_shops.ShopTest):
         self.assertEqual([self.load(text, mapping + more)["accepted"] for more in ("scale: {p: 0.01}", "")], [1, 0])
         self.assertEqual(self.get("member:again")["counters"]["points"], 5)
 
+    def test_discounts_and_refunds_in_cents(self):
+        head = "event: order\ncolumns: {n: field order_no, m: id member, a: field amount, t: time, "
+        self.load(f"n,m,a,t,s,p,d,r\nA,lined,19000,{DAY},x,20000,1000,4000\n",
+                  head + "s: line sku, p: line amount, d: line_discount, r: line_refunded}\n"
+                         "scale: {a: 0.01, p: 0.01, d: 0.01, r: 0.01}")
+        change = canal({"n": "B", "m": "after", "a": "190.00", "t": str(DAY), "r": "15000"}, r="int")
+        self.assertNotIn("whole_money", self.send([change], head + "r: after_refunds}\nscale: {r: 0.01}"))
+        self.assertEqual([self.figures(f"member:{m}") for m in ("lined", "after")], [(1, 150)] * 2)
+        change["data"][0] |= {"n": "C", "r": "0"}
+        self.assertIn("whole_money", self.send([change], head + "r: after_refunds}"))
+
+    def test_an_order_shipped_after_eight_hours_is_not_in_utc(self):
+        def stamped(zone):
+            change = canal({"n": "A", "m": "shipped", "a": "1.00"})
+            change["data"][0]["t"] = f"{datetime.fromtimestamp(change['es'] / 1000, zone):%F %T}"
+            return change
+
+        told = self.send(map(stamped, (ZONE, UTC, UTC)), ORDERS + "columns: {t: time}")
+        self.assertRegex(told, "wrong_zone: .*: line 3\n")
+
+    def test_zero_times_are_no_birthdays(self):
+        mapping = "columns: {m: id member, b: trait birth}"
+        self.assertNotIn("not a date", self.send([canal({"m": "zero", "b": "0000-00-00 00:00:00.000000"})], mapping))
+        self.send([{"op": "c", "after": {"m": "zero", "b": f"1970-01-01T00:00:00{end}"}} for end in ("Z", ".000Z")],
+                  mapping, form="debezium")
+        self.assertEqual(self.get("member:zero")["traits"], {})
+
+    def test_an_unsigned_id_that_has_wrapped_is_told(self):
+        changes = [{"op": "c", "after": {"m": m}} for m in (-1, 5 - 2**63, 5 + 2**63)]
+        self.assertRegex(self.send(changes, "columns: {m: id member}", form="debezium"), "encoded_id: .*: line 2\n")
+        self.assertEqual(self.figures(f"member:{5 + 2**63}"), (0, 0))
+
+    def test_an_undated_list_is_told(self):
+        dated = f"updates: changed\nconstants: {{time: {DAY}}}"
+        for more, is_told in ("", False), ("updates: changed", True), (dated, False):
+            out = self.run_import("m,c\nundated,上海\n", "columns: {m: id member, c: trait city}\n" + more)
+            self.assertEqual((out.returncode, "this list has no time" in out.stderr), (0, is_told))
+
+    def feed(self, name, mapping, messages):
+        broker = Broker()
+        self.addCleanup(broker.close)
+        feed = Feed(self.cluster, broker, name, "canal", {"t": mapping})
+        self.addCleanup(feed.stop)
+        feed.send(messages)
+        feed.start().settle()
+        return feed
+
+    @needs_kafka
+    def test_a_next_owner_waits_for_the_release(self):
+        phones, changes = {i: f"+86139001800{i}" for i in range(10, 30)}, []
+        for i, old in phones.items():
+            changes += [canal({"m": f"first{i}", "p": old}, ago=90),
+                        canal({"m": f"first{i}", "p": f"+86139001900{i}"}, {"p": old}, ago=80),
+                        canal({"m": f"next{i}", "p": old}, ago=70)]
+        feed = self.feed("phones", "columns: {m: id member, p: id phone}\ncurrent: [phone]", changes)
+        self.assertEqual({i: self.get(f"member:next{i}").get("current", {}).get("phone") for i in phones}, phones)
+        out = self.cluster.ctl("import", "-", "--map", feed.mappings["t"], "--preview", data="m,p\nlist,\n")
+        self.assertIn("this list has no time", out.stderr)
+
+    @needs_kafka
+    def test_check_tells_of_cents_and_of_a_rollback(self):
+        self.feed("cents", ORDERS,
+                  [canal({"n": "A", "m": "cents", "a": "19900"}, a="int"), {"type": "XAROLLBACK"}])
+        for text in "(whole_money)", "feed_rollback":
+            self.cluster.wait(lambda t=text: t in self.cluster.ctl("check", "--quick", check=False).stdout, text)
+
     def test_a_rollback_is_told(self):
         changes = [canal({"m": "xa"}), {"type": "XAROLLBACK"}]
-        self.assertIn("rolled back", self.send(changes, "columns: {m: id member}"))
+        self.assertRegex(self.send(changes, "columns: {m: id member}"), "feed_rollback: .*line 2")
 
     def test_a_guess_proposes_no_plain_line(self):
         row = {"order_no": "A1", "member_id": "M17", "sku": "x", "price": "5.00", "created_at": f"{DAY} 10:00:00"}

@@ -458,7 +458,7 @@ class HoldsTest(Importing, SharedClusterTest):
                     + db.insert(Table("order_log", {**ORDERS.columns, "note": TEXT}), T, order("log")))
         for warning in "feed_waits", "feed_mixed_tables":
             c.wait(lambda w=warning: w in c.ctl("check", "--quick", check=False).stdout, f"check says {warning}")
-        self.assertIn('other="order_log"', orders.log())
+        self.assertIn(", order_log)", c.ctl("check", "--quick", check=False).stdout)
 
 
 class RestoreTest(Importing, test_init.FolderTest):

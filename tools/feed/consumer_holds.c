@@ -5,7 +5,6 @@
 #include <client/row_holds.h>
 
 #include <assert.h>
-#include <inttypes.h>
 
 static struct holding *holding_of(const struct consumer *c)
 {
@@ -108,17 +107,6 @@ bool consumer_put_held(struct consumer *c, bool is_idle)
 
 /* --- answers --- */
 
-static void log_wait(struct consumer *c, uint64_t entry)
-{
-    const rd_kafka_message_t *m = c->window.entries[entry].message;
-    msec_t now = loop_now(c->process->loop);
-    if (now < c->holds.quiet_ms)
-        return;
-    c->holds.quiet_ms = now + 1000;
-    log_event(c->process->log, LOG_LEVEL_WARN, "feed_waits", "partition=%d offset=%" PRId64,
-              m->partition, m->offset);
-}
-
 /* False: its answer has no further row. */
 static bool read_row(struct consumer *c, struct consumer_batch *b)
 {
@@ -126,9 +114,10 @@ static bool read_row(struct consumer *c, struct consumer_batch *b)
     struct csv_row row;
     struct complaint why;
     enum csv_status status = decoder_next_held(&c->decoder, b->rows, &row, &c->row, &why);
-    if (h->waits > 0)
-        log_wait(c, h->waiting_line);
-    c->counts.waits += h->waits;
+    if (h->waits > 0) {
+        const rd_kafka_message_t *m = c->window.entries[h->waiting_line].message;
+        consumer_warn(c, FEED_WARNING_WAITS, m->partition, m->offset, "");
+    }
     h->waits = 0;
     if (status == CSV_END)
         return false;

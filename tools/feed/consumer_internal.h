@@ -27,7 +27,6 @@ struct consumer_partition {
 /* Since the start. */
 struct consumer_counts {
     uint64_t messages, accepted, duplicates, refused, rejects, erased, unpaid, left_out, ignored;
-    uint64_t waits, mixed;
 };
 
 enum { CONSUMER_BATCHES = 8 };
@@ -45,7 +44,6 @@ struct consumer_holds {
     struct consumer_batch batches[CONSUMER_BATCHES]; /* a ring */
     size_t first, n;
     struct buf entries; /* of the batch that is still open */
-    msec_t quiet_ms;
 };
 
 /* Times are monotonic. */
@@ -74,7 +72,8 @@ struct consumer {
     struct table_event row;        /* of that message or else of a batch, if `has_row` */
     uint64_t row_number, row_line; /* within its message; for the feeder */
     bool has_row;
-    size_t n_rejects; /* in flight */
+    bool awaits_release; /* the last row that was sent may free an identity */
+    size_t n_rejects;    /* in flight */
     struct buf reject;
     bool has_reject[OFFSETS_WINDOW]; /* by entry */
     struct consumer_holds holds;

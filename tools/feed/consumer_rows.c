@@ -137,6 +137,13 @@ static void withhold(void *ctx, const struct balances_withheld *w)
               "partition=%d offset=%" PRId64 " counter=%s", m->partition, m->offset, w->counter);
 }
 
+/* These concern a whole column, and a setting ends them. No router learns of them. */
+static bool is_misreading(enum doubt d)
+{
+    return d == DOUBT_WRONG_ZONE || d == DOUBT_WHOLE_MONEY || d == DOUBT_ENUM_NUMBER ||
+           d == DOUBT_FLATTENED;
+}
+
 /* A feed names a row by its position, so an equal row is only a replay. */
 static void on_doubts(void *ctx, uint64_t line, uint32_t doubts)
 {
@@ -145,10 +152,13 @@ static void on_doubts(void *ctx, uint64_t line, uint32_t doubts)
     doubts = doubt_pace_take(&c->doubt_pace, doubts & ~doubt_bit(DOUBT_EQUAL_ROW),
                              loop_now(c->process->loop));
     for (enum doubt d = 0; d < DOUBTS; d++) {
-        if (doubts & doubt_bit(d))
-            log_event(c->process->log, LOG_LEVEL_WARN, "feed_doubt",
-                      "kind=%s partition=%d offset=%" PRId64 " row=%" PRIu64, DOUBT_WORDS[d].name,
-                      m->partition, m->offset, line / OFFSETS_WINDOW);
+        if (!(doubts & doubt_bit(d)))
+            continue;
+        if (is_misreading(d))
+            consumer_warn(c, FEED_WARNING_DOUBTS, m->partition, m->offset, DOUBT_WORDS[d].name);
+        log_event(c->process->log, LOG_LEVEL_WARN, "feed_doubt",
+                  "kind=%s partition=%d offset=%" PRId64 " row=%" PRIu64, DOUBT_WORDS[d].name,
+                  m->partition, m->offset, line / OFFSETS_WINDOW);
     }
 }
 
@@ -182,14 +192,15 @@ void consumer_take(struct consumer *c, rd_kafka_message_t *m)
                                           time_ms > 0 ? time_ms : 0, &p->stamp});
 }
 
-static void count_mixture(struct consumer *c)
+static void warn_of_mixture(struct consumer *c, const rd_kafka_message_t *m)
 {
-    const struct envelope_mixture *m = messages_mixture(c->decoder.tables);
-    if (m->messages > 0 && c->decoder.mixed == 0)
-        log_event(c->process->log, LOG_LEVEL_WARN, "feed_mixed_tables", "first=\"%s\" other=\"%s\"",
-                  m->first, m->other);
-    c->counts.mixed += m->messages - c->decoder.mixed;
-    c->decoder.mixed = m->messages;
+    const struct envelope_mixture *mixture = messages_mixture(c->decoder.tables);
+    char tables[sizeof mixture->first + sizeof mixture->other + 2];
+    if (mixture->messages == c->decoder.mixed)
+        return;
+    c->decoder.mixed = mixture->messages;
+    (void)snprintf(tables, sizeof tables, "%s, %s", mixture->first, mixture->other);
+    consumer_warn(c, FEED_WARNING_MIXED_TABLES, m->partition, m->offset, tables);
 }
 
 static void end_message(struct consumer *c, bool is_whole)
@@ -197,7 +208,7 @@ static void end_message(struct consumer *c, bool is_whole)
     const rd_kafka_message_t *m = c->current->message;
     c->current->after.stamp = c->partitions[m->partition].stamp;
     if (c->decoder.tables)
-        count_mixture(c);
+        warn_of_mixture(c, m);
     consumer_hold_message(c);
     offsets_end_part(c->current, is_whole);
     c->current = NULL;
@@ -207,12 +218,7 @@ static void end_message(struct consumer *c, bool is_whole)
 static void read_row(struct consumer *c)
 {
     struct complaint why;
-    uint64_t rollbacks = decoder_skipped(&c->decoder, ENVELOPE_SKIP_ROLLBACK);
     enum csv_status status = decoder_next(&c->decoder, &c->row_number, &c->row, &why);
-    if (decoder_skipped(&c->decoder, ENVELOPE_SKIP_ROLLBACK) > rollbacks)
-        log_event(c->process->log, LOG_LEVEL_WARN, "feed_rollback",
-                  "partition=%" PRId32 " offset=%" PRId64, c->decoder.message.partition,
-                  c->decoder.message.offset);
     if (status == CSV_END)
         end_message(c, true);
     else
@@ -236,16 +242,18 @@ void consumer_take_row(struct consumer *c, uint64_t line, enum csv_status status
     c->has_row |= status <= CSV_REFUSED && c->row.sequel.is_opt_out;
 }
 
-/* A spend that overtook the points which it needs would be refused for good. */
+/* A spend that overtook the points which it needs would be refused for good. So would the link of a
+ * phone that overtook its release. */
 bool consumer_send_row(struct consumer *c, struct offsets_entry *e)
 {
     if (c->n_rejects >= REJECTS_IN_FLIGHT)
         return false;
     if (!c->has_row)
         return true;
-    if (!feeder_has_room(&c->feeder) ||
-        (c->row.event.n_spends > 0 && !c->row.event.is_paid && c->feeder.n_pending > 0))
+    bool must_follow = c->awaits_release || (c->row.event.n_spends > 0 && !c->row.event.is_paid);
+    if (!feeder_has_room(&c->feeder) || (must_follow && c->feeder.n_pending > 0))
         return false;
+    c->awaits_release = c->row.releases;
     const struct parcel parcel = {.event = c->row.event, .sequel = c->row.sequel};
     if (feeder_send_parcel(&c->feeder, c->row_line, &parcel, e))
         offsets_add_part(e);

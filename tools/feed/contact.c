@@ -109,8 +109,6 @@ static void on_state(void *ctx, const struct oneid_result *r)
     c->report(c->ctx, &report);
     c->sent = report;
     report.rows -= c->stored.rows;
-    report.waits -= c->stored.waits;
-    report.mixed -= c->stored.mixed;
     report.refused -= c->stored.refused;
     report.news = c->has_steps ? report.news - c->stored.news : 0;
     if (report.news > 0)

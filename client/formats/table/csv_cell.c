@@ -169,7 +169,8 @@ bool csv_cell_is_footer(struct bytes text)
 bool csv_cell_is_no_value(struct bytes text)
 {
     return csv_cell_is_among(text, "none|unknown|无|暂无|未知|不详|保密|未填写|未设置|0000-00-00|"
-                                   "0000-00-00 00:00:00|");
+                                   "0000-00-00 00:00:00|") ||
+           csv_cell_take(&text, "0000-00-00 00:00:00.0");
 }
 
 const char CSV_UNCLEAR_MARK[] = "the mark may be decimal or group thousands; add decimal: \".\" or "

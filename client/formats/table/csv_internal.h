@@ -30,6 +30,7 @@ struct csv_events {
     size_t first_of[COLUMN_ROLES]; /* the first place of each role; n_places: none */
     size_t *parts;                 /* COLUMN_PARTS_MAX places for each made column */
     struct arena made;             /* the cells of the last row, if columns are made */
+    unsigned zone_credit;          /* see csv_zone.c */
     struct arena *scaled;          /* is `made`; also for readers that change nothing else */
     bool has_types;                /* `values` reads something as a refund */
     bool leaves_out;               /* or as to be left out */

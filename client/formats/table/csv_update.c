@@ -108,6 +108,8 @@ void csv_update_put_current(struct csv_events *e, const struct csv_row *row, siz
         (!is_news && (!has_value || (row->before && e->map->sets_only_changed))))
         return;
     assert(to->n_current < COLUMN_CURRENT_MAX);
+    e->out.releases |=
+        is_news && e->places[i].column->ns->limit == 1 && value_before(e, row, i).len > 0;
     to->current = e->current;
     e->current[to->n_current++] =
         has_value ? e->ids[first_id] : (struct oneid_identity){.ns = e->places[i].column->ns->name};

@@ -22,7 +22,24 @@ static bool is_named_utc(struct bytes name)
     return csv_cell_take_last(&name, "utc") || csv_cell_take_last(&name, "gmt");
 }
 
-bool csv_events_doubt_zone(const struct csv_events *e, const struct csv_row *row, int64_t sent_ms)
+/* In a large shop, some order is shipped just eight hours after its payment. So each row that was
+ * written at its own time excuses one that seems to be in UTC. */
+static bool is_local_in_utc(struct csv_events *e, int64_t ahead_s, int64_t changed_s)
+{
+    enum { CREDIT_MAX = 100 };
+    bool seems_utc = llabs(ahead_s) <= NEAR_S;
+    if (!seems_utc && (e->zone_credit == CREDIT_MAX || llabs(ahead_s) > MSEC_PER_DAY / 1000))
+        return false;
+    if (llabs(ahead_s - cluster_offset_s(changed_s)) <= NEAR_S)
+        e->zone_credit += e->zone_credit < CREDIT_MAX;
+    else if (seems_utc && e->zone_credit > 0)
+        e->zone_credit--;
+    else
+        return seems_utc;
+    return false;
+}
+
+bool csv_events_doubt_zone(struct csv_events *e, const struct csv_row *row, int64_t sent_ms)
 {
     struct bytes time = bytes_of_str_of(e->out.event.time);
     size_t i = e->first_of[COLUMN_TIME];
@@ -37,7 +54,7 @@ bool csv_events_doubt_zone(const struct csv_events *e, const struct csv_row *row
     int64_t changed_s = (row->change->time_ms ? row->change->time_ms : sent_ms) / 1000;
     int64_t ahead_s = csv_look_seconds(time) - changed_s;
     if (is_local)
-        return llabs(ahead_s) <= NEAR_S && cluster_offset_s(changed_s) != 0;
+        return is_local_in_utc(e, ahead_s, changed_s);
     bool is_in_utc = time.len < CLOCK_END || csv_cell_take_last(&time, "+00:00");
     return is_in_utc && llabs(ahead_s) > QUARTER_S &&
            llabs(ahead_s - cluster_offset_s(changed_s)) <= NEAR_S;

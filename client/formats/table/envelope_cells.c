@@ -38,16 +38,6 @@ static void add_column(struct envelope_head *h, const char *name, enum envelope_
     h->has_inner |= use != ENVELOPE_UNUSED && strchr(name, '.');
 }
 
-static bool is_number_field(const struct schema *s, const char *name)
-{
-    for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
-        const struct schema_field *f = schema_field_by_name(e, bytes_of_str(name));
-        if (f && f->type == FIELD_NUMBER)
-            return true;
-    }
-    return false;
-}
-
 static bool is_date_trait(const struct column *c)
 {
     return c->role == COLUMN_TRAIT && c->trait->type == TRAIT_DATE;
@@ -60,10 +50,9 @@ static enum envelope_use use_of(const struct column_map *map, const struct colum
         role == COLUMN_CONSENT_AT || role == COLUMN_OPTOUT || is_date_trait(c))
         return ENVELOPE_AS_TIME;
     bool is_number = role == COLUMN_BALANCE || role == COLUMN_ADD || role == COLUMN_SPEND ||
-                     role == COLUMN_REFUNDED || role == COLUMN_REFUND_AMOUNT ||
-                     role == COLUMN_AFTER_REFUNDS ||
+                     column_role_is_money(role) ||
                      (role == COLUMN_TRAIT && c->trait->type == TRAIT_NUMBER) ||
-                     (role == COLUMN_FIELD && is_number_field(map->schema, c->target));
+                     column_number_field(map, c);
     if (is_number && c->n_values == 0)
         return ENVELOPE_AS_NUMBER;
     return role == COLUMN_SKIP ? ENVELOPE_UNUSED : ENVELOPE_AS_TEXT;
@@ -128,8 +117,7 @@ static struct envelope_column describe(const struct column_map *map, const char 
                                                           : is_listed(name, &c->name, 1)))
             continue;
         const struct schema_field *f = column_number_field(map, c);
-        bool is_money =
-            f ? f->is_money : c->role == COLUMN_REFUNDED || c->role == COLUMN_REFUND_AMOUNT;
+        bool is_money = f ? f->is_money : column_role_is_money(c->role);
         if (!d.mapped || (c->n_values > 0 && d.mapped->n_values == 0))
             d.mapped = c;
         if (map->lists[0] && (c->role == COLUMN_TAGS || (c->trait && c->trait->type == TRAIT_SET)))
@@ -258,6 +246,23 @@ static bool may_be_encoded_id(const struct tree *v)
     return has_sign;
 }
 
+/* Debezium writes a BIGINT UNSIGNED from 2^63 on as negative. A small one, such as -1, is a guest.
+ */
+static bool may_have_wrapped(const struct tree *v)
+{
+    return tree_is_integer(v) && v->integer < INT32_MIN;
+}
+
+/* MySQL's zero TIMESTAMP in a NOT NULL column. */
+static bool is_zero_instant(struct bytes text)
+{
+    if (!csv_cell_take(&text, "1970-01-01T00:00:00"))
+        return false;
+    while (csv_cell_take(&text, ".") || csv_cell_take(&text, "0"))
+        continue;
+    return bytes_equal(text, bytes_of_str("Z"));
+}
+
 /* --- a row --- */
 
 struct filling {
@@ -357,6 +362,8 @@ static struct bytes typed_text_of(struct filling *f, const struct tree *v, size_
     struct bytes text = text_of(f, v);
     if (bytes_equal(text, bytes_of_str("1970-01-01Z"))) /* MySQL's 0000-00-00 is no birthday */
         return text;
+    if (h->is_date[column] && !c->is_name && is_zero_instant(text))
+        return bytes_of("", 0);
     bool is_time = h->uses[column] == ENVELOPE_AS_TIME;
     bool is_local = strncmp(type, "Iso", 3) == 0 && h->uses[column] != ENVELOPE_AS_INSTANT;
     if ((is_local && !c->is_name) || (is_time && text.len == strlen("1990-01-01Z")))
@@ -387,7 +394,8 @@ static struct bytes debezium_text_of(struct filling *f, const struct tree *v, si
                                          .len = (uint32_t)strlen(time.text)});
     struct bytes text = typed_text_of(f, v, column, type);
     doubt_money(f, column, tree_string_value(tree_object_get(field, "type")));
-    if (!types && f->head->columns[column].is_name && may_be_encoded_id(v))
+    if (f->head->columns[column].is_name &&
+        (may_have_wrapped(v) || (!types && may_be_encoded_id(v))))
         f->doubts |= doubt_bit(DOUBT_ENCODED_ID);
     /* An array has the placeholder as its only element. */
     if (use != ENVELOPE_UNUSED && text.data && bytes_equal(text, bytes_of_str(UNAVAILABLE)))

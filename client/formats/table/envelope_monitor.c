@@ -25,6 +25,14 @@ static struct dotted join(const char *outer, const char *inner)
     return name;
 }
 
+static bool source_says(const struct envelope_frame *f, const char *key, const char *word)
+{
+    const struct tree *payload = tree_object_get(f->document.root, "payload");
+    const struct tree *source = tree_object_get(payload ? payload : f->document.root, "source");
+    const char *text = tree_string_value(tree_object_get(source, key));
+    return text && strcmp(text, word) == 0;
+}
+
 /* --- messages --- */
 
 /* MySQL stamps a statement when it begins, and logs it when it commits. */
@@ -46,11 +54,8 @@ static msec_t rank(struct envelope_monitor *m, msec_t own_ms)
  * it. Its own stamp is the connector's clock, which may be far ahead of the log. */
 static void rank_incremental(const struct envelope_monitor *m, struct envelope_frame *f)
 {
-    const struct tree *payload = tree_object_get(f->document.root, "payload");
-    const struct tree *source = tree_object_get(payload ? payload : f->document.root, "source");
-    const char *kind = tree_string_value(tree_object_get(source, "snapshot"));
     msec_t latest_ms = *m->at.latest_ms, limit_ms = f->time_ms + ENVELOPE_RAISE_MAX_MS;
-    if (kind && strcmp(kind, "incremental") == 0) /* envelope_time takes the day off again */
+    if (source_says(f, "snapshot", "incremental")) /* envelope_time takes the day off again */
         raise_to(&f->time_ms, (latest_ms < limit_ms ? latest_ms : limit_ms) + MSEC_PER_DAY);
 }
 
@@ -87,6 +92,8 @@ void envelope_monitor_take(struct envelope_monitor *m, struct envelope_frame *f,
     m->offset = m->at.offset + line;
     if (f->skip == ENVELOPE_SKIP_TOMBSTONE && f->format == ENVELOPE_DEBEZIUM)
         match_tombstone(m, text);
+    if (f->skip == ENVELOPE_SKIP_ROLLBACK)
+        m->warn(m->ctx, FEED_WARNING_ROLLBACK, "");
     *m->at.n_deletes += f->op == ENVELOPE_DELETE;
     if (f->skip < ENVELOPE_SKIPS || f->problem)
         return;
@@ -171,7 +178,7 @@ static bool lacks_old_row(const struct envelope_frame *f, const struct csv_event
     if (f->format != ENVELOPE_DEBEZIUM)
         return false;
     if (f->op == ENVELOPE_DELETE)
-        return has_only_primary_key(e, row);
+        return has_only_primary_key(e, row) && !source_says(f, "connector", "mysql");
     return f->op == ENVELOPE_UPDATE && !f->old &&
            (csv_event_of(e, row) || e->first_of[COLUMN_ADD] < e->n_places ||
             e->first_of[COLUMN_SPEND] < e->n_places);
@@ -233,7 +240,7 @@ bool envelope_monitor_check(struct envelope_monitor *m, const struct envelope_fr
     if (!lacks_old_row(f, e, row))
         return true;
     m->warn(m->ctx, FEED_WARNING_NO_OLD_ROW, join(f->database, f->table).text);
-    if (f->op != ENVELOPE_DELETE || csv_events_read(e, row, why))
+    if (f->op != ENVELOPE_DELETE || csv_outcome_of(e, row) == CSV_LEFT_OUT)
         return true;
     *why = (struct complaint){.reason = "the delete has only the primary key, so its order still "
                                         "counts; give the table REPLICA IDENTITY FULL"};

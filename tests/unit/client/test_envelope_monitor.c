@@ -193,6 +193,10 @@ static void test_only_events_need_their_old_rows(void **state)
     assert_non_null(strstr(refusal.reason, "REPLICA IDENTITY FULL"));
     assert_int_equal(change("orders", 'd', 0, "{'n':'','m':0,'a':'0.00','s':''}", "null"),
                      BIT(NO_OLD_ROW));
+    const char *zeros = "{'n':'A','m':0,'a':'0.00','s':''}";
+    assert_int_equal(change("orders", 'd', 0, zeros, "null"), BIT(NO_OLD_ROW));
+    assert_non_null(strstr(refusal.reason, "REPLICA IDENTITY FULL"));
+    assert_int_equal(change("orders','connector':'mysql", 'd', 0, zeros, "null"), 0);
     open_with(GUESTS);
     assert_int_equal(change("orders", 'd', 0, key, "null"), BIT(NO_OLD_ROW));
     assert_int_equal(refusal.reason[0], 0);

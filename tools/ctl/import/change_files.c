@@ -1,11 +1,16 @@
 #include "change_files.h"
 
+#include "session.h"
+
 #include <base/alloc.h>
+#include <cluster/config.h>
 #include <formats/envelope_monitor.h>
 #include <health/health.h>
+#include <importer/table.h>
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 enum { LINES_SHOWN = 20 };
 
@@ -75,4 +80,32 @@ void change_files_warn(const struct change_files *files, const char *path)
         else if (w->n > 0)
             show(kind, path, w->detail, w);
     }
+}
+
+static bool is_mapping_of_feed(const struct cluster_config *config, const char *path)
+{
+    struct stat own, other;
+    if (!config || !path || stat(path, &own) != 0)
+        return false;
+    for (size_t i = 0; i < config->n_feeds; i++) {
+        for (size_t k = 0; k < config->feeds[i].n_tables; k++) {
+            if (stat(config->feeds[i].tables[k].mapping, &other) == 0 &&
+                other.st_dev == own.st_dev && other.st_ino == own.st_ino)
+                return true;
+        }
+    }
+    return false;
+}
+
+void change_files_tell_undated(const struct table *t, const struct cluster_config *config,
+                               const char *map_path)
+{
+    const struct column_map *m = &t->map;
+    if (t->envelope || m->event || column_map_find(m, COLUMN_EVENT) ||
+        column_map_find(m, COLUMN_TIME))
+        return;
+    if (m->sets_only_changed || is_mapping_of_feed(config, map_path))
+        complain("note: this list has no time, so it beats each change from before now. If members "
+                 "have changed since its export, undo this import, and date the list "
+                 "(docs/reference/envelopes.md#members)");
 }

@@ -320,9 +320,6 @@ static void show_skipped(const struct table_setup *s)
     }
     if (has_any)
         (void)puts(" (docs/reference/envelopes.md)");
-    if (s->skipped[ENVELOPE_SKIP_ROLLBACK] > 0)
-        (void)puts("  The rows of an XA transaction count although it was rolled back. Compare the "
-                   "orders before each XAROLLBACK with the database");
 }
 
 /* --- the first pass --- */
@@ -410,6 +407,7 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     if (rc != ERR_OK)
         return rc;
     tell_unmapped(t);
+    change_files_tell_undated(t, s->session->config, s->options->map);
     if (shows_all) {
         table_show_preview(t);
         tell_of_balances(s, &t->map);
@@ -637,6 +635,7 @@ int table_setup_begin(struct table_setup *s, size_t file, struct table *t, struc
     if (s->has_first_pass)
         return EXIT_OK;
     tell_unmapped(t);
+    change_files_tell_undated(t, s->session->config, s->options->map);
     if (reconcile_start(t, &err) != ERR_OK)
         return report(&err);
     tell_known_values(s, t);

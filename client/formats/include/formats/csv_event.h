@@ -24,6 +24,7 @@ struct csv_event {
     bool is_unpaid;   /* nothing is sent, and only the flags are set: it does not count yet, or */
     bool is_left_out; /* `values` leaves it out, or it is a return that names no sale */
     bool is_footer;   /* it is left out, as a row of totals or a footer */
+    bool releases;    /* an update replaces the only value of a `current` identity */
     bool has_unsplit; /* a list has a usual separator that is none in the mapping */
 };
 
@@ -61,7 +62,7 @@ struct csv_event *csv_events_read(struct csv_events *e, const struct csv_row *ro
                                   struct complaint *why);
 /* Right after csv_events_read: does the event's time seem to be of another zone? `sent_ms`: the
  * time of a message that has none of its own, or 0. */
-bool csv_events_doubt_zone(const struct csv_events *e, const struct csv_row *row, int64_t sent_ms);
+bool csv_events_doubt_zone(struct csv_events *e, const struct csv_row *row, int64_t sent_ms);
 /* For rows that are refused or left out: an event with only their noes, their source, and their
  * readable identities, the strongest first. It may have no identity. It takes the place of the
  * event of csv_events_read. NULL: they say no to nothing. */

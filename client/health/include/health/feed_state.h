@@ -42,7 +42,6 @@ struct feed_report {
     msec_t rewound_ms;      /* only from --rewind: its time, at least 1 */
     uint64_t news;          /* like `rows`: those of snapshots that may have started automations */
     const struct feed_intake *intake; /* may be NULL */
-    uint64_t waits, mixed;  /* like `rows`; see FeedState */
 };
 
 /* Appends the bookmark's next value. `stored` NULL: there is no bookmark yet. */
@@ -62,11 +61,10 @@ struct feed_summary {
     enum feed_condition condition; /* the first that holds */
     uint32_t n_partitions, n_stopped;
     uint64_t lag, rows, refused;
-    msec_t behind_ms;          /* the age of the oldest message that is not settled */
-    msec_t refused_age_ms;     /* of the last refusal, if there was one */
-    msec_t rewind_ms;          /* a restore needs the messages since then again; 0: none does */
-    bool has_news;             /* a report of the last day had some */
-    bool has_waits, has_mixed; /* likewise */
+    msec_t behind_ms;      /* the age of the oldest message that is not settled */
+    msec_t refused_age_ms; /* of the last refusal, if there was one */
+    msec_t rewind_ms;      /* a restore needs the messages since then again; 0: none does */
+    bool has_news;         /* a report of the last day had some */
     char reason[FEED_STATE_REASON_SIZE + 32]; /* of STOPPED and FAILS */
     msec_t changed_ms;                        /* the database's time of the last change; 0: none */
     bool warns[FEED_WARNINGS];

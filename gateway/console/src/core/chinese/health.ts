@@ -7,8 +7,11 @@ export const HEALTH = {
     '以下数据流在过去 24 小时内有订单的商品行未能随明细表更新',
   'send a snapshot of both tables, as docs/reference/holds.md says': '请对两张表重新做全量快照，见 docs/reference/holds.md',
   'one pattern reads tables with different columns as orders in these feeds': '以下数据流的表名模式把列不同的表都当作订单读取',
-  'find the tables in the log, and narrow the pattern or accept mixed_tables':
-    '请在日志中查看表名，然后缩小模式的范围，或在映射的 accept 中加入 mixed_tables',
+  'narrow the pattern, or accept mixed_tables in the mapping': '请缩小模式的范围，或在映射的 accept 中加入 mixed_tables',
+  'an XA transaction was rolled back, and its rows still count': '有 XA 事务已回滚，但其中的行仍被计入',
+  'compare the rows before that message with the database': '请将该消息之前的行与数据库核对',
+  'these feeds seem to misread a column, by the doubt shown': '以下数据流可能读错了某一列，括号内为疑点',
+  'correct the mapping or the producer, as docs/reference/doubts.md says': '请修正映射或生产者的配置，见 docs/reference/doubts.md',
   'a snapshot in these feeds may have started automations in the last 24 hours': '以下数据流的快照在过去 24 小时内可能触发了自动化',
   'if its rows are old, pause the automations, give the feed `snapshots: backfill`, and resume them with --leave-out':
     '若快照是历史数据，请先暂停自动化，为数据流设置 snapshots: backfill，再恢复运行并排除等待进入的会员',
