@@ -138,6 +138,10 @@ static const struct warning_words WARNINGS[WARNING_KINDS] = {
     [WARNING_OF_FEEDS + FEED_WARNING_DOUBTS] =
         {"feed_doubts", "these feeds seem to misread a column, by the doubt shown: ",
          "correct the mapping or the producer, as docs/reference/doubts.md says"},
+    [WARNING_OF_FEEDS + FEED_WARNING_MOVED_ORDER] =
+        {"feed_moved_order", "a delete has cancelled an order that another table still has: ",
+         "add `hold` or `keep_deleted` to the mapping; then import an export of its orders with "
+         "--correct"},
     [WARNING_SHARD_LARGE] = {"shard_large", "these shards have grown large enough to split: ", ""},
     [WARNING_ZONE_SHARED] = {
         "zone_shared",

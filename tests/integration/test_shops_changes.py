@@ -114,13 +114,21 @@ class ChangesTest(test_csv_shops.ShopTest):
         self.assertIn("whole_money", self.send([change], head + "r: after_refunds}"))
 
     def test_an_order_shipped_after_eight_hours_is_not_in_utc(self):
-        def stamped(zone):
-            change = canal({"n": "A", "m": "shipped", "a": "1.00"})
+        def stamped(number, zone):
+            change = canal({"n": number, "m": "shipped", "a": "1.00"})
             change["data"][0]["t"] = f"{datetime.fromtimestamp(change['es'] / 1000, zone):%F %T}"
             return change
 
-        told = self.send(map(stamped, (ZONE, UTC, UTC)), ORDERS + "columns: {t: time}")
+        told = self.send(map(stamped, "ABC", (ZONE, UTC, UTC)), ORDERS + "columns: {t: time}")
         self.assertRegex(told, "wrong_zone: .*: line 3\n")
+
+    def test_an_order_that_moves_without_a_hold_is_told(self):
+        """Case 122."""
+        first = canal({"n": "A", "m": "c122", "a": "300.00", "t": f"{DAY} 10:00:00"})
+        copy, delete, mapping = first | {"table": "t2"}, first | {"type": "DELETE"}, ORDERS + "columns: {t: time}\n"
+        for changes, more, is_told in (([first, copy, delete], "", True), ([delete, copy], "", False),
+                                       ([first, copy, delete], "hold: moved", False)):
+            self.assertEqual("feed_moved_order" in self.send(changes, mapping + more, "--table", "t*"), is_told)
 
     def test_zero_times_are_no_birthdays(self):
         mapping = "columns: {m: id member, b: trait birth}"
@@ -130,7 +138,7 @@ class ChangesTest(test_csv_shops.ShopTest):
         self.assertEqual(self.get("member:zero")["traits"], {})
 
     def test_an_unsigned_id_that_has_wrapped_is_told(self):
-        changes = [{"op": "c", "after": {"m": m}} for m in (-1, 5 - 2**63, 5 + 2**63)]
+        changes = [{"op": "c", "after": {"m": m}} for m in (-77, 5 - 2**63, 5 + 2**63)]
         self.assertRegex(self.send(changes, "columns: {m: id member}", form="debezium"), "encoded_id: .*: line 2\n")
         self.assertEqual(self.figures(f"member:{5 + 2**63}"), (0, 0))
 

@@ -76,7 +76,9 @@ class FilesTest(ChangesCase):
         for changes in ({"buyer": "heir"}, {"status": "unpaid"}):
             self.assertRegex(self.load(without_old_row(order("pg"), **changes)),
                              r"feed_no_old_row: .*shop.orders, line 1\n.*REPLICA IDENTITY FULL")
-        self.assertRegex(self.load(DB.delete(ORDERS, T, {"no": "pg"}), status=1), "line 1: .*REPLICA IDENTITY FULL")
+        deleted = DB.delete(ORDERS, T, {"no": "pg"})
+        deleted[0]["source"]["connector"] = "postgresql"
+        self.assertRegex(self.load(deleted, status=1), "line 1: .*REPLICA IDENTITY FULL")
 
     def test_warnings_name_their_lines_once(self):
         messages = sum(lock_wait("slow", 61), []) + DB.insert(ORDERS, T, order("flag", 1), order("code", 2)) + [None]

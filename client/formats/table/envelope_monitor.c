@@ -122,6 +122,7 @@ void envelope_monitor_rewind(struct envelope_monitor *m)
         return;
     *m->at.latest_ms = 0;
     *m->at.n_deletes = 0;
+    memset(m->homes, 0, sizeof m->homes);
 }
 
 /* --- rows --- */
@@ -149,6 +150,24 @@ static void check_statuses(struct envelope_monitor *m, const struct envelope_fra
             !csv_cell_is_among(cell, CSV_YES))
             m->warn(m->ctx, FEED_WARNING_STATUS_CODES, join(f->table, c->name).text);
     }
+}
+
+/* Resharding copies an order, and then deletes the original. */
+static void check_home(struct envelope_monitor *m, const struct envelope_frame *f,
+                       const struct csv_events *e, const struct csv_row *row)
+{
+    const struct schema_event *event = csv_event_of(e, row);
+    struct bytes key = csv_key_of(e, event, row);
+    if (key.len == 0 || !f->table || e->map->hold[0])
+        return;
+    uint64_t seed = hash64_seed(csv_refund_of(e, row), hash64(csv_role_value(e, row, COLUMN_ID)));
+    uint64_t order = hash64_seed(key, seed + event->id + csv_scope_hash(e, event, row));
+    uint64_t table = hash64_seed(bytes_of_str(f->table), hash64(bytes_of_str(f->database)));
+    struct envelope_home *home = &m->homes[order % ENVELOPE_RECENT];
+    if (f->op != ENVELOPE_DELETE)
+        *home = (struct envelope_home){order, table};
+    else if (home->order == order && home->table != table)
+        m->warn(m->ctx, FEED_WARNING_MOVED_ORDER, join(f->database, f->table).text);
 }
 
 /* For a NOT NULL column that PostgreSQL has left out, Debezium writes the zero of its type. */
@@ -237,6 +256,7 @@ bool envelope_monitor_check(struct envelope_monitor *m, const struct envelope_fr
         return true;
     check_statuses(m, f, e, row, e->n_places);
     *time_ms = rank_in_order(m, f, e, row);
+    check_home(m, f, e, row);
     if (!lacks_old_row(f, e, row))
         return true;
     m->warn(m->ctx, FEED_WARNING_NO_OLD_ROW, join(f->database, f->table).text);

@@ -42,6 +42,9 @@ struct envelope_monitor {
         uint64_t record, offset;
         msec_t own_ms, rank_ms;
     } recent[ENVELOPE_RECENT]; /* the winning changes of orders, by their hashes */
+    struct envelope_home {
+        uint64_t order, table;
+    } homes[ENVELOPE_RECENT]; /* hashes: the table that has last written each order */
 };
 
 struct envelope;

@@ -8,6 +8,8 @@ export const HEALTH = {
   'send a snapshot of both tables, as docs/reference/holds.md says': '请对两张表重新做全量快照，见 docs/reference/holds.md',
   'one pattern reads tables with different columns as orders in these feeds': '以下数据流的表名模式把列不同的表都当作订单读取',
   'narrow the pattern, or accept mixed_tables in the mapping': '请缩小模式的范围，或在映射的 accept 中加入 mixed_tables',
+  'a delete has cancelled an order that another table still has': '有订单因删除而被取消，但另一张表中仍有该订单',
+  'add `hold` or `keep_deleted` to the mapping': '请在映射中加入 `hold` 或 `keep_deleted`',
   'an XA transaction was rolled back, and its rows still count': '有 XA 事务已回滚，但其中的行仍被计入',
   'compare the rows before that message with the database': '请将该消息之前的行与数据库核对',
   'these feeds seem to misread a column, by the doubt shown': '以下数据流可能读错了某一列，括号内为疑点',
