@@ -54,6 +54,9 @@ const struct doubt_words DOUBT_WORDS[DOUBTS] = {
                       "a row without a key has counted, and counts again whenever its text changes",
                       "If an earlier file had it with other text, undo the import. See 'key' in "
                       "docs/reference/csv-repeats.md"},
+    [DOUBT_KEPT_REFUND] =
+        {"kept_refund", "a row has no refund, but its order keeps an earlier one",
+         "If that was withdrawn, send the order's refund 'total' with void: true"},
     [DOUBT_EQUAL_ROW] =
         {"equal_row", "a row without a key was skipped, because an earlier import had an equal row",
          "If it is another event, give the rows a time or a number"},

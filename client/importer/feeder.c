@@ -18,6 +18,7 @@ struct pending {
     uint64_t line;
     void *tag;
     size_t weight;
+    decimal_t unrefunded;
     bool spares_erased, is_refund, lacks_key, is_bare;
     uint32_t doubts; /* those that are counted */
     struct buf text; /* kept for the rejects file until the answer arrives */
@@ -65,7 +66,11 @@ static void on_doubts(void *pending, const struct oneid_outcome *out)
 /* No earlier file has had the row of a new person. */
 static void doubt_row(struct pending *p, const struct oneid_outcome *out)
 {
+    const struct oneid_effect *e = p->feeder->plan.wants_effects ? out->effect : NULL;
     on_doubts(p, out);
+    if (e && e->key.len > 0 && !e->differs && p->unrefunded > 0 &&
+        e->amount_after < p->unrefunded - DECIMAL_ONE / 100)
+        count_doubts(p, doubt_bit(DOUBT_KEPT_REFUND));
     if (p->lacks_key && out->duplicate)
         count_doubts(p, doubt_bit(DOUBT_EQUAL_ROW));
     else if (p->lacks_key && !p->is_bare && !(out->effect && out->effect->new_people > 0))
@@ -302,6 +307,7 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     e.is_backfill |= f->plan.is_backfill;
     /* The sequel needs to know whether the person is new. */
     e.want_effect |= parcel->sequel.n_balances > 0 && f->sequels.shard_adds_balances;
+    p->unrefunded = parcel->sequel.unrefunded;
     p->lacks_key = parcel->sequel.lacks_key;
     p->is_bare = parcel->sequel.is_bare;
     p->hold_id = parcel->sequel.hold_id;

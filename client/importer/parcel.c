@@ -54,6 +54,7 @@
     ONE(flag, sequel.has_seq)                                                                      \
     ONE(flag, sequel.has_words)                                                                    \
     ONE(flag, sequel.adds)                                                                         \
+    ONE(signed, sequel.unrefunded)                                                                 \
     ONE(value, sequel.refunded)                                                                    \
     MANY(signed, sequel.returned, sequel.n_returned)                                               \
     ONE(u64, sequel.n_expiring)                                                                    \

@@ -292,6 +292,8 @@ enum csv_status table_make_event(struct table *t, const struct csv_row *row,
         out->event.keeps = keeps_of(&t->map);
     if (e->refunded.name)
         plan_refund(&t->map, &out->sequel);
+    else if (e->record && !is_early)
+        out->sequel.unrefunded = csv_events_unrefunded(t->events, row);
     if (row->change)
         return finish_change(t, row, e, out, why);
     out->sequel.row =

@@ -292,6 +292,7 @@ static void read_file(struct errand *a)
         guess(p, of_guess);
     const char *problem = of_guess[0] ? of_guess : NULL;
     bool is_readable = a->err.code == ERR_OK;
+    a->table.is_guessed = guesses;
     if (is_readable)
         (void)errand_take_map(a, guesses ? buf_bytes(&p->guess) : a->mapping, true);
     if (!problem && a->err.code != ERR_OK)

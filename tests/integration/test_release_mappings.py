@@ -18,6 +18,20 @@ import answers  # noqa: E402
 import mappings  # noqa: E402
 from pinned import HERE  # noqa: E402
 
+# Release 0.4 also stopped this file at its footer, and at a cancelled order. These are the values of its other stops.
+FEWER_STOPS = {("0.4", "shipped/case-exports-wangdiantong.csv.yml"): ["待审核", "退款成功"]}
+
+
+def stops_of(reading):
+    return ((reading["out"] or {}).get("reconciliation") or {}).get("stops", [])
+
+
+def with_named_choices(reading):
+    """Each choice of a stop must stay. Their order may change, and others may join them."""
+    for stop in stops_of(reading):
+        stop["choices"] = {choice["yaml"]: choice for choice in stop["choices"]}
+    return reading
+
 
 @unsanitized
 @needs_clock
@@ -29,7 +43,11 @@ class SavedMappingsTest(unittest.TestCase):
             for saved in group["readings"]:
                 with self.subTest(release=release, mapping=saved["mapping"]):
                     reading = mappings.reading(c, folder / saved["table"], folder / saved["mapping"])
-                    self.assertEqual(list(answers.differences(saved["reading"], reading)), [])
+                    if left := FEWER_STOPS.get((release, saved["mapping"])):
+                        self.assertEqual((reading["status"], [stop["value"] for stop in stops_of(reading)]), (1, left))
+                        continue
+                    pair = map(with_named_choices, (saved["reading"], reading))
+                    self.assertEqual(list(answers.differences(*pair)), [])
 
     def test_each_reads_its_table_as_its_release_did(self):
         for release in SINCE_04:

@@ -70,14 +70,17 @@ class ExportsTest(unittest.TestCase):
         summary = json.loads(out.stdout)
         if summary["sent"]:
             self.imports.append(summary["import"]["id"])
-        return out, summary["reconciliation"]["stops"]
+        found = summary["reconciliation"]
+        return out, found["stops"] + found.get("notes", [])
 
     def settle(self, path, *options):
-        """Adds each stop's first offer, and the lines that refusals name, until the status is 0. Returns the stops."""
+        """Follows the first offers of previews, and refusals, until the status is 0. Returns the stops and notes."""
         kinds = []
         for _ in range(4):
-            out, stops = self.attempt(path, *options)
-            if out.returncode == 0:
+            out, stops = self.attempt(path, "--preview", *options)
+            if not stops:
+                out, stops = self.attempt(path, *options)
+            if out.returncode == 0 and not stops:
                 return kinds
             kinds += [stop["kind"] for stop in stops]
             self.add(*(stop["choices"][0]["yaml"] for stop in stops), *re.findall(r"add (values: .*)", out.stderr))
@@ -101,7 +104,21 @@ class ExportsTest(unittest.TestCase):
                 self.assertEqual((self.settle(path), self.sales()), (stops, sales))
                 if products:
                     self.assertEqual(self.products(), products)
-                self.assertEqual((self.settle(path), self.sales()), ([], sales))
+                walk_ins = 4 if name == "meituan.xlsx" else 0
+                figures = f"amount={sales[1] + 58 * walk_ins},orders={sales[0] + walk_ins}"
+                out, stops = self.attempt(path, "--expect", figures)
+                self.assertEqual((out.returncode, stops, self.sales()), (0, [], sales))
+                self.assertNotIn("kept_refund", out.stdout)
+
+    def test_a_layout_stops_a_guess_and_is_a_note_for_a_saved_mapping(self):
+        self.start()
+        for name, sales in (("erp-sub-orders.csv", [6, 1276]), ("till-head-and-goods.csv", [9, 3008])):
+            path = self.guess(name)
+            out = self.cluster.ctl("import", path, "--guess", "--yes", *PATIENT, check=False)
+            self.assertEqual((out.returncode, "nothing was sent" in out.stderr), (1, True))
+            out = self.cluster.ctl("import", path, "--map", self.mapping, *PATIENT)
+            self.assertRegex(out.stdout, "(?s)WARNING: line .*\ncheck: line ")
+            self.assertEqual(self.sales(), sales)
 
     def test_lists_of_people(self):
         self.start()
@@ -115,7 +132,6 @@ class ExportsTest(unittest.TestCase):
         self.assertEqual(self.cluster.count("true"), 9)
 
     def test_orders_under_the_numbers_of_their_parts_do_not_count_again(self):
-        """With `accept`, the file is read as release 0.4 reads it."""
         self.start()
         path = self.guess("erp-split-orders-300.csv")
         self.add("accept: {finer_key 子订单编号: yes}")
@@ -152,6 +168,10 @@ class ExportsTest(unittest.TestCase):
             self.assertEqual((self.sales(), self.products(), self.products("qty")),
                              ([1, left], {"cup": 200} | money, {"cup": 1} | pieces))
         self.assertEqual(self.report("order.refund", "count, sum(order.refund.amount)"), [[1, 150]])
+        path.write_text(path.read_text().replace(",150\n", ",0\n"))
+        for option in ("--yes", "--group"):
+            doubts = json.loads(self.attempt(path, option)[0].stdout)["doubts"]
+            self.assertEqual((doubts["kept_refund"]["first"], self.sales()), ([{"line": 2}], [1, 150]))
 
     def test_the_items_of_a_change_have_discounts_and_refunds(self):
         self.start()
@@ -164,5 +184,5 @@ class ExportsTest(unittest.TestCase):
                                     "es": ms, "ts": ms, "pkNames": ["no"], "data": [row]}) + "\n")
         self.add(LINES, "columns: {items.sku: line sku, items.sum: line amount, items.off: line_discount}",
                  "columns: {items.back: line_refunded}", "values: {items.state: {sent: stands, back: refunded}}")
-        self.settle(path, "--envelope", "canal")
+        self.assertEqual(self.settle(path, "--envelope", "canal"), [])
         self.assertEqual((self.sales(), self.products()), ([1, 170], {"tea": 170}))

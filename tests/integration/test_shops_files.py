@@ -41,7 +41,8 @@ items:
 ORDERS = "id,sn,buyer,at,paid,status,changed\n"
 ITEMS = "id,order_id,商品编码,qty,price,deleted\n"
 TWO = ITEMS + "1,1,绿茶,2,110,0\n2,1,杯子,1,80,0\n"
-AMAZON = pathlib.Path(__file__).parent.parent / "cases/files/amazon-discounts.txt"
+SLIP = f"流水号,日期,会员卡号,商品条码,商品数量,实收金额\nS20000001,{T},slip,,2,174\n,,,A139,1,139\n,,,A35,1,35\n"
+AMAZON = pathlib.Path(__file__).parent.parent / "cases/exports/amazon.txt"
 
 
 def order(who, number=1, paid=300, status="paid", hour=10):
@@ -147,6 +148,12 @@ class ItemsTest(FilesTest):
         self.assertEqual(self.lines("re"), (2, 290))
         self.assertIn("stripped", self.join(order("re", hour=14), ITEMS).stdout)
 
+    def test_items_have_discounts_and_refunds(self):
+        items = ITEMS.replace("\n", ",off,back\n") + "1,1,tea,2,120,0,20,0\n2,1,cup,1,80,0,0,80\n"
+        mapping = MAPPING.replace("deleted: void", "deleted: void, off: line_discount, back: line_refunded")
+        self.join(order("back", paid=30000), items, "--expect", "amount=220", mapping=mapping + "scale: {paid: 0.01}")
+        self.assertEqual((self.figures("member:back"), self.lines("back")), ((1, 220), (1, 220)))
+
     def test_an_order_has_at_most_2000_items(self):
         items = ITEMS + "".join(f"{i},{1 + i % 2},tea,1,1,0\n" for i in range(4001))
         out = self.join(order("long") + order("long", 2), items, "--preview").stdout
@@ -187,10 +194,32 @@ class ExpectedTest(FilesTest):
     def test_a_skipped_discount_is_named(self):
         """The case exports/amazon.txt."""
         text = AMAZON.read_text("utf-8").replace("2026-11", f"{DAY - timedelta(days=31):%Y-%m}")
-        out = self.guess(text, "--expect", "amount=3003", status=1)
+        path, saved = self.write("amazon.txt", text), pathlib.Path(self.folder, "amazon.yml")
+        out = self.run_import(path, "--guess", "--yes", "--out", saved, "--expect", "amount=3003", status=1)
         self.assertRegex(out.stdout, "STOP: the file gives 3183 in 10 orders.* 180 too much.*'item-promotion-discount'")
         self.assertEqual(OFFER.findall(out.stdout), ['columns: {"item-promotion-discount": "line_discount"}'])
         self.assertIsNone(self.get("email:x0k7q2w9e@marketplace.example.com"))
+        mapping = self.write("m.yml", saved.read_text("utf-8") + OFFER.findall(out.stdout)[0])
+        out = self.run_import(path, "--map", mapping, "--expect", "amount=3003,orders=10", "--json")
+        new = json.loads(out.stdout)["effects"]["orders"]["new"]
+        self.assertEqual((new["rows"], new["after"]), (10, 3003))
+
+    def test_every_kind_of_refund_lowers_the_orders_of_walk_ins_too(self):
+        text = "no,m,t,paid,sku,sum,back,left,state\n" + "".join(
+            f"{no},{who},{T},300,tea,220,0,220,a\n{no},{who},{T},300,cup,80,80,220,b\n"
+            for no, who in (("A", "w"), ("B", "散客")))
+        mapping = ("event: order\nvalues: {m: {散客: leave_out}}\ncolumns: {no: field order_no, m: id member, t: time, "
+                   "paid: field amount, sku: line sku, sum: line amount}\n")
+        marked = "values: {state: {a: stands, b: refunded}}\n"
+        for more, left in (("columns: {back: line_refunded}", 220), ("columns: {left: after_refunds}", 220),
+                           (marked, 220), (marked + "scale: {paid: 0.01, sum: 0.01}", 2.2)):
+            self.assertEqual(self.check(text, f"amount={2 * left}", mapping + more)["expected"]["without_buyer"], left)
+
+    def test_http_stops_a_guess_at_its_layout_and_notes_it_for_a_mapping(self):
+        guess = self.post("/v1/imports/preview", 200, file=SLIP)
+        found = self.post("/v1/imports", 200, file=SLIP, mapping=guess["mapping"])[-1]["summary"]["reconciliation"]
+        self.assertEqual((found["stops"], found["notes"]), ([], guess["reconciliation"]["stops"]))
+        self.assertEqual([note["kind"] for note in found["notes"]], ["head_rows"])
 
     def test_the_amount_is_net_and_includes_orders_without_a_buyer(self):
         rows = [("n", 1500, "已完成", 60), ("n", 7, "已取消", 0), ("", 40, "已完成", 0), ("散客", 5, "已完成", 1),
@@ -278,6 +307,13 @@ class ConsoleTest(test_console_data.FileTest):
         browser.see("The file gives the expected total of 200.")
         browser.click("Start the import")
         browser.see("The import is complete", "The file gives the expected total of 200.")
+
+        browser.driver.refresh()
+        self.give(browser, "slip.csv", SLIP.encode())
+        browser.click("More settings")
+        browser.click("“实收金额” is in cents")  # the gateway now gets a mapping, and answers with a note
+        browser.see("Amount: 3.48", "Settle the open items above first.")
+        self.assertIsNone(browser.peek("button", "Start the import"))
 
 
 if __name__ == "__main__":

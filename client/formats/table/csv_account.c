@@ -137,9 +137,10 @@ static struct csv_account account_for(struct csv_events *e, const struct csv_row
         a.has_money = true;
     }
     decimal_t back;
-    if (a.outcome == CSV_COUNTED && number_of(e, csv_role_value(e, rows, COLUMN_REFUNDED), &back))
+    bool may_be_sale = a.outcome == CSV_COUNTED || a.outcome == CSV_LEFT_OUT;
+    if (may_be_sale && number_of(e, csv_role_value(e, rows, COLUMN_REFUNDED), &back))
         a.refunded = times(back, back < 0 ? -p.rate : p.rate);
-    if (a.outcome == CSV_COUNTED && e->derives_refund) {
+    if (may_be_sale && e->derives_refund) {
         back = csv_refunds_of(e, rows).total;
         back = back > 0 ? times(back, p.rate) : 0;
         a.refunded = back > a.money && a.money > 0 ? a.money : back;
@@ -150,6 +151,14 @@ static struct csv_account account_for(struct csv_events *e, const struct csv_row
 struct csv_account csv_events_account(struct csv_events *e, const struct csv_row *rows)
 {
     return account_for(e, rows, csv_outcome_of(e, rows));
+}
+
+decimal_t csv_events_unrefunded(struct csv_events *e, const struct csv_row *rows)
+{
+    if ((!e->derives_refund && e->first_of[COLUMN_REFUNDED] == e->n_places) || e->is_void)
+        return 0;
+    struct csv_account a = csv_events_account(e, rows);
+    return a.outcome == CSV_COUNTED && a.refunded == 0 ? a.money : 0;
 }
 
 bool csv_is_negative(struct csv_events *e, const struct csv_row *rows)

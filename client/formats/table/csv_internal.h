@@ -77,9 +77,6 @@ enum error_code csv_places_bind(struct csv_events *e, const struct csv_row *head
 bool csv_places_make(struct csv_events *e, struct csv_row *row);
 /* The cell that a complaint names, from 1: for a joined column its first part, for a constant 0. */
 size_t csv_cell_number_of(const struct csv_events *e, size_t i);
-/* The entry of `values` for the cell, or NULL. */
-const struct column_value *csv_listed(const struct csv_events *e, const struct csv_row *row,
-                                      size_t i);
 /* n_places: there is none. */
 size_t csv_place_of(const struct csv_events *e, enum column_role role, const char *target);
 /* `event` may be NULL. n_places: there is none. */
@@ -172,7 +169,6 @@ const char *csv_read_optional_time(struct csv_events *e, struct bytes text, bool
                                    struct oneid_str *out);
 /* What `cell` in column `i` adds to its row's hash. */
 uint64_t csv_hash_cell(const struct csv_events *e, size_t i, struct bytes cell);
-bool csv_is_total(const struct csv_row *row);
 /* Names column `i` and the reason. Always false. */
 bool csv_refuse_cell(const struct csv_events *e, size_t i, const char *reason,
                      struct complaint *why);

@@ -144,9 +144,10 @@ struct csv_refunds csv_refunds_of(struct csv_events *e, const struct csv_row *ro
         return (struct csv_refunds){.total = lost_since(e, rows)};
     wide_t all = 0, listed = 0, named = 0, marked = 0;
     bool has_head = csv_is_head(e, rows, rows), is_whole = true, lacks_price = false;
+    bool drops_lines = rows->next && csv_outcome_of(e, rows) != CSV_LEFT_OUT;
     for (const struct csv_row *row = has_head && rows->next ? rows->next : rows; row;
          row = row->next) {
-        if (rows->next && csv_is_dropped(e, rows, row))
+        if (drops_lines && csv_is_dropped(e, rows, row))
             continue;
         decimal_t money = 0, back = size_of(e, row, COLUMN_LINE_REFUNDED);
         bool has_price = csv_line_money(e, row, &money);

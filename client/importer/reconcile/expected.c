@@ -75,8 +75,7 @@ static bool is_left_out_walk_in(const struct reconcile *r, const struct order *o
         if (role_of(c) != COLUMN_ID)
             continue;
         struct bytes cell = cell_of(r, o->rows, c);
-        const struct column_value *v =
-            column_value_find(c->column, cell.len ? cell : bytes_of_str(""));
+        const struct column_value *v = csv_listed(r->events, o->rows, (size_t)(c - r->columns));
         if (v && v->reading == READING_LEAVE_OUT && has_no_name(cell))
             return true;
     }
@@ -86,7 +85,7 @@ static bool is_left_out_walk_in(const struct reconcile *r, const struct order *o
 /* The account that such an order would have with a buyer. */
 static struct csv_account account_left_out(struct reconcile *r, const struct order *o)
 {
-    struct csv_account a = {.outcome = CSV_LEFT_OUT};
+    struct csv_account a = {.outcome = CSV_LEFT_OUT, .refunded = o->account.refunded};
     const struct line *l = r->lines;
     for (const struct csv_row *row = o->rows; row; row = row->next, l++) {
         bool counts = true, is_refund = l->money < 0 && o->account.money < 0;
@@ -104,7 +103,6 @@ static struct csv_account account_left_out(struct reconcile *r, const struct ord
         a.outcome = is_refund ? CSV_REFUND : CSV_COUNTED;
         a.money = wide_bounded(a.money + (is_refund ? magnitude(l->money) : l->money));
     }
-    a.refunded = r->refunded ? wide_bounded(magnitude(r->refunded->now.own)) : 0;
     return a;
 }
 
@@ -117,6 +115,8 @@ static bool is_returned(decimal_t money, decimal_t refunded)
 static bool add_nobodys(struct reconcile *r, const struct order *o)
 {
     struct csv_account a = o->account;
+    if (csv_is_total(o->rows)) /* a footer names no buyer either */
+        return false;
     if (o->outcome == RECONCILED_LEFT_OUT && is_left_out_walk_in(r, o))
         a = account_left_out(r, o);
     else if (!o->why || strncmp(o->why->reason, CSV_NO_IDENTITY, strlen(CSV_NO_IDENTITY)) != 0)

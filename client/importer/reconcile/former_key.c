@@ -84,8 +84,9 @@ void former_key_judge(struct reconcile *r)
         if (found.rows == 0)
             continue;
         stop_begin(r, "former_key", c, (struct bytes){0}, &found,
-                   "has the numbers under which the cluster knows these orders, so they would "
-                   "count twice; undo that import first, or keep each part as an order");
+                   "has the numbers under which the cluster knows these orders, so they "
+                   "count twice; undo that earlier import, or keep each part as an order");
+        stop_mark_layout(r);
         if (r->key < r->columns + r->n_cells) {
             stop_choose(r, "use_column", c);
             stop_edit_role(r, r->amount, "skip");

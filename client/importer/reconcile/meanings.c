@@ -109,7 +109,7 @@ enum doubt meanings_doubt(const struct reconcile *r, const struct evidence *c, s
     if (sense == CSV_SENSE_YES || sense == CSV_SENSE_NO)
         doubt = doubt_flag(r, c, sense == CSV_SENSE_YES, look);
     else if (sense == CSV_SENSE_CANCEL && !(c->hints & CSV_NAME_REFUND))
-        doubt = is_trade ? DOUBT_NO_SALE : DOUBT_NONE;
+        doubt = is_trade || (!r->has_events && !r->adds) ? DOUBT_NO_SALE : DOUBT_NONE;
     else if (is_trade && sense == CSV_SENSE_REFUND)
         doubt = DOUBT_REFUND;
     else if (is_trade && sense == CSV_SENSE_EXCHANGE)
@@ -248,13 +248,25 @@ static bool has_refund_state(const struct reconcile *r)
     return false;
 }
 
+/* People have many details of their own. A mark has one or two words, or names another member. */
+static bool is_no_detail(const struct reconcile *r, const struct evidence *c)
+{
+    for (const struct evidence *id = r->columns; id < r->end; id++) {
+        if (role_of(id) == COLUMN_ID && id->column->ns->normalize == NORMALIZE_NONE &&
+            id->shortest == c->shortest &&
+            strcmp(id->shapes[0].shape.text, c->shapes[0].shape.text) == 0)
+            return true;
+    }
+    return !c->has_more && c->n_values + !!c->kinds[CSV_KIND_EMPTY] <= 3 &&
+           c->greatest <= DECIMAL_ONE;
+}
+
 /* Might it mark exceptional rows? A name that is not understood may. */
 static bool may_mark(const struct reconcile *r, const struct evidence *c)
 {
-    if (!c->is_skipped || r->n_sales < SALES_MIN || !(r->sale || is_list(r)))
+    bool is_of_people = !r->has_events && !r->adds;
+    if (!c->is_skipped || r->n_sales < SALES_MIN || !(r->sale || is_of_people))
         return false;
-    if (is_list(r))
-        return (c->hints & CSV_NAME_OPT_OUT) && !stop_is_accepted(r, "skipped_status", c);
     if (c->hints & CSV_NAME_REFUND) /* judge_filled has its sums and times */
         return r->sale && !r->refunded && !r->is_net && !has_refund_state(r) &&
                r->outcomes[RECONCILED_REFUNDS].rows == 0 &&
@@ -263,13 +275,16 @@ static bool may_mark(const struct reconcile *r, const struct evidence *c)
         return true;
     if (c->hints & (CSV_NAME_ASIDE | CSV_NAME_DETAIL | CSV_NAME_QUANTITY | CSV_NAME_CONSENT))
         return false;
-    if (c->hints & CSV_NAME_REASON)
+    if ((c->hints & CSV_NAME_REASON) ||
+        (is_of_people && (c->hints & (CSV_NAME_STATE | CSV_NAME_FLAG)) &&
+         (c->hints & CSV_NAME_KIND)))
         return true;
     if (cells_are(c, CSV_KIND_DAY, CSV_KIND_MOMENT))
         return !is_beside(c) && !(c->hints & CSV_NAME_LIFETIME);
-    if ((c->hints & CSV_NAME_REMARK) && cells_are_money(c)) /* so it is no remark */
+    if (!is_of_people && (c->hints & CSV_NAME_REMARK) &&
+        cells_are_money(c)) /* so it is no remark */
         return true;
-    return !is_beside(c);
+    return !is_beside(c) && (!is_of_people || is_no_detail(r, c));
 }
 
 static bool says_nothing(const struct value *v)
@@ -314,6 +329,8 @@ static bool doubt_rare(const struct reconcile *r, struct evidence *c)
         return true;
     if (is_sparse ? is_free : !usual || n > 1 + RARE_MAX || is_measure)
         return false;
+    bool is_opt_out =
+        is_list(r) && (c->hints & CSV_NAME_OPT_OUT) && !stop_is_accepted(r, "skipped_status", c);
     for (size_t i = 0; i < c->n_values; i++) {
         struct value *v = c->values[i];
         if (v == usual || v->orders >= r->n_sales || (v->doubt && v->doubt != DOUBT_WORD) ||
@@ -323,7 +340,7 @@ static bool doubt_rare(const struct reconcile *r, struct evidence *c)
             (csv_look_sense(v->text, false) == CSV_SENSE_NONE && v->look.kind == CSV_KIND_WORDS &&
              says_sale(csv_status_of(v->text, false))))
             continue;
-        v->doubt = is_list(r) ? DOUBT_OPT_OUT : DOUBT_RARE;
+        v->doubt = is_opt_out ? DOUBT_OPT_OUT : DOUBT_RARE;
         v->doubtful = v->counted;
     }
     return false;
@@ -337,7 +354,7 @@ static bool is_doubtful(const struct reconcile *r, const struct evidence *c, con
     if (r->map->has_head_rows && v->doubt == DOUBT_WORD && v->orders >= r->n_sales &&
         c->split.rows > 0)
         return false; /* it tells each order's lines from its head row */
-    return v->doubtful.rows > 0 && !is_list(r) && v->doubt != DOUBT_OPT_OUT &&
+    return v->doubtful.rows > 0 && v->doubt != DOUBT_OPT_OUT &&
            (v->doubt != DOUBT_SPEND || r->adds->least >= 0) &&
            (v->doubt != DOUBT_WORD || v->orders < c->ordinary) &&
            (v->doubt != DOUBT_CODE || has_others) && (v->doubt != DOUBT_REFUND || !r->is_net);
@@ -358,6 +375,18 @@ static const char *text_of_doubt(enum doubt doubt)
                "say whether such rows count";
     return "has a value that may mark a return, a cancellation or an open payment, but is not "
            "read so; say whether such rows count";
+}
+
+static void begin_skipped(struct reconcile *r, const struct evidence *c, struct bytes value,
+                          const struct share *rows, const char *text)
+{
+    stop_begin(
+        r, "skipped_status", c, value, rows,
+        !is_list(r)
+            ? text
+            : "may mark closed accounts, which come in like the others; if so, leave them out");
+    if (is_list(r))
+        stop_mark_note(r);
 }
 
 /* A list under `values` must be whole. A column of statuses leaves the rest to the usual words. A
@@ -534,7 +563,7 @@ static bool judge_values(struct reconcile *r, const struct evidence *c)
             stop_begin(r, "unknown_status", c, v->text, &v->unknown,
                        "has a status that is not understood; say whether such rows count");
         } else if (is_doubtful(r, c, v)) {
-            stop_begin(r, "skipped_status", c, v->text, &v->doubtful, text_of_doubt(v->doubt));
+            begin_skipped(r, c, v->text, &v->doubtful, text_of_doubt(v->doubt));
             if (v->doubt == DOUBT_REFUND && !choose_refund_size(r, size) &&
                 is_refunded_line(r, c, v))
                 choose_word(r, c, v->text, "refunded");
@@ -638,8 +667,8 @@ static void judge_filled(struct reconcile *r, const struct evidence *c, bool is_
     } else {
         const char *named = "is skipped, but by its name it marks returns or cancellations; say "
                             "whether such rows count";
-        stop_begin(r, "skipped_status", c, (struct bytes){0}, &c->filled,
-                   is_named ? named : text_of_doubt(DOUBT_RARE));
+        begin_skipped(r, c, (struct bytes){0}, &c->filled,
+                      is_named ? named : text_of_doubt(DOUBT_RARE));
         if (!is_named && is_restated)
             stop_choose_column(r, "use_column", c, "after_refunds", NULL);
         if (!is_named && cells_are_money(c) && !c->exceeds)

@@ -435,7 +435,7 @@ static void compare_rows(struct reconcile *r, const struct order *o)
 static void follow_nameless(struct reconcile *r)
 {
     for (struct evidence *c = r->columns; c < r->end; c++)
-        c->stays +=
+        c->nameless +=
             (c->hints & CSV_NAME_KEY) && c->now.filled > 0 && hash64(c->now.first) == c->above;
 }
 

@@ -139,7 +139,7 @@ static void judge_other_amount(struct reconcile *r)
 static bool may_be_of_lines(const struct reconcile *r)
 {
     for (struct evidence *c = r->columns; c < r->end; c++) {
-        if (c != r->amount && c->split.rows > 0 && cells_are_money(c))
+        if (c != r->amount && c->split.rows > 0 && (c == r->line_amount || cells_are_money(c)))
             return false; /* the lines have amounts of their own */
     }
     if ((r->amount->hints & CSV_NAME_WHOLE) || !r->has_lines || r->has_totals)
@@ -313,17 +313,27 @@ const char *orders_key_role(struct reconcile *r)
                        : NULL;
 }
 
+/* It joins each sale with the rows of its goods, which name no buyer. */
+static bool is_slip_key(const struct reconcile *r, const struct evidence *c)
+{
+    return is_named_key(r, c) && !(c->hints & (CSV_NAME_REFUND | CSV_NAME_REMARK)) &&
+           c->nameless > 0 && 10 * c->nameless >= 9 * r->with_money;
+}
+
 static void judge_missing_key(struct reconcile *r, const char *role)
 {
-    const struct evidence *c = find_skipped(r, is_key);
+    bool is_of_layout = !find_skipped(r, is_key);
+    const struct evidence *c = find_skipped(r, is_of_layout ? is_slip_key : is_key);
     if (!c || !role || r->map->n_key > 0 || column_map_find(r->map, COLUMN_MESSAGE_ID))
         return;
     stop_begin(r, "no_key", c, NO_VALUE, &r->sales,
                "is skipped, but looks like the orders' number; without one, each row is an order, "
                "and no later file can correct it");
+    if (is_of_layout)
+        stop_mark_layout(r);
     if (r->time && (c->recurs || c->shortest < KEY_MIN))
         stop_choose_join(r, r->time, c, role, NULL);
-    choose_each(r, is_key, role, NULL);
+    choose_each(r, is_of_layout ? is_slip_key : is_key, role, NULL);
     stop_end(r, true);
 }
 
@@ -562,14 +572,25 @@ static void judge_totals(struct reconcile *r)
     }
 }
 
+/* A layout that explains a stop takes its place, because it has the better offer. */
+static void judge_repeats(struct reconcile *r, void (*judge)(struct reconcile *), bool is_explained)
+{
+    size_t before = r->stops.len;
+    judge(r);
+    if (is_explained && r->stops.len > before) {
+        r->stops.len = before;
+        r->stops_at_layout = true;
+    }
+}
+
 void orders_judge(struct reconcile *r)
 {
     bool is_explained = structure_judge(r);
     judge_totals(r);
     for (size_t k = 0; r->key && r->map->event && k < r->map->event->n_scopes; k++)
         judge_scope(r, &r->map->event->scopes[k]);
-    if (r->sale && r->amount && !is_explained)
-        judge_repeated_amount(r);
+    if (r->sale && r->amount)
+        judge_repeats(r, judge_repeated_amount, is_explained);
     if (r->sales.rows == 0) {
         if (r->sale && r->key && orders_key_role(r)) /* two shops in one order refuse it */
             judge_reused_key(r, orders_key_role(r));
@@ -579,8 +600,8 @@ void orders_judge(struct reconcile *r)
         judge_missing_amount(r);
     if (r->sale && r->with_money > 0)
         judge_other_amount(r);
-    if (r->sale && r->amount && r->repeated.rows == 0 && !is_explained)
-        judge_echoes(r);
+    if (r->sale && r->amount && r->repeated.rows == 0)
+        judge_repeats(r, judge_echoes, is_explained);
     judge_negative(r);
     judge_currency(r);
     if (r->has_events) {

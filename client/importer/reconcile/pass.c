@@ -12,6 +12,7 @@ enum error_code reconcile_start(struct table *t, struct error *err)
     struct reconcile *r = t->reconcile;
     if (!r)
         return error_set(err, ERR_NOMEM, "out of memory");
+    r->stops_at_layout = t->is_guessed;
     r->standing.stated = t->expected;
     r->standing.today = clock_day_of_ms(t->begun_ms);
     r->items = t->items ? csv_join_counts(t->join) : NULL;

@@ -361,8 +361,7 @@ const struct reconciliation *reconcile_result(struct reconcile *r)
     out->n_columns = r->n_columns;
     out->refusals = r->refusals;
     out->n_refusals = r->n_refusals;
-    out->stops = (const void *)r->stops.data;
-    out->n_stops = r->stops.len / sizeof *out->stops;
+    stop_list(r, out);
     seen_close(&r->identities);
     seen_close(&r->records);
     traces_close(&r->traces);

@@ -53,9 +53,9 @@ struct pattern {
 
 /* Consecutive orders with one value in a column. */
 struct streak {
-    uint64_t hash, orders;
+    uint64_t hash, orders, counted, person;
     decimal_t amount; /* of the last one */
-    bool varies;      /* another had another amount */
+    bool varies;      /* another had another amount or buyer */
     wide_t lines;     /* the money of all their lines */
     struct share all;
 };
@@ -173,6 +173,7 @@ struct evidence {
     struct share split;     /* whose rows differ here */
     uint64_t near;          /* with a number like the order's amount */
     uint64_t stays, strays; /* against the row above: as a key would, and as no key would */
+    uint64_t nameless;      /* sales whose next row has the same cell, and no buyer */
     bool is_per_piece;      /* times the quantity, a number is the amount */
     bool exceeds;           /* a number is greater than the order's amount */
 
@@ -333,6 +334,7 @@ struct reconcile {
 
     /* structure.c and former_key.c */
     struct pattern heads;
+    bool stops_at_layout; /* for a guess, or in place of another stop that the layout explains */
     size_t n_formers;
 
     /* refusals.c */
@@ -484,6 +486,11 @@ void stop_choose_join(struct reconcile *r, const struct evidence *a, const struc
 void stop_edit_key(struct reconcile *r, const char *key, const char *text);
 /* The current choice also answers the question for good. */
 void stop_edit_accept(struct reconcile *r);
+/* These set `is_note` and `is_of_layout` of the stop that has begun. */
+void stop_mark_note(struct reconcile *r);
+void stop_mark_layout(struct reconcile *r);
+/* Gives the result its stops and notes. */
+void stop_list(struct reconcile *r, struct reconciliation *out);
 void stop_end(struct reconcile *r, bool may_accept);
 
 #endif

@@ -9,7 +9,7 @@ const char *reconciled_outcome_name(enum reconciled_outcome outcome)
 
 bool reconciled_is_enforced(const struct reconciled_stop *s, bool reconciles)
 {
-    return reconciles || strcmp(s->kind, "unexpected_total") == 0 ||
+    return (reconciles && !s->is_note) || strcmp(s->kind, "unexpected_total") == 0 ||
            strcmp(s->kind, "no_order") == 0;
 }
 
@@ -276,5 +276,11 @@ void reconciliation_emit(struct emit *e, const char *key, const struct reconcili
     for (size_t i = 0; i < r->n_stops; i++)
         emit_stop(e, &r->stops[i]);
     emit_end(e);
+    if (r->n_notes > 0) {
+        emit_array(e, "notes");
+        for (size_t i = 0; i < r->n_notes; i++)
+            emit_stop(e, &r->stops[r->n_stops + i]);
+        emit_end(e);
+    }
     emit_end(e);
 }

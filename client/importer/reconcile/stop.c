@@ -210,6 +210,35 @@ void stop_edit_accept(struct reconcile *r)
                 {bytes_of_str("accept"), bytes_of_str(key)}, 2, {bytes_of_str("yes")}, 1});
 }
 
+void stop_mark_note(struct reconcile *r)
+{
+    struct reconciled_stop *s = r->is_stopping ? last_of(&r->stops, sizeof *s) : NULL;
+    if (s)
+        s->is_note = true;
+}
+
+void stop_mark_layout(struct reconcile *r)
+{
+    struct reconciled_stop *s = r->is_stopping ? last_of(&r->stops, sizeof *s) : NULL;
+    if (s)
+        s->is_of_layout = true;
+}
+
+void stop_list(struct reconcile *r, struct reconciliation *out)
+{
+    struct reconciled_stop *all = (void *)r->stops.data;
+    out->stops = all;
+    for (size_t i = 0; i < r->stops.len / sizeof *all; i++) {
+        all[i].is_note |= all[i].is_of_layout && !r->stops_at_layout;
+        struct reconciled_stop s = all[i];
+        out->n_notes += s.is_note;
+        if (s.is_note)
+            continue;
+        memmove(all + out->n_stops + 1, all + out->n_stops, out->n_notes * sizeof s);
+        all[out->n_stops++] = s;
+    }
+}
+
 void stop_end(struct reconcile *r, bool may_accept)
 {
     if (!r->is_stopping)

@@ -6,7 +6,7 @@
 
 static bool is_usual(const struct pattern *p)
 {
-    return p->fits > 0 && 10 * p->fits >= 9 * p->cases;
+    return p->fits > 0 && p->all.rows > 0 && 10 * p->fits >= 9 * p->cases;
 }
 
 /* --- a key that is finer than the orders --- */
@@ -18,7 +18,8 @@ static void end_streak(struct evidence *c)
     if (s->orders > 1 && !s->varies && s->amount > 0 &&
         is_about(s->amount, s->lines, s->all.rows)) {
         c->grouping.fits++;
-        share_add(&c->grouping.all, s->all.rows, s->all.money, s->all.line);
+        if (s->counted > 1)
+            share_add(&c->grouping.all, s->all.rows, s->all.money, s->all.line);
     }
     c->streak = (struct streak){0};
 }
@@ -50,6 +51,8 @@ static void follow_streaks(struct reconcile *r, const struct order *o)
         if (hash != s->hash)
             end_streak(c);
         s->varies |= s->orders++ > 0 && s->amount != r->amount->now.own;
+        s->varies |= o->counts && s->counted++ > 0 && s->person != o->person;
+        s->person = o->counts ? o->person : s->person;
         s->hash = hash;
         s->amount = r->amount->now.own;
         s->lines += lines;
@@ -82,6 +85,7 @@ static bool judge_key(struct reconcile *r)
                                "numbers the parts of an order, so its total would count for each "
                                "part; use '%.*s', and first undo any import with the old key",
                                NAME_OF(best)));
+    stop_mark_layout(r);
     stop_choose_column(r, "use_column", best, orders_key_role(r), r->key);
     stop_choose(r, "skip", r->amount);
     stop_edit_role(r, r->amount, "skip");
@@ -115,13 +119,23 @@ static bool lacks_first_item(const struct reconcile *r, const struct order *o)
 }
 
 /* After a discount on the whole slip, only the pieces still add up. */
+static bool is_discounted_sum(const struct reconcile *r, const struct order *o)
+{
+    wide_t own = r->amount->now.own, others = r->amount->now.sum - own;
+    return sums_others(r, o, r->qty) && cell_of(r, o->rows, r->amount).len > 0 && own <= others &&
+           2 * own >= others;
+}
+
+/* Two rows of one piece each fit by chance, so they alone prove nothing. */
 static void compare_first_row(struct reconcile *r, const struct order *o)
 {
-    bool is_misread = role_of(r->amount) == COLUMN_LINE || o->why;
+    bool is_misread =
+        role_of(r->amount) == COLUMN_LINE || (o->why && !strstr(o->why->reason, CSV_NO_IDENTITY));
+    bool is_sum = sums_others(r, o, r->amount);
     r->heads.cases++;
-    if ((sums_others(r, o, r->amount) || sums_others(r, o, r->qty)) && lacks_first_item(r, o)) {
+    if ((is_sum || is_discounted_sum(r, o)) && lacks_first_item(r, o)) {
         r->heads.fits++;
-        if (is_misread)
+        if (is_misread && (is_sum || o->n_rows > 2))
             share_add(&r->heads.all, o->n_rows, o->account.money, o->rows->line);
     }
 }
@@ -138,12 +152,13 @@ static void edit_line(struct reconcile *r, const struct schema_event *line, uint
 
 static bool judge_heads(struct reconcile *r)
 {
-    if (!is_usual(&r->heads) || r->heads.all.rows == 0)
+    if (!is_usual(&r->heads))
         return false;
     const struct schema_event *line = schema_event_by_id(r->map->schema, r->sale->lines);
     stop_begin(r, "head_rows", r->amount, (struct bytes){0}, &r->heads.all,
                "has an order's total in its first row, and its items below; say that this row is "
                "the order, and no item");
+    stop_mark_layout(r);
     stop_choose(r, "first_row", NULL);
     stop_edit_key(r, "first_row", "order");
     if (line && !r->line_amount && schema_field_by_name(line, bytes_of_str("amount")))

@@ -25,6 +25,7 @@ enum doubt {
     /* The importer finds the rest. */
     DOUBT_NO_KEY,
     DOUBT_EQUAL_ROW,
+    DOUBT_KEPT_REFUND,
     DOUBT_WRONG_ZONE,
     DOUBT_WHOLE_MONEY,
     DOUBT_ENUM_NUMBER,

@@ -1,3 +1,4 @@
+#include <cluster/rules.h>
 #include <importer/reconcile.h>
 
 #include <base/rng.h>
@@ -51,7 +52,8 @@ static int teardown(void **state)
 /* --- a first pass --- */
 
 struct run {
-    size_t memory_max; /* may be set */
+    size_t memory_max; /* these two may be set */
+    bool is_saved;
     struct bytes unread;
     struct unpack *input;
     struct table table;
@@ -82,6 +84,8 @@ static void begin(struct run *run, const char *mapping, struct bytes file)
     struct table *t = &run->table;
     open_input(run, file);
     t->tally.memory_max = run->memory_max;
+    t->rules = RULES_SPENDS;
+    t->is_guessed = !run->is_saved;
     if (table_open(t, run->input, false, schema, &err) ||
         table_take_map(t, "map", bytes_of_str(mapping), true, &err) ||
         table_begin(t, false, &err) || reconcile_pass(t, &err))
@@ -265,6 +269,12 @@ static const struct layout {
     {"head_rows sum ;", ORDERS, SLIP(",3,80")},
     {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP("S0,3,80")},
     {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",1,12")},
+    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",3,12")},
+    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",3,")},
+    {"", ITEMS ", n: line qty, sum: line amount}\n",
+     "no,m,t,sku,n,sum\nA,m1," T ",,1,20\nA,,,S1,1,30\n"},
+    {"", PRICED, "no,m,t,x,sku,sum,p\nA1,m1," T ",801,S1,20,10\nA2,m2," T ",801,S1,20,10\n"},
+    {"skipped_status x 已取消;", LIST ", p: spend points}\n", "m,p,x\nm1,5,正常\nm2,7,已取消\n"},
     {"skipped_refund 退款金额 ;", PRICED, BACKS("退款金额", "0", "50")},
     {"skipped_status x 退款成功;", PRICED, BACKS("x", "", "退款成功")},
     {"refused_rows x ;", PRICED "columns: {x: void}\n", BACKS("x", "已完成", "退款成功")},
@@ -416,6 +426,26 @@ static void test_traps_stop_and_each_choice_settles_its_stop(void **state)
     (void)state;
     for (const struct layout *l = LAYOUTS; l < LAYOUTS + COUNT(LAYOUTS); l++)
         check_stops(l->stops, l->mapping, bytes_of_str(l->file));
+}
+
+static void check_saved(const char *kind, bool stops, const char *mapping, const char *file)
+{
+    struct run run = {.is_saved = true};
+    const struct reconciliation *r = pass(&run, mapping, bytes_of_str(file));
+    assert_int_equal(r->n_stops, stops);
+    assert_int_equal(r->n_notes, !stops);
+    assert_string_equal(r->stops->kind, kind);
+    end(&run);
+}
+
+static void test_a_layout_stops_a_saved_mapping_only_in_place_of_another_stop(void **state)
+{
+    (void)state;
+#define HEADED(n) "A" n ",m" n "," T ",,80\nA" n ",,,S1,30\nA" n ",,,S2,50\n"
+    check_saved("finer_key", false, PRICED, PARTS("80,30", "80,50"));
+    check_saved("head_rows", false, ITEMS ", n: line qty, sum: line amount}\n", SLIP(",,80"));
+    check_saved("head_rows", true, ORDERS, "no,m,t,sku,sum\n" HEADED("1") HEADED("2") HEADED("3"));
+    check_saved("skipped_status", false, LIST "}\n", "m,会员状态\nm1,正常\nm2,已注销\n");
 }
 
 /* More identities, keys and remarks than are kept. */
@@ -754,6 +784,7 @@ static void test_a_table_is_read_again_after_its_pass(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_layout_stops_a_saved_mapping_only_in_place_of_another_stop),
         cmocka_unit_test(test_traps_stop_and_each_choice_settles_its_stop),
         cmocka_unit_test(test_many_notes_with_a_few_digits_are_no_marks),
         cmocka_unit_test(test_a_trap_in_the_last_row_stops),

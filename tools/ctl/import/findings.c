@@ -473,7 +473,8 @@ static void show_alike(FILE *out, const struct reconciliation *r,
 
 void findings_show_stops(FILE *out, const struct reconciliation *r, bool are_enforced)
 {
-    for (size_t i = 0; i < r->n_stops && i < STOPS_SHOWN; i++) {
+    size_t n = r->n_stops + r->n_notes;
+    for (size_t i = 0; i < n && i < STOPS_SHOWN; i++) {
         const struct reconciled_stop *stop = &r->stops[i];
         if (i > 0 && is_alike(stop - 1, stop)) {
             show_alike(out, r, stop);
@@ -488,8 +489,8 @@ void findings_show_stops(FILE *out, const struct reconciliation *r, bool are_enf
         for (size_t k = 0; k < stop->n_choices; k++)
             show_choice(out, k ? "or" : "Add", stop->choices[k].yaml);
     }
-    if (r->n_stops > STOPS_SHOWN)
-        (void)fprintf(out, "# And %zu more; --json has them all.\n", r->n_stops - STOPS_SHOWN);
+    if (n > STOPS_SHOWN)
+        (void)fprintf(out, "# And %zu more; --json has them all.\n", n - STOPS_SHOWN);
 }
 
 /* --- the summary --- */
@@ -529,10 +530,10 @@ void findings_summarize(FILE *out, const char *path, const struct reconciliation
     if (are_enforced)
         summarize_totals(out, path, r);
     put_notes(out, "", path, r);
-    if (are_enforced || r->n_stops == 0)
+    size_t first = are_enforced ? r->n_stops : 0, n = r->n_stops + r->n_notes, told = 0;
+    if (first == n)
         return;
-    size_t told = 0;
-    for (size_t i = 0; i < r->n_stops && told < STOPS_SUMMARIZED; i++) {
+    for (size_t i = first; i < n && told < STOPS_SUMMARIZED; i++) {
         if (i > 0 && is_alike(&r->stops[i - 1], &r->stops[i]))
             continue;
         told++;
@@ -541,8 +542,9 @@ void findings_summarize(FILE *out, const char *path, const struct reconciliation
         (void)fputs("\n", out);
     }
     put_label(out, "check", path);
-    (void)fprintf(out,
-                  "--preview shows %s. With reconcile: true in the mapping, such a file stops "
-                  "before a row is sent\n",
-                  r->n_stops > told ? "more" : "what to do");
+    (void)fprintf(
+        out, "--preview shows %s%s\n", n - first > told ? "more" : "what to do",
+        first == r->n_stops
+            ? ""
+            : ". With reconcile: true in the mapping, such a file stops before a row is sent");
 }

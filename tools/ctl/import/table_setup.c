@@ -159,6 +159,7 @@ static enum error_code open_table(struct table_setup *s, size_t file, struct tab
     t->rules = s->rules;
     t->as_of = o->as_of;
     t->sorts = o->sorts;
+    t->is_guessed = o->guess;
     t->expected = s->expected;
     if (o->envelope) {
         open_envelope(s, t);
@@ -431,7 +432,7 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
         findings_show_without_totals(stdout, r);
     else if (shows_all)
         findings_show(stdout, r);
-    else if (r->n_stops > 0)
+    else if (r->n_stops + r->n_notes > 0)
         show_path(s, file);
     if (!o->json)
         findings_show_stops(stdout, r, t->map.reconciles);

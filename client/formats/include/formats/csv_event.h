@@ -103,6 +103,10 @@ struct csv_reading {
 /* Place `i` has COLUMN_VOID. */
 struct csv_reading csv_events_status(struct csv_events *e, const struct csv_row *rows,
                                      const struct csv_row *row, size_t i);
+/* The entry of `values` for the cell, or NULL. */
+const struct column_value *csv_listed(const struct csv_events *e, const struct csv_row *row,
+                                      size_t i);
+bool csv_is_total(const struct csv_row *row);
 /* By the usual words, as with `reconcile: true`. */
 struct csv_reading csv_status_of(struct bytes text, bool is_refund);
 /* The type of a receipt or an after-sales case: a sale stands, a return is a refund, and an
@@ -136,6 +140,9 @@ struct csv_account {
 };
 
 struct csv_account csv_events_account(struct csv_events *e, const struct csv_row *rows);
+/* The money of the sale that was just read, if the mapping reads refunds and it has none; else 0.
+ */
+decimal_t csv_events_unrefunded(struct csv_events *e, const struct csv_row *rows);
 /* Converts from that currency; an empty code is the schema's own. 0: the schema has no rate. */
 decimal_t csv_rate_of(const struct schema *s, struct bytes code);
 /* Does the row count for nothing, even if others of its order do? */

@@ -101,6 +101,7 @@ struct reconciled_stop {
     const char *text; /* what, where and what to do; it names columns, but has no cell */
     const struct reconciled_choice *choices; /* only `unexpected_total` may have none */
     size_t n_choices;
+    bool is_note, is_of_layout; /* the latter is a note too, unless the mapping is a guess */
 };
 
 enum { RECONCILED_CAUSES_MAX = 8 };
@@ -140,6 +141,7 @@ struct reconciliation {
     size_t n_refusals;
     const struct reconciled_stop *stops;
     size_t n_stops;
+    size_t n_notes;             /* they follow the stops in their array, and hold no import back */
     bool has_unchecked_formats; /* some were not looked up (importer/spellings.h) */
     struct reconciled_expected expected;
     struct reconciled_old old;

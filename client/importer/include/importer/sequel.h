@@ -32,6 +32,7 @@ struct sequel_plan {
     struct oneid_value refunded; /* these three are as in struct csv_event */
     const decimal_t *returned;
     size_t n_returned;
+    decimal_t unrefunded; /* the order's money, if the row says that it has no refund; else 0 */
     const char *key; /* the name of the event's key, with `refunded`; it must outlive the sequel */
     const char *scopes[RECORD_KEY_PARTS_MAX - 1]; /* and of its other parts, or NULL */
     uint64_t doubts;    /* those that reading the row has raised (proto/doubt.h) */

@@ -50,6 +50,7 @@ struct table {
     bool sorts;            /* an order's rows need not follow each other */
     struct csv_join *join; /* these two are NULL without `items` or `sorts` */
     struct joiner *joiner;
+    bool is_guessed; /* the caller sets it if the mapping was just guessed, and is no saved one */
     struct schema_version *schema; /* of the running cluster */
     struct bytes known;            /* the caller may lend it to a guess; see csv_guess */
     uint32_t rules;     /* the cluster's active ones; the caller sets them. 0: the oldest */

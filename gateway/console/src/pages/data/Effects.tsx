@@ -97,6 +97,10 @@ const doubtTexts: Record<string, (n: string, points: string) => string> = texts(
       'If they are other events, give them a time or a number.',
     (n: string) => `${n} 行没有单号，且与之前导入的行完全相同，已跳过。如果它们是新的记录，请补充时间或单号。`,
   ],
+  kept_refund: [
+    (n: string) => `Orders that have no refund in the file, but keep an earlier one: ${n}.`,
+    (n: string) => `${n} 笔订单在文件中没有退款，但此前导入的退款仍然有效。`,
+  ],
   wrong_zone: [
     (n: string) =>
       `Rows whose time seems to be in UTC, but was read as local: ${n}. ` +

@@ -15,7 +15,7 @@ import { Details } from './Findings';
 import { automationsText } from './Questions';
 import { refusedFile } from './refusedFile';
 import type { Findings, Refusal, Summary } from './routes';
-import { stopText } from './stops';
+import { stopsAndNotes, stopText } from './stops';
 import { UndoOffer } from './Undo';
 import { plain } from './wording';
 import { cancel, isRunning, putAway, type Run, run, start, type Work } from './work';
@@ -59,6 +59,7 @@ const t = texts({
   line: ['Row', '行号'],
   reason: ['Reason', '原因'],
   more: [(n: string) => `and ${n} more`, (n: string) => `另有 ${n} 条`],
+  noted: ['These have not held the import back. Check them:', '以下各项未阻止导入，请核对：'],
   unsettled: [
     'This mapping does not stop at what is not understood. Check these:',
     '此对应关系遇到无法识别的内容时不会暂停导入，请核对以下各项：',
@@ -185,7 +186,7 @@ function Actions({ work, now }: { work: Work; now: Run }): JSX.Element {
 export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
   const { stage, head, summary, refused, leftOut, error } = now;
   const { file } = work.upload;
-  const stops = summary?.reconciliation?.stops ?? [];
+  const stops = stopsAndNotes(summary?.reconciliation);
   const status = useRef<HTMLSpanElement>(null);
   const isEmpty = stage === 'done' && summary?.accepted === 0 && summary.duplicates === 0 && !summary.opt_outs;
   const title = (
@@ -227,7 +228,7 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
       {isRunning(now) ? <Running now={now} size={file.size} /> : summary && <Counts summary={summary} />}
       {stops.length > 0 && (
         <Notice tone="warn">
-          {t.unsettled}
+          {now.mapping.options.reconcile ? t.noted : t.unsettled}
           {stops.map((stop, i) => (
             <div key={i}>{stopText(stop)}</div>
           ))}

@@ -34,7 +34,7 @@ const t = texts({
   ],
 });
 
-const isMoney = ({ role, target }: Column): boolean => /(amount|price|refunded|discount)$/.test(target || role);
+const isMoney = ({ role, target }: Column): boolean => /(amount|price|refunded|refunds|discount)$/.test(target || role);
 
 export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping: Mapping) => void }): JSX.Element {
   const { at, mapping, onChange } = props;
@@ -106,7 +106,7 @@ export function Settings(props: { at: Work; mapping: Mapping; onChange: (mapping
             onChange={(on) => set({ keeps: (options.keeps ?? []).filter((k) => k !== part).concat(on ? part : []) })}
           />
         ))}
-        {mapping.columns.filter(isMoney).map(({ name }) => (
+        {mapping.columns.filter((one) => isMoney(one) || options.scale?.[one.name] === '0.01').map(({ name }) => (
           <Check
             key={name}
             label={t.cents(name)}

@@ -78,7 +78,7 @@ function MappingFile({ at, mapping }: { at: Work; mapping: Mapping }): JSX.Eleme
     const answer = await previewBeginning(at.upload, (await file.slice(0, 1 << 20).text()) || ' ');
     if (answer.problem) throw new Error(plain(answer.problem.replace(/^mapping/, () => file.name)));
     if (work.value?.upload !== at.upload) return;
-    work.set({ ...work.value, mapping: mappingOf(answer), decisions: [] });
+    work.set({ ...work.value, mapping: { ...mappingOf(answer), isSaved: true }, decisions: [] });
     toast(t.loaded);
   });
   const onChange = (): void => {

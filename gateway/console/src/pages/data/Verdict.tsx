@@ -12,7 +12,7 @@ import { type Decision, idOf, isSettledIn } from './decisions';
 import { hasOddCells } from './Findings';
 import { type Mapping, placeOf } from './mapping';
 import type { Preview, Stop, StopChoice } from './routes';
-import { adviceOf, causeOf, choiceName, subjectOf } from './stops';
+import { adviceOf, causeOf, choiceName, stopsAndNotes, stopsOf, subjectOf } from './stops';
 import { plain } from './wording';
 
 const t = texts({
@@ -50,10 +50,12 @@ const t = texts({
   ],
   choose: ['Choose…', '请选择…'],
   open: ['Open', '待确认'],
+  note: ['Please check', '请留意'],
   chosen: ['Chosen', '已选择'],
   settled: ['Settled', '已确认'],
   rows: [(n: string) => `Rows: ${n}`, (n: string) => `行数：${n}`],
   money: [(n: string) => `Amount: ${n}`, (n: string) => `金额：${n}`],
+  excess: [(n: string) => `Difference: ${n}`, (n: string) => `差额：${n}`],
   line: [(n: number) => `First in row ${n}`, (n: number) => `首次出现在第 ${n} 行`],
   settleFirst: ['Settle the open items above first.', '请先处理上方待确认的事项。'],
   checkFirst: ['Check the file again first.', '请先重新核对文件。'],
@@ -62,29 +64,31 @@ const t = texts({
 const isCurrent = ({ whole, isStale }: Check): boolean => !isStale && !whole.isLoading && !whole.error;
 
 /** Why the import cannot start: undefined if it can, and empty if the page shows the reason already. */
-export function obstacleOf(check: Check, { options }: Mapping): string | undefined {
+export function obstacleOf(check: Check, { options, isSaved }: Mapping): string | undefined {
   const { rows, whole, isStale } = check;
   if (rows.isLoading || rows.error || rows.data?.problem) return '';
   if (!isStale && whole.data?.reconciliation?.expected?.matches === false) return t.settleFirst;
   if (!options.reconcile) return undefined;
   if (isStale) return t.checkFirst;
   if (whole.data?.unread || !whole.data?.reconciliation) return t.unread;
-  return whole.data.reconciliation.stops.length ? t.settleFirst : undefined;
+  return stopsOf(whole.data.reconciliation, isSaved).length ? t.settleFirst : undefined;
 }
 
 const hasRemarks = ({ notes, rows }: Preview): boolean =>
   notes.length > 0 || rows.some(({ left_out, ids }) => left_out?.length || ids?.some(({ problem }) => problem));
 
 /** Green only if none of the others applies. */
-function badgesOf(check: Check): [Tone, string][] {
+function badgesOf(check: Check, { isSaved }: Mapping): [Tone, string][] {
   const { data } = check.whole;
   const found = data?.reconciliation;
   if (check.isStale) return [['warn', t.stale]];
   if (!isCurrent(check) || !data || !found) return [['bad', t.unchecked]];
   const { counted, cancelled, refunds, refused } = found.totals;
   const unreadable = found.columns.reduce((sum, column) => sum + (column.unreadable ?? 0), 0);
+  const stops = stopsOf(found, isSaved).length;
   const all: [applies: boolean, Tone, string][] = [
-    [found.stops.length > 0, 'bad', t.stops(format.number(found.stops.length))],
+    [stops > 0, 'bad', t.stops(format.number(stops))],
+    [stopsAndNotes(found).length > stops, 'warn', t.note],
     [refused.rows > 0, 'bad', t.refused(format.number(refused.rows))],
     [!found.whole || found.partial || Boolean(found.unchecked_formats), 'warn', t.partial],
     [counted.rows + cancelled.rows + refunds.rows === 0, 'warn', t.nothing],
@@ -106,7 +110,7 @@ interface Deciding {
 
 /** A stop keeps its place once it is settled, so that its menu keeps the focus. */
 function listOf({ check, base, decisions }: Deciding): (Decision & { isFound: boolean })[] {
-  const found = check.whole.data?.reconciliation?.stops ?? [];
+  const found = stopsAndNotes(check.whole.data?.reconciliation);
   const ids = new Set(found.map(idOf));
   const decided = new Set(decisions.map(({ stop }) => idOf(stop)));
   const isNow = isCurrent(check) && !check.whole.data?.problem;
@@ -124,14 +128,17 @@ function Stops(props: Deciding): JSX.Element | null {
   const isNow = isCurrent(props.check) && !props.check.whole.data?.problem;
   const list = listOf(props);
   if (!list.length) return null;
+  const found = props.check.whole.data?.reconciliation;
+  const holding = new Set(found && stopsOf(found, props.base.isSaved).map(idOf));
   return (
     <ul class="data-stops">
       {list.map(({ stop, choice, isFound }) => {
+        const open: [Tone, string] = isFound && !holding.has(idOf(stop)) ? ['warn', t.note] : ['bad', t.open];
         const [tone, state]: [Tone, string] =
-          !choice || (isNow && isFound) ? ['bad', t.open] : isNow ? ['good', t.settled] : ['plain', t.chosen];
+          !choice || (isNow && isFound) ? open : isNow ? ['good', t.settled] : ['plain', t.chosen];
         const figures = [
           stop.rows > 0 && t.rows(format.number(stop.rows)),
-          stop.money !== 0 && t.money(format.number(stop.money)),
+          stop.money !== 0 && t[stop.kind === 'unexpected_total' ? 'excess' : 'money'](format.number(stop.money)),
           stop.line > 0 && t.line(stop.line),
         ];
         return (
@@ -176,7 +183,7 @@ export function Verdict(props: Deciding): JSX.Element {
           <LoaderCircle size={16} class="spin" /> {t.checking}
         </span>
       ) : (
-        badgesOf(check).map(([tone, text]) => (
+        badgesOf(check, base).map(([tone, text]) => (
           <Badge key={text} tone={tone}>
             {text}
           </Badge>

@@ -4,6 +4,8 @@ import type { Column, Edit, Options, Preview } from './routes';
 export interface Mapping {
   columns: Column[];
   options: Options;
+  /** It was loaded from a file, and is no guess. */
+  isSaved?: boolean;
 }
 
 export const mappingOf = ({ columns, options = {} }: Preview): Mapping => ({ columns, options });

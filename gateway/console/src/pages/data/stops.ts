@@ -1,7 +1,7 @@
 /** The words for stops and their choices (docs/reference/reconciliation.md). Later kinds keep the gateway's. */
 import { textOf, texts } from '../../core/texts';
 import { meaningName, readings } from './meanings';
-import type { Stop, StopChoice } from './routes';
+import type { Findings, Stop, StopChoice } from './routes';
 
 const kinds = texts({
   unknown_status: ['A status that is not understood', '无法识别的状态'],
@@ -30,6 +30,7 @@ const kinds = texts({
     'The cluster has these orders under this column’s numbers, so they would count twice. Undo that import first',
     '集群中已有按该列编号导入的这些订单，将被重复计入。请先撤销那次导入',
   ],
+  closed_accounts: ['This may mark closed accounts, which come in like the others', '可能是已注销的账户，将照常导入'],
   head_rows: ['An order’s first row is the sum of its items', '订单的第一行是其下各商品的合计'],
   empty_key: ['Some rows have no order number', '部分行没有订单号'],
   reused_key: ['One order number has several times or shops', '同一订单号对应多个时间或店铺'],
@@ -131,6 +132,16 @@ const words = texts({
   lunar: ['Lunar', '农历'],
   solar: ['Solar', '公历'],
 });
+
+/** Only a list of people has `skipped_status` as a note, and there it means something else. */
+export const stopsAndNotes = (found?: Findings | null): Stop[] => [
+  ...(found?.stops ?? []),
+  ...(found?.notes ?? []).map((note) => (note.kind === 'skipped_status' ? { ...note, kind: 'closed_accounts' } : note)),
+];
+
+/** The gateway takes an edited guess for a saved mapping. So the page itself stops it at the notes on its layout. */
+export const stopsOf = (found: Findings, isSaved = false): Stop[] =>
+  isSaved ? found.stops : stopsAndNotes(found).filter(({ kind }) => kind !== 'closed_accounts');
 
 export const kindName = (kind: string): string => textOf(kinds, kind);
 

@@ -166,6 +166,13 @@ const NOTES: Wording[] = [
 ];
 
 const FILES: Wording[] = [
+  ['expected UTC, an offset', 'Write the zone as UTC, +08:00 or Asia/Shanghai.', '时区须写成 UTC、+08:00 或 Asia/Shanghai。'],
+  ['no column of this name is mapped as a number', 'Only a number can be in cents.', '只有数字列才能以分为单位。'],
+  ['expected a factor above 0', 'The factor must be above 0, such as 0.01.', '换算系数必须大于 0，例如 0.01。'],
+  ["expected a column that is mapped as 'id'", 'Only an identity can be current.', '只有身份标识列才能设为当前值。'],
+  [/'\w+' has no current value/, 'This identity has no current value in the schema.', '数据模型中该身份标识没有当前值。'],
+  [/only one value of '\w+' can be current/, 'Only one of its columns can be current.', '只能将其中一列设为当前值。'],
+  ["'changed' is for a table", '“updates: changed” is only for members.', '“updates: changed”仅适用于会员表。'],
   ['expect: write', 'Write the expected total as a number, such as 56136.50.', '预期总金额须为数字，例如 56136.50。'],
   [
     "the mapping has 'items'",
