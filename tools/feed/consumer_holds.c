@@ -49,9 +49,7 @@ static void tell_orphans(struct consumer *c)
     all->overdue = 0;
     int32_t partition = (int32_t)(all->overdue_place % OFFSETS_PARTITIONS_MAX);
     int64_t offset = (int64_t)(all->overdue_place / OFFSETS_PARTITIONS_MAX);
-    c->counts.waits++;
-    log_event(c->process->log, LOG_LEVEL_WARN, "feed_waits", "partition=%d offset=%" PRId64,
-              partition, offset);
+    consumer_warn(c, FEED_WARNING_WAITS, partition, offset, "no_order");
 }
 
 /* --- requests --- */
