@@ -43,12 +43,13 @@ get_target_property(client_headers oneid_client HEADER_SET)
 get_target_property(soversion oneid SOVERSION)
 list(FILTER client_sources INCLUDE REGEX "\\.c$")
 list(TRANSFORM client_sources PREPEND ${PROJECT_SOURCE_DIR}/client/)
+list(FILTER client_headers INCLUDE REGEX "/oneid/[^/]+$")
 list(TRANSFORM client_headers REPLACE "^.*/" ${grown}/oneid/ OUTPUT_VARIABLE grown_headers)
 add_custom_command(OUTPUT ${grown_headers} DEPENDS abi.py ${client_headers}
     COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/abi.py grow ${grown})
 add_library(oneid-test-grown SHARED ${client_sources} ${grown_headers})
 set_source_files_properties(${PROJECT_SOURCE_DIR}/client/driver.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # ppoll
-target_include_directories(oneid-test-grown PRIVATE ${grown})
+target_include_directories(oneid-test-grown PRIVATE ${grown} ${PROJECT_SOURCE_DIR}/client/include)
 target_compile_options(oneid-test-grown PRIVATE "-D_Static_assert(...)=") # they name today's last fields
 target_link_libraries(oneid-test-grown PRIVATE oneid_flags oneid_net oneid_proto oneid_cluster oneid_base)
 target_link_options(oneid-test-grown PRIVATE LINKER:--version-script=${PROJECT_SOURCE_DIR}/client/oneid.map)

@@ -131,7 +131,7 @@ static void prune_rows(struct machine *m, struct bytes keys)
             continue;
         if (is_record(key))
             prune_profile(m, number_of(key));
-        else if (key.data[0] == 'W')
+        else if (key.len > 0 && key.data[0] == 'W')
             row_holds_delete(m, key);
         else
             store_del(m->o.store, key);
