@@ -20,13 +20,17 @@ const struct schema_field *column_number_field(const struct column_map *m, const
 {
     const struct schema *s = m->schema;
     struct bytes name = bytes_of_str(c->target);
+    if (c->role != COLUMN_FIELD && c->role != COLUMN_LINE)
+        return NULL;
+    bool is_any = column_map_find(m, COLUMN_EVENT) != NULL;
     for (const struct schema_event *e = s->events; e < s->events + s->n_events; e++) {
+        if (e != m->event && (!is_any || e->parent))
+            continue;
         const struct schema_event *lines = schema_event_by_id(s, e->lines);
-        const struct schema_field *f = c->role == COLUMN_FIELD ? schema_field_by_name(e, name)
-                                       : c->role == COLUMN_LINE && lines
-                                           ? schema_line_input(lines, name)
-                                           : NULL;
-        if (f && f->type == FIELD_NUMBER && (e == m->event || column_map_find(m, COLUMN_EVENT)))
+        const struct schema_field *f = c->role == COLUMN_FIELD ? schema_any_field_by_name(e, name)
+                                       : lines                 ? schema_line_input(lines, name)
+                                                               : NULL;
+        if (f && f->type == FIELD_NUMBER)
             return f;
     }
     return NULL;
@@ -39,7 +43,7 @@ bool column_role_is_money(enum column_role role)
            role == COLUMN_LINE_REFUNDED;
 }
 
-static bool is_number(const struct column_map *m, const struct column *c)
+bool column_is_number(const struct column_map *m, const struct column *c)
 {
     if (c->trait)
         return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
@@ -50,7 +54,7 @@ static void read_scale(struct config_node name, struct config_node factor, struc
 {
     struct column *c = find_column(m, config_text(name, COLUMN_NAME_MAX));
     struct bytes text;
-    if (!c || !is_number(m, c)) {
+    if (!c || !column_is_number(m, c)) {
         config_fail(name,
                     "no column of this name is mapped as a number; correct or remove the entry");
         return;

@@ -32,7 +32,7 @@ static decimal_t rate_of(const struct csv_events *e, const struct csv_row *rows)
     return csv_rate_of(e->map->schema, code.len > 0 ? code : bytes_of_str(e->map->currency));
 }
 
-static bool number_of(const struct csv_events *e, struct bytes text, decimal_t *out)
+bool csv_number(const struct csv_events *e, struct bytes text, decimal_t *out)
 {
     return text.len > 0 && !csv_cell_number(text, &e->map->notation, out);
 }
@@ -49,11 +49,11 @@ bool csv_line_gross(const struct csv_events *e, const struct csv_row *row, decim
     decimal_t price, qty = DECIMAL_ONE;
     struct bytes amount = line_value(e, row, "amount");
     if (amount.len > 0)
-        return number_of(e, amount, out);
+        return csv_number(e, amount, out);
     struct bytes pieces = line_value(e, row, "qty");
     pieces = pieces.len > 0 ? pieces : line_value(e, row, "quantity");
-    if (!number_of(e, line_value(e, row, "price"), &price) ||
-        (pieces.len > 0 && !number_of(e, pieces, &qty)))
+    if (!csv_number(e, line_value(e, row, "price"), &price) ||
+        (pieces.len > 0 && !csv_number(e, pieces, &qty)))
         return false;
     *out = times(price, qty);
     return true;
@@ -64,7 +64,7 @@ bool csv_line_leaves(const struct csv_events *e, const struct csv_row *row)
     static const char *const NAMES[] = {"qty", "quantity", "amount", "price"};
     for (size_t i = 0; i < sizeof NAMES / sizeof *NAMES; i++) {
         decimal_t number;
-        if (number_of(e, line_value(e, row, NAMES[i]), &number) && number < 0)
+        if (csv_number(e, line_value(e, row, NAMES[i]), &number) && number < 0)
             return true;
     }
     return false;
@@ -102,7 +102,7 @@ static bool share_of(const struct csv_events *e, const struct pricing *p, bool i
     if (p->own.len == 0)
         is_known = !(is_first && p->has_head) && csv_line_money(e, row, &money);
     else if (is_first)
-        is_known = p->is_of_head ? csv_head_money(e, row, &money) : number_of(e, p->own, &money);
+        is_known = p->is_of_head ? csv_head_money(e, row, &money) : csv_number(e, p->own, &money);
     if (p->rate == 0 || !is_known)
         return false;
     *out = times(money, p->is_refund && money < 0 ? -p->rate : p->rate);
@@ -138,7 +138,7 @@ static struct csv_account account_for(struct csv_events *e, const struct csv_row
     }
     decimal_t back;
     bool may_be_sale = a.outcome == CSV_COUNTED || a.outcome == CSV_LEFT_OUT;
-    if (may_be_sale && number_of(e, csv_role_value(e, rows, COLUMN_REFUNDED), &back))
+    if (may_be_sale && csv_number(e, csv_role_value(e, rows, COLUMN_REFUNDED), &back))
         a.refunded = times(back, back < 0 ? -p.rate : p.rate);
     if (may_be_sale && e->derives_refund) {
         back = csv_refunds_of(e, rows).total;

@@ -125,6 +125,8 @@ bool csv_check_statuses(struct csv_events *e, const struct csv_row *rows, struct
 /* Is the money of an order that stands below 0? */
 bool csv_is_negative(struct csv_events *e, const struct csv_row *rows);
 
+/* False: the text is empty, or no number. */
+bool csv_number(const struct csv_events *e, struct bytes text, decimal_t *out);
 /* A line's amount, or its price times its quantity. False: it has none that can be read. */
 bool csv_line_gross(const struct csv_events *e, const struct csv_row *row, decimal_t *out);
 /* Is its quantity or its money below 0? */

@@ -10,11 +10,6 @@
 
 enum { CENT = DECIMAL_ONE / 100 };
 
-static bool number_of(const struct csv_events *e, struct bytes text, decimal_t *out)
-{
-    return text.len > 0 && !csv_cell_number(text, &e->map->notation, out);
-}
-
 static decimal_t unsigned_of(decimal_t number)
 {
     return wide_bounded(number < 0 ? -(wide_t)number : number);
@@ -26,7 +21,8 @@ static decimal_t size_of(const struct csv_events *e, const struct csv_row *row,
 {
     decimal_t number;
     size_t i = e->first_of[role];
-    return i < e->n_places && number_of(e, csv_value(e, row, i), &number) ? unsigned_of(number) : 0;
+    return i < e->n_places && csv_number(e, csv_value(e, row, i), &number) ? unsigned_of(number)
+                                                                           : 0;
 }
 
 /* --- head rows and discounts --- */
@@ -65,7 +61,7 @@ struct bytes csv_head_amount(const struct csv_events *e, const struct csv_row *r
 
 bool csv_head_money(const struct csv_events *e, const struct csv_row *rows, decimal_t *out)
 {
-    if (!number_of(e, csv_head_amount(e, rows), out))
+    if (!csv_number(e, csv_head_amount(e, rows), out))
         return false;
     wide_t own = size_of(e, rows, COLUMN_LINE_DISCOUNT), others = 0;
     for (const struct csv_row *row = rows->next; row; row = row->next)
@@ -113,7 +109,8 @@ static wide_t charges_of(const struct csv_events *e, const struct csv_row *rows)
     for (const struct schema_field *f = order->fields; f < order->fields + order->n_fields; f++) {
         decimal_t charge;
         if (f->is_charge &&
-            number_of(e, csv_first_value(e, rows, csv_place_of(e, COLUMN_FIELD, f->name)), &charge))
+            csv_number(e, csv_first_value(e, rows, csv_place_of(e, COLUMN_FIELD, f->name)),
+                       &charge))
             sum += charge;
     }
     return sum;
@@ -131,8 +128,8 @@ static decimal_t paid_for(const struct csv_refunds *r, decimal_t money)
 static decimal_t lost_since(const struct csv_events *e, const struct csv_row *rows)
 {
     decimal_t before, after;
-    if (!number_of(e, csv_role_value(e, rows, COLUMN_AFTER_REFUNDS), &after) ||
-        !number_of(e, field_amount(e, rows), &before) || after == 0)
+    if (!csv_number(e, csv_role_value(e, rows, COLUMN_AFTER_REFUNDS), &after) ||
+        !csv_number(e, field_amount(e, rows), &before) || after == 0)
         return 0;
     return after < 0 || after > before ? -1 : before - after;
 }
@@ -161,7 +158,7 @@ struct csv_refunds csv_refunds_of(struct csv_events *e, const struct csv_row *ro
     }
     decimal_t own;
     wide_t charges = charges_of(e, rows);
-    if (number_of(e, field_amount(e, rows), &own) || csv_head_money(e, rows, &own))
+    if (csv_number(e, field_amount(e, rows), &own) || csv_head_money(e, rows, &own))
         all = own - charges;
     struct csv_refunds r = {.goods = all > 0 ? wide_bounded(all) : 0,
                             .listed = wide_bounded(listed)};

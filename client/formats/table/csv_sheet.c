@@ -68,38 +68,10 @@ void csv_sheet_unwrap(struct csv_sheet *s, struct bytes *cells, size_t n, struct
 
 /* --- with a mapping --- */
 
-static bool is_number_of(const struct csv_events *e, const struct schema_event *event,
-                         const struct column *c)
-{
-    struct bytes name = bytes_of_str(c->target);
-    const struct schema_event *line = schema_event_by_id(e->map->schema, event->lines);
-    const struct schema_field *f = c->role == COLUMN_FIELD ? schema_any_field_by_name(event, name)
-                                   : line                  ? schema_line_input(line, name)
-                                                           : NULL;
-    return f && f->type == FIELD_NUMBER;
-}
-
-static bool is_number(const struct csv_events *e, const struct column *c)
-{
-    const struct schema *s = e->map->schema;
-    if (c->trait)
-        return c->trait->type == TRAIT_NUMBER || c->trait->type == TRAIT_COUNTER;
-    if (c->role != COLUMN_FIELD && c->role != COLUMN_LINE)
-        return c->role == COLUMN_REFUNDED || c->role == COLUMN_REFUND_AMOUNT ||
-               c->role == COLUMN_AFTER_REFUNDS || c->is_per_line;
-    if (!column_map_find(e->map, COLUMN_EVENT))
-        return e->map->event && is_number_of(e, e->map->event, c);
-    for (const struct schema_event *event = s->events; event < s->events + s->n_events; event++) {
-        if (!event->parent && is_number_of(e, event, c))
-            return true;
-    }
-    return false;
-}
-
 /* Its cells add up. A unit price and a person's age do not. */
 static bool is_figure(const struct csv_events *e, const struct column *c)
 {
-    return c && c->role != COLUMN_TRAIT && is_number(e, c) &&
+    return c && c->role != COLUMN_TRAIT && column_is_number(e->map, c) &&
            !(c->role == COLUMN_LINE && strcmp(c->target, "price") == 0);
 }
 
@@ -116,12 +88,13 @@ static struct bytes choose(const struct csv_events *e, const struct column *c,
     if (!c || cell->shown.data == cell->plain.data || cell->marks & SHEET_UNCOMPUTED)
         return cell->shown;
     if (cell->marks & SHEET_CURRENCY)
-        return is_number(e, c) && reads_sign(e, cell->shown) ? cell->shown : cell->plain;
+        return column_is_number(e->map, c) && reads_sign(e, cell->shown) ? cell->shown
+                                                                         : cell->plain;
     /* Under a saved mapping, VIP000124 would be a second person or order beside 124. */
     bool is_shown = c->format == COLUMN_FORMAT_SHOWN ||
                     (c->format == COLUMN_FORMAT_DEFAULT && e->map->reconciles) ||
                     cell->marks & SHEET_DURATION;
-    return is_shown && !is_number(e, c) ? cell->shown : cell->plain;
+    return is_shown && !column_is_number(e->map, c) ? cell->shown : cell->plain;
 }
 
 /* Without a key, the row would be a second event with a part of the first one's cells. */

@@ -187,8 +187,7 @@ static const char *role_to_subtract(const struct reconcile *r, const struct evid
         return NULL;
     if (!(c->hints & CSV_NAME_REFUND))
         return is_of_lines(r) && is_as_large(c->standing, excess) ? "line_discount" : NULL;
-    if (!r->key || r->refunded || r->refunded_sum != 0 || column_map_find(r->map, COLUMN_REFUND) ||
-        column_map_find(r->map, COLUMN_REFUND_OF))
+    if (!meanings_may_refund(r) || r->refunded_sum != 0)
         return NULL;
     if (c->split.rows == 0 && is_as_large(c->standing_per_order, excess))
         return "refunded";

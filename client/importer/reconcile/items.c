@@ -8,12 +8,11 @@ static bool is_kind(const struct reconciled_stop *s, const char *kind)
     return strcmp(s->kind, kind) == 0;
 }
 
-/* Two tables leave no doubt which rows are one order, and whose an amount is. */
+/* Two tables leave no doubt whose an amount is. */
 static bool is_answered(const struct reconcile *r, const struct reconciled_stop *s)
 {
-    if (!is_kind(s, "repeated_amount"))
-        return is_kind(s, "finer_key") || is_kind(s, "head_rows");
-    return r->amount && r->amount->is_of_items == (role_of(r->amount) == COLUMN_LINE);
+    return is_kind(s, "repeated_amount") && r->amount &&
+           r->amount->is_of_items == (role_of(r->amount) == COLUMN_LINE);
 }
 
 /* A value has the line of its own file. All other evidence has that of its order. */

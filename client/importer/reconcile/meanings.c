@@ -422,8 +422,7 @@ void meanings_choose(struct reconcile *r, const struct evidence *c, struct bytes
     choose_word(r, c, value, column_reading_name(reading));
 }
 
-/* Can the mapping gain a refund `total`? */
-static bool may_refund(const struct reconcile *r)
+bool meanings_may_refund(const struct reconcile *r)
 {
     return r->key && r->sale && !r->refunded && !column_map_find(r->map, COLUMN_REFUND) &&
            !column_map_find(r->map, COLUMN_REFUND_OF);
@@ -434,8 +433,8 @@ static bool is_refunded_line(const struct reconcile *r, const struct evidence *c
                              const struct value *v)
 {
     const struct evidence *money = r->line_amount ? r->line_amount : r->price;
-    return may_refund(r) && money && c->split.rows > 0 && (c->is_skipped || c->is_status) &&
-           v->text.len <= COLUMN_NAME_MAX && v->all.money >= 0 &&
+    return meanings_may_refund(r) && money && c->split.rows > 0 &&
+           (c->is_skipped || c->is_status) && v->text.len <= COLUMN_NAME_MAX && v->all.money >= 0 &&
            csv_look_sense(v->text, false) == CSV_SENSE_REFUND &&
            csv_status_of(v->text, false).reading == READING_VOID;
 }
@@ -500,13 +499,13 @@ static bool may_subtract(const struct reconcile *r)
         if (c->column && column_refunds_lines(c->column))
             return false;
     }
-    return may_refund(r) && r->amount && role_of(r->amount) == COLUMN_FIELD;
+    return meanings_may_refund(r) && r->amount && role_of(r->amount) == COLUMN_FIELD;
 }
 
 /* An order's sum stands alike in its rows. `size` may be NULL. False: no role fits. */
 static bool choose_refund_size(struct reconcile *r, const struct evidence *size)
 {
-    if (!size || !(size->split.rows > 0 ? may_refund(r) : may_subtract(r)))
+    if (!size || !(size->split.rows > 0 ? meanings_may_refund(r) : may_subtract(r)))
         return false;
     stop_choose_column(r, "refunded", size, size->split.rows > 0 ? "line_refunded" : "refunded",
                        NULL);

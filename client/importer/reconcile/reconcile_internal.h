@@ -393,6 +393,8 @@ void meanings_choose(struct reconcile *r, const struct evidence *c, struct bytes
                      enum column_reading reading);
 /* Adds a choice that reads the known words for refunds in columns of statuses as refunded lines. */
 void meanings_choose_refunded(struct reconcile *r);
+/* Can the mapping gain a refund `total`? */
+bool meanings_may_refund(const struct reconcile *r);
 void meanings_judge(struct reconcile *r);
 
 /* --- answers.c --- */

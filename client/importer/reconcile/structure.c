@@ -180,7 +180,8 @@ void structure_add(struct reconcile *r, const struct order *o)
     if (r->amount->now.filled > 1 && !r->map->has_head_rows && !r->map->items.item_column)
         compare_first_row(r, o);
     if (role_of(r->amount) == COLUMN_FIELD && (r->line_amount || r->price)) {
-        follow_streaks(r, o);
+        if (!r->items)
+            follow_streaks(r, o);
         former_key_add(r, o);
     }
 }

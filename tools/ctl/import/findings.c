@@ -398,7 +398,7 @@ static void show_refusals(FILE *out, const struct reconciliation *r)
     (void)grid_end(&s.grid);
 }
 
-static void show_details(FILE *out, const struct reconciliation *r)
+void findings_show(FILE *out, const struct reconciliation *r)
 {
     show_statuses(out, r);
     show_skipped(out, r);
@@ -406,19 +406,6 @@ static void show_details(FILE *out, const struct reconciliation *r)
     show_groups(out, r);
     show_fresh(out, r);
     show_refusals(out, r);
-}
-
-void findings_show(FILE *out, const struct reconciliation *r)
-{
-    show_details(out, r);
-    findings_show_totals(out, r);
-}
-
-void findings_show_without_totals(FILE *out, const struct reconciliation *r)
-{
-    struct reconciliation shown = *r;
-    shown.has_money = false;
-    show_details(out, &shown);
 }
 
 /* --- stops --- */

@@ -8,8 +8,6 @@
 
 /* These show cells. Each line is a comment, so that the output of a guess stays a mapping. */
 void findings_show(FILE *out, const struct reconciliation *r);
-/* The first of them in two parts, so that a person can state a total before seeing the file's. */
-void findings_show_without_totals(FILE *out, const struct reconciliation *r);
 void findings_show_totals(FILE *out, const struct reconciliation *r);
 /* `are_enforced`: the mapping has `reconcile: true`. */
 void findings_show_stops(FILE *out, const struct reconciliation *r, bool are_enforced);

@@ -426,13 +426,14 @@ static enum error_code check(struct table_setup *s, size_t file, struct pass *p,
     if (r->has_unchecked_formats)
         complain("warning: some formatted numbers could not be looked up; if the cluster has "
                  "the plain numbers, add to the mapping: formats: {COLUMN: plain}");
-    if (is_again)
+    if (shows_all) {
+        struct reconciliation shown = *r;
+        shown.has_money &= !hold_back_totals(s, r);
+        findings_show(stdout, &shown);
+    }
+    if (is_again || (shows_all && !s->totals))
         findings_show_totals(stdout, r);
-    else if (shows_all && hold_back_totals(s, r))
-        findings_show_without_totals(stdout, r);
-    else if (shows_all)
-        findings_show(stdout, r);
-    else if (r->n_stops + r->n_notes > 0)
+    else if (!shows_all && r->n_stops + r->n_notes > 0)
         show_path(s, file);
     if (!o->json)
         findings_show_stops(stdout, r, t->map.reconciles);

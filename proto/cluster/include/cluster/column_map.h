@@ -166,6 +166,7 @@ bool column_map_has_spend(const struct column_map *m);
 const struct schema_field *column_map_amount(const struct column_map *m);
 /* Not `field` and `line`, for which the schema decides. */
 bool column_role_is_money(enum column_role role);
+bool column_is_number(const struct column_map *m, const struct column *c);
 /* The field of a `field` or a `line`, if it is a number; else NULL. */
 const struct schema_field *column_number_field(const struct column_map *m, const struct column *c);
 /* The first of its words that needs RULES_PROGRAMME, or NULL. */
