@@ -15,6 +15,7 @@ oneid_test(NAME test_effects SOURCES test_effects.c ${client_rig} USES oneid_imp
 oneid_test(NAME test_groups SOURCES test_groups.c USES oneid_importer)
 oneid_test(NAME test_pause SOURCES test_pause.c USES oneid_importer)
 oneid_test(NAME test_reconcile SOURCES test_reconcile.c USES oneid_importer)
+oneid_test(NAME test_reconcile_layouts SOURCES test_reconcile_layouts.c USES oneid_importer)
 oneid_test(NAME test_spellings SOURCES test_spellings.c USES oneid_importer)
 oneid_test(NAME test_sorter SOURCES test_sorter.c USES oneid_importer)
 target_link_options(test_sorter PRIVATE LINKER:--wrap=pwrite)

@@ -1,143 +1,9 @@
-#include <cluster/rules.h>
-#include <importer/reconcile.h>
+#include "first_pass.h"
 
 #include <base/rng.h>
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdlib.h>
-
-#include <cmocka.h>
-
-#define COUNT(array) (sizeof(array) / sizeof *(array))
-
-static const char SCHEMA[] = "timezone: Asia/Shanghai\n"
-                             "currency: CNY\n"
-                             "rates: {USD: 7}\n"
-                             "identities:\n"
-                             "  - {name: member, limit: 1}\n"
-                             "  - {name: openid, limit: 20}\n"
-                             "  - {name: order, limit: 1000}\n"
-                             "  - {name: phone, limit: 3, normalize: phone}\n"
-                             "  - {name: device, limit: 10, bridges: false}\n"
-                             "traits:\n"
-                             "  - {name: gender, type: enum}\n"
-                             "  - {name: birth, type: date}\n"
-                             "  - {name: name, type: string}\n"
-                             "  - {name: points, type: counter}\n"
-                             "events:\n"
-                             "  order:\n"
-                             "    key: order_no\n"
-                             "    history_days: 1100\n"
-                             "    fields: {order_no: text, amount: number}\n"
-                             "    lines: {sku: enum, qty: number, amount: number}\n"
-                             "    metrics: [count, sum(amount)]\n"
-                             "    keep_days: 1100\n";
-
-static struct schema_version *schema;
-
-static int setup(void **state)
-{
-    (void)state;
-    return schema_version_open(1, bytes_of_str(SCHEMA), &schema, NULL) != ERR_OK;
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    schema_version_drop(schema);
-    return 0;
-}
-
-/* --- a first pass --- */
-
-struct run {
-    size_t memory_max; /* these two may be set */
-    bool is_saved;
-    struct bytes unread;
-    struct unpack *input;
-    struct table table;
-};
-
-static enum error_code read_piece(void *ctx, struct bytes *piece, struct error *err)
-{
-    struct bytes *unread = ctx;
-    (void)err;
-    *piece =
-        bytes_of(unread->data, unread->len < UNPACK_PIECE_MAX ? unread->len : UNPACK_PIECE_MAX);
-    *unread = bytes_of(unread->data + piece->len, unread->len - piece->len);
-    return ERR_OK;
-}
-
-static void open_input(struct run *run, struct bytes file)
-{
-    struct error err;
-    run->unread = file;
-    unpack_close(run->input);
-    struct unpack_plan plan = {.read = read_piece, .ctx = &run->unread};
-    assert_int_equal(unpack_open(&plan, &run->input, &err), ERR_OK);
-}
-
-static void begin(struct run *run, const char *mapping, struct bytes file)
-{
-    struct error err = {0};
-    struct table *t = &run->table;
-    open_input(run, file);
-    t->tally.memory_max = run->memory_max;
-    t->rules = RULES_SPENDS;
-    t->is_guessed = !run->is_saved;
-    if (table_open(t, run->input, false, schema, &err) ||
-        table_take_map(t, "map", bytes_of_str(mapping), true, &err) ||
-        table_begin(t, false, &err) || reconcile_pass(t, &err))
-        fail_msg("%s\n%s", err.msg, mapping);
-}
-
-static const struct reconciliation *result_of(struct run *run)
-{
-    const struct reconciliation *r = reconcile_result(run->table.reconcile);
-    if (!r)
-        abort();
-    return r;
-}
-
-static const struct reconciliation *pass(struct run *run, const char *mapping, struct bytes file)
-{
-    begin(run, mapping, file);
-    return result_of(run);
-}
-
-static void end(struct run *run)
-{
-    table_close(&run->table);
-    unpack_close(run->input);
-    *run = (struct run){0};
-}
-
-static void put(struct buf *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* A NUL follows the text. */
-static void put(struct buf *b, const char *format, ...)
-{
-    enum { MOST = 4096 };
-    va_list args;
-    va_start(args, format);
-    int n = vsnprintf((char *)buf_reserve(b, MOST), MOST, format, args);
-    va_end(args);
-    assert_in_range(n, 0, MOST - 1);
-    b->len += (size_t)n;
-}
-
 /* --- stops --- */
 
-#define T "2024-12-01 10:00:00"
-#define T2 "2024-12-16 11:00:00"
-#define MAP "reconcile: true\n"
-#define SALES MAP "event: order\ncolumns: {m: id member, t: time"
-#define KEYED SALES ", no: field order_no"
-#define ORDERS KEYED ", sum: field amount}\n"
-#define STATUSES KEYED ", sum: field amount, s: void}\n"
-#define ITEMS KEYED ", sku: line sku"
-#define LIST MAP "columns: {m: id member"
-#define TWO(column, a, b) "no,m,t,sum," column "\nA1,m1," T ",100," a "\nA2,m2," T ",50," b "\n"
 #define REFUNDS KEYED ", sum: field amount, r: refund}\n"
 #define PAIR(n, a, b) "A" n ",a" n "," T "," a "\nB" n ",b" n "," T "," b "\n"
 #define EIGHT(column, a, b)                                                                        \
@@ -154,18 +20,9 @@ static void put(struct buf *b, const char *format, ...)
 #define THREE "no,m,t,sum\nA1,m1," T ",5\nA2,m2," T ",6\nA3,m3," T ",8\n"
 #define TWICE(n) "A" n ",m" n "," T ",x,1" n ",3\nA" n ",m" n "," T ",y,4" n ",5\n"
 #define SPLIT "no,m,t,sku,sum,p\n" TWICE("1") TWICE("2") TWICE("3")
-#define PARTS(a, b) "no,m,t,x,sku,sum,p\nA1,m1," T ",801,S1," a "\nA2,m1," T ",801,S2," b "\n"
-#define SLIP(head) "no,m,t,sku,n,sum\nA,m1," T "," head "\nA,,,S1,1,30\nA,,,S2,2,50\n"
-#define BACK(n, a, b) "A" n ",m" n "," T ",S1,80,30," a "\nA" n ",m" n "," T ",S2,80,50," b "\n"
-#define BACKS(column, a, b)                                                                        \
-    "no,m,t,sku,sum,p," column "\n" BACK("1", a, b) BACK("2", a, b) BACK("3", a, b)
-#define PRICED ITEMS ", sum: field amount, p: line price}\n"
 #define FIVE(row) row row row row row
 
-static const struct layout {
-    const char *stops; /* "kind column value;" for each */
-    const char *mapping, *file;
-} LAYOUTS[] = {
+static const struct layout LAYOUTS[] = {
     {"", STATUSES, TWO("s", "已完成", "已取消")},
     {"unknown_status s 挂起;", STATUSES, TWO("s", "已完成", "挂起")},
     {"unknown_status s a\"b\\\x1b: #{;", STATUSES, TWO("s", "paid", "\"a\"\"b\\\x1b: #{\"")},
@@ -258,30 +115,6 @@ static const struct layout {
      "no,m,t,sku,sum\nA,m1," T ",S1,59\nA,m1," T ",S2,59\nB,m2," T ",S1,59\n"},
     {"", ITEMS ", sum: field amount}\n",
      "no,m,t,sku,sum\nA,m1," T ",S1,118\nA,m1," T ",S2,118\nB,m2," T ",S1,59\n"},
-
-    {"", ITEMS ", n: line qty, sum: field amount}\n",
-     "no,m,t,sku,n,sum\nA,m1," T ",S1,1,59\nA,m1," T ",S2,3,59\n"},
-    {"finer_key no ;", PRICED, PARTS("80,30", "80,50")},
-    {"", PRICED, PARTS("40,40", "40,40")},
-    {"", PRICED, PARTS("30,30", "50,50")},
-    {"head_rows sum ;", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",,80")},
-    {"head_rows sum ;", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",3,75")},
-    {"head_rows sum ;", ORDERS, SLIP(",3,80")},
-    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP("S0,3,80")},
-    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",1,12")},
-    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",3,12")},
-    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",3,")},
-    {"", ITEMS ", n: line qty, sum: line amount}\n",
-     "no,m,t,sku,n,sum\nA,m1," T ",,1,20\nA,,,S1,1,30\n"},
-    {"", PRICED, "no,m,t,x,sku,sum,p\nA1,m1," T ",801,S1,20,10\nA2,m2," T ",801,S1,20,10\n"},
-    {"skipped_status x 已取消;", LIST ", p: spend points}\n", "m,p,x\nm1,5,正常\nm2,7,已取消\n"},
-    {"skipped_refund 退款金额 ;", PRICED, BACKS("退款金额", "0", "50")},
-    {"skipped_status x 退款成功;", PRICED, BACKS("x", "", "退款成功")},
-    {"refused_rows x ;", PRICED "columns: {x: void}\n", BACKS("x", "已完成", "退款成功")},
-    {"refused_rows x ;", PRICED "columns: {x: refunded}\n", BACKS("x", "0", "50")},
-    {"", LIST "}\n", "m,kids_count\na,0\nb,0\nc,0\nd,0\ne,0\nf,1\ng,2\nh,3+\n"},
-    {"skipped_opt_out 免打扰 ;", LIST "}\n",
-     "m,免打扰\nm1,\nm2,\nm3,\nm4,\nm5,\nm6,\nm7,\nm8,已设置\n"},
 
     {"no_time x ;", MAP "event: order\ncolumns: {m: id member, sum: field amount}\n",
      "m,x,sum\nm1,2024/12/1,5\n"},
@@ -379,73 +212,11 @@ static const struct layout {
      "m,no,t,sum\nm1,A1," T ",5\nm2,A2," T ",5\nm3,A1," T ",5\n"},
 };
 
-static bool is_same_stop(const struct reconciled_stop *a, const struct reconciled_stop *b)
-{
-    return strcmp(a->kind, b->kind) == 0 && bytes_equal(a->column, b->column) &&
-           bytes_equal(a->value, b->value);
-}
-
-static void check_choices(const char *mapping, struct bytes file, const struct reconciled_stop *s)
-{
-    assert_true(s->n_choices > 0);
-    for (const struct reconciled_choice *c = s->choices; c < s->choices + s->n_choices; c++) {
-        struct buf settled = {0};
-        struct run run = {0};
-        put(&settled, "%s%s\n", mapping, c->yaml);
-        const struct reconciliation *r = pass(&run, (const char *)settled.data, file);
-        for (size_t i = 0; i < r->n_stops; i++) {
-            if (is_same_stop(&r->stops[i], s))
-                fail_msg("%s remains with\n%s", s->text, settled.data);
-        }
-        end(&run);
-        buf_free(&settled);
-    }
-}
-
-static void check_stops(const char *expected, const char *mapping, struct bytes file)
-{
-    struct run run = {0};
-    struct buf found = {0};
-    const struct reconciliation *r = pass(&run, mapping, file);
-    put(&found, "%s", "");
-    for (const struct reconciled_stop *s = r->stops; s < r->stops + r->n_stops; s++) {
-        put(&found, "%s %.*s %.*s;", s->kind, (int)s->column.len, s->column.data, (int)s->value.len,
-            s->value.data);
-        if (s->value.len > 3)
-            assert_null(strstr(s->text, (const char *)s->value.data));
-        check_choices(mapping, file, s);
-    }
-    if (strcmp((const char *)found.data, expected) != 0)
-        fail_msg("'%s', not '%s', in\n%.300s", found.data, expected, file.data);
-    buf_free(&found);
-    end(&run);
-}
-
 static void test_traps_stop_and_each_choice_settles_its_stop(void **state)
 {
     (void)state;
     for (const struct layout *l = LAYOUTS; l < LAYOUTS + COUNT(LAYOUTS); l++)
         check_stops(l->stops, l->mapping, bytes_of_str(l->file));
-}
-
-static void check_saved(const char *kind, bool stops, const char *mapping, const char *file)
-{
-    struct run run = {.is_saved = true};
-    const struct reconciliation *r = pass(&run, mapping, bytes_of_str(file));
-    assert_int_equal(r->n_stops, stops);
-    assert_int_equal(r->n_notes, !stops);
-    assert_string_equal(r->stops->kind, kind);
-    end(&run);
-}
-
-static void test_a_layout_stops_a_saved_mapping_only_in_place_of_another_stop(void **state)
-{
-    (void)state;
-#define HEADED(n) "A" n ",m" n "," T ",,80\nA" n ",,,S1,30\nA" n ",,,S2,50\n"
-    check_saved("finer_key", false, PRICED, PARTS("80,30", "80,50"));
-    check_saved("head_rows", false, ITEMS ", n: line qty, sum: line amount}\n", SLIP(",,80"));
-    check_saved("head_rows", true, ORDERS, "no,m,t,sku,sum\n" HEADED("1") HEADED("2") HEADED("3"));
-    check_saved("skipped_status", false, LIST "}\n", "m,会员状态\nm1,正常\nm2,已注销\n");
 }
 
 /* More identities, keys and remarks than are kept. */
@@ -504,26 +275,6 @@ static void test_little_memory_still_finds_traps(void **state)
     assert_string_equal(r->stops[1].kind, "shared_identity");
     assert_int_equal(r->groups[0].rows, 2000);
     end(&run);
-    buf_free(&file);
-}
-
-static void test_an_expected_total_stops_if_duplicates_may_be_hidden(void **state)
-{
-    struct buf file = {0};
-    (void)state;
-    put(&file, "no,m,t,sum,u\n");
-    for (unsigned i = 0; i < 5000; i++)
-        put(&file, "A%u,m%u," T ",1," T "\n", i, i);
-    for (int is_tight = 0; is_tight < 2; is_tight++) {
-        struct run run = {.memory_max = is_tight ? 256 << 10 : 0};
-        assert_int_equal(expected_parse(bytes_of_str("amount=5,000"), &run.table.expected, NULL),
-                         ERR_OK);
-        const struct reconciliation *r =
-            pass(&run, ORDERS "columns: {u: updated}\n", buf_bytes(&file));
-        assert_int_equal(r->expected.amount, r->expected.stated.amount);
-        assert_int_equal(reconciled_count_enforced(r, false), is_tight);
-        end(&run);
-    }
     buf_free(&file);
 }
 
@@ -784,12 +535,10 @@ static void test_a_table_is_read_again_after_its_pass(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_layout_stops_a_saved_mapping_only_in_place_of_another_stop),
         cmocka_unit_test(test_traps_stop_and_each_choice_settles_its_stop),
         cmocka_unit_test(test_many_notes_with_a_few_digits_are_no_marks),
         cmocka_unit_test(test_a_trap_in_the_last_row_stops),
         cmocka_unit_test(test_little_memory_still_finds_traps),
-        cmocka_unit_test(test_an_expected_total_stops_if_duplicates_may_be_hidden),
         cmocka_unit_test(test_a_long_list_is_partial_only_if_a_stop_may_be_missed),
         cmocka_unit_test(test_totals_and_footers_are_left_out_only_with_reconcile),
         cmocka_unit_test(test_good_customers_are_no_shared_card),

@@ -1,0 +1,92 @@
+/* Sub-orders, head rows, refunded lines, notes and expected totals. */
+#include "first_pass.h"
+
+#define PARTS(a, b) "no,m,t,x,sku,sum,p\nA1,m1," T ",801,S1," a "\nA2,m1," T ",801,S2," b "\n"
+#define SLIP(head) "no,m,t,sku,n,sum\nA,m1," T "," head "\nA,,,S1,1,30\nA,,,S2,2,50\n"
+#define BACK(n, a, b) "A" n ",m" n "," T ",S1,80,30," a "\nA" n ",m" n "," T ",S2,80,50," b "\n"
+#define BACKS(column, a, b)                                                                        \
+    "no,m,t,sku,sum,p," column "\n" BACK("1", a, b) BACK("2", a, b) BACK("3", a, b)
+#define PRICED ITEMS ", sum: field amount, p: line price}\n"
+
+static const struct layout LAYOUTS[] = {
+    {"", ITEMS ", n: line qty, sum: field amount}\n",
+     "no,m,t,sku,n,sum\nA,m1," T ",S1,1,59\nA,m1," T ",S2,3,59\n"},
+    {"finer_key no ;", PRICED, PARTS("80,30", "80,50")},
+    {"", PRICED, PARTS("40,40", "40,40")},
+    {"", PRICED, PARTS("30,30", "50,50")},
+    {"head_rows sum ;", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",,80")},
+    {"head_rows sum ;", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",3,75")},
+    {"head_rows sum ;", ORDERS, SLIP(",3,80")},
+    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP("S0,3,80")},
+    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",1,12")},
+    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",3,12")},
+    {"", ITEMS ", n: line qty, sum: line amount}\n", SLIP(",3,")},
+    {"", ITEMS ", n: line qty, sum: line amount}\n",
+     "no,m,t,sku,n,sum\nA,m1," T ",,1,20\nA,,,S1,1,30\n"},
+    {"", PRICED, "no,m,t,x,sku,sum,p\nA1,m1," T ",801,S1,20,10\nA2,m2," T ",801,S1,20,10\n"},
+    {"skipped_status x 已取消;", LIST ", p: spend points}\n", "m,p,x\nm1,5,正常\nm2,7,已取消\n"},
+    {"skipped_refund 退款金额 ;", PRICED, BACKS("退款金额", "0", "50")},
+    {"skipped_status x 退款成功;", PRICED, BACKS("x", "", "退款成功")},
+    {"refused_rows x ;", PRICED "columns: {x: void}\n", BACKS("x", "已完成", "退款成功")},
+    {"refused_rows x ;", PRICED "columns: {x: refunded}\n", BACKS("x", "0", "50")},
+    {"", LIST "}\n", "m,kids_count\na,0\nb,0\nc,0\nd,0\ne,0\nf,1\ng,2\nh,3+\n"},
+    {"skipped_opt_out 免打扰 ;", LIST "}\n",
+     "m,免打扰\nm1,\nm2,\nm3,\nm4,\nm5,\nm6,\nm7,\nm8,已设置\n"},
+};
+
+static void test_layouts_stop_and_each_choice_settles_its_stop(void **state)
+{
+    (void)state;
+    for (const struct layout *l = LAYOUTS; l < LAYOUTS + COUNT(LAYOUTS); l++)
+        check_stops(l->stops, l->mapping, bytes_of_str(l->file));
+}
+
+static void check_saved(const char *kind, bool stops, const char *mapping, const char *file)
+{
+    struct run run = {.is_saved = true};
+    const struct reconciliation *r = pass(&run, mapping, bytes_of_str(file));
+    assert_int_equal(r->n_stops, stops);
+    assert_int_equal(r->n_notes, !stops);
+    assert_string_equal(r->stops->kind, kind);
+    end(&run);
+}
+
+static void test_a_layout_stops_a_saved_mapping_only_in_place_of_another_stop(void **state)
+{
+    (void)state;
+#define HEADED(n) "A" n ",m" n "," T ",,80\nA" n ",,,S1,30\nA" n ",,,S2,50\n"
+    check_saved("finer_key", false, PRICED, PARTS("80,30", "80,50"));
+    check_saved("head_rows", false, ITEMS ", n: line qty, sum: line amount}\n", SLIP(",,80"));
+    check_saved("head_rows", true, ORDERS, "no,m,t,sku,sum\n" HEADED("1") HEADED("2") HEADED("3"));
+    check_saved("skipped_status", false, LIST "}\n", "m,会员状态\nm1,正常\nm2,已注销\n");
+}
+
+static void test_an_expected_total_stops_if_duplicates_may_be_hidden(void **state)
+{
+    struct buf file = {0};
+    (void)state;
+    put(&file, "no,m,t,sum,u\n");
+    for (unsigned i = 0; i < 5000; i++)
+        put(&file, "A%u,m%u," T ",1," T "\n", i, i);
+    for (int is_tight = 0; is_tight < 2; is_tight++) {
+        struct run run = {.memory_max = is_tight ? 256 << 10 : 0};
+        assert_int_equal(expected_parse(bytes_of_str("amount=5,000"), &run.table.expected, NULL),
+                         ERR_OK);
+        const struct reconciliation *r =
+            pass(&run, ORDERS "columns: {u: updated}\n", buf_bytes(&file));
+        assert_int_equal(r->expected.amount, r->expected.stated.amount);
+        assert_int_equal(reconciled_count_enforced(r, false), is_tight);
+        end(&run);
+    }
+    buf_free(&file);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_layouts_stop_and_each_choice_settles_its_stop),
+        cmocka_unit_test(test_a_layout_stops_a_saved_mapping_only_in_place_of_another_stop),
+        cmocka_unit_test(test_an_expected_total_stops_if_duplicates_may_be_hidden),
+    };
+    return cmocka_run_group_tests(tests, setup, teardown);
+}
