@@ -44,6 +44,17 @@ class ChangesTest(test_csv_shops.ShopTest):
         self.assertNotIn("doubts", self.load(text, mapping + "timezone: UTC"))
         self.assertEqual(self.measure("member:c117", "last(order)"), str(DAY + timedelta(days=1)))
 
+    def test_a_guess_tells_of_a_skipped_primary_key(self):
+        row = {"id": "7", "pk": "8", "phone": "13900170001"}
+
+        def notes(message, form="canal"):
+            path = self.write("members.jsonl", json.dumps(message) + "\n")
+            return self.cluster.ctl("import", path, "--envelope", form, "--guess", "--preview").stderr
+
+        self.assertIn("skips 'pk', the table's primary key", notes(canal(row) | {"pkNames": ["pk"]}))
+        self.assertEqual(notes(canal(row) | {"pkNames": ["phone"]}), "")
+        self.assertIn("skips 'id', probably", notes({"op": "c", "after": row, "source": {"table": "t"}}, "debezium"))
+
     def test_enums_and_sets(self):
         """Case 118."""
         row = {"n": "A", "m": "c118", "a": "280.00", "s": "1", "t": f"{DAY} 10:00:00"}

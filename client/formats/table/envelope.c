@@ -22,6 +22,7 @@ struct mapped_table {
     /* Of the first table that has fitted: hashes of its name without digits, and of its columns. */
     uint64_t stem, shape;
     char name[sizeof((struct envelope_mixture *)0)->first];
+    char primary[COLUMN_NAME_MAX + 1];
     /* With `hold`; else NULL. */
     struct envelope_items *items;
     struct holding_table *held;
@@ -154,6 +155,11 @@ bool envelope_assumes_local(const struct envelope *v, size_t column)
     const struct envelope_head *h = &v->last->head;
     assert(column < h->n);
     return h->is_assumed_local[column] && h->uses[column] == ENVELOPE_AS_TIME;
+}
+
+const char *envelope_primary_key(const struct envelope *v)
+{
+    return v->last->primary;
 }
 
 void envelope_bind(struct envelope *v, struct csv_events *events)
@@ -326,6 +332,9 @@ static enum csv_status open_message(struct envelope *v, struct complaint *why)
     if (!with_items && f->table && t->events && t->events->has_keys &&
         !accepts_mixture(t->events->map))
         compare_with_first(v, t);
+    if (!t->primary[0] && !with_items && tree_array_size(f->primary) == 1 &&
+        tree_is_string(f->primary->items))
+        (void)snprintf(t->primary, sizeof t->primary, "%s", f->primary->items->text);
     v->table = t;
     v->parsed = arena_mark(&v->arena);
     v->change = (struct envelope_change){

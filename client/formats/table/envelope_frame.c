@@ -55,6 +55,7 @@ static void read_canal_rows(struct envelope_frame *f, const struct tree *root, c
                                         : ENVELOPE_SNAPSHOT;
     f->time_ms = time_at(f, root, "es");
     f->declared = tree_object_get(root, "mysqlType");
+    f->primary = tree_object_get(root, "pkNames");
     f->rows = tree_array_get(data, 0);
     f->n_rows = tree_array_size(data);
     f->old = f->op == ENVELOPE_UPDATE ? tree_array_get(old, 0) : NULL;

@@ -22,6 +22,7 @@ struct envelope_frame {
     const struct tree *rows;     /* objects; of a delete, the old rows */
     const struct tree *old;      /* of an update: as many, with the changed columns; may be NULL */
     const struct tree *types;    /* Debezium's list of fields; may be NULL */
+    const struct tree *primary;  /* Canal's list of the primary key's columns; may be NULL */
     const struct tree *declared; /* Canal's object with a key for each column; may be NULL */
 };
 

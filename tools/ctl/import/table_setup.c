@@ -125,6 +125,21 @@ static void tell_assumed_times(const struct table *t)
     }
 }
 
+/* Debezium names the primary key only in a message's key, which a file lacks. */
+static void tell_skipped_key(const struct table *t)
+{
+    if (!t->envelope || !t->is_guessed || t->map.event || column_map_find(&t->map, COLUMN_EVENT) ||
+        column_map_find(&t->map, COLUMN_ADD))
+        return;
+    const char *key = envelope_primary_key(t->envelope);
+    const struct column *c = csv_column_of(&t->map, bytes_of_str(key[0] ? key : "id"));
+    if (c && c->role == COLUMN_SKIP)
+        complain("note: the guess skips '%s', %sthe table's primary key. If orders name their "
+                 "buyer by it, they will not meet these members; map it as in the orders, such "
+                 "as 'id member'",
+                 c->name, key[0] ? "" : "probably ");
+}
+
 static void tell_mixture(struct table_setup *s, const struct table *t)
 {
     const struct envelope_mixture *m = t->envelope ? envelope_mixture(t->envelope) : NULL;
@@ -296,6 +311,7 @@ static const struct reconciliation *keep_findings(struct table_setup *s, size_t 
     if (!out)
         return NULL;
     tell_mixture(s, t);
+    tell_skipped_key(t);
     tell_assumed_times(t);
     if (t->envelope)
         change_files_warn(s->changes, o->n_args > 1 ? o->args[file] : NULL);

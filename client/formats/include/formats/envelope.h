@@ -99,6 +99,8 @@ enum error_code envelope_take_map(struct envelope *v, const struct column_map *m
 struct csv_row envelope_head(const struct envelope *v);
 /* Was a number without a schema taken for a DATETIME, in this column of the head? */
 bool envelope_assumes_local(const struct envelope *v, size_t column);
+/* Empty unless a message has named one column as its primary key. */
+const char *envelope_primary_key(const struct envelope *v);
 /* Keeps `events`. Rows then have their made cells, and there are voids. */
 void envelope_bind(struct envelope *v, struct csv_events *events);
 /* While it is on, the columns of all rows join the head. */
