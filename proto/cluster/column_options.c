@@ -56,7 +56,8 @@ static void read_scale(struct config_node name, struct config_node factor, struc
     struct bytes text;
     if (!c || !column_is_number(m, c)) {
         config_fail(name,
-                    "no column of this name is mapped as a number; correct or remove the entry");
+                    "no column of this name is mapped as a number; correct or remove the entry%s",
+                    m->items.item_column ? ". An item's column is items.NAME" : "");
         return;
     }
     bool is_sound = config_scalar(factor, &text, &(bool){false}) && decimal_parse(text, &c->scale);
@@ -99,7 +100,7 @@ static void read_updates(struct config_node n, struct column_map *m)
 
 void column_options_read(struct config_node root, struct column_map *m)
 {
-    struct config_node zone = config_get(root, "timezone"), scale = config_get(root, "scale");
+    struct config_node zone = config_get(root, "timezone"), scale;
     struct config_node current = config_get(root, "current");
     if (!config_doc_ok(root.doc))
         return;
@@ -108,10 +109,12 @@ void column_options_read(struct config_node root, struct column_map *m)
     if (m->timezone[0] && !m->zone)
         config_fail(zone, "expected UTC, an offset such as \"+08:00\", or a zone of the package "
                           "tzdata such as Asia/Shanghai");
-    size_t n = config_free_map(scale, "column", 0, COLUMNS_MAX) ? config_count(scale) : 0;
-    for (size_t i = 0; i < n; i++)
-        read_scale(config_pair_key(scale, i), config_pair_value(scale, i), m);
-    n = config_list(current, "column", 0, COLUMN_CURRENT_MAX) ? config_count(current) : 0;
+    for (size_t at = 0; config_exists(scale = config_get_next(root, "scale", &at));) {
+        size_t n = config_free_map(scale, "column", 0, COLUMNS_MAX) ? config_count(scale) : 0;
+        for (size_t i = 0; i < n; i++)
+            read_scale(config_pair_key(scale, i), config_pair_value(scale, i), m);
+    }
+    size_t n = config_list(current, "column", 0, COLUMN_CURRENT_MAX) ? config_count(current) : 0;
     for (size_t i = 0; i < n; i++)
         read_current(config_item(current, i), m);
     read_updates(config_get(root, "updates"), m);

@@ -74,6 +74,24 @@ class ItemsTest(FilesTest):
                                 "count(order.line, 90d), sum(order.line.amount, 90d)")
         return tuple(out["measures"].values())
 
+    def test_first_offers_read_both_files_in_cents(self):
+        sales = self.write("fen.csv", f"ID,sn,buyer,at,优惠券(分),实付金额(分)\n1,F1,fen,{T},10000,30000\n")
+        items = self.write("items.csv", "of,sku,单价(分)\n1,tea,25000\n1,cup,15000\n")
+        mapping = "reconcile: true\nevent: order\ncolumns: {sn: field order_no, buyer: id member, at: time}\n"
+
+        def first_offer(key, *options, status=0):
+            out = self.run_import(sales, "--map", self.write("map.yml", mapping), "--preview", "--json", *options,
+                                  status=status)
+            found, = json.loads(out.stdout)["reconciliation"][key]
+            return found["choices"][0]["yaml"] + "\n"
+
+        mapping += first_offer("stops", status=1)
+        mapping += "items: {match: {of: ID}, columns: {sku: line sku, 单价(分): line price}}\n"
+        mapping += first_offer("notes", "--items", items)
+        out = self.run_import(sales, "--items", items, "--map", self.write("map.yml", mapping))
+        self.assertNotIn("cents", out.stdout)
+        self.assertEqual((self.figures("member:fen"), self.lines("fen")), ((1, 300), (2, 400)))
+
     def test_an_order_follows_its_items(self):
         """Case 123."""
         rows, items = order("b", 2, 5) + order("a"), ITEMS + "1,1,tea,2,110,0\n3,2,tea,1,5,0\n2, 1.0,cup,1,80,0\n"

@@ -81,14 +81,41 @@ static void choose_amounts(struct reconcile *r, column_cb fits)
     bool has_lines = r->key && has_line_amounts(r, r->sale);
     size_t n = 0;
     for (struct evidence *c = r->columns; c < r->end; c++) {
-        if (c->is_skipped && c->name.len > 0 && fits(r, c) && n++ < CANDIDATES_MAX)
-            stop_choose_column(r, "use_column", c,
-                               has_lines && c->split.rows > 0 ? "line amount" : "field amount",
-                               r->amount);
+        if (!c->is_skipped || c->name.len == 0 || !fits(r, c) || n++ >= CANDIDATES_MAX)
+            continue;
+        stop_choose_column(r, "use_column", c,
+                           has_lines && c->split.rows > 0 ? "line amount" : "field amount",
+                           r->amount);
+        if (c->hints & CSV_NAME_CENTS)
+            stop_edit_cents(r, c);
     }
 }
 
-/* These need a `scale` too, so no choice offers them. */
+static bool is_payment_in_cents(const struct reconcile *r, const struct evidence *c)
+{
+    (void)r;
+    return cells_are_money(c) && (c->hints & CSV_NAME_CENTS) &&
+           !(c->hints & (CSV_NAME_REFUND | CSV_NAME_ASIDE));
+}
+
+static void judge_cents(struct reconcile *r)
+{
+    for (const struct evidence *c = r->columns; c < r->end; c++) {
+        if (!(c->hints & CSV_NAME_CENTS) || !c->column || c->column->scale || c->fractions > 0)
+            continue;
+        const struct schema_field *f = column_number_field(r->map, c->column);
+        if (!(f ? f->is_money || c == r->amount || c == r->line_amount || c == r->price
+                : column_role_is_money(role_of(c))))
+            continue;
+        stop_begin(r, "in_cents", c, NO_VALUE, &r->sales,
+                   "is in cents by its name, so it counts a hundredfold; give it a scale");
+        stop_mark_note(r);
+        stop_choose(r, "scale", NULL);
+        stop_edit_cents(r, c);
+        stop_end(r, true);
+    }
+}
+
 static const char *name_cents(struct reconcile *r)
 {
     const char *text = "";
@@ -108,6 +135,8 @@ static void judge_missing_amount(struct reconcile *r)
         stop_begin(
             r, "no_amount", NULL, NO_VALUE, &r->sales,
             reconcile_print(r, "the orders have no amount; name its column%s", name_cents(r)));
+        if (!c)
+            choose_amounts(r, is_payment_in_cents);
         choose_amounts(r, c ? is_payment : is_number);
         stop_end(r, true);
     } else if (c || !r->has_money) {
@@ -604,6 +633,7 @@ void orders_judge(struct reconcile *r)
         judge_repeats(r, judge_echoes, is_explained);
     judge_negative(r);
     judge_currency(r);
+    judge_cents(r);
     if (r->has_events) {
         judge_times(r);
         judge_keys(r);

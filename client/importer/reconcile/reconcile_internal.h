@@ -486,6 +486,7 @@ void stop_choose_column(struct reconcile *r, const char *code, const struct evid
 void stop_choose_join(struct reconcile *r, const struct evidence *a, const struct evidence *b,
                       const char *role, const struct evidence *old);
 void stop_edit_key(struct reconcile *r, const char *key, const char *text);
+void stop_edit_cents(struct reconcile *r, const struct evidence *c);
 /* The current choice also answers the question for good. */
 void stop_edit_accept(struct reconcile *r);
 /* These set `is_note` and `is_of_layout` of the stop that has begun. */

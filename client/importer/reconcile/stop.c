@@ -128,6 +128,12 @@ void stop_edit_value(struct reconcile *r, const struct evidence *c, struct bytes
                 {bytes_of_str("values"), mapped_name(r, c), value}, 3, {bytes_of_str(text)}, 1});
 }
 
+void stop_edit_cents(struct reconcile *r, const struct evidence *c)
+{
+    edit(r, (struct reconciled_edit){
+                {bytes_of_str("scale"), mapped_name(r, c)}, 2, {bytes_of_str("0.01")}, 1});
+}
+
 void stop_edit_format(struct reconcile *r, const struct evidence *c, enum column_format format)
 {
     struct bytes word = bytes_of_str(column_format_name(format));

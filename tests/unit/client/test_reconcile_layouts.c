@@ -11,6 +11,7 @@
 static const struct layout LAYOUTS[] = {
     {"", ITEMS ", n: line qty, sum: field amount}\n",
      "no,m,t,sku,n,sum\nA,m1," T ",S1,1,59\nA,m1," T ",S2,3,59\n"},
+    {"no_amount  ;", KEYED "}\n", "no,m,t,实付金额(分)\nA,m1," T ",8900\n"},
     {"finer_key no ;", PRICED, PARTS("80,30", "80,50")},
     {"", PRICED, PARTS("40,40", "40,40")},
     {"", PRICED, PARTS("30,30", "50,50")},

@@ -31,6 +31,7 @@ const kinds = texts({
     '集群中已有按该列编号导入的这些订单，将被重复计入。请先撤销那次导入',
   ],
   closed_accounts: ['This may mark closed accounts, which come in like the others', '可能是已注销的账户，将照常导入'],
+  in_cents: ['By its name this is in cents, so it would count a hundredfold', '列名表明单位是分，金额将被放大 100 倍'],
   head_rows: ['An order’s first row is the sum of its items', '订单的第一行是其下各商品的合计'],
   empty_key: ['Some rows have no order number', '部分行没有订单号'],
   reused_key: ['One order number has several times or shops', '同一订单号对应多个时间或店铺'],
@@ -113,6 +114,7 @@ const advice = texts({
 const codes = texts({
   no_value: ['Treat the value as empty', '将该值视为空'],
   first_row: ['The first row is the order, and no item', '第一行是整单合计，不作为商品明细'],
+  scale: ['It is in cents', '单位是分'],
   skip: ['Skip the column', '跳过该列'],
   currency: ['The currency of all rows is', '所有行的币种为'],
   plain: ['They are the same: use the plain numbers', '是已有的记录：使用不带格式的原始数字'],
