@@ -48,8 +48,7 @@ class ChangesTest(test_csv_shops.ShopTest):
         row = {"id": "7", "pk": "8", "phone": "13900170001"}
 
         def notes(message, form="canal"):
-            path = self.write("members.jsonl", json.dumps(message) + "\n")
-            return self.cluster.ctl("import", path, "--envelope", form, "--guess", "--preview").stderr
+            return self.run_import(json.dumps(message) + "\n", None, "--envelope", form, "--preview").stderr
 
         self.assertIn("skips 'pk', the table's primary key", notes(canal(row) | {"pkNames": ["pk"]}))
         self.assertEqual(notes(canal(row) | {"pkNames": ["phone"]}), "")
