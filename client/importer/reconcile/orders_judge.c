@@ -98,6 +98,11 @@ static bool is_payment_in_cents(const struct reconcile *r, const struct evidence
            !(c->hints & (CSV_NAME_REFUND | CSV_NAME_ASIDE));
 }
 
+static bool is_paid_in_cents(const struct reconcile *r, const struct evidence *c)
+{
+    return is_payment_in_cents(r, c) && (c->hints & CSV_NAME_ACTUAL);
+}
+
 static void judge_cents(struct reconcile *r)
 {
     for (const struct evidence *c = r->columns; c < r->end; c++) {
@@ -135,7 +140,9 @@ static void judge_missing_amount(struct reconcile *r)
         stop_begin(
             r, "no_amount", NULL, NO_VALUE, &r->sales,
             reconcile_print(r, "the orders have no amount; name its column%s", name_cents(r)));
-        if (!c)
+        if (find_skipped(r, is_paid_in_cents))
+            choose_amounts(r, is_paid_in_cents);
+        else if (!c)
             choose_amounts(r, is_payment_in_cents);
         choose_amounts(r, c ? is_payment : is_number);
         stop_end(r, true);
