@@ -1,6 +1,7 @@
 """A mapping that an earlier release has guessed still reads its table in the same way.
 
-Today's guess may differ. tests/releases/freeze_mappings describes the files.
+Today's guess may differ. tests/releases/freeze_mappings describes the files, and corrected_readings.py lists each
+deliberate difference.
 """
 import json
 import pathlib
@@ -15,22 +16,9 @@ from test_releases import SINCE_04, needs_clock
 
 sys.path.append(str(ROOT / "tests/releases"))
 import answers  # noqa: E402
+import corrected_readings  # noqa: E402
 import mappings  # noqa: E402
 from pinned import HERE  # noqa: E402
-
-# Release 0.4 also stopped this file at its footer, and at a cancelled order. These are the values of its other stops.
-FEWER_STOPS = {("0.4", "shipped/case-exports-wangdiantong.csv.yml"): ["待审核", "退款成功"]}
-
-
-def stops_of(reading):
-    return ((reading["out"] or {}).get("reconciliation") or {}).get("stops", [])
-
-
-def with_named_choices(reading):
-    """Each choice of a stop must stay. Their order may change, and others may join them."""
-    for stop in stops_of(reading):
-        stop["choices"] = {choice["yaml"]: choice for choice in stop["choices"]}
-    return reading
 
 
 @unsanitized
@@ -43,11 +31,8 @@ class SavedMappingsTest(unittest.TestCase):
             for saved in group["readings"]:
                 with self.subTest(release=release, mapping=saved["mapping"]):
                     reading = mappings.reading(c, folder / saved["table"], folder / saved["mapping"])
-                    if left := FEWER_STOPS.get((release, saved["mapping"])):
-                        self.assertEqual((reading["status"], [stop["value"] for stop in stops_of(reading)]), (1, left))
-                        continue
-                    pair = map(with_named_choices, (saved["reading"], reading))
-                    self.assertEqual(list(answers.differences(*pair)), [])
+                    corrected_readings.correct(release, saved["mapping"], saved["reading"])
+                    self.assertEqual(list(answers.differences(saved["reading"], reading)), [])
 
     def test_each_reads_its_table_as_its_release_did(self):
         for release in SINCE_04:
