@@ -157,8 +157,77 @@ bool consumer_settle_held(struct consumer *c)
     return c->holds.n < before;
 }
 
+/* --- rows of other tables --- */
+
+/* A phone that was released first would take an order to its next owner. A spend would make a
+ * debt. */
+void consumer_defer_row(struct consumer *c)
+{
+    struct consumer_holds *all = &c->holds;
+    const struct holding *h = holding_of(c);
+    if (!all->follower) {
+        bool must_follow = c->row.releases || (c->row.event.n_spends > 0 && !c->row.is_record);
+        if (!must_follow || !h || (!h->open && all->n == 0))
+            return;
+        all->follower = c->current;
+        offsets_add_part(c->current);
+    }
+    assert(all->follower == c->current);
+    struct buf packed = {0};
+    parcel_pack(&(struct parcel){.event = c->row.event, .sequel = c->row.sequel}, &packed);
+    buf_put_varint(&all->following, c->row_line);
+    buf_put_u8(&all->following, c->row.releases);
+    buf_put_bytes(&all->following, buf_bytes(&packed));
+    buf_free(&packed);
+    c->has_row = false;
+}
+
+/* False: none is left. */
+static bool read_deferred(struct consumer *c)
+{
+    struct consumer_holds *all = &c->holds;
+    struct parcel parcel = {0};
+    struct reader r = reader_of(buf_bytes(&all->following));
+    (void)reader_take(&r, all->followed_bytes);
+    if (reader_left(&r) == 0 || c->feeder.failure)
+        return false;
+    c->row_line = reader_varint(&r);
+    bool releases = reader_u8(&r);
+    arena_reset(&all->unpacked);
+    c->has_row = parcel_unpack(reader_bytes(&r), &all->unpacked, &parcel);
+    if (!c->has_row)
+        feeder_fail(&c->feeder, c->row_line, ONEID_ERR_NOMEM, "");
+    c->row =
+        (struct table_event){.event = parcel.event, .sequel = parcel.sequel, .releases = releases};
+    all->followed_bytes = all->following.len - reader_left(&r);
+    return c->has_row;
+}
+
+bool consumer_send_deferred(struct consumer *c)
+{
+    struct consumer_holds *all = &c->holds;
+    if (!all->follower)
+        return true;
+    if (all->n > 0 || messages_holding(c->decoder.tables)->open)
+        return false;
+    do {
+        c->has_row &= !c->feeder.failure;
+        if (!consumer_send_row(c, all->follower))
+            return false;
+    } while (read_deferred(c));
+    if (c->feeder.n_pending > 0) /* their sequels borrow names from `following` */
+        return false;
+    offsets_end_part(all->follower, !c->feeder.failure);
+    all->follower = NULL;
+    all->followed_bytes = 0;
+    buf_free(&all->following);
+    return true;
+}
+
 void consumer_close_held(struct consumer *c)
 {
+    buf_free(&c->holds.following);
+    arena_close(&c->holds.unpacked);
     for (size_t i = 0; i < c->holds.n; i++) {
         holding_batch_free(batch_at(c, i)->rows);
         buf_free(&batch_at(c, i)->entries);

@@ -44,6 +44,11 @@ struct consumer_holds {
     struct consumer_batch batches[CONSUMER_BATCHES]; /* a ring */
     size_t first, n;
     struct buf entries; /* of the batch that is still open */
+    /* The rest of one message's rows, which must not overtake the batches. */
+    struct offsets_entry *follower; /* NULL: there are none */
+    struct buf following;
+    size_t followed_bytes;
+    struct arena unpacked;
 };
 
 /* Times are monotonic. */
@@ -123,6 +128,10 @@ const struct feed_intake *consumer_intake(struct consumer *c, msec_t now_ms);
 /* consumer_holds.c */
 /* At the end of the current message: it stays open as long as the open batch. */
 void consumer_hold_message(struct consumer *c);
+/* Takes the current message's row, if that must wait for the batches. */
+void consumer_defer_row(struct consumer *c);
+/* After consumer_send_held: sends such rows. False: some must wait. */
+bool consumer_send_deferred(struct consumer *c);
 /* Sends the open batch if it is due. `is_idle`: no message can be read now. False: it is full, and
  * must wait. */
 bool consumer_put_held(struct consumer *c, bool is_idle);

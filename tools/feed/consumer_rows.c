@@ -219,10 +219,13 @@ static void read_row(struct consumer *c)
 {
     struct complaint why;
     enum csv_status status = decoder_next(&c->decoder, &c->row_number, &c->row, &why);
-    if (status == CSV_END)
+    if (status == CSV_END) {
         end_message(c, true);
-    else
-        consumer_take_row(c, line_of_row(c), status, &why);
+        return;
+    }
+    consumer_take_row(c, line_of_row(c), status, &why);
+    if (status == CSV_ROW && c->has_row)
+        consumer_defer_row(c);
 }
 
 void consumer_take_row(struct consumer *c, uint64_t line, enum csv_status status,
@@ -272,7 +275,7 @@ bool consumer_send(struct consumer *c)
         else if (!c->feeder.failure && !c->current->has_failed)
             read_row(c);
     }
-    return consumer_send_held(c) && consumer_put_held(c, false);
+    return consumer_send_held(c) && consumer_send_deferred(c) && consumer_put_held(c, false);
 }
 
 void consumer_settle(struct consumer *c)
