@@ -492,13 +492,11 @@ static enum csv_status hold_item(struct envelope *v, struct complaint *why)
     struct csv_row item;
     if (!v->table->held) /* the head is still being explored */
         return CSV_END;
-    if (v->change.op == ENVELOPE_DELETE && v->table->events->map->keeps_deleted) {
-        v->skipped[ENVELOPE_SKIP_DELETE]++;
-        return CSV_END;
-    }
+    bool is_skipped = v->change.op == ENVELOPE_DELETE && v->table->events->map->keeps_deleted;
+    v->skipped[ENVELOPE_SKIP_DELETE] += is_skipped;
     enum csv_status status = read_item(v, false, &item, why);
     if (status != CSV_ROW)
-        return status;
+        return is_skipped ? CSV_END : status;
     arena_reset(&v->table->events->made);
     envelope_monitor_check_item(v->monitor, &v->frame, v->table->events, &item,
                                 holding_item_hash(v->table->held, &item), &v->change.time_ms);

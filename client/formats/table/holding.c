@@ -8,7 +8,7 @@
 #include <assert.h>
 
 enum { ROW_BYTES_MAX = 256 << 10, PUT_BYTES = 128 << 10, CELL_BYTES = 8 };
-enum { BATCH_BYTES = 1 << 20, REQUEST_BYTES = 512 << 10 };
+enum { BATCH_BYTES = 1 << 20, REQUEST_BYTES = 512 << 10, EDIT_MS = 60000 };
 
 /* --- tables --- */
 
@@ -239,7 +239,7 @@ static struct holding_group *group_at(const struct adding *a, struct address at)
     g = new_group(b, at);
     g->put.keep_days = a->table->keep_days;
     g->table = a->table;
-    g->is_snapshot = true;
+    g->is_snapshot = a->op == ENVELOPE_SNAPSHOT;
     take_origin(a, g);
     g->in_bucket = *bucket;
     *bucket = g;
@@ -439,7 +439,7 @@ static const char *add_order(const struct adding *a)
     if (!at.check)
         return "the order's column of 'match' is empty; match on a column that each order has";
     bool is_new = a->op < ENVELOPE_UPDATE || !is_same_address(at, was);
-    if (a->table->has_items && is_new)
+    if (a->table->has_items && is_new && a->op != ENVELOPE_SNAPSHOT) /* its items may never come */
         put_start(a, at, (struct envelope_rank){0});
     if (!has_key && holding_counts(outcome_of(e, *c->now)))
         return "a mapping with 'hold' needs each order's number; fill it in";
@@ -472,14 +472,34 @@ static struct holding_batch *open_batch(struct holding *h, uint64_t line)
     return h->open;
 }
 
+/* An archive only deletes an order's items. An edit may insert others in their place. */
+static bool is_edit(struct holding *h, struct address at, const struct holding_change *c)
+{
+    enum envelope_op op = c->now->change->op;
+    if (!at.check || (op != ENVELOPE_INSERT && op != ENVELOPE_DELETE))
+        return false;
+    struct holding_edit *slot = &h->edits[at.id % HOLDING_EDITS], was = *slot;
+    *slot = (struct holding_edit){(uint32_t)(at.check + c->table), op == ENVELOPE_DELETE,
+                                  c->rank.time_ms};
+    return was.items == slot->items && was.is_delete != slot->is_delete &&
+           llabs(was.time_ms - slot->time_ms) <= EDIT_MS;
+}
+
 const char *holding_add(struct holding *h, const struct holding_table *t,
                         const struct holding_change *c)
 {
     const struct holding_columns *columns = c->is_item ? &t->item : &t->order;
     assert(t->has_items || !c->is_item);
+    const struct adding a = {open_batch(h, c->line), t, c, columns, c->now->change->op};
+    if (c->is_item && t->events->map->keeps_deleted) {
+        struct address at = address_of(t, true, c->now);
+        if (is_edit(h, at, c))
+            group_at(&a, at)->misses_delete = true;
+        if (a.op == ENVELOPE_DELETE)
+            return NULL;
+    }
     if (measure_cells(columns, c->now) > ROW_BYTES_MAX)
         return TOO_LARGE;
-    const struct adding a = {open_batch(h, c->line), t, c, columns, c->now->change->op};
     const char *refusal = c->is_item ? add_item(&a) : add_order(&a);
     h->rows += !refusal;
     return refusal;
@@ -546,7 +566,7 @@ void holding_ask_orphans(struct holding *h, msec_t now_ms)
         return;
     all->now_ms = now_ms;
     for (struct holding_orphan *o = all->slots; o < all->slots + HOLDING_ORPHANS; o++) {
-        if (o->check && o->since_ms + HOLDING_ORPHAN_MS <= now_ms) {
+        if (o->check && o->due_ms <= now_ms) {
             new_group(h->open, (struct address){o->id, o->check})->line = o->place;
             o->check = 0;
         }

@@ -34,6 +34,7 @@ struct holding_group {
     Oneid__V1__HeldRow *order;         /* among its rows; may be NULL */
     Oneid__V1__HeldRow *now, *old;     /* that change, always with cells; may be NULL */
     bool is_snapshot, is_answered, has_start;
+    bool misses_delete; /* `keep_deleted` has skipped one that was part of an edit */
     uint32_t doubts, item_doubts;
     /* Of the order's message, or else of the first one. */
     struct envelope_change change;

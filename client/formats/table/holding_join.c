@@ -78,14 +78,16 @@ static void note_orphan(const struct joining *j)
     if (!all)
         return;
     struct holding_orphan *o = &all->slots[g->put.id % HOLDING_ORPHANS];
+    /* A snapshot reads one table after the other. */
+    msec_t due_ms = all->now_ms + (g->is_snapshot ? MSEC_PER_DAY : HOLDING_ORPHAN_MS);
     if (!is_orphan(j->batch->hold)) {
         o->check = o->id == g->put.id ? 0 : o->check;
     } else if (!g->table) {
         all->overdue++;
         all->overdue_place = g->line;
-    } else if (!o->check) {
+    } else if (!o->check || due_ms < o->due_ms) {
         uint64_t place = all->place_of ? all->place_of(all->ctx, g->line) : g->line;
-        *o = (struct holding_orphan){g->put.id, g->put.check, place, all->now_ms};
+        *o = (struct holding_orphan){g->put.id, g->put.check, place, due_ms};
     }
 }
 
@@ -210,7 +212,8 @@ static enum csv_status give_version(const struct joining *j)
     const Oneid__V1__RowHold *h = j->batch->hold;
     const struct holding_group *g = j->group;
     const Oneid__V1__HeldRow *order = row_hold_order(h);
-    if (h->waits || (row_hold_count_orders(h) == 0 && !h->knows_items && has_items(h)))
+    if (h->waits || g->misses_delete ||
+        (row_hold_count_orders(h) == 0 && !h->knows_items && has_items(h)))
         note_wait(j);
     if (!order)
         return CSV_END;

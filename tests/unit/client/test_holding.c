@@ -112,6 +112,20 @@ static void test_only_items_that_still_lack_their_order_are_overdue(void **state
     close_sender(&orders);
 }
 
+static void test_a_snapshots_items_have_a_day_for_their_orders(void **state)
+{
+    struct sender s;
+    (void)state;
+    open_sender(&s, ENVELOPE_DEBEZIUM);
+    const char *read = "{'op':'r','source':{'table':'items'},'after':" ITEM_ROW("A", "0") "}";
+    take(&s, read, 1000);
+    take(&s, read, MSEC_PER_DAY);
+    assert_int_equal(s.orphans.overdue, 0);
+    take(&s, read, MSEC_PER_DAY + 1000);
+    assert_int_equal(s.orphans.overdue, 1);
+    close_sender(&s);
+}
+
 static void test_the_doubts_of_both_tables_reach_a_version(void **state)
 {
     struct sender s;
@@ -160,6 +174,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_items_that_still_lack_their_order_are_overdue),
+        cmocka_unit_test(test_a_snapshots_items_have_a_day_for_their_orders),
         cmocka_unit_test(test_the_doubts_of_both_tables_reach_a_version),
         cmocka_unit_test(test_an_items_lock_wait_wins_far_behind_its_partition),
         cmocka_unit_test(test_items_warn_of_codes_and_of_a_missing_old_row),

@@ -4,6 +4,8 @@
 #include <base/rng.h>
 #include <cluster/rules.h>
 #include <oneid/v1/cluster.pb-c.h>
+#include <profiles/reshard.h>
+#include <proto/imports.h>
 #include <proto/row_hold.h>
 
 #include <setjmp.h>
@@ -246,6 +248,67 @@ static void test_a_late_forget_does_not_silence_the_next_owner(void **state)
     assert_true(store_has_text(w->stores[0], order.cell, ""));
 }
 
+/* `row` NULL: it only reads the hold. */
+static size_t count_held(struct world *w, Oneid__V1__HeldRow *row)
+{
+    Oneid__V1__RowHoldPut one = {GENERATED(row_hold_put), .id = 1, .check = 1,
+                                 .n_rows = row != NULL, .rows = &row};
+    ProtobufCBinaryData packed = pack(w, &one.base);
+    Oneid__V1__RowHoldPuts all = {GENERATED(row_hold_puts), .n_puts = 1, .puts = &packed};
+    struct command c = {.type = COMMAND_ROW_HOLDS, .content = bytes_of_binary(pack(w, &all.base))};
+    return row_hold_decode(bytes_of_binary(last_answer(w, world_run_at(w, 0, &c))->hold), &w->arena)
+        ->n_rows;
+}
+
+static void test_a_hold_goes_with_its_last_row(void **state)
+{
+    struct world *w = *state;
+    struct error err;
+    struct reply r = world_run_at(
+        w, 0, &(struct command){.type = COMMAND_IMPORT_BEGIN, .cursor = 1, .limit = 7});
+    const Oneid__V1__ImportEntry *import =
+        generated_unpack(&oneid__v1__import_entry__descriptor, r.content, &w->arena, &err);
+    Oneid__V1__HeldRow row = {GENERATED(held_row), .time_ms = 10, .state = HELD(IDLE),
+                              .import = import->id};
+    assert_int_equal(count_held(w, &row), 1);
+    (void)world_run_at(w, 0, &(struct command){.type = COMMAND_IMPORT_UNDO, .import = row.import});
+    assert_int_equal(count_held(w, NULL), 0);
+    assert_int_equal(count_rows(w, 0, "W"), 0);
+    assert_int_equal(put(w, (struct change){1, 5, NULL, "ann"})->n_rows, 1);
+    (void)expire_after(w, KEEP_DAYS + 1);
+    assert_int_equal(count_rows(w, 0, "WecQk"), 0);
+}
+
+static bool go_on(void *ctx, uint64_t rows)
+{
+    (void)ctx;
+    (void)rows;
+    return true;
+}
+
+static void test_a_reshard_gives_each_shard_the_times_of_erases(void **state)
+{
+    struct world *w = *state;
+    struct bytes before, after;
+    struct error err;
+    (void)put(w, (struct change){1, 10, NULL, "ann"});
+    bar(w, 0, BUYER);
+    split_now(w, 0, 1);
+    assert_int_equal(count_rows(w, 0, "E"), 1);
+    struct bytes key =
+        store_keys(w->stores[0], bytes_of_str("E"), bytes_of(NULL, 0), 1, &w->arena).keys[0];
+    for (shard_id shard = 0; shard < 2; shard++) {
+        struct machine_options o = {.map = w->map, .shard = shard, .is_offline = true};
+        assert_int_equal(store_open(&(struct store_options){.shard = shard}, &o.store, &err),
+                         ERR_OK);
+        assert_int_equal(
+            machine_reshard(&o, w->machines, 1, &(struct machine_walk){go_on, NULL}, &err), ERR_OK);
+        assert_true(store_get(w->stores[0], key, &before) && store_get(o.store, key, &after) &&
+                    bytes_equal(before, after));
+        store_close(o.store);
+    }
+}
+
 /* --- random runs --- */
 
 enum { SEEDS = 8, STEPS = 240, HOLDS = 12, BUYERS = 8 };
@@ -405,6 +468,8 @@ int main(void)
         TEST(test_check_finds_a_hold_that_no_erase_would_reach),
         TEST(test_an_outdated_change_of_an_erased_buyer_is_scrubbed),
         TEST(test_a_late_forget_does_not_silence_the_next_owner),
+        TEST(test_a_hold_goes_with_its_last_row),
+        TEST(test_a_reshard_gives_each_shard_the_times_of_erases),
         cmocka_unit_test(test_no_erased_buyer_stays_through_splits_restarts_and_replays),
         TEST(test_too_many_rows_are_refused_before_they_take_memory),
         TEST(test_malformed_puts_store_nothing),

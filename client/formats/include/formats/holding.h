@@ -15,10 +15,10 @@
 struct holding_batch;
 struct holding_table;
 
-enum { HOLDING_ORPHANS = 4096, HOLDING_ORPHAN_MS = 600000 };
+enum { HOLDING_ORPHANS = 4096, HOLDING_ORPHAN_MS = 600000, HOLDING_EDITS = 1024 };
 
-/* Holds that had items and no order when they last answered. Of two with one slot, the first
- * stays. Zero it to start. */
+/* Holds that had items and no order when they last answered. Of two with one slot, the one that
+ * is due first stays. Zero it to start. */
 struct holding_orphans {
     /* Gives a line a name that outlasts its message. NULL: the line itself. */
     uint64_t (*place_of)(void *ctx, uint64_t line);
@@ -28,7 +28,7 @@ struct holding_orphans {
     struct holding_orphan {
         uint64_t id, check; /* `check` 0: the slot is free */
         uint64_t place;
-        msec_t since_ms;
+        msec_t due_ms;
     } slots[HOLDING_ORPHANS];
 };
 
@@ -41,6 +41,12 @@ struct holding {
     struct holding_orphans *orphans; /* the owner may lend it */
     uint32_t doubts;    /* of items whose orders made no version; the next version tells them */
     bool has_forgotten; /* a trial has begun anew */
+    /* With `keep_deleted`: the last insert or delete among the items of recent orders. */
+    struct holding_edit {
+        uint32_t items; /* a hash of their hold and their table */
+        bool is_delete;
+        msec_t time_ms;
+    } edits[HOLDING_EDITS];
 };
 
 /* Can the mapping's `items` be held? ERR_CONFIG. */
@@ -71,7 +77,7 @@ const char *holding_add_export(struct holding *h, const struct holding_table *t,
                                const struct csv_row *rows, struct envelope_rank rank,
                                bool with_order);
 /* For a feed, whose orders may come through another process. The open batch reads the orphans
- * that are HOLDING_ORPHAN_MS old again. Those that still lack their order count as `overdue`. */
+ * that are due again. Those that still lack their order count as `overdue`. */
 void holding_ask_orphans(struct holding *h, msec_t now_ms);
 /* Is the open batch worth a request of its own? */
 bool holding_is_full(const struct holding *h);
