@@ -449,7 +449,7 @@ void row_holds_put(struct machine *m, const struct command *c, struct arena *are
     }
     Oneid__V1__RowHoldPut **all = decode_puts(m, c->content, &list.n_answers);
     if (!all) {
-        reply_fail(out, ERR_INVALID, "the rows to hold are malformed; see row_holds.proto");
+        reply_fail(out, ERR_INVALID, "the rows to hold are malformed; see holds.proto");
         return;
     }
     for (size_t i = 0, bytes = 0; i < list.n_answers; i++) {

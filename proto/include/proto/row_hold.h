@@ -7,7 +7,7 @@
 
 #include <base/clock.h>
 #include <cluster/slot.h>
-#include <oneid/v1/row_holds.pb-c.h>
+#include <oneid/v1/holds.pb-c.h>
 #include <proto/generated.h>
 
 enum {
