@@ -5,6 +5,7 @@
 #include <cluster/rules.h>
 #include <proto/row_hold.h>
 
+#include <assert.h>
 #include <stdlib.h>
 
 /* Once the answer has this size, further shards' puts count as deferred. */
@@ -40,6 +41,8 @@ static void go_on(struct putting *p)
         tasks_wake_at(p->g->tasks, p->task, timers_earlier(asks_flush(&p->asks), end_ms(p)));
         return;
     }
+    for (size_t i = 0; i < p->in->n_puts; i++)
+        assert(p->answers[i]); /* the sender matches them by position */
     Oneid__V1__RowHoldAnswers all = {GENERATED(row_hold_answers), .n_answers = p->in->n_puts,
                                      .answers = p->answers};
     generated_pack(&all.base, &rows);

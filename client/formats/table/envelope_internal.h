@@ -47,7 +47,7 @@ void envelope_monitor_rewind(struct envelope_monitor *m);
 
 /* --- envelope_labels.c --- */
 
-/* What a mapping makes of a column. */
+/* A column's use in the mapping. */
 struct envelope_column {
     const struct column *mapped; /* itself, or a joined one; may be NULL */
     const char *separators;      /* NULL unless it is read as a list */

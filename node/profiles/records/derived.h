@@ -1,5 +1,5 @@
-/* What the schema's `spread`, `carry` and `entries` derive from a standing
- * (docs/reference/paid.md). Only the index and reads get it, so no stored fact depends on these
+/* The schema's `spread`, `carry` and `entries` derive fields and events from a standing
+ * (docs/reference/paid.md). Only the index and reads get them, so no stored fact depends on these
  * keys. */
 #ifndef PROFILES_DERIVED_H
 #define PROFILES_DERIVED_H

@@ -5,6 +5,8 @@
 
 #include <proto/row_hold.h>
 
+#include <assert.h>
+
 enum { ROW_VERSION = 1, NAME_SIZE = 16, PAGE_KEYS = 4096 };
 enum { ANSWER_BYTES_MAX = 1 << 20, STEP_HOLDS = 1024, STEP_BYTES = 1 << 20 };
 
@@ -242,6 +244,7 @@ static void close_block(struct machine *m, struct queue_block *b)
     struct bytes earlier;
     if (b->names.len == 0)
         return;
+    assert(b->names.len % NAME_SIZE == 0);
     struct bytes key = key_under(m, 'Q', b->day, name_in(buf_bytes(&b->names)));
     if (store_get(m->o.store, key, &earlier))
         buf_put(&b->names, earlier.data, earlier.len);
@@ -279,6 +282,7 @@ static size_t visit(struct machine *m, struct hold_name name, uint32_t day,
         h->n_rows = 0;
     else
         enqueue(m, next, &l, keeps_cells ? h->cells_day : h->end_day);
+    assert(h->n_rows == 0 || h->queue_day > today_of(m)); /* or expiry would never end */
     save(m, &l);
     return l.packed.len;
 }
