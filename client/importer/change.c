@@ -109,6 +109,7 @@ static void stamp_held(struct table *t, const struct envelope_held *held, const 
     out->sequel.hold_id = held->id;
     out->sequel.hold_check = held->check;
     out->sequel.hold_revision = held->rank.seq % 2 ? held->rank.seq / 2 : 0;
+    out->sequel.is_emptied = held->lacks_lines && !held->keeps_lines && t->envelope;
     if (held->lacks_lines)
         event->n_lines = 0;
     if (held->keeps_lines)

@@ -20,7 +20,7 @@ struct pending {
     size_t weight;
     decimal_t unrefunded;
     bool spares_erased, is_refund, lacks_key, is_bare;
-    uint32_t doubts; /* those that are counted */
+    uint32_t doubts; /* those that are counted, or do not apply */
     struct buf text; /* kept for the rejects file until the answer arrives */
     uint64_t hold_id, hold_check, hold_revision; /* as in struct sequel_plan */
     struct sequel sequel;
@@ -313,7 +313,7 @@ static bool send_event(struct feeder *f, struct pending *p, const struct parcel 
     p->hold_id = parcel->sequel.hold_id;
     p->hold_check = parcel->sequel.hold_check;
     p->hold_revision = parcel->sequel.hold_revision;
-    p->doubts = 0;
+    p->doubts = doubt_if(parcel->sequel.is_emptied, DOUBT_STRIPPED);
     if (parcel->sequel.is_opt_out)
         return send_opt_out(f, p, &e);
     count_doubts(p, (uint32_t)parcel->sequel.doubts);

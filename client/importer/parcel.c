@@ -48,6 +48,7 @@
     ONE(u64, sequel.hold_revision)                                                                 \
     ONE(u64, sequel.row)                                                                           \
     ONE(flag, sequel.counts)                                                                       \
+    ONE(flag, sequel.is_emptied)                                                                   \
     ONE(flag, sequel.lacks_key)                                                                    \
     ONE(flag, sequel.is_bare)                                                                      \
     ONE(flag, sequel.is_opt_out)                                                                   \

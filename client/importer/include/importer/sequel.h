@@ -39,6 +39,7 @@ struct sequel_plan {
     uint64_t restating; /* salts the id under which its tags and consents follow; 0: they do not */
     /* The row hold that has this version's cells; `hold_revision` 0: none. */
     uint64_t hold_id, hold_check, hold_revision;
+    bool is_emptied; /* the database has removed all its items, so the lines are meant to go */
     /* Stamps for the balances (proto/facts.h) and for the refund; 0: the client stamps them. */
     int64_t moment, sent_us;
 };
