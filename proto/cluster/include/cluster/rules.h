@@ -32,6 +32,7 @@
  *  20  backfills; added balances; paid spends, and versions that keep parts;
  *      brakes, rests and last moments of automations; a no follows the person
  *  21  shards hold the rows of orders and items; `spread`, `carry` and `entries`
+ *  22  the rows of bases are packed
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -73,7 +74,8 @@ enum {
     RULES_BOUNDED = 20,
     RULES_HOLDS = 21,
     RULES_PAID = 21,
-    RULES_NEWEST = 21,
+    RULES_PACKED = 22,
+    RULES_NEWEST = 22,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */
