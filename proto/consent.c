@@ -18,8 +18,11 @@ static enum consent_state latest_word(struct bytes facts, const struct schema_co
 {
     struct fact own, wider;
     bool has_own = facts_find(facts, FACT_CONSENT, c->id, bytes_of(NULL, 0), &own);
-    if (facts_find(facts, FACT_CONSENT, c->purpose, bytes_of(NULL, 0), &wider))
-        own = has_own ? fact_join(&own, &wider) : wider;
+    bool has_wider = facts_find(facts, FACT_CONSENT, c->purpose, bytes_of(NULL, 0), &wider);
+    if (has_own && has_wider)
+        fact_join(&own, &wider);
+    else if (has_wider)
+        own = wider;
     else if (!has_own)
         return CONSENT_UNSTATED;
     return own.number ? CONSENT_WITHDRAWN : CONSENT_GIVEN;

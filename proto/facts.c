@@ -229,7 +229,7 @@ int fact_key_compare(const struct fact *a, const struct fact *b)
         return a->kind < b->kind ? -1 : 1;
     if (a->name != b->name)
         return a->name < b->name ? -1 : 1;
-    return bytes_compare(a->sub, b->sub);
+    return item_compare_subs(a->sub, b->sub);
 }
 
 bool facts_check(struct bytes facts)
@@ -274,19 +274,23 @@ struct fact *facts_decode(struct bytes facts, struct arena *arena, size_t *n)
 bool facts_seek(struct bytes *facts, enum fact_kind kind, name_id name, struct bytes sub,
                 struct fact *out)
 {
-    while (facts->len > 0) {
-        const uint8_t *end = facts->data + facts->len;
-        struct item i = item_at(facts->data, end);
-        int c = item_kind(&i) != kind   ? (item_kind(&i) < kind ? -1 : 1)
-                : item_name(&i) != name ? (item_name(&i) < name ? -1 : 1)
-                                        : bytes_compare(item_sub(&i), sub);
+    if (facts->len == 0)
+        return false;
+    const uint8_t *p = facts->data, *end = p + facts->len;
+    int c = -1;
+    while (p < end && *p < kind)
+        p = item_at(p, end).next;
+    while (c < 0 && p < end && *p == kind) {
+        struct item i = item_at(p, end);
+        c = item_name(&i) != name ? (item_name(&i) < name ? -1 : 1)
+                                  : item_compare_subs(item_sub(&i), sub);
         if (c == 0)
-            *out = item_decode(&i);
-        if (c >= 0)
-            return c == 0;
-        *facts = bytes_of(i.next, (size_t)(end - i.next));
+            *out = item_decode(&i, end);
+        if (c < 0)
+            p = i.next;
     }
-    return false;
+    *facts = bytes_of(p, (size_t)(end - p));
+    return c == 0;
 }
 
 bool facts_find(struct bytes facts, enum fact_kind kind, name_id name, struct bytes sub,
@@ -357,7 +361,7 @@ bool facts_builder_finish(struct facts_builder *b, struct buf *out)
     for (size_t i = 0; i < b->n;) {
         struct fact f = b->items[i++];
         for (; i < b->n && fact_key_compare(&f, &b->items[i]) == 0; i++)
-            f = fact_join(&f, &b->items[i]);
+            fact_join(&f, &b->items[i]);
         fact_put(out, &f);
     }
     return true;
@@ -416,7 +420,8 @@ static bool precedes(const struct schema_trait *t, const struct fact *x, const s
     struct fact rival = *x;
     rival.kind = facts_kind_of_merge(t->merge);
     rival.name = 0; /* tells the two apart */
-    return fact_join(&rival, y).name == 0;
+    fact_join(&rival, y);
+    return rival.name == 0;
 }
 
 /* The next item that holds a single value of the trait, under whichever policy it was written. */
@@ -453,7 +458,7 @@ static struct removals removals_of(struct bytes view, name_id trait)
     struct removals r = {INT64_MIN, INT64_MIN};
     struct item i;
     while (next_value(&view, trait, &i)) {
-        struct fact f = item_decode(&i);
+        struct fact f = item_decode(&i, i.next);
         msec_t *last = f.kind == FACT_LATEST ? &r.latest : &r.source;
         if (f.type == FACT_NULL && f.ts > *last)
             *last = f.ts;
@@ -481,7 +486,7 @@ struct fact facts_trait(struct bytes view, const struct schema_trait *t)
     struct removals removed = removals_of(view, t->id);
     struct item i;
     for (struct bytes rest = view; kind != FACT_UNION && next_value(&rest, t->id, &i);) {
-        struct fact f = item_decode(&i);
+        struct fact f = item_decode(&i, i.next);
         if (counts(&f, kind, removed) && (best.type == FACT_NULL || precedes(t, &f, &best)))
             best = f;
     }

@@ -104,40 +104,36 @@ ITEM_INLINE const uint8_t *item_skip_typed(const uint8_t *p, const uint8_t *end)
     return type == FACT_TEXT ? item_skip_bytes(p, end, &from) : p;
 }
 
+/* The kinds by the layout of their values. */
+enum {
+    ITEM_SUMS = 1 << FACT_SUM | 1 << FACT_HAS | 1 << FACT_TOTAL | 1 << FACT_LOT | 1 << FACT_PENDING,
+    ITEM_SWITCHES = 1 << FACT_TAG | 1 << FACT_ELEMENT | 1 << FACT_LISTED | 1 << FACT_CONSENT,
+    ITEM_SPANS = 1 << FACT_CHANNEL | 1 << FACT_EVENT | 1 << FACT_STATEMENT,
+    ITEM_TIMED = 1 << FACT_LATEST | 1 << FACT_FIRST | 1 << FACT_SOURCE | 1 << FACT_FIELDS,
+};
+
+static inline bool item_adds_up(enum fact_kind kind)
+{
+    return ITEM_SUMS >> kind & 1;
+}
+
+/* These tests are predicted better than the jump of a switch. */
 ITEM_INLINE const uint8_t *item_skip_value(uint8_t kind, const uint8_t *p, const uint8_t *end)
 {
-    switch (kind) {
-    case FACT_TAG:
-    case FACT_ELEMENT:
-    case FACT_LISTED:
-    case FACT_CONSENT:
-        return item_skip_varint(p, end) + 1;
-    case FACT_CHANNEL:
-    case FACT_EVENT:
-    case FACT_STATEMENT:
+    assert(kind < FACT_KIND_END);
+    unsigned bit = 1U << kind;
+    if (bit & (ITEM_SUMS | 1U << FACT_UNION))
+        return item_skip_varint(p, end);
+    if (bit & ITEM_SPANS) {
         p = item_skip_varint(item_skip_varint(p, end), end);
         return item_skip_varint(item_skip_varint(p, end), end);
-    case FACT_LATEST:
-    case FACT_FIRST:
-    case FACT_SOURCE:
-    case FACT_FIELDS:
-        p = item_skip_varint(p, end);
-        return item_skip_typed(p, end);
-    case FACT_MIN:
-    case FACT_MAX:
-        return item_skip_typed(p, end);
-    case FACT_SUM:
-    case FACT_HAS:
-    case FACT_TOTAL:
-    case FACT_LOT:
-    case FACT_PENDING:
-    case FACT_UNION:
-        return item_skip_varint(p, end);
-    default:
-        break;
     }
-    assert(false && "unknown kind of fact");
-    return end;
+    if (bit & ITEM_TIMED)
+        return item_skip_typed(item_skip_varint(p, end), end);
+    if (bit & ITEM_SWITCHES)
+        return item_skip_varint(p, end) + 1;
+    assert(kind == FACT_MIN || kind == FACT_MAX);
+    return item_skip_typed(p, end);
 }
 
 /* The item at p < end. */
@@ -176,14 +172,24 @@ static inline struct bytes item_bytes(const struct item *i)
     return bytes_of(i->at, (size_t)(i->next - i->at));
 }
 
+/* As bytes_compare. Most subs have at most four bytes, for which a call costs more than a loop. */
+ITEM_INLINE int item_compare_subs(struct bytes a, struct bytes b)
+{
+    for (size_t i = 0; i < a.len && i < b.len; i++) {
+        if (a.data[i] != b.data[i])
+            return a.data[i] < b.data[i] ? -1 : 1;
+    }
+    return a.len < b.len ? -1 : a.len > b.len;
+}
+
 /* By key, as canonical bytes are sorted. */
-static inline int item_compare(const struct item *a, const struct item *b)
+ITEM_INLINE int item_compare(const struct item *a, const struct item *b)
 {
     if (item_kind(a) != item_kind(b))
         return item_kind(a) < item_kind(b) ? -1 : 1;
     if (item_name(a) != item_name(b))
         return item_name(a) < item_name(b) ? -1 : 1;
-    return bytes_compare(item_sub(a), item_sub(b));
+    return item_compare_subs(item_sub(a), item_sub(b));
 }
 
 static inline void item_read_typed(const uint8_t *p, const uint8_t *end, struct fact *f)
@@ -198,17 +204,18 @@ static inline void item_read_typed(const uint8_t *p, const uint8_t *end, struct 
     }
 }
 
-static inline void item_read_sum(const uint8_t *p, const uint8_t *end, struct fact *f)
+static inline bool item_is_zero(const struct item *i)
 {
-    f->type = FACT_NUMBER;
-    if (end - p < VARINT_MAX) {
-        (void)item_take_zigzag(p, end, &f->number);
-        f->sum = f->number;
-        return;
-    }
-    struct reader r = {p, end, true};
-    f->sum = reader_wide(&r);
-    f->number = wide_bounded(f->sum);
+    return item_adds_up(item_kind(i)) && *i->value == 0;
+}
+
+ITEM_INLINE wide_t item_sum(const struct item *i, const uint8_t *end)
+{
+    int64_t number;
+    if (i->next - i->value >= VARINT_MAX)
+        return reader_wide(&(struct reader){i->value, i->next, true});
+    (void)item_take_zigzag(i->value, end, &number);
+    return number;
 }
 
 /* The end of a span is stored as its distance from the start, modulo 2^64. */
@@ -225,11 +232,11 @@ static inline const uint8_t *item_take_span(const uint8_t *p, const uint8_t *end
     return p;
 }
 
-/* As facts_next reads it. */
-ITEM_INLINE struct fact item_decode(const struct item *i)
+/* As facts_next reads it. `end` is that of all facts, so that numbers load eight bytes at once. */
+ITEM_INLINE struct fact item_decode(const struct item *i, const uint8_t *end)
 {
     struct fact f = {.kind = item_kind(i), .name = item_name(i), .sub = item_sub(i)};
-    const uint8_t *p = i->value, *end = i->next;
+    const uint8_t *p = i->value;
     switch (f.kind) {
     case FACT_LATEST:
     case FACT_FIRST:
@@ -246,7 +253,9 @@ ITEM_INLINE struct fact item_decode(const struct item *i)
     case FACT_TOTAL:
     case FACT_LOT:
     case FACT_PENDING:
-        item_read_sum(p, end, &f);
+        f.type = FACT_NUMBER;
+        f.sum = item_sum(i, end);
+        f.number = wide_bounded(f.sum);
         break;
     case FACT_UNION:
         (void)item_take_zigzag(p, end, &f.ts);
@@ -273,8 +282,8 @@ ITEM_INLINE struct fact item_decode(const struct item *i)
 
 /* By key: kind, name, sub. */
 int fact_key_compare(const struct fact *a, const struct fact *b);
-/* Two facts of one key into one. */
-struct fact fact_join(const struct fact *a, const struct fact *b);
+/* Joins `b` into `a`, which has the same key. */
+void fact_join(struct fact *a, const struct fact *b);
 /* Appends one item. */
 void fact_put(struct buf *out, const struct fact *f);
 

@@ -26,9 +26,9 @@ static wide_t sum_of(const struct fact *f)
     return wide_bounded(f->sum) == f->number ? f->sum : f->number;
 }
 
-struct fact fact_join(const struct fact *a, const struct fact *b)
+void fact_join(struct fact *a, const struct fact *b)
 {
-    struct fact f = *a;
+    bool stays = true;
     switch (a->kind) {
     case FACT_LATEST:
     case FACT_SOURCE:
@@ -37,36 +37,41 @@ struct fact fact_join(const struct fact *a, const struct fact *b)
     case FACT_LISTED:
     case FACT_CONSENT:
     case FACT_FIELDS:
-        return moment_compare(a, b) >= 0 ? *a : *b;
+        stays = moment_compare(a, b) >= 0;
+        break;
     case FACT_FIRST:
-        return moment_compare(a, b) <= 0 ? *a : *b;
+        stays = moment_compare(a, b) <= 0;
+        break;
     case FACT_MIN:
-        return value_compare(a, b) <= 0 ? *a : *b;
+        stays = value_compare(a, b) <= 0;
+        break;
     case FACT_MAX:
-        return value_compare(a, b) >= 0 ? *a : *b;
+        stays = value_compare(a, b) >= 0;
+        break;
     case FACT_SUM:
     case FACT_HAS:
     case FACT_TOTAL:
     case FACT_LOT:
     case FACT_PENDING:
-        f.sum = sum_of(a) + sum_of(b);
-        f.number = wide_bounded(f.sum);
-        return f;
+        a->sum = sum_of(a) + sum_of(b);
+        a->number = wide_bounded(a->sum);
+        break;
     case FACT_UNION:
-        return a->ts <= b->ts ? *a : *b;
+        stays = a->ts <= b->ts;
+        break;
     case FACT_CHANNEL:
     case FACT_EVENT:
     case FACT_STATEMENT:
-        f.ts = a->ts < b->ts ? a->ts : b->ts;
-        f.number = a->number > b->number ? a->number : b->number;
-        f.first_day = a->first_day < b->first_day ? a->first_day : b->first_day;
-        f.last_day = a->last_day > b->last_day ? a->last_day : b->last_day;
-        return f;
-    case FACT_KIND_END:
+        a->ts = a->ts < b->ts ? a->ts : b->ts;
+        a->number = a->number > b->number ? a->number : b->number;
+        a->first_day = a->first_day < b->first_day ? a->first_day : b->first_day;
+        a->last_day = a->last_day > b->last_day ? a->last_day : b->last_day;
         break;
+    case FACT_KIND_END:
+        assert(false && "unknown kind of fact");
     }
-    assert(false && "unknown kind of fact");
-    return f;
+    if (!stays)
+        *a = *b;
 }
 
 /* Writing goes straight to memory that fact_put has reserved: FIXED_MAX bytes hold all of an item
@@ -89,6 +94,11 @@ static inline uint8_t *write_bytes(uint8_t *p, struct bytes b)
 static inline uint8_t *write_span(uint8_t *p, int64_t first, int64_t last)
 {
     return write_zigzag(write_zigzag(p, first), (int64_t)((uint64_t)last - (uint64_t)first));
+}
+
+static inline uint8_t *write_sum(uint8_t *p, wide_t sum)
+{
+    return sum == (int64_t)sum ? write_zigzag(p, (int64_t)sum) : wide_store(p, sum);
 }
 
 static uint8_t *write_value(uint8_t *p, const struct fact *f)
@@ -115,7 +125,7 @@ static uint8_t *write_by_kind(uint8_t *p, const struct fact *f)
     case FACT_TOTAL:
     case FACT_LOT:
     case FACT_PENDING:
-        return wide_store(p, sum_of(f));
+        return write_sum(p, sum_of(f));
     case FACT_UNION:
         return write_zigzag(p, f->ts);
     case FACT_TAG:
@@ -140,9 +150,8 @@ void fact_put(struct buf *out, const struct fact *f)
 {
     uint8_t *p = buf_reserve(out, FIXED_MAX + f->sub.len + f->text.len);
     *p++ = (uint8_t)f->kind;
-    for (unsigned shift = 0; shift < 32; shift += 8)
-        *p++ = (uint8_t)(f->name >> shift);
-    p = write_bytes(p, f->sub);
+    bytes_store_u32(p, f->name);
+    p = write_bytes(p + sizeof f->name, f->sub);
     p = write_by_kind(p, f);
     out->len = (size_t)(p - out->data);
 }
@@ -154,48 +163,56 @@ static bool is_same(const struct fact *a, const struct fact *b)
            bytes_equal(a->text, b->text);
 }
 
-/* Walks `from` up to the first item that does not sort before `to`; `*item` is that item where
- * there is one. */
-ITEM_INLINE const uint8_t *skip_before(const uint8_t *from, const uint8_t *end,
-                                       const struct item *to, struct item *item)
+/* Moves `*at` up to the first item that does not sort before `to`. True: that `*item` has its key.
+ */
+ITEM_INLINE bool seek_item(const uint8_t **at, const uint8_t *end, const struct item *to,
+                           struct item *item)
 {
-    while (from < end) {
-        *item = item_at(from, end);
-        if (item_compare(item, to) >= 0)
-            break;
-        from = item->next;
+    while (*at < end && **at < item_kind(to))
+        *at = item_at(*at, end).next;
+    for (; *at < end && **at == item_kind(to); *at = item->next) {
+        *item = item_at(*at, end);
+        int c = item_compare(item, to);
+        if (c >= 0)
+            return c == 0;
     }
-    return from;
+    return false;
 }
 
 void facts_join_diff(struct bytes a, struct bytes b, struct buf *out, facts_diff_cb cb, void *ctx)
 {
     const uint8_t *x = a.data, *x_end = a.len ? a.data + a.len : x;
     const uint8_t *y = b.data, *y_end = b.len ? b.data + b.len : y;
+    const uint8_t *copied = x; /* the unchanged bytes from here on go out in one piece */
     (void)buf_reserve(out, a.len + b.len + FIXED_MAX);
     while (y < y_end) {
         struct item theirs = item_at(y, y_end), ours = {0};
-        const uint8_t *from = x;
-        x = skip_before(x, x_end, &theirs, &ours);
-        buf_put(out, from, (size_t)(x - from));
         y = theirs.next;
-        if (x == x_end || item_compare(&ours, &theirs) != 0) {
-            struct bytes raw = item_bytes(&theirs);
-            buf_put(out, raw.data, raw.len);
+        if (!seek_item(&x, x_end, &theirs, &ours)) {
+            buf_put(out, copied, (size_t)(x - copied));
+            buf_put(out, theirs.at, item_bytes(&theirs).len);
+            copied = x;
             if (cb) {
-                struct fact f = item_decode(&theirs);
+                struct fact f = item_decode(&theirs, y_end);
                 cb(ctx, NULL, &f);
             }
             continue;
         }
-        struct fact before = item_decode(&ours), other = item_decode(&theirs);
-        struct fact after = fact_join(&before, &other);
-        fact_put(out, &after);
-        if (cb && !is_same(&before, &after))
-            cb(ctx, &before, &after);
         x = ours.next;
+        if (item_is_zero(&theirs))
+            continue;
+        struct fact before = item_decode(&ours, x_end), after = item_decode(&theirs, y_end);
+        fact_join(&after, &before);
+        if (is_same(&before, &after))
+            continue;
+        buf_put(out, copied, (size_t)(ours.value - copied));
+        uint8_t *behind = write_by_kind(buf_reserve(out, FIXED_MAX + after.text.len), &after);
+        out->len = (size_t)(behind - out->data);
+        copied = x;
+        if (cb)
+            cb(ctx, &before, &after);
     }
-    buf_put(out, x, (size_t)(x_end - x));
+    buf_put(out, copied, (size_t)(x_end - copied));
 }
 
 void facts_join(struct bytes a, struct bytes b, struct buf *out)
@@ -207,9 +224,9 @@ static void tell(const struct item *x, const struct item *y, facts_diff_cb cb, v
 {
     struct fact before, after;
     if (x)
-        before = item_decode(x);
+        before = item_decode(x, x->next);
     if (y)
-        after = item_decode(y);
+        after = item_decode(y, y->next);
     cb(ctx, x ? &before : NULL, y ? &after : NULL);
 }
 

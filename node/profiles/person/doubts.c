@@ -58,6 +58,8 @@ static bool follow_handovers(struct machine *m, const struct command *c, struct 
 static bool next_undated_no(struct facts_iter *it, struct consent_statement *out)
 {
     struct fact f;
+    if (!facts_has_kind(bytes_of(it->r.p, reader_left(&it->r)), FACT_STATEMENT))
+        return false;
     while (facts_next(it, &f)) {
         if (f.kind == FACT_STATEMENT && consent_statement_take(&f, out) && !out->is_given &&
             !out->is_dated)

@@ -2,6 +2,8 @@
 #include "layers.h"
 #include "points.h"
 
+#include <proto/facts_sums.h>
+
 #include <assert.h>
 
 int32_t lot_last_day(const struct fact *lot)
@@ -45,10 +47,10 @@ struct lots_iter lots_of(struct bytes view, name_id counter)
 
 bool lots_next(struct lots_iter *it, struct statement_lot *out)
 {
-    struct fact f;
-    if (!facts_next(&it->facts, &f) || f.kind != FACT_LOT || f.name != it->counter)
+    struct facts_sum lot;
+    if (!facts_next_sum(&it->facts, FACT_LOT, &lot) || lot.name != it->counter)
         return false;
-    *out = (struct statement_lot){lot_last_day(&f), f.number};
+    *out = (struct statement_lot){day_key_load(lot.sub.data), wide_bounded(lot.sum)};
     return true;
 }
 
@@ -241,8 +243,20 @@ static wide_t least(wide_t a, wide_t b)
     return a < b ? a : b;
 }
 
+static bool has_negative_lot(struct bytes view)
+{
+    struct facts_sum lot;
+    for (struct facts_iter it = all_lots(view); facts_next_sum(&it, FACT_LOT, &lot);) {
+        if (lot.sum < 0)
+            return true;
+    }
+    return false;
+}
+
 struct bytes lots_cover(struct machine *m, struct bytes view, struct bytes cover)
 {
+    if (cover.len == 0 && !has_negative_lot(view))
+        return bytes_of(NULL, 0);
     struct facts_builder change;
     struct bytes rest = cover;
     struct bare_lot lot;

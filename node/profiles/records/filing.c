@@ -4,6 +4,8 @@
 #include "reversals.h"
 #include "searched.h"
 
+#include <proto/facts_sums.h>
+
 #include <assert.h>
 
 /* An import of old orders may be shuffled, so their later versions are awaited. */
@@ -272,7 +274,9 @@ static struct bytes count_change(struct filing *f, const struct standing *was,
     standing_add_sums(now, 1, &change);
     standing_add_spans(now, &change);
     struct bytes added = facts_built(m, &change);
-    struct bytes facts = facts_without_zeros(m, facts_joined(m, b->facts, added));
+    struct bytes facts = facts_joined(m, b->facts, added);
+    if (facts_has_zero_or_pending(facts))
+        facts = facts_without_zeros(m, facts);
     if (was->state == STANDING_STANDS &&
         (ends_span(b->facts, was->event, was->ts) ||
          (was->n_lines > 0 && ends_span(b->facts, was->line_event, was->ts)))) {

@@ -1,5 +1,6 @@
 #include <base/rng.h>
 #include <proto/facts.h>
+#include <proto/facts_sums.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -404,6 +405,36 @@ static void test_facts_join_diff_is_join_and_diff(void **state)
     assert_true(changes > 10000);
 }
 
+static void test_quick_walks_agree_with_the_checked_one(void **state)
+{
+    (void)state;
+    struct rng r = rng_of_seed(79);
+    size_t lots = 0, zeros = 0;
+    for (int round = 0; round < 2000; round++) {
+        struct fact items[24], f;
+        struct buf all = facts_of(items, random_facts(&r, items, 24));
+        struct facts_iter it = facts_iter_of(buf_bytes(&all)), quick = it;
+        struct facts_sum s;
+        bool has = false;
+        for (; facts_next(&it, &f); quick = it) {
+            bool adds_up = f.kind == FACT_SUM || f.kind == FACT_HAS || f.kind == FACT_TOTAL ||
+                           f.kind == FACT_LOT;
+            has |= f.kind == FACT_PENDING || (adds_up && f.sum == 0);
+            zeros += adds_up && f.sum == 0;
+            assert_int_equal(facts_next_sum(&quick, FACT_LOT, &s), f.kind == FACT_LOT);
+            if (f.kind != FACT_LOT)
+                continue;
+            assert_true(s.name == f.name && bytes_equal(s.sub, f.sub) && s.sum == f.sum);
+            assert_ptr_equal(quick.r.p, it.r.p);
+            lots++;
+        }
+        assert_false(facts_next_sum(&quick, FACT_LOT, &s));
+        assert_int_equal(facts_has_zero_or_pending(buf_bytes(&all)), has);
+        buf_free(&all);
+    }
+    assert_true(lots > 0 && zeros > 0);
+}
+
 static void test_facts_check_truncated_and_mutated(void **state)
 {
     (void)state;
@@ -688,6 +719,7 @@ int main(void)
         cmocka_unit_test(test_facts_diff_names_exactly_the_changes),
         cmocka_unit_test(test_facts_join_diff_is_join_and_diff),
         cmocka_unit_test(test_facts_check_truncated_and_mutated),
+        cmocka_unit_test(test_quick_walks_agree_with_the_checked_one),
         cmocka_unit_test(test_facts_check_refuses),
         cmocka_unit_test(test_facts_builder_refuses_what_check_refuses),
         cmocka_unit_test(test_facts_builder_out_of_arena),
