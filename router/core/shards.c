@@ -11,6 +11,9 @@
 
 enum { RING_SHARDS = 64 }; /* the limit `batches` is for so many */
 
+/* See linger_ms. */
+enum { LINGER_LOAD = 512, LINGER_LOAD_A_MS = 128, LINGER_COMMANDS = 64 };
+
 /* Marks the request id of a ping, which has no place in the ring. Status polls and map requests
  * have the higher bits. */
 static const uint64_t PING_BIT = UINT64_C(1) << 61;
@@ -24,6 +27,7 @@ struct outgoing {
     size_t usual_bytes;       /* of the last batch: the next buffer begins with as much */
     size_t batches, commands; /* sent and not answered */
     msec_t sent_ms;           /* of the last batch */
+    msec_t begun_ms;          /* of the batch that is being filled */
     /* Bytes of all batches that were sent, and of those up to the newest that was answered: a shard
      * answers in order, so that batches before it without an answer are lost. */
     uint64_t sent_bytes, answered_bytes;
@@ -72,6 +76,7 @@ struct shards {
     struct sent_list lost; /* they fail when the turn ends: askers may be within a step before */
     struct sent_list recalled; /* likewise; they were filled for a shard that has split since */
     uint64_t last_request;
+    size_t n_writes; /* commands that are gathered, or in the ring */
     msec_t clock_ms; /* the greatest that a shard has told; 0: none has, and nodes may be older */
 };
 
@@ -133,15 +138,27 @@ static bool is_prompt(enum lane lane)
     return lane == LANE_WRITE || lane == LANE_READ;
 }
 
+/* A log entry costs as much as several commands, so under load a small batch of writes waits for
+ * more. It waits 8 µs for each open write: less than the router itself needs for them. Lost batches
+ * stay in the ring, so the tasks bound the load. */
+static msec_t linger_ms(const struct shards *s)
+{
+    uint64_t tasks = metric_read(&s->turn->figures.in_flight);
+    uint64_t load = s->n_writes < tasks ? s->n_writes : tasks;
+    return load < LINGER_LOAD ? 0 : (msec_t)(load / LINGER_LOAD_A_MS);
+}
+
 /* While a lane is busy, new commands gather into the next batch: more load makes bigger batches.
  * Queries go side by side, since a long one must not hold up others. */
-static msec_t send_due_ms(const struct outgoing *o, enum lane lane)
+static msec_t send_due_ms(const struct shards *s, const struct outgoing *o, enum lane lane)
 {
     size_t window = lane == LANE_WRITE ? 2 : 1;
     if (o->n == 0)
         return TIMERS_NEVER;
     bool is_busy = is_prompt(lane) && o->batches >= window && o->commands >= WINDOW_COMMANDS;
-    return is_busy ? o->sent_ms + WINDOW_MS : 0;
+    msec_t due_ms = is_busy ? o->sent_ms + WINDOW_MS : 0;
+    msec_t wait_ms = lane == LANE_WRITE && o->n < LINGER_COMMANDS ? linger_ms(s) : 0;
+    return wait_ms > 0 && o->begun_ms + wait_ms > due_ms ? o->begun_ms + wait_ms : due_ms;
 }
 
 static bool is_waiting(const struct outgoing *o)
@@ -172,7 +189,7 @@ static void set_timer(struct shards *s, shard_id shard, enum lane lane)
 {
     const struct outgoing *o = &s->places[shard].lanes[lane];
     timers_set(&s->timers, (size_t)shard * LANES + lane,
-               timers_earlier(send_due_ms(o, lane), ping_due_ms(s, shard, lane)));
+               timers_earlier(send_due_ms(s, o, lane), ping_due_ms(s, shard, lane)));
 }
 
 msec_t shards_wake_ms(const struct shards *s)
@@ -191,6 +208,12 @@ static void enlist(struct sent *b, struct sent_list *list)
 static void unlist(struct sent *b)
 {
     TAILQ_REMOVE(b->list, b, entry);
+}
+
+static void forget(struct shards *s, struct sent *b)
+{
+    s->n_writes -= b->lane == LANE_WRITE ? b->n : 0;
+    unlist(b);
 }
 
 static void relist(struct sent *b, struct sent_list *list)
@@ -240,7 +263,7 @@ static struct sent *remember(struct shards *s, shard_id shard, enum lane lane, n
     const struct outgoing *o = &s->places[shard].lanes[lane];
     struct sent *b = sent_of(s, ++s->last_request);
     if (b->request_id)
-        unlist(b);
+        forget(s, b);
     free(b->refs);
     *b = (struct sent){.request_id = s->last_request,
                        .shard = shard,
@@ -270,7 +293,7 @@ static struct sent settle(struct shards *s, struct sent *b)
         o->heard_ms = s->turn->now;
         set_timer(s, b->shard, b->lane);
     }
-    unlist(b);
+    forget(s, b);
     struct sent settled = *b;
     *b = (struct sent){0};
     return settled;
@@ -563,6 +586,7 @@ void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct 
     }
     metric_bump(&s->turn->figures.sends, 1);
     if (o->n == 0) {
+        o->begun_ms = s->turn->now;
         (void)buf_reserve(&o->buf, o->usual_bytes);
         (void)envelope_begin(&o->buf);
     }
@@ -572,9 +596,10 @@ void shards_send(struct shards *s, shard_id shard, enum lane lane, const struct 
     }
     encode(s, shard, c, &o->buf);
     o->refs[o->n++] = ref;
+    s->n_writes += lane == LANE_WRITE;
     if (is_full(o, lane)) /* a node cuts off senders of more than MESSAGE_SIZE_MAX */
         send_batch(s, shard, lane);
-    if (o->n <= 1)
+    if (o->n <= 1 || o->n == LINGER_COMMANDS)
         set_timer(s, shard, lane);
 }
 
@@ -601,7 +626,7 @@ static void serve_lane(struct shards *s, shard_id shard, enum lane lane)
     struct outgoing *o = &s->places[shard].lanes[lane];
     if (ping_due_ms(s, shard, lane) <= s->turn->now)
         ping_others(s, shard);
-    if (o->n > 0 && send_due_ms(o, lane) <= s->turn->now)
+    if (o->n > 0 && send_due_ms(s, o, lane) <= s->turn->now)
         send_batch(s, shard, lane);
     set_timer(s, shard, lane);
 }

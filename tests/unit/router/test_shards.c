@@ -529,6 +529,26 @@ static void test_a_few_commands_are_not_held_back(void **state)
     assert_int_equal(rig.n_sent, WINDOW_COMMANDS + 1);
 }
 
+static void test_under_load_a_small_batch_waits_for_more(void **state)
+{
+    (void)state;
+    metric_set(&rig.turn.figures.in_flight, 1280);
+    for (uint32_t i = 0; i < 1280; i++)
+        ask(LANE_WRITE, i, 8);
+    turn();
+    assert_int_equal(rig.n_sent, 1);
+    ask_and_turn(LANE_WRITE, 1);
+    pass(9);
+    ask_and_turn(LANE_WRITE, 2);
+    assert_int_equal(rig.n_sent, 1);
+    pass(1);
+    assert_int_equal(rig.sent[1].items, 2);
+    pass(WINDOW_MS);
+    metric_set(&rig.turn.figures.in_flight, 1); /* the askers have given up */
+    ask_and_turn(LANE_WRITE, 3);
+    assert_int_equal(rig.n_sent, 3);
+}
+
 static void test_a_timer_runs_only_while_an_answer_is_owed(void **state)
 {
     (void)state;
@@ -613,6 +633,7 @@ int main(void)
         IN_RIG(test_a_replica_whose_connection_ended_is_not_asked_for_what_any_may_say),
         IN_RIG(test_a_replica_that_owes_an_answer_is_not_asked_for_what_any_may_say),
         IN_RIG(test_a_few_commands_are_not_held_back),
+        IN_RIG(test_under_load_a_small_batch_waits_for_more),
         IN_RIG(test_a_timer_runs_only_while_an_answer_is_owed),
         IN_RIG(test_a_forgotten_batch_does_not_answer_its_successor),
         IN_RIG(test_only_the_asked_node_may_answer),
