@@ -72,8 +72,8 @@ static bool take_step(struct oneid_call *call, const struct step *s, msec_t now)
         r.gateway = t->gateway;
         r.release = bytes_of_str(oneid_version());
     }
-    struct exchange *x =
-        transport_start(t->transport, &r, s->delay_ms, call->deadline_ms - s->reserve_ms, now);
+    struct exchange *x = transport_start(t->transport, &r, s->routing, s->delay_ms,
+                                         call->deadline_ms - s->reserve_ms, now);
     if (!x)
         return false;
     x->owner = call;
@@ -145,6 +145,10 @@ static void on_answer(struct exchange *x, const struct response *answer)
 {
     struct oneid_call *call = x->owner;
     struct oneid_result *r = read_answer(x, answer);
+    if (x->routing.was_resent && r->code == ONEID_OK) {
+        r->was_resent = true;
+        r->has_lost_copy = x->routing.has_lost_copy || x->routing.n_open > 0;
+    }
     call->tag = x->tag;
     drop_step(call, x);
     if (call->then)

@@ -28,6 +28,7 @@ struct step {
     uint32_t delay_ms;              /* before the request is sent */
     uint32_t reserve_ms;            /* of the call's time, for later steps */
     bool needs_leader;              /* overrides the client's stale_ok */
+    struct routing routing;
 };
 
 struct sleeper;

@@ -2,6 +2,7 @@
 
 #include "client.h"
 
+#include <client/routes.h>
 #include <oneid/admin.h>
 #include <oneid/people.h>
 #include <oneid/v1/client.pb-c.h>
@@ -13,6 +14,24 @@
 enum { EVENT_ROOM = 4096 }; /* bytes; the arrays of most events fit */
 
 ASSERT_ENDS_WITH(struct oneid_event, keeps);
+
+static _Thread_local struct routing next_routing;
+
+struct oneid_client *client_route(struct oneid_client *c, uint8_t route)
+{
+    next_routing = (struct routing){.is_on = true, .route = route};
+    return c;
+}
+
+bool client_was_resent(const struct oneid_result *r)
+{
+    return r->was_resent;
+}
+
+bool client_has_lost_copy(const struct oneid_result *r)
+{
+    return r->has_lost_copy;
+}
 
 static const struct oneid_refusal *const *refused_of(struct builder *b, const struct response *r)
 {
@@ -163,6 +182,8 @@ struct oneid_call *event_send(struct oneid_client *c, enum request_type type,
     input_sized(&in, "event", e, SIZE_THROUGH(struct oneid_event, n_ignored), &event, sizeof event);
     struct event_message message = message_of(&in, &event);
     struct step s = {.request = {.type = type, .event = &message}, .type = &INGEST, .then = then};
+    s.routing = next_routing;
+    next_routing = (struct routing){0};
     if (request_is(type, REQUEST_IS_ADJUSTMENT) && message.ids && message.n_ids == 1) {
         s.request.id = message.ids[0];
         message.n_ids = 0;

@@ -205,6 +205,8 @@ void flight_end(struct flight *f, struct exchange *x)
     x->n_attempts = 0;
     free(x->why);
     x->why = NULL;
+    if (x->duplicate.len > 0)
+        buf_free(&x->duplicate);
     if (x->item.cap > ITEM_KEEP_BYTES)
         buf_free(&x->item);
     x->state = EXCHANGE_FREE;

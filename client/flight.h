@@ -32,6 +32,15 @@ struct attempt {
     uint32_t item; /* the request's position in that message */
 };
 
+/* The part of an exchange that has a route (client/routes.h). */
+struct routing {
+    bool is_on;
+    uint8_t route;
+    bool was_resent;
+    bool has_lost_copy; /* which may have counted */
+    uint16_t n_open;    /* copies whose answers may still come */
+};
+
 /* One request, from its first attempt to its final answer. */
 struct exchange {
     enum exchange_state state;
@@ -51,6 +60,8 @@ struct exchange {
     msec_t patience_ms; /* how long a live router may take for it */
     size_t router;      /* where it is queued, or was last sent */
     struct error *why;  /* the last retryable answer; NULL: none */
+    struct routing routing;
+    struct buf duplicate; /* an encoded answer that waits for those to the other copies */
     struct attempt attempts[ATTEMPTS_KEPT];
     size_t n_attempts;
     struct exchange *next, *prev; /* in a queue, or in the free list */

@@ -76,6 +76,7 @@ struct oneid_result {
     enum oneid_code code;
     uint32_t age_ms;
     bool is_partial;
+    bool was_resent, has_lost_copy; /* see client/routes.h */
     const char **notes;
     size_t n_notes;
     struct builder memory; /* of all that the result points to */

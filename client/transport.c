@@ -1,21 +1,12 @@
-#include "transport.h"
+#include "transport_internal.h"
 
-#include "steering.h"
-
-#include <base/rng.h>
-#include <net/endpoint.h>
-#include <net/security.h>
 #include <proto/envelope.h>
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 enum {
-    /* A batch goes out before the turn ends when it gets this big: its requests are still in the
-     * processor's cache then. */
-    BATCH_BYTES = 64 * 1024,
     BATCH_BYTES_LEAST = 512, /* fits into the smallest message_kb of a key */
     BATCH_ITEMS = 1024,
     TURN_ANSWERS = 8192,
@@ -29,42 +20,8 @@ enum {
     PATIENCE_DOUBLINGS_MS = 60000,
     FAR = 8,  /* answers between the prefetch of an exchange and its use */
     NEAR = 4, /* the same for its owner */
-    MESSAGE_MEMORY_MAX = 512 << 20,
     LOG_LINE_MAX = 384,
     STALE_MS = 10000 /* a connection that is silent this long is reopened */
-};
-
-struct router_link {
-    char *endpoint;
-    struct link *link;
-    struct send_queue queue;   /* leaves with the next flush */
-    msec_t heard_ms;           /* its last message; 0: none yet */
-    msec_t waiting_ms;         /* our first message since then; 0: none */
-    msec_t up_ms;              /* the start of its connection */
-    unsigned endings;          /* of its connections */
-    bool is_up;                /* as of the last turn */
-    enum link_trouble trouble; /* as last logged */
-};
-
-struct transport {
-    struct net *net;
-    struct router_link *routers;
-    struct waitable *waits; /* the routers' links */
-    size_t n_routers;
-    size_t active; /* gets new requests until it is silent */
-    int fd;        /* of the links' wait set */
-    uint32_t retry_ms;
-    size_t batch_bytes; /* BATCH_BYTES, or less after a router has refused a batch for its size */
-    struct flight flight;
-    struct steering steering;
-    struct arena message; /* for decoding one message */
-    struct rng rng;
-    msec_t wake_ms;  /* no exchange is due before this */
-    msec_t links_ms; /* the links' next timer, as of the last flush */
-    size_t answers;  /* of one router in this turn */
-    transport_cb on_answer;
-    oneid_log_cb log;
-    void *log_ctx;
 };
 
 static void report(const struct transport *c, enum oneid_log_level level, const char *event,
@@ -143,6 +100,16 @@ static void steer(struct transport *c, msec_t now)
     send_queue_push(&c->routers[to].queue, x);
     x->router = to;
     x->is_steered = true;
+}
+
+static size_t router_of_route(const struct transport *c, size_t route, msec_t now)
+{
+    if (route == 0 || route >= c->n_routers)
+        return c->active;
+    const struct router_link *r = &c->routers[route];
+    bool is_silent = r->waiting_ms >= r->up_ms && now - r->waiting_ms >= c->retry_ms;
+    bool is_shunned = now < c->steering.routers[route].shunned_until;
+    return r->is_up && !is_silent && !is_shunned ? route : c->active;
 }
 
 static void stop_steering(struct transport *c, struct exchange *x, msec_t now)
@@ -227,11 +194,21 @@ void transport_recall(struct transport *c, const struct exchange *x)
 
 /* --- sending --- */
 
+static void close_copy(struct exchange *x)
+{
+    if (x->routing.n_open > 0)
+        x->routing.n_open--;
+}
+
 /* Makes the requests that were sent to this router due again. */
-static void ask_again(struct transport *c, const struct router_link *r, msec_t now)
+static void ask_again(struct transport *c, const struct router_link *r, bool was_up, msec_t now)
 {
     for (struct exchange *x = c->flight.pool; x; x = x->next_in_pool) {
-        if (x->state == EXCHANGE_SENT && &c->routers[x->router] == r && x->retry_ms > now)
+        if (x->state != EXCHANGE_SENT || &c->routers[x->router] != r)
+            continue;
+        x->routing.has_lost_copy |= was_up;
+        close_copy(x);
+        if (x->retry_ms > now)
             x->retry_ms = now;
     }
     wake_at(c, now);
@@ -241,9 +218,9 @@ static void ask_again(struct transport *c, const struct router_link *r, msec_t n
 static void make_anew(struct transport *c, struct router_link *r, msec_t now)
 {
     link_reset(r->link);
+    ask_again(c, r, r->is_up, now);
     r->is_up = false;
     r->waiting_ms = 0;
-    ask_again(c, r, now);
 }
 
 static size_t gather_batch(const struct router_link *r, size_t most_bytes,
@@ -300,6 +277,7 @@ static bool flush_batch(struct transport *c, struct router_link *r, msec_t now)
         send_queue_remove(&r->queue, exchanges[i]);
         exchanges[i]->state = EXCHANGE_SENT;
         exchanges[i]->sent_ms = now;
+        exchanges[i]->routing.n_open++;
         exchanges[i]->retry_ms = now + exchanges[i]->patience_ms;
         wake_at(c, wake_of(exchanges[i]));
     }
@@ -356,8 +334,8 @@ static void enqueue_at(struct transport *c, struct exchange *x, size_t router)
     wake_at(c, x->deadline_ms);
 }
 
-struct exchange *transport_start(struct transport *c, struct request *r, uint32_t delay_ms,
-                                 msec_t deadline_ms, msec_t now)
+struct exchange *transport_start(struct transport *c, struct request *r, struct routing routing,
+                                 uint32_t delay_ms, msec_t deadline_ms, msec_t now)
 {
     struct exchange *x = flight_take(&c->flight);
     if (!x)
@@ -369,6 +347,7 @@ struct exchange *transport_start(struct transport *c, struct request *r, uint32_
                                       r->event->is_listed || r->event->spares_erased);
     x->is_of_the_past = r->event && event_tells_of_the_past(r->event);
     x->slot = steering_slot(&c->steering, r);
+    x->routing = routing;
     x->start_ms = now;
     x->deadline_ms = deadline_ms;
     x->patience_ms = (msec_t)c->retry_ms + r->wait_ms;
@@ -380,8 +359,8 @@ struct exchange *transport_start(struct transport *c, struct request *r, uint32_
         wake_at(c, wake_of(x));
         return x;
     }
-    enqueue_at(c, x, c->active);
-    if (c->routers[c->active].queue.bytes >= BATCH_BYTES)
+    enqueue_at(c, x, router_of_route(c, routing.route, now));
+    if (c->routers[x->router].queue.bytes >= BATCH_BYTES)
         transport_flush(c, now);
     return x;
 }
@@ -404,8 +383,24 @@ static void renew_deadline(struct transport *c, struct exchange *x, msec_t now)
     x->item = item;
 }
 
+/* Copies of a whole window would double the load of a cluster that is only slow. */
+static bool may_wait_longer(const struct transport *c, const struct exchange *x, msec_t now)
+{
+    const struct router_link *r = &c->routers[x->router];
+    return x->routing.is_on && x->routing.n_open > 0 && x->state == EXCHANGE_SENT && r->is_up &&
+           !x->routing.was_resent && now - r->heard_ms < c->retry_ms &&
+           now + c->retry_ms - x->start_ms <= (x->deadline_ms - x->start_ms) / 2;
+}
+
 static void send_again(struct transport *c, struct exchange *x, msec_t now)
 {
+    if (may_wait_longer(c, x, now)) {
+        x->retry_ms = c->routers[x->router].heard_ms + c->retry_ms;
+        return;
+    }
+    x->routing.was_resent = x->routing.is_on;
+    if (x->routing.route > 0 && (x->state == EXCHANGE_SENT || !x->why || x->why->code != ERR_BUSY))
+        steering_shun(&c->steering, x->router, now);
     stop_steering(c, x, now);
     if (has_met_silence(c, x))
         leave_router(c, x->router);
@@ -476,6 +471,48 @@ static bool ask_active_router(struct transport *c, struct exchange *x, const str
     return true;
 }
 
+static bool is_about_event(enum error_code code)
+{
+    return code == ERR_INVALID || code == ERR_ERASED || code == ERR_NOT_FOUND ||
+           code == ERR_SHORT || code == ERR_TOO_OLD;
+}
+
+/* A copy that is answered as a duplicate may have lost against another copy. False: the answer
+ * stands. */
+static bool defer_routed(struct transport *c, struct exchange *x, const struct response *r,
+                         msec_t now)
+{
+    struct router_link *from = &c->routers[x->router];
+    close_copy(x);
+    if (error_is_retryable(r->code)) {
+        x->routing.has_lost_copy |= r->code != ERR_BUSY;
+        return x->duplicate.len > 0;
+    }
+    if (r->code != ERR_OK)
+        return x->routing.route > 0 && x->router != c->active &&
+               !(from->has_accepted && is_about_event(r->code)) && ask_active_router(c, x, r, now);
+    from->has_accepted = true;
+    if (!r->duplicate || x->routing.n_open == 0)
+        return false;
+    if (x->duplicate.len == 0)
+        response_encode(r, &x->duplicate);
+    if (x->retry_ms > now + c->retry_ms)
+        x->retry_ms = now + c->retry_ms;
+    wake_at(c, x->retry_ms);
+    return true;
+}
+
+static void end_as_duplicate(struct transport *c, struct exchange *x)
+{
+    struct response *r;
+    size_t n;
+    arena_reset(&c->message);
+    if (response_decode(buf_bytes(&x->duplicate), 1, &c->message, &r, &n, NULL) == ERR_OK)
+        c->on_answer(x, r);
+    else
+        end_with_error(c, x, ERR_NOMEM, "out of memory");
+}
+
 static void take_answer(struct transport *c, struct exchange *x, const struct response *r,
                         msec_t now)
 {
@@ -495,6 +532,8 @@ static void take_answer(struct transport *c, struct exchange *x, const struct re
         r = &too_old;
     }
     c->answers++;
+    if (x->routing.is_on && defer_routed(c, x, r, now))
+        return;
     if (x->is_steered && ask_active_router(c, x, r, now))
         return;
     if (!error_is_retryable(r->code))
@@ -540,6 +579,7 @@ static bool split_batch(struct transport *c, uint64_t request_id, msec_t now)
     for (uint32_t i = 0; i < n; i++) {
         struct exchange *x = flight_item(&c->flight, request_id, i);
         if (x && x->state == EXCHANGE_SENT) {
+            close_copy(x);
             renew_deadline(c, x, now);
             enqueue_at(c, x, x->router);
         }
@@ -624,7 +664,7 @@ static void look_at_links(struct transport *c, msec_t now)
             continue;
         r->endings = endings;
         leave_router(c, i);
-        ask_again(c, r, now);
+        ask_again(c, r, true, now);
     }
 }
 
@@ -632,7 +672,9 @@ static void look_after(struct transport *c, struct exchange *x, msec_t now)
 {
     if (now >= x->deadline_ms)
         stop_steering(c, x, now);
-    if (now >= x->deadline_ms)
+    if (x->duplicate.len > 0 && now >= wake_of(x))
+        end_as_duplicate(c, x);
+    else if (now >= x->deadline_ms)
         end_late(c, x);
     else if (now >= x->retry_ms && x->state == EXCHANGE_DELAYED)
         enqueue_at(c, x, c->active);
@@ -676,108 +718,4 @@ msec_t transport_due_ms(const struct transport *c)
 bool transport_is_idle(const struct transport *c)
 {
     return c->flight.n == 0;
-}
-
-/* --- opening and closing --- */
-
-static enum error_code open_routers(struct transport *c, const struct oneid_options *o,
-                                    struct error *err)
-{
-    c->routers = calloc(o->n_routers, sizeof *c->routers);
-    c->waits = calloc(o->n_routers, sizeof *c->waits);
-    if (!c->routers || !c->waits || !steering_init(&c->steering, o->n_routers))
-        return error_set(err, ERR_NOMEM, "out of memory");
-    for (size_t i = 0; i < o->n_routers; i++) {
-        struct router_link *r = &c->routers[c->n_routers];
-        r->endpoint = strdup(o->routers[i]);
-        if (!r->endpoint)
-            return error_set(err, ERR_NOMEM, "out of memory");
-        c->n_routers++;
-        enum error_code rc = link_open(c->net, r->endpoint, &r->link, err);
-        if (rc != ERR_OK)
-            return rc;
-        c->waits[i].link = r->link;
-        c->fd = endpoint_fd(c->waits, i + 1);
-    }
-    return ERR_OK;
-}
-
-/* Every link goes to a router whose key is given. */
-static enum error_code secure(struct transport *c, const struct oneid_options *o, struct error *err)
-{
-    struct key_pair own;
-    if (!o->key_file)
-        return ERR_OK;
-    struct known_server *servers = calloc(o->n_routers, sizeof *servers);
-    if (!servers)
-        return error_set(err, ERR_NOMEM, "out of memory");
-    for (size_t i = 0; i < o->n_routers; i++) {
-        servers[i].endpoint = o->routers[i];
-        if (o->trust_file)
-            servers[i].name = o->server_keys[i];
-        else
-            servers[i].keys = o->server_keys[i];
-    }
-    struct security_options s = {
-        .own = &own, .allowed = o->trust_file, .servers = servers, .n_servers = o->n_routers};
-    enum error_code rc = key_pair_load(o->key_file, &own, err);
-    if (rc == ERR_OK)
-        rc = net_secure(c->net, &s, err);
-    key_pair_wipe(&own);
-    free(servers);
-    return rc == ERR_OK || rc == ERR_NOMEM ? rc : ERR_USAGE;
-}
-
-static enum error_code init(struct transport *c, const struct oneid_options *o, struct error *err)
-{
-    c->rng = rng_of_seed((uint64_t)clock_mono_us() ^ (uint64_t)getpid() << 32);
-    arena_init(&c->message, MESSAGE_MEMORY_MAX);
-    if (!flight_init(&c->flight, o->max_in_flight))
-        return error_set(err, ERR_NOMEM, "out of memory");
-    enum error_code rc = net_open(&c->net, err);
-    if (rc == ERR_OK)
-        rc = secure(c, o, err);
-    return rc == ERR_OK ? open_routers(c, o, err) : rc;
-}
-
-enum error_code transport_open(const struct oneid_options *o, transport_cb on_answer,
-                               struct transport **out, struct error *err)
-{
-    struct transport *c = malloc(sizeof *c);
-    if (!c)
-        return error_set(err, ERR_NOMEM, "out of memory");
-    *c = (struct transport){.retry_ms = o->retry_ms,
-                            .batch_bytes = BATCH_BYTES,
-                            .wake_ms = NEVER_MS,
-                            .on_answer = on_answer,
-                            .log = o->log,
-                            .log_ctx = o->log_ctx};
-    enum error_code rc = init(c, o, err);
-    if (rc == ERR_OK)
-        *out = c;
-    else
-        transport_close(c);
-    return rc;
-}
-
-void transport_close(struct transport *c)
-{
-    if (!c)
-        return;
-    for (size_t i = 0; i < c->n_routers; i++) {
-        link_close(c->routers[i].link);
-        free(c->routers[i].endpoint);
-    }
-    net_close(c->net);
-    flight_free(&c->flight);
-    steering_close(&c->steering);
-    arena_close(&c->message);
-    free(c->routers);
-    free(c->waits);
-    free(c);
-}
-
-bool transport_is_inherited(const struct transport *c)
-{
-    return link_is_inherited(c->routers[0].link);
 }

@@ -28,8 +28,8 @@ bool transport_is_inherited(const struct transport *c);
 
 /* Sets the deadline of `r`, encodes it, and queues it after `delay_ms`. A full batch leaves at
  * once. NULL: no memory. */
-struct exchange *transport_start(struct transport *c, struct request *r, uint32_t delay_ms,
-                                 msec_t deadline_ms, msec_t now);
+struct exchange *transport_start(struct transport *c, struct request *r, struct routing routing,
+                                 uint32_t delay_ms, msec_t deadline_ms, msec_t now);
 /* Asks the router, with the next flush, to stop its work. Best effort. */
 void transport_recall(struct transport *c, const struct exchange *x);
 /* Does no I/O. Later answers are ignored. */

@@ -5,9 +5,10 @@ oneid_layer(importer
             include/importer/balances.h include/importer/effects.h include/importer/messages.h
             include/importer/groups.h include/importer/lanes.h include/importer/parcel.h include/importer/sorter.h
             include/importer/reconcile.h include/importer/reconciliation.h include/importer/spellings.h
+            include/importer/window.h
     PARTS reconcile
     SOURCES effects.c feeder.c groups.c export_holds.c joiner.c lanes.c parcel.c pause.c preview.c scratch.c
-            sequel.c sorter.c table.c tally.c
+            sequel.c sorter.c table.c tally.c window.c
             balances.c opt_out.c preview_points.c change.c messages.c spellings.c
             reconcile/cells.c reconcile/meanings.c reconcile/orders.c reconcile/orders_judge.c reconcile/pass.c
             reconcile/expected.c reconcile/items.c

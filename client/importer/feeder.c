@@ -2,6 +2,7 @@
 
 #include "opt_out.h"
 
+#include <client/routes.h>
 #include <client/row_holds.h>
 #include <cluster/rules.h>
 #include <formats/imports.h>
@@ -11,17 +12,19 @@
 #include <stdlib.h>
 
 enum { END_DEADLINE_MS = 2000 }; /* after a failure, which has taken a deadline already */
+enum { NOVELTY_MAX = 64 };
 
 /* A line whose event has no answer yet. */
 struct pending {
     struct feeder *feeder;
     uint64_t line;
     void *tag;
-    size_t weight;
+    struct window_row row;
     decimal_t unrefunded;
     bool spares_erased, is_refund, lacks_key, is_bare;
-    uint32_t doubts; /* those that are counted, or do not apply */
-    struct buf text; /* kept for the rejects file until the answer arrives */
+    bool is_duplicate; /* of another line or import, not of its own copy */
+    uint32_t doubts;   /* those that are counted, or do not apply */
+    struct buf text;   /* kept for the rejects file until the answer arrives */
     uint64_t hold_id, hold_check, hold_revision; /* as in struct sequel_plan */
     struct sequel sequel;
     struct effects_row effects;
@@ -71,9 +74,10 @@ static void doubt_row(struct pending *p, const struct oneid_outcome *out)
     if (e && e->key.len > 0 && !e->differs && p->unrefunded > 0 &&
         e->amount_after < p->unrefunded - DECIMAL_ONE / 100)
         count_doubts(p, doubt_bit(DOUBT_KEPT_REFUND));
-    if (p->lacks_key && out->duplicate)
+    if (p->lacks_key && p->is_duplicate)
         count_doubts(p, doubt_bit(DOUBT_EQUAL_ROW));
-    else if (p->lacks_key && !p->is_bare && !(out->effect && out->effect->new_people > 0))
+    else if (p->lacks_key && !out->duplicate && !p->is_bare &&
+             !(out->effect && out->effect->new_people > 0))
         count_doubts(p, doubt_bit(DOUBT_NO_KEY));
 }
 
@@ -115,14 +119,31 @@ static bool is_refusal(enum oneid_code code)
            code == ONEID_ERR_NOT_FOUND;
 }
 
-static void settle(struct feeder *f, const struct pending *p, const struct oneid_result *r)
+/* After a lost answer, nobody knows whether the line had counted before. It is then counted like
+ * most of the recent lines. */
+static void count_line(struct feeder *f, struct pending *p, const struct oneid_result *r)
+{
+    p->is_duplicate = oneid_result_outcome(r)->duplicate;
+    if (p->is_duplicate && client_has_lost_copy(r)) {
+        f->uncertain++;
+        p->is_duplicate = f->novelty <= 0;
+        p->sequel.counts &= p->is_duplicate;
+    } else if (p->is_duplicate) {
+        f->novelty -= f->novelty > -NOVELTY_MAX;
+    } else {
+        f->novelty += f->novelty < NOVELTY_MAX;
+    }
+    f->accepted += !p->is_duplicate;
+    f->duplicates += p->is_duplicate;
+}
+
+static void settle(struct feeder *f, struct pending *p, const struct oneid_result *r)
 {
     const struct oneid_outcome *out = oneid_result_outcome(r);
     enum oneid_code code = oneid_result_code(r);
     if (out && code == ONEID_OK) {
-        f->accepted += !out->duplicate;
-        f->duplicates += out->duplicate;
-        f->ignored += out->duplicate ? 0 : out->ignored;
+        count_line(f, p, r);
+        f->ignored += p->is_duplicate ? 0 : out->ignored;
         f->refused_links +=
             out->duplicate ? 0 : out->n_refused; /* a duplicate of a refused event */
     } else if (out && code == ONEID_ERR_SHORT) {
@@ -154,7 +175,7 @@ static void release(struct pending *p)
     p->next = f->free_pending;
     f->free_pending = p;
     f->n_pending--;
-    f->pending_weight -= p->weight;
+    window_leave(&f->window, &p->row);
     if (p->tag)
         f->plan.on_settled(f->plan.ctx, p->tag);
     if (f->plan.on_room)
@@ -196,6 +217,7 @@ static void erase_held(struct pending *p)
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct pending *p = ctx;
+    window_hear(&p->feeder->window, &p->row, client_was_resent(r), clock_mono_ms());
     if (p->spares_erased && oneid_result_code(r) == ONEID_ERR_ERASED)
         effects_tally_line(&p->feeder->erased, p->line);
     else
@@ -261,22 +283,18 @@ static struct oneid_client *sender_of(const struct feeder *f)
 
 static struct oneid_client *writer_of(void *pending)
 {
-    return sender_of(((const struct pending *)pending)->feeder);
+    const struct pending *p = pending;
+    return client_route(sender_of(p->feeder), p->row.route);
 }
 
-/* Each identity may cause a merge: a thousand events with 64 each would miss their deadline. So
- * would a thousand orders with many lines. */
 bool feeder_has_room(const struct feeder *f)
 {
-    return f->free_pending && f->pending_weight <= 4 * f->plan.in_flight && !f->import.is_waiting;
+    return window_has_room(&f->window) && !f->import.is_waiting;
 }
 
-static void occupy(struct feeder *f, struct pending *p, const struct oneid_event *e)
+bool feeder_may_send(const struct feeder *f, const struct oneid_event *e)
 {
-    f->free_pending = p->next;
-    f->n_pending++;
-    p->weight = e->n_ids + e->n_lines / 2;
-    f->pending_weight += p->weight;
+    return !f->import.is_waiting && window_admits(&f->window, e);
 }
 
 static bool send_opt_out(struct feeder *f, struct pending *p, const struct oneid_event *e)
@@ -439,17 +457,24 @@ enum error_code feeder_check_rules(const struct feeder_plan *plan, uint32_t rule
 
 bool feeder_send_parcel(struct feeder *f, uint64_t line, const struct parcel *parcel, void *tag)
 {
+    if (!f->free_pending)
+        f->free_pending = &f->pool[f->n_pooled++];
     struct pending *p = f->free_pending;
     bool is_first = f->plan.file && !f->import.has_begun;
+    p->feeder = f;
     p->line = line;
     p->tag = tag;
-    if (is_first ? !begin(f, line) : !send_event(f, p, parcel))
+    window_enter(&f->window, &p->row, &parcel->event, clock_mono_ms());
+    if (is_first ? !begin(f, line) : !send_event(f, p, parcel)) {
+        window_leave(&f->window, &p->row);
         return false;
+    }
     if (is_first) {
         f->import.first = p;
         parcel_pack(parcel, &f->import.packed);
     }
-    occupy(f, p, &parcel->event);
+    f->free_pending = p->next;
+    f->n_pending++;
     return true;
 }
 
@@ -496,18 +521,15 @@ bool feeder_open(struct feeder *f, const struct feeder_plan *plan)
                                   .on_doubts = on_doubts,
                                   .adds_balances = plan->adds_balances};
     feeder_know_rules(f, plan->rules);
-    f->pool = calloc(plan->in_flight, sizeof *f->pool);
-    for (size_t i = plan->in_flight; f->pool && i-- > 0;) {
-        f->pool[i].feeder = f;
-        f->pool[i].next = f->free_pending;
-        f->free_pending = &f->pool[i];
-    }
+    if (window_open(&f->window,
+                    (struct window_plan){plan->in_flight, plan->n_routers, plan->deadline_ms}))
+        f->pool = calloc(f->window.most, sizeof *f->pool);
     return f->pool != NULL;
 }
 
 void feeder_close(struct feeder *f)
 {
-    for (size_t i = 0; f->pool && i < f->plan.in_flight; i++) {
+    for (size_t i = 0; i < f->n_pooled; i++) {
         buf_free(&f->pool[i].text);
         sequel_close(&f->pool[i].sequel);
         effects_row_close(&f->pool[i].effects);
@@ -516,6 +538,7 @@ void feeder_close(struct feeder *f)
     balances_close(&f->balances);
     buf_free(&f->import.packed);
     arena_close(&f->import.arena);
+    window_close(&f->window);
     free(f->pool);
     *f = (struct feeder){0};
 }
@@ -567,6 +590,8 @@ void feeder_emit_counts(struct emit *e, const struct feeder *f, struct feeder_su
     balances_emit(e, &f->balances, f->plan.emit_line, f->plan.ctx);
     if (f->plan.is_backfill)
         emit_bool(e, "backfill", true);
+    if (f->uncertain > 0)
+        emit_unsigned(e, "uncertain", f->uncertain);
     if (f->opt_outs > 0)
         emit_unsigned(e, "opt_outs", f->opt_outs);
     effects_emit_doubts(e, f->doubts, f->plan.emit_line, f->plan.ctx);

@@ -50,9 +50,9 @@ static uint64_t first_place(struct bytes rows)
 static bool may_send(const struct lanes *l, const struct lane *lane)
 {
     const struct lanes_ticket *oldest = TAILQ_FIRST(&lane->flying);
-    return lane->rows.len > 0 &&
-           (!oldest || (lane->n_taken >= LANES_SINGLE_ROWS &&
-                        first_place(lane->rows) - oldest->place < l->in_flight));
+    const size_t reach = l->in_flight < LANES_REACH ? l->in_flight : LANES_REACH;
+    return lane->rows.len > 0 && (!oldest || (lane->n_taken >= LANES_SINGLE_ROWS &&
+                                              first_place(lane->rows) - oldest->place < reach));
 }
 
 static void queue_lane(struct lanes *l, struct lane *lane)

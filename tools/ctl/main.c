@@ -394,7 +394,7 @@ static const struct command COMMANDS[] = {
      "  --yes              do not ask for confirmation; it passes no stop\n"
      "  --rejects FILE     write refused lines there with line number and reason, and do not fail\n"
      "                     on them (the file holds personal data: mode 0600)\n"
-     "  --in-flight N      maximum events in flight (default: 1024)\n",
+     "  --in-flight N      maximum events in flight (default: adapts to the cluster)\n",
      run_import},
     {"imports", "", 0, TAKES_ROUTER, "List the imports, and until when each can be undone", NULL,
      run_imports},

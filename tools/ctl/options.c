@@ -254,8 +254,7 @@ static void make_sort_a_flag(struct argument_row *rows)
 enum error_code options_parse(int argc, char **argv, const struct command *commands,
                               struct options *out, struct error *err)
 {
-    *out = (struct options){
-        .config = "cluster.yml", .deadline_ms = DEADLINE_MS, .in_flight = IN_FLIGHT};
+    *out = (struct options){.config = "cluster.yml", .deadline_ms = DEADLINE_MS};
     struct arguments a;
     struct argument_row rows[sizeof ROWS / sizeof *ROWS];
     const struct argument_table table = {OPTIONS.syntax, rows, OPTIONS.n_rows};
@@ -271,5 +270,7 @@ enum error_code options_parse(int argc, char **argv, const struct command *comma
             out->command->takes & TAKES_TABLE)
             make_sort_a_flag(rows);
     }
+    if (out->in_flight == 0 && !(out->command && out->command->takes & TAKES_TABLE))
+        out->in_flight = IN_FLIGHT; /* an import's window adapts */
     return check(&a, out, err);
 }

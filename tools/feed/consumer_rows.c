@@ -7,7 +7,6 @@
 #include <inttypes.h>
 
 enum {
-    IN_FLIGHT = 1024,
     REJECTS_IN_FLIGHT = 256,
     /* With all bytes escaped, a reject still fits Kafka's usual limit of 1 MB. */
     REJECT_TEXT_MAX = 128 * 1024,
@@ -254,7 +253,7 @@ bool consumer_send_row(struct consumer *c, struct offsets_entry *e)
     if (!c->has_row)
         return true;
     bool must_follow = c->awaits_release || (c->row.event.n_spends > 0 && !c->row.event.is_paid);
-    if (!feeder_has_room(&c->feeder) || (must_follow && c->feeder.n_pending > 0))
+    if (!feeder_may_send(&c->feeder, &c->row.event) || (must_follow && c->feeder.n_pending > 0))
         return false;
     c->awaits_release = c->row.releases;
     const struct parcel parcel = {.event = c->row.event, .sequel = c->row.sequel};
@@ -327,7 +326,8 @@ enum error_code consumer_open_rejects(struct consumer *c, struct error *err)
 enum error_code consumer_open_rows(struct consumer *c, struct error *err)
 {
     const struct feeder_plan plan = {.client = c->process->client,
-                                     .in_flight = IN_FLIGHT,
+                                     .n_routers = c->process->config->n_routers,
+                                     .deadline_ms = c->process->config->deadline_ms,
                                      .ctx = c,
                                      .refuse = refuse,
                                      .withhold = withhold,

@@ -1,6 +1,7 @@
 #include "process.h"
 
 #include <base/notify.h>
+#include <importer/window.h>
 #include <metrics/http.h>
 
 #include <assert.h>
@@ -13,6 +14,7 @@
 #include <unistd.h>
 
 enum { TURN_MS = 100, PAGE_EVERY_MS = 250, DRAIN_MS = 6000 };
+enum { OTHER_CALLS = 3072 }; /* in flight beside the rows */
 
 struct running {
     const struct job *job;
@@ -128,6 +130,7 @@ enum error_code process_open_client(struct process *p, struct error *err)
                               .routers = routers,
                               .n_routers = c->n_routers,
                               .deadline_ms = c->deadline_ms,
+                              .max_in_flight = WINDOW_MOST + OTHER_CALLS,
                               .log = on_client_log,
                               .log_ctx = p->log};
     for (size_t i = 0; i < c->n_routers; i++) {

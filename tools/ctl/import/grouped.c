@@ -130,6 +130,14 @@ static void tell_largest(const struct sorter *s)
                  100 * (double)largest / (double)s->sorted.len);
 }
 
+/* False: the import has failed. */
+static bool await_turn(struct feeder *f, const struct oneid_event *e)
+{
+    while (!f->failure && !feeder_may_send(f, e))
+        (void)oneid_poll(f->plan.client, -1);
+    return !f->failure;
+}
+
 static void send_ready(struct grouped *g)
 {
     struct feeder *f = g->feeder;
@@ -140,6 +148,8 @@ static void send_ready(struct grouped *g)
         arena_reset(&g->arena);
         if (!parcel_unpack(row.data, &g->arena, &p))
             feeder_fail(f, row.place, ONEID_ERR_NOMEM, "");
+        else if (!await_turn(f, &p.event))
+            feeder_fail(f, row.place, f->failure, "");
         else if (!feeder_send_parcel(f, row.place, &p, ticket))
             lanes_settle(&g->lanes, ticket);
     }
@@ -150,7 +160,7 @@ static enum error_code sort(struct grouped *g, struct error *err)
     struct sorter *s = &g->sorter;
     if (sorter_sort(s, err) != ERR_OK)
         return err->code;
-    if (!lanes_open(&g->lanes, s->sorted, s->groups.weights, g->feeder->plan.in_flight))
+    if (!lanes_open(&g->lanes, s->sorted, s->groups.weights, g->feeder->window.most))
         return error_set(err, ERR_NOMEM, "out of memory");
     g->first_place = 0;
     wait_for_stamps(g);

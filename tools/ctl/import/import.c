@@ -143,15 +143,11 @@ static void show_progress(struct import *m)
                     count_events(m) - m->came_before);
 }
 
-/* Room for a good part of what may be in flight, so that batches stay large. False: the import has
- * failed. */
-static bool make_room(struct import *m)
+/* For the event; NULL: for another request. False: the import has failed. */
+static bool make_room(struct import *m, const struct oneid_event *e)
 {
     const struct feeder *s = &m->feeder;
-    size_t enough = m->options->in_flight - m->options->in_flight / 4;
-    bool is_full = !feeder_has_room(s);
-    while (is_full && (s->n_pending >= enough || !feeder_has_room(s)) && s->n_pending > 0 &&
-           !s->failure) {
+    while (!s->failure && !(e ? feeder_may_send(s, e) : feeder_has_room(s))) {
         (void)oneid_poll(m->session.client, -1);
         show_progress(m);
     }
@@ -180,7 +176,7 @@ static void take_parcel(struct import *m, struct parcel *p)
         if (grouped_is_full(&m->grouped))
             grouped_send(&m->grouped, &m->progress);
         show_progress(m);
-    } else if (make_room(m)) {
+    } else if (make_room(m, &p->event)) {
         (void)feeder_send_parcel(&m->feeder, place_of(m, m->line), p, NULL);
     }
 }
@@ -203,7 +199,7 @@ static void take_line(struct import *m, struct bytes text)
     struct complaint c;
     const struct oneid_event *e = event_line_read(m->reader, text, &c);
     if (!e && segment_is_call(text)) {
-        (void)make_room(m); /* for the request of the schema */
+        (void)make_room(m, NULL); /* for the request of the schema */
         e = import_calls_read(&m->calls, &m->session, text, &c);
     }
     if (e)
@@ -465,6 +461,10 @@ static void print_summary(const struct import *m, bool is_complete)
                  s->sent, s->accepted, s->duplicates, s->rejected,
                  s->refused_links + s->sequels.refused, s->ignored + s->sequels.ignored,
                  (double)m->busy_ms / 1000, feeder_rate(s, m->busy_ms));
+    if (s->uncertain > 0)
+        complain("note: %" PRIu64 " answer%s got lost. Each event counts once, but 'accepted' and "
+                                  "'duplicates' may be off by as many",
+                 s->uncertain, plural(s->uncertain));
     if (s->further_rows > 0)
         (void)printf("rows: %" PRIu64 "; the line above counts orders, not rows\n", s->rows);
     table_setup_summarize(&m->setup, s->erased.rows > 0);
@@ -592,9 +592,15 @@ static int import_open(struct import *m)
     m->input.wait = wait_for_input;
     m->input.ctx = m;
     m->name = undo_name_files(m->options);
-    int status = session_open(&m->session, m->options);
+    struct options o = *m->options;
+    o.in_flight = o.in_flight ? o.in_flight : WINDOW_MOST;
+    int status = session_open(&m->session, &o);
+    const struct cluster_config *config = m->session.config;
     struct feeder_plan plan = {.client = m->session.client,
                                .in_flight = m->options->in_flight,
+                               .n_routers =
+                                   o.n_routers || !config ? o.n_routers : config->n_routers,
+                               .deadline_ms = o.deadline_ms,
                                .keeps_texts = m->options->rejects != NULL,
                                .wants_effects = m->is_table || m->options->json || m->options->paid,
                                .emit_line = emit_place,

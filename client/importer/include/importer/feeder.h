@@ -9,14 +9,17 @@
 #include <importer/effects.h>
 #include <importer/parcel.h>
 #include <importer/table.h>
+#include <importer/window.h>
 #include <proto/doubt.h>
 
 struct feeder_plan {
     struct oneid_client *client; /* without restrictions */
-    size_t in_flight;
-    bool keeps_texts;   /* for `refuse` */
-    bool wants_effects; /* only for an owner who may read people's data */
-    bool may_not_read;  /* the owner is not told the doubts of shards */
+    size_t in_flight;            /* 0: it adapts, and the client has WINDOW_MOST places */
+    size_t n_routers;            /* of the client, if the owner asks feeder_may_send; else 0 */
+    uint32_t deadline_ms;        /* of the client */
+    bool keeps_texts;            /* for `refuse` */
+    bool wants_effects;          /* only for an owner who may read people's data */
+    bool may_not_read;           /* the owner is not told the doubts of shards */
     void *ctx;
     /* `text` is the line; empty if it must not be stored. */
     void (*refuse)(void *ctx, uint64_t line, const struct complaint *c, struct bytes text);
@@ -60,8 +63,11 @@ struct feeder_import {
 struct feeder {
     struct feeder_plan plan;
     struct pending *pool, *free_pending;
-    size_t n_pending, pending_weight;
+    size_t n_pending, n_pooled;
+    struct window window;
     uint64_t sent, accepted, duplicates, rejected, refused_links, ignored, left_out;
+    uint64_t uncertain;             /* accepted lines or duplicates, of which an answer was lost */
+    int novelty;                    /* above 0: most of the recent lines were new */
     uint64_t short_spends;          /* among the rejected lines */
     struct effects_tally erased;    /* rows of a list that are left out, and not rejected */
     struct effects_tally unmatched; /* refunds that found no order that counts */
@@ -96,6 +102,8 @@ bool feeder_begin_import(struct feeder *f);
 void feeder_end_import(struct feeder *f, bool is_complete);
 
 bool feeder_has_room(const struct feeder *f);
+/* There is room, and the event need not wait for earlier ones, or for a larger batch. */
+bool feeder_may_send(const struct feeder *f, const struct oneid_event *e);
 /* These two need room. */
 void feeder_send_row(struct feeder *f, const struct csv_row *row, const struct table_event *e);
 /* False: the line is refused or has failed already, and `on_settled` is not called. */

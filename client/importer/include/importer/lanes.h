@@ -2,8 +2,9 @@
  *
  * Many groups are under way at once, each in a lane. A row waits until the earlier rows of its
  * group are settled, so they neither race nor overtake each other. A shared key would make that
- * slow. So after LANES_SINGLE_ROWS, a row only waits for rows that lie `in_flight` places or more
- * before it. An import without groups has the nearer ones in flight together, too. */
+ * slow. So after LANES_SINGLE_ROWS, a row only waits for rows that lie `in_flight` or LANES_REACH
+ * places or more before it. An import without groups has the nearer ones in flight together, too.
+ */
 #ifndef IMPORTER_LANES_H
 #define IMPORTER_LANES_H
 
@@ -11,7 +12,7 @@
 
 #include <sys/queue.h>
 
-enum { LANES_SINGLE_ROWS = 1000 };
+enum { LANES_SINGLE_ROWS = 1000, LANES_REACH = 1024 };
 
 /* A row in flight. */
 struct lanes_ticket;
