@@ -29,6 +29,8 @@ SENT = []  # generated message ids come from the address of a list, so no later 
 SECURE = os.environ.get("ONEID_TEST_SECURITY") == "keys"
 # The transport of all clusters: libzmq, builtin, or mixed (builtin for the processes with even ids).
 TRANSPORT = os.environ.get("ONEID_TEST_TRANSPORT", "libzmq")
+# More keys for all routers with their own process, such as "client_transport: libzmq".
+ROUTER_OPTIONS = os.environ.get("ONEID_TEST_ROUTER_OPTIONS", "")
 
 IDENTITIES = """identities:
   - {name: member, limit: 1}
@@ -142,7 +144,7 @@ class Cluster:
     def __init__(self, nodes=3, shards=6, routers=1, schema=SCHEMA, limits="", folder=None, name="test", replicas=1,
                  metrics=False, host_of=lambda key: "127.0.0.1", secure=SECURE, timezone="Asia/Shanghai",
                  gateways=0, gateway_options="", gateway_role="admin", sources=None, sections="", transport=TRANSPORT,
-                 inside=False):
+                 inside=False, router_options=ROUTER_OPTIONS):
         """`gateway_options`: more keys for each gateway, such as "limits: {body_kb: 1}". `sections`: more
         of the cluster file. `inside`: router N runs inside node N, if there is one."""
         self.inside = range(1, min(nodes, routers) + 1) if inside else ()
@@ -174,6 +176,7 @@ class Cluster:
         with open(self.file, "w", encoding="utf-8") as f:
             f.write("\n".join(lines))
         self.transports = {k: "builtin" for k in keys if transport == "builtin" or transport == "mixed" and k[-1] in "02468"}
+        self.router_options = router_options
         self.processes = {}
         self.logs = {}
         self.is_damaged = False  # set by the test: nodes may restart on their own
@@ -210,12 +213,18 @@ class Cluster:
         self.logs[key] = log
 
     def file_of(self, key):
-        """The cluster file, or a copy of it if the process has a transport of its own."""
-        if key not in self.transports:
+        """The cluster file, or a copy of it if the process has a transport or options of its own."""
+        has_options = self.router_options and key.startswith("router-")
+        if key not in self.transports and not has_options:
             return self.file
         path = os.path.join(self.folder, f"{key}.yml")
         with open(self.file, encoding="utf-8") as shared, open(path, "w", encoding="utf-8") as own:
-            own.write(f"{shared.read()}\ntransport: {self.transports[key]}\n")
+            text = shared.read()
+            if has_options:
+                listen = f'listen: "{self.router_ends[int(key.partition("-")[2]) - 1]}"'
+                assert listen in text, f"the cluster file lacks {listen}"
+                text = text.replace(listen, f"{listen}, {self.router_options}")
+            own.write(f"{text}\ntransport: {self.transports[key]}\n" if key in self.transports else text)
         return path
 
     def start_node(self, i):
