@@ -5,6 +5,7 @@ option(ONEID_PROGRAMS "build the servers and tools, not only liboneid" ${PROJECT
 option(ONEID_WERROR "treat warnings as errors" OFF)
 option(ONEID_COVERAGE "instrument for coverage" OFF)
 option(ONEID_LTO "optimise the programs over all files at link time (gcc)" OFF)
+option(ONEID_STATIC_RAFT "link libraft.a, as the Debian packages do" OFF)
 option(ONEID_FUZZ "build the libFuzzer targets (clang)" OFF)
 option(ONEID_WITNESS "let the programs report their crashes to the tests" OFF)
 set(ONEID_SANITIZE "" CACHE STRING "sanitizers, as for -fsanitize=")

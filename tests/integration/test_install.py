@@ -165,14 +165,18 @@ class PackagesLongTest(FolderTest):
         self.assertEqual(errors, ["no-copyright-file"] * len(packages))
 
         depends = {name: run("dpkg-deb", "--field", path, "Depends") for name, path in packages.items()}
-        for need in "libraft0 (>= 0.22.1", "libzmq5 (>= 4.3.4", "tzdata", "oneid-tools (= ":
+        for need in "libzmq5 (>= 4.3.4", "tzdata", "oneid-tools (= ":
             self.assertIn(need, depends["oneid-servers"])
+        self.assertNotRegex(depends["oneid-servers"], "libraft|libuv")
+        self.assertIn("raft (= 0.22.1", run("dpkg-deb", "--field", packages["oneid-servers"], "Built-Using"))
         self.assertNotRegex(depends["liboneid0.2"] + depends["oneid-tools"], "zmq|raft|lmdb")
         self.assertEqual([name for name in depends if "librdkafka" in depends[name]], ["oneid-feed"])
 
         root = self.folder / "root"
         for path in packages.values():
             run("dpkg-deb", "--extract", path, root)
+        self.assertCountEqual(os.listdir(root / "usr/share/oneid/licences/libraft"),
+                              ["NOTICE", "copyright", "LGPL-3", "GPL-3"])
         # dpkg never deletes a folder that no package has.
         self.assertFalse((root / "var").exists() or (root / "etc/oneid").exists())
         for name in *SERVERS, "oneid-feed":
