@@ -163,7 +163,8 @@ static void end_late(struct transport *c, struct exchange *x)
             text, sizeof text, "%s %s", c->routers[x->router].endpoint,
             trouble == LINK_KEY_REFUSED
                 ? "does not allow this client's key"
-                : "has another key than expected, speaks plain text, or does not accept our key");
+                : "has another key than expected, speaks plain text, or does not accept our key "
+                  "or address (client_network)");
         end_with_error(c, x, ERR_DENIED, text);
         return;
     }
