@@ -187,8 +187,13 @@ const char *config_read_metrics(struct config_node n)
 static const struct config_key NODE_KEYS[] = {
     {"id", true},         {"listen", true},  {"metrics", false}, {"bind", false},
     {"memory_mb", false}, {"weight", false}, {"zone", false}};
-static const struct config_key ROUTER_KEYS[] = {
-    {"id", true}, {"listen", true}, {"metrics", false}, {"bind", false}, {"node", false}};
+static const struct config_key ROUTER_KEYS[] = {{"id", true},
+                                                {"listen", true},
+                                                {"metrics", false},
+                                                {"bind", false},
+                                                {"node", false},
+                                                {"client_transport", false},
+                                                {"client_network", false}};
 
 static const char *read_zone(struct config_node n)
 {
@@ -269,6 +274,7 @@ void config_read_routers(struct config_node n, struct cluster_config *c)
                                             config_read_metrics(config_get(item, "metrics"))};
         router.bind = read_bind(config_get(item, "bind"), router.listen, c);
         router.node = read_node_of_router(config_get(item, "node"), c);
+        config_read_client_port(item, &router);
         for (size_t j = 0; j < c->n_routers; j++) {
             if (router.id != 0 && c->routers[j].id == router.id)
                 config_fail(id, "expected another id, router %u is there already", router.id);

@@ -31,6 +31,8 @@ void config_read_transport(struct config_node n, struct cluster_config *c);
 /* A list of subnets, in the document; NULL: there is none. */
 struct subnet *config_read_subnets(struct config_node n, size_t *n_out);
 void config_read_cluster_network(struct config_node n, struct cluster_config *c);
+/* `item`: the router, whose other keys have been read. */
+void config_read_client_port(struct config_node item, struct cluster_router *router);
 /* As "tcp://host:port", by default with the port of `listen`. NULL if absent or invalid. */
 const char *config_read_bind(struct config_node n, const char *listen);
 /* An "address:port"; a bare port means loopback. "" if absent or invalid. */

@@ -1,4 +1,4 @@
-/* The keys `transport`, `bind` and `cluster_network`. */
+/* The keys `transport`, `bind`, `cluster_network`, `client_transport` and `client_network`. */
 #include "config_internal.h"
 
 #include <cluster/listen.h>
@@ -8,11 +8,16 @@
 
 enum { TEXT_MAX = 64 };
 
-void config_read_transport(struct config_node n, struct cluster_config *c)
+static enum cluster_transport read_transport(struct config_node n, enum cluster_transport fallback)
 {
     static const char *const WORDS[] = {
         [TRANSPORT_LIBZMQ] = "libzmq", [TRANSPORT_BUILTIN] = "builtin"};
-    c->transport = (enum cluster_transport)config_choice(n, WORDS, 2, TRANSPORT_LIBZMQ);
+    return (enum cluster_transport)config_choice(n, WORDS, 2, fallback);
+}
+
+void config_read_transport(struct config_node n, struct cluster_config *c)
+{
+    c->transport = read_transport(n, TRANSPORT_LIBZMQ);
 }
 
 const char *config_read_bind(struct config_node n, const char *listen)
@@ -75,4 +80,22 @@ void config_read_cluster_network(struct config_node n, struct cluster_config *c)
     c->subnets = config_read_subnets(n, &c->n_subnets);
     for (size_t i = 0; c->subnets && i < c->n_nodes && config_doc_ok(n.doc); i++)
         check_node(n, c, &c->nodes[i]);
+}
+
+void config_read_client_port(struct config_node item, struct cluster_router *router)
+{
+    struct config_node transport = config_get(item, "client_transport");
+    struct config_node network = config_get(item, "client_network");
+    const char *bound = router->bind ? router->bind : router->listen;
+    router->is_on_libzmq = read_transport(transport, TRANSPORT_BUILTIN) == TRANSPORT_LIBZMQ;
+    router->subnets = config_read_subnets(network, &router->n_subnets);
+    if (!router->is_on_libzmq || !config_doc_ok(item.doc))
+        return;
+    if (router->node)
+        config_fail(transport, "expected builtin inside a node: with libzmq, a client could fill "
+                               "the node's memory; or remove the router's key `node`");
+    else if (!config_exists(network) && !listen_is_loopback(bound))
+        config_fail(transport,
+                    "libzmq beyond loopback needs client_network: list the subnets of all "
+                    "gateways, feeds, tools and other clients, such as [10.0.0.0/24]");
 }

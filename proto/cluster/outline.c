@@ -15,7 +15,7 @@ static const struct {
          "sources timezone strict unreadable earliest currency "},
     {"/security", " keys allowed "},
     {"/nodes", " id listen bind metrics memory_mb zone weight "},
-    {"/routers", " id listen bind metrics node "},
+    {"/routers", " id listen bind metrics node client_transport client_network "},
     {"/gateways",
      " id listen bind metrics allow_plain_http access_log identities_in_urls console "},
     {"/gateways/console", " proxies roles user_header "},

@@ -87,12 +87,17 @@ struct server_ops {
     bool (*take_closed)(struct server *s, struct peer *closed);
     bool (*send)(struct server *s, const struct peer *to, struct bytes message);
     void (*close)(struct server *s);
+    void (*pause)(struct server *s, uint32_t key, const struct peer *peer, bool is_paused);
+    bool (*is_congested)(const struct server *s, uint32_t key, const struct peer *peer);
 };
 
 void server_init(struct server *s, const struct server_ops *ops, struct net *n, size_t max_message);
 /* Checks the key of a message, because the list may have changed since the handshake. True: it is
  * the sender now. False: the peer has been sent ERR_DENIED. */
 bool server_admit(struct server *s, const struct peer *from, uint32_t key, struct bytes message);
+/* Answers the whole message with an error, and counts it as dropped. */
+void server_refuse(struct server *s, const struct peer *from, struct bytes request,
+                   enum error_code code, const char *text);
 /* May this key still be connected? */
 bool server_allows(const struct server *s, uint32_t key);
 /* "tcp://ADDRESS:PORT" */

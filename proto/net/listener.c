@@ -291,7 +291,7 @@ static bool is_reserved(int fd)
 /* Takes the socket. */
 static void add_stranger(struct listener *s, int fd, struct ip address, msec_t now)
 {
-    bool is_welcome = !is_reserved(fd) && (s->is_bounded || net_accepts(s->server.net, address));
+    bool is_welcome = !is_reserved(fd) && net_accepts(s->server.net, address);
     struct client *c = is_welcome ? malloc(sizeof *c) : NULL;
     if (!c) {
         (void)close(fd);
@@ -428,7 +428,7 @@ static struct account *find_account(const struct listener *s, uint32_t key, cons
     return c ? c->account : NULL;
 }
 
-void server_pause(struct server *server, uint32_t key, const struct peer *peer, bool is_paused)
+static void pause_key(struct server *server, uint32_t key, const struct peer *peer, bool is_paused)
 {
     struct listener *s = (struct listener *)server;
     struct account *a = find_account(s, key, peer);
@@ -438,7 +438,7 @@ void server_pause(struct server *server, uint32_t key, const struct peer *peer, 
         s->unpark_ms = 0;
 }
 
-bool server_is_congested(const struct server *server, uint32_t key, const struct peer *peer)
+static bool is_congested(const struct server *server, uint32_t key, const struct peer *peer)
 {
     const struct account *a = find_account((const struct listener *)server, key, peer);
     return a && account_is_congested(a);
@@ -642,7 +642,8 @@ static void close_listener(struct server *server)
     free(s);
 }
 
-static const struct server_ops SERVER_OPS = {receive, take_closed, send_message, close_listener};
+static const struct server_ops SERVER_OPS = {receive,        take_closed, send_message,
+                                             close_listener, pause_key,   is_congested};
 
 struct server *listener_open(struct net *n, struct ip_port at, size_t max_message)
 {

@@ -2,7 +2,7 @@
 #ifndef PROTO_NET_NET_H
 #define PROTO_NET_NET_H
 
-#include <net/endpoint.h>
+#include "carrier.h"
 
 #include <pthread.h>
 
@@ -12,7 +12,8 @@ struct net {
     struct security *security; /* NULL: plain text */
     const struct carrier *carrier;
     void *carrier_state;
-    const struct subnet *subnets; /* of the peers of unbounded servers */
+    listen_cb listen_bounded;     /* NULL: our own carrier */
+    const struct subnet *subnets; /* of the peers of its servers */
     size_t n_subnets;             /* 0: any address */
     _Atomic uint64_t last_peer;   /* the highest connection id so far */
 };

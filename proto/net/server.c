@@ -60,7 +60,8 @@ enum error_code server_open(struct net *n, const char *endpoint, int64_t max_mes
 enum error_code server_open_bounded(struct net *n, const char *endpoint, int64_t max_message,
                                     struct server **out, struct error *err)
 {
-    return open_server(n, listener_open_bounded, endpoint, max_message, out, err);
+    return open_server(n, n->listen_bounded ? n->listen_bounded : listener_open_bounded, endpoint,
+                       max_message, out, err);
 }
 
 void server_close(struct server *s)
@@ -92,14 +93,15 @@ void server_flush(struct server *s)
 
 /* --- receiving --- */
 
-static void deny(struct server *s, const struct peer *from, struct bytes request, const char *text)
+void server_refuse(struct server *s, const struct peer *from, struct bytes request,
+                   enum error_code code, const char *text)
 {
     struct envelope asked = {.request_id = 0};
     struct buf out = {0};
     (void)envelope_decode(request, &asked, NULL);
     struct envelope e = {.type = MESSAGE_ERROR, .request_id = asked.request_id};
     size_t head = envelope_begin(&out);
-    wire_error_encode(ERR_DENIED, text, &out);
+    wire_error_encode(code, text, &out);
     envelope_finish(&out, head, &e);
     (void)s->ops->send(s, from, buf_bytes(&out));
     buf_free(&out);
@@ -127,13 +129,13 @@ bool server_admit(struct server *s, const struct peer *from, uint32_t key, struc
     if (!security)
         return true;
     if (!security_identify(security, key, &s->sender)) {
-        deny(s, from, message, "the key is not allowed any more");
+        server_refuse(s, from, message, ERR_DENIED, "the key is not allowed any more");
         return false;
     }
     if ((s->sender.roles & s->required) == s->required || is_of_guest(s, message))
         return true;
     security_note_role(security, &s->sender, s->required);
-    deny(s, from, message, "the key's role does not allow this");
+    server_refuse(s, from, message, ERR_DENIED, "the key's role does not allow this");
     return false;
 }
 
@@ -145,6 +147,16 @@ bool server_recv(struct server *s, struct peer *from, struct frame *f)
 bool server_take_closed(struct server *s, struct peer *closed)
 {
     return s->ops->take_closed(s, closed);
+}
+
+void server_pause(struct server *s, uint32_t key, const struct peer *peer, bool is_paused)
+{
+    s->ops->pause(s, key, peer, is_paused);
+}
+
+bool server_is_congested(const struct server *s, uint32_t key, const struct peer *peer)
+{
+    return s->ops->is_congested(s, key, peer);
 }
 
 void server_require(struct server *s, unsigned role)

@@ -350,8 +350,18 @@ void serve_stop(struct serve *s)
 
 /* --- life --- */
 
-static enum error_code open_sockets(struct serve *s, const char *listen, struct log *log,
-                                    struct error *err)
+static enum error_code open_client_port(struct serve *s, const struct cluster_router *self,
+                                        struct error *err)
+{
+    net_accept_only(s->net, self->subnets, self->n_subnets);
+    if (self->is_on_libzmq)
+        net_serve_clients_by_libzmq(s->net);
+    return server_open_bounded(s->net, self->bind ? self->bind : self->listen, CLIENT_MESSAGE_MAX,
+                               &s->server, err);
+}
+
+static enum error_code open_sockets(struct serve *s, const struct cluster_router *self,
+                                    struct log *log, struct error *err)
 {
     char name[16];
     (void)snprintf(name, sizeof name, "router-%u", s->id);
@@ -361,7 +371,7 @@ static enum error_code open_sockets(struct serve *s, const char *listen, struct 
     if (rc == ERR_OK && s->config->transport == TRANSPORT_LIBZMQ)
         rc = net_use_libzmq(s->net, err);
     if (rc == ERR_OK)
-        rc = server_open_bounded(s->net, listen, CLIENT_MESSAGE_MAX, &s->server, err);
+        rc = open_client_port(s, self, err);
     if (rc == ERR_OK)
         rc = inbox_open(s->net, "stop", &s->stop_inbox, err);
     if (rc == ERR_OK)
@@ -415,7 +425,7 @@ enum error_code serve_open(const struct cluster_config *config, uint16_t id, uin
     s->id = id;
     s->generation = generation;
     s->inner = inner;
-    enum error_code rc = open_sockets(s, self->bind ? self->bind : self->listen, log, err);
+    enum error_code rc = open_sockets(s, self, log, err);
     if (rc == ERR_OK)
         rc = audit_file_open(config->data, id, log, &s->audit, err);
     job_files_init(&s->jobs, config->data, id, config->audit_people_days, s->audit);

@@ -53,3 +53,8 @@ enum error_code net_use_libzmq(struct net *n, struct error *err)
     n->carrier = &LIBZMQ;
     return ERR_OK;
 }
+
+void net_serve_clients_by_libzmq(struct net *n)
+{
+    n->listen_bounded = rsock_open_bounded;
+}

@@ -5,20 +5,30 @@
 
 #include "sock.h"
 
-/* The unsent bytes of one connection. It lives until its owner and all its parcels are done. */
+/* The unsent bytes of one connection or key. It lives until its owner and all its parcels are done.
+ */
 struct unsent;
 struct unsent *unsent_open(void);
 void unsent_close(struct unsent *u);
+size_t unsent_bytes(struct unsent *u);
 
 /* Zero-initialised is empty. */
 struct parcels {
     struct parcel *first, *last;
+    /* Of a ROUTER: has the connection ended? Its routing id may then belong to another one. */
+    bool (*is_gone)(void *ctx, uint64_t connection);
+    void *ctx;
 };
 
-enum { ROUTE_SIZE = 5 }; /* of the routing ids that libzmq makes */
+/* The receiver of a ROUTER's message. */
+struct parcel_route {
+    uint64_t connection;
+    struct bytes id; /* its routing id; not empty */
+    bool has_delimiter;
+};
 
-/* `route` is NULL for a DEALER. False: the connection has SEND_QUEUE_BYTES unsent. */
-bool parcels_put(struct parcels *list, struct unsent *u, const uint8_t *route,
+/* `route` is NULL for a DEALER. False: `u` has SEND_QUEUE_BYTES unsent. */
+bool parcels_put(struct parcels *list, struct unsent *u, const struct parcel_route *route,
                  struct bytes message);
 /* Empties the list. Returns the number of parcels whose connection was gone. */
 size_t parcels_send(struct parcels *list, struct sock *s);

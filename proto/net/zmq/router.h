@@ -5,5 +5,6 @@
 #include "carrier.h"
 
 struct server *rsock_open(struct net *n, struct ip_port at, size_t max_message);
+struct server *rsock_open_bounded(struct net *n, struct ip_port at, size_t max_message);
 
 #endif

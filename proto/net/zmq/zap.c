@@ -41,24 +41,32 @@ bool zap_next(struct sock *zap, struct zap_request *out)
     return true;
 }
 
-void zap_answer(struct sock *zap, const struct zap_request *request, const struct zap_user *user)
+static void send_answer(struct sock *zap, const struct zap_request *request, const char *status,
+                        const char *user_id)
 {
-    char user_id[40] = "";
-    if (user)
-        (void)snprintf(user_id, sizeof user_id, "%" PRIu64 " %" PRIu32, user->id, user->key);
     const struct bytes none = bytes_of_str("");
-    const struct bytes parts[] = {bytes_of_str("1.0"),
-                                  bytes_of(request->id, request->id_len),
-                                  bytes_of_str(user ? "200" : "400"),
-                                  none, /* a text for the status */
-                                  bytes_of_str(user_id),
-                                  none}; /* metadata */
+    const struct bytes parts[] = {bytes_of_str("1.0"),   bytes_of(request->id, request->id_len),
+                                  bytes_of_str(status),  none,  /* a text for the status */
+                                  bytes_of_str(user_id), none}; /* metadata */
     const size_t n = sizeof parts / sizeof *parts;
     for (size_t i = 0; i < n; i++) {
         int flags = ZMQ_DONTWAIT | (i + 1 < n ? ZMQ_SNDMORE : 0);
         while (zmq_send(zap->zmq, parts[i].data, parts[i].len, flags) < 0 && errno == EINTR)
             ;
     }
+}
+
+void zap_answer(struct sock *zap, const struct zap_request *request, const struct zap_user *user)
+{
+    char user_id[40] = "";
+    if (user)
+        (void)snprintf(user_id, sizeof user_id, "%" PRIu64 " %" PRIu32, user->id, user->key);
+    send_answer(zap, request, user ? "200" : "400", user_id);
+}
+
+void zap_answer_busy(struct sock *zap, const struct zap_request *request)
+{
+    send_answer(zap, request, "300", "");
 }
 
 /* A peer may send a property of the same name, but libzmq prefers the handler's. */

@@ -21,10 +21,12 @@ struct zap_user {
 
 /* Call it before a server of the context binds: without a handler, libzmq lets everybody in. */
 bool zap_open(struct sock *zap, void *context, struct source *source);
-/* True: zap_answer must follow. */
+/* True: an answer must follow. */
 bool zap_next(struct sock *zap, struct zap_request *out);
 /* `user` NULL refuses the connection. */
 void zap_answer(struct sock *zap, const struct zap_request *request, const struct zap_user *user);
+/* Refuses it as a temporary failure: the handshake times out, and the client connects again. */
+void zap_answer_busy(struct sock *zap, const struct zap_request *request);
 /* False: the handler has not admitted the connection of this part. */
 bool zap_user_of(zmq_msg_t *part, struct zap_user *out);
 

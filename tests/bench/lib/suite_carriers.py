@@ -1,10 +1,12 @@
-"""libzmq beside our own carrier: two clusters of the shipped cluster.yml, measured in alternating pairs."""
+"""libzmq beside our own carrier: three clusters of the shipped cluster.yml, measured in alternating order."""
 from contextlib import ExitStack
 
 from .rows import per_round, ratio
 from .single import Population, Shipped, Timing, running
 
 TRANSPORTS = ("libzmq", "builtin")
+CLUSTERS = {"client-port": {"transport": "libzmq", "router_options": "client_transport: libzmq"},
+            "libzmq": {"transport": "libzmq"}, "builtin": {"transport": "builtin"}}
 RATE = 1000
 CPU_TARGETS = {"single": 1.15, "bulk": 1.05}  # times builtin
 
@@ -24,11 +26,11 @@ def carriers(ctx):
     loads = {"single": (f"{RATE:,} events/s one by one", lambda s: s.events(RATE, seconds)),
              "bulk": ("events in bulk", lambda s: bulk(s, size.load_requests // 5)),
              "read": ("profile, 1 in flight", lambda s: s.reads(1))}
-    timings = {(load, transport): [] for load in loads for transport in TRANSPORTS}
+    timings = {(load, transport): [] for load in loads for transport in CLUSTERS}
     population = Population(ctx.programs, ctx.folder, size.persons // 3)
     with ExitStack() as stack:
-        systems = [(t, stack.enter_context(running(Shipped(ctx.programs, ctx.scratch(t), transport=t), population)))
-                   for t in TRANSPORTS]
+        systems = [(t, stack.enter_context(running(Shipped(ctx.programs, ctx.scratch(t), **options), population)))
+                   for t, options in CLUSTERS.items()]
         ctx.quiet()
         for load, (_, measure) in loads.items():
             for pair in range(pairs):
@@ -41,3 +43,6 @@ def carriers(ctx):
             ctx.rows.add(f"{title}, {name}: libzmq", unit, ours, {"builtin": theirs})
             ctx.rows.add(f"{title}, {name}: libzmq to builtin", "times", ratio(ours, theirs),
                          at_most=CPU_TARGETS.get(load) if field == "server_us" else None)
+            port = per_round(lambda t: getattr(t, field), timings[load, "client-port"])
+            ctx.rows.add(f"{title}, {name}: client port on libzmq", unit, port, {"builtin": ours})
+            ctx.rows.add(f"{title}, {name}: client port on libzmq to builtin", "times", ratio(port, ours))

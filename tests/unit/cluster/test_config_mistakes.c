@@ -85,6 +85,33 @@ static void test_config_refuses_mistakes_in_the_network(void **state)
     cluster_config_close(parse_sound(file_with("cluster_network: [10.1.2.3, 0.0.0.0/0]\n")));
 }
 
+static void test_config_guards_libzmq_at_the_client_port(void **state)
+{
+    (void)state;
+#define ROUTER(carrier, host, more)                                                                \
+    "routers: [{client_transport: " carrier ", id: 1, listen: \"tcp://" host ":7001\"" more "}]\n"
+    static const char NO_NETWORK[] =
+        "t.yml:6:30: libzmq beyond loopback needs client_network: list the subnets of all "
+        "gateways, feeds, tools and other clients, such as [10.0.0.0/24]";
+    static const struct mistake M[] = {
+        {ROUTER("tls", "127.0.0.1", ""),
+         "t.yml:6:30: expected one of libzmq, builtin; found 'tls'"},
+        {ROUTER("libzmq", "10.0.0.1", ""), NO_NETWORK},
+        {ROUTER("libzmq", "127.0.0.1", ", bind: 0.0.0.0"), NO_NETWORK},
+        {ROUTER("libzmq", "127.0.0.1", ", node: 1"),
+         "t.yml:6:30: expected builtin inside a node: with libzmq, a client could fill the node's "
+         "memory; or remove the router's key `node`"},
+    };
+    EXPECT_MISTAKES(M);
+    struct cluster_config *c =
+        parse_sound(file_with(ROUTER("libzmq", "10.0.0.1", ", client_network: [10.0.0.0/24]")));
+    assert_true(c->routers[0].is_on_libzmq && c->routers[0].n_subnets == 1);
+    cluster_config_close(c);
+    c = parse_sound(file_with(""));
+    assert_true(!c->routers[0].is_on_libzmq && c->routers[0].n_subnets == 0);
+    cluster_config_close(c);
+}
+
 static void test_config_reads_bind_and_ipv6(void **state)
 {
     (void)state;
@@ -603,6 +630,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_config_refuses_mistakes_in_single_values),
         cmocka_unit_test(test_config_refuses_mistakes_in_the_network),
+        cmocka_unit_test(test_config_guards_libzmq_at_the_client_port),
         cmocka_unit_test(test_config_reads_bind_and_ipv6),
         cmocka_unit_test(test_config_refuses_mistakes_in_nodes_and_routers),
         cmocka_unit_test(test_config_plain_text_is_for_loopback_only),

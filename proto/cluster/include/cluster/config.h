@@ -39,6 +39,9 @@ struct cluster_router {
     const char *listen;
     const char *metrics, *bind; /* as for a node */
     node_id node;               /* whose process runs it; 0: it has its own */
+    bool is_on_libzmq;          /* `client_transport: libzmq` */
+    struct subnet *subnets;     /* `client_network:` the addresses that it accepts */
+    size_t n_subnets;           /* 0: any */
 };
 
 /* Section `security:`. Paths are relative to the file's folder; made absolute. */

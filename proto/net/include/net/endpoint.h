@@ -21,7 +21,7 @@ struct net;
 enum error_code net_open(struct net **out, struct error *err);
 /* Close its servers, links and mailboxes first. */
 void net_close(struct net *n);
-/* Unbounded servers accept connections from these subnets only; none: from any address. Keeps the
+/* Servers accept connections from these subnets only; none: from any address. Keeps the
  * list. Call it before the first server. */
 void net_accept_only(struct net *n, const struct subnet *subnets, size_t n_subnets);
 
@@ -46,7 +46,7 @@ struct server;
 enum error_code server_open(struct net *n, const char *endpoint, int64_t max_message,
                             struct server **out, struct error *err);
 /* The same, for clients: holds each key to its budget (budget.h); on a plain net, each connection.
- * Always uses our own carrier. */
+ * Uses our own carrier, unless net_serve_clients_by_libzmq was called. */
 enum error_code server_open_bounded(struct net *n, const char *endpoint, int64_t max_message,
                                     struct server **out, struct error *err);
 /* Waits up to 200 ms for pending bytes to leave. */
