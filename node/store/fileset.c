@@ -3,6 +3,7 @@
 #include "places.h"
 
 #include <base/alloc.h>
+#include <base/restart.h>
 #include <base/trickle.h>
 
 #include <assert.h>
@@ -18,7 +19,8 @@
 enum { NAME_BYTES = 40 };
 
 static const char RUNS[] = "runs-", NEW_FILE[] = "new.mdb";
-static const char *const DBS[] = {[DB_ROWS] = "state", [DB_PLACES] = "places"};
+static const char *const BASE_DBS[] = {"state", "packing"};
+static const char *const RUN_DBS[] = {[DB_ROWS] = "state", [DB_PLACES] = "places"};
 
 /* --- the folder --- */
 
@@ -109,6 +111,7 @@ static void file_free(struct file *file)
         return;
     assert(file->refs == 0);
     row_table_free(file->table);
+    dictionary_close(&file->dictionary);
     disk_close(&file->disk);
     (void)pthread_mutex_destroy(&file->stamp_lock);
     free(file);
@@ -137,10 +140,14 @@ static enum error_code open_base(const struct fileset *f, const char *name, unsi
         rc = disk_begin(&out->file->disk, MDB_RDONLY, &txn, err);
     if (rc != ERR_OK)
         return rc;
-    (void)mdb_stat(txn, out->file->disk.dbi[DB_ROWS], &st);
+    const struct disk *d = &out->file->disk;
+    (void)mdb_stat(txn, d->dbi[DB_ROWS], &st);
+    restart_on_fault(true);
+    int loaded = d->options.is_packed ? dictionary_load(&out->file->dictionary, d, txn) : 0;
+    restart_on_fault(false);
     mdb_txn_abort(txn);
     out->rows = st.ms_entries;
-    return ERR_OK;
+    return loaded ? disk_error(d, loaded, "cannot read the dictionary", err) : ERR_OK;
 }
 
 /* `out` may have a file and a locator after a failure, too. */
@@ -198,11 +205,12 @@ struct disk_options fileset_base_options(const struct store_options *o)
     return (struct disk_options){.map_bytes = o->map_bytes,
                                  .magic = "oneidsto",
                                  .version = STORE_FORMAT_VERSION,
+                                 .packed = PACK_FORMAT,
                                  .oldest = STORE_FORMAT_OLDEST,
                                  .cluster_id = o->cluster_id,
                                  .owner = o->shard,
                                  .owner_word = "shard",
-                                 .dbs = DBS,
+                                 .dbs = BASE_DBS,
                                  .n_dbs = 1};
 }
 
@@ -215,6 +223,8 @@ static enum error_code init(struct fileset *f, const struct store_options *o, st
                           .room = o->room,
                           .lock = PTHREAD_MUTEX_INITIALIZER};
     f->run_options.magic = "oneidrun";
+    f->run_options.packed = 0;
+    f->run_options.dbs = RUN_DBS;
     f->run_options.n_dbs = 2;
     f->run_options.map_bytes /= 2; /* two may be open, and address space is limited */
     return f->folder ? lock_folder(f, err) : error_set(err, ERR_NOMEM, "out of memory");
@@ -351,6 +361,17 @@ const struct level *stack_top(const struct stack *s, int level)
     while (level > BASE && !s->level[level].file)
         level--;
     return &s->level[level];
+}
+
+uint64_t stack_plain_base_bytes(const struct stack *s)
+{
+    const struct level *base = &s->level[BASE];
+    return base->file ? dictionary_plain_bytes(&base->file->dictionary, base->bytes) : 0;
+}
+
+bool stack_is_packed(const struct stack *s)
+{
+    return s->level[BASE].file && s->level[BASE].file->disk.options.is_packed;
 }
 
 /* --- checkpoints --- */

@@ -8,6 +8,7 @@
 
 #include "lmdb/disk.h"
 #include "locator.h"
+#include "pack.h"
 #include "row_table.h"
 
 #include <store/store.h>
@@ -19,6 +20,7 @@ enum { DB_ROWS, DB_PLACES };
 
 struct file {
     struct disk disk;
+    struct dictionary dictionary;    /* of a packed base; else zeroed */
     struct row_table *_Atomic table; /* of a base; NULL: none yet */
     atomic_bool lacks_offsets;       /* it had rows at the start, and no check has passed since */
     pthread_mutex_t stamp_lock;      /* no reader begins while a base gets another stamp */
@@ -73,6 +75,9 @@ void fileset_hold(struct fileset *f, struct stack *out);
 void fileset_release(struct fileset *f, struct stack *s);
 /* The highest level that has a file, at most `level`. */
 const struct level *stack_top(const struct stack *s, int level);
+bool stack_is_packed(const struct stack *s);
+/* See dictionary_plain_bytes. */
+uint64_t stack_plain_base_bytes(const struct stack *s);
 
 /* --- for checkpoints --- */
 

@@ -14,6 +14,8 @@
 #include <unistd.h>
 
 enum { COPY_STEP_BYTES = 16 << 20, SPARE_BYTES = 16 << 20 };
+/* A smaller state is folded often while it fills, and packing it would free little memory. */
+enum { LARGE_BYTES = 64 << 20 };
 
 static const struct level *top_of(const struct fold *k)
 {
@@ -22,6 +24,8 @@ static const struct level *top_of(const struct fold *k)
 
 static void release(struct fold *k)
 {
+    training_close(&k->training);
+    pack_close(&k->pack);
     merge_close(&k->rows);
     reading_close(&k->from);
     disk_close(&k->to);
@@ -43,7 +47,10 @@ static enum error_code begin(struct fold *k, uint64_t generation, struct error *
     int rc = merge_open(&k->rows, &k->from, bytes_of(NULL, 0));
     if (rc != 0)
         return reading_error(&k->from, rc, err);
-    return disk_create(&k->to, &k->from.files->base_options, k->path.text, generation, err);
+    struct disk_options options = k->from.files->base_options;
+    options.is_packed = k->training.is_done;
+    k->rows.keeps_stored = k->training.is_kept;
+    return disk_create(&k->to, &options, k->path.text, generation, err);
 }
 
 /* A damaged page may hide rows, and the new file would look valid without them. The young file's
@@ -63,10 +70,17 @@ static int compare_rows(struct fold *k)
 static int append_row(struct fold *k, MDB_cursor *to, struct bytes key, struct bytes value)
 {
     uint64_t hash = hash64(key);
+    bool has_sum = k->rows.has_sum;
     if (k->table)
         buf_put(&k->hashes, &hash, sizeof hash);
-    return disk_append_summed(to, key, value,
-                              k->rows.has_sum ? k->rows.sum : disk_checksum(key, value));
+    if (k->to.options.is_packed) {
+        uint64_t len = k->rows.is_stored ? pack_length(value) : value.len;
+        if (!k->rows.is_stored)
+            value = pack_row(&k->pack, &k->training.dictionary, value);
+        k->training.dictionary.saved_bytes += len > value.len ? len - value.len : 0;
+        has_sum = k->rows.is_stored;
+    }
+    return disk_append_summed(to, key, value, has_sum ? k->rows.sum : disk_checksum(key, value));
 }
 
 /* After a step's commit, while its pages are in memory. */
@@ -80,6 +94,15 @@ static void add_to_table(struct fold *k)
     row_table_add(&k->table, (const void *)k->hashes.data, offsets, n);
     free(offsets);
     buf_reset(&k->hashes);
+}
+
+/* The size limit counts plain rows, because a copy has those. */
+static int end_packing(struct fold *k, MDB_txn *txn)
+{
+    const struct dictionary *d = &k->training.dictionary;
+    if (dictionary_plain_bytes(d, disk_bytes(&k->to)) > k->to.options.map_bytes)
+        return MDB_MAP_FULL;
+    return dictionary_save(d, &k->to, txn);
 }
 
 static enum error_code append_rows(struct fold *k, MDB_txn *txn, uint64_t bytes, bool *is_whole,
@@ -104,6 +127,8 @@ static enum error_code append_rows(struct fold *k, MDB_txn *txn, uint64_t bytes,
         read = compare_rows(k);
     if (read != 0)
         return reading_error(&k->from, read, err);
+    if (*is_whole && k->to.options.is_packed)
+        written = end_packing(k, txn);
     return written ? disk_error(&k->to, written, "cannot write", err) : ERR_OK;
 }
 
@@ -142,10 +167,24 @@ static enum error_code check_space(const struct fold *k, struct error *err)
                      folder, (unsigned long long)(needed >> 20), (unsigned long long)(there >> 20));
 }
 
+static bool packs(const struct fold *k)
+{
+    const struct level *level = k->from.stack.level;
+    return stack_is_packed(&k->from.stack) || k->packing == STORE_PACK_ANY ||
+           (k->packing == STORE_PACK_LARGE && level[BASE].bytes + level[OLD].bytes >= LARGE_BYTES);
+}
+
 static enum error_code step_to_base(struct fold *k, uint64_t bytes, bool *is_whole,
                                     struct error *err)
 {
     enum error_code rc = check_space(k, err);
+    if (rc == ERR_OK && !k->to.env && packs(k)) {
+        int read = training_step(&k->training, &k->from, bytes);
+        if (read != 0)
+            return reading_error(&k->from, read, err);
+        if (!k->training.is_done)
+            return ERR_OK;
+    }
     if (rc == ERR_OK && !k->to.env) {
         struct fileset *f = k->from.files;
         const struct row_table *old = k->from.stack.level[BASE].file->table;

@@ -5,12 +5,18 @@
 #define STORE_FOLD_H
 
 #include "merge.h"
+#include "training.h"
+
+#include <store/packing.h>
 
 /* Zeroed: none is in progress. */
 struct fold {
     struct reading from;
     struct merge rows;
     struct disk to;
+    enum store_packing packing; /* the caller sets it; it counts until `to` is made */
+    struct training training;
+    struct pack pack;
     struct path path;
     struct row_table *table; /* of the new file; NULL: it gets none */
     struct buf hashes;       /* u64, of the keys of this step */

@@ -28,6 +28,8 @@ struct merge {
     uint64_t bytes;        /* their size */
     bool has_sum;          /* the files had a verified disk_checksum of the last value: `sum` */
     uint32_t sum;
+    bool keeps_stored; /* the caller may set it: unchanged rows are not unpacked */
+    bool is_stored;    /* the last value is such a row */
 };
 
 /* The rows with this prefix. Borrows both. Close it after a failure, too. */

@@ -59,6 +59,7 @@ void reading_close(struct reading *r)
         if (r->txn[level])
             mdb_txn_abort(r->txn[level]);
     }
+    pack_close(&r->pack);
     locator_free(r->own);
     fileset_release(r->files, &r->stack);
     *r = (struct reading){0};
@@ -216,6 +217,34 @@ static int find_change(struct reading *r, int level, struct lead lead, struct by
     return rc;
 }
 
+static struct loan *lend(struct reading *r, size_t len)
+{
+    struct loan *loan = alloc_or_abort(sizeof *loan + len);
+    loan->older = r->loans;
+    r->loans = loan;
+    return loan;
+}
+
+int reading_unpack(struct reading *r, struct bytes *value)
+{
+    const struct file *base = r->stack.level[BASE].file;
+    struct bytes stored = *value;
+    if (!base->disk.options.is_packed)
+        return 0;
+    if (pack_is_plain(stored)) {
+        *value = bytes_of(stored.data + 1, stored.len - 1);
+        return 0;
+    }
+    uint64_t len = pack_length(stored);
+    if (len > MEMTABLE_VALUE_MAX)
+        return reading_damaged(r, BASE);
+    uint8_t *row = lend(r, len)->value;
+    if (!pack_expand(&r->pack, &base->dictionary, stored, row, len))
+        return reading_damaged(r, BASE);
+    *value = bytes_of(row, len);
+    return 0;
+}
+
 int reading_change(struct reading *r, int level, struct bytes key, struct bytes change, int rc,
                    struct bytes *value)
 {
@@ -230,9 +259,7 @@ int reading_change(struct reading *r, int level, struct bytes key, struct bytes 
     uint64_t len = patch_length(body);
     if (!in.ok || kind != CHANGE_PATCH || rc != 0 || len > MEMTABLE_VALUE_MAX)
         return reading_damaged(r, level);
-    struct loan *loan = alloc_or_abort(sizeof *loan + len);
-    loan->older = r->loans;
-    r->loans = loan;
+    struct loan *loan = lend(r, len);
     bool fits = patch_apply(*value, body, loan->value);
     *value = bytes_of(loan->value, len);
     return fits && disk_checksum(key, *value) == sum ? 0 : reading_damaged(r, level);
@@ -258,6 +285,8 @@ int reading_get(struct reading *r, uint64_t hash, struct bytes key, struct bytes
     }
     bool needs_base = level == BASE && !leads[BASE].is_absent;
     rc = needs_base ? find(r, BASE, leads[BASE].offset, key, value) : MDB_NOTFOUND;
+    if (rc == 0)
+        rc = reading_unpack(r, value);
     for (level = OLD; level <= r->top && rc != MDB_CORRUPTED; level++) {
         if (changes[level].data)
             rc = reading_change(r, level, key, changes[level], rc, value);

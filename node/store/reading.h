@@ -26,7 +26,8 @@ struct reading {
      * kinds of rows, and each cursor stays at the page of its kind. */
     MDB_cursor *more[BASE_CURSORS - 1];
     struct locator *own; /* see reading_copy_locator */
-    struct loan *loans;  /* patched values, the newest first */
+    struct loan *loans;  /* patched and unpacked values, the newest first */
+    struct pack pack;
     const struct disk *failed;
 };
 
@@ -42,10 +43,12 @@ void reading_copy_locator(struct reading *r);
 int reading_get(struct reading *r, uint64_t hash, struct bytes key, struct bytes *value);
 /* As store_prefetch. */
 void reading_prefetch(const struct reading *r, uint64_t hash, enum store_hint hint);
+/* Turns a value as the base stores it into its row. */
+int reading_unpack(struct reading *r, struct bytes *value);
 /* Applies a change of that level. `rc` is 0 if `*value` is the row below, else MDB_NOTFOUND. */
 int reading_change(struct reading *r, int level, struct bytes key, struct bytes change, int rc,
                    struct bytes *value);
-/* Frees the patched values since `r->loans` was `until`; NULL: all. */
+/* Frees the loans since `r->loans` was `until`; NULL: all. */
 void reading_return(struct reading *r, const struct loan *until);
 
 int reading_damaged(struct reading *r, int level);

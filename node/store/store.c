@@ -17,6 +17,7 @@ enum { URGENT_SHARE = 8, URGENT_MIN_BYTES = 512 << 10 };
  * scan seeks in each run, which bounds their number. */
 enum { FOLD_SHARE = 2, FOLD_MIN_BYTES = 4 << 20, FOLD_RUNS = 4096 };
 enum { FOLD_OVERDUE_BYTES = 64 << 20 }; /* more than the base has */
+enum { PACKING_SHARE = 8, PACKING_MIN_BYTES = 1 << 20 };
 
 struct store {
     struct fileset *files;  /* NULL: none; a view borrows them */
@@ -268,6 +269,7 @@ struct scan {
     struct bytes prefix;
     store_scan_cb cb;
     void *ctx;
+    bool ignores_values;
 };
 
 static bool has_prefix(struct bytes key, struct bytes prefix)
@@ -331,6 +333,7 @@ static void scan_files(const struct scan *c, struct bytes first)
     struct merge rows;
     restart_on_fault(true);
     int rc = merge_open_at(&rows, r, c->prefix, first);
+    rows.keeps_stored = c->ignores_values;
     while (rc == 0) {
         rc = visit_next(c, &rows);
         reading_return(r, before);
@@ -345,7 +348,7 @@ static void scan_files(const struct scan *c, struct bytes first)
 
 void store_scan(struct store *s, struct bytes prefix, store_scan_cb cb, void *ctx)
 {
-    struct scan c = {s, prefix, cb, ctx};
+    struct scan c = {s, prefix, cb, ctx, false};
     if (!scan_memtable(&c, &s->active) || (s->has_frozen && !scan_memtable(&c, &s->frozen)))
         return;
     if (s->files)
@@ -407,10 +410,10 @@ struct store_page store_keys(struct store *s, struct bytes prefix, struct bytes 
                              struct arena *arena)
 {
     struct paging p = {.after = after, .limit = limit};
-    struct scan c = {s, prefix, offer_key, &p};
+    struct scan c = {s, prefix, offer_key, &p, true};
     assert(limit > 0 && after.len <= STORE_KEY_MAX);
     if (s->files)
-        scan_files(&(struct scan){s, prefix, offer_key_of_file, &p},
+        scan_files(&(struct scan){s, prefix, offer_key_of_file, &p, true},
                    bytes_compare(after, prefix) > 0 ? after : prefix);
     else
         (void)scan_memtable(&c, &s->base);
@@ -451,6 +454,18 @@ uint64_t store_disk_bytes(const struct store *s)
     fileset_hold(s->files, &stack);
     for (int level = BASE; level < LEVELS; level++)
         bytes += stack.level[level].bytes;
+    fileset_release(s->files, &stack);
+    return bytes;
+}
+
+uint64_t store_plain_bytes(const struct store *s)
+{
+    struct stack stack;
+    if (!s->files)
+        return 0;
+    fileset_hold(s->files, &stack);
+    uint64_t bytes =
+        stack_plain_base_bytes(&stack) + stack.level[OLD].bytes + stack.level[YOUNG].bytes;
     fileset_release(s->files, &stack);
     return bytes;
 }
@@ -561,12 +576,27 @@ static bool has_runs_beyond(const struct store *s, uint64_t bytes)
 bool store_wants_fold(const struct store *s)
 {
     const struct level *level = s->reading.stack.level;
-    return level[OLD].file || has_runs_beyond(s, FOLD_MIN_BYTES + level[BASE].bytes / FOLD_SHARE);
+    return level[OLD].file ||
+           has_runs_beyond(s,
+                           FOLD_MIN_BYTES + stack_plain_base_bytes(&s->reading.stack) / FOLD_SHARE);
 }
 
 bool store_is_fold_overdue(const struct store *s)
 {
-    return has_runs_beyond(s, FOLD_OVERDUE_BYTES + s->reading.stack.level[BASE].bytes);
+    return has_runs_beyond(s, FOLD_OVERDUE_BYTES + stack_plain_base_bytes(&s->reading.stack));
+}
+
+void store_set_packing(struct store *s, enum store_packing packing)
+{
+    s->fold.packing = packing;
+}
+
+bool store_wants_packing(const struct store *s)
+{
+    const struct level *level = s->reading.stack.level;
+    uint64_t packed = stack_is_packed(&s->reading.stack) ? level[BASE].bytes : 0;
+    uint64_t plain = level[BASE].bytes - packed + level[YOUNG].bytes;
+    return plain > PACKING_MIN_BYTES + packed / PACKING_SHARE;
 }
 
 bool store_fold_begin(struct store *s)

@@ -134,8 +134,9 @@ int disk_fd(const struct disk *d)
 static void stamp_encode(const struct disk *d, uint64_t txn, uint64_t mark, struct buf *b)
 {
     const struct disk_options *o = &d->options;
+    assert(d->generation || !o->is_packed);
     buf_put(b, o->magic, MAGIC_BYTES);
-    buf_put_u32(b, d->generation ? o->version : o->oldest);
+    buf_put_u32(b, o->is_packed ? o->packed : d->generation ? o->version : o->oldest);
     buf_put_u64(b, o->cluster_id);
     buf_put_u16(b, o->owner);
     buf_put_u64(b, txn);
@@ -154,9 +155,10 @@ static enum error_code stamp_check(const struct disk *d, struct bytes record, st
     s->version = reader_u32(&r);
     if (!r.ok || !bytes_equal(magic, bytes_of(o->magic, MAGIC_BYTES)))
         return error_set(err, ERR_MISMATCH, "%s: is another kind of file", d->file);
-    if (s->version > o->version)
+    uint32_t newest = o->packed ? o->packed : o->version;
+    if (s->version > newest)
         return error_set(err, ERR_MISMATCH, "%s: format %u is newer than this program's %u",
-                         d->file, s->version, o->version);
+                         d->file, s->version, newest);
     if (s->version < o->oldest)
         return error_set(err, ERR_MISMATCH,
                          "%s: format %u is older than this program's oldest (%u): use the "
@@ -206,10 +208,11 @@ static enum error_code read_stamp(struct disk *d, MDB_txn *txn, bool *found, str
         return code;
     if (s.txn < info.me_last_txnid)
         return error_set(err, ERR_CORRUPT, "%s: the meta page points to an older state", d->file);
+    d->options.is_packed = s.version > d->options.version;
     d->mark = s.mark;
     d->generation = s.generation;
     offsets_find_map(d, v.mv_data);
-    for (unsigned i = 0; i < d->options.n_dbs && rc == 0; i++)
+    for (unsigned i = 0; i < d->options.n_dbs + d->options.is_packed && rc == 0; i++)
         rc = mdb_dbi_open(txn, d->options.dbs[i], 0, &d->dbi[i]);
     if (rc == MDB_NOTFOUND)
         rc = MDB_CORRUPTED;
@@ -238,7 +241,7 @@ static enum error_code create_dbs(struct disk *d, struct error *err)
     if (code != ERR_OK)
         return code;
     int rc = mdb_dbi_open(txn, NULL, 0, &d->stamp_dbi);
-    for (unsigned i = 0; i < d->options.n_dbs && rc == 0; i++)
+    for (unsigned i = 0; i < d->options.n_dbs + d->options.is_packed && rc == 0; i++)
         rc = mdb_dbi_open(txn, d->options.dbs[i], MDB_CREATE, &d->dbi[i]);
     if (rc != 0) {
         mdb_txn_abort(txn);

@@ -23,7 +23,9 @@ enum { DISK_DBS_MAX = 4, DISK_SUM_BYTES = 4, DISK_FILE_MODE = 0600 };
 struct disk_options {
     uint64_t map_bytes;     /* largest size of the file */
     const char *magic;      /* exactly 8 characters: what kind of file this is */
-    uint32_t version;       /* the newest format; files with a generation get it */
+    uint32_t version;       /* the format of files with a generation */
+    uint32_t packed;        /* if not 0, a later format, which has one more of `dbs` */
+    bool is_packed;         /* the file has that format; disk_open sets it */
     uint32_t oldest;        /* the oldest that is read; files without one get it */
     uint64_t cluster_id;    /* must match the stamp */
     uint16_t owner;         /* must match the stamp */

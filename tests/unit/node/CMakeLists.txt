@@ -4,6 +4,8 @@ oneid_test(NAME test_store SOURCES test_store.c USES oneid_store PkgConfig::LMDB
 target_include_directories(test_store PRIVATE $<TARGET_PROPERTY:oneid_store,SOURCE_DIR>)
 oneid_test(NAME test_store_copy SOURCES test_store_copy.c USES oneid_store Threads::Threads THREADS)
 oneid_test(NAME test_store_view SOURCES test_store_view.c USES oneid_store Threads::Threads THREADS)
+oneid_test(NAME test_pack SOURCES test_pack.c USES oneid_store Threads::Threads THREADS)
+target_link_options(test_pack PRIVATE LINKER:--wrap=ZSTD_compress2)
 oneid_test(NAME test_store_damage SOURCES test_store_damage.c USES oneid_store)
 oneid_test(NAME test_wal SOURCES test_wal.c wal_model.c USES oneid_wal THREADS)
 oneid_test(NAME test_wal_damage SOURCES test_wal_damage.c USES oneid_wal)

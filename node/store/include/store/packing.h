@@ -1,0 +1,21 @@
+/* Packed bases (docs/internals/storage.md#packed-rows). Readers and copies see plain rows. For the
+ * store's owner, except where a function says otherwise. */
+#ifndef STORE_PACKING_H
+#define STORE_PACKING_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct store;
+
+enum store_packing { STORE_PACK_NONE, STORE_PACK_LARGE, STORE_PACK_ANY };
+
+/* Which plain bases the next folds pack; at first none. A packed base stays packed. No step of a
+ * fold may be running. */
+void store_set_packing(struct store *s, enum store_packing packing);
+/* True: enough of the files is plain to pay for a fold at a quiet time. */
+bool store_wants_packing(const struct store *s);
+/* store_disk_bytes if no row were packed, estimated. Any thread. */
+uint64_t store_plain_bytes(const struct store *s);
+
+#endif
