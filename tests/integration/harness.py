@@ -19,6 +19,8 @@ import tempfile
 import time
 import unittest
 
+from bases import searchable
+
 BIN = os.environ["ONEID_BIN"]
 WAIT_S = 180
 LONG = bool(os.environ.get("ONEID_TEST_LONG"))  # tools/test all
@@ -100,11 +102,11 @@ def free_ports(n):
 
 
 def read_files(folder, pattern="**/*"):
-    """The relative path and the bytes of each file. A process may delete files and folders meanwhile."""
+    """The relative path and the searchable bytes of each file. A process may delete files and folders meanwhile."""
     for path in glob.glob(pattern, root_dir=folder, recursive=True, include_hidden=True):
         try:
             with open(os.path.join(folder, path), "rb") as f:
-                yield path, f.read()
+                yield path, searchable(path, f.read())
         except (FileNotFoundError, IsADirectoryError):
             continue
 

@@ -16,6 +16,7 @@ import tempfile
 import time
 import unittest
 
+import bases
 import released
 from harness import BIN, PATIENT, WAIT_S, Cluster, free_ports
 from marks import heavy, long_form, unsanitized
@@ -210,11 +211,11 @@ def replace_row(shard, key, value):
         return (hashed(data, seed) & 0xFFFFFFFF).to_bytes(4, "little")
 
     def val(data):
-        return at(rows.Value(len(data), ctypes.cast(ctypes.c_char_p(data), ctypes.c_void_p)))
+        return at(bases.Value(len(data), ctypes.cast(ctypes.c_char_p(data), ctypes.c_void_p)))
 
-    env, txn, main, state, stamp = ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_uint(), ctypes.c_uint(), rows.Value()
+    env, txn, main, state, stamp = ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_uint(), ctypes.c_uint(), bases.Value()
     assert not (lmdb.mdb_env_create(at(env)) or lmdb.mdb_env_set_maxdbs(env, 4)
-                or lmdb.mdb_env_open(env, bytes(shard), rows.MDB_NOLOCK, 0o600)
+                or lmdb.mdb_env_open(env, bytes(shard), bases.MDB_NOLOCK, 0o600)
                 or lmdb.mdb_txn_begin(env, None, 0, at(txn)) or lmdb.mdb_dbi_open(txn, None, 0, at(main))
                 or lmdb.mdb_dbi_open(txn, b"state", 0, at(state)) or lmdb.mdb_get(txn, main, val(b"oneid"), at(stamp)))
     head = bytes(stamp)[:22] + lmdb.mdb_txn_id(txn).to_bytes(8, "little") + bytes(stamp)[30:38]

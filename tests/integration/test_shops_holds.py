@@ -12,7 +12,7 @@ from datetime import datetime, timedelta, timezone
 import test_init
 from binlog import MONEY, TEXT, Canal, Debezium, Table, ms_of
 from feeding import Feed, now
-from harness import PATIENT, SharedClusterTest
+from harness import PATIENT, SharedClusterTest, read_files
 from kafka_broker import Broker, needs_kafka
 
 SCHEMA = """identities: [{name: member, limit: 1}, {name: phone, limit: 3}]
@@ -158,11 +158,7 @@ class Importing:
         self.assertEqual(self.standing(name), {f"SO-{name}": (300, sorted(lines))})
 
     def files_have(self, text):
-        for path in self.folder.glob("data/node-*/**/*"):
-            with contextlib.suppress(OSError):
-                if text.encode() in path.read_bytes():
-                    return True
-        return False
+        return any(text.encode() in data for _, data in read_files(self.folder, "data/node-*/**/*"))
 
 
 class HoldsTest(Importing, SharedClusterTest):

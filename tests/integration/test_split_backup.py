@@ -6,7 +6,7 @@ import threading
 import unittest
 
 import test_restore
-from harness import LONG, PATIENT, WAIT_S
+from harness import LONG, PATIENT, WAIT_S, read_files
 from marks import heavy, optimised
 from test_restore import CLOCK_MS, iso, links, now_ms, people
 
@@ -77,7 +77,8 @@ class FollowingTest(GrownCase):
         self.assertEqual(self.growth(c)[20], PEOPLE)
         c.events(self.leavers, check=False)
         self.assertEqual(self.settled(c).count("tag(leaver)"), 0)
-        c.wait(lambda: not any(b"leaver7" in f.read_bytes() for f in self.states(c)), "no state has an erased person")
+        c.wait(lambda: not any(b"leaver7" in data for f in self.states(c) for _, data in read_files(f.parent, f.name)),
+               "no state has an erased person")
         self.assert_clean(c)
         return c
 

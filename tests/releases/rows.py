@@ -1,48 +1,17 @@
 """Reads the files of stopped nodes without any code of oneid, and names the kinds of rows in them."""
-import ctypes
 import hashlib
 import io
 import pathlib
 import re
 import struct
 
-MDB_NOSUBDIR, MDB_RDONLY, MDB_NOLOCK, MDB_NEXT, MDB_NOTFOUND = 0x4000, 0x20000, 0x400000, 8, -30798
-CHECKSUM_BYTES, INDEX_HEADER_BYTES = 4, 48
+from bases import CHECKSUM_BYTES, base_rows, database, varint
+
+INDEX_HEADER_BYTES = 48
 FORMAT_AT, GENERATION_AT = 8, 38  # in the stamp
 FORMAT_WITH_RUNS, RUN_BYTES = 4, 2
 DELETED, WHOLE = 0, 1
 MARKED = {("PV", b"\xfe"): "inbox", ("PV", b"\xfc"): "inbox", ("F", b"\xfb"): "layers"}  # by a row's first byte
-
-
-class Value(ctypes.Structure):
-    _fields_ = [("size", ctypes.c_size_t), ("data", ctypes.c_void_p)]
-
-    def __bytes__(self):
-        return ctypes.string_at(self.data, self.size)
-
-
-def database(path, name):
-    """{key: value} of one database in an LMDB file. The name None stands for the main one."""
-    lmdb, at = ctypes.CDLL("liblmdb.so.0"), ctypes.byref
-    env, txn, cursor, handle = ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_uint()
-    code = (lmdb.mdb_env_create(at(env)) or lmdb.mdb_env_set_maxdbs(env, 4)
-            or lmdb.mdb_env_open(env, bytes(path), MDB_NOSUBDIR | MDB_RDONLY | MDB_NOLOCK, 0o600)
-            or lmdb.mdb_txn_begin(env, None, MDB_RDONLY, at(txn)) or lmdb.mdb_dbi_open(txn, name, 0, at(handle))
-            or lmdb.mdb_cursor_open(txn, handle, at(cursor)))
-    assert code == 0, f"{path}: LMDB error {code}"
-    key, value, rows = Value(), Value(), {}
-    while (code := lmdb.mdb_cursor_get(cursor, at(key), at(value), MDB_NEXT)) == 0:
-        rows[bytes(key)] = bytes(value)
-    assert code == MDB_NOTFOUND, f"{path}: LMDB error {code}"
-    lmdb.mdb_cursor_close(cursor)
-    lmdb.mdb_txn_abort(txn)
-    lmdb.mdb_env_close(env)
-    return rows
-
-
-def varint(stream):
-    byte, = stream.read(1)
-    return byte if byte < 0x80 else byte & 0x7f | varint(stream) << 7
 
 
 def patched(old, patch):
@@ -60,7 +29,7 @@ def patched(old, patch):
 
 def read(shard):
     """{key: value} of the last checkpoint in the folder `shard`: its base with its runs (docs/internals/storage.md)."""
-    rows = {key: value[CHECKSUM_BYTES:] for key, value in database(shard / "data.mdb", b"state").items()}
+    rows = base_rows(shard / "data.mdb")
     stamp = database(shard / "data.mdb", None)[b"oneid"]
     if struct.unpack_from("<I", stamp, FORMAT_AT)[0] < FORMAT_WITH_RUNS:
         return rows
