@@ -1,8 +1,12 @@
 #include "fold.h"
 
+#include <cluster/rules.h>
+#include <store/packing.h>
+
 #include <assert.h>
 
 enum { RETRY_MS = 60000, LOOK_MS = 200, HURRY_MS = 1000 };
+enum { QUIET_MS = 10000, QUIET_ROWS = 5000 };
 
 static struct turn *turn_of(const struct fold *f)
 {
@@ -70,6 +74,7 @@ static void finish(struct fold *f, struct store *store)
     f->folded = f->covers;
     f->is_retiring = true;
     f->done_ms = t->now;
+    f->quiet_ms = 0;
     f->again_ms = t->now + 2 * t->tick_ms;
 }
 
@@ -79,15 +84,39 @@ static bool is_between_runs(const struct checkpoint *c)
     return c->phase == CHECKPOINT_IDLE || c->phase == CHECKPOINT_FAILED;
 }
 
+/* A quiet shard packs its files. It writes a checkpoint first, because a fold needs a run. */
+static enum store_packing choose_packing(struct fold *f, const struct store *store)
+{
+    struct turn *t = turn_of(f);
+    if (machine_rules(f->checkpoint->applier->state->machine) < RULES_PACKED)
+        return STORE_PACK_NONE;
+    bool is_wanted = store_wants_packing(store);
+    uint64_t rows = store_reads(store).rows;
+    if (!is_wanted || f->quiet_ms == 0 || rows - f->quiet_rows > QUIET_ROWS) {
+        f->quiet_ms = is_wanted ? t->now + QUIET_MS : 0;
+        f->quiet_rows = rows;
+        f->quiet_checkpoint = 0;
+    }
+    if (!is_wanted)
+        return STORE_PACK_LARGE;
+    turn_due_at_tick(t, f->quiet_ms);
+    if (t->now >= f->quiet_ms && t->now >= f->again_ms && f->quiet_checkpoint == 0)
+        f->quiet_checkpoint = checkpoint_ask(f->checkpoint);
+    bool is_due = f->quiet_checkpoint && f->checkpoint->done >= f->quiet_checkpoint;
+    return is_due ? STORE_PACK_ANY : STORE_PACK_LARGE;
+}
+
 static void begin_if_due(struct fold *f, struct store *store)
 {
     struct turn *t = turn_of(f);
-    if (f->wanted <= f->folded && !store_wants_fold(store))
+    enum store_packing packing = choose_packing(f, store);
+    if (f->wanted <= f->folded && !store_wants_fold(store) && packing != STORE_PACK_ANY)
         return;
     turn_due_at_tick(t, f->again_ms);
     if (t->now < f->again_ms || !is_between_runs(f->checkpoint) ||
         atomic_exchange(&t->board->is_folding, true))
         return;
+    store_set_packing(store, packing);
     if (store_fold_begin(store))
         f->covers = f->checkpoint->done;
     f->phase = FOLD_WRITING;

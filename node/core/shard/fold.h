@@ -23,6 +23,10 @@ struct fold {
     bool is_retiring; /* replaced files are left */
     msec_t again_ms, retire_ms;
     msec_t done_ms; /* when the last one ended; 0: none has */
+    /* While the store wants packing: */
+    msec_t quiet_ms;           /* when the shard will count as quiet; 0: not watched */
+    uint64_t quiet_rows;       /* its store_reads when that wait began */
+    uint64_t quiet_checkpoint; /* it is quiet, and folds after this one; 0: it is not */
 };
 
 /* Asks for a fold of all checkpoints that are done. A failure withdraws the wish. */

@@ -6,6 +6,7 @@
 #include <base/duty.h>
 #include <base/file.h>
 #include <base/trickle.h>
+#include <store/packing.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -104,7 +105,7 @@ static enum error_code copy_state(struct transfer_job *j, struct state *state, s
 {
     if (atomic_load(&state->is_file_claimed))
         return error_set(err, ERR_BUSY, "a scrub is replacing the state; ask again");
-    enum error_code rc = check_space(j, store_disk_bytes(state->store), err);
+    enum error_code rc = check_space(j, store_plain_bytes(state->store), err);
     if (rc == ERR_OK)
         rc = await_checkpoint(j, state, err);
     if (rc == ERR_OK)
