@@ -3,8 +3,10 @@ import pathlib
 import re
 import unittest
 
+import test_restore
 from bases import PACKED_STAMP
 from harness import IDENTITIES, PATIENT, Cluster, read_files
+from marks import heavy, optimised
 
 PEOPLE = 3500
 SCHEMA = IDENTITIES + "traits: [{name: name, type: string}, {name: points, type: counter}]"
@@ -47,6 +49,28 @@ class PackedTest(unittest.TestCase):
         self.assertIn(PACKED_STAMP, base.read_bytes())
         self.assertEqual(c.json("get", "member:m7")["traits"]["name"], name(7))
         self.assertEqual(c.json("check")["findings"], [])
+
+
+@optimised
+@heavy
+class CopiesTest(test_restore.ArchiveCase):
+    def assert_whole(self, c):
+        self.assertEqual(c.count("points = 1"), PEOPLE)
+        self.assertEqual(c.json("get", "member:m7")["traits"]["name"], name(7))
+        self.assert_clean(c)
+
+    def test_a_packed_state_is_backed_up_fetched_and_split(self):
+        c = self.new_cluster(nodes=2, shards=1, schema=SCHEMA, limits="limits: {checkpoint_seconds: 1}").start()
+        c.events([person(i, 1) for i in range(PEOPLE)])
+        c.wait(lambda: any(PACKED_STAMP in data for _, data in read_files(c.folder, "data/*/*/data.mdb")),
+               "the base is packed")
+        self.backup(c, "run")
+        c.ctl("rebalance", "--shards", "2", "--yes", "--wait", "--force")
+        self.assert_whole(c)
+        self.wipe(c)
+        restored = self.new_cluster(nodes=1, shards=1, schema=SCHEMA)
+        self.restore(restored)
+        self.assert_whole(restored.start())
 
 
 if __name__ == "__main__":
