@@ -104,6 +104,7 @@ static struct oneid_replica replica_of(struct builder *b, const Oneid__V1__Statu
                                   .memtable_bytes = r->memtable_bytes,
                                   .memtable_limit = r->memtable_limit,
                                   .disk_bytes = r->disk_bytes,
+                                  .saved_bytes = r->saved_bytes,
                                   .index_bytes = r->index_bytes,
                                   .index_members = r->index_members,
                                   .catalogue = r->catalogue,

@@ -17,13 +17,14 @@ enum { DISK_SHARE = 5 };
 /* NULL: it is small enough for its node. */
 static const char *why_large(const struct oneid_node *n, const struct oneid_replica *r)
 {
-    if (n->state_bytes_max && r->disk_bytes > n->state_bytes_max / 2)
+    uint64_t plain = r->disk_bytes + r->saved_bytes;
+    if (n->state_bytes_max && plain > n->state_bytes_max / 2)
         return "over half of map_gb";
-    if (n->disk_total && r->disk_bytes > n->disk_total / DISK_SHARE && r->disk_bytes > SMALL_BYTES)
+    if (n->disk_total && plain > n->disk_total / DISK_SHARE && plain > SMALL_BYTES)
         return "over a fifth of a disk";
     if (n->memory_bytes && r->index_bytes > n->memory_bytes / 2)
         return "its index takes over half of a node's memory";
-    return r->disk_bytes > REBUILD_BYTES ? "slow to rebuild or move" : NULL;
+    return plain > REBUILD_BYTES ? "slow to rebuild or move" : NULL;
 }
 
 static bool is_to_split(const struct oneid_map *m, uint16_t shard)
@@ -46,8 +47,8 @@ static bool warn_of_size(const struct cluster_status *v, const struct oneid_plac
         const char *why = r && !r->has_foreign_bytes ? why_large(n, r) : NULL;
         if (!why)
             continue;
-        (void)snprintf(name, sizeof name, "%u (%s: %s)", p->shard, amount_bytes(r->disk_bytes).text,
-                       why);
+        (void)snprintf(name, sizeof name, "%u (%s: %s)", p->shard,
+                       amount_bytes(r->disk_bytes + r->saved_bytes).text, why);
         warning_add(f, WARNING_SHARD_LARGE, bytes_of_str(name));
         return true;
     }

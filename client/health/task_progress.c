@@ -251,7 +251,8 @@ static double bytes_of_slot(const struct tally *t)
         const struct oneid_replica *r = majority_witness(t->v, t->map->shards[i]->shard);
         if (!r)
             continue;
-        bytes += (double)(r->disk_bytes + r->memtable_bytes) / (r->has_foreign_bytes ? 2 : 1);
+        bytes += (double)(r->disk_bytes + r->saved_bytes + r->memtable_bytes) /
+                 (r->has_foreign_bytes ? 2 : 1);
         slots += t->map->shards[i]->n_slots;
     }
     return slots > 0 ? bytes / slots : 0;

@@ -149,7 +149,10 @@ groups:
       - alert: OneidShardLarge
         expr: >-
           max by (shard) (oneid_shard_state_bytes > 16 * 2^30
-          or oneid_shard_state_bytes > ignoring (shard) group_left oneid_node_state_limit_bytes / 2)
+          or oneid_shard_state_bytes > ignoring (shard) group_left oneid_node_state_limit_bytes / 2
+          or oneid_shard_state_bytes + oneid_shard_state_saved_bytes > 16 * 2^30
+          or oneid_shard_state_bytes + oneid_shard_state_saved_bytes
+          > ignoring (shard) group_left oneid_node_state_limit_bytes / 2)
         for: 6h
         labels: {severity: info}
         annotations:

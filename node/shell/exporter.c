@@ -57,6 +57,7 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
     X("oneid_shard_memtable_bytes", GAUGE, "Changes in memory", x->st.memtable_bytes)              \
     X("oneid_shard_memtable_limit_bytes", GAUGE, "Memtable size that starts a checkpoint",         \
       x->st.memtable_limit)                                                                        \
+    X("oneid_shard_state_saved_bytes", GAUGE, "Disk that packed rows save", x->st.saved_bytes)     \
     X("oneid_shard_state_bytes", GAUGE, "Size of the state on disk", x->st.disk_bytes)             \
     X("oneid_shard_index_bytes", GAUGE, "Size of the segment index in memory", x->st.index_bytes)  \
     X("oneid_shard_index_members", GAUGE, "Members in the segment index", x->st.index_members)     \

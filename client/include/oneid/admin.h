@@ -183,6 +183,7 @@ struct oneid_replica {
     int64_t still_ms;        /* since it last applied an entry; 0 from an older node */
     uint64_t applied_before; /* what it had applied 10 s or more before this report */
     bool is_checking;        /* it checks its files or rows, or waits for its turn */
+    uint64_t saved_bytes;    /* by packed rows: a copy has about that much more than disk_bytes */
 };
 
 /* A copy of a state that is on its way to a replica. */

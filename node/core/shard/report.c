@@ -4,6 +4,7 @@
 
 #include <cluster/split.h>
 #include <segment/catalogue.h>
+#include <store/packing.h>
 
 #include <stdio.h>
 
@@ -86,6 +87,8 @@ static void describe_state(struct report *r, struct state *s)
         return;
     out->memtable_bytes = stats->memtable_bytes;
     out->disk_bytes = stats->disk_bytes;
+    uint64_t plain = store_plain_bytes(s->store);
+    out->saved_bytes = plain > out->disk_bytes ? plain - out->disk_bytes : 0;
     out->index_bytes = stats->index_bytes;
     out->index_members = stats->index_members;
     out->events = stats->events;

@@ -320,7 +320,8 @@ static void test_large_shards_are_named_with_the_bound(void **state)
     for (size_t i = 0; i < NODES; i++)
         w->nodes[0][i].disk_total = UINT64_C(1) << 40;
     warns(w, WARNING_SHARD_LARGE, "", "");
-    w->replicas[2][1].disk_bytes = UINT64_C(17) << 30;
+    w->replicas[2][1].disk_bytes = UINT64_C(9) << 30;
+    w->replicas[2][1].saved_bytes = UINT64_C(8) << 30;
     warns(w, WARNING_SHARD_LARGE, "1 (17.0 GiB: slow to rebuild or move)",
           "oneidctl shard split 1");
     n->disk_total = UINT64_C(80) << 30;
