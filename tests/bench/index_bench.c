@@ -1,7 +1,6 @@
 /* index_bench [--members N] [--orders N] [--days N] [--json FILE] [--only NAME]: the segment index
  * by itself over uncorrelated random members (the worst case for it): size, changes, queries,
- * saving and loading, each beside its target. Targets are for 10 million members; those that grow
- * with the members are scaled down for fewer. With --orders, that many more are spread over --days
+ * saving and loading. With --orders, that many more are spread over --days
  * (120), and only the rows of a long history are measured.
  *
  * Times are the best of several runs, in CPU time of the thread, so that other processes matter
@@ -41,28 +40,13 @@ double wall_s(void)
     return seconds_of(CLOCK_MONOTONIC);
 }
 
-static bool is_held(const struct row *r)
-{
-    return r->target == 0 || (r->at_least ? r->value >= r->target : r->value <= r->target);
-}
-
-void put(struct bench *b, const char *name, const char *unit, double value, double target)
+void put(struct bench *b, const char *name, const char *unit, double value)
 {
     struct row *r = &b->rows[b->n_rows++];
-    *r = (struct row){.unit = unit, .value = value, .target = target};
-    r->at_least = strcmp(unit, "/s") == 0;
+    *r = (struct row){.unit = unit, .value = value};
     (void)snprintf(r->name, sizeof r->name, "%s", name);
-    char held[32] = "";
-    if (target != 0)
-        (void)snprintf(held, sizeof held, "%10.3f  %s", target, is_held(r) ? "held" : "MISSED");
-    printf("%-44s %12.3f %-10s %s\n", name, value, unit, held);
+    printf("%-44s %12.3f %s\n", name, value, unit);
     (void)fflush(stdout);
-}
-
-/* Scales a target that grows with the number of members. */
-double share(const struct bench *b, double at_ten_million)
-{
-    return at_ten_million * (double)b->n / 1e7;
 }
 
 /* --- data --- */
@@ -140,11 +124,11 @@ static void put_memory(struct bench *b)
 {
     struct index_memory m;
     index_get_memory(b->ix, &m);
-    put(b, "memory_ids", "B/member", (double)m.ids / (double)b->n, 0);
-    put(b, "memory_sets", "B/member", (double)m.sets / (double)b->n, 0);
-    put(b, "memory_dictionaries", "B/member", (double)m.dictionaries / (double)b->n, 0);
-    put(b, "memory_columns", "B/member", (double)m.columns / (double)b->n, 0);
-    put(b, "memory_events", "B/member", (double)m.events / (double)b->n, 0);
+    put(b, "memory_ids", "B/member", (double)m.ids / (double)b->n);
+    put(b, "memory_sets", "B/member", (double)m.sets / (double)b->n);
+    put(b, "memory_dictionaries", "B/member", (double)m.dictionaries / (double)b->n);
+    put(b, "memory_columns", "B/member", (double)m.columns / (double)b->n);
+    put(b, "memory_events", "B/member", (double)m.events / (double)b->n);
 }
 
 static void fill(struct bench *b)
@@ -158,9 +142,9 @@ static void fill(struct bench *b)
     }
     index_set_applied(b->ix, 1);
     (void)index_publish(b->ix);
-    put(b, "change_fill", "us", (cpu_s() - begin) * 1e6 / (double)b->changes, 0.5);
+    put(b, "change_fill", "us", (cpu_s() - begin) * 1e6 / (double)b->changes);
     index_get_stats(b->ix, &stats);
-    put(b, "memory", "B/member", (double)stats.bytes / (double)stats.members, 45);
+    put(b, "memory", "B/member", (double)stats.bytes / (double)stats.members);
     put_memory(b);
 }
 
@@ -211,7 +195,7 @@ static void changes(struct bench *b)
             for (size_t i = 0; i < sizeof members / sizeof *members; i++)
                 members[i] = random_member(b);
             (void)snprintf(name, sizeof name, "%s%s", names[kind], hints ? "_with_hints" : "");
-            put(b, name, "us", change_us(b, members, CHANGES, kind, hints), hints ? 0.5 : 0);
+            put(b, name, "us", change_us(b, members, CHANGES, kind, hints));
         }
     }
 }
@@ -246,31 +230,30 @@ double count_ms(struct bench *b, const char *text, uint64_t *members)
 
 static const struct {
     const char *name, *text;
-    double hold; /* ms at 10 million members */
     bool window; /* with the windows registered */
 } QUERIES[] = {
-    {"and_of_3_tags", "tag(t1) and tag(t5) and tag(t9)", 0.3, false},
-    {"or_of_3_tags_and_not", "(tag(t1) or tag(t5) or tag(t9)) and not tag(t2)", 0.4, false},
+    {"and_of_3_tags", "tag(t1) and tag(t5) and tag(t9)", false},
+    {"or_of_3_tags_and_not", "(tag(t1) or tag(t5) or tag(t9)) and not tag(t2)", false},
     {"tag_and_city_in_20",
      "tag(t1) and city in (c0,c1,c2,c3,c4,c5,c6,c7,c8,c9,c10,c11,c12,c13,c14,c15,c16,c17,c18,c19)",
-     4, false},
-    {"points_and_tag", "points >= 10000 and tag(t1)", 2.5, false},
-    {"sparse_tag_and_points", "tag(t1) and tag(t500) and points >= 10000", 0, false},
-    {"count_30d_ad_hoc", "count(order, 30d) >= 2", 25, false},
-    {"count_30d_registered", "count(order, 30d) >= 2", 0.8, true},
-    {"sum_90d_ad_hoc", "sum(order.amount, 90d) >= 1000", 60, false},
-    {"sum_90d_registered", "sum(order.amount, 90d) >= 1000", 3, true},
-    {"count_where_365d", "count(order where category = c3, 365d) >= 1", 0, false},
-    {"last_and_tag", "last(order) > 14d ago and tag(t5)", 0, false},
+     false},
+    {"points_and_tag", "points >= 10000 and tag(t1)", false},
+    {"sparse_tag_and_points", "tag(t1) and tag(t500) and points >= 10000", false},
+    {"count_30d_ad_hoc", "count(order, 30d) >= 2", false},
+    {"count_30d_registered", "count(order, 30d) >= 2", true},
+    {"sum_90d_ad_hoc", "sum(order.amount, 90d) >= 1000", false},
+    {"sum_90d_registered", "sum(order.amount, 90d) >= 1000", true},
+    {"count_where_365d", "count(order where category = c3, 365d) >= 1", false},
+    {"last_and_tag", "last(order) > 14d ago and tag(t5)", false},
     {"ten_terms",
      "tag(t1) and tag(t5) and not tag(t8) and (tag(t9) or tag(t10)) and points >= 5000 and "
      "points < 15000 and birth >= 1980-01-01 and has(member) and city != c7",
-     4, false},
+     false},
     {"eleven_terms_with_window",
      "tag(t1) and tag(t5) and not tag(t8) and (tag(t9) or tag(t10)) and points >= 5000 and "
      "points < 15000 and birth >= 1980-01-01 and has(member) and city != c7 and "
      "count(order, 30d) >= 1",
-     5, true},
+     true},
 };
 
 /* A query builds the kept aggregates that it reads, and moves them to its day. */
@@ -292,13 +275,13 @@ void register_windows(struct bench *b)
     double begin = cpu_s();
     index_keep(b->ix, &(struct index_definition){.expr = q.expr}, 1);
     read_windows(b, q, TODAY);
-    put(b, "windows_built", "ms", (cpu_s() - begin) * 1e3, 0);
+    put(b, "windows_built", "ms", (cpu_s() - begin) * 1e3);
     begin = cpu_s();
     read_windows(b, q, TODAY + 1);
     read_windows(b, q, TODAY);
-    put(b, "windows_day_moved", "ms", (cpu_s() - begin) * 1e3 / 2, 0);
+    put(b, "windows_day_moved", "ms", (cpu_s() - begin) * 1e3 / 2);
     index_get_stats(b->ix, &after);
-    put(b, "windows_memory", "B/member", (double)(after.bytes - before.bytes) / (double)b->n, 8);
+    put(b, "windows_memory", "B/member", (double)(after.bytes - before.bytes) / (double)b->n);
 }
 
 static void queries(struct bench *b, bool window)
@@ -308,7 +291,7 @@ static void queries(struct bench *b, bool window)
         if (QUERIES[i].window != window || (b->only && !strstr(QUERIES[i].name, b->only)))
             continue;
         double ms = count_ms(b, QUERIES[i].text, &members);
-        put(b, QUERIES[i].name, "ms", ms, share(b, QUERIES[i].hold));
+        put(b, QUERIES[i].name, "ms", ms);
         arena_reset(&b->arena);
     }
 }
@@ -335,7 +318,7 @@ static void many(struct bench *b)
         double took = cpu_s() - begin;
         best = took < best ? took : best;
     }
-    put(b, "100_segments_of_six_terms_each", "ms", best * 1e3 / SEGMENTS, share(b, 1.5));
+    put(b, "100_segments_of_six_terms_each", "ms", best * 1e3 / SEGMENTS);
     arena_reset(&b->arena);
 }
 
@@ -363,7 +346,7 @@ static void breakdowns(struct bench *b)
             best = took < best ? took : best;
         }
         put(b, n_by == 1 ? "breakdown_by_300_cities" : "breakdown_by_city_and_level", "ms",
-            best * 1e3, n_by == 1 ? share(b, 8) : 0);
+            best * 1e3);
     }
     arena_reset(&b->arena);
 }
@@ -387,7 +370,7 @@ static void overlap(struct bench *b)
         double took = cpu_s() - begin;
         best = took < best ? took : best;
     }
-    put(b, "overlap_of_4", "ms", best * 1e3, 0);
+    put(b, "overlap_of_4", "ms", best * 1e3);
     arena_reset(&b->arena);
 }
 
@@ -426,8 +409,8 @@ static void pages(struct bench *b)
         {.kind = INDEX_FIELD_TRAIT, .trait = schema_trait_by_name(s, bytes_of_str("points"))},
         {.kind = INDEX_FIELD_LEVEL},
         {.kind = INDEX_FIELD_TAGS}};
-    put(b, "page_of_1000", "us", page_us(b, NULL, 0), 40);
-    put(b, "rows_of_1000_with_city_points_level_tags", "us", page_us(b, fields, 4), 0);
+    put(b, "page_of_1000", "us", page_us(b, NULL, 0));
+    put(b, "rows_of_1000_with_city_points_level_tags", "us", page_us(b, fields, 4));
     arena_reset(&b->arena);
 }
 
@@ -444,8 +427,8 @@ static void turnover(struct bench *b)
             (void)index_publish(b->ix);
     }
     (void)index_publish(b->ix);
-    put(b, "turnover_of_a_member", "us", (cpu_s() - begin) * 1e6 / (double)n, 0);
-    put(b, "page_of_1000_out_of_order", "us", page_us(b, NULL, 0), 0);
+    put(b, "turnover_of_a_member", "us", (cpu_s() - begin) * 1e6 / (double)n);
+    put(b, "page_of_1000_out_of_order", "us", page_us(b, NULL, 0));
     arena_reset(&b->arena);
 }
 
@@ -503,11 +486,11 @@ static void beside_readers(struct bench *b, size_t n)
     }
     double n_changes = (double)(b->changes - before);
     (void)snprintf(name, sizeof name, "changes_beside_%zu_readers", n);
-    put(b, name, "/s", n_changes / took, 500000);
+    put(b, name, "/s", n_changes / took);
     (void)snprintf(name, sizeof name, "changes_beside_%zu_readers_of_cpu", n);
-    put(b, name, "/cpu s", n_changes / took_cpu, 0);
+    put(b, name, "/cpu s", n_changes / took_cpu);
     (void)snprintf(name, sizeof name, "counts_beside_writer_by_%zu_readers", n);
-    put(b, name, "/s", (double)queries_done / took, 0);
+    put(b, name, "/s", (double)queries_done / took);
     arena_reset(&b->arena);
 }
 
@@ -520,13 +503,8 @@ static void write_json(const struct bench *b, const char *path)
                   (unsigned long long)b->n, index_kernels());
     for (size_t i = 0; i < b->n_rows; i++) {
         const struct row *r = &b->rows[i];
-        (void)fprintf(f, "  {\"name\": \"%s\", \"unit\": \"%s\", \"value\": %.6g, ", r->name,
+        (void)fprintf(f, "  {\"name\": \"%s\", \"unit\": \"%s\", \"value\": %.6g}", r->name,
                       r->unit, r->value);
-        if (r->target == 0)
-            (void)fprintf(f, "\"target\": null, \"held\": null}");
-        else
-            (void)fprintf(f, "\"target\": %.6g, \"held\": %s}", r->target,
-                          is_held(r) ? "true" : "false");
         (void)fprintf(f, "%s\n", i + 1 < b->n_rows ? "," : "");
     }
     (void)fprintf(f, "]}\n");

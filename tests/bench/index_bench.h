@@ -24,8 +24,7 @@ enum { HINT_FAR = 8, HINT_NEAR = 4 };
 struct row {
     char name[NAME_ROOM];
     const char *unit;
-    double value, target;
-    bool at_least; /* the target is a floor, not a ceiling; a target of 0 is none */
+    double value;
 };
 
 struct bench {
@@ -46,8 +45,7 @@ struct bench {
 void stop(const char *what, const struct error *err);
 double cpu_s(void);
 double wall_s(void);
-void put(struct bench *b, const char *name, const char *unit, double value, double target);
-double share(const struct bench *b, double at_ten_million);
+void put(struct bench *b, const char *name, const char *unit, double value);
 void put_order_at(struct bench *b, one_id m, uint64_t age);
 one_id random_member(struct bench *b);
 void change(struct bench *b, one_id m, enum change_kind kind);

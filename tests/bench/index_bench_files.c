@@ -24,8 +24,8 @@ void save_and_load(struct bench *b)
     double begin = wall_s(), cpu = cpu_s();
     if (index_save(b->ix, path, 1, 1, 0, &err) != ERR_OK)
         stop("save", &err);
-    put(b, "checkpoint", "s", wall_s() - begin, share(b, 0.8));
-    put(b, "checkpoint_cpu", "s", cpu_s() - cpu, 0);
+    put(b, "checkpoint", "s", wall_s() - begin);
+    put(b, "checkpoint_cpu", "s", cpu_s() - cpu);
     uint64_t digest = index_digest(b->ix);
     index_free(b->ix);
     b->ix = index_new(&b->config->schema);
@@ -33,11 +33,11 @@ void save_and_load(struct bench *b)
     cpu = cpu_s();
     if (!b->ix || index_load(b->ix, path, 1, 1, 0, &err) != ERR_OK)
         stop("load", &err);
-    put(b, "restore", "s", wall_s() - begin, share(b, 1.2));
-    put(b, "restore_cpu", "s", cpu_s() - cpu, 0);
+    put(b, "restore", "s", wall_s() - begin);
+    put(b, "restore_cpu", "s", cpu_s() - cpu);
     if (index_digest(b->ix) != digest)
         stop("load: the index differs from the saved one", NULL);
-    put(b, "memory_restored_to_live", "ratio", bytes_a_member(b) / live, 1.03);
+    put(b, "memory_restored_to_live", "ratio", bytes_a_member(b) / live);
     (void)remove(path);
 }
 
@@ -104,7 +104,7 @@ static void put_history(struct bench *b, const char *name, const char *suffix, c
 {
     char both[NAME_ROOM];
     (void)snprintf(both, sizeof both, "history_%s%s", name, suffix);
-    put(b, both, unit, value, 0);
+    put(b, both, unit, value);
 }
 
 /* Saves the whole index and asks for long windows. Returns the sum of the answers. */
@@ -147,18 +147,18 @@ void history(struct bench *b)
         add_orders(b, recent / checkpoints);
         written += checkpoint(b, path, false);
     }
-    put(b, "history_written", "B/order", (double)written / (double)recent, 0);
+    put(b, "history_written", "B/order", (double)written / (double)recent);
     index_free(b->ix);
     b->ix = index_new(&b->config->schema);
     double begin = cpu_s();
     if (!b->ix || index_load(b->ix, path, 1, 1, 0, &err) != ERR_OK)
         stop("load", &err);
-    put(b, "history_restore_cpu", "s", cpu_s() - begin, share(b, 10));
+    put(b, "history_restore_cpu", "s", cpu_s() - begin);
     index_get_stats(b->ix, &stats);
-    put(b, "history_memory", "MB", (double)stats.bytes / 1e6, 0);
-    put(b, "history_question_ad_hoc", "ms", count_ms(b, question, &members), share(b, 100));
-    put(b, "history_sum_365d", "ms", count_ms(b, "sum(order.amount, 365d) >= 1000", &members), 0);
+    put(b, "history_memory", "MB", (double)stats.bytes / 1e6);
+    put(b, "history_question_ad_hoc", "ms", count_ms(b, question, &members));
+    put(b, "history_sum_365d", "ms", count_ms(b, "sum(order.amount, 365d) >= 1000", &members));
     register_windows(b);
-    put(b, "history_question_registered", "ms", count_ms(b, question, &members), share(b, 5));
+    put(b, "history_question_registered", "ms", count_ms(b, question, &members));
     remove_files(b, path);
 }

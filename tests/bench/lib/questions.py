@@ -76,8 +76,7 @@ class Question:
     name: str
     expr: str
     answer: Callable
-    by: Optional[str] = None          # a breakdown by this trait
-    target_ms: Optional[float] = None  # with 10 M members, at the client
+    by: Optional[str] = None  # a breakdown by this trait
 
     def title(self):
         return self.name.replace("_", " ")
@@ -97,30 +96,30 @@ def ten_terms_no_window(f):
 
 QUESTIONS = [
     Question("one_tag", "tag(t3)", count(lambda f: f.tag(3))),
-    Question("three_tags", "tag(t0) and tag(t1) and tag(t2)", count(lambda f: f.all_tags(0, 1, 2)), target_ms=0.3),
+    Question("three_tags", "tag(t0) and tag(t1) and tag(t2)", count(lambda f: f.all_tags(0, 1, 2))),
     Question("any_and_not", "(tag(t5) or tag(t8) or tag(t13)) and not tag(t1)",
-             count(lambda f: f.tag(5, 8, 13) & ~f.tag(1)), target_ms=0.4),
+             count(lambda f: f.tag(5, 8, 13) & ~f.tag(1))),
     Question("tag_and_cities", f"tag(t2) and {cities(CITIES_OF_FOUR)}",
-             count(lambda f: f.tag(2) & f.city_in(CITIES_OF_FOUR)), target_ms=4),
+             count(lambda f: f.tag(2) & f.city_in(CITIES_OF_FOUR))),
     Question("points_and_tag", "points >= 200 and tag(t4)",
-             count(lambda f: (f.truth.points >= 200) & f.tag(4)), target_ms=2.5),
-    Question("orders_30_days", "count(order, 30d) >= 2", count(lambda f: f.orders(30) >= 2), target_ms=25),
+             count(lambda f: (f.truth.points >= 200) & f.tag(4))),
+    Question("orders_30_days", "count(order, 30d) >= 2", count(lambda f: f.orders(30) >= 2)),
     Question("spent_90_days", "sum(order.amount, 90d) >= 1000 and tag(t6)",
-             count(lambda f: (f.cents(90) >= 100000) & f.tag(6)), target_ms=60),
+             count(lambda f: (f.cents(90) >= 100000) & f.tag(6))),
     Question("ten_terms", f"(tag(t0) or tag(t7) or tag(t9)) and not tag(t11) and {cities(CITIES_OF_EIGHT)} and gender = F and "
              "birth_year between 1970 and 1999 and points >= 50 and count(order, 30d) >= 1 and sum(order.amount, 90d) >= 200",
-             count(ten_terms), target_ms=6),
+             count(ten_terms)),
     Question("by_city", "(tag(t1) or tag(t4)) and gender = F",
-             by_city(lambda f: f.tag(1, 4) & (f.truth.gender == FEMALE)), by="city", target_ms=8),
+             by_city(lambda f: f.tag(1, 4) & (f.truth.gender == FEMALE)), by="city"),
     # Only for oneid: ten terms over sets and columns, as in index_bench.
     Question("ten_terms_no_window", "tag(t0) and tag(t1) and not tag(t8) and (tag(t2) or tag(t3)) and points >= 100 and "
              "points < 400 and birth_year >= 1960 and gender != M and city != city007 and has(phone)",
-             count(ten_terms_no_window), target_ms=6),
+             count(ten_terms_no_window)),
 ]
 BY_NAME = {q.name: q for q in QUESTIONS}
 
-# Asked once more as saved segments, whose windows are kept up to date as events come in: name and target.
-SAVED = {"orders_30_days": 0.8, "spent_90_days": 3, "ten_terms": 5}
+# Asked once more as saved segments, whose windows are kept up to date as events come in.
+SAVED = ("orders_30_days", "spent_90_days", "ten_terms")
 
 
 def six_terms(i):

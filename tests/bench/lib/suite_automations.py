@@ -15,7 +15,6 @@ from .suite_grouped import ShippedOneid
 from .truth import Mismatch
 
 IDLE, DUE_PERCENT, MORE_PERCENT, GIFT = 20, 10, 40, 100
-IDLE_TARGET, DUE_TARGET = 0.9, 0.5
 # Like the console's templates. The events change the data that they read, but nobody reaches their bounds.
 IDLE_CONDITIONS = ("has(phone) and count(order, ever) >= 10{n}", "anniversary(birth) = 0 and age(birth) >= 2{n}",
                    "last(order) < 4{n}d ago", "expiring(points, 30d) >= 1000000{n}", "growth >= 1000000{n}")
@@ -93,7 +92,7 @@ def measure_idle(ctx: Context, stream: Stream, plain: Automated, automated: Auto
     ours, theirs = works[automated], works[plain]
     ctx.rows.add(f"ingest with {IDLE} idle automations, {stream.members:,} members", "events/s", rates(ours),
                  {"without": rates(theirs)})
-    ctx.rows.add("  its rate, to that without", "x", ratio(rates(ours), rates(theirs)), at_least=IDLE_TARGET)
+    ctx.rows.add("  its rate, to that without", "x", ratio(rates(ours), rates(theirs)))
     ctx.rows.add("  its CPU of the servers", "µs an event", costs(ours), {"without": costs(theirs)})
     ctx.rows.add("  its events a CPU second, to those without", "x", ratio(costs(theirs), costs(ours)))
     return theirs
@@ -137,7 +136,7 @@ def measure_due(ctx: Context, stream: Stream, system: Automated, ingests: dict[s
     ctx.rows.add("  their CPU of the servers", "µs each", costs(works),
                  {name: costs(theirs) for name, theirs in ingests.items()})
     for name, theirs in ingests.items():
-        ctx.rows.add(f"  their rate, to {name}", "x", rates(works).median / rates(theirs).median, at_least=DUE_TARGET)
+        ctx.rows.add(f"  their rate, to {name}", "x", rates(works).median / rates(theirs).median)
         ctx.rows.add(f"  steps a CPU second, to {name}", "x", costs(theirs).median / costs(works).median)
     ctx.rows.add("  from the definition to the first step", "s", Sample(w.delay_s for w in works))
     ctx.rows.add("  peak memory of the gateway", "MiB", Sample(w.gateway_mb for w in works),

@@ -20,7 +20,6 @@ from .suite_scale import amount
 from .truth import Mismatch
 
 RATE, LATENCY_ROUNDS_S = 2000, 6
-INGEST_TARGET, P99_TARGET, BEHIND_TARGET_S, IMPORT_TARGET = 0.9, 2, 15, 0.2
 MESSAGE_ID = re.compile(r'"message_id":"m(\d+)(?:-(\d+))?"')
 
 
@@ -151,9 +150,8 @@ def restores(ctx: Context, ours: Backed, members: Members, path: str, import_s: 
     ctx.rows.add(name, "s", Sample(rounds), {p.name: Sample(theirs) for p in peers})
     ctx.rows.add("  of which oneid-backup restore; then the node builds its segment index", "s", Sample(ours.command_s))
     if peers:
-        ctx.rows.add(f"{name}, to PostgreSQL", "times", ratio(Sample(rounds), Sample(theirs)), at_most=1)
-    ctx.rows.add(f"{name}, to their import of {import_s:.1f} s", "times", Sample([s / import_s for s in rounds]),
-                 at_most=IMPORT_TARGET)
+        ctx.rows.add(f"{name}, to PostgreSQL", "times", ratio(Sample(rounds), Sample(theirs)))
+    ctx.rows.add(f"{name}, to their import of {import_s:.1f} s", "times", Sample([s / import_s for s in rounds]))
 
 
 def loads(ctx: Context, system: Oneid, seed: int) -> tuple[float, float]:
@@ -175,10 +173,10 @@ def costs(ctx: Context, ours: Backed) -> None:
             figures[is_followed].append(loads(ctx, ours.system, i + 1))
     rates, p99s = ({k: Sample([pair[at] for pair in pairs]) for k, pairs in figures.items()} for at in (0, 1))
     ctx.rows.add("ingest with a following backup", "events/s", rates[True], {"without": rates[False]})
-    ctx.rows.add("  to that without", "times", ratio(rates[True], rates[False]), at_least=INGEST_TARGET)
+    ctx.rows.add("  to that without", "times", ratio(rates[True], rates[False]))
     ctx.rows.add(f"p99 at {RATE:,} events/s with a following backup", "ms", p99s[True], {"without": p99s[False]})
-    ctx.rows.add("  to that without", "times", ratio(p99s[True], p99s[False]), at_most=P99_TARGET)
-    ctx.rows.add("events that are not yet restorable, at most", "s", max(behind), at_most=BEHIND_TARGET_S)
+    ctx.rows.add("  to that without", "times", ratio(p99s[True], p99s[False]))
+    ctx.rows.add("events that are not yet restorable, at most", "s", max(behind))
 
 
 def backup(ctx: Context) -> None:

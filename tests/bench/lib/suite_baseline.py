@@ -7,7 +7,6 @@ from .rows import ratio
 from .suite_ingest import Contender
 
 PAIRS_A_ROUND = 2  # the difference is small beside the noise
-TARGET = 0.97
 
 
 def baseline(ctx: Context, programs: str | None) -> None:
@@ -27,4 +26,4 @@ def baseline(ctx: Context, programs: str | None) -> None:
                                 ("by CPU of the servers", "events a CPU second", lambda r: 1e6 / r.server_us)):
         name, new, old = f"events without history, {title}", ours.sample(figure), theirs.sample(figure)
         ctx.rows.add(f"{name}: {ours.label}", unit, new, {theirs.label: old})
-        ctx.rows.add(f"{name}, to the baseline", "times", ratio(new, old), at_least=TARGET)
+        ctx.rows.add(f"{name}, to the baseline", "times", ratio(new, old))

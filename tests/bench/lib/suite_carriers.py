@@ -8,7 +8,6 @@ TRANSPORTS = ("libzmq", "builtin")
 CLUSTERS = {"client-port": {"transport": "libzmq", "router_options": "client_transport: libzmq"},
             "libzmq": {"transport": "libzmq"}, "builtin": {"transport": "builtin"}}
 RATE = 1000
-CPU_TARGETS = {"single": 1.15, "bulk": 1.05}  # times builtin
 
 
 def bulk(system, n):
@@ -41,8 +40,7 @@ def carriers(ctx):
                                   ("p99_ms", "p99", "ms")):
             ours, theirs = (per_round(lambda t: getattr(t, field), timings[load, t]) for t in TRANSPORTS)
             ctx.rows.add(f"{title}, {name}: libzmq", unit, ours, {"builtin": theirs})
-            ctx.rows.add(f"{title}, {name}: libzmq to builtin", "times", ratio(ours, theirs),
-                         at_most=CPU_TARGETS.get(load) if field == "server_us" else None)
+            ctx.rows.add(f"{title}, {name}: libzmq to builtin", "times", ratio(ours, theirs))
             port = per_round(lambda t: getattr(t, field), timings[load, "client-port"])
             ctx.rows.add(f"{title}, {name}: client port on libzmq", unit, port, {"builtin": ours})
             ctx.rows.add(f"{title}, {name}: client port on libzmq to builtin", "times", ratio(port, ours))

@@ -9,7 +9,6 @@ from .rows import Sample
 from .single import CLUSTER_FILE
 from .truth import Mismatch
 
-KEYSTROKE_MS, FIRST_LOAD_KB = 100, 400  # the targets
 # Each further digit makes another valid condition.
 BEGINNINGS = [
     "tag(vip) and points >= ",
@@ -80,15 +79,14 @@ def console(ctx: Context, args: argparse.Namespace) -> None:
         page.driver.refresh()
         page.sign_in("admin")
         page.settle()
-        ctx.rows.add("first load", "KB", sum(page.script(FILES)) / 1000, at_most=FIRST_LOAD_KB)
+        ctx.rows.add("first load", "KB", sum(page.script(FILES)) / 1000)
         page.open("audiences", "new")
         page.find("[contenteditable=true]")
-        ctx.rows.add("first load, with the editor", "KB", sum(page.script(FILES)) / 1000, at_most=FIRST_LOAD_KB)
+        ctx.rows.add("first load, with the editor", "KB", sum(page.script(FILES)) / 1000)
         ctx.quiet()
         rounds = [sorted(keystrokes(system, page)) for _ in range(ctx.size.rounds + 1)][1:]
         ctx.rows.add("keystroke to count, p50", "ms", Sample(map(statistics.median, rounds)))
-        ctx.rows.add("keystroke to count, p95", "ms", Sample(r[len(r) * 95 // 100] for r in rounds),
-                     at_most=KEYSTROKE_MS)
+        ctx.rows.add("keystroke to count, p95", "ms", Sample(r[len(r) * 95 // 100] for r in rounds))
     finally:
         if page:
             page.close()

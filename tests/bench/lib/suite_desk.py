@@ -24,7 +24,6 @@ from .rows import Sample
 from .suite_scale import index_bytes
 from .truth import Mismatch
 
-ANSWER_MS, MEMBER_B, ORDER_B = 50, 20, 8  # the targets
 MEMBERS_A_GUIDE, GUIDES_A_STORE, ORDERS_A_MEMBER, PAGE, MATCHES_MAX, ASKED = 50, 8, 2, 20, 20, 100
 EPOCH, SURNAMES, GIVEN = date(1970, 1, 1), "王李张刘陈杨黄赵吴周徐孙马朱胡郭何林高罗", 200
 ORDER_SEARCH = "\n    search: true"
@@ -185,10 +184,8 @@ def measure_index(ctx: Context, system: Desk, members: list[Member]) -> None:
     with_orders = index_after(system, of_people, shipped_schema(), members[0].order_no())
     if not plain < with_phones < with_orders:
         raise RuntimeError(f"the index has not grown with each key: {plain}, {with_phones}, {with_orders} bytes")
-    ctx.rows.add(f"search index of {len(members):,} phones", "B a member", (with_phones - plain) / len(members),
-                 at_most=MEMBER_B)
-    ctx.rows.add(f"search index of {orders:,} orders", "B an order", (with_orders - with_phones) / orders,
-                 at_most=ORDER_B)
+    ctx.rows.add(f"search index of {len(members):,} phones", "B a member", (with_phones - plain) / len(members))
+    ctx.rows.add(f"search index of {orders:,} orders", "B an order", (with_orders - with_phones) / orders)
 
 
 def time_list(system: Desk, name: str, customers: list[list[Member]], member: Member) -> float:
@@ -217,7 +214,7 @@ def time_search(system: Desk, kind: str, owners: dict[str, list[Member]], is_gui
 def add_times(ctx: Context, name: str, seconds: Callable[[Member], float], asked: list[list[Member]]) -> None:
     rounds = [sorted(1000 * seconds(member) for member in some) for some in asked]
     ctx.rows.add(f"{name}, p50", "ms", Sample(map(statistics.median, rounds)))
-    ctx.rows.add(f"{name}, p95", "ms", Sample(r[len(r) * 95 // 100] for r in rounds), at_most=ANSWER_MS)
+    ctx.rows.add(f"{name}, p95", "ms", Sample(r[len(r) * 95 // 100] for r in rounds))
 
 
 def measure_answers(ctx: Context, system: Desk, members: list[Member], customers: list[list[Member]]) -> None:

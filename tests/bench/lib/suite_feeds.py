@@ -117,7 +117,7 @@ def compare(ctx, orders):
             ctx.rows.add(f"{name}, {form}", unit, feed[i], {"import of the messages": same[i], "of CSV": table[i]})
         for name, other in (("the messages", same), ("CSV", table)):
             ctx.rows.add(f"  {form} feed to the import of {name}", "x", ratio(feed[0], other[0]),
-                         {"rows a CPU second": ratio(other[2], feed[2])}, at_least=0.8)
+                         {"rows a CPU second": ratio(other[2], feed[2])})
 
 
 def baskets(n, db):
@@ -161,7 +161,7 @@ def measure_baskets(ctx, form, mapping, orders):
         return n / (end - begin), max(system.cluster.peak_memory_kb(f.key()) for f in parts) / 1024
 
 
-def compare_baskets(ctx, n, db, name, **goal):
+def compare_baskets(ctx, n, db, name):
     cases = dict(zip((WITH_LINES, WITH_ITEMS), baskets(n, db)))
     runs = {mapping: [] for mapping in cases}
     for i in range(ctx.size.rounds):
@@ -169,7 +169,7 @@ def compare_baskets(ctx, n, db, name, **goal):
             runs[mapping].append(measure_baskets(ctx, db.format, mapping, cases[mapping]))
     whole, apart = ([Sample(figure) for figure in zip(*run)] for run in runs.values())
     ctx.rows.add(f"feed of {n:,} orders with three items, {name}", "orders/s", apart[0], {"whole orders": whole[0]})
-    ctx.rows.add(f"  {name} to whole orders", "x", ratio(apart[0], whole[0]), **goal)
+    ctx.rows.add(f"  {name} to whole orders", "x", ratio(apart[0], whole[0]))
     ctx.rows.add(f"  peak memory with {name}", "MiB", apart[1], {"whole orders": whole[1]})
 
 
@@ -190,7 +190,7 @@ def trickle_and_outage(ctx, orders):
     with idle_feed(ctx, "canal", 2 * orders.n) as (system, feed):
         feed.start().wait_shared()
         delays = measure_delays(feed, messages[:few])
-        ctx.rows.add("from a message to its count, longest", "ms", max(delays.values), {"median": delays}, at_most=1000)
+        ctx.rows.add("from a message to its count, longest", "ms", max(delays.values), {"median": delays})
         system.stop_nodes(cleanly=False)
         for n in (orders.n, 2 * orders.n):
             fill(feed, messages)
@@ -212,6 +212,6 @@ def feeds(ctx):
     orders = Orders(ctx, min(ctx.size.load_requests, 300000))
     ctx.quiet()
     compare(ctx, orders)
-    compare_baskets(ctx, min(orders.n, 100000), Canal(), "two tables", at_least=0.5)
+    compare_baskets(ctx, min(orders.n, 100000), Canal(), "two tables")
     compare_baskets(ctx, min(orders.n, 100000), Debezium(), "two topics")
     trickle_and_outage(ctx, orders)

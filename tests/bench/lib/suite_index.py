@@ -1,4 +1,4 @@
-"""The segment index alone. index_bench measures it and has its own targets."""
+"""The segment index alone. index_bench measures it."""
 import json
 import os
 

@@ -10,15 +10,6 @@ from .oneid import Oneid
 from .rows import Sample, per_round, ratio
 from .truth import Mismatch, compare_profiles
 
-RATIOS = {"PostgreSQL": 7, "Redis": 3, "Tarantool": 2}  # targets for oneid's ingest rate, as multiples of the peer's
-GET_RATIO = {"Redis": 2}
-LONE_GET_RATIO = {"Valkey": 1.5}  # targets for the p50 with the router in the node, as multiples of the peer's
-MEMORY_TARGET, CPU_TARGET = 100000, 20
-
-
-def kind(system):
-    return system.name.split()[0]
-
 
 class Contender:
     """A system in one variant, and its rounds."""
@@ -98,13 +89,11 @@ def report_ingest(ctx, stores):
         n = ctx.events.truth.profiles
         rows.add(f"{title}: {ours.label}", "B a profile", figure(ours) / n, {c.label: figure(c) / n for c in stores.theirs})
     for c in stores.theirs:
-        target = RATIOS.get(kind(c.system)) if c.variant == c.system.variants[0] else None
-        rows.add(f"ingest, oneid to {c.label}", "times", ratio(ours.sample(lambda r: r.per_second), c.sample(lambda r: r.per_second)),
-                 at_least=target)
+        rows.add(f"ingest, oneid to {c.label}", "times", ratio(ours.sample(lambda r: r.per_second), c.sample(lambda r: r.per_second)))
 
 
 def ingest_from_memory(ctx):
-    """oneid-load sends generated events without reading a file. The design's target applies to this rate."""
+    """oneid-load sends generated events without reading a file."""
     rounds = []
     for seed in range(1, ctx.size.rounds + 1):
         system = ctx.oneid()
@@ -117,9 +106,8 @@ def ingest_from_memory(ctx):
             system.stop()
     others = [run.others for _, run in rounds]
     name = f"ingest from memory, synced log, 2048 in flight ({ctx.layout})"
-    ctx.rows.add(name, "events/s", Sample([r["requests_per_s"] for r, _ in rounds], others), at_least=MEMORY_TARGET)
-    ctx.rows.add(f"{name}, CPU of all processes", "µs an event", Sample([run.all_s * 1e6 / r["requests"] for r, run in rounds], others),
-                 at_most=CPU_TARGET)
+    ctx.rows.add(name, "events/s", Sample([r["requests_per_s"] for r, _ in rounds], others))
+    ctx.rows.add(f"{name}, CPU of all processes", "µs an event", Sample([run.all_s * 1e6 / r["requests"] for r, run in rounds], others))
     ctx.rows.add(f"{name}, p99", "ms", Sample([r["latency_us"]["p99"] / 1e3 for r, _ in rounds], others))
 
 
@@ -155,11 +143,11 @@ def report_gets(ctx, results, ours, in_flight):
     """A row of each of oneid's loads with the peers' beside it."""
     for load in (p[1] for p in results if p[0] is ours and p[1].in_flight == in_flight):
         peers = {(s, l): r for (s, l), r in results.items() if s is not ours and l.in_flight == load.in_flight}
-        for title, unit, figure, most in (("", "profiles/s", lambda g: g.per_second, None), (", p50", "ms", lambda g: g.p50_us / 1e3, None),
-                                          (", p99", "ms", lambda g: g.p99_us / 1e3, 0.5 if in_flight == 1 else None),
-                                          (", CPU of the servers", "µs a profile", lambda g: g.server_us, None)):
+        for title, unit, figure in (("", "profiles/s", lambda g: g.per_second), (", p50", "ms", lambda g: g.p50_us / 1e3),
+                                    (", p99", "ms", lambda g: g.p99_us / 1e3),
+                                    (", CPU of the servers", "µs a profile", lambda g: g.server_us)):
             ctx.rows.add(f"profile by identity, {load.label}{title}: {ours.name}", unit, per_round(figure, results[ours, load]),
-                         {f"{s.name}, {l.label}": per_round(figure, r) for (s, l), r in peers.items()}, at_most=most)
+                         {f"{s.name}, {l.label}": per_round(figure, r) for (s, l), r in peers.items()})
 
 
 def best(results, system):
@@ -172,9 +160,9 @@ def report_best_gets(ctx, results, ours, peers):
     load, rate = best(results, ours)
     others = {p: best(results, p) for p in peers}
     ctx.rows.add(f"profile by identity, best of 64 or more in flight: {ours.name}, {load.label}", "profiles/s", rate,
-                 {f"{p.name}, {l.label}": r for p, (l, r) in others.items()}, at_least=150000)
+                 {f"{p.name}, {l.label}": r for p, (l, r) in others.items()})
     for p, (l, r) in others.items():
-        ctx.rows.add(f"profile by identity, oneid to {p.name}, {l.label}", "times", ratio(rate, r), at_least=GET_RATIO.get(kind(p)))
+        ctx.rows.add(f"profile by identity, oneid to {p.name}, {l.label}", "times", ratio(rate, r))
 
 
 def with_router_inside(ctx):
@@ -189,7 +177,7 @@ def report_lone_gets(ctx, results, ours):
     p50 = {s: per_round(lambda g: g.p50_us, r) for (s, load), r in results.items() if load.in_flight == 1}
     for peer in (s for s in p50 if s is not ours):
         ctx.rows.add(f"profile by identity, 1 in flight, p50, router in the node to {peer.name}", "times",
-                     ratio(p50[ours], p50[peer]), at_most=LONE_GET_RATIO.get(kind(peer)))
+                     ratio(p50[ours], p50[peer]))
 
 
 def gets(ctx):

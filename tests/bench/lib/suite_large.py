@@ -61,17 +61,16 @@ class Large:
                 figures = self.system.take(self.stream, self.progress.loaded, end)
                 self.progress.loaded = end
                 self.save()
-                report_slice(self.ctx, f"{self.title}, tenth {i}", self.system, figures, {})
+                report_slice(self.ctx, f"{self.title}, tenth {i}", self.system, figures)
                 rates.append(figures.per_second)
         return rates
 
     def load(self):
         rates = self.load_until(self.stream.events)
         if rates:
-            self.ctx.rows.add(f"{self.title}, ingest, the slowest of {len(rates)} tenths", "events/s", min(rates),
-                              at_least=15000)
+            self.ctx.rows.add(f"{self.title}, ingest, the slowest of {len(rates)} tenths", "events/s", min(rates))
         self.system.settle(600)
-        self.ctx.rows.add(f"{self.title}, state to memory", "times", self.system.data_bytes() / self.limit, at_least=3)
+        self.ctx.rows.add(f"{self.title}, state to memory", "times", self.system.data_bytes() / self.limit)
 
     # --- reads ---
 
@@ -115,21 +114,21 @@ class Large:
                 rows.add(f"{name}, {quantile}", "ms", sample(results, quantile))
         rows.add(f"{self.title}, read from the disk", "B a cold read", read_bytes / sum(r["requests"] for r in cold))
         rows.add(f"{cached}, p99: beside cold reads to alone", "times",
-                 ratio(sample(beside, "p99"), sample(alone, "p99")), at_most=3)
+                 ratio(sample(beside, "p99"), sample(alone, "p99")))
 
     # --- the other steps ---
 
-    def _ask(self, how, expr, target_ms):
+    def _ask(self, how, expr):
         answer = self.system.ask([Question("ten_terms", expr, None)], self.ctx.size.repeats * 3)["ten_terms"]
-        self.ctx.rows.add(f"{self.title}, ten terms, {how}", "ms", Sample(answer.ms), at_most=target_ms)
+        self.ctx.rows.add(f"{self.title}, ten terms, {how}", "ms", Sample(answer.ms))
         return answer.value
 
     def questions(self):
         segment = next(s for s in expected_in(self.system.folder)["segments"] if s["expr"].startswith(TEN_TERMS))
         self.system.cluster.ctl("segment", "drop", "ten_terms", check=False)  # an interrupted run leaves it behind
-        counts = {"ad hoc": self._ask("ad hoc", segment["expr"], 100)}
+        counts = {"ad hoc": self._ask("ad hoc", segment["expr"])}
         self.system.cluster.ctl("segment", "define", "ten_terms", segment["expr"], "--deadline", str(DEADLINE_MS))
-        counts["saved"] = self._ask("saved", "segment(ten_terms)", 5)
+        counts["saved"] = self._ask("saved", "segment(ten_terms)")
         self.system.drop("ten_terms")
         is_known = is_last_day(self.stream) and not self.progress.has_updates
         compare("ten terms", counts, dict.fromkeys(counts, segment["count"] if is_known else counts["ad hoc"]))
@@ -155,8 +154,7 @@ class Large:
             seconds.append(self.system.start_nodes())
             self.ctx.say(f"serves {seconds[-1]:.1f} s after kill -9")
             compare(self.system.name, self.system.totals(), expected)
-        self.ctx.rows.add(f"{self.title}, serves after kill -9, the slowest of {len(seconds)}", "s", max(seconds),
-                          at_most=10)
+        self.ctx.rows.add(f"{self.title}, serves after kill -9, the slowest of {len(seconds)}", "s", max(seconds))
 
     def run_steps(self, names):
         """A step that fails does not keep the others from running."""

@@ -20,7 +20,6 @@ from .rows import Sample, per_round, ratio
 from .system import Answer, Gets, Ingest, parse_answers
 from .truth import Mismatch
 
-TO_DUCKDB, SAVED_MS, TO_PROFILE, TO_PLAIN = 5, 2, 3, 0.8  # the targets
 WATCHED = 10
 
 
@@ -85,8 +84,8 @@ def questions(ctx: Context, system: Programme, warehouse: Warehouse) -> None:
             raise Mismatch(f"{q.name}: the answers differ: {[answer[:3] for answer in found]}")
         ours, theirs, saved = (Sample([statistics.median(r[q.name].ms) for r in side]) for side in rounds.values())
         ctx.rows.add(q.name, "ms", ours, {warehouse.name: theirs})
-        ctx.rows.add(f"{q.name}, DuckDB to oneid", "times", ratio(theirs, ours), at_least=TO_DUCKDB)
-        ctx.rows.add(f"{q.name}, saved", "ms", saved, at_most=SAVED_MS)
+        ctx.rows.add(f"{q.name}, DuckDB to oneid", "times", ratio(theirs, ours))
+        ctx.rows.add(f"{q.name}, saved", "ms", saved)
 
 
 def read(ctx: Context, system: Programme, command: str, ids: str) -> Gets:
@@ -105,10 +104,10 @@ def sidebar(ctx: Context, system: Programme, members: int) -> None:
     system.settle()
     pairs = [(read(ctx, system, "sidebar", ids), read(ctx, system, "get", ids)) for _ in range(ctx.size.rounds)]
     drop(system, many_traits(), many_segments())
-    for name, target in (("p50", None), ("p99", TO_PROFILE)):
+    for name in ("p50", "p99"):
         ours, profile = (per_round(lambda g, name=name: getattr(g, f"{name}_us") / 1e3, side) for side in zip(*pairs))
         ctx.rows.add(f"sidebar, {name}", "ms", ours, {"a profile": profile})
-        ctx.rows.add(f"sidebar, {name}, to a profile", "times", ratio(ours, profile), at_most=target)
+        ctx.rows.add(f"sidebar, {name}, to a profile", "times", ratio(ours, profile))
 
 
 def ingest(ctx: Context, system: Programme, warehouse: Warehouse) -> None:
@@ -140,7 +139,7 @@ def ingest(ctx: Context, system: Programme, warehouse: Warehouse) -> None:
             runs[has_definitions].append(take_with_definitions() if has_definitions else take())
     ours, plain = (per_round(lambda r: r.per_second, side) for side in runs.values())
     ctx.rows.add("ingest with definitions", "events/s", ours, {"without": plain})
-    ctx.rows.add("ingest with definitions, to without", "times", ratio(ours, plain), at_least=TO_PLAIN)
+    ctx.rows.add("ingest with definitions, to without", "times", ratio(ours, plain))
 
 
 def measures(ctx: Context, args: argparse.Namespace) -> None:

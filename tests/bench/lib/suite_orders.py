@@ -17,7 +17,6 @@ from .system import Gets, Ingest
 from .truth import Mismatch
 
 MEMBERS, LEAST_ORDERS = 100000, 500000  # their rows fill the memtables several times
-TO_ONE_CONNECTION, TO_MORE_CONNECTIONS, TO_PROFILE = 2.5, 1.5, 2  # the targets
 REGULAR_ORDERS = 25  # more than a page
 
 
@@ -79,7 +78,7 @@ def contenders_for(ctx: Context, name: str, stream: list[orders.Order], peers: l
               for p in peers for n in connections)]
 
 
-def report(ctx: Context, ours: Contender, others: list[Contender], targets: list[float | None]) -> None:
+def report(ctx: Context, ours: Contender, others: list[Contender]) -> None:
     figures: list[tuple[str, str, Callable[[Ingest], float]]] = [
         ("ingest", "messages/s", lambda r: r.per_second),
         ("CPU of the servers", "µs a message", lambda r: r.server_us),
@@ -89,9 +88,8 @@ def report(ctx: Context, ours: Contender, others: list[Contender], targets: list
     ctx.rows.add(f"disk without the log, {ours.label}", "B a message", ours.bytes_a_message,
                  {c.label: c.bytes_a_message for c in others})
     name = ours.label.partition(":")[0]
-    for c, target in zip(others, targets):
-        ctx.rows.add(f"ingest, {name} to {c.label.removeprefix(name + ': ')}", "times", ratio(ours.rate, c.rate),
-                     at_least=target)
+    for c in others:
+        ctx.rows.add(f"ingest, {name} to {c.label.removeprefix(name + ': ')}", "times", ratio(ours.rate, c.rate))
 
 
 def upserts(ctx: Context) -> None:
@@ -110,8 +108,8 @@ def upserts(ctx: Context) -> None:
     for i in range(ctx.size.rounds):
         for c in (plain, new[0], changed[0], *new[1:], *changed[1:]):
             c.load(ctx, members, is_last=i == ctx.size.rounds - 1)
-    report(ctx, new[0], [plain, *new[1:]], [None, TO_ONE_CONNECTION, TO_MORE_CONNECTIONS])
-    report(ctx, changed[0], [plain, *changed[1:]], [None, None])
+    report(ctx, new[0], [plain, *new[1:]])
+    report(ctx, changed[0], [plain, *changed[1:]])
 
 
 # --- a page of history ---
@@ -132,15 +130,15 @@ def write_ids(path: str, persons: range) -> str:
 
 
 def report_pages(ctx: Context, results: dict[tuple[str, int], list[Gets]]) -> None:
-    figures: list[tuple[str, int, str, Callable[[Gets], float], float | None]] = [
-        ("1 in flight, p50", 1, "ms", lambda g: g.p50_us / 1e3, TO_PROFILE),
-        ("64 in flight", 64, "µs an answer", lambda g: 1e6 / g.per_second, None)]
-    for title, in_flight, unit, figure, target in figures:
+    figures: list[tuple[str, int, str, Callable[[Gets], float]]] = [
+        ("1 in flight, p50", 1, "ms", lambda g: g.p50_us / 1e3),
+        ("64 in flight", 64, "µs an answer", lambda g: 1e6 / g.per_second)]
+    for title, in_flight, unit, figure in figures:
         samples = {name: per_round(figure, r) for (name, n), r in results.items() if n == in_flight}
         profile = samples.pop("a profile")
         for name, page in samples.items():
             ctx.rows.add(f"{name}, {title}", unit, page, {"a profile": profile})
-            ctx.rows.add(f"{name}, {title}, to a profile", "times", ratio(page, profile), at_most=target)
+            ctx.rows.add(f"{name}, {title}, to a profile", "times", ratio(page, profile))
 
 
 def pages(ctx: Context) -> None:

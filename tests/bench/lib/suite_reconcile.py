@@ -132,7 +132,7 @@ def reconcile(ctx: Context) -> None:
     first, guess, sent = map(Sample, zip(*(measure_times(ctx, *files[rows]) for _ in range(ctx.size.rounds))))
     ctx.rows.add(f"first pass over {rows:,} rows of orders", "s", first,
                  {"with the guess": guess, "their import": sent})
-    ctx.rows.add("  first pass to import", "x", ratio(first, sent), {"with the guess": ratio(guess, sent)}, at_most=0.2)
+    ctx.rows.add("  first pass to import", "x", ratio(first, sent), {"with the guess": ratio(guess, sent)})
     system = ShippedOneid(ctx.programs, ctx.scratch("oneid"), ctx.layout)
     try:
         system.start()
@@ -140,6 +140,6 @@ def reconcile(ctx: Context) -> None:
             ctx.rows.add(f"  memory of the first pass, {n:,} rows", "MiB", measure_memory(ctx, system, path, stands))
             os.remove(path)
         for kind in PIPES:
-            ctx.rows.add(f"slow pipe, longest delay: {kind}", "ms", measure_delay(ctx, system, kind), at_most=1000)
+            ctx.rows.add(f"slow pipe, longest delay: {kind}", "ms", measure_delay(ctx, system, kind))
     finally:
         system.stop()

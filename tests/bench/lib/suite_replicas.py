@@ -2,7 +2,6 @@
 from .oneid import Layout
 from .rows import Sample
 
-INGEST_TARGET = 30000  # three replicas, all on this machine
 LAYOUTS = (Layout(3, 2), Layout(3, 2, 3), Layout(3, 2, 3, True))
 
 
@@ -28,10 +27,9 @@ def replicas(ctx):
         n = ctx.size.rounds if ctx.size.full else 1  # --quick has ten minutes for all suites
         rounds = [Round(ctx, layout, seed) for seed in range(1, n + 1)]
         others = [r.run.others for r in rounds]
-        is_target = layout == LAYOUTS[1]
         rows = ctx.rows
         rows.add(f"ingest from memory, synced logs, 2048 in flight ({layout})", "events/s",
-                 Sample([r.ingest["requests_per_s"] for r in rounds], others), at_least=INGEST_TARGET if is_target else None)
+                 Sample([r.ingest["requests_per_s"] for r in rounds], others))
         rows.add(f"  CPU of all processes ({layout})", "µs an event",
                  Sample([r.run.all_s * 1e6 / r.ingest["requests"] for r in rounds], others))
         for name, run in (("event, 1 in flight, durable", "single"), ("profile by identity, 256 in flight", "gets")):

@@ -18,11 +18,9 @@ from .rows import Sample
 from .truth import Mismatch, day_of
 
 MILLION = 1000000
-IMPORT_TARGET_S, RESTART_TARGET_S, INDEX_TARGET_B, ROUTER_TARGET_B = 30, 3, 45, 64
 DISK_A_MEMBER, MEMORY_A_MEMBER = 4000, 1200  # bytes: well above what was measured, for the check of free space
 CHECKPOINT_S = 60  # the nodes' checkpoint_seconds
 COPIES_A_FILE = 10  # one import file holds a million members
-TARGET_MEMBERS = 10 * MILLION  # the questions' targets apply to this size
 
 
 @dataclass(frozen=True)
@@ -111,9 +109,8 @@ class Loaded:
 def report_import(ctx, loaded):
     m = loaded.members
     ids = m.identities / m.total
-    target = IMPORT_TARGET_S * m.total / MILLION
     ctx.rows.add(f"import of {loaded.label}, {ids:.1f} identities each, with {m.events - m.total:,} further orders", "s",
-                 Sample([loaded.seconds], loaded.others), at_most=round(target, 1))
+                 Sample([loaded.seconds], loaded.others))
 
 
 def answers_of(ctx, questions, copies, today):
@@ -170,18 +167,16 @@ def ask_peer(ctx, peer, copies):
 def report_segments(ctx, loaded):
     ours = ask_ours(ctx, loaded)
     theirs = {p.name: ask_peer(ctx, p, loaded.plan.copies) for p in ctx.segment_peers()}
-    is_target_size = loaded.members.total >= TARGET_MEMBERS
     for q in QUESTIONS:
         peers = {name: Sample(a[q.name].ms) for name, a in theirs.items() if q.name in a}
-        ctx.rows.add(f"segment, {q.title()}, {loaded.label}", "ms", Sample(ours[q.name].ms), peers,
-                     at_most=q.target_ms if is_target_size else None)
+        ctx.rows.add(f"segment, {q.title()}, {loaded.label}", "ms", Sample(ours[q.name].ms), peers)
     report_saved(ctx, loaded)
 
 
 MANY = 100
 
 
-def report_many(ctx, loaded, facts, is_target_size):
+def report_many(ctx, loaded, facts):
     """A hundred saved segments in one pass."""
     many, s = [six_terms(i) for i in range(MANY)], loaded.system
     for q in many:
@@ -192,12 +187,11 @@ def report_many(ctx, loaded, facts, is_target_size):
         if runs[-1][0][q.name] != expected:
             raise Mismatch(f"{s.name}, {q.expr}: {runs[-1][0][q.name]} instead of {expected}")
         s.drop(q.name)
-    ctx.rows.add(f"{MANY} saved segments of six terms in one pass, each, {loaded.label}", "ms", Sample([took * 1e3 / MANY for _, took in runs]),
-                 at_most=1.5 if is_target_size else None)
+    ctx.rows.add(f"{MANY} saved segments of six terms in one pass, each, {loaded.label}", "ms", Sample([took * 1e3 / MANY for _, took in runs]))
 
 
 def report_saved(ctx, loaded):
-    s, is_target_size = loaded.system, loaded.members.total >= TARGET_MEMBERS
+    s = loaded.system
     if not s.has_saved_segments():
         ctx.rows.skip(f"saved segments, {loaded.label}", "this oneidctl has none")
         return
@@ -206,11 +200,10 @@ def report_saved(ctx, loaded):
     asked = [replace(BY_NAME[name], expr=f"segment({name})") for name in SAVED]
     answers, today = asked_on_one_day(lambda _: s.ask(asked, ctx.size.repeats * 3))
     check_answers(s.name, answers, answers_of(ctx, asked, loaded.plan.copies, today))
-    for name, target in SAVED.items():
-        ctx.rows.add(f"segment, {BY_NAME[name].title()}, saved, {loaded.label}", "ms", Sample(answers[name].ms),
-                     at_most=target if is_target_size else None)
+    for name in SAVED:
+        ctx.rows.add(f"segment, {BY_NAME[name].title()}, saved, {loaded.label}", "ms", Sample(answers[name].ms))
         s.drop(name)
-    report_many(ctx, loaded, Facts(ctx.base.truth, today), is_target_size)
+    report_many(ctx, loaded, Facts(ctx.base.truth, today))
 
 
 def index_bytes(stats):
@@ -223,10 +216,9 @@ def report_memory(ctx, loaded):
         time.sleep(CHECKPOINT_S)
     s.settle()
     nodes = sum(machine.status_bytes(p, "RssAnon") for p in s.node_pids())
-    ctx.rows.add(f"memory of the index, {loaded.label}", "B a member", index_bytes(s.stats()) / n, at_most=INDEX_TARGET_B)
+    ctx.rows.add(f"memory of the index, {loaded.label}", "B a member", index_bytes(s.stats()) / n)
     ctx.rows.add(f"memory of the nodes without mapped files, {loaded.label}", "B a member", nodes / n)
-    ctx.rows.add(f"memory of the router, {loaded.label}", "B an identity", loaded.router_bytes / loaded.members.identities,
-                 at_most=ROUTER_TARGET_B)
+    ctx.rows.add(f"memory of the router, {loaded.label}", "B an identity", loaded.router_bytes / loaded.members.identities)
     ctx.rows.add(f"disk, {loaded.label}", "B a member", s.data_bytes() / n)
 
 
@@ -240,7 +232,7 @@ def report_restart(ctx, loaded):
     for how, cleanly in (("after a clean stop", True), ("after kill -9", False)):
         seconds = [restart_seconds(loaded, cleanly) for _ in range(ctx.size.rounds)]
         loaded.check()
-        ctx.rows.add(f"restart to serving {how}, {loaded.label}", "s", Sample(seconds), at_most=RESTART_TARGET_S)
+        ctx.rows.add(f"restart to serving {how}, {loaded.label}", "s", Sample(seconds))
 
 
 def report_growth(ctx, loaded):

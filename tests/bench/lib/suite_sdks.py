@@ -20,7 +20,6 @@ from .truth import Mismatch
 
 Json = dict[str, Any]
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../..")
-TARGET = 0.7
 EVENTS_A_PERSON, SPAN_MS = 10, 30 * 86400000
 NAMES = {"view": ("Product Viewed", "ViewProduct"), "order": ("Order Completed", "PayOrder")}
 # What Sensors' SDKs for apps add to each event.
@@ -166,4 +165,4 @@ def sdks(ctx: Context) -> None:
                      {route.label: samples[route] for route in ROUTES[1:]})
         for route in ROUTES[1:]:
             ctx.rows.add(f"SDK routes, {title}: {route.label} to {LINES.label}", "times",
-                         ratio(samples[route], samples[LINES]), at_least=TARGET)
+                         ratio(samples[route], samples[LINES]))

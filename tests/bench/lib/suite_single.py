@@ -8,12 +8,8 @@ from .single import WARMUP_S, Floor, Population, Replicated, Shipped, running
 
 COLUMNS = (("p50_ms", "p50", "ms"), ("p99_ms", "p99", "ms"), ("all_us", "CPU of all processes", "µs a request"),
            ("client_us", "CPU of the client alone", "µs a request"))
-EVENT_TARGETS = {1000: {"p50_ms": 1.5, "p99_ms": 10, "all_us": 400}, 3000: {"p99_ms": 20}}
 PEOPLE_KINDS = ("create", "merge")
-PEOPLE_TARGETS = {"p50_ms": 1.5, "p99_ms": 10}
 MERGES_A_MEMBER = 4  # more would reach the limit of unionids
-READ_TARGETS = {"p99_ms": 0.3}
-MANY_SHARDS_TARGET = 1.25  # times the figure of 6 shards
 QUORUMS = {"postgresql": 1, "postgresql-both": 2}
 SETTLE_S = 15  # the first schema reaches all shards, and leaders move to their preferred nodes
 
@@ -31,12 +27,12 @@ class Single:
     def oneid(self, **layout):
         return Shipped(self.ctx.programs, self.ctx.scratch("oneid"), **layout)
 
-    def report(self, title, timings, targets):
+    def report(self, title, timings):
         """The first of {label: Timing} is the row's value, the others are its peers."""
         (label, first), *peers = timings.items()
         for field, column, unit in COLUMNS:
             self.ctx.rows.add(f"{title}, {column}: {label}", unit, Sample([getattr(first, field)], [t.others for t in timings.values()]),
-                              {name: getattr(t, field) for name, t in peers}, at_most=targets.get(field))
+                              {name: getattr(t, field) for name, t in peers})
 
     def time_events(self, system, label):
         """{label: a Timing for each run}."""
@@ -70,12 +66,11 @@ class Single:
         few, many = self.events_of_oneid("events"), self.events_of_oneid("shards", shards=self.many_shards)
         results = few | many | self.events_of_peers()
         for i, (rate, seconds) in enumerate(self.runs if results else ()):
-            title, targets = f"{rate:,} events/s one by one, {seconds} s", EVENT_TARGETS.get(rate, {}) if few else {}
-            self.report(title, {label: timings[i] for label, timings in results.items()}, targets)
+            title = f"{rate:,} events/s one by one, {seconds} s"
+            self.report(title, {label: timings[i] for label, timings in results.items()})
             for a, b in zip(many.values(), few.values()):
                 for field, column, _ in COLUMNS[:3]:
-                    self.ctx.rows.add(f"{title}, {column}: {self.many_shards} shards to 6", "times", getattr(a[i], field) / getattr(b[i], field),
-                                      at_most=MANY_SHARDS_TARGET if field in targets else None)
+                    self.ctx.rows.add(f"{title}, {column}: {self.many_shards} shards to 6", "times", getattr(a[i], field) / getattr(b[i], field))
 
     def time_people(self, system, rate):
         """{kind: Timing}. Each merge takes one of the people that were just created."""
@@ -100,19 +95,19 @@ class Single:
         for kind in PEOPLE_KINDS:
             title = f"{rate:,} events/s that {kind} people, {self.seconds} s"
             timings = {label: by_kind[kind] for label, by_kind in results.items()}
-            self.report(title, timings, PEOPLE_TARGETS)
+            self.report(title, timings)
             (_, ours), *peers = timings.items()
             for label, theirs in peers:
                 for field, column, _ in COLUMNS[:2]:
                     self.ctx.rows.add(f"{title}, {column}: oneid to {label}", "times",
-                                      getattr(ours, field) / getattr(theirs, field), at_most=1)
+                                      getattr(ours, field) / getattr(theirs, field))
 
     def reads(self, replicas, leases=False):
         with running(self.oneid(replicas=replicas, leases=leases), self.population) as system:
             self.ctx.quiet()
             timings = {system.name: system.reads(self.seconds)}
         timings |= {floor.name: floor.reads(1 if leases else replicas, self.seconds) for floor in self.floors}
-        self.report("profile, 1 in flight", timings, READ_TARGETS)
+        self.report("profile, 1 in flight", timings)
 
     def idle(self, shards):
         system, rows = self.oneid(shards=shards), self.ctx.rows

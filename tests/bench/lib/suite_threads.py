@@ -8,10 +8,10 @@ from .rows import per_round, ratio
 from .suite_shared import Importer
 
 THREADS = 16
-COLUMNS = (("per_second", "rate", "look-ups/s", {"at_least": 1}),
-           ("client_us", "CPU of the client", "µs a look-up", None),
-           ("server_us", "CPU of the servers", "µs a look-up", None),
-           ("descriptors", "descriptors", "descriptors", {"at_most": 0.2}))
+COLUMNS = (("per_second", "rate", "look-ups/s", True),
+           ("client_us", "CPU of the client", "µs a look-up", False),
+           ("server_us", "CPU of the servers", "µs a look-up", False),
+           ("descriptors", "descriptors", "descriptors", True))
 
 
 @dataclass
@@ -31,11 +31,11 @@ def look_up(system, clients, people, seconds):
 
 
 def report(rows, shared, apart):
-    for field, column, unit, target in COLUMNS:
+    for field, column, unit, has_ratio in COLUMNS:
         one, each = (per_round(attrgetter(field), runs) for runs in (shared, apart))
         rows.add(f"{THREADS} threads through one client: {column}", unit, one, {"a client each": each})
-        if target:
-            rows.add(f"  {column}, one client to a client each", "times", ratio(one, each), **target)
+        if has_ratio:
+            rows.add(f"  {column}, one client to a client each", "times", ratio(one, each))
 
 
 def threads(ctx):

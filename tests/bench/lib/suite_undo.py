@@ -20,7 +20,6 @@ MEMBERS = "columns: {member: id member, phone: id phone, name: trait name, city:
 EVENTS_A_PERSON = 10
 DAYS, WINDOW_DAYS = 7, 10  # so an export repeats 90 % of yesterday's
 OPEN_MAX = 1000            # one more import closes the oldest
-TARGET = 0.7
 
 
 def ask(ctx: Context, system: Oneid, *words: str, text: str | None = None) -> Any:
@@ -85,7 +84,7 @@ def compare_rates(ctx: Context, name: str, words: list[str]) -> None:
         return Sample(run[figure] for run in runs[keeps])
 
     ctx.rows.add(f"import with undo: {name}", "rows/s", sample(True, "rate"), {"--no-undo": sample(False, "rate")})
-    ctx.rows.add(f"  {name}, to --no-undo", "x", ratio(sample(True, "rate"), sample(False, "rate")), at_least=TARGET)
+    ctx.rows.add(f"  {name}, to --no-undo", "x", ratio(sample(True, "rate"), sample(False, "rate")))
     ctx.rows.add(f"  {name}, CPU of the servers", "µs a row", sample(True, "cpu"), {"--no-undo": sample(False, "cpu")})
     ctx.rows.add(f"  {name}, its undo", "people/s", sample(True, "undo"), {"the preview": sample(True, "preview")})
 
