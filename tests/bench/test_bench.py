@@ -23,6 +23,7 @@ except ImportError:
     sys.exit(77)
 
 from lib import cgroup, context, dataset, members, newer, questions, single, suite_hands, suite_large, suite_rejoin, suite_scale, truth, workload  # noqa: E402
+from lib import aims, shipped_data, suite_shipped  # noqa: E402
 from lib.oneid import Layout  # noqa: E402
 from lib.rows import Rows, Sample, ratio, table_of  # noqa: E402
 from lib.system import Answer  # noqa: E402
@@ -158,8 +159,34 @@ class PeersTest(unittest.TestCase):
         with tempfile.TemporaryDirectory() as empty, mock.patch.dict(os.environ, PATH=empty), \
                 mock.patch.object(newer, "FOLDER", empty):
             ctx = context.Context(empty, empty, context.TINY, None)
-            self.assertEqual(ctx.peers(context.DuckDB, context.Valkey), [])
-        self.assertEqual([r["name"] for r in ctx.rows.rows if "not installed" in r["skipped"]], ["DuckDB", "Valkey"])
+            self.assertEqual(ctx.peers(context.ClickHouse, context.DuckDB, context.Valkey), [])
+        self.assertEqual([r["name"] for r in ctx.rows.rows if "not installed" in r["skipped"]], ["ClickHouse", "DuckDB", "Valkey"])
+
+
+class ShippedTest(unittest.TestCase):
+    def test_only_orders_earn_and_a_repeated_line_counts_once(self):
+        with tempfile.TemporaryDirectory() as folder:
+            data = shipped_data.ShippedData(folder, PERSONS, 5, TODAY)
+            with open(data.first, encoding="ascii") as first, open(data.rest, encoding="ascii") as rest:
+                events = [json.loads(line).get("event", {}) for line in {*first, *rest}]
+        orders = {e["order_no"]: e for e in events if e.get("name") == "order"}.values()
+        self.assertEqual((data.truth.lines, data.truth.messages, len(events)), (1500, 1485, 1485))
+        self.assertEqual(data.truth.points.sum(), sum(o["amount"] // 1 for o in orders))
+        self.assertEqual(data.totals, {"lines": sum(len(o["lines"]) for o in orders),
+                                       "views": sum(e.get("name") == "view" for e in events)})
+
+    def test_a_load_without_a_fold_on_each_node_is_refused(self):
+        before = {"checkpoints": [1, 1], "folds": [0, 2]}
+        self.assertEqual(suite_shipped.writes_between(before, {"checkpoints": [3, 4], "folds": [1, 3]}, True),
+                         {"checkpoints": 5, "folds": 2})
+        with self.assertRaisesRegex(RuntimeError, "no folds"):
+            suite_shipped.writes_between(before, {"checkpoints": [3, 4], "folds": [5, 2]}, True)
+
+    def test_a_cost_is_judged_only_beside_the_baseline(self):
+        ctx = mock.Mock(rows=Rows(lambda _: None))
+        aims.add_cost(ctx, "a", "µs", [Sample([3]), Sample([6])], 0.6)
+        aims.add_cost(ctx, "b", "µs", [Sample([3])], 0.6)
+        self.assertEqual([(r["value"], r["held"]) for r in ctx.rows.rows], [(3, None), (0.5, True), (3, None), (None, None)])
 
 
 class RejoinTest(unittest.TestCase):
@@ -279,6 +306,14 @@ class RunTest(unittest.TestCase):
         self.expect(names, "ingest beside 20 counts a second", "a node without its folder", "  ingest meanwhile",
                     "300 members that name one phone", "  events of that person",
                     "16 threads through one client: descriptors", "index alone")
+
+    @long_only
+    def test_the_shipped_shape_comes_first_and_each_aim_has_a_row(self):
+        names = self.run_bench("--only", "aims", "--only", "shipped", "--baseline", os.environ["ONEID_BIN"])
+        self.expect([n for n in names if not n.startswith(("PostgreSQL", "Valkey"))][:1], "shipped, import of")
+        costs = ("CPU of steady ingest", "disk at rest", "CPU of a count of three tags", "CPU of the gateway for a read")
+        self.expect(names, *(f"shipped, {cost}, to the baseline" for cost in costs), "disk of an order with lines",
+                    "CPU of an ad hoc top over 9,000 lines, to the baseline", "rate with 20 idle automations, to none")
 
     @long_only
     def test_grouped_gives_rows(self):

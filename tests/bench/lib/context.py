@@ -11,7 +11,6 @@ from .oneid import Oneid
 from .postgresql import PostgreSQL
 from .redis import Redis, Valkey
 from .rows import Rows
-from .tarantool import Tarantool
 from .truth import day_of
 
 SEED = 42
@@ -112,7 +111,7 @@ class Context:
         return found
 
     def store_peers(self):
-        return self.peers(PostgreSQL, Redis, Valkey, Tarantool)
+        return self.peers(PostgreSQL, Redis, Valkey)
 
     def segment_peers(self):
         return self.peers(PostgreSQL, ClickHouse, DuckDB, Redis, Valkey)

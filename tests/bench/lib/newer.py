@@ -1,8 +1,8 @@
-"""The peers that tools/packages installs from conda-forge, whose builds are newer than Debian's."""
+"""The peers that tools/packages installs from conda-forge and PyPI, whose builds are newer than Debian's."""
 import os
 import shutil
 
-FOLDER = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../../build/peers"))
+FOLDER = os.path.realpath(os.path.join(os.path.dirname(__file__), "../../../build/peers"))
 
 
 def program(package, name):

@@ -68,6 +68,8 @@ class Oneid(System):
                                                       folder=self.folder, name="bench", replicas=self.layout.replicas,
                                                       secure=self.layout.keys, inside=self.layout.inside,
                                                       routers=self.layout.nodes if self.layout.inside else 1, **options)
+        # The harness knows one folder of programs, and clusters of two builds may run at once.
+        self.cluster.command = lambda _, args: [f"{self.programs}/{os.path.basename(args[0])}", *args[1:]]
 
     def start(self, variant=None):
         self.configure()
@@ -123,17 +125,27 @@ class Oneid(System):
         self.cluster.wait_serving()
         return time.monotonic() - begin
 
+    def stored_bytes(self):
+        """Without the log. The nodes are restarted, so that a checkpoint has everything."""
+        self.stop_nodes(cleanly=True)
+        logs = [base for base, _, _ in os.walk(f"{self.folder}/data") if os.path.basename(base) == "log"]
+        stored = machine.disk_bytes(f"{self.folder}/data") - sum(map(machine.disk_bytes, logs))
+        self.start_nodes()
+        return stored
+
     # --- work ---
 
     def without_undo(self):
         """The option that imports plain events, as applications send them. An older oneidctl has no others."""
         return ["--no-undo"] if "--no-undo" in self.cluster.ctl("import", "--help").stdout else []
 
+    def import_options(self):
+        return ["--in-flight", str(IN_FLIGHT), *self.without_undo()]
+
     def ingest(self, path):
         """Reads the number of applied events from the cluster, because the import reports a retried event as a duplicate."""
         before = self.stats()["events"]
-        run = machine.run([f"{self.programs}/oneidctl", "import", path, "-c", self.cluster.file, "--in-flight", str(IN_FLIGHT), "--json",
-                           *self.without_undo()], self.pids())
+        run = machine.run([f"{self.programs}/oneidctl", "import", path, "-c", self.cluster.file, "--json", *self.import_options()], self.pids())
         r = json.loads(run.text)
         if r["rejected"] or r["refused_links"] or not r["complete"]:
             raise RuntimeError(f"the import is incomplete or had refusals: {run.text.strip()}")
@@ -173,6 +185,11 @@ class Oneid(System):
         answer = self.cluster.json("segment", "refresh")
         took = time.perf_counter() - begin
         return {s["name"]: s["count"] for s in answer["segments"]}, took
+
+    def count_us(self, expr, seconds):
+        """The servers' CPU for one count, with one in flight."""
+        result, run = self.load("count", "--expr", expr, "--in-flight", 1, "--duration", seconds, "--warmup", 0)
+        return run.server_s * 1e6 / result["requests"]
 
     def stats(self):
         return self.cluster.stats()

@@ -1,6 +1,5 @@
 """oneid and PostgreSQL as stores of orders: each starts with the members, takes messages, and gives totals."""
 import json
-import os
 import re
 import shlex
 from decimal import Decimal
@@ -45,14 +44,6 @@ class OneidOrders(Oneid):
         rows = (json.loads(line, parse_float=Decimal) for line in text.splitlines())
         return {r["ids"]["card"][0]: (r["count(order)"], int(r["sum(order.amount)"] * 100),
                                       r.get("count(order.line)", 0), r["points"]) for r in rows}
-
-    def stored_bytes(self) -> int:
-        """Without the log. The nodes are restarted, so that a checkpoint has everything."""
-        self.stop_nodes(cleanly=True)
-        logs = [base for base, _, _ in os.walk(f"{self.folder}/data") if os.path.basename(base) == "log"]
-        stored: int = machine.disk_bytes(f"{self.folder}/data") - sum(map(machine.disk_bytes, logs))
-        self.start_nodes()
-        return stored
 
 
 class PostgreSQLOrders(PostgreSQL):

@@ -78,7 +78,7 @@ class Redis(System):
         self.fresh_folder()
         settings = {"bind": "127.0.0.1", "port": self.port, "dir": self.folder, "appendonly": "yes",
                     "appendfsync": variant.options["fsync"], "save": "", "auto-aof-rewrite-percentage": 0, "io-threads": 1,
-                    "hash-max-listpack-entries": 256, "daemonize": "no"}
+                    "hash-max-listpack-entries": 256, "daemonize": "no", **variant.options.get("settings", {})}
         self.process = Process([self.server, *[x for k, v in settings.items() for x in (f"--{k}", str(v))]], f"{self.folder}.log")
         self.process.wait_until(lambda: machine.is_listening(self.port), f"{self.product} answers")
         self._load_library("oneid.lua")

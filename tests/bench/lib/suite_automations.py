@@ -5,6 +5,7 @@ import argparse
 import contextlib
 import json
 import time
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 from . import machine
@@ -74,8 +75,8 @@ def probe(system: Automated, number: int) -> None:
         raise Mismatch(f"the idle automations have recorded {steps} steps, not {number * IDLE}")
 
 
-def measure_idle(ctx: Context, stream: Stream, plain: Automated, automated: Automated) -> list[Work]:
-    """Returns the rounds without automations."""
+def idle_rounds(ctx: Context, stream: Stream, plain: Automated, automated: Automated) -> tuple[list[Work], list[Work]]:
+    """Returns the rounds with automations, and those without."""
     for i in range(IDLE):
         automated.automate(f"idle{i}", {
             "when": f"({IDLE_CONDITIONS[i % len(IDLE_CONDITIONS)].format(n=10 + i)}) or tag(probe)",
@@ -89,7 +90,12 @@ def measure_idle(ctx: Context, stream: Stream, plain: Automated, automated: Auto
             works[system].append(system.take(stream, "update", stream.members // 5))
             rest(ctx, system)
     probe(automated, 2)
-    ours, theirs = works[automated], works[plain]
+    return works[automated], works[plain]
+
+
+def measure_idle(ctx: Context, stream: Stream, plain: Automated, automated: Automated) -> list[Work]:
+    """Returns the rounds without automations."""
+    ours, theirs = idle_rounds(ctx, stream, plain, automated)
     ctx.rows.add(f"ingest with {IDLE} idle automations, {stream.members:,} members", "events/s", rates(ours),
                  {"without": rates(theirs)})
     ctx.rows.add("  its rate, to that without", "x", ratio(rates(ours), rates(theirs)))
@@ -144,10 +150,11 @@ def measure_due(ctx: Context, stream: Stream, system: Automated, ingests: dict[s
     ctx.rows.add("  oneidctl automation show", "ms", Sample(w.show_ms for w in works))
 
 
-def automations(ctx: Context, args: argparse.Namespace) -> None:
-    members = args.members or ctx.size.load_requests
-    stream, loads = Stream(ctx.programs, members, 2 * members, ctx.today), []
-    plain, automated = (Automated(ctx.programs, ctx.scratch(name), ctx.layout) for name in ("oneid", "automated"))
+@contextlib.contextmanager
+def twins(ctx: Context, programs: str, stream: Stream) -> Iterator[tuple[Automated, Automated, list[Work]]]:
+    """Two clusters with the same members, and the work of loading each."""
+    loads = []
+    plain, automated = (Automated(programs, ctx.scratch(name), ctx.layout) for name in ("oneid", "automated"))
     with contextlib.ExitStack() as stack:
         for system in plain, automated:
             stack.callback(system.stop)
@@ -155,6 +162,13 @@ def automations(ctx: Context, args: argparse.Namespace) -> None:
             loads.append(system.take(stream, "ingest", stream.events))
             system.wait_merged()
             rest(ctx, system)
+        yield plain, automated, loads
+
+
+def automations(ctx: Context, args: argparse.Namespace) -> None:
+    members = args.members or ctx.size.load_requests
+    stream = Stream(ctx.programs, members, 2 * members, ctx.today)
+    with twins(ctx, ctx.programs, stream) as (plain, automated, loads):
         updates = measure_idle(ctx, stream, plain, automated)
         automated.stop()
         measure_due(ctx, stream, plain, {"the first ingest": loads, "events of known people": updates})

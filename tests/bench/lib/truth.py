@@ -1,7 +1,8 @@
 """The expected profiles, computed from the lines alone. No measured system shares this code.
 
 Identities in one event belong to one profile (union-find). A message_id counts once. A trait has the
-value of the latest event. A merge joins tags and orders, and adds up points.
+value of the latest event. A merge joins tags and orders, and adds up points. An order that brings no
+points earns one for each whole unit of its amount.
 
 For the comparison, every system writes each profile as a canonical line:
 
@@ -73,12 +74,12 @@ class Reader:
             return
         self.messages.add(e["message_id"])
         who = self.union.join([f"{ns}:{value}" for ns, value in e["ids"].items()])
-        self.points.append((who, e["add"]["points"]))
+        order = e["event"] if e.get("event", {}).get("name") == "order" else None
+        self.points.append((who, e["add"]["points"] if "add" in e else int(order["amount"]) if order else 0))
         for name, value in e["traits"].items():
             number = int(value[4:]) if name == "city" else GENDERS.index(value) if name == "gender" else value
             self.traits[name].append((who, e["ts"], number))
         self.tags += [(who, int(tag[1:])) for tag in e["tags"]]
-        order = e.get("event")
         if order:
             self.orders.append((who, day_of(e["ts"]), round(order["amount"] * 100)))
 

@@ -4,8 +4,9 @@
 --
 --   m                 SET of message ids
 --   i:<ns>:<value>    the profile's number
---   p:<number>        HASH: points, a trait and <trait>_ts, "t:"tag, "i:"identity
---   o:<number>        LIST of day|cents|category
+--   p:<number>        HASH: points, a trait and <trait>_ts, "t:"tag, "i:"identity, "v:"day|category (views)
+--   o:<number>        LIST of day|cents|category; an order with a key adds |ts|points|JSON
+--   k                 SET of the keys of orders
 --   b:t: b:c: b:g:    with live bitmaps: the profiles with a tag, city or gender; bit = number
 --
 -- Days are those of Asia/Shanghai, as in the benchmark's cluster file.
@@ -60,11 +61,13 @@ local function merge(pid, from, set, bitmaps)
       set[#set + 1] = field
       set[#set + 1] = ''
       call('SET', field, pid)
+    elseif kind == 'v:' then
+      call('HINCRBY', key, field, value)
     else
       traits[field] = value
     end
   end
-  call('HINCRBY', key, 'points', traits.points)
+  call('HINCRBY', key, 'points', traits.points or 0)
   local newer = {}
   for q = 1, 3 do
     local trait = TRAITS[q]
@@ -97,6 +100,22 @@ local function take_traits(pid, e, set, bitmaps)
   end
 end
 
+-- An order with a key earns points. Its entry is also its history and its line of the ledger.
+local function take_behaviour(pid, ts, event)
+  local day = math.floor((ts + ZONE_MS) / DAY_MS)
+  if event.name == 'view' then
+    return call('HINCRBY', 'p:' .. pid, string.format('v:%d|%s', day, event.category), 1)
+  end
+  local entry = string.format('%d|%d|%s', day, math.floor(event.amount * 100 + 0.5), event.category)
+  if event.order_no then
+    if call('SADD', 'k', event.order_no) == 0 then return end
+    local points = math.floor(event.amount)
+    call('HINCRBY', 'p:' .. pid, 'points', points)
+    entry = string.format('%s|%d|%d|%s', entry, ts, points, cjson.encode(event))
+  end
+  call('RPUSH', 'o:' .. pid, entry)
+end
+
 local function take_event(text, bitmaps)
   local e = cjson.decode(text)
   if call('SADD', 'm', e.message_id) == 0 then return 0 end
@@ -122,12 +141,8 @@ local function take_event(text, bitmaps)
     if bitmaps then call('SETBIT', 'b:t:' .. tag, pid, 1) end
   end
   if #set > 0 then call('HSET', 'p:' .. pid, unpack(set)) end
-  call('HINCRBY', 'p:' .. pid, 'points', e.add.points)
-  local order = e.event
-  if order then
-    local day, cents = math.floor((e.ts + ZONE_MS) / DAY_MS), math.floor(order.amount * 100 + 0.5)
-    call('RPUSH', 'o:' .. pid, string.format('%d|%d|%s', day, cents, order.category))
-  end
+  if e.add then call('HINCRBY', 'p:' .. pid, 'points', e.add.points) end
+  if e.event then take_behaviour(pid, e.ts, e.event) end
   return 1
 end
 

@@ -1,0 +1,29 @@
+"""The rows with a target, which compare these programs with a peer or with those of --baseline."""
+from collections.abc import Callable, Sequence
+from typing import TypeVar
+
+from .context import Context
+from .rows import Sample, ratio
+
+BASELINE = "the baseline"
+T = TypeVar("T")
+
+
+def in_turns(ctx: Context, systems: Sequence[T], measure: Callable[[T], float]) -> list[Sample]:
+    """A sample for each system, taken in alternating order."""
+    values: dict[T, list[float]] = {system: [] for system in systems}
+    for i in range(1 if ctx.size.is_trial else 2 * ctx.size.rounds):
+        for system in systems[::-1] if i % 2 else systems:
+            values[system].append(measure(system))
+    return [Sample(v) for v in values.values()]
+
+
+def add_cost(ctx: Context, name: str, unit: str, samples: list[Sample], at_most: float | None,
+             peers: dict[str, Sample] | None = None) -> None:
+    """`samples` has that of these programs, and then that of the baseline if there is one."""
+    ours, *old = samples
+    ctx.rows.add(name, unit, ours, dict(zip([BASELINE], old)) | (peers or {}))
+    if old:
+        ctx.rows.add(f"{name}, to {BASELINE}", "times", ratio(ours, old[0]), at_most=at_most)
+    elif at_most:
+        ctx.rows.skip(f"{name}, to {BASELINE}", "it needs --baseline DIR")

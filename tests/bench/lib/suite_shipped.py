@@ -1,0 +1,140 @@
+"""The shape that users run, beside peers with three copies and beside the programs of --baseline.
+
+A round loads each system in turn, from nothing. oneid's clusters of the last round also serve the other rows.
+"""
+import argparse
+import contextlib
+import json
+import os
+import shutil
+from dataclasses import dataclass, field
+
+from . import machine
+from .aims import BASELINE, add_cost, in_turns
+from .context import SEED, Context
+from .questions import BY_NAME, Facts
+from .rows import Sample, per_round, ratio
+from .shipped_data import ShippedData
+from .shipped_stores import OneidCopies, PostgreSQLCopies, ValkeyCopies
+from .single import compare
+from .system import Ingest
+from .truth import compare_profiles
+
+RATE_TO_POSTGRESQL, INGEST_CPU, DISK, COUNT_CPU, GATEWAY_CPU = 3, 0.7, 0.6, 0.6, 0.8  # the targets
+READERS = 64
+Writes = dict[str, list[float]]  # checkpoints and folds, of each node
+
+
+def writes_between(before: Writes, after: Writes, are_required: bool) -> dict[str, int]:
+    """The sums over all nodes."""
+    made = {kind: [b - a for a, b in zip(before[kind], after[kind])] for kind in after}
+    for kind, counts in made.items():
+        if are_required and min(counts, default=0) <= 0:
+            raise RuntimeError(f"shipped: a node made no {kind}, so the load is too small for its memory_mb")
+    return {kind: int(sum(counts)) for kind, counts in made.items()}
+
+
+@dataclass
+class Contender:
+    system: OneidCopies | PostgreSQLCopies | ValkeyCopies
+    rounds: list[Ingest] = field(default_factory=list)
+    writes: dict[str, int] = field(default_factory=dict)
+
+    def load(self, ctx: Context, data: ShippedData) -> None:
+        s = self.system
+        s.start()
+        first = s.ingest(data.first)
+        s.catch_up()
+        os.sync()
+        ctx.quiet()
+        before, cpu = s.writes() if isinstance(s, OneidCopies) else {}, machine.cpu_of(s.pids())
+        rest = s.ingest(data.rest)
+        if isinstance(s, OneidCopies):
+            self.writes = writes_between(before, s.writes(), are_required=not ctx.size.is_trial)
+        s.catch_up()
+        rest.run.server_s = machine.cpu_of(s.pids()) - cpu
+        compare(s.name, {"lines": first.lines + rest.lines, "events": first.applied + rest.applied},
+                {"lines": data.truth.lines, "events": data.truth.messages})
+        self.rounds.append(rest)
+        ctx.say(f"{s.name}: {rest.per_second:,.0f} events/s, {rest.all_us:.0f} µs of CPU an event")
+
+    def check(self, ctx: Context, data: ShippedData) -> None:
+        self.system.dump(ctx.scratch("dump.txt"))
+        compare_profiles(data.folder, ctx.scratch("dump.txt"), self.system.name)
+        compare(self.system.name, self.system.totals(), data.totals)
+
+    def sample(self, figure: str) -> Sample:
+        sample: Sample = per_round(lambda r: getattr(r, figure), self.rounds)
+        return sample
+
+
+def load_all(ctx: Context, data: ShippedData, contenders: list[Contender]) -> None:
+    """oneid's clusters keep their data, and their nodes are stopped."""
+    for left in reversed(range(ctx.size.rounds if ctx.size.full else 1)):
+        for c in contenders[::-1] if left % 2 else contenders:
+            c.load(ctx, data)
+            if not left:
+                c.check(ctx, data)
+            if not left and isinstance(c.system, OneidCopies):
+                c.system.stop_nodes(cleanly=True)
+            else:
+                c.system.stop()
+
+
+def report_ingest(ctx: Context, builds: list[Contender], peers: list[Contender]) -> None:
+    ours, *old = builds
+    rate = ours.sample("per_second")
+    ctx.rows.add(f"shipped, import of {ours.rounds[0].lines:,} events: {ours.system.name}", "events/s", rate,
+                 {c.system.name: c.sample("per_second") for c in old + peers})
+    for c in peers:
+        ctx.rows.add(f"shipped, rate to {c.system.name}", "times", ratio(rate, c.sample("per_second")),
+                     at_least=RATE_TO_POSTGRESQL if isinstance(c.system, PostgreSQLCopies) else None)
+    add_cost(ctx, "shipped, CPU of steady ingest", "µs an event", [c.sample("all_us") for c in builds], INGEST_CPU,
+             {c.system.name: c.sample("all_us") for c in peers})
+    for kind, n in ours.writes.items():
+        ctx.rows.add(f"shipped, {kind} during the import", kind, n, {c.system.name: c.writes[kind] for c in old})
+
+
+def read_us(system: OneidCopies, ids: str, seconds: int) -> float:
+    """The gateway's CPU for one profile."""
+    command = [f"{system.programs}/bench_http", "get", system.http_port, system.key, READERS, ids, seconds]
+    run = machine.run(list(map(str, command)), [system.cluster.processes["gateway-1"].pid])
+    result = json.loads(run.text)
+    compare(system.name, result, {"missed": 0})
+    return float(run.server_s * 1e6 / result["n"])
+
+
+def report_loaded(ctx: Context, data: ShippedData, systems: list[OneidCopies]) -> None:
+    question, seconds = BY_NAME["three_tags"], ctx.size.get_seconds
+    for s in systems:
+        s.start_nodes()
+        s.cluster.wait_gateway(1)
+        s.check_answers(data)
+        compare(s.name, {"count": s.cluster.count(question.expr)},
+                {"count": question.answer(Facts(data.truth, ctx.today))})
+    for s in systems:
+        s.settle()
+    add_cost(ctx, "shipped, CPU of a count of three tags", "µs",
+             in_turns(ctx, systems, lambda s: s.count_us(question.expr, seconds)), COUNT_CPU)
+    add_cost(ctx, "shipped, CPU of the gateway for a read", "µs",
+             in_turns(ctx, systems, lambda s: read_us(s, data.ids, seconds)), GATEWAY_CPU)
+    add_cost(ctx, "shipped, disk at rest", "B an event and replica",
+             [Sample([s.stored_bytes() / data.truth.messages / s.layout.replicas]) for s in systems], DISK)
+
+
+def shipped(ctx: Context, args: argparse.Namespace) -> None:
+    persons, memory_mb = (300, 256) if ctx.size.is_trial else (200000, 1024) if ctx.size.full else (50000, 256)
+    systems = [OneidCopies(ctx.programs, ctx.scratch("oneid"), memory_mb)]
+    if args.baseline:
+        systems.append(OneidCopies(args.baseline, ctx.scratch("baseline"), memory_mb))
+        systems[1].name = BASELINE
+    builds, peers = [Contender(s) for s in systems], [Contender(p) for p in ctx.peers(PostgreSQLCopies, ValkeyCopies)]
+    ctx.say(f"preparing the events of {persons:,} persons for the shipped schema")
+    data = ShippedData(ctx.scratch("shipped"), persons, SEED, ctx.today)
+    with contextlib.ExitStack() as stack:
+        for c in peers + builds:
+            stack.callback(c.system.stop)
+        load_all(ctx, data, peers + builds)
+        report_ingest(ctx, builds, peers)
+        report_loaded(ctx, data, systems)
+    shutil.rmtree(data.folder)
