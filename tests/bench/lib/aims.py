@@ -1,12 +1,30 @@
 """The rows with a target, which compare these programs with a peer or with those of --baseline."""
+import time
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
+from . import machine
 from .context import Context
+from .oneid import Oneid
 from .rows import Sample, ratio
 
 BASELINE = "the baseline"
+REST_S = 15  # a shard packs its files after ten quiet seconds
 T = TypeVar("T")
+
+
+def come_to_rest(ctx: Context, systems: Sequence[Oneid]) -> None:
+    """Waits until no cluster's size on disk has changed for REST_S."""
+    sizes: list[int] = []
+    changed = time.monotonic()
+
+    def is_at_rest() -> bool:
+        nonlocal sizes, changed
+        if (found := [s.state_bytes() for s in systems]) != sizes:
+            sizes, changed = found, time.monotonic()
+        return time.monotonic() - changed >= (0 if ctx.size.is_trial else REST_S)
+
+    machine.wait_for(is_at_rest, "the nodes' files are at rest", 600)
 
 
 def in_turns(ctx: Context, systems: Sequence[T], measure: Callable[[T], float]) -> list[Sample]:

@@ -125,11 +125,15 @@ class Oneid(System):
         self.cluster.wait_serving()
         return time.monotonic() - begin
 
+    def state_bytes(self):
+        """The nodes' files without the log."""
+        logs = [base for base, _, _ in os.walk(f"{self.folder}/data") if os.path.basename(base) == "log"]
+        return machine.disk_bytes(f"{self.folder}/data") - sum(map(machine.disk_bytes, logs))
+
     def stored_bytes(self):
         """Without the log. The nodes are restarted, so that a checkpoint has everything."""
         self.stop_nodes(cleanly=True)
-        logs = [base for base, _, _ in os.walk(f"{self.folder}/data") if os.path.basename(base) == "log"]
-        stored = machine.disk_bytes(f"{self.folder}/data") - sum(map(machine.disk_bytes, logs))
+        stored = self.state_bytes()
         self.start_nodes()
         return stored
 

@@ -5,7 +5,7 @@ import random
 from collections import Counter, defaultdict
 
 from . import orders
-from .aims import BASELINE, add_cost, in_turns
+from .aims import BASELINE, add_cost, come_to_rest, in_turns
 from .context import Context
 from .growth import Stream
 from .order_stores import OneidOrders, PostgreSQLOrders
@@ -37,17 +37,19 @@ def measure_orders(ctx: Context, builds: list[str]) -> None:
     path = orders.write(ctx.scratch("orders.jsonl"), (o.version() for o in stream))
     totals, expr, fans = orders.totals(stream, with_lines=True), f"{FAVOURITE} = {CATEGORY}", favourites(stream)
     systems = [OneidOrders(programs, ctx.scratch(f"oneid-{i}"), ctx.layout, True) for i, programs in enumerate(builds)]
-    peers, empty = ctx.peers(PostgreSQLOrders), {}
+    peers = ctx.peers(PostgreSQLOrders)
     with contextlib.ExitStack() as stack:
         for s in systems + peers:
             stack.callback(s.stop)
             s.open(members)
-            empty[s] = s.stored_bytes()
+        come_to_rest(ctx, systems)
+        empty = {s: s.stored_bytes() for s in systems + peers}
+        for s in systems + peers:
             s.take([path])
             if s.totals() != totals:
                 raise Mismatch(f"{s.name}: some buyers have wrong totals")
+        come_to_rest(ctx, systems)
         for s in systems:
-            s.settle()
             compare(s.name, {expr: s.cluster.count(expr)}, {expr: fans[CATEGORY]})
         disk = {s: Sample([(s.stored_bytes() - before) / n]) for s, before in empty.items()}
         name = "disk of an order with lines"

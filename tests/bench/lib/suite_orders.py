@@ -10,6 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from . import machine, orders
+from .aims import come_to_rest
 from .context import Context
 from .order_stores import OneidOrders, PostgreSQLOrders
 from .rows import Sample, per_round, ratio
@@ -38,18 +39,23 @@ class Contender:
             self.rounds.append(result)
             ctx.say(f"{self.label}: {result.per_second:,.0f} messages/s, {result.all_us:.1f} µs of CPU each")
             if is_last:
-                self.check(members)
+                self.check(ctx, members)
         finally:
             self.system.stop()
 
-    def check(self, members: str) -> None:
-        found, stored = self.system.totals(), self.system.stored_bytes()
+    def bytes_at_rest(self, ctx: Context) -> int:
+        if isinstance(self.system, OneidOrders):
+            come_to_rest(ctx, [self.system])
+        return int(self.system.stored_bytes())
+
+    def check(self, ctx: Context, members: str) -> None:
+        found, stored = self.system.totals(), self.bytes_at_rest(ctx)
         wrong = sum(found.get(m) != self.expected.get(m) for m in found | self.expected)
         if wrong:
             raise Mismatch(f"{self.label}: {wrong} of {len(self.expected)} buyers have wrong totals")
         self.system.stop()
         self.system.open(members)
-        self.bytes_a_message = (stored - self.system.stored_bytes()) / self.rounds[-1].lines
+        self.bytes_a_message = (stored - self.bytes_at_rest(ctx)) / self.rounds[-1].lines
 
     def sample(self, figure: Callable[[Ingest], float]) -> Sample:
         sample: Sample = per_round(figure, self.rounds)

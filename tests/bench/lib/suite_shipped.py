@@ -10,7 +10,7 @@ import shutil
 from dataclasses import dataclass, field
 
 from . import machine
-from .aims import BASELINE, add_cost, in_turns
+from .aims import BASELINE, add_cost, come_to_rest, in_turns
 from .context import SEED, Context
 from .questions import BY_NAME, Facts
 from .rows import Sample, per_round, ratio
@@ -108,18 +108,18 @@ def report_loaded(ctx: Context, data: ShippedData, systems: list[OneidCopies]) -
     question, seconds = BY_NAME["three_tags"], ctx.size.get_seconds
     for s in systems:
         s.start_nodes()
+    come_to_rest(ctx, systems)
+    add_cost(ctx, "shipped, disk at rest", "B an event and replica",
+             [Sample([s.state_bytes() / data.truth.messages / s.layout.replicas]) for s in systems], DISK)
+    for s in systems:
         s.cluster.wait_gateway(1)
         s.check_answers(data)
         compare(s.name, {"count": s.cluster.count(question.expr)},
                 {"count": question.answer(Facts(data.truth, ctx.today))})
-    for s in systems:
-        s.settle()
     add_cost(ctx, "shipped, CPU of a count of three tags", "µs",
              in_turns(ctx, systems, lambda s: s.count_us(question.expr, seconds)), COUNT_CPU)
     add_cost(ctx, "shipped, CPU of the gateway for a read", "µs",
              in_turns(ctx, systems, lambda s: read_us(s, data.ids, seconds)), GATEWAY_CPU)
-    add_cost(ctx, "shipped, disk at rest", "B an event and replica",
-             [Sample([s.stored_bytes() / data.truth.messages / s.layout.replicas]) for s in systems], DISK)
 
 
 def shipped(ctx: Context, args: argparse.Namespace) -> None:
