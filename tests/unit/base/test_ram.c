@@ -1,3 +1,4 @@
+#include <base/cgroup.h>
 #include <base/ram.h>
 
 #include <tempdir.h>
@@ -67,12 +68,45 @@ static void test_anonymous_memory_is_what_no_file_holds(void **state)
     tempdir_remove(root);
 }
 
+static void test_cores_are_the_lowest_v2_quota_rounded_up(void **state)
+{
+    (void)state;
+    char *root = tempdir_make();
+    put_file(root, "proc/self/cgroup", "0::/a/b\n");
+    put_file(root, "sys/fs/cgroup/a/b/cpu.max", "max 100000\n");
+    assert_int_equal(cgroup_cores(root), UINT64_MAX);
+    put_file(root, "sys/fs/cgroup/cpu.max", "200000 50000\n");
+    assert_int_equal(cgroup_cores(root), 4);
+    put_file(root, "sys/fs/cgroup/a/cpu.max", "250000 100000\n");
+    assert_int_equal(cgroup_cores(root), 3);
+    put_file(root, "sys/fs/cgroup/a/b/cpu.max", "1000 100000\n");
+    assert_int_equal(cgroup_cores(root), 1);
+    tempdir_remove(root);
+}
+
+static void test_cores_are_the_quota_of_a_v1_container(void **state)
+{
+    (void)state;
+    char *root = tempdir_make();
+    put_file(root, "proc/self/cgroup", "6:cpuset:/other\n5:cpuacct,cpu:/docker/1f\n0::/\n");
+    put_file(root, "sys/fs/cgroup/cpu/other/cpu.cfs_period_us", "100000\n");
+    put_file(root, "sys/fs/cgroup/cpu/other/cpu.cfs_quota_us", "100000\n");
+    put_file(root, "sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
+    put_file(root, "sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
+    assert_int_equal(cgroup_cores(root), UINT64_MAX);
+    put_file(root, "sys/fs/cgroup/cpu/cpu.cfs_quota_us", "600000\n");
+    assert_int_equal(cgroup_cores(root), 6);
+    tempdir_remove(root);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_ram_is_the_lowest_limit_of_a_v2_group_and_its_parents),
         cmocka_unit_test(test_ram_is_the_limit_of_a_v1_container),
         cmocka_unit_test(test_anonymous_memory_is_what_no_file_holds),
+        cmocka_unit_test(test_cores_are_the_lowest_v2_quota_rounded_up),
+        cmocka_unit_test(test_cores_are_the_quota_of_a_v1_container),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
