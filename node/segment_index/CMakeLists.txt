@@ -3,7 +3,7 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
     set(index_x86 query/kernels_avx2.c query/kernels_avx512.c
         measure/formula_kernels_avx2.c measure/formula_kernels_avx512.c)
 endif()
-oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_index/watch.h
+oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_index/watch.h include/segment_index/quick.h
             include/segment_index/report.h include/segment_index/channels.h include/segment_index/search.h
     PARTS data query measure report watch file
     SOURCES index.c
@@ -19,7 +19,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             measure/kept.c measure/kept_chunk.c measure/kept_list.c measure/leaders.c measure/scan.c
             query/compile.c query/estimate.c query/eval.c query/explain.c query/field_values.c query/filter.c
             query/hold.c query/kernels.c query/many.c query/match.c query/page.c query/query.c query/reg.c
-            query/remembered.c query/rows.c query/search.c query/session.c
+            query/quick.c query/remembered.c query/rows.c query/search.c query/session.c
             report/grouping.c report/memberships.c report/report.c report/report_columns.c
             report/report_folds.c report/top.c
             report/event_groups.c report/event_keys.c report/event_people.c report/event_report.c
