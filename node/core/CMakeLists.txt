@@ -4,7 +4,7 @@ oneid_layer(node_core
             include/core/membership/clocks.h include/core/membership/hello.h include/core/membership/members.h
             include/core/membership/meta.h
             include/core/transfer/fetch.h include/core/transfer/message.h include/core/transfer/serve.h
-            include/core/turn/board.h include/core/turn/bundle.h include/core/turn/cold.h
+            include/core/turn/board.h include/core/turn/bundle.h include/core/turn/cold.h include/core/turn/folds.h
             include/core/turn/mail.h include/core/turn/pace.h
             include/core/turn/memory.h include/core/turn/queues.h include/core/turn/turn.h include/core/turn/yield.h
     SOURCES front.c loop.c node.c peers.c
@@ -15,7 +15,7 @@ oneid_layer(node_core
             shard/reads.c shard/report.c shard/roster.c
             shard/archives.c shard/child.c shard/parent.c shard/prune.c shard/relay.c shard/pulls.c shard/scrub.c shard/shard.c shard/writes.c
             transfer/fetch.c transfer/message.c transfer/serve.c
-            turn/board.c turn/memory.c turn/bundle.c turn/cold.c turn/mail.c turn/pace.c turn/queues.c turn/turn.c turn/yield.c
+            turn/board.c turn/memory.c turn/bundle.c turn/cold.c turn/folds.c turn/mail.c turn/pace.c turn/queues.c turn/turn.c turn/yield.c
     USES oneid_base oneid_metrics oneid_cluster oneid_proto oneid_state oneid_raft oneid_wal
     OWNS Threads::Threads)
 target_include_directories(oneid_node_core PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})

@@ -1,4 +1,4 @@
-/* The checkpoints that run or wait for the one thread that writes them, in order. Each trickles
+/* The checkpoints that run or wait for a thread, in order; at most one of a shard. Each trickles
  * until it is urgent (store_urgency), so an urgent one passes its urgency on to those ahead of it.
  * Any thread. */
 #ifndef HOST_CHECKPOINT_QUEUE_H

@@ -1,6 +1,7 @@
 #include "loop.h"
 
 #include "files/damage.h"
+#include "query/quick_counts.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -85,6 +86,7 @@ static void step(struct loop *l, struct sockets *sockets)
     l->due_ms = node_step(l->node, l->no, &l->events, now, &effects);
     if (effects.fatal)
         end_process(l->process, effects.fatal);
+    quick_counts_answer(l->process, &effects);
     send_all(l, sockets, &effects.network);
     loop_deliver(l->all, &effects.loops);
     for (struct mail *m; (m = mails_pop(&effects.work));)

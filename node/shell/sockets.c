@@ -2,12 +2,14 @@
 
 #include <core/node.h>
 #include <net/security.h>
+#include <proto/convoy.h>
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { TURN_REQUESTS = 1024, TURN_BYTES = 4 << 20, TURN_LINK_REPLIES = 64 };
+enum { CONVOY_PEERS = 251 };
 enum { WAIT_SERVER, WAIT_MAILBOX, WAIT_LINKS };
 
 struct node_link {
@@ -22,6 +24,9 @@ struct sockets {
     struct node_link links[CLUSTER_NODES_MAX];
     size_t n_links;
     uint64_t refused_logged;
+    /* Peers that have sent a convoy, by their id's remainder. Any other gets single messages. */
+    uint64_t convoy_peers[CONVOY_PEERS];
+    struct convoy answers; /* empty between two calls */
 };
 
 enum error_code sockets_open(struct process *p, const char *listen, struct sockets **out,
@@ -48,6 +53,7 @@ void sockets_close(struct sockets *s)
     for (size_t i = 0; i < s->n_links; i++)
         link_close(s->links[i].link);
     server_close(s->server);
+    buf_free(&s->answers.frame);
     free(s);
 }
 
@@ -71,17 +77,40 @@ static node_id proven_sender(const struct sockets *s, struct bytes message)
     return node != 0 ? node : NODE_ANY;
 }
 
+/* Returns the number of its queries; 0: the frame is no convoy. */
+static size_t take_convoy(struct sockets *s, struct peer from, struct bytes frame,
+                          struct mails *events)
+{
+    struct reader r;
+    size_t n = 0;
+    if (!convoy_open(frame, MESSAGE_SHARD_QUERY, &r))
+        return 0;
+    s->convoy_peers[from.id % CONVOY_PEERS] = from.id;
+    for (struct bytes query; convoy_next(&r, &query); n++) {
+        struct mail *m = mail_new(MAIL_REQUEST);
+        m->peer = from;
+        buf_put(&m->bytes, query.data, query.len);
+        mails_push(events, m);
+    }
+    return n;
+}
+
 static void read_server(struct sockets *s, struct mails *events)
 {
     struct frame frame = {0};
     struct peer from;
-    size_t bytes = 0;
-    for (int i = 0;
-         i < TURN_REQUESTS && bytes < TURN_BYTES && server_recv(s->server, &from, &frame); i++) {
+    size_t bytes = 0, n = 0;
+    while (n < TURN_REQUESTS && bytes < TURN_BYTES && server_recv(s->server, &from, &frame)) {
+        size_t queries = take_convoy(s, from, frame.bytes, events);
+        bytes += frame.bytes.len;
+        n += queries > 0 ? queries : 1;
+        if (queries > 0) {
+            frame_close(&frame);
+            continue;
+        }
         struct mail *m = mail_of_frame(MAIL_REQUEST, &frame);
         m->peer = from;
         m->node = proven_sender(s, buf_bytes(&m->bytes));
-        bytes += m->bytes.len;
         mails_push(events, m);
     }
     while (server_take_closed(s->server, &from)) {
@@ -179,6 +208,25 @@ static void send_to_node(struct sockets *s, const struct mail *m)
         (void)link_send_bytes(l->link, buf_bytes(&m->bytes));
 }
 
+static bool join_answer(struct sockets *s, struct peer to, const struct mail *m)
+{
+    return m && m->kind == MAIL_ANSWER && m->peer.id == to.id &&
+           convoy_add(&s->answers, MESSAGE_SHARD_REPLY, buf_bytes(&m->bytes));
+}
+
+/* Takes the answers at the head of `rest` that can share its frame. */
+static void send_answer(struct sockets *s, const struct mail *m, struct mails *rest)
+{
+    struct bytes frame = buf_bytes(&m->bytes);
+    if (rest->first && s->convoy_peers[m->peer.id % CONVOY_PEERS] == m->peer.id &&
+        join_answer(s, m->peer, m)) {
+        while (join_answer(s, m->peer, rest->first))
+            mail_free(mails_pop(rest));
+        frame = convoy_end(&s->answers);
+    }
+    (void)server_send_bytes(s->server, &m->peer, frame);
+}
+
 bool sockets_is_effect(const struct mail *m)
 {
     return m->kind == MAIL_ANSWER || m->kind == MAIL_SEND || m->kind == MAIL_OPEN_LINK ||
@@ -191,7 +239,7 @@ void sockets_perform(struct sockets *s, struct mails *effects)
         return;
     for (struct mail *m; (m = mails_pop(effects)); mail_free(m)) {
         if (m->kind == MAIL_ANSWER)
-            (void)server_send_bytes(s->server, &m->peer, buf_bytes(&m->bytes));
+            send_answer(s, m, effects);
         else if (m->kind == MAIL_SEND)
             send_to_node(s, m);
         else if (m->kind == MAIL_OPEN_LINK)

@@ -2,6 +2,7 @@
 
 #include "index_jobs.h"
 #include "log_scrub.h"
+#include "node_status.h"
 
 #include "files/damage.h"
 #include "threads/yielding.h"
@@ -59,9 +60,21 @@ void state_jobs_checkpoint(struct process *p, struct mail *m)
               error_name(m->code), (long long)(clock_mono_us() - began));
 }
 
+/* The log and the checkpoints need the rest of the disk. Only one fold's table may exceed the
+ * tables' room: a second one would be refused, and its base would be searched. */
+static void tell_fold_room(struct process *p)
+{
+    enum { DISK_SHARE = 4, DISK_SPARE_BYTES = 256 << 20 };
+    uint64_t disk, total, most = p->table_room.most_bytes, taken = p->table_room.taken_bytes;
+    node_status_disk(p, &disk, &total);
+    disk = disk > DISK_SPARE_BYTES ? (disk - DISK_SPARE_BYTES) / DISK_SHARE : 0;
+    board_put_fold_room(p->board, (struct folds_need){disk, most > taken ? most - taken : 0});
+}
+
 void state_jobs_fold(struct process *p, struct mail *m)
 {
     struct error err;
+    tell_fold_room(p);
     if (m->yields)
         yielding_begin_for_node(p->board);
     m->code = store_fold_step(m->state->store, STORE_FOLD_STEP_BYTES, &m->flag, &err);

@@ -87,15 +87,16 @@ enum error_code workers_open(struct workers *w, struct process *p, struct shared
                              struct error *err)
 {
     size_t cores = thread_cores(), n = cores > THREADS_MIN ? cores : THREADS_MIN;
+    size_t writers = folds_at_once(p->n_loops);
     const struct {
         struct pool **pool;
         struct pool_options options;
     } pools[] = {{&w->apply, {"apply", n, 0, run, w}},
                  {&w->replay, {"replay", n, REPLAY_NICE, run, w}},
                  {&w->files, {"files", n, 0, run, w}},
-                 {&w->checkpoint, {"checkpoint", 1, CHECKPOINT_NICE, run, w}},
+                 {&w->checkpoint, {"checkpoint", writers, CHECKPOINT_NICE, run, w}},
                  {&w->check, {"check", 1, CHECK_NICE, run, w}},
-                 {&w->fold, {"fold", 2, CHECKPOINT_NICE, run, w}},
+                 {&w->fold, {"fold", writers + 1, CHECKPOINT_NICE, run, w}},
                  {&w->status, {"status", 1, 0, run, w}}};
     *w = (struct workers){.process = p, .log = log, .checkpoints.lock = PTHREAD_MUTEX_INITIALIZER};
     enum error_code rc = query_threads_open(p, &w->queries, err);

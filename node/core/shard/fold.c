@@ -39,8 +39,8 @@ void fold_pause(struct fold *f)
 {
     if (f->phase != FOLD_WRITING)
         return;
-    assert(!f->is_out && turn_of(f)->board->is_folding);
-    turn_of(f)->board->is_folding = false;
+    assert(!f->is_out);
+    board_end_fold(turn_of(f)->board, f->need);
     f->phase = FOLD_IDLE;
 }
 
@@ -113,8 +113,10 @@ static void begin_if_due(struct fold *f, struct store *store)
     if (f->wanted <= f->folded && !store_wants_fold(store) && packing != STORE_PACK_ANY)
         return;
     turn_due_at_tick(t, f->again_ms);
-    if (t->now < f->again_ms || !is_between_runs(f->checkpoint) ||
-        atomic_exchange(&t->board->is_folding, true))
+    if (t->now < f->again_ms || !is_between_runs(f->checkpoint))
+        return;
+    f->need = (struct folds_need){store_disk_bytes(store), store_table_bytes(store)};
+    if (!board_begin_fold(t->board, f->need))
         return;
     store_set_packing(store, packing);
     if (store_fold_begin(store))

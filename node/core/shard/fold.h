@@ -1,5 +1,5 @@
 /* Decides when a replica folds its runs into the next base, and frees the files that this replaces.
- * One shard of a node folds at a time, in steps, while checkpoints go on.
+ * A fold waits for its turn (turn/folds.h), and runs in steps while checkpoints go on.
  *
  *   IDLE ─▶ WRITING ─▶ WRITTEN ─▶ IDLE */
 #ifndef SHARD_FOLD_H
@@ -13,6 +13,7 @@ enum fold_phase { FOLD_IDLE, FOLD_WRITING, FOLD_WRITTEN };
 struct fold {
     struct checkpoint *checkpoint;
     enum fold_phase phase;
+    struct folds_need need; /* WRITING: as the board has counted it */
     /* Numbers of checkpoints, up to which: */
     uint64_t wanted;  /* a fold was asked for */
     uint64_t covers;  /* the present or last fold reaches */

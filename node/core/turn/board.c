@@ -218,3 +218,25 @@ void board_charge_scrub(struct board *b, msec_t work_ms, msec_t now)
     pace_charge(&b->pace, work_ms, now);
     unlock(b);
 }
+
+bool board_begin_fold(struct board *b, struct folds_need need)
+{
+    lock(b);
+    bool may = folds_begin(&b->folds, b->n_loops, need);
+    unlock(b);
+    return may;
+}
+
+void board_end_fold(struct board *b, struct folds_need need)
+{
+    lock(b);
+    folds_end(&b->folds, need);
+    unlock(b);
+}
+
+void board_put_fold_room(struct board *b, struct folds_need room)
+{
+    lock(b);
+    b->folds.room = room;
+    unlock(b);
+}

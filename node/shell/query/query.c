@@ -346,6 +346,37 @@ static enum error_code take_scope(struct query_run *r, struct reply *out)
     return within_parse(r->command->within, r->schema, r->arena, &r->query.within, &r->err);
 }
 
+/* A query needs exactly the schema that it was checked against. If it names saved segments, it also
+ * needs exactly that catalogue version. */
+bool query_is_other_version(const struct query_run *r, struct reply *out)
+{
+    const struct schema_version *schema = r->catalogue->schema;
+    if (r->command->version == (schema ? schema->number : 0) &&
+        (r->command->catalogue == 0 || r->command->catalogue == r->catalogue->version))
+        return false;
+    *out = (struct reply){.status = REPLY_STALE, .catalogue = r->catalogue->version};
+    return true;
+}
+
+void query_begin(struct query_run *r, struct reply *out)
+{
+    const struct command *c = r->command;
+    r->query = (struct index_query){
+        .schema = r->catalogue->schema ? r->schema : NULL,
+        .today = c->today,
+        .now = c->now,
+        .deadline_mono_ms = c->deadline_ms ? r->received_ms + c->deadline_ms : 0,
+        .cancelled = r->cancelled,
+        .segment = catalogue_expr,
+        .segment_ctx = r->catalogue,
+        .crossings = &out->crossings,
+    };
+    /* A name means a computed trait only if the router has checked it as one. */
+    r->scope = catalogue_scope(c->catalogue ? r->catalogue : NULL, r->schema);
+    out->status = REPLY_OK;
+    out->in_flight = atomic_load_explicit(&r->state->merging, memory_order_acquire);
+}
+
 enum error_code query_run(struct query_run *r, struct reply *out)
 {
     const struct command *c = r->command;

@@ -18,6 +18,10 @@ struct query_run {
     struct error err;
 };
 
+/* True: the shard has another schema or catalogue than the query needs; `out` says so. */
+bool query_is_other_version(const struct query_run *r, struct reply *out);
+/* Sets `scope` and `query` from the other fields, and begins the reply. */
+void query_begin(struct query_run *r, struct reply *out);
 /* The answer to r->command lives in r->arena; the error is in r->err. */
 enum error_code query_run(struct query_run *r, struct reply *out);
 

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum { QUERY_ARENA_MAX = 128 << 20, THREADS_DEFAULT_MAX = 4 };
+enum { QUERY_ARENA_MAX = 128 << 20, THREADS_ALWAYS = 4, BUDGET_BYTES_A_THREAD = 1 << 30 };
 /* After this much CPU time, a reader's message gives way to another key's. */
 enum { READER_SLICE_US = 250000, PENALISED_SLICE_US = 2000 };
 
@@ -38,37 +38,11 @@ static bool must_yield(void *query_thread)
 static enum error_code run_query(struct query_thread *t, const struct mail *m, struct query_run *r,
                                  struct reply *out)
 {
-    const struct command *c = r->command;
-    r->query = (struct index_query){
-        .schema = r->catalogue->schema ? r->schema : NULL,
-        .today = c->today,
-        .now = c->now,
-        .deadline_mono_ms = c->deadline_ms ? r->received_ms + c->deadline_ms : 0,
-        .cancelled = r->cancelled,
-        .segment = catalogue_expr,
-        .segment_ctx = r->catalogue,
-        .crossings = &out->crossings,
-        .asker = query_asker_of(m),
-        .must_yield = m->envelope.flags & ENVELOPE_READER ? must_yield : NULL,
-        .yield_ctx = t,
-    };
-    /* A name means a computed trait only if the router has checked it as one. */
-    r->scope = catalogue_scope(c->catalogue ? r->catalogue : NULL, r->schema);
-    out->status = REPLY_OK;
-    out->in_flight = atomic_load_explicit(&r->state->merging, memory_order_acquire);
+    query_begin(r, out);
+    r->query.asker = query_asker_of(m);
+    r->query.must_yield = m->envelope.flags & ENVELOPE_READER ? must_yield : NULL;
+    r->query.yield_ctx = t;
     return query_run(r, out);
-}
-
-/* A query needs exactly the schema that it was checked against. If it names saved segments, it also
- * needs exactly that catalogue version. */
-static bool is_other_version(const struct query_run *r, struct reply *out)
-{
-    const struct schema_version *schema = r->catalogue->schema;
-    if (r->command->version == (schema ? schema->number : 0) &&
-        (r->command->catalogue == 0 || r->command->catalogue == r->catalogue->version))
-        return false;
-    *out = (struct reply){.status = REPLY_STALE, .catalogue = r->catalogue->version};
-    return true;
 }
 
 static void answer_one(struct query_thread *t, const struct mail *m, struct query_run *r,
@@ -78,7 +52,7 @@ static void answer_one(struct query_thread *t, const struct mail *m, struct quer
     struct reply reply = {0};
     usec_t began = clock_mono_us();
     enum error_code rc = ERR_OK;
-    if (range_fits(r->state, r->command, &reply) && !is_other_version(r, &reply)) {
+    if (range_fits(r->state, r->command, &reply) && !query_is_other_version(r, &reply)) {
         rc = run_query(t, m, r, &reply);
         rc = range_fits(r->state, r->command, &reply) ? rc : ERR_OK;
     }
@@ -88,13 +62,7 @@ static void answer_one(struct query_thread *t, const struct mail *m, struct quer
     if (rc != ERR_OK)
         reply =
             (struct reply){.status = REPLY_ERROR, .error = rc, .text = bytes_of_str(r->err.msg)};
-    usec_t took = clock_mono_us() - began;
-    latency_add(&p->metrics.query, took);
-    log_event(p->log, LOG_LEVEL_DEBUG, "query", "shard=%u code=%s us=%lld", m->envelope.shard,
-              error_name(rc), (long long)took);
-    if (rc != ERR_OK)
-        metric_add(&p->metrics.queries_failed, 1);
-    reply.nanos = (uint64_t)took * 1000;
+    reply.nanos = process_note_query(p, m->envelope.shard, rc, began);
     reply_encode(&reply, out);
 }
 
@@ -154,11 +122,18 @@ static void *serve(void *query_thread)
     return NULL;
 }
 
+/* The loops stand for the node's share of the cores. Each thread may keep a whole arena. */
+static size_t default_threads(const struct process *p)
+{
+    size_t cores = thread_cores(), affordable = p->memory_bytes / BUDGET_BYTES_A_THREAD;
+    size_t few = cores < THREADS_ALWAYS ? cores : THREADS_ALWAYS;
+    size_t many = p->n_loops < affordable ? p->n_loops : affordable;
+    return many > few ? many : few;
+}
+
 enum error_code query_threads_open(struct process *p, struct query_threads **out, struct error *err)
 {
-    size_t n = p->config->query_threads, cores = thread_cores();
-    if (n == 0)
-        n = cores < THREADS_DEFAULT_MAX ? cores : THREADS_DEFAULT_MAX;
+    size_t n = p->config->query_threads ? p->config->query_threads : default_threads(p);
     struct query_threads *q = *out = calloc(1, sizeof *q + (n + 1) * sizeof *q->threads);
     if (!q)
         return error_set(err, ERR_NOMEM, "query threads");

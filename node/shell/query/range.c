@@ -15,10 +15,15 @@ static bool is_same(const struct state *s, uint32_t named, uint32_t narrowed)
     return named == COMMAND_SLOTS_ANY || (own > 0 && own == (named ? named : founding));
 }
 
+bool range_is_known(const struct state *s, const struct command *c)
+{
+    return is_same(s, c->slots, index_slots(s->index));
+}
+
 bool range_fits(struct state *s, const struct command *c, struct reply *out)
 {
     struct index_range range;
-    if (is_same(s, c->slots, index_slots(s->index)))
+    if (range_is_known(s, c))
         return true;
     enum error_code code = index_get_range(s->index, clock_mono_ms() + GATE_MS, &range, NULL);
     if (code != ERR_OK)

@@ -7,5 +7,7 @@
 
 /* False: `out` is WRONG_SHARD, or an error. Before it refuses, it waits for pending changes. */
 bool range_fits(struct state *s, const struct command *c, struct reply *out);
+/* Never waits. True: it fits. False: only range_fits can tell. */
+bool range_is_known(const struct state *s, const struct command *c);
 
 #endif

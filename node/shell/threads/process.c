@@ -111,7 +111,8 @@ void process_post_all(struct process *p, struct mails *list)
         mailbox_put_all(&p->loops[i], &by_loop[i]);
 }
 
-void process_reply(struct process *p, const struct mail *request, struct buf *message, size_t n)
+struct mail *process_make_reply(struct process *p, const struct mail *request, struct buf *message,
+                                size_t n)
 {
     struct envelope e = {.type = MESSAGE_SHARD_REPLY,
                          .shard = request->envelope.shard,
@@ -120,7 +121,24 @@ void process_reply(struct process *p, const struct mail *request, struct buf *me
                          .request_id = request->envelope.request_id,
                          .items = (uint32_t)n};
     batch_clock_put(message, atomic_load(&p->board->shards[e.shard].clock_ms));
-    process_post(p, mail_answer(&request->peer, &e, message));
+    return mail_answer(&request->peer, &e, message);
+}
+
+void process_reply(struct process *p, const struct mail *request, struct buf *message, size_t n)
+{
+    process_post(p, process_make_reply(p, request, message, n));
+}
+
+uint64_t process_note_query(struct process *p, shard_id shard, enum error_code code,
+                            usec_t began_us)
+{
+    usec_t took = clock_mono_us() - began_us;
+    latency_add(&p->metrics.query, took);
+    log_event(p->log, LOG_LEVEL_DEBUG, "query", "shard=%u code=%s us=%lld", shard, error_name(code),
+              (long long)took);
+    if (code != ERR_OK)
+        metric_add(&p->metrics.queries_failed, 1);
+    return (uint64_t)took * 1000;
 }
 
 void process_refuse(struct process *p, const struct mail *request, enum error_code code,

@@ -64,6 +64,12 @@ void process_send_all(struct process *p, struct mails *network);
 void process_reply(struct process *p, const struct mail *request, struct buf *message, size_t n);
 void process_refuse(struct process *p, const struct mail *request, enum error_code code,
                     const char *text);
+/* The ANSWER that process_reply would post. */
+struct mail *process_make_reply(struct process *p, const struct mail *request, struct buf *message,
+                                size_t n);
+/* Counts and logs a query that has ended. Returns its nanoseconds. */
+uint64_t process_note_query(struct process *p, shard_id shard, enum error_code code,
+                            usec_t began_us);
 
 /* False: the shard is not here, or on its way in or out. */
 bool process_has_shard(const struct process *p, shard_id shard);

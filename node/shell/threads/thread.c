@@ -1,5 +1,7 @@
 #include "thread.h"
 
+#include <base/cgroup.h>
+
 #include <sched.h>
 #include <stdint.h>
 #include <sys/prctl.h>
@@ -58,5 +60,7 @@ void thread_be_nice(int by)
 size_t thread_cores(void)
 {
     cpu_set_t set;
-    return sched_getaffinity(0, sizeof set, &set) == 0 ? (size_t)CPU_COUNT(&set) : 1;
+    size_t cores = sched_getaffinity(0, sizeof set, &set) == 0 ? (size_t)CPU_COUNT(&set) : 1;
+    uint64_t quota = cgroup_cores("");
+    return quota < cores ? (size_t)quota : cores;
 }

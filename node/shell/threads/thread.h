@@ -21,7 +21,7 @@ enum error_code thread_start(struct thread *t, const char *name, void *(*run)(vo
 void thread_join(struct thread *t);
 /* Lowers the calling thread's priority, for good. */
 void thread_be_nice(int by);
-/* The number of cores that the process may run on; at least 1. */
+/* The number of cores that the process may run on, within its CPU quota; at least 1. */
 size_t thread_cores(void);
 
 #endif

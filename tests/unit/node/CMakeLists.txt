@@ -181,6 +181,12 @@ target_include_directories(test_remains PRIVATE $<TARGET_PROPERTY:oneid_node_she
 oneid_test(NAME test_workers SOURCES test_workers.c process_rig.c USES oneid_node_shell THREADS)
 target_include_directories(test_workers PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
 target_link_options(test_workers PRIVATE -Wl,--wrap=state_jobs_checkpoint)
+oneid_test(NAME test_many_workers SOURCES test_many_workers.c process_rig.c USES oneid_node_shell THREADS)
+target_include_directories(test_many_workers PRIVATE $<TARGET_PROPERTY:oneid_node_shell,SOURCE_DIR>)
+target_link_options(test_many_workers PRIVATE -Wl,--wrap=index_jobs_save,--wrap=index_jobs_verify)
+oneid_test(NAME test_folds SOURCES test_folds.c USES oneid_node_core)
+oneid_test(NAME test_index_quick SOURCES test_index_quick.c index_rig.c USES oneid_segment_index oneid_segment oneid_cluster)
+target_include_directories(test_index_quick PRIVATE $<TARGET_PROPERTY:oneid_segment_index,PRIVATE_DIRS>)
 oneid_test(NAME test_node_scans SOURCES test_node_scans.c node_rig.c USES oneid_node_core)
 target_link_options(test_node_scans PRIVATE -Wl,--wrap=machine_read)
 oneid_test(NAME test_read_bounds SOURCES test_read_bounds.c imports_rig.c machine_rig.c records_rig.c saga_rig.c

@@ -71,7 +71,7 @@ static void test_scrub_waits_for_readers_without_a_turn(void **state)
 {
     (void)state;
     erase(MAIL_RETIRE, ERR_BUSY);
-    assert_false(node_board(node->core)->pace.is_taken || node_board(node->core)->is_folding);
+    assert_false(node_board(node->core)->pace.is_taken || node_board(node->core)->folds.n > 0);
     rig_write(1, 3);
     rig_run(61000);
     end_failures(2000);
@@ -129,6 +129,24 @@ static void test_failed_folds_pause_and_leave_the_turn_to_all_shards(void **stat
     assert_int_equal(node->counts.made[MAIL_FOLD], 2);
     rig_run(50000);
     assert_int_equal(node->counts.made[MAIL_FOLD], 4);
+}
+
+static void test_a_second_shard_folds_once_the_shell_has_found_room(void **state)
+{
+    (void)state;
+    open_node();
+    struct board *board = node_board(node->core);
+    board->n_loops = 8;
+    wants_fold = node->holds[MAIL_FOLD] = true;
+    rig_run(3000);
+    assert_int_equal(node->counts.made[MAIL_FOLD], 1);
+    board_put_fold_room(board, (struct folds_need){1, 1});
+    rig_run(3000);
+    assert_int_equal(node->counts.made[MAIL_FOLD], 2);
+    wants_fold = false;
+    rig_release(1);
+    rig_run(3000);
+    assert_int_equal(board->folds.n, 0);
 }
 
 static void test_a_fold_begins_while_checkpoints_fail(void **state)
@@ -235,6 +253,8 @@ int main(void)
                                   rig_close),
         cmocka_unit_test_teardown(test_a_refill_rests_while_requests_are_late, rig_close),
         cmocka_unit_test_teardown(test_a_refilling_shard_does_not_yield_while_it_lacks_a_replica,
+                                  rig_close),
+        cmocka_unit_test_teardown(test_a_second_shard_folds_once_the_shell_has_found_room,
                                   rig_close),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

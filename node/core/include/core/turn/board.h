@@ -6,6 +6,7 @@
 #include <base/logger.h>
 #include <cluster/split.h>
 #include <core/membership/members.h>
+#include <core/turn/folds.h>
 #include <core/turn/memory.h>
 #include <core/turn/mail.h>
 #include <core/turn/pace.h>
@@ -103,7 +104,6 @@ struct board {
     _Atomic bool disk_full;    /* set by the shell: the log cannot be written */
     _Atomic bool is_cold;      /* set by the shell: reading rows has lately waited for the disk */
     _Atomic bool is_starved;   /* the same, and more than once for each command */
-    _Atomic bool is_folding;   /* a shard is; a fold needs as much free disk as its shard has */
     _Atomic uint64_t refused;  /* malformed or foreign messages */
     _Atomic uint64_t losses;   /* proofs, in any shard, that the disk went back */
     _Atomic uint64_t epoch;    /* of `map` */
@@ -123,6 +123,7 @@ struct board {
     struct board_map *map;
     struct members members;
     struct pace pace;
+    struct folds folds;
     struct yield yield;
     struct split_end split_end;
 };
@@ -180,5 +181,10 @@ static inline unsigned board_pace_of(const struct board *b, shard_id shard)
 bool board_take_scrub_turn(struct board *b, msec_t since, msec_t now);
 void board_give_scrub_turn(struct board *b);
 void board_charge_scrub(struct board *b, msec_t work_ms, msec_t now);
+
+/* As in folds.h. The shell tells the room before each step of a fold. */
+bool board_begin_fold(struct board *b, struct folds_need need);
+void board_end_fold(struct board *b, struct folds_need need);
+void board_put_fold_room(struct board *b, struct folds_need room);
 
 #endif
