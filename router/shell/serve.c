@@ -5,11 +5,13 @@
 #include "job_files.h"
 
 #include <base/hash.h>
+#include <cluster/rules.h>
 #include <core/router.h>
 #include <net/hash_key.h>
 #include <net/libzmq.h>
 #include <net/security.h>
 #include <net/setup.h>
+#include <proto/convoy.h>
 
 #include <assert.h>
 #include <stdio.h>
@@ -20,9 +22,10 @@ enum { TURN_MESSAGES = 256 }; /* from each node, and from all clients */
 
 struct node_link {
     node_id node;
-    struct link *link; /* NULL: the inner one */
-    unsigned endings;  /* as the core was last told */
-    bool is_up;        /* likewise */
+    struct link *link;     /* NULL: the inner one */
+    unsigned endings;      /* as the core was last told */
+    bool is_up;            /* likewise */
+    struct convoy queries; /* of this turn */
 };
 
 struct serve {
@@ -67,11 +70,23 @@ static bool is_inner_up(const struct serve *s)
     return net_is_member(s->net) && net_is_member(s->inner->net);
 }
 
+/* If the link refuses them, they are lost as in the network: their gathers ask again. */
+static void send_queries(struct node_link *l)
+{
+    struct bytes frame = convoy_end(&l->queries);
+    if (frame.len > 0)
+        (void)link_send_bytes(l->link, frame);
+}
+
 static bool send_node(void *ctx, node_id node, struct bytes message)
 {
     struct serve *s = ctx;
-    const struct node_link *l = link_of(s, node);
+    struct node_link *l = link_of(s, node);
     audit_file_barrier(s->audit);
+    if (l->link && link_is_up(l->link) && router_rules(s->router) >= RULES_PACKED &&
+        convoy_add(&l->queries, MESSAGE_SHARD_QUERY, message))
+        return true;
+    send_queries(l); /* a CANCEL must not overtake them */
     if (l->link)
         return link_send_bytes(l->link, message);
     return is_inner_up(s) && s->inner->send(s->inner, message);
@@ -101,6 +116,7 @@ static void close_link(void *ctx, node_id node)
         link_close(l->link);
     else
         s->inner->reset(s->inner);
+    buf_free(&l->queries.frame);
     *l = s->links[--s->n_links];
     s->place_of[l->node] = (uint16_t)(l - s->links);
 }
@@ -248,7 +264,13 @@ static void take_replies(struct serve *s, const struct node_link *l)
 {
     struct frame f = {0};
     for (int i = 0; i < TURN_MESSAGES && receive(s, l, &f); i++) {
-        router_on_node(s->router, l->node, frame_bytes(&f));
+        struct reader r;
+        if (convoy_open(frame_bytes(&f), MESSAGE_SHARD_REPLY, &r)) {
+            for (struct bytes reply; convoy_next(&r, &reply); i++)
+                router_on_node(s->router, l->node, reply);
+        } else {
+            router_on_node(s->router, l->node, frame_bytes(&f));
+        }
         frame_close(&f);
     }
 }
@@ -315,6 +337,8 @@ static msec_t run_turn(struct serve *s, const struct waitable *waits)
     if (waits[s->n_links + 1].ready)
         take_requests(s);
     msec_t due_ms = router_end_turn(s->router);
+    for (size_t i = 0; i < s->n_links; i++)
+        send_queries(&s->links[i]);
     if (s->inner)
         s->inner->flush(s->inner);
     job_files_sweep(&s->jobs, now.wall_ms);
