@@ -225,7 +225,7 @@ limits:
   router_cache_mb: 256     # the most memory of a router for known identities
   deadline_ms: 10000       # default deadline of a request
   # loops: 2               # threads of a node that run shards; default: its share of the cores
-  # query_threads: 4       # of a node, for segment queries; default: one per core, at most 4
+  # query_threads: 4       # of a node, for segment queries; default: by cores and memory
   watch_transitions: 1000000   # transitions of watches that each shard keeps
   watch_idle_days: 7       # a watch that nobody polls ends after this time
   # import_undo_days: 7    # how long an import can be undone; 0: never

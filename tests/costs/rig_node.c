@@ -6,6 +6,7 @@
 #include "files/node_folder.h"
 #include "log_writer.h"
 #include "query/query_pool.h"
+#include "query/quick_counts.h"
 #include "threads/thread.h"
 #include "workers.h"
 
@@ -95,6 +96,7 @@ static void step(void)
     node.due_ms = node_step(node.core, 0, &node.events, now, &effects);
     if (effects.fatal)
         rig_fail("the node: %s: %s", effects.fatal->event, effects.fatal->error->msg);
+    quick_counts_answer(&node.process, &effects);
     take(&effects.network);
     take(&effects.loops);
     for (struct mail *m; (m = mails_pop(&effects.work));)
