@@ -43,9 +43,10 @@ bool index_count_quickly(struct index *ix, const struct index_query *q, size_t *
     s.run.deadline_mono_ms = q->deadline_mono_ms;
     *out = (struct index_count){.population = s.population, .applied = ix->core.applied};
     bool ok = spend(budget, (before - *budget) * ix->core.ids.n_chunks);
-    for (uint32_t chunk = 0; ok && chunk < ix->core.ids.n_chunks; chunk++)
+    for (uint32_t chunk = 0; ok && chunk < ix->core.ids.n_chunks; chunk++) {
         out->members += run_count_chunk(&s.run, root, chunk);
-    ok = ok && run_check(&s.run, &err) == ERR_OK;
+        ok = run_check(&s.run, &err) == ERR_OK;
+    }
     session_close(&s);
     return ok;
 }

@@ -5,10 +5,17 @@
 
 #include <segment_index/quick.h>
 
-/* Work is in the unit of index_count_quickly: one bitmap of 8 KiB, or about a microsecond. */
-enum { TURN_WORK = 1024, MESSAGE_WORK = 8, BYTES_A_WORK = 16, BODY_BYTES_MAX = 1024 };
+/* Work is in the unit of index_count_quickly. Sparse sets cost more than it says, so the clock
+ * bounds a turn too. */
+enum { TURN_WORK = 1024, TURN_MS = 2, MESSAGE_WORK = 8, BYTES_A_WORK = 16, BODY_BYTES_MAX = 1024 };
 
-static bool count(struct query_run *r, size_t *budget, struct reply *out)
+/* Of a turn. */
+struct quick_budget {
+    size_t work;
+    msec_t until_ms; /* monotonic */
+};
+
+static bool count(struct query_run *r, struct quick_budget *budget, struct reply *out)
 {
     const struct command *c = r->command;
     struct expr *e = NULL;
@@ -19,7 +26,9 @@ static bool count(struct query_run *r, size_t *budget, struct reply *out)
     if (expr_parse_in(c->expr, &r->scope, r->arena, &e, &r->err) != ERR_OK)
         return false;
     r->query.expr = e;
-    if (!index_count_quickly(r->state->index, &r->query, budget, &found))
+    if (r->query.deadline_mono_ms == 0 || r->query.deadline_mono_ms > budget->until_ms)
+        r->query.deadline_mono_ms = budget->until_ms;
+    if (!index_count_quickly(r->state->index, &r->query, &budget->work, &found))
         return false;
     out->counts[0].members = found.members;
     out->population = found.population;
@@ -28,7 +37,7 @@ static bool count(struct query_run *r, size_t *budget, struct reply *out)
 
 /* NULL: a query thread must answer. */
 static struct mail *answer(struct process *p, const struct mail *m, struct arena *arena,
-                           size_t *budget)
+                           struct quick_budget *budget)
 {
     struct query_run r = {.received_ms = m->received_ms, .arena = arena};
     struct command *c;
@@ -58,14 +67,14 @@ static struct mail *answer(struct process *p, const struct mail *m, struct arena
 }
 
 /* A batch of several queries is worth a thread. */
-static bool admit(const struct mail *m, size_t *budget)
+static bool admit(const struct mail *m, struct quick_budget *budget)
 {
     const struct envelope *e = &m->envelope;
     size_t work = MESSAGE_WORK + e->body.len / BYTES_A_WORK;
     if (m->kind != MAIL_QUERY || e->items != 1 || e->flags & ENVELOPE_PENALISED ||
-        e->body.len > BODY_BYTES_MAX || work > *budget)
+        e->body.len > BODY_BYTES_MAX || work > budget->work || clock_mono_ms() >= budget->until_ms)
         return false;
-    *budget -= work;
+    budget->work -= work;
     return true;
 }
 
@@ -73,9 +82,9 @@ void quick_counts_answer(struct process *p, struct effects *effects)
 {
     struct mails rest = {0};
     struct arena arena;
-    size_t budget = TURN_WORK;
     if (!effects->work.first)
         return;
+    struct quick_budget budget = {TURN_WORK, clock_mono_ms() + TURN_MS};
     arena_init(&arena, 0);
     for (struct mail *m; (m = mails_pop(&effects->work));) {
         struct mail *reply = admit(m, &budget) ? answer(p, m, &arena, &budget) : NULL;
