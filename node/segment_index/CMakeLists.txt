@@ -16,7 +16,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             measure/aggregate.c measure/fold.c measure/fold_compile.c measure/fold_keys.c measure/formula.c
             measure/formula_chunk.c measure/formula_compare.c measure/formula_compile.c measure/formula_kernels.c
             measure/formula_lanes.c measure/formula_member.c measure/formula_piece.c measure/formula_scratch.c
-            measure/kept.c measure/kept_chunk.c measure/kept_list.c measure/leaders.c measure/scan.c
+            measure/fold_top.c measure/kept.c measure/kept_chunk.c measure/kept_list.c measure/leaders.c measure/scan.c
             query/compile.c query/estimate.c query/eval.c query/explain.c query/field_values.c query/filter.c
             query/hold.c query/kernels.c query/many.c query/match.c query/page.c query/query.c query/reg.c
             query/quick.c query/remembered.c query/rows.c query/search.c query/session.c
@@ -25,7 +25,7 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
             report/event_groups.c report/event_keys.c report/event_people.c report/event_report.c
             report/event_sums.c report/memo.c
             watch/journal.c watch/journals_file.c watch/watch.c watch/watch_causes.c watch/watch_compare.c
-            watch/watch_fields.c watch/watch_file.c watch/watch_keep.c watch/watch_read.c
+            watch/watch_fields.c watch/watch_file.c watch/watch_keep.c watch/watch_program.c watch/watch_read.c
             ${index_x86}
     USES oneid_base oneid_cluster oneid_segment Threads::Threads)
 
@@ -33,7 +33,8 @@ oneid_layer(segment_index HEADERS include/segment_index/index.h include/segment_
 set(index_fast "$<$<CONFIG:Release,RelWithDebInfo>:-O3>")
 set_source_files_properties(query/kernels.c measure/formula_kernels.c measure/formula_chunk.c
     measure/formula_lanes.c measure/formula_piece.c measure/aggregate.c measure/fold.c measure/fold_keys.c
-    measure/scan.c report/event_groups.c report/event_people.c report/event_sums.c PROPERTIES COMPILE_OPTIONS "${index_fast}")
+    measure/fold_top.c measure/scan.c report/event_groups.c report/event_people.c report/event_sums.c
+    PROPERTIES COMPILE_OPTIONS "${index_fast}")
 if(index_x86)
     target_compile_definitions(oneid_segment_index PRIVATE INDEX_KERNELS_X86)
     set_source_files_properties(query/kernels_avx2.c measure/formula_kernels_avx2.c PROPERTIES

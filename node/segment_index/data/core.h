@@ -67,6 +67,7 @@ struct core {
     struct trait_index *traits;
     struct event_index *events;
     struct kept_list *kept; /* NULL: no aggregate is kept */
+    uint64_t kept_changes;  /* how often that list was replaced */
     size_t kept_bytes_max;  /* 0: the bound follows the number of members; tests set it */
     uint64_t applied;       /* 0: being rebuilt */
     bool is_torn;           /* published with a part of the next entry, so it must not be saved */

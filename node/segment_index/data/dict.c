@@ -67,6 +67,7 @@ static void fill(struct mem *m, struct dict *d, uint32_t id, struct bytes text, 
         memcpy(v->text, text.data, text.len);
     d->slots[slot] = id + 1;
     d->used++;
+    d->changes++;
 }
 
 static uint32_t take_id(struct mem *m, struct dict *d)
@@ -128,6 +129,7 @@ void dict_drop(struct mem *m, struct dict *d, uint32_t id)
     *v = (struct dict_value){.len = d->free_head};
     d->free_head = id + 1;
     d->used--;
+    d->changes++;
 }
 
 void dict_close(struct mem *m, struct dict *d)
@@ -141,5 +143,5 @@ void dict_close(struct mem *m, struct dict *d)
     }
     (void)mem_resize(m, d->values, d->cap * sizeof *d->values, 0);
     (void)mem_resize(m, d->slots, d->n_slots * sizeof *d->slots, 0);
-    *d = (struct dict){0};
+    *d = (struct dict){.changes = d->changes + 1};
 }

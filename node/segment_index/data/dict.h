@@ -24,6 +24,7 @@ struct dict {
     uint32_t free_head; /* number + 1; 0: none */
     uint32_t *slots;    /* number + 1; 0: empty */
     uint32_t n_slots;   /* a power of two */
+    uint64_t changes;   /* rises when a value comes or goes, which may move all sets */
 };
 
 /* DICT_NONE if absent. */

@@ -195,6 +195,11 @@ const struct dict *aggregate_texts(const struct aggregate *a)
     return fold_gives_text(&a->fold) ? &a->fold.rows.metric->values[a->fold.place] : NULL;
 }
 
+struct filter *aggregate_filter(const struct aggregate *a)
+{
+    return a->fold.rows.filter;
+}
+
 /* --- one member --- */
 
 static struct scan_scope scope_of(uint32_t ordinal, uint64_t *rows_read)

@@ -50,6 +50,8 @@ bool aggregate_column(struct run *r, struct aggregate *a, uint32_t chunk,
 /* Its value for one member, who may be away. False: no value. */
 bool aggregate_member(struct aggregate *a, uint32_t ordinal, int64_t *out, uint64_t *rows_read);
 const struct dict *aggregate_texts(const struct aggregate *a);
+/* NULL: it has no condition on an enum. */
+struct filter *aggregate_filter(const struct aggregate *a);
 
 /* With PERIOD_OWN, these take the place of aggregate_chunk and aggregate_member. */
 

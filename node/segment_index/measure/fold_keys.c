@@ -1,5 +1,6 @@
 #include "fold_keys.h"
 
+#include "fold_top.h"
 #include "kernels.h"
 
 #include <assert.h>
@@ -392,9 +393,6 @@ void fold_keys_chunk(struct fold *f, const struct scan_scope *scope, const uint6
     struct ledger l = {.fold = f, .least_slots = CHUNK_SLOTS};
     part.among = slice;
     part.is_exact = true;
-    (void)fit(&l, &l.pages,
-              (rows * (n < most ? n : most) / CHUNK_SIZE / PAGE_ROWS + GROUPS) *
-                  sizeof(struct page));
     for (uint32_t w = 0; w < CHUNK_WORDS;) {
         uint64_t taken = 0;
         memset(slice, 0, sizeof slice);
@@ -402,8 +400,16 @@ void fold_keys_chunk(struct fold *f, const struct scan_scope *scope, const uint6
             slice[w] = members[w];
             taken += (uint64_t)__builtin_popcountll(slice[w]);
         }
-        if (taken > 0)
-            fold_slice(&l, &part, out);
+        if (taken > 0 && fold_top_pays(f, taken)) {
+            uint64_t doubtful[CHUNK_WORDS] = {0};
+            fold_top(f, &part, rows * taken / CHUNK_SIZE, out, doubtful);
+            taken = kernels_get()->count(memcpy(slice, doubtful, sizeof slice));
+        }
+        if (taken == 0)
+            continue;
+        (void)fit(&l, &l.pages,
+                  (rows * taken / CHUNK_SIZE / PAGE_ROWS + GROUPS) * sizeof(struct page));
+        fold_slice(&l, &part, out);
     }
     ledger_close(&l);
 }

@@ -8,24 +8,30 @@ struct formulas {
     struct step *roots[];
 };
 
+enum error_code compile_formulas(struct compiler *k, const struct measure *const *measures,
+                                 size_t n, struct formulas **out)
+{
+    struct formulas *f = arena_alloc(k->arena, sizeof *f + n * sizeof(struct step *));
+    if (!f)
+        return compiler_nomem(k);
+    for (size_t i = 0; i < n; i++) {
+        enum error_code code = compile_measure(k, measures[i], &f->roots[i]);
+        if (code != ERR_OK)
+            return code;
+        step_is_read(f->roots[i]);
+    }
+    f->all = k->steps;
+    f->n = n;
+    *out = f;
+    return compiler_check_cost(k);
+}
+
 enum error_code formulas_compile(const struct core *c, const struct index_query *q,
                                  const struct measure *const *measures, size_t n,
                                  struct arena *arena, struct formulas **out, struct error *err)
 {
     struct compiler k = compiler_of(c, q, arena, err);
-    struct formulas *f = arena_alloc(arena, sizeof *f + n * sizeof(struct step *));
-    if (!f)
-        return compiler_nomem(&k);
-    for (size_t i = 0; i < n; i++) {
-        enum error_code code = compile_measure(&k, measures[i], &f->roots[i]);
-        if (code != ERR_OK)
-            return code;
-        step_is_read(f->roots[i]);
-    }
-    f->all = k.steps;
-    f->n = n;
-    *out = f;
-    return compiler_check_cost(&k);
+    return compile_formulas(&k, measures, n, out);
 }
 
 enum node_cost formulas_cost(const struct formulas *f)

@@ -121,6 +121,8 @@ static bool plan_ranges(struct compiler *k, struct measure_test *t)
     if (!(t->ranges = arena_alloc(k->arena, most * sizeof *t->ranges)))
         return false;
     t->way = BY_RANGES;
+    for (size_t d = 0; is_text && d < t->all->n_dicts; d++)
+        compiler_note_dict(k, t->all->dicts[d]);
     (is_text ? add_text_ranges : add_number_ranges)(t);
     return true;
 }

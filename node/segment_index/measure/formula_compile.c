@@ -216,6 +216,7 @@ static enum error_code compile_aggregate(struct compiler *k, const struct measur
         return code;
     if (m->type == AS_TEXT && !find_dict(k, aggregate_texts(s->aggregate), &s->number))
         return compiler_nomem(k);
+    compiler_note_aggregate(k, s->aggregate);
     s->cost = aggregate_cost(s->aggregate);
     s->is_zero_if_absent = aggregate_is_total(s->aggregate);
     return add_known(k, m, true, s);

@@ -60,7 +60,7 @@ struct step {
 
     /* The constant, or the value of the member that was evaluated last. */
     struct measure_value value;
-    uint64_t valued;                 /* that member's ordinal + 1 */
+    uint64_t valued;                 /* that member's ordinal + 1, below the steps' `use` */
     struct measure_value *arguments; /* APPLY: room for the operands' values */
 };
 
@@ -73,6 +73,7 @@ static inline bool step_is_kept(const struct step *s)
 struct steps {
     const struct core *core;
     uint32_t n_bitmaps, vectors;
+    uint32_t use; /* raise it after a change of the index, so that steps forget their values */
     /* The code of a text is its place among the labels, or (1 + its dictionary's place) << 32 | its
      * number. */
     struct bytes *labels;

@@ -94,9 +94,10 @@ static struct measure_value compute(struct step *s, const struct member *m)
 
 const struct measure_value *step_value(struct step *s, const struct member *m)
 {
-    if (s->valued != (uint64_t)m->ordinal + 1) {
+    const uint64_t valued = ((uint64_t)m->all->use << 32) + m->ordinal + 1;
+    if (s->valued != valued) {
         s->value = compute(s, m);
-        s->valued = (uint64_t)m->ordinal + 1;
+        s->valued = valued;
     }
     return &s->value;
 }

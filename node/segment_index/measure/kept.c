@@ -272,6 +272,7 @@ void kept_set(struct core *c, struct kept_list *wanted)
         wanted = NULL;
     }
     c->kept = wanted;
+    c->kept_changes++;
     if (wanted)
         wanted->n_events = (uint32_t)c->schema->n_events;
     kept_chunk_added(c);

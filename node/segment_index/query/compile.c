@@ -11,6 +11,35 @@ enum error_code compiler_nomem(struct compiler *k)
     return error_set(k->err, ERR_NOMEM, "no memory left for the query");
 }
 
+void compiler_note_dict(struct compiler *k, const struct dict *d)
+{
+    struct compiler_inputs *in = k->inputs;
+    if (!in)
+        return;
+    for (uint32_t i = 0; i < in->n_dicts; i++) {
+        if (in->dicts[i].dict == d)
+            return;
+    }
+    in->has_more |= in->n_dicts == COMPILER_INPUTS_MAX;
+    if (in->has_more)
+        return;
+    in->dicts[in->n_dicts].dict = d;
+    in->dicts[in->n_dicts++].changes = d->changes;
+}
+
+void compiler_note_aggregate(struct compiler *k, const struct aggregate *a)
+{
+    struct compiler_inputs *in = k->inputs;
+    struct filter *f = aggregate_filter(a);
+    if (!in || !f)
+        return;
+    for (size_t i = 0; i < f->n_conditions; i++)
+        compiler_note_dict(k, &f->metric->values[f->conditions[i].place]);
+    in->has_more |= in->n_filters == COMPILER_INPUTS_MAX;
+    if (!in->has_more)
+        in->filters[in->n_filters++] = f;
+}
+
 static uint64_t population(const struct compiler *k)
 {
     return k->core->ids.n_live;
@@ -148,6 +177,7 @@ static enum error_code make_texts(struct compiler *k, const struct dict *d,
     if (!sets)
         return compiler_nomem(k);
     size_t n = 0;
+    compiler_note_dict(k, d);
     for (size_t i = 0; i < n_texts; i++) {
         uint32_t ids[2] = {are_labels ? DICT_NONE : dict_find(d, texts[i])};
         size_t found = are_labels ? dict_find_label(d, texts[i], ids) : ids[0] != DICT_NONE;
@@ -310,6 +340,7 @@ static enum error_code compile_values(struct compiler *k, const struct expr *e, 
 static enum error_code compile_channel(struct compiler *k, const struct expr *e, struct node **out)
 {
     const struct core *c = k->core;
+    compiler_note_dict(k, &c->channels);
     if (e->window_days == 0)
         return make_set(k, dict_set(&c->channels, e->name), out);
     uint32_t id = dict_find(&c->channels, e->name);
@@ -387,6 +418,7 @@ static enum error_code compile_total(struct compiler *k, const struct expr *e, s
         aggregate_compile_term(k->core, e, k->query->today, k->arena, &a, k->err);
     if (code != ERR_OK)
         return code;
+    compiler_note_aggregate(k, a);
     return compile_aggregate_range(k, a, (struct range){e->lo, e->hi}, e->negate, out);
 }
 

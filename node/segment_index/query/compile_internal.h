@@ -5,7 +5,21 @@
 
 #include "formula_internal.h"
 
+struct formulas;
 struct known_step;
+
+enum { COMPILER_INPUTS_MAX = 32 };
+
+/* The parts of a program that new data can outdate; see watch_program.h. */
+struct compiler_inputs {
+    uint32_t n_dicts, n_filters;
+    bool has_more; /* than the lists have room for */
+    struct {
+        const struct dict *dict;
+        uint64_t changes;
+    } dicts[COMPILER_INPUTS_MAX];
+    struct filter *filters[COMPILER_INPUTS_MAX];
+};
 
 struct compiler {
     const struct core *core;
@@ -13,6 +27,7 @@ struct compiler {
     struct moment moment; /* `at` moves it for its operand */
     struct arena *arena;
     struct error *err;
+    struct compiler_inputs *inputs; /* NULL: they are not wanted */
     uint32_t nodes, depth;
     uint32_t next_id;
     struct steps *steps;      /* NULL until there is one */
@@ -25,6 +40,9 @@ struct compiler {
 struct compiler compiler_of(const struct core *c, const struct index_query *q, struct arena *arena,
                             struct error *err);
 enum error_code compiler_nomem(struct compiler *k);
+/* Call them for each dictionary in which a text is looked up, and for each aggregate. */
+void compiler_note_dict(struct compiler *k, const struct dict *d);
+void compiler_note_aggregate(struct compiler *k, const struct aggregate *a);
 /* Counts a term or a measure against the limits. After ERR_OK, lower `depth` when it is done. */
 enum error_code compiler_descend(struct compiler *k);
 /* ERR_TOO_LARGE: the steps so far would take too long. */
@@ -53,6 +71,8 @@ static inline void step_is_read(struct step *s)
 {
     s->n_arms_used = s->n_operands;
 }
+enum error_code compile_formulas(struct compiler *k, const struct measure *const *measures,
+                                 size_t n, struct formulas **out);
 /* An EXPR_COMPARE. */
 enum error_code compile_comparison(struct compiler *k, const struct expr *e, struct node **out);
 /* An EXPR_COUNT, SUM, FIRST or LAST as a comparison of measures, which a past moment needs. */

@@ -32,6 +32,14 @@ static enum error_code resolve(const struct metric *x, const struct expr_where *
     return ERR_OK;
 }
 
+void filter_restart(struct filter *f, struct arena *arena)
+{
+    f->arena = arena;
+    f->n_combos = f->metric->combos.n;
+    f->tests_left = 1 + f->n_combos / COMBOS_A_TEST;
+    f->table = NULL;
+}
+
 enum error_code filter_new(const struct metric *x, const struct expr_where *wheres, size_t n,
                            struct arena *arena, struct filter **out)
 {
@@ -39,11 +47,8 @@ enum error_code filter_new(const struct metric *x, const struct expr_where *wher
     struct filter_condition *conditions = arena_alloc(arena, n * sizeof *conditions);
     if (!f || !conditions)
         return ERR_NOMEM;
-    *f = (struct filter){.metric = x,
-                         .conditions = conditions,
-                         .arena = arena,
-                         .n_combos = x->combos.n,
-                         .tests_left = 1 + x->combos.n / COMBOS_A_TEST};
+    *f = (struct filter){.metric = x, .conditions = conditions};
+    filter_restart(f, arena);
     *out = f;
     enum error_code code = ERR_OK;
     for (size_t i = 0; i < n && code == ERR_OK; i++) {

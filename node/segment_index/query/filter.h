@@ -31,6 +31,8 @@ struct filter {
  * ERR_UNKNOWN_NAME for a field. */
 enum error_code filter_new(const struct metric *x, const struct expr_where *wheres, size_t n,
                            struct arena *arena, struct filter **out);
+/* Drops the table, because the combinations may have changed. The next one lives in `arena`. */
+void filter_restart(struct filter *f, struct arena *arena);
 /* Do both take the same rows? NULL takes all. */
 bool filter_equal(const struct filter *a, const struct filter *b);
 /* A hint: about so many rows will be tested. */

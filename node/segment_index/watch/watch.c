@@ -1,5 +1,6 @@
 #include "core.h"
 #include "kernels.h"
+#include "watch_program.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -109,6 +110,7 @@ static void set_text(struct core *c, struct watch *w, struct bytes name, struct 
     w->source = source;
     w->name = bytes_of(source.data, name.len);
     w->text = bytes_of(source.data + name.len, text.len);
+    watch_program_forget(w);
     arena_reset(&w->arena);
     w->expr = NULL;
     w->n_fields = w->facets = 0;
@@ -134,6 +136,7 @@ static void drop(struct core *c, uint32_t slot)
     c->watches.n_transitions -= w->journal.n;
     journal_close(&c->mem, &w->journal);
     forget_members(c, w);
+    watch_program_forget(w);
     arena_close(&w->arena);
     buf_free(&w->source);
     (void)mem_resize(&c->mem, w, sizeof *w, 0);

@@ -8,6 +8,7 @@
 #include <segment_index/watch.h>
 
 struct core;
+struct watch_program;
 
 struct watch {
     struct buf source; /* name, then text */
@@ -27,6 +28,7 @@ struct watch {
     uint32_t n_digests;
     uint64_t **chunks; /* live or away members, by ordinal; NULL: none in the chunk */
     uint32_t n_chunks;
+    struct watch_program *program; /* NULL: none is kept */
     struct journal journal;
     /* A journal from before a rebuild has all transitions up to this log index, which the replay
      * may have yet to reach. */
@@ -64,7 +66,7 @@ struct watches {
     uint32_t n_causes, cap_causes;
     bool is_changed;      /* a member, in this entry; also while nothing is watched */
     msec_t changed_ms;    /* the time of the last such entry */
-    struct arena scratch; /* for the programs of one entry */
+    struct arena scratch; /* for the tables of one comparison's filters */
     uint64_t transitions_max;
     uint64_t n_transitions; /* in all journals */
     uint64_t pushed;

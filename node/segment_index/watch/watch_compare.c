@@ -4,6 +4,7 @@
 #include "narrow.h"
 #include "watch_causes.h"
 #include "watch_fields.h"
+#include "watch_program.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -268,22 +269,15 @@ static bool is_by_chunk(const struct comparison *k)
            (cost == COST_METRIC && count_touched(k) / PROBES_PER_CHUNK >= k->core->ids.n_chunks);
 }
 
-static enum error_code compile(struct comparison *k, struct error *err)
-{
-    struct core *c = k->core;
-    const struct watch *w = k->watch;
-    const struct index_query q = watch_query(c, w);
-    arena_reset(&c->watches.scratch);
-    if (w->expr)
-        return program_compile(c, &q, &c->watches.scratch, &k->root, err);
-    return formulas_compile(c, &q, w->fields, w->n_fields, &c->watches.scratch, &k->formulas, err);
-}
-
 bool watches_need_refill(struct core *c)
 {
     for (uint32_t i = 0; i < INDEX_WATCHES_MAX; i++) {
         struct comparison k = {.core = c, .watch = c->watches.slots[i]};
-        if (k.watch && watch_is_parsed(k.watch) && compile(&k, NULL) != ERR_OK)
+        if (!k.watch || !watch_is_parsed(k.watch))
+            continue;
+        enum error_code code = watch_program_begin(&k, NULL);
+        watch_program_end(k.watch);
+        if (code != ERR_OK)
             return true;
     }
     return false;
@@ -298,7 +292,7 @@ static bool prepare(struct comparison *k)
     const struct index_query q = watch_query(k->core, w);
     if (watch_has_failed(w) && !w->due)
         return false;
-    enum error_code code = compile(k, &w->failure);
+    enum error_code code = watch_program_begin(k, &w->failure);
     if (code == ERR_OK && is_by_chunk(k))
         code = run_init(&k->run, k->core, &q, &k->root, 1, &w->failure);
     w->failure.code = k->core->has_measures ? code : ERR_OK;
@@ -358,6 +352,7 @@ static void end_watch(struct core *c, uint32_t slot, uint64_t log_index, msec_t 
     w->due = false;
     c->watches.rows_read += k.run.rows_read;
     run_close(&k.run);
+    watch_program_end(w);
 }
 
 /* A cause alone may be a transition of a watch on fields. */
