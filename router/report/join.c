@@ -7,7 +7,8 @@
 
 #include <stdlib.h>
 
-enum { ARENA_MAX = 64 << 20, FIRST_ROOM = 64 };
+enum { ARENA_MAX = 64 << 20, FIRST_ROOM = 64, BATCH = 32, GROUP_BITS = 17 };
+_Static_assert(REPORT_GROUPS_MAX < 1 << GROUP_BITS, "a group fits a slot");
 enum { TAKEN_CELLS_PER_US = 12, SHOWN_CELLS_PER_US = 4, SORTED_GROUPS_PER_US = 1 };
 
 enum error_code report_query_unpack(struct bytes in, struct arena *arena, struct report_query *out,
@@ -32,13 +33,54 @@ enum error_code report_query_unpack(struct bytes in, struct arena *arena, struct
 
 /* --- groups --- */
 
-static uint32_t *slot_of(const struct report_join *j, const struct report_label *labels)
+/* A slot has its group + 1 in the low bits, and a part of the labels' hash in the others. */
+static uint32_t slot_for(uint64_t hash, uint32_t group)
 {
-    size_t n_keys = j->report.n_keys, mask = 2 * (size_t)j->room - 1;
-    size_t at = report_labels_hash(labels, n_keys) & mask;
-    while (j->slots[at] && report_labels_compare(labels_of(j, j->slots[at] - 1), labels, n_keys))
-        at = (at + 1) & mask;
+    return (uint32_t)(hash >> 32) << GROUP_BITS | (group + 1);
+}
+
+static uint32_t group_in(uint32_t slot)
+{
+    return slot % (1U << GROUP_BITS) - 1;
+}
+
+/* Without `labels`, it goes by the hash alone. */
+static uint32_t *slot_of(const struct report_join *j, const struct report_label *labels,
+                         uint64_t hash)
+{
+    const size_t n_keys = j->report.n_keys, mask = 2 * (size_t)j->room - 1;
+    size_t at = hash & mask;
+    for (; j->slots[at]; at = (at + 1) & mask) {
+        const uint32_t group = group_in(j->slots[at]);
+        if (j->slots[at] == slot_for(hash, group) &&
+            (!labels || report_labels_compare(labels_of(j, group), labels, n_keys) == 0))
+            break;
+    }
     return &j->slots[at];
+}
+
+/* Hashes the labels of up to BATCH groups, and lets their look-ups miss the cache together. */
+static void prefetch_groups(const struct report_join *j, const struct report_label *labels,
+                            size_t n, uint64_t *hashes)
+{
+    const size_t n_keys = j->report.n_keys;
+    uint32_t slots[BATCH];
+    n = n < BATCH ? n : BATCH;
+    for (size_t i = 0; i < n; i++) {
+        hashes[i] = report_labels_hash(&labels[i * n_keys], n_keys);
+        __builtin_prefetch(&j->slots[hashes[i] & (2 * (size_t)j->room - 1)]);
+    }
+    for (size_t i = 0; i < n; i++) {
+        slots[i] = *slot_of(j, NULL, hashes[i]);
+        for (size_t k = 0; slots[i] && k < n_keys; k++)
+            __builtin_prefetch(&labels_of(j, group_in(slots[i]))[k]);
+        for (size_t t = 0; slots[i] && t < j->report.n_totals; t++)
+            __builtin_prefetch(&cells_of(j, group_in(slots[i]))[t]);
+    }
+    for (size_t i = 0; i < n; i++) {
+        for (size_t k = 0; slots[i] && k < n_keys; k++)
+            __builtin_prefetch(labels_of(j, group_in(slots[i]))[k].text.data);
+    }
 }
 
 static bool grow(struct report_join *j, size_t least)
@@ -56,19 +98,21 @@ static bool grow(struct report_join *j, size_t least)
     if (!labels || !cells || !j->slots)
         return false;
     j->room = room;
-    for (uint32_t group = 0; group < j->n_groups; group++)
-        *slot_of(j, labels_of(j, group)) = group + 1;
+    for (uint32_t group = 0; group < j->n_groups; group++) {
+        const uint64_t hash = report_labels_hash(labels_of(j, group), j->report.n_keys);
+        *slot_of(j, labels_of(j, group), hash) = slot_for(hash, group);
+    }
     return true;
 }
 
 /* Adds the group if it is new. */
 static enum error_code find_group(struct report_join *j, const struct report_label *labels,
-                                  uint32_t *out, struct error *err)
+                                  uint64_t hash, uint32_t *out, struct error *err)
 {
     if (j->n_groups == j->room && !grow(j, 0))
         return report_refuse_memory(err);
-    uint32_t *slot = slot_of(j, labels);
-    *out = *slot ? *slot - 1 : j->n_groups;
+    uint32_t *slot = slot_of(j, labels, hash);
+    *out = *slot ? group_in(*slot) : j->n_groups;
     if (*slot)
         return ERR_OK;
     if (j->n_groups == report_groups_max(&j->report))
@@ -82,7 +126,7 @@ static enum error_code find_group(struct report_join *j, const struct report_lab
     }
     for (size_t t = 0; t < j->report.n_totals; t++)
         cells_of(j, *out)[t] = report_cell_empty(j->report.totals[t].fold);
-    *slot = ++j->n_groups;
+    *slot = slot_for(hash, j->n_groups++);
     return ERR_OK;
 }
 
@@ -90,6 +134,7 @@ enum error_code report_join_take(struct report_join *j, struct bytes packed, str
 {
     const struct report *r = &j->report;
     struct report_share share = {0};
+    uint64_t hashes[BATCH] = {0};
     arena_reset(&j->scratch);
     enum error_code rc = report_share_unpack(r, &j->round, packed, &j->scratch, &share, err);
     if (rc == ERR_OK && j->room == 0 && !grow(j, share.n_groups))
@@ -99,7 +144,9 @@ enum error_code report_join_take(struct report_join *j, struct bytes packed, str
     j->members += share.members;
     for (size_t i = 0; rc == ERR_OK && i < share.n_groups; i++) {
         uint32_t group = 0;
-        rc = find_group(j, &share.labels[i * r->n_keys], &group, err);
+        if (i % BATCH == 0)
+            prefetch_groups(j, &share.labels[i * r->n_keys], share.n_groups - i, hashes);
+        rc = find_group(j, &share.labels[i * r->n_keys], hashes[i % BATCH], &group, err);
         for (size_t t = 0; rc == ERR_OK && t < r->n_totals; t++)
             report_cell_merge(r->totals[t].fold, &cells_of(j, group)[t],
                               &share.totals[i * r->n_totals + t]);
@@ -165,7 +212,7 @@ enum error_code report_join_new(const struct report_query *q, uint32_t limit,
     if (rc == ERR_OK)
         rc = order_find_column(j, q->sort, err);
     if (rc == ERR_OK && j->report.n_keys == 0)
-        rc = find_group(j, none, &only, err);
+        rc = find_group(j, none, report_labels_hash(none, 0), &only, err);
     if (rc == ERR_OK)
         *out = j;
     else

@@ -27,7 +27,7 @@ struct report_join {
     struct report_label *labels;
     struct report_cell *cells;
     uint32_t n_groups, room;
-    uint32_t *slots; /* a hash table of 1 + group, twice as large as `room` */
+    uint32_t *slots; /* a hash table of the groups, twice as large as `room` */
     uint32_t *rows;  /* the groups that may be shown; NULL in the first round */
     uint32_t n_rows;
     uint64_t n_taken; /* groups, in all shares */

@@ -2,6 +2,7 @@
 #include "join_internal.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { NO_SORT = -1 };
 
@@ -95,6 +96,7 @@ bool order_needs_percentiles(const struct report_join *j)
 struct sorting {
     const struct report_join *join;
     size_t n_leading;
+    size_t n_shared; /* bytes that all texts of the first key begin with */
     bool is_level[REPORT_KEYS_MAX];
 };
 
@@ -179,13 +181,30 @@ static int by_labels(const void *x, const void *y)
     return report_labels_compare(label_at(a, 0), label_at(b, 0), a->sorting->join->report.n_keys);
 }
 
+/* SKUs and barcodes often differ only near their ends. */
+static size_t count_shared_bytes(const struct report_join *j)
+{
+    const struct report_label *first = NULL;
+    size_t shared = 0;
+    for (uint32_t i = 0; j->report.n_keys > 0 && i < j->n_rows && (!first || shared > 0); i++) {
+        const struct report_label *label = labels_of(j, j->rows[i]);
+        if (label->is_absent)
+            continue;
+        shared = first && shared < label->text.len ? shared : label->text.len;
+        first = first ? first : label;
+        while (shared > 0 && memcmp(first->text.data, label->text.data, shared) != 0)
+            shared--;
+    }
+    return shared;
+}
+
 static uint64_t prefix_of(const struct sorting *sorting, uint32_t group)
 {
     const struct report_label *first = labels_of(sorting->join, group);
     uint64_t prefix = 0;
     if (sorting->join->report.n_keys == 0 || sorting->is_level[0] || first->is_absent)
         return UINT64_MAX;
-    for (size_t i = 0; i < sizeof prefix; i++)
+    for (size_t i = sorting->n_shared; i < sorting->n_shared + sizeof prefix; i++)
         prefix = prefix << 8 | (i < first->text.len ? first->text.data[i] : 0U);
     return prefix;
 }
@@ -207,7 +226,8 @@ static struct entry entry_of(const struct sorting *sorting, uint32_t group, int 
 static bool sort_rows(struct report_join *j, int column, uint32_t limit,
                       int (*compare)(const void *, const void *))
 {
-    struct sorting sorting = {.join = j, .n_leading = count_leading_keys(j)};
+    struct sorting sorting = {
+        .join = j, .n_leading = count_leading_keys(j), .n_shared = count_shared_bytes(j)};
     for (size_t k = 0; k < j->report.n_keys; k++)
         sorting.is_level[k] = is_level(j->report.keys[k].measure);
     arena_reset(&j->scratch);

@@ -228,6 +228,17 @@ static void test_the_order_of_rows(void **state)
     expect_error(w, REQUEST_REPORT, ASK(.by = "citty"), ERR_UNKNOWN_NAME, "by: ");
 }
 
+static void test_ties_are_ordered_beyond_a_shared_beginning(void **state)
+{
+    static const int CITIES[] = {NONE, 1239, 12310, 123, 1230, 124};
+    struct world *w = *state;
+    for (size_t i = 0; i < sizeof CITIES / sizeof *CITIES; i++)
+        world_add(w, (shard_id)(i % SHARDS), (struct member){.city = CITIES[i]});
+    expect_text(w, ASK(.by = "city"), "c123,1;c1230,1;c12310,1;c1239,1;c124,1;-,1");
+    expect_text(w, ASK(.expr = "city != c124", .by = "city", .limit = 3),
+                "c123,1;c1230,1;c12310,1");
+}
+
 static void test_columns_are_exact(void **state)
 {
     struct world *w = *state;
@@ -461,6 +472,7 @@ int main(void)
         TEST(test_totals_equal_the_model),
         TEST(test_groups_go_on_in_the_next_chunk),
         TEST(test_the_order_of_rows),
+        TEST(test_ties_are_ordered_beyond_a_shared_beginning),
         TEST(test_columns_are_exact),
         TEST(test_too_many_groups_are_refused),
         TEST(test_a_percentile_ends_under_writes),
