@@ -29,8 +29,8 @@ static bool is_wide(uint32_t code)
     static const uint16_t BLOCKS[][2] = {{0x1100, 0x115F}, {0x2E80, 0xA4CF}, {0xAC00, 0xD7A3},
                                          {0xF900, 0xFAFF}, {0xFE30, 0xFE6F}, {0xFF01, 0xFF60},
                                          {0xFFE0, 0xFFE6}};
-    for (size_t i = 0; i < sizeof BLOCKS / sizeof *BLOCKS; i++) {
-        if (code >= BLOCKS[i][0] && code <= BLOCKS[i][1])
+    for (size_t i = 0; i < sizeof BLOCKS / sizeof *BLOCKS && code >= BLOCKS[i][0]; i++) {
+        if (code <= BLOCKS[i][1])
             return true;
     }
     return code > 0xFFFF;

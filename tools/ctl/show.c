@@ -9,13 +9,17 @@
 void show_text(FILE *out, struct oneid_str s)
 {
     struct character c;
+    size_t written = 0;
     for (size_t i = 0; i < s.len; i += c.len) {
         c = character_at(bytes_of(s.data, s.len), i);
-        if (character_is_control(c.code))
-            (void)fprintf(out, c.len == 1 ? "\\x%02x" : "\\u%04x", c.code);
-        else
-            (void)fwrite(s.data + i, 1, c.len, out);
+        if (!character_is_control(c.code))
+            continue;
+        (void)fwrite(s.data + written, 1, i - written, out);
+        (void)fprintf(out, c.len == 1 ? "\\x%02x" : "\\u%04x", c.code);
+        written = i + c.len;
     }
+    if (written < s.len)
+        (void)fwrite(s.data + written, 1, s.len - written, out);
 }
 
 void show_identity(FILE *out, const struct oneid_identity *id)
