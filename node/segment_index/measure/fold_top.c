@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-enum { VALUES_MAX = 1024, GROUP_SIZE = 256, GROUPS = CHUNK_SIZE / GROUP_SIZE, PAGE_ROWS = 135 };
+enum { VALUES_MAX = 1024, GROUP_SIZE = 128, GROUPS = CHUNK_SIZE / GROUP_SIZE, PAGE_ROWS = 135 };
 
 struct top_row {
     int32_t weight; /* in fold_weight_unit */
@@ -109,17 +109,21 @@ static void gather(struct top_table *t, const struct fold *f, struct scan *s, ui
         if (counts[i] < INT8_MIN || counts[i] > INT8_MAX)
             bit_set(doubtful, s->lows[i]);
     }
-    for (size_t i = 0, n = s->n; i < n; i++) {
-        const struct top_row row = {weights[i], t->ranks[values[i]], (uint8_t)s->lows[i],
-                                    (int8_t)counts[i]};
+    struct top_row rows[SCAN_PIECE]; /* made first, so that a row takes one scattered store */
+    const size_t n = s->n;
+    for (size_t i = 0; i < n; i++) {
+        rows[i] = (struct top_row){weights[i], t->ranks[values[i]],
+                                   (uint8_t)(s->lows[i] % GROUP_SIZE), (int8_t)counts[i]};
+    }
+    for (size_t i = 0; i < n; i++) {
         struct top_group *g = &t->groups[s->lows[i] / GROUP_SIZE];
-        if (row.rank == 0)
+        if (rows[i].rank == 0)
             continue;
         if (__builtin_expect(g->room == 0, 0))
             add_page(t, g);
         struct top_row *to = &t->pages[g->page].rows[--g->room];
         __builtin_prefetch((const uint8_t *)to - 64, 1);
-        *to = row;
+        *to = rows[i];
     }
 }
 
