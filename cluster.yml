@@ -10,12 +10,12 @@ replicas: 3                # copies of each shard at the first start: 1, 3 or 5;
 # reach the node, so it must be an address that they can connect to. `metrics` is optional
 # (for routers, too): a port for Prometheus (/metrics) and health checks (/healthz); on loopback, or
 # "address:port" to be reached from elsewhere. It is not encrypted, and serves only metrics.
-# `memory_mb` keeps these nodes small. Remove it for heavy load: each then plans with its share of the machine.
+# Each node plans with its share of the machine's memory, unless you give it a `memory_mb`.
 # Optional, for oneidctl rebalance: `zone` (nodes that fail together) and `weight` (default 100).
 nodes:
-  - {id: 1, listen: "tcp://127.0.0.1:7101", memory_mb: 256}   # , metrics: 9101
-  - {id: 2, listen: "tcp://127.0.0.1:7102", memory_mb: 256}
-  - {id: 3, listen: "tcp://127.0.0.1:7103", memory_mb: 256}
+  - {id: 1, listen: "tcp://127.0.0.1:7101"}   # , metrics: 9101
+  - {id: 2, listen: "tcp://127.0.0.1:7102"}
+  - {id: 3, listen: "tcp://127.0.0.1:7103"}
 
 # Stateless processes that clients talk to; any number. With `node: 1`, a router runs inside that
 # node instead (docs/inside.md).

@@ -96,7 +96,7 @@ class FolderTest(unittest.TestCase):
 
 
 class InitTest(FolderTest):
-    def test_the_default_is_one_small_node_with_the_shipped_schema(self):
+    def test_the_default_is_one_node_with_the_shipped_schema(self):
         self.assertIn("gateways.secret: each gateway needs it", self.ctl("init").stdout)
         config = json.loads(self.ctl("config", "--json").stdout)
         self.assertEqual([p["listen"] for kind in ("nodes", "routers", "gateways") for p in config[kind]],
@@ -104,7 +104,7 @@ class InitTest(FolderTest):
         ours, shipped = ((top / "cluster.yml").read_text(encoding="utf-8") for top in (self.folder, ROOT))
         schema = re.compile(r"^timezone:.*^limits:", re.M | re.S)
         self.assertEqual(schema.search(ours)[0], schema.search(shipped)[0])
-        self.assertEqual(re.findall(r"^  - .*memory_mb: (\d+)", ours, re.M), ["256"])
+        self.assertEqual(re.findall(r"^  - .*memory_mb: (\d+)", ours, re.M), [])
         self.assertEqual([p for p in (self.folder / "keys").iterdir() if p.stat().st_mode & 0o077], [])
 
     def test_it_never_overwrites(self):

@@ -52,7 +52,7 @@ static void put_processes(FILE *out, const char *section, const struct layout *l
     if (starts_with(section, "gateways:"))
         (void)fprintf(out, ITEM, 1U, "http", l->gateway_port, ", console: true");
     for (unsigned i = 0; starts_with(section, "nodes:") && i < l->nodes; i++)
-        (void)fprintf(out, ITEM, i + 1, "tcp", l->first_node_port + i, ", memory_mb: 256");
+        (void)fprintf(out, ITEM, i + 1, "tcp", l->first_node_port + i, "");
 }
 
 static void put_line(FILE *out, const char *line, const struct layout *l)
