@@ -215,7 +215,7 @@ bool exchange_is_by_proxy(const struct exchange *x)
 
 const struct account *exchange_find_account(const struct exchange *x, const char *name)
 {
-    return callers_find(x->server, name);
+    return callers_account(x->server, name);
 }
 
 uint64_t exchange_known_browser(const struct exchange *x, const struct account *a)

@@ -12,7 +12,7 @@
 
 /* --- accounts --- */
 
-const struct account *callers_find(const struct server *s, const char *name)
+const struct account *callers_account(const struct server *s, const char *name)
 {
     const struct account *a = s->accounts ? accounts_find(s->accounts, name) : NULL;
     const struct oneid_directory_entry *e =
@@ -42,7 +42,7 @@ static void follow_accounts(struct server *s)
     for (size_t i = 0; i < sources_count(&s->people); i++) {
         const struct source *source = sources_at(&s->people, i);
         const char *name = source->config.name + strlen(ACCOUNT_SOURCE_PREFIX);
-        const struct account *a = source->open ? callers_find(s, name) : NULL;
+        const struct account *a = source->open ? callers_account(s, name) : NULL;
         if (!a)
             continue;
         const struct cluster_source c = account_source(callers_list_of(s, a), a);

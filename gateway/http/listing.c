@@ -55,7 +55,7 @@ enum error_code listing_start(struct listing *l, const struct gateway *g, struct
     return ERR_OK;
 }
 
-void listing_close(struct listing *l)
+void listing_stop(struct listing *l)
 {
     loop_timer_stop(l->gateway->loop, &l->pause);
     ignored_outbox_free(&l->outbox);

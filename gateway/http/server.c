@@ -1,5 +1,6 @@
 /* Starts, drives and stops libmicrohttpd. */
 #include "certificate.h"
+#include "listener.h"
 #include "shell.h"
 
 #include <base/alloc.h>
@@ -15,7 +16,7 @@
 
 enum {
     /* libmicrohttpd keeps a head, a copy of its cookies, and 64 bytes for each header, cookie and
-     * parameter. */
+     * parameter. sparse_memset.c is tuned to this size. */
     CONNECTION_MEMORY = 2 * HEAD_MAX + 256 * 64,
     SPARE_CONNECTIONS = 64, /* for newcomers, until those that they displace are closed */
     PEM_MAX = 256 * 1024
@@ -38,26 +39,6 @@ enum error_code server_read_file(const char *path, bool is_secret, struct buf *o
     if (is_secret && st.st_mode & S_IRWXO)
         return error_set(err, ERR_CONFIG, "%s: every user may read it; run chmod o= on it", path);
     return ERR_OK;
-}
-
-/* Binds the first of the host's addresses that this machine has. */
-static enum error_code open_socket(const struct cluster_gateway *g, int *out, struct error *err)
-{
-    const char *at = g->bind ? g->bind : g->listen;
-    struct ip_host host;
-    struct ip found[IP_LOOKUP_MAX];
-    size_t n = ip_split_url(at, &host) ? ip_lookup(&host, found) : 0;
-    for (size_t i = 0; i < n; i++) {
-        *out = ip_listen((struct ip_port){found[i], (uint16_t)strtoul(host.port, NULL, 10)});
-        if (*out >= 0)
-            return ERR_OK;
-        if (errno != EADDRNOTAVAIL)
-            return error_set_sys(err, ERR_IO, errno, "cannot listen on %s", at);
-    }
-    return error_set(err, ERR_IO,
-                     "cannot listen on %s: this machine has no such address; correct it, or give "
-                     "one of this machine as `bind`",
-                     at);
 }
 
 static void on_ready(void *ctx, int fd, unsigned events)
@@ -90,7 +71,7 @@ static enum error_code start_daemon(struct server *s, struct error *err)
     static char versions[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
     const struct cluster_gateway *g = s->limits;
     int fd = -1;
-    enum error_code rc = open_socket(g, &fd, err);
+    enum error_code rc = listener_open(s->gateway, &fd, &s->claim_fd, err);
     if (rc != ERR_OK)
         return rc;
     unsigned flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (g->certificate ? MHD_USE_TLS : 0U);
@@ -124,7 +105,7 @@ enum error_code http_open(const struct gateway *g, const struct service *service
     s->limits = g->self;
     s->service = service;
     s->states = states;
-    s->daemon_fd = -1;
+    s->daemon_fd = s->claim_fd = -1;
     s->has_work = true;
     s->tallies = zalloc_or_abort((service->n_routes + 1) * sizeof *s->tallies);
     enum error_code rc = listing_start(&s->listing, g, err);
@@ -164,12 +145,20 @@ static bool can_go_at_once(const struct connection *c)
     return !c->exchange || (c->exchange->is_stream && c->exchange->stage != STAGE_ENDED);
 }
 
+static void release_claim(struct server *s)
+{
+    if (s->claim_fd >= 0)
+        (void)close(s->claim_fd);
+    s->claim_fd = -1;
+}
+
 void server_drain(struct server *s)
 {
     s->is_draining = true;
     MHD_socket fd = MHD_quiesce_daemon(s->daemon);
     if (fd != MHD_INVALID_SOCKET)
         (void)close(fd);
+    release_claim(s);
     connections_cut_if(s, can_go_at_once, CUT_STOPPING);
 }
 
@@ -197,7 +186,8 @@ void http_close(struct server *s)
     loop_unwatch(s->gateway->loop, s->daemon_fd);
     if (s->daemon)
         MHD_stop_daemon(s->daemon);
-    listing_close(&s->listing);
+    release_claim(s);
+    listing_stop(&s->listing);
     purses_close(&s->purses);
     sources_close(&s->sources);
     sources_close(&s->people);

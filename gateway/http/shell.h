@@ -79,6 +79,7 @@ struct server {
     void *const *states;
     struct MHD_Daemon *daemon;
     int daemon_fd;
+    int claim_fd;                    /* of a shared port (listener.h); -1: none */
     struct certificate *certificate; /* for new connections; NULL: plain HTTP */
     bool is_certificate_stale;       /* the last reload failed */
     bool has_work, is_draining;
@@ -184,7 +185,7 @@ const char *origin_proxy_user(const struct exchange *x);
 
 /* --- callers.c --- */
 /* NULL: there is no such account that may use this gateway. */
-const struct account *callers_find(const struct server *s, const char *name);
+const struct account *callers_account(const struct server *s, const char *name);
 /* The list whose secret signs for the account. */
 const struct accounts *callers_list_of(const struct server *s, const struct account *a);
 /* NULL: its terms are broken. */
@@ -224,7 +225,7 @@ void answer_mark_gone(struct exchange *x);
 /* --- listing.c --- */
 enum error_code listing_start(struct listing *l, const struct gateway *g, struct error *err);
 /* Call it after liboneid has been closed. */
-void listing_close(struct listing *l);
+void listing_stop(struct listing *l);
 /* Lists a failed request, if it may have carried events. */
 void listing_note_failure(const struct exchange *x, unsigned status, const char *text);
 
