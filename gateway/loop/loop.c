@@ -40,7 +40,7 @@ enum error_code loop_open(struct loop **out, struct error *err)
     return ERR_OK;
 }
 
-void loop_close(struct loop *l)
+void loop_free(struct loop *l)
 {
     if (!l)
         return;

@@ -300,7 +300,7 @@ static void stop(struct run *r)
     }
     http_close(r->server);
     mirror_close(r->g.mirror);
-    loop_close(r->g.loop);
+    loop_free(r->g.loop);
     if (r->signals >= 0)
         (void)close(r->signals);
     reload_close(&r->reload);

@@ -207,7 +207,7 @@ static void stop(struct run *r)
         if (j->job->close)
             j->job->close(j->state);
     }
-    loop_close(r->process->loop);
+    loop_free(r->process->loop);
     if (r->signals >= 0)
         (void)close(r->signals);
     buf_free(&r->page);

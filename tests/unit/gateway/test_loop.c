@@ -70,6 +70,6 @@ int main(void)
     if (loop_open(&rig.loop, NULL) != ERR_OK)
         return 1;
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    loop_close(rig.loop);
+    loop_free(rig.loop);
     return failed;
 }

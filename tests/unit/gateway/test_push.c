@@ -317,7 +317,7 @@ static void test_an_unconfirmed_consent_neither_sends_nor_drops_an_enter(void **
     delivery_stop(&d); /* while it asks */
     assert_int_equal(oneid_close(d.client), ONEID_OK);
     assert_int_equal(answers, 1);
-    loop_close(d.loop);
+    loop_free(d.loop);
     (void)close(fd);
 }
 

@@ -114,7 +114,7 @@ static void test_every_check_ends_also_if_the_checker_closes(void **state)
     assert_int_equal(n_done, CHECKS_MAX);
     for (size_t i = 1; i < CHECKS_MAX; i++)
         assert_false(checks[i].is_right);
-    loop_close(loop);
+    loop_free(loop);
 }
 
 int main(void)

@@ -9,7 +9,7 @@ struct loop;
 
 enum error_code loop_open(struct loop **out, struct error *err);
 /* Accepts NULL. */
-void loop_close(struct loop *l);
+void loop_free(struct loop *l);
 /* Sleeps until the next descriptor or timer, at most `timeout_ms` (-1: no limit), and runs their
  * callbacks. */
 void loop_turn(struct loop *l, int timeout_ms);
