@@ -387,6 +387,12 @@ class RunTest(unittest.TestCase):
         self.expect(names, "100 events/s that create people, 1 s, p99", "100 events/s that merge people, 1 s, p99")
 
     @long_only
+    def test_quickstart_nodes_and_capacity_give_rows(self):
+        names = self.run_bench("--only", "quickstart", "--only", "nodes", "--only", "capacity")
+        self.expect(names, "the quickstart's import", "4 nodes × 8 shards, a count, syncs", "a known event, CPU: ",
+                    "an order, disk at rest", "1,000 members and 300 orders, serves after kill -9")
+
+    @long_only
     def test_quarters_give_rows(self):
         names = self.run_bench("--no-peers", "--only", "growth", "--parts", "quarters", "--events", "8000")
         self.expect(names, *(f"1,000 members, 8,000 events, {row}" for row in ("quarter 4, written", "p99: quarter 4 to 2")))
