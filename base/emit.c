@@ -88,8 +88,26 @@ static void put_runs(struct emit *e, struct bytes b)
     }
 }
 
+/* Most keys and values are short ASCII without escapes. False: this one is not. */
+static bool put_short_text(struct emit *e, struct bytes b)
+{
+    uint8_t quoted[64];
+    if (b.len > sizeof quoted - 2)
+        return false;
+    for (size_t i = 0; i < b.len; i++) {
+        if (b.data[i] > 0x7F || !is_plain(b.data[i]))
+            return false;
+        quoted[i + 1] = b.data[i];
+    }
+    quoted[0] = quoted[b.len + 1] = '"';
+    put_bytes(e, quoted, b.len + 2);
+    return true;
+}
+
 static void put_text(struct emit *e, struct bytes b)
 {
+    if (put_short_text(e, b))
+        return;
     put(e, "\"");
     if (bytes_is_utf8(b)) {
         put_runs(e, b);
@@ -183,6 +201,16 @@ void emit_unsigned(struct emit *e, const char *key, uint64_t v)
     put_digits(e, v);
 }
 
+/* Gives the text of "%.15g" for an amount that is not whole. */
+static void put_cents(struct emit *e, bool is_negative, uint64_t cents)
+{
+    const char fraction[] = {'.', (char)('0' + cents / 10 % 10), (char)('0' + cents % 10)};
+    if (is_negative)
+        put(e, "-");
+    put_digits(e, cents / 100);
+    put_bytes(e, fraction, cents % 10 ? 3 : 2);
+}
+
 void emit_real(struct emit *e, const char *key, double v)
 {
     char text[40];
@@ -192,6 +220,12 @@ void emit_real(struct emit *e, const char *key, double v)
     }
     if (fabs(v) < 9e15 && trunc(v) == v) {
         emit_integer(e, key, (int64_t)v);
+        return;
+    }
+    double cents = trunc(fabs(v) * 100 + 0.5);
+    if (cents < 1e15 && cents / 100 == fabs(v)) {
+        begin(e, key);
+        put_cents(e, v < 0, (uint64_t)cents);
         return;
     }
     for (int digits = 15; digits <= 17; digits++) {
