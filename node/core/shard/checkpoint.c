@@ -7,6 +7,7 @@ enum {
     STARVED_SHARE = 8,
     RETRY_MS = 1000,
     SHORT_LOG_ENTRIES = 4096,
+    SHORT_REPLAY_BYTES = 1 << 20,
     TRAILING_ENTRIES = 1 << 20 /* kept for followers that are away, within log_keep_mb */
 };
 
@@ -50,11 +51,40 @@ void checkpoint_written(struct checkpoint *c, const struct mail *job)
     c->is_last = g->turn->stopping_ms && (job->code != ERR_OK || !group_is_alone(g));
 }
 
+static bool expects_first_joiner(const struct group *g)
+{
+    struct replica_status st;
+    if (!g->role.leader || !group_place(g)->is_moving || group_is_alone(g))
+        return false;
+    replica_get_status(g->replica, &st);
+    return st.n_servers == 1;
+}
+
+/* Once for each move, so that steady writes cannot delay it. Nor does a full disk. */
+static void prepare_for_joiners(struct checkpoint *c)
+{
+    const struct group *g = c->applier->group;
+    if (expects_first_joiner(g) && c->joiners.changed != group_place(g)->changed) {
+        c->joiners.changed = group_place(g)->changed;
+        if (c->applier->log_bytes + c->frozen_bytes >= SHORT_REPLAY_BYTES)
+            c->joiners.awaited = checkpoint_ask(c);
+    }
+    if (c->phase == CHECKPOINT_FAILED)
+        c->joiners.awaited = 0;
+}
+
+bool checkpoint_holds_joiners(const struct checkpoint *c)
+{
+    const struct group *g = c->applier->group;
+    return expects_first_joiner(g) &&
+           (c->joiners.changed != group_place(g)->changed || c->done < c->joiners.awaited);
+}
+
 /* At least one, because a joining replica is asked for the term of its last entry. A long log loses
  * its start, so that an empty replica gets the state and does not replay the whole history. */
 static uint64_t entries_to_keep(const struct group *g, uint64_t index)
 {
-    if (group_is_alone(g))
+    if (group_is_alone(g) || expects_first_joiner(g))
         return 1;
     bool cuts_start = index > SHORT_LOG_ENTRIES && index <= TRAILING_ENTRIES;
     return cuts_start ? index - 1 : TRAILING_ENTRIES;
@@ -77,6 +107,7 @@ static void finish(struct checkpoint *c)
 void checkpoint_step(struct checkpoint *c)
 {
     struct turn *t = c->applier->group->turn;
+    prepare_for_joiners(c);
     if (c->phase == CHECKPOINT_WRITING)
         hurry_if_awaited(c);
     if (c->phase == CHECKPOINT_WRITTEN)

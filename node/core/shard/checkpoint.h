@@ -27,6 +27,10 @@ struct checkpoint {
     bool is_index_saved;    /* by the last one */
     bool is_last;           /* the node stops: no other one begins */
     msec_t retry_ms;        /* monotonic; FAILED */
+    struct {
+        uint64_t changed; /* of the shard in the map */
+        uint64_t awaited; /* they wait as long as `done` is less */
+    } joiners;
 };
 
 /* Asks for a checkpoint of the present state. Returns the value that `done` has after it. */
@@ -38,6 +42,9 @@ void checkpoint_written(struct checkpoint *c, const struct mail *job);
  */
 void checkpoint_step(struct checkpoint *c);
 void checkpoint_begin(struct checkpoint *c);
+/* True: a lone replica is to add no other yet. After the checkpoint they copy its state, which
+ * costs less than a replay of its log. */
+bool checkpoint_holds_joiners(const struct checkpoint *c);
 /* True: a node that stops need not wait for one. */
 bool checkpoint_is_drained(const struct checkpoint *c);
 

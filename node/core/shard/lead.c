@@ -268,7 +268,7 @@ static bool reconcile_replicas(struct lead *l, const struct sight *v)
     bool is_there[GROUP_MEMBERS_MAX];
     struct roster r = {.have = v->members, .n_have = v->n, .is_there = is_there, .self = g->id};
     struct roster_change change;
-    if (v->st.is_changing || l->is_of_past_split)
+    if (v->st.is_changing || l->is_of_past_split || l->holds_joiners)
         return false;
     if (l->roll_call.changed != p->changed)
         l->roll_call.index = 0;

@@ -11,6 +11,7 @@ struct lead {
     /* The shard mirrors an attempt at a split that is not the map's. If that was void, the map's
      * replicas of this number are another group's. */
     bool is_of_past_split;
+    bool holds_joiners; /* see checkpoint_holds_joiners */
     uint64_t term;      /* that `successor` and `has_tried` are of */
     uint64_t successor; /* the target of the transfer; 0: none */
     bool is_asked;      /* replica_transfer was called */

@@ -726,6 +726,7 @@ static void step_running(struct shard *s)
     s->group.is_pruning = prune_is_owed(&s->applier);
     s->lead.is_of_past_split =
         s->applier.mirror.is_on && s->applier.mirror.split != s->group.turn->map->splits.id;
+    s->lead.holds_joiners = checkpoint_holds_joiners(&s->checkpoint);
     lead_step(&s->lead);
     reads_step(&s->reads);
     writes_step(&s->writes);
