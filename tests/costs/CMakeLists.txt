@@ -4,11 +4,11 @@ if(NOT CALLGRIND_HEADER OR ONEID_LTO OR ONEID_SANITIZE OR ONEID_COVERAGE OR ONEI
     return()
 endif()
 
-add_executable(costs main.c requests.c rig.c rig_node.c rig_router.c tally.c)
+add_executable(costs main.c requests.c rig.c rig_gateway.c rig_node.c rig_router.c tally.c)
 target_include_directories(costs PRIVATE ${PROJECT_SOURCE_DIR}/node/shell)
 # Node and router both have headers under core/, with different names.
 target_link_libraries(costs PRIVATE oneid_warnings oneid_node_shell oneid_router_core oneid_formats oneid_client
-    PkgConfig::LMDB)
+    oneid_gateway_ingest oneid_gateway_reads PkgConfig::LMDB)
 foreach(name clock_gettime getrandom getpid pthread_create
         link_open link_close link_reset link_flush link_send_bytes link_recv link_is_up link_is_inherited link_trouble
         link_endings endpoint_fd endpoint_wait endpoint_next_timeout_ms

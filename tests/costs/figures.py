@@ -24,7 +24,8 @@ class Figures:
 
 
 def digits(key: str, value: float) -> str:
-    return f"{value:.0f}" if key.endswith(" instructions") else f"{value:.2f}"
+    places = {"instructions": 0, "entries": 5}.get(key.split()[1], 2)
+    return f"{value:.{places}f}"
 
 
 def seal_of(text: str) -> str:

@@ -34,9 +34,9 @@ static void stop(const char *name)
     CALLGRIND_STOP_INSTRUMENTATION;
     printf("{\"workload\":\"%s\",\"rows_read\":%" PRIu64 ",\"bytes_read\":%" PRIu64
            ",\"rows_written\":%" PRIu64 ",\"bytes_written\":%" PRIu64 ",\"log_bytes\":%" PRIu64
-           ",\"file_bytes\":%" PRIu64 "}\n",
+           ",\"file_bytes\":%" PRIu64 ",\"entries\":%" PRIu64 "}\n",
            name, tally.rows_read, tally.bytes_read, tally.rows_written, tally.bytes_written,
-           tally.log_bytes, tally.file_bytes);
+           tally.log_bytes, tally.file_bytes, tally.entries);
 }
 
 /* False: the line is a request. */

@@ -1,6 +1,7 @@
 #include "requests.h"
 
 #include "rig.h"
+#include "rig_gateway.h"
 
 #include <base/alloc.h>
 #include <formats/event_line.h>
@@ -13,6 +14,7 @@
 
 struct answer {
     struct oneid_result *result;
+    char *body;       /* of an HTTP request, which has no result */
     uint64_t commits; /* the rig's at the start; then those until the answer */
 };
 
@@ -63,11 +65,13 @@ static struct oneid_call *call_of(char *const words[REQUESTS_WORDS])
         return oneid_segment_define(c, first, second, 0);
     if (strcmp(verb, "refresh") == 0)
         return oneid_refresh(c, 0);
-    if (strcmp(verb, "watch") != 0)
+    if (strcmp(verb, "watch") != 0 && strcmp(verb, "follow") != 0)
         rig_fail("the script has the unknown word '%s'", verb);
     struct oneid_watch_options o = {.size = sizeof o, .limit = 8000, .no_wait = true};
     const char *cursor =
         second ? oneid_result_cursor(requests.answers[strtoul(second, NULL, 10)].result) : NULL;
+    if (strcmp(verb, "follow") == 0)
+        return oneid_watch(c, first, cursor, &o, 0);
     return oneid_watch_fields(c, &first, 1, cursor, &o, 0);
 }
 
@@ -85,8 +89,13 @@ size_t requests_begin(char *const words[REQUESTS_WORDS])
 {
     struct answer *a = &requests.answers[requests.n_begun];
     a->commits = rig_commits();
-    if (oneid_then(call_of(words), on_result, a) != ONEID_OK)
+    if (strcmp(words[0], "http") == 0) {
+        a->body = rig_gateway_get(requests.client, words[1], words[2]);
+        a->commits = rig_commits() - a->commits;
+        requests.n_answered++;
+    } else if (oneid_then(call_of(words), on_result, a) != ONEID_OK) {
         rig_fail("%s: %s", words[0], oneid_error_text());
+    }
     return ++requests.n_begun - requests.n_answered;
 }
 
@@ -157,6 +166,11 @@ void requests_print(void)
     for (; requests.n_printed < requests.n_answered; requests.n_printed++) {
         struct answer *a = &requests.answers[requests.n_printed];
         printf("{\"commits\":%" PRIu64, a->commits);
+        if (a->body) {
+            printf(",%s\n", a->body + 1);
+            free(a->body);
+            continue;
+        }
         print_result(a->result);
         printf("}\n");
         if (!oneid_result_transitions(a->result)) /* a later watch needs its cursor */

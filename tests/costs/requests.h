@@ -13,6 +13,7 @@ void requests_open(size_t most);
  *
  *   event JSON    get NAMESPACE VALUE    count EXPR    report EXPR BY MEASURES
  *   trait NAME TEXT    segment NAME TEXT    refresh    watch FIELD [AFTER]
+ *   follow SEGMENT [AFTER]    http KEY PERSON, which waits for its answer
  *
  * AFTER is the number, from 0, of the watch whose cursor it takes. Returns the number of requests
  * in flight. */

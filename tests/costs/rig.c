@@ -13,6 +13,7 @@
 enum { BOOT_MS = 1000000, STEP_MS = 250, STEPS_MAX = 1000 };
 
 static struct {
+    const struct cluster_config *config;
     struct rig_wires wires;
     msec_t began_wall_ms, passed_ms;
     uint64_t commits;
@@ -51,6 +52,11 @@ void rig_pass(msec_t ms)
         continue;
 }
 
+const struct cluster_config *rig_config(void)
+{
+    return rig.config;
+}
+
 uint64_t rig_commits(void)
 {
     return rig.commits;
@@ -83,6 +89,7 @@ void rig_open(const char *cluster_file, msec_t wall_ms)
     rig.began_wall_ms = wall_ms;
     if (cluster_config_open(cluster_file, &config, &err) != ERR_OK)
         rig_fail("%s", err.msg);
+    rig.config = config;
     (void)clock_set_timezone(config->timezone);
     rig_node_open(config, &rig.wires);
     rig_router_open(config, &rig.wires);

@@ -11,6 +11,7 @@ _Noreturn void rig_fail(const char *format, ...) __attribute__((format(printf, 1
 
 /* Returns when the router serves. */
 void rig_open(const char *cluster_file, msec_t wall_ms);
+const struct cluster_config *rig_config(void);
 /* One round trip: the router takes its messages and sends, and the node works until it rests.
  * False: no message has moved. */
 bool rig_exchange(void);

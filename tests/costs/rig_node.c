@@ -78,6 +78,7 @@ static void write_log(struct mails *jobs)
     struct mails durable = {0};
     for (const struct mail *m = jobs->first; m; m = m->next) {
         for (size_t i = 0; m->kind == MAIL_WRITE && i < m->write.n_entries; i++) {
+            tally.entries++;
             tally.log_bytes += m->write.entries[i].data.len;
             node.has_committed = true;
         }

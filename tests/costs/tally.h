@@ -8,7 +8,7 @@
 struct tally {
     uint64_t rows_read, bytes_read;       /* also look-ups that find nothing */
     uint64_t rows_written, bytes_written; /* also deletions */
-    uint64_t log_bytes;                   /* of entries */
+    uint64_t entries, log_bytes;          /* of the log */
     uint64_t file_bytes;                  /* of the rows that checkpoints and folds write */
 };
 

@@ -3,6 +3,7 @@
 They run one after the other on one state. Each writing workload has two rounds. A round ends with a checkpoint, and
 the workload with a fold.
 """
+import hashlib
 import json
 import random
 import sys
@@ -15,6 +16,7 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/bench"))
+from lib.machine import free_ports  # noqa: E402
 from lib.programme_questions import many_segments, many_traits  # noqa: E402
 
 NOW_MS = 1781496000000  # 2026-06-15 12:00 in the schema's zone
@@ -46,6 +48,11 @@ RULES = """    earn:
       - {counter: points, of: amount, rate: 1, from: 2026-06-01, until: 2026-06-18}
       - {counter: points, of: line.amount, rate: 0.1, from: 2025-01-01, where: "category = c07"}
 """
+# These have states of their own too. Those of SHARDS count only entries: valgrind cannot map 64 shards.
+SHARDS = {"event_at_6": 6, "event_at_64": 64}
+APART = (EARNED, "watched_event", "http_read", *SHARDS)
+IMPORT_WINDOW = 4096  # the most that an import keeps in flight at one router
+KEY = "key-of-the-costs"
 
 Json = dict[str, Any]
 
@@ -61,6 +68,10 @@ def cluster_file(only: str | None = None) -> str:
     for old, new in EDITS.items():
         assert text.count(old) == 1, old
         text = text.replace(old, new)
+    text = text.replace("shards: 4", f"shards: {SHARDS.get(only or '', 4)}", 1)
+    if only == "http_read":
+        text += (f'gateways: [{{id: 1, listen: "http://127.0.0.1:{free_ports(1)[0]}"}}]\n'
+                 f'sources: [{{name: app, key_sha256: "{hashlib.sha256(KEY.encode()).hexdigest()}", may: [read]}}]\n')
     return text.replace("\n  order:\n", f"\n  order:\n{RULES}") if only == EARNED else text
 
 
@@ -169,6 +180,9 @@ class Script:
     def read(self, p: Person) -> None:
         self.ask("get", "phone", p.ids["phone"], ids=p.n_ids, points=p.points, events=dict(p.events))
 
+    def http_read(self, p: Person) -> None:
+        self.ask("http", KEY, f"phone:{p.ids['phone']}", counters={"points": p.points})
+
     def count(self, i: int) -> None:
         """No two are alike, so that no remembered answer serves."""
         days, least = 30 + i, 100 + 7 * i
@@ -252,7 +266,43 @@ class Script:
         self.ask("count", "segment(q4)", count=sum(max(p.spent(90), default=0) >= 100000 for p in self.people))
         self.ask("count", "spent >= 2000", count=sum(sum(p.spent(90)) >= 200000 for p in self.people))
 
+    def watched_events(self, name: str) -> None:
+        """Lone events beside 20 watched segments that they concern. Only the first is ever entered."""
+        members = self.set_up()
+        self.say("window", 1)
+        for i in range(20):
+            self.ask("segment", f"w{i}", f"count(order where amount > {10000 * i}, 1d) >= 1 and points >= {i}")
+        first = len(self.expected)
+        for i in range(20):
+            self.ask("follow", f"w{i}", changed=0)
+        entering = sum(not p.spent(1) for p in members)
+        self.measure(name, self.order, [self.shuffled(members)], members[:PROBES], False)
+        self.ask("follow", "w0", first, changed=entering)
+        self.ask("follow", "w1", first + 1, changed=0)
+
+    def http_reads(self, name: str) -> None:
+        members = [p for p in self.set_up() if p.points]
+        self.batch(self.http_read, members[:2])  # starts the gateway
+        self.measure(name, self.http_read, [self.shuffled(members)], members[:PROBES], False)
+
+    def spread_events(self, name: str) -> None:
+        self.say("window", IMPORT_WINDOW)
+        members = [self.join() for _ in range(IMPORT_WINDOW)]
+        self.say("start")
+        for p in self.shuffled(members):
+            self.visit(p)
+        self.say("stop", name)
+        self.spans[name] = Span(range(len(members), len(self.expected)), range(0))
+        for p in members[:PROBES]:
+            self.read(p)
+
     def write(self) -> "Script":
+        small = {"watched_event": self.watched_events, "http_read": self.http_reads,
+                 **dict.fromkeys(SHARDS, self.spread_events)}
+        if self.only and self.only in small:
+            self.size //= 4
+            small[self.only](self.only)
+            return self
         members = self.set_up()
         workloads: dict[str, Callable[[str], None]] = {
             "known_event": lambda name: self.measure_members(name, self.visit, members),
@@ -266,7 +316,7 @@ class Script:
             "plain_event": lambda name: self.measure_members(name, self.mixed, members),
             "defined_event": lambda name: self.defined_events(name, members)}
         if self.only and self.only not in workloads:
-            raise Failed(f"there is no workload '{self.only}'. Workloads: {' '.join(workloads)} {EARNED}")
+            raise Failed(f"there is no workload '{self.only}'. Workloads: {' '.join(workloads)} {' '.join(APART)}")
         for name, write in workloads.items():
             write(name)
             if name == self.only:
