@@ -1,0 +1,135 @@
+"""A first import with one replica, by the manual and by the quickstart; gateways that share a port."""
+import json
+import os
+import shutil
+import subprocess
+import unittest
+from pathlib import Path
+
+from harness import BIN, WAIT_S, Cluster
+from marks import optimised
+from pages import ROOT, STEP, PageTest, read, with_free_ports
+
+
+@optimised
+class FirstImportTest(PageTest):
+    def setUp(self):
+        self.top = self.make_repository("cluster.yml")
+        self.ports = {}
+        self.file = with_free_ports(read("../cluster.yml"), self.ports)
+        (self.top / "cluster.yml").write_text(self.file, encoding="utf-8")
+
+    def shell(self, *commands):
+        return self.run_steps(commands, self.top, {"PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}"})
+
+    def ask(self, command):
+        return json.loads(self.shell(f"oneidctl {command} --json 2>/dev/null\n")[0])
+
+    def replicas(self):
+        return [len(shard["nodes"]) for shard in self.ask("shard list")["shards"]]
+
+    def script(self, name, text):
+        (self.top / "tools").mkdir(exist_ok=True)
+        (self.top / "tools" / name).write_text(text, encoding="utf-8")
+        (self.top / "tools" / name).chmod(0o755)
+
+    def quickstart(self, **env):
+        env = {**os.environ, "PATH": f"{self.top}/tools:{os.environ['PATH']}", "ONEID_QUICKSTART_PERSONS": "100",
+               "ONEID_QUICKSTART_EVENTS": "500", **env}
+        return subprocess.run([self.top / "tools/quickstart"], env=env, capture_output=True, text=True,
+                              timeout=WAIT_S * 2, check=False)
+
+    def test_the_page(self):
+        lines = (json.dumps({"message_id": f"m{i}", "ids": {"member": f"m{i}"}}) + "\n" for i in range(200))
+        (self.top / "history.jsonl").write_text("".join(lines))
+        fewer, load, more = (commands for commands, _ in STEP.findall(read("first-import.md")))
+        self.shell("oneidctl up\n", fewer, load)
+        self.assertEqual(self.replicas(), [1] * 6)
+        self.shell(load, more, more)
+        self.assertEqual(self.replicas(), [3] * 6)
+        self.assertEqual(self.ask("stats")["events"], 200)
+
+    @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
+    def test_the_quickstart_goes_on_after_an_interruption(self):
+        gateway = self.ask("config")["gateways"][0]["listen"].rsplit(":", 1)[1]
+        self.script("quickstart", read("../tools/quickstart").replace("7080", gateway))
+        for name in ("packages", "cmake"):
+            self.script(name, "#!/bin/sh\n")
+        self.script("demo", f'#!/bin/sh\n[ "$1" != "$STOP_AT" ] || exit 130\nexec "{ROOT}/tools/demo" "$@"\n')
+        stopped = self.quickstart(STOP_AT="--persons")
+        self.assertEqual(stopped.returncode, 130, stopped.stderr)
+        self.assertIn("only one replica: run tools/quickstart again", stopped.stderr)
+        self.shell("oneidctl down\n")
+        for text in ("1 to 3 replicas", "An earlier run has loaded"):
+            done = self.quickstart()
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.assertIn(text, done.stdout)
+            self.assertNotIn("one replica", done.stderr)
+            self.assertEqual(self.replicas(), [3] * 6)
+        self.assertGreater(self.ask("stats")["events"], 400)
+        self.shell("oneidctl segment drop loyal\n")  # it loads again, but into a cluster that has people
+        self.assertEqual(self.quickstart(STOP_AT="--persons").returncode, 130)
+        self.assertEqual([t["replicas_after"] for t in self.ask("node tasks")["tasks"]], [1, 3])
+        self.assertEqual((self.top / "cluster.yml").read_text(encoding="utf-8"), self.file)
+
+
+class JoinTest(unittest.TestCase):
+    def test_new_replicas_copy_a_state_that_was_only_in_memory(self):
+        c = Cluster(nodes=3, shards=1, metrics=True, limits="limits: {checkpoint_seconds: 3600}",
+                    schema="identities: [{name: member, limit: 1}]\ntraits: [{name: note, type: string}]\n").start()
+        self.addCleanup(c.stop)
+        c.events([{"ids": {"member": f"m{i % 100}"}, "traits": {"note": f"{i:0200}"}} for i in range(6000)])
+        c.ctl("rebalance", "--replicas", "3", "--yes", "--wait")
+        for node in ("node-2", "node-3"):
+            page = c.http("GET", "/metrics", key=None, port=c.metrics_ports[node]).body.decode()
+            self.assertRegex(page, r"(?m)^oneid_node_fetched_bytes_total\S* [1-9]")
+        c.kill("node-1")
+        self.assertEqual(c.stats()["events"], 6000)
+
+
+class SharedPortTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.c = c = Cluster(nodes=1, shards=1, gateways=3, secure=False)
+        cls.addClassCleanup(c.stop)
+        cls.text = Path(c.file).read_text(encoding="utf-8")
+        for port in c.gateway_ports[1:]:
+            cls.text = cls.text.replace(f':{port}"', f':{c.gateway_ports[0]}"')
+        Path(c.file).write_text(cls.text, encoding="utf-8")
+        c.start()
+        c.terminate("gateway-3")
+        c.events([{"ids": {"member": "m1"}}])
+
+    def read(self):
+        self.assertEqual(self.c.http("GET", "/v1/profiles/member:m1").status, 200)
+
+    def has_answered(self, gateway):
+        self.read()
+        return any("/v1/profiles" in name for name in self.c.gateway_metrics(gateway))
+
+    def refusal(self, gateway, old="", new=""):
+        file = Path(self.c.folder, "other.yml")
+        file.write_text(self.text.replace(old, new), encoding="utf-8")
+        done = subprocess.run([f"{BIN}/oneid-gateway", "-c", file, "-g", str(gateway)], capture_output=True, text=True,
+                              timeout=WAIT_S, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, f"cannot listen on {self.c.url()}.*in use")
+        return done.stderr
+
+    def test_all_answer_and_a_killed_one_returns(self):
+        self.c.wait(lambda: self.has_answered(1) and self.has_answered(2), "both answer")
+        self.c.kill("gateway-1")
+        for _ in range(20):
+            self.read()
+        self.c.start_gateway(1)
+        self.c.wait_gateway(1)
+        self.c.wait(lambda: self.has_answered(1), "it answers again")
+
+    def test_a_second_start_and_another_cluster_are_refused(self):
+        self.refusal(2)
+        self.refusal(3, "cluster: test", "cluster: other")
+
+    def test_a_console_and_other_settings_are_refused(self):
+        self.assertIn("to share a port", self.refusal(3, "{id: 3,", "{id: 3, identities_in_urls: false,"))
+        self.text += "\naccounts: ./accounts.yml\n"
+        self.assertIn("to share a port", self.refusal(3, "{id: 3,", "{id: 3, console: true,"))
