@@ -96,7 +96,7 @@ struct cluster_config {
     uint32_t router_cache_mb; /* 256: the identity cache of a router */
     uint32_t deadline_ms;     /* 10000: default for requests */
     uint32_t loops;           /* of a node; 0: its share of the machine's cores */
-    uint32_t query_threads;   /* of a node; 0: one per core, at most 4 */
+    uint32_t query_threads;   /* of a node; 0: by its cores, loops and memory */
     uint32_t watch_transitions; /* 1000000: transitions kept by each shard */
     uint32_t watch_idle_days;   /* (schema) 7: an unpolled watch ends after this time */
     uint32_t import_undo_days;  /* (schema) 7: how long an import can be undone; 0: never */

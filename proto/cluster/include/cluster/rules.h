@@ -32,7 +32,7 @@
  *  20  backfills; added balances; paid spends, and versions that keep parts;
  *      brakes, rests and last moments of automations; a no follows the person
  *  21  shards hold the rows of orders and items; `spread`, `carry` and `entries`
- *  22  the rows of bases are packed
+ *  22  the rows of bases are packed; queries travel in convoys
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
