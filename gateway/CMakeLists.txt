@@ -8,9 +8,3 @@ target_link_libraries(oneid-gateway PRIVATE oneid_warnings oneid_gateway_shell
     # the layers that routes.c names
     oneid_gateway_console oneid_gateway_ingest oneid_gateway_people oneid_gateway_reads oneid_gateway_push
     oneid_gateway_access oneid_gateway_automations oneid_gateway_design oneid_gateway_imports oneid_gateway_session oneid_gateway_status)
-
-# The sanitizers have a memset of their own. Only x86-64's __memset_chk is known not to call memset.
-if(NOT ONEID_SANITIZE AND NOT ONEID_FUZZ AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-    target_sources(oneid-gateway PRIVATE http/sparse_memset.c)
-    set_source_files_properties(http/sparse_memset.c PROPERTIES COMPILE_OPTIONS "-fno-builtin;-fno-lto")
-endif()

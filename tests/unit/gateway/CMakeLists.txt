@@ -13,8 +13,3 @@ target_include_directories(test_sessions PRIVATE
 
 oneid_test(NAME test_agenda SOURCES test_agenda.c USES oneid_gateway_automations)
 target_include_directories(test_agenda PRIVATE $<TARGET_PROPERTY:oneid_gateway_automations,SOURCE_DIR>)
-
-set(sparse_memset ${PROJECT_SOURCE_DIR}/gateway/http/sparse_memset.c)
-oneid_test(NAME test_sparse_memset SOURCES test_sparse_memset.c ${sparse_memset} USES oneid_base)
-set_source_files_properties(${sparse_memset} PROPERTIES COMPILE_DEFINITIONS memset=sparse_memset)
-set_source_files_properties(test_sparse_memset.c PROPERTIES COMPILE_DEFINITIONS _DEFAULT_SOURCE) # MAP_ANONYMOUS
