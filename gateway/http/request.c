@@ -40,7 +40,8 @@ static const struct refusal
     TOO_LARGE_FOR_STRANGER = {413, "too_large",
                               "the body is over the gateway's anonymous_body_kb; send the key in "
                               "the Authorization header, or smaller batches"},
-    LARGE_HEAD = {431, "too_large", "the URL and headers have more than 32 KiB; use a POST's body"},
+    LARGE_HEAD = {431, "too_large",
+                  "the URL and headers exceed head_kb (32 KiB by default); use a POST's body"},
     OVER_RATE = {429, "rate_limited", "the source is over its rate"},
     OVER_SHARE = {429, "rate_limited", "the source has too many requests or bytes in progress"},
     FULL = {503, "overloaded", "the gateway's buffers are full"};
@@ -309,7 +310,7 @@ static bool read_head(struct exchange *x, const char *method)
     if (x->route && x->route->needs && !x->is_preflight && !x->refusal.status)
         check_early_key(x);
     if (MHD_get_connection_info(c->mhd, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE)->header_size >
-        HEAD_MAX)
+        (size_t)c->server->limits->head_kb * 1024)
         refuse(x, &LARGE_HEAD);
     if (x->route && !x->is_preflight && !x->refusal.status)
         refuse(x, dry_run_refusal(x));

@@ -16,8 +16,8 @@
 
 enum {
     /* libmicrohttpd keeps a head, a copy of its cookies, and 64 bytes for each header, cookie and
-     * parameter. sparse_memset.c is tuned to this size. */
-    CONNECTION_MEMORY = 2 * HEAD_MAX + 256 * 64,
+     * parameter. It clears all of this memory for each request. */
+    MEMORY_A_HEAD_KB = 2 * 1024 + 8 * 64,
     SPARE_CONNECTIONS = 64, /* for newcomers, until those that they displace are closed */
     PEM_MAX = 256 * 1024
 };
@@ -79,7 +79,7 @@ static enum error_code start_daemon(struct server *s, struct error *err)
     s->daemon = MHD_start_daemon(flags, 0, NULL, NULL, request_on_data, s,
         MHD_OPTION_LISTEN_SOCKET, fd,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)(g->connections + SPARE_CONNECTIONS),
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_MEMORY,
+        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)s->limits->head_kb * MEMORY_A_HEAD_KB,
         MHD_OPTION_NOTIFY_CONNECTION, connection_on_change, s,
         MHD_OPTION_URI_LOG_CALLBACK, request_on_target, s,
         MHD_OPTION_NOTIFY_COMPLETED, request_on_end, s,

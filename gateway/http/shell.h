@@ -16,8 +16,6 @@
 
 #include <microhttpd.h>
 
-enum { HEAD_MAX = 32 * 1024 }; /* of a request: its first line and its headers */
-
 #define CONSOLE_HEADER "Oneid-Console"
 
 /* Addresses are hashed into a fixed number of groups, with a secret seed. */

@@ -57,13 +57,14 @@ static uint32_t read_limit(struct config_node n, const char *key, int min, int m
 static void read_limits(struct config_node n, struct cluster_gateway *g)
 {
     static const struct config_key KEYS[] = {
-        {"connections", false}, {"connections_per_address", false},
-        {"body_kb", false},     {"anonymous_body_kb", false},
-        {"buffer_mb", false},   {"request_seconds", false},
-        {"idle_seconds", false}};
+        {"connections", false},  {"connections_per_address", false},
+        {"body_kb", false},      {"anonymous_body_kb", false},
+        {"buffer_mb", false},    {"request_seconds", false},
+        {"idle_seconds", false}, {"head_kb", false}};
     config_map(n, KEYS, sizeof KEYS / sizeof *KEYS);
     g->connections = read_limit(n, "connections", 16, 500000, 4096);
     g->connections_per_address = read_limit(n, "connections_per_address", 1, 500000, 512);
+    g->head_kb = read_limit(n, "head_kb", 4, 32, 32);
     g->body_kb = read_limit(n, "body_kb", 1, 65536, 4096);
     g->anonymous_body_kb = read_limit(n, "anonymous_body_kb", 1, 65536, 512);
     g->buffer_mb = read_limit(n, "buffer_mb", 1, 65536, 256);

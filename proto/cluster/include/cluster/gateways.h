@@ -16,6 +16,7 @@ struct cluster_gateway {
     const char *metrics, *bind;          /* as for a node */
     uint32_t connections;                /* open at once */
     uint32_t connections_per_address;    /* of these, that have shown no valid key */
+    uint32_t head_kb;                    /* a request's first line and headers */
     uint32_t body_kb, anonymous_body_kb; /* one body, unpacked: after and before a valid key */
     uint32_t buffer_mb;                  /* all bodies and unsent answers */
     uint32_t request_seconds;            /* for a request's head, and again for its body */
