@@ -147,7 +147,7 @@ static void on_answer(struct exchange *x, const struct response *answer)
     struct oneid_result *r = read_answer(x, answer);
     if (x->routing.was_resent && r->code == ONEID_OK) {
         r->was_resent = true;
-        r->has_lost_copy = x->routing.has_lost_copy || x->routing.n_open > 0;
+        r->has_lost_copy |= x->routing.has_lost_copy || x->routing.n_open > 0;
     }
     call->tag = x->tag;
     drop_step(call, x);

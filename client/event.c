@@ -2,6 +2,7 @@
 
 #include "client.h"
 
+#include <proto/lost_copy.h>
 #include <client/routes.h>
 #include <oneid/admin.h>
 #include <oneid/people.h>
@@ -82,7 +83,8 @@ static enum error_code read_outcome(struct oneid_result *out, const struct respo
                                                  .n_refused = r->n_refused,
                                                  .counter = builder_text(b, r->counter),
                                                  .balance = r->balance,
-                                                 .doubts = r->doubts};
+                                                 .doubts = r->doubts & ~(uint32_t)LOST_COPY_BIT};
+    out->has_lost_copy = (r->doubts & LOST_COPY_BIT) != 0;
     if (r->effect.len > 0)
         out->ingest.outcome.effect = effect_of(b, r->effect, scratch);
     return ERR_OK;

@@ -1,5 +1,6 @@
 #include "transport_internal.h"
 
+#include <proto/lost_copy.h>
 #include <proto/envelope.h>
 
 #include <assert.h>
@@ -493,12 +494,14 @@ static bool defer_routed(struct transport *c, struct exchange *x, const struct r
         return x->routing.route > 0 && x->router != c->active &&
                !(from->has_accepted && is_about_event(r->code)) && ask_active_router(c, x, r, now);
     from->has_accepted = true;
+    x->routing.has_lost_copy |= (r->doubts & LOST_COPY_BIT) != 0;
     if (!r->duplicate || x->routing.n_open == 0)
         return false;
     if (x->duplicate.len == 0)
         response_encode(r, &x->duplicate);
-    if (x->retry_ms > now + c->retry_ms)
-        x->retry_ms = now + c->retry_ms;
+    /* The only router has just answered, so its other copy is slow and not lost. */
+    msec_t wait_ms = c->n_routers == 1 ? (x->deadline_ms - x->start_ms) / 4 : 0;
+    x->retry_ms = now + (wait_ms > c->retry_ms ? wait_ms : c->retry_ms);
     wake_at(c, x->retry_ms);
     return true;
 }

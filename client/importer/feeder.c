@@ -12,7 +12,6 @@
 #include <stdlib.h>
 
 enum { END_DEADLINE_MS = 2000 }; /* after a failure, which has taken a deadline already */
-enum { NOVELTY_MAX = 64 };
 
 /* A line whose event has no answer yet. */
 struct pending {
@@ -119,19 +118,13 @@ static bool is_refusal(enum oneid_code code)
            code == ONEID_ERR_NOT_FOUND;
 }
 
-/* After a lost answer, nobody knows whether the line had counted before. It is then counted like
- * most of the recent lines. */
+/* A line is a duplicate only if it is known to have counted before it was sent. */
 static void count_line(struct feeder *f, struct pending *p, const struct oneid_result *r)
 {
     p->is_duplicate = oneid_result_outcome(r)->duplicate;
     if (p->is_duplicate && client_has_lost_copy(r)) {
         f->uncertain++;
-        p->is_duplicate = f->novelty <= 0;
-        p->sequel.counts &= p->is_duplicate;
-    } else if (p->is_duplicate) {
-        f->novelty -= f->novelty > -NOVELTY_MAX;
-    } else {
-        f->novelty += f->novelty < NOVELTY_MAX;
+        p->is_duplicate = p->sequel.counts = false;
     }
     f->accepted += !p->is_duplicate;
     f->duplicates += p->is_duplicate;

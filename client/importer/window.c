@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum {
     WEIGHT_A_ROW = 4,
@@ -29,7 +30,7 @@ bool window_open(struct window *w, struct window_plan plan)
     plan.n_routers += plan.n_routers == 0;
     *w = (struct window){
         .plan = plan,
-        .size = plan.fixed ? plan.fixed : WINDOW_FIRST,
+        .size = plan.fixed ? least_of(plan.fixed, WINDOW_A_ROUTER) : WINDOW_FIRST,
         .most = plan.fixed ? plan.fixed : least_of(WINDOW_A_ROUTER * plan.n_routers, WINDOW_MOST),
         .n_routes = 1,
         .n_wide_routes = 1};
@@ -126,11 +127,43 @@ static uint8_t take_route(struct window *w, const struct oneid_event *e)
 
 /* --- rows --- */
 
-/* A spend needs the points of earlier rows, and a later row may need the identity that this one
- * gives up. Neither has to share an identity with those rows. */
-static bool depends_on_order(const struct oneid_event *e)
+void window_know_schema(struct window *w, const struct schema *schema)
 {
-    return (e->n_spends > 0 && !e->is_paid) || e->n_current > 0;
+    w->knows_schema = true;
+    w->rates_on_arrival = !schema;
+    for (size_t i = 0; schema && i < schema->n_events; i++) {
+        for (size_t k = 0; k < schema->events[i].n_earn; k++) {
+            const struct schema_earn *rule = &schema->events[i].earn[k];
+            w->rates_on_arrival |= rule->n_levels > 0 || rule->birthday_of || rule->is_first;
+        }
+    }
+}
+
+bool window_needs_schema(const struct window *w, const struct oneid_event *e)
+{
+    return !w->knows_schema && e->n_fields > 0 &&
+           (w->n_wide_routes > 1 || (!w->plan.fixed && w->size > WINDOW_FIRST));
+}
+
+static bool is_negative(const struct oneid_value *v)
+{
+    if (v->type == ONEID_TEXT)
+        return v->text.len > 0 && memchr(v->text.data, '-', v->text.len);
+    return v->type == ONEID_REAL ? v->real < 0 : v->integer < 0;
+}
+
+/* A spend needs the points of earlier rows, a refund its order, and an order perhaps its level. A
+ * later row may need the identity that this one gives up. None has to share an identity with those
+ * rows. */
+static bool depends_on_order(const struct window *w, const struct oneid_event *e)
+{
+    for (size_t i = 0; i < e->n_counters; i++) {
+        if (is_negative(&e->counters[i]))
+            return true;
+    }
+    return e->n_spends > 0 || e->n_current > 0 || (e->n_fields > 0 && w->rates_on_arrival) ||
+           oneid_find_value(e->fields, e->n_fields, "refund") ||
+           oneid_find_value(e->fields, e->n_fields, "exchange");
 }
 
 static bool is_narrow(const struct window *w)
@@ -140,7 +173,7 @@ static bool is_narrow(const struct window *w)
 
 static size_t limit_of(const struct window *w, bool narrow)
 {
-    return narrow && !w->plan.fixed ? least_of(w->size, WINDOW_FIRST) : w->size;
+    return narrow ? least_of(w->size, w->plan.fixed ? WINDOW_A_ROUTER : WINDOW_FIRST) : w->size;
 }
 
 /* Each identity may cause a merge: a thousand events with 64 each would miss their deadline. So
@@ -153,7 +186,7 @@ bool window_has_room(const struct window *w)
 
 bool window_admits(const struct window *w, const struct oneid_event *e)
 {
-    const bool narrow = is_narrow(w) || depends_on_order(e);
+    const bool narrow = is_narrow(w) || depends_on_order(w, e);
     uint16_t home;
     if (w->n == 0)
         return true;
@@ -176,7 +209,7 @@ static void note_full(struct window *w)
 void window_enter(struct window *w, struct window_row *row, const struct oneid_event *e, msec_t now)
 {
     assert(w->n < w->most);
-    if (depends_on_order(e))
+    if (depends_on_order(w, e))
         w->narrow_until = w->last + WINDOW_NARROW_ROWS;
     if (w->n == 0)
         w->n_routes = is_narrow(w) ? 1 : w->n_wide_routes;
@@ -219,13 +252,14 @@ static void grow(struct window *w, msec_t now)
 void window_hear(struct window *w, const struct window_row *row, bool was_resent, msec_t now)
 {
     const msec_t took_ms = now - row->sent_ms;
-    if (w->plan.fixed || row->number <= w->shrunk_at)
+    if (row->number <= w->shrunk_at)
         return;
     if (took_ms > w->round.slowest_ms)
         w->round.slowest_ms = took_ms;
     if (was_resent || took_ms > w->plan.deadline_ms / 4) {
         const size_t half = limit_of(w, is_narrow(w)) / 2;
-        w->size = half > WINDOW_LEAST ? half : WINDOW_LEAST;
+        const size_t least = least_of(w->plan.fixed ? WINDOW_A_ROUTER : WINDOW_LEAST, w->most);
+        w->size = half > least ? half : least;
         w->shrunk_at = w->last;
     } else if (++w->round.answers < w->size) {
         return;

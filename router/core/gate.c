@@ -2,6 +2,7 @@
 
 #include "adjustments.h"
 
+#include <proto/lost_copy.h>
 #include <cluster/accounts.h>
 #include <cluster/generation.h>
 #include <cluster/placement.h>
@@ -310,7 +311,7 @@ static void apply_grant(struct gate *g, const struct caller *c, enum request_typ
     if (checked_us < c->changed_us)
         resp->effect = bytes_of(NULL, 0);
     if (grant_hides(c->terms.grant))
-        resp->doubts = 0;
+        resp->doubts &= LOST_COPY_BIT;
     if (request_changes_person(type))
         return; /* the key was unrestricted when it asked, and the change is made */
     enum error_code rc =

@@ -1,5 +1,6 @@
 #include "sagas.h"
 
+#include <proto/lost_copy.h>
 #include <oneid/v1/client.pb-c.h>
 #include <proto/generated.h>
 
@@ -9,6 +10,8 @@
 enum { SCRATCH_MAX = 256 << 20 };
 /* An event that takes longer, perhaps at a shard that is down, holds up no others. */
 enum { FIRST_MEETING_US = 3000000 };
+/* In the number of a call: an APPLY or UPDATE that is repeated for lack of a reply. */
+enum { CALL_IS_COPY = 1 << 30 };
 
 bool sagas_init(struct sagas *s)
 {
@@ -179,6 +182,8 @@ static void answer_saga(struct sagas *s, struct task *t, const struct saga_answe
         listing_note_doubts(s->listing, p->source, a->doubts, a->profile);
         resp.doubts = a->doubts;
     }
+    if (a->duplicate && p->has_lost_copy)
+        resp.doubts |= LOST_COPY_BIT;
     if (p->sidebar)
         sidebar_finish(p->sidebar, &s->sidebar, &resp);
     tasks_answer(s->tasks, t, &resp);
@@ -199,7 +204,27 @@ static void send_call(struct sagas *s, struct task *t, const struct saga_effect 
             return;
         metric_bump(&s->turn->figures.resends, 1);
     }
-    shards_send(s->shards, shard, lane, e->command, task_ref(t, e->call));
+    uint32_t call = e->call;
+    bool is_event = e->command->type == COMMAND_APPLY || e->command->type == COMMAND_UPDATE;
+    if (is_event && e->unanswered_ms)
+        call |= CALL_IS_COPY;
+    else if (is_event)
+        s->places[t->number].open_call = call;
+    shards_send(s->shards, shard, lane, e->command, task_ref(t, call));
+}
+
+/* A shard answers in order, so a copy's reply comes first only if the other one is lost. Returns
+ * the saga's number of the call. */
+static uint32_t note_copies(struct saga_place *p, uint32_t call, const struct reply *r)
+{
+    const uint32_t number = call & ~(uint32_t)CALL_IS_COPY;
+    if (number == p->open_call) {
+        p->open_call = 0;
+        p->has_lost_copy |= call != number || bytes_equal(r->text, bytes_of_str(LOST_COPY_TEXT));
+    } else if (call != number) {
+        p->has_lost_copy |= r->status == REPLY_OK; /* the saga has gone on without it */
+    }
+    return number;
 }
 
 /* Performs a saga's effects; true when it has ended. */
@@ -348,6 +373,8 @@ static bool begin(struct sagas *s, struct task *t, struct starting *w)
     }
     saga_reset(p->saga);
     p->n_ignored = 0;
+    p->open_call = 0;
+    p->has_lost_copy = false;
     p->sidebar = NULL;
     p->outcome = NULL;
     p->peeks_case = PEEKS_NO_LINK;
@@ -408,6 +435,7 @@ static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
         share_note_read_time(t->share, (usec_t)(reply->nanos / 1000), s->turn->now);
     s->places[t->number].activity.figures.new_members += reply->opened;
     s->places[t->number].activity.figures.merges += reply->merges;
+    call = note_copies(&s->places[t->number], call, reply);
     step_saga(s, t, &(struct saga_event){.kind = SAGA_REPLY, .call = call, .reply = reply});
 }
 

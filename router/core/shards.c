@@ -3,6 +3,7 @@
 #include "timers.h"
 #include "known.h"
 
+#include <proto/lost_copy.h>
 #include <proto/batch_clock.h>
 
 #include <stdlib.h>
@@ -42,6 +43,7 @@ struct sent {
     shard_id layout; /* the number of shards when it was sent */
     node_id node;    /* that was asked; 0: none was */
     enum lane lane;
+    bool may_count;      /* it has writes, and went to a connected node */
     uint64_t sent_bytes; /* of the lane, with this batch */
     msec_t sent_ms;
     struct ref *refs; /* owned */
@@ -504,11 +506,12 @@ static void count_batch(struct outgoing *o, msec_t now)
     o->sent_ms = now;
 }
 
-static void await_answer(struct shards *s, const struct sent *b)
+static void await_answer(struct shards *s, struct sent *b)
 {
     struct place *p = &s->places[b->shard];
     struct linked_node *to = nodes_find(s->nodes, b->node);
     msec_t now = s->turn->now;
+    b->may_count = b->lane == LANE_WRITE && to && to->is_up;
     if (b->lane == LANE_QUERY || b->lane == LANE_WATCH)
         p->question_until = now + QUESTION_MS;
     if (to && b->lane != LANE_WATCH && to->silent_ms == 0)
@@ -633,15 +636,18 @@ static void serve_lane(struct shards *s, shard_id shard, enum lane lane)
 
 void shards_flush(struct shards *s)
 {
-    static const struct reply AWAY = {.status = REPLY_ERROR, .error = ERR_UNAVAILABLE};
     static const struct reply MOVED = {.status = REPLY_WRONG_SHARD, .is_rerouted = true};
     size_t due;
     while (!TAILQ_EMPTY(&s->recalled))
         fail(s, TAILQ_FIRST(&s->recalled), &MOVED);
     while (timers_find_due(&s->timers, s->turn->now, &due))
         serve_lane(s, (shard_id)(due / LANES), (enum lane)(due % LANES));
-    while (!TAILQ_EMPTY(&s->lost))
-        fail(s, TAILQ_FIRST(&s->lost), &AWAY);
+    while (!TAILQ_EMPTY(&s->lost)) {
+        struct reply away = {.status = REPLY_ERROR, .error = ERR_UNAVAILABLE};
+        if (TAILQ_FIRST(&s->lost)->may_count)
+            away.text = bytes_of_str(LOST_COPY_TEXT);
+        fail(s, TAILQ_FIRST(&s->lost), &away);
+    }
 }
 
 /* True: no other task waits for the batch. No task has generation 0. */

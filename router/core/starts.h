@@ -31,7 +31,9 @@ struct saga_place {
     struct saga_outcome *outcome; /* of the router's own saga: gets the answer; NULL: none */
     struct saga_activity activity;
     enum peeks_case peeks_case;
-    bool is_by_one_id; /* of an event */
+    uint32_t open_call; /* the APPLY or UPDATE whose first copy has no reply; 0: none */
+    bool has_lost_copy; /* of such a call, which may have counted */
+    bool is_by_one_id;  /* of an event */
 };
 
 /* A saga that only lacks its identity cache lookups. The next events are prepared during the

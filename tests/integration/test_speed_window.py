@@ -1,13 +1,26 @@
 """An import with a wide window uses both routers, and outlasts the loss of one."""
+import datetime
 import json
 import pathlib
 import re
 import unittest
 
-from harness import PATIENT, WAIT_S, ClusterTest
+from harness import IDENTITIES, PATIENT, WAIT_S, ClusterTest
 
 WIDE = ("--in-flight", "2100")  # enough for two routers, however slow the machine is
 PEOPLE = 1500
+SCHEMA = IDENTITIES + """traits:
+  - {name: points, type: counter}
+  - {name: birth, type: date}
+events:
+  order:
+    key: number
+    fields: {number: text, amount: number}
+    keep_days: 400
+    history_days: 400
+    metrics: [count]
+    earn: [{counter: points, gives: 50, from: 2020-01-01, birthday: {of: birth, in: month}}]
+"""
 
 
 def lines(name, make):
@@ -19,7 +32,7 @@ def earnings(name):
 
 
 class WindowTest(ClusterTest):
-    options = {"nodes": 1, "shards": 2, "routers": 2, "metrics": True}
+    options = {"nodes": 1, "shards": 2, "routers": 2, "metrics": True, "schema": SCHEMA}
 
     def write(self, text):
         path = pathlib.Path(self.cluster.folder, "events.jsonl")
@@ -39,6 +52,17 @@ class WindowTest(ClusterTest):
         self.assertGreater(min(self.answered(1), self.answered(2)), PEOPLE // 2)
         self.assertEqual(c.count("points = 0"), PEOPLE)
         self.assertEqual(c.json("import", self.write(text), *WIDE, *PATIENT)["duplicates"], 4 * PEOPLE)
+
+    def test_an_order_sees_the_birthday_that_another_key_has_brought(self):
+        c = self.cluster
+        day = datetime.date.today() - datetime.timedelta(days=3)
+        c.ctl("import", "-", *PATIENT, data=lines("join", lambda i: {"ids": {"member": f"m{i}", "openid": f"o{i}"}}))
+        births = lines("birth", lambda i: {"ids": {"member": f"m{i}"}, "traits": {"birth": f"1990-{day:%m}-15"}})
+        orders = lines("order", lambda i: {"ids": {"openid": f"o{PEOPLE - 1 - i}"}, "ts": f"{day}T12:00:00+08:00",
+                                           "event": {"name": "order", "number": f"n{i}", "amount": 1}})
+        c.ctl("import", self.write(earnings("a") + earnings("b") + births + orders), *WIDE, *PATIENT)
+        self.assertGreater(self.answered(2), 0)
+        self.assertEqual(c.count("points = 52"), PEOPLE)
 
     def test_the_rows_of_a_lost_router_are_no_duplicates(self):
         c = self.cluster

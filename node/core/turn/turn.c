@@ -1,5 +1,6 @@
 #include <core/turn/turn.h>
 
+#include <proto/lost_copy.h>
 #include <base/alloc.h>
 #include <base/hash.h>
 #include <proto/batch_clock.h>
@@ -187,9 +188,8 @@ void turn_redirect_batch(struct turn *t, struct batch *b, node_id leader)
 {
     for (const struct batch_request *q = b->first; q; q = q->next) {
         if (!q->is_own)
-            mails_push(&t->out->network,
-                       mail_error(&q->peer, &q->envelope, t->epoch, ERR_NOT_LEADER,
-                                  error_text(ERR_NOT_LEADER), leader));
+            mails_push(&t->out->network, mail_error(&q->peer, &q->envelope, t->epoch,
+                                                    ERR_NOT_LEADER, LOST_COPY_TEXT, leader));
     }
     batch_give(&t->spare, b);
 }

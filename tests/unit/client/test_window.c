@@ -1,5 +1,6 @@
 #include "client_rig.h"
 
+#include <proto/lost_copy.h>
 #include <base/rng.h>
 #include <importer/feeder.h>
 
@@ -59,7 +60,7 @@ static void test_the_size_follows_the_rate_of_the_cluster(void **state)
 static void test_a_fixed_size_stays(void **state)
 {
     (void)state;
-    for (size_t n = 1; n < 10000; n *= 9) {
+    for (size_t n = 1; n <= WINDOW_A_ROUTER; n *= 8) {
         struct window w;
         assert_true(window_open(&w, (struct window_plan){n, 2, DEADLINE_MS}));
         assert_int_equal(size_at_rate(&w, 100000), n);
@@ -67,6 +68,47 @@ static void test_a_fixed_size_stays(void **state)
         assert_int_equal(fill(&w), n);
         window_close(&w);
     }
+}
+
+static void test_a_larger_size_is_reached_only_at_a_fast_cluster(void **state)
+{
+    struct window w;
+    (void)state;
+    assert_true(window_open(&w, (struct window_plan){30000, 1, DEADLINE_MS}));
+    assert_int_equal(fill(&w), WINDOW_A_ROUTER);
+    assert_int_equal(size_at_rate(&w, 3000), WINDOW_A_ROUTER);
+    assert_int_equal(size_at_rate(&w, 100000), 30000);
+    assert_int_equal(size_at_rate(&w, 1), WINDOW_A_ROUTER);
+    window_close(&w);
+}
+
+static void test_rows_that_need_earlier_ones_wait_for_a_wide_window(void **state)
+{
+    const struct oneid_value amount = {.name = "amount"}, refund = {.name = "refund"},
+                             minus = {.name = "points", .type = ONEID_INTEGER, .integer = -1};
+    const struct oneid_event order = {.fields = &amount, .n_fields = 1};
+    const struct schema_trait birth = {0};
+    const struct schema_earn rules[] = {
+        {0}, {.n_levels = 1}, {.birthday_of = &birth}, {.is_first = true}};
+    struct window w;
+    (void)state;
+    assert_true(window_open(&w, (struct window_plan){0, 2, DEADLINE_MS}));
+    assert_false(window_needs_schema(&w, &order));
+    size_at_rate(&w, 100000);
+    window_enter(&w, rows, &PLAIN, 0);
+    assert_true(window_needs_schema(&w, &order));
+    assert_false(window_admits(&w, &(struct oneid_event){.n_spends = 1, .is_paid = 1}));
+    assert_false(window_admits(&w, &(struct oneid_event){.fields = &refund, .n_fields = 1}));
+    assert_false(window_admits(&w, &(struct oneid_event){.counters = &minus, .n_counters = 1}));
+    window_know_schema(&w, NULL);
+    assert_false(window_admits(&w, &order));
+    for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
+        struct schema_event event = {.earn = &rules[i], .n_earn = 1};
+        window_know_schema(&w, &(struct schema){.events = &event, .n_events = 1});
+        assert_int_equal(window_admits(&w, &order), i == 0);
+        assert_true(window_admits(&w, &PLAIN));
+    }
+    window_close(&w);
 }
 
 static void test_a_trickle_does_not_widen_it(void **state)
@@ -92,7 +134,6 @@ static void test_spends_and_releases_narrow_it(void **state)
         assert_true(window_open(&w, (struct window_plan){0, n_routers, DEADLINE_MS}));
         size_at_rate(&w, 100000);
         window_enter(&w, rows, &PLAIN, 0);
-        assert_true(window_admits(&w, &(struct oneid_event){.n_spends = 1, .is_paid = 1}));
         assert_false(window_admits(&w, e));
         answer_all(&w, 1, false);
         window_enter(&w, rows, e, 0);
@@ -124,6 +165,7 @@ static void test_an_identity_is_in_flight_on_one_route(void **state)
     size_t by_route[3] = {0};
     (void)state;
     assert_true(window_open(&w, (struct window_plan){SIZE, 3, DEADLINE_MS}));
+    assert_int_equal(size_at_rate(&w, 100000), SIZE);
     for (struct sample *s = samples; s < samples + ROWS; s++) {
         char texts[2][32];
         struct oneid_identity ids[2];
@@ -239,7 +281,9 @@ static void test_a_copy_is_no_duplicate_of_the_file(void **state)
     send_twice(g, &f, &(struct response){.code = ERR_BUSY});
     expect_counts(&f, 2, 2, 1);
     send_twice(g, &f, &(struct response){.code = ERR_SHUTDOWN});
-    expect_counts(&f, 2, 3, 2);
+    expect_counts(&f, 3, 2, 2);
+    send_twice(g, &f, &(struct response){.duplicate = true, .doubts = LOST_COPY_BIT});
+    expect_counts(&f, 4, 2, 3);
     feeder_close(&f);
 }
 
@@ -248,6 +292,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_size_follows_the_rate_of_the_cluster),
         cmocka_unit_test(test_a_fixed_size_stays),
+        cmocka_unit_test(test_a_larger_size_is_reached_only_at_a_fast_cluster),
+        cmocka_unit_test(test_rows_that_need_earlier_ones_wait_for_a_wide_window),
         cmocka_unit_test(test_a_trickle_does_not_widen_it),
         cmocka_unit_test(test_spends_and_releases_narrow_it),
         cmocka_unit_test(test_an_identity_is_in_flight_on_one_route),

@@ -1,6 +1,8 @@
 /* The router core while a leader is slow. */
 #include "fake_cluster.h"
 
+#include <proto/lost_copy.h>
+
 enum { STEP_MS = 100, RESENT_MS = 600, SLOW_MS = 2900, EVENTS = 26 };
 
 static node_id leader;
@@ -74,6 +76,46 @@ static void test_the_only_replica_gets_copies_after_its_connection_ended(void **
     assert_int_equal(finish(), EVENTS);
 }
 
+static void answer_as_duplicate(shard_id shard, const struct command *c, struct reply *r)
+{
+    (void)shard;
+    if (c->type == COMMAND_APPLY)
+        r->status = REPLY_DUP;
+}
+
+static void expect_duplicate(uint32_t doubts)
+{
+    fake.on_command = answer_as_duplicate;
+    (void)finish();
+    assert_true(fake.last.duplicate);
+    assert_int_equal(fake.last.doubts, doubts);
+}
+
+static void test_a_duplicate_after_a_change_of_leader_is_marked(void **state)
+{
+    (void)state;
+    begin(3);
+    pass(RESENT_MS);
+    fake.shards[0].leader = leader % 3 + 1;
+    expect_duplicate(LOST_COPY_BIT);
+}
+
+static void test_a_duplicate_is_marked_only_if_the_first_copy_has_no_reply(void **state)
+{
+    for (int is_lost = 0; is_lost < 2; is_lost++) {
+        begin(1);
+        pass(STEP_MS);
+        if (is_lost)
+            buf_reset(&fake.mail);
+        router_on_link_ended(fake.router, leader);
+        router_on_link_up(fake.router, leader);
+        pass(RESENT_MS - STEP_MS);
+        expect_duplicate(is_lost ? LOST_COPY_BIT : 0);
+        if (!is_lost)
+            (void)fake_close(state);
+    }
+}
+
 int main(void)
 {
 #define T(test) cmocka_unit_test_teardown(test, fake_close)
@@ -81,6 +123,8 @@ int main(void)
         T(test_a_slow_leader_gets_few_copies_and_is_not_left),
         T(test_a_silent_leader_is_left_for_its_successor),
         T(test_the_only_replica_gets_copies_after_its_connection_ended),
+        T(test_a_duplicate_after_a_change_of_leader_is_marked),
+        T(test_a_duplicate_is_marked_only_if_the_first_copy_has_no_reply),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

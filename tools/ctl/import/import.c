@@ -167,6 +167,20 @@ static void on_begun(void *ctx)
     undo_hint_at_signal(import);
 }
 
+/* Small imports of JSON lines never ask. A failure only keeps the window narrow. */
+static void fetch_schema(struct import *m)
+{
+    struct schema_version *v = NULL;
+    struct error err;
+    struct oneid_result *r = oneid_wait(oneid_schema_get(m->session.client, 0));
+    const struct oneid_schema *live = oneid_result_schema(r);
+    if (live)
+        (void)schema_version_open(live->version, bytes_of_str(live->text), &v, &err);
+    window_know_schema(&m->feeder.window, v ? schema_version_schema(v) : NULL);
+    schema_version_drop(v);
+    oneid_result_free(r);
+}
+
 /* Of the line that was read last. */
 static void take_parcel(struct import *m, struct parcel *p)
 {
@@ -176,9 +190,12 @@ static void take_parcel(struct import *m, struct parcel *p)
         if (grouped_is_full(&m->grouped))
             grouped_send(&m->grouped, &m->progress);
         show_progress(m);
-    } else if (make_room(m, &p->event)) {
-        (void)feeder_send_parcel(&m->feeder, place_of(m, m->line), p, NULL);
+        return;
     }
+    if (window_needs_schema(&m->feeder.window, &p->event) && make_room(m, NULL))
+        fetch_schema(m);
+    if (make_room(m, &p->event))
+        (void)feeder_send_parcel(&m->feeder, place_of(m, m->line), p, NULL);
 }
 
 static bool is_blank(struct bytes text)
@@ -462,9 +479,9 @@ static void print_summary(const struct import *m, bool is_complete)
                  s->refused_links + s->sequels.refused, s->ignored + s->sequels.ignored,
                  (double)m->busy_ms / 1000, feeder_rate(s, m->busy_ms));
     if (s->uncertain > 0)
-        complain("note: %" PRIu64 " answer%s got lost. Each event counts once, but 'accepted' and "
-                                  "'duplicates' may be off by as many",
-                 s->uncertain, plural(s->uncertain));
+        (void)printf("uncertain: %" PRIu64 " of the accepted may have counted before; their "
+                                           "answers got lost, and each counts once\n",
+                     s->uncertain);
     if (s->further_rows > 0)
         (void)printf("rows: %" PRIu64 "; the line above counts orders, not rows\n", s->rows);
     table_setup_summarize(&m->setup, s->erased.rows > 0);
@@ -626,6 +643,9 @@ static int import_open(struct import *m)
     if (status == EXIT_OK && m->is_table)
         status = table_setup_open(&m->setup, m->options, &m->session);
     feeder_know_rules(&m->feeder, m->setup.rules);
+    const struct schema_version *v = m->setup.schema ? m->setup.schema : m->grouped.schema;
+    if (v)
+        window_know_schema(&m->feeder.window, schema_version_schema(v));
     return status;
 }
 

@@ -66,8 +66,7 @@ struct feeder {
     size_t n_pending, n_pooled;
     struct window window;
     uint64_t sent, accepted, duplicates, rejected, refused_links, ignored, left_out;
-    uint64_t uncertain;             /* accepted lines or duplicates, of which an answer was lost */
-    int novelty;                    /* above 0: most of the recent lines were new */
+    uint64_t uncertain;             /* accepted lines that may be duplicates: an answer was lost */
     uint64_t short_spends;          /* among the rejected lines */
     struct effects_tally erased;    /* rows of a list that are left out, and not rejected */
     struct effects_tally unmatched; /* refunds that found no order that counts */

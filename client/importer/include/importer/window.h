@@ -7,6 +7,7 @@
 #define IMPORTER_WINDOW_H
 
 #include <base/clock.h>
+#include <cluster/schema.h>
 #include <oneid/oneid.h>
 
 #include <sys/queue.h>
@@ -22,7 +23,7 @@ enum {
 };
 
 struct window_plan {
-    size_t fixed;         /* the size; 0: it adapts */
+    size_t fixed;         /* the size, which adapts only above WINDOW_A_ROUTER; 0: it adapts */
     size_t n_routers;     /* 0 counts as 1 */
     uint32_t deadline_ms; /* of a request */
 };
@@ -40,14 +41,15 @@ struct window_row {
 struct window {
     struct window_plan plan;
     size_t size, most;
-    TAILQ_HEAD(, window_row) rows;      /* oldest first */
-    size_t n, weight;                   /* of these */
-    uint64_t last;                      /* the number of the newest row */
-    uint64_t narrow_until;              /* up to this row: one route, and WINDOW_FIRST at most */
-    uint64_t shrunk_at;                 /* rows up to this one were sent under a larger size */
-    bool is_draining;                   /* it was full, and has no room for a large batch yet */
-    size_t n_routes, n_wide_routes;     /* in use; unless it is narrow */
-    struct window_identity *identities; /* the recent ones; NULL with one router */
+    TAILQ_HEAD(, window_row) rows;       /* oldest first */
+    size_t n, weight;                    /* of these */
+    uint64_t last;                       /* the number of the newest row */
+    uint64_t narrow_until;               /* up to this row: one route, and WINDOW_FIRST at most */
+    uint64_t shrunk_at;                  /* rows up to this one were sent under a larger size */
+    bool is_draining;                    /* it was full, and has no room for a large batch yet */
+    bool knows_schema, rates_on_arrival; /* see window_know_schema */
+    size_t n_routes, n_wide_routes;      /* in use; unless it is narrow */
+    struct window_identity *identities;  /* the recent ones; NULL with one router */
     struct window_round {
         size_t answers;
         msec_t slowest_ms;
@@ -59,6 +61,13 @@ struct window {
 bool window_open(struct window *w, struct window_plan plan);
 /* Accepts a zeroed one. */
 void window_close(struct window *w);
+
+/* Under rules by level, birthday or first order, records depend on the order of arrival. NULL: the
+ * schema cannot be read, so it may have such rules. */
+void window_know_schema(struct window *w, const struct schema *schema);
+/* True: call window_know_schema before this event enters. Never for a window that has not widened.
+ */
+bool window_needs_schema(const struct window *w, const struct oneid_event *e);
 
 bool window_has_room(const struct window *w);
 /* False: the event must wait until more rows have left. An empty window admits any. */
