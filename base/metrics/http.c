@@ -70,10 +70,11 @@ static enum MHD_Result show_metrics(struct http_server *s, struct MHD_Connection
     return rc;
 }
 
-static enum MHD_Result show_health(struct http_server *s, struct MHD_Connection *c)
+static enum MHD_Result show_health(struct http_server *s, struct MHD_Connection *c,
+                                   bool (*is_well)(void *ctx, struct buf *out))
 {
     struct buf page = {0};
-    bool serving = s->pages.is_serving(s->pages.ctx, &page);
+    bool serving = is_well(s->pages.ctx, &page);
     const char *end = serving ? "ok\n" : "\n";
     buf_put(&page, end, strlen(end));
     enum MHD_Result rc = answer(c, serving ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE,
@@ -100,7 +101,9 @@ static enum MHD_Result on_request(void *ctx, struct MHD_Connection *c, const cha
     if (strcmp(url, "/metrics") == 0)
         return show_metrics(s, c);
     if (strcmp(url, "/healthz") == 0)
-        return show_health(s, c);
+        return show_health(s, c, s->pages.is_serving);
+    if (strcmp(url, "/readyz") == 0 && s->pages.is_ready)
+        return show_health(s, c, s->pages.is_ready);
     return answer_text(c, MHD_HTTP_NOT_FOUND, "not found; use /metrics or /healthz\n");
 }
 

@@ -251,7 +251,7 @@ static enum error_code start_modules(struct run *r, struct error *err)
 
 static enum error_code open_ports(struct run *r, struct error *err)
 {
-    const struct http_pages pages = {copy_page, is_serving, r};
+    const struct http_pages pages = {copy_page, is_serving, r, NULL};
     struct cluster_config *c = NULL;
     enum error_code rc = read_files(r, &c, err);
     if (rc != ERR_OK)

@@ -395,3 +395,45 @@ bool exporter_is_serving(void *process, struct buf *out)
         say(out, "warning: the disk is full; a checkpoint cannot be written\n");
     return true;
 }
+
+/* After a lost folder, the group still lists the node's former replica as a voter. */
+static bool is_voter(const struct sample *x, node_id self)
+{
+    for (size_t i = 0; i < x->st.n_members; i++) {
+        const Oneid__V1__StatusMember *m = &x->report.members[i];
+        if (m->node == self && m->folder == x->st.folder)
+            return m->role == ONEID__V1__STATUS_ROLE__STATUS_VOTER && !x->st.withholds_vote;
+    }
+    return false;
+}
+
+/* NULL: the replica is ready. */
+static const char *why_unready(struct process *p, shard_id shard)
+{
+    struct sample x;
+    if (!process_has_shard(p, shard) || !take(p->board, shard, clock_mono_ms(), &x))
+        return "is not open";
+    if (x.st.is_fetching || !x.report.has_caught_up)
+        return "is catching up";
+    return is_voter(&x, p->node) ? NULL : "does not vote yet";
+}
+
+bool exporter_is_ready(void *process, struct buf *out)
+{
+    struct process *p = process;
+    if (!exporter_is_serving(p, out))
+        return false;
+    const struct cluster_map *map = board_hold_map(p->board);
+    if (!map) {
+        say(out, "it has no cluster map yet");
+        return false;
+    }
+    const char *why = NULL;
+    for (shard_id i = 0; !why && i < map->n_shards; i++) {
+        why = cluster_map_place(map, i, p->node) < 0 ? NULL : why_unready(p, i);
+        if (why)
+            say_of_shard(out, i, why);
+    }
+    board_release_map(map);
+    return !why;
+}

@@ -222,7 +222,7 @@ struct inner_link *host_inner_link(struct host *h)
 enum error_code host_wait_ready(struct host *h, struct error *err)
 {
     struct process *p = &h->process;
-    struct http_pages pages = {exporter_show, exporter_is_serving, p};
+    struct http_pages pages = {exporter_show, exporter_is_serving, p, exporter_is_ready};
     const char *metrics = h->self->metrics;
     enum error_code rc = wait_until_ready(h, err);
     return rc == ERR_OK && metrics[0] ? http_start(metrics, &pages, &h->http, err) : rc;

@@ -161,5 +161,5 @@ static bool is_serving(void *ctx, struct buf *out)
 
 struct http_pages exporter_pages(struct exporter *e)
 {
-    return (struct http_pages){show_all, is_serving, e};
+    return (struct http_pages){show_all, is_serving, e, NULL};
 }

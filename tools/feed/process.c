@@ -181,7 +181,8 @@ static enum error_code start(struct run *r, const struct job *const *jobs, size_
     if (!p->metrics[0])
         return ERR_OK;
     write_pages(r);
-    return http_start(p->metrics, &(struct http_pages){on_metrics, is_serving, r}, &r->port, err);
+    return http_start(p->metrics, &(struct http_pages){on_metrics, is_serving, r, NULL}, &r->port,
+                      err);
 }
 
 /* Without a broker, librdkafka would hold a closing consumer for its whole session. The next start

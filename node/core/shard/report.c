@@ -236,6 +236,8 @@ void report_step(struct report *r)
     describe_work(r);
     describe_advance(r);
     out.status = r->status;
+    msec_t age_ms;
+    out.has_caught_up = r->group->role.leader || replica_age(r->group->replica, t->now, &age_ms);
     memset(out.damage, 0, sizeof out.damage);
     put(r, r->marks, &out);
 }

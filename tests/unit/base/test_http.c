@@ -34,7 +34,7 @@ static bool is_serving(void *ctx, struct buf *out)
 static int setup(void **state)
 {
     static char figures[] = "oneid_x 1\n";
-    struct http_pages pages = {show, is_serving, figures};
+    struct http_pages pages = {show, is_serving, figures, NULL};
     struct http_server *s = NULL;
     struct error err;
     serving = true;
@@ -175,7 +175,7 @@ static void test_addresses_that_cannot_be(void **state)
     static const char *const WRONG[] = {
         "",           "127.0.0.1", "127.0.0.1:",      ":9101",        "x:9101",
         "1.2.3:9101", "::1:9101",  "127.0.0.1:70000", "127.0.0.1:9x", "127.0.0.1:-1"};
-    struct http_pages pages = {show, is_serving, NULL};
+    struct http_pages pages = {show, is_serving, NULL, NULL};
     struct http_server *s = NULL;
     struct error err;
     for (size_t i = 0; i < sizeof WRONG / sizeof *WRONG; i++) {

@@ -1,5 +1,5 @@
-/* The HTTP port of a process: GET /metrics and GET /healthz. Other requests get 404 or 405. The
- * server has its own thread and is meant for a few connections with small requests. */
+/* The HTTP port of a process: GET /metrics, /healthz and /readyz. Other requests get 404 or 405.
+ * The server has its own thread and is meant for a few connections with small requests. */
 #ifndef METRICS_HTTP_H
 #define METRICS_HTTP_H
 
@@ -15,13 +15,15 @@ enum {
 
 struct http_server;
 
-/* Both run on the server's thread and append to `out`. */
+/* All run on the server's thread and append to `out`. */
 struct http_pages {
     void (*metrics)(void *ctx, struct buf *out);
     /* Is the process serving? If not, appends the reason to `out`; else perhaps a line that warns.
      */
     bool (*is_serving)(void *ctx, struct buf *out);
     void *ctx;
+    /* The same for /readyz: has it also caught up? NULL: there is no such page. */
+    bool (*is_ready)(void *ctx, struct buf *out);
 };
 
 /* `address` is "a.b.c.d:port" or "[IPv6]:port"; port 0 picks a free one. ERR_CONFIG: invalid
