@@ -1,0 +1,51 @@
+{{/* The host name of a process. Takes (list $ COMPONENT ID). */}}
+{{- define "oneid.host" -}}
+{{- $ := first . -}}
+{{ $.Release.Name }}-{{ index . 1 }}-{{ last . }}.{{ $.Release.Name }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
+{{- end }}
+
+{{/* For `--set KEY=null`, Helm itself removes only the keys that have a default. */}}
+{{- define "oneid.dropNulls" }}
+{{- range $key, $value := . }}{{ if kindIs "invalid" $value }}{{ $_ := unset $ $key }}{{ end }}{{ end }}
+{{- end }}
+
+{{/* The files of /etc/oneid. The schema stays text, because Helm would sort its keys. */}}
+{{- define "oneid.files" -}}
+{{- $own := dict "data" "/var/lib/oneid" "security" (dict "keys" "./keys" "allowed" "./trust/allowed") }}
+{{- range $component, $port := dict "node" 7101 "router" 7001 "gateway" 7080 }}
+  {{- $values := get $.Values (print $component "s") }}
+  {{- $config := $values.config | default dict }}
+  {{- include "oneid.dropNulls" $config }}
+  {{- $list := list }}
+  {{- range $id := untilStep 1 (add1 $values.count | int) 1 }}
+    {{- $entry := dict "id" $id "bind" "0.0.0.0" "metrics" "0.0.0.0:9100" }}
+    {{- $scheme := "tcp" }}
+    {{- if eq $component "gateway" }}
+      {{- $scheme = ternary "http" "https" (empty $config.tls) }}
+      {{- $_ := set $entry "allow_plain_http" (empty $config.tls) }}
+    {{- end }}
+    {{- $_ := set $entry "listen" (printf "%s://%s:%d" $scheme (include "oneid.host" (list $ $component $id)) $port) }}
+    {{- $list = append $list (mergeOverwrite $entry (deepCopy $config) (dig "byId" (toString $id) dict $values)) }}
+  {{- end }}
+  {{- if $list }}{{ $_ := set $own (print $component "s") $list }}{{ end }}
+{{- end }}
+{{- include "oneid.dropNulls" .Values.config }}
+{{- range keys $own }}
+  {{- if hasKey $.Values.config . }}{{ fail (printf "config.%s is written by the chart: remove it from your values" .) }}{{ end }}
+{{- end }}
+{{- $defaults := dict "cluster" .Release.Name "sources" "./trust/sources.yml" "accounts" "./keys/accounts.yml" -}}
+cluster.yml: |
+  {{- mergeOverwrite $defaults .Values.config $own | toYaml | nindent 2 }}
+  {{- .Values.schema | nindent 2 }}
+readyz: |
+  {{- range until (int .Values.nodes.count) }}
+  url = http://{{ include "oneid.host" (list $ "node" (add1 .)) }}:9100/readyz
+  {{- end }}
+{{- with .Values.files }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{- define "oneid.backupUrl" -}}
+{{ .Values.backup.url | default (.Values.backup.claim | empty | ternary "" "/var/backups/oneid/archive") }}
+{{- end }}
