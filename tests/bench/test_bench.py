@@ -311,7 +311,8 @@ class RunTest(unittest.TestCase):
     def test_the_shipped_shape_comes_first_and_each_aim_has_a_row(self):
         names = self.run_bench("--only", "aims", "--only", "shipped", "--baseline", os.environ["ONEID_BIN"])
         self.expect([n for n in names if not n.startswith(("PostgreSQL", "Valkey"))][:1], "shipped, import of")
-        costs = ("CPU of steady ingest", "disk at rest", "CPU of a count of three tags", "CPU of the gateway for a read")
+        costs = ("CPU of steady ingest", "disk at rest", "CPU of a count of three tags", "CPU of the gateway for a read",
+                 "CPU of the gateway for a read with head_kb 4", "CPU from a restart until rest")
         self.expect(names, *(f"shipped, {cost}, to the baseline" for cost in costs), "disk of an order with lines",
                     "CPU of an ad hoc top over 9,000 lines, to the baseline", "rate with 20 idle automations, to none")
 

@@ -10,21 +10,30 @@ from .rows import Sample, ratio
 
 BASELINE = "the baseline"
 REST_S = 15  # a shard packs its files after ten quiet seconds
+BUSY_CORES = 0.25  # a fold reads all its files before it writes
 T = TypeVar("T")
 
 
 def come_to_rest(ctx: Context, systems: Sequence[Oneid]) -> None:
-    """Waits until no cluster's size on disk has changed for REST_S."""
-    sizes: list[int] = []
-    changed = time.monotonic()
+    """Waits until the nodes have been idle for REST_S, and their files unchanged.
+
+    It restarts them first, because a shard packs only what a checkpoint has written.
+    """
+    for s in systems:
+        s.stop_nodes(cleanly=True)
+        s.start_nodes()
+    pids, changed = [pid for s in systems for pid in s.node_pids()], time.monotonic()
 
     def is_at_rest() -> bool:
-        nonlocal sizes, changed
-        if (found := [s.state_bytes() for s in systems]) != sizes:
-            sizes, changed = found, time.monotonic()
-        return time.monotonic() - changed >= (0 if ctx.size.is_trial else REST_S)
+        nonlocal changed
+        sizes, cpu = [s.state_bytes() for s in systems], machine.cpu_of(pids)
+        time.sleep(1)
+        if [s.state_bytes() for s in systems] != sizes or machine.cpu_of(pids) - cpu > BUSY_CORES:
+            changed = time.monotonic()
+        return time.monotonic() - changed >= REST_S
 
-    machine.wait_for(is_at_rest, "the nodes' files are at rest", 600)
+    if not ctx.size.is_trial:
+        machine.wait_for(is_at_rest, "the nodes' files are at rest", 1800)
 
 
 def in_turns(ctx: Context, systems: Sequence[T], measure: Callable[[T], float]) -> list[Sample]:

@@ -3,6 +3,7 @@ import json
 import re
 from collections.abc import Iterator
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 from . import machine, truth, workload
@@ -10,7 +11,7 @@ from .growth import DEADLINE_MS, shipped_schema
 from .oneid import Layout, Oneid
 from .redis import Connection, Valkey
 from .shipped_data import NAMESPACES
-from .single import Replicated
+from .single import Replicated, compare
 from .suite_gateway import OverHttp, canonical
 from .system import Ingest, Variant
 
@@ -42,6 +43,17 @@ class OneidCopies(OverHttp, Oneid):
     def configure(self, **options: object) -> None:
         super().configure(metrics=True, gateways=1, sources={"bench": (self.key, "read")}, **options)
         self.http_port = self.cluster.gateway_ports[0]
+
+    def limit_heads(self, kb: int) -> None:
+        """Restarts the gateway."""
+        file, address = Path(self.cluster.file), f'"{self.cluster.url()}"'
+        text = file.read_text(encoding="utf-8")
+        file.write_text(text.replace(address, f"{address}, limits: {{head_kb: {kb}}}"), encoding="utf-8")
+        self.cluster.terminate("gateway-1")
+        self.cluster.start_gateway(1)
+        self.cluster.wait_gateway(1)
+        answer = self.cluster.http("GET", "/healthz", key=None, headers={"X": "x" * kb * 1024})
+        compare(self.name, {"a large head": answer.status}, {"a large head": 431})
 
     def import_options(self) -> list[str]:
         return []

@@ -49,14 +49,14 @@ def measure_orders(ctx: Context, builds: list[str]) -> None:
             if s.totals() != totals:
                 raise Mismatch(f"{s.name}: some buyers have wrong totals")
         come_to_rest(ctx, systems)
-        for s in systems:
-            compare(s.name, {expr: s.cluster.count(expr)}, {expr: fans[CATEGORY]})
         disk = {s: Sample([(s.stored_bytes() - before) / n]) for s, before in empty.items()}
         name = "disk of an order with lines"
         add_cost(ctx, name, "B", [disk[s] for s in systems], None, {p.name: disk[p] for p in peers})
         for p in peers:
             p.stop()
             ctx.rows.add(f"{name}, to {p.name}", "times", ratio(disk[systems[0]], disk[p]), at_most=DISK_TO_POSTGRESQL)
+        for s in systems:  # also warms the restarted nodes
+            compare(s.name, {expr: s.cluster.count(expr)}, {expr: fans[CATEGORY]})
         ctx.quiet()
         add_cost(ctx, f"CPU of an ad hoc top over {n * orders.LINES:,} lines", "ms",
                  in_turns(ctx, systems, lambda s: s.count_us(expr, ctx.size.get_seconds) / 1e3), TOP_CPU)

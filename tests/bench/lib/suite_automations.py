@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from . import machine
+from .aims import come_to_rest
 from .context import Context
 from .growth import DEADLINE_MS, IN_FLIGHT, Stream
 from .rows import Sample, ratio
@@ -162,6 +163,7 @@ def twins(ctx: Context, programs: str, stream: Stream) -> Iterator[tuple[Automat
             loads.append(system.take(stream, "ingest", stream.events))
             system.wait_merged()
             rest(ctx, system)
+        come_to_rest(ctx, [plain, automated])  # or only the first would have had time to pack its rows
         yield plain, automated, loads
 
 

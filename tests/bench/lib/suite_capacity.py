@@ -3,9 +3,11 @@ import argparse
 import math
 import time
 from collections.abc import Callable
-from pathlib import Path
+from concurrent.futures import ProcessPoolExecutor
+from functools import partial
 
 from . import brand, cgroup, machine
+from .aims import come_to_rest
 from .context import Context
 from .oneid import Layout
 from .questions import Question
@@ -13,25 +15,40 @@ from .rows import Sample
 from .system import Load
 
 ORDERS_A_BUYER = 5  # at least, so that a history's fixed costs are spread
-SLICES = 20
+SLICES, SLICE_MAX = 20, 500000  # shards must not become quiet while the next one is generated
+CHUNK = 2000
 PATIENCE_S = 1800
 IMPORT = ("--no-undo", "--deadline", "300000")
-LIMITS = "limits: {scrub_seconds: 10}"  # scrubs do not pause
-MEMBERS_SHARE = 0.75  # of --seconds
+
+
+def order_of(each: int, today: int, n: int) -> str:
+    return brand.order(n, n // each, today)
+
+
+def text_of(line: Callable[[int], str], numbers: range) -> bytes:
+    return "".join(map(line, numbers)).encode()
+
+
+def generate(path: str, line: Callable[[int], str], numbers: range) -> None:
+    """On all cores, because the node waits meanwhile."""
+    chunks = (numbers[i:i + CHUNK] for i in range(0, len(numbers), CHUNK))
+    with ProcessPoolExecutor() as pool, open(path, "wb") as f:
+        f.writelines(pool.map(partial(text_of, line), chunks))
 
 
 class Capacity:
     def __init__(self, ctx: Context, system: brand.Brand) -> None:
         self.ctx, self.system, self.cluster = ctx, system, system.cluster
         self.data = f"{system.folder}/data"
-        self.erased = 0
 
     def load(self, what: str, n: int, line: Callable[[int], str], end_s: float) -> int:
         """Returns the number of lines loaded. No slice but the first begins after `end_s`."""
-        done, step = 0, max(1000, math.ceil(n / SLICES))
+        done, step = 0, min(SLICE_MAX, max(1000, math.ceil(n / SLICES)))
+        path = f"{self.system.folder}/input.jsonl"
         while done < n and (done == 0 or time.monotonic() < end_s):
             part = range(done, min(n, done + step))
-            run = self.system.take(self.system.write(map(line, part)), *IMPORT)
+            generate(path, line, part)
+            run = self.system.take(path, *IMPORT)
             done = part.stop
             self.ctx.rows.add(f"load up to {done:,} {what}", "a second", len(part) / run.wall_s)
             self.ctx.rows.add(f"load up to {done:,} {what}, CPU", "µs each", run.all_s * 1e6 / len(part))
@@ -42,38 +59,22 @@ class Capacity:
     def memory(self) -> int:
         return int(machine.anonymous_of(self.system.node_pids()))
 
-    def replicas(self) -> list[dict[str, int]]:
-        return [r for shard in self.cluster.json("status", check=False)["shards"] for r in shard["replicas"]]
-
-    def fold(self) -> None:
-        """An erase makes its shard fold. Otherwise a size would depend on the time since the last fold."""
-        before = self.replicas()
-        while any(r["erasures"] == old["erasures"] for r, old in zip(self.replicas(), before)):
-            self.erased += 1
-            self.cluster.events([{"ids": {"anon": f"x{self.erased}"}}])
-            self.cluster.ctl("erase", f"anon:x{self.erased}", "--yes", "--deadline", "300000")
-        end = time.monotonic() + PATIENCE_S
-        while any(r["scrubbed"] != r["erasures"] for r in self.replicas()):
-            if time.monotonic() > end:
-                raise TimeoutError("the folds do not end; is the disk full?")
-            time.sleep(1)
+    def sizes(self) -> dict[str, int]:
+        return {"disk at rest": self.system.state_bytes(), "memory at rest": self.memory(),
+                "segment index": self.system.stats()["index_bytes"]}
 
     def rest(self, title: str) -> dict[str, int]:
-        """Bytes, after a fold and a restart."""
-        unfolded, began = machine.disk_bytes(self.data), time.monotonic()
-        self.fold()
-        folding = time.monotonic() - began
+        """Bytes, after the shards have packed their rows and the node has restarted."""
+        self.ctx.rows.add(f"{title}, disk after the load, with the log", "MB", machine.disk_bytes(self.data) / 1e6)
+        come_to_rest(self.ctx, [self.system])
+        self.ctx.rows.add(f"{title}, CPU from a restart until rest", "s", machine.cpu_of(self.system.node_pids()))
         self.system.stop_nodes(cleanly=True)
-        starting = self.system.start_nodes()
+        self.ctx.rows.add(f"{title}, serves after a clean stop", "s", self.system.start_nodes())
         self.cluster.count("true")
         self.system.settle(PATIENCE_S)
-        log = sum(machine.disk_bytes(p) for p in Path(self.data).glob("*/log"))
-        sizes = {"disk at rest": machine.disk_bytes(self.data) - log, "memory at rest": self.memory(),
-                 "segment index": self.system.stats()["index_bytes"]}
-        for name, size in {"disk before the fold, with the log": unfolded, **sizes}.items():
+        sizes = self.sizes()
+        for name, size in sizes.items():
             self.ctx.rows.add(f"{title}, {name}", "MB", size / 1e6)
-        self.ctx.rows.add(f"{title}, a fold of all shards", "s", folding)
-        self.ctx.rows.add(f"{title}, serves after a clean stop", "s", starting)
         return sizes
 
     def report_each(self, what: str, n: int, before: dict[str, int], after: dict[str, int]) -> None:
@@ -104,15 +105,16 @@ class Capacity:
         brand.expect("visitors after the kill", self.cluster.count("count(view, 7d) = 1"), n)
 
     def run(self, members: int, orders_a_member: float, seconds: float) -> None:
-        today, empty, began = self.ctx.today, self.rest("no members"), time.monotonic()
-        members = self.load("members", members, lambda n: brand.member(n, today), began + seconds * MEMBERS_SHARE)
+        today, empty, began = self.ctx.today, self.sizes(), time.monotonic()
+        share = 1 / (1 + orders_a_member)
+        members = self.load("members", members, partial(brand.member, today=today), began + seconds * share)
         seconds -= time.monotonic() - began
         brand.expect("members", self.cluster.count("true"), members)
         bare = self.rest(f"{members:,} members")
         self.report_each("a member", members, empty, bare)
 
         each = max(ORDERS_A_BUYER, math.ceil(orders_a_member))
-        orders = self.load("orders", math.ceil(members * orders_a_member), lambda n: brand.order(n, n // each, today),
+        orders = self.load("orders", math.ceil(members * orders_a_member), partial(order_of, each, today),
                            time.monotonic() + seconds)
         title = f"{members:,} members and {orders:,} orders"
         self.report_each("an order", orders, bare, self.rest(title))
@@ -131,5 +133,5 @@ class Capacity:
 def capacity(ctx: Context, args: argparse.Namespace) -> None:
     members = args.members or (1000 if ctx.size.is_trial else 10000000 if ctx.size.full else 200000)
     ctx.rows.draft = args.json
-    with brand.serving(ctx.programs, ctx.scratch("oneid"), Layout(1, ctx.layout.shards, limits=LIMITS)) as system:
+    with brand.serving(ctx.programs, ctx.scratch("oneid"), Layout(1, ctx.layout.shards)) as system:
         Capacity(ctx, system).run(members, args.orders, args.seconds or math.inf)

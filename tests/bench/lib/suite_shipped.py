@@ -21,7 +21,8 @@ from .system import Ingest
 from .truth import compare_profiles
 
 RATE_TO_POSTGRESQL, INGEST_CPU, DISK, COUNT_CPU, GATEWAY_CPU = 3, 0.7, 0.6, 0.6, 0.8  # the targets
-READERS = 64
+READERS, SMALL_HEAD_KB = 64, 4
+MEMORY_MB, FILLING_PERSONS = 1024, 50000  # as PostgreSQL's shared_buffers; their events fill its memtables twice
 Writes = dict[str, list[float]]  # checkpoints and folds, of each node
 
 
@@ -38,19 +39,20 @@ def writes_between(before: Writes, after: Writes, are_required: bool) -> dict[st
 class Contender:
     system: OneidCopies | PostgreSQLCopies | ValkeyCopies
     rounds: list[Ingest] = field(default_factory=list)
-    writes: dict[str, int] = field(default_factory=dict)
+    writes: list[tuple[Writes, Writes]] = field(default_factory=list)  # before and after each round
 
     def load(self, ctx: Context, data: ShippedData) -> None:
         s = self.system
         s.start()
+        os.sync()
+        ctx.quiet()  # not between the two loads, where a long pause would let shards pack their rows
         first = s.ingest(data.first)
         s.catch_up()
         os.sync()
-        ctx.quiet()
         before, cpu = s.writes() if isinstance(s, OneidCopies) else {}, machine.cpu_of(s.pids())
         rest = s.ingest(data.rest)
         if isinstance(s, OneidCopies):
-            self.writes = writes_between(before, s.writes(), are_required=not ctx.size.is_trial)
+            self.writes.append((before, s.writes()))
         s.catch_up()
         rest.run.server_s = machine.cpu_of(s.pids()) - cpu
         compare(s.name, {"lines": first.lines + rest.lines, "events": first.applied + rest.applied},
@@ -91,8 +93,12 @@ def report_ingest(ctx: Context, builds: list[Contender], peers: list[Contender])
                      at_least=RATE_TO_POSTGRESQL if isinstance(c.system, PostgreSQLCopies) else None)
     add_cost(ctx, "shipped, CPU of steady ingest", "µs an event", [c.sample("all_us") for c in builds], INGEST_CPU,
              {c.system.name: c.sample("all_us") for c in peers})
-    for kind, n in ours.writes.items():
-        ctx.rows.add(f"shipped, {kind} during the import", kind, n, {c.system.name: c.writes[kind] for c in old})
+
+
+def report_writes(ctx: Context, builds: list[Contender]) -> None:
+    ours, *old = ([writes_between(*w, are_required=not ctx.size.is_trial) for w in c.writes][-1] for c in builds)
+    for kind, n in ours.items():
+        ctx.rows.add(f"shipped, {kind} during the import", kind, n, {BASELINE: made[kind] for made in old})
 
 
 def read_us(system: OneidCopies, ids: str, seconds: int) -> float:
@@ -106,9 +112,9 @@ def read_us(system: OneidCopies, ids: str, seconds: int) -> float:
 
 def report_loaded(ctx: Context, data: ShippedData, systems: list[OneidCopies]) -> None:
     question, seconds = BY_NAME["three_tags"], ctx.size.get_seconds
-    for s in systems:
-        s.start_nodes()
     come_to_rest(ctx, systems)
+    add_cost(ctx, "shipped, CPU from a restart until rest", "µs an event",
+             [Sample([machine.cpu_of(s.node_pids()) * 1e6 / data.truth.messages]) for s in systems], None)
     add_cost(ctx, "shipped, disk at rest", "B an event and replica",
              [Sample([s.state_bytes() / data.truth.messages / s.layout.replicas]) for s in systems], DISK)
     for s in systems:
@@ -120,10 +126,14 @@ def report_loaded(ctx: Context, data: ShippedData, systems: list[OneidCopies]) -
              in_turns(ctx, systems, lambda s: s.count_us(question.expr, seconds)), COUNT_CPU)
     add_cost(ctx, "shipped, CPU of the gateway for a read", "µs",
              in_turns(ctx, systems, lambda s: read_us(s, data.ids, seconds)), GATEWAY_CPU)
+    systems[0].limit_heads(SMALL_HEAD_KB)
+    add_cost(ctx, f"shipped, CPU of the gateway for a read with head_kb {SMALL_HEAD_KB}", "µs",
+             in_turns(ctx, systems, lambda s: read_us(s, data.ids, seconds)), None)
 
 
 def shipped(ctx: Context, args: argparse.Namespace) -> None:
-    persons, memory_mb = (300, 256) if ctx.size.is_trial else (200000, 1024) if ctx.size.full else (50000, 256)
+    persons = args.members or (300 if ctx.size.is_trial else 200000 if ctx.size.full else FILLING_PERSONS)
+    memory_mb = MEMORY_MB if persons >= FILLING_PERSONS else MEMORY_MB // 4
     systems = [OneidCopies(ctx.programs, ctx.scratch("oneid"), memory_mb)]
     if args.baseline:
         systems.append(OneidCopies(args.baseline, ctx.scratch("baseline"), memory_mb))
@@ -137,4 +147,5 @@ def shipped(ctx: Context, args: argparse.Namespace) -> None:
         load_all(ctx, data, peers + builds)
         report_ingest(ctx, builds, peers)
         report_loaded(ctx, data, systems)
+        report_writes(ctx, builds)
     shutil.rmtree(data.folder)
