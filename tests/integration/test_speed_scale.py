@@ -1,12 +1,15 @@
-"""A first import with one replica, by the manual and by the quickstart; gateways that share a port."""
+"""A first import with one replica, by the manual and by the quickstart; gateways' shared ports and small heads."""
+import http.client
 import json
 import os
 import shutil
+import ssl
 import subprocess
+import tempfile
 import unittest
 from pathlib import Path
 
-from harness import BIN, WAIT_S, Cluster
+from harness import ALL_RIGHTS, BIN, KEY, WAIT_S, Cluster
 from marks import optimised
 from pages import ROOT, STEP, PageTest, read, with_free_ports
 
@@ -85,6 +88,59 @@ class JoinTest(unittest.TestCase):
             self.assertRegex(page, r"(?m)^oneid_node_fetched_bytes_total\S* [1-9]")
         c.kill("node-1")
         self.assertEqual(c.stats()["events"], 6000)
+
+
+class SmallHeadTest(unittest.TestCase):
+    """With head_kb 4, a connection has less memory than a record of TLS or a block of a stream."""
+
+    @classmethod
+    def setUpClass(cls):
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        subprocess.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=x -keyout k "
+                       "-out c -addext subjectAltName=IP:127.0.0.1".split(), cwd=folder, check=True,
+                       capture_output=True)
+        cls.tls = ssl.create_default_context(cafile=f"{folder}/c")
+        options = f"tls: {{certificate: {folder}/c, key: {folder}/k}}, limits: {{head_kb: 4}}"
+        cls.c = Cluster(nodes=1, shards=1, gateways=1, gateway_options=options, sources={"test": (KEY, ALL_RIGHTS)},
+                        schema="identities: [{name: member, limit: 1}]\ntraits: [{name: note, type: string}]\n").start()
+        cls.addClassCleanup(cls.c.stop)
+
+    def setUp(self):
+        self.link = http.client.HTTPSConnection("127.0.0.1", self.c.gateway_ports[0], timeout=WAIT_S, context=self.tls)
+        self.addCleanup(self.link.close)
+
+    def ask(self, method, path, body=None, headers=None, status=200):
+        """The head is nearly full of a cookie, which libmicrohttpd keeps twice."""
+        headers = {"Authorization": f"Bearer {KEY}", **(headers or {})}
+        cookie = "c=" + "a" * (3850 - len(path) - len(str(headers)))
+        self.link.request(method, path, body, {"Cookie": cookie, **headers})
+        answer = self.link.getresponse()
+        text = answer.read().decode()
+        self.assertEqual(answer.status, status, text)
+        return answer.headers, text
+
+    def test_a_larger_head_is_refused(self):
+        self.ask("GET", "/healthz")
+        self.assertIn("head_kb", self.ask("GET", "/healthz", headers={"X": "a" * 4096}, status=431)[1])
+
+    def test_bodies_uploads_and_streams_may_be_larger(self):
+        events = [{"message_id": f"m{i}", "ids": {"member": f"m{i}"}, "traits": {"note": f"{i:0200}"}}
+                  for i in range(900)]
+        self.ask("POST", "/v1/events", "\n".join(map(json.dumps, events[:300])))
+        self.ask("POST", "/v1/events", (f"{json.dumps(e)}\n".encode() for e in events[300:600]))
+        parts = {"mapping": "columns: {member: id member, note: trait note}\n",
+                 "file": "member,note\n" + "".join(f"m{i},{i:0200}\n" for i in range(600, 900))}
+        form = "".join(f'--b\r\nContent-Disposition: form-data; name="{name}"; filename="a.csv"\r\n\r\n{text}\r\n'
+                       for name, text in parts.items())
+        self.ask("POST", "/v1/imports", form + "--b--\r\n", {"Content-Type": "multipart/form-data; boundary=b"})
+        text = self.ask("POST", "/v1/export", json.dumps({"expr": "true", "fields": ["note"]}))[1]
+        self.assertEqual([e for e in events if e["traits"]["note"] not in text], [])
+
+    def test_an_answer_has_room_for_its_headers(self):
+        origin, asked = "https://" + "a" * 500, ",".join(f"x-{i}" for i in range(90))
+        headers = self.ask("OPTIONS", "/v1/batch", status=204, headers={
+            "Origin": origin, "Access-Control-Request-Method": "POST", "Access-Control-Request-Headers": asked})[0]
+        self.assertEqual([headers[f"Access-Control-Allow-{name}"] for name in ("Origin", "Headers")], [origin, asked])
 
 
 class SharedPortTest(unittest.TestCase):

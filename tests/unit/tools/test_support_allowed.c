@@ -249,7 +249,7 @@ static void test_each_key_of_the_cluster_file_is_shown_or_withheld(void **state)
         "new_secret origin restart version "
         /* in a mapping that is shown whole */
         "anonymous_body_kb at body_kb buffer_mb connections connections_per_address idle_seconds "
-        "months request_seconds ";
+        "head_kb months request_seconds ";
     glob_t sources;
     size_t n = 0;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): one thread */

@@ -95,6 +95,7 @@ export const REQUESTS = {
     '设有每日查看人数额度的账号，不能导出、订阅或查看被拒绝的关联',
   'this change needs the password again: send…': '此操作需要再次输入密码',
   "the body is over the gateway's body_kb; send smaller batches": '内容超过网关的 body_kb 限制，请分批发送',
+  'the URL and headers exceed head_kb…; use…': '网址和请求头超过网关的 head_kb 限制',
   'the source is over its rate': '请求速率超出限制',
   'the source has too many requests or bytes in progress': '进行中的请求过多',
   "the gateway's buffers are full": '网关的缓冲区已满',
