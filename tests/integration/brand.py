@@ -34,6 +34,7 @@ events:
     keep_days: 1100
     earn: [{counter: points, of: amount, rate: 1, from: 2020-01-01}]
   message: {passive: true, fields: {template: enum}, metrics: [count], keep_days: 400}
+  survey: {passive: true, key: sheet, fields: {sheet: text}, lines: {answer: text}, metrics: [count], keep_days: 400}
 """
 PENDING_DAYS, UNDO_DAYS = 7, 30
 SETTINGS = f"limits: {{import_undo_days: {UNDO_DAYS}, scrub_seconds: 4}}\naccounts: ./accounts.yml\n"

@@ -10,9 +10,10 @@ import re
 import unittest
 from datetime import date, datetime, time, timedelta
 
+from bases import PACKED_STAMP
 from brand import PENDING_DAYS, BrandCluster, vips
 from brand_stories import Stories
-from harness import PATIENT, faketime_library
+from harness import PATIENT, faketime_library, read_files
 from marks import long_form, unsanitized
 from model_brand import AUTOMATIONS, Brand, Message
 
@@ -66,6 +67,8 @@ class Year:
         self.end_round("the first members")
         next(s.shopping())
         self.end_round("the first orders")
+        self.survey()
+        self.end_round("a survey")
 
     def may_pass(self, days):
         return all(self.model.today + timedelta(days) <= last for last in self.stories.open_imports.values())
@@ -80,6 +83,15 @@ class Year:
     def split(self):
         self.cluster.ctl("shard", "split", str(self.rng.randrange(2)), "--yes", "--wait", *PATIENT)
         yield
+
+    def survey(self):
+        """Its long answers make a shard pack its rows, so that the later stories meet packed ones."""
+        c, people = self.cluster, self.model.people()
+        c.stream([{"ids": dict([person.who.split(":")]), "source": "app", "message_id": f"survey-{i}",
+                   "event": {"name": "survey", "sheet": f"S{i}", "lines": [{"answer": (person.who * 30)[:250]}] * 100}}
+                  for i, person in enumerate(people * 7)], "--no-undo")
+        c.wait(lambda: any(PACKED_STAMP in data for _, data in read_files(c.folder, "data/*/*/data.mdb")),
+               "a base is packed")
 
     def restore(self):
         """The cluster is down until the next month's letter is due, and comes back without its last changes."""
