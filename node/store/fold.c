@@ -179,7 +179,7 @@ static enum error_code step_to_base(struct fold *k, uint64_t bytes, bool *is_who
 {
     enum error_code rc = check_space(k, err);
     if (rc == ERR_OK && !k->to.env && packs(k)) {
-        int read = training_step(&k->training, &k->from, bytes);
+        int read = training_step(&k->training, &k->from, bytes, k->allows_stale);
         if (read != 0)
             return reading_error(&k->from, read, err);
         if (!k->training.is_done)

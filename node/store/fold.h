@@ -15,6 +15,7 @@ struct fold {
     struct merge rows;
     struct disk to;
     enum store_packing packing; /* the caller sets it; it counts until `to` is made */
+    bool allows_stale;          /* the same; see training_step */
     struct training training;
     struct pack pack;
     struct path path;

@@ -1,5 +1,6 @@
 #include "pack.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 
 enum { DB_DICTIONARY = 1, MAGIC_BYTES = 4, HEADER_MAX_BYTES = 14, SLACK_SHARE = 4 };
@@ -20,7 +21,7 @@ static size_t checked(size_t result)
     return result;
 }
 
-int dictionary_load(struct dictionary *d, const struct disk *base, MDB_txn *txn)
+int dictionary_read(struct dictionary *d, const struct disk *base, MDB_txn *txn)
 {
     MDB_val k = disk_val(bytes_of_str(KEY)), v;
     struct bytes record;
@@ -35,7 +36,15 @@ int dictionary_load(struct dictionary *d, const struct disk *base, MDB_txn *txn)
         return MDB_CORRUPTED;
     buf_put(&d->content, content.data, content.len);
     buf_put(&d->pieces, pieces.data, pieces.len);
-    d->loaded = ZSTD_createDDict(content.data, content.len);
+    return 0;
+}
+
+int dictionary_load(struct dictionary *d, const struct disk *base, MDB_txn *txn)
+{
+    if (dictionary_read(d, base, txn) == 0)
+        d->loaded = ZSTD_createDDict(d->content.data, d->content.len);
+    buf_free(&d->content);
+    buf_free(&d->pieces);
     return d->loaded ? 0 : MDB_CORRUPTED;
 }
 
@@ -71,7 +80,6 @@ uint64_t dictionary_plain_bytes(const struct dictionary *d, uint64_t bytes)
 void pack_close(struct pack *p)
 {
     (void)ZSTD_freeCCtx(p->packer);
-    (void)ZSTD_freeDCtx(p->unpacker);
     buf_free(&p->frame);
     *p = (struct pack){0};
 }
@@ -120,14 +128,39 @@ uint64_t pack_length(struct bytes stored)
     return ZSTD_getFrameContentSize(header, MAGIC_BYTES + len);
 }
 
+static pthread_key_t unpacker_key;
+
+static void free_unpacker(void *unpacker)
+{
+    (void)ZSTD_freeDCtx(unpacker);
+}
+
+static void make_unpacker_key(void)
+{
+    if (pthread_key_create(&unpacker_key, free_unpacker) != 0)
+        abort();
+}
+
+/* One takes 94 KiB, and a node may have far more shards than threads. */
+static ZSTD_DCtx *unpacker_of_thread(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, make_unpacker_key);
+    ZSTD_DCtx *unpacker = pthread_getspecific(unpacker_key);
+    if (unpacker)
+        return unpacker;
+    unpacker = or_abort(ZSTD_createDCtx());
+    if (pthread_setspecific(unpacker_key, unpacker) != 0)
+        abort();
+    return unpacker;
+}
+
 bool pack_expand(struct pack *p, const struct dictionary *d, struct bytes stored, uint8_t *out,
                  size_t len)
 {
-    if (!p->unpacker)
-        p->unpacker = or_abort(ZSTD_createDCtx());
     buf_reset(&p->frame);
     buf_put_u32(&p->frame, ZSTD_MAGICNUMBER);
     buf_put(&p->frame, stored.data, stored.len);
-    return ZSTD_decompress_usingDDict(p->unpacker, out, len, p->frame.data, p->frame.len,
+    return ZSTD_decompress_usingDDict(unpacker_of_thread(), out, len, p->frame.data, p->frame.len,
                                       d->loaded) == len;
 }

@@ -18,7 +18,8 @@ struct dictionary {
     ZSTD_DDict *loaded;
 };
 
-/* Both return LMDB's codes. */
+/* These return LMDB's codes. dictionary_load keeps `loaded` in place of content and pieces. */
+int dictionary_read(struct dictionary *d, const struct disk *base, MDB_txn *txn);
 int dictionary_load(struct dictionary *d, const struct disk *base, MDB_txn *txn);
 int dictionary_save(const struct dictionary *d, const struct disk *base, MDB_txn *txn);
 /* Leaves it zeroed. */
@@ -29,7 +30,6 @@ uint64_t dictionary_plain_bytes(const struct dictionary *d, uint64_t bytes);
 /* Working memory, for one dictionary and one thread at a time. Zero it first. */
 struct pack {
     ZSTD_CCtx *packer;
-    ZSTD_DCtx *unpacker;
     struct buf frame;
 };
 

@@ -591,6 +591,11 @@ void store_set_packing(struct store *s, enum store_packing packing)
     s->fold.packing = packing;
 }
 
+void store_allow_stale_pieces(struct store *s, bool is_allowed)
+{
+    s->fold.allows_stale = is_allowed;
+}
+
 bool store_wants_packing(const struct store *s)
 {
     const struct level *level = s->reading.stack.level;

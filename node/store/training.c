@@ -9,6 +9,7 @@
 
 enum { SAMPLES = 1024, SAMPLE_BYTES = 1024, PIECE_EVERY = 8, PIECE_BYTES = 384 };
 enum { TABLES_BYTES = 1024, WINDOW_BYTES = 1 << 20, OUTGROWN = 4 };
+enum { CLEAN_EVERY = 8 }; /* folds: so expired values leave a shard that never scrubs */
 
 static uint64_t plain_bytes(const struct reading *r)
 {
@@ -22,10 +23,12 @@ static bool get(struct reading *r, struct bytes key, struct bytes *row)
     return key.len <= STORE_KEY_MAX && reading_get(r, hash64(key), key, row) == 0;
 }
 
-static bool may_keep(const struct dictionary *d, struct reading *r)
+static bool may_keep(const struct dictionary *d, struct reading *r, bool allows_stale)
 {
     if (d->content.len == 0 || plain_bytes(r) / OUTGROWN > d->made_at)
         return false;
+    if (allows_stale && r->stack.level[BASE].file->disk.generation % CLEAN_EVERY != 0)
+        return true;
     for (struct reader in = reader_of(buf_bytes(&d->pieces)); reader_left(&in) > 0;) {
         struct bytes key = reader_bytes(&in), piece = reader_bytes(&in), row;
         if (!in.ok || !get(r, key, &row) || !memmem(row.data, row.len, piece.data, piece.len))
@@ -34,12 +37,15 @@ static bool may_keep(const struct dictionary *d, struct reading *r)
     return true;
 }
 
-static void keep(struct training *t, const struct dictionary *old)
+static void try_to_keep(struct training *t, struct reading *r, bool allows_stale)
 {
-    buf_put(&t->dictionary.content, old->content.data, old->content.len);
-    buf_put(&t->dictionary.pieces, old->pieces.data, old->pieces.len);
-    t->dictionary.made_at = old->made_at;
-    t->is_kept = t->is_done = true;
+    const struct disk *base = &r->stack.level[BASE].file->disk;
+    t->is_kept = t->is_done = base->options.is_packed &&
+                              dictionary_read(&t->dictionary, base, r->txn[BASE]) == 0 &&
+                              may_keep(&t->dictionary, r, allows_stale);
+    t->dictionary.saved_bytes = 0;
+    if (!t->is_kept)
+        dictionary_close(&t->dictionary);
 }
 
 /* Takes the row as the new base will have it, not as it was passed. */
@@ -95,11 +101,10 @@ static int pass_row(struct training *t, struct reading *r)
     return 0;
 }
 
-int training_step(struct training *t, struct reading *r, uint64_t bytes)
+int training_step(struct training *t, struct reading *r, uint64_t bytes, bool allows_stale)
 {
-    const struct dictionary *old = &r->stack.level[BASE].file->dictionary;
-    if (t->passed_bytes == 0 && may_keep(old, r))
-        keep(t, old);
+    if (t->passed_bytes == 0)
+        try_to_keep(t, r, allows_stale);
     for (uint64_t from = t->passed_bytes; !t->is_done && t->passed_bytes - from < bytes;) {
         int rc = t->cursor ? pass_row(t, r)
                            : mdb_cursor_open(r->txn[t->level], mdb_cursor_dbi(r->cursor[t->level]),

@@ -1,6 +1,4 @@
-/* Chooses the dictionary of a fold. Invariant: each piece of a base's dictionary is part of a row
- * of that base. So no dictionary keeps bytes that were erased, overwritten or moved to another
- * shard. Codes and guard as in reading.h. */
+/* Chooses the dictionary of a fold. Codes and guard as in reading.h. */
 #ifndef STORE_TRAINING_H
 #define STORE_TRAINING_H
 
@@ -21,8 +19,9 @@ struct training {
     struct buf samples, sizes; /* rows that give only statistics; size_t for each */
 };
 
-/* Passes about `bytes` more of the base and the old runs. */
-int training_step(struct training *t, struct reading *r, uint64_t bytes);
+/* Passes about `bytes` more of the base and the old runs. Unless `allows_stale`, each piece of the
+ * dictionary will be part of a row of the new base. */
+int training_step(struct training *t, struct reading *r, uint64_t bytes, bool allows_stale);
 /* Call it before the reading is closed. Leaves it zeroed. */
 void training_close(struct training *t);
 

@@ -15,6 +15,8 @@ static struct turn *turn_of(const struct fold *f)
 
 void fold_ask(struct fold *f)
 {
+    /* So the fold that fulfils the wish has yet to choose its dictionary. */
+    assert(f->covers < f->checkpoint->done);
     f->wanted = f->checkpoint->done;
     f->again_ms = 0;
 }
@@ -119,6 +121,7 @@ static void begin_if_due(struct fold *f, struct store *store)
     if (!board_begin_fold(t->board, f->need))
         return;
     store_set_packing(store, packing);
+    store_allow_stale_pieces(store, f->wanted <= f->folded);
     if (store_fold_begin(store))
         f->covers = f->checkpoint->done;
     f->phase = FOLD_WRITING;

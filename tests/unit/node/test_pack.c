@@ -218,6 +218,31 @@ static void test_deleted_and_overwritten_bytes_leave_the_dictionary(void **state
     }
 }
 
+static void test_stale_piece_stays_until_a_scrub_or_the_eighth_fold(void **state)
+{
+    (void)state;
+    fold(STORE_PACK_ANY);
+    for (int scrubs = 1; scrubs >= 0; scrubs--) {
+        uint8_t room[ROW_MAX];
+        unsigned i = row_in_dictionary();
+        struct bytes mark = bytes_of(row_of(i, room).data, MARK_BYTES);
+        set(i, 2);
+        store_allow_stale_pieces(store, true);
+        fold(STORE_PACK_ANY);
+        assert_int_equal(n_packed, 1);
+        assert_true(file_has(tempdir_path(dir, "data.mdb"), mark));
+        reopen();
+        assert_non_null(compare(store));
+        store_allow_stale_pieces(store, !scrubs);
+        for (int left = scrubs ? 1 : 7; left > 0; left--)
+            fold(STORE_PACK_ANY);
+        assert_false(file_has(tempdir_path(dir, "data.mdb"), mark));
+        set(i, 0);
+        store_allow_stale_pieces(store, false);
+        fold(STORE_PACK_ANY);
+    }
+}
+
 static void test_base_with_too_few_rows_for_a_dictionary(void **state)
 {
     (void)state;
@@ -303,6 +328,8 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(test_base_with_too_few_rows_for_a_dictionary, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(test_stale_piece_stays_until_a_scrub_or_the_eighth_fold,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(test_copy_is_plain, setup, teardown),
         cmocka_unit_test_setup_teardown(test_views_read_on_several_threads_during_a_fold, setup,
                                         teardown),

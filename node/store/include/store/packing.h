@@ -13,6 +13,9 @@ enum store_packing { STORE_PACK_NONE, STORE_PACK_LARGE, STORE_PACK_ANY };
 /* Which plain bases the next folds pack; at first none. A packed base stays packed. No step of a
  * fold may be running. */
 void store_set_packing(struct store *s, enum store_packing packing);
+/* Whether the next folds may keep a dictionary that has bytes of former rows; at first not. It
+ * counts from a fold's first step. No step may be running. */
+void store_allow_stale_pieces(struct store *s, bool is_allowed);
 /* True: enough of the files is plain to pay for a fold at a quiet time. */
 bool store_wants_packing(const struct store *s);
 /* store_disk_bytes if no row were packed, estimated. Any thread. */
