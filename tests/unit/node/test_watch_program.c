@@ -15,6 +15,9 @@ static const char *const TEXTS[] = {
     "count(order where category != v2, 2d) * 4 > points",
     "top(order.category by amount, 5d) = v1",
     "last(order where category = v2) > 2d ago",
+    "last(view) >= 3h ago",
+    "(case tag(v1): v2, points > 6: v1, else v0) = (city)",
+    "distinct(order.category, 4d) >= 2",
 };
 enum { N_TEXTS = sizeof TEXTS / sizeof *TEXTS };
 
@@ -22,6 +25,8 @@ struct twin {
     struct rig *rig;
     struct rng rng;
     int32_t today;
+    int64_t now;
+    char *dir;
 };
 
 static void set_watches(struct rig *r, size_t shift)
@@ -39,6 +44,16 @@ static void set_watches(struct rig *r, size_t shift)
     buf_free(&fields);
 }
 
+static void view_now(const struct twin *t, one_id m)
+{
+    index_apply(t->rig->ix, &(struct index_op){.kind = INDEX_LAST,
+                                               .member = m,
+                                               .name = name_id_of(NAME_EVENT, bytes_of_str("view")),
+                                               .number = t->today,
+                                               .second = t->now,
+                                               .on = true});
+}
+
 /* Members and values are few, so values leave their dictionaries and come back with other numbers.
  */
 static void change_member(struct twin *t, one_id m)
@@ -49,8 +64,10 @@ static void change_member(struct twin *t, one_id m)
     (void)snprintf(text, sizeof text, "v%u", (uint8_t)rng_below(&t->rng, values));
     (void)snprintf(other, sizeof other, "v%u", (uint8_t)rng_below(&t->rng, 30));
     const int64_t number = (int64_t)rng_below(&t->rng, 10);
-    const uint64_t kind = rng_below(&t->rng, 8);
-    rig_add(r, m);
+    const uint64_t kind = rng_below(&t->rng, 9);
+    uint32_t ordinal;
+    if (!ids_find(&r->ix->core.ids, m, &ordinal)) /* a step's last value is kept by ordinal */
+        rig_add(r, m);
     if (kind == 0)
         rig_tag(r, m, text, number < 4);
     else if (kind == 1)
@@ -61,8 +78,36 @@ static void change_member(struct twin *t, one_id m)
         rig_number(r, m, "points", number, true);
     else if (kind == 4)
         rig_remove(r, m);
+    else if (kind == 5)
+        view_now(t, m);
     else
         rig_order(r, m, t->today, 1, number * DECIMAL_ONE, text, other);
+}
+
+/* Drops the values that no event uses, and renumbers their combinations. */
+static void scrub(struct rig *r)
+{
+    for (uint32_t cursor = 0; index_scrub(r->ix, &cursor, true) != INDEX_SCRUB_DONE;)
+        continue;
+    rig_publish(r);
+}
+
+/* The first of a pair saves the whole index, and the second its changes. */
+static bool is_restart(uint64_t entry)
+{
+    return entry % 400 == 200 || entry % 400 == 203;
+}
+
+/* The replay of the file of changes compiles programs, before the core moves. */
+static void restart(const struct twin *t)
+{
+    const atomic_bool is_urgent = true;
+    const char *path = tempdir_path(t->dir, "index");
+    struct rig *r = t->rig;
+    index_freeze(r->ix, false);
+    assert_int_equal(index_save_frozen(r->ix, path, 1, 0, &is_urgent, &r->err), ERR_OK);
+    rig_renew(r);
+    assert_int_equal(index_load(r->ix, path, 1, 0, 0, &r->err), ERR_OK);
 }
 
 static void take_entry(struct twin *t, uint64_t entry)
@@ -72,8 +117,10 @@ static void take_entry(struct twin *t, uint64_t entry)
     for (one_id m = 1; kind >= 140 && m <= MEMBERS; m++)
         change_member(t, m);
     change_member(t, 1 + rng_below(&t->rng, 2));
+    t->now += entry % 16 == 0 ? 3600 : 0;
     if (kind < 3) {
         t->today += kind == 0 ? 401 : 1;
+        t->now = (int64_t)t->today * 86400;
         index_expire(r->ix, t->today);
         index_set_today(r->ix, t->today);
     } else if (kind < 6) {
@@ -83,9 +130,14 @@ static void take_entry(struct twin *t, uint64_t entry)
     } else if (kind == 7) {
         assert_true(index_switch_schema(r->ix, r->schema));
     }
+    index_set_now(r->ix, t->now);
     end(r, entry);
     if (kind >= 8 && kind < 14)
         core_clean_chunk(&r->ix->core, 0);
+    else if (kind >= 14 && kind < 18)
+        scrub(r);
+    if (is_restart(entry))
+        restart(t);
 }
 
 static void expect_same(const struct watch *a, const struct watch *b)
@@ -97,6 +149,21 @@ static void expect_same(const struct watch *a, const struct watch *b)
                             sizeof(struct journal_transition));
 }
 
+static void compare_twins(struct twin *twins)
+{
+    for (uint64_t entry = 1; entry <= ENTRIES; entry++) {
+        take_entry(&twins[0], entry);
+        take_entry(&twins[1], entry);
+        for (size_t i = 0; i <= N_TEXTS; i++) {
+            const struct watch *kept = twins[0].rig->ix->core.watches.slots[i];
+            struct watch *fresh = twins[1].rig->ix->core.watches.slots[i];
+            expect_same(kept, fresh);
+            assert_true(entry < ENTRIES || (kept->program && kept->journal.n > 20));
+            watch_program_forget(fresh);
+        }
+    }
+}
+
 static void test_kept_programs_give_the_transitions_of_new_ones(void **state)
 {
     void *other = NULL;
@@ -104,24 +171,15 @@ static void test_kept_programs_give_the_transitions_of_new_ones(void **state)
     for (uint64_t seed = 1; seed <= 4; seed++) {
         struct twin twins[2];
         for (size_t i = 0; i < 2; i++) {
-            twins[i] = (struct twin){i ? other : *state, rng_of_seed(seed), RIG_TODAY};
+            twins[i] = (struct twin){i ? other : *state, rng_of_seed(seed), RIG_TODAY,
+                                     (int64_t)RIG_TODAY * 86400, tempdir_make()};
             rig_renew(twins[i].rig);
             index_set_today(twins[i].rig->ix, RIG_TODAY);
             set_watches(twins[i].rig, 0);
         }
-        struct watch **kept = twins[0].rig->ix->core.watches.slots;
-        struct watch **fresh = twins[1].rig->ix->core.watches.slots;
-        for (uint64_t entry = 1; entry <= ENTRIES; entry++) {
-            take_entry(&twins[0], entry);
-            take_entry(&twins[1], entry);
-            for (size_t i = 0; i <= N_TEXTS; i++) {
-                expect_same(kept[i], fresh[i]);
-                assert_non_null(kept[i]->program);
-                watch_program_forget(fresh[i]);
-            }
-        }
-        for (size_t i = 0; i <= N_TEXTS; i++)
-            assert_true(kept[i]->journal.n > 20);
+        compare_twins(twins);
+        tempdir_remove(twins[0].dir);
+        tempdir_remove(twins[1].dir);
     }
     assert_int_equal(rig_teardown(&other), 0);
 }
