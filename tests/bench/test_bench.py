@@ -312,7 +312,8 @@ class RunTest(unittest.TestCase):
         names = self.run_bench("--only", "aims", "--only", "shipped", "--baseline", os.environ["ONEID_BIN"])
         self.expect([n for n in names if not n.startswith(("PostgreSQL", "Valkey"))][:1], "shipped, import of")
         costs = ("CPU of steady ingest", "disk at rest", "CPU of a count of three tags", "CPU of the gateway for a read",
-                 "CPU of the gateway for a read with head_kb 4", "CPU from a restart until rest")
+                 "CPU of the gateway for a read with head_kb 4", "CPU from a restart until rest",
+                 "servers' CPU of steady ingest, both builds at once")
         self.expect(names, *(f"shipped, {cost}, to the baseline" for cost in costs), "disk of an order with lines",
                     "CPU of an ad hoc top over 9,000 lines, to the baseline", "rate with 20 idle automations, to none")
 

@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
 from . import machine
@@ -91,8 +92,21 @@ def report_ingest(ctx: Context, builds: list[Contender], peers: list[Contender])
     for c in peers:
         ctx.rows.add(f"shipped, rate to {c.system.name}", "times", ratio(rate, c.sample("per_second")),
                      at_least=RATE_TO_POSTGRESQL if isinstance(c.system, PostgreSQLCopies) else None)
-    add_cost(ctx, "shipped, CPU of steady ingest", "µs an event", [c.sample("all_us") for c in builds], INGEST_CPU,
+    add_cost(ctx, "shipped, CPU of steady ingest", "µs an event", [c.sample("all_us") for c in builds], None,
              {c.system.name: c.sample("all_us") for c in peers})
+
+
+def report_side_by_side(ctx: Context, data: ShippedData, systems: list[OneidCopies]) -> None:
+    """The machine's drift between two loads can exceed the builds' difference, so here they load at once."""
+    for s in systems:
+        s.start()
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda s: s.ingest(data.first), systems))
+        loads = list(pool.map(lambda s: s.ingest(data.rest), systems))
+    for s in systems:
+        s.stop()
+    add_cost(ctx, "shipped, servers' CPU of steady ingest, both builds at once", "µs an event",
+             [Sample([load.server_us]) for load in loads], INGEST_CPU)
 
 
 def report_writes(ctx: Context, builds: list[Contender]) -> None:
@@ -144,6 +158,8 @@ def shipped(ctx: Context, args: argparse.Namespace) -> None:
     with contextlib.ExitStack() as stack:
         for c in peers + builds:
             stack.callback(c.system.stop)
+        if args.baseline:
+            report_side_by_side(ctx, data, systems)
         load_all(ctx, data, peers + builds)
         report_ingest(ctx, builds, peers)
         report_loaded(ctx, data, systems)
