@@ -131,7 +131,7 @@ static int listen_shared(const struct gateway *g, struct ip_port at, int *claim_
 }
 
 /* Binds the first of the host's addresses that this machine has. */
-enum error_code listener_open(const struct gateway *g, int *fd, int *claim_fd, struct error *err)
+enum error_code listener_bind(const struct gateway *g, int *fd, int *claim_fd, struct error *err)
 {
     const char *url = address_of(g->self);
     bool is_shared = has_other(g, may_share);

@@ -7,6 +7,6 @@
 
 /* The caller takes both descriptors, and closes `claim_fd` no earlier than `fd`. `claim_fd` keeps a
  * second copy of this gateway off a shared port; otherwise it is -1. */
-enum error_code listener_open(const struct gateway *g, int *fd, int *claim_fd, struct error *err);
+enum error_code listener_bind(const struct gateway *g, int *fd, int *claim_fd, struct error *err);
 
 #endif

@@ -71,7 +71,7 @@ static enum error_code start_daemon(struct server *s, struct error *err)
     static char versions[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
     const struct cluster_gateway *g = s->limits;
     int fd = -1;
-    enum error_code rc = listener_open(s->gateway, &fd, &s->claim_fd, err);
+    enum error_code rc = listener_bind(s->gateway, &fd, &s->claim_fd, err);
     if (rc != ERR_OK)
         return rc;
     unsigned flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | (g->certificate ? MHD_USE_TLS : 0U);
