@@ -47,5 +47,10 @@ readyz: |
 {{- end }}
 
 {{- define "oneid.backupUrl" -}}
+{{- $url := .Values.backup.url | default "" | trimPrefix "file://" }}
+{{- $isOnClaim := and .Values.backup.claim (hasPrefix "/var/backups/oneid/" (print (clean $url) "/")) }}
+{{- if and $url (not (hasPrefix "s3://" $url)) (not $isOnClaim) }}
+  {{- fail "backup.url must be s3://BUCKET/PREFIX: a folder would end with its pod. For a volume, set only backup.claim" }}
+{{- end -}}
 {{ .Values.backup.url | default (.Values.backup.claim | empty | ternary "" "/var/backups/oneid/archive") }}
 {{- end }}

@@ -73,6 +73,7 @@ affinity:
 initContainers:
   - name: keys
     {{- include "oneid.containerBasics" $ | nindent 4 }}
+    workingDir: / # the image's own is closed to this user
     command: [sh, -c, {{ $.Files.Get "scripts/take-keys.sh" | quote }}, take-keys, {{ .component }}, $(ID)]
     resources: {{ toJson .values.resources }}
     env:

@@ -47,6 +47,7 @@ spec:
       containers:
         - name: prepare
           {{- include "oneid.containerBasics" . | nindent 10 }}
+          workingDir: / # the image's own is closed to this user
           command: [sh, -c, {{ .Files.Get "scripts/prepare.sh" | quote }}]
           resources: {{ toJson .Values.admin.resources }}
           env:
