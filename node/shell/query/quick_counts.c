@@ -35,6 +35,12 @@ static bool count(struct query_run *r, struct quick_budget *budget, struct reply
     return range_is_known(r->state, c);
 }
 
+/* Most terms that are no sets have one. Such a query would only be parsed twice. */
+static bool has_comparison(struct bytes text)
+{
+    return text.len > 0 && (memchr(text.data, '<', text.len) || memchr(text.data, '>', text.len));
+}
+
 /* NULL: a query thread must answer. */
 static struct mail *answer(struct process *p, const struct mail *m, struct arena *arena,
                            struct quick_budget *budget)
@@ -43,7 +49,7 @@ static struct mail *answer(struct process *p, const struct mail *m, struct arena
     struct command *c;
     size_t n;
     if (command_decode(m->envelope.body, 1, arena, &c, &n, &r.err) != ERR_OK || n != 1 ||
-        c->type != COMMAND_COUNT || c->explain || c->within.len > 0)
+        c->type != COMMAND_COUNT || c->explain || c->within.len > 0 || has_comparison(c->expr))
         return NULL;
     r.state = process_hold_state(p, m->envelope.shard, &r.err);
     if (!r.state)
