@@ -25,7 +25,7 @@ securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false,
 {{/* A pod's template. Takes a dict: root, component, values, command; for a Deployment also name, and perhaps id. */}}
 {{- define "oneid.pod" -}}
 {{- $ := .root }}
-{{- /* What the process reads only when it starts. More nodes or another schema restart no server. */}}
+{{- /* The settings that a process reads only when it starts. More nodes or another schema restart no server. */}}
 {{- $read := list (omit $.Values.config "feeds" "webhooks" "webhook_targets" "mapping") .values.config }}
 {{- if .name }}{{ $read = concat $read (list $.Values.config $.Values.files $.Values.routers.count) }}{{ end }}
 {{- if eq .component "router" }}{{ $read = append $read .values.byId }}{{ end }}
