@@ -1,5 +1,6 @@
 #include "pack.h"
 
+#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 
@@ -158,6 +159,7 @@ static ZSTD_DCtx *unpacker_of_thread(void)
 bool pack_expand(struct pack *p, const struct dictionary *d, struct bytes stored, uint8_t *out,
                  size_t len)
 {
+    assert(!pack_is_plain(stored));
     buf_reset(&p->frame);
     buf_put_u32(&p->frame, ZSTD_MAGICNUMBER);
     buf_put(&p->frame, stored.data, stored.len);

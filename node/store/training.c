@@ -4,6 +4,7 @@
 #include <base/duty.h>
 #include <base/hash.h>
 
+#include <assert.h>
 #include <string.h>
 #include <zdict.h>
 
@@ -72,6 +73,7 @@ static void finish(struct training *t, const struct reading *r)
 {
     struct buf *content = &t->dictionary.content;
     size_t room = t->text.len + TABLES_BYTES;
+    assert(!t->is_done && !t->cursor);
     t->is_done = true;
     t->dictionary.made_at = plain_bytes(r);
     if (t->taken < PIECE_EVERY)

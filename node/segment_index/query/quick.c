@@ -2,6 +2,8 @@
 
 #include "session.h"
 
+#include <assert.h>
+
 static bool spend(size_t *budget, size_t work)
 {
     if (work > *budget)
@@ -40,6 +42,7 @@ bool index_count_quickly(struct index *ix, const struct index_query *q, size_t *
     if (q->within || !has_only_sets(q, q->expr, budget) ||
         session_open(&s, ix, &at_once, &root, &err) != ERR_OK)
         return false;
+    assert(*budget < before); /* else the chunks would be free */
     s.run.deadline_mono_ms = q->deadline_mono_ms;
     *out = (struct index_count){.population = s.population, .applied = ix->core.applied};
     bool ok = spend(budget, (before - *budget) * ix->core.ids.n_chunks);

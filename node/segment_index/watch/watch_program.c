@@ -2,6 +2,7 @@
 
 #include "compile_internal.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 enum {
@@ -67,6 +68,7 @@ enum error_code watch_program_begin(struct comparison *k, struct error *err)
     if (code != ERR_OK)
         return code;
     struct watch_program *p = k->watch->program;
+    assert(p && p->uses < USES_MAX);
     p->uses++;
     if (p->steps)
         p->steps->use = p->uses;
