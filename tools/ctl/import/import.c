@@ -480,7 +480,7 @@ static void print_summary(const struct import *m, bool is_complete)
                  (double)m->busy_ms / 1000, feeder_rate(s, m->busy_ms));
     if (s->uncertain > 0)
         (void)printf("uncertain: %" PRIu64 " of the accepted may have counted before; their "
-                                           "answers got lost, and each counts once\n",
+                     "answers got lost, and each counts once\n",
                      s->uncertain);
     if (s->further_rows > 0)
         (void)printf("rows: %" PRIu64 "; the line above counts orders, not rows\n", s->rows);
