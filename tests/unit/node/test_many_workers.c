@@ -19,9 +19,11 @@ static struct process_rig rig = {.slots.n_shards = SHARDS};
 static struct state states[SHARDS];
 static struct workers workers;
 
+/* NOLINTBEGIN(clang-diagnostic-reserved-identifier): the linker chooses these names */
 bool __wrap_index_jobs_save(struct process *p, const struct mail *m);
 void __wrap_index_jobs_verify(struct process *p, shard_id shard, const struct state *s,
                               bool (*is_wanted)(void *ctx), void *ctx);
+/* NOLINTEND(clang-diagnostic-reserved-identifier) */
 
 bool __wrap_index_jobs_save(struct process *p, const struct mail *m)
 {
@@ -44,14 +46,14 @@ void __wrap_index_jobs_verify(struct process *p, shard_id shard, const struct st
 
 static void run_on_all_shards(enum mail_kind kind)
 {
-    for (shard_id i = 0; i < SHARDS; i++) {
+    for (shard_id i = 0; i < (shard_id)SHARDS; i++) {
         struct mail *m = mail_new(kind);
         m->shard = i;
         m->state = &states[i];
         workers_put(&workers, m);
         workers_hurry(&workers);
     }
-    for (shard_id i = 0; i < SHARDS; i++) {
+    for (shard_id i = 0; i < (shard_id)SHARDS; i++) {
         struct mail *m = process_rig_take(&rig);
         assert_int_equal(m->code, ERR_OK);
         mail_free(m);
@@ -97,14 +99,14 @@ static void test_four_shards_checkpoint_and_fold_at_once(void **state)
     rig.process.n_loops = 16;
     rig.process.table_room.most_bytes = 1 << 20;
     assert_int_equal(workers_open(&workers, &rig.process, NULL, NULL), ERR_OK);
-    for (shard_id i = 0; i < SHARDS; i++)
+    for (shard_id i = 0; i < (shard_id)SHARDS; i++)
         open_store(dir, i);
     for (unsigned round = 1; round <= ROUNDS; round++)
         run_round(round);
     workers_close(&workers);
     assert_int_equal(metric_read(&rig.process.metrics.folds), SHARDS * ROUNDS);
     assert_in_range(rig.board.folds.room.table_bytes, 1, (1 << 20) - 1);
-    for (shard_id i = 0; i < SHARDS; i++) {
+    for (shard_id i = 0; i < (shard_id)SHARDS; i++) {
         store_close(states[i].store);
         open_store(dir, i);
         for (unsigned row = 0; row < ROWS; row++) {
