@@ -252,11 +252,14 @@ static bool is_fit(const struct replica *r, uint64_t term, uint64_t index)
            (!w->loss.is_open && is_older_than(r, WITNESS_DOUBT_TIMEOUTS));
 }
 
+/* A pre-vote binds nobody, so a spent term does not forbid it. A refusal would stall a candidate
+ * that is one term behind: the engine never takes the term that its own pre-vote named. */
 bool witness_allows_vote(const struct replica *r, const struct raft_request_vote *v)
 {
     if (!r->witness.is_on)
         return true;
-    return v->term > r->witness.spent_term && is_fit(r, v->last_log_term, v->last_log_index);
+    return (v->pre_vote || v->term > r->witness.spent_term) &&
+           is_fit(r, v->last_log_term, v->last_log_index);
 }
 
 /* An unfit replica still becomes a candidate, because it must forget its leader. It never wins. */

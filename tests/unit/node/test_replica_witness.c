@@ -108,6 +108,24 @@ static void test_a_longer_log_counts_for_a_while(void **state)
     assert_true(grants(g, 2, 4));
 }
 
+static bool casts_vote(struct rig *g, uint64_t term)
+{
+    struct message m = rig_vote(term, 3, false);
+    rig_receive(g, 3, &m);
+    return g->replica->persisted_term == term && g->replica->persisted_vote == 3;
+}
+
+static void test_a_candidate_one_term_behind_gets_its_pre_vote(void **state)
+{
+    struct rig *g = *state;
+    open_asking(g);
+    testify(g, 2, 7, SAME);
+    testify(g, 3, 6, SAME);
+    rig_persist(g);
+    assert_false(grants(g, 6, 1));
+    assert_true(grants(g, 7, 1));
+}
+
 static void test_a_term_of_a_witness_is_spent(void **state)
 {
     struct rig *g = *state;
@@ -115,8 +133,9 @@ static void test_a_term_of_a_witness_is_spent(void **state)
     testify(g, 2, 7, SAME);
     testify(g, 3, 1, SAME);
     assert_int_equal(g->replica->persisted_term, 7);
-    assert_false(grants(g, 7, 1));
+    assert_false(casts_vote(g, 7));
     assert_true(grants(g, 8, 1));
+    assert_true(casts_vote(g, 8));
 }
 
 static void test_a_proven_loss_waits_for_the_missing_voter(void **state)
@@ -275,6 +294,7 @@ int main(void)
         TEST(test_a_start_waits_for_all_voters),
         TEST(test_a_start_gives_up_on_a_dead_voter),
         TEST(test_a_longer_log_counts_for_a_while),
+        TEST(test_a_candidate_one_term_behind_gets_its_pre_vote),
         TEST(test_a_term_of_a_witness_is_spent),
         TEST(test_a_proven_loss_waits_for_the_missing_voter),
         TEST(test_a_loss_in_another_shard_counts_while_an_answer_is_missing),
