@@ -21,7 +21,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { MUTATION_SEEDS = 1500 };
+enum { MUTATION_SEEDS = 1500, LIVELY_FROM_SEEDS = 1000 };
 /* Each node has a table for all possible shards. Fresh pages spare clearing it. */
 enum { FRESH_FROM_BYTES = 2 << 20 };
 
@@ -46,6 +46,10 @@ static const uint64_t KEPT_WITH_IMPORTS[] = {
 
 /* These found their bugs in runs with a programme, under rules 18. */
 static const uint64_t KEPT_WITH_PROGRAMMES[] = {631, 1165, 22164};
+
+/* These run like new seeds. The first stalled an election after a disk went back. The others relink
+ * a former One-ID (`returned`), as only about one seed in 700 does. */
+static const uint64_t RARE_SEEDS[] = {790017973, 790001886, 790008651};
 
 bool seed_is_kept(uint64_t seed)
 {
@@ -259,7 +263,7 @@ static bool is_lively(const struct totals *t, uint64_t seeds)
     UNDO_COUNTS(SHOW)
 #undef SHOW
     printf("\n");
-    if (seeds < 1000 || !missing || only_guides)
+    if (seeds < LIVELY_FROM_SEEDS || !missing || only_guides)
         return true;
     printf("FAILED: too little happened: the count `%s` is 0\n", missing);
     return false;
@@ -279,6 +283,8 @@ static int run_seeds(uint64_t first, uint64_t n, bool trace)
         failures += !run_checked(s, trace, s % RUNS_TWICE_EVERY == 0, &t);
         left--;
     }
+    for (size_t i = 0; n >= LIVELY_FROM_SEEDS && i < sizeof RARE_SEEDS / sizeof *RARE_SEEDS; i++)
+        failures += !run_checked(RARE_SEEDS[i], trace, false, &t);
     if (!failures && !is_lively(&t, n))
         failures++;
     return failures;
