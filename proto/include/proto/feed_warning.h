@@ -1,5 +1,5 @@
 /* The warnings about a feed's messages (docs/reference/feed-warnings.md). Their words are in
- * client/health/warnings.c. */
+ * client/internal/health/warnings.c. */
 #ifndef PROTO_FEED_WARNING_H
 #define PROTO_FEED_WARNING_H
 

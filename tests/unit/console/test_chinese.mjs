@@ -33,13 +33,13 @@ const lacking = (paths) => paths.flatMap(textsOf).filter((text) =>
   englishOf(inChinese(text)).some((words) => !PATTERNS.some(([pattern]) => pattern.includes(words))));
 
 test('each finding, warning and remedy has its Chinese', () => {
-  const paths = sourcesIn('client/health').filter((path) => /\/(health\w*|warnings|majority)\.c$/.test(path));
+  const paths = sourcesIn('client/internal/health').filter((path) => /\/(health\w*|warnings|majority)\.c$/.test(path));
   assert.ok(paths.flatMap(textsOf).length > 150);
   assert.deepEqual(lacking(paths), []);
 });
 
 test('each effect of a change of the schema has its Chinese', () => {
-  assert.deepEqual(lacking(['proto/cluster/schema_change.c', 'client/formats/answer/schema_preview.c']), []);
+  assert.deepEqual(lacking(['proto/cluster/schema_change.c', 'client/internal/formats/answer/schema_preview.c']), []);
 });
 
 test('the refusals of a summed trait and of an impossible day have their Chinese', () => {

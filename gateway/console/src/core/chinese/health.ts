@@ -1,4 +1,4 @@
-/** The findings and warnings of client/health, and their remedies. translate.ts explains the patterns. */
+/** The findings and warnings of client/internal/health, and their remedies. translate.ts explains the patterns. */
 export const HEALTH = {
   'requests of these sources have failed in the last 24 hours, and some SDKs do not send their events again':
     '以下来源在过去 24 小时内有请求失败，部分 SDK 不会重发事件',
