@@ -1,7 +1,7 @@
 oneid_layer(base
     HEADERS include/base/alloc.h include/base/arena.h include/base/bytes.h include/base/character.h include/base/clock.h include/base/core_dump.h
             include/base/decimal.h include/base/descriptors.h include/base/duty.h include/base/emit.h include/base/iso_time.h
-            include/base/error.h include/base/file.h include/base/hash.h include/base/logger.h include/base/pages.h include/base/release.h include/base/restart.h
+            include/base/coded.h include/base/error.h include/base/file.h include/base/hash.h include/base/logger.h include/base/pages.h include/base/release.h include/base/restart.h
             include/base/arguments.h include/base/birthday.h include/base/grid.h include/base/server_options.h
             include/base/heap.h include/base/ip.h include/base/own_address.h include/base/ram.h include/base/cgroup.h
             include/base/notify.h include/base/rng.h include/base/trickle.h include/base/whole_file.h include/base/wide.h

@@ -8,6 +8,8 @@
 #ifndef BASE_ERROR_H
 #define BASE_ERROR_H
 
+#include <base/coded.h>
+
 #include <stdbool.h>
 #include <stddef.h>
 
