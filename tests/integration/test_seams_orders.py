@@ -1,4 +1,4 @@
-"""Spent, earned and pending points, where apps, files, desks and automations meet (docs/reference/spends.md)."""
+"""Spent, earned and pending points, where apps, files, desks and automations meet (docs/reference/points.md)."""
 import json
 import unittest
 

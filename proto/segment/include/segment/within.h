@@ -1,5 +1,5 @@
-/* The scope of an account or a source: the people whom it reaches (docs/reference/scopes.md). Code
- * calls it `within`, because `scope` already belongs to message ids and to names in a text.
+/* The scope of an account or a source: the people whom it reaches (docs/reference/permissions.md).
+ * Code calls it `within`, because `scope` already belongs to message ids and to names in a text.
  *
  * It joins `=` and `in` on stored enum, string and set traits with `and` and `or`. So its result
  * depends only on a person's traits: not on the time, the catalogue or the replica. */
