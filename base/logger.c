@@ -120,6 +120,8 @@ static size_t put_prefix(const struct log *log, enum log_level level, const char
     return n > 0 ? (size_t)n : 0;
 }
 
+/* @log log_lines_dropped (lines): The log could not be written for a while. Action: Check its disk,
+ * or the program that reads standard error. */
 static void report_dropped(struct log *log)
 {
     char line[LINE_SIZE];

@@ -45,6 +45,7 @@ bool notify_is_wanted(void)
     return socket_name() != NULL;
 }
 
+/* @log notify_failed: systemd got no report of readiness. Action: Check `NOTIFY_SOCKET`. */
 void notify_send(struct log *log, bool is_ready, const char *status)
 {
     const char *name = socket_name();

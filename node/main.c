@@ -33,7 +33,10 @@ static const char USAGE[] =
 
 enum { REPORT_EVERY_NS = 200 * 1000 * 1000 };
 
-/* Waits for a stop signal. All threads block these signals, so only this call receives them. */
+/* Waits for a stop signal. All threads block these signals, so only this call receives them.
+ * @log log_reopen_failed: The log could not be reopened after SIGHUP. Action: Check its folder.
+ * @log log_reopened: The process has reopened its log after SIGHUP.
+ * @log stopping: The process has got a signal to stop. */
 static void wait_for_end(const sigset_t *set, struct host *host, struct service *router,
                          struct log *log)
 {
@@ -57,7 +60,10 @@ static void wait_for_end(const sigset_t *set, struct host *host, struct service 
     }
 }
 
-/* Reports the error on stderr and in the log. Takes the log. */
+/* Reports the error on stderr and in the log. Takes the log.
+ * @log start_failed: The port is in use; the folder is locked, foreign or of a newer version;
+ * `shards` has changed; or a file is damaged. Action: See the text. For a file in `log/`, see
+ * `log_damaged`. */
 static int start_failed(const struct server_options *o, struct log *log, const struct error *err)
 {
     log_event(log, LOG_LEVEL_ERROR, "start_failed", "code=%s text=\"%s\"", error_name(err->code),
@@ -81,7 +87,9 @@ static bool start_router(const struct server_options *o, const struct cluster_co
     return service_open(&its, host_inner_link(host), out) && service_start(*out);
 }
 
-/* Takes the host and the log. */
+/* Takes the host and the log.
+ * @log stopped: The process has ended.
+ * @log serving: The process is ready. */
 static int serve(const struct server_options *o, const struct cluster_config *config,
                  const sigset_t *set, struct host *host, struct log *log)
 {
@@ -108,6 +116,9 @@ static int serve(const struct server_options *o, const struct cluster_config *co
     return 0;
 }
 
+/* @log index_kernels: The node uses these counting kernels.
+ * @log restarted: The node found a damaged file, and has restarted itself. Action: Check the
+ * disk. */
 static int run(const struct server_options *o, const struct cluster_config *config,
                const sigset_t *set)
 {

@@ -50,6 +50,8 @@ static void record(struct agenda_task *t)
                on_recorded);
 }
 
+/* @log automation_post_refused: The receiver always refuses this person's post, so the step is
+ * skipped. Action: See the receiver's log. */
 static void on_posted(void *ctx, const struct post_outcome *outcome)
 {
     struct agenda_task *t = ctx;

@@ -146,6 +146,8 @@ static void count_marks(struct follower *f)
     ask(f, oneid_report(f->runner->g->client, "true", &q, 0), on_marks);
 }
 
+/* @log automation_budget_spent: The gateway has paused an automation at its budget. Action: Raise
+ * `budget`, then `oneidctl automation resume NAME`. */
 static void on_paused(void *ctx, const struct oneid_result *r)
 {
     struct follower *f = ctx;
@@ -189,6 +191,8 @@ static void count_entries(struct follower *f)
     ask(f, oneid_report(f->runner->g->client, "true", &q, 0), on_entries);
 }
 
+/* @log automation_braked: The gateway has paused an automation at its brake. Action: [Resume
+ * it](docs/reference/automation-entries.md#the-brake). */
 static void on_braked(void *ctx, const struct oneid_result *r)
 {
     struct follower *f = ctx;
@@ -266,6 +270,8 @@ static bool find_trouble(const struct follower *f, char reason[AGENDA_REASON_SIZ
     return agenda_find_trouble(&f->flow, reason);
 }
 
+/* @log automation_stalled: A step of an automation keeps failing. Action: See `reason`.
+ * @log automation_recovered: The automation works again. */
 bool follower_tick(struct follower *f, char reason[AGENDA_REASON_SIZE])
 {
     struct log *log = f->runner->g->log;

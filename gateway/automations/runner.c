@@ -125,7 +125,8 @@ static void tick_followers(struct runner *r)
     (void)webhook_lease_set_trouble(&r->lease, is_stalled ? WEBHOOK_FAILS : WEBHOOK_WELL, reason);
 }
 
-/* Followers tick after the list, so the watch of a dropped automation is no trouble. */
+/* Followers tick after the list, so the watch of a dropped automation is no trouble.
+ * @log automations_idle: The cluster is a rehearsal, which runs no automations. */
 static void on_list(void *ctx, const struct oneid_result *result)
 {
     struct runner *r = ctx;
@@ -241,6 +242,10 @@ static void stop_runner(void *state)
         oneid_result_free(oneid_wait(release));
 }
 
+/* @metric oneid_gateway_automation_stalled (automation)
+ * @metric oneid_gateway_automation_steps_total (automation, result): The results are `done`,
+ * `control`, `skipped` (by `if` or `consent`), `withheld` (by the webhook's consent), `capped`,
+ * `refused` (by the receiver) and `failed`. An edit, a pause or a takeover resets it. */
 static void put_metrics(void *state, struct buf *out)
 {
     static const char LEASE[] = "oneid_gateway_automation_lease",

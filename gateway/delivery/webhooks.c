@@ -36,6 +36,8 @@ struct webhook {
 
 static void advance(struct webhook *w);
 
+/* @log webhook_recovered: The webhook is delivered again.
+ * @log webhook_stalled: A gateway or feed cannot deliver a webhook. Action: See `reason`. */
 static void set_trouble(struct webhook *w, enum webhook_trouble trouble, const char *reason)
 {
     if (!webhook_lease_set_trouble(&w->lease, trouble, reason))
@@ -60,6 +62,8 @@ static void on_passed(void *ctx, const char *cursor)
     webhook_lease_set_cursor(&w->lease, cursor);
 }
 
+/* @log webhook_set_aside: The receiver always refuses a transition. Action: See `oneidctl webhook
+ * aside NAME`. */
 static void on_aside(void *ctx, const struct webhook_aside *added)
 {
     struct webhook *w = ctx;
@@ -319,7 +323,7 @@ void webhooks_put_metrics(const struct webhooks *all, const struct webhook_metri
     metrics_family(out, names->lease, METRIC_GAUGE, "1: this process delivers the webhook.");
     for (const struct webhook *w = all->running; w; w = w->next)
         put_value(out, names->lease, w, "", w->lease.is_holder);
-    metrics_family(out, names->stalled, METRIC_GAUGE, "1: it cannot; oneidctl check says why.");
+    metrics_family(out, names->stalled, METRIC_GAUGE, "1: delivery fails; see oneidctl check.");
     for (const struct webhook *w = all->running; w; w = w->next)
         put_value(out, names->stalled, w, "",
                   w->lease.is_holder && w->lease.state.trouble != WEBHOOK_WELL);

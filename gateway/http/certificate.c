@@ -120,6 +120,9 @@ static void tell(const struct server *s, const struct certificate *c, enum log_l
               iso_time_stamp(c->until_ms, ISO_SECONDS).text, s->limits->certificate, text);
 }
 
+/* @log certificate_ends: The certificate expires within 14 days. Action: Renew it, and send SIGHUP.
+ * @log certificate_invalid: The certificate has expired or is not valid yet. Action: Renew it, and
+ * send SIGHUP. */
 void server_watch_certificate(struct server *s)
 {
     struct certificate *c = s->certificate;
@@ -141,6 +144,9 @@ void server_watch_certificate(struct server *s)
              "a certificate of this chain is not valid yet; check the clock");
 }
 
+/* @log certificate_reload_failed: The old certificate stays. Action: Correct the files, and send
+ * SIGHUP again.
+ * @log certificate_reloaded: New connections get the new certificate. */
 void server_reload_certificate(struct server *s)
 {
     struct certificate *c;
@@ -169,6 +175,7 @@ void server_validity(const struct server *s, int64_t *from_ms, int64_t *until_ms
     *until_ms = s->certificate ? s->certificate->until_ms : 0;
 }
 
+/* @metric oneid_gateway_certificate_*: It needs `tls`. */
 void certificate_put_metrics(const struct server *s, struct buf *out)
 {
     int64_t from_ms, until_ms;

@@ -18,6 +18,8 @@ static void report_after(struct listing *l, msec_t pause_ms)
     loop_timer_start(l->gateway->loop, &l->pause, pause_ms);
 }
 
+/* @log listing_failed: The cluster does not take this gateway's counts for `oneidctl ignored`. They
+ * wait. Action: Finish the upgrade, or give the gateway a writer's key. */
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct listing *l = ctx;

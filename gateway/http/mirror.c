@@ -108,7 +108,10 @@ static void adopt_fresh(struct mirror *m, bool is_loaded)
     m->changed(m->ctx, ALL_KINDS);
 }
 
-/* Returns the kinds that it has changed. Only a console needs the accounts. */
+/* Returns the kinds that it has changed. Only a console needs the accounts.
+ * @log directory_entry_unusable: An account or source of the directory cannot be read, and is
+ * refused. Only the first of a page is named. Action: Copy `gateways.secret`, or upgrade the
+ * gateway. Else delete the entry, and add it again with all its restrictions. */
 static unsigned apply(struct mirror *m, const struct oneid_entries *page, struct shelf to[KINDS])
 {
     unsigned kinds = 0, n_failed = 0;
@@ -152,7 +155,10 @@ static void take_absence(struct mirror *m)
 }
 
 /* Passwords are opened as their entries arrive, so another secret needs a new copy. A failed read
- * keeps the old secret: the file may be in the middle of being copied. */
+ * keeps the old secret: the file may be in the middle of being copied.
+ * @log reload_failed: The cluster file, the list of sources or accounts, `gateways.secret` or a
+ * file of token secrets is broken. The old list stays, **with the keys or accounts that you
+ * deleted**. Action: Correct the file. */
 static void read_secret(struct mirror *m)
 {
     struct gateways_secret found;
@@ -188,6 +194,9 @@ static void release(struct waiter **list, enum oneid_code code, const char *text
     }
 }
 
+/* @log directory_reached: Accounts and sources can be fetched again.
+ * @log directory_unreachable: Accounts and sources cannot be fetched, so no revocation arrives.
+ * Action: Check shard 0. */
 static void end_fetch(struct mirror *m, enum oneid_code code, const char *text)
 {
     bool is_absent = code == ONEID_ERR_CONFLICT || code == ONEID_ERR_DENIED;

@@ -234,6 +234,7 @@ static void put_family(const struct sources *s, const char *name, bool throttled
     }
 }
 
+/* @metric oneid_gateway_source_* (source) */
 void sources_metrics(const struct sources *s, struct buf *out)
 {
     static const char REQUESTS[] = "oneid_gateway_source_requests_total",

@@ -6,12 +6,14 @@ static const char *const REASONS[CUT_REASONS] = {"reason=\"slow\"",     "reason=
                                                  "reason=\"crowded\"",  "reason=\"revoked\"",
                                                  "reason=\"stopping\"", "reason=\"left\""};
 
+/* @log connection_cut (reason): The gateway has closed a connection. */
 void tally_cut(struct server *s, enum cut_reason reason)
 {
     s->cuts[reason]++;
     log_event(s->gateway->log, LOG_LEVEL_DEBUG, "connection_cut", "%s", REASONS[reason]);
 }
 
+/* @log request: The access log. Level `debug` writes it even if `access_log` is off. */
 void tally_exchange(const struct exchange *x)
 {
     const struct server *s = x->server;
@@ -40,6 +42,9 @@ static void put_labels(const struct server *s, size_t i, const char *status, cha
                    r ? r->path : "none", status);
 }
 
+/* @metric oneid_gateway_requests_total (route, status): The route is a pattern, never a request's
+ * path. The status is a class such as `2xx`, or `none` without an answer.
+ * @metric oneid_gateway_request_seconds (route) */
 static void put_routes(const struct server *s, struct buf *out)
 {
     static const char REQUESTS[] = "oneid_gateway_requests_total",
@@ -65,6 +70,7 @@ static void put_routes(const struct server *s, struct buf *out)
     }
 }
 
+/* @metric oneid_gateway_connections_cut_total (reason) */
 void server_metrics(const struct server *s, struct buf *out)
 {
     static const char OPEN[] = "oneid_gateway_connections", HELD[] = "oneid_gateway_buffered_bytes",

@@ -448,6 +448,7 @@ static enum error_code start(const struct gateway *g, void **state, struct error
     return ERR_OK;
 }
 
+/* @metric oneid_gateway_events_total (outcome): It is `accepted`, `duplicate` or `refused`. */
 static void put_metrics(void *state, struct buf *out)
 {
     static const char EVENTS[] = "oneid_gateway_events_total",

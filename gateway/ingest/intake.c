@@ -52,7 +52,9 @@ static bool pull(void *ctx, struct batch_item *item)
     return true;
 }
 
-/* SDKs do not show their answers to anybody. */
+/* SDKs do not show their answers to anybody.
+ * @log events_refused: An SDK's request had calls that were refused for good. At most one line a
+ * second is logged. Action: See `reason`, which is the first call's. */
 static void log_refusal(struct exchange *x, const struct batch_outcome *outcome)
 {
     struct state *s = exchange_module(x, &SDK_MODULE);

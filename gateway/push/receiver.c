@@ -26,6 +26,8 @@ static enum error_code read_secrets(struct receiver *r, struct error *err)
     return ERR_OK;
 }
 
+/* @log webhook_secret_kept: `secret_file` is unusable. The old secret stays. Action: Correct the
+ * file. */
 void receiver_refresh(struct receiver *r, struct log *log)
 {
     struct error err;

@@ -42,6 +42,8 @@ const struct cluster_config *stored_join_file(const struct gateway *g, struct ar
     return webhooks_join_file(g->config, more, n, arena);
 }
 
+/* @log webhook_off: The gateway does not use a webhook of the directory. Action: Follow its
+ * `reason`. */
 void stored_log_off(const struct gateway *g, const char *name, const struct error *why)
 {
     log_event(g->log, LOG_LEVEL_WARN, "webhook_off", "webhook=%s reason=\"%s\"", name, why->msg);

@@ -178,6 +178,9 @@ static void stop_all(void *state)
     webhooks_stop(&u->webhooks);
 }
 
+/* @metric oneid_gateway_webhook_* (webhook)
+ * @metric oneid_gateway_webhook_posts_total (result): The results are `accepted`, `failed`, and
+ * `withheld` for lack of a consent. */
 static void put_metrics(void *state, struct buf *out)
 {
     static const struct webhook_metric_names NAMES = {.posts = "oneid_gateway_webhook_posts_total",

@@ -83,7 +83,9 @@ static void refuse_wrong(const struct attempt *t)
 }
 
 /* The password may have changed during its check. An unknown name is not logged: it may be a
- * password in the wrong field. */
+ * password in the wrong field.
+ * @log sign_in_failed: A password was wrong, or with `account=-` the name. Frequent failures mean
+ * that somebody is guessing. */
 static void on_checked(void *ctx)
 {
     struct attempt *t = ctx;
@@ -163,6 +165,7 @@ static bool read_texts(struct exchange *x, const char *first, const char *second
 
 /* --- signing in and out --- */
 
+/* @log signed_in: An account has signed in. */
 static void sign_in(struct attempt *t, const struct account *a)
 {
     log_event(exchange_gateway(t->x)->log, LOG_LEVEL_INFO, "signed_in", "account=%s", a->name);
@@ -185,6 +188,7 @@ void session_show(struct exchange *x)
         send_session(x, a, exchange_is_by_proxy(x));
 }
 
+/* @log signed_out: An account has signed out. */
 void session_end(struct exchange *x)
 {
     if (!exchange_is_of_console(x))
@@ -314,6 +318,8 @@ static enum error_code start(const struct gateway *g, void **state, struct error
     return rc;
 }
 
+/* @metric oneid_gateway_sign_ins_total (outcome): The outcomes are `ok`, `wrong`, `throttled` and
+ * `busy`. */
 static void put_metrics(void *state, struct buf *out)
 {
     static const char NAME[] = "oneid_gateway_sign_ins_total";

@@ -30,6 +30,9 @@ static void keep_notes(struct health *h, const struct oneid_result *r)
                    second ? second : "");
 }
 
+/* @log cluster_reached: A router answers.
+ * @log cluster_unreachable: No router answers, and `/healthz` is 503. Action: Start a router, or
+ * check the gateway's line in `keys/allowed`. */
 static void on_answer(void *ctx, const struct oneid_result *r)
 {
     struct health *h = ctx;

@@ -40,6 +40,7 @@ struct run {
 
 /* --- metrics --- */
 
+/* @metric oneid_gateway_sources_stale: This covers the cluster file, sources and accounts. */
 static void write_page(struct run *r)
 {
     static const char STALE[] = "oneid_gateway_sources_stale";
@@ -80,6 +81,8 @@ static bool is_serving(void *ctx, struct buf *out)
 
 /* --- while it serves --- */
 
+/* @log config_warning: A value of the configuration may not apply as intended. Action: See the
+ * text. */
 static enum error_code read_files(struct run *r, struct cluster_config **c, struct error *err)
 {
     enum error_code rc = reload_read(&r->reload, c, err);
@@ -88,6 +91,7 @@ static enum error_code read_files(struct run *r, struct cluster_config **c, stru
     return rc;
 }
 
+/* @log reloaded: The new sources and mapping are in force. */
 static void reload(struct run *r)
 {
     struct cluster_config *c = NULL;
@@ -107,7 +111,8 @@ static void reload(struct run *r)
     cluster_config_close(c);
 }
 
-/* Call it after read_files. Only a gateway with a console needs that file. */
+/* Call it after read_files. Only a gateway with a console needs that file.
+ * @log accounts_read: The gateway has loaded the file of accounts. */
 static enum error_code read_accounts(struct run *r, struct error *err)
 {
     struct accounts *list = NULL;
@@ -199,6 +204,8 @@ static void serve(struct run *r)
 
 /* --- starting and stopping --- */
 
+/* @log client: The connection to a router has changed. Action: If this is frequent, check the
+ * routers. */
 static void on_client_log(void *ctx, enum oneid_log_level level, const char *line)
 {
     log_event(ctx, level == ONEID_LOG_INFO ? LOG_LEVEL_INFO : LOG_LEVEL_WARN, "client", "%s", line);

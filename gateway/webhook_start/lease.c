@@ -24,6 +24,8 @@ static const char *text_of(const struct buf *b)
     return (const char *)b->data;
 }
 
+/* @log webhook_lease_lost: This process has stopped delivering the webhook, as is normal after
+ * `oneidctl webhook`. Action: If this is frequent, see whether it or shard 0 is slow. */
 static void stand_by(struct webhook_lease *l)
 {
     if (l->is_holder && !l->is_stopped)
@@ -32,6 +34,8 @@ static void stand_by(struct webhook_lease *l)
     l->on_lost(l->ctx);
 }
 
+/* @log webhook_bookmark_failed: The webhook's position could not be read or stored. Action: See
+ * `reason`. The gateway needs an unrestricted writer's key. */
 static void complain(struct webhook_lease *l, enum oneid_code code, const char *text)
 {
     if (code != l->complaint && code != ONEID_ERR_CONFLICT && code != ONEID_ERR_CANCELLED)
@@ -42,7 +46,9 @@ static void complain(struct webhook_lease *l, enum oneid_code code, const char *
 
 /* After a timeout the write may have counted. If the next one differs, it conflicts, and the
  * standby finds its own token in the bookmark. An equal one succeeds without a new version. Other
- * gateways cannot see that, so the lease counts from the first. */
+ * gateways cannot see that, so the lease counts from the first.
+ * @log webhook_lease_taken: This gateway or feed now delivers the webhook. `automations.all` stands
+ * for the automations. */
 static void on_saved(void *ctx, const struct oneid_result *r)
 {
     struct webhook_lease *l = ctx;

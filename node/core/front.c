@@ -64,6 +64,8 @@ static bool is_old_router(const struct front *f, const struct envelope *e)
            e->items < RULES_BACKUP;
 }
 
+/* @log router_refused: A router of a release without backups asked a restored cluster for the map.
+ * Action: Start it with the new release. */
 static void answer_map_request(struct front *f, struct mail *m)
 {
     if (is_old_router(f, &m->envelope)) {
@@ -86,6 +88,7 @@ static void answer_map_request(struct front *f, struct mail *m)
     mail_free(m);
 }
 
+/* @log map: The node or router uses a newer cluster map. */
 static void adopt_map(struct front *f, const struct cluster_map *map)
 {
     struct turn *t = f->turn;
@@ -118,7 +121,9 @@ static bool is_of_cluster(const struct front *f, const struct cluster_map *map)
 }
 
 /* Only committed maps leave shard 0, so a later epoch is always right. A founder first writes the
- * first entries of its shards, and only the first map names their other voters. */
+ * first entries of its shards, and only the first map names their other voters.
+ * @log map_refused: A node belongs to another cluster, or two nodes were founded separately (the
+ * router then serves nothing). Action: Correct the address, or stop one of the clusters. */
 static void take_map(struct front *f, struct bytes encoded)
 {
     const struct board *b = f->turn->board;
@@ -329,6 +334,8 @@ void front_take(struct front *f, struct mail *m)
 
 /* --- steps --- */
 
+/* @log node_lost: The connection closed: the process ended, or was silent for seconds. Its shards
+ * fail over. Action: Start it. */
 static void tell_loss(struct front *f, node_id node)
 {
     log_event(

@@ -47,7 +47,9 @@ static const char *endpoint_of(const struct turn *t, node_id node)
     return of ? of->listen : NULL;
 }
 
-/* After missed maps, a known node may have a new endpoint. */
+/* After missed maps, a known node may have a new endpoint.
+ * @log too_many_nodes: This process has seen 256 nodes and cannot connect to another. Action:
+ * Restart it. */
 static void keep_links(struct peers *p)
 {
     struct turn *t = p->turn;
@@ -163,7 +165,9 @@ static enum error_code compare_rules(struct peers *p, const struct mail *m, cons
     return rules_check(g->rules, who, err);
 }
 
-/* A node whose release is too old counts as unknown, so that no group adds it. */
+/* A node whose release is too old counts as unknown, so that no group adds it.
+ * @log rules_mismatch: A node or this router lacks the cluster's rules. Action: Start it with the
+ * new release. */
 static enum error_code check_rules(struct peers *p, const struct mail *m, const struct hello *g,
                                    struct error *err)
 {
@@ -245,7 +249,9 @@ static enum error_code take_hello(struct peers *p, const struct mail *m, struct 
 }
 
 /* False: the hello is not foreign. A formed node's reply makes an empty folder join, so that is no
- * cause for complaint. */
+ * cause for complaint.
+ * @log generation_differs: This process and that node are not of the same restore, a founder has an
+ * empty folder, or the node belongs to a rehearsal. Action: See the text. */
 static bool refuse_foreign(struct peers *p, const struct mail *m)
 {
     struct turn *t = p->turn;
@@ -273,6 +279,8 @@ static bool refuse_foreign(struct peers *p, const struct mail *m)
     return true;
 }
 
+/* @log hello_refused: A node that is forming the cluster got a greeting that does not fit. Action:
+ * See the text. */
 void peers_hear(struct peers *p, const struct mail *m)
 {
     struct turn *t = p->turn;
@@ -313,6 +321,10 @@ void peers_record_rules(struct peers *p, struct mail *request)
 
 /* --- founding --- */
 
+/* @log cluster_file_differs: In a new cluster, that node's file has other nodes, node order, shards
+ * or replicas. Action: Make the files equal.
+ * @log waiting_for_node: A new cluster waits for that node. `heard=1`: it is up and waits too.
+ * Action: Start it. */
 static void log_missing_nodes(const struct peers *p)
 {
     const struct board *b = p->turn->board;
@@ -331,6 +343,8 @@ static void log_missing_nodes(const struct peers *p)
     }
 }
 
+/* @log formed: The node is a `founder` of the cluster, or a `joiner` that starts empty. An
+ * unexpected `joiner` has lost its folder. */
 static void form(struct peers *p)
 {
     struct turn *t = p->turn;
@@ -350,6 +364,7 @@ static void form(struct peers *p)
     }
 }
 
+/* @log rules_recorded: The node's folder now needs a release with these rules. */
 void peers_saved(struct peers *p, const struct mail *save)
 {
     if (save->number > p->turn->board->rules) {

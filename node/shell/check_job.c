@@ -72,7 +72,8 @@ static bool tell_outdated(const struct walking *w, struct reply *r, struct arena
     return state_add_finding(r, text, arena);
 }
 
-/* False: no answer. The state is there until it returns. */
+/* False: no answer. The state is there until it returns.
+ * @log state_damaged: A state is damaged. Another replica's is fetched. Action: Check the disk. */
 static bool walk_shard(struct walking *w, const struct mail *m, struct arena *arena,
                        struct reply *out)
 {
@@ -108,6 +109,9 @@ static bool walk_shard(struct walking *w, const struct mail *m, struct arena *ar
     return m->code == ERR_OK || tell_outdated(w, out, arena);
 }
 
+/* @log check_started: A data check has begun.
+ * @log check_finished: A data check has ended. With `done=0`, a stop, a move or a new leader
+ * aborted it. */
 static void answer(struct process *p, struct mail *m, struct arena *arena)
 {
     struct walking w = {p, m->shard, state_slot_hold(&p->states[m->shard]), m->number};

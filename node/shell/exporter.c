@@ -15,7 +15,13 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
 
 /* --- metrics of each shard --- */
 
-/* X(name, kind, help, value of `struct sample x`) */
+/* X(name, kind, help, value of `struct sample x`)
+ * @metric oneid_shard_* (shard)
+ * @metric oneid_shard_state_saved_bytes: It counts towards `map_gb`, and a copy needs it.
+ * @metric oneid_shard_is_pruning: Its numbers of profiles and identities are then estimates.
+ * @metric oneid_shard_restorable_timestamp_seconds: It outlives the backup's process.
+ * @metric oneid_shard_backup_deletion_fails: Erased people then stay in the archive.
+ * @metric oneid_shard_live_voters: It includes the leader and those heard within `election_ms`. */
 #define SHARD_METRICS(X)                                                                           \
     X("oneid_shard_is_leader", GAUGE, "1: this node leads the shard", x->st.is_leader)             \
     X("oneid_shard_has_leader", GAUGE, "1: this replica knows the leader", x->st.leader != 0)      \
@@ -82,7 +88,7 @@ enum { SAID_MS = 5000 }; /* a shard that has not reported for this long is stuck
       x->st.is_scrub_late)                                                                         \
     X("oneid_shard_restorable_timestamp_seconds", GAUGE,                                           \
       "Newest time that a backup restores; 0: none", x->st.restorable_ms / 1000)                   \
-    X("oneid_shard_is_followed", GAUGE, "1: that backup follows the log", x->st.is_followed)       \
+    X("oneid_shard_is_followed", GAUGE, "1: the newest backup follows the log", x->st.is_followed) \
     X("oneid_shard_needs_backup", GAUGE, "1: the cluster can have a backup, and should",           \
       x->needs_backup)                                                                             \
     X("oneid_shard_backup_began_anew", GAUGE, "1: a new archive has taken the place of another",   \
@@ -126,7 +132,8 @@ static void show_ages(const struct sample *shots, size_t n, struct buf *out)
         metrics_real(out, SAID, shots[i].labels, (double)shots[i].st.said_ms / 1000);
 }
 
-/* At leaders: the lag of each other replica. */
+/* At leaders: the lag of each other replica.
+ * @metric oneid_shard_peer_lag_entries (peer) */
 static void show_lags(const struct sample *shots, size_t n, node_id self, struct buf *out)
 {
     static const char LAG[] = "oneid_shard_peer_lag_entries";
@@ -144,6 +151,7 @@ static void show_lags(const struct sample *shots, size_t n, node_id self, struct
     }
 }
 
+/* @metric oneid_shard_refused_total (reason): At a follower, it includes routers' pings. */
 static void show_refused(const struct sample *shots, size_t n, struct buf *out)
 {
     static const char NAME[] = "oneid_shard_refused_total";
@@ -207,6 +215,8 @@ static void show_latency(struct buf *out, const char *name, const char *help,
     metrics_latency(out, name, "", l);
 }
 
+/* @metric oneid_node_queue_* (queue): The queues are `requests`, `incoming`, `outgoing` and
+ * `log`. */
 static void show_queues(const struct queues *q, struct buf *out)
 {
     static const char BYTES[] = "oneid_node_queue_bytes";
@@ -214,7 +224,7 @@ static void show_queues(const struct queues *q, struct buf *out)
     static const char *const LABELS[] = {"queue=\"requests\"", "queue=\"incoming\"",
                                          "queue=\"outgoing\"", "queue=\"log\""};
     _Static_assert(sizeof LABELS / sizeof *LABELS == QUEUE_KINDS, "a queue without a name");
-    metrics_family(out, BYTES, METRIC_GAUGE, "Mail that waits in the node");
+    metrics_family(out, BYTES, METRIC_GAUGE, "Messages that wait in the node");
     for (enum queue_kind k = 0; k < QUEUE_KINDS; k++)
         metrics_value(out, BYTES, LABELS[k], queues_bytes(q, k));
     metrics_family(out, REFUSED, METRIC_COUNTER, "Messages refused or dropped at a full queue");
@@ -237,6 +247,7 @@ static void show_memory(const struct board *b, const struct sample *shots, size_
     memory_parts_show(&parts, out);
 }
 
+/* @metric oneid_node_task_shards_left: A split to come counts as two. */
 static void show_map(struct process *p, struct buf *out)
 {
     const struct cluster_map *held = board_hold_map(p->board), *map = held ? held : p->slots;
@@ -252,6 +263,8 @@ static void show_map(struct process *p, struct buf *out)
     board_release_map(held);
 }
 
+/* @metric oneid_node_pace_percent: The lowest pace is 20.
+ * @metric oneid_node_read_ahead_total: It rises while the state does not fit in memory. */
 static void show_node(struct process *p, msec_t now, struct buf *out)
 {
     const struct process_metrics *f = &p->metrics;

@@ -6,6 +6,8 @@
 #include "threads/yielding.h"
 #include "transfer/transfer_job.h"
 
+/* @log shard_open_failed: A shard could not be opened. If space is lacking, the node retries each
+ * second. Action: Free space, or see the text. */
 static void open_replica(const struct shard_folder *f, struct shared_log *log, struct mail *m)
 {
     struct process *p = f->process;
@@ -29,6 +31,7 @@ static void open_replica(const struct shard_folder *f, struct shared_log *log, s
               err.msg);
 }
 
+/* @log install_failed: A fetched state could not be installed. Action: See `store_failed`. */
 static void install_state(const struct shard_folder *f, struct mail *m)
 {
     struct error err;
@@ -36,6 +39,8 @@ static void install_state(const struct shard_folder *f, struct mail *m)
         damage_found(f->process, "install_failed", m->shard, &err);
 }
 
+/* @log shard_delete_failed: A moved shard's files could not be deleted. It is retried at the next
+ * start. Action: Check the folder. */
 static void remove_replica(const struct shard_folder *f)
 {
     struct error err;

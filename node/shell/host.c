@@ -77,6 +77,8 @@ static uint16_t count_loops(const struct cluster_config *c, const struct cluster
     return (uint16_t)(n < 1 ? 1 : n > CLUSTER_LOOPS_MAX ? CLUSTER_LOOPS_MAX : n);
 }
 
+/* @log port_exposed: A node listens beyond loopback, and any host may connect. Action: Set
+ * [`cluster_network`](docs/reference/ports.md). */
 static void warn_if_exposed(const struct process *p, const char *listen)
 {
     const struct cluster_config *c = p->config;

@@ -2,7 +2,9 @@
 
 #include "files/shard_folder.h"
 
-/* Only a rebuild of the index reads this file. */
+/* Only a rebuild of the index reads this file.
+ * @log journals_save_failed: The watches' journals could not be written. A rebuild of the index
+ * would end their cursors. Action: Free space. */
 static void save_journals(struct process *p, const struct mail *m)
 {
     struct error err;
@@ -15,7 +17,9 @@ static void save_journals(struct process *p, const struct mail *m)
 }
 
 /* Saves the index first; it holds all changes of the frozen memtable. An index file that is ahead
- * of the state is valid. One that is behind must be rebuilt from the profiles. */
+ * of the state is valid. One that is behind must be rebuilt from the profiles.
+ * @log index_save_failed: The index file could not be written. The next start rebuilds it. Action:
+ * Free space. */
 static bool save_index(struct process *p, const struct mail *m)
 {
     struct error err;
@@ -35,6 +39,8 @@ bool index_jobs_save(struct process *p, const struct mail *m)
     return save_index(p, m);
 }
 
+/* @log index_damaged: A check found damage in the index file. Counts of events may have been wrong.
+ * The replica rebuilds them. Action: Check that node's disk. */
 void index_jobs_verify(struct process *p, shard_id shard, const struct state *s,
                        bool (*is_wanted)(void *ctx), void *ctx)
 {

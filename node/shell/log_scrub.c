@@ -53,6 +53,8 @@ static void answer_all(struct log_scrub *s, enum error_code code)
     process_post_all(s->process, &s->waiting);
 }
 
+/* @log log_write_failed: An I/O error has stopped the node. Nothing unsynced was acknowledged.
+ * Action: Check the disk (`dmesg`), and restart. */
 long log_scrub_step(struct log_scrub *s)
 {
     struct error err;
@@ -84,6 +86,8 @@ void log_scrub_close(struct log_scrub *s)
     mails_free(&s->waiting);
 }
 
+/* @log scrub_postponed: A file could not be rewritten. It is tried again. `DISK_FULL`: a state
+ * needs its own size and 16 MB; the log about two segments. Action: Free space. */
 void log_scrub_postponed(const struct process *p, const struct error *err)
 {
     log_event(p->log, LOG_LEVEL_ERROR, "scrub_postponed",

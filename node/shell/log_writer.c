@@ -205,6 +205,9 @@ static long upkeep_step(struct log_writer *w)
     return sooner(wait_ms, SEAL_IDLE_MS);
 }
 
+/* @log disk_full: The node retries each second, and reads continue. With `what=log`, writes are
+ * refused. With `what=checkpoint`, they are refused once the memtable is four times its limit or
+ * the memory budget is used up. With `what=snapshot`, a fetch waits. Action: Free space. */
 static void report_full(struct process *p, const struct error *err)
 {
     if (!atomic_exchange(&p->board->disk_full, true))
@@ -231,6 +234,9 @@ static bool commit_or_tidy(struct log_writer *w, struct group *g, struct error *
     return is_durable;
 }
 
+/* @log disk_full_cleared: The disk has space again.
+ * @log stopped_on_full_disk: The node was stopped while it could not write its log. Action: Free
+ * space before you start it. */
 static void make_durable(struct log_writer *w, struct group *g)
 {
     struct process *p = w->process;

@@ -4,6 +4,8 @@
 #include <base/ram.h>
 #include <metrics/metrics.h>
 
+/* @metric oneid_node_memory_bytes (part): See [the
+ * parts](docs/reference/configuration.md#memory-usage). */
 static const char NAME[] = "oneid_node_memory_bytes";
 
 static uint64_t show_part(struct buf *out, const char *label, uint64_t bytes)

@@ -141,7 +141,9 @@ static void notice_ending(struct node_link *l, struct mails *events)
     mails_push(events, m);
 }
 
-/* Logs whenever the count has doubled. */
+/* Logs whenever the count has doubled.
+ * @log refused_messages: Malformed or foreign messages arrived. The count doubles between lines.
+ * Action: Check who connects. */
 static void log_refused(struct sockets *s)
 {
     uint64_t refused = atomic_load(&s->process->board->refused) + server_dropped(s->server);
@@ -189,6 +191,7 @@ static void close_link(struct sockets *s, node_id node)
     *l = s->links[--s->n_links];
 }
 
+/* @log link_open_failed: A connection to a node could not be set up. Action: See the text. */
 static void open_link(struct sockets *s, node_id node, const char *endpoint)
 {
     struct error err;

@@ -31,6 +31,7 @@ void state_jobs_apply(struct process *p, struct readers *readers, struct mail *m
     process_post(p, m);
 }
 
+/* @log checkpoint_failed: A checkpoint could not be written. Action: See `store_failed`. */
 static enum error_code write_checkpoint(struct process *p, const struct mail *m)
 {
     struct error err;
@@ -46,6 +47,7 @@ static enum error_code write_checkpoint(struct process *p, const struct mail *m)
     return ERR_OK;
 }
 
+/* @log checkpoint: A checkpoint has ended. */
 void state_jobs_checkpoint(struct process *p, struct mail *m)
 {
     usec_t began = clock_mono_us();
@@ -71,6 +73,11 @@ static void tell_fold_room(struct process *p)
     board_put_fold_room(p->board, (struct folds_need){disk, most > taken ? most - taken : 0});
 }
 
+/* @log fold_postponed: A shard's runs could not be folded, so its files grow. It is tried again
+ * each minute. Action: Free as much as the shard's folder takes.
+ * @log scrub_failed: The state is damaged, or the new file could not be put in place. The node
+ * restarts or stops. Action: Look at the disk.
+ * @log fold_failed: A shard's files could not be compacted. Action: See `store_failed`. */
 void state_jobs_fold(struct process *p, struct mail *m)
 {
     struct error err;
@@ -120,6 +127,7 @@ static enum error_code find_foreign(struct process *p, const struct state *s, st
     return rc;
 }
 
+/* @log prune_failed: Rows could not be removed after a split. Action: See `store_failed`. */
 void state_jobs_find_foreign(struct process *p, struct mail *m)
 {
     struct error err;

@@ -12,6 +12,9 @@ static msec_t look_ms(const struct watchdog *w)
     return ms < LOOK_MAX_MS ? ms : LOOK_MAX_MS;
 }
 
+/* @log disk_hangs: The log has waited for the disk for 2 s. Writes are refused, and other nodes
+ * lead. Action: Check the disk.
+ * @log disk_hangs_cleared: The disk answers again. */
 static void report(struct watchdog *w)
 {
     struct process *p = w->process;

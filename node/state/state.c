@@ -35,6 +35,8 @@ static void on_change(void *ctx, const struct index_op *op)
         index_apply(s->index, op);
 }
 
+/* @log index_rebuild: The segment index was missing, old or damaged, so the start takes longer; or
+ * a schema change or an upgrade rebuilds a part of it. */
 static void fill_index(struct state *s, const char *why)
 {
     if (s->applied > 0 && why)
@@ -188,6 +190,8 @@ static enum error_code load_index(struct state *s, const char *path, struct erro
     return s->index_loaded < s->applied ? error_set(err, ERR_MISMATCH, "older than the state") : rc;
 }
 
+/* @log journals_lost: The index was rebuilt without the watches' journals, so older cursors get
+ * `TOO_OLD`. Action: Restart those watches. */
 static void load_journals(struct state *s)
 {
     const struct state_options *o = &s->options;

@@ -14,7 +14,52 @@ struct loaded {
 };
 
 /* Schema sections decide how commands are applied and events are prepared. They are joined into the
- * schema text, which is replicated through the log. */
+ * schema text, which is replicated through the log.
+ * @keys top
+ * @key cluster: The cluster's name, of `a-z`, `0-9` and `-`. Data of another cluster is refused.
+ * @key data: The folder for nodes' files, routers' audit logs, and the logs and pid files of
+ * `oneidctl up`.
+ * @key shards: 1 to {CLUSTER_SHARDS_MAX} shards at the first start. They can
+ * [split](docs/growing.md) later.
+ * @key replicas (1): Copies of each shard at the first start: 1, 3 or 5, and at most the number of
+ * nodes.
+ * @key security: A mapping, or `none`: no encryption or authentication, on loopback only.
+ * @key transport (`libzmq`): The transport to and among nodes: `libzmq`, or `builtin` for oneid's
+ * own unaudited code. A cluster can change it process by process.
+ * @key cluster_network (any address): Up to {CLUSTER_SUBNETS_MAX} IPv4 or IPv6 subnets or addresses
+ * that may connect to nodes, such as `[10.0.0.0/24]`. It must include all nodes and routers. Set it
+ * if nodes listen beyond loopback.
+ * @key log_level (`info`): The lowest level that is logged: `debug`, `info`, `warn` or `error`.
+ * @key nodes: 1 to {CLUSTER_NODES_MAX} nodes.
+ * @key routers: 1 to {CLUSTER_ROUTERS_MAX} routers.
+ * @key gateways: Up to {CLUSTER_GATEWAYS_MAX} [HTTP gateways](docs/gateway.md).
+ * @key accounts: The file of the console's [accounts](docs/accounts.md), which `oneidctl account`
+ * writes.
+ * @key sources: Up to {CLUSTER_SOURCES_MAX} applications with API keys, or the name of a file with
+ * that list.
+ * @key mapping: Translates the names that SDKs send.
+ * @key feeds: Up to {CLUSTER_FEEDS_MAX} [Kafka feeds](docs/reference/feeds.md).
+ * @key webhooks: Up to {CLUSTER_WEBHOOKS_MAX} [webhooks](docs/reference/http-push.md).
+ * @key webhook_targets: Up to 64 URLs. Webhooks from the console may post only there.
+ * @key limits: Sizes, timeouts and retention periods.
+ * @key timezone: An IANA name. Windows such as `30d` use its days. This key and the following ones
+ * form the [schema](docs/reference/schema.md).
+ * @key strict (false): If true, an event is refused if any part does not fit the schema.
+ * @key unreadable (`refuse`; `ignore` if 0.4 or later upgraded the cluster from 0.2): `refuse`
+ * rejects an event with an unreadable amount or counter. `ignore` applies the rest, and contradicts
+ * `strict: true`.
+ * @key earliest (2000-01-01): Older events are refused. This catches times in seconds.
+ * @key identities: 1 to {CONFIG_NAMESPACES_MAX} namespaces, strongest first.
+ * @key traits: Up to {CONFIG_TRAITS_MAX} traits.
+ * @key tags: Limits the tags of a person. Tags need no declaration.
+ * @key events: Up to {CONFIG_EVENTS_MAX} events by name. One with `lines` counts as two.
+ * @key currency: The currency of all money, such as `CNY`.
+ * @key rates: Up to 256 exchange rates to `currency`, such as `{USD: 7.1}`.
+ * @key own_message_ids: Up to {CONFIG_SOURCES_MAX} sources that number their own events. `"till-*"`
+ * matches a prefix.
+ * @key consents: Up to {SCHEMA_CONSENTS_MAX} purposes and channels together, such as `{marketing:
+ * [email, sms], profiling: []}`. A name such as `marketing.sms` has up to 64 characters.
+ * @key levels: Membership levels. */
 static const struct section {
     struct config_key key;
     void (*read)(struct config_node n, struct cluster_config *c);

@@ -93,6 +93,9 @@ void config_read_earliest(struct config_node n, struct cluster_config *c)
 /* Either keys or the word "none". The list of allowed keys defaults to the keys' folder. */
 void config_read_security(struct config_node n, struct cluster_config *c)
 {
+    /* @keys security
+     * @key keys: The folder of this machine's [secret keys](docs/reference/security.md).
+     * @key allowed (`allowed` in that folder): The list of allowed keys. */
     static const struct config_key KEYS[] = {{"keys", true}, {"allowed", false}};
     char shown[CONFIG_SHOW_MAX];
     if (!config_exists(n))
@@ -184,9 +187,29 @@ const char *config_read_metrics(struct config_node n)
     return s;
 }
 
+/* @keys nodes[]
+ * @key id: 1 to 65,535. The id stays with the node's data.
+ * @key listen: `tcp://host:port`, where others can connect. Write IPv6 in brackets.
+ * @key bind (as `listen`): The `"address"` or `"address:port"` to listen on, if others reach the
+ * process at another address.
+ * @key metrics: A port on loopback, or `"address:port"`, for Prometheus and health checks.
+ * @key memory_mb (that of `limits`): This node's memory budget.
+ * @key weight: Nodes carry data and load in proportion to their weights.
+ * @key zone: Up to 32 of `a-z`, `0-9`, `-`, `_` and `.`. A shard's replicas go to different
+ * zones. */
 static const struct config_key NODE_KEYS[] = {
     {"id", true},         {"listen", true},  {"metrics", false}, {"bind", false},
     {"memory_mb", false}, {"weight", false}, {"zone", false}};
+/* @keys routers[]
+ * @key id: 1 to 65,535.
+ * @key listen: The `tcp://host:port` for clients.
+ * @key bind (as `listen`): As for nodes.
+ * @key metrics: As for nodes.
+ * @key node: The id of the node whose process runs this router. A node runs at most one.
+ * @key client_transport (`builtin`): The client port's transport. `libzmq` needs `client_network`
+ * beyond loopback, and is refused with `node`.
+ * @key client_network (any address): Up to {CLUSTER_SUBNETS_MAX} subnets or addresses of
+ * clients. */
 static const struct config_key ROUTER_KEYS[] = {{"id", true},
                                                 {"listen", true},
                                                 {"metrics", false},
@@ -297,6 +320,36 @@ struct limit {
     }
 #define LIMIT(field, min, max, fallback) ROW(field, min, max, fallback, false)
 #define SCHEMA_LIMIT(field, min, max, fallback) ROW(field, min, max, fallback, true)
+/* @keys limits: The first six belong to the schema.
+ * @key dedup_hours: A message id is kept this long after its receipt, to detect duplicates.
+ * @key dedup_min: Message ids are kept for ever while a person has no more than this.
+ * @key dedup_max: The most message ids of a person. It must be at least `dedup_min`.
+ * @key redirect_days: A One-ID that was merged away leads to its person this long.
+ * @key watch_idle_days: A watch without requests ends after this time.
+ * @key import_undo_days: An import can be undone on its own day and this many more. 0 turns the
+ * undo off. A change applies to later imports.
+ * @key watch_transitions: The transitions of watches that each shard keeps.
+ * @key memory_mb (the machine's): Each node's [memory
+ * budget](docs/reference/configuration.md#memory).
+ * @key memtable_mb (64, within the budget): A replica writes a checkpoint when this much has
+ * changed. If it is set, the memory budget does not limit memtables.
+ * @key checkpoint_seconds: A replica writes a checkpoint when its oldest change is this old, and at
+ * once after a start that replayed over 512 KiB.
+ * @key log_keep_mb (64, while needed): The log that a replicated shard keeps after a checkpoint; on
+ * disk it takes up to about three times as much. A replica that lacks more needs a snapshot. If it
+ * is not set, an idle shard whose replicas are current keeps 256 KiB.
+ * @key log_join_mb: Further log kept during a snapshot's copy, a split or a lagging backup; in all
+ * at most a quarter of `map_gb`. Raise it for very large states under heavy load.
+ * @key map_gb: The largest state of a shard before compression, as address space. A value above
+ * {CLUSTER_MAPS_GB} / `shards` is lowered to that.
+ * @key router_cache_mb: A router's largest cache of identities, at 16 bytes each.
+ * @key audit_people_days: A router keeps the One-IDs of an export or update this long.
+ * @key deadline_ms: The timeout of a request that names none.
+ * @key loops (by cores): A node's [threads](docs/reference/configuration.md#threads) that run
+ * shards.
+ * @key query_threads (by cores and memory): A node's threads for segment queries.
+ * @key election_ms: The election timeout, randomised up to twice this value.
+ * @key scrub_seconds: An erased person leaves all files of a running node within this time. */
 static const struct limit LIMITS[] = {
     SCHEMA_LIMIT(dedup_hours, 1, 8760, 72),
     SCHEMA_LIMIT(dedup_min, 1, 1000000, 4096),
@@ -353,6 +406,10 @@ static struct config_node find_limit(struct config_node limits, const struct lim
 
 void config_read_limits(struct config_node n, struct cluster_config *c)
 {
+    /* @keys limits
+     * @key leader_leases: A leader answers reads without asking a follower. Such a
+     * [lease](docs/reference/leases.md) trusts the clocks' rates.
+     * @key watch_events: Another name for `watch_transitions`. */
     struct config_key keys[N_LIMITS + 2] = {[N_LIMITS] = {WATCH_EVENTS, false}, {LEASES, false}};
     for (size_t i = 0; i < N_LIMITS; i++)
         keys[i] = (struct config_key){LIMITS[i].key, false};

@@ -7,6 +7,18 @@
 
 enum { GIVES_MAX = 1000000 };
 
+/* @keys events.NAME.earn[]: See [earning rules](docs/reference/earning.md).
+ * @key counter: The trait of type `counter` that gets the points.
+ * @key of: A number field of the event, or `line.FIELD` for its lines. It needs `rate`.
+ * @key rate: The points for one unit of `of`, from 0.000001 to 1,000,000.
+ * @key gives: 1 to {GIVES_MAX} points for each event, in place of `of` and `rate`.
+ * @key from (required): The first day. Set it after the day of your opening balances, or older
+ * orders earn on top of them.
+ * @key until: The last day, inclusive. Both days refer to `ts` in the cluster's time zone.
+ * @key where: A condition that the event must meet.
+ * @key level: A list of levels that earn. `[silver]` does not include gold.
+ * @key birthday: Only orders on the person's birthday, or in its month, earn.
+ * @key first: Only the person's first order earns. */
 static const struct config_key RULE_KEYS[] = {
     {"counter", true}, {"of", false},    {"rate", false},  {"gives", false},    {"from", false},
     {"until", false},  {"where", false}, {"level", false}, {"birthday", false}, {"first", false}};
@@ -108,6 +120,9 @@ static void read_levels(struct config_node n, const struct schema *s, struct sch
 static void read_birthday(struct config_node n, const struct schema *s,
                           const struct schema_event *e, struct schema_earn *rule)
 {
+    /* @keys events.NAME.earn[].birthday
+     * @key of: A date trait, the same in all rules of the event.
+     * @key in: `day` or `month`. */
     static const struct config_key KEYS[] = {{"of", true}, {"in", true}};
     static const char *const SPANS[] = {"day", "month"};
     if (!config_map(n, KEYS, 2))

@@ -10,6 +10,25 @@ enum { KEEP_DAYS_MAX = 3660, HISTORY_DAYS_MAX = 36600, METRIC_MAX = NAME_MAX_LEN
 /* Levels are whole units of a decimal (base/decimal.h); this is safely inside its range. */
 #define LEVEL_MAX INT64_C(9000000000000)
 
+/* @keys events.NAME: See [orders](docs/reference/orders.md) for events with a `key`.
+ * @key fields: Up to {EVENT_FIELDS_MAX} fields of type `number`, `money` or `enum`, and
+ * {EVENT_TEXTS_MAX} of type `text`. Texts need a history, and segments cannot use them.
+ * @key metrics: A list of `count` and `sum(FIELD)`. They are kept for each day.
+ * @key keep_days: The longest window. Older days are deleted, usually within nine days. Totals, the
+ * first and last time, and the last fields stay.
+ * @key key: The `text` field that identifies a record, or a list of up to four fields.
+ * @key key_default: Default values for the parts of a key before its last.
+ * @key history_days (`keep_days` with a `key`, else none): Each event is kept whole for 1 to
+ * {HISTORY_DAYS_MAX} days. With a `key`, it is at least `keep_days`.
+ * @key lines: The fields of a line, written like `fields`.
+ * @key charges: Money fields within `amount` that are not goods, such as `[shipping, tax]`.
+ * @key earn: Up to {EARN_RULES_MAX} rules that give points.
+ * @key search (false): If true, people can be found by the `key`.
+ * @key passive: Sent by One-ID, the event does not keep a person whom the undo of an import would
+ * remove. Use it for delivery reports.
+ * @key spread: Names a new field of lines, such as `paid`: their share of the order's `amount`.
+ * @key carry: A list of enum fields that lines, refunds, voids and entries also get.
+ * @key entries: Adds the event `NAME.entry`, in which a refund is booked on its own day. */
 static const struct config_key EVENT_KEYS[] = {
     {"fields", false},       {"metrics", true}, {"keep_days", true},    {"key", false},
     {"history_days", false}, {"lines", false},  {"key_default", false}, {"charges", false},
@@ -365,6 +384,10 @@ static void read_steps(struct config_node n, struct schema *s)
 
 void config_read_levels(struct config_node n, struct cluster_config *c)
 {
+    /* @keys levels
+     * @key by: The counter or number trait that decides the level.
+     * @key steps: Up to {SCHEMA_LEVELS_MAX} names with thresholds, such as `{silver: 1000, gold:
+     * 5000}`. */
     static const struct config_key KEYS[] = {{"by", true}, {"steps", true}};
     if (!config_map(n, KEYS, 2))
         return;

@@ -95,6 +95,22 @@ static bool has_input(struct config_node n)
 
 static void read_feed(struct config_node n, const struct cluster_config *c, struct cluster_feed *f)
 {
+    /* @keys feeds[]
+     * @key name: Up to {FEED_NAME_MAX} characters. The consumer group is `oneid.CLUSTER.NAME`.
+     * @key brokers: `host:port`, with commas between several.
+     * @key topic: One topic to read, not compacted, with at most 1,024 partitions. Without it, the
+     * feed only writes the topics of webhooks.
+     * @key format (required with `topic`): `canal`, `debezium`, `rows`, `events`, `segment` or
+     * `sensors`.
+     * @key tables: Mapping files by table: 1 to {FEED_TABLES_MAX} for `canal` and `debezium`, and
+     * one for `rows`.
+     * @key from (`start`): A group without offsets begins at `start` or `now`. A partition that is
+     * added later is read from its start.
+     * @key snapshots (`news`): With `backfill`, snapshot rows of `canal` and `debezium` start no
+     * automation.
+     * @key rejects: A topic for refused rows. Create it first.
+     * @key options_file: A file with librdkafka's options, such as SASL and TLS.
+     * @key metrics: As for nodes. Give a second copy on the machine its own with `-m`. */
     struct config_key keys[] = {{"topic", false},    {"format", false},  {"name", true},
                                 {"brokers", true},   {"tables", false},  {"from", false},
                                 {"rejects", false},  {"metrics", false}, {"options_file", false},

@@ -21,6 +21,9 @@ static bool has_host_and_port(const char *url)
 
 static void read_listen(struct config_node item, struct cluster_gateway *g)
 {
+    /* @keys gateways[].tls
+     * @key certificate: The PEM file with the chain of certificates.
+     * @key key: The PEM file with the private key. */
     static const struct config_key TLS_KEYS[] = {{"certificate", true}, {"key", true}};
     struct config_node listen = config_get(item, "listen"), tls = config_get(item, "tls");
     char shown[CONFIG_SHOW_MAX];
@@ -56,6 +59,21 @@ static uint32_t read_limit(struct config_node n, const char *key, int min, int m
 
 static void read_limits(struct config_node n, struct cluster_gateway *g)
 {
+    /* @keys gateways[].limits
+     * @key connections: Beyond this, the address with the most connections loses its least recently
+     * active one. A source may have a quarter as many requests in progress, and then gets 429.
+     * @key connections_per_address: Limits connections that have shown no valid key. The least
+     * recently active one is closed.
+     * @key head_kb: A larger head, with URL and cookies, gets 431. A connection takes 2.5 times
+     * this memory. 4 saves CPU where only your servers call.
+     * @key body_kb: A larger body gets 413, also after decompression.
+     * @key anonymous_body_kb: The same limit where the key is in the body. Such a body may
+     * decompress to 100 times its size.
+     * @key buffer_mb: The memory for bodies and answers; beyond it, requests get 503. A source may
+     * use a quarter, and then gets 429. Requests without a key share a quarter, and one address
+     * gets a sixteenth.
+     * @key request_seconds: The timeout for a connection's first head, and for each body.
+     * @key idle_seconds: The timeout for the next head, a whole answer, or a stream's progress. */
     static const struct config_key KEYS[] = {
         {"connections", false},  {"connections_per_address", false},
         {"body_kb", false},      {"anonymous_body_kb", false},
@@ -86,6 +104,10 @@ static unsigned read_choices(struct config_node n, const char *what, const char 
 
 static void read_console(struct config_node n, struct cluster_gateway *g)
 {
+    /* @keys gateways[].console
+     * @key roles (all): The roles that may sign in at this gateway.
+     * @key proxies: The addresses or subnets of the proxies in front of it.
+     * @key user_header: The header in which `proxies` name the account, for single sign-on. */
     static const struct config_key KEYS[] = {
         {"proxies", false}, {"user_header", false}, {"roles", false}};
     static const char SIGNS[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
@@ -115,6 +137,17 @@ static void read_console(struct config_node n, struct cluster_gateway *g)
 
 void config_read_gateways(struct config_node n, struct cluster_config *c)
 {
+    /* @keys gateways[]
+     * @key id: 1 to 65,535.
+     * @key listen: `http://host:port` or `https://host:port`. Write IPv6 in brackets.
+     * @key bind (as `listen`): As for nodes.
+     * @key metrics: As for nodes.
+     * @key tls (required for `https`): The [certificate](docs/reference/certificates.md).
+     * @key allow_plain_http: Allows `http` beyond loopback, behind a proxy that does TLS.
+     * @key access_log: Logs one line for each request.
+     * @key identities_in_urls: If false, a path may name a person only by One-ID.
+     * @key console (false): `true` or a mapping serves the console, and lets accounts sign in.
+     * @key limits: Sizes and timeouts of requests. */
     static const struct config_key KEYS[] = {
         {"id", true},       {"listen", true},      {"tls", false},    {"allow_plain_http", false},
         {"metrics", false}, {"access_log", false}, {"limits", false}, {"identities_in_urls", false},
@@ -271,6 +304,24 @@ static void check_counters(struct config_node daily, const struct cluster_source
 /* Errors never quote the hash: it may be a key that was pasted by mistake. */
 static void read_source(struct config_node n, struct cluster_source *s)
 {
+    /* @keys sources[]: See [permissions](docs/reference/permissions.md).
+     * @key name: Up to {SOURCE_NAME_MAX} of `a-z`, `0-9`, `-` and `_`.
+     * @key key_sha256: The key's SHA-256 in hex, from `oneidctl source-key`.
+     * @key may: A list of [rights](docs/gateway.md#rights).
+     * @key rate (unlimited): The most requests a second.
+     * @key fields (all): The source sees only these fields.
+     * @key mask: It never sees these, even if `fields` names them.
+     * @key write (all that it sees): Its events may name only these.
+     * @key watch: The saved segments and fields that a restricted source may watch.
+     * @key scope (everybody): A condition that limits the source to [some
+     * people](docs/reference/scopes.md).
+     * @key assign: Up to {TERMS_PAIRS_MAX} traits with values for the people whom it enrols.
+     * @key daily: Up to {TERMS_PAIRS_MAX} daily allowances: `enrol`, `reveal`, `people` or a
+     * counter.
+     * @key public: The key is [in a web page or an app](docs/public-keys.md). It needs `write`.
+     * @key anonymous (`anon`, else `device`): A public source's namespace of anonymous ids. Never
+     * choose one whose values can be guessed.
+     * @key token_secret_file: The file with the secret that signs a public source's tokens. */
     static const struct config_key KEYS[] = {{"name", true},       {"key_sha256", true},
                                              {"may", true},        {"rate", false},
                                              {"fields", false},    {"mask", false},

@@ -153,6 +153,10 @@ static void read_key_check(struct config_node owner, struct schema_hash *h)
 
 const struct schema_hash *config_read_hash(struct config_node n, enum normalize how)
 {
+    /* @keys identities[].hash: See [hashed identities](docs/reference/hashes.md).
+     * @key of: The namespace whose values are hashed.
+     * @key recipe: The formula, such as `md5(md5('tmall' + national + key))`.
+     * @key key_check: The output of `oneidctl hash key-check`, if the recipe uses a key. */
     static const struct config_key KEYS[] = {{"of", true}, {"recipe", true}, {"key_check", false}};
     struct schema_hash *h = config_map(n, KEYS, sizeof KEYS / sizeof *KEYS)
                                 ? config_doc_alloc(n.doc, 1, sizeof *h)

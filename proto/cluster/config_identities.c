@@ -14,6 +14,20 @@ enum { IDENTITY_LIMIT_MAX = 100000, PRIORITY_MAX = 1000000, TAGS_MAX = 10000, TA
  * about half a million steps. */
 enum { WILD_MAX = 32, WILD_LEN_MAX = 64 };
 
+/* @keys identities[]
+ * @key name: Any name but `former`.
+ * @key limit (required without `hash`): Values per person. With 1, two values mean two people.
+ * @key over_limit (`refuse`): With `newest`, one more value frees the oldest.
+ * @key priority (place in the list): 1 is strongest. No two may be equal.
+ * @key normalize (`none`): `lower`, `email` or `phone` unifies the spellings of a value.
+ * @key country (`CN`): The country of phone numbers without a calling code.
+ * @key block: Up to {CONFIG_BLOCK_MAX} values that link nobody. {WILD_MAX} of them may be patterns
+ * with `*` and `?`; a backslash escapes these. For phones, a value that is no phone number is left
+ * out.
+ * @key bridges: If false, a value belongs to a person but never joins two.
+ * @key search: With `last4`, people can be found by a value's last four digits.
+ * @key hash: The values are hashes of another namespace, whose `limit`, `over_limit` and `bridges`
+ * apply. */
 static const struct config_key NAMESPACE_KEYS[] = {
     {"name", true},   {"limit", true},    {"priority", false}, {"normalize", false},
     {"block", false}, {"bridges", false}, {"country", false},  {"over_limit", false},
@@ -21,7 +35,8 @@ static const struct config_key NAMESPACE_KEYS[] = {
 };
 enum { N_NAMESPACE_KEYS = sizeof NAMESPACE_KEYS / sizeof *NAMESPACE_KEYS };
 
-/* The other keys follow from the namespace that it is a hash of. */
+/* The other keys follow from the namespace that it is a hash of.
+ * @keys none: NAMESPACE_KEYS has them all. */
 static const struct config_key HASHED_KEYS[] = {
     {"name", true}, {"hash", true}, {"priority", false}, {"normalize", false}, {"block", false},
 };
@@ -214,6 +229,8 @@ void config_read_identities(struct config_node n, struct cluster_config *c)
 
 void config_read_tags(struct config_node n, struct cluster_config *c)
 {
+    /* @keys tags
+     * @key max_per_profile ({TAGS_DEFAULT} without `tags`): The most tags of one person. */
     static const struct config_key KEYS[] = {{"max_per_profile", true}};
     config_map(n, KEYS, 1);
     c->schema.tags_max =

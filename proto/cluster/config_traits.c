@@ -3,6 +3,22 @@
 
 #include <string.h>
 
+/* @keys traits[]: See [the schema](docs/reference/schema.md) and
+ * [points](docs/reference/points.md).
+ * @key name: Any name but a keyword of the segment language.
+ * @key type: `enum`, `string`, `date`, `number`, `counter` or `set`.
+ * @key merge (`latest`; `sum` for a counter, `union` for a set): Chooses among several values:
+ * `latest`, `first` or `source_priority`; for dates and numbers also `min` or `max`; for numbers
+ * also `sum`.
+ * @key sources: Up to {CONFIG_SOURCES_MAX} sources for `source_priority`, best first. Others rank
+ * after them.
+ * @key search (false): If true, people can be found by this string.
+ * @key birthday (false): If true, a date also takes lunar birthdays and those without a year.
+ * @key min: Only 0. A counter then refuses a negative amount that exceeds the balance.
+ * @key expires (never): The expiry of a counter's points.
+ * @key ledger: Keeps each change of a counter, for statements.
+ * @key pending_days (0): New points cannot be spent for 0 to {PENDING_DAYS_MAX} days. It must be
+ * less than 28 for each month of `expires`. */
 static const struct config_key TRAIT_KEYS[] = {
     {"name", true},      {"type", true},     {"merge", false},  {"sources", false},
     {"min", false},      {"expires", false}, {"ledger", false}, {"pending_days", false},
@@ -102,6 +118,9 @@ static void check_merge(struct config_node n, const struct schema_trait *t)
 
 static struct schema_expiry read_expiry(struct config_node n)
 {
+    /* @keys traits[].expires
+     * @key months: Points are valid this long from the event's `ts`.
+     * @key at (`day`): They then last until the end of the `day`, `month_end` or `year_end`. */
     static const struct config_key KEYS[] = {{"months", true}, {"at", false}};
     static const char *const ENDS[] = {
         [EXPIRY_DAY] = "day", [EXPIRY_MONTH_END] = "month_end", [EXPIRY_YEAR_END] = "year_end"};

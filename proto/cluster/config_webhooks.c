@@ -128,6 +128,9 @@ static bool is_cap_window(const char *text)
 
 static void read_cap(struct config_node n, struct cluster_webhook *w)
 {
+    /* @keys webhooks[].cap
+     * @key posts: The most posts for one person within `per`.
+     * @key per: A time such as `7d`, up to `366d`, `168h` or `1440min`. */
     static const struct config_key KEYS[] = {{"posts", true}, {"per", true}};
     if (!config_map(n, KEYS, sizeof KEYS / sizeof *KEYS))
         return;
@@ -214,6 +217,27 @@ static void read_messages(struct config_node n, const struct schema *schema,
 
 static void read_webhook(struct config_node n, struct cluster_config *c, struct cluster_webhook *w)
 {
+    /* @keys webhooks[]: A webhook with neither `segment` nor `fields` is for automations.
+     * @key name: Up to {WEBHOOK_NAME_MAX} characters. The cluster keeps the position under this
+     * name.
+     * @key segment: The saved segment whose entries and exits are posted.
+     * @key fields: 1 to {WEBHOOK_FIELDS_MAX} fields whose changes are posted, in place of
+     * `segment`.
+     * @key url (required without `topic`): The receiver. It never appears in logs. `https_proxy`,
+     * `http_proxy`, `all_proxy` and `no_proxy` apply.
+     * @key secret_file (required without `topic`): The signing secret, read each second. To change
+     * it, write both on a line each: posts then have both signatures.
+     * @key ca_file (the system's): The authorities for the receiver's certificate.
+     * @key ids: Up to {WEBHOOK_IDS_MAX} namespaces of identities to send.
+     * @key consent: Only people with this consent are sent.
+     * @key from (`now`): With `start`, the first delivery begins with all present members.
+     * @key parallel: The most open posts.
+     * @key timeout_seconds: The timeout of one post.
+     * @key set_aside: The most refused transitions that may be set aside.
+     * @key cap: The frequency cap of a webhook for automations.
+     * @key topic: A Kafka topic in place of `url`; not for automations. It excludes `secret_file`,
+     * `ca_file`, `parallel`, `timeout_seconds` and `set_aside`.
+     * @key feed (the only feed): The feed that writes the `topic`. */
     struct config_key keys[] = {
         {"url", true},        {"secret_file", true}, {"name", true},
         {"segment", false},   {"ca_file", false},    {"ids", false},
@@ -278,6 +302,9 @@ const struct cluster_webhook *cluster_find_webhook(const struct cluster_config *
 
 void config_read_webhook_targets(struct config_node n, struct cluster_config *c)
 {
+    /* @keys webhook_targets[]
+     * @key url: The allowed scheme, host, port and path, such as `https://host/hooks/`.
+     * @key networks: Subnets that the receiver may be in, besides public addresses. */
     static const struct config_key KEYS[] = {{"url", true}, {"networks", false}};
     if (!config_list(n, "target", 0, TARGETS_MAX))
         return;
@@ -298,6 +325,7 @@ void config_read_webhook_targets(struct config_node n, struct cluster_config *c)
 static void read_edit(struct config_node n, const struct schema *schema, struct webhook_edit *out)
 {
     enum { OF_ENTRIES = 1, OF_REQUESTS = 4 }; /* the first and the last keys */
+    /* @keys none: These belong to the HTTP API. */
     static const struct config_key KEYS[] = {
         {"origin", false},     {"segment", false},  {"fields", false},
         {"consent", false},    {"ids", false},      {"from", false},

@@ -7,7 +7,15 @@
 
 enum { RULES_MAX = 1024, PATTERN_MAX = 200 };
 
-/* The first keys are in the order of enum mapping_kind. */
+/* The first keys are in the order of enum mapping_kind.
+ * @keys mapping: See [events from SDKs](docs/reference/http-events.md). The target `""` drops a
+ * name.
+ * @key identities: Up to {RULES_MAX} rules such as `{userId: member}`.
+ * @key traits: Up to {RULES_MAX} rules such as `{hobbies: interests}`.
+ * @key events: Up to {RULES_MAX} rules such as `{"Sent Back": order refund}`.
+ * @key fields: Up to {RULES_MAX} rules such as `{order.paid: amount}`.
+ * @key anonymous_joins (login ids of limit 1, `openid`, `unionid`): An anonymous id is linked only
+ * together with one of these namespaces. */
 static const struct config_key KEYS[] = {{"identities", false},
                                          {"traits", false},
                                          {"events", false},

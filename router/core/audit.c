@@ -27,6 +27,8 @@ void audit_line_begin(struct audit_line *l, const struct turn *t, const struct r
     emit_string(&l->json, "action", action);
 }
 
+/* @log audit_write_failed: The audit log could not be written, so exports, updates and changes of
+ * people fail. Action: Check the free space and the folder's mode. */
 int audit_line_end(struct audit_line *l, const struct turn *t, const char *outcome,
                    enum audit_sync sync)
 {

@@ -88,6 +88,8 @@ void callers_tick(struct callers *cs)
 
 /* --- terms --- */
 
+/* @log key_blocked (source): A key's permissions do not fit the schema, so all its requests are
+ * denied. Action: Correct its line in the list of allowed keys. */
 static void log_block(const struct callers *cs, const struct caller *c)
 {
     const struct router_options *o = &cs->turn->o;

@@ -16,6 +16,8 @@ static msec_t now_of(const struct cross_run *r)
     return r->gathers->turn->now;
 }
 
+/* @log mended: A repair has mended an inconsistency between shards. Action: With `lost=1`, see
+ * [mending](docs/recovery.md#mending). */
 static void on_finding(void *ctx, const Oneid__V1__CrossFinding *found)
 {
     struct cross_run *r = ctx;

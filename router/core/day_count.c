@@ -172,6 +172,9 @@ static const struct catalogue_entry *next_segment(const struct day_count *c)
     return NULL;
 }
 
+/* @log sizes_missed: This router could not count all saved segments at midnight. Unless another
+ * could, some of the day's sizes are unknown. Action: Look for a shard that was down, or a very
+ * slow segment. */
 void day_count_tick(struct day_count *c)
 {
     const struct gathers *g = c->gathers;

@@ -2,6 +2,8 @@
 
 enum { RETRY_MS = 1000 };
 
+/* @log hash_key_unusable: The router lacks the right key of a hashed identity, and refuses requests
+ * that need it. Action: Give it the [key file](docs/reference/hashes.md). */
 static void tell_trouble(const struct turn *turn, const struct hashers *h)
 {
     for (size_t i = 0; i < h->n; i++) {
@@ -11,6 +13,7 @@ static void tell_trouble(const struct turn *turn, const struct hashers *h)
     }
 }
 
+/* @log hash_keys_loaded: The router has all keys of hashed identities again. */
 const struct hashers *hash_keys_get(struct hash_keys *k, const struct schemas *schemas)
 {
     const struct schema *schema = schemas_current(schemas);

@@ -56,6 +56,8 @@ void listing_note_refusal(struct listing *l, struct bytes source, enum error_cod
                              turn_cluster_ms(l->gathers->turn));
 }
 
+/* @log event_doubt: An event has a doubtful result. Action: See [its
+ * kind](docs/reference/doubts.md). */
 void listing_note_doubts(struct listing *l, struct bytes source, uint32_t doubts, one_id person)
 {
     const struct turn *turn = l->gathers->turn;

@@ -123,6 +123,7 @@ static void follow(struct map_cache *a, shard_id n_before)
         a->on_layout(a->layout_ctx);
 }
 
+/* @log shard_forked: The router has learnt of a split's new shard. */
 void map_cache_doubt(struct map_cache *a, uint64_t forked)
 {
     const struct map_step *step = split_under_way(&a->map);

@@ -59,6 +59,7 @@ void nodes_close(struct nodes *ns)
         close_node(ns, &ns->all[i]);
 }
 
+/* @log node_removed: A node has left the cluster map. */
 static void close_unlisted(struct nodes *ns, const struct known_nodes *known)
 {
     bool is_listed[CLUSTER_NODES_MAX] = {0};
@@ -79,6 +80,9 @@ static void close_unlisted(struct nodes *ns, const struct known_nodes *known)
     ns->n = kept;
 }
 
+/* @log node_added: A node has entered the cluster map.
+ * @log nodes_ignored: The cluster file names too many nodes that are not in the map. Action: Remove
+ * them from the file. */
 void nodes_follow(struct nodes *ns, const struct cluster_map *map)
 {
     struct log *log = ns->turn->o.log;

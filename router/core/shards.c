@@ -702,6 +702,8 @@ static void hear_clock(struct shards *s, struct bytes replies)
         s->clock_ms = clock_ms;
 }
 
+/* @log reply_refused: A shard's answer could not be decoded. Action: Use the same release.
+ * Otherwise report it. */
 static void take_replies(struct shards *s, struct sent *b, const struct envelope *e,
                          struct arena *arena)
 {

@@ -74,7 +74,8 @@ void tasks_wake_at(struct tasks *ts, const struct task *t, msec_t wake_ms)
     timers_set(&ts->timers, t->number, wake_ms);
 }
 
-/* The text of an error may quote the request, so only its code is logged. */
+/* The text of an error may quote the request, so only its code is logged.
+ * @log answer: The router has answered a client's request. */
 static void log_answer(const struct turn *turn, const struct task *t, const struct response *resp)
 {
     struct router_key_name key = {.name = "-"};

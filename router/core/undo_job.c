@@ -99,6 +99,7 @@ static void relink(struct undo_job *j)
     }
 }
 
+/* @log undo_over: This router has ended the undo of an import. */
 static bool on_over(struct undo_job *j)
 {
     log_event(sagas_of(j)->turn->o.log, LOG_LEVEL_INFO, "undo_over", "import=%u", j->import);
@@ -126,6 +127,8 @@ static bool take_reply(struct undo_job *j, shard_id shard, const struct reply *r
 
 /* --- the task. undo_job_tick sends its commands. --- */
 
+/* @log undo_stalled: A shard has refused a step of an undo. The router repeats it every 5 s.
+ * Action: Run `oneidctl check`. */
 static void on_reply(void *owner, struct task *t, shard_id shard, uint32_t call,
                      const struct reply *reply)
 {

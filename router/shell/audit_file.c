@@ -30,7 +30,9 @@ struct audit_file {
 
 /* --- syncing --- */
 
-/* Takes the descriptor. EINVAL: a pipe or a device, which has nothing to sync. */
+/* Takes the descriptor. EINVAL: a pipe or a device, which has nothing to sync.
+ * @log audit_sync_failed: The audit log could not be synced. The router stops. Action: Check the
+ * disk, start the router. */
 static void sync_and_close(const struct audit_file *f, int fd)
 {
     if (fsync(fd) == 0 || errno == EINVAL) {

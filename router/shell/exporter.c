@@ -28,7 +28,8 @@ static void show_counter(struct buf *out, const char *name, const char *help, co
     metrics_value(out, name, "", metric_read(m));
 }
 
-/* All types with the outcome ok, so that rates begin at 0; other outcomes once they have come. */
+/* All types with the outcome ok, so that rates begin at 0; other outcomes once they have come.
+ * @metric oneid_router_requests_total (type, outcome) */
 static void show_requests(const struct router_figures *f, struct buf *out)
 {
     static const char NAME[] = "oneid_router_requests_total";
@@ -49,6 +50,7 @@ static void show_requests(const struct router_figures *f, struct buf *out)
     }
 }
 
+/* @metric oneid_router_request_seconds (type) */
 static void show_latencies(const struct router_figures *f, struct buf *out)
 {
     static const char NAME[] = "oneid_router_request_seconds";
@@ -64,6 +66,7 @@ static void show_latencies(const struct router_figures *f, struct buf *out)
     }
 }
 
+/* @metric oneid_router_batches_total (lane) */
 static void show_batches(const struct router_figures *f, struct buf *out)
 {
     static const char NAME[] = "oneid_router_batches_total";
@@ -78,6 +81,7 @@ static void show_batches(const struct router_figures *f, struct buf *out)
     }
 }
 
+/* @metric oneid_router_cache_lookups_total (result) */
 static void show_cache(const struct router_figures *f, struct buf *out)
 {
     static const char NAME[] = "oneid_router_cache_lookups_total";

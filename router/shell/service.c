@@ -100,7 +100,8 @@ bool service_open(const struct server_options *o, struct inner_link *inner, stru
 }
 
 /* Reads the cluster file again: a restored cluster may have other nodes. False: the service ends.
- */
+ * @log cluster_restored: The router has met a restored cluster. It reads its cluster file again and
+ * begins anew. */
 static bool begin_anew(struct service *s, uint32_t generation)
 {
     log_event(s->log, LOG_LEVEL_WARN, "cluster_restored",

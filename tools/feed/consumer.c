@@ -80,7 +80,8 @@ static rd_kafka_resp_err_t assign(struct consumer *c, bool reads)
     return code;
 }
 
-/* Messages that are still open are sent again by the next owner. */
+/* Messages that are still open are sent again by the next owner.
+ * @log feed_assigned: The consumer group has assigned partitions to this copy. */
 static void on_rebalance(void *ctx, rd_kafka_resp_err_t kind, rd_kafka_topic_partition_list_t *list)
 {
     struct consumer *c = ctx;
@@ -117,7 +118,9 @@ static enum error_code join(struct consumer *c, struct error *err)
 
 /* --- where partitions begin --- */
 
-/* For `from: now`. It commits all partitions at once, so one that is added later is read whole. */
+/* For `from: now`. It commits all partitions at once, so one that is added later is read whole.
+ * @log feed_begins_now: The group has no offsets, so `from: now` skips older messages. Action: If
+ * the feed has run before, rewind it to the time when it stopped. */
 static enum error_code skip_to_ends(struct consumer *c, struct error *err)
 {
     struct topic *t = &c->topic;
@@ -139,6 +142,7 @@ static enum error_code skip_to_ends(struct consumer *c, struct error *err)
     return topic_error(t, code, err);
 }
 
+/* @log feed_rewound: A partition has followed `--rewind`. */
 static void place(struct consumer *c, int32_t id)
 {
     static const char *const STOPS[] = {

@@ -99,6 +99,8 @@ static uint64_t line_of_row(const struct consumer *c)
     return c->row_number * OFFSETS_WINDOW + (uint64_t)(c->current - c->window.entries);
 }
 
+/* @log feed_refused: A row goes to the topic of rejects. At most one line a second is logged.
+ * Action: Read [that topic](docs/reference/feeds.md#refused-rows). */
 static void refuse(void *ctx, uint64_t line, const struct complaint *why, struct bytes text)
 {
     struct consumer *c = ctx;
@@ -124,6 +126,8 @@ static void refuse(void *ctx, uint64_t line, const struct complaint *why, struct
     send_reject(c, e);
 }
 
+/* @log feed_balance_withheld: An opening balance was not applied. Action: See
+ * [balances](docs/reference/balances.md). */
 static void withhold(void *ctx, const struct balances_withheld *w)
 {
     struct consumer *c = ctx;
@@ -143,7 +147,9 @@ static bool is_misreading(enum doubt d)
            d == DOUBT_FLATTENED;
 }
 
-/* A feed names a row by its position, so an equal row is only a replay. */
+/* A feed names a row by its position, so an equal row is only a replay.
+ * @log feed_doubt: A row has a doubtful result. Action: See [its
+ * kind](docs/reference/doubts.md). */
 static void on_doubts(void *ctx, uint64_t line, uint32_t doubts)
 {
     struct consumer *c = ctx;

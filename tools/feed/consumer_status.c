@@ -7,6 +7,8 @@
 
 enum { TROUBLE_LASTS_MS = 5000, TROUBLE_QUIET_MS = 60000 };
 
+/* @log feed_stopped: A partition has stopped at that offset. Action: [Remove the
+ * cause](docs/reference/feeds.md#stopped-partitions). */
 void consumer_stop_partition(struct consumer *c, int32_t id, int64_t offset, const char *reason)
 {
     struct consumer_partition *p = &c->partitions[id];
@@ -19,6 +21,8 @@ void consumer_stop_partition(struct consumer *c, int32_t id, int64_t offset, con
     c->must_rest = true;
 }
 
+/* @log feed_waiting: The cluster, the brokers, the topic of rejects or a mapping is in the way. The
+ * copy keeps trying. Action: See the reason. */
 void consumer_note_trouble(struct consumer *c, const char *text)
 {
     msec_t now = clock_mono_ms();
@@ -118,6 +122,9 @@ static void put_partition(const struct family *f, uint32_t id, uint64_t value)
     put(f, "partition", number, value);
 }
 
+/* @metric oneid_feed_* (feed)
+ * @metric oneid_feed_rows_total (outcome): It is `accepted`, `duplicate` or `refused`.
+ * @metric oneid_feed_skipped_total (kind) */
 static void put_counts(struct family *f, const struct consumer *c)
 {
     struct consumer_counts n = consumer_count(c);
@@ -137,6 +144,7 @@ static void put_counts(struct family *f, const struct consumer *c)
     put(f, NULL, NULL, n.ignored);
 }
 
+/* @metric oneid_feed_warning (kind): Without the warning, the series is absent. */
 static void put_warnings(struct family *f, const struct feed_summary *s)
 {
     size_t n = 0;
@@ -149,6 +157,8 @@ static void put_warnings(struct family *f, const struct feed_summary *s)
     }
 }
 
+/* @metric oneid_feed_lag (partition)
+ * @metric oneid_feed_stopped (partition): `oneidctl check` says why. */
 void consumer_metrics(void *consumer, struct buf *out)
 {
     struct consumer *c = consumer;

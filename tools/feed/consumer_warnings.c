@@ -14,6 +14,8 @@ static void note(struct consumer *c, enum feed_warning kind, msec_t ms, const ch
     (void)snprintf(c->intake.details[kind], sizeof c->intake.details[kind], "%s", detail);
 }
 
+/* @log feed_warned_message: The message at this offset has caused a warning. Action: See
+ * `feed_warning`. */
 void consumer_warn(struct consumer *c, enum feed_warning kind, int32_t partition, int64_t offset,
                    const char *detail)
 {

@@ -84,6 +84,7 @@ static void on_reported(void *ctx, const struct oneid_result *r)
     ping(c);
 }
 
+/* @log feed_warning: The feed has a new warning. Action: See `remedy`. */
 static void summarize(struct contact *c, struct bytes state)
 {
     const struct oneid_bookmark b = {.value = {(const char *)state.data, state.len}};
@@ -98,6 +99,8 @@ static void summarize(struct contact *c, struct bytes state)
     c->summary = sum;
 }
 
+/* @log feed_snapshot_is_news: Rows of a snapshot may have started automations. Action: See
+ * [backfills](docs/reference/backfill.md). */
 static void on_state(void *ctx, const struct oneid_result *r)
 {
     struct contact *c = ctx;

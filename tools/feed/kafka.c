@@ -36,7 +36,8 @@ static void clean(const struct kafka *k, const char *text, char out[TEXT_SIZE])
     out[n] = '\0';
 }
 
-/* On any thread. FAIL comes to on_error too. CONFWARN tells a producer of a consumer's options. */
+/* On any thread. FAIL comes to on_error too. CONFWARN tells a producer of a consumer's options.
+ * @log kafka: A message of librdkafka, without secrets. Action: See the text. */
 static void on_log(const rd_kafka_t *handle, int level, const char *facility, const char *text)
 {
     const struct kafka *k = handle ? rd_kafka_opaque(handle) : NULL;

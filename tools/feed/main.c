@@ -54,6 +54,8 @@ static bool parse(int argc, char **argv, struct command_line *o)
     return step == ARGUMENT_END && (o->wants_help || o->wants_version || (o->config && o->feed));
 }
 
+/* @log feed_failed: librdkafka cannot go on, for example because two copies have one
+ * `group.instance.id`. The process has exited. Action: See the text. */
 static enum error_code serve(struct process *p, const char *log_path, struct error *err)
 {
     static const struct job *const JOBS[] = {&OUTLET_JOB, &CONSUMER_JOB};

@@ -188,6 +188,8 @@ static void stop_all(void *state)
     webhooks_stop(&((struct outlets *)state)->webhooks);
 }
 
+/* @metric oneid_feed_webhook_* (webhook)
+ * @metric oneid_feed_webhook_posts_total (result): The receiver is a topic. */
 static void put_metrics(void *state, struct buf *out)
 {
     static const struct webhook_metric_names NAMES = {.posts = "oneid_feed_webhook_posts_total",

@@ -123,6 +123,10 @@ static void finish_entry(struct applier *a, struct committed *e)
     e->batch = NULL;
 }
 
+/* @log log_damaged: The Raft log is damaged, and the node exits. Action: With replicas, delete the
+ * node's folder and restart. Otherwise restore a backup.
+ * @log store_failed: A shard's state could not be used. With `code=CORRUPT`, the node restarts
+ * without it. Otherwise the node exits. Action: Check the disk (`dmesg`), and restart. */
 static void finish(struct applier *a, struct committed *list, enum error_code code,
                    const struct error *err)
 {

@@ -157,6 +157,7 @@ static node_id stand_in_for(const struct group *g, node_id node)
     return is_member && others > voters / 2 ? other : 0;
 }
 
+/* @log resync: The node restarts on request, to replace a shard's state with another replica's. */
 void check_peers_resync(struct lead *l, const struct command *c, struct reply *out)
 {
     struct group *g = l->group;

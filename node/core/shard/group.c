@@ -167,6 +167,8 @@ static void on_commit(struct group *g, const struct replica_entry *entry)
     g->active_ms = g->turn->now;
 }
 
+/* @log role: The replica has a new role, term or leader. Action: If this is frequent, look for slow
+ * nodes or lost connections. */
 static void on_role(struct group *g, const struct replica_role *role)
 {
     struct board_shard *shown = group_board(g);
@@ -204,6 +206,9 @@ static void on_load(struct group *g, const struct replica_load *load)
     m->n = load->n < LOAD_ENTRIES_MAX ? load->n : LOAD_ENTRIES_MAX;
 }
 
+/* @log replica_failed: A replica cannot continue, and the node exits. Action: If the text names
+ * "the shard's only replica", the folder is from before the shard got more replicas: move it away,
+ * and restart. */
 void group_perform(struct group *g, const struct replica_effects *effects)
 {
     for (size_t i = 0; i < effects->n; i++) {
@@ -424,6 +429,10 @@ static void heed_losses(struct group *g)
     group_board(g)->heeded_losses = losses;
 }
 
+/* @log replica_went_back: The folder is [older than the node's acknowledged
+ * writes](docs/reference/faults.md). `witness`, `had_term` and `had_index` are 0 if only another
+ * shard proves the loss. Action: If it does not catch up, start the other nodes.
+ * @log replica_caught_up: A replica that went back is current again. */
 static void tell_loss(struct group *g)
 {
     const struct replica_loss *loss = replica_get_loss(g->replica);

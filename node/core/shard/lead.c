@@ -80,7 +80,9 @@ static void begin_transfer(struct lead *l, uint64_t successor)
     turn_due(t, t->now);
 }
 
-/* The engine sends TimeoutNow only once, and a successor that lacks entries ignores it. */
+/* The engine sends TimeoutNow only once, and a successor that lacks entries ignores it.
+ * @log leadership_transfer_timeout: The other node did not take over in time. The leader
+ * retries. */
 static void continue_transfer(struct lead *l, const struct sight *v)
 {
     struct group *g = l->group;
@@ -181,7 +183,9 @@ static uint64_t fitter_leader(const struct group *g, const struct sight *v)
     return m && !m->is_lagging && m->match + NEARLY_ALL >= v->st.last ? m->id : 0;
 }
 
-/* 0: this replica goes on leading. */
+/* 0: this replica goes on leading.
+ * @log leader_stuck: The leader's disk is full or has hung for 2 s. Leadership is transferred.
+ * Action: Check the disk. */
 static uint64_t next_leader(struct lead *l, const struct sight *v)
 {
     const struct group *g = l->group;
@@ -211,6 +215,7 @@ static uint64_t next_leader(struct lead *l, const struct sight *v)
 
 /* --- the configuration --- */
 
+/* @log replica_change: The leader changes the group: role 0 standby, 1 voter, 3 removed. */
 static void change_member(struct group *g, const struct roster_change *c)
 {
     struct replica_effects effects;

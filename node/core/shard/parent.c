@@ -178,6 +178,7 @@ static void answer_seeder(struct parent *p, const struct state *s)
 
 /* --- the leader's steps --- */
 
+/* @log split_step: A split has taken a step. `void` ends an attempt, and says why. */
 static void propose(struct parent *p, Oneid__V1__SplitStepKind kind, const char *why)
 {
     struct group *g = group_of(p);

@@ -70,6 +70,7 @@ static void fail(struct scrub *k)
     scrub_abandon(k);
 }
 
+/* @log scrubbed: The replica's files are clean of this many erasures. */
 static void end_round(struct scrub *k)
 {
     const struct turn *t = k->group->turn;

@@ -3,7 +3,13 @@
  *
  * A write goes through writes.c, group.c and applier.c; a read through reads.c. lead.c decides on
  * replicas and leaders. checkpoint.c, install.c, check.c and scrub.c look after the files.
- * parent.c, child.c and prune.c split the shard. */
+ * parent.c, child.c and prune.c split the shard.
+ * @log state_lost: A state is damaged and has no other replica, so the shard is down. Action:
+ * [Restore a backup](docs/restoring.md).
+ * @log shard_added: The node has opened a shard, as it does at each start.
+ * @log state_needed: The replica needs a snapshot from another node.
+ * @log state_fetch_abandoned: The sender was lost during a fetch, or the fetch failed without a
+ * leader. The replica keeps its log and asks the next leader. */
 #ifndef SHARD_SHARD_H
 #define SHARD_SHARD_H
 

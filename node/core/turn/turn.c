@@ -141,6 +141,7 @@ static enum refused_for reason_of(enum error_code code)
                                    : REFUSED_KINDS;
 }
 
+/* @log refused: The node has refused or redirected a message. */
 static void refuse(struct turn *t, struct mail *m, enum error_code code, const char *text,
                    node_id leader)
 {

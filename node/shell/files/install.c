@@ -30,6 +30,7 @@ static enum error_code replace_file(const struct shard_folder *f, struct error *
     return store_install(&o, shard_folder_file(f, FETCHED).text, err);
 }
 
+/* @log state_installed: The replica now uses the fetched snapshot. */
 enum error_code install_replace(const struct shard_folder *f, struct state **out, struct error *err)
 {
     struct state_slot *slot = &f->process->states[f->shard];
@@ -133,6 +134,8 @@ static enum error_code make_mirror(const struct shard_folder *f, struct map_orig
     return rc;
 }
 
+/* @log split_copy_dropped: The new shard's copy of its parent is unusable. Another one is fetched.
+ * Action: If this is frequent, check the disk. */
 enum error_code install_parent(const struct shard_folder *f, struct map_origin origin,
                                struct error *err)
 {

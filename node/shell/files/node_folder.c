@@ -34,6 +34,7 @@ enum error_code node_folder_lock(const char *folder, int *fd, struct error *err)
     return ERR_OK;
 }
 
+/* @log log_tail_truncated: An incomplete last write was cut off. */
 enum error_code node_folder_open_log(const struct process *p, struct shared_log *log,
                                      struct cluster_map *map, struct error *err)
 {

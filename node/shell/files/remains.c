@@ -76,6 +76,7 @@ enum error_code remains_renew(const struct shard_folder *f, struct shared_log *l
     return rc == ERR_OK ? forget_all(log, f->shard, since, err) : rc;
 }
 
+/* @log shard_removed: The node has deleted a shard that moved away. */
 enum error_code remains_clean(struct process *p, struct shared_log *log,
                               const struct cluster_map *map, struct error *err)
 {

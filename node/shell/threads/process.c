@@ -129,6 +129,7 @@ void process_reply(struct process *p, const struct mail *request, struct buf *me
     process_post(p, process_make_reply(p, request, message, n));
 }
 
+/* @log query: A segment query has ended. */
 uint64_t process_note_query(struct process *p, shard_id shard, enum error_code code,
                             usec_t began_us)
 {
@@ -177,6 +178,9 @@ enum error_code process_link(struct process *p, node_id node, const char *endpoi
     return rc == ERR_OK ? ERR_OK : error_wrap(err, "node %u", node);
 }
 
+/* @log schema_mismatch: The file's schema differs from the cluster's, which stays in force. Action:
+ * Run `oneidctl schema diff`.
+ * @log unknown_timezone: This system lacks the cluster's time zone. Action: Install `tzdata`. */
 static void take_schema(struct process *p, const struct schema_version *v)
 {
     struct error err;

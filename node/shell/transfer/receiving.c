@@ -85,6 +85,8 @@ void receiving_close(struct receiving *r)
     r->job = NULL;
 }
 
+/* @log state_fetch_failed: A snapshot could not be fetched. The node retries each second. Action:
+ * See the text. */
 static void fail(struct receiving *r, const struct error *e)
 {
     log_event(r->folder.process->log, LOG_LEVEL_WARN, "state_fetch_failed",
@@ -129,6 +131,7 @@ static void check(struct receiving *r, const struct transfer_copy *copy)
     }
 }
 
+/* @log state_fetched: The snapshot has arrived. `mb_per_s` includes checking it. */
 void receiving_checked(struct receiving *r, const struct transfer_job *j)
 {
     if (!r->checking || j->asker != r->asker)
@@ -210,7 +213,8 @@ static void write_chunk(struct receiving *r, const struct fetch_effect *e)
 }
 
 /* DONE and FAILED come last in their list, and WRITE comes alone. So no effect is read after the
- * fetch was freed or stepped again. */
+ * fetch was freed or stepped again.
+ * @log state_fetch_started: The replica has begun to fetch a snapshot. */
 static void perform(struct receiving *r, const struct fetch_effects *effects)
 {
     for (size_t i = 0; i < effects->n; i++) {

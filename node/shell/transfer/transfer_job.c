@@ -101,6 +101,8 @@ static enum error_code await_checkpoint(const struct transfer_job *j, struct sta
     }
 }
 
+/* @log copy_failed: A state could not be copied for another node. Action: With `DISK_FULL`, free as
+ * much space as the state takes and a quarter more. */
 static enum error_code copy_state(struct transfer_job *j, struct state *state, struct error *err)
 {
     if (atomic_load(&state->is_file_claimed))

@@ -62,6 +62,7 @@ static bool read_chunk(const char *path, uint64_t offset, uint32_t len, uint8_t 
 static void perform(struct transfer_thread *t, const struct mail *m,
                     const struct serve_effects *effects);
 
+/* @log copy_unreadable: A copy for another node cannot be read. Action: Check the disk. */
 static void send_chunk(struct transfer_thread *t, const struct mail *m,
                        const struct serve_effect *e)
 {
@@ -89,6 +90,7 @@ static void send_chunk(struct transfer_thread *t, const struct mail *m,
     free(chunk);
 }
 
+/* @log copy_created: This node copied a shard's state for another one. */
 static void end_copy(struct transfer_thread *t, const struct transfer_job *j)
 {
     struct serve_effects effects;
@@ -335,6 +337,8 @@ static void *run(void *transfer_thread)
     return NULL;
 }
 
+/* @log copy_folder_failed: The folder `copies` cannot be created. Action: Check the disk and the
+ * data folder's owner. */
 static void open_folder(struct transfer_thread *t)
 {
     (void)snprintf(t->folder, sizeof t->folder, "%s/copies", t->process->folder);

@@ -35,6 +35,13 @@ static void count(_Atomic uint64_t *counter)
 
 /* --- refusals --- */
 
+/* @log key_unknown: A peer's key is not on the list. `more` counts suppressed lines. Action:
+ * Identify the peer.
+ * @log handshake_failed: A peer's CURVE handshake has failed. Action: Identify the peer.
+ * @log key_revoked: A connected peer uses a revoked key. Action: Identify the peer.
+ * @log role_denied: A key's role does not allow its request. Action: Identify the peer.
+ * @log key_over_limit: A key was refused or delayed at a limit, as a reader is during a long
+ * list. */
 static const char *const REFUSAL_EVENTS[REFUSALS] = {[REFUSED_UNKNOWN] = "key_unknown",
                                                      [REFUSED_HANDSHAKE] = "handshake_failed",
                                                      [REFUSED_REVOKED] = "key_revoked",
@@ -189,6 +196,7 @@ static void note_unknown(struct security *s, const char *key, const char *addres
     security_note(s, REFUSED_UNKNOWN, "", fingerprint, why);
 }
 
+/* @log key_accepted: An allowed key has connected. */
 bool security_admit(struct security *s, const uint8_t key[CURVE_KEY], unsigned role,
                     unsigned guests, const char *address, uint32_t *number)
 {
@@ -330,6 +338,8 @@ size_t security_server_keys(struct security *s, const char *endpoint, char (*out
     return n;
 }
 
+/* @log link_refused: The node at this endpoint does not accept this process, or has another key.
+ * Action: `oneidctl check` names the cause. */
 void security_note_link(struct security *s, const char *endpoint, enum link_trouble trouble)
 {
     lock(s);
@@ -442,6 +452,8 @@ static bool sign(const char *path, uint64_t out[4])
     return true;
 }
 
+/* @log allowed_keys_damaged: A bad line is left out; or the whole file is unusable, and the old
+ * list stays. Action: Correct it. */
 static void note_bad_lines(struct security *s, const struct trust_list *list)
 {
     if (list->n_mistakes > 0)
@@ -470,6 +482,7 @@ enum error_code security_load(struct security *s, struct error *err)
     return rc;
 }
 
+/* @log allowed_keys_loaded: The new list of allowed keys is in force, without its bad lines. */
 void security_reload(struct security *s)
 {
     uint64_t now[4];

@@ -44,7 +44,10 @@ static enum error_code secure_with(struct net *n, const struct cluster_config *c
     return rc;
 }
 
-/* A process with an unlisted key is refused everywhere. That is easier to diagnose here. */
+/* A process with an unlisted key is refused everywhere. That is easier to diagnose here.
+ * @log secured: The process uses CURVE, with this key fingerprint.
+ * @log own_key_not_allowed: The process's own key is not on the list of allowed keys. Action: Add
+ * the printed line everywhere. */
 static void check_own(struct net *n, const struct key_pair *own, const char *name, struct log *log)
 {
     char keys[SERVER_KEYS_MAX][KEY_SIZE], fingerprint[FINGERPRINT_SIZE];

@@ -224,7 +224,9 @@ static enum error_code check_no_remains(struct archive *a, struct error *err)
     return rc;
 }
 
-/* The label comes last, so a crash leaves no archive. */
+/* The label comes last, so a crash leaves no archive.
+ * @log archive_made: The URL had no archive, so the backup has created one. Action: If you expected
+ * one, check the URL and its disk. */
 static enum error_code make_new(struct archive *a, const struct archive_options *o,
                                 struct error *err)
 {
@@ -269,6 +271,8 @@ static enum error_code open_or_make(struct archive *a, const struct archive_opti
     return rc;
 }
 
+/* @log archive_damaged: The archive's label or its copy is damaged or missing. The archive can
+ * still be read. Action: Back up to a new URL. */
 static enum error_code open_somehow(struct archive *a, const struct archive_options *o,
                                     struct error *err)
 {

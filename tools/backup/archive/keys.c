@@ -69,6 +69,8 @@ enum error_code archive_keys_parse(struct bytes text, struct archive_keys *out, 
     return out->n ? ERR_OK : error_set(err, ERR_DENIED, "it has no key");
 }
 
+/* @log archive_key_exposed: Every user can read the archive's key. Action: Run `chmod 600` on
+ * it. */
 enum error_code archive_keys_read(const char *path, struct log *log, struct archive_keys *out,
                                   struct error *err)
 {
@@ -96,6 +98,8 @@ enum error_code archive_keys_read(const char *path, struct log *log, struct arch
     return why.code ? error_set(err, why.code, "key file %s: %s", path, why.msg) : ERR_OK;
 }
 
+/* @log archive_key_made: The archive has a new key. **No backup can be restored without it.**
+ * Action: Copy the file to a safe place, away from this machine and the archive. */
 enum error_code archive_keys_make(const char *path, struct log *log, struct error *err)
 {
     if (access(path, F_OK) == 0)

@@ -310,7 +310,9 @@ static enum error_code put_spacer(struct archive *a, const struct archive_round 
     return rc;
 }
 
-/* One step a call: the lease is checked between choosing a round's number and putting it. */
+/* One step a call: the lease is checked between choosing a round's number and putting it.
+ * @log store_overwrites: The store cannot refuse to overwrite an object. Action: Prefer another
+ * store, and run `oneid-backup verify` if two backups ran at once. */
 static enum error_code advance_fence(struct archive *a, const struct archive_round *r,
                                      bool *is_put_off, struct error *err)
 {

@@ -274,6 +274,8 @@ static enum error_code attempt(struct transfer *t, struct error *why)
     return code == CURLE_OK ? judge_answer(t, status, why) : judge_transport(t, code, why);
 }
 
+/* @log s3_retry: A call to S3 has failed, and is repeated. Action: If this is frequent, see
+ * `cause`. */
 static enum error_code repeat(struct transfer *t, struct error *why)
 {
     struct s3_client *c = t->client;

@@ -8,6 +8,7 @@ static pthread_t thread;
 static sigset_t hangup;
 static atomic_bool is_running;
 
+/* @log log_not_reopened: The log could not be reopened after SIGHUP. Action: Check its folder. */
 static void *wait_for_signals(void *log)
 {
     struct error err;

@@ -59,6 +59,9 @@ static void on_retry(void *run, const struct error *why)
     (void)pthread_mutex_unlock(&r->lock);
 }
 
+/* @log following: The backup follows the shards' logs.
+ * @log archive_began_anew: This URL had another archive before. Action: See whether its disk is
+ * mounted, or the bucket was emptied. */
 static void log_news(struct run *r, const struct follow_status *status)
 {
     if (status->is_ready && !r->is_following && r->o->is_following)
@@ -116,7 +119,8 @@ static enum error_code reach_both(struct run *r, struct error *err)
     return rc;
 }
 
-/* A following backup may start before its cluster or its store. */
+/* A following backup may start before its cluster or its store.
+ * @log backup_delayed: A step of the backup has failed, and is repeated. Action: See the text. */
 static enum error_code await_both(struct run *r, struct error *err)
 {
     for (bool is_first = true;; is_first = false) {

@@ -193,6 +193,7 @@ static void await_cut(struct follow *f)
     }
 }
 
+/* @log copies_stored: The archive has a new full copy of all shards. */
 static void on_base_stored(struct follow *f)
 {
     struct bases *b = &f->bases;

@@ -102,6 +102,7 @@ void follow_fail(struct follow *f, const struct error *why)
     follow_finish(f);
 }
 
+/* @log starting_over: The backup restarts itself. The text says why. */
 void follow_restart(struct follow *f, const char *why)
 {
     if (f->phase == FOLLOW_ENDING || f->phase == FOLLOW_RELEASING) {
@@ -148,6 +149,7 @@ void follow_want_map(struct follow *f)
     }
 }
 
+/* @log shards_added: The backup now includes the new shards of a split. */
 static void grow(struct follow *f)
 {
     log_event(f->o.log, LOG_LEVEL_INFO, "shards_added", "shards=%u", f->map.n_shards);

@@ -46,6 +46,7 @@ static node_id next_holder(const struct map_shard *place, node_id after)
     return place->holders[i + 1 < place->n_holders ? i + 1 : 0].node;
 }
 
+/* @log shard_unreachable: The backup cannot read a shard's log. Action: Run `oneidctl check`. */
 static void note_failure(struct follow *f, struct tail *t, const struct error *why)
 {
     if (t->failing_ms == 0)
@@ -64,6 +65,7 @@ static void note_failure(struct follow *f, struct tail *t, const struct error *w
     follow_want_map(f);
 }
 
+/* @log shard_reached: The backup reads the shard's log again. */
 static void note_success(struct follow *f, struct tail *t)
 {
     if (t->has_warned)
@@ -72,7 +74,9 @@ static void note_success(struct follow *f, struct tail *t)
     t->has_warned = false;
 }
 
-/* A leader that got its state lately has a short log. So there is a gap only if all lack it. */
+/* A leader that got its state lately has a short log. So there is a gap only if all lack it.
+ * @log log_gap: Nodes have trimmed log entries that the archive lacks. The times until the next
+ * full copy cannot be restored. Action: If a following backup lags, raise `log_join_mb`. */
 static void try_next_replica(struct follow *f, struct tail *t)
 {
     if (++t->n_trimmed <= place_of(f, t)->n_holders)
@@ -142,7 +146,8 @@ static bool is_lease_over(const struct tail *t, const Oneid__V1__ArchiveMark *ma
             t->ask.sent_ms - t->rival_met_ms >= mark->lease_ms);
 }
 
-/* Shard 0 decides who writes the archive. The others follow. */
+/* Shard 0 decides who writes the archive. The others follow.
+ * @log archive_taken: The backup waits to see whether the archive's last writer still runs. */
 static void meet_rival(struct follow *f, struct tail *t, const Oneid__V1__ArchiveMark *mark)
 {
     struct error err;

@@ -189,6 +189,8 @@ static void wait_a_while(struct survivors *s, msec_t ms)
     }
 }
 
+/* @log waiting: A surviving node is still opening its replicas. Action: Wait, or stop that node to
+ * continue without it. */
 static enum error_code find_replicas(struct survivors *s, struct error *err)
 {
     bool has_told = false;
