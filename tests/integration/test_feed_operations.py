@@ -15,7 +15,7 @@ from harness import free_ports, source_line
 from kafka_broker import QUICK, Broker, needs_kafka
 from pages import read
 from test_init import ENV, wait
-from test_prometheus import scrape
+from test_prometheus import compare_with_page, scrape
 
 YESTERDAY = datetime.date.today() - datetime.timedelta(days=1)
 GUIDE = read("kafka.md").replace("2026-03-01", str(YESTERDAY)).replace("1772330400000", f"{int(time.time())}000")
@@ -77,12 +77,13 @@ class FeedOperationsTest(test_init.FolderTest):
             return answer.read().decode()
 
     def compare_metrics(self):
-        texts = [read(name) for name in ("reference/monitoring.md", "monitoring/alerts.yml", "monitoring/grafana.json")]
+        texts = [read(name) for name in ("reference/metrics.md", "monitoring/alerts.yml", "monitoring/grafana.json")]
         page, alerts, dashboard = (set(re.findall(r"\boneid_feed_\w+", text)) for text in texts)
         wait(lambda: "oneid_feed_lag{" in self.read_metrics())
         there = {name for name in scrape(self.read_metrics())[0] if name.startswith("oneid_feed_")}
         self.assertEqual(there, page - {"oneid_feed_warning"})  # test_shops_feed.py raises it
         self.assertLessEqual(alerts | dashboard, page)
+        compare_with_page(self, *scrape(self.read_metrics()))
 
     def load_exports(self):
         """They are older than the messages, and must change nothing."""

@@ -11,6 +11,7 @@ import urllib.error
 import urllib.request
 
 from harness import Cluster
+from pages import read
 
 DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "docs", "monitoring")
 SAMPLE = re.compile(r'^([a-z_]+)(?:\{((?:[a-z_]+="[^"\\\n]*",?)*)\})? (-?[0-9.]+(?:e[+-]?[0-9]+)?)$')
@@ -40,6 +41,18 @@ def scrape(text):
     for name, kind in families.items():
         assert (kind == "counter") == name.endswith("_total"), f"{name} is a {kind}"
     return families, samples
+
+
+def compare_with_page(test, families, samples):
+    """The reference must give each scraped metric its type and labels."""
+    rows = re.findall(r"^\| `(\w+)` \| (\w+) \|(.*?)\|", read("reference/metrics.md"), re.M)
+    page = {name: (kind, set(re.findall(r"\w+", labels))) for name, kind, labels in rows}
+    for name, kind in families.items():
+        test.assertIn(name, page, "run tools/reference")
+        test.assertEqual(kind, page[name][0], name)
+        for labels in samples.get(f"{name}_count" if kind == "histogram" else name, ()):
+            test.assertEqual(set(re.findall(r'(\w+)="[^"]*"', labels)), page[name][1],
+                             f"correct the comment `@metric {name} (labels)`, and run tools/reference")
 
 
 def names_in(text):
@@ -152,12 +165,15 @@ class MetricsTest(unittest.TestCase):
         self.addCleanup(c.stop)
         c.ctl("automation", "define", "welcome", "-", data="{when: tag(new), steps: [{name: greet, tag: [known]}]}")
         c.wait(lambda: any("automation_steps" in name for name in c.gateway_metrics()), "the gateway runs it")
-        return set(scrape(c.http("GET", "/metrics", key=None, port=c.metrics_ports["gateway-1"]).body.decode())[0])
+        scraped = scrape(c.http("GET", "/metrics", key=None, port=c.metrics_ports["gateway-1"]).body.decode())
+        compare_with_page(self, *scraped)
+        return set(scraped[0])
 
     def test_dashboard_and_alerts_ask_for_figures_that_exist(self):
         there = set()
         for key in ("node-1", "router-1"):
             there |= set(self.figures(key)[0])
+            compare_with_page(self, *self.figures(key))
         there |= self.names_of_a_gateway()
         with open(os.path.join(DOCS, "grafana.json"), encoding="utf-8") as f:
             dashboard = json.load(f)
@@ -167,12 +183,12 @@ class MetricsTest(unittest.TestCase):
         self.assertEqual(len(ids), len(set(ids)))
         with open(os.path.join(DOCS, "alerts.yml"), encoding="utf-8") as f:
             alerts = f.read()
-        with open(os.path.join(DOCS, "..", "reference", "monitoring.md"), encoding="utf-8") as f:
+        with open(os.path.join(DOCS, "..", "reference", "metrics.md"), encoding="utf-8") as f:
             page = f.read()
         for text in exprs:
             self.assertTrue(names_in(text) or "oneid_feed_" in text, text)
             self.assertEqual(text.count("("), text.count(")"), text)
-        for where, text in (("grafana.json", "\n".join(exprs)), ("alerts.yml", alerts), ("monitoring.md", page)):
+        for where, text in (("grafana.json", "\n".join(exprs)), ("alerts.yml", alerts), ("metrics.md", page)):
             self.assertEqual(names_in(text) - there, set(), where)
         # ... and the page tells of each of them.
         self.assertEqual(there - names_in(page), set())
