@@ -55,6 +55,10 @@ static const struct route ROUTES[] = {
     {"DELETE", "/v1/sources/{name}", SOURCE_MANAGE, access_remove, 0, NULL, NULL},
     {"GET", "/console", 0, console_file, 0, NULL, NULL},
     {"GET", "/console/{file}", 0, console_file, 0, NULL, NULL},
+    {"GET", "/manual", 0, console_manual, 0, NULL, NULL},
+    {"GET", "/manual/{file}", 0, console_manual, 0, NULL, NULL},
+    {"GET", "/manual/{folder}/{file}", 0, console_manual, 0, NULL, NULL},
+    {"GET", "/manual/{folder}/{subfolder}/{file}", 0, console_manual, 0, NULL, NULL},
     {"POST", "/v1/profiles", SOURCE_READ, reads_profile, 0, NULL, NULL},
     {"GET", "/v1/profiles/{key}", SOURCE_READ, reads_profile, 0, NULL, NULL},
     {"POST", "/v1/profiles/{key}", SOURCE_READ, reads_profile, 0, NULL, NULL},
@@ -171,7 +175,7 @@ static const struct route ROUTES[] = {
 static const struct module *const MODULES[] = {
     &HEALTH_MODULE,  &STATUS_MODULE,  &EXPORT_MODULE,      &BATCH_MODULE,
     &IMPORTS_MODULE, &SDK_MODULE,     &STREAMS_MODULE,     &WEBHOOKS_MODULE,
-    &TAG_MODULE,     &SESSION_MODULE, &AUTOMATIONS_MODULE,
+    &TAG_MODULE,     &SESSION_MODULE, &AUTOMATIONS_MODULE, &MANUAL_MODULE,
 };
 
 const struct service SERVICE = {ROUTES, sizeof ROUTES / sizeof *ROUTES, MODULES,

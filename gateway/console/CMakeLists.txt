@@ -14,9 +14,16 @@ else()
 endif()
 add_custom_target(oneid_console_generated DEPENDS ${table})
 
+# The gateway looks for the manual relative to its program. All builds share the one that tools/site writes.
+set(manual ${PROJECT_SOURCE_DIR}/build/manual.tar)
+file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/share/oneid)
+file(CREATE_LINK ${manual} ${CMAKE_BINARY_DIR}/share/oneid/manual.tar SYMBOLIC)
+cmake_path(SET beside_programs NORMALIZE ${CMAKE_INSTALL_BINDIR}/../share/oneid)
+install(FILES ${manual} DESTINATION ${beside_programs} COMPONENT servers OPTIONAL)
+
 oneid_layer(gateway_console
     HEADERS include/console/console.h
-    SOURCES files.c
+    SOURCES files.c manual.c served.c
     USES oneid_gateway_http oneid_formats)
 add_dependencies(oneid_gateway_console oneid_console_generated)
 target_include_directories(oneid_gateway_console PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
