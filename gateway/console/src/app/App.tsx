@@ -1,5 +1,5 @@
 /** The root: the sign-in form, or the navigation around a page. */
-import { EyeOff, LogOut } from 'lucide-preact';
+import { BookOpen, EyeOff, LogOut } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useEffect, useErrorBoundary, useRef } from 'preact/hooks';
 import { ApiError, get, send } from '../core/api';
@@ -13,9 +13,10 @@ import { language, theme } from '../core/settings';
 import { useStore } from '../core/store';
 import { texts } from '../core/texts';
 import { Button } from '../ui/controls';
+import { findManual, hasManual, ManualLink } from '../ui/manual';
 import { Empty, Failure, Loaded, Toast } from '../ui/states';
 import './app.css';
-import { allowedPages, type PageEntry, titles } from './pages';
+import { allowedPages, manualPages, type PageEntry, titles } from './pages';
 import { Brand, Switches } from './parts';
 import { PasswordButton } from './Password';
 import { SignIn, SignInFailure } from './SignIn';
@@ -23,6 +24,7 @@ import { tellTabs } from './tabs';
 
 const t = texts({
   signOut: ['Sign out', '退出登录'],
+  manual: ['Manual', '使用手册'],
   skip: ['Skip to the content', '跳到正文'],
   noPage: ['There is no such page for your account.', '页面不存在，或您的账号无权查看。'],
   restricted: [
@@ -58,6 +60,8 @@ function Frame({ account }: { account: Session }): JSX.Element {
   const title = page ? `${titles[page.name]} · oneid` : 'oneid';
   useEffect(() => void (document.title = title), [title]);
   useEffect(() => scrollTo(0, 0), [name]);
+  useEffect(findManual, []);
+  const showsManual = useStore(hasManual);
   return (
     <div class="app">
       <button type="button" class="button skip" onClick={() => main.current?.focus()}>
@@ -73,6 +77,14 @@ function Frame({ account }: { account: Session }): JSX.Element {
             </a>
           ))}
         </nav>
+        {showsManual && (
+          <ManualLink class="manual-link" path={manualPages[page?.name ?? 'overview']}>
+            <BookOpen size={18} role="img" aria-label={t.manual} />
+            <span class="wide-only" aria-hidden>
+              {t.manual}
+            </span>
+          </ManualLink>
+        )}
         <div>
           <div class="account">
             <strong>{account.name}</strong>

@@ -27,6 +27,19 @@ export const titles = texts({
   settings: ['Settings', '设置'],
 });
 
+/** Each page's place in the manual. */
+export const manualPages: typeof titles = texts({
+  overview: ['docs/console.md#overview', 'docs/zh-CN/README.md'],
+  audiences: ['docs/console.md#audiences', 'docs/zh-CN/concepts.md#人群'],
+  automations: ['docs/console.md#automations', 'docs/zh-CN/concepts.md#自动化'],
+  reports: ['docs/console.md#reports', 'docs/zh-CN/concepts.md#指标计算标签与报表'],
+  person: ['docs/console.md#person', 'docs/zh-CN/concepts.md#客户档案'],
+  sales: ['docs/recipes/guides.md', 'docs/zh-CN/recipes/guides.md'],
+  data: ['docs/console.md#data', 'docs/zh-CN/concepts.md#数据接入'],
+  cluster: ['docs/console.md#cluster', 'docs/zh-CN/concepts.md#集群'],
+  settings: ['docs/settings.md', 'docs/zh-CN/concepts.md#账号与数据范围'],
+});
+
 export interface PageEntry {
   name: keyof typeof titles;
   icon: LucideIcon;
