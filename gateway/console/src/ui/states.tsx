@@ -5,6 +5,7 @@ import type { Load } from '../core/load';
 import { headingOf, serverText } from '../core/refusals';
 import { Store, useStore } from '../core/store';
 import { common, texts } from '../core/texts';
+import { WithManualLinks } from './manual';
 
 const t = texts({
   partial: ['A shard did not answer, so these figures lack its members.', '有分片未响应，以下数字不包含该分片的会员。'],
@@ -47,7 +48,7 @@ export function Failure({ error, onRetry }: { error: Error; onRetry?: () => void
     <Notice tone="bad" action={retry}>
       <div>{headingOf(error)}</div>
       <div class="muted small" title={error.message}>
-        {serverText(error.message)}
+        <WithManualLinks text={serverText(error.message)} />
       </div>
     </Notice>
   );

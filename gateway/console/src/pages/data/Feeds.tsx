@@ -9,6 +9,7 @@ import { serverText } from '../../core/refusals';
 import { texts } from '../../core/texts';
 import { Badge, Table } from '../../ui/data';
 import { Card } from '../../ui/layout';
+import { WithManualLinks } from '../../ui/manual';
 import { Empty, Loaded, Notice } from '../../ui/states';
 
 const t = texts({
@@ -48,7 +49,9 @@ const DAY_MS = 86_400_000;
 const withHint = (text: string, hint: string): JSX.Element => (
   <>
     {text}
-    <div class="muted small">{hint}</div>
+    <div class="muted small">
+      <WithManualLinks text={hint} />
+    </div>
   </>
 );
 const lagOf = ({ lag, behind_ms: ms }: Feed): JSX.Element =>

@@ -12,6 +12,7 @@ import { Button } from '../../ui/controls';
 import { Badge, Table } from '../../ui/data';
 import { Choice } from '../../ui/fields';
 import { Card, Stat } from '../../ui/layout';
+import { WithManualLinks } from '../../ui/manual';
 import { Empty, Loaded } from '../../ui/states';
 import { plain } from './wording';
 
@@ -61,7 +62,7 @@ function Source({ name, reasons }: { name: string; reasons: Reason[] }): JSX.Ele
   const textOf = (reason: Reason): JSX.Element => (
     <>
       <div class="data-narrow">{badgeOf(reason)}</div>
-      {plain(reason.what.replace(/^(refused( request)?|doubt: \w+): /, ''))}
+      <WithManualLinks text={plain(reason.what.replace(/^(refused( request)?|doubt: \w+): /, ''))} />
     </>
   );
   return (
