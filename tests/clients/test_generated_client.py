@@ -5,6 +5,7 @@ import shlex
 
 from harness import ALL_RIGHTS, KEY
 from installed import HERE, INSTALLED, JAVA, JAVAC, LINT, make_cluster, run
+from page_steps import steps_of
 from pages import STEP, PageTest, read
 
 CLASSES = "classes:oneid-client/lib/*"
@@ -29,7 +30,7 @@ class GeneratedClientTest(PageTest):
         page = re.sub(r"^mvn .*\n", "", read(name), flags=re.M).replace("http://127.0.0.1:7080", self.cluster.url())
         for command in (JAVA, JAVAC):
             page = re.sub(rf"(^|(?<=\) )){command[0]} ", shlex.join(command) + " ", page, flags=re.M)
-        steps = STEP.findall(page)
+        steps = steps_of(page) if name.startswith("recipes/") else STEP.findall(page)
         self.compare(steps, self.run_steps([commands for commands, _ in steps], self.top))
 
     def compile(self, *own):

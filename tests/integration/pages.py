@@ -1,6 +1,6 @@
 """Runs the commands of a page of the manual in one shell, and compares what they print with the page.
 
-A block `sh` is a step, and a block `text` right after it is its whole output.
+page_steps.py says how a page marks its steps.
 """
 import os
 import pathlib
@@ -10,6 +10,7 @@ import tempfile
 import unittest
 
 from harness import BIN, WAIT_S, free_ports
+from page_steps import PATIENTLY, steps_of
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 STEP = re.compile(r"^```sh\n(.*?)^```\n(?:```text\n(.*?)^```\n)?", re.M | re.S)
@@ -54,6 +55,7 @@ class PageTest(unittest.TestCase):
         top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="oneid-it-")))
         (top / "build/release").mkdir(parents=True)
         (top / "build/release/bin").symlink_to(os.path.abspath(BIN))
+        (top / "docs").symlink_to(ROOT / "docs")
         self.addCleanup(self.stop_cluster, top / cluster_file)
         return top
 
@@ -65,19 +67,24 @@ class PageTest(unittest.TestCase):
         """Returns the output of each step. Every command must succeed."""
         self.assertGreater(len(commands), 0, "the page has no example")
         script = "trap 'jobs -pr | xargs -r kill' EXIT\n" + "".join(f"{step}echo {END_OF_STEP}" for step in commands)
-        done = subprocess.run(["bash", "-e", "-o", "pipefail", "-c", script], cwd=folder,
-                              env={**os.environ, "no_proxy": "127.0.0.1", **(env or {})}, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8",
-                              timeout=WAIT_S * 2, check=False)
-        self.assertEqual(done.returncode, 0, done.stdout)
-        return done.stdout.split(END_OF_STEP)[:-1]
+        with tempfile.NamedTemporaryFile("a", prefix="oneid-it-") as transcript:
+            env = {**os.environ, "no_proxy": "127.0.0.1", "TRANSCRIPT": transcript.name, **(env or {})}
+            done = subprocess.run(["bash", "-e", "-o", "pipefail", "-c", PATIENTLY + script], cwd=folder, env=env,
+                                  stdin=subprocess.DEVNULL, stdout=transcript, stderr=subprocess.STDOUT,
+                                  timeout=WAIT_S * 2, check=False)
+            printed = pathlib.Path(transcript.name).read_text(encoding="utf-8")
+        self.assertEqual(done.returncode, 0, printed)
+        return printed.split(END_OF_STEP)[:-1]
 
     def compare(self, steps, outputs):
         for (commands, _), shown, printed in zip(steps, stable(s for _, s in steps), stable(outputs), strict=True):
             self.assertTrue(matches(shown, printed), f"\n{commands}\nThe page shows:\n{shown}\nPrinted:\n{printed}")
 
-    def follow(self, page, folder):
+    def follow(self, page, folder, env=None):
         """For a page that consists of steps, and shows all that they print."""
-        steps = STEP.findall(page)
-        self.assertNotIn("```", STEP.sub("", page), "a block of the page is neither a step nor its output")
-        self.compare(steps, self.run_steps([commands for commands, _ in steps], folder))
+        steps = steps_of(page)
+        self.compare(steps, self.run_steps([commands for commands, _ in steps], folder, env))
+
+    def follow_recipe(self, page, top):
+        """A recipe expects the programs on the PATH."""
+        self.follow(page, top, {"PATH": f"{top}/build/release/bin:{os.environ['PATH']}"})

@@ -56,7 +56,7 @@ webhooks:
         self.start_receiver()
 
     def start_receiver(self):
-        code = re.search(r"^cat > sms.py <<'END'\n(.*?)^END", read("recipes/welcome.md"), re.M | re.S)[1]
+        code = re.search(r"^```python\n(.*?)^```", read("recipes/welcome.md"), re.M | re.S)[1]
         code = code.replace("7098", str(self.port)).replace("http://127.0.0.1:7080", self.cluster.url())
         (self.folder / "keys").mkdir()
         (self.folder / "keys/source-local.key").write_text(KEY)

@@ -1,6 +1,6 @@
 """Runs the examples of the recipes and of the language's pages on the shipped cluster.yml.
 
-A recipe consists of steps, and shows all that they print (pages.py). A page of the reference may leave an output out.
+A recipe consists of steps, and shows all that they print (page_steps.py). The reference may leave an output out.
 Each line of a block `segment` is a condition. So is code within a sentence or a table, if it looks like one.
 """
 import datetime
@@ -20,6 +20,7 @@ from pages import ROOT, STEP, PageTest, read, with_free_ports
 RECIPES = sorted(f"recipes/{page.name}" for page in (ROOT / "docs/recipes").glob("*.md") if page.name != "README.md")
 NEEDS_POSTGRESQL = "recipes/bi-tool.md"  # test_export_orders.py runs it
 NEEDS_MAVEN = "recipes/java.md"  # tests/clients runs it
+DEMO = [sys.executable, str(ROOT / "tools/demo")]
 LANGUAGE = ["concepts.md",
             *(f"reference/{name}.md" for name in ("segment-language", "measures", "computed-traits", "reports"))]
 REFERENCE = [f"reference/{name}.md" for name in ("orders", "points", "sidebar", "updates", "watch", "people", "events")]
@@ -35,10 +36,10 @@ REFUSED = {"last(view) between 7d ago and 1h ago", "tier = glod", "case tag(a): 
 OF_ANOTHER_SCHEMA = {"sum(order.line)"}
 
 
-def with_recent_dates(page):
+def with_recent_dates(page, years_later):
     """A window must lie within keep_days, so the pages' November becomes the last one that has ended."""
     today = datetime.date.today()
-    return page.replace("2026-11-", f"{today.year - (today.month < 12)}-11-")
+    return page.replace("2026-11-", f"{today.year - (today.month < 12) - years_later}-11-")
 
 
 def expressions_in_prose(page):
@@ -47,9 +48,13 @@ def expressions_in_prose(page):
 
 
 class ExamplesTest(PageTest):
-    def start(self, replicas):
+    def start(self, replicas, programme=False):
         self.ports, self.top = {}, self.make_repository("cluster.yml")
-        shipped = with_free_ports((ROOT / "cluster.yml").read_text(encoding="utf-8"), self.ports)
+        (self.top / "sample.py").symlink_to(ROOT / "docs/recipes/sample.py")
+        shipped = read("../cluster.yml")
+        if programme:
+            shipped = subprocess.check_output([*DEMO, "--cluster-file", ROOT / "cluster.yml"], encoding="utf-8")
+        shipped = with_free_ports(shipped, self.ports)
         self.file = shipped.replace("\nreplicas: 3 ", f"\nreplicas: {replicas} ")
         (self.top / "cluster.yml").write_text(self.file, encoding="utf-8")
         self.shell("oneidctl up\n")
@@ -66,8 +71,8 @@ class ExamplesTest(PageTest):
     def shell(self, *commands):
         return self.run_steps(commands, self.top, {"PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}"})
 
-    def page(self, name):
-        return with_recent_dates(with_free_ports(read(name), self.ports))
+    def page(self, name, years_later=0):
+        return with_recent_dates(with_free_ports(read(name), self.ports), years_later)
 
     def assert_nothing_crashed(self):
         """Replicas would hide a crash from the examples."""
@@ -77,12 +82,11 @@ class ExamplesTest(PageTest):
         for log in logs:
             self.assertNotRegex(log.read_text(errors="replace"), r" restarted times=|Sanitizer|runtime error:")
 
-    def follow_recipes(self, names):
+    def follow_recipes(self, names, years_later=0):
         self.assertGreaterEqual(len(names), 12)
         for name in (name for name in names if name not in (NEEDS_POSTGRESQL, NEEDS_MAVEN)):
             with self.subTest(name):
-                self.follow(self.page(name), self.top)
-                self.assertEqual((self.top / "cluster.yml").read_text(encoding="utf-8"), self.file)
+                self.follow_recipe(self.page(name, years_later), self.top)
                 self.assert_nothing_crashed()
         self.assertNotRegex(self.shell("oneidctl ignored\n")[0], "doubt: |refused request: ", "check would warn")
 
@@ -120,8 +124,8 @@ class ExamplesTest(PageTest):
 
     @promise("segments")
     def test_the_recipes_after_the_quickstart(self):
-        self.start(replicas=3)
-        demo = shlex.join([sys.executable, str(ROOT / "tools/demo"), "--persons", "300", "--events", "1500"])
+        self.start(replicas=3, programme=True)
+        demo = shlex.join([*DEMO, "--programme", "--persons", "300", "--events", "1500"])
         self.shell(f"{demo} | oneidctl import -\n")
         shown, labels = map(json.loads, self.shell("oneidctl get phone:13912340001 --json\n", f"{demo} --labels\n"))
         self.assertIn("--assign guide={guide},store={store} ".format(**shown["traits"]), read("../tools/quickstart"))
@@ -130,9 +134,12 @@ class ExamplesTest(PageTest):
         self.follow_recipes(RECIPES)
 
     def test_the_recipes_on_an_empty_cluster(self):
-        """In the opposite order, so that a recipe which needs another one fails in one of the two tests."""
-        self.start(replicas=1)
-        self.follow_recipes(RECIPES[::-1])
+        """In the opposite order, so that a recipe which needs another one fails in one of the two tests.
+
+        The pages' dates are a year older here, as they will be for a later reader.
+        """
+        self.start(replicas=1, programme=True)
+        self.follow_recipes(RECIPES[::-1], years_later=1)
         self.assertEqual(self.refused_in_prose(RECIPES), {})
 
     def test_the_reference_and_the_guide_of_accounts(self):

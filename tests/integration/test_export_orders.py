@@ -263,7 +263,7 @@ psql -Atc 'select sum(amount) from orders'
         page = pages.read("recipes/bi-tool.md")
         last_step = page.rindex("```sh")
         with mock.patch("subprocess.run", run):
-            self.follow(page[:last_step] + failure + page[last_step:], top)
+            self.follow_recipe(page[:last_step] + failure + page[last_step:], top)
 
 
 if __name__ == "__main__":

@@ -36,6 +36,13 @@ class FirstImportTest(PageTest):
         (self.top / "tools" / name).write_text(text, encoding="utf-8")
         (self.top / "tools" / name).chmod(0o755)
 
+    def install_quickstart(self):
+        gateway = self.ask("config")["gateways"][0]["listen"].rsplit(":", 1)[1]
+        self.script("quickstart", read("../tools/quickstart").replace("7080", gateway))
+        for name in ("packages", "cmake"):
+            self.script(name, "#!/bin/sh\n")
+        self.script("demo", f'#!/bin/sh\n[ "$1" != "$STOP_AT" ] || exit 130\nexec "{ROOT}/tools/demo" "$@"\n')
+
     def quickstart(self, **env):
         env = {**os.environ, "PATH": f"{self.top}/tools:{os.environ['PATH']}", "ONEID_QUICKSTART_PERSONS": "100",
                "ONEID_QUICKSTART_EVENTS": "500", **env}
@@ -54,11 +61,7 @@ class FirstImportTest(PageTest):
 
     @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
     def test_the_quickstart_goes_on_after_an_interruption(self):
-        gateway = self.ask("config")["gateways"][0]["listen"].rsplit(":", 1)[1]
-        self.script("quickstart", read("../tools/quickstart").replace("7080", gateway))
-        for name in ("packages", "cmake"):
-            self.script(name, "#!/bin/sh\n")
-        self.script("demo", f'#!/bin/sh\n[ "$1" != "$STOP_AT" ] || exit 130\nexec "{ROOT}/tools/demo" "$@"\n')
+        self.install_quickstart()
         stopped = self.quickstart(STOP_AT="--persons")
         self.assertEqual(stopped.returncode, 130, stopped.stderr)
         self.assertIn("only one replica: run tools/quickstart again", stopped.stderr)
@@ -68,12 +71,26 @@ class FirstImportTest(PageTest):
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertIn(text, done.stdout)
             self.assertNotIn("one replica", done.stderr)
+            self.assertNotIn("lacks the recipes", done.stdout)
             self.assertEqual(self.replicas(), [3] * 6)
         self.assertGreater(self.ask("stats")["events"], 400)
+        self.assertGreater(self.ask("count 'consent(marketing.sms)'")["count"], 0)
+        for name in ("points", "opt-out", "levels"):
+            self.follow(read("recipes/README.md") + read(f"recipes/{name}.md"), self.top)
         self.shell("oneidctl segment drop loyal\n")  # it loads again, but into a cluster that has people
         self.assertEqual(self.quickstart(STOP_AT="--persons").returncode, 130)
         self.assertEqual([t["replicas_after"] for t in self.ask("node tasks")["tasks"]], [1, 3])
         self.assertEqual((self.top / "cluster.yml").read_text(encoding="utf-8"), self.file)
+
+    @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
+    def test_the_quickstart_keeps_the_schema_of_an_existing_cluster(self):
+        self.install_quickstart()
+        _, schema = self.shell("oneidctl up\n", "oneidctl schema show\n")
+        done = self.quickstart()
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("lacks the recipes' earning rule", done.stdout)
+        self.assertEqual(self.shell("oneidctl schema show\n"), [schema])
+        self.assertFalse((self.top / "data/quickstart").exists())
 
 
 class JoinTest(unittest.TestCase):
