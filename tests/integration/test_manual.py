@@ -51,7 +51,8 @@ class CompletionTest(unittest.TestCase):
         self.assertEqual(handed_over - {"--config"}, theirs - {"--version"})
 
     def test_bash_offers_only_what_fits(self):
-        for line, words in (("era", "erase erased"), ("-c status --json era", "erase erased"), ("init --p", "--port"),
+        for line, words in (("era", "erase erased"), ("-c status --json era", "erase erased"),
+                            ("init --p", "--port --programme"),
                             ("count --p", ""), ("schema ", "show diff apply history revert"),
                             ("node re", "remove replace"), ("import und", "undo"),
                             ("schema show ", ""), ("import ", ""), ("-c ", ""), ("count -- -", ""),

@@ -16,7 +16,8 @@ static const char INIT_HELP[] =
     "  --port N           the gateway's port; the router and the nodes take the next ones\n"
     "                     (default: 7080, 7001, and 7101 onwards)\n"
     "  --nodes N          the number of nodes (default: 1); from 3 on, each shard has 3 replicas\n"
-    "                     oneidctl rebalance adds replicas and shards later\n";
+    "                     oneidctl rebalance adds replicas and shards later\n"
+    "  --programme        turn on the example's earning rule for points, and its consents\n";
 
 static const char UP_HELP[] =
     "Starts the processes whose addresses belong to this machine, unless they run already.\n"

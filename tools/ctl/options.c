@@ -126,6 +126,7 @@ static const struct argument_row ROWS[] = {
     {"days", ARGUMENT_POSITIVE, AT(days), TAKES_DAYS, DAYS_MAX},
     {"port", ARGUMENT_POSITIVE, AT(port), TAKES_INIT, UINT16_MAX},
     {"nodes", ARGUMENT_POSITIVE, AT(nodes), TAKES_INIT, CLUSTER_NODES_MAX},
+    {"programme", ARGUMENT_FLAG, AT(programme), TAKES_INIT},
 };
 static const struct argument_table OPTIONS = {ARGUMENTS_EXACT, ROWS, sizeof ROWS / sizeof *ROWS};
 

@@ -20,6 +20,7 @@ enum { SHARDS_MIN = 4, SHARDS_A_NODE = 2 };
 
 struct layout {
     unsigned nodes, gateway_port, router_port, first_node_port;
+    bool has_programme; /* the commented earning rule and consents are in force */
 };
 
 /* --- the text --- */
@@ -42,6 +43,13 @@ static void put_number(FILE *out, const char *line, unsigned value)
     char text[16];
     (void)snprintf(text, sizeof text, "%u", value);
     put_value(out, line, text);
+}
+
+static void put_uncommented(FILE *out, const char *line)
+{
+    int indent = (int)strspn(line, " ");
+    const char *text = line + indent + strlen("# ");
+    (void)fprintf(out, "%*s%.*s", indent, "", (int)strcspn(text, "\n"), text);
 }
 
 static void put_processes(FILE *out, const char *section, const struct layout *l)
@@ -67,6 +75,9 @@ static void put_line(FILE *out, const char *line, const struct layout *l)
         put_number(out, line, shards < SHARDS_MIN ? SHARDS_MIN : shards);
     } else if (starts_with(line, "replicas: ")) {
         put_number(out, line, l->nodes < 3 ? 1 : 3);
+    } else if (l->has_programme &&
+               (starts_with(line, "    # earn: ") || starts_with(line, "# consents: "))) {
+        put_uncommented(out, line);
     } else {
         (void)fwrite(line, 1, strcspn(line, "\n"), out);
     }
@@ -163,11 +174,12 @@ static void print_next(const char *file, const struct layout *l)
 
 int run_init(const struct options *o)
 {
-    struct layout l = {o->nodes ? o->nodes : 1, GATEWAY_PORT, ROUTER_PORT, FIRST_NODE_PORT};
+    struct layout l = {o->nodes ? o->nodes : 1, GATEWAY_PORT, ROUTER_PORT, FIRST_NODE_PORT,
+                       o->programme};
     struct cluster_config *c = NULL;
     struct error err;
     if (o->port)
-        l = (struct layout){l.nodes, o->port, o->port + 1, o->port + 2};
+        l = (struct layout){l.nodes, o->port, o->port + 1, o->port + 2, o->programme};
     if (l.first_node_port + l.nodes - 1 > UINT16_MAX) {
         complain(
             "--port: expected at most %u, because the router and the nodes take the next ports",
