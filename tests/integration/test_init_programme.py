@@ -25,7 +25,7 @@ class ProgrammeTest(FolderTest):
             "message_id": "1",
             "ids": {"member": "M1"},
             "event": {"name": "order", "order_no": "A", "amount": 120},
-            "consents": {"profiling": True},
+            "consent": {"profiling": True},
         }
         (self.folder / "order.json").write_text(json.dumps(event))
         self.run_command("oneidctl", "import", "order.json")
