@@ -42,13 +42,14 @@ class CompletionTest(unittest.TestCase):
         offered = set()
         for command in commands():
             options = set(self.bash(f"{command} --"))
-            self.assertLessEqual(described_options(command), options, command)
+            self.assertEqual(described_options(command), options, command)
             offered |= options
-        parsed = re.findall(r'\{"([a-z-]+)", ARGUMENT_', (ROOT / "tools/ctl/options.c").read_text())
+        sources = "".join(path.read_text() for path in (ROOT / "tools/ctl").rglob("*.[ch]"))
+        parsed = re.findall(r'OPTION_[A-Z]+\(\s*"([a-z-]+)",', sources)
         handed_over = described_options("backup") | described_options("restore")
         self.assertEqual(offered, {f"--{name}" for name in parsed} | handed_over)
         theirs = set(re.findall(r"^  (--[a-z-]+)", output("oneid-backup", "--help"), re.M))
-        self.assertEqual(handed_over - {"--config"}, theirs - {"--version"})
+        self.assertEqual(handed_over - {"--config"}, theirs)
 
     def test_bash_offers_only_what_fits(self):
         for line, words in (("era", "erase erased"), ("-c status --json era", "erase erased"),

@@ -8,7 +8,7 @@ file(CONFIGURE OUTPUT shipped.c
     CONTENT "#include \"local/shipped.h\"\nconst unsigned char SHIPPED_CLUSTER_FILE[] = {\n${bytes}0};\n")
 
 add_library(oneid_ctl STATIC
-    child.c complete.c interrupt.c lines.c options.c session.c show.c terminal.c usage.c
+    child.c commands.c complete.c interrupt.c lines.c options.c session.c show.c terminal.c usage.c
     admin/account.c admin/account_file.c admin/account_password.c admin/given_terms.c
     admin/backup.c admin/config.c admin/guard.c admin/keygen.c admin/node.c admin/node_show.c admin/node_wait.c
     admin/key.c admin/key_change.c admin/key_file.c admin/key_guard.c
@@ -18,7 +18,7 @@ add_library(oneid_ctl STATIC
     directory/access.c directory/intake.c directory/roster.c directory/verbs.c
     health/data_check.c health/patience.c health/ticker.c
     health/check.c health/fix.c health/mends.c health/ping.c health/probe.c health/stats.c health/status.c
-    import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c
+    import/command.c import/ignored.c import/import.c import/import_calls.c import/progress.c import/rejects.c
     import/show_effects.c import/undo.c import/undo_hint.c import/undo_show.c
     import/grouped.c import/held.c import/row_keys.c import/input.c import/table_preview.c import/table_setup.c import/change_files.c
     import/findings.c import/pauses.c import/seal.c import/news.c import/withheld.c

@@ -1,6 +1,5 @@
 /* The candidates for the shells' completion, from the tables that the parser uses. */
-#include "admin/backup.h"
-#include "options.h"
+#include "commands.h"
 
 #include <glob.h>
 #include <limits.h>
@@ -15,19 +14,19 @@ static void offer(const char *typed, const char *word, size_t len)
 
 static void offer_options(const char *typed, const struct command *c)
 {
-    char word[40];
-    const char *name;
-    for (size_t i = 0; (name = options_name(c, i)); i++)
-        offer(typed, word, (size_t)snprintf(word, sizeof word, "--%s", name));
-    for (name = backup_is_command(c) ? c->help : ""; (name = strstr(name, "\n  --")); name++)
-        offer(typed, name + 3, strcspn(name + 3, " "));
+    const struct command_option *option;
+    for (size_t i = 0; (option = options_at(c, i)); i++) {
+        struct argument_name name = argument_name(&option->row);
+        if (option->row.name && option->help)
+            offer(typed, name.text, strlen(name.text));
+    }
 }
 
 /* The help has a line for each verb, such as "  segment define NAME EXPR". */
 static void offer_verbs(const char *typed, const struct command *c)
 {
     size_t len = strlen(c->name);
-    for (const char *line = c->help; line; line = strchr(line, '\n')) {
+    for (const char *line = c->about; line; line = strchr(line, '\n')) {
         line += *line == '\n';
         if (strncmp(line, "  ", 2) == 0 && strncmp(line + 2, c->name, len) == 0 &&
             line[2 + len] == ' ')
@@ -49,14 +48,7 @@ static bool may_be_file(const char *typed, const struct command *c)
     return has_file || !typed[0];
 }
 
-static const struct command *find_command(const struct command *commands, const char *word)
-{
-    while (commands->name && strcmp(commands->name, word) != 0)
-        commands++;
-    return commands->name ? commands : NULL;
-}
-
-void complete_print(const struct command *commands, int n_words, char **words)
+void complete_print(int n_words, char **words)
 {
     const struct command *c = NULL;
     const char *typed = n_words > 0 ? words[n_words - 1] : "";
@@ -66,12 +58,11 @@ void complete_print(const struct command *commands, int n_words, char **words)
         if (strcmp(words[i], "--") == 0)
             return;
         if (words[i][0] == '-')
-            i +=
-                backup_is_command(c) ? backup_needs_value(words[i]) : options_needs_value(words[i]);
+            i += options_needs_value(c, words[i]);
         else if (c)
             has_argument = true;
         else
-            c = find_command(commands, words[i]);
+            c = commands_find(words[i]);
     }
     if (n_words > 0 && i == n_words) /* the value of an option */
         return;
@@ -79,6 +70,6 @@ void complete_print(const struct command *commands, int n_words, char **words)
         offer_options(typed, c);
     else if (c && !has_argument && !may_be_file(typed, c))
         offer_verbs(typed, c);
-    for (; !c && commands->name; commands++)
-        offer(typed, commands->name, strlen(commands->name));
+    for (size_t k = 0; !c && COMMANDS[k]; k++)
+        offer(typed, COMMANDS[k]->name, strlen(COMMANDS[k]->name));
 }

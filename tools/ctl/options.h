@@ -2,6 +2,7 @@
 #ifndef CTL_OPTIONS_H
 #define CTL_OPTIONS_H
 
+#include <base/arguments.h>
 #include <base/error.h>
 #include <formats/job.h>
 
@@ -13,69 +14,57 @@ enum { EXIT_OK = 0, EXIT_PROBLEM = 1, EXIT_USAGE = 2 };
 
 enum { ARGS_MAX = 1024, ROUTERS_MAX = 64 };
 
-/* Options that only some commands take; bits of `command.takes`. */
-enum {
-    TAKES_LIMIT = 1 << 0,
-    TAKES_CURSOR = 1 << 1,
-    TAKES_BY = 1 << 2,
-    TAKES_REJECTS = 1 << 3,
-    TAKES_IN_FLIGHT = 1 << 4,
-    TAKES_ROUTER = 1 << 5, /* and --deadline, --key, --server-key */
-    TAKES_MORE = 1 << 6,   /* more words than n_args */
-    TAKES_EXPLAIN = 1 << 7,
-    TAKES_COUNTS = 1 << 8,
-    TAKES_EXPORT = 1 << 9,  /* --format, --raw, --excel, --bom, --encoding */
-    TAKES_WATCH = 1 << 10,  /* --from, --cursor-file, --once, --stop */
-    TAKES_OUT = 1 << 11,    /* --out: of export and keygen */
-    TAKES_KEYGEN = 1 << 12, /* --name, --roles, --all, --mask, --write, --watch, --rate */
-    TAKES_STALE = 1 << 13,
-    TAKES_WAIT = 1 << 14,
-    TAKES_QUICK = 1 << 15, /* and --within */
-    TAKES_KEYS = 1 << 16,
-    TAKES_YES = 1 << 17,
-    TAKES_CONVERT = 1 << 18, /* and --replaces */
-    TAKES_PREVIEW = 1 << 19,
-    TAKES_FORCE = 1 << 20,
-    TAKES_FOREVER = 1 << 21,
-    TAKES_TO = 1 << 22,
-    TAKES_DOT = 1 << 23,
-    TAKES_FIELDS = 1 << 24,
-    TAKES_IDS = 1 << 25,
-    TAKES_INIT = 1 << 27,     /* --port, --nodes */
-    TAKES_DEADLINE = 1 << 28, /* without the other options of TAKES_ROUTER */
-    TAKES_HISTORY = 1 << 29,  /* --event, --all */
-    TAKES_TABLE = 1 << 30,    /* --map, --guess, and the other options for importing a table */
-    TAKES_SIMULATE = 1 << 26
+/* An option of a command. Write it with the macros below.
+ *
+ * An option that stands before the command is read by the last declaration of its name in
+ * COMMANDS. So options of one name need the same field, type and bound. */
+struct command_option {
+    struct argument_row row; /* without name and letter, it ends a list */
+    const char *value;       /* as the help shows it; NULL: a flag */
+    const char *help;        /* may have several lines; NULL: the help leaves it out */
+    const char *missing;     /* the refusal without this text option; NULL: it is optional */
 };
-/* An enum has no room for more. */
-#define TAKES_SORT (UINT64_C(1) << 40)    /* --sort, --ascending */
-#define TAKES_REPORT (UINT64_C(1) << 41)  /* --measure, --of, --during, --where, optional --by */
-#define TAKES_UPDATE (UINT64_C(1) << 46)  /* --job, --last-day, --dry-run, and the changes */
-#define TAKES_ACCOUNT (UINT64_C(1) << 52) /* --role, permissions, and the password */
-#define TAKES_RESUME (UINT64_C(1) << 44)  /* --skip, --hold, and the others of resume */
-#define TAKES_SCOPE (UINT64_C(1) << 37)   /* --scope, --assign, --daily */
-#define TAKES_IN_CLUSTER (UINT64_C(1) << 60)
-#define TAKES_ROSTER (UINT64_C(1) << 61) /* the options of directory import */
-#define TAKES_RATE (UINT64_C(1) << 56)
-#define TAKES_SHAPE (UINT64_C(1) << 57)  /* --replicas, --shards */
-#define TAKES_FRAMES (UINT64_C(1) << 50) /* --interval, --once */
-#define TAKES_DAYS (UINT64_C(1) << 47)
-#define TAKES_CONSENT (UINT64_C(1) << 48)
-#define TAKES_EVENTS (UINT64_C(1) << 49)     /* --history, --lines */
-#define TAKES_AUTOMATION (UINT64_C(1) << 51) /* --of */
-#define TAKES_LEAVE_OUT (UINT64_C(1) << 35)  /* and --dry-run */
+
+/* `member` is the option's place in struct options. */
+#define OPTION_ROW(name, type, member) name, type, .field = offsetof(struct options, member)
+/* clang-format off */
+#define OPTIONS_END {.help = NULL}
+#define OPTION_OF(type, name, value, member, most, text) \
+    {{OPTION_ROW(name, type, member), .max = (most)}, value, .help = (text)}
+/* clang-format on */
+#define OPTION_FLAG(name, member, help) OPTION_OF(ARGUMENT_FLAG, name, NULL, member, 0, help)
+/* A repeated TEXT replaces the earlier one. A repeated ONCE is refused. */
+#define OPTION_TEXT(name, value, member, help)                                                     \
+    OPTION_OF(ARGUMENT_TEXT, name, value, member, 0, help)
+#define OPTION_ONCE(name, value, member, help)                                                     \
+    OPTION_OF(ARGUMENT_TEXT_ONCE, name, value, member, 0, help)
+#define OPTION_NUMBER(name, value, member, max, help)                                              \
+    OPTION_OF(ARGUMENT_POSITIVE, name, value, member, max, help)
+#define OPTION_EDIT(name, value, help) OPTION_OF(ARGUMENT_OWN, name, value, edits, 0, help)
+
+/* Options of several commands. */
+#define OPTION_DAYS(help) OPTION_NUMBER("days", "N", days, 400, help)
+#define OPTION_DEADLINE(help) OPTION_NUMBER("deadline", "MS", deadline_ms, 3600000, help)
+#define OPTION_IN_FLIGHT(help) OPTION_NUMBER("in-flight", "N", in_flight, 65536, help)
+#define OPTION_LIMIT(help) OPTION_NUMBER("limit", "N", limit, 100000000, help)
+#define OPTION_STALE OPTION_FLAG("stale", stale, "any replica may answer, perhaps with older data")
+#define OPTION_YES OPTION_FLAG("yes", yes, "do not ask for confirmation")
+extern const struct command_option ROUTER_OPTIONS[];
 
 struct options;
 
 struct command {
     const char *name;
-    const char *args; /* as the usage line shows them */
+    const char *args;                    /* as the usage line shows them */
+    const char *summary;                 /* one line */
+    int (*run)(const struct options *o); /* gives the exit status; NULL: oneid-backup runs it */
     size_t n_args;
-    uint64_t takes;
-    const char *summary; /* one line */
-    const char *help;    /* describes the options; may be NULL */
-    int (*run)(const struct options *o);
+    bool takes_more;   /* more words than n_args */
+    bool is_local;     /* it takes no ROUTER_OPTIONS */
+    const char *about; /* may be NULL; completion offers the verb of each line "  NAME VERB" */
+    const struct command_option *options, *shared; /* its own, and a group's; each may be NULL */
 };
+#define COMMAND(symbol, ...) const struct command symbol = {__VA_ARGS__}
 
 /* The parsed command line; strings borrow from argv. */
 struct options {
@@ -133,31 +122,30 @@ struct options {
     const char *job, *last_day;
     bool dry_run, leave_out;
     uint32_t in_flight;
+    bool has_in_flight;        /* --in-flight was given */
     uint32_t interval;         /* of top, in seconds; 0: not given */
     uint32_t replicas, shards; /* of rebalance; 0: not given */
     uint32_t port, nodes;      /* of init; 0: not given */
     bool programme;            /* of init */
 };
 
-/* ERR_USAGE says what is wrong. After --help or --version nothing else is checked. `commands` ends
- * with a NULL name. */
-enum error_code options_parse(int argc, char **argv, const struct command *commands,
-                              struct options *out, struct error *err);
+/* ERR_USAGE says what is wrong. After --help or --version nothing else is checked. */
+enum error_code options_parse(int argc, char **argv, struct options *out, struct error *err);
 
-/* The i-th option that the command takes, without dashes; NULL: it has no more. `c` NULL: those
- * that `oneidctl --help` lists. */
-const char *options_name(const struct command *c, size_t i);
-/* True if the argument is an option whose value is the next argument. */
-bool options_needs_value(const char *arg);
+/* The i-th option that the command takes; NULL: it has no more. `c` NULL: those that
+ * `oneidctl --help` lists. */
+const struct command_option *options_at(const struct command *c, size_t i);
+/* True if the argument is an option whose value is the next argument. `c` may be NULL. */
+bool options_needs_value(const struct command *c, const char *arg);
 
 /* --- complete.c --- */
 /* Prints the words that may complete the last of `words`, one a line. */
-void complete_print(const struct command *commands, int n_words, char **words);
+void complete_print(int n_words, char **words);
 
 /* --- usage.c --- */
-void usage_print(const struct command *commands);
+void usage_print(void);
 void usage_print_command(const struct command *c);
 /* Sets ERR_USAGE. The text names our command for another system's verb or for a near miss. */
-void usage_unknown_command(const struct command *commands, const char *word, struct error *err);
+void usage_unknown_command(const char *word, struct error *err);
 
 #endif

@@ -206,3 +206,15 @@ void session_close(struct session *s)
     cluster_config_close(s->config);
     *s = (struct session){0};
 }
+
+const struct command_option ROUTER_OPTIONS[] = {
+    {{OPTION_ROW("router", ARGUMENT_LIST, routers), .max = ROUTERS_MAX,
+      .count = offsetof(struct options, n_routers)},
+     "ENDPOINT",
+     .help = "ask this router, \"tcp://host:port\", not the cluster file's;\n"
+             "may be given several times"},
+    OPTION_TEXT("key", "FILE", key,
+                "our key (default: $ONEID_KEY, else admin.key of the keys' folder)"),
+    OPTION_TEXT("server-key", "KEY", server_key, "with --router: its public key, or its .pub file"),
+    OPTION_DEADLINE("timeout in milliseconds (default: 10000)"),
+    OPTIONS_END};

@@ -1,37 +1,50 @@
-#include "options.h"
+#include "commands.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static const char COMMON[] = "  -c, --config FILE  the cluster file (default: cluster.yml)\n"
-                             "  --json             print JSON\n"
-                             "  -h, --help         show this text, or a command's help\n";
-static const char ASKING[] =
-    "  --router ENDPOINT  ask this router, \"tcp://host:port\", not the cluster file's;\n"
-    "                     may be given several times\n"
-    "  --key FILE         our key (default: $ONEID_KEY, else admin.key of the keys' folder)\n"
-    "  --server-key KEY   with --router: its public key, or its .pub file\n"
-    "  --deadline MS      timeout in milliseconds (default: 10000)\n";
+enum { HELP_COLUMN = 21 };
 
-void usage_print(const struct command *commands)
+static void print_option(const struct command_option *option)
+{
+    const struct argument_row *row = &option->row;
+    int len = row->name && row->letter ? printf("  -%c, ", row->letter) : printf("  ");
+    len += printf("%s %s", argument_name(row).text, option->value ? option->value : "");
+    for (const char *line = option->help; *line; len = 0) {
+        int n = (int)strcspn(line, "\n");
+        (void)printf("%*s%.*s\n", len < HELP_COLUMN ? HELP_COLUMN - len : 1, "", n, line);
+        line += n + (line[n] == '\n');
+    }
+}
+
+static void print_options(const struct command *c)
+{
+    const struct command_option *option;
+    for (size_t i = 0; (option = options_at(c, i)); i++) {
+        if (option->help)
+            print_option(option);
+    }
+}
+
+void usage_print(void)
 {
     (void)printf("usage: oneidctl COMMAND [ARGUMENT] [OPTION ...]\n\n");
-    for (const struct command *c = commands; c->name; c++) {
-        int len = printf("  %s %s", c->name, c->args);
-        (void)printf("%*s  %s\n", len < 22 ? 22 - len : 0, "", c->summary);
+    for (const struct command *const *c = COMMANDS; *c; c++) {
+        int len = printf("  %s %s", (*c)->name, (*c)->args);
+        (void)printf("%*s  %s\n", len < 22 ? 22 - len : 0, "", (*c)->summary);
     }
-    (void)printf("\n%s%s  --version          show the release\n\n"
-                 "exit: 0 done, 1 problem, 2 wrong usage\n",
-                 COMMON, ASKING);
+    (void)printf("\n");
+    print_options(NULL);
+    (void)printf("\nexit: 0 done, 1 problem, 2 wrong usage\n");
 }
 
 void usage_print_command(const struct command *c)
 {
     (void)printf("usage: oneidctl %s %s%s[OPTION ...]\n%s.\n\n", c->name, c->args,
                  c->args[0] ? " " : "", c->summary);
-    if (c->help)
-        (void)printf("%s", c->help);
-    (void)printf("%s%s", COMMON, c->takes & TAKES_ROUTER ? ASKING : "");
+    if (c->about)
+        (void)printf("%s\n\n", c->about);
+    print_options(c);
 }
 
 /* Verbs of redis-cli --cluster, nodetool and pd-ctl, each between spaces, and our command. */
@@ -64,7 +77,7 @@ static bool is_near_miss(const char *a, const char *b)
            (*a && *b && a[0] == b[1] && a[1] == b[0] && strcmp(a + 2, b + 2) == 0);
 }
 
-void usage_unknown_command(const struct command *commands, const char *word, struct error *err)
+void usage_unknown_command(const char *word, struct error *err)
 {
     char spaced[64];
     (void)snprintf(spaced, sizeof spaced, " %.60s ", word);
@@ -75,11 +88,12 @@ void usage_unknown_command(const struct command *commands, const char *word, str
             return;
         }
     }
-    const struct command *c = commands;
-    while (c->name && !is_near_miss(word, c->name))
+    const struct command *const *c = COMMANDS;
+    while (*c && !is_near_miss(word, (*c)->name))
         c++;
-    if (c->name)
-        (void)error_set(err, ERR_USAGE, "unknown command %.60s; did you mean %s?", word, c->name);
+    if (*c)
+        (void)error_set(err, ERR_USAGE, "unknown command %.60s; did you mean %s?", word,
+                        (*c)->name);
     else
         (void)error_set(err, ERR_USAGE, "unknown command %.60s", word);
 }

@@ -21,21 +21,6 @@
 
 /* --- options --- */
 
-static int run_nothing(const struct options *o)
-{
-    (void)o;
-    return 0;
-}
-
-static const struct command COMMANDS[] = {
-    {"count", "EXPR", 1, TAKES_ROUTER, "", NULL, run_nothing},
-    {"list", "EXPR", 1, TAKES_ROUTER | TAKES_LIMIT | TAKES_CURSOR, "", NULL, run_nothing},
-    {"breakdown", "EXPR", 1, TAKES_BY, "", NULL, run_nothing},
-    {"config", "", 0, 0, "", NULL, run_nothing},
-    {"node", "VERB", 1, TAKES_MORE | TAKES_WAIT, "", NULL, run_node},
-    {NULL, NULL, 0, 0, NULL, NULL, NULL},
-};
-
 enum { WORDS_MAX = 12 };
 
 /* The words of a line, split at blanks. */
@@ -49,7 +34,7 @@ static enum error_code parse_line(const char *line, struct options *o, struct er
     for (char *w = strtok_r(text, " ", &rest); w && argc < WORDS_MAX;
          w = strtok_r(NULL, " ", &rest))
         argv[argc++] = w;
-    return options_parse(argc, argv, COMMANDS, o, err);
+    return options_parse(argc, argv, o, err);
 }
 
 static void test_options_may_stand_before_and_behind_words(void **state)
@@ -118,6 +103,10 @@ static void test_wrong_usage_says_what_is_wrong(void **state)
         {"breakdown x", "--by TRAIT is missing"},
         {"count x --wait", "count takes no --wait"},
         {"node", "VERB is missing"},
+        {"--wait count x", "count takes no --wait"},
+        {"count x --follow", "unknown option --follow"},
+        {"--by a report x --by b", "--by is given twice"},
+        {"import x --sort=a", "--sort takes no value"},
     };
     for (size_t i = 0; i < sizeof BAD / sizeof BAD[0]; i++) {
         struct options o;
@@ -126,6 +115,45 @@ static void test_wrong_usage_says_what_is_wrong(void **state)
         if (!strstr(err.msg, BAD[i].says))
             fail_msg("%s: %s", BAD[i].line, err.msg);
     }
+}
+
+static void expect_alike(const struct argument_row *row, const struct command *c)
+{
+    const struct command_option *other;
+    for (size_t i = 0; c->run && (other = options_at(c, i)); i++) {
+        if (strcmp(row->name, other->row.name) == 0 &&
+            (row->field != other->row.field || row->type != other->row.type ||
+             row->max != other->row.max))
+            fail_msg("%s declares --%s unlike another command", c->name, row->name);
+    }
+}
+
+/* Otherwise an option would mean something else before the command. */
+static void test_options_of_one_name_are_declared_alike(void **state)
+{
+    (void)state;
+    const struct command_option *option;
+    for (const struct command *const *c = COMMANDS; *c; c++) {
+        for (size_t i = 0; (*c)->run && (option = options_at(*c, i)); i++) {
+            bool differs =
+                strcmp(option->row.name, "sort") == 0 || strcmp(option->row.name, "by") == 0;
+            for (size_t k = 0; !differs && COMMANDS[k]; k++)
+                expect_alike(&option->row, COMMANDS[k]);
+        }
+    }
+}
+
+static void test_sort_and_by_depend_on_the_command(void **state)
+{
+    (void)state;
+    struct options o;
+    struct error err;
+    assert_int_equal(parse_line("--sort net list x", &o, &err), ERR_OK);
+    assert_string_equal(o.sort, "net");
+    assert_int_equal(parse_line("import --sort x", &o, &err), ERR_OK);
+    assert_true(o.sorts);
+    assert_int_equal(parse_line("--by a --by b breakdown x --by c", &o, &err), ERR_OK);
+    assert_string_equal(o.by, "c");
 }
 
 /* --- node --- */
@@ -526,6 +554,8 @@ int main(void)
         cmocka_unit_test(test_options_may_stand_before_and_behind_words),
         cmocka_unit_test(test_help_and_version_need_nothing_else),
         cmocka_unit_test(test_wrong_usage_says_what_is_wrong),
+        cmocka_unit_test(test_options_of_one_name_are_declared_alike),
+        cmocka_unit_test(test_sort_and_by_depend_on_the_command),
         cmocka_unit_test(test_node_says_what_its_verbs_take),
         cmocka_unit_test(test_node_tasks_are_described),
         cmocka_unit_test(test_nodes_and_tasks_come_out_as_json),

@@ -252,7 +252,7 @@ static bool fits(const struct verb *v, const struct change *c)
            (c->role != ACCOUNT_ROLES || !(o->role || v->changes & NEW));
 }
 
-int run_account(const struct options *o)
+static int run_account(const struct options *o)
 {
     struct change c = {.o = o, .role = given_terms_role(o)};
     const struct verb *v = VERBS;
@@ -288,3 +288,32 @@ int run_account(const struct options *o)
     arena_close(&c.arena);
     return rc;
 }
+
+static const struct command_option ACCOUNT_OPTIONS[] = {
+    OPTION_FLAG("in-cluster", in_cluster,
+                "work on the cluster's directory instead, which all gateways read"),
+    OPTION_ONCE("role", "ROLE", role,
+                "guide (own customers), agent (helps customers), desk (also adjusts),\n"
+                "analyst (audiences and reports), or admin"),
+    OPTION_ONCE("watch", "A,B,...", watch,
+                "the saved segments and fields that a restricted account may watch"),
+    OPTION_ONCE("scope", "CONDITION", scope, "it sees only these people, such as 'guide = g021'"),
+    OPTION_ONCE("assign", "A=X,...", assign, "the traits of the people that it enrols"),
+    OPTION_FLAG("unrestricted", unrestricted,
+                "set: drop the lists and the scope that are not given"),
+    OPTION_FLAG("password-stdin", password_stdin,
+                "read the password from the first line of standard input"),
+    OPTION_FLAG("generate", generate, "make a password, and print it"),
+    OPTION_FLAG("no-password", no_password, "only a single-sign-on proxy can sign it in"),
+    OPTIONS_END};
+static const char ACCOUNT_ABOUT[] =
+    "  account list                  shows the accounts: name, role, permissions\n"
+    "  account add NAME --role ROLE  adds one, and asks for its password\n"
+    "  account set NAME              changes its role, or the lists that are given\n"
+    "  account password NAME         gives it a new password, and ends its sessions\n"
+    "  account remove NAME           removes it, and ends its sessions\n"
+    "These work on this machine's file. Copy it to the other consoles' machines after a change.";
+COMMAND(ACCOUNT_COMMAND, "account", "VERB",
+        "The console's accounts: list, add, set, password, remove", .run = run_account, .n_args = 1,
+        .takes_more = true, .about = ACCOUNT_ABOUT, .options = ACCOUNT_OPTIONS,
+        .shared = GIVEN_TERMS_OPTIONS);

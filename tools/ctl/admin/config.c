@@ -47,7 +47,7 @@ static void print_json(const struct cluster_config *c)
     emit_end(&e);
 }
 
-int run_config(const struct options *o)
+static int run_config(const struct options *o)
 {
     struct cluster_config *c = session_config(o);
     if (!c)
@@ -61,3 +61,7 @@ int run_config(const struct options *o)
     cluster_config_close(c);
     return EXIT_OK;
 }
+
+COMMAND(CONFIG_COMMAND, "config", "",
+        "Print the cluster file's processes and data folder, for scripts", .run = run_config,
+        .is_local = true);

@@ -122,3 +122,11 @@ bool given_terms_have_place(const struct options *o)
     complain("--router, --key and --server-key need --in-cluster");
     return false;
 }
+
+const struct command_option GIVEN_TERMS_OPTIONS[] = {
+    OPTION_TEXT("fields", "A,B,...", fields, "it sees only these; see oneidctl keygen --help"),
+    OPTION_ONCE("mask", "A,B,...", mask, "it never sees these"),
+    OPTION_ONCE("write", "A,B,...", write, "its events, tags and imports may name only these"),
+    OPTION_ONCE("daily", "A=N,...", daily,
+                "its allowances for a day: counters, enrol, reveal, people"),
+    OPTIONS_END};

@@ -19,4 +19,6 @@ enum account_role given_terms_role(const struct options *o);
 /* False, with a complaint: an option names a cluster, but --in-cluster is missing. */
 bool given_terms_have_place(const struct options *o);
 
+extern const struct command_option GIVEN_TERMS_OPTIONS[];
+
 #endif

@@ -2,6 +2,7 @@
 #include "key.h"
 
 #include "commands.h"
+#include "keygen.h"
 #include "key_file.h"
 #include "session.h"
 
@@ -267,7 +268,7 @@ static bool fits(const struct options *o, const struct verb *v)
     return n >= v->least && n <= v->most;
 }
 
-int run_key(const struct options *o)
+static int run_key(const struct options *o)
 {
     const struct verb *v = VERBS;
     while (v < VERBS + N_VERBS && strcmp(v->name, o->args[0]) != 0)
@@ -289,3 +290,19 @@ int run_key(const struct options *o)
     cluster_config_close(c);
     return rc;
 }
+
+static const struct command_option KEY_OPTIONS[] = {
+    OPTION_FLAG("all", all, "revoke all keys of that name"),
+    OPTION_FLAG("force", force, "revoke the last admin, or a key in use; add a revoked key again"),
+    OPTIONS_END};
+static const char KEY_ABOUT[] =
+    "  key list                     shows the allowed keys: name, roles, fingerprint, terms\n"
+    "  key check [FILE]             finds mistakes in the list, or in a FILE that is to replace "
+    "it\n"
+    "  key add FILE                 adds the keys in FILE, such as NAME.pub\n"
+    "  key add --name NAME          makes a key pair, with the options of keygen, and adds it\n"
+    "  key revoke NAME|FINGERPRINT  turns its line into a comment\n"
+    "These work on this machine's list. Copy it to the other machines after a change.";
+COMMAND(KEY_COMMAND, "key", "VERB", "The list of allowed keys: list, check, add, revoke",
+        .run = run_key, .n_args = 1, .takes_more = true, .about = KEY_ABOUT, .options = KEY_OPTIONS,
+        .shared = KEY_PAIR_OPTIONS);

@@ -261,7 +261,7 @@ static int print_source(const struct options *o, bool is_public)
     return rc;
 }
 
-int run_source_key(const struct options *o)
+static int run_source_key(const struct options *o)
 {
     char as_of_key[TERMS_SIZE] = "";
     bool is_public = strcmp(o->args[1], "public") == 0;
@@ -409,7 +409,7 @@ static int make_all(const struct options *o)
     return rc;
 }
 
-int run_keygen(const struct options *o)
+static int run_keygen(const struct options *o)
 {
     bool has_terms = o->fields || o->mask || o->write || o->watch || o->rate;
     bool wrong = o->all ? has_terms || o->name || o->roles || o->out : !o->name;
@@ -418,3 +418,46 @@ int run_keygen(const struct options *o)
     complain("keygen: expected --all, or --name NAME");
     return EXIT_USAGE;
 }
+
+const struct command_option KEY_PAIR_OPTIONS[] = {
+    OPTION_TEXT("name", "NAME", name,
+                "one key pair, NAME.key (mode 0600), and NAME.pub;\n"
+                "prints its line for the list of allowed keys"),
+    OPTION_TEXT("roles", "ROLE,...", roles,
+                "the key's roles: reader, writer, admin, node, backup\n"
+                "(default: node for node-N and router-N, else reader)"),
+    OPTION_TEXT("fields", "A,B,...", fields,
+                "the key sees only these: namespaces, traits, events, tag:NAME, tags,\n"
+                "level, channels, consent:NAME"),
+    OPTION_ONCE("mask", "A,B,...", mask, "the key never sees these"),
+    OPTION_ONCE("write", "A,B,...", write,
+                "its events may name only these (default: all that it sees)"),
+    OPTION_ONCE("watch", "A,B,...", watch,
+                "the saved segments and fields that a restricted key may watch"),
+    OPTION_ONCE("rate", "N", rate, "requests per second, or unlimited (default: 200 for a reader)"),
+    OPTION_TEXT("out", "FOLDER", out,
+                "output folder (default: the cluster file's keys folder, else .)"),
+    OPTIONS_END};
+
+static const struct command_option KEYGEN_OPTIONS[] = {
+    OPTION_FLAG("all", all,
+                "the missing keys of all the processes of the cluster file, and\n"
+                "admin.key; they are added to its list of allowed keys"),
+    OPTIONS_END};
+COMMAND(KEYGEN_COMMAND, "keygen", "", "Generate keys for people, applications and processes",
+        .run = run_keygen, .is_local = true, .options = KEYGEN_OPTIONS, .shared = KEY_PAIR_OPTIONS);
+
+static const struct command_option SOURCE_KEY_OPTIONS[] = {
+    OPTION_FLAG("in-cluster", in_cluster,
+                "store the source in the cluster's directory, and print only its key"),
+    OPTION_ONCE("rate", "N", rate, "requests and events a second, at each gateway"),
+    OPTION_ONCE("watch", "A,B,...", watch,
+                "the saved segments and fields that a restricted source may watch"),
+    OPTION_ONCE("scope", "CONDITION", scope, "it sees only these people, such as 'guide = g021'"),
+    OPTION_ONCE("assign", "A=X,...", assign, "the traits of the people that it enrols"),
+    /* source_mistake answers these options of keygen. */
+    OPTION_TEXT("name", "NAME", name, NULL), OPTION_TEXT("roles", "ROLE,...", roles, NULL),
+    OPTION_FLAG("all", all, NULL), OPTIONS_END};
+COMMAND(SOURCE_KEY_COMMAND, "source-key", "NAME public|write,read,...",
+        "Generate a key for an application that uses a gateway", .run = run_source_key, .n_args = 2,
+        .options = SOURCE_KEY_OPTIONS, .shared = GIVEN_TERMS_OPTIONS);

@@ -12,4 +12,6 @@ bool keygen_complete(const struct cluster_config *c);
 /* Makes the pair of --name, and appends its line to `line`. Returns the exit status. */
 int keygen_make_named(const struct options *o, const struct cluster_config *c, struct buf *line);
 
+extern const struct command_option KEY_PAIR_OPTIONS[];
+
 #endif

@@ -486,7 +486,7 @@ static int run_verb(const struct options *o, const struct verb *v)
     return rc;
 }
 
-int run_node(const struct options *o)
+static int run_node(const struct options *o)
 {
     const struct verb *v = find_verb(o->args[0]);
     if (!v) {
@@ -508,3 +508,24 @@ int run_node(const struct options *o)
     }
     return run_verb(o, v);
 }
+
+static const struct command_option NODE_OPTIONS[] = {
+    OPTION_FLAG("wait", wait,
+                "wait until the task ends, with progress on standard error; the exit\n"
+                "status says whether it succeeded"),
+    OPTIONS_END};
+static const char NODE_ABOUT[] =
+    "  node list                        lists the nodes and their replicas\n"
+    "  node add ID [ENDPOINT]           adds a node and gives it its share of replicas\n"
+    "  node drain ID                    moves all replicas off a node; it stays in the cluster\n"
+    "  node remove ID                   moves all replicas off a node, then removes it\n"
+    "  node replace OLD NEW [ENDPOINT]  moves OLD's replicas to NEW, then removes OLD\n"
+    "  node tasks                       lists node tasks and their progress\n"
+    "  node task ID                     shows one task and its moving shards\n"
+    "  node cancel ID                   reverts the unfinished moves of a task\n"
+    "ENDPOINT is \"tcp://host:port\"; the default comes from the cluster file.\n"
+    "A change begins a node task and returns at once. Repeating it names the same task.";
+COMMAND(NODE_COMMAND, "node", "VERB",
+        "Nodes: list, add, drain, remove, replace, tasks, task, cancel", .run = run_node,
+        .n_args = 1, .takes_more = true, .about = NODE_ABOUT, .options = NODE_OPTIONS,
+        .shared = PLAN_OPTIONS);

@@ -155,3 +155,10 @@ struct oneid_call *plan_begin(const struct task_plan *t, struct session *s)
     }
     return oneid_task_begin(s->client, &p, 0);
 }
+
+const struct command_option PLAN_OPTIONS[] = {
+    OPTION_ONCE("rate", "N", rate,
+                "MiB a second that a node may fetch, or unlimited (default: 50)"),
+    OPTION_FLAG("simulate", simulate, "only show the plan"),
+    OPTION_FLAG("force", force, "begin although the plan does not fit the nodes' disks or memory"),
+    OPTIONS_END};

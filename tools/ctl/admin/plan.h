@@ -48,4 +48,6 @@ int node_begin(struct task_plan *t, struct session *s, const struct options *o,
 /* Plans `t->aim`, shows the plan, asks, and begins it. */
 int rebalance_run(struct task_plan *t, const struct options *o);
 
+extern const struct command_option PLAN_OPTIONS[];
+
 #endif

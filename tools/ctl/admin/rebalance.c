@@ -103,7 +103,7 @@ int rebalance_run(struct task_plan *t, const struct options *o)
     return rc;
 }
 
-int run_rebalance(const struct options *o)
+static int run_rebalance(const struct options *o)
 {
     static struct task_plan t;
     t.aim = (struct planner_aim){.kind = o->replicas || o->shards ? NODE_TASK_RESHAPE
@@ -112,3 +112,15 @@ int run_rebalance(const struct options *o)
                                  .n_shards = (uint16_t)o->shards};
     return rebalance_run(&t, o);
 }
+
+static const struct command_option REBALANCE_OPTIONS[] = {
+    OPTION_NUMBER("replicas", "N", replicas, 5, "give each shard 1, 3 or 5 replicas"),
+    OPTION_NUMBER("shards", "N", shards, CLUSTER_SHARDS_MAX,
+                  "halve the largest shard until there are N"),
+    OPTION_YES, OPTION_FLAG("wait", wait, "wait until the task ends"), OPTIONS_END};
+static const char REBALANCE_ABOUT[] =
+    "Weighs the shards' bytes and load, and the nodes' weight and zone in the cluster file. Also\n"
+    "restores missing replicas. Shows the plan, asks, then begins a node task.";
+COMMAND(REBALANCE_COMMAND, "rebalance", "",
+        "Even out the nodes, or change the number of replicas or shards", .run = run_rebalance,
+        .about = REBALANCE_ABOUT, .options = REBALANCE_OPTIONS, .shared = PLAN_OPTIONS);

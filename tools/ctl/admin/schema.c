@@ -328,7 +328,7 @@ static const struct verb *find_verb(const struct options *o)
     return v;
 }
 
-int run_schema(const struct options *o)
+static int run_schema(const struct options *o)
 {
     const struct verb *v = find_verb(o);
     if (!v)
@@ -343,3 +343,21 @@ int run_schema(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+static const struct command_option SCHEMA_OPTIONS[] = {
+    OPTION_FLAG("convert", convert, "allow a trait's merge policy to change; stored values stay"),
+    OPTION_NUMBER("replaces", "N", replaces, INT32_MAX,
+                  "the version in force; apply needs it after an edit in the console"),
+    OPTION_YES, OPTIONS_END};
+static const char SCHEMA_ABOUT[] =
+    "  schema show [VERSION]     prints the schema in force, or that version, as sections of a\n"
+    "                            cluster file\n"
+    "  schema diff [[FROM] TO]   shows what the cluster file (-c FILE) would change, and the\n"
+    "                            effects; or going back to version TO; or compares two versions\n"
+    "  schema apply              changes the running cluster; refuses changes that alter the\n"
+    "                            meaning of stored data\n"
+    "  schema history            lists the versions, with time, author and changes\n"
+    "  schema revert VERSION     applies that version again, with the same preview and refusals";
+COMMAND(SCHEMA_COMMAND, "schema", "VERB",
+        "The running cluster's schema: show, diff, apply, history, revert", .run = run_schema,
+        .n_args = 1, .takes_more = true, .about = SCHEMA_ABOUT, .options = SCHEMA_OPTIONS);

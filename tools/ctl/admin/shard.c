@@ -139,7 +139,7 @@ static int split_shard(struct task_plan *t, const struct options *o)
     return rebalance_run(t, o);
 }
 
-int run_shard(const struct options *o)
+static int run_shard(const struct options *o)
 {
     static struct task_plan t;
     bool is_list = strcmp(o->args[0], "list") == 0;
@@ -157,3 +157,11 @@ int run_shard(const struct options *o)
     }
     return is_list ? list_shards(&t.survey, o) : split_shard(&t, o);
 }
+
+static const struct command_option SHARD_OPTIONS[] = {
+    OPTION_YES, OPTION_FLAG("wait", wait, "wait until the task ends"), OPTIONS_END};
+static const char SHARD_ABOUT[] =
+    "  shard list       shows each shard's slots, members, bytes, rate, state and nodes\n"
+    "  shard split ID   halves one shard: shows the plan, asks, then begins a node task";
+COMMAND(SHARD_COMMAND, "shard", "VERB", "Shards: list, split", .run = run_shard, .n_args = 1,
+        .takes_more = true, .about = SHARD_ABOUT, .options = SHARD_OPTIONS, .shared = PLAN_OPTIONS);

@@ -89,7 +89,7 @@ static int switch_rules(const struct options *o, const struct releases *all)
     return rc;
 }
 
-int run_upgrade(const struct options *o)
+static int run_upgrade(const struct options *o)
 {
     static struct cluster_status v;
     if (o->json && !o->yes) {
@@ -108,3 +108,11 @@ int run_upgrade(const struct options *o)
     cluster_status_close(&v);
     return rc;
 }
+
+static const struct command_option UPGRADE_OPTIONS[] = {OPTION_YES, OPTIONS_END};
+static const char UPGRADE_ABOUT[] =
+    "The last step of an upgrade, once every router and node runs the new release. Afterwards\n"
+    "older releases refuse the cluster's data. Needs an admin key.";
+COMMAND(UPGRADE_COMMAND, "upgrade", "",
+        "Switch the cluster to the newest rules that all its processes support", .run = run_upgrade,
+        .about = UPGRADE_ABOUT, .options = UPGRADE_OPTIONS);

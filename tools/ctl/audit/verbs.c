@@ -273,7 +273,7 @@ static int run_person(const struct session *s, const struct options *o,
     return rc;
 }
 
-int run_audit(const struct options *o)
+static int run_audit(const struct options *o)
 {
     struct person_key key = {0};
     struct session s;
@@ -295,3 +295,9 @@ int run_audit(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+static const char AUDIT_ABOUT[] =
+    "  audit job JOB      lists the One-IDs of an export or update; JOB is in the audit log\n"
+    "  audit person KEY   lists the jobs that had this person, also before a merge";
+COMMAND(AUDIT_COMMAND, "audit", "VERB", "Show who has exported or updated whom: job, person",
+        .run = run_audit, .n_args = 1, .takes_more = true, .about = AUDIT_ABOUT);

@@ -1,5 +1,6 @@
 /* directory: the entries that the cluster keeps for its gateways. */
 #include "commands.h"
+#include "admin/given_terms.h"
 #include "intake.h"
 
 #include <base/grid.h>
@@ -129,7 +130,7 @@ static bool fits(const struct verb *v, const struct options *o)
            (v->run == intake_run || !(o->dry_run || roster_has_options(o)));
 }
 
-int run_directory(const struct options *o)
+static int run_directory(const struct options *o)
 {
     for (const struct verb *v = VERBS; v < VERBS + sizeof VERBS / sizeof *VERBS; v++) {
         struct directory_access d = {0};
@@ -148,3 +149,31 @@ int run_directory(const struct options *o)
     complain("directory: unknown verb %.40s (try: oneidctl directory --help)", o->args[0]);
     return EXIT_USAGE;
 }
+
+static const struct command_option DIRECTORY_OPTIONS[] = {
+    OPTION_FLAG("dry-run", dry_run, "import: show the entries, and change nothing"),
+    OPTION_TEXT("name", "COLUMN", name, "the table's column with the accounts' names"),
+    OPTION_ONCE("role", "ROLE", role, "of all its rows (default: guide)"),
+    OPTION_ONCE("scope", "CONDITION", scope,
+                "such as 'store = {store}', where {store} is the row's cell"),
+    OPTION_ONCE("assign", "A=X,...", assign, "such as 'guide={name},store={store}'"),
+    OPTION_FLAG("generate", generate,
+                "give a password to each that has none, and print NAME,PASSWORD"),
+    OPTION_ONCE("sheet", "NAME", sheet, "the sheet of a workbook that has several"),
+    OPTION_FLAG("yes", yes, "resume: do not ask"),
+    OPTION_FLAG("force", force,
+                "secret: replace a lost one. Then set passwords and webhooks again"),
+    OPTION_TEXT("encoding", "NAME", encoding,
+                "utf-8, gbk, big5, windows-1252, ... (default: detected)"),
+    OPTIONS_END};
+static const char DIRECTORY_ABOUT[] =
+    "  directory list              shows accounts, sources, webhooks, labels and saved reports\n"
+    "  directory import FILE       takes a .yml file of accounts or sources, or a table of guides\n"
+    "  directory remove KIND NAME  removes an entry, such as: source east\n"
+    "  directory resume            after a restore, lets accounts, sources and webhooks work "
+    "again\n"
+    "  directory secret            makes the first gateways.secret, or checks this machine's";
+COMMAND(DIRECTORY_COMMAND, "directory", "VERB",
+        "Accounts and sources in the cluster: list, import, remove, resume", .run = run_directory,
+        .n_args = 1, .takes_more = true, .about = DIRECTORY_ABOUT, .options = DIRECTORY_OPTIONS,
+        .shared = GIVEN_TERMS_OPTIONS);

@@ -172,3 +172,16 @@ int run_check(const struct options *o)
     findings_close(&f);
     return rc;
 }
+
+const struct command_option CHECK_OPTIONS[] = {
+    OPTION_NUMBER("within", "MS", within_ms, 24 * 3600 * 1000,
+                  "end after this time, and say what is not checked"),
+    OPTION_FLAG("quick", quick, "skip the row check, which reads every row at low priority"),
+    OPTIONS_END};
+
+const char CHECK_ABOUT[] =
+    "The command ends when all is checked, or when it is stuck. --deadline limits each request,\n"
+    "and the wait for a replica that does no work.";
+COMMAND(CHECK_COMMAND, "check", "",
+        "Check the cluster's health and data consistency, and suggest fixes", .run = run_check,
+        .about = CHECK_ABOUT, .shared = CHECK_OPTIONS);

@@ -12,4 +12,7 @@ int health_look_within(const struct options *o, const struct time_budget *b, str
 /* Prints the findings as text. */
 void health_show(const struct findings *f);
 
+extern const struct command_option CHECK_OPTIONS[];
+extern const char CHECK_ABOUT[];
+
 #endif

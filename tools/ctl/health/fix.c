@@ -19,7 +19,7 @@ static long number_of(const char *text, long max)
     return *text >= '0' && *text <= '9' && *end == '\0' && v <= max ? v : -1;
 }
 
-int run_leader(const struct options *o)
+static int run_leader(const struct options *o)
 {
     struct session s;
     long shard = number_of(o->args[0], UINT16_MAX), node = number_of(o->args[1], UINT16_MAX);
@@ -128,7 +128,7 @@ static void emit_left(struct emit *e, size_t n_done, const struct findings *left
     data_check_emit(e, data);
 }
 
-int run_fix(const struct options *o)
+static int run_fix(const struct options *o)
 {
     struct findings f = {0}, left = {0};
     struct emit e;
@@ -166,3 +166,9 @@ int run_fix(const struct options *o)
     findings_close(&left);
     return rc;
 }
+
+COMMAND(FIX_COMMAND, "fix", "", "Apply the automatic fixes for the findings of check",
+        .run = run_fix, .about = CHECK_ABOUT, .shared = CHECK_OPTIONS);
+
+COMMAND(LEADER_COMMAND, "leader", "SHARD NODE", "Transfer the leadership of a shard to a node",
+        .run = run_leader, .n_args = 2);

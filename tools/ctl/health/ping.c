@@ -9,7 +9,7 @@
 
 enum { PING_MS = 1000 };
 
-int run_ping(const struct options *o)
+static int run_ping(const struct options *o)
 {
     struct session s;
     struct options quick = *o;
@@ -30,3 +30,6 @@ int run_ping(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+COMMAND(PING_COMMAND, "ping", "", "Check that every shard answers within a second, or --deadline",
+        .run = run_ping);

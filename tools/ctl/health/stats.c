@@ -135,7 +135,7 @@ static void show_stats(const struct oneid_figures *f)
                      sum.counted_apart);
 }
 
-int run_stats(const struct options *o)
+static int run_stats(const struct options *o)
 {
     struct session s;
     int rc = session_open(&s, o);
@@ -152,3 +152,5 @@ int run_stats(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+COMMAND(STATS_COMMAND, "stats", "", "Show counts for the cluster and each shard", .run = run_stats);

@@ -231,7 +231,7 @@ static int judge(const struct cluster_status *v)
     return EXIT_PROBLEM;
 }
 
-int run_status(const struct options *o)
+static int run_status(const struct options *o)
 {
     static struct cluster_status v;
     int rc = cluster_status_open(&v, o, true);
@@ -247,3 +247,6 @@ int run_status(const struct options *o)
     cluster_status_close(&v);
     return rc;
 }
+
+COMMAND(STATUS_COMMAND, "status", "", "Show the status of routers, nodes and shards",
+        .run = run_status);

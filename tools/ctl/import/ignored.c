@@ -143,7 +143,7 @@ static int clear(const struct cluster_status *v, const struct options *o, const 
     return rc;
 }
 
-int run_ignored(const struct options *o)
+static int run_ignored(const struct options *o)
 {
     const char *verb = o->n_args > 0 ? o->args[0] : "list";
     const char *source = o->n_args > 1 ? o->args[1] : NULL;
@@ -164,3 +164,11 @@ int run_ignored(const struct options *o)
     cluster_status_close(&v);
     return rc;
 }
+
+static const char IGNORED_ABOUT[] =
+    "  ignored list [SOURCE]    count, last time, source and reason of each kind (the default)\n"
+    "  ignored clear [SOURCE]   starts the counts anew\n"
+    "  The source - stands for events and requests without one.";
+COMMAND(IGNORED_COMMAND, "ignored", "[VERB]",
+        "List why events were refused, or parts of them ignored", .run = run_ignored,
+        .takes_more = true, .about = IGNORED_ABOUT);

@@ -1,5 +1,6 @@
 /* import: sends events from JSON lines or a table, many in flight, each counted exactly once. */
-#include "commands.h"
+#include "import.h"
+
 #include "grouped.h"
 #include "held.h"
 #include "import_calls.h"
@@ -25,7 +26,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -578,8 +578,6 @@ static int conclude(struct import *m, int status)
 
 /* --- the command --- */
 
-static const char NEEDS_MAPPING[] = "a table needs --map FILE, or --guess to propose one";
-
 static void suggest_grouping(const struct options *o)
 {
     struct stat st;
@@ -657,7 +655,7 @@ static int open_file(struct import *m)
     enum error_code rc = input_open(&m->input, m->options->args[m->file], m->options, &err);
     if (rc == ERR_OK)
         rc = unpack_is_workbook(m->input.unpack)
-                 ? error_set(&err, ERR_USAGE, "import: %s", NEEDS_MAPPING)
+                 ? error_set(&err, ERR_USAGE, "import: %s", IMPORT_NEEDS_MAPPING)
                  : lines_open(&m->lines, -1, EVENT_TEXT_MAX, &err);
     if (rc != ERR_OK) {
         complain("%s", err.msg);
@@ -726,66 +724,9 @@ static void import_close(struct import *m)
     input_close(&m->input);
 }
 
-static bool names_table(const struct options *o)
-{
-    static const char *const ENDINGS[] = {".csv", ".tsv", ".csv.gz", ".tsv.gz"};
-    for (size_t i = 0; i < o->n_args; i++) {
-        for (size_t k = 0; k < sizeof ENDINGS / sizeof *ENDINGS; k++) {
-            size_t len = strlen(o->args[i]), n = strlen(ENDINGS[k]);
-            if (len >= n && strcasecmp(o->args[i] + len - n, ENDINGS[k]) == 0)
-                return true;
-        }
-    }
-    return false;
-}
-
-/* NULL: the options fit together. */
-static const char *find_misuse(const struct options *o)
-{
-    if (o->map && o->guess)
-        return "give --map or --guess, not both";
-    if (o->items && !o->map)
-        return "--items needs --map FILE, with the section 'items' (docs/reference/items.md)";
-    if (o->items_sheet && !o->items)
-        return "--items-sheet chooses among the sheets of --items";
-    if (o->sort)
-        return "--sort takes no value, and follows the word import";
-    if ((o->items || o->sorts || o->expect) && o->n_args > 1)
-        return "--items, --sort and --expect are for one file of orders; import each by itself";
-    if ((o->items || o->sorts) && o->envelope)
-        return "--items and --sort are for tables, not for the messages of --envelope";
-    if (o->items && strcmp(o->items, "-") == 0 && strcmp(o->args[0], "-") == 0)
-        return "only one of the two tables can be standard input";
-    if (!o->map && !o->guess &&
-        (names_table(o) || o->sheet || o->preview || o->correct || o->envelope || o->sorts ||
-         o->expect))
-        return NEEDS_MAPPING;
-    if (o->envelope && strcmp(o->envelope, "canal") != 0 && strcmp(o->envelope, "debezium") != 0)
-        return "--envelope is canal or debezium";
-    if (o->table && !o->envelope)
-        return "--table chooses among the tables of --envelope";
-    if (!o->map && !o->guess && o->as_of)
-        return "--as-of is for tables, with --map or --guess; an event has its own 'updated'";
-    if (!o->map && !o->guess && (o->add_balances || o->withheld))
-        return "--add-balances and --withheld are for a table's balances, with --map or --guess";
-    if (o->out && !o->guess)
-        return "--out saves the mapping of --guess";
-    if (o->out && o->n_args > 1)
-        return "--out saves the mapping of one file; then import all of them with --map";
-    if (o->json && o->guess && !o->yes && !o->preview)
-        return "--json cannot ask; give --yes or --preview with --guess";
-    return NULL;
-}
-
-int run_import(const struct options *o)
+int import_files(const struct options *o)
 {
     struct import m = {.options = o, .is_table = o->map || o->guess};
-    if (undo_is_meant(o))
-        return undo_run(o);
-    if (find_misuse(o)) {
-        complain("import: %s", find_misuse(o));
-        return EXIT_USAGE;
-    }
     int rc = import_open(&m);
     for (size_t i = 0; i < o->n_args && rc == EXIT_OK && !o->preview; i++)
         rc = import_file(&m, i);

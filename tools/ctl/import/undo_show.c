@@ -66,7 +66,7 @@ static int list_imports(const struct options *o, const struct session *s)
     return rc;
 }
 
-int run_imports(const struct options *o)
+static int run_imports(const struct options *o)
 {
     struct session s;
     int rc = session_open(&s, o);
@@ -181,3 +181,6 @@ void undo_show_preview(FILE *out, const struct oneid_undo_preview *p)
     show_copies(out, p);
     show_exceptions(out, p);
 }
+
+COMMAND(IMPORTS_COMMAND, "imports", "", "List the imports, and until when each can be undone",
+        .run = run_imports);

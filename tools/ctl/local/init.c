@@ -172,7 +172,7 @@ static void print_next(const char *file, const struct layout *l)
     print_command("oneidctl down", file);
 }
 
-int run_init(const struct options *o)
+static int run_init(const struct options *o)
 {
     struct layout l = {o->nodes ? o->nodes : 1, GATEWAY_PORT, ROUTER_PORT, FIRST_NODE_PORT,
                        o->programme};
@@ -201,3 +201,19 @@ int run_init(const struct options *o)
     cluster_config_close(c);
     return ok ? EXIT_OK : EXIT_PROBLEM;
 }
+
+static const struct command_option INIT_OPTIONS[] = {
+    OPTION_NUMBER("port", "N", port, UINT16_MAX,
+                  "the gateway's port; the router and the nodes take the next ones\n"
+                  "(default: 7080, 7001, and 7101 onwards)"),
+    OPTION_NUMBER("nodes", "N", nodes, CLUSTER_NODES_MAX,
+                  "the number of nodes (default: 1); from 3 on, each shard has 3 replicas\n"
+                  "oneidctl rebalance adds replicas and shards later"),
+    OPTION_FLAG("programme", programme,
+                "turn on the example's earning rule for points, and its consents"),
+    OPTIONS_END};
+static const char INIT_ABOUT[] =
+    "The file (-c FILE) has an example schema, small nodes, a router and a gateway, all on\n"
+    "loopback. The keys go into the folder keys beside it. Nothing is overwritten.";
+COMMAND(INIT_COMMAND, "init", "", "Write a cluster file and its keys into this folder",
+        .run = run_init, .is_local = true, .about = INIT_ABOUT, .options = INIT_OPTIONS);

@@ -349,7 +349,7 @@ static bool stop_all(const struct cluster_config *c)
     return ok;
 }
 
-int run_down(const struct options *o)
+static int run_down(const struct options *o)
 {
     struct cluster_config *c = session_config(o);
     if (!c)
@@ -385,7 +385,7 @@ static void show_running(const struct process *p)
                  strtoll(resident, NULL, 10) * sysconf(_SC_PAGESIZE) >> 20);
 }
 
-int run_ps(const struct options *o)
+static int run_ps(const struct options *o)
 {
     struct processes here;
     bool is_spread;
@@ -407,3 +407,23 @@ int run_ps(const struct options *o)
     cluster_config_close(c);
     return all_run ? EXIT_OK : EXIT_PROBLEM;
 }
+
+static const struct command_option UP_OPTIONS[] = {
+    OPTION_DEADLINE("the time that the start may take (default: 120000)"), OPTIONS_END};
+static const char UP_ABOUT[] =
+    "Starts the processes whose addresses belong to this machine, unless they run already.\n"
+    "On a single machine it also makes missing keys, and waits until every shard answers.\n"
+    "Logs and pid files are in the data folder: node-1.log, node-1.pid, ...\n"
+    "After a failure or Ctrl-C it stops the processes that it has started. After damaged\n"
+    "files it fails too, but lets the sound shards serve.\n"
+    "Feeds start last; if one fails, the other processes go on.";
+COMMAND(UP_COMMAND, "up", "", "Start the processes of this machine", .run = run_up,
+        .is_local = true, .about = UP_ABOUT, .options = UP_OPTIONS);
+
+static const char DOWN_ABOUT[] =
+    "Stops feeds, gateways, routers, then nodes. Kills a process that takes more than 30 seconds.";
+COMMAND(DOWN_COMMAND, "down", "", "Stop the processes that up started", .run = run_down,
+        .is_local = true, .about = DOWN_ABOUT);
+
+COMMAND(PS_COMMAND, "ps", "", "Show which processes of up are running", .run = run_ps,
+        .is_local = true);

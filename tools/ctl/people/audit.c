@@ -121,7 +121,7 @@ static int run_page(const struct session *s, const struct options *o)
     return rc;
 }
 
-int run_refused(const struct options *o)
+static int run_refused(const struct options *o)
 {
     struct session s;
     if (o->keys && o->cursor) {
@@ -134,3 +134,11 @@ int run_refused(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+static const struct command_option REFUSED_OPTIONS[] = {
+    OPTION_FLAG("keys", keys, "group by identity, to find identities that people share"),
+    OPTION_LIMIT("at most N lines (default: 100)"),
+    OPTION_TEXT("cursor", "C", cursor, "continue where an earlier page ended; not with --keys"),
+    OPTIONS_END};
+COMMAND(REFUSED_COMMAND, "refused", "", "List refused identities and tags, with reasons",
+        .run = run_refused, .options = REFUSED_OPTIONS);

@@ -152,7 +152,7 @@ static int run_change(const struct options *o, const struct oneid_change *change
     return rc;
 }
 
-int run_unlink(const struct options *o)
+static int run_unlink(const struct options *o)
 {
     struct person_key keys[ARGS_MAX];
     struct oneid_identity ids[ARGS_MAX];
@@ -166,7 +166,7 @@ int run_unlink(const struct options *o)
     return run_change(o, &change);
 }
 
-int run_free(const struct options *o)
+static int run_free(const struct options *o)
 {
     struct person_key key, to = {0};
     if (!person_parse_identity(o->args[0], &key) || (o->to && !person_parse_identity(o->to, &to)))
@@ -176,7 +176,7 @@ int run_free(const struct options *o)
     return run_change(o, &change);
 }
 
-int run_erase(const struct options *o)
+static int run_erase(const struct options *o)
 {
     struct person_key key;
     if (!person_parse_key(o->args[0], &key))
@@ -233,7 +233,7 @@ static int link_pair(struct session *s, const struct options *o, const struct on
     return rc;
 }
 
-int run_link(const struct options *o)
+static int run_link(const struct options *o)
 {
     struct session s;
     struct person_key a, b;
@@ -245,3 +245,40 @@ int run_link(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+static const struct command_option CHANGE_OPTIONS[] = {
+    OPTION_FLAG("preview", preview, "show what would happen, and change nothing"), OPTION_YES,
+    OPTIONS_END};
+
+static const char UNLINK_ABOUT[] =
+    "STAYS and LEAVES are ns:value. STAYS keeps the One-ID. LEAVES become one other person, with\n"
+    "the identities that only they connect to STAYS. Events do not join the two again.";
+COMMAND(UNLINK_COMMAND, "unlink", "STAYS LEAVES...",
+        "Undo a wrong merge: each person gets their own data back", .run = run_unlink, .n_args = 2,
+        .takes_more = true, .about = UNLINK_ABOUT, .shared = CHANGE_OPTIONS);
+
+static const struct command_option LINK_OPTIONS[] = {
+    OPTION_FLAG("force", force,
+                "override limits, bridges: false, frees and erasures, and accept\n"
+                "an unknown B"),
+    OPTIONS_END};
+COMMAND(LINK_COMMAND, "link", "A B", "Merge two people, also after an unlink", .run = run_link,
+        .n_args = 2, .options = LINK_OPTIONS, .shared = CHANGE_OPTIONS);
+
+static const struct command_option FREE_OPTIONS[] = {
+    OPTION_TEXT("to", "ns:value", to,
+                "the new owner; otherwise the next event that names it decides"),
+    OPTIONS_END};
+static const char FREE_ABOUT[] =
+    "The old owner keeps all data recorded under it, and cannot get it back.";
+COMMAND(FREE_COMMAND, "free", "IDENTITY", "Detach a reassigned identity from its old owner",
+        .run = run_free, .n_args = 1, .about = FREE_ABOUT, .options = FREE_OPTIONS,
+        .shared = CHANGE_OPTIONS);
+
+static const struct command_option ERASE_OPTIONS[] = {
+    OPTION_FLAG("forever", forever, "new events of these identities are refused, too"),
+    OPTIONS_END};
+static const char ERASE_ABOUT[] =
+    "Old events of the person are refused from now on; a new one begins a new person.";
+COMMAND(ERASE_COMMAND, "erase", "KEY", "Delete a person and all their data", .run = run_erase,
+        .n_args = 1, .about = ERASE_ABOUT, .options = ERASE_OPTIONS, .shared = CHANGE_OPTIONS);

@@ -67,7 +67,7 @@ static void emit_consents(uint64_t person, const struct oneid_consents *c)
     consents_emit(&e, person, c);
 }
 
-int run_consent(const struct options *o)
+static int run_consent(const struct options *o)
 {
     struct person_key key;
     struct session s;
@@ -85,3 +85,7 @@ int run_consent(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+COMMAND(CONSENT_COMMAND, "consent", "KEY",
+        "Show what a person has agreed to, and each yes and no with its proof", .run = run_consent,
+        .n_args = 1);

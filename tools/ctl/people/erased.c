@@ -34,7 +34,7 @@ void receipt_print(const struct options *o, uint64_t person, const struct oneid_
     (o->json ? receipt_emit : receipt_show)(person, r);
 }
 
-int run_erased(const struct options *o)
+static int run_erased(const struct options *o)
 {
     struct session s;
     struct person_key key;
@@ -52,3 +52,7 @@ int run_erased(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+COMMAND(ERASED_COMMAND, "erased", "KEY",
+        "Show the receipt of an erase, and which nodes' files are clean", .run = run_erased,
+        .n_args = 1);

@@ -73,7 +73,7 @@ static void why_emit(uint64_t person, const struct oneid_graph *g, const struct 
     emit_end(&e);
 }
 
-int run_why(const struct options *o)
+static int run_why(const struct options *o)
 {
     struct session s;
     struct person_key a, b;
@@ -154,7 +154,7 @@ static void graph_dot(uint64_t person, const struct oneid_graph *g)
     (void)printf("}\n");
 }
 
-int run_graph(const struct options *o)
+static int run_graph(const struct options *o)
 {
     struct session s;
     struct person_key key;
@@ -176,3 +176,11 @@ int run_graph(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+COMMAND(WHY_COMMAND, "why", "A B", "Explain why two identities are one person, or are kept apart",
+        .run = run_why, .n_args = 2);
+
+static const struct command_option GRAPH_OPTIONS[] = {OPTION_FLAG("dot", dot, "for Graphviz"),
+                                                      OPTIONS_END};
+COMMAND(GRAPH_COMMAND, "graph", "KEY", "Show a person's identities and the messages that link them",
+        .run = run_graph, .n_args = 1, .options = GRAPH_OPTIONS);

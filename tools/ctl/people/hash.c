@@ -126,7 +126,7 @@ static int run_link_all(const struct options *o)
     return rc;
 }
 
-int run_hash(const struct options *o)
+static int run_hash(const struct options *o)
 {
     if (o->n_args == 1 && strcmp(o->args[0], "link") == 0)
         return run_link_all(o);
@@ -137,3 +137,12 @@ int run_hash(const struct options *o)
     complain("hash: expected key-check FILE, show ns:value, or link");
     return EXIT_USAGE;
 }
+
+static const struct command_option HASH_OPTIONS[] = {
+    OPTION_TEXT("cursor", "C", cursor, "continue where an interrupted link ended"), OPTIONS_END};
+static const char HASH_ABOUT[] =
+    "  hash key-check FILE   prints the key_check of the key in FILE\n"
+    "  hash show IDENTITY    prints the hashes of ns:value, by the cluster file and the keys here\n"
+    "  hash link             links everybody's values with their hashes; schema apply runs it";
+COMMAND(HASH_COMMAND, "hash", "VERB", "Hashed identities: key-check, show, link", .run = run_hash,
+        .n_args = 1, .takes_more = true, .about = HASH_ABOUT, .options = HASH_OPTIONS);

@@ -78,7 +78,7 @@ static int print_history(struct reading *h)
     return rc;
 }
 
-int run_history(const struct options *o)
+static int run_history(const struct options *o)
 {
     const char *events[NAMES_MAX];
     struct arena names = {0};
@@ -97,3 +97,16 @@ int run_history(const struct options *o)
     arena_close(&names);
     return rc;
 }
+
+static const struct command_option HISTORY_OPTIONS[] = {
+    OPTION_ONCE("event", "A,B,...", event,
+                "only these events (default: all that have history_days)"),
+    OPTION_LIMIT("at most N items a page (default: 20; at most 1000)"),
+    OPTION_TEXT("cursor", "C", cursor, "continue where an earlier page ended"),
+    OPTION_FLAG("all", all, "go on to the oldest item"),
+    OPTION_STALE,
+    OPTIONS_END};
+static const char HISTORY_ABOUT[] =
+    "KEY is ns:value or a One-ID. Amounts, lines and points are what is left after refunds.";
+COMMAND(HISTORY_COMMAND, "history", "KEY", "Show a person's orders and other events, newest first",
+        .run = run_history, .n_args = 1, .about = HISTORY_ABOUT, .options = HISTORY_OPTIONS);

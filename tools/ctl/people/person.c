@@ -155,7 +155,7 @@ static int get_one(const struct options *o, const struct names *fields)
     return rc;
 }
 
-int run_get(const struct options *o)
+static int run_get(const struct options *o)
 {
     struct arena arena = {0};
     struct names fields;
@@ -165,3 +165,12 @@ int run_get(const struct options *o)
     arena_close(&arena);
     return rc;
 }
+
+static const struct command_option GET_OPTIONS[] = {
+    OPTION_TEXT("fields", "A,B,...", fields,
+                "only these: parts of the profile, measures, computed traits, segments,\n"
+                "history(EVENT, N), statement"),
+    OPTION_IN_FLIGHT("with -: maximum keys in flight (default: 1024)"), OPTION_STALE, OPTIONS_END};
+COMMAND(GET_COMMAND, "get", "KEY",
+        "Show a profile, by ns:value or One-ID; - reads keys from standard input", .run = run_get,
+        .n_args = 1, .options = GET_OPTIONS);

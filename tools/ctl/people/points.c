@@ -85,7 +85,7 @@ static void show_statement(uint64_t person, const struct oneid_statement *s)
 
 /* --- the command --- */
 
-int run_points(const struct options *o)
+static int run_points(const struct options *o)
 {
     struct person_key key;
     struct session s;
@@ -103,3 +103,7 @@ int run_points(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+COMMAND(POINTS_COMMAND, "points", "KEY",
+        "Show a person's balances, ledger entries and expiring points", .run = run_points,
+        .n_args = 1);

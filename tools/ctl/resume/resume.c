@@ -426,7 +426,7 @@ static int resume_on_standard_error(struct resuming *r)
     return rc;
 }
 
-int run_resume(const struct options *o)
+static int run_resume(const struct options *o)
 {
     struct resume_wishes wishes = {.is_confirmed = o->yes || o->releases,
                                    .can_ask = isatty(STDIN_FILENO) == 1,
@@ -462,3 +462,23 @@ int run_resume(const struct options *o)
     free(r);
     return rc;
 }
+
+static const struct command_option RESUME_OPTIONS[] = {
+    OPTION_FLAG("hold", holds,
+                "no automation runs until --release; send the events again meanwhile"),
+    OPTION_FLAG("release", releases,
+                "only repeat the remaining withdrawals, and let the automations run"),
+    OPTION_ONCE("skip", "A,B,...", skip,
+                "say no to: schema, definitions, withdrawals, webhooks, backup, check"),
+    OPTION_ONCE("audit-log", "FILE", audit_log,
+                "also list the later changes in this audit log, or those of this folder"),
+    OPTION_FLAG("delete-old", delete_old, "delete this machine's old folders, if all is well"),
+    OPTION_YES,
+    OPTIONS_END};
+static const char RESUME_ABOUT[] =
+    "Starts the restored cluster, or waits for it: 120 s, or --deadline. Then it offers the later\n"
+    "schema, definitions and withdrawals of consent, restarts webhooks, takes a backup, checks\n"
+    "the cluster, and lets the automations run. It may be repeated. Run it on a machine on which\n"
+    "the restore has run.";
+COMMAND(RESUME_COMMAND, "resume", "", "Do the steps that follow a restore, and list what is left",
+        .run = run_resume, .about = RESUME_ABOUT, .options = RESUME_OPTIONS);

@@ -3,7 +3,7 @@
 #include "session.h"
 #include "table.h"
 
-int run_activity(const struct options *o)
+static int run_activity(const struct options *o)
 {
     struct table_form form;
     struct session s;
@@ -21,3 +21,8 @@ int run_activity(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+static const struct command_option ACTIVITY_OPTIONS[] = {
+    OPTION_DAYS("so many days up to today (default: 30; at most 400)"), OPTIONS_END};
+COMMAND(ACTIVITY_COMMAND, "activity", "", "Show events, new members and merges by day and channel",
+        .run = run_activity, .options = ACTIVITY_OPTIONS, .shared = TABLE_OPTIONS);

@@ -119,7 +119,7 @@ static int drop(struct session *s, const struct options *o)
                               oneid_automation_drop(s->client, o->args[1], 0));
 }
 
-int run_automation(const struct options *o)
+static int run_automation(const struct options *o)
 {
     static const struct definitions_verb VERBS[] = {
         {"define", 2, 2, define}, {"list", 0, 0, list}, {"show", 1, 1, show}, {"pause", 1, 2, hold},
@@ -140,3 +140,26 @@ int run_automation(const struct options *o)
     }
     return definitions_run(o, VERBS, "define, list, show, pause, resume or drop");
 }
+
+static const struct command_option AUTOMATION_OPTIONS[] = {
+    OPTION_FLAG("dry-run", dry_run,
+                "define: check it and count who would begin, but change nothing\n"
+                "resume: count who would enter, and the overdue steps"),
+    OPTION_FLAG("leave-out", leave_out, "resume: those who wait to enter get nothing"),
+    OPTION_DAYS("show: the effect up to so many days after a step (default: 7)"),
+    OPTION_ONCE("of", "EVENT.FIELD", of,
+                "show: the effect on this event and field (default: order.amount)"),
+    OPTIONS_END};
+static const char AUTOMATION_ABOUT[] =
+    "An automation gives points, tags and traits, or posts to a webhook, once for each person who\n"
+    "meets its condition. A gateway runs it. FILE is YAML or JSON; - is standard input.\n"
+    "\n"
+    "  automation define NAME FILE     starts it, or edits it\n"
+    "  automation list                 lists all automations with their states\n"
+    "  automation show NAME            shows the people at each step, and its effect\n"
+    "  automation pause NAME [REASON]  holds all its steps back\n"
+    "  automation resume NAME          goes on with those who are due; lifts the brake for today\n"
+    "  automation drop NAME            deletes it; people keep the steps that they had";
+COMMAND(AUTOMATION_COMMAND, "automation", "VERB",
+        "Automations: define, list, show, pause, resume, drop", .run = run_automation, .n_args = 1,
+        .takes_more = true, .about = AUTOMATION_ABOUT, .options = AUTOMATION_OPTIONS);

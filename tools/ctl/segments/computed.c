@@ -58,7 +58,7 @@ static int show(struct session *s, const struct options *o)
     return rc;
 }
 
-int run_trait(const struct options *o)
+static int run_trait(const struct options *o)
 {
     static const struct definitions_verb VERBS[] = {
         {"define", 2, 2, define}, {"show", 1, 1, show}, {"list", 0, 0, show},
@@ -70,3 +70,19 @@ int run_trait(const struct options *o)
     }
     return definitions_run(o, VERBS, "define, show, list or drop");
 }
+
+static const struct command_option TRAIT_OPTIONS[] = {
+    OPTION_FLAG("dry-run", dry_run,
+                "define: count who would enter automations, but change nothing"),
+    OPTION_FLAG("leave-out", leave_out, "define: these people do not enter"), OPTIONS_END};
+static const char TRAIT_ABOUT[] =
+    "A computed trait is a named measure. It stands wherever a trait can, and holds for all old\n"
+    "data at once. For example: trait define tier 'case points >= 5000: gold, else silver'\n"
+    "\n"
+    "  trait define NAME MEASURE  saves the measure under the name, or replaces it\n"
+    "  trait show NAME            shows its measure\n"
+    "  trait list                 lists all computed traits with their types\n"
+    "  trait drop NAME            deletes it, unless other definitions use it";
+COMMAND(TRAIT_COMMAND, "trait", "VERB", "Computed traits: define, show, list, drop",
+        .run = run_trait, .n_args = 1, .takes_more = true, .about = TRAIT_ABOUT,
+        .options = TRAIT_OPTIONS);

@@ -458,7 +458,7 @@ static int run(struct export *x)
     return rc;
 }
 
-int run_export(const struct options *o)
+static int run_export(const struct options *o)
 {
     struct export x = {.o = o, .replaces = o->out && !o->cursor};
     int rc = make_plan(&x);
@@ -480,3 +480,32 @@ int run_export(const struct options *o)
     buf_free(&x.last);
     return rc;
 }
+
+static const struct command_option EXPORT_OPTIONS[] = {
+    OPTION_TEXT("fields", "A,B,...", fields,
+                "traits, level, tags, channels; one_id always comes first\n"
+                "Also computed traits, and measures such as count(order, 30d)"),
+    OPTION_TEXT("ids", "NS,NS,...", ids,
+                "identities of these namespaces as well (slower: they are not indexed)"),
+    OPTION_ONCE("history", "EVENT", history,
+                "a row for each such event of the members, net of refunds: order"),
+    OPTION_FLAG("lines", lines, "with --history: a row for each line of these events"),
+    OPTION_ONCE("consent", "NAME", consent,
+                "only members with this consent; it is tested again for each page\n"
+                "It leaves out the numbers and addresses that they have given up"),
+    OPTION_TEXT("format", "FORMAT", format,
+                "jsonl or csv (default: csv if --out ends in .csv, else jsonl)"),
+    OPTION_FLAG("excel", excel,
+                "csv that Excel opens as it is: Chinese, phones and long ids stay whole"),
+    OPTION_FLAG("bom", bom, "csv: begin with a byte order mark, as --excel does"),
+    OPTION_TEXT("encoding", "NAME", encoding, "csv: utf-8 (default) or gbk"),
+    OPTION_FLAG("raw", raw, "csv: no ' before text that a spreadsheet would run as a formula"),
+    OPTION_TEXT("out", "FILE", out,
+                "write to FILE, not standard output; mode 0600, it holds personal data"),
+    OPTION_TEXT("cursor", "C", cursor,
+                "continue where an interrupted export ended; with --out, append to FILE"),
+    OPTION_STALE,
+    OPTIONS_END};
+COMMAND(EXPORT_COMMAND, "export", "EXPR",
+        "Export matching members or their orders, as JSON lines or CSV", .run = run_export,
+        .n_args = 1, .options = EXPORT_OPTIONS);

@@ -42,7 +42,7 @@ static int conclude(const struct options *o, const struct table_form *form, stru
     return rc;
 }
 
-int run_report(const struct options *o)
+static int run_report(const struct options *o)
 {
     struct table_form form;
     struct session s = {0};
@@ -169,9 +169,48 @@ static int run_top(const struct options *o)
     return rc;
 }
 
-int run_list_or_top(const struct options *o)
+static int run_list_or_top(const struct options *o)
 {
     bool is_top = o->sort || o->ascending || o->fields || o->ids || o->format || o->encoding ||
                   o->raw || o->excel || o->bom;
     return is_top ? run_top(o) : run_list(o);
 }
+
+static const struct command_option LIST_OPTIONS[] = {
+    OPTION_LIMIT("at most N members (default: 100)"),
+    OPTION_TEXT("cursor", "C", cursor, "continue where an earlier answer ended"),
+    OPTION_ONCE("sort", "MEASURE", sort,
+                "a table of those with the greatest values, at most 10000; it takes\n"
+                "the next options, and no cursor"),
+    OPTION_FLAG("ascending", ascending, "the least values"),
+    OPTION_TEXT("fields", "A,B,...", fields, "the columns, as in an export (default: the measure)"),
+    OPTION_TEXT("ids", "NS,NS,...", ids, "identities of these namespaces as well"),
+    OPTION_STALE,
+    OPTIONS_END};
+COMMAND(LIST_COMMAND, "list", "EXPR",
+        "List the One-IDs of matching members, or the best by a measure", .run = run_list_or_top,
+        .n_args = 1, .options = LIST_OPTIONS, .shared = TABLE_OPTIONS);
+
+static const struct command_option REPORT_OPTIONS[] = {
+    OPTION_ONCE("by", "A,B,...", by,
+                "up to 4 keys to group by: city, tags, 'stage at 30d ago',\n"
+                "'order.category(30d)', 'ranges(net, 0, 1000)' (default: one group)"),
+    OPTION_ONCE("measure", "A,B,...", measure,
+                "count (default), 'count(COND)', 'sum(order.amount, 90d)', 'avg(M)',\n"
+                "'min(M)', 'max(M)', 'median(M)', 'percentile(M, 90)', and their ratios"),
+    OPTION_ONCE("of", "EVENT", of,
+                "group the members' events, such as order or order.line. Then keys are\n"
+                "also order.shop, order.day, 'month_of(order.day)', and measures are\n"
+                "count, people, 'sum(order.amount)', and arithmetic between them"),
+    OPTION_ONCE("during", "WINDOW", during,
+                "with --of: such as 30d or last_month (default: all kept days)"),
+    OPTION_ONCE("where", "COND", where,
+                "with --of: only such events, as in 'shop = a and amount > 100'"),
+    OPTION_ONCE("sort", "COLUMN", sort, "as it is written, or its number; the greatest come first"),
+    OPTION_FLAG("ascending", ascending, "the least come first"),
+    OPTION_LIMIT("at most N rows (default: all)"),
+    OPTION_STALE,
+    OPTIONS_END};
+COMMAND(REPORT_COMMAND, "report", "EXPR",
+        "Group matching members or their events, and count, add up and rank them",
+        .run = run_report, .n_args = 1, .options = REPORT_OPTIONS, .shared = TABLE_OPTIONS);

@@ -1,5 +1,6 @@
 /* segment: the saved segments of the cluster. */
 #include "commands.h"
+#include "table.h"
 #include "definitions.h"
 #include "reviewed.h"
 #include "sizes.h"
@@ -175,7 +176,7 @@ static const struct definitions_verb VERBS[] = {
     {"sizes", 0, 1, sizes_show}, {NULL, 0, 0, NULL},
 };
 
-int run_segment(const struct options *o)
+static int run_segment(const struct options *o)
 {
     bool is_of_sizes = o->days || o->format || o->encoding || o->raw || o->excel || o->bom;
     if (is_of_sizes && strcmp(o->args[0], "sizes") != 0) {
@@ -188,3 +189,22 @@ int run_segment(const struct options *o)
     }
     return definitions_run(o, VERBS, "define, show, list, drop, refresh, overlap or sizes");
 }
+
+static const struct command_option SEGMENT_OPTIONS[] = {
+    OPTION_FLAG("dry-run", dry_run,
+                "define: count who would enter automations, but change nothing"),
+    OPTION_FLAG("leave-out", leave_out, "define: these people do not enter"),
+    OPTION_DAYS("sizes: so many days up to yesterday (default: 30; at most 400)"),
+    OPTION_FLAG("counts", counts, "list: also count the members"), OPTIONS_END};
+static const char SEGMENT_ABOUT[] =
+    "  segment define NAME EXPR   saves the expression under the name, or replaces it\n"
+    "  segment show NAME          shows its expression\n"
+    "  segment list [--counts]    lists all segments, optionally with counts\n"
+    "  segment drop NAME          deletes it, unless other definitions use it\n"
+    "  segment refresh            counts all segments in one pass\n"
+    "  segment overlap A B ...    2 to 8 names or expressions: counts each combination\n"
+    "  segment sizes [NAME]       shows its size at the end of each day, or that of all";
+COMMAND(SEGMENT_COMMAND, "segment", "VERB",
+        "Saved segments: define, show, list, drop, refresh, overlap, sizes", .run = run_segment,
+        .n_args = 1, .takes_more = true, .about = SEGMENT_ABOUT, .options = SEGMENT_OPTIONS,
+        .shared = TABLE_OPTIONS);

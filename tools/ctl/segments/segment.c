@@ -47,7 +47,7 @@ static void print_count(const struct options *o, const struct oneid_result *r)
     emit_end(&e);
 }
 
-int run_count(const struct options *o)
+static int run_count(const struct options *o)
 {
     struct session s;
     int rc = open_for(&s, o);
@@ -116,7 +116,7 @@ static int break_down(const struct options *o, const char *first, const char *se
     return rc;
 }
 
-int run_breakdown(const struct options *o)
+static int run_breakdown(const struct options *o)
 {
     struct arena names = {0};
     const char *rest = o->by, *first = names_next(&rest, &names);
@@ -233,3 +233,21 @@ int run_list(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+static const struct command_option COUNT_OPTIONS[] = {
+    OPTION_FLAG("explain", explain, "show how the query ran: terms, strategies, times"),
+    OPTION_STALE, OPTIONS_END};
+COMMAND(COUNT_COMMAND, "count", "EXPR", "Count the members that match a segment expression",
+        .run = run_count, .n_args = 1, .options = COUNT_OPTIONS);
+
+static const struct command_option BREAKDOWN_OPTIONS[] = {
+    {{OPTION_ROW("by", ARGUMENT_TEXT, by)},
+     "TRAIT[,TRAIT]",
+     "one or two traits, computed traits, measures, level, tags, channels, or\n"
+     "enum fields of events: order.category, or 'order.category(30d)'",
+     .missing = "--by TRAIT is missing"},
+    OPTION_STALE,
+    OPTIONS_END};
+COMMAND(BREAKDOWN_COMMAND, "breakdown", "EXPR",
+        "Count matching members per value of a trait or event field", .run = run_breakdown,
+        .n_args = 1, .options = BREAKDOWN_OPTIONS);

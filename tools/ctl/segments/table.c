@@ -173,3 +173,11 @@ void table_print(const struct table_form *form, const struct oneid_table *t, siz
     (void)fwrite(text.data, 1, text.len, stdout);
     buf_free(&text);
 }
+
+const struct command_option TABLE_OPTIONS[] = {
+    OPTION_TEXT("format", "FORMAT", format, "table (default), csv or json"),
+    OPTION_FLAG("excel", excel, "csv that Excel opens as it is"),
+    OPTION_FLAG("bom", bom, "csv: begin with a byte order mark, as --excel does"),
+    OPTION_TEXT("encoding", "NAME", encoding, "csv: utf-8 (default) or gbk"),
+    OPTION_FLAG("raw", raw, "csv: no ' before text that a spreadsheet would run as a formula"),
+    OPTIONS_END};

@@ -11,7 +11,7 @@ struct table_form {
     struct export_plan csv;
 };
 
-/* Reads --json and the options of TAKES_EXPORT. Reports a mistake, and returns an exit status. */
+/* Reads --json and TABLE_OPTIONS. Reports a mistake, and returns an exit status. */
 int table_choose_form(const struct options *o, struct table_form *out);
 /* To standard output. A number needs its digits in `text`. JSON also gets the totals of `r`, which
  * may be NULL. On a terminal, the numbers of the column `bars` get bars. */
@@ -20,5 +20,7 @@ void table_print(const struct table_form *form, const struct oneid_table *t, siz
 
 /* The aligned text alone. Bars fill the lines up to `width` columns; 0: there are none. */
 void table_write_text(FILE *out, const struct oneid_table *t, size_t bars, size_t width);
+
+extern const struct command_option TABLE_OPTIONS[];
 
 #endif

@@ -234,7 +234,7 @@ static int run_job(struct update *u)
     return conclude(u);
 }
 
-int run_update(const struct options *o)
+static int run_update(const struct options *o)
 {
     struct update u = {.o = o};
     struct session s = {0};
@@ -252,3 +252,22 @@ int run_update(const struct options *o)
     job_close(&u.job);
     return rc;
 }
+
+static const struct command_option UPDATE_OPTIONS[] = {
+    OPTION_EDIT("tag", "TAG", "add a tag"),
+    OPTION_EDIT("untag", "TAG", "remove a tag"),
+    OPTION_EDIT("set", "TRAIT=VALUE", "set a trait, or add an element to a set"),
+    OPTION_EDIT("unset", "TRAIT", "remove a trait"),
+    OPTION_EDIT("add", "COUNTER=N", "add to a counter; N may be negative"),
+    OPTION_ONCE("last-day", "DATE", last_day,
+                "the last day of the points that --add gives, as YYYY-MM-DD"),
+    OPTION_ONCE("job", "NAME", job, "the job's name; with other changes it is another job"),
+    OPTION_FLAG("dry-run", dry_run, "check the changes and count the members, but change nobody"),
+    OPTION_IN_FLIGHT("maximum members in flight (default: 1024)"),
+    OPTIONS_END};
+static const char UPDATE_ABOUT[] =
+    "Each member gets the changes once. After an interruption, repeat the command: it goes on,\n"
+    "and also finds those who have entered since. The changes may be given several times.";
+COMMAND(UPDATE_COMMAND, "update", "EXPR",
+        "Change the tags, traits or counters of matching members, once each", .run = run_update,
+        .n_args = 1, .about = UPDATE_ABOUT, .options = UPDATE_OPTIONS);

@@ -325,7 +325,7 @@ static int choose_subject(struct watch *w, struct arena *arena)
     return EXIT_USAGE;
 }
 
-int run_watch(const struct options *o)
+static int run_watch(const struct options *o)
 {
     struct names ids;
     struct watch w = {.o = o, .ids = &ids};
@@ -346,3 +346,22 @@ int run_watch(const struct options *o)
     free(w.cursor);
     return rc;
 }
+
+static const struct command_option WATCH_OPTIONS[] = {
+    OPTION_TEXT("fields", "A,B,...", fields,
+                "in place of NAME: changes of traits, counters, level, computed traits,\n"
+                "'consent(NAME)', 'pending(COUNTER)' or 'id(NS)'"),
+    OPTION_TEXT("from", "WHERE", from,
+                "now (default): new transitions; start: all members first;\n"
+                "or a cursor from an earlier watch"),
+    OPTION_TEXT("cursor-file", "FILE", cursor_file,
+                "save the cursor there after each printed batch; a watch\n"
+                "without --from resumes from it"),
+    OPTION_TEXT("token-file", "FILE", cursor_file, "an older name of --cursor-file"),
+    OPTION_TEXT("ids", "NS,NS,...", ids, "also print each member's identities of these namespaces"),
+    OPTION_FLAG("once", once, "exit when no more transitions are waiting"),
+    OPTION_FLAG("stop", stop, "stop recording these transitions, for all watchers"),
+    OPTIONS_END};
+COMMAND(WATCH_COMMAND, "watch", "[NAME]",
+        "Stream the members that enter and exit a saved segment, or changes of fields",
+        .run = run_watch, .takes_more = true, .options = WATCH_OPTIONS);

@@ -219,7 +219,7 @@ static bool is_verb(const struct options *o, const char *verb, size_t least, siz
     return o->n_args >= least && o->n_args <= most && strcmp(o->args[0], verb) == 0;
 }
 
-int run_webhook(const struct options *o)
+static int run_webhook(const struct options *o)
 {
     bool lists = is_verb(o, "list", 1, 1), restarts = is_verb(o, "restart", 3, 3);
     bool from_start = restarts && strcmp(o->args[2], "start") == 0;
@@ -239,3 +239,15 @@ int run_webhook(const struct options *o)
     session_close(&s);
     return rc;
 }
+
+static const struct command_option WEBHOOK_OPTIONS[] = {OPTION_YES, OPTIONS_END};
+static const char WEBHOOK_ABOUT[] =
+    "  webhook list                    shows which gateway delivers each webhook, and its failure\n"
+    "  webhook restart NAME start|now  drops its cursor: it sends all members again, or only\n"
+    "                                  new transitions; undelivered ones are lost\n"
+    "  webhook aside NAME              lists the refused transitions that it has set aside\n"
+    "  webhook resend NAME [ONE_ID]    has a gateway send them again\n"
+    "  webhook discard NAME [ONE_ID]   drops them";
+COMMAND(WEBHOOK_COMMAND, "webhook", "VERB",
+        "The gateways' webhooks: list, restart, aside, resend, discard", .run = run_webhook,
+        .n_args = 1, .takes_more = true, .about = WEBHOOK_ABOUT, .options = WEBHOOK_OPTIONS);

@@ -304,7 +304,7 @@ static enum error_code collect_into(struct bundle *b, struct whole_file *file, m
                               : error_set(err, ERR_NOMEM, "out of memory for the zip file");
 }
 
-int run_support_bundle(const struct options *o)
+static int run_support_bundle(const struct options *o)
 {
     struct bundle b = {.o = o, .config = session_config(o)};
     struct whole_file file = {0};
@@ -331,3 +331,14 @@ int run_support_bundle(const struct options *o)
     cluster_config_close(b.config);
     return rc == ERR_OK ? EXIT_OK : EXIT_PROBLEM;
 }
+
+static const struct command_option SUPPORT_BUNDLE_OPTIONS[] = {
+    OPTION_TEXT("out", "FILE", out, "the file (default: oneid-support-TIME.zip)"), OPTIONS_END};
+static const char SUPPORT_BUNDLE_ABOUT[] =
+    "Writes one zip file with this machine's logs and metrics, also while the cluster is down.\n"
+    "It holds only listed fields, and at most 64 MiB. --deadline replaces the 3 s of a request,\n"
+    "and the 45 s of the check.";
+COMMAND(SUPPORT_BUNDLE_COMMAND, "support-bundle", "",
+        "Collect status, configuration and logs, without secrets or personal data",
+        .run = run_support_bundle, .about = SUPPORT_BUNDLE_ABOUT,
+        .options = SUPPORT_BUNDLE_OPTIONS);

@@ -137,7 +137,7 @@ static int show(struct top *t, bool has_screen)
     return EXIT_PROBLEM;
 }
 
-int run_live_top(const struct options *o)
+static int run_live_top(const struct options *o)
 {
     bool has_screen = !o->json && !o->once && screen_is_possible();
     int signals = catch_signals(has_screen);
@@ -156,3 +156,13 @@ int run_live_top(const struct options *o)
     (void)close(signals);
     return rc;
 }
+
+static const struct command_option TOP_OPTIONS[] = {
+    OPTION_NUMBER("interval", "N", interval, 3600, "seconds between frames (default: 2)"),
+    OPTION_FLAG("once", once, "print one frame, after one interval"),
+    OPTION_LIMIT("at most N nodes and N shards"), OPTIONS_END};
+static const char TOP_ABOUT[] =
+    "Troubled nodes and shards come first, then the busiest. q or Ctrl-C quits. Without a\n"
+    "terminal, or with --json, it prints one frame after another.";
+COMMAND(TOP_COMMAND, "top", "", "Show nodes, shards, rates, latencies and tasks, live",
+        .run = run_live_top, .about = TOP_ABOUT, .options = TOP_OPTIONS);
