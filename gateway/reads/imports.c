@@ -1,4 +1,4 @@
-/* The list of imports, and their undo (docs/reference/http-import.md#undoing-an-import). The calls
+/* The list of imports, and their undo (docs/reference/routes.md#undoing-an-import). The calls
  * carry the source's permissions, so routers deny an undo to a restricted source. */
 #include "ask.h"
 

@@ -1,4 +1,4 @@
-/* Refused links, shared keys, and the list of refused events (docs/reference/http-import.md).
+/* Refused links, shared keys, and the list of refused events (docs/reference/routes.md).
  * Routers deny these to a source with permissions, so the gateway asks in its own name. */
 #include "ask.h"
 

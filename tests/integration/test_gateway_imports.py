@@ -1,4 +1,4 @@
-"""Imports over HTTP, refused links and the list of refusals (docs/reference/http-import.md), beside oneidctl."""
+"""Imports over HTTP, refused links and the list of refusals (docs/reference/routes.md), beside oneidctl."""
 import gzip
 import json
 import os

@@ -1,4 +1,4 @@
-"""The list of imports and their undo over HTTP (docs/reference/http-import.md#undoing-an-import)."""
+"""The list of imports and their undo over HTTP (docs/reference/routes.md#undoing-an-import)."""
 import json
 import os
 import unittest

@@ -1,4 +1,4 @@
-/* The routes of /v1/accounts and /v1/sources (docs/reference/http-access.md). Each handler serves
+/* The routes of /v1/accounts and /v1/sources (docs/reference/routes.md). Each handler serves
  * both. */
 #ifndef ACCESS_ACCESS_H
 #define ACCESS_ACCESS_H

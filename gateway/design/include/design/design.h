@@ -1,4 +1,4 @@
-/* The handlers of docs/reference/http-design.md. */
+/* The handlers of docs/reference/routes.md. */
 #ifndef DESIGN_DESIGN_H
 #define DESIGN_DESIGN_H
 

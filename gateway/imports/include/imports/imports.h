@@ -1,4 +1,4 @@
-/* Previews and imports of tables (docs/reference/http-import.md). Their routes need ROUTE_UPLOAD.
+/* Previews and imports of tables (docs/reference/routes.md). Their routes need ROUTE_UPLOAD.
  */
 #ifndef IMPORTS_IMPORTS_H
 #define IMPORTS_IMPORTS_H

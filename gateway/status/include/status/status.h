@@ -9,7 +9,7 @@ extern const struct module STATUS_MODULE;
 void status_get(struct exchange *x);
 void status_get_check(struct exchange *x);
 void status_get_feeds(struct exchange *x);
-/* GET /v1/audit (docs/reference/http-audit.md). */
+/* GET /v1/audit (docs/reference/routes.md). */
 void status_get_audit(struct exchange *x);
 
 /* The cluster file as of its last change. Keep no pointer beyond the turn. */

@@ -1,4 +1,4 @@
-/* The body of PUT /v1/accounts/NAME or /v1/sources/NAME (docs/reference/http-access.md). */
+/* The body of PUT /v1/accounts/NAME or /v1/sources/NAME (docs/reference/routes.md). */
 #ifndef FORMATS_ACCESS_FORM_H
 #define FORMATS_ACCESS_FORM_H
 

@@ -1,4 +1,4 @@
-/* Merges parts of the routers' audit logs into one page (docs/reference/http-audit.md). */
+/* Merges parts of the routers' audit logs into one page (docs/reference/routes.md). */
 #ifndef FORMATS_AUDIT_H
 #define FORMATS_AUDIT_H
 

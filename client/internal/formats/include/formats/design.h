@@ -1,4 +1,4 @@
-/* The JSON of schema edits, labels and saved reports (docs/reference/http-design.md). Results live
+/* The JSON of schema edits, labels and saved reports (docs/reference/routes.md). Results live
  * in the given arena, and a NUL follows each text. Errors are ERR_INVALID, ERR_TOO_LARGE and
  * ERR_NOMEM. */
 #ifndef FORMATS_DESIGN_H

@@ -1,4 +1,4 @@
-/** The cluster's list of imports, and the routes of an undo (docs/reference/http-import.md#undoing-an-import). */
+/** The cluster's list of imports, and the routes of an undo (docs/reference/routes.md#undoing-an-import). */
 import type { ImportEntry, ImportList, ImportProgress, UndoLine, UndoPreview } from 'openapi';
 import { ApiError, call, get, linesOf, send } from '../../core/api';
 import * as format from '../../core/format';

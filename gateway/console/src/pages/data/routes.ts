@@ -1,4 +1,4 @@
-/** The routes of an import (docs/reference/http-import.md). */
+/** The routes of an import (docs/reference/routes.md). */
 import type {
   ImportLine,
   ImportPreview,
