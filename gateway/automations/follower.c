@@ -192,7 +192,7 @@ static void count_entries(struct follower *f)
 }
 
 /* @log automation_braked: The gateway has paused an automation at its brake. Action: [Resume
- * it](docs/reference/automation-entries.md#the-brake). */
+ * it](docs/reference/automation-commands.md#the-brake). */
 static void on_braked(void *ctx, const struct oneid_result *r)
 {
     struct follower *f = ctx;

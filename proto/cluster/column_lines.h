@@ -1,4 +1,5 @@
-/* A mapping's words for head rows, discounts and refunded lines (docs/reference/csv-lines.md). */
+/* A mapping's words for head rows, discounts and refunded lines
+ * (docs/reference/csv-orders.md#refunded-lines-and-amounts). */
 #ifndef CLUSTER_COLUMN_LINES_H
 #define CLUSTER_COLUMN_LINES_H
 

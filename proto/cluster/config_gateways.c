@@ -314,7 +314,7 @@ static void read_source(struct config_node n, struct cluster_source *s)
      * @key write (all that it sees): Its events may name only these.
      * @key watch: The saved segments and fields that a restricted source may watch.
      * @key scope (everybody): A condition that limits the source to [some
-     * people](docs/reference/scopes.md).
+     * people](docs/reference/permissions.md#scopes).
      * @key assign: Up to {TERMS_PAIRS_MAX} traits with values for the people whom it enrols.
      * @key daily: Up to {TERMS_PAIRS_MAX} daily allowances: `enrol`, `reveal`, `people` or a
      * counter.

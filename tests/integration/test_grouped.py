@@ -1,4 +1,4 @@
-"""oneidctl import --group gives the profiles of a plain import (docs/reference/grouped-import.md)."""
+"""oneidctl import --group gives the profiles of a plain import (docs/reference/files.md#large-imports-with---group)."""
 import gzip
 import hashlib
 import json

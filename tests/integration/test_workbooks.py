@@ -1,4 +1,4 @@
-"""Workbooks as programs and people write them (docs/reference/files.md#workbooks)."""
+"""Workbooks as programs and people write them (docs/reference/files.md#excel-workbooks)."""
 import io
 import json
 import os

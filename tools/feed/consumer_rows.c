@@ -127,7 +127,7 @@ static void refuse(void *ctx, uint64_t line, const struct complaint *why, struct
 }
 
 /* @log feed_balance_withheld: An opening balance was not applied. Action: See
- * [balances](docs/reference/balances.md). */
+ * [balances](docs/reference/csv-repeats.md#opening-balances). */
 static void withhold(void *ctx, const struct balances_withheld *w)
 {
     struct consumer *c = ctx;

@@ -8,7 +8,7 @@
 enum { TROUBLE_LASTS_MS = 5000, TROUBLE_QUIET_MS = 60000 };
 
 /* @log feed_stopped: A partition has stopped at that offset. Action: [Remove the
- * cause](docs/reference/feeds.md#stopped-partitions). */
+ * cause](docs/reference/feed-operations.md#stopped-partitions). */
 void consumer_stop_partition(struct consumer *c, int32_t id, int64_t offset, const char *reason)
 {
     struct consumer_partition *p = &c->partitions[id];

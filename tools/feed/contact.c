@@ -100,7 +100,7 @@ static void summarize(struct contact *c, struct bytes state)
 }
 
 /* @log feed_snapshot_is_news: Rows of a snapshot may have started automations. Action: See
- * [backfills](docs/reference/backfill.md). */
+ * [backfills](docs/reference/csv-repeats.md#backfill-history-without-automations). */
 static void on_state(void *ctx, const struct oneid_result *r)
 {
     struct contact *c = ctx;

@@ -67,7 +67,7 @@ struct oneid_undo_amount {
 struct oneid_undo_preview {
     uint64_t people;            /* who have something of the import */
     uint64_t people_gone;       /* whom nothing else has named */
-    uint64_t people_parted;     /* the people more, because only the import had joined them */
+    uint64_t people_parted;     /* people split off, because only the import had merged them */
     uint64_t people_changed;    /* who stay whole, with other traits or tags */
     uint64_t identities, links; /* that go */
     const struct oneid_undo_amount *const *amounts; /* events, then counters; by name; none is 0 */

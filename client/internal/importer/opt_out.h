@@ -1,5 +1,6 @@
-/* The noes of a row that is refused or left out (docs/reference/csv-consent.md). They go under one
- * identity, because such a row must link nobody. */
+/* The noes of a row that is refused or left out
+ * (docs/reference/csv-mapping.md#consent-and-opt-outs). They go under one identity, because such a
+ * row must link nobody. */
 #ifndef IMPORTER_OPT_OUT_H
 #define IMPORTER_OPT_OUT_H
 

@@ -1,4 +1,5 @@
-/* Tells whether a person has had an opening balance (docs/reference/balances.md). */
+/* Tells whether a person has had an opening balance
+ * (docs/reference/csv-repeats.md#opening-balances). */
 #ifndef PROFILES_OPENINGS_H
 #define PROFILES_OPENINGS_H
 

@@ -1,5 +1,5 @@
 /* import --group: holds the rows back, and sends them person by person. A node then finds a
- * person's rows in its memtable (docs/reference/grouped-import.md). */
+ * person's rows in its memtable (docs/reference/files.md#large-imports-with---group). */
 #ifndef CTL_GROUPED_H
 #define CTL_GROUPED_H
 

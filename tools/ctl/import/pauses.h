@@ -1,4 +1,5 @@
-/* Decides when a table's pipe has paused, and tells what that means (docs/reference/pipes.md). */
+/* Decides when a table's pipe has paused, and tells what that means
+ * (docs/reference/files.md#pipes-and-standard-input). */
 #ifndef CTL_PAUSES_H
 #define CTL_PAUSES_H
 

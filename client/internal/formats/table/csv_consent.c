@@ -1,5 +1,5 @@
 /* Makes a row's statements from its columns `consent`, `consent_at` and `optout`. In doubt, a no
- * gets the later time (docs/reference/csv-consent.md). */
+ * gets the later time (docs/reference/csv-mapping.md#consent-and-opt-outs). */
 #include "csv_cell.h"
 #include "csv_internal.h"
 #include "csv_list.h"

@@ -1,5 +1,6 @@
-/* Head rows, the discounts of lines, and refunded lines (docs/reference/csv-lines.md). All money
- * here is in the row's own currency. */
+/* Head rows, the discounts of lines, and refunded lines
+ * (docs/reference/csv-orders.md#refunded-lines-and-amounts). All money here is in the row's own
+ * currency. */
 #include "csv_cell.h"
 #include "csv_internal.h"
 #include "order_line.h"

@@ -1,5 +1,6 @@
 /* Two layouts that count money twice, found by their sums: a key that numbers an order's parts, and
- * a first row that has the order's total (docs/reference/csv-lines.md). */
+ * a first row that has the order's total (docs/reference/csv-orders.md#refunded-lines-and-amounts).
+ */
 #include "reconcile_internal.h"
 
 #include <base/hash.h>

@@ -1,5 +1,5 @@
 /* Adds up the rows of an import whose opening balance is withheld
- * (docs/reference/balances.md). No I/O. */
+ * (docs/reference/csv-repeats.md#opening-balances). No I/O. */
 #ifndef IMPORTER_BALANCES_H
 #define IMPORTER_BALANCES_H
 

@@ -1,6 +1,6 @@
 /* A workbook's cell with a number format has two spellings: 124 is plain, and VIP000124 is shown.
  * A reconciliation samples such identities and order numbers. It stops if the cluster has one of
- * them only in the plain spelling (docs/reference/reconciliation.md#formatted-numbers).
+ * them only in the plain spelling (docs/reference/files.md#number-formats).
  *
  * The same look-up asks whether the cluster has orders under the numbers of their parts.
  *
