@@ -36,7 +36,7 @@ bool bookings_have_paid(struct bytes bookings);
 /* The sum of the spends from this counter, as a positive number. */
 int64_t bookings_spent(struct bytes bookings, name_id counter);
 
-/* How an APPLY treats its spends (docs/reference/points.md#protocol). */
+/* How an APPLY treats its spends (docs/internals/protocol.md#points). */
 enum spend_step {
     SPEND_TRY,    /* links only if the holder of ids[0] can pay alone */
     SPEND_ASK,    /* says the balance of the holder of ids[0]; changes nothing */
