@@ -3,7 +3,7 @@
 A description stands in a comment, and ends at the next `@` word or with the comment:
 
     @TAG NAME: Text.
-    @TAG NAME (DETAIL): Text with a [link](docs/reference/page.md).
+    @TAG NAME (DETAIL): Text with a [link](docs/reference/limits.md).
 """
 import posixpath
 import re
