@@ -107,6 +107,7 @@ static const struct command_option HISTORY_OPTIONS[] = {
     OPTION_STALE,
     OPTIONS_END};
 static const char HISTORY_ABOUT[] =
-    "KEY is ns:value or a One-ID. Amounts, lines and points are what is left after refunds.";
+    "KEY is ns:value or a One-ID. Amounts, lines and points are what is left after refunds.\n"
+    "A cancelled or fully refunded order shows those from before, which are in no sum or balance.";
 COMMAND(HISTORY_COMMAND, "history", "KEY", "Show a person's orders and other events, newest first",
         .run = run_history, .n_args = 1, .about = HISTORY_ABOUT, .options = HISTORY_OPTIONS);
