@@ -1,8 +1,10 @@
 """oneidctl init --programme."""
 
 import json
+import subprocess
 import unittest
 
+from pages import ROOT
 from test_init import FolderTest, first_of_free_ports
 
 
@@ -17,6 +19,9 @@ class ProgrammeTest(FolderTest):
         self.assertEqual([new.partition(":")[0] for _, new in changed], ["    earn", "consents"])
         for old, new in changed:
             self.assertEqual(old.replace("# ", "", 1), new)
+        # The quickstart makes the same change in an existing file.
+        copy = subprocess.check_output([ROOT / "tools/demo", "--cluster-file", self.folder / "plain/cluster.yml"])
+        self.assertEqual(copy.decode().splitlines(), programme)
 
     def test_an_order_earns_points_and_a_consent_is_stored(self):
         self.run_command("oneidctl", "init", "--programme", "--port", str(first_of_free_ports(3)))

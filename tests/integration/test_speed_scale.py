@@ -39,7 +39,7 @@ class FirstImportTest(PageTest):
     def install_quickstart(self):
         gateway = self.ask("config")["gateways"][0]["listen"].rsplit(":", 1)[1]
         self.script("quickstart", read("../tools/quickstart").replace("7080", gateway))
-        for name in ("packages", "cmake"):
+        for name in ("packages", "cmake", "site"):
             self.script(name, "#!/bin/sh\n")
         self.script("demo", f'#!/bin/sh\n[ "$1" != "$STOP_AT" ] || exit 130\nexec "{ROOT}/tools/demo" "$@"\n')
 
@@ -91,6 +91,35 @@ class FirstImportTest(PageTest):
         self.assertIn("lacks the recipes' earning rule", done.stdout)
         self.assertEqual(self.shell("oneidctl schema show\n"), [schema])
         self.assertFalse((self.top / "data/quickstart").exists())
+
+    @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
+    def test_the_quickstart_after_edits_and_after_its_data_was_deleted(self):
+        self.install_quickstart()
+        shipped, copy = self.top / "cluster.yml", self.top / "data/quickstart/cluster.yml"
+
+        def run_with(line):
+            shipped.write_text(self.file.replace("\nreplicas: 3 ", "\nreplicas: 1 ") + line, encoding="utf-8")
+            done = self.quickstart()
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            return done.stderr
+
+        run_with("")
+        at_top, in_folder = self.shell("oneidctl up\n", "cd data/quickstart; oneidctl up\n")
+        self.assertIn("has its own file, data/quickstart/cluster.yml", at_top)
+        self.assertNotIn("has its own file", in_folder)
+
+        self.assertNotIn("make the same changes", run_with("log_level: info\n"))
+        edited = copy.read_text(encoding="utf-8") + "transport: libzmq\n"
+        self.assertIn("\nlog_level: info\n", edited)
+        copy.write_text(edited, encoding="utf-8")
+        self.assertIn("make the same changes there", run_with("log_level: debug\n"))
+        self.assertEqual(copy.read_text(encoding="utf-8"), edited)
+
+        self.shell("oneidctl down; rm -r data; mv keys/sources.yml .\n")
+        self.file = self.file.replace("./keys/sources.yml", "./sources.yml")  # a copy would not find this file
+        run_with("")
+        self.assertFalse(copy.exists())
+        self.assertIn("analyst", self.shell("oneidctl account list --in-cluster\n")[0])
 
 
 class JoinTest(unittest.TestCase):

@@ -1,6 +1,7 @@
 /* oneidctl: the command-line client. */
 #include "admin/backup.h"
-#include "options.h"
+#include "commands.h"
+#include "session.h"
 #include "terminal.h"
 
 #include <base/core_dump.h>
@@ -9,6 +10,21 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+
+/* tools/quickstart runs its cluster on a copy of the repository's cluster.yml. Both files reach
+ * that cluster, but these commands compare it with the file, or make it follow the file. */
+static void note_quickstart(const struct options *o)
+{
+    static const char COPY[] = "data/quickstart/cluster.yml";
+    const struct command *c = o->command;
+    bool follows_file = c == &UP_COMMAND || c == &CHECK_COMMAND || c == &SCHEMA_COMMAND ||
+                        c == &NODE_COMMAND || c == &REBALANCE_COMMAND || c == &RESUME_COMMAND;
+    if (follows_file && strcmp(o->config, "cluster.yml") == 0 && access(COPY, F_OK) == 0)
+        complain("note: the quickstart's cluster has its own file, %s: "
+                 "edit that file, and run %s in its folder",
+                 COPY, c == &UP_COMMAND ? "down and up" : "this command");
+}
 
 static int run(const struct options *o)
 {
@@ -16,8 +32,10 @@ static int run(const struct options *o)
         (void)printf("oneidctl %s\n", oneid_version());
         return EXIT_OK;
     }
-    if (!o->help && o->command->run)
+    if (!o->help && o->command->run) {
+        note_quickstart(o);
         return o->command->run(o);
+    }
     if (o->command)
         usage_print_command(o->command);
     else
