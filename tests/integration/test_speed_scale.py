@@ -107,6 +107,9 @@ class FirstImportTest(PageTest):
         at_top, in_folder = self.shell("oneidctl up\n", "cd data/quickstart; oneidctl up\n")
         self.assertIn("has its own file, data/quickstart/cluster.yml", at_top)
         self.assertNotIn("has its own file", in_folder)
+        plain, named = self.shell("oneidctl check --json || true\n", "oneidctl check --json -c ./cluster.yml || true\n")
+        self.assertNotIn("schema_differs", plain)
+        self.assertIn("schema_differs", named)
 
         self.assertNotIn("make the same changes", run_with("log_level: info\n"))
         edited = copy.read_text(encoding="utf-8") + "transport: libzmq\n"

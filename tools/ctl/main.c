@@ -13,27 +13,33 @@
 #include <unistd.h>
 
 /* tools/quickstart runs its cluster on a copy of the repository's cluster.yml. Both files reach
- * that cluster, but these commands compare it with the file, or make it follow the file. */
-static void note_quickstart(const struct options *o)
+ * that cluster. `check` compares it with the copy. Commands that make it follow a file only warn.
+ */
+static void mind_quickstart(struct options *o)
 {
     static const char COPY[] = "data/quickstart/cluster.yml";
     const struct command *c = o->command;
-    bool follows_file = c == &UP_COMMAND || c == &CHECK_COMMAND || c == &SCHEMA_COMMAND ||
-                        c == &NODE_COMMAND || c == &REBALANCE_COMMAND || c == &RESUME_COMMAND;
-    if (follows_file && strcmp(o->config, "cluster.yml") == 0 && access(COPY, F_OK) == 0)
+    if (strcmp(o->config, "cluster.yml") != 0 || access(COPY, F_OK) != 0)
+        return;
+    if (c == &CHECK_COMMAND) {
+        complain("note: checking against the quickstart's file, %s", COPY);
+        o->config = COPY;
+    } else if (c == &UP_COMMAND || c == &SCHEMA_COMMAND || c == &NODE_COMMAND ||
+               c == &REBALANCE_COMMAND || c == &RESUME_COMMAND) {
         complain("note: the quickstart's cluster has its own file, %s: "
                  "edit that file, and run %s in its folder",
                  COPY, c == &UP_COMMAND ? "down and up" : "this command");
+    }
 }
 
-static int run(const struct options *o)
+static int run(struct options *o)
 {
     if (o->version) {
         (void)printf("oneidctl %s\n", oneid_version());
         return EXIT_OK;
     }
     if (!o->help && o->command->run) {
-        note_quickstart(o);
+        mind_quickstart(o);
         return o->command->run(o);
     }
     if (o->command)
