@@ -35,7 +35,7 @@ oneid_layer(formats
             table/csv_lines.c
             table/csv_status.c table/csv_status_words.c table/csv_time.c table/json_table.c
             table/envelope.c table/envelope_cells.c table/envelope_frame.c table/envelope_monitor.c
-    USES oneid_client oneid_cluster oneid_segment
+    USES oneid_client oneid_cluster oneid_segment oneid_codes
     OWNS oneid_quick PkgConfig::JANSSON PkgConfig::SODIUM PkgConfig::ZLIB)
 
 # The containers of files to import. Only oneidctl and the gateway link it, so that no node or router
@@ -48,3 +48,28 @@ oneid_layer(unpack
     USES oneid_formats
     OWNS PkgConfig::ZIP PkgConfig::EXPAT)
 set_source_files_properties(multipart.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE) # memmem
+
+# The codes of the servers' sentences, from the marks in all sources (docs/internals/codes.md).
+set(top ${PROJECT_SOURCE_DIR})
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
+file(GLOB_RECURSE marked CONFIGURE_DEPENDS
+    ${top}/base/*.[ch] ${top}/client/*.[ch] ${top}/node/*.[ch] ${top}/proto/*.[ch] ${top}/router/*.[ch] ${top}/tools/*.[ch])
+# This one does not descend into the console's packages.
+file(GLOB of_gateway CONFIGURE_DEPENDS ${top}/gateway/*.[ch] ${top}/gateway/*/*.[ch] ${top}/gateway/*/include/*/*.h)
+list(APPEND marked ${of_gateway})
+list(REMOVE_ITEM marked ${top}/base/include/base/coded.h)
+list(JOIN marked "\n" lines)
+file(GENERATE OUTPUT ${generated}/marked.txt CONTENT "${lines}\n")
+add_custom_command(OUTPUT ${generated}/code_formats.stamp BYPRODUCTS ${generated}/code_formats.inc
+    COMMAND ${CMAKE_COMMAND} -DLIST=${generated}/marked.txt -DTABLE=${generated}/code_formats.inc
+            -P ${CMAKE_CURRENT_SOURCE_DIR}/codes/collect.cmake
+    COMMAND ${CMAKE_COMMAND} -E touch ${generated}/code_formats.stamp
+    DEPENDS ${marked} ${generated}/marked.txt codes/collect.cmake COMMENT "Collecting the codes" VERBATIM)
+add_custom_target(oneid_codes_generated DEPENDS ${generated}/code_formats.stamp)
+oneid_layer(codes
+    HEADERS include/formats/codes.h
+    PARTS codes
+    SOURCES codes/codes.c codes/formats.c codes/match.c
+    USES oneid_base)
+add_dependencies(oneid_codes oneid_codes_generated)
+target_include_directories(oneid_codes PRIVATE ${generated})

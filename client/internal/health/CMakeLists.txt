@@ -8,4 +8,4 @@ oneid_layer(health
         cluster_status.c findings.c health.c health_agreement.c health_keys.c health_links.c health_map.c
         health_nodes.c health_replicas.c health_sources.c health_certificates.c health_webhooks.c majority.c node_set.c releases.c reporters.c
         health_stuck.c status.c tasks.c warnings.c
-    USES oneid_automation oneid_client oneid_entries oneid_net oneid_proto oneid_cluster oneid_base)
+    USES oneid_automation oneid_client oneid_entries oneid_net oneid_proto oneid_cluster oneid_base oneid_codes)
