@@ -9,6 +9,7 @@
 #include <formats/access_form.h>
 #include <proto/source_check.h>
 #include <session/session.h>
+#include <base/coded.h>
 
 /* Lives as long as its exchange. */
 struct access_change {
@@ -39,13 +40,16 @@ static bool may_change(const struct access_change *c, const struct roll_row *old
 {
     const char *caller = exchange_source(c->x)->name + strlen(ACCOUNT_SOURCE_PREFIX);
     if (old->name && !old->entry)
-        exchange_fail(c->x, 409, "in_file",
-                      "%s is in this gateway's file: change it there, or choose another name",
-                      c->name);
+        exchange_fail(
+            c->x, 409, "in_file",
+            CODED(entry_in_file,
+                  "%s is in this gateway's file: change it there, or choose another name"),
+            c->name);
     else if (locks_out && c->kind == ONEID_ENTRY_ACCOUNT && strcmp(caller, c->name) == 0)
         exchange_fail(c->x, 409, "own_account",
-                      "only another admin may remove or restrict your account; change your "
-                      "password with PUT /v1/session/password");
+                      CODED(own_account,
+                            "only another admin may remove or restrict your account; change your "
+                            "password with PUT /v1/session/password"));
     else
         return true;
     return false;
@@ -75,7 +79,8 @@ static void write_entry(struct access_change *c, struct oneid_entry_change entry
 
 static void refuse_without_random(const struct access_change *c)
 {
-    exchange_fail(c->x, 503, "unavailable", "the system gives no random numbers");
+    exchange_fail(c->x, 503, "unavailable",
+                  CODED(no_random_numbers, "the system gives no random numbers"));
 }
 
 static void put_source(struct access_change *c, const struct cluster_source *old)
@@ -126,9 +131,12 @@ static void put(void *ctx)
     if (!may_change(c, &old, locks_out))
         return;
     if (c->form.version != (old.entry ? old.entry->version : 0))
-        exchange_fail(c->x, 409, "conflict", "%s %s", c->name,
-                      c->form.version ? "has changed meanwhile: read it again"
-                                      : "exists: choose another name, or give its version");
+        exchange_fail(
+            c->x, 409, "conflict",
+            c->form.version
+                ? CODED(entry_changed, "%s has changed meanwhile: read it again")
+                : CODED(entry_exists, "%s exists: choose another name, or give its version"),
+            c->name);
     else if (c->kind == ONEID_ENTRY_ACCOUNT)
         put_account(c, old.entry);
     else
@@ -145,7 +153,10 @@ static void on_schema(void *ctx, const struct oneid_result *r)
         exchange_fail_call(c->x, oneid_result_code(r), oneid_result_text(r));
     else if (schema_version_open_with_steps(live->version, bytes_of_str(live->text),
                                             bytes_of_str(live->step_event), &v, &err) != ERR_OK)
-        exchange_fail(c->x, 503, "unavailable", "the gateway cannot read the schema: %s", err.msg);
+        exchange_fail(
+            c->x, 503, "unavailable",
+            CODED_AROUND(gateway_schema_unreadable, (1), "the gateway cannot read the schema: %s"),
+            err.msg);
     else if (source_check(&c->source, schema_version_schema(v), &err) != ERR_OK)
         exchange_fail(c->x, 400, "invalid", "%s", err.msg);
     else

@@ -4,6 +4,7 @@
 #include <cluster/terms.h>
 #include <formats/names.h>
 #include <http/account.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 #include <strings.h>
@@ -31,14 +32,16 @@ const char *roll_name(struct exchange *x)
     if (!is_of_accounts(x) && source_name_is_valid(name))
         return name;
     exchange_fail(x, 400, "invalid", "name: expected %s",
-                  is_of_accounts(x) ? ACCOUNT_NAME_RULE : "at most 64 of a-z, 0-9, - and _");
+                  is_of_accounts(x) ? ACCOUNT_NAME_RULE
+                                    : CODED(source_name_rule, "at most 64 of a-z, 0-9, - and _"));
     return NULL;
 }
 
 void roll_refuse_unknown(struct exchange *x)
 {
-    exchange_fail(x, 404, "not_found", "there is no such %s",
-                  is_of_accounts(x) ? "account" : "source");
+    exchange_fail(x, 404, "not_found",
+                  is_of_accounts(x) ? CODED(no_such_account, "there is no such account")
+                                    : CODED(no_such_source, "there is no such source"));
 }
 
 bool roll_read_query(struct exchange *x, const char *allowed, const char *number, uint64_t max,
@@ -49,7 +52,8 @@ bool roll_read_query(struct exchange *x, const char *allowed, const char *number
     (void)names_split(exchange_arena(x), allowed, known.names, NAMES_MAX, &known.n);
     for (size_t i = 0; exchange_query_name(x, i); i++) {
         if (!names_has(&known, exchange_query_name(x, i))) {
-            exchange_fail(x, 400, "invalid", "unknown parameter: expected only %s", allowed);
+            exchange_fail(x, 400, "invalid",
+                          CODED(only_parameters, "unknown parameter: expected only %s"), allowed);
             return false;
         }
     }

@@ -9,6 +9,7 @@
 #include <baseline/step_event.h>
 #include <oneid/report.h>
 #include <oneid/sidebar.h>
+#include <base/coded.h>
 
 #include <stdio.h>
 
@@ -30,7 +31,7 @@ static bool is_whole(struct baseline *b, const struct oneid_result *r)
 {
     fail(b, oneid_result_code(r), oneid_result_text(r));
     if (oneid_result_is_partial(r))
-        fail(b, ONEID_ERR_TIMEOUT, "not every shard answered");
+        fail(b, ONEID_ERR_TIMEOUT, CODED(shards_silent, "not every shard answered"));
     return b->code == ONEID_OK;
 }
 
@@ -65,7 +66,7 @@ static const struct oneid_automation *find_unmarked(struct baseline *b,
         return NULL;
     if (list->n_automations == 1 && (!b->created || list->automations[0]->created == b->created))
         return list->automations[0]->begun && !b->left_out ? NULL : list->automations[0];
-    fail(b, ONEID_ERR_NOT_FOUND, "the automation was dropped");
+    fail(b, ONEID_ERR_NOT_FOUND, CODED(automation_dropped, "the automation was dropped"));
     return NULL;
 }
 
@@ -182,7 +183,8 @@ static void on_today(void *ctx, const struct oneid_result *r)
     if (is_whole(b, r) && t->n_rows > 0) {
         const struct oneid_value *today = &t->rows[0]->values[0];
         if (today->type != ONEID_TEXT || clock_parse_date(today->text.data, &day) != 0)
-            fail(b, ONEID_ERR_INTERNAL, "the cluster did not give its date");
+            fail(b, ONEID_ERR_INTERNAL,
+                 CODED(no_cluster_date, "the cluster did not give its date"));
         b->mark = (struct automation_due){
             .kind = AUTOMATION_BEFORE, .run = run_of(b->definition.once, day), .begins = true};
         b->may_have_missed = true;

@@ -2,6 +2,7 @@
 
 #include <base/iso_time.h>
 #include <cluster/schema.h>
+#include <base/coded.h>
 
 struct changes {
     struct oneid_value traits[AUTOMATION_CHANGES_MAX], counters[AUTOMATION_CHANGES_MAX];
@@ -20,7 +21,9 @@ enum error_code step_event_parse_definition(const struct oneid_automations *list
     out->event =
         (const char *)arena_copy(arena, bytes_of(list->step_event, strlen(list->step_event) + 1))
             .data;
-    return out->event ? ERR_OK : error_set(err, ERR_NOMEM, "no memory for the automation");
+    return out->event ? ERR_OK
+                      : error_set(err, ERR_NOMEM,
+                                  CODED(automation_no_memory, "no memory for the automation"));
 }
 
 static struct oneid_value value_of(const char *name, const char *text, int64_t number)

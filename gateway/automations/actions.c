@@ -4,6 +4,7 @@
 #include <base/hash.h>
 #include <baseline/step_event.h>
 #include <oneid/sidebar.h>
+#include <base/coded.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -103,7 +104,7 @@ static void post(struct agenda_task *t, const struct oneid_profile *p)
     buf_free(&body);
     free(ids);
     if (!t->ctx)
-        agenda_on_failure(t, false, "libcurl refuses the post");
+        agenda_on_failure(t, false, CODED(post_refused_by_curl, "libcurl refuses the post"));
 }
 
 static size_t count_fields(const struct cluster_webhook *w)
@@ -139,7 +140,8 @@ static void on_read(void *ctx, const struct oneid_result *r)
         fail(t, code, oneid_result_text(r));
     else if (s->n_values != count_fields(t->lane->webhook))
         fail(t, ONEID_ERR_INVALID,
-             s->n_failed_fields ? s->failed_fields[0]->text : "the automation is unknown");
+             s->n_failed_fields ? s->failed_fields[0]->text
+                                : CODED(automation_unknown, "the automation is unknown"));
     else
         take_sidebar(t, s);
 }

@@ -3,6 +3,7 @@
 #include <base/alloc.h>
 #include <base/hash.h>
 #include <delivery/message.h>
+#include <base/coded.h>
 
 #include <assert.h>
 #include <stdlib.h>
@@ -442,7 +443,8 @@ bool agenda_on_post(struct agenda_task *t, unsigned status, msec_t retry_after_m
                trial_note_refusal(&t->trial, status, t->had_witness, l->begun, agenda_of(t)->now)) {
         skip(t, AGENDA_REFUSED);
     } else {
-        (void)snprintf(reason, sizeof reason, "the receiver answers %u", status);
+        (void)snprintf(reason, sizeof reason, CODED(receiver_answers, "the receiver answers %u"),
+                       status);
         fail(t, reason, retry_after_ms, false);
         return false;
     }
@@ -547,7 +549,9 @@ bool agenda_find_trouble(const struct agenda_flow *f, char reason[AGENDA_REASON_
             continue;
         return snprintf(reason, AGENDA_REASON_SIZE, "%s%s%s: %s%s", f->definition->name,
                         l->step ? "/" : "", l->step ? l->step->name : "",
-                        lacks_webhook ? "the gateway has no webhook for steps called " : "",
+                        lacks_webhook ? CODED(step_lacks_webhook,
+                                              "the gateway has no webhook for steps called ")
+                                      : "",
                         lacks_webhook ? l->step->post : l->reason) > 0;
     }
     return false;

@@ -5,6 +5,7 @@
 #include <base/iso_time.h>
 #include <baseline/step_event.h>
 #include <oneid/report.h>
+#include <base/coded.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -162,8 +163,9 @@ static void pause_at_budget(struct follower *f)
 {
     char reason[TEXT_SIZE];
     (void)snprintf(reason, sizeof reason,
-                   AUTOMATION_BUDGET_REASON ": %" PRId64 " of %" PRId64
-                                            " %s; raise it, then resume",
+                   AUTOMATION_BUDGET_REASON CODED(budget_pause_figures,
+                                                  ": %" PRId64 " of %" PRId64
+                                                  " %s; raise it, then resume"),
                    f->flow.spent, f->definition.budget, f->definition.counter);
     ask(f, oneid_automation_pause(f->runner->g->client, f->stored->name, reason, 0), on_paused);
 }
@@ -207,8 +209,10 @@ static void pause_at_brake(struct follower *f)
 {
     char reason[TEXT_SIZE];
     (void)snprintf(reason, sizeof reason,
-                   AUTOMATION_BRAKE_REASON ": %" PRIu64 " entered on %s, and more wait; resume it, "
-                                           "with --leave-out if they should get nothing",
+                   AUTOMATION_BRAKE_REASON CODED(brake_pause_figures,
+                                                 ": %" PRIu64
+                                                 " entered on %s, and more wait; resume it, "
+                                                 "with --leave-out if they should get nothing"),
                    f->flow.entered, iso_time_date(f->flow.counted_day).text);
     ask(f, oneid_automation_pause(f->runner->g->client, f->stored->name, reason, 0), on_braked);
 }

@@ -5,6 +5,7 @@
 #include <base/alloc.h>
 #include <metrics/metrics.h>
 #include <push/stored.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 #include <time.h>
@@ -139,7 +140,7 @@ static void on_list(void *ctx, const struct oneid_result *result)
     if (list->rehearsal && list->n_automations > 0 && !r->has_logged_rehearsal) {
         r->has_logged_rehearsal = true;
         log_event(r->g->log, LOG_LEVEL_INFO, "automations_idle", "reason=\"%s\"",
-                  "the cluster is a rehearsal");
+                  CODED(cluster_is_rehearsal, "the cluster is a rehearsal"));
     }
     if (!r->is_needed && list->n_automations > 0 && !list->rehearsal) {
         r->is_needed = true;

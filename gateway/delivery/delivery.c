@@ -3,6 +3,7 @@
 #include <base/alloc.h>
 #include <base/hash.h>
 #include <delivery/trial.h>
+#include <base/coded.h>
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -214,8 +215,9 @@ static msec_t retry_at(const struct delivery *d, unsigned failures, msec_t asked
 static void report(struct delivery *d, const struct post_outcome *outcome, bool is_refusal)
 {
     char text[96];
-    (void)snprintf(text, sizeof text, "it answers %u%s", outcome->status,
-                   is_refusal && !has_room(d) ? ", and no more may be set aside" : "");
+    (void)snprintf(
+        text, sizeof text, CODED_AROUND(webhook_answers, (2), "it answers %u%s"), outcome->status,
+        is_refusal && !has_room(d) ? CODED(aside_full, ", and no more may be set aside") : "");
     d->on_trouble(d->ctx, outcome->status ? text : outcome->failure);
 }
 
@@ -280,8 +282,10 @@ static void on_consent(void *ctx, const struct oneid_result *r)
         d->withheld++;
         finish_for_good(q.lane, q.parcel);
     } else {
-        take_failure(q.lane, q.parcel,
-                     &(struct post_outcome){.failure = "the cluster cannot confirm the consent"});
+        take_failure(
+            q.lane, q.parcel,
+            &(struct post_outcome){
+                .failure = CODED(consent_unconfirmed, "the cluster cannot confirm the consent")});
     }
     pump(q.lane);
     d->on_answer(d->ctx);

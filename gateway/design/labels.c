@@ -5,6 +5,7 @@
 #include <http/mirror.h>
 #include <ingest/schema.h>
 #include <proto/grant.h>
+#include <base/coded.h>
 
 static const char ENTRY_NAME[] = "labels";
 
@@ -53,7 +54,8 @@ static void answer(void *ctx, struct exchange *x)
     struct error err;
     (void)ctx;
     if (grant_check(exchange_limits(x)->grant, intake_rules(x).schema, &err) != ERR_OK) {
-        exchange_fail(x, 403, "forbidden", "the key is blocked: %s", err.msg);
+        exchange_fail(x, 403, "forbidden", CODED_AROUND(key_blocked, (1), "the key is blocked: %s"),
+                      err.msg);
         return;
     }
     emit_init(&e, exchange_out(x));

@@ -5,6 +5,7 @@
 #include <http/mirror.h>
 #include <oneid/segments.h>
 #include <proto/grant.h>
+#include <base/coded.h>
 
 struct saved {
     struct exchange *x;
@@ -22,7 +23,8 @@ static const struct oneid_directory_entry *require(struct exchange *x)
 {
     const struct oneid_directory_entry *e = find(x);
     if (!e)
-        exchange_fail(x, 404, "not_found", "there is no saved report of this name");
+        exchange_fail(x, 404, "not_found",
+                      CODED(no_such_report, "there is no saved report of this name"));
     return e;
 }
 

@@ -6,14 +6,17 @@
 #include <formats/design.h>
 #include <formats/schema_preview.h>
 #include <formats/segments.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 
-static const char NEW_HASH[] =
+static const char NEW_HASH[] = CODED(
+    hash_needs_command,
     "A new hash needs its key on the routers' machines, and links the people who are there. Add it "
-    "with 'oneidctl schema apply'.";
+    "with 'oneidctl schema apply'.");
 static const char NO_VERSION[] =
-    "the cluster has no such version of the schema: see GET /v1/schema/versions";
+    CODED(schema_version_missing,
+          "the cluster has no such version of the schema: see GET /v1/schema/versions");
 
 struct edit;
 /* Takes a complete result. False: it has ended the exchange. */
@@ -113,7 +116,8 @@ static bool on_holders(struct edit *d, const struct oneid_result *r)
 {
     if (oneid_result_is_partial(r))
         return fail(d, ONEID_ERR_UNAVAILABLE,
-                    "not every shard answered, so a removed name may be in use: try again");
+                    CODED(removed_name_unchecked,
+                          "not every shard answered, so a removed name may be in use: try again"));
     schema_preview_take(&d->preview, result_totals(r));
     return advance(d);
 }
@@ -171,13 +175,17 @@ static bool on_schema(struct edit *d, const struct oneid_result *r)
     const struct oneid_schema *live = oneid_result_schema(r);
     struct error err;
     if (d->wanted.replaces && d->wanted.replaces != live->version) {
-        exchange_fail(d->x, 409, "conflict",
-                      "version %u of the schema is in force, not %u: preview the change again",
-                      live->version, d->wanted.replaces);
+        exchange_fail(
+            d->x, 409, "conflict",
+            CODED(schema_preview_stale,
+                  "version %u of the schema is in force, not %u: preview the change again"),
+            live->version, d->wanted.replaces);
         return false;
     }
     if (schema_version_open(live->version, bytes_of_str(live->text), &d->preview.from, &err))
-        return fail(d, ONEID_ERR_UNAVAILABLE, "this gateway cannot read the schema: upgrade it");
+        return fail(
+            d, ONEID_ERR_UNAVAILABLE,
+            CODED(gateway_too_old_for_schema, "this gateway cannot read the schema: upgrade it"));
     return d->wanted.version ? ask(d, oneid_schema_history(exchange_client(d->x), 0), on_history)
                              : compare_draft(d);
 }

@@ -3,6 +3,7 @@
 
 #include <http/account.h>
 #include <http/mirror.h>
+#include <base/coded.h>
 
 #include <sodium.h>
 
@@ -23,15 +24,22 @@ static const struct refusal
                   "this gateway has no console: set `console: true` on it in the cluster file"},
     NO_HEADER = {403, "forbidden", "expected the header " CONSOLE_HEADER ": 1"},
     FOREIGN = {403, "forbidden",
-               "a page of another origin cannot use an account; a proxy must pass Host on "
-               "with its port (nginx: $http_host, not $host), or add X-Forwarded-Port"},
-    NO_SESSION = {401, "unauthorized", "there is no session, or it has ended: sign in"},
+               CODED(foreign_origin,
+                     "a page of another origin cannot use an account; a proxy must pass Host on "
+                     "with its port (nginx: $http_host, not $host), or add X-Forwarded-Port")},
+    NO_SESSION = {401, "unauthorized",
+                  CODED(no_session, "there is no session, or it has ended: sign in")},
     NO_ACCOUNT = {403, "no_account",
-                  "the proxy's header must name one account; see oneidctl account add"},
-    NO_DIRECTORY = {503, "unavailable",
-                    "the gateway cannot read the cluster's accounts and sources yet: try again"},
-    OTHER_ACCOUNT = {403, "other_account",
-                     "the account that is signed in is not that of Oneid-Account: reload the page"};
+                  CODED(proxy_names_no_account,
+                        "the proxy's header must name one account; see oneidctl account add")},
+    NO_DIRECTORY =
+        {503, "unavailable",
+         CODED(directory_not_read_yet,
+               "the gateway cannot read the cluster's accounts and sources yet: try again")},
+    OTHER_ACCOUNT = {
+        403, "other_account",
+        CODED(other_account,
+              "the account that is signed in is not that of Oneid-Account: reload the page")};
 
 /* --- cookies --- */
 

@@ -4,6 +4,7 @@
 #include <http/allowance.h>
 #include <oneid/report.h>
 #include <oneid/segments.h>
+#include <base/coded.h>
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -33,8 +34,9 @@ uint64_t allowance_used(const struct oneid_result *r, const char *name)
 void allowance_refuse(struct exchange *x, const struct oneid_allowance_charge *c, uint64_t left)
 {
     exchange_fail(x, 403, "over_allowance",
-                  "%s: this needs %" PRIu64 ", but %" PRIu64 " of today's %" PRIu64
-                  " are left; ask an admin to raise the daily allowance",
+                  CODED(over_allowance,
+                        "%s: this needs %" PRIu64 ", but %" PRIu64 " of today's %" PRIu64
+                        " are left; ask an admin to raise the daily allowance"),
                   c->name, c->amount, left, c->limit);
 }
 
@@ -170,10 +172,12 @@ bool allowance_note_groups(struct exchange *x, size_t n)
 {
     const struct cluster_source *s = exchange_source(x);
     if (n > SMALL_GROUPS_MAX && s->is_account && !(s->rights & SOURCE_EXPORT)) {
-        exchange_fail(x, 403, "needs_export",
-                      "more than %d rows stand for fewer than five people each, which needs the "
-                      "right export; choose fewer or wider groups",
-                      SMALL_GROUPS_MAX);
+        exchange_fail(
+            x, 403, "needs_export",
+            CODED(too_many_small_groups,
+                  "more than %d rows stand for fewer than five people each, which needs the "
+                  "right export; choose fewer or wider groups"),
+            SMALL_GROUPS_MAX);
         return false;
     }
     if (n > 0 && is_counted(x))

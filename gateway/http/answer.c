@@ -2,6 +2,7 @@
 #include "shell.h"
 
 #include <base/emit.h>
+#include <base/coded.h>
 
 #include <assert.h>
 #include <stdarg.h>
@@ -144,8 +145,10 @@ void exchange_fail_call(struct exchange *x, enum oneid_code code, const char *te
         [ONEID_ERR_BUSY] = {503, "overloaded", ""},
         [ONEID_ERR_CANCELLED] = {503, "unavailable", ""},
         [ONEID_ERR_TOO_OLD] = {410, "too_old", ""},
-        [ONEID_ERR_DENIED] = {403, "forbidden",
-                              "the cluster denies this to the source, or to the gateway's key: "},
+        [ONEID_ERR_DENIED] =
+            {403, "forbidden",
+             CODED(cluster_denies,
+                   "the cluster denies this to the source, or to the gateway's key: ")},
         [ONEID_ERR_CONFLICT] = {409, "conflict", ""},
         [ONEID_ERR_ERASED] = {410, "erased", ""},
         [ONEID_ERR_SHORT] = {409, "short", ""},
@@ -157,7 +160,9 @@ void exchange_fail_call(struct exchange *x, enum oneid_code code, const char *te
                        text && strstr(text, "role admin");
     exchange_fail(x, r.status, r.code, "%s%s%s", r.text,
                   text && text[0] ? text : oneid_code_text(code),
-                  needs_admin ? "; write admin on the gateway's line in keys/allowed" : "");
+                  needs_admin ? CODED(gateway_key_needs_admin,
+                                      "; write admin on the gateway's line in keys/allowed")
+                              : "");
 }
 
 void exchange_fail_input(struct exchange *x, const struct error *err)

@@ -1,6 +1,8 @@
 /* A request that asks for a dry run must change nothing, also on a route that has no dry run. */
 #include "shell.h"
 
+#include <base/coded.h>
+
 #include <strings.h>
 
 static bool is_on(const char *value)
@@ -32,10 +34,11 @@ static bool is_asked_in_url(const struct exchange *x)
 
 const struct refusal *dry_run_refusal(const struct exchange *x)
 {
-    static const struct refusal NO_DRY_RUN = {
-        400, "invalid",
-        "this path has no such dry run or preview, so nothing was done; to make the change, leave "
-        "out dry_run, preview and the header Dry-Run"};
+    static const struct refusal NO_DRY_RUN = {400, "invalid",
+                                              CODED(no_dry_run,
+                                                    "this path has no such dry run or preview, so "
+                                                    "nothing was done; to make the change, leave "
+                                                    "out dry_run, preview and the header Dry-Run")};
     unsigned flags = x->route->flags;
     bool is_asked = (!(flags & ROUTE_DRY_URL) && is_asked_in_url(x)) ||
                     (!(flags & ROUTE_DRY_HEADER) && is_on(exchange_header(x, "Dry-Run")));

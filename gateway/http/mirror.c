@@ -5,6 +5,7 @@
 #include <base/alloc.h>
 #include <cluster/password.h>
 #include <metrics/metrics.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 
@@ -256,8 +257,10 @@ const struct gateways_secret *mirror_need_secret(struct exchange *x)
 {
     const struct mirror *m = exchange_gateway(x)->mirror;
     if (!mirror_secret(m))
-        exchange_fail(x, 409, "no_secret", "this gateway needs keys/gateways.secret: %s",
-                      m->secret_error.msg);
+        exchange_fail(
+            x, 409, "no_secret",
+            CODED_AROUND(gateway_needs_secret, (1), "this gateway needs keys/gateways.secret: %s"),
+            m->secret_error.msg);
     return mirror_secret(m);
 }
 
@@ -305,7 +308,8 @@ void mirror_write(struct exchange *x, const struct oneid_entry_change *change,
                   mirror_written_cb done, void *ctx)
 {
     if (exchange_route(x)->needs & ~exchange_source(x)->rights)
-        exchange_fail(x, 403, "forbidden", "the right for this path has been revoked");
+        exchange_fail(x, 403, "forbidden",
+                      CODED(right_revoked, "the right for this path has been revoked"));
     else
         mirror_await(x, oneid_directory_set(exchange_client(x), change, 0), done, ctx);
 }

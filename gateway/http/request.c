@@ -4,6 +4,7 @@
 #include <base/alloc.h>
 #include <cluster/terms.h>
 #include <formats/gzip.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 #include <strings.h>
@@ -21,30 +22,48 @@ enum {
 
 static const struct refusal
     NO_ROUTE = {404, "not_found", IGNORED_NO_PATH},
-    NO_METHOD = {405, "method_not_allowed", "the path does not take this method; see Allow"},
+    NO_METHOD = {405, "method_not_allowed",
+                 CODED(method_not_allowed, "the path does not take this method; see Allow")},
     HAS_NUL = {400, "bad_request", "the URL contains %00"},
     TWO_LENGTHS = {400, "bad_request",
                    "expected one Content-Length, or Transfer-Encoding: chunked"},
-    BAD_GZIP = {400, "bad_gzip", "the body is not valid gzip"},
-    BAD_ENCODING = {415, "bad_encoding", "expected Content-Encoding: gzip, or none"},
-    NO_KEY = {401, "unauthorized", "expected a source's key, as in Authorization: Bearer KEY"},
-    BAD_KEY = {401, "unauthorized", "the key is not on the list of sources"},
-    NO_RIGHT = {403, "forbidden", "the source lacks the permission for this path"},
-    NO_ROLE = {403, "forbidden", "the account's role lacks the right for this path"},
+    BAD_GZIP = {400, "bad_gzip", CODED(body_not_gzip, "the body is not valid gzip")},
+    BAD_ENCODING = {415, "bad_encoding",
+                    CODED(bad_content_encoding, "expected Content-Encoding: gzip, or none")},
+    NO_KEY = {401, "unauthorized",
+              CODED(source_key_missing,
+                    "expected a source's key, as in Authorization: Bearer KEY")},
+    BAD_KEY = {401, "unauthorized",
+               CODED(source_key_unknown, "the key is not on the list of sources")},
+    NO_RIGHT = {403, "forbidden",
+                CODED(source_lacks_right, "the source lacks the permission for this path")},
+    NO_ROLE = {403, "forbidden",
+               CODED(role_lacks_right, "the account's role lacks the right for this path")},
     NO_BULK = {403, "forbidden",
-               "exports, watches and refused links would bypass the daily allowance `people`; "
-               "use an account or a source without it"},
+               CODED(
+                   bypasses_allowance,
+                   "exports, watches and refused links would bypass the daily allowance `people`; "
+                   "use an account or a source without it")},
     NEEDS_PASSWORD = {403, "needs_password",
-                      "this change needs the password again: send it to POST /v1/confirm"},
-    TOO_LARGE = {413, "too_large", "the body is over the gateway's body_kb; send smaller batches"},
-    TOO_LARGE_FOR_STRANGER = {413, "too_large",
-                              "the body is over the gateway's anonymous_body_kb; send the key in "
-                              "the Authorization header, or smaller batches"},
+                      CODED(needs_password,
+                            "this change needs the password again: send it to POST /v1/confirm")},
+    TOO_LARGE = {413, "too_large",
+                 CODED(body_too_large,
+                       "the body is over the gateway's body_kb; send smaller batches")},
+    TOO_LARGE_FOR_STRANGER =
+        {413, "too_large",
+         CODED(anonymous_body_too_large,
+               "the body is over the gateway's anonymous_body_kb; send the key in "
+               "the Authorization header, or smaller batches")},
     LARGE_HEAD = {431, "too_large",
-                  "the URL and headers exceed head_kb (32 KiB by default); use a POST's body"},
-    OVER_RATE = {429, "rate_limited", "the source is over its rate"},
-    OVER_SHARE = {429, "rate_limited", "the source has too many requests or bytes in progress"},
-    FULL = {503, "overloaded", "the gateway's buffers are full"};
+                  CODED(
+                      request_head_too_large,
+                      "the URL and headers exceed head_kb (32 KiB by default); use a POST's body")},
+    OVER_RATE = {429, "rate_limited", CODED(source_over_rate, "the source is over its rate")},
+    OVER_SHARE = {429, "rate_limited",
+                  CODED(source_over_share,
+                        "the source has too many requests or bytes in progress")},
+    FULL = {503, "overloaded", CODED(gateway_buffers_full, "the gateway's buffers are full")};
 
 /* The first refusal stays. `r` may be NULL. */
 static void refuse(struct exchange *x, const struct refusal *r)

@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 #include <proto/source_check.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 
@@ -53,8 +54,10 @@ static enum error_code read_account(struct shelf_item *item, const struct gatewa
     if (rc != ERR_OK)
         return rc;
     const struct cluster_source terms = account_terms(&item->account);
-    return secret ? source_check(&terms, NULL, err)
-                  : error_set(err, ERR_CONFIG, "this gateway lacks keys/gateways.secret");
+    return secret
+               ? source_check(&terms, NULL, err)
+               : error_set(err, ERR_CONFIG,
+                           CODED(gateway_lacks_secret, "this gateway lacks keys/gateways.secret"));
 }
 
 static enum error_code read_source(struct shelf_item *item, struct arena *arena, struct error *err)

@@ -1,14 +1,19 @@
 /* The bodies of ROUTE_UPLOAD. Their number bounds them, so they take nothing of `buffer_mb`. */
 #include "shell.h"
 
+#include <base/coded.h>
+
 enum { UPLOADS_MAX = 4, SOURCE_UPLOADS_MAX = 3, UPLOAD_SECONDS = 600 };
 
 const struct refusal UPLOAD_TOO_LARGE = {
-    413, "too_large", "the file has more than 256 MiB; pack it with gzip, or split it"};
+    413, "too_large",
+    CODED(upload_too_large, "the file has more than 256 MiB; pack it with gzip, or split it")};
 static const struct refusal
-    BUSY = {503, "overloaded", "the gateway works on four files already; try again later"},
+    BUSY = {503, "overloaded",
+            CODED(too_many_uploads, "the gateway works on four files already; try again later")},
     OVER_SHARE = {429, "rate_limited",
-                  "the gateway works on three of your files already; try again later"};
+                  CODED(too_many_own_uploads,
+                        "the gateway works on three of your files already; try again later")};
 
 void upload_touch(struct exchange *x)
 {

@@ -4,6 +4,7 @@
 #include <base/alloc.h>
 #include <formats/event_line.h>
 #include <metrics/metrics.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 
@@ -224,7 +225,7 @@ static void move_on(struct batch *b)
     if (b->is_queued)
         return;
     if (b->all->is_stopped && !b->is_exhausted)
-        fail(b, ONEID_ERR_UNAVAILABLE, "the gateway is stopping");
+        fail(b, ONEID_ERR_UNAVAILABLE, CODED(gateway_stopping, "the gateway is stopping"));
     if (b->is_exhausted || b->outcome.failure != ONEID_OK) {
         if (b->in_flight == 0)
             finish(b);
@@ -285,7 +286,8 @@ static void on_holder(void *ctx, const struct oneid_result *r)
 {
     struct batch *b = ctx;
     if (!visit_learn(b->visit, r))
-        fail(b, oneid_result_code(r), "the cluster has not looked up an anonymous id");
+        fail(b, oneid_result_code(r),
+             CODED(anonymous_id_unchecked, "the cluster has not looked up an anonymous id"));
     b->in_flight--;
     b->deadline = now_of(b->all) + PATIENCE_MS;
     pump_soon(b->all);
@@ -353,9 +355,10 @@ static size_t serve(struct batches *all, struct lane *l, usec_t until_us)
     struct batch *b = dequeue(&l->ready);
     size_t n = 1;
     if (b->deadline <= now_of(all))
-        fail(b, ONEID_ERR_BUSY, "the cluster takes the source's events too slowly");
+        fail(b, ONEID_ERR_BUSY,
+             CODED(events_too_slow, "the cluster takes the source's events too slowly"));
     if (l->source->is_public != (b->visit != NULL))
-        fail(b, ONEID_ERR_BUSY, "the source's line has changed");
+        fail(b, ONEID_ERR_BUSY, CODED(source_changed, "the source's line has changed"));
     while (n <= QUANTUM && b->outcome.failure == ONEID_OK && has_room(all, l) && step(b) &&
            clock_mono_us() < until_us)
         n++;

@@ -4,6 +4,7 @@
 #include <oneid/admin.h>
 #include <proto/grant.h>
 #include <proto/source_check.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 #include <sys/random.h>
@@ -91,13 +92,15 @@ static void ingest(struct state *s, struct intake *in)
     struct error err;
     if (source_check_daily(exchange_source(in->exchange)->daily, schema_version_schema(s->schema),
                            &err) != ERR_OK) {
-        exchange_fail(in->exchange, 403, "forbidden", "the source is blocked: %s", err.msg);
+        exchange_fail(in->exchange, 403, "forbidden",
+                      CODED_AROUND(source_blocked, (1), "the source is blocked: %s"), err.msg);
         return;
     }
     /* A look-up that hides identities would make a known person seem anonymous. */
     if (s->is_restricted && exchange_source(in->exchange)->is_public) {
         exchange_fail(in->exchange, 503, "unavailable",
-                      "a public source needs a gateway with an unrestricted key");
+                      CODED(public_needs_unrestricted_gateway,
+                            "a public source needs a gateway with an unrestricted key"));
         return;
     }
     if (in->ready) {
@@ -135,11 +138,14 @@ static void release_waiting(struct state *s, const char *why)
         struct intake *in = next;
         next = in->next;
         if (s->is_stopped)
-            exchange_fail(in->exchange, 503, "unavailable", "the gateway is stopping");
+            exchange_fail(in->exchange, 503, "unavailable",
+                          CODED(gateway_stopping, "the gateway is stopping"));
         else if (s->schema)
             ingest(s, in);
         else
-            exchange_fail(in->exchange, 503, "unavailable", "no schema from the cluster: %s", why);
+            exchange_fail(
+                in->exchange, 503, "unavailable",
+                CODED_AROUND(no_schema_from_cluster, (1), "no schema from the cluster: %s"), why);
     }
 }
 
@@ -217,7 +223,8 @@ static enum error_code start(const struct gateway *g, void **state, struct error
 {
     uint64_t seed;
     if (getrandom(&seed, sizeof seed, 0) < 0)
-        return error_set(err, ERR_IO, "the system gives no random numbers");
+        return error_set(err, ERR_IO,
+                         CODED(no_random_numbers, "the system gives no random numbers"));
     struct state *s = calloc(1, sizeof *s);
     struct sdk_places *places = sdk_places_new(seed);
     if (!s || !places || !set_mapping(s, &g->config->mapping)) {

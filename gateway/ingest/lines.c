@@ -4,6 +4,7 @@
 #include <formats/event_line.h>
 #include <ingest/lines.h>
 #include <proto/doubt.h>
+#include <base/coded.h>
 
 struct lines {
     struct bytes rest;
@@ -146,8 +147,11 @@ void lines_post(struct exchange *x)
         body = skip(body, 3);
     struct bytes text = skip_space(body);
     if (text.len == 0 || text.data[0] == '[') {
-        exchange_fail(x, 400, "invalid", "expected one JSON object on each line, found %s",
-                      text.len ? "an array" : "an empty body");
+        exchange_fail(
+            x, 400, "invalid",
+            CODED_AROUND(not_json_lines, (1), "expected one JSON object on each line, found %s"),
+            text.len ? CODED(word_an_array, "an array")
+                     : CODED(word_an_empty_body, "an empty body"));
         return;
     }
     struct lines *l = exchange_alloc(x, sizeof *l);

@@ -3,6 +3,7 @@
 #include <base/iso_time.h>
 #include <cluster/hashed.h>
 #include <proto/grant.h>
+#include <base/coded.h>
 
 #include <sodium.h>
 #include <stdarg.h>
@@ -124,7 +125,7 @@ static const char *read_token(struct public_call *c, const struct public_rules *
     if (token.len == 0)
         return "the call has no " TOKEN_KEY;
     if (terms.secrets->n == 0)
-        return "the source has no token_secret_file";
+        return CODED(no_token_secret, "the source has no token_secret_file");
     const char *mistake = token_verify(token, &terms, &c->arena, out);
     for (size_t i = 0; i < out->n_ids; i++) {
         struct oneid_identity *id = &out->ids[i];
@@ -132,7 +133,7 @@ static const char *read_token(struct public_call *c, const struct public_rules *
             schema_namespace_by_name(rules->sdk.schema, bytes_of_str(id->ns));
         id->value = ns ? normalize(c, ns, id->value) : (struct oneid_str){0};
     }
-    return mistake ? mistake : "the token does not name it";
+    return mistake ? mistake : CODED(not_in_token, "the token does not name it");
 }
 
 static void take_anonymous(struct public_call *c, const struct schema_namespace *ns,
@@ -141,7 +142,8 @@ static void take_anonymous(struct public_call *c, const struct schema_namespace 
     if (!c->anonymous.ns)
         c->anonymous = (struct oneid_identity){ns->name, value};
     else if (!is_equal(c->anonymous.value, value))
-        note(c, "ids: a call of a public source has only one '%s'", ns->name);
+        note(c, CODED(public_one_value, "ids: a call of a public source has only one '%s'"),
+             ns->name);
 }
 
 /* As in the calls of other sources, two guests of one device must stay two people. */
@@ -155,8 +157,10 @@ static void guard_anonymous(struct public_call *c, const struct public_rules *ru
     }
     if (c->event.n_ids == 0 || !c->anonymous.ns || !anonymous->bridges)
         return;
-    note(c, "ids: '%s' is not linked to '%s' without a login; see anonymous_joins", anonymous->name,
-         c->ids[0].ns);
+    note(c,
+         CODED(public_link_needs_login,
+               "ids: '%s' is not linked to '%s' without a login; see anonymous_joins"),
+         anonymous->name, c->ids[0].ns);
     c->anonymous.ns = NULL;
 }
 
@@ -176,13 +180,17 @@ static const char *admit_ids(struct public_call *c, const struct public_rules *r
         if (!ns)
             note(c, "ids: unknown namespace '%s'", show(bytes_of_str(e->ids[i].ns)).text);
         else if (value.len == 0)
-            note(c, "ids: the value of '%s' is a placeholder, or of another form", ns->name);
+            note(c,
+                 CODED(public_id_unusable,
+                       "ids: the value of '%s' is a placeholder, or of another form"),
+                 ns->name);
         else if (ns == anonymous && has_id(claims.ids, claims.n_ids, user, value))
             c->ids[c->event.n_ids++] = (struct oneid_identity){user, value};
         else if (ns != anonymous && has_id(claims.ids, claims.n_ids, ns->name, value))
             c->ids[c->event.n_ids++] = (struct oneid_identity){ns->name, value};
         else if (ns != anonymous)
-            note(c, "ids: '%s' is left out: %s", ns->name, why);
+            note(c, CODED_AROUND(public_id_left_out, (2), "ids: '%s' is left out: %s"), ns->name,
+                 why);
         else if (!is_other_id(e->ids, e->n_ids, ns->name, e->ids[i].value))
             take_anonymous(c, ns, value);
     }
@@ -202,7 +210,7 @@ static void admit_current(struct public_call *c, const struct public_rules *rule
         if (ns && has_id(c->ids, c->event.n_ids, ns->name, value))
             kept[c->event.n_current++] = (struct oneid_identity){e->current[i].ns, value};
         else if (e->current[i].value.len == 0) /* another value is noted with the identities */
-            note(c, "current: a public source cannot remove one");
+            note(c, CODED(public_removes_current, "current: a public source cannot remove one"));
     }
 }
 
@@ -214,9 +222,11 @@ static bool may_set(struct public_call *c, const struct public_rules *rules, str
     if (!t)
         note(c, "traits: unknown trait '%s'", show(name).text);
     else if (t->merge == MERGE_SUM)
-        note(c, "traits: '%s' adds up, so a public source never writes it", t->name);
+        note(c,
+             CODED(public_summed_trait, "traits: '%s' adds up, so a public source never writes it"),
+             t->name);
     else if (!grant_may_write(rules->limits->grant, DATUM_TRAIT, name))
-        note(c, "traits: '%s' is not in the source's write", t->name);
+        note(c, CODED(public_trait_denied, "traits: '%s' is not in the source's write"), t->name);
     else
         return true;
     return false;
@@ -243,7 +253,8 @@ static const struct oneid_str *admit_names(struct public_call *c, const struct p
     for (size_t i = 0; kept && i < n; i++) {
         struct bytes name = bytes_of_text(all[i]);
         if (kind == DATUM_TAG && !grant_may_write(rules->limits->grant, kind, name))
-            note(c, "tags: 'tag:%s' is not in the source's write", show(name).text);
+            note(c, CODED(public_tag_denied, "tags: 'tag:%s' is not in the source's write"),
+                 show(name).text);
         else if (kind == DATUM_TAG || may_set(c, rules, name))
             kept[(*n_kept)++] = all[i];
     }
@@ -263,9 +274,9 @@ static void admit_traits(struct public_call *c, const struct public_rules *rules
     to->tags_remove =
         admit_names(c, rules, DATUM_TAG, e->tags_remove, e->n_tags_remove, &to->n_tags_remove);
     if (e->n_counters + e->n_spends > 0)
-        note(c, "counters: a public source never adds or spends");
+        note(c, CODED(public_counters, "counters: a public source never adds or spends"));
     if (e->last_day.len > 0)
-        note(c, "last_day: a public source has no points to choose it for");
+        note(c, CODED(public_last_day, "last_day: a public source has no points to choose it for"));
 }
 
 /* A no counts, as of now. Its proof would be a stranger's text among the
@@ -283,13 +294,17 @@ static void admit_consents(struct public_call *c, const struct public_rules *rul
         } else if (!schema_consent_by_name(rules->sdk.schema, name)) {
             note(c, "consent: unknown consent '%s'", show(name).text);
         } else if (said->is_given) {
-            note(c, "consent: a public source cannot say yes; send it from your server");
+            note(c, CODED(public_consent_yes,
+                          "consent: a public source cannot say yes; send it from your server"));
         } else if (!grant_may_write(rules->limits->grant, DATUM_CONSENT, name)) {
-            note(c, "consent: 'consent:%s' is not in the source's write", said->name);
+            note(c,
+                 CODED(public_consent_denied, "consent: 'consent:%s' is not in the source's write"),
+                 said->name);
         } else {
             kept[c->event.n_consents++] = (struct oneid_consent){.name = said->name};
             if (said->at.len + said->proof.len > 0)
-                note(c, "consent: the no of a public source is as of now, and has no proof");
+                note(c, CODED(public_consent_dated,
+                              "consent: the no of a public source is as of now, and has no proof"));
         }
     }
 }
@@ -303,9 +318,11 @@ static void admit_behaviour(struct public_call *c, const struct public_rules *ru
     if (!declared) {
         note(c, "event: unknown event '%s'", show(bytes_of_str(e->name)).text);
     } else if (declared->key) {
-        note(c, "event: '%s' is a record, so a public source never sends it", declared->name);
+        note(c, CODED(public_record, "event: '%s' is a record, so a public source never sends it"),
+             declared->name);
     } else if (!grant_may_write(rules->limits->grant, DATUM_EVENT, bytes_of_str(e->name))) {
-        note(c, "event: '%s' is not in the source's write", declared->name);
+        note(c, CODED(public_event_denied, "event: '%s' is not in the source's write"),
+             declared->name);
     } else {
         c->event.name = e->name;
         c->event.fields = e->fields;
@@ -390,19 +407,26 @@ bool public_admit(struct public_call *c, const struct public_rules *rules,
                                     .ignored = e->ignored,
                                     .n_ignored = e->n_ignored};
     if (c->is_out_of_memory || e->n_ids > EVENT_IDENTITIES_MAX)
-        return refuse(c, "ids: more than 64 identities", "");
+        return refuse(c, CODED(public_too_many_ids, "ids: more than 64 identities"), "");
     if (e->one_id)
-        return refuse(c, "one_id: a public source cannot write by One-ID", "");
+        return refuse(c, CODED(public_one_id, "one_id: a public source cannot write by One-ID"),
+                      "");
     if (e->message_id.len == 0 || schema_is_junk_message_id(bytes_of_text(e->message_id)))
-        return refuse(c, "message_id: a public source needs one, and sends no records", "");
+        return refuse(
+            c,
+            CODED(public_message_id, "message_id: a public source needs one, and sends no records"),
+            "");
     if (!admit_time(c, rules, e))
-        return refuse(c, "ts: a public source needs a time within the last 30 days", "");
+        return refuse(
+            c, CODED(public_time, "ts: a public source needs a time within the last 30 days"), "");
     const char *why = admit_ids(c, rules, e, token);
     if (c->event.n_ids == 0 && !c->anonymous.ns)
-        return refuse(c, "ids: a public source needs an anonymous id, or a token: ", why);
+        return refuse(
+            c, CODED(public_needs_id, "ids: a public source needs an anonymous id, or a token: "),
+            why);
     c->event.message_id = own_message_id(c, e->message_id);
     if (e->source.len > 0 && !is_equal(e->source, c->event.source))
-        note(c, "source: a public source has its own name");
+        note(c, CODED(public_source_name, "source: a public source has its own name"));
     admit_current(c, rules, e);
     admit_traits(c, rules, e);
     if (e->n_consents > 0)
@@ -461,15 +485,18 @@ const char *public_settle(struct public_call *c, const struct schema *schema,
     if (has_owner && e->n_ids > 0) { /* the link is there, or would merge two known people */
         id.ns = NULL;
         if (!is_signed_for(c, holder))
-            text = "ids: the anonymous id is another person's, and is not linked";
+            text = CODED(anonymous_id_of_other,
+                         "ids: the anonymous id is another person's, and is not linked");
     } else if (has_owner && is_other_id(holder->ids, holder->n_ids, id.ns, id.value)) {
-        text = "ids: the anonymous id is a known person's own id, so the call needs a token";
+        text = CODED(anonymous_id_needs_token,
+                     "ids: the anonymous id is a known person's own id, so the call needs a token");
         id.value = oneid_str_of(NOBODY);
         (void)drop_traits(e);
         e->name = NULL;
         e->n_fields = e->n_lines = e->n_consents = 0;
     } else if (has_owner && drop_traits(e)) {
-        text = "traits and tags: the anonymous id is a known person's, so they need a token";
+        text = CODED(anonymous_traits_need_token,
+                     "traits and tags: the anonymous id is a known person's, so they need a token");
     }
     if (id.ns)
         c->ids[e->n_ids++] = id;

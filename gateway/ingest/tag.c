@@ -15,6 +15,7 @@
 #include <ingest/batch.h>
 #include <ingest/schema.h>
 #include <proto/grant.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 
@@ -22,7 +23,7 @@
  */
 enum { PAGE_MEMBERS = 2000, JOBS_PER_SOURCE = 2, RATE_PERIOD_MS = 1000, TEXT_SIZE = 240 };
 
-static const char SILENT_SHARD[] = "not every shard answered";
+static const char SILENT_SHARD[] = CODED(shards_silent, "not every shard answered");
 
 struct failure {
     uint64_t one_id;
@@ -122,7 +123,7 @@ static bool finish_if_stopped(struct tagging *t)
 {
     t->is_busy = false;
     if (exchange_is_gone(t->x))
-        stop(t, ONEID_ERR_CANCELLED, "the job was cancelled");
+        stop(t, ONEID_ERR_CANCELLED, CODED(job_cancelled, "the job was cancelled"));
     if (t->code == ONEID_OK)
         return false;
     finish(t);
@@ -180,7 +181,7 @@ static void judge(void *ctx, const struct oneid_result *r)
     enum job_verdict verdict = job_count(
         &t->tally, code == ONEID_ERR_INVALID ? ONEID_ERR_DENIED : code, oneid_result_outcome(r));
     if (verdict == JOB_NO_ROOM)
-        note_failure(t, r, "the person has no room for another tag");
+        note_failure(t, r, CODED(no_room_for_tag, "the person has no room for another tag"));
     else if (verdict == JOB_REFUSED)
         note_failure(t, r, oneid_result_text(r));
     else if (verdict == JOB_STOPS)
@@ -308,10 +309,14 @@ static enum error_code check_trait(struct exchange *x, struct bytes name, struct
 {
     const struct schema_trait *t = schema_trait_by_name(intake_rules(x).schema, name);
     if (!grant_may_write(exchange_limits(x)->grant, DATUM_TRAIT, name))
-        return error_set(err, ERR_DENIED, "set: your permissions do not let you write this trait");
+        return error_set(
+            err, ERR_DENIED,
+            CODED(job_trait_denied, "set: your permissions do not let you write this trait"));
     if (t && t->merge == MERGE_SUM)
-        return error_set(err, ERR_INVALID,
-                         "set: '%s' adds up; change it by an adjustment or an event", t->name);
+        return error_set(
+            err, ERR_INVALID,
+            CODED(job_summed_trait, "set: '%s' adds up; change it by an adjustment or an event"),
+            t->name);
     return ERR_OK;
 }
 
@@ -349,7 +354,9 @@ static enum error_code read_job(struct tagging *t, const char *allowed, struct e
     if (!q->expr || !*q->expr)
         return error_set(err, ERR_INVALID, "expr: missing");
     if (!q->job)
-        return error_set(err, ERR_INVALID, "job: missing; by its name, each member counts once");
+        return error_set(
+            err, ERR_INVALID,
+            CODED(job_name_missing, "job: missing; by its name, each member counts once"));
     if (q->tag)
         edits[n++] = (struct edit){"tag", q->tag};
     if (q->untag)
@@ -357,8 +364,10 @@ static enum error_code read_job(struct tagging *t, const char *allowed, struct e
     for (size_t i = 0; i < n; i++) {
         struct bytes tag = schema_trimmed(bytes_of_str(edits[i].text));
         if (!grant_may_write(exchange_limits(t->x)->grant, DATUM_TAG, tag))
-            return error_set(err, ERR_DENIED, "%s: your permissions do not let you write this tag",
-                             edits[i].option);
+            return error_set(
+                err, ERR_DENIED,
+                CODED(job_tag_denied, "%s: your permissions do not let you write this tag"),
+                edits[i].option);
     }
     return read_traits(t, edits, n, err);
 }
@@ -376,7 +385,8 @@ static void begin(struct exchange *x, const char *allowed)
     struct taggings *all = exchange_module(x, &TAG_MODULE);
     struct error err;
     if (!has_room(all, exchange_source(x)->name)) {
-        exchange_fail(x, 429, "busy", "this source has %d jobs running: let one end",
+        exchange_fail(x, 429, "busy",
+                      CODED(too_many_jobs, "this source has %d jobs running: let one end"),
                       JOBS_PER_SOURCE);
         return;
     }

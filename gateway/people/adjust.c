@@ -12,6 +12,7 @@
 #include <http/account.h>
 #include <people/people.h>
 #include <proto/reason.h>
+#include <base/coded.h>
 
 struct adjusting {
     struct key key;
@@ -134,7 +135,9 @@ static void send_event(struct job *j, bool is_trial, job_step_cb then)
         job_fail(j, 503, "overloaded", "out of memory");
     } else if (!e || is_empty(e)) {
         job_fail(j, 400, "invalid", "%s",
-                 e ? "expected a change: counters, traits, tags, opt_out or note" : why.reason);
+                 e ? CODED(adjustment_empty,
+                           "expected a change: counters, traits, tags, opt_out or note")
+                   : why.reason);
     } else {
         const struct adjusting *a = j->ctx;
         struct oneid_event keyed = *e;
@@ -173,8 +176,10 @@ static bool check_outcome(struct job *j, const struct oneid_result *r)
     if (full)
         return job_fail(j, 409, "no_room", "%s", full);
     if (o && oneid_result_code(r) == ONEID_ERR_SHORT)
-        return job_fail(j, 409, "short", "%s: the balance is %lld; take no more than that",
-                        o->counter, (long long)o->balance);
+        return job_fail(
+            j, 409, "short",
+            CODED(adjustment_over_balance, "%s: the balance is %lld; take no more than that"),
+            o->counter, (long long)o->balance);
     return job_check(j, r);
 }
 
@@ -230,14 +235,18 @@ static bool check_note(struct job *j)
         schema_event_by_name(job_schema(j), bytes_of_str(ADJUSTMENT_NOTE));
     if (has_entries(q->counters) || has_entries(q->traits) || has_entries(q->tags) ||
         q->opt_out.n > 0)
-        return job_fail(j, 400, "invalid", "note: send it without other changes");
+        return job_fail(j, 400, "invalid",
+                        CODED(note_not_alone, "note: send it without other changes"));
     if (schema_trimmed(bytes_of_str(q->note)).len == 0)
-        return job_fail(j, 400, "invalid", "note: expected a text that is not blank");
+        return job_fail(j, 400, "invalid",
+                        CODED(note_blank, "note: expected a text that is not blank"));
     return (e && e->key) ||
-           job_fail(j, 400, "invalid",
-                    "note: the schema lacks this event; add note: {key: note_id, history_days: "
-                    "1100, fields: {note_id: text, text: text, author: text}, metrics: [count], "
-                    "keep_days: 1100}");
+           job_fail(
+               j, 400, "invalid",
+               CODED(note_event_missing,
+                     "note: the schema lacks this event; add note: {key: note_id, history_days: "
+                     "1100, fields: {note_id: text, text: text, author: text}, metrics: [count], "
+                     "keep_days: 1100}"));
 }
 
 static bool check_request(struct job *j, bool is_guide)
@@ -253,8 +262,9 @@ static bool check_request(struct job *j, bool is_guide)
                         MESSAGE_ID_MAX);
     if (is_guide && changes_data && !terms_find(exchange_source(j->x)->permissions, "write", &list))
         return job_fail(j, 403, "forbidden",
-                        "a guide adjusts only tags and notes; an admin can allow more in the "
-                        "account's list `write`");
+                        CODED(guide_adjustment_denied,
+                              "a guide adjusts only tags and notes; an admin can allow more in the "
+                              "account's list `write`"));
     if ((needs_reason || is_given(q->reason)) && !reason_is_of_adjustment(bytes_of_str(q->reason)))
         return job_fail(j, 400, "invalid", "reason: expected one of %s", ADJUSTMENT_REASONS);
     if (is_given(q->ticket) && !reason_is_ticket(bytes_of_str(q->ticket)))

@@ -2,6 +2,7 @@
 
 #include <people/people.h>
 #include <proto/reason.h>
+#include <base/coded.h>
 
 #define REASONED ", token, reason, ticket"
 
@@ -38,14 +39,16 @@ static void answer_done(struct job *j, uint64_t person)
 
 static void fail_changed(struct job *j)
 {
-    job_fail(j, 409, "changed", "the person has changed since the preview; look again");
+    job_fail(j, 409, "changed",
+             CODED(person_changed, "the person has changed since the preview; look again"));
 }
 
 static void fail_forbidden(struct job *j)
 {
     job_fail(j, 403, "forbidden",
-             "this would move an identity that the source may not see or write; ask somebody "
-             "without that restriction");
+             CODED(moves_hidden_identity,
+                   "this would move an identity that the source may not see or write; ask somebody "
+                   "without that restriction"));
 }
 
 static void on_made(struct job *j, const struct oneid_result *r)
@@ -74,9 +77,12 @@ static void make_link(struct job *j, const struct change *c)
     else if (link_digest(j, c) != c->shown.second)
         fail_changed(j);
     else if (!c->second && !j->query.force)
-        job_fail(j, 409, "conflict", "nobody has the second identity; force adds it all the same");
+        job_fail(j, 409, "conflict",
+                 CODED(second_identity_unknown,
+                       "nobody has the second identity; force adds it all the same"));
     else if (!link_pair(j, c, pair))
-        job_fail(j, 409, "conflict", "a person without a usable identity cannot be linked");
+        job_fail(j, 409, "conflict",
+                 CODED(link_needs_identity, "a person without a usable identity cannot be linked"));
     else
         job_call(j, oneid_link(job_client(j), &pair[0], &pair[1], j->query.force, 0), on_made);
 }
@@ -155,7 +161,7 @@ static void on_second(struct job *j, const struct oneid_result *r)
     } else if (is_unknown && !c->is_preview) {
         fail_changed(j);
     } else if (is_unknown) {
-        job_fail(j, 404, "not_found", "%s: nobody has this key",
+        job_fail(j, 404, "not_found", CODED(other_person_unknown, "%s: nobody has this key"),
                  c->action == ACTION_LINK ? "other" : "to");
     } else if (job_check(j, r)) {
         c->second = job_keep(j, r);
@@ -187,7 +193,8 @@ static bool take_leaves(struct job *j, struct change *c)
 {
     const struct names *leaves = &j->query.leaves;
     if (leaves->n == 0 || leaves->n >= EVENT_IDENTITIES_MAX)
-        return job_fail(j, 400, "invalid", "leaves: expected 1 to %d identities",
+        return job_fail(j, 400, "invalid",
+                        CODED(leaves_count, "leaves: expected 1 to %d identities"),
                         EVENT_IDENTITIES_MAX - 1);
     for (size_t i = 0; i < leaves->n; i++) {
         struct key k;
@@ -271,7 +278,8 @@ static void start_change(struct job *j)
     if (!c || !check_reason(j) || !preview_open_token(j, c))
         return;
     if (j->query.force && !(exchange_source(j->x)->rights & SOURCE_ERASE))
-        job_fail(j, 403, "forbidden", "force needs a source that may also erase");
+        job_fail(j, 403, "forbidden",
+                 CODED(force_needs_erase, "force needs a source that may also erase"));
     else if (c->shown.is_forbidden)
         fail_forbidden(j);
     else

@@ -7,6 +7,7 @@
 #include <oneid/people.h>
 #include <people/people.h>
 #include <proto/grant.h>
+#include <base/coded.h>
 
 #include <sodium.h>
 
@@ -84,10 +85,13 @@ static bool check_identity(struct job *j, const struct oneid_identity *id)
     const struct schema_namespace *ns =
         schema_namespace_by_name(job_schema(j), bytes_of_str(id->ns));
     if (!ns)
-        return job_fail(j, 400, "invalid", "key: unknown namespace");
+        return job_fail(j, 400, "invalid",
+                        CODED(enrol_namespace_unknown, "key: unknown namespace"));
     if (!grant_may_write_ids(exchange_limits(j->x)->grant, ns))
-        return job_fail(j, 403, "forbidden", "key: your permissions do not let you write '%s'",
-                        ns->name);
+        return job_fail(
+            j, 403, "forbidden",
+            CODED(enrol_identity_denied, "key: your permissions do not let you write '%s'"),
+            ns->name);
     enum identity_verdict verdict = schema_normalize(ns, bytes_of(id->value.data, id->value.len),
                                                      exchange_arena(j->x), &normal);
     return verdict == IDENTITY_OK || job_fail(j, 400, "invalid", "the value of namespace '%s' %s",
@@ -100,9 +104,12 @@ static bool check_trait(struct job *j, const char *name)
     struct bytes assigned;
     const struct schema_trait *t = schema_trait_by_name(job_schema(j), bytes_of_str(name));
     if (terms_find(exchange_source(j->x)->assign, name, &assigned))
-        return job_fail(j, 400, "invalid", "traits: '%s' is assigned for you; leave it out", name);
+        return job_fail(
+            j, 400, "invalid",
+            CODED(enrol_trait_assigned, "traits: '%s' is assigned for you; leave it out"), name);
     return grant_may_write(exchange_limits(j->x)->grant, DATUM_TRAIT, bytes_of_str(name)) ||
-           job_fail(j, 403, "forbidden", "traits: your permissions do not let you write '%s'",
+           job_fail(j, 403, "forbidden",
+                    CODED(enrol_trait_denied, "traits: your permissions do not let you write '%s'"),
                     t ? t->name : "an unknown trait");
 }
 

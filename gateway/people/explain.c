@@ -5,6 +5,7 @@
 #include <formats/statement.h>
 #include <mask/mask.h>
 #include <people/people.h>
+#include <base/coded.h>
 
 /* --- graph and why --- */
 
@@ -106,7 +107,8 @@ static void ask_reveal(struct job *j)
     if (sight_sees(j, k->id.ns))
         job_reserve(j, &(struct allowance_request){.charges = &ONE, .n_charges = 1}, reveal);
     else
-        job_fail(j, 403, "forbidden", "the source may not see this namespace");
+        job_fail(j, 403, "forbidden",
+                 CODED(namespace_hidden_from_source, "the source may not see this namespace"));
 }
 
 void people_reveal(struct exchange *x)

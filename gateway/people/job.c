@@ -5,6 +5,7 @@
 #include <cluster/terms.h>
 #include <ingest/schema.h>
 #include <proto/source_check.h>
+#include <base/coded.h>
 
 #include <assert.h>
 #include <sodium.h>
@@ -68,7 +69,8 @@ static void on_schema(void *ctx, struct exchange *x)
     if (source_check(exchange_source(x), job_schema(j), &err) == ERR_OK)
         j->start(j);
     else
-        job_fail(j, 403, "forbidden", "the source is blocked: %s", err.msg);
+        job_fail(j, 403, "forbidden",
+                 CODED_AROUND(source_blocked, (1), "the source is blocked: %s"), err.msg);
 }
 
 void job_begin(struct exchange *x, const char *allowed, void (*start)(struct job *j))
@@ -161,7 +163,8 @@ static bool take_identity(struct job *j, const char *name, const char *text, con
         return job_fail(j, 400, "invalid", "%s: missing", name);
     if (seal_is(SEAL_REF, text) &&
         !seal_open(SEAL_REF, exchange_source(j->x), text, exchange_arena(j->x), &whole))
-        return job_fail(j, 400, "invalid", "%s: this ref is not yours, or is too old; ask again",
+        return job_fail(j, 400, "invalid",
+                        CODED(ref_expired, "%s: this ref is not yours, or is too old; ask again"),
                         name);
     const uint8_t *colon = memchr(whole.data, ':', whole.len);
     if (!colon || colon == whole.data)

@@ -3,6 +3,7 @@
 
 #include <base/hash.h>
 #include <formats/profile.h>
+#include <base/coded.h>
 
 /* --- permissions --- */
 
@@ -88,7 +89,8 @@ bool preview_open_token(struct job *j, struct change *c)
         *words[i] = reader_u64(&in);
     return (is_open && s->request == digest_of_request(c) && (!s->one_id || s->fingerprint)) ||
            job_fail(j, 400, "invalid",
-                    "token: expected that of your preview with the same action and keys");
+                    CODED(preview_token_wrong,
+                          "token: expected that of your preview with the same action and keys"));
 }
 
 /* --- the answer --- */

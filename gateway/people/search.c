@@ -5,6 +5,7 @@
 
 #include <mask/mask.h>
 #include <people/people.h>
+#include <base/coded.h>
 
 enum { PEOPLE_MAX = 20 };
 /* The fields are searched in all shards. One that is down delays an exact match only so long. */
@@ -220,7 +221,8 @@ static void start(struct job *j)
     struct spellings spellings;
     struct bytes text = bytes_of_str(j->query.text);
     if (text.len == 0 || text.len > SPELLINGS_TEXT_MAX) {
-        job_fail(j, 400, "invalid", "text: expected 1 to %d bytes", SPELLINGS_TEXT_MAX);
+        job_fail(j, 400, "invalid", CODED(search_text_length, "text: expected 1 to %d bytes"),
+                 SPELLINGS_TEXT_MAX);
         return;
     }
     spellings_of(text, job_schema(j), exchange_arena(j->x), &spellings);

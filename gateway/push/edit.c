@@ -4,6 +4,7 @@
 #include <begin/begin.h>
 #include <cluster/schema_version.h>
 #include <push/stored.h>
+#include <base/coded.h>
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -28,15 +29,16 @@ static bool refuse_if_in_file(struct exchange *x)
 {
     if (!cluster_find_webhook(exchange_gateway(x)->config, exchange_param(x, "name")))
         return false;
-    exchange_fail(x, 409, "in_file", "this webhook is in the cluster file: change it there");
+    exchange_fail(x, 409, "in_file",
+                  CODED(webhook_in_file, "this webhook is in the cluster file: change it there"));
     return true;
 }
 
 static void refuse_version(struct exchange *x)
 {
-    exchange_fail(
-        x, 409, "conflict",
-        "the webhook exists, has changed or is gone: read the list again, and send its version");
+    exchange_fail(x, 409, "conflict",
+                  CODED(webhook_changed, "the webhook exists, has changed or is gone: read the "
+                                         "list again, and send its version"));
 }
 
 /* --- PUT --- */
@@ -120,7 +122,7 @@ static void store(void *ctx)
     if (w->version != (e ? e->version : 0)) {
         refuse_version(d->x);
     } else if (!w->url) {
-        exchange_fail(d->x, 400, "invalid", "expected a url");
+        exchange_fail(d->x, 400, "invalid", CODED(webhook_url_missing, "expected a url"));
     } else if (stored_find_target(exchange_gateway(d->x), w->url, &target, &err) != ERR_OK) {
         exchange_fail(d->x, 403, "target_not_allowed", "%s", err.msg);
     } else {
@@ -141,7 +143,10 @@ static void on_schema(void *x, const struct oneid_result *r)
     if (!live)
         exchange_fail_call(x, oneid_result_code(r), oneid_result_text(r));
     else if (schema_version_open(live->version, bytes_of_str(live->text), &v, &err) != ERR_OK)
-        exchange_fail(x, 503, "unavailable", "the gateway cannot read the schema: %s", err.msg);
+        exchange_fail(
+            x, 503, "unavailable",
+            CODED_AROUND(gateway_schema_unreadable, (1), "the gateway cannot read the schema: %s"),
+            err.msg);
     else if (webhook_parse_edit(exchange_param(x, "name"), exchange_body(x),
                                 schema_version_schema(v), exchange_arena(x), &d->edit,
                                 &err) != ERR_OK)
@@ -176,7 +181,8 @@ static void remove_entry(void *x)
     char version[24];
     if (!e) {
         if (!refuse_if_in_file(x))
-            exchange_fail(x, 404, "not_found", "there is no such webhook: see GET /v1/webhooks");
+            exchange_fail(x, 404, "not_found",
+                          CODED(no_such_webhook, "there is no such webhook: see GET /v1/webhooks"));
         return;
     }
     const struct oneid_entry_change c = {

@@ -1,5 +1,7 @@
 #include <push/post.h>
 
+#include <base/coded.h>
+
 #include <curl/curl.h>
 #include <stdlib.h>
 
@@ -45,8 +47,9 @@ static void finish(CURL *easy, CURLcode code)
     struct post_outcome outcome = {.status = status >= 200 ? (unsigned)status : 0,
                                    .failure = curl_easy_strerror(code)};
     if (post->has_refused && !post->has_allowed)
-        outcome.failure =
-            "its address, or the proxy's, is not public: add it to networks in webhook_targets";
+        outcome.failure = CODED(
+            webhook_address_private,
+            "its address, or the proxy's, is not public: add it to networks in webhook_targets");
     if (seconds > 0)
         outcome.retry_after_ms =
             1000 * (seconds < RETRY_AFTER_MAX_SECONDS ? seconds : RETRY_AFTER_MAX_SECONDS);

@@ -2,6 +2,7 @@
 
 #include <base/file.h>
 #include <push/stored.h>
+#include <base/coded.h>
 
 #include <inttypes.h>
 
@@ -44,7 +45,8 @@ enum error_code receiver_init(struct receiver *r, const struct gateway *g,
     enum error_code rc = config->secret_file ? read_secrets(r, err)
                                              : stored_find_target(g, config->url, &r->target, err);
     if (rc == ERR_OK && !config->secret_file && !secrets_parse(config->secret, &r->secrets))
-        rc = error_set(err, ERR_CONFIG, "its secret has another form: make a new one");
+        rc = error_set(err, ERR_CONFIG,
+                       CODED(webhook_secret_form, "its secret has another form: make a new one"));
     return rc == ERR_OK ? poster_open(g->loop, &r->poster, err) : rc;
 }
 

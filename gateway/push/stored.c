@@ -1,6 +1,7 @@
 #include <push/stored.h>
 
 #include <push/targets.h>
+#include <base/coded.h>
 
 enum error_code stored_find_target(const struct gateway *g, const char *url,
                                    const struct webhook_target **out, struct error *err)
@@ -8,9 +9,11 @@ enum error_code stored_find_target(const struct gateway *g, const char *url,
     *out = targets_find(g->config->webhook_targets, g->config->n_webhook_targets, url);
     if (*out)
         return ERR_OK;
-    return error_set(err, ERR_DENIED,
-                     "the URL is not plainly within webhook_targets: use another, or add a target "
-                     "to the cluster file and restart the gateways");
+    return error_set(
+        err, ERR_DENIED,
+        CODED(webhook_target_not_allowed,
+              "the URL is not plainly within webhook_targets: use another, or add a target "
+              "to the cluster file and restart the gateways"));
 }
 
 enum error_code stored_read(const struct gateway *g, const struct oneid_directory_entry *e,
@@ -22,11 +25,13 @@ enum error_code stored_read(const struct gateway *g, const struct oneid_director
         return err->code;
     if (cluster_find_webhook(g->config, e->name))
         return error_set(err, ERR_CONFLICT,
-                         "the cluster file has a webhook of that name: remove one of them");
+                         CODED(webhook_name_taken,
+                               "the cluster file has a webhook of that name: remove one of them"));
     if (e->suspended)
         return error_set(
             err, ERR_DENIED,
-            "it is from before a restore: review it, then run oneidctl directory resume");
+            CODED(webhook_before_restore,
+                  "it is from before a restore: review it, then run oneidctl directory resume"));
     return stored_find_target(g, out->url, &target, err);
 }
 

@@ -6,6 +6,7 @@
 #include <mask/mask.h>
 #include <metrics/metrics.h>
 #include <push/push.h>
+#include <base/coded.h>
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -167,7 +168,8 @@ static bool has_room(struct exchange *x, const struct streams *all)
     if (n < STREAMS_MAX && of_source < SOURCE_STREAMS_MAX)
         return true;
     exchange_fail(x, 429, "too_many_streams",
-                  "a gateway serves %d streams for a source, and %d in all: close one",
+                  CODED(too_many_streams,
+                        "a gateway serves %d streams for a source, and %d in all: close one"),
                   SOURCE_STREAMS_MAX, STREAMS_MAX);
     return false;
 }
@@ -175,7 +177,8 @@ static bool has_room(struct exchange *x, const struct streams *all)
 static bool take_namespaces(struct stream *s, const char *list)
 {
     if (!(s->source.rights & SOURCE_READ)) {
-        exchange_fail(s->x, 403, "forbidden", "ids needs a source that may also read");
+        exchange_fail(s->x, 403, "forbidden",
+                      CODED(watch_ids_need_read, "ids needs a source that may also read"));
         return false;
     }
     for (const char *p = list;; p++) {
@@ -196,7 +199,8 @@ static bool take_namespaces(struct stream *s, const char *list)
 static bool take_fields(struct stream *s)
 {
     if (!(s->source.rights & SOURCE_READ)) {
-        exchange_fail(s->x, 403, "forbidden", "fields needs a source that may also read");
+        exchange_fail(s->x, 403, "forbidden",
+                      CODED(watch_fields_need_read, "fields needs a source that may also read"));
         return false;
     }
     if (names_split(exchange_arena(s->x), exchange_query(s->x, "fields"), s->fields, FIELDS_MAX,

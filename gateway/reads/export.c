@@ -11,6 +11,7 @@
 #include <formats/export.h>
 #include <formats/segments.h>
 #include <reads/reads.h>
+#include <base/coded.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -97,7 +98,7 @@ static bool stop_if_failed(struct stream *s)
 {
     struct exchange *x = s->ask->x;
     if (exchange_is_gone(x))
-        note_error(s, ONEID_ERR_CANCELLED, "the export was cancelled");
+        note_error(s, ONEID_ERR_CANCELLED, CODED(export_cancelled, "the export was cancelled"));
     if (s->code == ONEID_OK)
         return false;
     if (s->has_begun)
@@ -216,7 +217,8 @@ static void on_page(void *ctx, const struct oneid_result *r)
     if (!page)
         note_error(s, oneid_result_code(r), oneid_result_text(r));
     else if (oneid_result_is_partial(r) && page->n_rows == 0)
-        note_error(s, ONEID_ERR_UNAVAILABLE, "not every shard answered within the deadline");
+        note_error(s, ONEID_ERR_UNAVAILABLE,
+                   CODED(shards_too_late, "not every shard answered within the deadline"));
     else if (export_reads_members(&s->plan) && !exchange_is_gone(s->ask->x))
         ask_profiles(s, page);
     write_page(s);
@@ -327,10 +329,11 @@ static const char *find_mistake(const struct query *q, const struct schema *sche
     if (q->lines && !q->history)
         return "lines: name their event, as in history=order";
     if (q->ids.n > EXPORT_NAMESPACES_MAX)
-        return "ids: expected up to 16 namespaces";
+        return CODED(export_too_many_namespaces, "ids: expected up to 16 namespaces");
     for (size_t i = 0; i < q->ids.n; i++) {
         if (!schema_namespace_by_name(schema, bytes_of_str(q->ids.names[i])))
-            return "ids: expected namespaces of the gateway's cluster file";
+            return CODED(export_namespace_unknown,
+                         "ids: expected namespaces of the gateway's cluster file");
     }
     return NULL;
 }
@@ -364,7 +367,8 @@ void reads_export(struct exchange *x)
         return;
     }
     if (!has_room(all, exchange_source(x)->name)) {
-        exchange_fail(x, 429, "busy", "this source has %d exports running: let one end",
+        exchange_fail(x, 429, "busy",
+                      CODED(too_many_exports, "this source has %d exports running: let one end"),
                       EXPORTS_PER_SOURCE);
         return;
     }

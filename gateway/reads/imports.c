@@ -4,6 +4,7 @@
 
 #include <formats/imports.h>
 #include <reads/reads.h>
+#include <base/coded.h>
 
 static void write_list(struct emit *e, const struct oneid_result *r, const struct ask *a)
 {
@@ -25,7 +26,9 @@ static struct ask *begin(struct exchange *x)
 {
     uint32_t *id = exchange_alloc(x, sizeof *id);
     if (!imports_parse_id(bytes_of_str(exchange_param(x, "id")), id)) {
-        exchange_fail(x, 404, "not_found", "no such import: expected an id from GET /v1/imports");
+        exchange_fail(
+            x, 404, "not_found",
+            CODED(import_id_unknown, "no such import: expected an id from GET /v1/imports"));
         return NULL;
     }
     struct ask *a = ask_begin(x, "");
@@ -81,9 +84,11 @@ void reads_undo(struct exchange *x)
 static bool end_with_error(struct ask *a, enum oneid_code code)
 {
     if (code == ONEID_ERR_UNDONE)
-        exchange_write_error(a->x, "undone", "the import was undone meanwhile");
+        exchange_write_error(a->x, "undone",
+                             CODED(import_undone_meanwhile, "the import was undone meanwhile"));
     else if (code == ONEID_ERR_TOO_OLD)
-        exchange_write_error(a->x, "too_old", "the import was closed meanwhile");
+        exchange_write_error(a->x, "too_old",
+                             CODED(import_closed_meanwhile, "the import was closed meanwhile"));
     else
         exchange_write_error(a->x, code == ONEID_ERR_DENIED ? "forbidden" : "unavailable",
                              oneid_code_text(code));

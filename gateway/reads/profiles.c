@@ -9,6 +9,7 @@
 #include <formats/sidebar.h>
 #include <mask/mask.h>
 #include <reads/reads.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 
@@ -37,8 +38,9 @@ static bool find_person(const struct ask *a, struct person *out)
         return true;
     const char *colon = strchr(key, ':');
     if (!colon || colon == key) {
-        exchange_fail(a->x, 400, "invalid",
-                      "key: expected namespace:value, or a One-ID of 16 hex digits");
+        exchange_fail(
+            a->x, 400, "invalid",
+            CODED(person_key_form, "key: expected namespace:value, or a One-ID of 16 hex digits"));
         return false;
     }
     if (in_path && !exchange_gateway(a->x)->self->identities_in_urls) {

@@ -7,6 +7,7 @@
 #include <mask/mask.h>
 #include <proto/grant.h>
 #include <reads/reads.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 
@@ -44,9 +45,11 @@ void reads_ignored(struct exchange *x)
 static struct ask *begin_links(struct exchange *x, const char *allowed)
 {
     if (grant_hides(exchange_limits(x)->grant)) {
-        exchange_fail(x, 403, "forbidden",
-                      "refused links name all kinds of identities, so they need a source or an "
-                      "account without `fields` and `mask`");
+        exchange_fail(
+            x, 403, "forbidden",
+            CODED(refused_links_restricted,
+                  "refused links name all kinds of identities, so they need a source or an "
+                  "account without `fields` and `mask`"));
         return NULL;
     }
     struct ask *a = ask_begin(x, allowed);

@@ -4,6 +4,7 @@
 #include <formats/segments.h>
 #include <formats/table.h>
 #include <reads/reads.h>
+#include <base/coded.h>
 
 #include <inttypes.h>
 
@@ -24,7 +25,7 @@ static void answer_csv(struct ask *a, const struct oneid_result *r)
     char number[24];
     if (oneid_result_is_partial(r)) {
         exchange_fail_call(a->x, ONEID_ERR_UNAVAILABLE,
-                           "not every shard answered within the deadline");
+                           CODED(shards_too_late, "not every shard answered within the deadline"));
         return;
     }
     (void)snprintf(number, sizeof number, "%" PRIu64, result_totals(r).in_flight_merges);
@@ -105,7 +106,8 @@ void reads_top(struct exchange *x)
                                     .fields = q->fields.names,
                                     .n_fields = q->fields.n};
     if (query.n_fields > 0 && !(exchange_source(x)->rights & SOURCE_EXPORT))
-        exchange_fail(x, 403, "forbidden", "fields: the source needs the right export");
+        exchange_fail(x, 403, "forbidden",
+                      CODED(fields_need_export, "fields: the source needs the right export"));
     else
         ask_call(a, oneid_top(exchange_client(x), q->expr, &query, 0), write_json);
 }

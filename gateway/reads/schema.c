@@ -8,6 +8,7 @@
 #include <proto/grant.h>
 #include <reads/reads.h>
 #include <segment/function_list.h>
+#include <base/coded.h>
 
 enum { HISTORY_DEFAULT = 20 };
 
@@ -213,9 +214,13 @@ static void parse_schema(struct ask *a, const struct oneid_result *r)
     struct error err;
     if (schema_version_open_with_steps(live->version, bytes_of_str(live->text),
                                        bytes_of_str(live->step_event), &v, &err) != ERR_OK) {
-        exchange_fail(a->x, 503, "unavailable", "the gateway cannot read the schema: %s", err.msg);
+        exchange_fail(
+            a->x, 503, "unavailable",
+            CODED_AROUND(gateway_schema_unreadable, (1), "the gateway cannot read the schema: %s"),
+            err.msg);
     } else if (grant_check(exchange_limits(a->x)->grant, schema_version_schema(v), &err)) {
-        exchange_fail(a->x, 403, "forbidden", "the key is blocked: %s", err.msg);
+        exchange_fail(a->x, 403, "forbidden",
+                      CODED_AROUND(key_blocked, (1), "the key is blocked: %s"), err.msg);
     } else {
         a->ctx = v;
         ask_answer(a, r);
@@ -241,9 +246,11 @@ static void write_history(struct emit *e, const struct oneid_result *r, const st
 void reads_schema_history(struct exchange *x)
 {
     if (grant_hides(exchange_limits(x)->grant)) {
-        exchange_fail(x, 403, "forbidden",
-                      "the schema's history names all fields, so it needs a source or an account "
-                      "without `fields` and `mask`");
+        exchange_fail(
+            x, 403, "forbidden",
+            CODED(schema_history_restricted,
+                  "the schema's history names all fields, so it needs a source or an account "
+                  "without `fields` and `mask`"));
         return;
     }
     struct ask *a = ask_begin(x, "limit");

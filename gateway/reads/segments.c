@@ -4,6 +4,7 @@
 #include <formats/overlap.h>
 #include <formats/segments.h>
 #include <reads/reads.h>
+#include <base/coded.h>
 
 enum { LIST_DEFAULT = 100 };
 
@@ -65,7 +66,8 @@ void reads_breakdown(struct exchange *x)
         return;
     const struct names *by = &a->query.by;
     if (by->n < 1 || by->n > 2)
-        exchange_fail(x, 400, "invalid", "by: expected one or two traits or fields");
+        exchange_fail(x, 400, "invalid",
+                      CODED(breakdown_keys, "by: expected one or two traits or fields"));
     else
         ask_call(
             a, oneid_breakdown(exchange_client(a->x), a->query.expr, by->names[0], by->names[1], 0),
@@ -94,7 +96,9 @@ void reads_overlap(struct exchange *x)
         return;
     if (a->query.segments.n < 2 || a->query.segments.n > OVERLAP_MAX) {
         exchange_fail(x, 400, "invalid",
-                      "segments: expected an array of 2 to %d names or expressions", OVERLAP_MAX);
+                      CODED(overlap_segments_count,
+                            "segments: expected an array of 2 to %d names or expressions"),
+                      OVERLAP_MAX);
         return;
     }
     a->delay = count_overlap;

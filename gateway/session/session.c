@@ -11,6 +11,7 @@
 #include <http/account.h>
 #include <http/mirror.h>
 #include <metrics/metrics.h>
+#include <base/coded.h>
 
 #include <errno.h>
 #include <stdlib.h>
@@ -73,13 +74,16 @@ static void send_session(struct exchange *x, const struct account *a, bool is_by
 static void refuse_wrong(const struct attempt *t)
 {
     if (t->has_session)
-        exchange_fail(t->x, 403, "wrong_password", "the password is wrong");
+        exchange_fail(t->x, 403, "wrong_password", CODED(wrong_password, "the password is wrong"));
     else if (mirror_is_loaded(exchange_gateway(t->x)->mirror))
-        exchange_fail(t->x, 401, "unauthorized", "the name or the password is wrong");
+        exchange_fail(t->x, 401, "unauthorized",
+                      CODED(wrong_name_or_password, "the name or the password is wrong"));
     else
-        exchange_fail(t->x, 503, "unavailable",
-                      "the password is wrong, or the account is in the cluster, which the gateway "
-                      "cannot read yet: try again");
+        exchange_fail(
+            t->x, 503, "unavailable",
+            CODED(password_unchecked,
+                  "the password is wrong, or the account is in the cluster, which the gateway "
+                  "cannot read yet: try again"));
 }
 
 /* The password may have changed during its check. An unknown name is not logged: it may be a
@@ -110,7 +114,8 @@ static bool has_room(struct sessions *s, struct exchange *x, size_t max)
     if (s->checker && checker_load(s->checker) < max)
         return true;
     s->outcomes[BUSY]++;
-    exchange_fail(x, 503, "overloaded", "too many sign-ins are waiting: try again");
+    exchange_fail(x, 503, "overloaded",
+                  CODED(too_many_sign_ins, "too many sign-ins are waiting: try again"));
     return false;
 }
 
@@ -126,7 +131,8 @@ static bool admit(struct sessions *s, const struct attempt *t)
     s->outcomes[THROTTLED]++;
     (void)snprintf(seconds, sizeof seconds, "%lld", (long long)(wait + 999) / 1000);
     exchange_add_header(t->x, "Retry-After", seconds);
-    exchange_fail(t->x, 429, "rate_limited", "too many wrong passwords: try again in %s s",
+    exchange_fail(t->x, 429, "rate_limited",
+                  CODED(too_many_wrong_passwords, "too many wrong passwords: try again in %s s"),
                   seconds);
     return false;
 }
@@ -194,7 +200,9 @@ void session_end(struct exchange *x)
     if (!exchange_is_of_console(x))
         return;
     if (exchange_is_by_proxy(x)) {
-        exchange_fail(x, 409, "conflict", "the proxy has signed this account in: sign out there");
+        exchange_fail(
+            x, 409, "conflict",
+            CODED(signed_in_by_proxy, "the proxy has signed this account in: sign out there"));
         return;
     }
     const struct account *a = exchange_end_session(x);
@@ -232,9 +240,11 @@ static void on_password_written(void *ctx, uint64_t version)
 
 static void refuse_file_account(struct exchange *x)
 {
-    exchange_fail(x, 409, "in_file",
-                  "the account is in the gateway's file: ask an operator to run oneidctl account "
-                  "password");
+    exchange_fail(
+        x, 409, "in_file",
+        CODED(account_in_file,
+              "the account is in the gateway's file: ask an operator to run oneidctl account "
+              "password"));
 }
 
 static void write_password(struct attempt *t, const struct account *a)
@@ -288,7 +298,9 @@ static void on_hashed(void *ctx)
     if (h->check.is_right)
         h->done(h->ctx, h->check.fresh_hash);
     else
-        exchange_fail(h->x, 503, "overloaded", "the gateway cannot hash a password now: try again");
+        exchange_fail(
+            h->x, 503, "overloaded",
+            CODED(password_hash_busy, "the gateway cannot hash a password now: try again"));
 }
 
 void session_hash(struct exchange *x, struct bytes password,

@@ -8,6 +8,7 @@
 #include <http/mirror.h>
 #include <metrics/metrics.h>
 #include <oneid/admin.h>
+#include <base/coded.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -82,7 +83,8 @@ void health_get(struct exchange *x)
     struct buf json = {0};
     struct emit e;
     if (!health_is_good(h)) {
-        exchange_fail(x, 503, "unavailable", "no router answers; see the gateway's log");
+        exchange_fail(x, 503, "unavailable",
+                      CODED(gateway_without_router, "no router answers; see the gateway's log"));
         return;
     }
     emit_init_buf(&e, &json);

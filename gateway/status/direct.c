@@ -1,5 +1,7 @@
 #include "direct.h"
 
+#include <base/coded.h>
+
 static void run_client(void *ctx)
 {
     struct direct *d = ctx;
@@ -30,7 +32,9 @@ enum error_code direct_open(struct direct *d, const struct gateway *g,
         return rc;
     d->fd = oneid_fd(d->client);
     if (!loop_watch(d->loop, d->fd, LOOP_READ, on_ready, d))
-        return error_set(err, ERR_IO, "no descriptor is left for router %u", router->id);
+        return error_set(err, ERR_IO,
+                         CODED(no_descriptor_for_router, "no descriptor is left for router %u"),
+                         router->id);
     return ERR_OK;
 }
 

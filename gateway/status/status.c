@@ -6,6 +6,7 @@
 #include <health/status.h>
 #include <oneid/admin.h>
 #include <status/status.h>
+#include <base/coded.h>
 
 #include <stdlib.h>
 
@@ -136,7 +137,9 @@ static void on_look(void *ctx, struct cluster_status *v)
     s->ended_ms = loop_now(s->g->loop);
     loop_timer_start(s->g->loop, &s->idle, IDLE_MS);
     release(&s->status, NULL);
-    release(&s->feeds, has_feeds ? NULL : "the cluster does not serve: see GET /v1/check");
+    release(&s->feeds, has_feeds ? NULL
+                                 : CODED(cluster_not_serving,
+                                         "the cluster does not serve: see GET /v1/check"));
     if (s->check.json.len > 0)
         release(&s->check, NULL);
     if (s->check.waiters)
@@ -260,7 +263,7 @@ static void reload(void *state, const struct cluster_config *config)
 
 static void stop(void *state)
 {
-    static const char STOPS[] = "the gateway is stopping";
+    static const char STOPS[] = CODED(gateway_stopping, "the gateway is stopping");
     struct looks *s = state;
     loop_timer_stop(s->g->loop, &s->begin);
     loop_timer_stop(s->g->loop, &s->idle);

@@ -1,6 +1,7 @@
 #include <begin/lease.h>
 
 #include <cluster/hold.h>
+#include <base/coded.h>
 
 #include <sodium.h>
 #include <stdio.h>
@@ -128,11 +129,15 @@ static void on_read(void *ctx, const struct oneid_result *r)
     const struct oneid_bookmark *b = all->n_bookmarks ? all->bookmarks[0] : NULL;
     struct webhook_state s;
     if (b && hold_of(bytes_of(b->value.data, b->value.len)) != HOLD_NONE) {
-        complain(l, ONEID_ERR_INVALID, "it is held after a restore: oneidctl resume --release");
+        complain(l, ONEID_ERR_INVALID,
+                 CODED(webhook_held_after_restore,
+                       "it is held after a restore: oneidctl resume --release"));
         return;
     }
     if (!begin_read_state(l->config, b, random_number(), &s)) {
-        complain(l, ONEID_ERR_INVALID, "its bookmark has another form: oneidctl webhook restart");
+        complain(l, ONEID_ERR_INVALID,
+                 CODED(webhook_bookmark_form,
+                       "its bookmark has another form: oneidctl webhook restart"));
         return;
     }
     if (begin_is_replaced(l->config, &s))
