@@ -1,5 +1,6 @@
 /** Calls of the public HTTP API. Identities and expressions go into bodies, never into paths. */
 import type { Error as Failure } from 'openapi';
+import type { Parts } from './parts';
 import { restart, session } from './session';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -10,17 +11,22 @@ export class ApiError extends Error {
     readonly status: number,
     readonly code: string,
     message: string,
+    readonly parts?: Parts,
   ) {
     super(message);
   }
 }
+
+export const partsOfError = (error: unknown): Parts | undefined =>
+  error instanceof ApiError ? error.parts : undefined;
 
 /** Of a read: the cluster still runs under older rules. */
 export const needsUpgrade = (error?: Error): boolean => error instanceof ApiError && error.status === 409;
 
 export async function errorOf(response: Response): Promise<ApiError> {
   const body = (await response.json().catch(() => null)) as Partial<Failure> | null;
-  return new ApiError(response.status, body?.error?.code ?? 'http', body?.error?.message ?? `HTTP ${response.status}`);
+  const { code = 'http', message = `HTTP ${response.status}`, message_parts } = body?.error ?? {};
+  return new ApiError(response.status, code, message, message_parts);
 }
 
 /** A form is sent as it is, and any other body as JSON. Throws unless the status is 2xx. */

@@ -1,11 +1,13 @@
 /** The servers' refusals, in the reader's language. */
 import { ApiError } from './api';
-import { inChinese } from './chinese/translate';
+import { chineseOf } from './chinese/codes';
+import { type Parts, partsOf, reworded } from './parts';
 import { language } from './settings';
 import { texts } from './texts';
 
-/** Of any sentence that a server has written. Never pass a member's text alone. */
-export const serverText = (text: string): string => (language.value === 'zh' ? inChinese(text) : text);
+/** Of any sentence that a server has written. `parts` is the key beside it in the answer. */
+export const serverText = (text: string, parts: Parts | undefined): string =>
+  language.value === 'zh' ? reworded(partsOf(text, parts), chineseOf, true) : text;
 
 const REFUSED = ['The request was refused.', '请求未被接受。'] as const;
 const DENIED = ['Your account may not do this.', '您的账号没有此权限。'] as const;

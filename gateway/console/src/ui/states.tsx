@@ -1,7 +1,9 @@
 /** Loading, empty, partial and failed states, and short messages. */
 import { CircleAlert, CircleCheck, Inbox, Info, type LucideIcon, TriangleAlert } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
+import { partsOfError } from '../core/api';
 import type { Load } from '../core/load';
+import { argsOf, type Parts } from '../core/parts';
 import { headingOf, serverText } from '../core/refusals';
 import { Store, useStore } from '../core/store';
 import { common, texts } from '../core/texts';
@@ -48,7 +50,7 @@ export function Failure({ error, onRetry }: { error: Error; onRetry?: () => void
     <Notice tone="bad" action={retry}>
       <div>{headingOf(error)}</div>
       <div class="muted small" title={error.message}>
-        <WithManualLinks text={serverText(error.message)} />
+        <WithManualLinks text={serverText(error.message, partsOfError(error))} />
       </div>
     </Notice>
   );
@@ -57,20 +59,20 @@ export function Failure({ error, onRetry }: { error: Error; onRetry?: () => void
 export const PartialNotice = (): JSX.Element => <Notice tone="warn">{t.partial}</Notice>;
 
 /** Two notes are reworded for the page, in English too. */
-function wordingOf(note: string): string {
+function wordingOf(note: string, parts?: Parts): string {
   const [, own, kept] = /^a measure of '(.+?)' begins at a person's own date.* the last (\d+) days/.exec(note) ?? [];
   if (own && kept) return t.ownWindow(own, kept);
   const [, event, days] = /^a measure of '(.+?)' has no window, so it covers only the last (\d+) days/.exec(note) ?? [];
-  return event && days ? t.keptDays(event, days) : serverText(note);
+  return event && days ? t.keptDays(event, days) : serverText(note, parts);
 }
 
 /** The notes of an answer. */
-export function Notes({ notes = [] }: { notes?: string[] }): JSX.Element {
+export function Notes({ notes = [], parts }: { notes?: string[]; parts?: Parts[] }): JSX.Element {
   return (
     <>
-      {notes.map((note) => (
+      {notes.map((note, i) => (
         <Notice key={note} tone="plain">
-          {wordingOf(note)}
+          {wordingOf(note, parts?.[i])}
         </Notice>
       ))}
     </>

@@ -47,7 +47,7 @@ export function CountCard({ text, count }: { text: string; count: LiveCount }): 
       </div>
       <div class="muted small">{answer ? (isRefusal(error) ? t.old : share) : error ? t.waits : common.loading}</div>
       {answer?.partial && <PartialNotice />}
-      <Notes notes={answer?.notes} />
+      <Notes notes={answer?.notes} parts={answer?.notes_parts} />
       {error && !isRefusal(error) && <Failure error={error} onRetry={count.reload} />}
     </section>
   );

@@ -43,12 +43,12 @@ function Summary({ job, outcome }: { job: JobLine; outcome: Props['outcome'] }):
       <p>{outcome(format.number(job.changed + job.already_done))}</p>
       {job.gone > 0 && <p>{t.gone(format.number(job.gone))}</p>}
       {job.failed > 0 && <p>{t.failed(format.number(job.failed))}</p>}
-      {job.failures?.map(({ one_id, reason }) => (
+      {job.failures?.map(({ one_id, reason, reason_parts }) => (
         <p key={one_id} class="small">
           <a class="mono" href={href('person', one_id)}>
             {one_id}
           </a>{' '}
-          {serverText(reason)}
+          {serverText(reason, reason_parts)}
         </p>
       ))}
     </Notice>
@@ -71,7 +71,8 @@ export function JobDialog(props: Props): JSX.Element {
     } catch {
       // The summary is missing, which the next line reports.
     }
-    if (!last?.complete) throw new Error(`${t.cut} ${serverText(last?.error?.message ?? '')}`);
+    const why = serverText(last?.error?.message ?? '', last?.error?.message_parts);
+    if (!last?.complete) throw new Error(`${t.cut} ${why}`);
   });
   const done = job ? job.changed + job.already_done + job.gone + job.failed : 0;
   const all = job?.members ?? props.members;

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { call } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
+import { argsOf } from '../../core/parts';
 import { go } from '../../core/route';
 import { texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
@@ -49,7 +50,7 @@ function Outcome({ run }: { run: DryRun }): JSX.Element {
         )}
       </div>
       {run.replaces && <Notice tone="warn">{t.edit}</Notice>}
-      <Remarks notes={run.notes} />
+      <Remarks notes={run.notes} parts={run.notes_parts} />
     </>
   );
 }

@@ -1,6 +1,7 @@
 /** The notes of a dry run or of an automation's figures. */
 import type { JSX } from 'preact';
 import * as format from '../../core/format';
+import { argsOf, type Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { texts } from '../../core/texts';
 import { Notice, type Tone } from '../../ui/states';

@@ -7,6 +7,7 @@ import { call, get } from '../../core/api';
 import * as format from '../../core/format';
 import { moneyOf, purchaseOf } from '../../core/guesses';
 import { useAction, useLoad } from '../../core/load';
+import { hasCode, type Parts } from '../../core/parts';
 import { go } from '../../core/route';
 import type { Schema } from '../../core/schema';
 import { may } from '../../core/session';
@@ -118,9 +119,9 @@ function People({ report, schema }: { report: Report; schema: Schema }): JSX.Ele
   );
 }
 
-function reasonText(reason: string): string {
-  if (reason.startsWith('the budget is spent')) return t.spent;
-  return reason.startsWith('the brake has stopped it') ? t.braked : reason;
+function reasonText(reason: string, parts?: Parts): string {
+  if (hasCode(parts, 'budget_pause_figures')) return t.spent;
+  return hasCode(parts, 'brake_pause_figures') ? t.braked : reason;
 }
 
 function Rules({ when, once = 'ever', rest, brake, from = 'now', exit, control, steps }: Definition): JSX.Element {
@@ -194,13 +195,13 @@ export function Results(props: { saved: Saved; schema: Schema; onChange: () => v
       {state === 'paused' && (
         <Notice tone="warn">
           <p>{t.paused}</p>
-          <p>{reasonText(reason)}</p>
+          <p>{reasonText(reason, saved.reason_parts)}</p>
         </Notice>
       )}
       <Loaded load={report}>
         {(data) => (
           <>
-            <Remarks notes={data.notes} />
+            <Remarks notes={data.notes} parts={data.notes_parts} />
             <People report={data} schema={schema} />
             <Card title={t.effect} hint={t.effectHint(data.days)} actions={tabs}>
               <Effect steps={data.steps} />

@@ -28,14 +28,14 @@ const t = texts({
 
 const SHOWN = 2;
 
-function Detail({ text, remedy }: Remark): JSX.Element {
+function Detail({ text, text_parts, remedy, remedy_parts }: Remark): JSX.Element {
   return (
     <div class="cluster-detail">
-      <p title={text}>{serverText(text)}</p>
+      <p title={text}>{serverText(text, text_parts)}</p>
       <p class="muted">
         <strong>{t.remedy}</strong>
         <span title={remedy}>
-          <Commands text={serverText(remedy)} />
+          <Commands text={serverText(remedy, remedy_parts)} />
         </span>
       </p>
     </div>

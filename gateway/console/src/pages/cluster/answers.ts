@@ -8,4 +8,4 @@ export type {
 
 export type Gateway = ClusterStatus['gateways'][number];
 export type Replica = ClusterShard['replicas'][number];
-export type Remark = Pick<ClusterFinding, 'text' | 'remedy'>;
+export type Remark = Pick<ClusterFinding, 'text' | 'text_parts' | 'remedy' | 'remedy_parts'>;

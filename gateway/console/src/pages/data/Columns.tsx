@@ -119,7 +119,7 @@ function ColumnRow({ mapping, column, groups, isWrong, onChange, onNew }: RowPro
             onInput={(event) => retarget(event.currentTarget.value)}
           />
         )}
-        {column.note && <span class="muted small">{plain(column.note)}</span>}
+        {column.note && <span class="muted small">{plain(column.note, column.note_parts)}</span>}
       </div>
       <Values mapping={mapping} name={column.name} isStatus={column.role === 'void'} onChange={onChange} />
     </li>

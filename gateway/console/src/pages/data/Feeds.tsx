@@ -59,7 +59,8 @@ const lagOf = ({ lag, behind_ms: ms }: Feed): JSX.Element =>
 const refusedOf = ({ refused, refused_age_ms: ms }: Feed): JSX.Element =>
   withHint(format.number(refused), ms === undefined ? '' : t.last(format.duration(ms)));
 
-function Notices({ name, reason, rewind, rejects, warnings, refused_age_ms: age = DAY_MS }: Feed): JSX.Element {
+function Notices(feed: Feed): JSX.Element {
+  const { name, reason, reason_parts, rewind, rejects, warnings, refused_age_ms: age = DAY_MS } = feed;
   const notice = (tone: 'bad' | 'warn', text: string): JSX.Element => (
     <Notice tone={tone}>
       <strong>{name}</strong> · {text}
@@ -67,12 +68,12 @@ function Notices({ name, reason, rewind, rejects, warnings, refused_age_ms: age 
   );
   return (
     <>
-      {reason && notice('bad', serverText(reason))}
+      {reason && notice('bad', serverText(reason, reason_parts))}
       {rewind && notice('bad', t.rewind)}
       {rejects && age < DAY_MS && notice('warn', t.rejects(rejects))}
-      {warnings?.map(({ warning, text, remedy }) => (
+      {warnings?.map(({ warning, text, text_parts, remedy, remedy_parts }) => (
         <Notice key={warning} tone="warn">
-          {withHint(serverText(text), serverText(remedy))}
+          {withHint(serverText(text, text_parts), serverText(remedy, remedy_parts))}
         </Notice>
       ))}
     </>

@@ -256,7 +256,7 @@ export function Details(props: { found: Findings; isOld?: boolean; onTranslate?:
           rows={onTranslate ? refusals : []}
           columns={[
             { title: t.line, cell: ({ line }) => line },
-            { title: t.reason, cell: ({ reason }) => plain(reason) },
+            { title: t.reason, cell: ({ reason, reason_parts }) => plain(reason, reason_parts) },
           ]}
         />
         <List

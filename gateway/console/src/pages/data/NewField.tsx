@@ -96,8 +96,12 @@ export function NewField({ column, event, onAdded, onClose }: Props): JSX.Elemen
       <Choice label={t.type} value={kind} choices={kinds.map(choiceOf)} onChange={setKind} />
       <p class="muted small">{t.lasts}</p>
       <Loaded load={preview}>
-        {({ refused, notes }) =>
-          refused.length ? <Notice tone="bad">{refused.map(serverText).join(' ')}</Notice> : <Notes notes={notes} />
+        {({ refused, refused_parts, notes, notes_parts }) =>
+          refused.length ? (
+            <Notice tone="bad">{refused.map((text, i) => serverText(text, refused_parts?.[i])).join(' ')}</Notice>
+          ) : (
+            <Notes notes={notes} parts={notes_parts} />
+          )
         }
       </Loaded>
     </Dialog>

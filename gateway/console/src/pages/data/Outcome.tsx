@@ -155,7 +155,7 @@ function Refusals({ list, all, ...frame }: RefusalsProps): JSX.Element {
           rows={list.slice(0, SHOWN).sort((a, b) => a.line - b.line)}
           columns={[
             { title: t.line, cell: ({ line }) => line },
-            { title: t.reason, cell: ({ reason }) => plain(reason) },
+            { title: t.reason, cell: ({ reason, reason_parts }) => plain(reason, reason_parts) },
           ]}
         />
       </div>
@@ -197,7 +197,7 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
   );
   const save = (): void => {
     if (!head) return;
-    const made = refusedFile(head, refused, ({ line, reason }) => t.explain(line, plain(reason)));
+    const made = refusedFile(head, refused, (row) => t.explain(row.line, plain(row.reason, row.reason_parts)));
     download(made.file, `${file.name.replace(/\.\w+(\.gz)?$/, '')}-refused.${made.ending}`);
   };
   // The buttons change with this, and one of them may have had the focus.
@@ -212,7 +212,7 @@ export function Outcome({ work, now }: { work: Work; now: Run }): JSX.Element {
         <div class="stack tight">
           <Progress label={t.importing} done={stage === 'done' ? file.size : now.progress.bytes} all={file.size} />
           {isRunning(now) && <p class="muted small">{t.stay}</p>}
-          {error && <Failure error={new ApiError(error.status, error.code, plain(error.message))} />}
+          {error && <Failure error={new ApiError(error.status, error.code, plain(error.message, error.parts))} />}
           {head && (stage === 'cancelled' || stage === 'failed') && <Notice tone="plain">{t.resume}</Notice>}
           {stage === 'undone' && now.isContinued && <Notice tone="warn">{t.earlier}</Notice>}
           <Merges effects={summary?.effects} />

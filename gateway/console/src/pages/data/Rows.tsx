@@ -63,7 +63,7 @@ const Remark = (props: { tone: 'bad' | 'warn'; label: string; text: string }): J
 );
 
 function RowParts({ row }: { row: Row }): JSX.Element {
-  if (row.refused) return <Remark tone="bad" label={t.refused} text={plain(row.refused)} />;
+  if (row.refused) return <Remark tone="bad" label={t.refused} text={plain(row.refused, row.refused_parts)} />;
   if (row.waits) return <Remark tone="warn" label={t.leftOut} text={textOf(t, row.waits)} />;
   return (
     <>
@@ -82,11 +82,11 @@ function RowParts({ row }: { row: Row }): JSX.Element {
         </span>
       ))}
       {row.ids?.map(
-        ({ id, problem }, i) =>
-          problem && <Remark key={i} tone="warn" label={t.notLinked} text={`${id} · ${plain(problem)}`} />,
+        ({ id, problem, problem_parts: parts }, i) =>
+          problem && <Remark key={i} tone="warn" label={t.notLinked} text={`${id} · ${plain(problem, parts)}`} />,
       )}
-      {row.left_out?.map(({ reason }, i) => (
-        <Remark key={i} tone="warn" label={t.leftOut} text={plain(reason)} />
+      {row.left_out?.map(({ reason, reason_parts }, i) => (
+        <Remark key={i} tone="warn" label={t.leftOut} text={plain(reason, reason_parts)} />
       ))}
     </>
   );
@@ -98,17 +98,17 @@ export function Rows(props: { load: Load<Preview>; problem?: { column?: Column; 
     <Card title={t.preview} hint={t.first}>
       <div class="stack tight">
         <Loaded load={load}>
-          {({ notes, rows }) => (
+          {({ notes, notes_parts, problem_parts, rows }) => (
             <>
               {problem && (
                 <Notice tone="bad">
                   {problem.column && <strong>{problem.column.name}: </strong>}
-                  {plain(problem.text)}
+                  {plain(problem.text, problem_parts)}
                 </Notice>
               )}
-              {notes.map((note) => (
+              {notes.map((note, i) => (
                 <Notice key={note} tone="warn">
-                  {plain(note)}
+                  {plain(note, notes_parts?.[i])}
                 </Notice>
               ))}
               {!problem && !rows.length && <Empty title={t.empty} />}

@@ -2,7 +2,7 @@
 import { Download, FileSpreadsheet, FolderOpen, Play, X } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
-import { ApiError, download } from '../../core/api';
+import { ApiError, partsOfError, download } from '../../core/api';
 import * as format from '../../core/format';
 import { type Load, useAction, useLoad } from '../../core/load';
 import { useSchema } from '../../core/schema';
@@ -76,7 +76,8 @@ function MappingFile({ at, mapping }: { at: Work; mapping: Mapping }): JSX.Eleme
   const input = useRef<HTMLInputElement>(null);
   const load = useAction(async (file: File) => {
     const answer = await previewBeginning(at.upload, (await file.slice(0, 1 << 20).text()) || ' ');
-    if (answer.problem) throw new Error(plain(answer.problem.replace(/^mapping/, () => file.name)));
+    const { problem, problem_parts } = answer;
+    if (problem) throw new Error(plain(problem, problem_parts).replace(/^mapping/, () => file.name));
     if (work.value?.upload !== at.upload) return;
     work.set({ ...work.value, mapping: { ...mappingOf(answer), isSaved: true }, decisions: [] });
     toast(t.loaded);
@@ -100,7 +101,7 @@ function MappingFile({ at, mapping }: { at: Work; mapping: Mapping }): JSX.Eleme
       {load.error && (
         <Notice tone="bad">
           <div>{t.unfit}</div>
-          <div class="muted small">{plain(load.error.message)}</div>
+          <div class="muted small">{plain(load.error.message, partsOfError(load.error))}</div>
         </Notice>
       )}
     </>
@@ -121,7 +122,7 @@ function Editor({
 }): JSX.Element {
   const schema = useSchema();
   const { rows } = check;
-  const problem = rows.data?.problem ? placeOf(rows.data.problem, mapping) : undefined;
+  const problem = rows.data?.problem ? placeOf(rows.data.problem, rows.data.problem_parts, mapping) : undefined;
   const asked = useQuestions(at, mapping, rows.data?.automations);
   const obstacle = obstacleOf(check, mapping) ?? asked.obstacle;
   const found = check.whole.data?.reconciliation;
@@ -201,7 +202,8 @@ function Unreadable({ guess: { data, error, isLoading, reload } }: { guess: Load
   if (error && !(error instanceof ApiError && [400, 413].includes(error.status))) {
     return <Failure error={error} onRetry={reload} />;
   }
-  const text = plain((error?.message ?? data?.problem ?? '').replace(/^line 1: /, ''));
+  const parts = error ? partsOfError(error) : data?.problem_parts;
+  const text = plain((error?.message ?? data?.problem ?? '').replace(/^line 1: /, ''), parts);
   return <Notice tone={error ? 'bad' : 'accent'}>{text}</Notice>;
 }
 

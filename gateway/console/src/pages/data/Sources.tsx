@@ -62,7 +62,7 @@ function Source({ name, reasons }: { name: string; reasons: Reason[] }): JSX.Ele
   const textOf = (reason: Reason): JSX.Element => (
     <>
       <div class="data-narrow">{badgeOf(reason)}</div>
-      <WithManualLinks text={plain(reason.what.replace(/^(refused( request)?|doubt: \w+): /, ''))} />
+      <WithManualLinks text={plain(reason.what.replace(/^(refused( request)?|doubt: \w+): /, ''), reason.what_parts)} />
     </>
   );
   return (

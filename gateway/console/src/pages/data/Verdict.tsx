@@ -195,11 +195,13 @@ export function Verdict(props: Deciding): JSX.Element {
     <Card title={t.title} hint={`${checked} ${t.unsent}`} actions={badges}>
       <div class="stack tight data-verdict">
         {error && <Failure error={error} onRetry={reload} />}
-        {now?.problem && <Notice tone="bad">{plain(placeOf(now.problem, base).text)}</Notice>}
+        {now?.problem && (
+          <Notice tone="bad">{plain(placeOf(now.problem, now.problem_parts, base).text, now.problem_parts)}</Notice>
+        )}
         {now?.unread && (
           <Notice tone="bad">
             <div>{t.unread}</div>
-            <div class="muted small">{plain(now.unread)}</div>
+            <div class="muted small">{plain(now.unread, now.unread_parts)}</div>
           </Notice>
         )}
         {found?.partial && <Notice tone="warn">{t.tooMany}</Notice>}

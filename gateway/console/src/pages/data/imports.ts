@@ -32,7 +32,8 @@ export async function previewUndo(
   for await (const line of linesOf(await send('GET', `${pathOf(id)}/undo`, undefined, signal))) {
     const { progress, preview, error } = JSON.parse(line) as UndoLine;
     if (preview) return preview;
-    if (error) throw new ApiError(error.code === 'unavailable' ? 503 : 409, error.code, error.message);
+    const status = error?.code === 'unavailable' ? 503 : 409;
+    if (error) throw new ApiError(status, error.code, error.message, error.message_parts);
     if (progress) onProgress(progress.people);
   }
   throw new ApiError(0, 'network', '');

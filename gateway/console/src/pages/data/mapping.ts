@@ -1,4 +1,5 @@
 /** A mapping as the page edits it, and as the file of `oneidctl import --map`. */
+import { hasCode, type Parts } from '../../core/parts';
 import type { Column, Edit, Options, Preview } from './routes';
 
 export interface Mapping {
@@ -8,7 +9,10 @@ export interface Mapping {
   isSaved?: boolean;
 }
 
-export const mappingOf = ({ columns, options = {} }: Preview): Mapping => ({ columns, options });
+export const mappingOf = ({ columns, column_notes_parts, options = {} }: Preview): Mapping => ({
+  columns: columns.map((column, i) => ({ ...column, note_parts: column_notes_parts?.[i] })),
+  options,
+});
 
 /** Such as "id phone". */
 export const meaningOf = ({ role, target }: Column): string => (target ? `${role} ${target}` : role);
@@ -85,7 +89,11 @@ export function fileOf({ columns, options }: Mapping): string {
 }
 
 /** Finds the column of a problem such as "mapping:3:6: …", where the text is that of `fileOf`. */
-export function placeOf(problem: string, { columns }: Mapping): { column?: Column; text: string } {
+export function placeOf(
+  problem: string,
+  parts: Parts | undefined,
+  { columns }: Mapping,
+): { column?: Column; text: string } {
   const [place, line] = /^mapping:(\d+):\d+: /.exec(problem) ?? [''];
   const isOfColumn = !problem.includes('no column is an identity');
   return { column: isOfColumn ? columns[Number(line) - 2] : undefined, text: problem.slice(place.length) };

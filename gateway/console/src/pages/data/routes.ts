@@ -6,6 +6,7 @@ import type {
   ImportRow,
   ImportStop,
   ImportSummary,
+  Parts,
   Reconciliation,
   Value,
 } from 'openapi';
@@ -32,7 +33,7 @@ export interface Upload {
   expected: string;
 }
 
-export type Column = Preview['columns'][number];
+export type Column = Preview['columns'][number] & { note_parts?: Parts };
 export type Options = NonNullable<Preview['options']>;
 export type Refusal = ImportRefusal;
 export type Values = Record<string, Value>;

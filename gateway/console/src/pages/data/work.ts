@@ -51,7 +51,8 @@ function take({ begun, progress, refused, left_out, error, summary }: Line): voi
   if (progress) change({ progress });
   if (refused) run.value?.refused.push(refused);
   if (left_out) run.value?.leftOut.push(left_out);
-  if (error) change({ error: new ApiError(error.code === 'unavailable' ? 503 : 400, error.code, error.message) });
+  const status = error?.code === 'unavailable' ? 503 : 400;
+  if (error) change({ error: new ApiError(status, error.code, error.message, error.message_parts) });
   if (!summary) return;
   if (run.value?.error?.code === 'undone') change({ stage: 'undone', error: undefined, refused: [], leftOut: [] });
   else change({ summary, stage: run.value?.error ? 'failed' : 'done' });

@@ -101,7 +101,7 @@ export function Question<T extends Caveats & { count: number }>(props: FrameProp
         {data?.partial && <PartialNotice />}
         {data?.cutAt && <Notice tone="plain">{t.cut(data.cutAt)}</Notice>}
         {data?.isCoarser && <Notice tone="plain">{words.coarser}</Notice>}
-        <Notes notes={data?.notes} />
+        <Notes notes={data?.notes} parts={data?.notes_parts} />
         {data && data.count > 0 ? (
           props.children(data)
         ) : (

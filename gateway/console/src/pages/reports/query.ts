@@ -5,6 +5,7 @@ import { ApiError, download, post, send } from '../../core/api';
 import type { Catalogue } from '../../core/catalogue';
 import { dateBefore } from '../../core/format';
 import { type Load, useLoad, useSettled } from '../../core/load';
+import { hasCode, type Parts } from '../../core/parts';
 import { type Days, daysOf, type Unit, unitWithin } from './dates';
 
 export type Cell = string | number | null;
@@ -21,7 +22,7 @@ export interface Query {
   ascending?: boolean;
 }
 
-export interface Figures extends Pick<Table, 'columns' | 'heads' | 'count' | 'partial' | 'notes'> {
+export interface Figures extends Pick<Table, 'columns' | 'heads' | 'count' | 'partial' | 'notes' | 'notes_parts'> {
   query: Query;
   rows: Cell[][];
   groups: NonNullable<Table['groups']>;
@@ -47,6 +48,7 @@ export async function downloadCsv(query: Query, name: string): Promise<void> {
 export interface Caveats {
   partial: boolean;
   notes: string[];
+  notes_parts: Parts[];
   /** The days before this one were asked for, but are not kept. */
   cutAt?: string;
   /** The intervals are longer than those asked for. */
@@ -56,7 +58,7 @@ export interface Caveats {
 /** Reads the reports that make up one answer, and collects their caveats. */
 export class Reader implements Caveats {
   partial = false;
-  notes: string[] = [];
+  notes = new Map<string, Parts>();
   cutAt?: string;
   isCoarser?: boolean;
 
@@ -65,7 +67,7 @@ export class Reader implements Caveats {
   async figures(query: Query, limit?: number): Promise<Figures> {
     const figures = await readFigures(query, limit, this.signal);
     if (figures.partial) this.partial = true;
-    this.notes = [...new Set([...this.notes, ...(figures.notes ?? [])])];
+    figures.notes?.forEach((note, i) => this.notes.set(note, figures.notes_parts?.[i] ?? []));
     return figures;
   }
 
@@ -145,7 +147,7 @@ export function useComposed<T>(
     const reader = new Reader(signal);
     const answer = await run(reader).catch((error: unknown) => explain(error, own, signal));
     const { partial, notes, cutAt, isCoarser } = reader;
-    return { ...answer, partial, notes, cutAt, isCoarser };
+    return { ...answer, partial, notes: [...notes.keys()], notes_parts: [...notes.values()], cutAt, isCoarser };
   };
   return useAnswer(read && ((signal) => compose(read, signal)), [own, inputs, version, schema.version, schema.today]);
 }

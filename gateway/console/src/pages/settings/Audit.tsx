@@ -52,7 +52,7 @@ const actionCell = (line: Line): JSX.Element => (
 );
 
 function Lines({ lines, cursor, missing, damaged, jobs }: AuditPage & { jobs: Jobs }): JSX.Element {
-  const rows = rowsOf(lines.map(({ line }) => line), jobs);
+  const rows = rowsOf(lines.map(({ line, changes_parts }) => ({ ...line, changes_parts })), jobs);
   const columns: Column<Line>[] = [
     { title: words.time, cell: timeCell },
     { title: words.author, cell: ({ source, name }) => actorOf(source, name) },
@@ -60,9 +60,9 @@ function Lines({ lines, cursor, missing, damaged, jobs }: AuditPage & { jobs: Jo
   ];
   return (
     <>
-      {missing.map(({ router, reason }) => (
+      {missing.map(({ router, reason, reason_parts }) => (
         <Notice key={router} tone="warn">
-          {t.missing(router)} <span class="muted small">{serverText(reason)}</span>
+          {t.missing(router)} <span class="muted small">{serverText(reason, reason_parts)}</span>
         </Notice>
       ))}
       {damaged > 0 && <Notice tone="warn">{t.damaged(damaged)}</Notice>}

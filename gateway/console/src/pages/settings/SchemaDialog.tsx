@@ -4,6 +4,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { post, send } from '../../core/api';
 import { useAction, useLoad, useSettled } from '../../core/load';
+import type { Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { texts } from '../../core/texts';
 import { Dialog } from '../../ui/controls';
@@ -29,19 +30,19 @@ const differs = ({ changes, removed, added }: SchemaPreview): boolean => [...cha
 
 function Effects(preview: SchemaPreview): JSX.Element {
   const { refused, changes, notes, removed, added } = preview;
-  const notices = (all: string[], tone: Tone): JSX.Element[] =>
-    all.map((text) => (
+  const notices = (all: string[], parts: Parts[] | undefined, tone: Tone): JSX.Element[] =>
+    all.map((text, i) => (
       <Notice key={text} tone={tone}>
-        {serverText(text)}
+        {serverText(text, parts?.[i])}
       </Notice>
     ));
   return (
     <div class="stack tight">
       <h3>{t.preview}</h3>
       {!differs(preview) && !refused.length && <p class="muted">{t.same}</p>}
-      {notices(refused, 'bad')}
-      {notices(changes, 'accent')}
-      {notices(notes, 'warn')}
+      {notices(refused, preview.refused_parts, 'bad')}
+      {notices(changes, preview.changes_parts, 'accent')}
+      {notices(notes, preview.notes_parts, 'warn')}
       {removed.length + added.length > 0 && (
         <div class="settings-code">
           <div class="bad">{removed.map((line) => `− ${line}\n`)}</div>

@@ -41,7 +41,7 @@ async function sendWith(key: string, body: string): Promise<Ingested> {
 }
 
 function Outcome({ refused, refusals, ignored, duplicates }: Ingested): JSX.Element {
-  const reasons = refusals.map(({ reason }) => plain(reason));
+  const reasons = refusals.map(({ reason, reason_parts }) => plain(reason, reason_parts));
   if (refused) return <Notice tone="bad">{[t.refused, ...reasons].join(' ')}</Notice>;
   if (ignored) return <Notice tone="warn">{t.ignored}</Notice>;
   return <Notice tone="good">{duplicates ? t.duplicate : t.accepted}</Notice>;

@@ -45,10 +45,10 @@ function TextDialog({ first, onClose }: { first: SchemaText; onClose: () => void
   );
 }
 
-const changesCell = ({ changes }: Version): JSX.Element[] =>
-  changes.map((text) => (
+const changesCell = ({ changes, changes_parts }: Version): JSX.Element[] =>
+  changes.map((text, i) => (
     <div key={text} class="settings-text">
-      {serverText(text)}
+      {serverText(text, changes_parts?.[i])}
     </div>
   ));
 

@@ -47,11 +47,11 @@ const subjectCell = (hook: WebhookEntry): JSX.Element => (
   </div>
 );
 
-const stateCell = ({ state, reason, aside }: WebhookEntry): JSX.Element => (
+const stateCell = ({ state, reason, reason_parts, aside }: WebhookEntry): JSX.Element => (
   <div class="settings-text">
     <Badge tone={TONES[state] ?? 'bad'}>{textOf(states, state)}</Badge>
     <div class="muted small">
-      {serverText(reason ?? '')} {aside ? t.aside(aside) : ''}
+      {serverText(reason ?? '', reason_parts)} {aside ? t.aside(aside) : ''}
     </div>
   </div>
 );

@@ -1,11 +1,12 @@
 /** Words for the lines of the audit log. An unknown action or key is shown as it is. */
 import type { AuditPage } from 'openapi';
+import type { Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { textOf, texts } from '../../core/texts';
 import { consentName, fieldName, namespaceName } from '../../core/words';
 import { reasons } from '../person/changes/reason';
 
-export type Line = AuditPage['lines'][number]['line'];
+export type Line = AuditPage['lines'][number]['line'] & { changes_parts?: Parts[] };
 
 export const actions = texts({
   directory_set: ['Change settings', '修改设置'],
@@ -115,7 +116,8 @@ function detailOf(line: Line, key: string): string {
     const names = items.map((name) => (key === 'ids' ? namespaceName(name) : fieldName(name)));
     return names.length ? `${textOf(parts, key)} ${names.join(', ')}` : '';
   }
-  const wording = line.action === 'adjust' ? adjustmentOf : serverText;
+  const wording = (text: string, i: number): string =>
+    line.action === 'adjust' ? adjustmentOf(text) : serverText(text, line.changes_parts?.[i]);
   if (key === 'changes' && Array.isArray(value)) return value.map(String).map(wording).join(' ');
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   if (key === 'reason') return textOf(reasons, text);
@@ -127,7 +129,7 @@ function detailOf(line: Line, key: string): string {
 
 export const detailsOf = (line: Line): string =>
   Object.keys(line)
-    .filter((key) => !IN_COLUMNS.includes(key))
+    .filter((key) => !IN_COLUMNS.includes(key) && key !== 'changes_parts')
     .map((key) => detailOf(line, key))
     .filter(Boolean)
     .join(' · ');
