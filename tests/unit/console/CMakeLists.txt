@@ -1,5 +1,13 @@
+add_executable(codes_probe codes_probe.c)
+target_link_libraries(codes_probe PRIVATE oneid_warnings oneid_codes)
+target_include_directories(codes_probe PRIVATE $<TARGET_PROPERTY:oneid_codes,PRIVATE_DIRS>)
+set_target_properties(codes_probe PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
 # The console's pure modules. The browser tests are in tests/integration.
 if(ONEID_NODE AND EXISTS ${PROJECT_SOURCE_DIR}/gateway/console/node_modules/esbuild)
     add_test(NAME test_console_conditions COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_conditions.mjs)
-    add_test(NAME test_console_translation COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_chinese.mjs)
+    add_test(NAME test_console_translation
+        COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_chinese.mjs $<TARGET_FILE:codes_probe>)
+    add_test(NAME test_codes
+        COMMAND ${ONEID_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/test_codes.mjs $<TARGET_FILE:codes_probe> ${CMAKE_COMMAND})
 endif()
