@@ -1,5 +1,6 @@
 #include "errand.h"
 
+#include <base/coded.h>
 #include <base/alloc.h>
 #include <formats/multipart.h>
 #include <importer/feeder.h>
@@ -110,8 +111,10 @@ static enum error_code read_piece(void *errand, struct bytes *piece, struct erro
     *piece = bytes_of(a->unread.data, len);
     a->unread = bytes_of(a->unread.data + len, a->unread.len - len);
     if (a->text_max && a->table.taken > a->text_max)
-        return error_set(err, ERR_TOO_LARGE,
-                         "the file unpacks to more than 4 GiB; split it, or use oneidctl import");
+        return error_set(
+            err, ERR_TOO_LARGE,
+            CODED(file_unpacks_too_large,
+                  "the file unpacks to more than 4 GiB; split it, or use oneidctl import"));
     return a->is_cancelled ? error_set(err, ERR_CANCELLED, "cancelled") : ERR_OK;
 }
 
@@ -180,15 +183,20 @@ static enum error_code check_rights(const struct grant *g, const struct column_m
 {
     for (const struct column *c = m->columns; c < m->columns + m->n_columns; c++) {
         if (!may_write(g, c))
-            return error_set(err, ERR_DENIED, "you may not write '%s'; skip its column", c->target);
+            return error_set(err, ERR_DENIED,
+                             CODED(column_not_writable, "you may not write '%s'; skip its column"),
+                             c->target);
         if (g && c->role == COLUMN_SPEND)
             return error_set(
                 err, ERR_DENIED,
-                "'spend' needs a source or an account without restrictions; skip the column '%s'",
+                CODED(spend_column_restricted, "'spend' needs a source or an account without "
+                                               "restrictions; skip the column '%s'"),
                 c->name);
     }
     if (m->event && !grant_may_write(g, DATUM_EVENT, bytes_of_str(m->event->name)))
-        return error_set(err, ERR_DENIED, "you may not write the event '%s'", m->event->name);
+        return error_set(err, ERR_DENIED,
+                         CODED(import_event_not_writable, "you may not write the event '%s'"),
+                         m->event->name);
     return grant_check(g, m->schema, err);
 }
 

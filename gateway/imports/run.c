@@ -4,6 +4,7 @@
  * in flight. */
 #include "errand.h"
 
+#include <base/coded.h>
 #include <importer/feeder.h>
 #include <importer/reconcile.h>
 
@@ -331,10 +332,12 @@ static void refuse_file(struct errand *a, const struct reconciliation *found)
     const struct reconciled_stop *first = found->stops;
     while (!reconciled_is_enforced(first, a->table.map.reconciles))
         first++;
-    (void)snprintf(message, sizeof message,
-                   "nothing was imported: the file has %zu open %s; settle %s in the mapping, as "
-                   "`reconciliation.stops` says. The first: %s",
-                   n, n == 1 ? "stop" : "stops", n == 1 ? "it" : "them", first->text);
+    (void)snprintf(
+        message, sizeof message,
+        CODED_AROUND(import_has_stops, (4),
+                     "nothing was imported: the file has %zu open %s; settle %s in the mapping, as "
+                     "`reconciliation.stops` says. The first: %s"),
+        n, n == 1 ? "stop" : "stops", n == 1 ? "it" : "them", first->text);
     emit_init(&e, exchange_out(a->x));
     emit_object(&e, NULL);
     emit_object(&e, "error");

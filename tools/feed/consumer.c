@@ -4,6 +4,7 @@
 
 #include "consumer_internal.h"
 
+#include <base/coded.h>
 #include <base/alloc.h>
 #include <cluster/generation.h>
 
@@ -53,7 +54,8 @@ static void on_commit(void *ctx, rd_kafka_resp_err_t code, rd_kafka_topic_partit
         c->partitions[i].committed = -1;
     if (!code || code == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS || !c->is_surveyed)
         return;
-    (void)error_set(&err, ERR_IO, "offsets are not committed: %s", rd_kafka_err2str(code));
+    (void)error_set(&err, ERR_IO, CODED(offsets_uncommitted, "offsets are not committed: %s"),
+                    rd_kafka_err2str(code));
     consumer_note_trouble(c, err.msg);
 }
 
@@ -147,11 +149,15 @@ static void place(struct consumer *c, int32_t id)
 {
     static const char *const STOPS[] = {
         [OFFSETS_RESTORED] =
-            "the cluster was restored, and may lack earlier messages; run oneid-feed --rewind TIME",
-        [OFFSETS_REMOVED] = "retention has removed unread messages; import their rows from a file, "
-                            "and run oneid-feed --rewind start",
-        [OFFSETS_BEYOND_END] = "the partition ends before it, so the topic was recreated or cut; "
-                               "run oneid-feed --rewind start"};
+            CODED(feed_after_restore, "the cluster was restored, and may lack earlier messages; "
+                                      "run oneid-feed --rewind TIME"),
+        [OFFSETS_REMOVED] =
+            CODED(unread_messages_removed,
+                  "retention has removed unread messages; import their rows from a file, "
+                  "and run oneid-feed --rewind start"),
+        [OFFSETS_BEYOND_END] =
+            CODED(partition_cut, "the partition ends before it, so the topic was recreated or cut; "
+                                 "run oneid-feed --rewind start")};
     const struct offsets_facts *f = &c->topic.facts[id];
     const struct offsets_move *move =
         (size_t)id < c->contact.n_moves ? &c->contact.moves[id] : NULL;
@@ -268,7 +274,9 @@ static void measure(struct consumer *c)
     else if (!c->is_broker_up)
         consumer_note_trouble(c, err.msg);
     else if (!c->is_reading && c->n_rejects > 0)
-        consumer_note_trouble(c, "the topic of rejects has not answered; check that it exists");
+        consumer_note_trouble(c,
+                              CODED(rejects_topic_silent,
+                                    "the topic of rejects has not answered; check that it exists"));
     c->polled_ms += clock_mono_ms() - began;
     c->measure_due_ms = clock_mono_ms() + MEASURE_EVERY_MS;
 }
@@ -289,8 +297,9 @@ static void take(struct consumer *c, rd_kafka_message_t *m)
                           &c->process->failure);
     } else if (m->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET && is_wanted) {
         consumer_stop_partition(c, m->partition, c->partitions[m->partition].lane.settled.offset,
-                                "retention has removed unread messages, or the topic was "
-                                "recreated; run oneid-feed --rewind start");
+                                CODED(feed_offsets_lost,
+                                      "retention has removed unread messages, or the topic was "
+                                      "recreated; run oneid-feed --rewind start"));
     } else if (!is_data) {
         (void)topic_error(&c->topic, m->err, &err);
         consumer_note_trouble(c, err.msg);

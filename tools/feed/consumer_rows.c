@@ -1,5 +1,7 @@
 #include "consumer_internal.h"
 
+#include <base/coded.h>
+
 #include <sodium.h>
 
 #include <assert.h>
@@ -63,8 +65,8 @@ static void end_reject(struct consumer *c, struct offsets_entry *e, rd_kafka_res
     offsets_end_part(e, !code);
     if (!code)
         return;
-    (void)error_set(&err, ERR_IO, "the topic of rejects, %s: %s", c->process->feed->rejects,
-                    rd_kafka_err2str(code));
+    (void)error_set(&err, ERR_IO, CODED(rejects_topic_fails, "the topic of rejects, %s: %s"),
+                    c->process->feed->rejects, rd_kafka_err2str(code));
     consumer_note_trouble(c, err.msg);
     c->must_rest = true;
 }
@@ -106,7 +108,8 @@ static void refuse(void *ctx, uint64_t line, const struct complaint *why, struct
     struct consumer *c = ctx;
     struct offsets_entry *e = &c->window.entries[line % OFFSETS_WINDOW];
     const rd_kafka_message_t *m = e->message;
-    const char *impersonal = why->counter ? "the balance does not cover a spend" : why->reason;
+    const char *impersonal =
+        why->counter ? CODED(spend_uncovered, "the balance does not cover a spend") : why->reason;
     msec_t now = loop_now(c->process->loop);
     (void)text;
     c->counts.refused++;

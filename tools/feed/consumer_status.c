@@ -1,5 +1,6 @@
 #include "consumer_internal.h"
 
+#include <base/coded.h>
 #include <health/health.h>
 #include <metrics/metrics.h>
 
@@ -44,8 +45,9 @@ const char *consumer_trouble(void *consumer)
 {
     const struct consumer *c = consumer;
     if (!c->contact.is_good)
-        return c->contact.trouble.code ? c->contact.trouble.msg
-                                       : "the cluster has not answered yet";
+        return c->contact.trouble.code
+                   ? c->contact.trouble.msg
+                   : CODED(cluster_not_answered_yet, "the cluster has not answered yet");
     for (int32_t i = 0; i < c->n_partitions; i++) {
         if (c->partitions[i].stopped[0])
             return c->partitions[i].stopped;

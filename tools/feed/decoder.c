@@ -1,5 +1,6 @@
 #include "decoder.h"
 
+#include <base/coded.h>
 #include <base/file.h>
 #include <base/hash.h>
 #include <cluster/rules.h>
@@ -176,8 +177,9 @@ static enum csv_status read_item(struct decoder *d, struct table_event *out, str
             return CSV_END;
         d->is_garbage = false;
         d->batch.rest.len = 0;
-        *why =
-            (struct complaint){.reason = "the message is not a JSON object, or an array of them"};
+        *why = (struct complaint){
+            .reason =
+                CODED(message_not_object, "the message is not a JSON object, or an array of them")};
         return CSV_REFUSED;
     }
     const struct oneid_event *e = d->events ? event_line_read(d->events, item, why)

@@ -1,5 +1,6 @@
 #include "kafka.h"
 
+#include <base/coded.h>
 #include <base/alloc.h>
 #include <base/file.h>
 
@@ -57,9 +58,11 @@ static const char *hint_for(int code, const char *text)
     enum { SCRAM_MENDED = 0x02060100 };
     bool applies = code == RD_KAFKA_RESP_ERR__AUTHENTICATION && strstr(text, "SCRAM") &&
                    rd_kafka_version() < SCRAM_MENDED;
-    return applies ? "SCRAM has failed; with Kafka 4 it needs librdkafka 2.6.1, so upgrade that, "
-                     "or use PLAIN over TLS: "
-                   : "";
+    return applies
+               ? CODED(scram_failed,
+                       "SCRAM has failed; with Kafka 4 it needs librdkafka 2.6.1, so upgrade that, "
+                       "or use PLAIN over TLS: ")
+               : "";
 }
 
 static void on_error(rd_kafka_t *handle, int code, const char *text, void *ctx)

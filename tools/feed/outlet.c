@@ -4,6 +4,7 @@
 
 #include "kafka.h"
 
+#include <base/coded.h>
 #include <base/alloc.h>
 #include <delivery/webhooks.h>
 
@@ -57,7 +58,7 @@ static void on_refusal(void *ctx)
 static const char *failure_of(rd_kafka_resp_err_t code)
 {
     if (code == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT)
-        return "no broker acknowledges it; see the feed's log";
+        return CODED(no_broker_acknowledges, "no broker acknowledges it; see the feed's log");
     return code == RD_KAFKA_RESP_ERR_NO_ERROR ? NULL : rd_kafka_err2str(code);
 }
 

@@ -1,5 +1,7 @@
 #include "topic.h"
 
+#include <base/coded.h>
+
 enum { TROUBLE_FRESH_MS = 45000 }; /* librdkafka repeats an error every 30 s */
 
 enum error_code topic_open(struct topic *t, const struct process *p, struct kafka_plan plan,
@@ -55,9 +57,10 @@ enum error_code topic_count_partitions(struct topic *t, struct error *err)
     int n = code ? t->n_partitions : m->topics[0].partition_cnt;
     rd_kafka_metadata_destroy(m);
     if (n > OFFSETS_PARTITIONS_MAX)
-        return error_set(err, ERR_UNAVAILABLE,
-                         "topic %s has %d partitions; a feed reads at most %d", t->name, n,
-                         OFFSETS_PARTITIONS_MAX);
+        return error_set(
+            err, ERR_UNAVAILABLE,
+            CODED(too_many_partitions, "topic %s has %d partitions; a feed reads at most %d"),
+            t->name, n, OFFSETS_PARTITIONS_MAX);
     t->n_partitions = n;
     return topic_error(t, code, err);
 }

@@ -1,6 +1,7 @@
 /* A sealed secret is a random nonce, and then the output of XChaCha20-Poly1305. */
 #include <entries/entries.h>
 
+#include <base/coded.h>
 #include <cluster/password.h>
 #include <proto/directory.h>
 
@@ -57,10 +58,12 @@ enum error_code entry_unseal(const struct gateways_secret *s, const struct oneid
         crypto_aead_xchacha20poly1305_ietf_decrypt(out, NULL, NULL, sealed + NONCE,
                                                    e->secret.len - NONCE, (const uint8_t *)t.text,
                                                    strlen(t.text), sealed, s->sealing) != 0)
-        return error_set(err, ERR_CONFIG,
-                         "%s: this machine lacks the gateways.secret that encrypted it; copy the "
-                         "same file to all gateways and operators",
-                         t.text);
+        return error_set(
+            err, ERR_CONFIG,
+            CODED(entry_secret_differs,
+                  "%s: this machine lacks the gateways.secret that encrypted it; copy the "
+                  "same file to all gateways and operators"),
+            t.text);
     *clear = bytes_of(out, e->secret.len - OVERHEAD);
     return ERR_OK;
 }

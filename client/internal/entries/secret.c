@@ -1,6 +1,7 @@
 /* The file gateways.secret has 64 hex digits, from which each purpose derives its key. */
 #include <entries/entries.h>
 
+#include <base/coded.h>
 #include <base/file.h>
 #include <net/key.h>
 
@@ -48,10 +49,12 @@ enum error_code gateways_secret_read(const struct cluster_config *c, struct gate
     if (sodium_init() < 0)
         return error_set(err, ERR_IO, "the system gives no random numbers");
     if (access(path, F_OK) != 0 && errno == ENOENT)
-        return error_set(err, ERR_NOT_FOUND,
-                         "%s is missing: copy it from a gateway, or make the first with oneidctl "
-                         "directory secret",
-                         path);
+        return error_set(
+            err, ERR_NOT_FOUND,
+            CODED(secret_file_missing,
+                  "%s is missing: copy it from a gateway, or make the first with oneidctl "
+                  "directory secret"),
+            path);
     enum error_code rc = key_read_secret(path, &text, err);
     if (rc == ERR_OK && !derive(buf_bytes(&text), out))
         rc = error_set(err, ERR_CONFIG, "%s: expected %d hex digits; copy it again", path, DIGITS);

@@ -1,5 +1,7 @@
 #include <entries/webhooks.h>
 
+#include <base/coded.h>
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -58,7 +60,8 @@ enum error_code entry_unseal_webhook(const struct gateways_secret *s,
         return err->code;
     const char *text = (const char *)clear.data, *end = strchr(text, '\n');
     if (!end)
-        return error_set(err, ERR_CONFIG, "it lacks a URL or a secret: set both again");
+        return error_set(err, ERR_CONFIG,
+                         CODED(webhook_incomplete, "it lacks a URL or a secret: set both again"));
     w->url = copy_text(arena, bytes_of(text, (size_t)(end - text)));
     w->secret = end + 1;
     return ERR_OK;

@@ -10,6 +10,7 @@
  * It skips the events that were written for the person whom they have left. */
 #include "layout.h"
 
+#include <base/coded.h>
 #include <base/clock.h>
 #include <cluster/slot.h>
 #include <exporter/written.h>
@@ -162,7 +163,8 @@ static bool take_members(struct exporter *x, const struct oneid_result *r)
     const struct oneid_members *second = oneid_result_members(r);
     size_t n = first ? first->n_rows : second ? second->n_one_ids : 0;
     if (oneid_result_is_partial(r) && n == 0)
-        return fail(x, ONEID_ERR_UNAVAILABLE, "not every shard answered within the deadline");
+        return fail(x, ONEID_ERR_UNAVAILABLE,
+                    CODED(shards_too_late, "not every shard answered within the deadline"));
     if (n > PAGE_MEMBERS)
         return fail(x, ONEID_ERR_INTERNAL, "the router's page is longer than it was asked for");
     for (size_t i = 0; i < n; i++) {

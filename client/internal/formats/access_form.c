@@ -1,6 +1,7 @@
 /* Turns a body into an item of the file, so that one reader checks both. */
 #include <formats/access_form.h>
 
+#include <base/coded.h>
 #include <cluster/password.h>
 #include <formats/names.h>
 
@@ -28,7 +29,8 @@ static enum error_code load(struct bytes body, const char *keys, struct arena *a
         n_known += json_object_get(*item, known.names[i]) != NULL;
     }
     if (n_known != json_object_size(*item))
-        return error_set(err, ERR_INVALID, "unknown key: expected only %s", keys);
+        return error_set(err, ERR_INVALID,
+                         CODED(unknown_access_key, "unknown key: expected only %s"), keys);
     const json_t *version = json_object_get(*item, "version");
     if (version && (!json_is_integer(version) || json_integer_value(version) < 0))
         return error_set(err, ERR_INVALID, "version: expected the number that GET has shown");

@@ -1,5 +1,7 @@
 #include <formats/event_line.h>
 
+#include <base/coded.h>
+
 #include "document.h"
 
 #include <cluster/schema.h>
@@ -526,8 +528,9 @@ static bool read_time(struct event_line *l, const struct tree *v)
     if (l->event.ts_ms != 0)
         return true;
     if (!document_word(&l->doc, v, &l->event.time))
-        return refuse(l, "ts: expected milliseconds since 1970, or ISO 8601 such as "
-                         "2026-12-15T10:00:00Z");
+        return refuse(l, CODED(event_time_malformed,
+                               "ts: expected milliseconds since 1970, or ISO 8601 such as "
+                               "2026-12-15T10:00:00Z"));
     return true;
 }
 
@@ -603,7 +606,8 @@ static bool read_line(struct event_line *l, struct bytes line)
     if (v && !tree_is_null(v) && !read_one_id(l, v))
         return false;
     if (l->event.n_ids == 0)
-        return l->event.one_id || refuse(l, "ids: at least one identity is expected");
+        return l->event.one_id ||
+               refuse(l, CODED(identity_needed, "ids: at least one identity is expected"));
     v = tree_object_get(l->doc.root, "current");
     return !v || read_current(l, v);
 }

@@ -1,5 +1,7 @@
 #include <formats/gzip.h>
 
+#include <base/coded.h>
+
 #define ZLIB_CONST
 #include <limits.h>
 #include <stdlib.h>
@@ -87,12 +89,14 @@ enum error_code gzip_stream_next(struct gzip_stream *s, struct bytes *piece, str
     *piece = bytes_of(s->piece, STEP - z->avail_out);
     if (rc == Z_OK || rc == Z_STREAM_END || rc == Z_BUF_ERROR)
         return ERR_OK;
-    return error_set(err, ERR_INVALID, "the gzip file is damaged; download it again");
+    return error_set(err, ERR_INVALID,
+                     CODED(gzip_file_damaged, "the gzip file is damaged; download it again"));
 }
 
 enum error_code gzip_stream_end(const struct gzip_stream *s, struct error *err)
 {
     return s->is_between
                ? ERR_OK
-               : error_set(err, ERR_INVALID, "the gzip file is cut off; download it again");
+               : error_set(err, ERR_INVALID,
+                           CODED(gzip_file_cut_off, "the gzip file is cut off; download it again"));
 }

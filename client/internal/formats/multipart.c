@@ -1,5 +1,7 @@
 #include <formats/multipart.h>
 
+#include <base/coded.h>
+
 #include <stdio.h>
 #include <strings.h>
 
@@ -85,5 +87,7 @@ enum error_code multipart_read(const char *type, struct bytes body,
         if (is_sound && take_field(head, value, fields, n, err) != ERR_OK)
             return ERR_INVALID;
     }
-    return is_sound ? ERR_OK : error_set(err, ERR_INVALID, "the form is cut off or damaged");
+    return is_sound
+               ? ERR_OK
+               : error_set(err, ERR_INVALID, CODED(form_damaged, "the form is cut off or damaged"));
 }

@@ -1,5 +1,6 @@
 #include <formats/query.h>
 
+#include <base/coded.h>
 #include <oneid/oneid.h>
 
 #include <jansson.h>
@@ -64,7 +65,7 @@ static const struct parameter *claim(struct query *q, const char *name, struct e
         q->given |= UINT64_C(1) << i;
         return &PARAMETERS[i];
     }
-    error_set(err, ERR_INVALID, "unknown parameter: expected %s",
+    error_set(err, ERR_INVALID, CODED(unknown_parameter, "unknown parameter: expected %s"),
               *q->allowed ? q->allowed : "none");
     return NULL;
 }

@@ -1,5 +1,7 @@
 #include <health/amounts.h>
 
+#include <base/coded.h>
+
 #include <stdio.h>
 
 struct amount amount_bytes(uint64_t n)
@@ -21,10 +23,10 @@ struct amount amount_time(int64_t ms)
     if (s < 100)
         (void)snprintf(a.text, sizeof a.text, "%.0f s", s < 1 ? 1 : s);
     else if (s < 100 * 60)
-        (void)snprintf(a.text, sizeof a.text, "%.0f min", s / 60);
+        (void)snprintf(a.text, sizeof a.text, CODED(span_minutes, "%.0f min"), s / 60);
     else if (s < 48 * 3600)
         (void)snprintf(a.text, sizeof a.text, "%.1f h", s / 3600);
     else
-        (void)snprintf(a.text, sizeof a.text, "%.1f days", s / 86400);
+        (void)snprintf(a.text, sizeof a.text, CODED(span_days, "%.1f days"), s / 86400);
     return a;
 }

@@ -2,6 +2,7 @@
 
 #include "feed_intake.h"
 
+#include <base/coded.h>
 #include <base/alloc.h>
 #include <oneid/v1/feeds.pb-c.h>
 #include <proto/bookmark.h>
@@ -222,7 +223,8 @@ static void sum_partition(struct feed_summary *sum, const Oneid__V1__FeedPartiti
         return;
     sum->n_partitions++;
     if (p->stopped.len > 0 && sum->n_stopped++ == 0) {
-        (void)snprintf(sum->reason, sizeof sum->reason, "partition %u: ", p->id);
+        (void)snprintf(sum->reason, sizeof sum->reason, CODED(at_partition, "partition %u: "),
+                       p->id);
         add_reason(sum, p->stopped);
     }
 }

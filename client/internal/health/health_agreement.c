@@ -1,6 +1,7 @@
 /* Health findings about clocks, schemas and maps that differ between processes. */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 #include <cluster/generation.h>
 
@@ -24,7 +25,7 @@ static void put_process(struct process *p, const struct oneid_node *n, const str
                           .schema = n->schema_digest,
                           .map_epoch = n->map_epoch,
                           .map = n->map_digest};
-    (void)snprintf(p->name, sizeof p->name, "node %u", n->node);
+    (void)snprintf(p->name, sizeof p->name, CODED(node_named, "node %u"), n->node);
 }
 
 static size_t list_processes(const struct look *l, struct process *list)
@@ -40,7 +41,8 @@ static size_t list_processes(const struct look *l, struct process *list)
                                    .schema = self->schema_digest,
                                    .map_epoch = self->map_epoch,
                                    .map = self->map_digest};
-        (void)snprintf(list[n].name, sizeof list[n].name, "router %.120s", r->endpoint);
+        (void)snprintf(list[n].name, sizeof list[n].name, CODED(router_named, "router %.120s"),
+                       r->endpoint);
         n++;
         for (size_t k = 0; k < r->status->n_nodes; k++) {
             const struct oneid_node *node = r->status->nodes[k];
@@ -75,10 +77,12 @@ static void check_clocks(struct look *l, struct process *list, size_t n)
         if (off <= HEALTH_CLOCK_MS && off >= -HEALTH_CLOCK_MS)
             continue;
         struct finding *f = add_about(l, FINDING_CLOCK_OFF, &list[i]);
-        finding_says(f, "the clock of %s is %" PRId64 ".%" PRId64 " s %s of the others'",
+        finding_says(f,
+                     CODED_AROUND(clock_off, (1),
+                                  "the clock of %s is %" PRId64 ".%" PRId64 " s %s of the others'"),
                      list[i].name, (off < 0 ? -off : off) / 1000,
                      (off < 0 ? -off : off) % 1000 / 100, off < 0 ? "behind" : "ahead");
-        finding_remedy(f, "set it there (chrony or another NTP client)");
+        finding_remedy(f, CODED(set_clock, "set it there (chrony or another NTP client)"));
     }
 }
 
@@ -121,11 +125,13 @@ static void check_schema(struct look *l, const struct process *list, size_t n)
             return;
     }
     struct finding *f = finding_add(l, FINDING_SCHEMA_DIFFERS);
-    finding_says(f, "%s differs from the schema in force", file->path);
-    finding_remedy(f,
-                   "'oneidctl schema diff' shows the difference, 'oneidctl schema apply' changes "
-                   "the cluster. If the cluster is right, as after a revert or an edit in the "
-                   "console, 'oneidctl schema show' prints the sections for the file");
+    finding_says(f, CODED_AROUND(schema_differs, (1), "%s differs from the schema in force"),
+                 file->path);
+    finding_remedy(
+        f, CODED(reconcile_schema,
+                 "'oneidctl schema diff' shows the difference, 'oneidctl schema apply' changes "
+                 "the cluster. If the cluster is right, as after a revert or an edit in the "
+                 "console, 'oneidctl schema show' prints the sections for the file"));
 }
 
 static uint64_t newest_epoch(const struct process *list, size_t n)
@@ -152,13 +158,18 @@ static void check_maps(struct look *l, const struct process *list, size_t n)
         if (list[i].map_epoch >= (due ? due : newest))
             continue;
         struct finding *f = add_about(l, FINDING_MAP_BEHIND, &list[i]);
-        finding_says(f, "%s has the cluster map of epoch %u%s, there is one of epoch %u",
+        finding_says(f,
+                     CODED_AROUND(map_outdated, (1, 3),
+                                  "%s has the cluster map of epoch %u%s, there is one of epoch %u"),
                      list[i].name, epoch_number(list[i].map_epoch),
-                     list[i].map_epoch && list[i].map_epoch < start ? " from before the restore"
-                                                                    : "",
+                     list[i].map_epoch && list[i].map_epoch < start
+                         ? CODED(from_before_restore, " from before the restore")
+                         : "",
                      epoch_number(newest));
-        finding_remedy(f, "nodes and routers exchange newer maps automatically; if this persists, "
-                          "check its log and its network");
+        finding_remedy(
+            f, CODED(await_map_exchange,
+                     "nodes and routers exchange newer maps automatically; if this persists, "
+                     "check its log and its network"));
     }
     for (size_t i = 0; i < n; i++) {
         if (list[i].map_epoch != newest)
@@ -168,11 +179,13 @@ static void check_maps(struct look *l, const struct process *list, size_t n)
         if (list[i].map == first->map)
             continue;
         struct finding *f = add_about(l, FINDING_MAP_DIFFERS, &list[i]);
-        finding_says(f, "%s has another cluster map of epoch %u than %s", list[i].name,
-                     epoch_number(newest), first->name);
-        finding_remedy(f,
-                       "the cluster files that they were founded with name other nodes or shards: "
-                       "give both the same, and restart the one that is wrong");
+        finding_says(
+            f, CODED_AROUND(maps_differ, (1, 3), "%s has another cluster map of epoch %u than %s"),
+            list[i].name, epoch_number(newest), first->name);
+        finding_remedy(
+            f, CODED(align_founding_files,
+                     "the cluster files that they were founded with name other nodes or shards: "
+                     "give both the same, and restart the one that is wrong"));
     }
 }
 

@@ -1,6 +1,7 @@
 /* Warnings about backups. The shards know of them by the archivers' marks. */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <base/iso_time.h>
 #include <cluster/generation.h>
 #include <cluster/rules.h>
@@ -35,11 +36,13 @@ static void warn_of_age(const struct oneid_replica *r, msec_t age_ms, struct fin
     msec_t minutes = age_ms / MINUTE_MS;
     if (age_ms <= (r->is_followed ? FOLLOWING_STALE_MS : SINGLE_STALE_MS))
         return;
-    (void)snprintf(text, sizeof text, "%s (%" PRId64 " %s ago): %s",
+    (void)snprintf(text, sizeof text,
+                   minutes < 120 ? "%s" CODED(minutes_ago, " (%" PRId64 " min ago)") ": %s"
+                                 : "%s" CODED(hours_ago, " (%" PRId64 " hours ago)") ": %s",
                    iso_time_stamp(r->restorable_ms, ISO_SECONDS).text,
-                   minutes < 120 ? minutes : minutes / 60, minutes < 120 ? "min" : "hours",
-                   r->is_followed ? "the backup with --follow stands still"
-                                  : "no backup has finished since");
+                   minutes < 120 ? minutes : minutes / 60,
+                   r->is_followed ? CODED(backup_stalled, "the backup with --follow stands still")
+                                  : CODED(no_backup_since, "no backup has finished since"));
     warning_add(f, WARNING_BACKUP_STALE, bytes_of_str(text));
 }
 
@@ -50,7 +53,9 @@ void health_warn_of_backups(const struct cluster_status *v, struct findings *f)
     bool is_needed = map && !epoch_is_rehearsal(map->epoch);
     if (!r && is_needed && releases_of(v).active >= RULES_BACKUP)
         warning_add(f, WARNING_NO_BACKUP,
-                    bytes_of_str(generation_of_epoch(map->epoch) ? "since its restore" : "yet"));
+                    bytes_of_str(generation_of_epoch(map->epoch)
+                                     ? CODED(word_since_restore, "since its restore")
+                                     : CODED(word_yet, "yet")));
     if (!r)
         return;
     if (is_needed)
@@ -59,5 +64,6 @@ void health_warn_of_backups(const struct cluster_status *v, struct findings *f)
         warning_add(f, WARNING_BACKUP_BEGAN_ANEW,
                     bytes_of_str(iso_time_stamp(r->replaced_backup_ms, ISO_SECONDS).text));
     if (r->backup_deletion_fails)
-        warning_add(f, WARNING_BACKUP_DELETION_FAILS, bytes_of_str("erased people beyond --keep"));
+        warning_add(f, WARNING_BACKUP_DELETION_FAILS,
+                    bytes_of_str(CODED(word_erased_beyond_keep, "erased people beyond --keep")));
 }

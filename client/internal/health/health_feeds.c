@@ -2,6 +2,7 @@
  */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <health/amounts.h>
 #include <health/feed_state.h>
 #include <health/status.h>
@@ -40,31 +41,41 @@ static void check_feed(struct look *l, const char *name, const struct feed_summa
         break;
     case FEED_CONDITION_UNATTENDED:
         f = finding_add(l, FINDING_FEED_UNATTENDED);
-        finding_says(f, "no oneid-feed runs feed %s", name);
+        finding_says(f, CODED(feed_not_running, "no oneid-feed runs feed %s"), name);
         finding_remedy(
-            f, "oneidctl up, or systemctl start oneid-feed@%s; if one runs, its log says why",
+            f,
+            CODED(start_feed,
+                  "oneidctl up, or systemctl start oneid-feed@%s; if one runs, its log says why"),
             name);
         break;
     case FEED_CONDITION_STOPPED:
         f = finding_add(l, FINDING_FEED_STOPPED);
-        finding_says(f, "feed %s has stopped %u of its %u partitions; %s", name, s->n_stopped,
-                     s->n_partitions, s->reason);
-        finding_remedy(f,
-                       "for a refused row, correct the mapping or the schema, or name a topic as "
-                       "`rejects`, and restart the feed; after a restore or lost offsets, rewind "
-                       "it: see docs/reference/feeds.md");
+        finding_says(f,
+                     CODED_AROUND(feed_partitions_stopped, (4),
+                                  "feed %s has stopped %u of its %u partitions; %s"),
+                     name, s->n_stopped, s->n_partitions, s->reason);
+        finding_remedy(
+            f, CODED(repair_stopped_feed,
+                     "for a refused row, correct the mapping or the schema, or name a topic as "
+                     "`rejects`, and restart the feed; after a restore or lost offsets, rewind "
+                     "it: see docs/reference/feeds.md"));
         break;
     case FEED_CONDITION_FAILS:
         f = finding_add(l, FINDING_FEED_FAILS);
-        finding_says(f, "feed %s cannot go on: %s", name, s->reason);
-        finding_remedy(f, "see its log; check the brokers, its topics and its options_file");
+        finding_says(f, CODED_AROUND(feed_blocked, (2), "feed %s cannot go on: %s"), name,
+                     s->reason);
+        finding_remedy(f, CODED(check_feed_brokers,
+                                "see its log; check the brokers, its topics and its options_file"));
         break;
     case FEED_CONDITION_LAGS:
         f = finding_add(l, FINDING_FEED_LAGS);
-        finding_says(f, "feed %s is up to %s behind, with at least %" PRIu64 " messages", name,
-                     amount_time(s->behind_ms).text, s->lag);
-        finding_remedy(f,
-                       "wait if the number falls; else see the logs of its copies, or start more");
+        finding_says(f,
+                     CODED_AROUND(feed_behind, (2),
+                                  "feed %s is up to %s behind, with at least %" PRIu64 " messages"),
+                     name, amount_time(s->behind_ms).text, s->lag);
+        finding_remedy(
+            f, CODED(await_feed,
+                     "wait if the number falls; else see the logs of its copies, or start more"));
         break;
     }
 }
@@ -110,7 +121,7 @@ void health_warn_of_feeds(const struct cluster_status *v, struct findings *f)
         }
         if (s->rewind_ms == 0)
             continue;
-        (void)snprintf(text, sizeof text, "%s since %s", list.feeds[i]->name,
+        (void)snprintf(text, sizeof text, CODED(feed_since, "%s since %s"), list.feeds[i]->name,
                        feed_rewind_text(s->rewind_ms).text);
         warning_add(f, WARNING_FEED_NOT_REWOUND, bytes_of_str(text));
     }

@@ -1,6 +1,7 @@
 /* Health findings and warnings about the lists of allowed keys. */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <base/alloc.h>
 #include <health/status.h>
 
@@ -11,11 +12,17 @@
 
 static void say_damaged(struct finding *f, const char *who, const char *mistake, bool is_stale)
 {
-    finding_says(f, "the list of allowed keys of %s %s: %s", who,
-                 is_stale ? "is unusable, so the old one stays, with keys that were revoked since"
-                          : "has a bad line, which is left out",
-                 mistake);
-    finding_remedy(f, "correct it; oneidctl key check on that machine lists all mistakes");
+    finding_says(
+        f,
+        is_stale
+            ? CODED_AROUND(key_list_unusable, (1, 2),
+                           "the list of allowed keys of %s is unusable, so the old one stays, with "
+                           "keys that were revoked since: %s")
+            : CODED_AROUND(key_list_bad_line, (1, 2),
+                           "the list of allowed keys of %s has a bad line, which is left out: %s"),
+        who, mistake);
+    finding_remedy(f, CODED(correct_key_list,
+                            "correct it; oneidctl key check on that machine lists all mistakes"));
 }
 
 static bool has_mistake(const struct reporter *r, const char *mistake)
@@ -52,8 +59,8 @@ void health_check_keys(struct look *l)
         say_damaged(f, who.text, mistake, r->setup->are_keys_stale);
     }
     if (here && here->n_mistakes > 0 && !first_with(all, here->mistakes[0].msg))
-        say_damaged(finding_add(l, FINDING_KEYS_DAMAGED), "this machine", here->mistakes[0].msg,
-                    false);
+        say_damaged(finding_add(l, FINDING_KEYS_DAMAGED), CODED(word_this_machine, "this machine"),
+                    here->mistakes[0].msg, false);
 }
 
 /* --- warnings --- */

@@ -2,6 +2,7 @@
  */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <health/amounts.h>
 
 #include <stdio.h>
@@ -15,16 +16,17 @@ static const uint64_t SMALL_BYTES = 256 << 20; /* a disk that is short of this n
 enum { DISK_SHARE = 5 };
 
 /* NULL: it is small enough for its node. */
+/* The text closes the parenthesis, so that it is a whole clause. */
 static const char *why_large(const struct oneid_node *n, const struct oneid_replica *r)
 {
     uint64_t plain = r->disk_bytes + r->saved_bytes;
     if (n->state_bytes_max && plain > n->state_bytes_max / 2)
-        return "over half of map_gb";
+        return CODED(shard_over_map, "over half of map_gb)");
     if (n->disk_total && plain > n->disk_total / DISK_SHARE && plain > SMALL_BYTES)
-        return "over a fifth of a disk";
+        return CODED(shard_over_disk, "over a fifth of a disk)");
     if (n->memory_bytes && r->index_bytes > n->memory_bytes / 2)
-        return "its index takes over half of a node's memory";
-    return plain > REBUILD_BYTES ? "slow to rebuild or move" : NULL;
+        return CODED(shard_over_memory, "its index takes over half of a node's memory)");
+    return plain > REBUILD_BYTES ? CODED(shard_slow_to_move, "slow to rebuild or move)") : NULL;
 }
 
 static bool is_to_split(const struct oneid_map *m, uint16_t shard)
@@ -47,7 +49,7 @@ static bool warn_of_size(const struct cluster_status *v, const struct oneid_plac
         const char *why = r && !r->has_foreign_bytes ? why_large(n, r) : NULL;
         if (!why)
             continue;
-        (void)snprintf(name, sizeof name, "%u (%s: %s)", p->shard,
+        (void)snprintf(name, sizeof name, "%u (%s: %s", p->shard,
                        amount_bytes(r->disk_bytes + r->saved_bytes).text, why);
         warning_add(f, WARNING_SHARD_LARGE, bytes_of_str(name));
         return true;

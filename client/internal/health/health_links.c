@@ -1,6 +1,7 @@
 /* Health findings about processes that run, but are kept apart. */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <cluster/listen.h>
 #include <health/node_set.h>
 
@@ -50,26 +51,47 @@ static void say_trouble(struct finding *f, const char *who)
 {
     unsigned node = f->node;
     if (f->kind == FINDING_KEY_NOT_LISTED) {
-        finding_says(f, "the key of node %u is not on the list of allowed keys of %s", node, who);
-        finding_remedy(f,
-                       "oneidctl key add node-%u.pub, unless the list here has it, and copy the "
-                       "list to all machines; if it was revoked on purpose, replace or remove the "
-                       "node",
-                       node);
+        finding_says(f,
+                     CODED_AROUND(node_key_unlisted, (2),
+                                  "the key of node %u is not on the list of allowed keys of %s"),
+                     node, who);
+        finding_remedy(
+            f,
+            CODED(add_node_key,
+                  "oneidctl key add node-%u.pub, unless the list here has it, and copy the "
+                  "list to all machines; if it was revoked on purpose, replace or remove the "
+                  "node"),
+            node);
     } else if (f->kind == FINDING_KEY_REFUSED) {
-        finding_says(f, "node %u runs, but its list of allowed keys lacks the key of %s", node,
-                     who);
-        finding_remedy(f, "copy the list to the machine of node %u; it is reloaded within a second",
-                       node);
+        finding_says(f,
+                     CODED_AROUND(node_lacks_key, (2),
+                                  "node %u runs, but its list of allowed keys lacks the key of %s"),
+                     node, who);
+        finding_remedy(
+            f,
+            CODED(copy_key_list,
+                  "copy the list to the machine of node %u; it is reloaded within a second"),
+            node);
     } else if (f->kind == FINDING_ADDRESS_REFUSED) {
-        finding_says(f, "node %u runs, but its cluster_network lacks the address of %s", node, who);
-        finding_remedy(f, "add it in the cluster file of node %u, and restart that node", node);
-    } else {
-        finding_says(f, "the port of node %u is open, but the handshake fails for %s", node, who);
+        finding_says(f,
+                     CODED_AROUND(node_lacks_address, (2),
+                                  "node %u runs, but its cluster_network lacks the address of %s"),
+                     node, who);
         finding_remedy(f,
-                       "on its machine, oneidctl key check shows whether node-%u.key is the listed "
-                       "one; also compare security, cluster_network and listen in its cluster file",
+                       CODED(add_cluster_network,
+                             "add it in the cluster file of node %u, and restart that node"),
                        node);
+    } else {
+        finding_says(f,
+                     CODED_AROUND(handshake_fails, (2),
+                                  "the port of node %u is open, but the handshake fails for %s"),
+                     node, who);
+        finding_remedy(
+            f,
+            CODED(check_node_key,
+                  "on its machine, oneidctl key check shows whether node-%u.key is the listed "
+                  "one; also compare security, cluster_network and listen in its cluster file"),
+            node);
     }
 }
 
@@ -107,10 +129,14 @@ static void check_names(struct look *l)
         struct finding *f = finding_add(l, FINDING_OTHER_CLUSTER);
         f->node = r->node;
         f->router = r->router;
-        finding_says(f, "%s at %.100s is of the cluster %.64s, not %.64s", r->name, r->endpoint,
-                     r->setup->cluster, name);
-        finding_remedy(f, "correct the address here, or restart it with this cluster's file; a "
-                          "node's folder of another cluster must be moved away first");
+        finding_says(
+            f,
+            CODED_AROUND(of_other_cluster, (1), "%s at %.100s is of the cluster %.64s, not %.64s"),
+            r->name, r->endpoint, r->setup->cluster, name);
+        finding_remedy(f,
+                       CODED(correct_cluster_address,
+                             "correct the address here, or restart it with this cluster's file; a "
+                             "node's folder of another cluster must be moved away first"));
     }
 }
 
@@ -159,8 +185,12 @@ static void check_outdated(struct look *l, uint16_t node)
             continue;
         struct finding *f = finding_add(l, FINDING_GENERATION_DIFFERS);
         f->node = node;
-        finding_says(f, "the folder of node %u is from before the cluster's restore", node);
-        finding_remedy(f, "%s reports: node %u %s", r->name, node, link->text);
+        finding_says(f,
+                     CODED(folder_before_restore,
+                           "the folder of node %u is from before the cluster's restore"),
+                     node);
+        finding_remedy(f, CODED_AROUND(reporter_on_node, (1, 3), "%s reports: node %u %s"), r->name,
+                       node, link->text);
         return;
     }
 }
@@ -171,17 +201,24 @@ static void check_founding(struct look *l, uint16_t node)
     struct finding *f;
     if (is_blamed(l, node, ONEID_OTHER_FILE, &by)) {
         f = finding_add(l, FINDING_CLUSTER_FILE_DIFFERS);
-        finding_says(f,
-                     "a new cluster waits, because the cluster file of node %u has other nodes, "
-                     "node order, shards or replicas than that of %s",
-                     node, node_set_names(&by.nodes).text);
-        finding_remedy(f, "give all machines the same file, and restart the nodes whose file "
-                          "changed");
+        finding_says(
+            f,
+            CODED_AROUND(
+                founding_files_differ, (2),
+                "a new cluster waits, because the cluster file of node %u has other nodes, "
+                "node order, shards or replicas than that of %s"),
+            node, node_set_names(&by.nodes).text);
+        finding_remedy(f, CODED(align_cluster_files,
+                                "give all machines the same file, and restart the nodes whose file "
+                                "changed"));
     } else if (is_blamed(l, node, ONEID_OTHER_RESTORE, &by)) {
         f = finding_add(l, FINDING_GENERATION_DIFFERS);
-        finding_says(f, "the folder of node %u is not of the same restore as that of %s", node,
-                     node_set_names(&by.nodes).text);
-        finding_remedy(f, "node %u reports: node %u %s", by.nodes.nodes[0], node, by.text);
+        finding_says(f,
+                     CODED_AROUND(folder_of_other_restore, (2),
+                                  "the folder of node %u is not of the same restore as that of %s"),
+                     node, node_set_names(&by.nodes).text);
+        finding_remedy(f, CODED_AROUND(node_reports_node, (3), "node %u reports: node %u %s"),
+                       by.nodes.nodes[0], node, by.text);
     } else {
         check_outdated(l, node);
         return;
@@ -196,12 +233,15 @@ static void say_forming(struct look *l, const struct oneid_node *n)
         node_set_add(&awaited, n->awaited[i]->node);
     struct finding *f = finding_add(l, FINDING_CLUSTER_WAITS);
     f->node = n->node;
-    finding_says(f, "node %u runs with a new folder, and waits for %s", n->node,
-                 awaited.n ? node_set_names(&awaited).text : "its disk");
-    finding_remedy(f,
-                   "check the network between them, and their addresses in its cluster file; see "
-                   "hello_refused and link_refused in the log of node %u",
-                   n->node);
+    finding_says(
+        f, CODED_AROUND(new_folder_waits, (2), "node %u runs with a new folder, and waits for %s"),
+        n->node, awaited.n ? node_set_names(&awaited).text : CODED(word_its_disk, "its disk"));
+    finding_remedy(
+        f,
+        CODED(check_founding_network,
+              "check the network between them, and their addresses in its cluster file; see "
+              "hello_refused and link_refused in the log of node %u"),
+        n->node);
 }
 
 static bool has_node_finding(const struct findings *f)

@@ -1,6 +1,7 @@
 /* Health findings about the cluster map. */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <cluster/generation.h>
 #include <health/tasks.h>
 
@@ -19,13 +20,17 @@ static void task_waits(struct look *l, const struct oneid_task *t, uint16_t node
     struct finding *f = finding_add(l, FINDING_TASK_WAITS);
     f->node = node;
     task_describe(t, what, sizeof what);
-    finding_says(f, "task %u (%s) waits with %zu of its shards for node %u", t->id, what, n_shards,
-                 node);
+    finding_says(
+        f, CODED(task_waits_for_node, "task %u (%s) waits with %zu of its shards for node %u"),
+        t->id, what, n_shards, node);
     if (t->state == ONEID_TASK_RUNNING)
-        finding_remedy(f, "see the finding on node %u; or cancel the task: oneidctl node cancel %u",
-                       node, t->id);
+        finding_remedy(
+            f,
+            CODED(see_node_or_cancel,
+                  "see the finding on node %u; or cancel the task: oneidctl node cancel %u"),
+            node, t->id);
     else
-        finding_remedy(f, "see the finding on node %u", node);
+        finding_remedy(f, CODED(see_node_finding, "see the finding on node %u"), node);
 }
 
 /* Shards that the task still moves or has yet to make, and that want this node. */
@@ -85,8 +90,11 @@ static void check_replicas(struct look *l)
         return;
     struct finding *f = finding_add(l, FINDING_FEW_REPLICAS);
     bool lacks_nodes = count_nodes_in(l->map) < l->map->n_replicas;
-    finding_says(f, "%zu shards (shard %zu is the first) have fewer than %u replicas%s", n, first,
-                 l->map->n_replicas, lacks_nodes ? ": there are too few nodes" : "");
+    finding_says(f,
+                 CODED(shards_lack_replicas,
+                       "%zu shards (shard %zu is the first) have fewer than %u replicas") "%s",
+                 n, first, l->map->n_replicas,
+                 lacks_nodes ? CODED(too_few_nodes, ": there are too few nodes") : "");
     finding_remedy(f, lacks_nodes ? "oneidctl node add ID ENDPOINT" : "oneidctl rebalance");
 }
 
@@ -119,24 +127,34 @@ static void check_file(struct look *l)
             continue;
         struct finding *f = finding_add(l, FINDING_NODE_NOT_NAMED);
         f->node = n->node;
-        finding_says(f, "the cluster has node %u at %.100s, which this cluster file does not name",
-                     n->node, n->endpoint);
-        finding_remedy(f, "write it there, under nodes: {id: %u, listen: %.100s}", n->node,
-                       n->endpoint);
+        finding_says(
+            f,
+            CODED(node_not_in_file,
+                  "the cluster has node %u at %.100s, which this cluster file does not name"),
+            n->node, n->endpoint);
+        finding_remedy(
+            f, CODED(add_node_to_file, "write it there, under nodes: {id: %u, listen: %.100s}"),
+            n->node, n->endpoint);
     }
     for (size_t i = 0; c && i < c->n_nodes; i++) {
         if (is_in_map(l->map, c->nodes[i].id))
             continue;
         struct finding *f = finding_add(l, FINDING_NODE_NOT_ADDED);
         f->node = c->nodes[i].id;
-        finding_says(f, "the cluster file names node %u, which the cluster does not have",
+        finding_says(f,
+                     CODED(node_not_in_cluster,
+                           "the cluster file names node %u, which the cluster does not have"),
                      c->nodes[i].id);
         const struct oneid_task *removal = cluster_status_removal(l->v, f->node);
         if (removal)
-            finding_remedy(f, "task %u has removed it: take it out of the file", removal->id);
+            finding_remedy(
+                f, CODED(drop_removed_node, "task %u has removed it: take it out of the file"),
+                removal->id);
         else
-            finding_remedy(f, "oneidctl node add %u %.100s; or take it out of the file", f->node,
-                           c->nodes[i].listen);
+            finding_remedy(
+                f,
+                CODED(add_or_drop_node, "oneidctl node add %u %.100s; or take it out of the file"),
+                f->node, c->nodes[i].listen);
     }
 }
 
@@ -157,12 +175,16 @@ static void check_numbers(struct look *l)
     if (!c || (c->n_shards == m->n_shards && c->n_replicas == m->n_replicas) || !has_never_grown(m))
         return;
     struct finding *f = finding_add(l, FINDING_CLUSTER_FILE_DIFFERS);
-    finding_says(f, "no node can restart with shards: %u and replicas: %u of this cluster file",
+    finding_says(f,
+                 CODED(file_layout_differs,
+                       "no node can restart with shards: %u and replicas: %u of this cluster file"),
                  c->n_shards, c->n_replicas);
-    finding_remedy(f,
-                   "write shards: %zu and replicas: %u again; oneidctl rebalance --shards and "
-                   "--replicas change them",
-                   m->n_shards, m->n_replicas);
+    finding_remedy(
+        f,
+        CODED(restore_file_layout,
+              "write shards: %zu and replicas: %u again; oneidctl rebalance --shards and "
+              "--replicas change them"),
+        m->n_shards, m->n_replicas);
 }
 
 void health_check_map(struct look *l)

@@ -1,6 +1,7 @@
 /* Health findings about routers and nodes that do not answer, or do not serve. */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <health/majority.h>
 #include <health/status.h>
 
@@ -34,31 +35,50 @@ void health_check_routers(struct look *l)
         struct finding *f;
         if (r->is_denied && l->v->is_of_gateway) {
             f = finding_add(l, FINDING_ROUTER_REFUSES);
-            finding_says(f, "router %s runs, but refuses this gateway: %s", r->endpoint, r->text);
-            finding_remedy(f, "list the gateway's key there without restrictions; run oneidctl key "
-                              "check on both machines, and give both the same list");
+            finding_says(f,
+                         CODED_AROUND(router_refuses_gateway, (2),
+                                      "router %s runs, but refuses this gateway: %s"),
+                         r->endpoint, r->text);
+            finding_remedy(
+                f, CODED(list_gateway_key,
+                         "list the gateway's key there without restrictions; run oneidctl key "
+                         "check on both machines, and give both the same list"));
         } else if (r->is_denied) {
             f = finding_add(l, FINDING_ROUTER_REFUSES);
-            finding_says(f, "router %s runs, but refuses oneidctl: %s", r->endpoint, r->text);
-            finding_remedy(f, "use a key of its list (--key FILE); run oneidctl key check here and "
-                              "on its machine, and give both the same list");
+            finding_says(f,
+                         CODED_AROUND(router_refuses_oneidctl, (2),
+                                      "router %s runs, but refuses oneidctl: %s"),
+                         r->endpoint, r->text);
+            finding_remedy(
+                f, CODED(use_listed_key,
+                         "use a key of its list (--key FILE); run oneidctl key check here and "
+                         "on its machine, and give both the same list"));
         } else if (!r->answers) {
             f = finding_add(l, FINDING_ROUTER_AWAY);
-            finding_says(f, "router %s does not answer: %.120s", r->endpoint, r->text);
+            finding_says(f, CODED_AROUND(router_silent, (2), "router %s does not answer: %.120s"),
+                         r->endpoint, r->text);
             node_id node = node_around(l->v->config, r);
             if (node)
-                finding_remedy(f,
-                               "it runs inside node %u: start that node; if it runs, see its log, "
-                               "or restart it with this cluster file",
-                               node);
+                finding_remedy(
+                    f,
+                    CODED(start_router_node,
+                          "it runs inside node %u: start that node; if it runs, see its log, "
+                          "or restart it with this cluster file"),
+                    node);
             else
-                finding_remedy(f, "start it: oneid-router -c FILE -r ID; if it runs, see its log "
-                                  "(map_refused, refused_messages)");
+                finding_remedy(
+                    f, CODED(start_router,
+                             "start it: oneid-router -c FILE -r ID; if it runs, see its log "
+                             "(map_refused, refused_messages)"));
         } else if (router_state_waits(r) && answers_any_node(l)) { /* else nodes are the cause */
             f = finding_add(l, FINDING_ROUTER_WAITS);
-            finding_says(f, "router %s serves nothing: %s", r->endpoint, router_state_waits(r));
-            finding_remedy(f, "it needs a node of its own cluster, and none of another: compare "
-                              "its cluster file with theirs, and see map_refused in its log");
+            finding_says(f,
+                         CODED_AROUND(router_serves_nothing, (2), "router %s serves nothing: %s"),
+                         r->endpoint, router_state_waits(r));
+            finding_remedy(f,
+                           CODED(compare_router_file,
+                                 "it needs a node of its own cluster, and none of another: compare "
+                                 "its cluster file with theirs, and see map_refused in its log"));
         } else {
             continue;
         }
@@ -76,12 +96,17 @@ void health_check_audit_logs(struct look *l)
         bool is_full = sys == ENOSPC || sys == EDQUOT;
         struct finding *f = finding_add(l, is_full ? FINDING_DISK_FULL : FINDING_AUDIT_FAILS);
         f->router = (uint16_t)(i + 1);
-        finding_says(
-            f, "router %s cannot write its audit log: %s, it refuses exports and changes of people",
-            r->endpoint, status_audit_trouble(r));
-        finding_remedy(f, "%s: it resumes automatically",
-                       is_full ? "free space in that router's data folder, or raise the quota"
-                               : "make that router's data folder and audit log writable");
+        finding_says(f,
+                     CODED_AROUND(audit_unwritable, (2),
+                                  "router %s cannot write its audit log: %s, it refuses exports "
+                                  "and changes of people"),
+                     r->endpoint, status_audit_trouble(r));
+        finding_remedy(f, CODED_AROUND(resumes_automatically, (1), "%s: it resumes automatically"),
+                       is_full
+                           ? CODED(free_router_space,
+                                   "free space in that router's data folder, or raise the quota")
+                           : CODED(make_audit_writable,
+                                   "make that router's data folder and audit log writable"));
     }
 }
 
@@ -122,7 +147,7 @@ static const char *last_resort(const struct look *l, uint16_t node)
     return way;
 }
 
-#define START_IT "start it: oneid-node -c FILE -n %u; if it runs, see its log"
+#define START_IT CODED(start_node, "start it: oneid-node -c FILE -n %u; if it runs, see its log")
 
 static void advise_on_away(const struct look *l, struct finding *f)
 {
@@ -131,17 +156,22 @@ static void advise_on_away(const struct look *l, struct finding *f)
     if (!l->map)
         finding_remedy(f, START_IT, f->node);
     else if (way)
-        finding_remedy(f,
-                       START_IT "; no node can be replaced or removed while a shard lacks its "
-                                "majority, so if too few can return: %s",
-                       f->node, way);
+        finding_remedy(
+            f,
+            START_IT CODED(majority_needed_first,
+                           "; no node can be replaced or removed while a shard lacks its "
+                           "majority, so if too few can return: %s"),
+            f->node, way);
     else if (task && task->state == ONEID_TASK_RUNNING)
-        finding_remedy(f, "none: task %u is removing it; see oneidctl node task %u --wait",
+        finding_remedy(f,
+                       CODED(node_being_removed,
+                             "none: task %u is removing it; see oneidctl node task %u --wait"),
                        task->id, task->id);
     else
         finding_remedy(f,
-                       START_IT "; if it is lost permanently: oneidctl node replace %u NEW "
-                                "ENDPOINT, or oneidctl node remove %u",
+                       START_IT CODED(replace_lost_node,
+                                      "; if it is lost permanently: oneidctl node replace %u NEW "
+                                      "ENDPOINT, or oneidctl node remove %u"),
                        f->node, f->node, f->node);
 }
 
@@ -152,14 +182,19 @@ static void say_away(struct look *l, const struct oneid_node *named)
     struct finding *f = finding_add(l, is_founder ? FINDING_CLUSTER_WAITS : FINDING_NODE_AWAY);
     f->node = named->node;
     if (is_founder) {
-        finding_says(f, "a new cluster waits for node %u, which does not answer: %.80s", f->node,
-                     named->text);
-        finding_remedy(f, START_IT "; a cluster begins once all nodes of its file have met",
+        finding_says(f,
+                     CODED_AROUND(founding_node_silent, (2),
+                                  "a new cluster waits for node %u, which does not answer: %.80s"),
+                     f->node, named->text);
+        finding_remedy(f,
+                       START_IT CODED(await_all_nodes,
+                                      "; a cluster begins once all nodes of its file have met"),
                        f->node);
         return;
     }
-    finding_says(f, "node %u does not answer: %.80s%s%.80s", f->node, named->text,
-                 place ? ", at " : "", place ? place->endpoint : "");
+    finding_says(f, CODED(node_silent, "node %u does not answer: ") "%.80s%s%.80s", f->node,
+                 named->text, place ? CODED(at_endpoint, ", at ") : "",
+                 place ? place->endpoint : "");
     advise_on_away(l, f);
 }
 
@@ -175,10 +210,13 @@ static void check_reach(struct look *l, size_t router)
         struct finding *f = finding_add(l, FINDING_NODE_CUT_OFF);
         f->node = n->node;
         f->router = (uint16_t)(router + 1);
-        finding_says(f, "router %s does not reach node %u, which others reach: %.80s", r->endpoint,
-                     n->node, n->text);
-        finding_remedy(f, "check the network between the two, and the node's address in the "
-                          "router's cluster file");
+        finding_says(f,
+                     CODED_AROUND(node_partly_reached, (3),
+                                  "router %s does not reach node %u, which others reach: %.80s"),
+                     r->endpoint, n->node, n->text);
+        finding_remedy(f, CODED(check_router_network,
+                                "check the network between the two, and the node's address in the "
+                                "router's cluster file"));
     }
 }
 
@@ -194,8 +232,11 @@ void health_check_nodes(struct look *l)
         } else if (n && n->is_stopping) {
             struct finding *f = finding_add(l, FINDING_NODE_STOPPING);
             f->node = n->node;
-            finding_says(f, "node %u is shutting down", n->node);
-            finding_remedy(f, "restart it once it has stopped: oneid-node -c FILE -n %u", n->node);
+            finding_says(f, CODED(node_shutting_down, "node %u is shutting down"), n->node);
+            finding_remedy(f,
+                           CODED(restart_stopped_node,
+                                 "restart it once it has stopped: oneid-node -c FILE -n %u"),
+                           n->node);
         }
     }
     for (size_t i = 0; i < l->v->n_routers; i++)

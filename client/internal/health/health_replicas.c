@@ -1,6 +1,8 @@
 /* Do the replicas of a shard have the same state? */
 #include "health_internal.h"
 
+#include <base/coded.h>
+
 #include <inttypes.h>
 
 /* Compares at the newest log index that both have marked. 0: no common mark, or equal digests. */
@@ -51,15 +53,20 @@ static void check_replica(struct look *l, uint16_t node, const struct oneid_repl
     struct finding *f = finding_add(l, FINDING_REPLICA_DIFFERS);
     f->shard = (uint16_t)(r->shard + 1);
     f->node = node;
-    finding_says(f, "at log entry %" PRIu64 " node %u had another state of shard %u than others",
+    finding_says(f,
+                 CODED(replica_differs, "at log entry %" PRIu64
+                                        " node %u had another state of shard %u than others"),
                  at, node, r->shard);
     if (others_agree && like == 0 && unlike >= 2) {
         f->fix = FIX_RESYNC;
-        finding_remedy(f,
-                       "oneidctl fix: the node starts again and fetches the state of the others");
+        finding_remedy(
+            f, CODED(fix_differing_replica,
+                     "oneidctl fix: the node starts again and fetches the state of the others"));
     } else {
-        finding_remedy(f, "start the shard's other nodes and check again; if several differ, see "
-                          "docs/recovery.md#replicas-that-differ");
+        finding_remedy(
+            f, CODED(compare_more_replicas,
+                     "start the shard's other nodes and check again; if several differ, see "
+                     "docs/recovery.md#replicas-that-differ"));
     }
 }
 

@@ -1,6 +1,7 @@
 /* Health findings about the split that is under way, and the warning about tasks. */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <cluster/split.h>
 #include <health/majority.h>
 #include <health/task_progress.h>
@@ -19,11 +20,12 @@ static void check_attempts(struct look *l, const struct oneid_step *s)
     if (l->map->failed_attempts == 0)
         return;
     struct finding *f = add_about(l, FINDING_SPLIT_FAILS, s);
-    finding_says(f, "%u of %d attempts to split shard %u have failed", l->map->failed_attempts,
-                 SPLIT_ATTEMPTS, s->parent);
-    finding_remedy(f,
-                   "the next one begins automatically; split_step in the log of the shard's leader "
-                   "says why they failed");
+    finding_says(f, CODED(split_attempts_failed, "%u of %d attempts to split shard %u have failed"),
+                 l->map->failed_attempts, SPLIT_ATTEMPTS, s->parent);
+    finding_remedy(
+        f, CODED(await_next_split,
+                 "the next one begins automatically; split_step in the log of the shard's leader "
+                 "says why they failed"));
 }
 
 /* True if the child lacks entries, and has got none since the look before. */
@@ -48,12 +50,18 @@ static void check_child(struct look *l, const struct oneid_step *s)
         return;
     struct finding *f = add_about(l, FINDING_SPLIT_STUCK, s);
     f->node = node;
-    finding_says(f, "the split of shard %u stands still: the new shard %u %s", s->parent, s->shard,
-                 child ? "gets no entries of its log" : "has no leader");
-    finding_remedy(f,
-                   "check the nodes of both shards, their disks and the network between them; or "
-                   "cancel the task: oneidctl node cancel %u",
-                   task);
+    finding_says(
+        f,
+        CODED_AROUND(split_stalled, (3), "the split of shard %u stands still: the new shard %u %s"),
+        s->parent, s->shard,
+        child ? CODED(word_gets_no_entries, "gets no entries of its log")
+              : CODED(word_has_no_leader, "has no leader"));
+    finding_remedy(
+        f,
+        CODED(check_split_nodes,
+              "check the nodes of both shards, their disks and the network between them; or "
+              "cancel the task: oneidctl node cancel %u"),
+        task);
 }
 
 void health_warn_of_tasks(const struct cluster_status *v, struct findings *f)
@@ -64,7 +72,8 @@ void health_warn_of_tasks(const struct cluster_status *v, struct findings *f)
         struct task_progress p = task_progress_of(v, m->tasks[i]);
         if (!p.is_behind)
             continue;
-        (void)snprintf(name, sizeof name, "%u (shard %u)", m->tasks[i]->id, p.shard);
+        (void)snprintf(name, sizeof name, CODED(task_of_shard, "%u (shard %u)"), m->tasks[i]->id,
+                       p.shard);
         warning_add(f, WARNING_TASK_BEHIND, bytes_of_str(name));
     }
 }

@@ -3,6 +3,8 @@
  * `applied_before`. */
 #include "health_internal.h"
 
+#include <base/coded.h>
+
 #include <inttypes.h>
 
 bool health_is_stuck(const struct oneid_replica *leader, const struct oneid_replica *r)
@@ -12,11 +14,13 @@ bool health_is_stuck(const struct oneid_replica *leader, const struct oneid_repl
 
 void health_advise_on_stuck(struct finding *f)
 {
-    finding_remedy(f,
-                   "check the network from the leader's node to node %u, and see its log; then "
-                   "restart it. If it stays, and no other node has a finding: stop it, move its "
-                   "folder away and start it, and it fetches all anew",
-                   f->node);
+    finding_remedy(
+        f,
+        CODED(repair_stuck_replica,
+              "check the network from the leader's node to node %u, and see its log; then "
+              "restart it. If it stays, and no other node has a finding: stop it, move its "
+              "folder away and start it, and it fetches all anew"),
+        f->node);
 }
 
 /* A finding about the whole node, or about this replica. */
@@ -41,9 +45,10 @@ static void check_voter(struct look *l, const struct oneid_replica *leader, uint
     struct finding *f = finding_add(l, FINDING_REPLICA_STUCK);
     f->shard = (uint16_t)(r->shard + 1);
     f->node = node;
-    finding_says(
-        f, "shard %u on node %u is %" PRIu64 " %s behind, and has not advanced for %" PRId64 " s",
-        r->shard, node, behind, behind == 1 ? "entry" : "entries", r->still_ms / 1000);
+    finding_says(f,
+                 CODED(replica_stuck, "shard %u on node %u is %" PRIu64
+                                      " %s behind, and has not advanced for %" PRId64 " s"),
+                 r->shard, node, behind, behind == 1 ? "entry" : "entries", r->still_ms / 1000);
     health_advise_on_stuck(f);
 }
 

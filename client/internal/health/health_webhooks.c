@@ -2,6 +2,7 @@
  * webhook that was taken out of the cluster file stops being a finding. */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <cluster/hold.h>
 #include <entries/webhooks.h>
 #include <health/status.h>
@@ -42,7 +43,8 @@ const char *webhook_judge(const struct oneid_bookmark *b, struct webhook_state *
 
 static void add_trouble(struct look *l, const char *name, const struct webhook_state *s)
 {
-    const char *place = s->origin ? "the console's Settings" : "the cluster file";
+    const char *place = s->origin ? CODED(word_console_settings, "the console's Settings")
+                                  : CODED(word_cluster_file, "the cluster file");
     struct finding *f;
     switch (s->trouble) {
     case WEBHOOK_WELL:
@@ -50,29 +52,48 @@ static void add_trouble(struct look *l, const char *name, const struct webhook_s
     case WEBHOOK_FAILS:
         f = finding_add(l, FINDING_WEBHOOK_FAILS);
         if (s->gateway == 0) {
-            finding_says(f, "webhook %s cannot write to its topic: %s", name, s->reason);
-            finding_remedy(f, "repair the brokers, create the topic, or let the feed write to it; "
-                              "delivery resumes by itself");
+            finding_says(
+                f,
+                CODED_AROUND(webhook_topic_fails, (2), "webhook %s cannot write to its topic: %s"),
+                name, s->reason);
+            finding_remedy(
+                f, CODED(repair_webhook_topic,
+                         "repair the brokers, create the topic, or let the feed write to it; "
+                         "delivery resumes by itself"));
             break;
         }
-        finding_says(f, "the receiver of webhook %s fails at gateway %u: %s", name, s->gateway,
-                     s->reason);
+        finding_says(f,
+                     CODED_AROUND(webhook_receiver_fails, (3),
+                                  "the receiver of webhook %s fails at gateway %u: %s"),
+                     name, s->gateway, s->reason);
         finding_remedy(
-            f, "repair the receiver, or correct the webhook in %s; delivery resumes by itself",
+            f,
+            CODED_AROUND(
+                repair_receiver, (1),
+                "repair the receiver, or correct the webhook in %s; delivery resumes by itself"),
             place);
         break;
     case WEBHOOK_TOO_OLD:
         f = finding_add(l, FINDING_WEBHOOK_TOO_OLD);
-        finding_says(f, "webhook %s has stopped, its cursor is too old: %s", name, s->reason);
-        finding_remedy(f, "empty the receiver's list, then: oneidctl webhook restart %s start",
+        finding_says(f,
+                     CODED_AROUND(webhook_cursor_old, (2),
+                                  "webhook %s has stopped, its cursor is too old: %s"),
+                     name, s->reason);
+        finding_remedy(f,
+                       CODED(restart_webhook,
+                             "empty the receiver's list, then: oneidctl webhook restart %s start"),
                        name);
         break;
     case WEBHOOK_REFUSED:
         f = finding_add(l, FINDING_WEBHOOK_REFUSED);
-        finding_says(f, "webhook %s cannot watch its segment or fields: %s", name, s->reason);
+        finding_says(f,
+                     CODED_AROUND(webhook_cannot_watch, (2),
+                                  "webhook %s cannot watch its segment or fields: %s"),
+                     name, s->reason);
         finding_remedy(f,
-                       "define them, or correct the webhook in %s; after a change "
-                       "of its segment or fields: oneidctl webhook restart %s start",
+                       CODED_AROUND(repair_webhook_watch, (1),
+                                    "define them, or correct the webhook in %s; after a change "
+                                    "of its segment or fields: oneidctl webhook restart %s start"),
                        place, name);
         break;
     }
@@ -81,8 +102,11 @@ static void add_trouble(struct look *l, const char *name, const struct webhook_s
 static void add_aside(struct look *l, const char *name, const struct webhook_state *s)
 {
     struct finding *f = finding_add(l, FINDING_WEBHOOK_SET_ASIDE);
-    finding_says(f, "webhook %s has set aside %zu of its transitions", name, s->n_aside);
-    finding_remedy(f, "see oneidctl webhook aside %s; then webhook resend or webhook discard",
+    finding_says(f, CODED(webhook_set_aside, "webhook %s has set aside %zu of its transitions"),
+                 name, s->n_aside);
+    finding_remedy(f,
+                   CODED(resend_or_discard,
+                         "see oneidctl webhook aside %s; then webhook resend or webhook discard"),
                    name);
 }
 
@@ -115,7 +139,8 @@ void health_warn_of_hold(const struct cluster_status *v, struct findings *f)
 {
     for (size_t i = 0; i < v->n_routers; i++) {
         if (is_held(v->routers[i].bookmarks) && !status_is_rehearsal(v))
-            warning_add(f, WARNING_RESTORE_HELD, bytes_of_str("all automations"));
+            warning_add(f, WARNING_RESTORE_HELD,
+                        bytes_of_str(CODED(word_all_automations, "all automations")));
     }
 }
 
@@ -129,13 +154,19 @@ static void check_automations(struct look *l, const struct router_state *r)
         find_attended(r->bookmarks, &AUTOMATIONS_BOOKMARK[sizeof WEBHOOK_PREFIX - 1], &s);
     if (is_attended && s.holder && s.trouble != WEBHOOK_WELL) {
         struct finding *f = finding_add(l, FINDING_AUTOMATION_FAILS);
-        finding_says(f, "an automation fails at gateway %u: %s", s.gateway, s.reason);
-        finding_remedy(f, "see automation_stalled in its log; repair the receiver, the webhook or "
-                          "the definition, and the steps go on");
+        finding_says(f,
+                     CODED_AROUND(automation_fails, (2), "an automation fails at gateway %u: %s"),
+                     s.gateway, s.reason);
+        finding_remedy(
+            f, CODED(repair_automation,
+                     "see automation_stalled in its log; repair the receiver, the webhook or "
+                     "the definition, and the steps go on"));
     } else if (!is_attended && needs_runner(r)) {
         struct finding *f = finding_add(l, FINDING_AUTOMATION_UNATTENDED);
-        finding_says(f, "no gateway runs the automations");
-        finding_remedy(f, "start a gateway of this release, with an unrestricted writer's key");
+        finding_says(f, CODED(automations_unattended, "no gateway runs the automations"));
+        finding_remedy(f,
+                       CODED(start_automation_gateway,
+                             "start a gateway of this release, with an unrestricted writer's key"));
     }
 }
 
@@ -147,16 +178,22 @@ static void check_attended(struct look *l, const struct oneid_bookmarks *all,
         return;
     struct finding *f = finding_add(l, FINDING_WEBHOOK_UNATTENDED);
     if (w->feed) {
-        finding_says(f, "no copy of feed %s delivers webhook %s", w->feed->name, w->name);
-        finding_remedy(f, "start oneid-feed -f %s; if it runs, its log says why", w->feed->name);
+        finding_says(f, CODED(webhook_without_feed, "no copy of feed %s delivers webhook %s"),
+                     w->feed->name, w->name);
+        finding_remedy(
+            f, CODED(start_webhook_feed, "start oneid-feed -f %s; if it runs, its log says why"),
+            w->feed->name);
         return;
     }
-    finding_says(f, "no gateway delivers webhook %s", w->name);
+    finding_says(f, CODED(webhook_without_gateway, "no gateway delivers webhook %s"), w->name);
     if (w->version)
-        finding_remedy(f, "start a gateway with gateways.secret, and with the URL within "
-                          "webhook_targets; if one runs, see webhook_off in its log");
+        finding_remedy(f, CODED(start_gateway_with_secret,
+                                "start a gateway with gateways.secret, and with the URL within "
+                                "webhook_targets; if one runs, see webhook_off in its log"));
     else
-        finding_remedy(f, "start a gateway with this cluster file; if one runs, its log says why");
+        finding_remedy(
+            f, CODED(start_gateway,
+                     "start a gateway with this cluster file; if one runs, its log says why"));
 }
 
 /* Gateways need a moment to see a change. */

@@ -1,5 +1,6 @@
 #include <health/majority.h>
 
+#include <base/coded.h>
 #include <health/reporters.h>
 
 #include <stdio.h>
@@ -81,26 +82,38 @@ void majority_advise(const struct majority *m, char *out, size_t size)
 {
     char damaged[128] = "", emptied[128] = "", first[224] = "";
     if (m->kept_out.n > 0) { /* nothing may be lost, so no advice that loses data */
-        (void)snprintf(out, size,
-                       "keys or addresses keep out %s: mend that first, as oneidctl check says",
-                       node_set_names(&m->kept_out).text);
+        (void)snprintf(
+            out, size,
+            CODED_AROUND(nodes_kept_out, (1),
+                         "keys or addresses keep out %s: mend that first, as oneidctl check says"),
+            node_set_names(&m->kept_out).text);
         return;
     }
     if (m->damaged.n > 0)
-        (void)snprintf(damaged, sizeof damaged, "; the state is damaged on %s",
+        (void)snprintf(damaged, sizeof damaged,
+                       CODED_AROUND(state_damaged_on, (1), "; the state is damaged on %s"),
                        node_set_names(&m->damaged).text);
     if (m->emptied.n > 0)
-        (void)snprintf(emptied, sizeof emptied, "; the folder was lost on %s",
+        (void)snprintf(emptied, sizeof emptied,
+                       CODED_AROUND(folder_lost_on, (1), "; the folder was lost on %s"),
                        node_set_names(&m->emptied).text);
     if (m->silent.n > 0)
-        (void)snprintf(first, sizeof first, "%sStart %s if %s can return; otherwise",
-                       m->is_led ? "A voter still has a leader: check the network first. " : "",
-                       node_set_names(&m->silent).text, m->silent.n == 1 ? "it" : "they");
+        (void)snprintf(
+            first, sizeof first,
+            "%s" CODED_AROUND(start_silent_nodes, (1), "Start %s if %s can return; otherwise"),
+            m->is_led
+                ? CODED(voter_has_leader, "A voter still has a leader: check the network first. ")
+                : "",
+            node_set_names(&m->silent).text, m->silent.n == 1 ? "it" : "they");
     else if (m->damaged.n > 0 && m->n_usable > 0)
-        (void)snprintf(first, sizeof first, "Damaged replicas fetch a sound one; if that fails");
+        (void)snprintf(
+            first, sizeof first,
+            CODED(damaged_replicas_fetch, "Damaged replicas fetch a sound one; if that fails"));
     else
-        (void)snprintf(first, sizeof first, "The way out");
-    (void)snprintf(out, size, "%zu of %zu voters are usable, and a majority is needed%s%s. %s: %s",
+        (void)snprintf(first, sizeof first, CODED(way_out, "The way out"));
+    (void)snprintf(out, size,
+                   CODED(majority_missing,
+                         "%zu of %zu voters are usable, and a majority is needed") "%s%s. %s: %s",
                    m->n_usable, m->n_voters, damaged, emptied, first,
                    m->n_usable > 0 ? MAJORITY_SALVAGE : MAJORITY_RESTORE);
 }

@@ -1,5 +1,7 @@
 #include <health/reporters.h>
 
+#include <base/coded.h>
+
 #include <stdio.h>
 
 enum { NAMED_MAX = 4 };
@@ -24,7 +26,7 @@ void reporters_list(const struct cluster_status *v, struct reporters *out)
             continue;
         *to = (struct reporter){
             .router = (uint16_t)(i + 1), .endpoint = v->routers[i].endpoint, .setup = r->setup};
-        (void)snprintf(to->name, sizeof to->name, "router %u", r->router);
+        (void)snprintf(to->name, sizeof to->name, CODED(router_numbered, "router %u"), r->router);
         to++;
     }
     for (size_t i = 0; any && i < any->n_nodes && i < CLUSTER_NODES_MAX; i++) {
@@ -33,7 +35,7 @@ void reporters_list(const struct cluster_status *v, struct reporters *out)
             continue;
         *to = (struct reporter){
             .node = n->node, .endpoint = endpoint_of(v, n->node), .setup = n->setup};
-        (void)snprintf(to->name, sizeof to->name, "node %u", n->node);
+        (void)snprintf(to->name, sizeof to->name, CODED(node_named, "node %u"), n->node);
         to++;
     }
     out->n = (size_t)(to - out->list);
@@ -46,7 +48,7 @@ void roll_add(struct roll *r, const char *name)
     if (++r->n <= NAMED_MAX)
         r->named_len += (size_t)snprintf(end, room, "%s%.23s", r->n > 1 ? ", " : "", name);
     else
-        (void)snprintf(end, room, " and %zu more", r->n - NAMED_MAX);
+        (void)snprintf(end, room, CODED(and_more_nodes, " and %zu more"), r->n - NAMED_MAX);
 }
 
 const struct oneid_link *setup_link(const struct oneid_setup *s, uint16_t node)
@@ -62,12 +64,15 @@ const char *reporters_why_silent(const struct oneid_reports *status, const struc
 {
     const struct oneid_link *link = setup_link(status->router->setup, n->node);
     if (n->is_forming)
-        return "runs, and waits for other nodes (see oneidctl check)";
+        return CODED(link_waits_for_nodes, "runs, and waits for other nodes (see oneidctl check)");
     if (!link)
         return NULL;
     if (link->trouble == ONEID_OTHER_RESTORE)
-        return "has a folder from before the restore (see oneidctl check)";
-    return link->trouble == ONEID_KEY_UNLISTED  ? "has no key on the router's list"
-           : link->trouble == ONEID_KEY_REFUSED ? "does not allow the router's key"
-                                                : "hangs up on the router (see oneidctl check)";
+        return CODED(link_folder_outdated,
+                     "has a folder from before the restore (see oneidctl check)");
+    return link->trouble == ONEID_KEY_UNLISTED
+               ? CODED(link_key_unlisted, "has no key on the router's list")
+           : link->trouble == ONEID_KEY_REFUSED
+               ? CODED(link_refuses_router, "does not allow the router's key")
+               : CODED(link_hangs_up, "hangs up on the router (see oneidctl check)");
 }

@@ -1,5 +1,6 @@
 #include <health/status.h>
 
+#include <base/coded.h>
 #include <cluster/generation.h>
 #include <health/majority.h>
 #include <health/task_progress.h>
@@ -43,13 +44,13 @@ const char *status_audit_trouble(const struct router_state *r)
     case 0:
         return NULL;
     case ENOSPC:
-        return "its disk is full";
+        return CODED(its_disk_full, "its disk is full");
     case EDQUOT:
-        return "its disk quota is full";
+        return CODED(its_quota_full, "its disk quota is full");
     case EROFS:
-        return "its file system is read-only";
+        return CODED(its_disk_read_only, "its file system is read-only");
     default:
-        return "its log has the cause (audit_write_failed)";
+        return CODED(see_audit_failure, "its log has the cause (audit_write_failed)");
     }
 }
 

@@ -1,152 +1,226 @@
 /* Warnings: collecting and printing them. */
 #include "health_internal.h"
 
+#include <base/coded.h>
 #include <health/status.h>
 
 #include <stdio.h>
 
-static const char RENEW[] = "renew the files of its `tls`, and send it SIGHUP (systemctl reload "
-                            "oneid-gateway@N); see docs/reference/certificates.md";
+static const char RENEW[] =
+    CODED(renew_certificate, "renew the files of its `tls`, and send it SIGHUP (systemctl reload "
+                             "oneid-gateway@N); see docs/reference/certificates.md");
 
-static const struct warning_words WARNINGS[WARNING_KINDS] = {
-    [WARNING_SOURCE_NOT_PUBLIC] =
-        {"source_not_public",
-         "browsers use the keys of these sources, so anybody can write for any person: ",
-         "give their lines public: true and a list write; see docs/public-keys.md"},
-    [WARNING_REQUESTS_REFUSED] =
-        {"requests_refused",
-         "requests of these sources have failed in the last 24 hours, and some SDKs do not send "
-         "their events again: ",
-         "oneidctl ignored has the reasons and times; see docs/reference/doubts.md"},
-    [WARNING_EVENTS_DOUBTFUL] =
-        {"events_doubtful",
-         "events of these sources have had doubtful results in the last 24 hours: ",
-         "oneidctl ignored has the reasons and times; see docs/reference/doubts.md"},
-    [WARNING_REHEARSAL] =
-        {"rehearsal", "no webhook is posted, and no erase reaches production: ",
-         "delete it when the rehearsal is over; only a restore without --rehearse can replace "
-         "production"},
-    [WARNING_RESTORE_HELD] =
-        {"restore_held", "no step runs, because a restore holds ",
-         "oneidctl resume --hold, send the events again, then oneidctl resume --release"},
-    [WARNING_KEYS_DIFFER] = {"keys_differ",
-                             "these have another list of allowed keys than this machine, so they "
-                             "may trust a revoked key or lack a new one: ",
-                             "compare oneidctl key list on the machines, and copy the right list "
-                             "to all of them"},
-    [WARNING_KEY_UNUSED] = {"key_unused",
-                            "these keys reach all data, but are of no process of the cluster: ",
-                            "oneidctl key revoke NAME, and copy the list to all machines"},
-    [WARNING_NO_BACKUP] = {"no_backup", "the cluster has no backup ",
-                           "oneid-backup run URL --follow; see docs/backup.md"},
-    [WARNING_BACKUP_STALE] =
-        {"backup_stale", "a restore would lose at least all changes since ",
-         "start oneid-backup run again; if it runs, its log says why it waits"},
-    [WARNING_BACKUP_BEGAN_ANEW] =
-        {"backup_began_anew", "the backup's URL has a new archive, which lacks the backups up to ",
-         "if a disk is not mounted there: stop the backup, delete the new archive, mount the disk, "
-         "and start the backup; else this warning ends in 7 days"},
-    [WARNING_BACKUP_DELETION_FAILS] =
-        {"backup_deletion_fails",
-         "old backups are not being deleted, so the archive grows and keeps ",
-         "see \"cannot delete old backups\" in the log of oneid-backup, and let it delete in its "
-         "store; it also waits while a shard is down or its copies are unfinished"},
-    [WARNING_CERTIFICATE_INVALID] = {"certificate_invalid",
-                                     "clients refuse the certificates of these gateways: ", RENEW},
-    [WARNING_CERTIFICATE_ENDS] = {"certificate_ends",
-                                  "the certificates of these gateways end within 14 days: ", RENEW},
-    [WARNING_TASK_BEHIND] =
-        {"task_behind", "these tasks cannot catch up with the writes, and wait: ",
-         "they go on when the load falls; pause imports, or oneidctl node cancel ID"},
-    [WARNING_SINGLE_REPLICA] =
-        {"single_replica",
-         "each shard has one replica, so the loss of any of these nodes loses data: ",
-         "three replicas need a third node, and two survive no more than one: oneidctl node add ID "
-         "ENDPOINT, then oneidctl rebalance --replicas 3"},
-    [WARNING_AUTOMATION_BRAKED] =
-        {"automation_braked", "the brake has paused these automations, so nobody gets a step: ",
-         "oneidctl automation resume NAME lets those who wait enter; with --leave-out they get "
-         "nothing"},
-    [WARNING_AUTOMATION_BUDGET_SPENT] =
-        {"automation_budget_spent",
-         "a spent budget has paused these automations, so nobody gets a step: ",
-         "raise the budget and resume the automation, or drop it"},
-    [WARNING_UNDO_UNFINISHED] =
-        {"undo_unfinished",
-         "the undo of these imports is not over, so some of their data still counts: ",
-         "oneidctl import undo ID shows its progress; it needs a router and all shards"},
-    [WARNING_FEED_SNAPSHOT_IS_NEWS] =
-        {"feed_snapshot_is_news",
-         "a snapshot in these feeds may have started automations in the last 24 hours: ",
-         "if its rows are old, pause the automations, give the feed `snapshots: backfill`, and "
-         "resume them with --leave-out"},
-    [WARNING_FEED_REFUSES] =
-        {"feed_refuses", "these feeds have refused rows in the last 24 hours: ",
-         "their `rejects` topics have the rows and the reasons; correct the rows at their source; "
-         "a reject has all columns, so let the producer leave out passwords"},
-    [WARNING_FEED_NOT_REWOUND] = {"feed_not_rewound",
-                                  "a restore has taken back messages of these feeds: ",
-                                  "oneid-feed -c FILE -f NAME --rewind TIME, with that time"},
-    [WARNING_OF_FEEDS +
-        FEED_WARNING_SKIPS] = {"feed_skips",
-                               "no pattern fits the tables of the messages, so all are skipped: ",
-                               "correct `tables` and rewind the feed, or correct --table; for "
-                               "PostgreSQL, write SCHEMA.TABLE"},
-    [WARNING_OF_FEEDS + FEED_WARNING_SOURCE_SILENT] =
-        {"feed_source_silent",
-         "these feeds have had no message for unusually long, since the time shown: ",
-         "unless the shop is closed, check that Canal, Debezium or the other producer runs"},
-    [WARNING_OF_FEEDS + FEED_WARNING_SOURCE_LAGS] =
-        {"feed_source_lags",
-         "the sources of these feeds are over an hour behind, at the database's time shown: ",
-         "wait if that time catches up; else check Canal or Debezium, and the database's replica "
-         "and clock"},
-    [WARNING_OF_FEEDS + FEED_WARNING_STATUS_CODES] =
-        {"feed_status_codes",
-         "a status has codes that its mapping does not list, so the wrong orders may count: ",
-         "give each code of the table its reading under `values`; then import an export of its "
-         "orders with --correct"},
-    [WARNING_OF_FEEDS +
-        FEED_WARNING_NO_OLD_ROW] = {"feed_no_old_row",
-                                    "changes lack their old row, so an order still counts after it "
-                                    "was deleted, moved or made unpaid: ",
-                                    "in PostgreSQL, run `ALTER TABLE name REPLICA IDENTITY FULL`; "
-                                    "cancel such orders by an import with --correct"},
-    [WARNING_OF_FEEDS + FEED_WARNING_LOST_DELETE] =
-        {"feed_lost_delete",
-         "a tombstone has come without its delete, so a deleted order may still count: ",
-         "give the topic `cleanup.policy=delete`; the tombstone's key names the row; cancel such "
-         "orders by an import with --correct"},
-    [WARNING_OF_FEEDS + FEED_WARNING_OUT_OF_ORDER] =
-        {"feed_out_of_order",
-         "a change has come over a minute late, and has lost to an earlier message of its order: ",
-         "compare that order with the database; if it differs, import its row with --correct"},
-    [WARNING_OF_FEEDS +
-        FEED_WARNING_ROLLBACK] = {"feed_rollback",
-                                  "an XA transaction was rolled back, and its rows still count: ",
-                                  "compare the rows before that message with the database; cancel "
-                                  "such orders by an import with --correct"},
-    [WARNING_OF_FEEDS +
-        FEED_WARNING_WAITS] = {"feed_waits",
-                               "the lines of some orders could not follow their items in these "
-                               "feeds in the last 24 hours: ",
-                               "send a snapshot of both tables, as docs/reference/holds.md says"},
-    [WARNING_OF_FEEDS + FEED_WARNING_MIXED_TABLES] =
-        {"feed_mixed_tables",
-         "one pattern reads tables with different columns as orders in these feeds: ",
-         "narrow the pattern, or accept mixed_tables in the mapping"},
-    [WARNING_OF_FEEDS + FEED_WARNING_DOUBTS] =
-        {"feed_doubts", "these feeds seem to misread a column, by the doubt shown: ",
-         "correct the mapping or the producer, as docs/reference/doubts.md says"},
-    [WARNING_OF_FEEDS + FEED_WARNING_MOVED_ORDER] =
-        {"feed_moved_order", "a delete has cancelled an order that another table still has: ",
-         "add `hold` or `keep_deleted` to the mapping; then import an export of its orders with "
-         "--correct"},
-    [WARNING_SHARD_LARGE] = {"shard_large", "these shards have grown large enough to split: ", ""},
-    [WARNING_ZONE_SHARED] = {
-        "zone_shared",
-        "these shards have replicas in one zone, although another zone has none of them: ",
-        "oneidctl rebalance"}};
+static const struct warning_words WARNINGS[WARNING_KINDS] =
+    {[WARNING_SOURCE_NOT_PUBLIC] =
+         {"source_not_public",
+          CODED(keys_in_browsers,
+                "browsers use the keys of these sources, so anybody can write for any person: "),
+          CODED(make_sources_public,
+                "give their lines public: true and a list write; see docs/public-keys.md")},
+     [WARNING_REQUESTS_REFUSED] =
+         {"requests_refused",
+          CODED(source_requests_failed, "requests of these sources have failed in the last 24 "
+                                        "hours, and some SDKs do not send "
+                                        "their events again: "),
+          CODED(see_ignored,
+                "oneidctl ignored has the reasons and times; see docs/reference/doubts.md")},
+     [WARNING_EVENTS_DOUBTFUL] =
+         {"events_doubtful",
+          CODED(source_results_doubtful,
+                "events of these sources have had doubtful results in the last 24 hours: "),
+          CODED(see_ignored,
+                "oneidctl ignored has the reasons and times; see docs/reference/doubts.md")},
+     [WARNING_REHEARSAL] =
+         {"rehearsal",
+          CODED(rehearsal_limits, "no webhook is posted, and no erase reaches production: "),
+          CODED(
+              delete_rehearsal,
+              "delete it when the rehearsal is over; only a restore without --rehearse can replace "
+              "production")},
+     [WARNING_RESTORE_HELD] =
+         {"restore_held", CODED(restore_holds, "no step runs, because a restore holds "),
+          CODED(release_restore_hold,
+                "oneidctl resume --hold, send the events again, then oneidctl resume --release")},
+     [WARNING_KEYS_DIFFER] =
+         {"keys_differ",
+          CODED(key_lists_differ,
+                "these have another list of allowed keys than this machine, so they "
+                "may trust a revoked key or lack a new one: "),
+          CODED(compare_key_lists,
+                "compare oneidctl key list on the machines, and copy the right list "
+                "to all of them")},
+     [WARNING_KEY_UNUSED] =
+         {"key_unused",
+          CODED(stray_cluster_keys,
+                "these keys reach all data, but are of no process of the cluster: "),
+          CODED(revoke_stray_key, "oneidctl key revoke NAME, and copy the list to all machines")},
+     [WARNING_NO_BACKUP] = {"no_backup", CODED(cluster_lacks_backup, "the cluster has no backup "),
+                            CODED(start_backup,
+                                  "oneid-backup run URL --follow; see docs/backup.md")},
+     [WARNING_BACKUP_STALE] =
+         {"backup_stale",
+          CODED(restore_would_lose, "a restore would lose at least all changes since "),
+          CODED(restart_backup,
+                "start oneid-backup run again; if it runs, its log says why it waits")},
+     [WARNING_BACKUP_BEGAN_ANEW] =
+         {"backup_began_anew",
+          CODED(backup_archive_new,
+                "the backup's URL has a new archive, which lacks the backups up to "),
+          CODED(mount_backup_disk, "if a disk is not mounted there: stop the backup, delete the "
+                                   "new archive, mount the disk, "
+                                   "and start the backup; else this warning ends in 7 days")},
+     [WARNING_BACKUP_DELETION_FAILS] =
+         {"backup_deletion_fails",
+          CODED(old_backups_kept,
+                "old backups are not being deleted, so the archive grows and keeps "),
+          CODED(let_backup_delete,
+                "see \"cannot delete old backups\" in the log of oneid-backup, and let it delete "
+                "in its "
+                "store; it also waits while a shard is down or its copies are unfinished")},
+     [WARNING_CERTIFICATE_INVALID] = {"certificate_invalid",
+                                      CODED(certificates_refused,
+                                            "clients refuse the certificates of these gateways: "),
+                                      RENEW},
+     [WARNING_CERTIFICATE_ENDS] = {"certificate_ends",
+                                   CODED(certificates_expiring,
+                                         "the certificates of these gateways end within 14 days: "),
+                                   RENEW},
+     [WARNING_TASK_BEHIND] =
+         {"task_behind",
+          CODED(tasks_behind_writes, "these tasks cannot catch up with the writes, and wait: "),
+          CODED(lower_task_load,
+                "they go on when the load falls; pause imports, or oneidctl node cancel ID")},
+     [WARNING_SINGLE_REPLICA] =
+         {"single_replica",
+          CODED(single_replicas,
+                "each shard has one replica, so the loss of any of these nodes loses data: "),
+          CODED(add_third_node, "three replicas need a third node, and two survive no more than "
+                                "one: oneidctl node add ID "
+                                "ENDPOINT, then oneidctl rebalance --replicas 3")},
+     [WARNING_AUTOMATION_BRAKED] =
+         {"automation_braked",
+          CODED(automations_braked,
+                "the brake has paused these automations, so nobody gets a step: "),
+          CODED(resume_braked, "oneidctl automation resume NAME lets those who wait enter; with "
+                               "--leave-out they get "
+                               "nothing")},
+     [WARNING_AUTOMATION_BUDGET_SPENT] =
+         {"automation_budget_spent",
+          CODED(automations_out_of_budget,
+                "a spent budget has paused these automations, so nobody gets a step: "),
+          CODED(raise_budget, "raise the budget and resume the automation, or drop it")},
+     [WARNING_UNDO_UNFINISHED] =
+         {"undo_unfinished",
+          CODED(undo_unfinished,
+                "the undo of these imports is not over, so some of their data still counts: "),
+          CODED(see_undo_progress,
+                "oneidctl import undo ID shows its progress; it needs a router and all shards")},
+     [WARNING_FEED_SNAPSHOT_IS_NEWS] =
+         {"feed_snapshot_is_news",
+          CODED(snapshot_started_automations,
+                "a snapshot in these feeds may have started automations in the last 24 hours: "),
+          CODED(backfill_snapshots, "if its rows are old, pause the automations, give the feed "
+                                    "`snapshots: backfill`, and "
+                                    "resume them with --leave-out")},
+     [WARNING_FEED_REFUSES] =
+         {"feed_refuses",
+          CODED(feed_rows_refused, "these feeds have refused rows in the last 24 hours: "),
+          CODED(see_rejects, "their `rejects` topics have the rows and the reasons; correct the "
+                             "rows at their source; "
+                             "a reject has all columns, so let the producer leave out passwords")},
+     [WARNING_FEED_NOT_REWOUND] =
+         {"feed_not_rewound",
+          CODED(feed_messages_restored, "a restore has taken back messages of these feeds: "),
+          CODED(rewind_to_time, "oneid-feed -c FILE -f NAME --rewind TIME, with that time")},
+     [WARNING_OF_FEEDS + FEED_WARNING_SKIPS] =
+         {"feed_skips",
+          CODED(feed_tables_unmatched,
+                "no pattern fits the tables of the messages, so all are skipped: "),
+          CODED(correct_feed_tables,
+                "correct `tables` and rewind the feed, or correct --table; for "
+                "PostgreSQL, write SCHEMA.TABLE")},
+     [WARNING_OF_FEEDS + FEED_WARNING_SOURCE_SILENT] =
+         {"feed_source_silent",
+          CODED(feeds_quiet,
+                "these feeds have had no message for unusually long, since the time shown: "),
+          CODED(
+              check_producer,
+              "unless the shop is closed, check that Canal, Debezium or the other producer runs")},
+     [WARNING_OF_FEEDS + FEED_WARNING_SOURCE_LAGS] =
+         {"feed_source_lags",
+          CODED(
+              feed_sources_behind,
+              "the sources of these feeds are over an hour behind, at the database's time shown: "),
+          CODED(await_feed_source, "wait if that time catches up; else check Canal or Debezium, "
+                                   "and the database's replica "
+                                   "and clock")},
+     [WARNING_OF_FEEDS + FEED_WARNING_STATUS_CODES] =
+         {"feed_status_codes",
+          CODED(
+              status_codes_unlisted,
+              "a status has codes that its mapping does not list, so the wrong orders may count: "),
+          CODED(list_status_codes, "give each code of the table its reading under `values`; then "
+                                   "import an export of its "
+                                   "orders with --correct")},
+     [WARNING_OF_FEEDS + FEED_WARNING_NO_OLD_ROW] =
+         {"feed_no_old_row",
+          CODED(changes_lack_old_row,
+                "changes lack their old row, so an order still counts after it "
+                "was deleted, moved or made unpaid: "),
+          CODED(set_replica_identity,
+                "in PostgreSQL, run `ALTER TABLE name REPLICA IDENTITY FULL`; "
+                "cancel such orders by an import with --correct")},
+     [WARNING_OF_FEEDS + FEED_WARNING_LOST_DELETE] =
+         {"feed_lost_delete",
+          CODED(tombstone_without_delete,
+                "a tombstone has come without its delete, so a deleted order may still count: "),
+          CODED(set_cleanup_policy, "give the topic `cleanup.policy=delete`; the tombstone's key "
+                                    "names the row; cancel such "
+                                    "orders by an import with --correct")},
+     [WARNING_OF_FEEDS + FEED_WARNING_OUT_OF_ORDER] =
+         {"feed_out_of_order",
+          CODED(change_came_late, "a change has come over a minute late, and has lost to an "
+                                  "earlier message of its order: "),
+          CODED(compare_late_order, "compare that order with the database; if it differs, import "
+                                    "its row with --correct")},
+     [WARNING_OF_FEEDS + FEED_WARNING_ROLLBACK] =
+         {"feed_rollback",
+          CODED(xa_rolled_back, "an XA transaction was rolled back, and its rows still count: "),
+          CODED(compare_xa_rows, "compare the rows before that message with the database; cancel "
+                                 "such orders by an import with --correct")},
+     [WARNING_OF_FEEDS + FEED_WARNING_WAITS] =
+         {"feed_waits",
+          CODED(lines_missed_items,
+                "the lines of some orders could not follow their items in these "
+                "feeds in the last 24 hours: "),
+          CODED(snapshot_both_tables,
+                "send a snapshot of both tables, as docs/reference/holds.md says")},
+     [WARNING_OF_FEEDS + FEED_WARNING_MIXED_TABLES] =
+         {"feed_mixed_tables",
+          CODED(feed_tables_mixed,
+                "one pattern reads tables with different columns as orders in these feeds: "),
+          CODED(narrow_table_pattern, "narrow the pattern, or accept mixed_tables in the mapping")},
+     [WARNING_OF_FEEDS + FEED_WARNING_DOUBTS] =
+         {"feed_doubts",
+          CODED(feed_column_misread, "these feeds seem to misread a column, by the doubt shown: "),
+          CODED(correct_misread_column,
+                "correct the mapping or the producer, as docs/reference/doubts.md says")},
+     [WARNING_OF_FEEDS + FEED_WARNING_MOVED_ORDER] =
+         {"feed_moved_order",
+          CODED(delete_cancelled_order,
+                "a delete has cancelled an order that another table still has: "),
+          CODED(hold_deletes, "add `hold` or `keep_deleted` to the mapping; then import an export "
+                              "of its orders with "
+                              "--correct")},
+     [WARNING_SHARD_LARGE] = {"shard_large",
+                              CODED(shards_large,
+                                    "these shards have grown large enough to split: "),
+                              ""},
+     [WARNING_ZONE_SHARED] = {
+         "zone_shared",
+         CODED(replicas_share_zone,
+               "these shards have replicas in one zone, although another zone has none of them: "),
+         "oneidctl rebalance"}};
 
 const struct warning_words *warning_of_feeds(enum feed_warning kind)
 {
@@ -180,7 +254,8 @@ void warning_add(struct findings *f, enum warning_kind kind, struct bytes name)
 void warnings_note(const struct cluster_status *v, struct findings *f)
 {
     if (status_is_rehearsal(v))
-        warning_add(f, WARNING_REHEARSAL, bytes_of_str("this cluster is a rehearsal"));
+        warning_add(f, WARNING_REHEARSAL,
+                    bytes_of_str(CODED(rehearsal_cluster, "this cluster is a rehearsal")));
     health_warn_of_hold(v, f);
     health_warn_of_sources(v, f);
     health_warn_of_keys(v, f);

@@ -1,5 +1,7 @@
 #include <importer/balances.h>
 
+#include <base/coded.h>
+
 #include <stdio.h>
 
 const struct balances_counter *balances_counters(const struct balances *all, size_t *n)
@@ -65,8 +67,10 @@ enum error_code balances_check_backfill(const struct column_map *m, struct error
 {
     if (!column_map_has_spend(m))
         return ERR_OK;
-    return error_set(err, ERR_CONFIG,
-                     "a backfill takes no 'spend', because opening balances include old spends; "
-                     "skip the column '%s' for it",
-                     column_map_find(m, COLUMN_SPEND)->name);
+    return error_set(
+        err, ERR_CONFIG,
+        CODED(backfill_excludes_spend,
+              "a backfill takes no 'spend', because opening balances include old spends; "
+              "skip the column '%s' for it"),
+        column_map_find(m, COLUMN_SPEND)->name);
 }

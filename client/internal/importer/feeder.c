@@ -1,5 +1,7 @@
 #include <importer/feeder.h>
 
+#include <base/coded.h>
+
 #include "opt_out.h"
 
 #include <client/routes.h>
@@ -153,7 +155,9 @@ static void settle(struct feeder *f, struct pending *p, const struct oneid_resul
         (void)snprintf(c.reason, sizeof c.reason, "%s", oneid_result_text(r));
         feeder_refuse(f, p->line, &c, keeps_text ? buf_bytes(&p->text) : bytes_of(NULL, 0));
     } else if (code == ONEID_ERR_UNDONE) {
-        feeder_stop(f, p->line, code, "the import was undone while it ran, and none of it counts");
+        feeder_stop(f, p->line, code,
+                    CODED(import_undone_while_running,
+                          "the import was undone while it ran, and none of it counts"));
     } else {
         feeder_fail(f, p->line, code, oneid_result_text(r));
     }
@@ -440,9 +444,11 @@ void feeder_know_rules(struct feeder *f, uint32_t rules)
 enum error_code feeder_check_rules(const struct feeder_plan *plan, uint32_t rules,
                                    struct error *err)
 {
-    if (plan->is_backfill && rules_require(rules, RULES_BACKFILL, "a backfill", err) != ERR_OK)
+    if (plan->is_backfill &&
+        rules_require(rules, RULES_BACKFILL, CODED(word_backfill, "a backfill"), err) != ERR_OK)
         return err->code;
-    return plan->adds_balances ? rules_require(rules, RULES_BALANCES, "an added balance", err)
+    return plan->adds_balances ? rules_require(rules, RULES_BALANCES,
+                                               CODED(word_added_balance, "an added balance"), err)
                                : ERR_OK;
 }
 

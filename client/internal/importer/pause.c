@@ -1,5 +1,7 @@
 #include "pause.h"
 
+#include <base/coded.h>
+
 #include <stdio.h>
 
 static bool is_ascii(const char *text)
@@ -39,8 +41,9 @@ void pause_note_read(struct table *t, bool has_paused)
         return;
     csv_hurry(t->csv, !t->head.cells && needs_other_letters(&t->map));
     if (csv_awaits_encoding(t->csv))
-        (void)snprintf(t->pause.obstacle, sizeof t->pause.obstacle,
-                       "the encoding is not clear yet; name it with --encoding");
+        (void)snprintf(
+            t->pause.obstacle, sizeof t->pause.obstacle,
+            CODED(encoding_unclear_yet, "the encoding is not clear yet; name it with --encoding"));
 }
 
 /* If the mapping has misspelt it, importing again mends all. That is not so for an amount. */

@@ -2,6 +2,7 @@
 
 #include "joiner.h"
 
+#include <base/coded.h>
 #include <base/clock.h>
 #include <base/iso_time.h>
 #include <formats/csv_look.h>
@@ -25,9 +26,11 @@ static const char *check_time(const struct table *t, struct oneid_str text)
     if (!iso_time_parse(bytes_of_str_of(text), &ms))
         ms = strtoll(text.data, NULL, 10);
     if (ms < t->schema->config->earliest_ms)
-        return "a time is before the schema's `earliest`; correct the cell";
+        return CODED(row_time_too_early,
+                     "a time is before the schema's `earliest`; correct the cell");
     return ms > clock_wall_ms() + MSEC_PER_DAY
-               ? "a time is more than a day from now; correct the cell, or dates:"
+               ? CODED(row_time_in_future,
+                       "a time is more than a day from now; correct the cell, or dates:")
                : NULL;
 }
 
@@ -43,7 +46,9 @@ static const char *check_currency(const struct schema *s, struct oneid_str text)
     bool is_known = !s->currency || is_code(text, s->currency);
     for (size_t i = 0; i < s->n_rates; i++)
         is_known |= is_code(text, s->rates[i].currency);
-    return is_known ? NULL : "the schema has no rate for its currency; add one to `rates`";
+    return is_known ? NULL
+                    : CODED(row_currency_lacks_rate,
+                            "the schema has no rate for its currency; add one to `rates`");
 }
 
 static const char *check_event(const struct table *t, const struct oneid_event *e)
@@ -56,9 +61,10 @@ static const char *check_event(const struct table *t, const struct oneid_event *
     if (!why && currency && !oneid_find_value(e->fields, e->n_fields, "void"))
         why = check_currency(t->map.schema, currency->text);
     if (!why && e->message_id.len && schema_is_junk_message_id(bytes_of_str_of(e->message_id)))
-        why = "its message id is rounded, or stands for a missing value";
+        why =
+            CODED(message_id_unusable, "its message id is rounded, or stands for a missing value");
     if (!why && e->n_ignored > 0 && t->schema->config->is_strict)
-        why = "a trait cannot be read, and the schema is strict";
+        why = CODED(strict_trait_unreadable, "a trait cannot be read, and the schema is strict");
     return why;
 }
 

@@ -5,6 +5,7 @@
 #include "opt_out.h"
 #include "pause.h"
 
+#include <base/coded.h>
 #include <base/clock.h>
 #include <base/hash.h>
 #include <base/iso_time.h>
@@ -68,10 +69,11 @@ static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row
     if (count < 2)
         return CSV_ROW;
     *why = (struct complaint){0};
-    (void)snprintf(why->reason, sizeof why->reason,
-                   "this order is in earlier rows too, and only those count; %s",
-                   t->joiner ? "give each order its own number"
-                             : "sort the file by order number and import it again");
+    (void)snprintf(
+        why->reason, sizeof why->reason,
+        CODED(order_in_earlier_rows, "this order is in earlier rows too, and only those count; %s"),
+        t->joiner ? "give each order its own number"
+                  : "sort the file by order number and import it again");
     return CSV_REFUSED;
 }
 
@@ -407,7 +409,8 @@ static enum error_code guess(struct table *t, bool is_whole, struct buf *text, c
         return err->code;
     if (!t->envelope && csv_lacks_head(&t->head, schema)) {
         t->head.cells = NULL;
-        return error_set(err, ERR_INVALID, "no head line; the first row must name the columns");
+        return error_set(err, ERR_INVALID,
+                         CODED(no_head_line, "no head line; the first row must name the columns"));
     }
     struct csv_sample *sample = csv_sample_open(&t->head);
     if (sample && t->is_restricted)
@@ -449,16 +452,24 @@ static enum error_code check_as_of(const struct table *t, bool corrects, struct 
 {
     msec_t ms;
     if (!iso_time_parse(bytes_of_str(t->as_of), &ms))
-        return error_set(err, ERR_USAGE, "--as-of: expected a time such as 2024-01-31T06:00:00");
+        return error_set(
+            err, ERR_USAGE,
+            CODED(as_of_malformed, "--as-of: expected a time such as 2024-01-31T06:00:00"));
     if (ms < t->schema->config->earliest_ms || ms > clock_wall_ms() + MSEC_PER_DAY)
-        return error_set(err, ERR_USAGE,
-                         "--as-of is in the future, or before the schema's `earliest`; give the "
-                         "time of the export");
+        return error_set(
+            err, ERR_USAGE,
+            CODED(as_of_out_of_range,
+                  "--as-of is in the future, or before the schema's `earliest`; give the "
+                  "time of the export"));
     if (corrects)
-        return error_set(err, ERR_USAGE, "--correct dates the rows itself; leave out --as-of");
+        return error_set(
+            err, ERR_USAGE,
+            CODED(correct_excludes_as_of, "--correct dates the rows itself; leave out --as-of"));
     if (!t->envelope && !column_map_has_key(&t->map))
-        return error_set(err, ERR_USAGE,
-                         "--as-of dates only orders with a key; map their number, or leave it out");
+        return error_set(
+            err, ERR_USAGE,
+            CODED(as_of_needs_key,
+                  "--as-of dates only orders with a key; map their number, or leave it out"));
     return ERR_OK;
 }
 
@@ -492,9 +503,11 @@ enum error_code table_begin(struct table *t, bool corrects, struct error *err)
     if (t->envelope)
         t->head = envelope_head(t->envelope);
     if (t->map.items.item_column && !t->items && !t->envelope)
-        return error_set(err, ERR_CONFIG,
-                         "the mapping has 'items', and without them the orders would lose their "
-                         "lines; give both files to oneidctl import ORDERS --items ITEMS");
+        return error_set(
+            err, ERR_CONFIG,
+            CODED(items_file_missing,
+                  "the mapping has 'items', and without them the orders would lose their "
+                  "lines; give both files to oneidctl import ORDERS --items ITEMS"));
     if ((t->items || t->sorts) && joiner_open(t, err) != ERR_OK)
         return err->code;
     if (csv_events_open(&t->map, &t->head, &t->events, err) != ERR_OK)
@@ -507,8 +520,9 @@ enum error_code table_begin(struct table *t, bool corrects, struct error *err)
         return err->code;
     if (corrects && !t->envelope && column_map_find(&t->map, COLUMN_UPDATED))
         return error_set(err, ERR_USAGE,
-                         "--correct takes the place of 'updated'; skip that column for this "
-                         "import, and give it only the newest version of each order");
+                         CODED(correct_excludes_updated,
+                               "--correct takes the place of 'updated'; skip that column for this "
+                               "import, and give it only the newest version of each order"));
     t->run = hash_u64((uint64_t)clock_wall_us()) | 1;
     t->begun_ms = clock_wall_ms();
     t->corrected_ms = corrects ? t->begun_ms : 0;

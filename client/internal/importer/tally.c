@@ -1,5 +1,6 @@
 #include <importer/tally.h>
 
+#include <base/coded.h>
 #include <importer/scratch.h>
 
 #include <errno.h>
@@ -44,8 +45,9 @@ static struct tally_slot *allocate(size_t size, size_t max, struct error *err)
 {
     struct tally_slot *slots = size <= max ? calloc(1, size) : NULL;
     if (size > max)
-        (void)error_set(err, ERR_TOO_LARGE,
-                        "too many rows; split the file, or use oneidctl import");
+        (void)error_set(
+            err, ERR_TOO_LARGE,
+            CODED(import_too_many_rows, "too many rows; split the file, or use oneidctl import"));
     else if (!slots)
         (void)error_set(err, ERR_NOMEM, "out of memory");
     return slots;

@@ -1,6 +1,8 @@
 /* The stages of `automation define --dry-run`. */
 #include "stage.h"
 
+#include <base/coded.h>
+
 #include <inttypes.h>
 
 static struct oneid_call *ask_check(struct review *r, struct oneid_client *client)
@@ -14,7 +16,8 @@ static void take_check(struct review *r, const struct oneid_result *result)
     const struct oneid_automation *a = review_take_state(r, result);
     r->has_begun = a && a->begun;
     if (r->is_paused)
-        review_note(r, "it is paused, and stays so until it is resumed");
+        review_note(
+            r, CODED(automation_stays_paused, "it is paused, and stays so until it is resumed"));
 }
 
 static struct oneid_call *ask_stored(struct review *r, struct oneid_client *client)
@@ -57,10 +60,12 @@ static void weigh_points(struct review *r, uint64_t given)
     if (__builtin_mul_overflow(each, r->begin, &r->points))
         r->points = UINT64_MAX;
     if (budget > 0 && r->points > left)
-        review_note(r, review_text(r,
-                                   "only %" PRIu64 " of the budget is left, so it may pause before "
-                                   "all of them are served",
-                                   left));
+        review_note(
+            r, review_text(r,
+                           CODED(budget_nearly_spent,
+                                 "only %" PRIu64 " of the budget is left, so it may pause before "
+                                 "all of them are served"),
+                           left));
 }
 
 static void take_counts(struct review *r, const struct oneid_result *result)
@@ -72,14 +77,19 @@ static void take_counts(struct review *r, const struct oneid_result *result)
     r->under_way = r->has_records ? review_count(&v[UNDER_WAY]) : 0;
     r->begin = r->has_begun ? ready : 0;
     if (r->begin < ready)
-        review_note(r, "'from: now' leaves out those who match already; 'from: start' takes them");
+        review_note(
+            r, CODED(present_matches_left_out,
+                     "'from: now' leaves out those who match already; 'from: start' takes them"));
     if (r->under_way > 0)
-        review_note(r, "people who are under way keep their finished steps, and go on by this "
-                       "definition");
+        review_note(r,
+                    CODED(runs_keep_steps,
+                          "people who are under way keep their finished steps, and go on by this "
+                          "definition"));
     weigh_points(r, r->has_records ? review_count(&v[GIVEN]) : 0);
     if (r->definition.brake && r->begin > r->definition.brake)
         review_note(
-            r, review_text(r, "the brake will pause it after %u entries", r->definition.brake));
+            r, review_text(r, CODED(brake_will_pause, "the brake will pause it after %u entries"),
+                           r->definition.brake));
     risks_note(r);
 }
 
@@ -87,9 +97,11 @@ static void take_counts(struct review *r, const struct oneid_result *result)
 static bool explain_counts(struct review *r, const struct oneid_result *result)
 {
     if (!r->has_records && strstr(oneid_result_text(result), "unknown event"))
-        review_fail(r, ONEID_ERR_CONFLICT,
-                    "the definition is valid, but steps cannot be counted before the first "
-                    "automation exists; for the dry run, leave them out of 'when' and 'exit'");
+        review_fail(
+            r, ONEID_ERR_CONFLICT,
+            CODED(steps_not_countable_yet,
+                  "the definition is valid, but steps cannot be counted before the first "
+                  "automation exists; for the dry run, leave them out of 'when' and 'exit'"));
     return false;
 }
 

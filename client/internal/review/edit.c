@@ -3,6 +3,7 @@
  * changes is written out in full, so the cluster can evaluate it before the edit. */
 #include "stage.h"
 
+#include <base/coded.h>
 #include <oneid/admin.h>
 #include <segment/expand.h>
 
@@ -33,7 +34,10 @@ static void add_automation(struct review *r, const struct oneid_automation *a, c
     if (automation_parse(bytes_of_str(a->name), bytes_of_str(a->text), r->arena, &r->definition,
                          &err) != ERR_OK) {
         review_fail(r, ONEID_ERR_CONFLICT,
-                    review_text(r, "this release cannot read the definition: %s", err.msg));
+                    review_text(r,
+                                CODED_AROUND(definition_unreadable, (1),
+                                             "this release cannot read the definition: %s"),
+                                err.msg));
         return;
     }
     r->definition.event = review_text(r, "%s", event);

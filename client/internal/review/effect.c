@@ -4,6 +4,8 @@
  * because the step itself changes who enters again. */
 #include "stage.h"
 
+#include <base/coded.h>
+
 enum { DAYS_DEFAULT = 7 };
 static const char OF_DEFAULT[] = "order.amount";
 
@@ -21,11 +23,13 @@ void effect_choose(struct review *r, uint32_t days, const char *of)
     r->has_revenue = dot != NULL;
     r->event = dot ? review_text(r, "%.*s", (int)(dot - r->of), r->of) : r->of;
     if (r->days > REVIEW_DAYS_MAX)
-        review_fail(r, ONEID_ERR_INVALID,
-                    review_text(r, "days: expected 1 to %d", REVIEW_DAYS_MAX));
+        review_fail(
+            r, ONEID_ERR_INVALID,
+            review_text(r, CODED(effect_days_range, "days: expected 1 to %d"), REVIEW_DAYS_MAX));
     else if (r->event[0] == '\0' || strpbrk(r->of, "(), \t\r\n"))
         review_fail(r, ONEID_ERR_INVALID,
-                    "of: expected EVENT or EVENT.FIELD, such as order.amount");
+                    CODED(effect_measure_malformed,
+                          "of: expected EVENT or EVENT.FIELD, such as order.amount"));
 }
 
 bool effect_has_more(const struct review *r)
@@ -105,7 +109,10 @@ bool effect_excuse(struct review *r, const struct oneid_result *result)
     const char *rest = place ? strstr(place, ": ") : NULL;
     why = rest ? rest + 2 : why;
     if (r->is_of_default)
-        review_note(r, review_text(r, "the effect on %s is not shown: %s", r->of, why));
+        review_note(
+            r,
+            review_text(r, CODED_AROUND(effect_not_shown, (2), "the effect on %s is not shown: %s"),
+                        r->of, why));
     else
         review_fail(r, code, review_text(r, "of: %s", why));
     r->step = r->definition.n_steps;

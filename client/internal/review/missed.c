@@ -4,6 +4,7 @@
  * for one day is replaced by one for the days after it. Only the usual spellings are found. */
 #include "stage.h"
 
+#include <base/coded.h>
 #include <base/iso_time.h>
 
 #include <inttypes.h>
@@ -86,20 +87,24 @@ void missed_take(struct review *r, const struct oneid_result *result)
     const struct oneid_table *t = oneid_result_table(result);
     const uint64_t people = t->n_rows ? review_count(t->rows[0]->values) : 0;
     if (people > 0)
-        review_note(r, review_text(r,
-                                   "people who were missed in the last %d days: %" PRIu64
-                                   "; their one "
-                                   "day passed in a pause or an outage, or before their data came. "
-                                   "This selects them: %s",
-                                   LOOK_BACK_DAYS, people, r->missed));
+        review_note(
+            r,
+            review_text(r,
+                        CODED(people_missed,
+                              "people who were missed in the last %d days: %" PRIu64 "; their one "
+                              "day passed in a pause or an outage, or before their data came. "
+                              "This selects them: %s"),
+                        LOOK_BACK_DAYS, people, r->missed));
     r->missed = NULL;
 }
 
 /* The cluster may lack the rules for the question. */
 bool missed_excuse(struct review *r, const struct oneid_result *result)
 {
-    review_note(r,
-                review_text(r, "missed people cannot be counted: %s", oneid_result_text(result)));
+    review_note(
+        r,
+        review_text(r, CODED_AROUND(missed_uncounted, (1), "missed people cannot be counted: %s"),
+                    oneid_result_text(result)));
     r->missed = NULL;
     return oneid_result_code(result) != ONEID_ERR_CANCELLED;
 }

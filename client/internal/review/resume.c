@@ -1,6 +1,8 @@
 /* The stages before `automation resume`: who waits to enter, and which steps are overdue. */
 #include "stage.h"
 
+#include <base/coded.h>
+
 static void take_definition(struct review *r, const struct oneid_result *result)
 {
     steps_take_definition(r, result);
@@ -10,7 +12,9 @@ static void take_definition(struct review *r, const struct oneid_result *result)
     if (r->is_paused)
         return;
     if (r->change.leaves_out) /* a mark would end the run of a person who is just entering */
-        review_fail(r, ONEID_ERR_CONFLICT, "nobody can be left out while it runs; pause it first");
+        review_fail(
+            r, ONEID_ERR_CONFLICT,
+            CODED(leave_out_needs_pause, "nobody can be left out while it runs; pause it first"));
     review_end(r);
 }
 

@@ -1,5 +1,7 @@
 #include "stage.h"
 
+#include <base/coded.h>
+
 #include <assert.h>
 #include <stdarg.h>
 
@@ -12,10 +14,12 @@ enum error_code review_read(const char *name, struct bytes text,
     for (size_t i = 0; config && i < out->n_steps; i++) {
         const struct automation_step *s = &out->steps[i];
         if (s->post && !cluster_step_webhook(config, s->post))
-            return error_set(err, ERR_INVALID,
-                             "step %s: the cluster has no webhook '%s' for steps; add one without "
-                             "segment and fields, in the console or the cluster file",
-                             s->name, s->post);
+            return error_set(
+                err, ERR_INVALID,
+                CODED(step_webhook_missing,
+                      "step %s: the cluster has no webhook '%s' for steps; add one without "
+                      "segment and fields, in the console or the cluster file"),
+                s->name, s->post);
     }
     uint8_t *ended = arena_zalloc(arena, out->text.len + 1);
     if (!ended)
@@ -93,7 +97,8 @@ const struct oneid_automation *review_take_state(struct review *r,
 {
     const struct oneid_automations *all = oneid_result_automations(result);
     if (all->n_automations != 1 || strcmp(all->automations[0]->name, r->definition.name) != 0) {
-        review_fail(r, ONEID_ERR_NOT_FOUND, "there is no such automation");
+        review_fail(r, ONEID_ERR_NOT_FOUND,
+                    CODED(automation_not_found, "there is no such automation"));
         return NULL;
     }
     r->is_paused = all->automations[0]->paused;
@@ -101,7 +106,8 @@ const struct oneid_automation *review_take_state(struct review *r,
     r->state = review_state_of(all->automations[0]);
     r->reason = review_text(r, "%s", all->automations[0]->reason);
     if (all->rehearsal)
-        review_note(r, "this cluster is a rehearsal, which takes no steps");
+        review_note(r, CODED(rehearsal_takes_no_steps,
+                             "this cluster is a rehearsal, which takes no steps"));
     return all->automations[0];
 }
 
@@ -142,7 +148,8 @@ void review_take(struct review *r, const struct oneid_result *result)
     const struct review_stage *s = r->stage;
     enum oneid_code code = oneid_result_code(result);
     if (oneid_result_is_partial(result))
-        review_fail(r, ONEID_ERR_UNAVAILABLE, "not every shard answered within the deadline");
+        review_fail(r, ONEID_ERR_UNAVAILABLE,
+                    CODED(shards_too_late, "not every shard answered within the deadline"));
     else if (code == ONEID_OK)
         s->take(r, result);
     else if (!s->excuse || !s->excuse(r, result))
@@ -150,7 +157,10 @@ void review_take(struct review *r, const struct oneid_result *result)
     if (r->code != ONEID_OK && code != ONEID_ERR_CANCELLED && r->stage->ask &&
         !review_needs_figures(r)) {
         r->code = ONEID_OK;
-        review_note(r, review_text(r, "its effect on automations is unknown: %s", r->error));
+        review_note(r, review_text(r,
+                                   CODED_AROUND(automation_effect_unknown, (1),
+                                                "its effect on automations is unknown: %s"),
+                                   r->error));
         review_end(r);
     }
     if (review_is_over(r))

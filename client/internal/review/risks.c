@@ -1,6 +1,7 @@
 /* Notes on a valid definition that may do what its author does not expect. */
 #include "stage.h"
 
+#include <base/coded.h>
 #include <oneid/admin.h>
 
 #include <regex.h>
@@ -33,7 +34,10 @@ void risks_prepare(struct review *r)
     }
     if (*steps)
         r->consent_note = review_text(
-            r, "these steps also post to people who have opted out%s: %s; give each a 'consent'",
+            r,
+            CODED(
+                steps_lack_consent,
+                "these steps also post to people who have opted out%s: %s; give each a 'consent'"),
             is_sure ? "" : ", unless their webhook has a consent", steps);
 }
 
@@ -93,10 +97,12 @@ static void note_lost_orders(struct review *r)
     days += (minutes + DAY_MINUTES - 1) / DAY_MINUTES;
     const long holds = days_of_order(a->when);
     if (holds >= 0 && holds < (long)days)
-        review_note(r, review_text(r,
-                                   "an order during a run may get no further run, because 'when' "
-                                   "ends too soon; write last(order) >= %ud ago, or more days",
-                                   days));
+        review_note(
+            r, review_text(r,
+                           CODED(order_may_miss_run,
+                                 "an order during a run may get no further run, because 'when' "
+                                 "ends too soon; write last(order) >= %ud ago, or more days"),
+                           days));
 }
 
 void risks_note(struct review *r)
@@ -106,16 +112,19 @@ void risks_note(struct review *r)
         note_lost_orders(r);
     if (missed_is_possible(a))
         review_note(
-            r, "'when' holds for one day, so people are missed in a pause or an outage; let "
-               "it hold for several days, as since_anniversary(birth) <= 2 does, and add a 'rest'");
+            r, CODED(entry_holds_one_day,
+                     "'when' holds for one day, so people are missed in a pause or an outage; let "
+                     "it hold for several days, as since_anniversary(birth) <= 2 does, and add a "
+                     "'rest'"));
     else if (a->once != AUTOMATION_EVER && a->once != AUTOMATION_ORDER && !a->rest_days &&
              !a->rest_minutes && (strstr(a->when, "anniversary(") || strstr(a->when, " ago")))
-        review_note(
-            r,
-            "people who still match when the next period begins enter again at once; add a 'rest'");
+        review_note(r, CODED(enters_again_at_once, "people who still match when the next period "
+                                                   "begins enter again at once; add a 'rest'"));
     if (a->counter && !a->budget && !a->brake && strstr(a->when, "tag("))
-        review_note(r, "anybody who may set its tag can give points, outside any allowance; add a "
-                       "'budget' or a 'brake'");
+        review_note(
+            r, CODED(tag_gives_points,
+                     "anybody who may set its tag can give points, outside any allowance; add a "
+                     "'budget' or a 'brake'"));
 }
 
 void review_start_define(struct review *r, struct arena *arena, const struct automation *a,

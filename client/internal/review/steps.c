@@ -1,6 +1,7 @@
 /* The stages of `automation show`. */
 #include "stage.h"
 
+#include <base/coded.h>
 #include <cluster/hold.h>
 #include <health/health.h>
 
@@ -16,7 +17,10 @@ void steps_take_definition(struct review *r, const struct oneid_result *result)
     if (a && automation_parse(bytes_of_str(a->name), bytes_of_str(a->text), r->arena,
                               &r->definition, &err) != ERR_OK)
         review_fail(r, ONEID_ERR_CONFLICT,
-                    review_text(r, "this release cannot read the definition: %s", err.msg));
+                    review_text(r,
+                                CODED_AROUND(definition_unreadable, (1),
+                                             "this release cannot read the definition: %s"),
+                                err.msg));
     r->definition.event = review_text(r, "%s", oneid_result_automations(result)->step_event);
     if (r->code == ONEID_OK)
         missed_prepare(r);
@@ -43,11 +47,17 @@ static void take_lease(struct review *r, const struct oneid_result *result)
     if (r->is_paused)
         return;
     if (b && hold_of(bytes_of(b->value.data, b->value.len)) != HOLD_NONE)
-        review_note(r, "the automations are held after a restore, until oneidctl resume --release");
+        review_note(
+            r, CODED(automations_held,
+                     "the automations are held after a restore, until oneidctl resume --release"));
     else if (!b || !webhook_is_attended(b, &s))
-        review_note(r, "no gateway runs the automations at the moment; see oneidctl check");
+        review_note(r, CODED(automations_unattended_now,
+                             "no gateway runs the automations at the moment; see oneidctl check"));
     else if (s.trouble != WEBHOOK_WELL)
-        review_note(r, review_text(r, "gateway %u reports a failure: %s", s.gateway, s.reason));
+        review_note(r, review_text(r,
+                                   CODED_AROUND(gateway_reports_failure, (2),
+                                                "gateway %u reports a failure: %s"),
+                                   s.gateway, s.reason));
 }
 
 struct review_step *steps_find(struct review *r, const struct oneid_value *name)

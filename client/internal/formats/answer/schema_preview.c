@@ -1,5 +1,6 @@
 #include <formats/schema_preview.h>
 
+#include <base/coded.h>
 #include <cluster/schema_change.h>
 
 #include <inttypes.h>
@@ -9,10 +10,11 @@
 enum { SENTENCE_MAX = 1024 };
 enum sentence_kind { SENTENCE_CHANGE, SENTENCE_REFUSAL, SENTENCE_NOTE };
 
-static const char NOT_UNDONE[] =
+static const char NOT_UNDONE[] = CODED(
+    revert_keeps_data,
     "Going back changes only the schema. Data that was stored in between stays as it is: points "
     "keep their expiry day, and merged people stay merged. Deleted days, and parts of events that "
-    "were left out, do not return.";
+    "were left out, do not return.");
 
 /* --- comparing --- */
 
@@ -36,7 +38,7 @@ void schema_preview_add_note(struct schema_preview *p, const char *text)
 
 void schema_preview_add_refusal(struct schema_preview *p, const char *text)
 {
-    say(p, SENTENCE_REFUSAL, "refused: %s", text);
+    say(p, SENTENCE_REFUSAL, CODED_AROUND(change_refused, (1), "refused: %s"), text);
 }
 
 bool schema_preview_has_new_hash(const struct schema_preview *p)
@@ -67,17 +69,23 @@ static void add_notes(struct schema_preview *p)
 {
     const struct schema *was = schema_version_schema(p->from), *now = schema_version_schema(p->to);
     if (p->changes.len == 0)
-        schema_preview_add_note(p, "Nothing changes but the way it is written.");
+        schema_preview_add_note(
+            p, CODED(schema_only_reworded, "Nothing changes but the way it is written."));
     if (!p->is_guarded || p->n_refused > 0)
         return;
     if (schema_changes_index(was, now, true))
         schema_preview_add_note(
-            p, "The segment index is rebuilt from the profiles for the changed traits and events. "
-               "Questions about them wait some seconds per million people. If a watch reads them, "
-               "each shard pauses that long. Listings must restart.");
+            p,
+            CODED(
+                index_rebuilt,
+                "The segment index is rebuilt from the profiles for the changed traits and events. "
+                "Questions about them wait some seconds per million people. If a watch reads them, "
+                "each shard pauses that long. Listings must restart."));
     if (changes_consents(was, now))
-        schema_preview_add_note(p, "The segment index reads these consents from the profiles. "
-                                   "Questions about them wait for that. Listings must restart.");
+        schema_preview_add_note(
+            p, CODED(index_reads_consents,
+                     "The segment index reads these consents from the profiles. "
+                     "Questions about them wait for that. Listings must restart."));
     if (p->to->number)
         schema_preview_add_note(p, NOT_UNDONE);
 }
@@ -117,7 +125,9 @@ static void judge(struct schema_preview *p)
         if (change.effect == SCHEMA_REFUSED)
             schema_preview_add_refusal(p, change.text);
         else if (change.effect == SCHEMA_CONVERTS && !p->may_convert)
-            say(p, SENTENCE_REFUSAL, "refused without --convert: %s", change.text);
+            say(p, SENTENCE_REFUSAL,
+                CODED_AROUND(change_needs_convert, (1), "refused without --convert: %s"),
+                change.text);
         else
             say(p, SENTENCE_CHANGE, "%s", change.text);
         p->judged = next;
@@ -146,10 +156,12 @@ void schema_preview_take(struct schema_preview *p, struct oneid_totals holders)
     struct schema_change change;
     p->judged = peek(p, &change);
     if (holders.count > 0 || holders.in_flight_merges > 0)
-        say(p, SENTENCE_REFUSAL, "refused: %s But somebody has it: %" PRIu64 " (%s). %s",
+        say(p, SENTENCE_REFUSAL,
+            CODED_AROUND(change_refused_in_use, (1, 4),
+                         "refused: %s But somebody has it: %" PRIu64 " (%s). %s"),
             change.text, holders.count, change.held_by, change.advice);
     else
-        say(p, SENTENCE_CHANGE, "%s Nobody has it.", change.text);
+        say(p, SENTENCE_CHANGE, CODED_AROUND(change_unused, (1), "%s Nobody has it."), change.text);
     judge(p);
 }
 

@@ -1,5 +1,6 @@
 #include <formats/sidebar.h>
 
+#include <base/coded.h>
 #include <formats/history.h>
 #include <formats/statement.h>
 #include <proto/sidebar.h>
@@ -88,7 +89,8 @@ void sidebar_emit_profile(struct emit *e, const struct oneid_profile *p, const s
     for (size_t i = 0; i < fields->n; i++) {
         const char *name = fields->names[i];
         bool is_section = sidebar_section_of(bytes_of_str(name)).kind != SIDEBAR_NO_SECTION;
-        notes[i] = (struct oneid_sidebar_note){name, "the router's release is too old for it"};
+        notes[i] = (struct oneid_sidebar_note){
+            name, CODED(router_release_too_old, "the router's release is too old for it")};
         if (sidebar_is_measure(bytes_of_str(name)) || (is_section && !oneid_profile_value(p, name)))
             failed[s.n_failed_fields++] = &notes[i];
     }

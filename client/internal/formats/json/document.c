@@ -2,6 +2,7 @@
 
 #include "quick.h"
 
+#include <base/coded.h>
 #include <base/character.h>
 #include <formats/token.h>
 
@@ -129,7 +130,7 @@ static const char *syntax_text(const json_error_t *e)
     case json_error_index_out_of_range:
         break;
     }
-    return "not JSON";
+    return CODED(not_json, "not JSON");
 }
 
 /* The code unit of an escape \uXXXX at `p`; -1: there is none. */
@@ -343,7 +344,8 @@ static bool parse_slowly(struct document *d, size_t flags, struct complaint *com
     }
     if (text.len > 0 && memchr(text.data, 0, text.len))
         return refuse(complaint,
-                      "not JSON: it has NUL bytes, as UTF-16 does; save the file as UTF-8");
+                      CODED(json_nul_bytes,
+                            "not JSON: it has NUL bytes, as UTF-16 does; save the file as UTF-8"));
     if (!bytes_is_utf8(text)) /* the parser may have failed earlier, on something else */
         return refuse(complaint, "not UTF-8");
     complaint->column = e.column > 0 ? (size_t)e.column : 0;

@@ -1,6 +1,7 @@
 /* The identities of a call, and which of them are current. */
 #include "sdk_internal.h"
 
+#include <base/coded.h>
 #include <cluster/rules.h>
 
 #include <stdio.h>
@@ -87,7 +88,8 @@ void sdk_add_identity(struct sdk_reader *r, const char *name, const char *ns, co
         return;
     const struct schema_namespace *declared = sdk_find(r, MAPPING_IDENTITIES, to);
     if (!declared) {
-        sdk_leave_out(r, "ids: unknown namespace '%s'", document_show(to).text);
+        sdk_leave_out(r, CODED(event_unknown_namespace, "ids: unknown namespace '%s'"),
+                      document_show(to).text);
     } else if (!document_word(&r->doc, v, &value) || value.len > IDENTITY_VALUE_MAX) {
         sdk_leave_out(r, "ids: '%s' expects a whole number or a text of at most %d bytes",
                       document_show(name).text, IDENTITY_VALUE_MAX);

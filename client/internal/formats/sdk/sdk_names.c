@@ -1,6 +1,8 @@
 /* Finds the schema's names for those that SDKs send. */
 #include "sdk_internal.h"
 
+#include <base/coded.h>
+
 enum { RANK_MAPPED = 0, RANK_SAME_NAME, RANK_ALIAS };
 
 /* Names of the SDKs' specifications, in snake case. They apply if the schema lacks the name itself.
@@ -221,6 +223,7 @@ void sdk_set_name(struct sdk_reader *r, const char *name, bool is_listed)
         r->effect = call.effect;
         r->event.name = call.event->name;
     } else if (is_listed && call.name[0]) {
-        sdk_leave_out(r, "event: unknown event '%s'", document_show(call.name).text);
+        sdk_leave_out(r, CODED(unknown_event, "event: unknown event '%s'"),
+                      document_show(call.name).text);
     }
 }

@@ -1,6 +1,7 @@
 /* The traits, counters and fields of a call. */
 #include "sdk_internal.h"
 
+#include <base/coded.h>
 #include <base/iso_time.h>
 #include <cluster/rules.h>
 
@@ -196,10 +197,11 @@ static void add_member(struct sdk_reader *r, enum sdk_use use, const char *key, 
     else if (is_identity || !is_worth_listing(t))
         return;
     else if (use == SDK_FIELDS)
-        sdk_leave_out(r, "event: '%s' has no field '%s'", r->declared->name,
-                      document_show(t.name).text);
+        sdk_leave_out(r, CODED(event_unknown_field, "event: '%s' has no field '%s'"),
+                      r->declared->name, document_show(t.name).text);
     else
-        sdk_leave_out(r, "traits: unknown trait '%s'", document_show(t.name).text);
+        sdk_leave_out(r, CODED(event_unknown_trait, "traits: unknown trait '%s'"),
+                      document_show(t.name).text);
 }
 
 void sdk_add_values(struct sdk_reader *r, enum sdk_use use, struct tree *object)

@@ -5,6 +5,7 @@
 #include "csv_sheet.h"
 #include "json_table.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 #include <formats/csv_look.h>
 #include <formats/envelope.h>
@@ -21,7 +22,7 @@ enum {
     LONG_ROW_MAX = 4 << 20     /* a quote that is not closed by then is a stray one */
 };
 
-static const char TOO_WIDE[] = "more than 1,024 columns; remove some";
+static const char TOO_WIDE[] = CODED(too_many_columns, "more than 1,024 columns; remove some");
 
 struct place {
     size_t at;     /* in `text` */
@@ -280,7 +281,8 @@ static enum csv_status refuse_quotes(struct csv *c, struct csv_row *row, struct 
 {
     (void)skip_rest_of_line(c, row);
     return say(why, CSV_REFUSED, c->n_cells + 1,
-               "the cell's quotes do not match; write a quote in a cell as \"\"");
+               CODED(cell_quotes_unmatched,
+                     "the cell's quotes do not match; write a quote in a cell as \"\""));
 }
 
 /* Skips all of it, so that the lines of a long cell are not taken for rows. */
@@ -301,7 +303,7 @@ static enum csv_status refuse_long_row(struct csv *c, struct csv_row *row, struc
     else
         (void)skip_rest_of_line(c, row);
     row->text = bytes_of(NULL, 0);
-    return say(why, CSV_REFUSED, 0, "a row of more than 64 KiB");
+    return say(why, CSV_REFUSED, 0, CODED(row_too_long, "a row of more than 64 KiB"));
 }
 
 /* A broken record costs only its first line: a stray quote must not swallow the rows after it. */
@@ -330,9 +332,11 @@ static enum csv_status read_record(struct csv *c, struct csv_row *row, struct co
     take(c, at, row);
     place_cells(c);
     if (memchr(row->text.data, 0, row->text.len))
-        return say(why, CSV_REFUSED, 0, "a NUL byte; remove it, or name the file's --encoding");
+        return say(why, CSV_REFUSED, 0,
+                   CODED(nul_byte, "a NUL byte; remove it, or name the file's --encoding"));
     if (!bytes_is_utf8(row->text))
-        return say(why, CSV_REFUSED, 0, "bytes that are not text; name the file's --encoding");
+        return say(why, CSV_REFUSED, 0,
+                   CODED(bytes_not_text, "bytes that are not text; name the file's --encoding"));
     if (c->counts_rows)
         csv_sheet_unwrap(&c->sheet, c->cells, c->n_cells, row);
     return CSV_ROW;
@@ -426,7 +430,8 @@ static enum csv_status read_json(struct csv *c, bool adds_columns, struct csv_ro
             take_new_key(c, cells[i].text, row);
         else if (cells[i].text.len > 0)
             return say(why, CSV_REFUSED, 0,
-                       "it has a key that no line of the first MiB has; move it to the top");
+                       CODED(json_key_late,
+                             "it has a key that no line of the first MiB has; move it to the top"));
     }
     c->n_cells = c->n_head;
     return CSV_ROW;
@@ -437,8 +442,9 @@ static enum csv_status read_cells(struct csv *c, struct csv_row *row, struct com
     enum csv_status status = read_record(c, row, why);
     if (status == CSV_WAIT && c->charset.state == CHARSET_UNKNOWN)
         return say(why, CSV_FAILED, 0,
-                   "the encoding is not clear; name it: --encoding utf-8, gbk, big5, "
-                   "windows-1252, ...");
+                   CODED(encoding_unclear,
+                         "the encoding is not clear; name it: --encoding utf-8, gbk, big5, "
+                         "windows-1252, ..."));
     if (status == CSV_ROW && c->is_too_wide)
         return say(why, CSV_REFUSED, 0, TOO_WIDE);
     return status;
@@ -456,7 +462,8 @@ static enum csv_status find_keys(struct csv *c, struct csv_row *row, struct comp
         status = status == CSV_ROW ? read_json(c, true, row, why) : status;
         if (status == CSV_ROW && is_first && c->json.is_event)
             return say(why, CSV_FAILED, 0,
-                       "these are events, not rows; import them without --map and --guess");
+                       CODED(file_has_events,
+                             "these are events, not rows; import them without --map and --guess"));
         if (status == CSV_REFUSED && row->line == 1)
             first = *why;
     }
@@ -586,7 +593,8 @@ static bool has_value(const struct csv *c)
 static enum csv_status find_names(struct csv *c, csv_name_cb is_known, const void *ctx,
                                   struct csv_row *head, struct complaint *why)
 {
-    static const char NO_HEAD[] = "no head line; the first row must name the columns";
+    static const char NO_HEAD[] =
+        CODED(no_head_line, "no head line; the first row must name the columns");
     struct candidate best = choose_head(c, is_known, ctx);
     if (best.score == 0)
         return say(why, CSV_FAILED, 0, NO_HEAD);
@@ -627,15 +635,17 @@ enum csv_status csv_try_head(struct csv *c, csv_name_cb is_known, const void *ct
         return find_columns(c, head, why);
     c->is_json = begins_with_object(c);
     if (memchr(c->text.data, 0, c->text.len < 8 ? c->text.len : 8))
-        return say(why, CSV_FAILED, 0,
-                   "NUL bytes, as in UTF-16 without a byte order mark; try --encoding utf-16le");
+        return say(
+            why, CSV_FAILED, 0,
+            CODED(nul_bytes,
+                  "NUL bytes, as in UTF-16 without a byte order mark; try --encoding utf-16le"));
     while (is_stuck && read_cells(c, head, why) != CSV_FAILED)
         continue;
     if (is_stuck)
         return CSV_FAILED;
     size_t start = after_mark(c, 0), len = c->text.len - start;
     if (len == 0)
-        return say(why, CSV_FAILED, 0, "the file is empty");
+        return say(why, CSV_FAILED, 0, CODED(file_empty, "the file is empty"));
     c->fingerprint = hash64(bytes_of(c->text.data + start, len < CSV_ROW_MAX ? len : CSV_ROW_MAX));
     if ((c->is_json ? find_keys(c, head, why) : find_names(c, is_known, ctx, head, why)) != CSV_ROW)
         return CSV_FAILED;
@@ -753,8 +763,9 @@ static enum csv_status fit_to_head(struct csv *c, struct csv_row *row, struct co
     if (c->n_cells < c->n_named || (c->n_cells > c->n_head && !is_padded)) {
         row->is_footer = c->n_cells < c->n_named && is_footer(c, n_totals);
         *why = (struct complaint){0};
-        (void)snprintf(why->reason, sizeof why->reason, "%zu cells, but the head has %zu; %s",
-                       c->n_cells, c->n_head,
+        (void)snprintf(why->reason, sizeof why->reason,
+                       CODED(cell_count_differs, "%zu cells, but the head has %zu; %s"), c->n_cells,
+                       c->n_head,
                        c->n_cells > c->n_head ? "put cells with a separator in quotes"
                                               : "complete the row, or remove it");
         return CSV_REFUSED;

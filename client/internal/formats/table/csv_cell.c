@@ -1,5 +1,7 @@
 #include "csv_cell.h"
 
+#include <base/coded.h>
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -173,14 +175,16 @@ bool csv_cell_is_no_value(struct bytes text)
            csv_cell_take(&text, "0000-00-00 00:00:00.0");
 }
 
-const char CSV_UNCLEAR_MARK[] = "the mark may be decimal or group thousands; add decimal: \".\" or "
-                                "decimal: \",\" to the mapping";
+const char CSV_UNCLEAR_MARK[] =
+    CODED(decimal_mark_unclear, "the mark may be decimal or group thousands; add decimal: \".\" or "
+                                "decimal: \",\" to the mapping");
 
 /* --- numbers --- */
 
 enum { NUMBER_MAX = 48 };
 
-static const char NOT_A_NUMBER[] = "not a number such as 1234.5; correct the cell";
+static const char NOT_A_NUMBER[] =
+    CODED(cell_not_number, "not a number such as 1234.5; correct the cell");
 
 static const struct sign {
     const char *text, *currencies;
@@ -290,17 +294,21 @@ static const char *parse_with(const char *s, char point, decimal_t *out)
         rest += decimals;
     }
     if (*rest == '\0')
-        return decimal_parse(bytes_of(plain, n), out) ? NULL : "the number is beyond ±9e12";
+        return decimal_parse(bytes_of(plain, n), out)
+                   ? NULL
+                   : CODED(cell_number_too_large, "the number is beyond ±9e12");
     char *end = NULL;
     long exponent = *rest == 'e' || *rest == 'E' ? strtol(rest + 1, &end, 10) : 0;
     if (!end || end == rest + 1 || *end || exponent < -30)
         return NOT_A_NUMBER;
     if (exponent > (long)decimals)
-        return "a spreadsheet has rounded the number; save the column with all its digits";
+        return CODED(number_rounded,
+                     "a spreadsheet has rounded the number; save the column with all its digits");
     double v = strtod(plain, NULL);
     for (; exponent != 0; exponent += exponent < 0 ? 1 : -1)
         v = exponent < 0 ? v / 10 : v * 10;
-    return decimal_of_double(v, out) ? NULL : "the number is beyond ±9e12";
+    return decimal_of_double(v, out) ? NULL
+                                     : CODED(cell_number_too_large, "the number is beyond ±9e12");
 }
 
 /* 12 or 12.50, as nearly all numbers are. Three decimals may be a group. */
@@ -340,7 +348,8 @@ const char *csv_cell_number(struct bytes text, const struct notation *n, decimal
     if (!n->decimal && !no_point && !no_comma && point != comma)
         return CSV_UNCLEAR_MARK;
     if ((n->decimal == '.' && no_point) || (n->decimal == ',' && no_comma))
-        return "its decimal mark is not the mapping's; correct the cell, or decimal:";
+        return CODED(decimal_mark_differs,
+                     "its decimal mark is not the mapping's; correct the cell, or decimal:");
     *out = n->decimal == ',' || no_point ? comma : point;
     *out = is_negative ? -*out : *out;
     return NULL;
@@ -376,7 +385,9 @@ const char *csv_cell_whole(struct bytes text, const struct notation *n, decimal_
     const char *why = csv_cell_number(text, n, out);
     if (why && !n->decimal && text.len > 0 && !memchr(text.data, '.', text.len))
         why = csv_cell_number(text, &(struct notation){.decimal = '.'}, out);
-    return why || *out % DECIMAL_ONE == 0 ? why : "a counter takes whole numbers; round the column";
+    return why || *out % DECIMAL_ONE == 0
+               ? why
+               : CODED(counter_cell_not_whole, "a counter takes whole numbers; round the column");
 }
 
 bool csv_cell_is_same_number(struct bytes a, struct bytes b, const struct notation *n)

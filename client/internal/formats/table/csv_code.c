@@ -1,5 +1,7 @@
 #include <formats/csv_code.h>
 
+#include <base/coded.h>
+
 #include "csv_cell.h"
 
 /* Such as 1.38E+10. */
@@ -26,13 +28,14 @@ const char *csv_code_read(struct bytes cell, struct arena *arena, struct bytes *
 {
     struct bytes text = csv_cell_text(cell, false);
     if (csv_cell_is_missing(text))
-        return "it has no value";
+        return CODED(cell_without_value, "it has no value");
     if (csv_cell_is_total(text))
-        return "it is the label of a row of totals";
+        return CODED(totals_label, "it is the label of a row of totals");
     if (is_rounded(text))
-        return "a spreadsheet has rounded it; save the column as text";
+        return CODED(code_rounded, "a spreadsheet has rounded it; save the column as text");
     if (may_have_thousands(csv_cell_trim(cell)))
-        return "its points may mark thousands; remove them, or keep them with =\"1.234\"";
+        return CODED(code_maybe_grouped,
+                     "its points may mark thousands; remove them, or keep them with =\"1.234\"");
     *code = may_have_thousands(text) ? text : csv_cell_digits(text, 0, arena);
     return NULL;
 }

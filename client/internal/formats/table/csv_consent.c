@@ -5,6 +5,7 @@
 #include "csv_list.h"
 #include "csv_sheet.h"
 
+#include <base/coded.h>
 #include <formats/csv_look.h>
 #include <formats/value.h>
 
@@ -78,8 +79,10 @@ static bool read_consent(struct csv_events *e, const struct csv_row *rows, const
     if (no.is_made)
         put(e, name, false, no.at);
     else if (answer == CSV_ANSWER_UNKNOWN)
-        return csv_refuse_cell(e, word, "expected yes or no; translate the word under 'values'",
-                               why);
+        return csv_refuse_cell(
+            e, word,
+            CODED(consent_cell_unclear, "expected yes or no; translate the word under 'values'"),
+            why);
     else if (answer == CSV_ANSWER_YES && bad_time)
         return csv_refuse_cell(e, time, bad_time, why);
     if (answer == CSV_ANSWER_YES && (!no.is_made || (at.len > 0 && !is_as_of_now)))

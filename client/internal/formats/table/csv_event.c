@@ -4,6 +4,7 @@
 #include "csv_internal.h"
 #include "csv_list.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 #include <base/wide.h>
 #include <cluster/walk_in.h>
@@ -85,9 +86,10 @@ static const char *read_ids(struct csv_events *e, const struct column *c, struct
         bool has_exponent =
             memchr(value.data, 'E', value.len) || memchr(value.data, 'e', value.len);
         if (has_exponent && schema_normalize(c->ns, value, &e->arena, &unused) == IDENTITY_ROUNDED)
-            return "a spreadsheet has rounded the number; export the column again, as text";
+            return CODED(identity_cell_rounded,
+                         "a spreadsheet has rounded the number; export the column again, as text");
         if (e->out.event.n_ids == EVENT_IDENTITIES_MAX)
-            return "more than 64 identities; split the row";
+            return CODED(row_too_many_identities, "more than 64 identities; split the row");
         e->ids[e->out.event.n_ids++] = (struct oneid_identity){c->ns->name, v.list[i]};
     }
     return why;
@@ -131,7 +133,7 @@ static const char *read_line_sum(struct csv_events *e, const struct csv_row *row
             break;
     }
     if (wide_bounded(sum) != sum)
-        return "the sum of the order's lines is too large; correct them";
+        return CODED(line_sum_too_large, "the sum of the order's lines is too large; correct them");
     set_number(&v, wide_bounded(sum));
     buf_put(&e->counters, &v, has_any ? sizeof v : 0);
     return NULL;
@@ -181,15 +183,21 @@ static const char *read_date(struct csv_events *e, const struct csv_row *row,
     if (!why && (lunar == CSV_ANSWER_NONE || lunar == CSV_ANSWER_NO || is_no_day(*out)))
         return NULL;
     if (lunar == CSV_ANSWER_UNKNOWN)
-        return "its calendar is not understood; translate it to lunar or solar under 'values'";
+        return CODED(
+            calendar_unclear,
+            "its calendar is not understood; translate it to lunar or solar under 'values'");
     if (lunar == CSV_ANSWER_NONE && csv_cell_looks_lunar(text))
         lunar = CSV_ANSWER_YES;
     if (!c->trait->is_birthday && lunar != CSV_ANSWER_YES && strstr(c->target, "birth") &&
         !csv_cell_birthday(text, &e->map->notation, false, yearless) && yearless[0] == '-')
-        return "not a date with a year; to keep it, give the trait 'birthday: true' in the schema";
+        return CODED(
+            date_lacks_year,
+            "not a date with a year; to keep it, give the trait 'birthday: true' in the schema");
     if (!c->trait->is_birthday)
         return lunar == CSV_ANSWER_YES
-                   ? "a lunar date needs 'birthday: true' on the trait; add that to the schema"
+                   ? CODED(
+                         lunar_needs_birthday,
+                         "a lunar date needs 'birthday: true' on the trait; add that to the schema")
                    : why;
     char *day = arena_alloc(&e->arena, CSV_TIME_MAX);
     why =
@@ -242,9 +250,11 @@ static const char *read_spend(struct csv_events *e, const struct column *c, stru
     if (why)
         return why;
     if (e->out.is_exchange)
-        return v.integer == 0 ? NULL : "an exchange has no points of its own; empty their cells";
+        return v.integer == 0 ? NULL
+                              : CODED(exchange_has_points,
+                                      "an exchange has no points of its own; empty their cells");
     if (v.integer < 0 && !e->out.is_refund && !e->is_void)
-        return "spent points are negative; write them without a sign";
+        return CODED(spend_negative, "spent points are negative; write them without a sign");
     buf_put(&e->spends, &v, sizeof v);
     return NULL;
 }
@@ -266,9 +276,11 @@ const char *csv_read_field(const struct csv_events *e, const struct csv_row *row
         currency = code[0] && !csv_cell_is_among(own, "rmb|") ? code : NULL;
     if (f->is_money && currency && !csv_cell_may_be_in(text, currency))
         return own.len > 0 || e->map->currency[0]
-                   ? "its sign is not that of the row's currency; correct one of them"
-                   : "its sign is not the schema's currency; map a column as 'currency', or add "
-                     "currency: to the mapping";
+                   ? CODED(currency_sign_differs,
+                           "its sign is not that of the row's currency; correct one of them")
+                   : CODED(currency_sign_foreign, "its sign is not the schema's currency; map a "
+                                                  "column as 'currency', or add "
+                                                  "currency: to the mapping");
     return read_number(e, text, false, v);
 }
 
@@ -278,11 +290,12 @@ static const char *read_field(struct csv_events *e, const struct csv_row *row,
 {
     struct oneid_value v = {.name = c->target};
     if (!e->behaviour)
-        return "the row has a field but no event; fill in the event";
+        return CODED(row_lacks_event, "the row has a field but no event; fill in the event");
     const struct schema_field *f = schema_any_field_by_name(e->behaviour, bytes_of_str(c->target));
     bool is_key = f && f->id == e->behaviour->key;
     if (is_key && schema_is_junk_message_id(text))
-        return "a spreadsheet has rounded the number; export the column again, as text";
+        return CODED(identity_cell_rounded,
+                     "a spreadsheet has rounded the number; export the column again, as text");
     const char *why = csv_read_field(e, row, f, is_key ? plain_digits(e, text) : text, &v);
     buf_put(&e->fields, &v, sizeof v);
     return why;
@@ -317,7 +330,9 @@ static const char *read_seq(struct csv_events *e, struct bytes text)
     text = plain_digits(e, text);
     for (size_t i = 0; i < text.len; i++) {
         if (text.data[i] < '0' || text.data[i] > '9' || i == SEQ_DIGITS_MAX)
-            return "expected a whole number from 0, with at most 18 digits; correct the cell";
+            return CODED(
+                cell_not_whole,
+                "expected a whole number from 0, with at most 18 digits; correct the cell");
         v.integer = 10 * v.integer + (text.data[i] - '0');
     }
     buf_put(&e->fields, &v, sizeof v);
@@ -333,7 +348,9 @@ static const char *read_refunded(struct csv_events *e, const struct csv_row *row
     if (why || (v.type == ONEID_INTEGER && v.integer == 0))
         return why;
     e->out.refunded = v;
-    return e->out.record ? NULL : "a refund needs its order's number; fill it in";
+    return e->out.record
+               ? NULL
+               : CODED(refund_lacks_order, "a refund needs its order's number; fill it in");
 }
 
 static const char *refund_word(const struct csv_events *e)
@@ -374,7 +391,7 @@ static const char *read_tag(struct csv_events *e, const struct column *c, struct
     else if (csv_cell_is_among(text, CSV_NO CSV_UNSUBSCRIBED))
         buf_put(&e->tags_remove, &tag, sizeof tag);
     else
-        return "expected yes or no, true or false, 1 or 0, 是 or 否";
+        return CODED(cell_not_boolean, "expected yes or no, true or false, 1 or 0, 是 or 否");
     return NULL;
 }
 
@@ -436,13 +453,16 @@ static const char *read_cell(struct csv_events *e, const struct csv_row *row,
         e->behaviour = schema_event_by_name(e->map->schema, text);
         return e->behaviour && !e->behaviour->parent
                    ? NULL
-                   : "the schema has no such event; declare it, or remove the row";
+                   : CODED(row_event_unknown,
+                           "the schema has no such event; declare it, or remove the row");
     case COLUMN_MESSAGE_ID:
         event->message_id = str_of(plain_digits(e, text));
         return NULL;
     case COLUMN_SOURCE:
         event->source = str_of(text);
-        return text.len <= SOURCE_MAX_LEN ? NULL : "a source has at most 64 bytes; shorten it";
+        return text.len <= SOURCE_MAX_LEN
+                   ? NULL
+                   : CODED(row_source_too_long, "a source has at most 64 bytes; shorten it");
     case COLUMN_LINE: /* these are of all of an order's rows */
     case COLUMN_LINE_DISCOUNT:
     case COLUMN_LINE_REFUNDED:
@@ -492,7 +512,8 @@ static bool leave_out(struct csv_events *e, size_t i, const char *reason)
     if (column->role != COLUMN_TRAIT || reason == NO_MEMORY || reason == CSV_UNCLEAR_MARK ||
         reason == CSV_UNCLEAR_ORDER || reason == CSV_UNCLEAR_SERIAL)
         return false;
-    (void)snprintf(note, sizeof note, "traits: '%s' has a cell that cannot be read",
+    (void)snprintf(note, sizeof note,
+                   CODED(trait_cell_unreadable, "traits: '%s' has a cell that cannot be read"),
                    column->target);
     struct oneid_str kept = str_of(arena_copy(&e->arena, bytes_of_str(note)));
     if (!kept.data)
@@ -541,7 +562,7 @@ static bool read_place(struct csv_events *e, const struct csv_row *row, size_t i
                      ? read_line_sum(e, row, i)
                      : read_cell(e, row, p->column, text);
     else if (p->column->role == COLUMN_TIME && !e->is_void && !e->out.is_refund)
-        reason = "the time is missing; fill it in";
+        reason = CODED(row_time_missing, "the time is missing; fill it in");
     if (!reason && text.len > 0 && p->column == e->map->implied_key)
         reason = read_field(e, row, &(struct column){.target = key_name(e)}, text);
     if (p->column->is_current)
@@ -599,12 +620,6 @@ static bool is_nobodys(const struct csv_events *e, const struct csv_row *row)
     return !row->next;
 }
 
-static struct csv_event *refuse(struct complaint *why, const char *reason)
-{
-    (void)snprintf(why->reason, sizeof why->reason, "%s", reason);
-    return NULL;
-}
-
 const char *csv_identity_problem(const struct schema *s, const struct oneid_identity *id,
                                  struct arena *arena, struct bytes *normal)
 {
@@ -623,54 +638,6 @@ static bool names_somebody(struct csv_events *e)
             return true;
     }
     return false;
-}
-
-static bool needs_escape(struct bytes text)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] < ' ' || text.data[i] == '"' || text.data[i] == '\\')
-            return true;
-    }
-    return false;
-}
-
-#define NO_IDS CSV_NO_IDENTITY "its id columns are empty"
-#define LEAVE_OUT "; to leave such rows out, add values: {\"%s\": {\"%.*s\": leave_out}}"
-
-/* The reason may quote a word for a walk-in customer, because that is nobody's data. */
-static struct csv_event *refuse_nobody(const struct csv_events *e, const struct csv_row *rows,
-                                       struct complaint *why)
-{
-    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_places; i++) {
-        const struct column *c = e->places[i].column;
-        struct bytes word = csv_value(e, rows, i);
-        if (csv_role_at(e, i) != COLUMN_ID || c->constant || !walk_in_is(word) ||
-            column_value_find(c, word) || needs_escape(word) || needs_escape(bytes_of_str(c->name)))
-            continue;
-        if (snprintf(why->reason, sizeof why->reason,
-                     CSV_NO_IDENTITY "its id columns name a walk-in customer" LEAVE_OUT, c->name,
-                     (int)word.len, (const char *)word.data) < (int)sizeof why->reason)
-            return NULL;
-    }
-    return refuse(why, CSV_NO_IDENTITY "its id columns name a walk-in customer or a masked or "
-                                       "invalid value; such a row belongs to nobody");
-}
-
-/* A till writes dashes for a walk-in customer. Beside a second id column, they say less. */
-static struct csv_event *refuse_empty(const struct csv_events *e, const struct csv_row *rows,
-                                      struct complaint *why)
-{
-    size_t i = e->first_of[COLUMN_ID], n = 0;
-    for (size_t k = i; k < e->n_places; k++)
-        n += csv_role_at(e, k) == COLUMN_ID;
-    struct bytes word = csv_cell_trim(rows->cells[i]);
-    const char *name = e->places[i].column->name;
-    if (n == 1 && e->map->reconciles && csv_cell_is_among(word, "-|--|—|–|/|") &&
-        !needs_escape(bytes_of_str(name)) &&
-        snprintf(why->reason, sizeof why->reason, NO_IDS LEAVE_OUT, name, (int)word.len,
-                 (const char *)word.data) < (int)sizeof why->reason)
-        return NULL;
-    return refuse(why, NO_IDS);
 }
 
 static const void *items(struct buf *b, size_t size, size_t *n)
@@ -760,7 +727,8 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
         return &e->out;
     if (!e->map->is_verbatim && !row->change && (csv_is_total(row) || is_footer(e, row))) {
         if (!e->map->reconciles || !is_nobodys(e, row))
-            return refuse(why, "a row of totals is not a person; remove it");
+            return csv_refuse_row(why,
+                                  CODED(totals_row, "a row of totals is not a person; remove it"));
         take_outcome(e, CSV_LEFT_OUT);
         e->out.is_footer = true;
         return &e->out;
@@ -778,13 +746,15 @@ static struct csv_event *read_row(struct csv_events *e, const struct csv_row *ro
         (e->has_consents && !envelope_is_gone(row) && !csv_consents_read(e, row, why)))
         return NULL;
     if (e->out.is_exchange && !drop_zero_counters(e))
-        return refuse(why, "an exchange has no points of its own; empty their cells");
+        return csv_refuse_row(
+            why,
+            CODED(exchange_has_points, "an exchange has no points of its own; empty their cells"));
     if (e->behaviour)
         put_order_fields(e, row);
     if (e->out.event.n_ids == 0)
-        return refuse_empty(e, row, why);
+        return csv_refuse_empty(e, row, why);
     if (!names_somebody(e))
-        return refuse_nobody(e, row, why);
+        return csv_refuse_nobody(e, row, why);
     finish(e);
     return &e->out;
 }

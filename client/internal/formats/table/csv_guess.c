@@ -2,6 +2,8 @@
  * says why: a wrong identity merges people, and a wrong counter cannot be taken back. */
 #include "csv_guess.h"
 
+#include <base/coded.h>
+
 #include "csv_cell.h"
 #include "csv_internal.h"
 
@@ -228,11 +230,11 @@ static void name_column(struct guess *g, size_t i)
         p->is_repeat |= k < i && is_twice;
     }
     if (is_twice || p->is_repeat)
-        guess_skip(p, "two columns have this name; rename one");
+        guess_skip(p, CODED(column_name_twice, "two columns have this name; rename one"));
     else if (p->name.is_in_cents)
-        guess_skip(p, "in cents; map it, and give it 0.01 under scale");
+        guess_skip(p, CODED(column_in_cents, "in cents; map it, and give it 0.01 under scale"));
     else if (p->is_inner)
-        guess_skip(p, "within a column of JSON");
+        guess_skip(p, CODED(within_json_column, "within a column of JSON"));
 }
 
 /* --- the event --- */
@@ -314,7 +316,7 @@ static void join_clock(struct guess *g)
             continue;
         guess_join(g, (struct join){"date and time", {day, p}, day->column});
         day->is_part = true;
-        day->note = p->note = "joined below";
+        day->note = p->note = CODED(column_joined, "joined below");
         return;
     }
 }
@@ -437,12 +439,15 @@ static const char *note_on_skipped(const struct guess *g, size_t i)
                                 "营销|订阅|退订|短信|推送|打扰|") &&
         guess_fit(g, i, is_yes_or_no) == FIT_WELL)
         return g->schema->n_consents
-                   ? "a declared consent? write consent NAME, or optout NAME if a yes withdraws"
-                   : "a consent? write tag NAME to keep it: yes adds that tag, and no removes it";
+                   ? CODED(maybe_declared_consent, "a declared consent? write consent NAME, or "
+                                                   "optout NAME if a yes withdraws")
+                   : CODED(maybe_consent, "a consent? write tag NAME to keep it: yes adds that "
+                                          "tag, and no removes it");
     if (csv_cell_mentions(name, "hash|md5|sha256|encrypt|加密|混淆|密文|") &&
         csv_cell_mentions(name, "phone|mobile|mail|手机|电话|邮箱|"))
-        return "a hash? write id NAMESPACE if it is the person's own, and the schema has its "
-               "recipe";
+        return CODED(maybe_hash,
+                     "a hash? write id NAMESPACE if it is the person's own, and the schema has its "
+                     "recipe");
     return NULL;
 }
 
@@ -468,18 +473,21 @@ static void check_column(struct guess *g, size_t i)
     if (proposal_is_free(p))
         p->note = note_on_skipped(g, i);
     else if (is_taken(g, i))
-        guess_skip(p, "an earlier column goes to the same place");
+        guess_skip(p, CODED(column_target_taken, "an earlier column goes to the same place"));
     else if (role == COLUMN_MESSAGE_ID && guess_repeats(g, i))
-        guess_skip(p, "not a message id: its values repeat");
+        guess_skip(p, CODED(message_ids_repeat, "not a message id: its values repeat"));
     else if (role == COLUMN_TIME && !g->has_events)
-        guess_skip(p, "write time if it says when the row's values were true");
+        guess_skip(p, CODED(maybe_time, "write time if it says when the row's values were true"));
     else if (role == COLUMN_TAGS && g->key && p->name.whose != WHOSE_OWN)
-        guess_skip(p, "the order's; write tags if they are the person's");
+        guess_skip(p, CODED(tags_of_order, "the order's; write tags if they are the person's"));
     else if (role == COLUMN_BALANCE && g->has_events)
-        guess_skip(p,
-                   "write add NAME if it is this row's change, or balance NAME if it is a total");
+        guess_skip(
+            p,
+            CODED(change_or_balance,
+                  "write add NAME if it is this row's change, or balance NAME if it is a total"));
     else if (role == COLUMN_BALANCE)
-        p->note = "a total: it counts only for people who have none yet";
+        p->note =
+            CODED(opening_balance_once, "a total: it counts only for people who have none yet");
 }
 
 /* --- the guess --- */
@@ -530,23 +538,32 @@ static void propose(struct guess *g)
 static const char *find_problem(struct guess *g)
 {
     if (!g->has_person && g->number)
-        return "the file names no buyer: a recipient, a nickname or a masked number is none. "
-               "Export "
-               "it with the buyer's account or phone, or map a column to 'id NAMESPACE' yourself";
+        return CODED(
+            file_lacks_buyer,
+            "the file names no buyer: a recipient, a nickname or a masked number is none. "
+            "Export "
+            "it with the buyer's account or phone, or map a column to 'id NAMESPACE' yourself");
     if (!g->has_person)
-        return "no column is an identity of a person; map one to 'id NAMESPACE' yourself";
+        return CODED(no_identity_column,
+                     "no column is an identity of a person; map one to 'id NAMESPACE' yourself");
     if (g->is_of_refunds && !g->key)
-        return g->number ? "these are refunds, but the schema has no orders with a key; declare one"
-                         : "these are refunds, but no column has the numbers of their orders; "
-                           "export them with those, or write the mapping yourself";
+        return g->number
+                   ? CODED(
+                         refunds_need_keyed_orders,
+                         "these are refunds, but the schema has no orders with a key; declare one")
+                   : CODED(refunds_lack_order_column,
+                           "these are refunds, but no column has the numbers of their orders; "
+                           "export them with those, or write the mapping yourself");
     if (g->problem)
         return g->problem;
     if (!g->number || g->has_events || !guess_choose(g, "amount", NULL))
         return NULL;
     return g->has_time
-               ? "these are orders, but the schema has no event for them; declare one"
-               : "these are orders, but no column says when they were made; export them with "
-                 "their time, or write the mapping yourself";
+               ? CODED(orders_need_event,
+                       "these are orders, but the schema has no event for them; declare one")
+               : CODED(orders_lack_time,
+                       "these are orders, but no column says when they were made; export them with "
+                       "their time, or write the mapping yourself");
 }
 
 /* A card's or an order's number, a phone or a mail address. */
@@ -565,7 +582,8 @@ static void pass_over(const struct guess *g, size_t i, const char *why,
 {
     struct bytes name = g->head->cells[i];
     size_t len = strlen(problem), room = CSV_PROBLEM_MAX - len;
-    if (snprintf(problem + len, room, ". Passed over '%.*s': %s", (int)name.len,
+    if (snprintf(problem + len, room,
+                 CODED_AROUND(column_passed_over, (2), ". Passed over '%.*s': %s"), (int)name.len,
                  (const char *)name.data, why) >= (int)room)
         problem[len] = '\0';
 }
@@ -576,7 +594,8 @@ static void tell_fitting(const struct guess *g, guess_cell_cb fits, char problem
     for (size_t i = 0; i < g->n_columns; i++) {
         const struct proposal *p = &g->columns[i];
         if (proposal_is_free(p) && p != g->number && guess_fit(g, i, fits) == FIT_WELL)
-            pass_over(g, i, "its cells would fit, but not its name", problem);
+            pass_over(g, i, CODED(column_name_unfit, "its cells would fit, but not its name"),
+                      problem);
     }
 }
 
@@ -590,14 +609,16 @@ static void tell_passed_over(struct guess *g, char problem[CSV_PROBLEM_MAX])
         if (p->column.role != COLUMN_SKIP || p == g->number)
             continue;
         if (column_of_name(g->schema, name, &p->name).ns || csv_name_means(&p->name, "account"))
-            why = p->note ? p->note : "the schema has no namespace for it";
+            why = p->note ? p->note
+                          : CODED(column_lacks_namespace, "the schema has no namespace for it");
         else if (csv_name_means(&p->name, "nickname"))
-            why = "nicknames repeat";
+            why = CODED(nicknames_repeat, "nicknames repeat");
         else if (csv_cell_mentions(p->name.text, "phone|mobile|mail|手机|电话|邮箱|卡号|账号|") ||
                  (p->name.whose == WHOSE_OWN && csv_cell_mentions(p->name.text, "id|no|号|码|")))
-            why = p->note                            ? p->note
-                  : p->name.whose >= WHOSE_RECIPIENT ? "it may be somebody else's"
-                                                     : "its name is not understood";
+            why = p->note ? p->note
+                  : p->name.whose >= WHOSE_RECIPIENT
+                      ? CODED(maybe_somebody_else, "it may be somebody else's")
+                      : CODED(column_name_unclear, "its name is not understood");
         if (why) {
             pass_over(g, i, why, problem);
             p->note = p->note ? p->note : why;

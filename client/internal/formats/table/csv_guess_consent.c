@@ -4,6 +4,8 @@
 #include "csv_guess.h"
 #include "csv_internal.h"
 
+#include <base/coded.h>
+
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
 enum {
@@ -180,10 +182,10 @@ static void take_answers(struct guess *g, struct proposal *p)
         return;
     if (r.ideas & WITHDRAWS) {
         p->column = (struct column){.role = COLUMN_OPTOUT, .target = name};
-        p->note = "anything but an empty cell or a no withdraws";
+        p->note = CODED(column_withdraws, "anything but an empty cell or a no withdraws");
     } else if (speaks_of_consent(r) && !(r.ideas & TIME) && has_answers(g, p, r)) {
         p->column = (struct column){.role = COLUMN_CONSENT, .target = name};
-        p->note = "a no holds until a later, dated yes";
+        p->note = CODED(no_holds_until_yes, "a no holds until a later, dated yes");
     }
 }
 
@@ -223,9 +225,11 @@ static void take_time(struct guess *g, struct proposal *p)
     name = name ? name : find_consent(g->schema, r);
     const struct proposal *word = name ? guess_with_role(g, COLUMN_CONSENT, name) : NULL;
     if (!word)
-        p->note = "a time alone is no yes; write consent_at NAME beside a consent NAME";
+        p->note = CODED(time_is_no_consent,
+                        "a time alone is no yes; write consent_at NAME beside a consent NAME");
     else if (!(r.ideas & UPDATED) && would_date_a_no(g, word, p))
-        p->note = "write consent_at NAME if it is also the time of each no";
+        p->note =
+            CODED(maybe_consent_time, "write consent_at NAME if it is also the time of each no");
     else
         p->column = (struct column){.role = COLUMN_CONSENT_AT, .target = name};
 }

@@ -2,6 +2,8 @@
 #include "csv_cell.h"
 #include "csv_guess.h"
 
+#include <base/coded.h>
+
 static bool is_total(const struct proposal *p)
 {
     return csv_cell_mentions(p->name.text,
@@ -79,11 +81,14 @@ bool guess_ledger(struct guess *g)
           (is_change_time && change->column.role == COLUMN_ADD)))
         return false;
     change->column.role = COLUMN_ADD;
-    change->note = "each row is a change; do not import the totals as well";
+    change->note =
+        CODED(rows_are_changes, "each row is a change; do not import the totals as well");
     time->column.role = COLUMN_TIME;
     g->has_time = g->has_events = true;
     if (lacks_signs(g, change))
-        g->problem = "some of these changes are spends, but none is negative; export them with "
-                     "their signs, or write the mapping yourself";
+        g->problem =
+            CODED(spends_lack_sign,
+                  "some of these changes are spends, but none is negative; export them with "
+                  "their signs, or write the mapping yourself");
     return true;
 }

@@ -4,6 +4,7 @@
 #include "csv_internal.h"
 #include "csv_status.h"
 
+#include <base/coded.h>
 #include <base/wide.h>
 
 #include <ctype.h>
@@ -162,7 +163,7 @@ static void take_line_amount(struct guess *g)
 {
     struct proposal *p = guess_take(g, "line amount", guess_is_number, COLUMN_LINE, "amount");
     if (p && is_of_order(compare_neighbours(g, p)))
-        guess_skip(p, "the sum of the order's lines");
+        guess_skip(p, CODED(amount_from_lines, "the sum of the order's lines"));
 }
 
 static void take_line_field(struct guess *g, const struct schema_field *f)
@@ -253,7 +254,7 @@ static void find_line_counters(struct guess *g)
         if (4 * pairs.own <= pairs.filled)
             continue;
         p->column.is_per_line = true;
-        p->note = "each line's own; they add up over the order";
+        p->note = CODED(lines_add_up, "each line's own; they add up over the order");
     }
 }
 
@@ -290,10 +291,11 @@ static void take_status(struct guess *g, const char *word)
     if (!p)
         return;
     if (guess_any(g, p, guess_is_status_code)) {
-        guess_skip(p, "name the codes that cancel, as in 'void 4;5'");
+        guess_skip(p, CODED(name_cancel_codes, "name the codes that cancel, as in 'void 4;5'"));
         return;
     }
-    guess_void(p, "", "cancelled, refunded and unpaid orders do not count");
+    guess_void(p, "",
+               CODED(void_orders_left_out, "cancelled, refunded and unpaid orders do not count"));
     if (closes_sales(g, p)) {
         guess_translate(p, bytes_of_str("Closed"), column_reading_name(READING_STANDS));
         guess_translate(p, bytes_of_str("*"), "known");
@@ -345,9 +347,12 @@ static void take_cancellations(struct guess *g, bool has_returns)
         return;
     if (size && may_subtract(g, size, refund != NULL)) {
         size->column.role = COLUMN_REFUNDED;
-        size->note = "it is subtracted; skip it if the refunds also come by themselves";
+        size->note = CODED(refund_subtracted,
+                           "it is subtracted; skip it if the refunds also come by themselves");
     } else if (size)
-        size->note = "not subtracted; write refunded if the order's amount still includes it";
+        size->note =
+            CODED(refund_not_subtracted,
+                  "not subtracted; write refunded if the order's amount still includes it");
     else if (refund)
         guess_void(refund, CSV_REFUNDED, NULL);
 }
@@ -379,7 +384,7 @@ static void find_amount(struct guess *g)
     if (n != 1)
         return;
     found->column = (struct column){.role = COLUMN_FIELD, .target = "amount"};
-    found->note = "the only column that may be it; is it what was paid?";
+    found->note = CODED(only_amount_column, "the only column that may be it; is it what was paid?");
 }
 
 /* A message replaces its whole order, so a plain column cannot be a line. */
@@ -407,7 +412,7 @@ void guess_order(struct guess *g)
     if (!key) {
         struct proposal *status = guess_choose(g, "status", NULL);
         if (status)
-            status->note = "without a key, cancelled orders count too";
+            status->note = CODED(cancelled_need_key, "without a key, cancelled orders count too");
         return;
     }
     for (struct proposal *p = g->columns; p < g->columns + g->n_columns; p++) {
@@ -416,7 +421,7 @@ void guess_order(struct guess *g)
     }
     g->key = key;
     key->column = (struct column){.role = COLUMN_FIELD, .target = field->name};
-    key->note = "the key: rows with one number are one order";
+    key->note = CODED(column_is_order_key, "the key: rows with one number are one order");
     bool is_of_lines = guess_choose(g, "sku", NULL) || guess_choose(g, "price", NULL) ||
                        (compare_neighbours(g, key).filled > 0 && !guess_choose(g, "updated", NULL));
     if (g->has_changes && line)

@@ -4,6 +4,8 @@
 #include "csv_cell.h"
 #include "csv_guess.h"
 
+#include <base/coded.h>
+
 #include <limits.h>
 
 bool guess_is_outlet(const struct schema_event *e, const struct schema_field *f)
@@ -47,13 +49,16 @@ static void take_outlet(struct guess *g, const char *field)
         return;
     /* One number in two shops is two orders, and the first pass stops for that. */
     if (g->key && strcmp(field, "shop") != 0 && guess_varies_in_order(g, best)) {
-        best->note = "it differs within orders; for reports, declare it among the schema's lines";
+        best->note =
+            CODED(differs_within_orders,
+                  "it differs within orders; for reports, declare it among the schema's lines");
     } else if (best->column.role == COLUMN_SOURCE) {
         guess_join(g, (struct join){"channel of the order", {best}, column});
     } else {
         best->column = column;
-        best->note =
-            may_be_home(best) ? "skip it if it is the member's, and not the order's" : NULL;
+        best->note = may_be_home(best) ? CODED(maybe_of_member,
+                                               "skip it if it is the member's, and not the order's")
+                                       : NULL;
     }
 }
 

@@ -4,6 +4,7 @@
 #include "csv_guess.h"
 #include "csv_list.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 #include <cluster/walk_in.h>
 
@@ -189,13 +190,14 @@ static void check_whose(struct guess *g, size_t i)
         return;
     if (is_phone || is_of_address ? is_recipients(g, p, is_phone ? "phone" : c->target)
                                   : p->name.whose == WHOSE_RECIPIENT)
-        guess_skip(p, "the recipient's, who need not be the buyer");
+        guess_skip(p, CODED(column_of_recipient, "the recipient's, who need not be the buyer"));
     else if (c->ns && p->name.whose == WHOSE_OTHER)
-        guess_skip(p, "it may be somebody else's");
+        guess_skip(p, CODED(maybe_somebody_else, "it may be somebody else's"));
     else if (c->trait && g->number && p->name.whose == WHOSE_BILLING)
-        guess_skip(p, "of this order's bill; write trait NAME if it is the person's");
+        guess_skip(p, CODED(column_of_bill,
+                            "of this order's bill; write trait NAME if it is the person's"));
     else if (c->trait && guess_fit(g, i, is_masked) == FIT_WELL)
-        guess_skip(p, "its values are masked");
+        guess_skip(p, CODED(values_masked, "its values are masked"));
 }
 
 static bool may_be_own(const struct guess *g, size_t i)
@@ -272,9 +274,10 @@ static void find_by_values(struct guess *g, const struct schema_namespace *ns)
     if (n != 1)
         return;
     g->columns[found].column = (struct column){.role = COLUMN_ID, .target = ns->name, .ns = ns};
-    g->columns[found].note = "by its values; is it the person's own?";
+    g->columns[found].note = CODED(guessed_by_values, "by its values; is it the person's own?");
     if (g->number ? is_shared(g, found) : is_spread(measure(g, found, found)))
-        guess_skip(&g->columns[found], "not an identity: several rows have the same value");
+        guess_skip(&g->columns[found], CODED(identity_rows_repeat,
+                                             "not an identity: several rows have the same value"));
 }
 
 static bool names_orders(const struct schema *s, const struct schema_namespace *ns)
@@ -327,17 +330,20 @@ static void check_identity(struct guess *g, size_t i)
     struct proposal *p = &g->columns[i];
     const struct schema_namespace *ns = p->column.ns;
     if (guess_fit(g, i, NULL) != FIT_EMPTY && !has_usable_value(g, i))
-        guess_skip(p, "not an identity: its values are masked, or stand for nobody");
+        guess_skip(p, CODED(identity_values_masked,
+                            "not an identity: its values are masked, or stand for nobody"));
     else if (is_terminal(g, i))
-        guess_skip(p, "not an identity: it is the shop's terminal");
+        guess_skip(p, CODED(identity_is_terminal, "not an identity: it is the shop's terminal"));
     else if (has_full_names(g, i))
-        guess_skip(p, "not an identity: its values are names");
+        guess_skip(p, CODED(identity_values_names, "not an identity: its values are names"));
     else if (ns->bridges && !names_orders(g->schema, ns) && is_shared(g, i))
-        guess_skip(p, "not an identity: several people seem to share its values");
+        guess_skip(p, CODED(identity_values_shared,
+                            "not an identity: several people seem to share its values"));
     else if (ns->limit == 1 && has_identity(g, i, ns))
-        guess_skip(p, "a person has only one of these, and an earlier column gives it");
+        guess_skip(p, CODED(identity_given_earlier,
+                            "a person has only one of these, and an earlier column gives it"));
     else if (g->event && strcmp(ns->name, g->event->name) == 0 && guess_repeats(g, i))
-        p->note = "it repeats: each of its lines counts as an event";
+        p->note = CODED(repeats_count_singly, "it repeats: each of its lines counts as an event");
 }
 
 static const struct schema_namespace *namespace_for(const struct schema *s, const char *word)
@@ -369,7 +375,7 @@ static void find_openid(struct guess *g)
             guess_fit(g, i, is_openid) != FIT_WELL)
             continue;
         p->column = (struct column){.role = COLUMN_ID, .target = ns->name, .ns = ns};
-        p->note = "by its values; is it the person's own?";
+        p->note = CODED(guessed_by_values, "by its values; is it the person's own?");
         check_identity(g, i);
     }
 }
@@ -448,7 +454,9 @@ void guess_person(struct guess *g)
     if (g->account && own)
         take_account(g, own, NULL);
     else if (g->account && general && !has_identity(g, g->n_columns, g->platform ? general : NULL))
-        take_account(g, general, "an account; if several shops have such, give each a namespace");
+        take_account(g, general,
+                     CODED(column_is_account,
+                           "an account; if several shops have such, give each a namespace"));
     leave_out_walk_ins(g);
     g->has_person = has_identity(g, g->n_columns, NULL);
 }

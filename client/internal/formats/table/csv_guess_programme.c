@@ -3,6 +3,8 @@
 #include "csv_guess.h"
 #include "csv_internal.h"
 
+#include <base/coded.h>
+
 /* The first free column with one of these names. NULL: none. */
 static struct proposal *find_named(struct guess *g, const char *names)
 {
@@ -53,7 +55,7 @@ void guess_scopes(struct guess *g)
         if (!best)
             continue;
         best->column = (struct column){.role = COLUMN_FIELD, .target = s->field->name};
-        best->note = "a part of the key: all files must spell it alike";
+        best->note = CODED(column_is_key_part, "a part of the key: all files must spell it alike");
         g->scopes[g->n_scopes++] = guess_place(g, best);
     }
 }
@@ -97,10 +99,12 @@ static void take_charge(struct guess *g, const struct schema_field *f)
         guess_skip(p, NULL);
     } else if (g->is_of_refunds || !guess_find_role(g, COLUMN_FIELD, "amount") ||
                guess_varies_in_order(g, p)) {
-        guess_skip(p, "a charge? write field NAME if it is a part of the row's whole amount");
+        guess_skip(p,
+                   CODED(maybe_charge,
+                         "a charge? write field NAME if it is a part of the row's whole amount"));
     } else {
         p->column = (struct column){.role = COLUMN_FIELD, .target = f->name};
-        p->note = "a charge: the order's amount must include it";
+        p->note = CODED(column_is_charge, "a charge: the order's amount must include it");
     }
 }
 
@@ -141,7 +145,8 @@ void guess_order_details(struct guess *g)
         g, "exchange|exchangeid|exchangeno|exchangenumber|换货单号|换货编号|换货单编号|");
     if (p && !is_declared(g, COLUMN_EXCHANGE) && has_leaving_line(g, p)) {
         p->column.role = COLUMN_EXCHANGE;
-        p->note = "negative lines leave the order, and positive ones arrive";
+        p->note =
+            CODED(exchange_line_signs, "negative lines leave the order, and positive ones arrive");
     }
     p = find_named(g, "seq|version|revision|orderversion|版本|版本号|订单版本|");
     if (p && !is_declared(g, COLUMN_SEQ) && guess_find_role(g, COLUMN_UPDATED, NULL) &&
@@ -157,20 +162,28 @@ static void take_spend(struct guess *g, struct proposal *p, const struct schema_
 {
     const struct proposal *added = guess_with_role(g, COLUMN_ADD, t->name);
     if (g->is_restricted) {
-        p->note = "not deducted, as that needs a source or an account without restrictions";
+        p->note = CODED(spend_restricted,
+                        "not deducted, as that needs a source or an account without restrictions");
     } else if (!g->has_spends) {
-        p->note = "spent points? they are not deducted before oneidctl upgrade";
+        p->note = CODED(spend_before_upgrade,
+                        "spent points? they are not deducted before oneidctl upgrade");
     } else if (g->is_of_refunds) {
-        p->note = "write spend NAME if the refund gives these points back";
+        p->note =
+            CODED(maybe_refunded_spend, "write spend NAME if the refund gives these points back");
     } else if (added && csv_cell_mentions(added->name.text, "change|变动|")) {
-        p->note = "not deducted, as the change of points may include them; if not: spend NAME";
+        p->note =
+            CODED(spend_maybe_included,
+                  "not deducted, as the change of points may include them; if not: spend NAME");
     } else if (g->key && guess_varies_in_order(g, p)) {
-        p->note = "not deducted, as an order's rows differ; spend NAME needs the order's total";
+        p->note =
+            CODED(spend_rows_differ,
+                  "not deducted, as an order's rows differ; spend NAME needs the order's total");
     } else if (guess_find_role(g, COLUMN_SPEND, t->name)) {
-        p->note = "an earlier column goes to the same place";
+        p->note = CODED(column_target_taken, "an earlier column goes to the same place");
     } else {
         p->column = (struct column){.role = COLUMN_SPEND, .target = t->name, .trait = t};
-        p->note = "deducted; skip it for orders from before the opening balances";
+        p->note =
+            CODED(spend_deducted, "deducted; skip it for orders from before the opening balances");
     }
 }
 
@@ -217,7 +230,8 @@ static void take_last_day(struct guess *g, const char *counter)
             day = p;
     }
     if (day && is_of_part)
-        day->note = "write last_day if all of the row's points end on this day";
+        day->note =
+            CODED(maybe_last_day, "write last_day if all of the row's points end on this day");
     else if (day)
         day->column.role = COLUMN_LAST_DAY;
 }

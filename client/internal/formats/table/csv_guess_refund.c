@@ -4,6 +4,8 @@
 #include "csv_guess.h"
 #include "csv_internal.h"
 
+#include <base/coded.h>
+
 static bool is_no_id(struct bytes cell)
 {
     return cell.len == 0 || csv_cell_is_among(cell, CSV_NO);
@@ -64,11 +66,14 @@ static void list_types(const struct guess *g, struct proposal *p, enum column_re
 static void take_refund_status(struct guess *g, struct proposal *p)
 {
     if (p && guess_any(g, p, guess_is_status_code)) {
-        guess_skip(p, "name the codes of refunds that were not made, as in 'void 4;5'");
-        g->problem = "the states of these refunds are codes; export only refunds that were made, "
-                     "without that column, or write the mapping yourself";
+        guess_skip(p, CODED(name_refund_codes,
+                            "name the codes of refunds that were not made, as in 'void 4;5'"));
+        g->problem =
+            CODED(refund_states_coded,
+                  "the states of these refunds are codes; export only refunds that were made, "
+                  "without that column, or write the mapping yourself");
     } else if (p) {
-        guess_void(p, "", "only refunds that were made count");
+        guess_void(p, "", CODED(only_made_refunds, "only refunds that were made count"));
     }
 }
 
@@ -123,7 +128,7 @@ static void take_size(struct guess *g)
     if (!size || !schema_field_by_name(g->event, bytes_of_str("amount")))
         return;
     if (amount)
-        guess_skip(amount, "it is the order's, not the refund's");
+        guess_skip(amount, CODED(column_not_of_refund, "it is the order's, not the refund's"));
     size->column = (struct column){.role = COLUMN_FIELD, .target = "amount"};
 }
 
@@ -133,7 +138,9 @@ void guess_refunds(struct guess *g)
     struct proposal *status = guess_choose(g, "refund status", NULL);
     if (id && !guess_any(g, id, is_no_id)) {
         id->column.role = COLUMN_REFUND;
-        id->note = "each row is a refund; unless a status says otherwise, it lowers its order";
+        id->note =
+            CODED(rows_are_refunds,
+                  "each row is a refund; unless a status says otherwise, it lowers its order");
     }
     take_size(g);
     take_refund_status(g, status ? status : guess_choose(g, "own status", NULL));
@@ -141,7 +148,8 @@ void guess_refunds(struct guess *g)
         if (!proposal_is_free(p) || !is_named_type(p) ||
             !(has_word(g, p, READING_REFUND) || has_word(g, p, READING_LEAVE_OUT)))
             continue;
-        guess_void(p, "", "an exchange or a repair gives no money back");
+        guess_void(p, "",
+                   CODED(exchange_refunds_nothing, "an exchange or a repair gives no money back"));
         list_types(g, p, READING_REFUND, READING_LEAVE_OUT);
     }
 }
@@ -218,13 +226,14 @@ bool guess_returns(struct guess *g)
     type = type ? type : take_status_as_type(g, id);
     if (!type && !marks_returns(g, sale, guess_is_negative)) {
         if (sale)
-            sale->note = "write refund_of if the rows that have it are returns";
+            sale->note =
+                CODED(maybe_refund_of, "write refund_of if the rows that have it are returns");
         return false;
     }
     bool repeats = !sale && !id && returns_repeat_sales(g, type);
     if (sale) {
         sale->column.role = COLUMN_REFUND_OF;
-        sale->note = "a return lowers the sale that it names";
+        sale->note = CODED(return_lowers_sale, "a return lowers the sale that it names");
     } else if (id) {
         id->column.role = COLUMN_REFUND;
     } else if (repeats) {
@@ -235,8 +244,10 @@ bool guess_returns(struct guess *g)
         guess_void(
             type, "",
             sale || id || repeats
-                ? "a return is no order"
-                : "returns are left out; with a column of their sales, they would lower them");
+                ? CODED(return_is_no_order, "a return is no order")
+                : CODED(
+                      returns_left_out,
+                      "returns are left out; with a column of their sales, they would lower them"));
         list_types(g, type, READING_STANDS, READING_REFUND);
     }
     if (!sale && !id && !repeats)

@@ -3,6 +3,8 @@
 #include "csv_guess.h"
 #include "csv_list.h"
 
+#include <base/coded.h>
+
 #include <ctype.h>
 #include <stdio.h>
 
@@ -166,13 +168,12 @@ static void put_name(struct buf *out, struct bytes name)
 }
 
 static void put_choice(struct buf *out, struct votes v, const char *key, const char *first,
-                       const char *second)
+                       const char *second, const char *question)
 {
     if ((v.first > 0) != (v.second > 0)) {
         put(out, key, v.first ? first : second, "\n");
     } else if (v.ambiguous > 0 || v.first > 0) {
-        put(out, "# ", key, first);
-        put(out, " or ", second, "? The values do not tell; ambiguous rows are refused.\n");
+        put(out, "# ", question, "\n");
     }
 }
 
@@ -190,8 +191,13 @@ static void put_notation(struct guess *g, struct buf *out)
     struct survey s = survey(g);
     if (s.decimal.ambiguous > 0 && s.decimal.second == 0 && has_chinese_names(g))
         s.decimal.first++; /* Chinese has no decimal comma */
-    put_choice(out, s.dates, "dates: ", "dmy", "mdy");
-    put_choice(out, s.decimal, "decimal: ", "\".\"", "\",\"");
+    put_choice(out, s.dates, "dates: ", "dmy", "mdy",
+               CODED(ask_date_order,
+                     "dates: dmy or mdy? The values do not tell; ambiguous rows are refused."));
+    put_choice(
+        out, s.decimal, "decimal: ", "\".\"", "\",\"",
+        CODED(ask_decimal_mark,
+              "decimal: \".\" or \",\"? The values do not tell; ambiguous rows are refused."));
     if (s.has_serials)
         put(out, "serial_dates: 1900", "  # 1904 in workbooks of old Macs", "\n");
     if (!memchr(s.has_separator, true, sizeof s.has_separator))

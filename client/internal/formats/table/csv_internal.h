@@ -4,6 +4,7 @@
 
 #include "csv_status.h"
 
+#include <base/coded.h>
 #include <formats/csv_event.h>
 #include <formats/envelope.h>
 
@@ -62,7 +63,8 @@ struct csv_events {
     struct csv_refunds refunds;
 };
 
-#define CSV_FAILED_FORMULA "a formula has failed; write the number, or empty the cell"
+#define CSV_FAILED_FORMULA                                                                         \
+    CODED(formula_failed, "a formula has failed; write the number, or empty the cell")
 #define CSV_YES "1|1.0|y|yes|t|true|x|是|有|√|✓|"
 #define CSV_NO "0|0.0|n|no|f|false|否|无|×|"
 #define CSV_SUBSCRIBED "subscribed|已订阅|"
@@ -215,5 +217,12 @@ void csv_sheet_settle(struct csv_events *e, struct csv_row *row);
 void csv_sheet_settle_item(const struct csv_events *e, const struct csv_row *row, size_t first);
 /* False: a column that is read has a formula without its result. */
 bool csv_sheet_check(const struct csv_events *e, const struct csv_row *rows, struct complaint *why);
+
+/* csv_nobody.c. Each writes the reason into `why`, and returns NULL. */
+struct csv_event *csv_refuse_row(struct complaint *why, const char *reason);
+struct csv_event *csv_refuse_nobody(const struct csv_events *e, const struct csv_row *rows,
+                                    struct complaint *why);
+struct csv_event *csv_refuse_empty(const struct csv_events *e, const struct csv_row *rows,
+                                   struct complaint *why);
 
 #endif

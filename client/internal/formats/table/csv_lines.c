@@ -5,6 +5,7 @@
 #include "csv_internal.h"
 #include "order_line.h"
 
+#include <base/coded.h>
 #include <base/wide.h>
 
 #include <assert.h>
@@ -206,10 +207,12 @@ bool csv_line_check(const struct csv_events *e, const struct csv_row *rows,
     if (e->is_void)
         return true;
     if (discount > 0 && csv_line_gross(e, row, &gross) && discount > unsigned_of(gross))
-        return csv_refuse_cell(e, i,
-                               "the discount is greater than its line; correct it, or skip the "
-                               "column if it is the whole order's",
-                               why);
+        return csv_refuse_cell(
+            e, i,
+            CODED(discount_over_line,
+                  "the discount is greater than its line; correct it, or skip the "
+                  "column if it is the whole order's"),
+            why);
     return check_money(e, rows, row, i, why) &&
            check_money(e, rows, row, e->first_of[COLUMN_LINE_REFUNDED], why);
 }
@@ -243,13 +246,19 @@ bool csv_refunds_read(struct csv_events *e, const struct csv_row *rows, struct c
         return true;
     if (e->refunds.total < 0 && after < e->n_places)
         return csv_refuse_cell(
-            e, after, "the amount after refunds is below 0 or above the order's; correct it", why);
+            e, after,
+            CODED(net_amount_out_of_range,
+                  "the amount after refunds is below 0 or above the order's; correct it"),
+            why);
     if (e->refunds.total < 0)
         return csv_refuse_cell(e, e->first_of[COLUMN_VOID],
-                               "a refunded line has no price; give it a 'line amount', a "
-                               "'line price' or a 'line_refunded'",
+                               CODED(refunded_line_lacks_price,
+                                     "a refunded line has no price; give it a 'line amount', a "
+                                     "'line price' or a 'line_refunded'"),
                                why);
     e->out.refunded = order_line_number("amount", e->refunds.total);
-    return e->out.record || csv_refuse_cell(e, csv_key_place(e, e->behaviour),
-                                            "a refund needs its order's number; fill it in", why);
+    return e->out.record ||
+           csv_refuse_cell(
+               e, csv_key_place(e, e->behaviour),
+               CODED(refund_lacks_order, "a refund needs its order's number; fill it in"), why);
 }

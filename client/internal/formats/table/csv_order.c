@@ -4,6 +4,7 @@
 #include "csv_internal.h"
 #include "order_line.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 #include <cluster/walk_in.h>
 
@@ -200,15 +201,17 @@ static enum csv_status give(struct csv_events *e, bool is_row, struct csv_row *r
     row->text = buf_bytes(&e->given.text);
     if (e->given.has_bad_row) {
         *why = (struct complaint){
-            .reason =
-                "a refused row lies among this order's rows; mend it, and import the file again"};
+            .reason = CODED(
+                order_has_refused_row,
+                "a refused row lies among this order's rows; mend it, and import the file again")};
         return CSV_REFUSED;
     }
     if (!e->given.is_cut)
         return CSV_ROW;
     *why = (struct complaint){
-        .reason =
-            "the order has more than 2,000 rows, or 16 MiB; give its parts their own numbers"};
+        .reason = CODED(
+            order_too_many_rows,
+            "the order has more than 2,000 rows, or 16 MiB; give its parts their own numbers")};
     return CSV_REFUSED;
 }
 
@@ -288,21 +291,28 @@ static bool check_column(const struct csv_events *e, const struct csv_row *rows,
     for (; rows; rows = rows->next) {
         struct bytes text = csv_value(e, rows, i);
         if (!e->has_lines && known.len > 0 && text.len > 0 && is_figure(e, i))
-            return csv_refuse_cell(e, i,
-                                   "the order has several rows; map the columns of its lines as "
-                                   "'line NAME', or the time of its versions as 'updated'",
-                                   why);
+            return csv_refuse_cell(
+                e, i,
+                CODED(order_has_several_rows,
+                      "the order has several rows; map the columns of its lines as "
+                      "'line NAME', or the time of its versions as 'updated'"),
+                why);
         if (differ(known, text) &&
             !(is_number && csv_cell_is_same_number(known, text, &e->map->notation)))
             return csv_refuse_cell(
                 e, i,
-                role == COLUMN_ADD ? CSV_ROWS_DIFFER
-                    "if each line has its own, write 'line_add' for 'add'"
-                : role == COLUMN_REFUNDED ? CSV_ROWS_DIFFER
-                    "if each line has its own, write 'line_refunded' for 'refunded'"
+                role == COLUMN_ADD
+                    ? CSV_ROWS_DIFFER CODED(map_line_add,
+                                            "if each line has its own, write 'line_add' for 'add'")
+                : role == COLUMN_REFUNDED
+                    ? CSV_ROWS_DIFFER CODED(
+                          map_line_refunded,
+                          "if each line has its own, write 'line_refunded' for 'refunded'")
                 : role == COLUMN_SPEND
-                    ? CSV_ROWS_DIFFER "write the whole order's spend into its first row"
-                    : CSV_ROWS_DIFFER "map the column as 'line NAME', or skip it",
+                    ? CSV_ROWS_DIFFER CODED(spend_in_first_row,
+                                            "write the whole order's spend into its first row")
+                    : CSV_ROWS_DIFFER CODED(map_as_line,
+                                            "map the column as 'line NAME', or skip it"),
                 why);
         known = text.len ? text : known;
     }
@@ -325,7 +335,9 @@ static bool read_line(struct csv_events *e, const struct csv_row *rows, const st
             continue;
         const struct schema_field *f = line_field_at(e, e->behaviour, i);
         if (!f)
-            return csv_refuse_cell(e, i, "the row's event has no such line; empty the cell", why);
+            return csv_refuse_cell(
+                e, i, CODED(event_lacks_line, "the row's event has no such line; empty the cell"),
+                why);
         values[n] = (struct oneid_value){.name = f->name};
         const char *reason = csv_read_field(e, rows, f, text, &values[n++]);
         if (reason)
@@ -383,7 +395,9 @@ static bool check_refund(const struct csv_events *e, const struct csv_row *rows,
     /* Without `reconcile`, such a refund is priced from its lines. */
     return empty == e->n_places ||
            (e->out.event.n_lines > 0 && !e->map->reconciles && own == e->n_places) ||
-           csv_refuse_cell(e, empty, "the refund has no amount; fill it in, or write 0", why);
+           csv_refuse_cell(
+               e, empty,
+               CODED(refund_lacks_amount, "the refund has no amount; fill it in, or write 0"), why);
 }
 
 static bool is_line_number(const struct csv_events *e, size_t i)
@@ -448,9 +462,10 @@ static bool check_dropped(struct csv_events *e, const struct csv_row *rows, stru
         is_sum &= !is_figure(e, i);
     return !any || e->is_void || is_sum ||
            refuse_role(e, COLUMN_VOID,
-                       CSV_SOME_CANCELLED
-                       "read them as 'refunded', or map its amounts as 'line amount' and "
-                       "'line_add', or its versions' time as 'updated'",
+                       CSV_SOME_CANCELLED CODED(
+                           read_as_refunded,
+                           "read them as 'refunded', or map its amounts as 'line amount' and "
+                           "'line_add', or its versions' time as 'updated'"),
                        why);
 }
 
@@ -462,7 +477,9 @@ static bool check_exchange(const struct csv_events *e, const struct csv_row *row
         csv_role_value(e, rows, COLUMN_TIME).len == 0)
         return refuse_role(
             e, COLUMN_EXCHANGE,
-            "an exchange needs an id or a time, or the next one would replace it; fill one in",
+            CODED(
+                exchange_lacks_id,
+                "an exchange needs an id or a time, or the next one would replace it; fill one in"),
             why);
     for (const struct csv_row *row = rows; row; row = row->next) {
         if (csv_line_leaves(e, row))
@@ -470,7 +487,9 @@ static bool check_exchange(const struct csv_events *e, const struct csv_row *row
     }
     return refuse_role(
         e, COLUMN_LINE,
-        "nothing comes back in this exchange; give the returned lines a negative quantity", why);
+        CODED(exchange_returns_nothing,
+              "nothing comes back in this exchange; give the returned lines a negative quantity"),
+        why);
 }
 
 static bool check_scopes(const struct csv_events *e, const struct csv_row *rows,
@@ -483,7 +502,8 @@ static bool check_scopes(const struct csv_events *e, const struct csv_row *rows,
             continue;
         size_t i = csv_place_of(e, COLUMN_FIELD, s->field->name);
         (void)snprintf(reason, sizeof reason,
-                       "a part of the order's key is missing; give each row its 'field %s'",
+                       CODED(order_key_incomplete,
+                             "a part of the order's key is missing; give each row its 'field %s'"),
                        s->field->name);
         return csv_refuse_cell(e, i < e->n_places ? i : csv_key_place(e, e->behaviour), reason,
                                why);
@@ -495,10 +515,10 @@ bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct com
 {
     if (!e->behaviour)
         return !e->is_void ||
-               refuse_role(
-                   e, COLUMN_VOID,
-                   "only an order can be cancelled; read the value as leave_out under 'values'",
-                   why);
+               refuse_role(e, COLUMN_VOID,
+                           CODED(only_orders_cancel, "only an order can be cancelled; read the "
+                                                     "value as leave_out under 'values'"),
+                           why);
     e->sale = e->out.is_refund ? csv_sale_of(e, rows) : bytes_of(NULL, 0);
     struct bytes key = csv_key_of(e, e->behaviour, rows);
     for (size_t i = 0; rows->next && !envelope_is_gone(rows) && i < e->n_places; i++) {
@@ -509,7 +529,9 @@ bool csv_order_read(struct csv_events *e, const struct csv_row *rows, struct com
         return false;
     if (key.len == 0 && (e->is_void || e->out.is_refund))
         return refuse_role(e, e->is_void ? COLUMN_VOID : COLUMN_REFUND,
-                           "a cancellation or a refund needs its order's number; fill it in", why);
+                           CODED(cancellation_lacks_order,
+                                 "a cancellation or a refund needs its order's number; fill it in"),
+                           why);
     if (key.len > 0 && !check_scopes(e, rows, why))
         return false;
     if (key.len > 0)

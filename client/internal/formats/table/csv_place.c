@@ -2,6 +2,7 @@
 #include "csv_cell.h"
 #include "csv_internal.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 #include <cluster/walk_in.h>
 
@@ -58,10 +59,12 @@ static struct csv_place *find_place(struct csv_events *e, const char *name, stru
     }
     if (n == 1)
         return found;
-    (void)error_set(err, ERR_CONFIG,
-                    n ? "the head line has the column '%s' twice; rename one"
-                      : "the head line has no column '%s'; correct the mapping, or --encoding",
-                    name);
+    (void)error_set(
+        err, ERR_CONFIG,
+        n ? CODED(head_column_twice, "the head line has the column '%s' twice; rename one")
+          : CODED(column_missing,
+                  "the head line has no column '%s'; correct the mapping, or --encoding"),
+        name);
     return NULL;
 }
 

@@ -2,6 +2,7 @@
 #include "csv_cell.h"
 #include "csv_internal.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 
 /* --- returns --- */
@@ -245,14 +246,19 @@ static const char *problem_of(struct csv_events *e, enum csv_subject subject,
     const struct column *c = e->places[i].column;
     if (c->target[0] && !csv_listed(e, row, i) &&
         csv_status_is_unclear(c->target, csv_value(e, row, i)))
-        return "the status is only a part of a word after 'void'; put ';' between the words, and "
-               "after the last one";
+        return CODED(
+            status_part_of_word,
+            "the status is only a part of a word after 'void'; put ';' between the words, and "
+            "after the last one");
     if ((!e->map->reconciles && c->n_values == 0) ||
         read_status(e, subject, row, i).certainty < CSV_UNKNOWN || csv_is_left_out(e, row) ||
         is_cancelled_anyway(e, subject, row, i))
         return NULL;
-    return c->n_values > 0 ? "the value is not in the column's list under 'values'; add it there"
-                           : "the status is not understood; give its reading under 'values'";
+    return c->n_values > 0
+               ? CODED(value_unlisted,
+                       "the value is not in the column's list under 'values'; add it there")
+               : CODED(status_unclear,
+                       "the status is not understood; give its reading under 'values'");
 }
 
 bool csv_check_statuses(struct csv_events *e, const struct csv_row *rows, struct complaint *why)

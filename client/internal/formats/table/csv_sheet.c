@@ -3,6 +3,7 @@
 #include "csv_cell.h"
 #include "csv_internal.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 
 #include <ctype.h>
@@ -186,8 +187,9 @@ bool csv_sheet_check(const struct csv_events *e, const struct csv_row *rows, str
                 (e->places[i].column || e->places[i].is_part ||
                  (e->map->n_key > 0 && e->places[i].is_key)))
                 return csv_refuse_cell(e, i,
-                                       "a formula without its result; open the workbook in a "
-                                       "spreadsheet, recalculate it, and save it",
+                                       CODED(formula_without_result,
+                                             "a formula without its result; open the workbook in a "
+                                             "spreadsheet, recalculate it, and save it"),
                                        why);
         }
     }

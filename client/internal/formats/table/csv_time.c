@@ -1,6 +1,7 @@
 /* Dates and times in cells. */
 #include "csv_cell.h"
 
+#include <base/coded.h>
 #include <base/birthday.h>
 #include <base/clock.h>
 #include <base/iso_time.h>
@@ -10,12 +11,15 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-static const char NOT_A_DATE[] = "not a date such as 2024-01-31 or 2024-01-31 10:20:30; correct "
-                                 "the cell";
+static const char NOT_A_DATE[] =
+    CODED(cell_not_date, "not a date such as 2024-01-31 or 2024-01-31 10:20:30; correct "
+                         "the cell");
 const char CSV_UNCLEAR_ORDER[] =
-    "the day or the month may be first; add dates: dmy or dates: mdy to the mapping";
+    CODED(date_order_unclear,
+          "the day or the month may be first; add dates: dmy or dates: mdy to the mapping");
 const char CSV_UNCLEAR_SERIAL[] =
-    "it may be a spreadsheet's day number; add serial_dates: 1900 to the mapping";
+    CODED(maybe_serial_date,
+          "it may be a spreadsheet's day number; add serial_dates: 1900 to the mapping");
 
 struct moment {
     int year, month, day, hour, minute, second, ms;
@@ -106,7 +110,7 @@ static const char *order_parts(const struct part p[3], const struct notation *n,
     if ((p[2].digits != 4 && p[2].digits != 2) || p[0].digits + p[1].digits == 0)
         return NOT_A_DATE;
     if (p[2].digits == 2 && (is_date || (!has_name && !n->dates)))
-        return "the year has two digits; save the column with four";
+        return CODED(year_two_digits, "the year has two digits; save the column with four");
     bool is_month_first = has_name   ? p[0].digits == 0
                           : n->dates ? n->dates == DATES_MDY
                                      : p[1].value > 12;
@@ -115,8 +119,10 @@ static const char *order_parts(const struct part p[3], const struct notation *n,
     *m = (struct moment){.year = p[2].value + (p[2].digits == 2 ? 2000 : 0),
                          .month = p[!is_month_first].value,
                          .day = p[is_month_first].value};
-    return n->dates && m->month > 12 ? "its order is not the mapping's; correct the cell, or dates:"
-                                     : NULL;
+    return n->dates && m->month > 12
+               ? CODED(date_order_differs,
+                       "its order is not the mapping's; correct the cell, or dates:")
+               : NULL;
 }
 
 static const char *take_date(struct bytes *t, const struct notation *n, bool is_date,
@@ -404,7 +410,7 @@ const char *csv_cell_birthday(struct bytes text, const struct notation *n, bool 
     if (why)
         return why;
     if (!birthday_join((struct birthday){is_lunar, m.year, m.month, m.day}, &value))
-        return "the calendar has no such day; correct the cell";
+        return CODED(day_not_in_calendar, "the calendar has no such day; correct the cell");
     (void)snprintf(out, CSV_TIME_MAX, "%s", birthday_text(value).text);
     return NULL;
 }

@@ -1,5 +1,7 @@
 #include "json_split.h"
 
+#include <base/coded.h>
+
 #include <inttypes.h>
 
 enum { HELD_MAX = 4096 };
@@ -68,7 +70,9 @@ static enum error_code split(struct json_split *s, struct bytes piece, struct bu
         uint8_t c = piece.data[i];
         if (s->in_text && c == '\n')
             return error_set(err, ERR_INVALID,
-                             "a text of the JSON is not closed in line %" PRIu64 " of the file",
+                             CODED(json_text_unclosed,
+                                   "a text of the JSON is not closed in line %" PRIu64
+                                   " of the file"),
                              s->breaks + 1);
         s->breaks += c == '\n';
         if (!s->in_text) {
@@ -125,8 +129,10 @@ enum error_code json_split_end(struct json_split *s, struct buf *out, struct err
     if (s->mode == SPLIT_UNDECIDED)
         buf_put(out, s->held.data, s->held.len);
     if (s->in_array || s->in_text || s->depth > 0)
-        return error_set(err, ERR_INVALID,
-                         "the JSON ends too early: the file is cut off, or a bracket is missing");
+        return error_set(
+            err, ERR_INVALID,
+            CODED(json_cut_off,
+                  "the JSON ends too early: the file is cut off, or a bracket is missing"));
     end_value(s, out);
     return ERR_OK;
 }

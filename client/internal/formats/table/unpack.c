@@ -2,6 +2,8 @@
  * are put on lines. */
 #include <formats/unpack.h>
 
+#include <base/coded.h>
+
 #include "charset.h"
 #include "json_split.h"
 #include "workbook.h"
@@ -80,22 +82,26 @@ static bool has_at(const struct buf *b, size_t at, const char *magic)
 /* NULL: it may be text. */
 static const char *find_other_format(const struct buf *b)
 {
-    static const char ARCHIVE[] = "an archive; unpack it, and import the files in it";
-    static const char MARKUP[] = "a web page or XML, whatever its name; if it shows a table, "
-                                 "open it in a spreadsheet and save it as .xlsx or CSV";
+    static const char ARCHIVE[] =
+        CODED(file_is_archive, "an archive; unpack it, and import the files in it");
+    static const char MARKUP[] =
+        CODED(file_is_web_page, "a web page or XML, whatever its name; if it shows a table, "
+                                "open it in a spreadsheet and save it as .xlsx or CSV");
     static const struct {
         const char *magic, *what;
     } FORMATS[] = {
-        {"\xD0\xCF\x11\xE0", "an old Excel file (.xls), or a workbook with a password; save it as "
-                             ".xlsx without a password, or as CSV"},
-        {"%PDF-", "a PDF; ask for the table as .xlsx or CSV"},
-        {"PAR1\x15", "a Parquet file; convert it to CSV or JSON lines"},
+        {"\xD0\xCF\x11\xE0",
+         CODED(file_is_old_excel,
+               "an old Excel file (.xls), or a workbook with a password; save it as "
+               ".xlsx without a password, or as CSV")},
+        {"%PDF-", CODED(file_is_pdf, "a PDF; ask for the table as .xlsx or CSV")},
+        {"PAR1\x15", CODED(file_is_parquet, "a Parquet file; convert it to CSV or JSON lines")},
         {"Rar!\x1A", ARCHIVE},
         {"7z\xBC\xAF", ARCHIVE},
         {"\3757zXZ", ARCHIVE},
         {"BZh91AY", ARCHIVE},
         {"\x28\xB5\x2F\xFD", ARCHIVE},
-        {"\x1F\x8B", "packed with gzip twice; unpack it once"},
+        {"\x1F\x8B", CODED(file_gzipped_twice, "packed with gzip twice; unpack it once")},
         {"<?xml", MARKUP},
         {"<html", MARKUP},
         {"<HTML", MARKUP},
@@ -133,10 +139,12 @@ static enum error_code open_workbook(struct unpack *u, struct error *err)
     if (rc != ERR_OK)
         return rc;
     if (u->beginning.len > max)
-        return error_set(err, ERR_TOO_LARGE,
-                         "a workbook or zip file of more than %zu MiB; save the sheet as CSV, or "
-                         "unpack the file",
-                         max >> 20);
+        return error_set(
+            err, ERR_TOO_LARGE,
+            CODED(workbook_over_limit,
+                  "a workbook or zip file of more than %zu MiB; save the sheet as CSV, or "
+                  "unpack the file"),
+            max >> 20);
     return workbook_open(buf_bytes(&u->beginning), &u->plan, &u->workbook, err);
 }
 
@@ -153,7 +161,8 @@ static enum error_code open_stages(struct unpack *u, struct error *err)
     if (has_at(b, 0, "PK\3\4") || has_at(b, 0, "PK\5\6"))
         return open_workbook(u, err);
     if (find_other_format(b))
-        return error_set(err, ERR_INVALID, "this is %s", find_other_format(b));
+        return error_set(err, ERR_INVALID, CODED_AROUND(file_format_unread, (1), "this is %s"),
+                         find_other_format(b));
     if (u->plan.sheet)
         return error_set(err, ERR_USAGE, "--sheet: this is not a workbook (.xlsx)");
     u->converts = u->plan.encoding || has_at(b, 0, "\xFF\xFE") || has_at(b, 0, "\xFE\xFF");

@@ -1,6 +1,7 @@
 /* Finds a workbook's parts, loads its texts and formats, and chooses the sheet. */
 #include "workbook_internal.h"
 
+#include <base/coded.h>
 #include <base/arena.h>
 
 #include <stdio.h>
@@ -136,7 +137,8 @@ static enum error_code open_zip(struct workbook *w, struct bytes file, struct er
         return ERR_OK;
     zip_source_free(source);
     return error_set(err, ERR_INVALID,
-                     "a workbook or zip file that is cut off or damaged; download it again");
+                     CODED(workbook_cut_off,
+                           "a workbook or zip file that is cut off or damaged; download it again"));
 }
 
 static enum error_code read_main(struct workbook *w, struct error *err)
@@ -146,16 +148,22 @@ static enum error_code read_main(struct workbook *w, struct error *err)
     struct part links = {.on_start = start_in_links, .ctx = w};
     enum error_code rc = part_read(&links, &w->book, "_rels/.rels", err);
     if (rc == ERR_NOT_FOUND && zip_name_locate(zip, "mimetype", 0) >= 0)
-        return error_set(err, ERR_INVALID, "an OpenDocument file; save it as .xlsx or CSV");
+        return error_set(
+            err, ERR_INVALID,
+            CODED(file_is_opendocument, "an OpenDocument file; save it as .xlsx or CSV"));
     if (rc == ERR_NOT_FOUND)
-        return error_set(err, ERR_INVALID,
-                         "a zip archive, not a workbook; unpack it, and import the files in it");
+        return error_set(
+            err, ERR_INVALID,
+            CODED(zip_not_workbook,
+                  "a zip archive, not a workbook; unpack it, and import the files in it"));
     const char *root = find(&w->links, NULL, "officeDocument");
     if (rc != ERR_OK)
         return rc;
     if (!root || !strstr(root, ".xml") || strncmp(root, "word/", 5) == 0)
-        return error_set(err, ERR_INVALID,
-                         "a binary workbook (.xlsb) or another document; save it as .xlsx or CSV");
+        return error_set(
+            err, ERR_INVALID,
+            CODED(file_is_binary_workbook,
+                  "a binary workbook (.xlsb) or another document; save it as .xlsx or CSV"));
     const char *name = strrchr(root, '/') ? strrchr(root, '/') + 1 : root;
     (void)snprintf(w->folder, sizeof w->folder, "%.*s", (int)(name - root), root);
     (void)snprintf(path, sizeof path, "%s_rels/%s.rels", w->folder, name);
@@ -188,7 +196,9 @@ static enum error_code ask_for_sheet(const struct workbook *w, const char *why, 
         if (!fits)
             break;
     }
-    return error_set(err, ERR_INVALID, "%s; choose one with --sheet: %s", why, names);
+    return error_set(err, ERR_INVALID,
+                     CODED_AROUND(choose_sheet, (1), "%s; choose one with --sheet: %s"), why,
+                     names);
 }
 
 static enum error_code choose_sheet(const struct workbook *w, const char *name, const char **path,
@@ -205,11 +215,13 @@ static enum error_code choose_sheet(const struct workbook *w, const char *name, 
         if (rc != ERR_OK)
             return rc;
         if (is_meant && *path)
-            return ask_for_sheet(w, "several sheets have cells", err);
+            return ask_for_sheet(w, CODED(several_sheets, "several sheets have cells"), err);
         *path = is_meant ? own : *path;
     }
     return *path ? ERR_OK
-                 : ask_for_sheet(w, name ? "there is no such sheet" : "no visible sheet has cells",
+                 : ask_for_sheet(w,
+                                 name ? CODED(no_such_sheet, "there is no such sheet")
+                                      : CODED(no_visible_sheet, "no visible sheet has cells"),
                                  err);
 }
 

@@ -6,6 +6,8 @@
 
 #include "workbook.h"
 
+#include <base/coded.h>
+
 #include <zip.h>
 
 /* --- workbook_part.c --- */
@@ -80,8 +82,10 @@ void number_put_shown(struct buf *out, const char *stored, struct bytes plain,
 /* --- workbook_sheet.c --- */
 
 enum { WORKBOOK_HELD_MAX = 512 << 20 }; /* bytes of shared texts, of formats, of merged cells */
-#define WORKBOOK_DAMAGED "the workbook is damaged; download it again, or save it again"
-#define WORKBOOK_TOO_LARGE "the workbook is too large; save the sheet as CSV"
+#define WORKBOOK_DAMAGED                                                                           \
+    CODED(workbook_damaged, "the workbook is damaged; download it again, or save it again")
+#define WORKBOOK_TOO_LARGE                                                                         \
+    CODED(workbook_too_large, "the workbook is too large; save the sheet as CSV")
 
 /* The data that all sheets share. */
 struct book {

@@ -3,6 +3,7 @@
 #include "csv_sheet.h"
 #include "workbook_internal.h"
 
+#include <base/coded.h>
 #include <cluster/column_map.h>
 #include <formats/csv.h>
 
@@ -49,7 +50,9 @@ struct sheet {
 
 static void refuse(struct sheet *s, enum error_code code, const char *why)
 {
-    (void)error_set(&s->part.failure, code, "row %u, column %u: %s", s->row, s->column, why);
+    (void)error_set(&s->part.failure, code,
+                    CODED_AROUND(at_sheet_cell, (3), "row %u, column %u: %s"), s->row, s->column,
+                    why);
     part_stop(&s->part);
 }
 
@@ -181,7 +184,7 @@ static void end_cell(struct sheet *s)
     if (s->pass == PASS_PEEK)
         part_stop(&s->part);
     else if (s->column > COLUMNS_MAX)
-        refuse(s, ERR_TOO_LARGE, "more than 1,024 columns; remove some");
+        refuse(s, ERR_TOO_LARGE, CODED(too_many_columns, "more than 1,024 columns; remove some"));
     else if (s->pass == PASS_ROWS)
         keep_cell(s, value, is_uncomputed);
 }

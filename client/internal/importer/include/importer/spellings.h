@@ -8,6 +8,7 @@
 #ifndef IMPORTER_SPELLINGS_H
 #define IMPORTER_SPELLINGS_H
 
+#include <base/coded.h>
 #include <base/bytes.h>
 #include <oneid/oneid.h>
 
@@ -57,8 +58,9 @@ struct spellings_lookup {
 
 /* The error text of an import whose look-up has failed. */
 #define SPELLINGS_FAILURE                                                                          \
-    "nothing was sent: the cluster has not answered whether it has the file's formatted numbers "  \
-    "or sub-orders; try again"
+    CODED(spellings_unanswered, "nothing was sent: the cluster has not answered whether it has "   \
+                                "the file's formatted numbers "                                    \
+                                "or sub-orders; try again")
 
 /* Asks all questions, or until a failure. True: `on_end` runs once, in oneid_poll or oneid_close,
  * and `l` must live until then. False: no call was made, and `on_end` does not run. */

@@ -1,0 +1,67 @@
+/* The refusals of rows that name no person. */
+#include "csv_cell.h"
+#include "csv_internal.h"
+
+#include <base/coded.h>
+#include <cluster/walk_in.h>
+
+#include <stdio.h>
+
+struct csv_event *csv_refuse_row(struct complaint *why, const char *reason)
+{
+    (void)snprintf(why->reason, sizeof why->reason, "%s", reason);
+    return NULL;
+}
+
+static bool needs_escape(struct bytes text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] < ' ' || text.data[i] == '"' || text.data[i] == '\\')
+            return true;
+    }
+    return false;
+}
+
+#define NO_IDS CSV_NO_IDENTITY CODED(id_columns_empty, "its id columns are empty")
+#define LEAVE_OUT                                                                                  \
+    CODED(leave_out_such_rows,                                                                     \
+          "; to leave such rows out, add values: {\"%s\": {\"%.*s\": leave_out}}")
+
+/* The reason may quote a word for a walk-in customer, because that is nobody's data. */
+struct csv_event *csv_refuse_nobody(const struct csv_events *e, const struct csv_row *rows,
+                                    struct complaint *why)
+{
+    for (size_t i = e->first_of[COLUMN_ID]; i < e->n_places; i++) {
+        const struct column *c = e->places[i].column;
+        struct bytes word = csv_value(e, rows, i);
+        if (csv_role_at(e, i) != COLUMN_ID || c->constant || !walk_in_is(word) ||
+            column_value_find(c, word) || needs_escape(word) || needs_escape(bytes_of_str(c->name)))
+            continue;
+        if (snprintf(why->reason, sizeof why->reason,
+                     CSV_NO_IDENTITY CODED(walk_in_customer,
+                                           "its id columns name a walk-in customer") LEAVE_OUT,
+                     c->name, (int)word.len, (const char *)word.data) < (int)sizeof why->reason)
+            return NULL;
+    }
+    return csv_refuse_row(
+        why, CSV_NO_IDENTITY CODED(walk_in_or_masked,
+                                   "its id columns name a walk-in customer or a masked or "
+                                   "invalid value; such a row belongs to nobody"));
+}
+
+/* A till writes dashes for a walk-in customer. Beside a second id column, they say less. */
+struct csv_event *csv_refuse_empty(const struct csv_events *e, const struct csv_row *rows,
+                                   struct complaint *why)
+{
+    size_t i = e->first_of[COLUMN_ID], n = 0;
+    for (size_t k = i; k < e->n_places; k++)
+        n += csv_role_at(e, k) == COLUMN_ID;
+    struct bytes word = csv_cell_trim(rows->cells[i]);
+    const char *name = e->places[i].column->name;
+    if (n == 1 && e->map->reconciles && csv_cell_is_among(word, "-|--|—|–|/|") &&
+        !needs_escape(bytes_of_str(name)) &&
+        snprintf(why->reason, sizeof why->reason, NO_IDS LEAVE_OUT, name, (int)word.len,
+                 (const char *)word.data) < (int)sizeof why->reason)
+        return NULL;
+    return csv_refuse_row(why, NO_IDS);
+}
