@@ -3,6 +3,7 @@
 
 #include <base/emit.h>
 #include <base/coded.h>
+#include <formats/codes.h>
 
 #include <assert.h>
 #include <stdarg.h>
@@ -104,7 +105,7 @@ void exchange_write_error(struct exchange *x, const char *code, const char *text
     emit_object(&e, NULL);
     emit_object(&e, "error");
     emit_string(&e, "code", code);
-    emit_string(&e, "message", text);
+    codes_emit_string(&e, "message", text);
     emit_end(&e);
     emit_end(&e);
 }

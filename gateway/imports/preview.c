@@ -7,6 +7,7 @@
 #include <importer/preview.h>
 #include <importer/feeder.h>
 #include <importer/reconcile.h>
+#include <formats/codes.h>
 
 enum { SAMPLE_ROWS = 50, SAMPLE_VALUES = 3, SAMPLE_BYTES = 80 };
 
@@ -66,6 +67,7 @@ static bool is_whole(const struct column_map *m)
 static void emit_columns(struct preview *p, const struct table *t)
 {
     struct emit *e = &p->e;
+    struct buf notes = {0};
     emit_array(e, "columns");
     if (t->head.cells)
         take_values(p, t->csv);
@@ -80,6 +82,7 @@ static void emit_columns(struct preview *p, const struct table *t)
         emit_string(e, "target", c ? c->target : "");
         if (p->notes[i])
             emit_string(e, "note", p->notes[i]);
+        buf_put_bytes(&notes, bytes_of_str(p->notes[i]));
         emit_array(e, "values");
         for (size_t k = 0; k < SAMPLE_VALUES && p->values[i][k].data; k++)
             emit_text(e, NULL, p->values[i][k]);
@@ -87,6 +90,9 @@ static void emit_columns(struct preview *p, const struct table *t)
         emit_end(e);
     }
     emit_end(e);
+    /* Released programs compare whole columns, so these parts stand apart. */
+    codes_emit_list_parts(e, "column_notes", buf_bytes(&notes));
+    buf_free(&notes);
 }
 
 static void emit_unless_empty(struct emit *e, const char *key, struct oneid_str text)
@@ -98,17 +104,18 @@ static void emit_unless_empty(struct emit *e, const char *key, struct oneid_str 
 /* A guess tells in lines of comment what the values leave open. */
 static void emit_notes(struct emit *e, struct bytes guess, const char *warning)
 {
-    emit_array(e, "notes");
+    struct buf notes = {0};
     for (size_t at = 0, end = 0; end < guess.len; end++) {
         if (guess.data[end] != '\n')
             continue;
         if (end - at > 2 && guess.data[at] == '#')
-            emit_text(e, NULL, bytes_of(guess.data + at + 2, end - at - 2));
+            buf_put_bytes(&notes, bytes_of(guess.data + at + 2, end - at - 2));
         at = end + 1;
     }
     if (warning)
-        emit_string(e, NULL, warning);
-    emit_end(e);
+        buf_put_bytes(&notes, bytes_of_str(warning));
+    codes_emit_list(e, "notes", buf_bytes(&notes));
+    buf_free(&notes);
 }
 
 /* --- the rows --- */
@@ -145,7 +152,7 @@ static void emit_ids(struct preview *p, const struct oneid_event *event)
         emit_identity(e, "id",
                       &(struct oneid_identity){id->ns, {(const char *)value.data, value.len}});
         if (problem)
-            emit_string(e, "problem", problem);
+            codes_emit_string(e, "problem", problem);
         emit_end(e);
     }
     emit_end(e);
@@ -196,6 +203,7 @@ static void emit_event(struct preview *p, uint64_t line, const struct csv_event 
     for (size_t i = 0; i < event->n_ignored; i++) {
         emit_object(e, NULL);
         feeder_emit_refusal(e, line, &row->left_out[i], bytes_of(NULL, 0));
+        codes_emit_parts(e, "reason", bytes_of_str(row->left_out[i].reason));
         emit_end(e);
     }
     emit_end(e);
@@ -208,7 +216,7 @@ static void emit_row(void *preview, uint64_t line, const struct csv_event *row,
     emit_object(&p->e, NULL);
     emit_unsigned(&p->e, "line", line);
     if (!row)
-        emit_string(&p->e, "refused", why->reason);
+        codes_emit_string(&p->e, "refused", why->reason);
     else if (row->is_left_out)
         emit_string(&p->e, "waits", "left_out");
     else if (row->is_unpaid)
@@ -235,7 +243,7 @@ static void begin_answer(struct preview *p, const char *problem)
         emit_string(e, NULL, (char *)a->sheets.data + at);
     emit_end(e);
     if (problem)
-        emit_string(e, "problem", problem);
+        codes_emit_string(e, "problem", problem);
     if (p->guess.len > 0)
         emit_text(e, "mapping", buf_bytes(&p->guess));
     emit_columns(p, &a->table);
@@ -303,7 +311,7 @@ static void read_file(struct errand *a)
     if (problem)
         return;
     if (errand_pass(a) != ERR_OK)
-        emit_string(&p->e, "unread", a->err.msg);
+        codes_emit_string(&p->e, "unread", a->err.msg);
     if (a->table.reconcile)
         errand_want_mapped(a);
 }

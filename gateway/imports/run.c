@@ -7,6 +7,7 @@
 #include <base/coded.h>
 #include <importer/feeder.h>
 #include <importer/reconcile.h>
+#include <formats/codes.h>
 
 enum {
     IN_FLIGHT = 512, /* half of a source's events in ingest/batch.c */
@@ -89,6 +90,7 @@ static void tell_refusal(void *run, uint64_t line, const struct complaint *c, st
 {
     struct emit e = begin_line(run, "refused");
     feeder_emit_refusal(&e, line, c, text);
+    codes_emit_parts(&e, "reason", bytes_of_str(c->reason));
     end_line(&e);
 }
 
@@ -99,6 +101,7 @@ static void tell_left_out(void *run, uint64_t line, const struct complaint *c)
         return;
     struct emit e = begin_line(r, "left_out");
     feeder_emit_refusal(&e, line, c, bytes_of(NULL, 0));
+    codes_emit_parts(&e, "reason", bytes_of_str(c->reason));
     end_line(&e);
 }
 
@@ -131,7 +134,7 @@ static void tell_failure(struct run *r)
                 : s->failure == ONEID_ERR_DENIED ? "forbidden"
                 : s->failure == ONEID_ERR_UNDONE ? "undone"
                                                  : "unavailable");
-    emit_string(&e, "message", s->why);
+    codes_emit_string(&e, "message", s->why);
     emit_unsigned(&e, "settled", s->failure == ONEID_ERR_UNDONE ? 0 : s->open_line - 1);
     end_line(&e);
 }
@@ -342,7 +345,7 @@ static void refuse_file(struct errand *a, const struct reconciliation *found)
     emit_object(&e, NULL);
     emit_object(&e, "error");
     emit_string(&e, "code", "unreconciled");
-    emit_string(&e, "message", message);
+    codes_emit_string(&e, "message", message);
     emit_end(&e);
     reconciliation_emit(&e, "reconciliation", found);
     emit_end(&e);

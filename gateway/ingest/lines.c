@@ -5,6 +5,7 @@
 #include <ingest/lines.h>
 #include <proto/doubt.h>
 #include <base/coded.h>
+#include <formats/codes.h>
 
 struct lines {
     struct bytes rest;
@@ -67,7 +68,10 @@ static bool pull(void *ctx, struct batch_item *item)
     return true;
 }
 
-static void emit_refusal(struct emit *e, const struct batch_refusal *r)
+/* Only the first refusals of a batch get parts, so that a broken sender stays cheap. */
+enum { REFUSALS_WITH_PARTS = 10 };
+
+static void emit_refusal(struct emit *e, const struct batch_refusal *r, bool has_parts)
 {
     emit_object(e, NULL);
     emit_unsigned(e, "line", r->position);
@@ -75,6 +79,8 @@ static void emit_refusal(struct emit *e, const struct batch_refusal *r)
         emit_unsigned(e, "column", r->column);
     emit_string(e, "code", r->code);
     emit_string(e, "reason", r->reason);
+    if (has_parts)
+        codes_emit_parts(e, "reason", bytes_of_str(r->reason));
     if (r->counter) {
         emit_string(e, "counter", r->counter);
         emit_integer(e, "balance", r->balance);
@@ -116,7 +122,7 @@ static void done(void *ctx, struct exchange *x, const struct batch_outcome *o)
     emit_unsigned(&e, "ignored", o->ignored);
     emit_array(&e, "refusals");
     for (size_t i = 0; i < o->n_refusals; i++)
-        emit_refusal(&e, &o->refusals[i]);
+        emit_refusal(&e, &o->refusals[i], i < REFUSALS_WITH_PARTS);
     emit_end(&e);
     if (o->n_doubtful > 0)
         emit_doubts(&e, o);

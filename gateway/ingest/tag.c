@@ -16,6 +16,7 @@
 #include <ingest/schema.h>
 #include <proto/grant.h>
 #include <base/coded.h>
+#include <formats/codes.h>
 
 #include <stdlib.h>
 
@@ -81,14 +82,14 @@ static void write_summary(const struct tagging *t)
     for (size_t i = 0; i < t->n_failures; i++) {
         emit_object(&e, NULL);
         emit_one_id(&e, "one_id", t->failures[i].one_id);
-        emit_string(&e, "reason", t->failures[i].reason);
+        codes_emit_string(&e, "reason", t->failures[i].reason);
         emit_end(&e);
     }
     emit_end(&e);
     if (t->code != ONEID_OK) {
         emit_object(&e, "error");
         emit_string(&e, "code", "incomplete");
-        emit_string(&e, "message", t->text);
+        codes_emit_string(&e, "message", t->text);
         emit_end(&e);
     }
     emit_end(&e);

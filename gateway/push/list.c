@@ -4,6 +4,7 @@
 #include <health/health.h>
 #include <push/stored.h>
 #include <push/targets.h>
+#include <formats/codes.h>
 
 /* `all` NULL: the cluster has not answered. */
 static void emit_state(struct emit *e, const struct cluster_webhook *w,
@@ -16,7 +17,7 @@ static void emit_state(struct emit *e, const struct cluster_webhook *w,
     }
     emit_string(e, "state", webhook_judge(webhook_find_bookmark(all, w->name), &s));
     if (s.trouble != WEBHOOK_WELL)
-        emit_string(e, "reason", s.reason);
+        codes_emit_string(e, "reason", s.reason);
     if (s.n_aside > 0)
         emit_unsigned(e, "aside", s.n_aside);
 }
@@ -36,7 +37,7 @@ static void emit_webhook(struct emit *e, const struct cluster_webhook *w, const 
     webhook_emit(e, w);
     if (off) {
         emit_string(e, "state", "off");
-        emit_string(e, "reason", off);
+        codes_emit_string(e, "reason", off);
     } else {
         emit_state(e, w, all);
     }

@@ -4,6 +4,7 @@
 #include <formats/audit.h>
 #include <formats/query.h>
 #include <status/status.h>
+#include <formats/codes.h>
 
 enum { DEADLINE_MS = 5000, LIMIT_DEFAULT = 100 };
 
@@ -46,7 +47,7 @@ static void write_page(const struct audit_request *a)
         }
         emit_object(&e, NULL);
         emit_unsigned(&e, "router", r->id);
-        emit_string(&e, "reason", r->result ? oneid_result_text(r->result) : r->failure.msg);
+        codes_emit_string(&e, "reason", r->result ? oneid_result_text(r->result) : r->failure.msg);
         emit_end(&e);
     }
     emit_end(&e);

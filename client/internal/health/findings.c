@@ -1,6 +1,8 @@
 /* Lists of findings: building, comparing and writing them. */
 #include "health_internal.h"
 
+#include <formats/codes.h>
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,8 +95,8 @@ void finding_emit(struct emit *e, const struct finding *f)
         emit_unsigned(e, "shard", f->shard - 1U);
     if (f->node)
         emit_unsigned(e, "node", f->node);
-    emit_string(e, "text", f->what);
-    emit_string(e, "remedy", f->remedy);
+    codes_emit_string(e, "text", f->what);
+    codes_emit_string(e, "remedy", f->remedy);
     /* Release 0.1's key and name. `finding` can have only one value, and scripts of 0.2 test it. */
     emit_string(e, "mend", f->remedy);
     if (f->kind == FINDING_REPLICA_LOST)

@@ -6,6 +6,7 @@
 #include <health/amounts.h>
 #include <health/feed_state.h>
 #include <health/status.h>
+#include <formats/codes.h>
 
 #include <inttypes.h>
 
@@ -141,8 +142,8 @@ static void emit_warnings(struct emit *e, const char *feed, const struct feed_su
                        name_concerned(feed, s->details[k]).text);
         emit_object(e, NULL);
         emit_string(e, "warning", words->name);
-        emit_string(e, "text", text);
-        emit_string(e, "remedy", words->remedy);
+        codes_emit_string(e, "text", text);
+        codes_emit_string(e, "remedy", words->remedy);
         emit_end(e);
     }
     if (n > 0)
@@ -158,7 +159,7 @@ static void emit_feed(struct emit *e, const struct cluster_feed *feed, const str
     if (feed->rejects)
         emit_string(e, "rejects", feed->rejects);
     emit_string(e, "state", feed_condition_name(s->condition));
-    emit_string(e, "reason", s->reason);
+    codes_emit_string(e, "reason", s->reason);
     emit_unsigned(e, "partitions", s->n_partitions);
     emit_unsigned(e, "stopped", s->n_stopped);
     if (s->n_partitions > 0 && s->condition != FEED_CONDITION_FAILS) {

@@ -3,6 +3,7 @@
 
 #include <base/coded.h>
 #include <health/status.h>
+#include <formats/codes.h>
 
 #include <stdio.h>
 
@@ -287,8 +288,8 @@ void warnings_emit(struct emit *e, const struct findings *f)
         (void)snprintf(text, sizeof text, "%s%.1023s", WARNINGS[i].text, f->warned[i]);
         emit_object(e, NULL);
         emit_string(e, "warning", WARNINGS[i].name);
-        emit_string(e, "text", text);
-        emit_string(e, "remedy", remedy_of(f, i));
+        codes_emit_string(e, "text", text);
+        codes_emit_string(e, "remedy", remedy_of(f, i));
         emit_end(e);
     }
     emit_end(e);

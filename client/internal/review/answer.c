@@ -2,6 +2,7 @@
 #include <review/review.h>
 
 #include <formats/segments.h>
+#include <formats/codes.h>
 
 #include <assert.h>
 
@@ -14,7 +15,7 @@ static void emit_state(struct emit *e, const char *name, const char *state, cons
 {
     emit_string(e, "name", name);
     emit_string(e, "state", state);
-    emit_string(e, "reason", reason);
+    codes_emit_string(e, "reason", reason);
 }
 
 static void emit_uplift(struct emit *e, const char *key, const struct uplift *u)
@@ -89,10 +90,11 @@ void review_emit(struct emit *e, const struct review *r)
     emit_object(e, NULL);
     (r->is_dry_run ? emit_dry_run : emit_show)(e, r);
     emit_unsigned(e, "points", r->points);
-    emit_array(e, "notes");
+    struct buf notes = {0};
     for (size_t i = 0; i < r->n_notes; i++)
-        emit_string(e, NULL, r->notes[i]);
-    emit_end(e);
+        buf_put_bytes(&notes, bytes_of_str(r->notes[i]));
+    codes_emit_list(e, "notes", buf_bytes(&notes));
+    buf_free(&notes);
     emit_end(e);
 }
 
@@ -143,12 +145,13 @@ void review_emit_change(struct emit *e, const struct review *r, const struct one
     emit_entrants(e, r);
     emit_overdue(e, r);
     if (r->n_notes > 0 || (made && oneid_result_note(made, 0))) {
-        emit_array(e, "notes");
+        struct buf notes = {0};
         for (size_t i = 0; made && oneid_result_note(made, i); i++)
-            emit_string(e, NULL, oneid_result_note(made, i));
+            buf_put_bytes(&notes, bytes_of_str(oneid_result_note(made, i)));
         for (size_t i = 0; i < r->n_notes; i++)
-            emit_string(e, NULL, r->notes[i]);
-        emit_end(e);
+            buf_put_bytes(&notes, bytes_of_str(r->notes[i]));
+        codes_emit_list(e, "notes", buf_bytes(&notes));
+        buf_free(&notes);
     }
     emit_end(e);
 }

@@ -1,5 +1,7 @@
 #include <formats/audit.h>
 
+#include <formats/codes.h>
+
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdlib.h>
@@ -47,19 +49,34 @@ static bool is_wanted(const char *line, const struct audit_filter *f)
     return (f->has_reads || !is_read) && (!f->contains || strstr(line, f->contains));
 }
 
+/* Only the changes of a schema are sentences. */
+static void emit_parts_of_changes(struct emit *e, const json_t *line)
+{
+    const char *action = json_string_value(json_object_get(line, "action"));
+    if (!action || strcmp(action, "schema_apply") != 0)
+        return;
+    const json_t *changes = json_object_get(line, "changes");
+    struct buf texts = {0};
+    for (size_t i = 0; i < json_array_size(changes); i++)
+        buf_put_bytes(&texts, bytes_of_str(json_string_value(json_array_get(changes, i))));
+    codes_emit_list_parts(e, "changes", buf_bytes(&texts));
+    buf_free(&texts);
+}
+
 /* False: it is no JSON object, and was left out. */
 static bool emit_line(struct emit *e, uint16_t router, struct bytes line)
 {
     json_t *parsed = json_loadb((const char *)line.data, line.len, JSON_ALLOW_NUL, NULL);
     bool is_whole = json_is_object(parsed);
+    if (is_whole) {
+        emit_object(e, NULL);
+        emit_unsigned(e, "router", router);
+        emit_digits(e, "line", line); /* as it is */
+        emit_parts_of_changes(e, parsed);
+        emit_end(e);
+    }
     json_decref(parsed);
-    if (!is_whole)
-        return false;
-    emit_object(e, NULL);
-    emit_unsigned(e, "router", router);
-    emit_digits(e, "line", line); /* as it is */
-    emit_end(e);
-    return true;
+    return is_whole;
 }
 
 /* "ROUTER-OFFSET." for each log that goes on. */

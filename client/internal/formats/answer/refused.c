@@ -2,6 +2,7 @@
 
 #include <base/alloc.h>
 #include <formats/value.h>
+#include <formats/codes.h>
 
 #include <stdlib.h>
 
@@ -91,7 +92,7 @@ void ignored_rows_emit(struct emit *e, const struct ignored_rows *l, bool is_par
     emit_array(e, "ignored");
     for (size_t i = 0; i < l->n; i++) {
         emit_object(e, NULL);
-        emit_text(e, "what", bytes_of_str_of(l->rows[i].what));
+        codes_emit_text(e, "what", bytes_of_str_of(l->rows[i].what));
         emit_text(e, "source", bytes_of_str_of(l->rows[i].source));
         emit_unsigned(e, "count", l->rows[i].count);
         emit_integer(e, "last", l->rows[i].last_ms);

@@ -1,6 +1,7 @@
 #include <formats/schema_history.h>
 
 #include <cluster/schema_version.h>
+#include <formats/codes.h>
 
 #include <string.h>
 
@@ -36,9 +37,9 @@ uint32_t schema_history_same_as(const struct oneid_schema_history *h, size_t i)
     return 0;
 }
 
-static void emit_change(void *e, const struct schema_change *change)
+static void collect_change(void *changes, const struct schema_change *change)
 {
-    emit_string(e, NULL, change->text);
+    buf_put_bytes(changes, bytes_of_str(change->text));
 }
 
 static void emit_name(struct emit *e, const char *key, const char *name)
@@ -65,9 +66,10 @@ static void emit_version(struct emit *e, const struct oneid_schema_history *h, s
     emit_number(e, "ts", v->time_ms);
     emit_name(e, "author", v->author);
     emit_name(e, "source", v->source);
-    emit_array(e, "changes");
-    bool is_compared = schema_history_compare(h, i, emit_change, e);
-    emit_end(e);
+    struct buf changes = {0};
+    bool is_compared = schema_history_compare(h, i, collect_change, &changes);
+    codes_emit_list(e, "changes", buf_bytes(&changes));
+    buf_free(&changes);
     emit_number(e, "previous", is_compared ? h->versions[i + 1]->version : 0);
     emit_number(e, "same_as", schema_history_same_as(h, i));
     emit_end(e);

@@ -2,6 +2,7 @@
 
 #include <base/coded.h>
 #include <cluster/schema_change.h>
+#include <formats/codes.h>
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -245,14 +246,15 @@ static void emit_own_lines(struct emit *e, const char *key, struct bytes text, s
 static void emit_sentences(struct emit *e, const char *key, const struct schema_preview *p,
                            enum sentence_kind wanted)
 {
-    emit_array(e, key);
+    struct buf texts = {0};
     for (struct reader r = reader_of(buf_bytes(&p->sentences)); reader_left(&r) > 0;) {
         uint8_t kind = reader_u8(&r);
         struct bytes text = reader_bytes(&r);
         if (kind == wanted)
-            emit_text(e, NULL, text);
+            buf_put_bytes(&texts, text);
     }
-    emit_end(e);
+    codes_emit_list(e, key, buf_bytes(&texts));
+    buf_free(&texts);
 }
 
 void schema_preview_emit(const struct schema_preview *p, struct emit *e)

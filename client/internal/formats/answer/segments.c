@@ -1,6 +1,7 @@
 #include <formats/segments.h>
 
 #include <cluster/webhooks.h>
+#include <formats/codes.h>
 
 struct oneid_totals result_totals(const struct oneid_result *r)
 {
@@ -12,10 +13,11 @@ void segments_emit_notes(struct emit *e, const struct oneid_result *r)
 {
     if (!oneid_result_note(r, 0))
         return;
-    emit_array(e, "notes");
+    struct buf notes = {0};
     for (size_t i = 0; oneid_result_note(r, i); i++)
-        emit_string(e, NULL, oneid_result_note(r, i));
-    emit_end(e);
+        buf_put_bytes(&notes, bytes_of_str(oneid_result_note(r, i)));
+    codes_emit_list(e, "notes", buf_bytes(&notes));
+    buf_free(&notes);
 }
 
 void segments_emit_count(struct emit *e, const struct oneid_result *r)

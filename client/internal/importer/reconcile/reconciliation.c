@@ -1,5 +1,7 @@
 #include <importer/reconciliation.h>
 
+#include <formats/codes.h>
+
 const char *reconciled_outcome_name(enum reconciled_outcome outcome)
 {
     static const char *const NAMES[RECONCILED_OUTCOMES] = {
@@ -172,7 +174,7 @@ static void emit_stop(struct emit *e, const struct reconciled_stop *s)
     emit_text(e, "value", s->value);
     emit_unsigned(e, "line", s->line);
     emit_sum(e, s->sum);
-    emit_string(e, "text", s->text);
+    codes_emit_string(e, "text", s->text);
     emit_array(e, "choices");
     for (size_t i = 0; i < s->n_choices; i++)
         emit_choice(e, &s->choices[i]);
@@ -268,7 +270,7 @@ void reconciliation_emit(struct emit *e, const char *key, const struct reconcili
     for (size_t i = 0; i < r->n_refusals; i++) {
         emit_object(e, NULL);
         emit_unsigned(e, "line", r->refusals[i].line);
-        emit_string(e, "reason", r->refusals[i].reason);
+        codes_emit_string(e, "reason", r->refusals[i].reason);
         emit_end(e);
     }
     emit_end(e);
