@@ -1,5 +1,7 @@
 #include <base/character.h>
 
+#include <base/coded.h>
+
 #include <stdio.h>
 
 struct character character_at(struct bytes text, size_t at)
@@ -100,16 +102,24 @@ struct character_hint character_hint(struct bytes text, size_t at)
     struct character c = character_at(text, at);
     const char *meant = character_meant(c.code), *shown = (const char *)text.data + at;
     if (character_is_control(c.code) || (meant && !meant[0]))
-        (void)snprintf(h.text, sizeof h.text, "found an invisible character (U+%04X); remove it",
-                       c.code);
+        (void)snprintf(
+            h.text, sizeof h.text,
+            CODED(invisible_character, "found an invisible character (U+%04X); remove it"), c.code);
     else if (meant && meant[0] == ' ')
-        (void)snprintf(h.text, sizeof h.text, "found a %s space (U+%04X); write a plain one",
-                       c.code == 0x3000 ? "full-width" : "special", c.code);
+        (void)snprintf(
+            h.text, sizeof h.text,
+            CODED_AROUND(unusual_space, (1), "found a %s space (U+%04X); write a plain one"),
+            c.code == 0x3000 ? CODED(word_full_width, "full-width")
+                             : CODED(word_special, "special"),
+            c.code);
     else if (meant)
-        (void)snprintf(h.text, sizeof h.text, "found '%.*s' (U+%04X); write '%s'", (int)c.len,
+        (void)snprintf(h.text, sizeof h.text,
+                       CODED(wrong_character, "found '%.*s' (U+%04X); write '%s'"), (int)c.len,
                        shown, c.code, meant);
     else
-        (void)snprintf(h.text, sizeof h.text, "found '%.*s' (U+%04X); put it in double quotes",
-                       (int)c.len, shown, c.code);
+        (void)snprintf(
+            h.text, sizeof h.text,
+            CODED(character_needs_quotes, "found '%.*s' (U+%04X); put it in double quotes"),
+            (int)c.len, shown, c.code);
     return h;
 }

@@ -16,11 +16,11 @@ const char *oneid_code_text(enum oneid_code code)
     case ONEID_ERR_NOT_FOUND:
         return "not found";
     case ONEID_ERR_TIMEOUT:
-        return "no answer within the deadline";
+        return CODED(timed_out, "no answer within the deadline");
     case ONEID_ERR_UNAVAILABLE:
         return "not reachable";
     case ONEID_ERR_BUSY:
-        return "too much in flight";
+        return CODED(too_much_in_flight, "too much in flight");
     case ONEID_ERR_CANCELLED:
         return "cancelled";
     case ONEID_ERR_INTERNAL:
@@ -36,7 +36,7 @@ const char *oneid_code_text(enum oneid_code code)
     case ONEID_ERR_SHORT:
         return "insufficient balance";
     case ONEID_ERR_UNDONE:
-        return "the import was undone";
+        return CODED(import_undone, "the import was undone");
     }
     return "unknown error";
 }

@@ -169,9 +169,11 @@ static void end_late(struct transport *c, struct exchange *x)
         end_with_error(c, x, ERR_DENIED, text);
         return;
     }
-    (void)snprintf(text, sizeof text, "no answer from %s%s within %lld ms",
-                   c->routers[x->router].endpoint, c->n_routers > 1 ? " or another router" : "",
-                   (long long)(x->deadline_ms - x->start_ms));
+    (void)snprintf(text, sizeof text,
+                   c->n_routers > 1 ? CODED(routers_timed_out,
+                                            "no answer from %s or another router within %lld ms")
+                                    : CODED(router_timed_out, "no answer from %s within %lld ms"),
+                   c->routers[x->router].endpoint, (long long)(x->deadline_ms - x->start_ms));
     end_with_error(c, x, heard ? ERR_TIMEOUT : ERR_UNAVAILABLE, text);
 }
 

@@ -3,11 +3,11 @@
 const struct directory_kind *directory_kind(uint32_t kind)
 {
     static const struct directory_kind KINDS[DIRECTORY_KIND_END - 1] = {
-        {"account", 30000, 16 << 10, true},
-        {"source", 1024, 16 << 10, true},
+        {CODED(word_account, "account"), 30000, 16 << 10, true},
+        {CODED(word_source, "source"), 1024, 16 << 10, true},
         {"webhook", DIRECTORY_WEBHOOKS_MAX, 16 << 10, true},
         {"labels", 1, 256 << 10, false},
-        {"report", 1000, 64 << 10, false}};
+        {CODED(word_report, "report"), 1000, 64 << 10, false}};
     return kind > 0 && kind < DIRECTORY_KIND_END ? &KINDS[kind - 1] : NULL;
 }
 
@@ -27,7 +27,8 @@ static enum error_code check_change(const Oneid__V1__DirectoryChange *c, struct 
         return error_set(err, ERR_INVALID, "kind: expected 1 to %d", DIRECTORY_KIND_END - 1);
     if (!is_name(bytes_of_binary(c->name)))
         return error_set(err, ERR_INVALID,
-                         "name: expected 1 to %d bytes of UTF-8 without control characters",
+                         CODED(bad_entry_name,
+                               "name: expected 1 to %d bytes of UTF-8 without control characters"),
                          DIRECTORY_NAME_MAX);
     if (c->value.len + c->secret.len > kind->bytes_max)
         return error_set(err, ERR_TOO_LARGE, "%s: more than %u KiB", kind->name,

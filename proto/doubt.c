@@ -1,91 +1,129 @@
 #include <proto/doubt.h>
 
+#include <base/coded.h>
+
 const struct doubt_words DOUBT_WORDS[DOUBTS] = {
     [DOUBT_LOST_VERSION] =
         {"lost_version",
-         "a version without 'updated' was not taken, and the stored order says something else",
+         CODED(
+             doubt_undated_version,
+             "a version without 'updated' was not taken, and the stored order says something else"),
          "If it is no old copy, send it again with the time of its change as 'updated'"},
-    [DOUBT_SAME_NUMBER] =
-        {"same_number",
-         "the person has this order number from another shop or time, and only one order counts",
-         "If two shops number their orders alike, put the shop into the key"},
+    [DOUBT_SAME_NUMBER] = {"same_number",
+                           CODED(doubt_shared_number,
+                                 "the person has this order number from another shop or time, and "
+                                 "only one order counts"),
+                           "If two shops number their orders alike, put the shop into the key"},
     [DOUBT_REPEATED_NO] = {"repeated_no",
-                           "the source has repeated an undated no, which ended a later yes",
+                           CODED(doubt_undated_no,
+                                 "the source has repeated an undated no, which ended a later yes"),
                            "If the no is the old one, undo the import. Give each no its date"},
-    [DOUBT_TAKEN_BACK] = {"taken_back", "a value from a handover or an update was replaced",
+    [DOUBT_TAKEN_BACK] = {"taken_back",
+                          CODED(doubt_value_replaced,
+                                "a value from a handover or an update was replaced"),
                           "If the sender is out of date, correct it there. Then undo the import, "
                           "or hand over again"},
-    [DOUBT_RETURNED] = {"returned", "a version gave its order's spent points back",
+    [DOUBT_RETURNED] = {"returned",
+                        CODED(doubt_spend_returned, "a version gave its order's spent points back"),
                         "If the order was paid with them, undo the import, and add keeps: [spend] "
                         "or correct the spend"},
     [DOUBT_DEBTS] =
-        {"debts", "a paid spend took more than the person had",
+        {"debts", CODED(doubt_overdrawn, "a paid spend took more than the person had"),
          "Later points pay a debt. If the opening balance includes the spend, undo the import"},
     [DOUBT_STILL_SPENT] = {"still_spent",
-                           "a partial refund gave none of its order's spent points back",
+                           CODED(doubt_spend_kept,
+                                 "a partial refund gave none of its order's spent points back"),
                            "Name the points to give back in the refund's 'spend', or 0"},
     [DOUBT_STRIPPED] =
-        {"stripped", "a version removed lines or fields or points that its order had",
+        {"stripped",
+         CODED(doubt_parts_removed,
+               "a version removed lines or fields or points that its order had"),
          "If they should stay, undo the import, and send them too or add keeps: [lines]"},
     [DOUBT_LATE] =
-        {"late", "an order or a level came after a later order, so the rates by level may be off",
+        {"late",
+         CODED(doubt_late_order,
+               "an order or a level came after a later order, so the rates by level may be off"),
          "An order earns at the level of its arrival. Send levels first, and orders by time or "
          "with their own points"},
     [DOUBT_UNMATCHED_LINES] = {"unmatched_lines",
-                               "a refund has a line that its order does not have",
+                               CODED(doubt_refund_line,
+                                     "a refund has a line that its order does not have"),
                                "Without an amount, such a line refunds nothing. Send the refund "
                                "again with the order's sku"},
     [DOUBT_EARNED_BEFORE_OPENING] =
         {"earned_before_opening",
-         "an order from before the person's opening balance has earned points",
+         CODED(doubt_earned_before_opening,
+               "an order from before the person's opening balance has earned points"),
          "If the balance includes them, they count twice: undo the import, and let the earning "
          "rule begin later"},
     [DOUBT_UNMARKED] =
-        {"unmarked", "the person has too many events for a backfill, and may enter automations",
+        {"unmarked",
+         CODED(doubt_backfill_too_large,
+               "the person has too many events for a backfill, and may enter automations"),
          "Read the person's steps. Keep an account for walk-ins out of each automation's 'when'"},
     [DOUBT_OLD_SPEND] =
-        {"old_spend", "an order has spent points, but is older than the person's opening balance",
+        {"old_spend",
+         CODED(doubt_spent_before_opening,
+               "an order has spent points, but is older than the person's opening balance"),
          "If the balance includes the spend, undo the import, or send the order with a spend of 0"},
     [DOUBT_CLOSED_MONTH] =
-        {"closed_month", "a correction or a late message has changed the entries of a closed month",
+        {"closed_month",
+         CODED(doubt_closed_month,
+               "a correction or a late message has changed the entries of a closed month"),
          "Report that month again. Send returns as refunds with their own time, and history with "
          "--backfill"},
-    [DOUBT_NO_KEY] = {"no_key",
-                      "a row without a key has counted, and counts again whenever its text changes",
-                      "If an earlier file had it with other text, undo the import. See 'key' in "
-                      "docs/reference/csv-repeats.md"},
+    [DOUBT_NO_KEY] =
+        {"no_key",
+         CODED(doubt_keyless_counted,
+               "a row without a key has counted, and counts again whenever its text changes"),
+         "If an earlier file had it with other text, undo the import. See 'key' in "
+         "docs/reference/csv-repeats.md"},
     [DOUBT_KEPT_REFUND] =
-        {"kept_refund", "a row has no refund, but its order keeps an earlier one",
+        {"kept_refund",
+         CODED(doubt_refund_kept, "a row has no refund, but its order keeps an earlier one"),
          "If that was withdrawn, send the order's refund 'total' with void: true"},
     [DOUBT_EQUAL_ROW] =
-        {"equal_row", "a row without a key was skipped, because an earlier import had an equal row",
+        {"equal_row",
+         CODED(doubt_keyless_skipped,
+               "a row without a key was skipped, because an earlier import had an equal row"),
          "If it is another event, give the rows a time or a number"},
     [DOUBT_WRONG_ZONE] =
         {"wrong_zone",
-         "a time seems to be in another zone, by its column's name or the time of its change",
+         CODED(
+             doubt_other_zone,
+             "a time seems to be in another zone, by its column's name or the time of its change"),
          "If the table has UTC, add timezone: UTC to the mapping. See "
          "docs/reference/envelopes.md#zones"},
     [DOUBT_WHOLE_MONEY] =
-        {"whole_money", "money comes from a column of integers, and may be in cents",
+        {"whole_money",
+         CODED(doubt_cents, "money comes from a column of integers, and may be in cents"),
          "Add scale: {COLUMN: 0.01} to the mapping, or scale: {COLUMN: 1} for whole units"},
     [DOUBT_ENUM_NUMBER] =
-        {"enum_number", "an ENUM or a SET was read as its number, and an export has its label",
+        {"enum_number",
+         CODED(doubt_enum_number,
+               "an ENUM or a SET was read as its number, and an export has its label"),
          "Translate the numbers under 'values'. See docs/reference/envelopes.md#enum-and-set"},
     [DOUBT_ENCODED_ID] = {"encoded_id",
-                          "an identity or a key looks like a DECIMAL in base64, or like a BIGINT "
-                          "UNSIGNED that has become negative",
+                          CODED(doubt_encoded_number,
+                                "an identity or a key looks like a DECIMAL in base64, or like a "
+                                "BIGINT UNSIGNED that has become negative"),
                           "Compare it with the database. Debezium's settings are in "
                           "docs/reference/envelopes.md#dates-and-decimals"},
     [DOUBT_FLATTENED] = {"flattened",
-                         "a flattened row of Debezium has a DATETIME that is read as UTC, or is a "
-                         "delete that counts",
+                         CODED(doubt_flattened_row,
+                               "a flattened row of Debezium has a DATETIME that is read as UTC, or "
+                               "is a delete that counts"),
                          "Remove the transform ExtractNewRecordState, and use format: debezium"},
     [DOUBT_NOT_FOLLOWED] =
-        {"not_followed", "an update changed a balance or removed a value, and the stored one stays",
+        {"not_followed",
+         CODED(doubt_update_ignored,
+               "an update changed a balance or removed a value, and the stored one stays"),
          "Map a table of point changes as 'add', in place of 'balance'. Remove values by an event "
          "or an update"},
     [DOUBT_LOST_OPT_OUT] = {
-        "lost_opt_out", "an opt-out may be lost, because its row names nobody or cannot be read",
+        "lost_opt_out",
+        CODED(doubt_opt_out_lost,
+              "an opt-out may be lost, because its row names nobody or cannot be read"),
         "Correct the row, and import the file again"}};
 
 uint32_t doubt_pace_take(struct doubt_pace *p, uint32_t doubts, int64_t now_ms)

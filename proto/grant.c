@@ -254,10 +254,12 @@ static enum error_code check_list(const struct grant *g, enum grant_list list,
                              "'consent:%s' in the key's %s is not in the schema; correct the name",
                              r->name, grant_list_name(list));
         if ((r->kinds & DECLARED) && meanings == 0)
-            return error_set(err, ERR_DENIED,
-                             "'%s' in the key's %s is not in the schema; correct the name. A "
-                             "computed trait cannot be named there: name the data that it reads",
-                             r->name, grant_list_name(list));
+            return error_set(
+                err, ERR_DENIED,
+                CODED(grant_unknown_name,
+                      "'%s' in the key's %s is not in the schema; correct the name. A computed "
+                      "trait cannot be named there: name the data that it reads"),
+                r->name, grant_list_name(list));
         if ((r->kinds & DECLARED) && schema_event_stem(name_of(r)).len != r->len)
             return error_set(err, ERR_DENIED,
                              "'%s' in the key's %s: lines go with their event; name that", r->name,
@@ -279,7 +281,9 @@ static enum error_code check_scope(struct bytes text, const struct schema *schem
     struct error why;
     enum error_code rc = within_parse(text, schema, &scratch, &within, &why);
     arena_close(&scratch);
-    return rc == ERR_OK ? rc : error_set(err, ERR_DENIED, "scope: %s", why.msg);
+    return rc == ERR_OK
+               ? rc
+               : error_set(err, ERR_DENIED, CODED_AROUND(in_scope, (1), "scope: %s"), why.msg);
 }
 
 enum error_code grant_check(const struct grant *g, const struct schema *schema, struct error *err)

@@ -26,7 +26,8 @@ enum { SIDEBAR_FIELDS_BYTES = 128 << 10 };
 enum { FIELD_TEXT_MAX = 1024 }; /* bytes of a field to export or to break down by */
 
 /* Worded like the segment parser's errors. */
-static const char TOO_LONG[] = "column 1: expected at most 65536 bytes, found more";
+static const char TOO_LONG[] =
+    CODED(request_expression_too_long, "column 1: expected at most 65536 bytes, found more");
 _Static_assert(COMMAND_TEXT_MAX == 65536 && COMMAND_LIMIT_MAX == 1000000, "error texts name these");
 
 /* Counts the bytes of an event while its parts are checked. */
@@ -59,9 +60,10 @@ static bool check_ids(struct checker *c, const struct event_message *e)
         return e->n_ids + e->n_current == 0 ||
                fail(c, ERR_INVALID, "one_id: it stands in place of ids and current; send only one");
     if (e->n_ids == 0)
-        return fail(c, ERR_NO_IDENTITY, "ids: at least one identity is expected");
+        return fail(c, ERR_NO_IDENTITY,
+                    CODED(identity_needed, "ids: at least one identity is expected"));
     if (e->n_ids > EVENT_IDENTITIES_MAX)
-        return fail(c, ERR_TOO_LARGE, "ids: more than 64 identities");
+        return fail(c, ERR_TOO_LARGE, CODED(over_64_identities, "ids: more than 64 identities"));
     for (size_t i = 0; i < e->n_ids; i++)
         c->bytes += e->ids[i].ns.len + e->ids[i].value.len;
     return true;
@@ -129,7 +131,8 @@ _Static_assert(EVENT_IDENTITIES_MAX == 64 && MESSAGE_ID_MAX == 128 && SOURCE_MAX
 static bool check_lines(struct checker *c, const struct event_message *e)
 {
     if (e->n_lines > EVENT_LINES_MAX)
-        return fail(c, ERR_TOO_LARGE, "lines: more than 2000; send the event in parts");
+        return fail(c, ERR_TOO_LARGE,
+                    CODED(event_too_many_lines, "lines: more than 2000; send the event in parts"));
     c->bytes = 0;
     for (size_t i = 0; i < e->n_lines; i++) {
         if (!check_values(c, "a line's fields", e->lines[i].fields, e->lines[i].n_fields))
@@ -147,7 +150,7 @@ static bool check_import_id(struct checker *c, uint32_t import)
 static bool check_event(struct checker *c, const struct event_message *e)
 {
     if (e->message_id.len == 0 && e->n_fields == 0) /* else a field may be the key of a record */
-        return fail(c, ERR_INVALID, "message_id: missing");
+        return fail(c, ERR_INVALID, CODED(message_id_missing, "message_id: missing"));
     if (!check_text(c, e->message_id, MESSAGE_ID_MAX, "message_id: more than 128 bytes") ||
         !check_text(c, e->source, SOURCE_MAX_LEN, "source: more than 64 bytes"))
         return false;
@@ -176,7 +179,7 @@ static bool check_event(struct checker *c, const struct event_message *e)
         count_part(c, e->consents[i].name.len + e->consents[i].at.len + e->consents[i].proof.len);
     c->bytes += e->event.len + e->time.len + e->last_day.len;
     if (c->bytes > EVENT_MAX_SIZE)
-        return fail(c, ERR_TOO_LARGE, "the event has more than 32 KiB");
+        return fail(c, ERR_TOO_LARGE, CODED(event_over_size, "the event has more than 32 KiB"));
     return check_lines(c, e);
 }
 
@@ -184,7 +187,8 @@ static bool check_name(struct checker *c, const struct request *r)
 {
     if (r->name.len == 0)
         return fail(c, ERR_INVALID, "missing name of a segment");
-    return check_text(c, r->name, NAME_MAX_LEN, "name of a segment: more than 64 bytes");
+    return check_text(c, r->name, NAME_MAX_LEN,
+                      CODED(segment_name_too_long, "name of a segment: more than 64 bytes"));
 }
 
 static bool check_overlap(struct checker *c, const struct request *r)
@@ -195,7 +199,7 @@ static bool check_overlap(struct checker *c, const struct request *r)
         return fail(c, ERR_TOO_LARGE, "at most 8 segments can overlap");
     for (size_t i = 0; i < r->n_exprs; i++) {
         if (r->exprs[i].len == 0)
-            return fail(c, ERR_INVALID, "missing expression");
+            return fail(c, ERR_INVALID, CODED(expression_missing, "missing expression"));
         if (!check_text(c, r->exprs[i], COMMAND_TEXT_MAX, TOO_LONG))
             return false;
     }
@@ -205,7 +209,8 @@ static bool check_overlap(struct checker *c, const struct request *r)
 static bool check_fields(struct checker *c, const struct request *r)
 {
     if (r->n_fields > COMMAND_FIELDS_MAX)
-        return fail(c, ERR_TOO_LARGE, "at most 64 fields can be exported");
+        return fail(c, ERR_TOO_LARGE,
+                    CODED(too_many_export_fields, "at most 64 fields can be exported"));
     for (size_t i = 0; i < r->n_fields; i++) {
         if (r->fields[i].len == 0)
             return fail(c, ERR_INVALID, "an empty name of a field");
@@ -218,7 +223,7 @@ static bool check_fields(struct checker *c, const struct request *r)
 static bool check_query(struct checker *c, const struct request *r)
 {
     if (r->expr.len == 0)
-        return fail(c, ERR_INVALID, "missing expression");
+        return fail(c, ERR_INVALID, CODED(expression_missing, "missing expression"));
     return check_text(c, r->expr, COMMAND_TEXT_MAX, TOO_LONG);
 }
 
@@ -321,7 +326,8 @@ static bool check_reason(struct checker *c, const struct request *r)
     if (r->reason.len > 0 && !is_known)
         return fail(c, ERR_INVALID, "reason: not one of the known words");
     return r->ticket.len == 0 || reason_is_ticket(r->ticket) ||
-           fail(c, ERR_INVALID, "ticket: not a short code that begins with a letter");
+           fail(c, ERR_INVALID,
+                CODED(ticket_malformed, "ticket: not a short code that begins with a letter"));
 }
 
 static bool check_person(struct checker *c, const struct request *r, size_t least_ids,
@@ -408,7 +414,9 @@ static bool check_trait_name(struct checker *c, const struct request *r)
 {
     if (r->name.len == 0)
         return fail(c, ERR_INVALID, "missing name of a computed trait");
-    return check_text(c, r->name, NAME_MAX_LEN, "name of a computed trait: more than 64 bytes");
+    return check_text(
+        c, r->name, NAME_MAX_LEN,
+        CODED(computed_name_too_long, "name of a computed trait: more than 64 bytes"));
 }
 
 static bool check_trait_define(struct checker *c, const struct request *r)
@@ -425,7 +433,8 @@ static bool check_automation(struct checker *c, const struct request *r)
 {
     if (r->name.len == 0)
         return fail(c, ERR_INVALID, "missing name of an automation");
-    return check_text(c, r->name, NAME_MAX_LEN, "name of an automation: too long");
+    return check_text(c, r->name, NAME_MAX_LEN,
+                      CODED(automation_name_too_long, "name of an automation: too long"));
 }
 
 static bool check_automation_text(struct checker *c, const struct request *r)
@@ -469,7 +478,8 @@ static bool check_watch_fields(struct checker *c, const struct request *r)
     if (r->n_fields == 0)
         return fail(c, ERR_INVALID, "missing fields to watch");
     if (r->n_fields > WATCH_FIELDS_MAX)
-        return fail(c, ERR_TOO_LARGE, "a watch has at most 16 fields");
+        return fail(c, ERR_TOO_LARGE,
+                    CODED(too_many_watched_fields, "a watch has at most 16 fields"));
     return check_fields(c, r) && check_watch_cursor(c, r);
 }
 

@@ -16,10 +16,11 @@ static enum error_code check_assign(const char *lines, const struct schema *sche
     for (struct bytes name, value; terms_next(&lines, &name, &value);) {
         const struct schema_trait *t = schema_trait_by_name(schema, name);
         if (!t || t->merge != MERGE_LATEST || (t->type != TRAIT_ENUM && t->type != TRAIT_STRING))
-            return error_set(err, ERR_INVALID,
-                             "assign: expected an enum or string trait with merge: latest, found "
-                             "'%.*s'",
-                             (int)name.len, (const char *)name.data);
+            return error_set(
+                err, ERR_INVALID,
+                CODED(bad_assign,
+                      "assign: expected an enum or string trait with merge: latest, found '%.*s'"),
+                (int)name.len, (const char *)name.data);
     }
     return ERR_OK;
 }
@@ -40,9 +41,11 @@ enum error_code source_check_daily(const char *lines, const struct schema *schem
     for (struct bytes name, value; terms_next(&lines, &name, &value);) {
         const struct schema_trait *t = schema_trait_by_name(schema, name);
         if (!(t && t->type == TRAIT_COUNTER) && terms_is_counter(name))
-            return error_set(err, ERR_INVALID,
-                             "daily: expected a counter, enrol, reveal or people, found '%.*s'",
-                             (int)name.len, (const char *)name.data);
+            return error_set(
+                err, ERR_INVALID,
+                CODED(bad_daily_allowance,
+                      "daily: expected a counter, enrol, reveal or people, found '%.*s'"),
+                (int)name.len, (const char *)name.data);
     }
     return ERR_OK;
 }

@@ -22,11 +22,17 @@ static bool refuse_trait(struct applying *a, const struct schema_trait *t)
     struct facts_source desk = facts_source_of(bytes_of_str(ADJUSTMENT_SOURCE));
     bool ranks_low = t->merge == MERGE_SOURCE_PRIORITY &&
                      facts_source_rank(t, bytes_of(desk.id, sizeof desk.id)) > 0;
-    (void)snprintf(text, sizeof text,
-                   ADJUSTMENT_OUTRANKED "traits: '%s' keeps another value by its merge policy; %s",
-                   t->name,
-                   ranks_low ? "put " ADJUSTMENT_SOURCE " first in its `sources` in the schema"
-                             : "correct it where it came from, or change that policy");
+    char advice[64] =
+        CODED(correct_at_source, "correct it where it came from, or change that policy");
+    if (ranks_low)
+        (void)snprintf(advice, sizeof advice,
+                       CODED(rank_source_first, "put %s first in its `sources` in the schema"),
+                       ADJUSTMENT_SOURCE);
+    (void)snprintf(
+        text, sizeof text,
+        ADJUSTMENT_OUTRANKED CODED_AROUND(
+            adjustment_outranked, (2), "traits: '%s' keeps another value by its merge policy; %s"),
+        t->name, advice);
     return refuse(a, text);
 }
 
@@ -67,12 +73,15 @@ bool apply_stops_adjustment(struct applying *a)
         return refuse_trait(a, t);
     if (loses_tag(offered, after))
         return refuse(
-            a, ADJUSTMENT_OUTRANKED
-            "tags: an event with a later time says the opposite; check its sender's clock");
+            a, ADJUSTMENT_OUTRANKED CODED(
+                   tag_outranked,
+                   "tags: an event with a later time says the opposite; check its sender's clock"));
     (void)bounds_admit(m, a->p.view, offered, on_left_out, &is_full);
     if (is_full)
-        return refuse(a, ADJUSTMENT_NO_ROOM
-                      "the person has no room for another tag or element; remove one first");
+        return refuse(a,
+                      ADJUSTMENT_NO_ROOM CODED(
+                          no_room_for_element,
+                          "the person has no room for another tag or element; remove one first"));
     if (a->c->is_trial)
         answer_trial(a);
     return a->c->is_trial;

@@ -26,10 +26,13 @@ static enum error_code unknown_trait(const struct automation_change *c, const st
     for (size_t i = 0; i < schema->n_traits; i++)
         suggestion_add(&s, bytes_of_str(schema->traits[i].name));
     if (s.best.len == 0)
-        return error_set(err, ERR_UNKNOWN_NAME, "%s: unknown trait '%s'; declare it in cluster.yml",
-                         key, c->name);
-    return error_set(err, ERR_UNKNOWN_NAME, "%s: unknown trait '%s'; did you mean '%.*s'?", key,
-                     c->name, (int)s.best.len, (const char *)s.best.data);
+        return error_set(
+            err, ERR_UNKNOWN_NAME,
+            CODED(step_unknown_trait, "%s: unknown trait '%s'; declare it in cluster.yml"), key,
+            c->name);
+    return error_set(err, ERR_UNKNOWN_NAME,
+                     CODED(step_misspelt_trait, "%s: unknown trait '%s'; did you mean '%.*s'?"),
+                     key, c->name, (int)s.best.len, (const char *)s.best.data);
 }
 
 /* NULL: the value fits. */
@@ -38,12 +41,14 @@ static const char *expected_value(const struct schema_trait *t, struct bytes val
     decimal_t number;
     int32_t day;
     if (t->type == TRAIT_NUMBER)
-        return decimal_parse(value, &number) ? NULL : "a number such as 12.5";
+        return decimal_parse(value, &number) ? NULL
+                                             : CODED(word_example_number, "a number such as 12.5");
     if (t->type != TRAIT_DATE)
-        return schema_trimmed(value).len > 0 ? NULL : "a text that is not blank";
+        return schema_trimmed(value).len > 0 ? NULL
+                                             : CODED(word_filled_text, "a text that is not blank");
     if (iso_time_parse_day(value, &day) || (t->is_birthday && birthday_parse(value, &day)))
         return NULL;
-    return "a date such as 2026-11-11";
+    return CODED(word_example_step_date, "a date such as 2026-11-11");
 }
 
 static enum error_code check_change(const struct automation_change *c, const struct schema *schema,
@@ -55,16 +60,20 @@ static enum error_code check_change(const struct automation_change *c, const str
     if (!t)
         return unknown_trait(c, schema, err);
     if ((t->type == TRAIT_COUNTER) != (c->kind == AUTOMATION_ADD))
-        return error_set(err, ERR_INVALID, "%s: '%s' is %s", AUTOMATION_CHANGE_WORDS[c->kind],
-                         c->name,
-                         t->type == TRAIT_COUNTER ? "a counter; use add" : "no counter; use set");
+        return error_set(err, ERR_INVALID,
+                         t->type == TRAIT_COUNTER
+                             ? CODED(step_needs_add, "%s: '%s' is a counter; use add")
+                             : CODED(step_needs_set, "%s: '%s' is no counter; use set"),
+                         AUTOMATION_CHANGE_WORDS[c->kind], c->name);
     if (t->type == TRAIT_NUMBER && t->merge == MERGE_SUM)
         return error_set(err, ERR_INVALID,
-                         "%s: '%s' has merge: sum, so two people who merge would keep the change "
-                         "twice; use a counter",
+                         CODED(step_changes_sum, "%s: '%s' has merge: sum, so two people who merge "
+                                                 "would keep the change twice; use a counter"),
                          AUTOMATION_CHANGE_WORDS[c->kind], c->name);
     const char *expected = c->value ? expected_value(t, bytes_of_str(c->value)) : NULL;
-    return expected ? error_set(err, ERR_INVALID, "set: expected %s for '%s'", expected, c->name)
+    return expected ? error_set(err, ERR_INVALID,
+                                CODED_AROUND(step_wrong_value, (1), "set: expected %s for '%s'"),
+                                expected, c->name)
                     : ERR_OK;
 }
 
@@ -84,15 +93,18 @@ static enum error_code check_step(const struct automation_step *s, const struct 
 {
     enum error_code rc = check_condition("if", s->condition, scope, err);
     if (!rc && s->consent && !schema_consent_by_name(scope->schema, bytes_of_str(s->consent)))
-        rc =
-            error_set(err, ERR_UNKNOWN_NAME,
-                      "unknown consent '%s'; declare it under consents in cluster.yml", s->consent);
+        rc = error_set(err, ERR_UNKNOWN_NAME,
+                       CODED(step_unknown_consent,
+                             "unknown consent '%s'; declare it under consents in cluster.yml"),
+                       s->consent);
     for (size_t i = 0; !rc && i < s->n_changes; i++)
         rc = check_change(&s->changes[i], scope->schema, err);
     if (!rc && s->valid_days && !adds_expiring_points(s, scope->schema))
-        rc = error_set(err, ERR_INVALID, "last_day needs an 'add' to a counter that has 'expires'");
+        rc = error_set(
+            err, ERR_INVALID,
+            CODED(step_last_day, "last_day needs an 'add' to a counter that has 'expires'"));
     if (rc)
-        (void)error_wrap(err, "step '%s'", s->name);
+        (void)error_wrap(err, CODED(in_step, "step '%s'"), s->name);
     return rc;
 }
 
@@ -104,8 +116,10 @@ enum error_code automation_check(const struct automation *a, const struct expr_s
         rc = check_condition("exit", a->exit, scope, err);
     if (!rc && a->once == AUTOMATION_ORDER &&
         !schema_event_by_name(scope->schema, bytes_of_str("order")))
-        rc = error_set(err, ERR_UNKNOWN_NAME,
-                       "a run for each order needs the event 'order'; declare it in cluster.yml");
+        rc = error_set(
+            err, ERR_UNKNOWN_NAME,
+            CODED(run_needs_order,
+                  "a run for each order needs the event 'order'; declare it in cluster.yml"));
     for (size_t i = 0; !rc && i < a->n_steps; i++)
         rc = check_step(&a->steps[i], scope, err);
     return rc;
@@ -147,17 +161,18 @@ static enum error_code check_edited_steps(const struct automation *old, const st
         }
         if (previous && s < previous)
             return error_set(err, ERR_CONFLICT,
-                             "step '%s' cannot move before '%s': people who are under way would "
-                             "miss one; keep the order",
+                             CODED(step_moved, "step '%s' cannot move before '%s': people who are "
+                                               "under way would miss one; keep the order"),
                              s->name, previous->name);
         previous = s;
         n_kept++;
     }
     if (removed && n_kept < a->n_steps)
-        return error_set(err, ERR_CONFLICT,
-                         "step '%s' cannot be renamed: people who are under way would get it "
-                         "again. Keep its name, or add and remove steps in two edits",
-                         removed);
+        return error_set(
+            err, ERR_CONFLICT,
+            CODED(step_renamed, "step '%s' cannot be renamed: people who are under way would get "
+                                "it again. Keep its name, or add and remove steps in two edits"),
+            removed);
     return ERR_OK;
 }
 
@@ -165,14 +180,17 @@ enum error_code automation_check_edit(const struct automation *old, const struct
                                       struct error *err)
 {
     if (old->once != a->once || old->is_from_start != a->is_from_start)
-        return error_set(err, ERR_CONFLICT,
-                         "'%s' cannot change, because the records of steps depend on it; define "
-                         "an automation with another name",
-                         old->once != a->once ? "once" : "from");
+        return error_set(
+            err, ERR_CONFLICT,
+            CODED(automation_key_fixed, "'%s' cannot change, because the records of steps depend "
+                                        "on it; define an automation with another name"),
+            old->once != a->once ? "once" : "from");
     if (a->budget && old->counter && strcmp(old->counter, a->counter) != 0)
-        return error_set(err, ERR_CONFLICT,
-                         "the budget must be of '%s', which the records of steps have counted; for "
-                         "another counter, define an automation with another name",
-                         old->counter);
+        return error_set(
+            err, ERR_CONFLICT,
+            CODED(budget_counter_fixed,
+                  "the budget must be of '%s', which the records of steps have counted; for "
+                  "another counter, define an automation with another name"),
+            old->counter);
     return check_edited_steps(old, a, err);
 }

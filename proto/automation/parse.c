@@ -19,7 +19,8 @@ enum {
 };
 static const int64_t BUDGET_MAX = INT64_C(1000000000000);
 
-#define NAME_RULE "1 to 40 bytes of letters, digits and _ (a Chinese character takes 3)"
+#define NAME_RULE                                                                                  \
+    CODED(word_name_form, "1 to 40 bytes of letters, digits and _ (a Chinese character takes 3)")
 
 /* --- texts --- */
 
@@ -50,7 +51,10 @@ static const char *read_text(struct config_node n, size_t max)
     for (size_t at = 0; at < all.len; at += character_at(all, at).len) {
         uint32_t code = character_at(all, at).code;
         if (is_unwritable(code))
-            config_fail(n, "found the invisible character U+%04X; remove it", code);
+            config_fail(
+                n,
+                CODED(invisible_in_definition, "found the invisible character U+%04X; remove it"),
+                code);
     }
     return text;
 }
@@ -80,8 +84,10 @@ static void read_duration(struct config_node map, const char *key, uint32_t *day
     *minutes = quantity_of(text, "h", WAIT_MINUTES_MAX / 60) * 60 +
                quantity_of(text, "min", WAIT_MINUTES_MAX);
     if (*text && !*days && !*minutes)
-        config_fail(n, "expected a %s such as 7d, 2h or 30min, from 1min up to %dh or %dd", key,
-                    WAIT_MINUTES_MAX / 60, WAIT_DAYS_MAX);
+        config_fail(n,
+                    CODED(bad_duration,
+                          "expected a %s such as 7d, 2h or 30min, from 1min up to %dh or %dd"),
+                    key, WAIT_MINUTES_MAX / 60, WAIT_DAYS_MAX);
 }
 
 static uint32_t read_days(struct config_node n)
@@ -89,7 +95,8 @@ static uint32_t read_days(struct config_node n)
     const char *text = config_text(n, NAME_MAX_LEN);
     uint32_t days = quantity_of(text, "d", WAIT_DAYS_MAX);
     if (*text && !days)
-        config_fail(n, "expected days such as 3d, from 1d up to %dd", WAIT_DAYS_MAX);
+        config_fail(n, CODED(bad_step_days, "expected days such as 3d, from 1d up to %dd"),
+                    WAIT_DAYS_MAX);
     return days;
 }
 
@@ -98,7 +105,9 @@ static uint32_t read_brake(struct config_node n)
     const char *text = config_text(n, NAME_MAX_LEN);
     uint32_t entries = quantity_of(text, "/d", BRAKE_MAX);
     if (*text && !entries)
-        config_fail(n, "expected a brake such as 1000/d, of 1 to %d entries a day", BRAKE_MAX);
+        config_fail(n,
+                    CODED(bad_brake, "expected a brake such as 1000/d, of 1 to %d entries a day"),
+                    BRAKE_MAX);
     return entries;
 }
 
@@ -120,7 +129,9 @@ static void read_rate(struct config_node n, struct automation_step *s)
         s->rate_seconds = seconds;
     }
     if (*text && !s->rate)
-        config_fail(n, "expected a rate such as 10/s, 100/min or 5000/h, of 1 to %d people",
+        config_fail(n,
+                    CODED(bad_step_rate,
+                          "expected a rate such as 10/s, 100/min or 5000/h, of 1 to %d people"),
                     RATE_MAX);
 }
 
@@ -143,7 +154,8 @@ static void read_hours(struct config_node n, struct automation_step *s)
     }
     if (*text && (s->opens_minute == s->closes_minute || s->opens_minute >= DAY_MINUTES ||
                   s->closes_minute > DAY_MINUTES))
-        config_fail(n, "expected two different times of the day, such as \"09:00..21:00\"");
+        config_fail(n, CODED(bad_step_hours,
+                             "expected two different times of the day, such as \"09:00..21:00\""));
 }
 
 bool automation_is_open(const struct automation_step *s, uint32_t minute)
@@ -173,25 +185,28 @@ static void read_change(struct config_node all, size_t i, enum automation_change
     c->kind = kind;
     c->name = is_of_tag(c) ? read_text(n, TAG_MAX_LEN) : config_name(n);
     if (schema_trimmed(bytes_of_str(c->name)).len != strlen(c->name))
-        config_fail(n, "expected a tag without spaces around it");
+        config_fail(n, CODED(tag_with_spaces, "expected a tag without spaces around it"));
     if (kind == AUTOMATION_ADD)
         c->amount = config_int(config_pair_value(all, i), 1, AMOUNT_MAX, 1);
     if (kind == AUTOMATION_SET)
         c->value = read_text(config_pair_value(all, i), STRING_VALUE_MAX);
     for (const struct automation_change *other = s->changes; other < c; other++) {
         if (is_of_tag(other) == is_of_tag(c) && strcmp(other->name, c->name) == 0)
-            config_fail(n, "the step changes this name twice, expected it once");
+            config_fail(
+                n, CODED(step_changes_twice, "the step changes this name twice, expected it once"));
     }
 }
 
 static void read_changes(struct config_node step, struct automation_step *s)
 {
-    static const char *const WHAT[] = {"counter", "tag", "tag", "trait", "trait"};
+    static const char *const WHAT[] = {CODED(word_counter, "counter"), "tag", "tag", "trait",
+                                       "trait"};
     size_t total = 0;
     for (unsigned kind = 0; kind <= AUTOMATION_UNSET; kind++)
         total += config_count(config_get(step, AUTOMATION_CHANGE_WORDS[kind]));
     if (total > AUTOMATION_CHANGES_MAX) {
-        config_fail(step, "expected at most %d changes in a step", AUTOMATION_CHANGES_MAX);
+        config_fail(step, CODED(too_many_step_changes, "expected at most %d changes in a step"),
+                    AUTOMATION_CHANGES_MAX);
         return;
     }
     s->changes = config_doc_alloc(step.doc, total + 1, sizeof *s->changes);
@@ -211,14 +226,18 @@ static void read_step_name(struct config_node n, const struct automation *a,
     if (!*s->name)
         return;
     if (!is_name(bytes_of_str(s->name)))
-        config_fail(n, "expected a step's name of " NAME_RULE);
+        config_fail(n, CODED_AROUND(bad_step_name, (1), "expected a step's name of %s"), NAME_RULE);
     for (size_t mark = AUTOMATION_ENTRY; mark <= AUTOMATION_BEFORE; mark++) {
         if (strcmp(s->name, AUTOMATION_MARK_WORDS[mark]) == 0)
-            config_fail(n, "the name '%s' is reserved; give the step another", s->name);
+            config_fail(
+                n, CODED(step_name_reserved, "the name '%s' is reserved; give the step another"),
+                s->name);
     }
     for (const struct automation_step *other = a->steps; other < s; other++) {
         if (strcmp(other->name, s->name) == 0)
-            config_fail(n, "two steps are called '%s'; give each its own name", s->name);
+            config_fail(n,
+                        CODED(step_name_twice, "two steps are called '%s'; give each its own name"),
+                        s->name);
     }
 }
 
@@ -246,12 +265,18 @@ static void read_step(struct config_node n, const struct automation *a, struct a
         return;
     if (s->skip_days && s == a->steps && !automation_has_wait(s))
         config_fail(config_get(n, "skip_after"),
-                    "a first step without a wait is never late, because 'when' must still hold; "
-                    "remove skip_after, or add a wait");
+                    CODED(first_step_never_late,
+                          "a first step without a wait is never late, because 'when' must still "
+                          "hold; remove skip_after, or add a wait"));
     if (s->post && s->n_changes > 0)
-        config_fail(n, "step '%s' both posts and changes the person; make it two steps", s->name);
+        config_fail(n,
+                    CODED(step_posts_and_changes,
+                          "step '%s' both posts and changes the person; make it two steps"),
+                    s->name);
     if (!s->post && s->n_changes == 0)
-        config_fail(n, "step '%s' does nothing; expected post, add, tag, untag, set or unset",
+        config_fail(n,
+                    CODED(step_empty,
+                          "step '%s' does nothing; expected post, add, tag, untag, set or unset"),
                     s->name);
 }
 
@@ -285,7 +310,9 @@ static void read_budget(struct config_node n, struct automation *a)
     const char *counter = config_name(config_pair_key(n, 0));
     a->budget = config_int(config_pair_value(n, 0), 1, BUDGET_MAX, 1);
     if (choose_counter(a, counter) == 0 && config_doc_ok(n.doc))
-        config_fail(n, "no step adds to '%s'; name a counter of 'add', or remove the budget",
+        config_fail(n,
+                    CODED(budget_unused,
+                          "no step adds to '%s'; name a counter of 'add', or remove the budget"),
                     counter);
 }
 
@@ -307,7 +334,7 @@ static void read_definition(struct config_node n, struct automation *a)
     a->is_from_start = config_choice(config_get(n, "from"), FROM, 2, 0) == 1;
     a->control = (uint32_t)config_int(config_get(n, "control"), 0, 99, 0);
     struct config_node steps = config_get(n, "steps");
-    if (!config_list(steps, "step", 1, AUTOMATION_STEPS_MAX))
+    if (!config_list(steps, CODED(word_step, "step"), 1, AUTOMATION_STEPS_MAX))
         return;
     a->steps = config_doc_alloc(n.doc, config_count(steps), sizeof *a->steps);
     if (!a->steps)
@@ -365,9 +392,11 @@ static enum error_code check_size(struct bytes text, struct error *err)
 {
     if (text.len <= AUTOMATION_TEXT_MAX)
         return ERR_OK;
-    return error_set(err, ERR_TOO_LARGE,
-                     "the definition has more than %d bytes; save long conditions as segments",
-                     AUTOMATION_TEXT_MAX);
+    return error_set(
+        err, ERR_TOO_LARGE,
+        CODED(definition_too_long,
+              "the definition has more than %d bytes; save long conditions as segments"),
+        AUTOMATION_TEXT_MAX);
 }
 
 static enum error_code write_text(struct automation *a, struct arena *arena, struct error *err)
@@ -386,7 +415,10 @@ enum error_code automation_parse(struct bytes name, struct bytes text, struct ar
 {
     *out = (struct automation){.event = "step"};
     if (!is_name(name))
-        return error_set(err, ERR_INVALID, "expected an automation's name of " NAME_RULE);
+        return error_set(
+            err, ERR_INVALID,
+            CODED_AROUND(bad_automation_name, (1), "expected an automation's name of %s"),
+            NAME_RULE);
     if (check_size(text, err))
         return ERR_TOO_LARGE;
     char *copy = arena_zalloc(arena, name.len + 1);

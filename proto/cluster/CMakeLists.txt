@@ -16,7 +16,8 @@ oneid_layer(cluster
             config_names.c config_network.c config_node.c config_suspect.c config_search.c config_steps.c config_text.c config_traits.c
             config_webhooks.c earn_where.c expiry.c generation.c hashed.c listen.c map.c map_codec.c mapping.c nobody.c
             normalize.c outline.c password.c pattern.c phone.c phone_plans.c placement.c placement_codec.c
-            placement_moves.c placement_plan.c placement_steps.c plain.c rules.c schema.c schema_change.c schema_key.c
+            placement_moves.c placement_plan.c placement_steps.c plain.c rules.c schema.c schema_change.c
+            schema_change_earn.c schema_key.c
             schema_addition.c schema_version.c slot.c source_key.c split.c subnet.c terms.c walk_in.c webhook_state.c
             adjustment.c column_options.c zone.c
     USES oneid_base

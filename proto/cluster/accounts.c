@@ -82,7 +82,9 @@ static void read_account(struct config_node n, struct account *a)
     a->daily = terms.daily;
     if (a->role == ACCOUNT_GUIDE && config_doc_ok(n.doc) && !terms_have_scope(a->permissions))
         config_fail(
-            n, "a guide sees only its own customers: expected a scope, such as 'guide = g021'");
+            n,
+            CODED(guide_needs_scope,
+                  "a guide sees only its own customers: expected a scope, such as 'guide = g021'"));
 }
 
 enum error_code account_parse(const char *where, struct bytes text, struct arena *arena,

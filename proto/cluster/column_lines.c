@@ -24,20 +24,26 @@ static bool has_keyed_sales(const struct column_map *m)
     return column_map_has_key(m) && column_map_amount(m);
 }
 
-#define NEEDS_SALES "needs 'event:' with the number 'amount', and the order's number as 'field KEY'"
+#define NEEDS_SALES                                                                                \
+    CODED(mapping_needs_orders,                                                                    \
+          "needs 'event:' with the number 'amount', and the order's number as 'field KEY'")
 
 static void check_refund(struct config_node n, const struct column_map *m, const struct column *c)
 {
     static const enum column_role OTHERS[] = {COLUMN_REFUNDED, COLUMN_AFTER_REFUNDS, COLUMN_REFUND,
                                               COLUMN_REFUND_OF};
-    const char *kind = c->role == COLUMN_VOID ? "the reading " : "";
+    const char *kind = c->role == COLUMN_VOID ? CODED(mapping_reading, "the reading ") : "";
     const char *word = column_role_name(c->role == COLUMN_VOID ? COLUMN_REFUNDED : c->role);
     if (!has_keyed_sales(m))
         config_fail(n, "%s'%s' " NEEDS_SALES, kind, word);
     for (size_t i = 0; i < sizeof OTHERS / sizeof *OTHERS; i++) {
         if (OTHERS[i] != c->role && column_map_find(m, OTHERS[i]))
-            config_fail(n, "%s'%s' and a column '%s' would both be subtracted; remove one of them",
-                        kind, word, column_role_name(OTHERS[i]));
+            config_fail(
+                n,
+                CODED_AROUND(
+                    mapping_subtracts_twice, (1),
+                    "%s'%s' and a column '%s' would both be subtracted; remove one of them"),
+                kind, word, column_role_name(OTHERS[i]));
     }
 }
 
@@ -46,9 +52,13 @@ void column_lines_check(struct config_node n, const struct column_map *m, const 
     if (column_refunds_lines(c) || c->role == COLUMN_AFTER_REFUNDS)
         check_refund(n, m, c);
     if (c->role == COLUMN_AFTER_REFUNDS && !has_amount(m, COLUMN_FIELD))
-        config_fail(n, "'after_refunds' needs the amount before them; map it as 'field amount'");
+        config_fail(
+            n, CODED(mapping_needs_amount,
+                     "'after_refunds' needs the amount before them; map it as 'field amount'"));
     if (c->role == COLUMN_LINE_DISCOUNT && !has_amount(m, COLUMN_LINE))
-        config_fail(n, "'line_discount' lowers a line; map its 'line amount' or 'line price'");
+        config_fail(n,
+                    CODED(mapping_needs_line_amount,
+                          "'line_discount' lowers a line; map its 'line amount' or 'line price'"));
 }
 
 void column_lines_read_first_row(struct config_node n, struct column_map *m)

@@ -64,8 +64,10 @@ static bool read_role(struct config_node n, struct column *c)
         }
     }
     config_fail(
-        n, "expected id, trait, balance, add, line_add, tag, field or line with a name, or "
-           "another role of docs/reference/csv-mapping.md, such as spend points, time or skip");
+        n,
+        CODED(mapping_bad_role,
+              "expected id, trait, balance, add, line_add, tag, field or line with a name, or "
+              "another role of docs/reference/csv-mapping.md, such as spend points, time or skip"));
     return false;
 }
 
@@ -73,14 +75,20 @@ static void find_trait(struct config_node n, const struct schema *s, struct colu
 {
     c->trait = schema_trait_by_name(s, bytes_of_str(c->target));
     if (!c->trait)
-        config_fail(n, "the schema has no trait '%s'", c->target);
+        config_fail(n, CODED(mapping_unknown_trait, "the schema has no trait '%s'"), c->target);
     else if (c->role == COLUMN_TRAIT && c->trait->merge == MERGE_SUM)
-        config_fail(n, "'%s' is a sum: write 'balance' for a total, or 'add' for a change",
+        config_fail(n,
+                    CODED(mapping_sum_as_trait,
+                          "'%s' is a sum: write 'balance' for a total, or 'add' for a change"),
                     c->target);
     else if (c->role != COLUMN_TRAIT && c->trait->merge != MERGE_SUM)
-        config_fail(n, "'%s' is not a counter: write 'trait'", c->target);
+        config_fail(n, CODED(mapping_not_counter, "'%s' is not a counter: write 'trait'"),
+                    c->target);
     else if (c->role == COLUMN_SPEND && c->trait->type != TRAIT_COUNTER)
-        config_fail(n, "'%s' is not a counter, so it cannot be spent: write 'add'", c->target);
+        config_fail(n,
+                    CODED(mapping_cannot_spend,
+                          "'%s' is not a counter, so it cannot be spent: write 'add'"),
+                    c->target);
 }
 
 /* The column's field, in the first event that has it and that the rows may have. */
@@ -183,25 +191,38 @@ static void check_order_column(struct config_node n, const struct column_map *m,
         (c->role == COLUMN_VOID && (c->n_values == 0 || column_reads(c, READING_VOID)));
     if (c->role == COLUMN_LINE && !find_field(m, c, false)) {
         const struct schema_trait *t = schema_trait_by_name(m->schema, bytes_of_str(c->target));
-        config_fail(n, "'%s' is not a field of the lines of the event that 'event:' names%s",
-                    c->target,
-                    t && t->merge == MERGE_SUM           ? "; for a counter, write 'line_add'"
-                    : strcmp(c->target, "refunded") == 0 ? "; write 'line_refunded'"
-                    : strcmp(c->target, "discount") == 0 ? "; write 'line_discount'"
-                                                         : "");
+        config_fail(
+            n,
+            CODED_AROUND(mapping_unknown_line_field, (2),
+                         "'%s' is not a field of the lines of the event that 'event:' names%s"),
+            c->target,
+            t && t->merge == MERGE_SUM ? CODED(hint_line_add, "; for a counter, write 'line_add'")
+            : strcmp(c->target, "refunded") == 0
+                ? CODED(hint_line_refunded, "; write 'line_refunded'")
+            : strcmp(c->target, "discount") == 0
+                ? CODED(hint_line_discount, "; write 'line_discount'")
+                : "");
     }
     if (needs_key && !column_map_has_key(m))
-        config_fail(n, "'%s' needs the event's key; map the order's number to 'field KEY'",
+        config_fail(n,
+                    CODED(mapping_needs_key,
+                          "'%s' needs the event's key; map the order's number to 'field KEY'"),
                     ROLES[c->role]);
     if ((c->role == COLUMN_REFUNDED || c->role == COLUMN_REFUND_AMOUNT) && !column_map_amount(m))
-        config_fail(n, "'%s' needs 'event:' with an event that has the number 'amount'",
+        config_fail(n,
+                    CODED(mapping_needs_event,
+                          "'%s' needs 'event:' with an event that has the number 'amount'"),
                     ROLES[c->role]);
     if (c->role == COLUMN_REFUNDED && column_map_find(m, COLUMN_REFUND))
-        config_fail(n, "'refunded' and 'refund' would both be subtracted; skip one of them");
+        config_fail(n, CODED(mapping_refund_twice,
+                             "'refunded' and 'refund' would both be subtracted; skip one of them"));
     if (c->role == COLUMN_REFUNDED && column_map_find(m, COLUMN_REFUND_OF))
-        config_fail(n, "'refunded' and 'refund_of' would both be subtracted; skip one of them");
+        config_fail(n,
+                    CODED(mapping_return_twice,
+                          "'refunded' and 'refund_of' would both be subtracted; skip one of them"));
     if (c->role == COLUMN_CURRENCY && !m->schema->currency)
-        config_fail(n, "the schema names no currency; add it there, or skip the column");
+        config_fail(n, CODED(mapping_currency_column,
+                             "the schema names no currency; add it there, or skip the column"));
 }
 
 const char *column_map_programme_word(const struct column_map *m)
@@ -240,16 +261,22 @@ static void check_companion(struct config_node n, const struct column_map *m,
                             const struct column *c)
 {
     if (c->role == COLUMN_CONSENT_AT && !has_column(m, COLUMN_CONSENT, c->target))
-        config_fail(n,
-                    "'consent_at' dates a yes or a no; map a column or a constant to 'consent %s'",
-                    c->target);
+        config_fail(
+            n,
+            CODED(mapping_needs_consent,
+                  "'consent_at' dates a yes or a no; map a column or a constant to 'consent %s'"),
+            c->target);
     if (c->role == COLUMN_LAST_DAY && !has_expiring_counter(m))
-        config_fail(n, "'last_day' needs a 'balance' or an 'add' of a counter with 'expires'");
+        config_fail(n,
+                    CODED(mapping_needs_expiry,
+                          "'last_day' needs a 'balance' or an 'add' of a counter with 'expires'"));
     if (c->role != COLUMN_CALENDAR)
         return;
     const struct schema_trait *t = schema_trait_by_name(m->schema, bytes_of_str(c->target));
     if (!t || t->type != TRAIT_DATE || !has_column(m, COLUMN_TRAIT, c->target))
-        config_fail(n, "'calendar' needs a column of dates that is mapped to 'trait %s'",
+        config_fail(n,
+                    CODED(mapping_needs_date,
+                          "'calendar' needs a column of dates that is mapped to 'trait %s'"),
                     c->target);
 }
 
@@ -261,10 +288,13 @@ static void check_event_key(struct config_node n, const struct column_map *m,
     struct column field = {.role = COLUMN_FIELD,
                            .target = ROLES[is_exchange ? COLUMN_EXCHANGE : COLUMN_SEQ]};
     if ((is_exchange || c->role == COLUMN_SEQ) && find_field(m, &field, false))
-        config_fail(n, "the event has a field '%s' of its own; write 'field %s'", field.target,
-                    field.target);
+        config_fail(
+            n, CODED(mapping_own_field, "the event has a field '%s' of its own; write 'field %s'"),
+            field.target, field.target);
     if (is_exchange && !column_map_find(m, COLUMN_LINE))
-        config_fail(n, "'exchange' needs the lines that leave and arrive; map them as 'line NAME'");
+        config_fail(
+            n, CODED(mapping_needs_lines,
+                     "'exchange' needs the lines that leave and arrive; map them as 'line NAME'"));
 }
 
 static bool may_repeat(const struct column *c)
@@ -283,17 +313,23 @@ static void check_column(struct config_node n, const struct column_map *m, struc
     if (c->role == COLUMN_ID) {
         c->ns = schema_namespace_by_name(m->schema, bytes_of_str(c->target));
         if (!c->ns)
-            config_fail(n, "the schema has no namespace '%s'", c->target);
+            config_fail(n, CODED(mapping_unknown_namespace, "the schema has no namespace '%s'"),
+                        c->target);
     }
     if (c->role >= COLUMN_TRAIT && c->role <= COLUMN_SPEND)
         find_trait(n, m->schema, c);
     if (c->role == COLUMN_TAG && strlen(c->target) > TAG_MAX_LEN)
-        config_fail(n, "a tag has at most %d bytes", TAG_MAX_LEN);
+        config_fail(n, CODED(mapping_tag_too_long, "a tag has at most %d bytes"), TAG_MAX_LEN);
     if (c->role == COLUMN_FIELD && !find_field(m, c, false))
-        config_fail(n, "'%s' is not a field of the event that 'event:' names", c->target);
+        config_fail(
+            n, CODED(mapping_unknown_field, "'%s' is not a field of the event that 'event:' names"),
+            c->target);
     if (column_role_is_of_consent(c->role) &&
         !schema_consent_by_name(m->schema, bytes_of_str(c->target)))
-        config_fail(n, "the schema has no consent '%s'; declare it under 'consents'", c->target);
+        config_fail(n,
+                    CODED(mapping_unknown_consent,
+                          "the schema has no consent '%s'; declare it under 'consents'"),
+                    c->target);
     check_order_column(n, m, c);
     check_companion(n, m, c);
     column_lines_check(n, m, c);
@@ -302,7 +338,8 @@ static void check_column(struct config_node n, const struct column_map *m, struc
         if ((other->role == c->role && strcmp(other->target, c->target) == 0) ||
             (c->trait && other->trait == c->trait && !adds_and_spends(c, other) &&
              !adds_and_spends(other, c)))
-            config_fail(n, "an earlier column goes to the same place; skip one of them");
+            config_fail(n, CODED(mapping_target_twice,
+                                 "an earlier column goes to the same place; skip one of them"));
     }
 }
 
@@ -366,7 +403,8 @@ static bool read_joined(struct listing *l, struct config_node key, struct config
     const char *name = config_text(key, COLUMN_NAME_MAX);
     struct column *c = find_named(l->map, name, false);
     if (c && !column_is_made(c)) {
-        config_fail(key, "'columns' has this name too; give the joined column another");
+        config_fail(key, CODED(mapping_joined_name,
+                               "'columns' has this name too; give the joined column another"));
         return false;
     }
     c = put_column(l, c, name, as);
@@ -396,7 +434,9 @@ static bool read_format(struct listing *l, struct config_node key, struct config
 {
     struct column *c = find_named(l->map, config_text(key, COLUMN_NAME_MAX), false);
     if (!c || column_is_made(c)) {
-        config_fail(key, "'columns' does not have this name; correct it, or remove the entry");
+        config_fail(key,
+                    CODED(mapping_unknown_column,
+                          "'columns' does not have this name; correct it, or remove the entry"));
         return false;
     }
     c->format = config_choice(n, FORMATS, 2, 0) == 0 ? COLUMN_FORMAT_PLAIN : COLUMN_FORMAT_SHOWN;
@@ -437,8 +477,10 @@ static size_t count_entries(struct config_node root)
                 return 0;
             entries += config_count(n);
             if (entries > (size_t)2 * COLUMNS_MAX) {
-                config_fail(n, "'%s' has more than %d entries in all; remove some", s->key,
-                            2 * COLUMNS_MAX);
+                config_fail(n,
+                            CODED(mapping_too_many_entries,
+                                  "'%s' has more than %d entries in all; remove some"),
+                            s->key, 2 * COLUMNS_MAX);
                 return 0;
             }
         }
@@ -484,8 +526,9 @@ static void read_sections(struct config_node root, struct column_map *m)
     for (size_t i = 0; i < m->n_columns; i++)
         check_column(l.nodes[i], m, &m->columns[i]);
     if (config_doc_ok(root.doc) && !column_map_find(m, COLUMN_ID))
-        config_fail(config_get(root, "columns"),
-                    "no column is an identity; map one to 'id NAMESPACE'");
+        config_fail(
+            config_get(root, "columns"),
+            CODED(mapping_no_identity, "no column is an identity; map one to 'id NAMESPACE'"));
 }
 
 /* --- the file --- */
@@ -558,13 +601,14 @@ static void read_map(struct config_node root, struct column_map *m)
     struct config_node event = config_get(root, "event"), lists = config_get(root, "lists");
     m->event = schema_event_by_name(m->schema, bytes_of_str(config_name(event)));
     if (config_exists(event) && !m->event) {
-        config_fail(event, "the schema has no such event");
+        config_fail(event, CODED(mapping_unknown_event, "the schema has no such event"));
         return;
     }
     m->source = config_text(config_get(root, "source"), SOURCE_MAX_LEN);
     m->currency = config_text(config_get(root, "currency"), CURRENCY_LEN);
     if (m->currency[0] && !m->schema->currency)
-        config_fail(config_get(root, "currency"), "the schema names no currency; add it there");
+        config_fail(config_get(root, "currency"),
+                    CODED(mapping_no_currency, "the schema names no currency; add it there"));
     m->lists = config_exists(lists) ? config_text_or_empty(lists, 16) : ";";
     m->is_verbatim = config_bool(config_get(root, "verbatim"), false);
     m->tags_again = config_bool(config_get(root, "tags_again"), false);

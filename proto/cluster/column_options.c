@@ -55,15 +55,21 @@ static void read_scale(struct config_node name, struct config_node factor, struc
     struct column *c = find_column(m, config_text(name, COLUMN_NAME_MAX));
     struct bytes text;
     if (!c || !column_is_number(m, c)) {
-        config_fail(name,
-                    "no column of this name is mapped as a number; correct or remove the entry%s",
-                    m->items.item_column ? ". An item's column is items.NAME" : "");
+        config_fail(
+            name,
+            CODED_AROUND(
+                mapping_scale_not_number, (1),
+                "no column of this name is mapped as a number; correct or remove the entry%s"),
+            m->items.item_column ? CODED(hint_items_column, ". An item's column is items.NAME")
+                                 : "");
         return;
     }
     bool is_sound = config_scalar(factor, &text, &(bool){false}) && decimal_parse(text, &c->scale);
     const uint8_t *point = is_sound ? memchr(text.data, '.', text.len) : NULL;
     if (!is_sound || c->scale <= 0 || (point && text.data + text.len - point > 7))
-        config_fail(factor, "expected a factor above 0 with at most six decimals, such as 0.01");
+        config_fail(factor,
+                    CODED(mapping_bad_factor,
+                          "expected a factor above 0 with at most six decimals, such as 0.01"));
     m->has_scales = true;
 }
 
@@ -74,15 +80,21 @@ static void read_current(struct config_node n, struct column_map *m)
     for (struct column *other = m->columns; other < end && !(c && c->ns); other++)
         c = other->ns && strcmp(other->ns->name, name) == 0 ? other : NULL;
     if (!c || !c->ns) {
-        config_fail(n, "expected a column that is mapped as 'id', or its namespace");
+        config_fail(n, CODED(mapping_current_not_id,
+                             "expected a column that is mapped as 'id', or its namespace"));
         return;
     }
     if (!c->ns->keeps_newest)
-        config_fail(n, "'%s' has no current value; give it 'over_limit: newest' in the schema",
+        config_fail(n,
+                    CODED(mapping_no_current,
+                          "'%s' has no current value; give it 'over_limit: newest' in the schema"),
                     c->ns->name);
     for (const struct column *other = m->columns; other < end; other++) {
         if (other->is_current && other->ns == c->ns)
-            config_fail(n, "only one value of '%s' can be current; name one column", c->ns->name);
+            config_fail(n,
+                        CODED(mapping_current_twice,
+                              "only one value of '%s' can be current; name one column"),
+                        c->ns->name);
     }
     c->is_current = true;
 }
@@ -94,8 +106,8 @@ static void read_updates(struct config_node n, struct column_map *m)
     if (m->sets_only_changed && (m->event || column_map_find(m, COLUMN_EVENT) ||
                                  column_map_find(m, COLUMN_ADD) || column_map_has_spend(m)))
         config_fail(
-            n,
-            "'changed' is for a table of members, without an event, 'add' or 'spend'; remove it");
+            n, CODED(mapping_changed_not_members, "'changed' is for a table of members, without an "
+                                                  "event, 'add' or 'spend'; remove it"));
 }
 
 void column_options_read(struct config_node root, struct column_map *m)
@@ -107,8 +119,9 @@ void column_options_read(struct config_node root, struct column_map *m)
     m->timezone = config_text(zone, COLUMN_NAME_MAX);
     m->zone = m->timezone[0] ? zone_open(m->timezone, &m->arena) : NULL;
     if (m->timezone[0] && !m->zone)
-        config_fail(zone, "expected UTC, an offset such as \"+08:00\", or a zone of the package "
-                          "tzdata such as Asia/Shanghai");
+        config_fail(zone,
+                    CODED(mapping_bad_zone, "expected UTC, an offset such as \"+08:00\", or a zone "
+                                            "of the package tzdata such as Asia/Shanghai"));
     for (size_t at = 0; config_exists(scale = config_get_next(root, "scale", &at));) {
         size_t n = config_free_map(scale, "column", 0, COLUMNS_MAX) ? config_count(scale) : 0;
         for (size_t i = 0; i < n; i++)

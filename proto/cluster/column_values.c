@@ -71,7 +71,9 @@ void column_values_read(struct config_node n, struct column *c)
         return;
     size_t room = c->n_values + config_count(n);
     if (room > COLUMN_VALUES_MAX) {
-        config_fail(n, "a column has at most %d values; remove some", COLUMN_VALUES_MAX);
+        config_fail(n,
+                    CODED(mapping_too_many_values, "a column has at most %d values; remove some"),
+                    COLUMN_VALUES_MAX);
         return;
     }
     struct column_value *values = config_doc_alloc(n.doc, room, sizeof *values);

@@ -40,7 +40,9 @@ void config_read_consents(struct config_node n, struct cluster_config *c)
     for (size_t i = 0; i < config_count(n); i++)
         total += config_count(config_pair_value(n, i));
     if (total > SCHEMA_CONSENTS_MAX) {
-        config_fail(n, "expected at most %d purposes and channels together", SCHEMA_CONSENTS_MAX);
+        config_fail(n,
+                    CODED(too_many_consents, "expected at most %d purposes and channels together"),
+                    SCHEMA_CONSENTS_MAX);
         return;
     }
     struct config_names names = config_names_of(n.doc, NAME_CONSENT, total);

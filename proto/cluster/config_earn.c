@@ -47,8 +47,11 @@ static void read_of(struct config_node n, const struct schema_event *e, struct s
     if (!rule->of && is_of_lines && strcmp(name + prefix, "paid") == 0)
         config_fail(n, "expected 'spread: paid' in '%s' too", e->name);
     else if (!rule->of || rule->of->type != FIELD_NUMBER)
-        config_fail(n, "expected a number field of '%s'%s; found %s", e->name,
-                    e->lines ? ", or line.FIELD for one of its lines" : "", config_show(n, shown));
+        config_fail(
+            n,
+            CODED_AROUND(bad_earning_field, (2, 3), "expected a number field of '%s'%s; found %s"),
+            e->name, e->lines ? CODED(or_line_field, ", or line.FIELD for one of its lines") : "",
+            config_show(n, shown));
 }
 
 static void read_basis(struct config_node n, const struct schema_event *e, struct schema_earn *rule)

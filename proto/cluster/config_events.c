@@ -59,7 +59,9 @@ static void read_field(struct events_reading *r, struct config_node key, struct 
     else if (f.type != FIELD_TEXT && e->n_fields < EVENT_FIELDS_MAX)
         e->fields[e->n_fields++] = f;
     else
-        config_fail(key, "expected at most %d fields that are numbers or enums, and %d texts",
+        config_fail(key,
+                    CODED(too_many_event_fields,
+                          "expected at most %d fields that are numbers or enums, and %d texts"),
                     EVENT_FIELDS_MAX, EVENT_TEXTS_MAX);
 }
 
@@ -95,8 +97,12 @@ static void read_metric(struct config_node n, struct schema_event *e)
     if (!config_doc_ok(n.doc))
         return;
     if (!is_count && (!f || f->type != FIELD_NUMBER))
-        config_fail(n, "expected count, or sum(field) with a number field of this event; found %s",
-                    config_show(n, shown));
+        config_fail(
+            n,
+            CODED_AROUND(
+                bad_metric, (1),
+                "expected count, or sum(field) with a number field of this event; found %s"),
+            config_show(n, shown));
     else if (is_count ? e->counted : f->summed)
         config_fail(n, "expected each metric once, %s is there twice", config_show(n, shown));
     else if (is_count)
@@ -173,7 +179,7 @@ static void read_key(struct events_reading *r, struct config_node n, struct sche
     }
     const char *name = config_name(key);
     const struct schema_field *f = schema_any_field_by_name(e, bytes_of_str(name));
-    refuse_reserved(config_get(n, "fields"), RESERVED, "a key");
+    refuse_reserved(config_get(n, "fields"), RESERVED, CODED(word_a_key, "a key"));
     if (f && f->type == FIELD_TEXT)
         e->key = f->id;
     else if (config_doc_ok(n.doc))
@@ -315,7 +321,9 @@ void config_read_events(struct config_node n, struct cluster_config *c)
         n_keyed += config_exists(config_get(config_pair_value(n, i), "key"));
     }
     if (most > CONFIG_EVENTS_MAX)
-        config_fail(n, "expected at most %d events; one with lines counts twice",
+        config_fail(n,
+                    CODED(too_many_schema_events,
+                          "expected at most %d events; one with lines counts twice"),
                     CONFIG_EVENTS_MAX);
     s->events = config_doc_alloc(n.doc, most + 3 * n_keyed + 1, sizeof *s->events);
     struct events_reading r = {

@@ -123,7 +123,7 @@ static bool read_recipe(struct config_node n, struct schema_hash *h)
     struct shape shape = take_term(&p);
     p.at += strspn(p.at, " ");
     if (*p.at)
-        (void)fail(&p, "the end");
+        (void)fail(&p, CODED(word_the_end, "the end"));
     h->len = shape.len;
     h->is_upper = shape.is_upper;
     if (p.expected)
@@ -183,7 +183,8 @@ void config_join_hashes(struct config_node list, struct schema *s)
         const struct schema_namespace *of =
             schema_namespace_by_name(s, bytes_of_str(ns->hash->of_name));
         if (++s->n_hashed > HASHED_MAX)
-            config_fail(n, "expected at most %d identities with a hash", HASHED_MAX);
+            config_fail(n, CODED(too_many_hashes, "expected at most %d identities with a hash"),
+                        HASHED_MAX);
         if (!of || of->hash) {
             config_fail(config_get(n, "of"), "expected a declared identity that is no hash itself");
             continue;

@@ -135,7 +135,9 @@ static void read_block(struct config_node owner, struct schema_namespace *ns, bo
         } else if (++n_wild <= WILD_MAX) {
             read_block_pattern(item, ns, text);
         } else {
-            config_fail(item, "expected at most %d patterns with * or ?", WILD_MAX);
+            config_fail(
+                item, CODED(too_many_blocked_patterns, "expected at most %d patterns with * or ?"),
+                WILD_MAX);
         }
     }
     arena_close(&scratch);

@@ -24,7 +24,8 @@ name_id config_names_add(struct config_names *s, struct config_node at, const ch
             config_fail(at, "expected another name than '%s': its hash is that of '%s'", name,
                         s->names[i]);
         else if (!may_repeat)
-            config_fail(at, "expected '%s' once, it is declared twice", name);
+            config_fail(at, CODED(config_name_twice, "expected '%s' once, it is declared twice"),
+                        name);
         return id;
     }
     if (s->n < s->cap) {

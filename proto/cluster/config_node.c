@@ -86,8 +86,8 @@ static enum error_code blame(struct error *err, const char *path, struct bytes t
     if (!err || offset == text.len)
         return ERR_CONFIG;
     (void)set_mistake(&prefix, path, at, "");
-    (void)snprintf(msg, sizeof msg, "%s. Line %zu: %s", character_hint(text, offset).text,
-                   at.line + 1, err->msg + strlen(prefix.msg));
+    (void)snprintf(msg, sizeof msg, CODED_AROUND(config_hint_and_line, (1, 3), "%s. Line %zu: %s"),
+                   character_hint(text, offset).text, at.line + 1, err->msg + strlen(prefix.msg));
     return set_mistake(err, path, mark_of_offset(text, offset), msg);
 }
 
@@ -111,9 +111,10 @@ static enum error_code syntax_mistake(const yaml_parser_t *p, const char *path, 
         return set_mistake(err, path, mark_of_offset(text, p->problem_offset), msg);
     }
     if (has_tab_at(text, p->problem_mark))
-        return set_mistake(err, path, p->problem_mark, "not YAML: found a tab; indent with spaces");
-    (void)snprintf(msg, sizeof msg, "not YAML: %s%s%s", problem, p->context ? " " : "",
-                   p->context ? p->context : "");
+        return set_mistake(err, path, p->problem_mark,
+                           CODED(yaml_tab, "not YAML: found a tab; indent with spaces"));
+    (void)snprintf(msg, sizeof msg, CODED(yaml_invalid, "not YAML: %s%s%s"), problem,
+                   p->context ? " " : "", p->context ? p->context : "");
     (void)set_mistake(err, path, p->problem_mark, msg);
     return blame(err, path, text,
                  config_find_suspect(text, 0, p->problem_mark.line, SUSPECT_IN_ERROR),
@@ -191,7 +192,7 @@ static enum error_code load_only(struct config_doc *d, yaml_parser_t *p, struct 
         return syntax_mistake(p, d->path, text, err);
     if (!yaml_document_get_root_node(&d->yaml))
         return set_mistake(err, d->path, (yaml_mark_t){0},
-                           "the file is empty, or has only comments");
+                           CODED(config_empty, "the file is empty, or has only comments"));
     if (!yaml_parser_load(p, &next))
         return syntax_mistake(p, d->path, text, err);
     bool more = yaml_document_get_root_node(&next) != NULL;
@@ -355,10 +356,11 @@ static bool is_nothing(const yaml_node_t *y)
 const char *config_show(struct config_node n, char *out)
 {
     const yaml_node_t *y = node_of(n);
-    const char *kind = !y || y->type == YAML_NO_NODE || is_nothing(y) ? "nothing"
-                       : y->type == YAML_SEQUENCE_NODE                ? "a list"
-                       : y->type == YAML_MAPPING_NODE                 ? "a mapping"
-                                                                      : NULL;
+    const char *kind = !y || y->type == YAML_NO_NODE || is_nothing(y)
+                           ? CODED(word_nothing, "nothing")
+                       : y->type == YAML_SEQUENCE_NODE ? CODED(word_a_list, "a list")
+                       : y->type == YAML_MAPPING_NODE  ? CODED(word_a_mapping, "a mapping")
+                                                       : NULL;
     if (kind) {
         (void)snprintf(out, CONFIG_SHOW_MAX, "%s", kind);
         return out;
@@ -440,7 +442,6 @@ struct config_node config_get_next(struct config_node map, const char *key, size
     return (struct config_node){map.doc, 0};
 }
 
-/* "a, b, c" for a message, as far as it fits. */
 /* "a, b, c"; a list that does not fit ends with "..." instead of half a word. */
 static void join(char *out, size_t size, const char *const *words, size_t n)
 {
@@ -494,9 +495,11 @@ static size_t known_key(struct config_node key, const struct config_key *keys, s
     join_keys(list, sizeof list, keys, n_keys);
     const char *nearest = n_keys ? keys[nearest_key(key, keys, n_keys)].name : "";
     if (strstr(list, nearest))
-        config_fail(key, "unknown key %s, expected one of %s", config_show(key, shown), list);
+        config_fail(key, CODED(config_unknown_key, "unknown key %s, expected one of %s"),
+                    config_show(key, shown), list);
     else /* the list is cut before it */
-        config_fail(key, "unknown key %s, did you mean '%s'?", config_show(key, shown), nearest);
+        config_fail(key, CODED(misspelt_key, "unknown key %s, did you mean '%s'?"),
+                    config_show(key, shown), nearest);
     return n_keys;
 }
 
@@ -513,8 +516,9 @@ bool config_map_repeating(struct config_node n, const struct config_key *keys, s
     if (!node_of_type(n, YAML_MAPPING_NODE)) {
         char shown[CONFIG_SHOW_MAX], list[LIST_SHOWN_MAX];
         join_keys(list, sizeof list, keys, n_keys);
-        config_fail(n, "expected a mapping, found %s; its keys are %s", config_show(n, shown),
-                    list);
+        config_fail(
+            n, CODED_AROUND(needs_mapping, (1), "expected a mapping, found %s; its keys are %s"),
+            config_show(n, shown), list);
         return false;
     }
     bool seen[CONFIG_KEYS_MAX] = {false};
@@ -529,7 +533,8 @@ bool config_map_repeating(struct config_node n, const struct config_key *keys, s
     }
     for (size_t k = 0; k < n_keys; k++) {
         if (keys[k].required && !seen[k])
-            fail_at_end(n, "expected the key '%s', which is missing", keys[k].name);
+            fail_at_end(n, CODED(config_key_missing, "expected the key '%s', which is missing"),
+                        keys[k].name);
     }
     return true;
 }
@@ -540,8 +545,10 @@ static bool check_count(struct config_node n, const char *what, size_t min, size
     size_t count = config_count(n);
     if (count >= min && count <= max)
         return true;
-    config_fail(n, "expected %zu to %zu entries, one for each %s; found %zu", min, max, what,
-                count);
+    config_fail(
+        n,
+        CODED_AROUND(entry_count, (3), "expected %zu to %zu entries, one for each %s; found %zu"),
+        min, max, what, count);
     return false;
 }
 
@@ -554,7 +561,8 @@ static void refuse_repeated_key(struct config_node map, size_t i)
         struct bytes text = bytes_of(y->data.scalar.value, y->data.scalar.length);
         if (scalar_equal(config_pair_key(map, j), text)) {
             char shown[CONFIG_SHOW_MAX];
-            config_fail(key, "key %s is there twice, expected it once", config_show(key, shown));
+            config_fail(key, CODED(key_twice, "key %s is there twice, expected it once"),
+                        config_show(key, shown));
             return;
         }
     }
@@ -583,8 +591,9 @@ bool config_list(struct config_node n, const char *what, size_t min, size_t max)
         return false;
     if (!node_of_type(n, YAML_SEQUENCE_NODE)) {
         char shown[CONFIG_SHOW_MAX];
-        config_fail(n, "expected a list, one item for each %s; found %s", what,
-                    config_show(n, shown));
+        config_fail(
+            n, CODED_AROUND(needs_list, (1, 2), "expected a list, one item for each %s; found %s"),
+            what, config_show(n, shown));
         return false;
     }
     return check_count(n, what, min, max);
@@ -612,12 +621,14 @@ static const yaml_node_t *text_node(struct config_node n, size_t min, size_t max
     if (!y)
         return NULL;
     if (y->type != YAML_SCALAR_NODE || is_nothing(y)) {
-        config_fail(n, "expected text, found %s", config_show(n, shown));
+        config_fail(n, CODED_AROUND(needs_text, (1), "expected text, found %s"),
+                    config_show(n, shown));
         return NULL;
     }
     size_t len = y->data.scalar.length;
     if (len < min || len > max) {
-        config_fail(n, "expected text of %zu to %zu bytes, found %zu", min, max, len);
+        config_fail(n, CODED(text_length, "expected text of %zu to %zu bytes, found %zu"), min, max,
+                    len);
         return NULL;
     }
     if (memchr(y->data.scalar.value, 0, len)) {
@@ -666,8 +677,9 @@ const char *config_name(struct config_node n)
         !is_name(y->data.scalar.value, y->data.scalar.length)) {
         char shown[CONFIG_SHOW_MAX];
         config_fail(n,
-                    "expected a name of at most %d letters a-z, digits and _, a letter first; "
-                    "found %s",
+                    CODED_AROUND(config_bad_name, (2),
+                                 "expected a name of at most %d letters a-z, digits and _, a "
+                                 "letter first; found %s"),
                     NAME_MAX_LEN, config_show(n, shown));
         return "";
     }
@@ -698,7 +710,7 @@ static bool parse_int(const yaml_node_t *y, int64_t *out)
 static const char *quotes(const yaml_node_t *y)
 {
     bool quoted = y->type == YAML_SCALAR_NODE && y->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
-    return quoted ? " in quotes" : "";
+    return quoted ? CODED(config_in_quotes, " in quotes") : "";
 }
 
 int64_t config_int(struct config_node n, int64_t min, int64_t max, int64_t fallback)
@@ -709,8 +721,10 @@ int64_t config_int(struct config_node n, int64_t min, int64_t max, int64_t fallb
         return fallback;
     if (!parse_int(y, &v) || v < min || v > max) {
         char shown[CONFIG_SHOW_MAX];
-        config_fail(n, "expected a whole number from %lld to %lld, found %s%s", (long long)min,
-                    (long long)max, config_show(n, shown), quotes(y));
+        config_fail(n,
+                    CODED_AROUND(config_bad_number, (3, 4),
+                                 "expected a whole number from %lld to %lld, found %s%s"),
+                    (long long)min, (long long)max, config_show(n, shown), quotes(y));
         return fallback;
     }
     return v;
@@ -732,7 +746,8 @@ bool config_bool(struct config_node n, bool fallback)
         return i == 1;
     }
     char shown[CONFIG_SHOW_MAX];
-    config_fail(n, "expected true or false, found %s%s", config_show(n, shown), quotes(y));
+    config_fail(n, CODED_AROUND(needs_boolean, (1, 2), "expected true or false, found %s%s"),
+                config_show(n, shown), quotes(y));
     return fallback;
 }
 
@@ -747,7 +762,8 @@ size_t config_choice(struct config_node n, const char *const *words, size_t n_wo
     }
     char shown[CONFIG_SHOW_MAX], list[LIST_SHOWN_MAX];
     join(list, sizeof list, words, n_words);
-    config_fail(n, "expected one of %s; found %s", list, config_show(n, shown));
+    config_fail(n, CODED_AROUND(bad_choice, (2), "expected one of %s; found %s"), list,
+                config_show(n, shown));
     return fallback;
 }
 

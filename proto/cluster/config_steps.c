@@ -40,10 +40,10 @@ enum error_code config_add_steps(struct schema *s, struct bytes name, struct are
         return error_set(err, ERR_CONFIG, "schema: unknown name for the steps of automations");
     struct schema_event e = event_of(is_usual ? STEP_EVENT : STEP_EVENT_SPARE);
     if (schema_event_by_id(s, e.id))
-        return error_set(
-            err, ERR_CONFIG,
-            "schema: the event %s is built in, for the steps of automations: choose another name",
-            e.name);
+        return error_set(err, ERR_CONFIG,
+                         CODED(event_name_built_in, "schema: the event %s is built in, for the "
+                                                    "steps of automations: choose another name"),
+                         e.name);
     if (!s->events) /* otherwise config_read_events has left room for one */
         s->events = arena_alloc(arena, sizeof e);
     if (!s->events)

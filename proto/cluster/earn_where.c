@@ -116,7 +116,7 @@ static bool read_text(struct where_reading *r, struct earn_test *t)
     }
     text = schema_trimmed(text);
     if (text.len == 0)
-        return expected(r, "a value");
+        return expected(r, CODED(word_a_value, "a value"));
     r->texts[t->n_texts++] = text;
     skip(r, len);
     return true;
@@ -131,7 +131,7 @@ static bool read_list(struct where_reading *r, struct earn_test *t)
             return false;
     } while (take_sign(r, ","));
     qsort(r->texts, t->n_texts, sizeof *r->texts, compare_texts);
-    return take_sign(r, ")") || expected(r, "',' or ')'");
+    return take_sign(r, ")") || expected(r, CODED(word_comma_or_close, "',' or ')'"));
 }
 
 static bool read_text_test(struct where_reading *r, struct earn_test *t)
@@ -162,7 +162,7 @@ static bool read_number_test(struct where_reading *r, struct earn_test *t)
     if (!t->accepts)
         return expected(r, "=, !=, <, <=, > or >=");
     if (!decimal_parse(next_word(r), &t->number))
-        return expected(r, "a number");
+        return expected(r, CODED(word_a_number, "a number"));
     skip(r, next_word(r).len);
     return true;
 }

@@ -1,4 +1,5 @@
 #include <cluster/hashed.h>
+#include <base/coded.h>
 #include <cluster/schema.h>
 
 #include "nobody.h"
@@ -206,19 +207,20 @@ const char *identity_verdict_text(enum identity_verdict v)
     case IDENTITY_OK:
         return "is an identity";
     case IDENTITY_BLOCKED:
-        return "is blocked: it stands for nobody";
+        return CODED(identity_blocked, "is blocked: it stands for nobody");
     case IDENTITY_EMPTY:
-        return "is empty";
+        return CODED(word_is_empty, "is empty");
     case IDENTITY_TOO_LONG:
-        return "has more than 256 bytes";
+        return CODED(word_identity_too_long, "has more than 256 bytes");
     case IDENTITY_NOT_UTF8:
-        return "is not UTF-8";
+        return CODED(word_not_utf8, "is not UTF-8");
     case IDENTITY_ROUNDED:
-        return "is a rounded number such as 1.39E+10; export the column as text";
+        return CODED(identity_rounded,
+                     "is a rounded number such as 1.39E+10; export the column as text");
     case IDENTITY_BAD_FORM:
         break;
     }
-    return "does not have the form that the namespace asks for";
+    return CODED(identity_malformed, "does not have the form that the namespace asks for");
 }
 _Static_assert(IDENTITY_VALUE_MAX == 256, "what identity_verdict_text says");
 

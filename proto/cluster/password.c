@@ -1,6 +1,7 @@
 #include <cluster/password.h>
 
 #include <base/character.h>
+#include <base/coded.h>
 
 #include <sodium.h>
 
@@ -16,17 +17,20 @@ const char *password_mistake(struct bytes password)
 {
     size_t n = 0;
     if (password.len > PASSWORD_MAX)
-        return "a password has at most 256 bytes";
+        return CODED(password_too_long, "a password has at most 256 bytes");
     if (!bytes_is_utf8(password))
         return "the password is not UTF-8, as a browser will send it: check the terminal's "
                "encoding";
     for (size_t at = 0; at < password.len; n++) {
         struct character c = character_at(password, at);
         if (character_is_control(c.code))
-            return "the password has a control character, which nobody could type in a browser";
+            return CODED(
+                password_has_control,
+                "the password has a control character, which nobody could type in a browser");
         at += c.len;
     }
-    return n < PASSWORD_MIN ? "a password needs at least 10 characters" : NULL;
+    return n < PASSWORD_MIN ? CODED(password_too_short, "a password needs at least 10 characters")
+                            : NULL;
 }
 
 bool password_make(char out[PASSWORD_MADE_SIZE])

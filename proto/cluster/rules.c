@@ -18,7 +18,8 @@ enum error_code rules_require(uint32_t active, uint32_t needed, const char *feat
     if (active >= needed)
         return ERR_OK;
     return error_set(err, ERR_CONFLICT,
-                     "%s needs rules %u, and the cluster has %u: run 'oneidctl upgrade' once all "
-                     "its processes have the new release",
+                     CODED_AROUND(needs_rules, (1),
+                                  "%s needs rules %u, and the cluster has %u: run 'oneidctl "
+                                  "upgrade' once all its processes have the new release"),
                      feature, needed, active);
 }

@@ -41,7 +41,9 @@ static void put_pair(struct config_node map, size_t i, struct config_node more, 
         put_items(more, out);
         buf_put_u8(out, ']');
     } else {
-        config_fail(more, "the schema has %s already: choose another name, or edit its text",
+        config_fail(more,
+                    CODED(schema_has_name,
+                          "the schema has %s already: choose another name, or edit its text"),
                     config_show(key, shown));
     }
     buf_put(out, ", ", 2);

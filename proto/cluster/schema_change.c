@@ -1,44 +1,29 @@
 #include <cluster/schema_change.h>
 
 #include "config_internal.h"
+#include "schema_comparing.h"
 
-#include <base/iso_time.h>
-#include <cluster/earn_where.h>
 #include <cluster/hashed.h>
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-enum { TEXT_MAX = 512, HELD_BY_MAX = 96 };
+enum { HELD_BY_MAX = 96 };
 
-static const char LEAVE_IT[] = "Leave it declared.";
+static const char LEAVE_IT[] = CODED(leave_declared, "Leave it declared.");
 
 /* The change may give the same message other fields, so that it is no copy any more. */
-#define RESENT " Do not repeat old imports without 'updated': they may overrule later corrections."
-
-struct comparing {
-    schema_change_cb cb;
-    void *ctx;
-};
-
-__attribute__((format(printf, 3, 4))) static void
-say(const struct comparing *c, enum schema_effect effect, const char *fmt, ...)
-{
-    char text[TEXT_MAX];
-    va_list args;
-    va_start(args, fmt);
-    (void)vsnprintf(text, sizeof text, fmt, args);
-    va_end(args);
-    c->cb(c->ctx, &(struct schema_change){.effect = effect, .text = text});
-}
+#define RESENT                                                                                     \
+    CODED(do_not_repeat_imports,                                                                   \
+          " Do not repeat old imports without 'updated': they may overrule later corrections.")
 
 /* `before`, the name and `behind` form the segment expression that finds its holders. */
 static void say_removed(const struct comparing *c, const char *kind, const char *name,
                         const char *before, const char *behind, const char *advice)
 {
     char text[TEXT_MAX], held_by[HELD_BY_MAX];
-    (void)snprintf(text, sizeof text, "%s %s goes.", kind, name);
+    (void)snprintf(text, sizeof text, CODED_AROUND(schema_name_removed, (1), "%s %s goes."), kind,
+                   name);
     (void)snprintf(held_by, sizeof held_by, "%s%s%s", before, name, behind);
     c->cb(c->ctx, &(struct schema_change){SCHEMA_REMOVES, text, held_by, advice});
 }
@@ -47,32 +32,30 @@ static void compare_search(const struct comparing *c, const char *kind, const ch
                            bool is)
 {
     if (was != is)
-        say(c, SCHEMA_CHANGES, "%s %s: the search %s.", kind, name,
-            is ? "finds people by it, also by stored values" : "no longer uses it");
+        say(c, SCHEMA_CHANGES, CODED_AROUND(search_changed, (1, 3), "%s %s: the search %s."), kind,
+            name,
+            is ? CODED(word_searched, "finds people by it, also by stored values")
+               : CODED(word_not_searched, "no longer uses it"));
 }
 
 /* --- identities --- */
-
-static bool is_same_list(const struct bytes *a, size_t n_a, const struct bytes *b, size_t n_b)
-{
-    bool same = n_a == n_b;
-    for (size_t i = 0; i < n_a && same; i++)
-        same = bytes_equal(a[i], b[i]);
-    return same;
-}
 
 static void compare_limit(const struct comparing *c, const struct schema_namespace *was,
                           const struct schema_namespace *now)
 {
     if (now->limit > was->limit)
         say(c, SCHEMA_CHANGES,
-            "identity %s: a person may hold %u, not %u. A link that was refused is made when an "
-            "event shows it again.",
+            CODED(identity_limit_raised, "identity %s: a person may hold %u, not %u. A link that "
+                                         "was refused is made when an event shows it again."),
             now->name, now->limit, was->limit);
     if (now->limit < was->limit)
-        say(c, SCHEMA_CHANGES, "identity %s: a person may hold %u, not %u.%s", now->name,
-            now->limit, was->limit,
-            now->keeps_newest ? "" : " People who hold more keep them and get no new ones.");
+        say(c, SCHEMA_CHANGES,
+            CODED_AROUND(identity_limit_lowered, (4),
+                         "identity %s: a person may hold %u, not %u.%s"),
+            now->name, now->limit, was->limit,
+            now->keeps_newest ? ""
+                              : CODED(excess_identities_stay,
+                                      " People who hold more keep them and get no new ones."));
 }
 
 /* `was` NULL: the namespace is new. */
@@ -83,24 +66,28 @@ static void compare_hash(const struct comparing *c, const struct schema_namespac
         return;
     if (!now->hash) {
         say(c, SCHEMA_CHANGES,
-            "identity %s is no hash any more. People keep their values, also when the hashed "
-            "identity leaves them.",
+            CODED(hash_removed, "identity %s is no hash any more. People keep their values, also "
+                                "when the hashed identity leaves them."),
             now->name);
     } else if (was && was->hash) {
         say(c, SCHEMA_REFUSED,
-            "identity %s: its hash or key cannot change: people hold the old hashes. Declare an "
-            "identity of another name for the new ones, and take 'hash' from this one.",
+            CODED(hash_fixed,
+                  "identity %s: its hash or key cannot change: people hold the old hashes. Declare "
+                  "an identity of another name for the new ones, and take 'hash' from this one."),
             now->name);
     } else {
         say(c, SCHEMA_CHANGES,
-            "identity %s is a hash of %s, and has its limit. People who have a value and its hash "
-            "are merged: by their next event, or by 'oneidctl hash link', which 'schema apply' "
-            "runs.",
+            CODED(hash_added, "identity %s is a hash of %s, and has its limit. People who have a "
+                              "value and its hash are merged: by their next event, or by 'oneidctl "
+                              "hash link', which 'schema apply' runs."),
             now->name, now->hash->of_name);
         if (was)
             say(c, SCHEMA_CHANGES,
-                "identity %s: people are found by it only if it has %zu hex digits in %s case.",
-                now->name, now->hash->len, now->hash->is_upper ? "upper" : "lower");
+                CODED_AROUND(hash_form, (3),
+                             "identity %s: people are found by it only if it has %zu hex digits in "
+                             "%s case."),
+                now->name, now->hash->len,
+                now->hash->is_upper ? CODED(word_upper, "upper") : CODED(word_lower, "lower"));
     }
 }
 
@@ -109,30 +96,41 @@ static void compare_namespace(const struct comparing *c, const struct schema_nam
 {
     if (was->normalize != now->normalize)
         say(c, SCHEMA_REFUSED,
-            "identity %s: 'normalize' cannot change: the values that people hold are written the "
-            "old way and would not be found again. Declare an identity of another name for the new "
-            "way.",
+            CODED(normalize_fixed, "identity %s: 'normalize' cannot change: the values that people "
+                                   "hold are written the old way and would not be found again. "
+                                   "Declare an identity of another name for the new way."),
             now->name);
     else if (was->country != now->country)
         say(c, SCHEMA_CHANGES,
-            "identity %s: numbers without a calling code are of another country from now on.",
+            CODED(
+                country_changed,
+                "identity %s: numbers without a calling code are of another country from now on."),
             now->name);
     compare_limit(c, was, now);
-    compare_search(c, "identity", now->name, was->is_searched, now->is_searched);
+    compare_search(c, CODED(word_identity, "identity"), now->name, was->is_searched,
+                   now->is_searched);
     if (now->keeps_newest && (!was->keeps_newest || now->limit < was->limit))
         say(c, SCHEMA_CHANGES,
-            "identity %s: people keep their newest %u; their next event frees the others.",
+            CODED(identity_keeps_newest,
+                  "identity %s: people keep their newest %u; their next event frees the others."),
             now->name, now->limit);
     if (was->keeps_newest && !now->keeps_newest)
-        say(c, SCHEMA_CHANGES, "identity %s: one beyond the limit is refused from now on.",
+        say(c, SCHEMA_CHANGES,
+            CODED(identity_refuses_excess,
+                  "identity %s: one beyond the limit is refused from now on."),
             now->name);
     if (was->bridges != now->bridges)
-        say(c, SCHEMA_CHANGES, "identity %s: %s. People who are joined stay joined.", now->name,
-            now->bridges ? "it joins people from now on" : "it joins nobody any more");
+        say(c, SCHEMA_CHANGES,
+            CODED_AROUND(joining_changed, (2),
+                         "identity %s: %s. People who are joined stay joined."),
+            now->name,
+            now->bridges ? CODED(word_joins, "it joins people from now on")
+                         : CODED(word_joins_nobody, "it joins nobody any more"));
     if (!is_same_list(was->block, was->n_block, now->block, now->n_block))
         say(c, SCHEMA_CHANGES,
-            "identity %s: other values are blocked. People who hold one keep it; events do not "
-            "find them by it, and count for somebody else if they are sent again.",
+            CODED(blocked_changed,
+                  "identity %s: other values are blocked. People who hold one keep it; events do "
+                  "not find them by it, and count for somebody else if they are sent again."),
             now->name);
 }
 
@@ -149,7 +147,7 @@ static void compare_namespaces(const struct comparing *c, const struct schema *w
         const struct schema_namespace *n = &now->namespaces[i];
         const struct schema_namespace *old = schema_namespace_by_id(was, n->id);
         if (!old)
-            say(c, SCHEMA_CHANGES, "identity %s is new.", n->name);
+            say(c, SCHEMA_CHANGES, CODED(identity_added, "identity %s is new."), n->name);
         compare_hash(c, old, n);
         if (!old)
             continue;
@@ -159,8 +157,9 @@ static void compare_namespaces(const struct comparing *c, const struct schema *w
     }
     if (is_other_order)
         say(c, SCHEMA_CHANGES,
-            "Another identity of an event is its strongest. Do not repeat old imports: an event "
-            "whose link was refused would count again, for the other person.");
+            CODED(strongest_changed,
+                  "Another identity of an event is its strongest. Do not repeat old imports: an "
+                  "event whose link was refused would count again, for the other person."));
 }
 
 /* --- traits --- */
@@ -175,18 +174,18 @@ static void compare_expiry(const struct comparing *c, const char *name, struct s
 {
     if (was.months && !now.months)
         say(c, SCHEMA_REFUSED,
-            "trait %s: 'expires' cannot go: expired points would come back. Set 'months: %d' for "
-            "new points.",
+            CODED(expiry_fixed, "trait %s: 'expires' cannot go: expired points would come back. "
+                                "Set 'months: %d' for new points."),
             name, EXPIRY_MONTHS_MAX);
     else if (now.months && !was.months)
         say(c, SCHEMA_CHANGES,
-            "trait %s: points that are added from now on expire. Present balances never expire, "
-            "and are spent last.",
+            CODED(expiry_added, "trait %s: points that are added from now on expire. Present "
+                                "balances never expire, and are spent last."),
             name);
     else if (was.months != now.months || was.at != now.at)
         say(c, SCHEMA_CHANGES,
-            "trait %s: points that are added from now on expire by the new rule. Present ones keep "
-            "their day.",
+            CODED(expiry_changed, "trait %s: points that are added from now on expire by the new "
+                                  "rule. Present ones keep their day."),
             name);
 }
 
@@ -195,17 +194,22 @@ static void compare_counter(const struct comparing *c, const struct schema_trait
 {
     compare_expiry(c, now->name, was->expires, now->expires);
     if (was->has_min != now->has_min)
-        say(c, SCHEMA_CHANGES, "trait %s: a negative 'add' %s.", now->name,
-            now->has_min ? "is a spend. Negative balances stay" : "may make the balance negative");
+        say(c, SCHEMA_CHANGES, CODED_AROUND(minimum_changed, (2), "trait %s: a negative 'add' %s."),
+            now->name,
+            now->has_min ? CODED(word_is_spend, "is a spend. Negative balances stay")
+                         : CODED(word_may_overdraw, "may make the balance negative"));
     if (was->has_ledger != now->has_ledger)
-        say(c, SCHEMA_CHANGES, "trait %s: statements list %s.", now->name,
-            now->has_ledger ? "its changes from now on" : "no new changes. Stored entries stay");
+        say(c, SCHEMA_CHANGES, CODED_AROUND(ledger_changed, (2), "trait %s: statements list %s."),
+            now->name,
+            now->has_ledger ? CODED(word_ledger_on, "its changes from now on")
+                            : CODED(word_ledger_off, "no new changes. Stored entries stay"));
     if (was->pending_days && !now->pending_days)
-        say(c, SCHEMA_CHANGES, "trait %s: pending points can be spent at once.", now->name);
+        say(c, SCHEMA_CHANGES,
+            CODED(pending_removed, "trait %s: pending points can be spent at once."), now->name);
     else if (was->pending_days != now->pending_days)
         say(c, SCHEMA_CHANGES,
-            "trait %s: points that are added from now on are pending for %u days. Present ones "
-            "keep their first day.",
+            CODED(pending_changed, "trait %s: points that are added from now on are pending for %u "
+                                   "days. Present ones keep their first day."),
             now->name, now->pending_days);
 }
 
@@ -214,13 +218,14 @@ static void compare_birthday(const struct comparing *c, const struct schema_trai
 {
     if (was->is_birthday && !now->is_birthday)
         say(c, SCHEMA_REFUSED,
-            "trait %s: 'birthday' cannot go: lunar birthdays and those without a year are no "
-            "dates. Declare a trait of another name.",
+            CODED(birthday_fixed, "trait %s: 'birthday' cannot go: lunar birthdays and those "
+                                  "without a year are no dates. Declare a trait of another name."),
             now->name);
     else if (now->is_birthday && !was->is_birthday)
         say(c, SCHEMA_CHANGES,
-            "trait %s: it also takes lunar birthdays and those without a year. Programs that read "
-            "it may get lunar:1990-08-15 or --12-31. This cannot be taken back.",
+            CODED(birthday_added,
+                  "trait %s: it also takes lunar birthdays and those without a year. Programs that "
+                  "read it may get lunar:1990-08-15 or --12-31. This cannot be taken back."),
             now->name);
 }
 
@@ -243,26 +248,32 @@ static void compare_trait(const struct comparing *c, const struct schema_trait *
     bool is_other_type = was->type != now->type && !(is_text(was) && is_text(now));
     if (is_other_type || (was->merge == MERGE_SUM) != (now->merge == MERGE_SUM))
         say(c, SCHEMA_REFUSED,
-            "trait %s: '%s' cannot change this way: the stored values cannot be converted. Declare "
-            "a trait of another name, %s.",
+            CODED_AROUND(trait_not_convertible, (3),
+                         "trait %s: '%s' cannot change this way: the stored values cannot be "
+                         "converted. Declare a trait of another name, %s."),
             now->name, is_other_type ? "type" : "merge",
-            can_redeclare(was, now) ? "or unset this one, remove it and declare it again"
-                                    : "and send its values there");
+            can_redeclare(was, now)
+                ? CODED(word_or_redeclare, "or unset this one, remove it and declare it again")
+                : CODED(word_and_send_there, "and send its values there"));
     else if (was->merge != now->merge)
         say(c, SCHEMA_CONVERTS,
-            "trait %s: 'merge' changes. Stored values stay, and compete with new ones by the new "
-            "policy; values that the old policy discarded do not come back.",
+            CODED(merge_changed,
+                  "trait %s: 'merge' changes. Stored values stay, and compete with new ones by the "
+                  "new policy; values that the old policy discarded do not come back."),
             now->name);
     else if (was->type != now->type)
-        say(c, SCHEMA_CONVERTS, "trait %s: 'type' changes. Stored values stay.", now->name);
+        say(c, SCHEMA_CONVERTS,
+            CODED(type_changed, "trait %s: 'type' changes. Stored values stay."), now->name);
     else if (!is_same_list(was->sources, was->n_sources, now->sources, now->n_sources))
         say(c, SCHEMA_CHANGES,
-            "trait %s: the ranking of its sources changes, also for stored values.", now->name);
+            CODED(ranking_changed,
+                  "trait %s: the ranking of its sources changes, also for stored values."),
+            now->name);
     if (is_other_type)
         return;
     compare_counter(c, was, now);
     compare_birthday(c, was, now);
-    compare_search(c, "trait", now->name, was->is_searched, now->is_searched);
+    compare_search(c, CODED(word_trait, "trait"), now->name, was->is_searched, now->is_searched);
 }
 
 /* A sum cannot be unset. Only the policy `latest` lets a removal win over all stored values. */
@@ -270,10 +281,14 @@ static void say_trait_removed(const struct comparing *c, const struct schema_tra
 {
     char advice[TEXT_MAX];
     bool is_ready = t->merge == MERGE_LATEST || t->type == TRAIT_SET;
-    (void)snprintf(advice, sizeof advice,
-                   "Leave it declared, or %sdelete its values: oneidctl update 'exists(%s)' "
-                   "--unset %s --job NAME",
-                   is_ready ? "" : "convert it to 'merge: latest' and then ", t->name, t->name);
+    (void)snprintf(
+        advice, sizeof advice,
+        is_ready ? CODED(leave_or_delete, "Leave it declared, or delete its values: oneidctl "
+                                          "update 'exists(%s)' --unset %s --job NAME")
+                 : CODED(leave_or_convert,
+                         "Leave it declared, or convert it to 'merge: latest' and then delete its "
+                         "values: oneidctl update 'exists(%s)' --unset %s --job NAME"),
+        t->name, t->name);
     say_removed(c, "trait", t->name, "exists(", ")", t->merge == MERGE_SUM ? LEAVE_IT : advice);
 }
 
@@ -289,97 +304,7 @@ static void compare_traits(const struct comparing *c, const struct schema *was,
         if (old)
             compare_trait(c, old, &now->traits[i]);
         else
-            say(c, SCHEMA_CHANGES, "trait %s is new.", now->traits[i].name);
-    }
-}
-
-/* --- earning --- */
-
-static bool is_same_test(const struct earn_test *a, const struct earn_test *b)
-{
-    return a->field->id == b->field->id && a->is_of_line == b->is_of_line &&
-           a->accepts == b->accepts && a->number == b->number &&
-           is_same_list(a->texts, a->n_texts, b->texts, b->n_texts);
-}
-
-/* Compares all but `until`. */
-static bool is_same_rule(const struct schema_earn *a, const struct schema_earn *b)
-{
-    bool same = a->counter->id == b->counter->id && a->basis == b->basis &&
-                (a->basis == EARN_FIXED ||
-                 (a->of->id == b->of->id && a->of->is_derived == b->of->is_derived)) &&
-                a->rate == b->rate && a->from == b->from && a->n_where == b->n_where &&
-                a->n_levels == b->n_levels && a->birthday == b->birthday &&
-                a->is_first == b->is_first &&
-                (a->birthday == EARN_ANY_DAY || a->birthday_of->id == b->birthday_of->id);
-    for (size_t i = 0; i < a->n_where && same; i++)
-        same = is_same_test(&a->where[i], &b->where[i]);
-    for (size_t i = 0; i < a->n_levels && same; i++)
-        same = a->levels[i] == b->levels[i];
-    return same;
-}
-
-struct rule_pairs {
-    const struct schema_earn *old_of[EARN_RULES_MAX]; /* for each new rule; NULL: none */
-    bool stays[EARN_RULES_MAX];                       /* for each old one */
-};
-
-static void pair_rules(const struct schema_event *was, const struct schema_event *now,
-                       bool needs_same_end, struct rule_pairs *p)
-{
-    for (size_t i = 0; i < now->n_earn; i++) {
-        for (size_t k = 0; k < was->n_earn && !p->old_of[i]; k++) {
-            if (p->stays[k] || !is_same_rule(&was->earn[k], &now->earn[i]) ||
-                (needs_same_end && was->earn[k].until != now->earn[i].until))
-                continue;
-            p->stays[k] = true;
-            p->old_of[i] = &was->earn[k];
-        }
-    }
-}
-
-/* `for_records` says what happens to stored records. */
-static void say_rule(const struct comparing *c, const struct schema_event *e,
-                     const struct schema_earn *rule, const char *change, const char *for_records)
-{
-    bool ends = rule->until != INT32_MAX;
-    say(c, SCHEMA_CHANGES, "event %s: a rule that earns %s from %s%s%s %s. %s", e->name,
-        rule->counter->name, iso_time_date(rule->from).text, ends ? " until " : "",
-        ends ? iso_time_date(rule->until).text : "", change,
-        e->key ? for_records : "Stored events stay as they are.");
-}
-
-static bool is_before_discounts(const struct schema_earn *rule)
-{
-    return rule->basis == EARN_LINES && strcmp(rule->of->name, "amount") == 0;
-}
-
-static void compare_earning(const struct comparing *c, const struct schema_event *was,
-                            const struct schema_event *now)
-{
-    struct rule_pairs p = {0};
-    pair_rules(was, now, true, &p);
-    pair_rules(was, now, false, &p);
-    for (size_t i = 0; i < was->n_earn; i++) {
-        if (!p.stays[i])
-            say_rule(c, was, &was->earn[i], "goes",
-                     "A stored record of those days loses these points with its next version. To "
-                     "end a rule, keep it and give it 'until'.");
-    }
-    for (size_t i = 0; i < now->n_earn; i++) {
-        if (!p.old_of[i])
-            say_rule(c, now, &now->earn[i], "is new",
-                     "If it is backdated, it reaches a stored record only with its next version, "
-                     "or with 'oneidctl import --correct'.");
-        else if (p.old_of[i]->until != now->earn[i].until)
-            say_rule(c, now, &now->earn[i], "had another end",
-                     "A stored record between the two ends changes only with its next version, or "
-                     "with 'oneidctl import --correct'.");
-        if (!p.old_of[i] && now->key && is_before_discounts(&now->earn[i]))
-            say(c, SCHEMA_CHANGES,
-                "event %s: line.amount is before the order's discount. To earn on what was paid, "
-                "use spread and line.paid.",
-                now->name);
+            say(c, SCHEMA_CHANGES, CODED(trait_added, "trait %s is new."), now->traits[i].name);
     }
 }
 
@@ -407,25 +332,33 @@ static void compare_fields(const struct comparing *c, const struct schema_event 
         const struct schema_field *f = field_at(now, i), *old = schema_any_field_by_id(was, f->id);
         if (old && old->type != f->type)
             say(c, SCHEMA_REFUSED,
-                "event %s: the type of field %s cannot change: its stored values would mean "
-                "something else. Declare a field of another name.",
+                CODED(field_type_fixed,
+                      "event %s: the type of field %s cannot change: its stored values would mean "
+                      "something else. Declare a field of another name."),
                 now->name, f->name);
         else if (old && old->is_money != f->is_money)
-            say(c, SCHEMA_CHANGES, "event %s: field %s is %s from now on. Stored values stay.",
-                now->name, f->name, f->is_money ? "money" : "no money");
+            say(c, SCHEMA_CHANGES,
+                CODED_AROUND(field_money_changed, (3),
+                             "event %s: field %s is %s from now on. Stored values stay."),
+                now->name, f->name,
+                f->is_money ? CODED(word_money, "money") : CODED(word_no_money, "no money"));
         else if (!old && f->type == FIELD_TEXT)
-            say(c, SCHEMA_CHANGES, "event %s: text %s is new.", now->name, f->name);
+            say(c, SCHEMA_CHANGES, CODED(text_field_added, "event %s: text %s is new."), now->name,
+                f->name);
         if (f->is_charge != (old && old->is_charge))
             say(c, SCHEMA_CHANGES,
-                "event %s: field %s is %s from now on. A stored record changes only with its next "
-                "version." RESENT,
-                now->name, f->name, f->is_charge ? "a charge" : "no charge");
+                CODED_AROUND(field_charge_changed, (3),
+                             "event %s: field %s is %s from now on. A stored record changes only "
+                             "with its next version.") RESENT,
+                now->name, f->name,
+                f->is_charge ? CODED(word_a_charge, "a charge")
+                             : CODED(word_no_charge, "no charge"));
     }
     for (size_t i = 0; i < was->n_fields + was->n_texts; i++) {
         if (!schema_any_field_by_id(now, field_at(was, i)->id))
             say(c, SCHEMA_CHANGES,
-                "event %s: field %s is removed. Its stored values are hidden until it is declared "
-                "again.",
+                CODED(field_removed, "event %s: field %s is removed. Its stored values are hidden "
+                                     "until it is declared again."),
                 now->name, field_at(was, i)->name);
     }
 }
@@ -451,17 +384,18 @@ static void compare_scopes(const struct comparing *c, const struct schema_event 
 {
     if (!keeps_keys(was, now)) {
         say(c, SCHEMA_REFUSED,
-            "event %s: 'key' and 'key_default' cannot change this way: stored records would count "
-            "again. A key can only gain first parts, each with the 'key_default' that stored "
-            "records get.",
+            CODED(key_parts_fixed, "event %s: 'key' and 'key_default' cannot change this way: "
+                                   "stored records would count again. A key can only gain first "
+                                   "parts, each with the 'key_default' that stored records get."),
             now->name);
         return;
     }
     for (size_t i = 0; i < now->n_scopes - was->n_scopes; i++)
         say(c, SCHEMA_CHANGES,
-            "event %s: its key gains %s, and all stored records belong to its 'key_default'. One "
-            "that is sent again with another %s counts again, and such a refund or void does not "
-            "find it." RESENT,
+            CODED(key_part_added, "event %s: its key gains %s, and all stored records belong to "
+                                  "its 'key_default'. One that is sent again with another %s "
+                                  "counts again, and such a refund or void does not find it.")
+                RESENT,
             now->name, now->scopes[i].field->name, now->scopes[i].field->name);
 }
 
@@ -470,23 +404,30 @@ static void compare_history(const struct comparing *c, const struct schema_event
 {
     if (was->key && was->key != now->key)
         say(c, SCHEMA_REFUSED,
-            "event %s: 'key' cannot change or go: stored records would count again with their "
-            "next version. Declare an event of another name.",
+            CODED(event_key_fixed,
+                  "event %s: 'key' cannot change or go: stored records would count again with "
+                  "their next version. Declare an event of another name."),
             now->name);
     else if (now->key && !was->key)
         say(c, SCHEMA_CHANGES,
-            "event %s: messages with %s can be corrected from now on. Earlier ones stay as they "
-            "are; they count again if they are sent with another message_id.",
+            CODED(event_key_added,
+                  "event %s: messages with %s can be corrected from now on. Earlier ones stay as "
+                  "they are; they count again if they are sent with another message_id."),
             now->name, schema_any_field_by_id(now, now->key)->name);
     else
         compare_scopes(c, was, now);
     if (now->history_days > was->history_days)
         say(c, SCHEMA_CHANGES,
-            "event %s: its history grows to %u days, from now on. min(), max(), conditions on "
-            "numbers and windows in hours will see only events that arrive from now on%s.",
-            now->name, now->history_days, was->history_days ? ", and those that it has now" : "");
+            CODED_AROUND(
+                history_grows, (3),
+                "event %s: its history grows to %u days, from now on. min(), max(), conditions on "
+                "numbers and windows in hours will see only events that arrive from now on%s."),
+            now->name, now->history_days,
+            was->history_days ? CODED(and_present_history, ", and those that it has now") : "");
     if (now->history_days < was->history_days)
-        say(c, SCHEMA_CHANGES, "event %s: its history has %u days, not %u. Older ones are deleted.",
+        say(c, SCHEMA_CHANGES,
+            CODED(history_shrinks,
+                  "event %s: its history has %u days, not %u. Older ones are deleted."),
             now->name, now->history_days, was->history_days);
 }
 
@@ -494,25 +435,32 @@ static void compare_event(const struct comparing *c, const struct schema_event *
                           const struct schema_event *now)
 {
     compare_fields(c, was, now);
-    compare_earning(c, was, now);
-    compare_search(c, "event", now->name, was->is_searched, now->is_searched);
+    schema_compare_earning(c, was, now);
+    compare_search(c, CODED(word_event, "event"), now->name, was->is_searched, now->is_searched);
     if (now->is_passive && !was->is_passive)
-        say(c, SCHEMA_CHANGES, "event %s: later ones by One-ID keep nobody through an undo.",
+        say(c, SCHEMA_CHANGES,
+            CODED(event_keeps_nobody,
+                  "event %s: later ones by One-ID keep nobody through an undo."),
             now->name);
     if (was->is_passive && !now->is_passive)
-        say(c, SCHEMA_CHANGES, "event %s: later ones keep their people through an undo.",
+        say(c, SCHEMA_CHANGES,
+            CODED(event_keeps_people, "event %s: later ones keep their people through an undo."),
             now->name);
     if (!now->parent)
         compare_history(c, was, now);
     if (now->keep_days > was->keep_days && !now->parent)
         say(c, SCHEMA_CHANGES,
-            "event %s: kept for %u days, not %u. Days beyond the old limit may be incomplete.",
+            CODED(
+                retention_grows,
+                "event %s: kept for %u days, not %u. Days beyond the old limit may be incomplete."),
             now->name, now->keep_days, was->keep_days);
     if (now->keep_days < was->keep_days && !now->parent)
-        say(c, SCHEMA_CHANGES, "event %s: kept for %u days, not %u. Older days are deleted.",
+        say(c, SCHEMA_CHANGES,
+            CODED(retention_shrinks, "event %s: kept for %u days, not %u. Older days are deleted."),
             now->name, now->keep_days, was->keep_days);
     if (!has_same_fields(was, now) || was->counted != now->counted)
-        say(c, SCHEMA_CHANGES, "event %s: its fields or metrics change.", now->name);
+        say(c, SCHEMA_CHANGES,
+            CODED(event_fields_changed, "event %s: its fields or metrics change."), now->name);
 }
 
 /* `e` may be NULL. */
@@ -529,24 +477,30 @@ static void compare_derived(const struct comparing *c, const struct schema *was,
     for (size_t i = 0; i < was->n_events; i++) {
         const struct schema_event *old = &was->events[i], *e = schema_event_by_id(now, old->id);
         if (!e && old->reversal == REVERSAL_ENTRY)
-            say(c, SCHEMA_CHANGES, "event %s goes. Stored events stay as they are.", old->name);
+            say(c, SCHEMA_CHANGES,
+                CODED(entries_removed, "event %s goes. Stored events stay as they are."),
+                old->name);
         for (size_t k = old->n_fields; e && k < schema_n_indexed(old); k++) {
             if (!derives(e, &old->fields[k]))
-                say(c, SCHEMA_CHANGES, "event %s: %s is no longer derived from the order.", e->name,
-                    old->fields[k].name);
+                say(c, SCHEMA_CHANGES,
+                    CODED(derived_field_removed,
+                          "event %s: %s is no longer derived from the order."),
+                    e->name, old->fields[k].name);
         }
     }
     for (size_t i = 0; i < now->n_events; i++) {
         const struct schema_event *e = &now->events[i], *old = schema_event_by_id(was, e->id);
         if (!old && e->reversal == REVERSAL_ENTRY)
             say(c, SCHEMA_CHANGES,
-                "event %s is new. It covers stored orders too. A closed month still changes with a "
-                "correction, a late message, an undo or an erase.",
+                CODED(entries_added,
+                      "event %s is new. It covers stored orders too. A closed month still changes "
+                      "with a correction, a late message, an undo or an erase."),
                 e->name);
         for (size_t k = e->n_fields; old && k < schema_n_indexed(e); k++) {
             if (!derives(old, &e->fields[k]))
                 say(c, SCHEMA_CHANGES,
-                    "event %s: %s is derived from the order, for all orders that the history has.",
+                    CODED(derived_field_added, "event %s: %s is derived from the order, for all "
+                                               "orders that the history has."),
                     e->name, e->fields[k].name);
         }
     }
@@ -565,7 +519,7 @@ static void compare_events(const struct comparing *c, const struct schema *was,
         if (old)
             compare_event(c, old, &now->events[i]);
         else
-            say(c, SCHEMA_CHANGES, "event %s is new.", now->events[i].name);
+            say(c, SCHEMA_CHANGES, CODED(event_added, "event %s is new."), now->events[i].name);
     }
 }
 
@@ -579,8 +533,9 @@ static void compare_consents(const struct comparing *c, const struct schema *was
     for (size_t i = 0; i < was->n_consents; i++) {
         if (!schema_consent_by_id(now, was->consents[i].id))
             say(c, SCHEMA_CHANGES,
-                "consent %s goes, and takes no more statements. Each stored yes and no holds again "
-                "if it is declared again; none passes to another name.",
+                CODED(consent_removed,
+                      "consent %s goes, and takes no more statements. Each stored yes and no holds "
+                      "again if it is declared again; none passes to another name."),
                 was->consents[i].name);
     }
     for (size_t i = 0; i < now->n_consents; i++) {
@@ -589,11 +544,12 @@ static void compare_consents(const struct comparing *c, const struct schema *was
             continue;
         if (purpose)
             say(c, SCHEMA_CHANGES,
-                "consent %s is new. A stored yes to %s covers it at once, whatever the person said "
-                "of other channels.",
+                CODED(consent_channel_added, "consent %s is new. A stored yes to %s covers it at "
+                                             "once, whatever the person said of other channels."),
                 now->consents[i].name, purpose->name);
         else
-            say(c, SCHEMA_CHANGES, "consent %s is new.", now->consents[i].name);
+            say(c, SCHEMA_CHANGES, CODED(consent_added, "consent %s is new."),
+                now->consents[i].name);
     }
 }
 
@@ -610,7 +566,7 @@ static bool has_same_levels(const struct schema *a, const struct schema *b)
 static void compare_number(const struct comparing *c, const char *what, uint32_t was, uint32_t now)
 {
     if (was != now)
-        say(c, SCHEMA_CHANGES, "%s: %u, not %u.", what, now, was);
+        say(c, SCHEMA_CHANGES, CODED(schema_number_changed, "%s: %u, not %u."), what, now, was);
 }
 
 static bool has_same_rates(const struct schema *a, const struct schema *b)
@@ -628,15 +584,17 @@ static void compare_money(const struct comparing *c, const struct schema *was,
                           const struct schema *now)
 {
     if (was->currency && (!now->currency || strcmp(was->currency, now->currency) != 0))
-        say(c, SCHEMA_REFUSED, "currency cannot change or go: stored amounts are in %s.",
+        say(c, SCHEMA_REFUSED,
+            CODED(currency_fixed, "currency cannot change or go: stored amounts are in %s."),
             was->currency);
     else if (now->currency && !was->currency)
         say(c, SCHEMA_CHANGES,
-            "currency: stored amounts count as %s. An amount in a currency without a rate is "
-            "refused from now on.",
+            CODED(currency_added, "currency: stored amounts count as %s. An amount in a currency "
+                                  "without a rate is refused from now on."),
             now->currency);
     if (!has_same_rates(was, now))
-        say(c, SCHEMA_CHANGES, "The rates change, for new messages. Stored amounts stay.");
+        say(c, SCHEMA_CHANGES,
+            CODED(rates_changed, "The rates change, for new messages. Stored amounts stay."));
 }
 
 static void compare_intake(const struct comparing *c, const struct cluster_config *was,
@@ -644,26 +602,36 @@ static void compare_intake(const struct comparing *c, const struct cluster_confi
 {
     const struct schema *a = &was->schema, *b = &now->schema;
     if (strcmp(was->timezone, now->timezone) != 0)
-        say(c, SCHEMA_REFUSED, "timezone cannot change: stored events are counted in days of %s.",
+        say(c, SCHEMA_REFUSED,
+            CODED(timezone_fixed,
+                  "timezone cannot change: stored events are counted in days of %s."),
             was->timezone);
     if (was->is_strict != now->is_strict)
-        say(c, SCHEMA_CHANGES, "strict: a field that does not fit %s.",
-            now->is_strict ? "refuses its event" : "is left out");
+        say(c, SCHEMA_CHANGES,
+            CODED_AROUND(strict_changed, (1), "strict: a field that does not fit %s."),
+            now->is_strict ? CODED(word_refuses_event, "refuses its event")
+                           : CODED(word_left_out, "is left out"));
     static const char *const FATES[] = {
         [UNREADABLE_REFUSE] = "refuses its event",
         [UNREADABLE_IGNORE] = "is left out",
-        [UNREADABLE_UNSET] = "refuses its event, unless the cluster has switched from release 0.2"};
+        [UNREADABLE_UNSET] =
+            CODED(word_refuses_unless_upgraded,
+                  "refuses its event, unless the cluster has switched from release 0.2")};
     if (was->unreadable != now->unreadable)
-        say(c, SCHEMA_CHANGES, "unreadable: a counter or an amount that cannot be read %s.",
+        say(c, SCHEMA_CHANGES,
+            CODED_AROUND(unreadable_changed, (1),
+                         "unreadable: a counter or an amount that cannot be read %s."),
             FATES[now->unreadable]);
     if (was->earliest_ms != now->earliest_ms)
-        say(c, SCHEMA_CHANGES, "earliest: the oldest accepted event date changes.");
+        say(c, SCHEMA_CHANGES,
+            CODED(earliest_changed, "earliest: the oldest accepted event date changes."));
     if (!is_same_list(a->own_message_ids, a->n_own_message_ids, b->own_message_ids,
                       b->n_own_message_ids))
         say(c, SCHEMA_CHANGES,
-            "own_message_ids: for a source that is added or removed, events sent before now count "
-            "again if they are sent again. Pause it for the change, and do not repeat old "
-            "imports.");
+            CODED(own_message_ids_changed,
+                  "own_message_ids: for a source that is added or removed, events sent before now "
+                  "count again if they are sent again. Pause it for the change, and do not repeat "
+                  "old imports."));
 }
 
 void schema_compare(const struct cluster_config *was, const struct cluster_config *now,
@@ -678,7 +646,8 @@ void schema_compare(const struct cluster_config *was, const struct cluster_confi
     compare_consents(&c, &was->schema, &now->schema);
     compare_money(&c, &was->schema, &now->schema);
     if (!has_same_levels(&was->schema, &now->schema))
-        say(&c, SCHEMA_CHANGES, "The levels change: each person's level follows the new steps.");
+        say(&c, SCHEMA_CHANGES,
+            CODED(levels_changed, "The levels change: each person's level follows the new steps."));
     compare_number(&c, "tags.max_per_profile", was->schema.tags_max, now->schema.tags_max);
     compare_number(&c, "limits.dedup_hours", was->dedup_hours, now->dedup_hours);
     compare_number(&c, "limits.dedup_min", was->dedup_min, now->dedup_min);
@@ -701,7 +670,9 @@ static void keep_refusal(void *ctx, const struct schema_change *c)
     if (c->effect == SCHEMA_REFUSED)
         (void)error_set(&v->first, ERR_CONFLICT, "%s", c->text);
     else if (c->effect == SCHEMA_CONVERTS && !v->may_convert)
-        (void)error_set(&v->first, ERR_CONFLICT, "a conversion must be asked for: %s", c->text);
+        (void)error_set(
+            &v->first, ERR_CONFLICT,
+            CODED_AROUND(conversion_not_asked, (1), "a conversion must be asked for: %s"), c->text);
 }
 
 enum error_code schema_check_change(const struct cluster_config *was,

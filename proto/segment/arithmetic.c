@@ -31,7 +31,7 @@ static enum error_code parse_enclosed(struct parser *p, struct operand *out)
     if (!rc)
         rc = parser_advance(p);
     if (!rc)
-        rc = parse_expression(p, "a condition or a measure", out);
+        rc = parse_expression(p, CODED(word_condition_or_measure, "a condition or a measure"), out);
     if (rc)
         return rc;
     operand_read_day(p, out);
@@ -42,14 +42,16 @@ static enum error_code parse_enclosed(struct parser *p, struct operand *out)
     out->is_enclosed = true;
     return rc ? rc
               : parser_take(p, TOKEN_CLOSE,
-                            out->condition ? "'and', 'or' or ')'" : "an operator or ')'");
+                            out->condition ? CODED(word_and_or_close, "'and', 'or' or ')'")
+                                           : CODED(word_operator_or_close, "an operator or ')'"));
 }
 
 static enum error_code measure_of_level(struct parser *p, struct operand *out)
 {
     const struct measure m = {.kind = MEASURE_LEVEL, .type = AS_TEXT, .column = out->token.column};
     if (!p->schema->level_by)
-        return parser_invalid(p, m.column, "expected a condition; this cluster declares no levels");
+        return parser_invalid(
+            p, m.column, CODED(no_levels, "expected a condition; this cluster declares no levels"));
     return parser_new_measure(p, &m, &out->measure);
 }
 
@@ -96,9 +98,10 @@ static enum error_code parse_at(struct parser *p, struct operand *o)
 {
     if (operand_is_literal(o) && !o->is_enclosed &&
         !(token_is_name(&o->token) && parser_knows(p, o->token.text, NULL)))
-        return parser_invalid(p, p->token.column,
-                              "expected a measure or a computed trait before 'at'; to move a whole "
-                              "condition, write (CONDITION) at 30d ago");
+        return parser_invalid(
+            p, p->token.column,
+            CODED(at_needs_measure, "expected a measure or a computed trait before 'at'; to move a "
+                                    "whole condition, write (CONDITION) at 30d ago"));
     struct measure m = {.kind = MEASURE_AT, .n_operands = 1};
     enum error_code rc = operand_to_measure(p, o);
     if (!rc)
@@ -127,10 +130,10 @@ static enum error_code type_of_dates(struct parser *p, struct measure *m)
         m->type = AS_WHOLE;
     else if (days->type == AS_DECIMAL)
         return parser_invalid(p, days->column,
-                              "expected whole days, found a number that may have a fraction; "
-                              "write floor() around it");
+                              CODED(fractional_days, "expected whole days, found a number that may "
+                                                     "have a fraction; write floor() around it"));
     else if (days->type != AS_WHOLE)
-        return type_refuse(p, days, "days such as 7d");
+        return type_refuse(p, days, CODED(word_example_days, "days such as 7d"));
     return ERR_OK;
 }
 
@@ -221,7 +224,8 @@ static enum error_code parse_chain(struct parser *p, enum token_kind first, stru
         if (!rc)
             rc = is_sum ? parse_chain(p, TOKEN_TIMES, &right) : parse_factor(p, &right);
         if (!rc && out->measure->type == AS_DATE && token_is_time(&right.token) && !right.ago)
-            rc = parser_refuse(p, ERR_INVALID, &right.token, "whole days such as 1d");
+            rc = parser_refuse(p, ERR_INVALID, &right.token,
+                               CODED(word_whole_days, "whole days such as 1d"));
         if (!rc)
             rc = operand_to_measure(p, &right);
         if (!rc)

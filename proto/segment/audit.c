@@ -25,8 +25,12 @@ static enum error_code visit_measure(struct place at, const struct measure *m);
 
 static enum error_code too_large(const struct place *at, int max, const char *what)
 {
-    return error_set(at->p->err, ERR_TOO_LARGE, "column %u: expected at most %d %s%s", at->column,
-                     max, what, at->is_in_definition ? ", with computed traits written out" : "");
+    return error_set(
+        at->p->err, ERR_TOO_LARGE,
+        CODED_AROUND(expression_over_limit, (3, 4), "column %u: expected at most %d %s%s"),
+        at->column, max, what,
+        at->is_in_definition ? CODED(with_traits_expanded, ", with computed traits written out")
+                             : "");
 }
 
 static enum error_code enter(struct place *at, uint32_t column, size_t levels, size_t terms)
@@ -36,9 +40,10 @@ static enum error_code enter(struct place *at, uint32_t column, size_t levels, s
     at->depth += levels;
     at->audit->n_terms += terms;
     if (at->depth > SEGMENT_DEPTH_MAX)
-        return too_large(at, SEGMENT_DEPTH_MAX, "levels of nesting (each + - * / is one)");
+        return too_large(at, SEGMENT_DEPTH_MAX,
+                         CODED(word_nesting_levels, "levels of nesting (each + - * / is one)"));
     if (at->audit->n_terms > SEGMENT_TERMS_MAX)
-        return too_large(at, SEGMENT_TERMS_MAX, "terms");
+        return too_large(at, SEGMENT_TERMS_MAX, CODED(word_terms, "terms"));
     return ERR_OK;
 }
 
@@ -46,8 +51,9 @@ static enum error_code count_texts(const struct place *at, const struct bytes *t
 {
     for (size_t i = 0; i < n; i++)
         at->audit->n_bytes += texts[i].len ? texts[i].len + 2 : n > 1;
-    return at->audit->n_bytes <= SEGMENT_TEXT_MAX ? ERR_OK
-                                                  : too_large(at, SEGMENT_TEXT_MAX, "bytes");
+    return at->audit->n_bytes <= SEGMENT_TEXT_MAX
+               ? ERR_OK
+               : too_large(at, SEGMENT_TEXT_MAX, CODED(word_bytes, "bytes"));
 }
 
 static enum error_code count_wheres(const struct place *at, const struct expr_where *wheres,
@@ -74,7 +80,8 @@ static enum error_code count_read(const struct place *at, const struct measure_e
             return ERR_OK;
     }
     if (a->n_reads == MEASURE_AGGREGATES_MAX)
-        return too_large(at, MEASURE_AGGREGATES_MAX, "different functions of events in measures");
+        return too_large(at, MEASURE_AGGREGATES_MAX,
+                         CODED(word_event_functions, "different functions of events in measures"));
     a->reads[a->n_reads++] = (struct audit_read){*e, own, at->day};
     return ERR_OK;
 }
@@ -105,12 +112,14 @@ static int64_t days_needed(const struct place *at, const struct measure_events *
 static const char *history_use(const struct measure_events *e)
 {
     if (e->period.kind == PERIOD_SECONDS)
-        return "a window in hours or minutes";
+        return CODED(word_hourly_window, "a window in hours or minutes");
     if (e->fold >= FOLD_MEDIAN && measure_picks_number(e))
-        return e->fold == FOLD_MEDIAN ? "median()" : "first() or last() of a number";
+        return e->fold == FOLD_MEDIAN
+                   ? "median()"
+                   : CODED(word_first_or_last_number, "first() or last() of a number");
     return e->fold == FOLD_MIN   ? "min()"
            : e->fold == FOLD_MAX ? "max()"
-                                 : "a condition on a number";
+                                 : CODED(word_number_condition, "a condition on a number");
 }
 
 static enum error_code check_kept(const struct place *at, const struct measure_events *e)
@@ -121,24 +130,28 @@ static enum error_code check_kept(const struct place *at, const struct measure_e
     if (days > e->event->keep_days)
         return error_set(
             at->p->err, ERR_INVALID,
-            "column %u: this can reach back %lld days, but event '%.*s' has keep_days: "
-            "%u; choose later days, or raise keep_days in cluster.yml",
+            CODED(beyond_keep_days,
+                  "column %u: this can reach back %lld days, but event '%.*s' has keep_days: %u; "
+                  "choose later days, or raise keep_days in cluster.yml"),
             at->column, days, (int)stem.len, (const char *)stem.data, e->event->keep_days);
     if (!e->needs_history || (history > 0 && days <= history))
         return ERR_OK;
-    return error_set(at->p->err, ERR_INVALID,
+    return error_set(
+        at->p->err, ERR_INVALID,
+        CODED_AROUND(needs_history, (2, 5),
                      "column %u: %s needs single events; give event '%.*s' history_days: %lld or "
-                     "more in cluster.yml%s. It will see only events that arrive from then on",
-                     at->column, history_use(e), (int)stem.len, (const char *)stem.data,
-                     days && e->period.kind != PERIOD_OWN ? days : e->event->keep_days,
-                     history ? ", or choose a shorter window" : "");
+                     "more in cluster.yml%s. It will see only events that arrive from then on"),
+        at->column, history_use(e), (int)stem.len, (const char *)stem.data,
+        days && e->period.kind != PERIOD_OWN ? days : e->event->keep_days,
+        history ? CODED(or_shorter_window, ", or choose a shorter window") : "");
 }
 
 static enum error_code visit_events(const struct place *at, const struct measure_events *e)
 {
     if (at->is_in_at && e->period.kind == PERIOD_SECONDS)
-        return parser_invalid(at->p, at->column,
-                              "'at' moves whole days, so it takes no hours or minutes");
+        return parser_invalid(
+            at->p, at->column,
+            CODED(at_with_hours, "'at' moves whole days, so it takes no hours or minutes"));
     enum error_code rc = check_kept(at, e);
     return rc || e->period.kind == PERIOD_OWN ? rc : count_read(at, e, NULL);
 }
@@ -147,10 +160,14 @@ static enum error_code visit_events(const struct place *at, const struct measure
 
 static enum error_code has_no_past(const struct place *at, const char *what)
 {
-    return error_set(at->p->err, ERR_INVALID,
-                     "column %u: 'at' takes only events, constants and bucket(), but %s %s",
-                     at->column, at->is_in_definition ? "this computed trait reads" : "found",
-                     what);
+    return error_set(
+        at->p->err, ERR_INVALID,
+        CODED_AROUND(at_only_events, (2, 3),
+                     "column %u: 'at' takes only events, constants and bucket(), but %s %s"),
+        at->column,
+        at->is_in_definition ? CODED(word_trait_reads, "this computed trait reads")
+                             : CODED(word_found, "found"),
+        what);
 }
 
 /* Within `at`, a term of events is read as a measure is. */
@@ -159,11 +176,14 @@ static enum error_code visit_past_term(const struct place *at, const struct expr
     struct measure_events events = {
         .event = e->event, .field = e->field, .wheres = e->wheres, .n_wheres = e->n_wheres};
     if (e->kind == EXPR_SEGMENT)
-        return has_no_past(at, "a saved segment; write its condition out");
+        return has_no_past(
+            at, CODED(word_pastless_segment, "a saved segment; write its condition out"));
     if (e->kind == EXPR_CONSENT)
-        return has_no_past(at, "a consent, whose past only each person's history has");
+        return has_no_past(at, CODED(word_pastless_consent,
+                                     "a consent, whose past only each person's history has"));
     if (!e->event)
-        return has_no_past(at, "a trait, tag, channel or identity, whose past is not kept");
+        return has_no_past(at, CODED(word_pastless_data,
+                                     "a trait, tag, channel or identity, whose past is not kept"));
     events.fold = e->kind == EXPR_COUNT   ? FOLD_COUNT
                   : e->kind == EXPR_SUM   ? FOLD_SUM
                   : e->kind == EXPR_FIRST ? FOLD_FIRST
@@ -248,9 +268,12 @@ static enum error_code list_labels(const struct place *at, uint32_t column, cons
     for (size_t i = 0; i < l->n_shown; i++)
         len += (size_t)snprintf(list + len, sizeof list - len, "%s'%.*s'", i ? ", " : "",
                                 (int)l->shown[i].len, (const char *)l->shown[i].data);
-    return error_set(at->p->err, ERR_UNKNOWN_NAME,
-                     "column %u: unknown label: the other side gives %.*s%s", column, (int)len,
-                     list, l->has_more ? " and more" : "");
+    return error_set(
+        at->p->err, ERR_UNKNOWN_NAME,
+        l->has_more ? CODED(unknown_label_of_many,
+                            "column %u: unknown label: the other side gives %.*s and more")
+                    : CODED(unknown_label, "column %u: unknown label: the other side gives %.*s"),
+        column, (int)len, list);
 }
 
 static enum error_code check_label(const struct place *at, const struct measure *subject,
@@ -267,7 +290,9 @@ static enum error_code check_label(const struct place *at, const struct measure 
                                 .column = at->is_in_definition ? at->column : other->column};
     if (l.suggestion.best.len == 0 && l.n_shown > 0 && is_computed(subject))
         return list_labels(at, value.column, &l);
-    return check_unknown_name(at->p, &value, "label: the other side never gives it", &l.suggestion);
+    return check_unknown_name(at->p, &value,
+                              CODED(word_impossible_label, "label: the other side never gives it"),
+                              &l.suggestion);
 }
 
 /* --- nodes --- */
@@ -275,9 +300,10 @@ static enum error_code check_label(const struct place *at, const struct measure 
 static enum error_code visit_comparison(const struct place *at, const struct expr *e)
 {
     if (e->subject->type == AS_TIME && at->is_in_at)
-        return parser_invalid(at->p, at->column,
-                              "'at' moves whole days, so it takes no comparison by the second; to "
-                              "compare days, write last(a) - last(b) > 0");
+        return parser_invalid(
+            at->p, at->column,
+            CODED(at_with_seconds, "'at' moves whole days, so it takes no comparison by the "
+                                   "second; to compare days, write last(a) - last(b) > 0"));
     enum error_code rc = visit_measure(*at, e->subject);
     for (size_t i = 0; !rc && i < e->n_others; i++) {
         rc = visit_measure(*at, e->others[i]);
@@ -306,26 +332,29 @@ static enum error_code visit_condition(struct place at, const struct expr *e)
 static enum error_code check_measure(const struct place *at, const struct measure *m)
 {
     if (m->kind == MEASURE_TOTAL)
-        return parser_invalid(at->p, at->column,
-                              "expected a measure of one member, found a total; totals stand only "
-                              "in arithmetic, not in a condition, a case or another total");
+        return parser_invalid(
+            at->p, at->column,
+            CODED(total_misplaced,
+                  "expected a measure of one member, found a total; totals stand only in "
+                  "arithmetic, not in a condition, a case or another total"));
     if (m->kind == MEASURE_MINUTE_OF && at->is_in_at)
         return has_no_past(at, "minute_of()");
     if (m->kind == MEASURE_OF_EVENT && at->is_in_at)
-        return has_no_past(at, "a part of the report's event");
+        return has_no_past(at, CODED(word_report_event_part, "a part of the report's event"));
     if (m->kind == MEASURE_OF_EVENT && at->is_in_window)
-        return parser_invalid(at->p, at->column,
-                              "a window's ends are dates of the member, such as first(order), and "
-                              "no part of the report's event");
+        return parser_invalid(
+            at->p, at->column,
+            CODED(window_uses_report_event, "a window's ends are dates of the member, such as "
+                                            "first(order), and no part of the report's event"));
     if (m->kind == MEASURE_TRAIT && m->trait->type == TRAIT_SET)
-        return error_set(
-            at->p->err, ERR_INVALID,
-            "column %u: set trait '%s' has several values, so it is no measure; compare "
-            "it with texts, or group a report or breakdown by it",
-            at->column, m->trait->name);
+        return error_set(at->p->err, ERR_INVALID,
+                         CODED(set_is_no_measure,
+                               "column %u: set trait '%s' has several values, so it is no measure; "
+                               "compare it with texts, or group a report or breakdown by it"),
+                         at->column, m->trait->name);
     if (at->is_in_at &&
         (m->kind == MEASURE_TRAIT || m->kind == MEASURE_LEVEL || m->kind == MEASURE_EXPIRING))
-        return has_no_past(at, "a trait, whose past is not kept");
+        return has_no_past(at, CODED(word_pastless_trait, "a trait, whose past is not kept"));
     enum error_code rc = m->kind == MEASURE_COMPUTED ? ERR_OK : count_texts(at, &m->text, 1);
     if (rc || m->kind != MEASURE_EVENTS)
         return rc;
@@ -335,8 +364,10 @@ static enum error_code check_measure(const struct place *at, const struct measur
 
 static enum error_code refuse_time(struct parser *p, uint32_t column)
 {
-    return parser_invalid(p, column,
-                          "a time such as 3h ago stands only alone on one side of a comparison");
+    return parser_invalid(
+        p, column,
+        CODED(time_not_alone,
+              "a time such as 3h ago stands only alone on one side of a comparison"));
 }
 
 static enum error_code visit_measure(struct place at, const struct measure *m)

@@ -17,14 +17,16 @@ bool parser_at_case(const struct parser *p)
 static enum error_code parse_condition(struct parser *p, struct expr **out)
 {
     struct operand o;
-    enum error_code rc = parse_expression(p, "a condition", &o);
+    enum error_code rc = parse_expression(p, CODED(word_a_condition, "a condition"), &o);
     if (!rc && !o.condition && p->token.kind == TOKEN_CLOSE)
         return parser_expected(
-            p, &o.token, "a condition or 'else' (put a case that others follow in parentheses)");
+            p, &o.token,
+            CODED(word_condition_or_else,
+                  "a condition or 'else' (put a case that others follow in parentheses)"));
     if (!rc)
         rc = operand_to_condition(p, &o);
     *out = o.condition;
-    return rc ? rc : parser_take(p, TOKEN_COLON, "':' and a result");
+    return rc ? rc : parser_take(p, TOKEN_COLON, CODED(word_colon_and_result, "':' and a result"));
 }
 
 /* After "case" or a comma. */
@@ -36,18 +38,21 @@ static enum error_code parse_arm(struct parser *p, struct arms *arms, bool *is_l
         token_is_word(&p->token, "else") &&
         !(schema_trait_by_name(p->schema, p->token.text) && lexer_continues_name(&p->lexer));
     if (is_else && arms->results.n == 0)
-        return error_set(p->err, ERR_SYNTAX, "column %u: expected a condition before 'else'",
-                         p->token.column);
+        return error_set(
+            p->err, ERR_SYNTAX,
+            CODED(else_needs_condition, "column %u: expected a condition before 'else'"),
+            p->token.column);
     enum error_code rc = is_else ? parser_advance(p) : parse_condition(p, &condition);
     if (!rc)
         rc = parser_list_add(p, &arms->conditions, condition);
     if (!rc)
         rc = parser_add_operand(p, &arms->results, &result);
     if (!rc)
-        rc = parse_expression(p, "a result", result);
+        rc = parse_expression(p, CODED(word_a_result, "a result"), result);
     if (!rc && token_is_word(&p->token, "else"))
-        rc =
-            error_set(p->err, ERR_SYNTAX, "column %u: expected ',' before 'else'", p->token.column);
+        rc = error_set(p->err, ERR_SYNTAX,
+                       CODED(else_needs_comma, "column %u: expected ',' before 'else'"),
+                       p->token.column);
     *is_last = is_else || p->token.kind != TOKEN_COMMA;
     return rc;
 }
@@ -67,11 +72,10 @@ static enum error_code ambiguous(struct parser *p, const struct token *name)
 {
     int len = (int)name->text.len;
     const char *text = (const char *)name->text.data;
-    return error_set(
-        p->err, ERR_INVALID,
-        "column %u: a trait has this name; write (%.*s) for its value, or \"%.*s\" for "
-        "the text",
-        name->column, len, text, len, text);
+    return error_set(p->err, ERR_INVALID,
+                     CODED(label_is_trait, "column %u: a trait has this name; write (%.*s) for its "
+                                           "value, or \"%.*s\" for the text"),
+                     name->column, len, text, len, text);
 }
 
 /* The results are only names. They are numbers or dates if all of them name such, but a single one
@@ -115,12 +119,21 @@ static enum error_code check_mixed_names(struct parser *p, const struct operand_
     if (!value || !unknown)
         return ERR_OK;
     struct bytes like = check_similar_trait(p, unknown->text).best;
-    return error_set(p->err, ERR_UNKNOWN_NAME,
-                     "column %u: this result is no trait, but the one at column %u is%s%.*s%s "
-                     "Write a \"label\" in quotes, a (value) in parentheses, and none or no else "
-                     "for no value",
-                     unknown->column, value->column, like.len ? "; did you mean '" : "",
-                     (int)like.len, like.len ? (const char *)like.data : "", like.len ? "'?" : ".");
+    const char *advice = CODED(
+        hint_case_results,
+        "Write a \"label\" in quotes, a (value) in parentheses, and none or no else for no value");
+    if (like.len)
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         CODED_AROUND(misspelt_case_result, (4),
+                                      "column %u: this result is no trait, but the one at column "
+                                      "%u is; did you mean '%.*s'? %s"),
+                         unknown->column, value->column, (int)like.len, (const char *)like.data,
+                         advice);
+    return error_set(
+        p->err, ERR_UNKNOWN_NAME,
+        CODED_AROUND(mixed_case_results, (3),
+                     "column %u: this result is no trait, but the one at column %u is. %s"),
+        unknown->column, value->column, advice);
 }
 
 /* The type of the first result that is no name, which tells what the names are. */

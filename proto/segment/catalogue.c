@@ -139,10 +139,11 @@ static bool add_nodes(struct checking *k, uint64_t nodes, uint32_t column)
 {
     k->nodes += nodes;
     if (k->nodes > CATALOGUE_NODES_MAX)
-        k->code = error_set(k->err, ERR_TOO_LARGE,
-                            "column %u: expected at most %d terms, including those of saved "
-                            "segments and computed traits",
-                            column, CATALOGUE_NODES_MAX);
+        k->code = error_set(
+            k->err, ERR_TOO_LARGE,
+            CODED(too_many_expanded_terms, "column %u: expected at most %d terms, including those "
+                                           "of saved segments and computed traits"),
+            column, CATALOGUE_NODES_MAX);
     return k->code == ERR_OK;
 }
 
@@ -156,9 +157,12 @@ static bool check_use(struct checking *k, bool is_trait, struct bytes name, uint
     if (u)
         k->code =
             error_set(k->err, ERR_INVALID,
-                      "column %u: the %s no longer fits the schema; define it again", column, kind);
+                      CODED_AROUND(definition_outdated, (2),
+                                   "column %u: the %s no longer fits the schema; define it again"),
+                      column, kind);
     else
-        k->code = error_set(k->err, ERR_UNKNOWN_NAME, "column %u: unknown %s", column, kind);
+        k->code = error_set(k->err, ERR_UNKNOWN_NAME,
+                            CODED_AROUND(unknown_kind, (2), "column %u: unknown %s"), column, kind);
     return false;
 }
 
@@ -214,8 +218,10 @@ enum error_code catalogue_require_rules(uint32_t rules, const struct expr *e, st
 {
     if (require_forms(rules, e, NULL, err) != ERR_OK)
         return ERR_CONFLICT;
-    return expr_is_new(e) ? rules_require(rules, RULES_MEASURES, "an expression with measures", err)
-                          : ERR_OK;
+    return expr_is_new(e)
+               ? rules_require(rules, RULES_MEASURES,
+                               CODED(word_measure_expression, "an expression with measures"), err)
+               : ERR_OK;
 }
 
 /* --- digests --- */

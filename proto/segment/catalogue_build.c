@@ -181,9 +181,11 @@ static enum error_code sort_and_settle(struct catalogue *c, const struct schema 
             return error_set(err, ERR_MALFORMED, "saved segments: duplicate name");
     }
     if (c->bytes > CATALOGUE_BYTES_MAX)
-        return error_set(err, ERR_TOO_LARGE,
-                         "expected at most %d bytes of saved segments and computed traits in total",
-                         CATALOGUE_BYTES_MAX);
+        return error_set(
+            err, ERR_TOO_LARGE,
+            CODED(definitions_too_large,
+                  "expected at most %d bytes of saved segments and computed traits in total"),
+            CATALOGUE_BYTES_MAX);
     return settle_all(c, catalogue_scope(c, fallback).schema) ? ERR_OK : catalogue_nomem(err);
 }
 

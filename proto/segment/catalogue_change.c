@@ -10,7 +10,8 @@
 /* These two name a definition as its author knows it. */
 static const char *kind_of(const struct segment *s)
 {
-    return s->automation.len ? "automation" : segment_kind_text(s->is_trait);
+    return s->automation.len ? CODED(word_automation, "automation")
+                             : segment_kind_text(s->is_trait);
 }
 
 static struct bytes name_of(const struct segment *s)
@@ -58,9 +59,15 @@ static enum error_code build(const struct catalogue *c, const struct change *cha
 static enum error_code refuse_unfit(const struct segment *s, const char *why, bool is_of_schema,
                                     struct error *err)
 {
-    return error_set(err, ERR_CONFLICT,
-                     "the %s %.*s would no longer fit%s (%s): change or drop it first", kind_of(s),
-                     SHOWN(name_of(s)), is_of_schema ? " the schema" : "", why);
+    return error_set(
+        err, ERR_CONFLICT,
+        is_of_schema
+            ? CODED_AROUND(
+                  schema_breaks_definition, (1, 3),
+                  "the %s %.*s would no longer fit the schema (%s): change or drop it first")
+            : CODED_AROUND(breaks_definition, (1, 3),
+                           "the %s %.*s would no longer fit (%s): change or drop it first"),
+        kind_of(s), SHOWN(name_of(s)), why);
 }
 
 /* Of a definition that was usable, and has the same text. One that is unusable only because of
@@ -81,8 +88,9 @@ static enum error_code check_kept(const struct catalogue *next, const struct seg
         return refuse_unfit(now, why.msg, is_of_schema, err);
     if (was->uses.names == now->uses.names)
         return ERR_OK;
-    return refuse_unfit(now, "a bare word in it would change between a trait and a text",
-                        is_of_schema, err);
+    return refuse_unfit(
+        now, CODED(bare_word_changes, "a bare word in it would change between a trait and a text"),
+        is_of_schema, err);
 }
 
 /* Does every definition that was usable, or is new, fit and stay within the limits? */
@@ -105,12 +113,15 @@ static enum error_code check_all(const struct catalogue *c, const struct catalog
     if (!unfit)
         return ERR_OK;
     if (unfit->code != ERR_TOO_LARGE || c->schema != next->schema)
-        return refuse_unfit(unfit->segment, "a definition that it uses does not fit",
+        return refuse_unfit(unfit->segment,
+                            CODED(used_definition_broken, "a definition that it uses does not fit"),
                             c->schema != next->schema, err);
-    return error_set(err, ERR_TOO_LARGE,
-                     "expected at most %d segments within segments and %d terms in total, also in "
-                     "the definitions that use this one; a computed trait counts like a segment",
-                     CATALOGUE_DEPTH_MAX, CATALOGUE_NODES_MAX);
+    return error_set(
+        err, ERR_TOO_LARGE,
+        CODED(definitions_too_deep,
+              "expected at most %d segments within segments and %d terms in total, also in the "
+              "definitions that use this one; a computed trait counts like a segment"),
+        CATALOGUE_DEPTH_MAX, CATALOGUE_NODES_MAX);
 }
 
 static enum error_code derive(const struct catalogue *c, const struct change *change,
@@ -159,27 +170,32 @@ static bool is_bare(struct bytes name)
 static const char *kind_in_schema(const struct schema *schema, struct bytes name)
 {
     if (schema_trait_by_name(schema, name))
-        return "a trait";
+        return CODED(word_a_trait, "a trait");
     if (schema_namespace_by_name(schema, name))
-        return "an identity";
-    return schema_event_by_name(schema, name) ? "an event" : NULL;
+        return CODED(word_an_identity, "an identity");
+    return schema_event_by_name(schema, name) ? CODED(word_an_event, "an event") : NULL;
 }
 
 static enum error_code check_trait_name(struct bytes name, const struct schema *schema,
                                         struct error *err)
 {
     if (segment_check_name(name, NULL) != ERR_OK || !is_bare(name))
-        return error_set(err, ERR_INVALID,
-                         "name of a computed trait: expected 1 to %d bytes of letters, digits and "
-                         "_, with no digit first",
-                         SEGMENT_NAME_MAX);
+        return error_set(
+            err, ERR_INVALID,
+            CODED(bad_computed_name, "name of a computed trait: expected 1 to %d bytes of letters, "
+                                     "digits and _, with no digit first"),
+            SEGMENT_NAME_MAX);
     if (is_reserved(name))
-        return error_set(err, ERR_INVALID,
-                         "%.*s is a keyword or a built-in field: choose another name", SHOWN(name));
+        return error_set(
+            err, ERR_INVALID,
+            CODED(name_is_keyword, "%.*s is a keyword or a built-in field: choose another name"),
+            SHOWN(name));
     const char *kind = kind_in_schema(schema, name);
     if (kind)
-        return error_set(err, ERR_INVALID, "the schema has %s named %.*s: choose another name",
-                         kind, SHOWN(name));
+        return error_set(
+            err, ERR_INVALID,
+            CODED_AROUND(name_in_schema, (1), "the schema has %s named %.*s: choose another name"),
+            kind, SHOWN(name));
     return ERR_OK;
 }
 
@@ -193,8 +209,9 @@ static void explain_label(const struct catalogue *c, struct bytes name, struct e
             !segment_has_label(s, name))
             continue;
         (void)error_set(err, ERR_CONFLICT,
-                        "the %s %.*s has this name as a label: put it in double quotes there, or "
-                        "choose another name",
+                        CODED_AROUND(name_is_label, (1),
+                                     "the %s %.*s has this name as a label: put it in double "
+                                     "quotes there, or choose another name"),
                         kind_of(s), SHOWN(name_of(s)));
         return;
     }
@@ -223,8 +240,10 @@ static enum error_code check_references(const struct catalogue *c, const struct 
     for (size_t i = 0; i < s->uses.n; i++) {
         const struct segment_use *use = &s->uses.list[i];
         if (segment_is(s, use->is_trait, use->name))
-            return error_set(err, ERR_INVALID, "column %u: the segment would refer to itself",
-                             use->column);
+            return error_set(
+                err, ERR_INVALID,
+                CODED(segment_uses_itself, "column %u: the segment would refer to itself"),
+                use->column);
     }
     /* After this, all that the walks below reach is usable, and they are bounded. */
     enum error_code rc = s->is_trait ? catalogue_check_measure(c, s->measure, err)
@@ -234,8 +253,12 @@ static enum error_code check_references(const struct catalogue *c, const struct 
         if (leads_to(c, catalogue_entry(c, use->is_trait, use->name), s))
             return error_set(
                 err, ERR_INVALID,
-                "column %u: this %s refers to the one being defined, which would form a cycle",
-                use->column, use->is_trait ? "computed trait" : "segment");
+                CODED_AROUND(
+                    definition_cycle, (2),
+                    "column %u: this %s refers to the one being defined, which would form a cycle"),
+                use->column,
+                use->is_trait ? CODED(word_computed_trait, "computed trait")
+                              : CODED(word_segment, "segment"));
     }
     return rc;
 }
@@ -244,8 +267,10 @@ static enum error_code check_parsed(const struct catalogue *c, const struct segm
                                     struct error *err)
 {
     if (segment_code(s) == ERR_UNKNOWN_NAME && s->is_trait && segment_has_label(s, s->name))
-        return error_set(err, ERR_UNKNOWN_NAME, "%s (a computed trait cannot refer to itself)",
-                         s->error.msg);
+        return error_set(
+            err, ERR_UNKNOWN_NAME,
+            CODED_AROUND(trait_uses_itself, (1), "%s (a computed trait cannot refer to itself)"),
+            s->error.msg);
     if (segment_code(s) != ERR_OK)
         return segment_error(s, err);
     enum error_code rc = s->is_trait ? catalogue_require_measure_rules(c->rules, s->measure, err)
@@ -271,8 +296,10 @@ static enum error_code define(struct catalogue *c, const struct catalogue_row *r
     const struct catalogue_entry *old = catalogue_entry(c, row->is_trait, row->name);
     int most = row->is_trait ? CATALOGUE_TRAITS_MAX : CATALOGUE_SEGMENTS_MAX;
     if (old && (old->segment->automation.len > 0) != (row->automation.len > 0))
-        return error_set(err, ERR_CONFLICT, "the %s %.*s uses this name: choose another",
-                         kind_of(old->segment), SHOWN(name_of(old->segment)));
+        return error_set(
+            err, ERR_CONFLICT,
+            CODED_AROUND(name_in_use, (1), "the %s %.*s uses this name: choose another"),
+            kind_of(old->segment), SHOWN(name_of(old->segment)));
     if (old && old->code == ERR_OK && segment_has_texts(old->segment, row)) {
         *out = catalogue_keep(c);
         return ERR_OK;
@@ -284,7 +311,8 @@ static enum error_code define(struct catalogue *c, const struct catalogue_row *r
     if (rc != ERR_OK)
         return rc;
     if (!old && (row->is_trait ? c->n_traits : c->n) == (size_t)most)
-        return error_set(err, ERR_TOO_LARGE, "expected at most %d %ss", most,
+        return error_set(err, ERR_TOO_LARGE,
+                         CODED_AROUND(too_many_definitions, (2), "expected at most %d %ss"), most,
                          segment_kind_text(row->is_trait));
     rc = derive(c, &(struct change){c->schema, fallback, old, row}, out, err);
     if (rc == ERR_CONFLICT && row->is_trait)
@@ -303,7 +331,8 @@ enum error_code catalogue_define_trait(struct catalogue *c, struct bytes name, s
                                        const struct schema *schema, struct catalogue **out,
                                        struct error *err)
 {
-    enum error_code rc = rules_require(c->rules, RULES_MEASURES, "a computed trait", err);
+    enum error_code rc = rules_require(c->rules, RULES_MEASURES,
+                                       CODED(word_a_computed_trait, "a computed trait"), err);
     return rc == ERR_OK
                ? define(c, &(struct catalogue_row){name, text, true, {0}}, schema, out, err)
                : rc;
@@ -341,19 +370,24 @@ static enum error_code remove_named(struct catalogue *c, bool is_trait, struct b
     char users[160];
     const struct catalogue_entry *e = catalogue_entry(c, is_trait, name);
     if (!e)
-        return error_set(err, ERR_NOT_FOUND, "no such %s", segment_kind_text(is_trait));
+        return error_set(err, ERR_NOT_FOUND, CODED_AROUND(no_such_definition, (1), "no such %s"),
+                         segment_kind_text(is_trait));
     for (size_t i = 0; i < c->n_traits; i++) {
         const struct segment *s = c->traits[i].segment;
         if (s->automation.len && segment_uses(s, is_trait, name))
-            return error_set(err, ERR_INVALID,
-                             "the automation %.*s uses it: change or drop that first",
-                             SHOWN(name_of(s)));
+            return error_set(
+                err, ERR_INVALID,
+                CODED(used_by_automation, "the automation %.*s uses it: change or drop that first"),
+                SHOWN(name_of(s)));
     }
     if (list_users(c->entries, c->n, e->segment, users, sizeof users))
-        return error_set(err, ERR_INVALID, "%s segments use it: %s", is_trait ? "saved" : "other",
+        return error_set(err, ERR_INVALID,
+                         is_trait ? CODED(used_by_segments, "saved segments use it: %s")
+                                  : CODED(used_by_other_segments, "other segments use it: %s"),
                          users);
     if (list_users(c->traits, c->n_traits, e->segment, users, sizeof users))
-        return error_set(err, ERR_INVALID, "computed traits use it: %s", users);
+        return error_set(err, ERR_INVALID, CODED(used_by_traits, "computed traits use it: %s"),
+                         users);
     return derive(c, &(struct change){.own = c->schema, .leaves = e}, out, err);
 }
 
@@ -368,7 +402,8 @@ enum error_code catalogue_remove_trait(struct catalogue *c, struct bytes name,
 {
     if (catalogue_automation(c, name).len)
         return error_set(err, ERR_INVALID,
-                         "it belongs to an automation: see `oneidctl automation drop`");
+                         CODED(owned_by_automation,
+                               "it belongs to an automation: see `oneidctl automation drop`"));
     return remove_named(c, true, name, out, err);
 }
 
@@ -382,10 +417,13 @@ static bool is_taken(const struct catalogue *c, const char *name)
 
 enum error_code catalogue_take_steps(struct catalogue *c, struct catalogue **out, struct error *err)
 {
-    if (rules_require(c->rules, RULES_AUTOMATIONS, "an automation", err) != ERR_OK)
+    if (rules_require(c->rules, RULES_AUTOMATIONS, CODED(word_an_automation, "an automation"),
+                      err) != ERR_OK)
         return ERR_CONFLICT;
     if (!c->schema)
-        return error_set(err, ERR_BUSY, "the first schema is not committed yet: retry");
+        return error_set(
+            err, ERR_BUSY,
+            CODED(schema_not_committed, "the first schema is not committed yet: retry"));
     if (catalogue_schema(c)->steps) {
         *out = catalogue_keep(c);
         return ERR_OK;
@@ -419,11 +457,14 @@ enum error_code catalogue_set_automation(struct catalogue *c, struct bytes field
 {
     bool is_new = catalogue_automation(c, field).len == 0;
     if (automation.len == 0)
-        return is_new ? error_set(err, ERR_NOT_FOUND, "no such automation")
-                      : remove_named(c, true, field, out, err);
+        return is_new
+                   ? error_set(err, ERR_NOT_FOUND, CODED(no_such_automation, "no such automation"))
+                   : remove_named(c, true, field, out, err);
     if (is_new && count_automations(c) >= CATALOGUE_AUTOMATIONS_MAX)
-        return error_set(err, ERR_TOO_LARGE, "there are %d automations already: drop one first",
-                         CATALOGUE_AUTOMATIONS_MAX);
+        return error_set(
+            err, ERR_TOO_LARGE,
+            CODED(too_many_automations, "there are %d automations already: drop one first"),
+            CATALOGUE_AUTOMATIONS_MAX);
     struct catalogue *base = NULL;
     enum error_code rc = catalogue_take_steps(c, &base, err);
     if (!base)
@@ -444,11 +485,11 @@ enum error_code catalogue_take_schema(struct catalogue *c, struct schema_version
         struct bytes name = segment_name(c->traits[i].segment);
         const char *kind = kind_in_schema(schema_version_schema(schema), name);
         if (kind)
-            return error_set(
-                err, ERR_CONFLICT,
-                "the schema has %s named %.*s, like a computed trait: drop that first, "
-                "or choose another name",
-                kind, SHOWN(name));
+            return error_set(err, ERR_CONFLICT,
+                             CODED_AROUND(schema_name_is_computed, (1),
+                                          "the schema has %s named %.*s, like a computed trait: "
+                                          "drop that first, or choose another name"),
+                             kind, SHOWN(name));
     }
     return derive(c, &(struct change){.own = schema}, out, err);
 }

@@ -27,27 +27,33 @@ static bool is_safe_to_echo(const struct token *name)
 enum error_code check_unknown_name(struct parser *p, const struct token *name, const char *what,
                                    const struct suggestion *s)
 {
-    char shown[NAME_MAX_LEN + 4] = "";
-    if (is_safe_to_echo(name))
-        snprintf(shown, sizeof shown, " '%.*s'", (int)name->text.len,
-                 (const char *)name->text.data);
+    char hint[NAME_MAX_LEN + 32] = "";
     if (s->best.len)
-        return error_set(p->err, ERR_UNKNOWN_NAME, "column %u: unknown %s%s; did you mean '%.*s'?",
-                         name->column, what, shown, (int)s->best.len, (const char *)s->best.data);
-    return error_set(p->err, ERR_UNKNOWN_NAME, "column %u: unknown %s%s", name->column, what,
-                     shown);
+        snprintf(hint, sizeof hint, CODED(did_you_mean, "; did you mean '%.*s'?"), (int)s->best.len,
+                 (const char *)s->best.data);
+    if (is_safe_to_echo(name))
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         CODED_AROUND(unknown_name, (2), "column %u: unknown %s '%.*s'") "%s",
+                         name->column, what, (int)name->text.len, (const char *)name->text.data,
+                         hint);
+    return error_set(p->err, ERR_UNKNOWN_NAME,
+                     CODED_AROUND(unknown_kind, (2), "column %u: unknown %s") "%s", name->column,
+                     what, hint);
 }
 
 enum error_code check_text(struct parser *p, const struct token *name, const char *what,
                            size_t max_len)
 {
     if (name->text.len == 0)
-        return error_set(p->err, ERR_INVALID, "column %u: expected %s, found an empty text",
-                         name->column, what);
+        return error_set(
+            p->err, ERR_INVALID,
+            CODED_AROUND(found_empty_text, (2), "column %u: expected %s, found an empty text"),
+            name->column, what);
     if (name->text.len > max_len)
         return error_set(p->err, ERR_INVALID,
-                         "column %u: expected %s of at most %zu bytes, found %zu", name->column,
-                         what, max_len, name->text.len);
+                         CODED_AROUND(name_too_long, (2),
+                                      "column %u: expected %s of at most %zu bytes, found %zu"),
+                         name->column, what, max_len, name->text.len);
     return ERR_OK;
 }
 
@@ -60,7 +66,7 @@ enum error_code check_namespace(struct parser *p, const struct token *name,
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < p->schema->n_namespaces; i++)
         suggest(&s, p->schema->namespaces[i].name);
-    return check_unknown_name(p, name, "identity namespace", &s);
+    return check_unknown_name(p, name, CODED(word_identity_namespace, "identity namespace"), &s);
 }
 
 struct suggestion check_similar_trait(const struct parser *p, struct bytes name)
@@ -81,19 +87,21 @@ enum error_code check_trait(struct parser *p, const struct token *name,
         return ERR_OK;
     if (schema_event_by_name(p->schema, name->text))
         return error_set(p->err, ERR_UNKNOWN_NAME,
-                         "column %u: expected a trait, found an event; query events with count(), "
-                         "sum(), first() and last()",
+                         CODED(event_as_trait, "column %u: expected a trait, found an event; query "
+                                               "events with count(), sum(), first() and last()"),
                          name->column);
     const struct schema_namespace *ns = schema_namespace_by_name(p->schema, name->text);
     if (ns)
-        return error_set(p->err, ERR_UNKNOWN_NAME,
-                         "column %u: expected a trait, found an identity; write has(%s), or get "
-                         "one person by the key %s:VALUE",
-                         name->column, ns->name, ns->name);
+        return error_set(
+            p->err, ERR_UNKNOWN_NAME,
+            CODED(identity_as_trait, "column %u: expected a trait, found an identity; write "
+                                     "has(%s), or get one person by the key %s:VALUE"),
+            name->column, ns->name, ns->name);
     const struct schema_consent *consent = schema_consent_by_name(p->schema, name->text);
     if (consent)
         return error_set(p->err, ERR_UNKNOWN_NAME,
-                         "column %u: expected a trait, found a consent; write consent(%s)",
+                         CODED(consent_as_trait,
+                               "column %u: expected a trait, found a consent; write consent(%s)"),
                          name->column, consent[consent->n_channels > 0].name);
     struct suggestion s = check_similar_trait(p, name->text);
     return check_unknown_name(p, name, "trait", &s);
@@ -127,7 +135,7 @@ enum error_code check_field(struct parser *p, const struct schema_event *event,
     struct suggestion s = {.wanted = name->text};
     for (size_t i = 0; i < schema_n_indexed(event); i++)
         suggest(&s, event->fields[i].name);
-    snprintf(what, sizeof what, "field of event '%s':", event->name);
+    snprintf(what, sizeof what, CODED(word_field_of_event, "field of event '%s':"), event->name);
     if (!is_safe_to_echo(name))
         what[strlen(what) - 1] = '\0';
     return check_unknown_name(p, name, what, &s);
@@ -138,9 +146,10 @@ enum error_code check_enum_field(struct parser *p, const struct schema_field *fi
 {
     if (field->type == FIELD_ENUM)
         return ERR_OK;
-    return error_set(p->err, ERR_INVALID,
-                     "column %u: expected an enum field, found number field '%s'", name->column,
-                     field->name);
+    return error_set(
+        p->err, ERR_INVALID,
+        CODED(needs_enum_field, "column %u: expected an enum field, found number field '%s'"),
+        name->column, field->name);
 }
 
 /* --- metrics --- */
@@ -150,24 +159,26 @@ enum error_code check_counted(struct parser *p, const struct measure_events *e,
 {
     if (e->event->counted)
         return ERR_OK;
-    return error_set(p->err, ERR_INVALID,
-                     "column %u: expected an event that is counted; '%s' does not keep the metric "
-                     "count",
-                     name->column, e->event->name);
+    return error_set(
+        p->err, ERR_INVALID,
+        CODED(event_not_counted,
+              "column %u: expected an event that is counted; '%s' does not keep the metric count"),
+        name->column, e->event->name);
 }
 
 enum error_code check_summed(struct parser *p, const struct schema_event *event,
                              const struct schema_field *field, const struct token *name)
 {
     if (field->type != FIELD_NUMBER)
-        return error_set(p->err, ERR_INVALID,
-                         "column %u: expected a number field, found enum field '%s'", name->column,
-                         field->name);
+        return error_set(
+            p->err, ERR_INVALID,
+            CODED(needs_number_field, "column %u: expected a number field, found enum field '%s'"),
+            name->column, field->name);
     if (field->summed)
         return ERR_OK;
     return error_set(p->err, ERR_INVALID,
-                     "column %u: expected a field that is summed; event '%s' does not keep the "
-                     "metric sum(%s)",
+                     CODED(field_not_summed, "column %u: expected a field that is summed; event "
+                                             "'%s' does not keep the metric sum(%s)"),
                      name->column, event->name, field->name);
 }
 
@@ -175,21 +186,25 @@ enum error_code check_window(struct parser *p, const struct token *window,
                              const struct schema_event *event, uint32_t *out)
 {
     if (window->kind != TOKEN_DAYS)
-        return parser_expected(p, window, "a window such as 30d");
+        return parser_expected(p, window, CODED(word_example_window, "a window such as 30d"));
     uint64_t days = 0;
     for (size_t i = 0; i < window->text.len && days <= UINT32_MAX; i++)
         days = days * 10 + (uint64_t)(window->text.data[i] - '0');
     if (days == 0)
-        return error_set(p->err, ERR_INVALID,
-                         "column %u: expected a window of at least 1d (1d is today)",
-                         window->column);
+        return error_set(
+            p->err, ERR_INVALID,
+            CODED(window_too_short, "column %u: expected a window of at least 1d (1d is today)"),
+            window->column);
     if (!event && days > CHANNEL_DAYS_MAX)
-        return error_set(p->err, ERR_INVALID, "column %u: expected a window of at most %dd",
+        return error_set(p->err, ERR_INVALID,
+                         CODED(window_too_long, "column %u: expected a window of at most %dd"),
                          window->column, CHANNEL_DAYS_MAX);
     if (event && days > event->keep_days)
-        return error_set(p->err, ERR_INVALID,
-                         "column %u: expected a window of at most %ud, the retention of event '%s'",
-                         window->column, event->keep_days, event->name);
+        return error_set(
+            p->err, ERR_INVALID,
+            CODED(window_beyond_retention,
+                  "column %u: expected a window of at most %ud, the retention of event '%s'"),
+            window->column, event->keep_days, event->name);
     *out = (uint32_t)days;
     return ERR_OK;
 }
@@ -218,7 +233,8 @@ static enum error_code wrong_operator(struct parser *p, const struct comparison 
                                       const char *what, const char *name)
 {
     char expected[NAME_MAX_LEN + 64];
-    snprintf(expected, sizeof expected, "=, != or in after %s '%s'", what, name);
+    snprintf(expected, sizeof expected,
+             CODED_AROUND(word_equality_after, (1), "=, != or in after %s '%s'"), what, name);
     return parser_refuse(p, ERR_INVALID, &cmp->op, expected);
 }
 
@@ -241,11 +257,13 @@ static enum error_code text_values(struct parser *p, const struct comparison *cm
         const struct token *t = &cmp->values.items[i].token;
         if (t->kind != TOKEN_WORD && t->kind != TOKEN_STRING) {
             char expected[NAME_MAX_LEN + 64];
-            snprintf(expected, sizeof expected, "a text in quotes for %s '%s'", what, name);
+            snprintf(expected, sizeof expected,
+                     CODED_AROUND(word_quoted_text_for, (1), "a text in quotes for %s '%s'"), what,
+                     name);
             return wrong_literal(p, t, expected);
         }
         if (t->text.len > STRING_VALUE_MAX)
-            return check_text(p, t, "a text", STRING_VALUE_MAX);
+            return check_text(p, t, CODED(word_a_text, "a text"), STRING_VALUE_MAX);
         values[i] = t->text;
     }
     *out = values;
@@ -256,9 +274,12 @@ static enum error_code text_values(struct parser *p, const struct comparison *cm
 static const char *trait_type_text(enum trait_type type)
 {
     static const char *const texts[] = {
-        [TRAIT_ENUM] = "enum trait",       [TRAIT_STRING] = "string trait",
-        [TRAIT_DATE] = "date trait",       [TRAIT_NUMBER] = "number trait",
-        [TRAIT_COUNTER] = "counter trait", [TRAIT_SET] = "set trait",
+        [TRAIT_ENUM] = CODED(word_enum_trait, "enum trait"),
+        [TRAIT_STRING] = CODED(word_string_trait, "string trait"),
+        [TRAIT_DATE] = CODED(word_date_trait, "date trait"),
+        [TRAIT_NUMBER] = CODED(word_number_trait, "number trait"),
+        [TRAIT_COUNTER] = CODED(word_counter_trait, "counter trait"),
+        [TRAIT_SET] = CODED(word_set_trait, "set trait"),
     };
     return texts[type];
 }
@@ -274,7 +295,7 @@ static const char *level_name(const struct schema *s, size_t rank)
 static enum error_code level_rank(struct parser *p, const struct token *t, size_t *out)
 {
     if (t->kind != TOKEN_WORD && t->kind != TOKEN_STRING)
-        return wrong_literal(p, t, "a level");
+        return wrong_literal(p, t, CODED(word_a_level, "a level"));
     struct suggestion s = {.wanted = t->text};
     for (size_t rank = 0; rank <= p->schema->n_levels; rank++) {
         const char *name = level_name(p->schema, rank);
@@ -284,7 +305,7 @@ static enum error_code level_rank(struct parser *p, const struct token *t, size_
             return ERR_OK;
         }
     }
-    return check_unknown_name(p, t, "level", &s);
+    return check_unknown_name(p, t, CODED(word_level, "level"), &s);
 }
 
 static bool level_satisfies(const struct comparison *cmp, const size_t *ranks, size_t rank)
@@ -321,7 +342,8 @@ static enum error_code level_ranks(struct parser *p, const struct comparison *cm
     }
     *out = ranks;
     if (cmp->kind == COMPARE_BETWEEN && ranks[0] > ranks[1])
-        return error_set(p->err, ERR_INVALID, "column %u: expected the lower level first",
+        return error_set(p->err, ERR_INVALID,
+                         CODED(levels_reversed, "column %u: expected the lower level first"),
                          cmp->values.items[0].token.column);
     return ERR_OK;
 }
@@ -357,8 +379,8 @@ static const char *unit_text(enum unit unit)
     static const char *const texts[] = {
         [UNIT_WHOLE] = "a number",
         [UNIT_MILLIONTH] = "a number",
-        [UNIT_DAY] = "a date such as 2026-01-31",
-        [UNIT_DAYS_AGO] = "days such as 14d ago",
+        [UNIT_DAY] = CODED(word_example_date, "a date such as 2026-01-31"),
+        [UNIT_DAYS_AGO] = CODED(word_days_ago, "days such as 14d ago"),
     };
     return texts[unit];
 }
@@ -375,28 +397,35 @@ enum error_code check_amount(struct parser *p, enum unit unit, const struct oper
     case AMOUNT_WRONG_KIND:
         break;
     case AMOUNT_TOO_BIG:
-        return error_set(p->err, ERR_INVALID, "column %u: expected %s within the supported range",
+        return error_set(p->err, ERR_INVALID,
+                         CODED_AROUND(value_out_of_range, (2),
+                                      "column %u: expected %s within the supported range"),
                          t->column, unit_text(unit));
     case AMOUNT_TOO_FINE:
-        return error_set(p->err, ERR_INVALID,
-                         "column %u: expected a number of at most six decimals", t->column);
+        return error_set(
+            p->err, ERR_INVALID,
+            CODED(too_many_decimals, "column %u: expected a number of at most six decimals"),
+            t->column);
     case AMOUNT_NO_DATE:
         return error_set(
             p->err, ERR_INVALID,
-            "column %u: expected a date such as 2026-01-31, found a day that does not exist",
+            CODED(date_does_not_exist,
+                  "column %u: expected a date such as 2026-01-31, found a day that does not exist"),
             t->column);
     }
     if (unit == UNIT_DAY && t->kind == TOKEN_STRING && t->text.len == 5 && t->text.data[2] == '-')
         return parser_invalid(
             p, t->column,
-            "expected a date such as 2026-01-31, found a text; for a day of every year, "
-            "write month(birth) = 1 and day(birth) = 31, or anniversary(birth) = 0");
+            CODED(text_as_date,
+                  "expected a date such as 2026-01-31, found a text; for a day of every year, "
+                  "write month(birth) = 1 and day(birth) = 31, or anniversary(birth) = 0"));
     return wrong_literal(p, t, unit_text(unit));
 }
 
 enum error_code check_wrong_order(struct parser *p, uint32_t column)
 {
-    return parser_invalid(p, column, "expected the lower end first, found the upper one");
+    return parser_invalid(
+        p, column, CODED(range_reversed, "expected the lower end first, found the upper one"));
 }
 
 enum error_code check_where(struct parser *p, const struct comparison *cmp, struct expr_where *out)
@@ -405,10 +434,13 @@ enum error_code check_where(struct parser *p, const struct comparison *cmp, stru
     struct amount first = {0}, last = {0};
     out->negate = comparison_is_negative(cmp);
     if (out->field->type == FIELD_ENUM)
-        return text_values(p, cmp, "enum field", out->field->name, &out->values, &out->n_values);
+        return text_values(p, cmp, CODED(word_enum_field, "enum field"), out->field->name,
+                           &out->values, &out->n_values);
     if (cmp->kind == COMPARE_IN && cmp->values.n > 1)
-        return parser_invalid(p, cmp->op.column,
-                              "expected a sign or 'between' after a number field, found a list");
+        return parser_invalid(
+            p, cmp->op.column,
+            CODED(list_after_number,
+                  "expected a sign or 'between' after a number field, found a list"));
     enum error_code rc = check_amount(p, UNIT_MILLIONTH, &values[0], &first);
     if (!rc)
         rc = check_amount(p, UNIT_MILLIONTH, &values[cmp->values.n - 1], &last);
@@ -509,7 +541,8 @@ enum error_code check_last_comparison(struct parser *p, const struct expr *term,
     e.relative = cmp->values.items[0].token.kind == TOKEN_DAYS;
     if (!e.relative && cmp->values.items[0].token.kind != TOKEN_DATE &&
         cmp->values.items[0].token.kind != TOKEN_STRING)
-        return wrong_literal(p, &cmp->values.items[0].token, "a date or days such as 14d ago");
+        return wrong_literal(p, &cmp->values.items[0].token,
+                             CODED(word_date_or_days, "a date or days such as 14d ago"));
     return check_amounts(p, &e, e.relative ? UNIT_DAYS_AGO : UNIT_DAY, cmp, out);
 }
 

@@ -21,9 +21,11 @@ static enum error_code parse_value(struct parser *p, const struct measure *subje
         return parser_expected(p, &p->token, "a value");
     if (subject->type == AS_TEXT && next >= TOKEN_PLUS && next <= TOKEN_SLASH &&
         p->token.kind != TOKEN_OPEN && !parser_at_case(p))
-        return error_set(p->err, ERR_SYNTAX,
-                         "column %u: expected a text; put one with + - * or / in double quotes",
-                         p->token.column);
+        return error_set(
+            p->err, ERR_SYNTAX,
+            CODED(text_needs_quotes,
+                  "column %u: expected a text; put one with + - * or / in double quotes"),
+            p->token.column);
     return parse_arithmetic(p, o);
 }
 
@@ -33,7 +35,7 @@ static enum error_code parse_in(struct parser *p, const struct measure *subject,
     cmp->kind = COMPARE_IN;
     enum error_code rc = parser_advance(p);
     if (!rc)
-        rc = parser_take(p, TOKEN_OPEN, "'(' after 'in'");
+        rc = parser_take(p, TOKEN_OPEN, CODED(word_open_after_in, "'(' after 'in'"));
     if (!rc)
         rc = parse_value(p, subject, cmp);
     while (!rc && p->token.kind == TOKEN_COMMA) {
@@ -52,7 +54,7 @@ static enum error_code parse_between(struct parser *p, const struct measure *sub
     if (!rc)
         rc = parse_value(p, subject, cmp);
     if (!rc && !parser_at(p, KEYWORD_AND))
-        rc = parser_expected(p, &p->token, "'and' between the two ends");
+        rc = parser_expected(p, &p->token, CODED(word_and_between, "'and' between the two ends"));
     if (!rc)
         rc = parser_advance(p);
     return rc ? rc : parse_value(p, subject, cmp);
@@ -77,9 +79,10 @@ static enum error_code parse_comparison(struct parser *p, const struct measure *
         return parse_in(p, subject, cmp);
     if (parser_at(p, KEYWORD_BETWEEN))
         return parse_between(p, subject, cmp);
-    return parser_expected(p, &p->token,
-                           cmp->negate ? "'in' or 'between'"
-                                       : "a comparison (= != < <= > >= in between)");
+    return parser_expected(
+        p, &p->token,
+        cmp->negate ? CODED(word_in_or_between, "'in' or 'between'")
+                    : CODED(word_a_comparison, "a comparison (= != < <= > >= in between)"));
 }
 
 enum error_code parse_field_comparison(struct parser *p, struct comparison *cmp)
@@ -177,7 +180,8 @@ enum error_code measure_to_time(struct parser *p, struct measure *m)
     if (m->type == AS_DATE && has_seconds(m))
         return make_time(p, m);
     return parser_invalid(p, m->column,
-                          "expected first(EVENT) or last(EVENT) without 'where' and window");
+                          CODED(needs_first_or_last,
+                                "expected first(EVENT) or last(EVENT) without 'where' and window"));
 }
 
 static enum error_code choose_seconds(struct parser *p, struct measure *subject,
@@ -192,9 +196,11 @@ static enum error_code choose_seconds(struct parser *p, struct measure *subject,
             other = m;
     }
     if (other && has_time)
-        return parser_invalid(p, other->column,
-                              "a time such as 3h ago compares only with other such times, and with "
-                              "first(EVENT) or last(EVENT) without 'where' and window");
+        return parser_invalid(
+            p, other->column,
+            CODED(bad_time_comparison,
+                  "a time such as 3h ago compares only with other such times, and with "
+                  "first(EVENT) or last(EVENT) without 'where' and window"));
     if (other)
         return ERR_OK;
     enum error_code rc = make_time(p, subject);
@@ -272,8 +278,9 @@ static enum error_code check_constants(struct parser *p, const struct expr *e)
         const struct measure *m = measure_defined(e->others[i]);
         if (e->subject->type == AS_DECIMAL && m->kind == MEASURE_CONSTANT && m->type == AS_WHOLE &&
             (m->number > max || m->number < -max))
-            return parser_invalid(p, e->others[i]->column,
-                                  "expected a number within the supported range");
+            return parser_invalid(
+                p, e->others[i]->column,
+                CODED(number_out_of_range, "expected a number within the supported range"));
     }
     if (e->test != TEST_BETWEEN)
         return ERR_OK;
@@ -290,9 +297,11 @@ static enum error_code read_values(struct parser *p, struct measure *subject,
     enum measure_type type = subject->type;
     enum error_code rc = ERR_OK;
     if (comparison_is_ordered(cmp) && (type == AS_TEXT || type == AS_TRUTH))
-        return parser_refuse(p, ERR_INVALID, &cmp->op,
-                             type == AS_TEXT ? "=, != or in after a text"
-                                             : "=, != or in after a condition");
+        return parser_refuse(
+            p, ERR_INVALID, &cmp->op,
+            type == AS_TEXT
+                ? CODED(word_equality_after_text, "=, != or in after a text")
+                : CODED(word_equality_after_condition, "=, != or in after a condition"));
     for (size_t i = 0; !rc && i < cmp->values.n; i++) {
         struct operand *o = &cmp->values.items[i];
         rc = type == AS_TEXT ? operand_to_text(p, o) : operand_to_value(p, o, type);
@@ -371,10 +380,11 @@ static enum error_code check_misspelt(struct parser *p, const struct measure *su
         struct bytes like = check_similar_trait(p, t->text).best;
         if (like.len == 0)
             break;
-        return error_set(p->err, ERR_INVALID,
-                         "column %u: expected %s, found an unknown name; did you mean '%.*s'?",
-                         t->column, type_text(subject->type), (int)like.len,
-                         (const char *)like.data);
+        return error_set(
+            p->err, ERR_INVALID,
+            CODED_AROUND(misspelt_operand, (2),
+                         "column %u: expected %s, found an unknown name; did you mean '%.*s'?"),
+            t->column, type_text(subject->type), (int)like.len, (const char *)like.data);
     }
     return ERR_OK;
 }

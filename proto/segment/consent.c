@@ -16,7 +16,7 @@ static enum error_code take_channel(struct parser *p, struct token *name)
     struct token channel;
     enum error_code rc = parser_advance(p);
     if (!rc)
-        rc = take_part(p, "a channel such as sms", &channel);
+        rc = take_part(p, CODED(word_example_channel, "a channel such as sms"), &channel);
     if (rc)
         return rc;
     struct buf full = {0};
@@ -37,9 +37,11 @@ static enum error_code check_consent(struct parser *p, const struct token *name,
     if (*out)
         return ERR_OK;
     if (p->schema->n_consents == 0)
-        return error_set(p->err, ERR_UNKNOWN_NAME,
-                         "column %u: unknown consent; declare it under 'consents' in cluster.yml",
-                         name->column);
+        return error_set(
+            p->err, ERR_UNKNOWN_NAME,
+            CODED(expression_unknown_consent,
+                  "column %u: unknown consent; declare it under 'consents' in cluster.yml"),
+            name->column);
     for (size_t i = 0; i < p->schema->n_consents; i++) {
         const char *known = p->schema->consents[i].name, *dot = strchr(known, '.');
         suggestion_add(&s, bytes_of_str(known));
@@ -48,13 +50,14 @@ static enum error_code check_consent(struct parser *p, const struct token *name,
             break;
         }
     }
-    return check_unknown_name(p, name, "consent", &s);
+    return check_unknown_name(p, name, CODED(word_consent, "consent"), &s);
 }
 
 enum error_code parse_consent(struct parser *p, struct operand *out)
 {
     struct token name;
-    enum error_code rc = take_part(p, "a consent such as marketing.sms", &name);
+    enum error_code rc =
+        take_part(p, CODED(word_example_consent, "a consent such as marketing.sms"), &name);
     if (!rc && p->token.kind == TOKEN_DOT)
         rc = take_channel(p, &name);
     if (!rc)

@@ -21,11 +21,12 @@ enum error_code check_bare_reversal(struct parser *p, const struct token *name)
         const struct schema_event *e = &p->schema->events[i];
         struct bytes stem = schema_event_stem(bytes_of_str(e->name));
         if (e->reversal == kind)
-            return error_set(p->err, ERR_UNKNOWN_NAME,
-                             "column %u: unknown event '%.*s'; did you mean '%s'? Sums of '%.*s' "
-                             "are net of it already",
-                             name->column, (int)name->text.len, (const char *)name->text.data,
-                             e->name, (int)stem.len, (const char *)stem.data);
+            return error_set(
+                p->err, ERR_UNKNOWN_NAME,
+                CODED(misspelt_reversal, "column %u: unknown event '%.*s'; did you mean '%s'? Sums "
+                                         "of '%.*s' are net of it already"),
+                name->column, (int)name->text.len, (const char *)name->text.data, e->name,
+                (int)stem.len, (const char *)stem.data);
     }
     return ERR_OK;
 }
@@ -47,9 +48,10 @@ static enum error_code check_plural(struct parser *p, const struct schema_event 
           !schema_any_field_by_name(e, word->text)))
         return ERR_OK;
     const char *text = (const char *)word->text.data;
-    return error_set(p->err, ERR_UNKNOWN_NAME,
-                     "column %u: unknown name '%.*s'; did you mean '%s.%.*s'?", word->column,
-                     (int)word->text.len, text, e->name, (int)word->text.len - 1, text);
+    return error_set(
+        p->err, ERR_UNKNOWN_NAME,
+        CODED(misspelt_event_part, "column %u: unknown name '%.*s'; did you mean '%s.%.*s'?"),
+        word->column, (int)word->text.len, text, e->name, (int)word->text.len - 1, text);
 }
 
 enum error_code parse_derived(struct parser *p, bool before_field,
@@ -68,13 +70,16 @@ enum error_code parse_derived(struct parser *p, bool before_field,
     if (before_field && means_field(p, e, &word, derived != NULL))
         return ERR_OK;
     if (!derived && is_entry)
-        return error_set(p->err, ERR_UNKNOWN_NAME,
-                         "column %u: '%s' has no entries; give it 'entries: true' in cluster.yml",
-                         word.column, e->name);
+        return error_set(
+            p->err, ERR_UNKNOWN_NAME,
+            CODED(event_without_entries,
+                  "column %u: '%s' has no entries; give it 'entries: true' in cluster.yml"),
+            word.column, e->name);
     if (!derived)
         return error_set(p->err, ERR_INVALID,
-                         "column %u: expected an event with %s; '%s' declares none", word.column,
-                         kind ? "a key" : "lines", e->name);
+                         CODED_AROUND(event_lacks_part, (2),
+                                      "column %u: expected an event with %s; '%s' declares none"),
+                         word.column, kind ? "a key" : CODED(word_lines, "lines"), e->name);
     *event = derived;
     enum error_code rc = lexer_next(&p->lexer, &p->token, p->err);
     return rc ? rc : lexer_next(&p->lexer, &p->token, p->err);
@@ -85,21 +90,23 @@ enum error_code check_misplaced_field(struct parser *p, const struct schema_even
 {
     const struct schema_field *f = schema_any_field_by_name(event, name->text);
     if (f)
-        return error_set(p->err, ERR_INVALID,
-                         "column %u: expected an enum or number field; '%s' of event '%s' is a "
-                         "text, which only the history keeps",
-                         name->column, f->name, event->name);
-    if (event->parent && !event->reversal && is_spelt(name, "paid") && !schema_spread_field(event))
         return error_set(
-            p->err, ERR_UNKNOWN_NAME,
-            "column %u: '%s' has no field 'paid'; give its event 'spread: paid' in cluster.yml",
-            name->column, event->name);
+            p->err, ERR_INVALID,
+            CODED(text_field_in_query, "column %u: expected an enum or number field; '%s' of event "
+                                       "'%s' is a text, which only the history keeps"),
+            name->column, f->name, event->name);
+    if (event->parent && !event->reversal && is_spelt(name, "paid") && !schema_spread_field(event))
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         CODED(no_paid_field, "column %u: '%s' has no field 'paid'; give its event "
+                                              "'spread: paid' in cluster.yml"),
+                         name->column, event->name);
     name_id kin = event->lines ? event->lines : event->parent;
     const struct schema_event *other = kin ? schema_event_by_id(p->schema, kin) : NULL;
     f = other ? schema_indexed_field_by_name(other, name->text) : NULL;
     if (!f)
         return ERR_OK;
-    return error_set(p->err, ERR_UNKNOWN_NAME,
-                     "column %u: '%s' is a field of '%s', not of event '%s'", name->column, f->name,
-                     other->name, event->name);
+    return error_set(
+        p->err, ERR_UNKNOWN_NAME,
+        CODED(field_of_other_event, "column %u: '%s' is a field of '%s', not of event '%s'"),
+        name->column, f->name, other->name, event->name);
 }

@@ -14,7 +14,7 @@ enum error_code parse_event_field(struct parser *p, struct measure_events *e, st
 {
     enum error_code rc = parse_event(p, true, e);
     if (!rc)
-        rc = parser_take(p, TOKEN_DOT, "'.' and a field");
+        rc = parser_take(p, TOKEN_DOT, CODED(word_dot_and_field, "'.' and a field"));
     if (!rc)
         rc = parser_take_field(p, e->event, "a field", name);
     return rc ? rc : check_field(p, e->event, name, &e->field);
@@ -44,9 +44,10 @@ static enum error_code parse_subject(struct parser *p, struct measure_events *e)
         return parse_event(p, false, e);
     if (takes_number && e->fold != FOLD_SUM && lexer_peek(&p->lexer, 1).kind == TOKEN_COMMA &&
         !schema_event_by_name(p->schema, p->token.text))
-        return parser_invalid(p, p->token.column,
-                              "expected an event's field such as order.amount; to choose among "
-                              "measures, write least(a, b) or greatest(a, b)");
+        return parser_invalid(
+            p, p->token.column,
+            CODED(needs_event_field, "expected an event's field such as order.amount; to choose "
+                                     "among measures, write least(a, b) or greatest(a, b)"));
     enum error_code rc = parse_event_field(p, e, &field);
     if (rc)
         return rc;
@@ -61,7 +62,7 @@ static enum error_code parse_by(struct parser *p, struct measure_events *e)
     if (!rc && parser_at(p, KEYWORD_COUNT))
         return parser_advance(p);
     if (!rc)
-        rc = parser_take_field(p, e->event, "a number field", &name);
+        rc = parser_take_field(p, e->event, CODED(word_a_number_field, "a number field"), &name);
     if (!rc)
         rc = check_field(p, e->event, &name, &e->by);
     return rc ? rc : check_summed(p, e->event, e->by, &name);
@@ -116,8 +117,9 @@ static enum error_code parse_where(struct parser *p, struct measure_events *e)
 static enum error_code expected_range(struct parser *p, const char *expected)
 {
     return error_set(p->err, ERR_SYNTAX,
-                     "column %u: expected %s; write the days between two dates as "
-                     "count(order, 2026-11-01..2026-11-11)",
+                     CODED_AROUND(bad_date_window, (2),
+                                  "column %u: expected %s; write the days between two dates as "
+                                  "count(order, 2026-11-01..2026-11-11)"),
                      p->token.column, expected);
 }
 
@@ -125,7 +127,8 @@ static enum error_code expected_range(struct parser *p, const char *expected)
 static enum error_code parse_rest(struct parser *p, struct measure_events *e,
                                   const struct measure *ends[2])
 {
-    const char *expected = e->n_wheres ? "'and', ',' or ')'" : "'where', ',' or ')'";
+    const char *expected = e->n_wheres ? CODED(word_and_comma_close, "'and', ',' or ')'")
+                                       : CODED(word_where_comma_close, "'where', ',' or ')'");
     e->period.kind = period_unwritten(e);
     if (parser_at(p, KEYWORD_BETWEEN))
         return expected_range(p, expected);
@@ -146,19 +149,23 @@ static enum error_code check_ever(struct parser *p, const struct measure_events 
         (e->event->reversal == REVERSAL_ENTRY || (e->field && e->field->is_derived)))
         return error_set(
             p->err, ERR_INVALID,
-            "column %u: entries and derived fields are kept only within keep_days; write %ud",
+            CODED(
+                entries_not_ever,
+                "column %u: entries and derived fields are kept only within keep_days; write %ud"),
             column, e->event->keep_days);
     if (e->period.kind != PERIOD_EVER ||
         (e->n_wheres == 0 &&
          (e->fold == FOLD_COUNT || e->fold == FOLD_SUM || fold_is_day(e->fold))))
         return ERR_OK;
     if (fold_is_end_value(e->fold))
-        return parser_invalid(p, column, "fields are kept only within keep_days; leave 'ever' out");
+        return parser_invalid(
+            p, column,
+            CODED(fields_not_ever, "fields are kept only within keep_days; leave 'ever' out"));
     return error_set(
         p->err, ERR_INVALID,
-        "column %u: 'ever' goes only with count, sum, avg, first and last, without "
-        "'where'; leave it out for the last %u days, and raise keep_days of event '%s' "
-        "in cluster.yml for more",
+        CODED(ever_not_allowed, "column %u: 'ever' goes only with count, sum, avg, first and last, "
+                                "without 'where'; leave it out for the last %u days, and raise "
+                                "keep_days of event '%s' in cluster.yml for more"),
         column, e->event->keep_days, e->event->name);
 }
 

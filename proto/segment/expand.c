@@ -113,9 +113,11 @@ static enum error_code write_out(const struct catalogue *c, const struct expr *e
     if (format(&x, e, m, schema, &text))
         *out = arena_copy(arena, buf_bytes(&text));
     else
-        code = error_set(err, ERR_TOO_LARGE,
-                         "the %s is too large after expanding the definitions that it uses",
-                         e ? "segment" : "measure");
+        code = error_set(
+            err, ERR_TOO_LARGE,
+            CODED_AROUND(expansion_too_large, (1),
+                         "the %s is too large after expanding the definitions that it uses"),
+            e ? "segment" : CODED(word_measure, "measure"));
     if (code == ERR_OK && !out->data)
         code = error_set(err, ERR_NOMEM, "no memory for the expanded text");
     arena_close(&x.arena);
@@ -129,9 +131,10 @@ enum error_code catalogue_expand(const struct catalogue *c, struct bytes name,
 {
     const struct catalogue_entry *entry = catalogue_find(c, name);
     if (!entry)
-        return error_set(err, ERR_NOT_FOUND, "no such saved segment");
+        return error_set(err, ERR_NOT_FOUND, CODED(no_such_segment, "no such saved segment"));
     if (entry->code != ERR_OK)
-        return error_set(err, ERR_INVALID, "the saved segment does not fit the schema");
+        return error_set(err, ERR_INVALID,
+                         CODED(segment_outdated, "the saved segment does not fit the schema"));
     return write_out(c, segment_expr(entry->segment), NULL, schema, arena, out, err);
 }
 

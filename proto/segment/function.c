@@ -24,10 +24,10 @@ static enum error_code parse_membership(struct parser *p, enum keyword k, uint32
         const char *what;
         size_t max_len;
     } texts[] = {
-        {KEYWORD_TAG, EXPR_TAG, "a tag", TAG_MAX_LEN},
-        {KEYWORD_CHANNEL, EXPR_CHANNEL, "a channel", SOURCE_MAX_LEN},
-        {KEYWORD_SEGMENT, EXPR_SEGMENT, "a segment", NAME_MAX_LEN},
-        {KEYWORD_HAS, EXPR_HAS, "an identity namespace", 0},
+        {KEYWORD_TAG, EXPR_TAG, CODED(word_a_tag, "a tag"), TAG_MAX_LEN},
+        {KEYWORD_CHANNEL, EXPR_CHANNEL, CODED(word_a_channel, "a channel"), SOURCE_MAX_LEN},
+        {KEYWORD_SEGMENT, EXPR_SEGMENT, CODED(word_a_segment, "a segment"), NAME_MAX_LEN},
+        {KEYWORD_HAS, EXPR_HAS, CODED(word_a_namespace, "an identity namespace"), 0},
         {KEYWORD_EXISTS, EXPR_EXISTS, "a trait", 0},
     };
     size_t i = 0;
@@ -78,9 +78,10 @@ static enum error_code parse_bucket(struct parser *p, struct operand *out)
 {
     struct measure m = {.kind = MEASURE_BUCKET, .type = AS_WHOLE, .column = out->token.column};
     struct token salt = {0};
-    enum error_code rc = parser_take_name(p, "a salt such as \"spring\"", &salt);
+    enum error_code rc =
+        parser_take_name(p, CODED(word_example_salt, "a salt such as \"spring\""), &salt);
     if (!rc)
-        rc = check_text(p, &salt, "a salt", SALT_MAX_LEN);
+        rc = check_text(p, &salt, CODED(word_a_salt, "a salt"), SALT_MAX_LEN);
     m.text = salt.text;
     if (!rc)
         rc = parser_new_measure(p, &m, &out->measure);
@@ -110,7 +111,7 @@ static enum error_code parse_arguments(struct parser *p, const struct value_func
         struct operand *o = NULL;
         enum error_code rc = parser_add_operand(p, args, &o);
         if (!rc)
-            rc = parse_expression(p, "a measure", o);
+            rc = parse_expression(p, CODED(word_a_measure, "a measure"), o);
         if (rc)
             return rc;
         if (p->token.kind != TOKEN_COMMA || args->n == f->most)
@@ -122,15 +123,17 @@ static enum error_code parse_arguments(struct parser *p, const struct value_func
     if (f->kind == MEASURE_ANNIVERSARY && p->token.kind == TOKEN_COMMA)
         return error_set(
             p->err, ERR_SYNTAX,
-            "column %u: expected ')'; anniversary() gives the days until the next one, "
-            "so write anniversary(birth) < 7 for seven days from today",
+            CODED(anniversary_usage,
+                  "column %u: expected ')'; anniversary() gives the days until the next one, so "
+                  "write anniversary(birth) < 7 for seven days from today"),
             p->token.column);
     if (args->n < f->least)
         return parser_expected(
             p, &p->token,
             f->kind == MEASURE_DISTANCE
-                ? "',' (a distance takes latitude, longitude, latitude, longitude)"
-                : "',' and another measure");
+                ? CODED(word_distance_comma,
+                        "',' (a distance takes latitude, longitude, latitude, longitude)")
+                : CODED(word_comma_and_measure, "',' and another measure"));
     return parser_take(p, TOKEN_CLOSE, args->n < f->most ? "',' or ')'" : "')'");
 }
 
@@ -151,7 +154,8 @@ static enum error_code read_choices(struct parser *p, const struct value_functio
         return rc;
     m->type = args->items[first].measure->type;
     if (f->takes == FUNCTION_TAKES_ORDERED && m->type != AS_DATE && !type_is_number(m->type))
-        return type_refuse(p, args->items[first].measure, "a number or a date");
+        return type_refuse(p, args->items[first].measure,
+                           CODED(word_number_or_date, "a number or a date"));
     for (size_t i = 0; !rc && i < args->n; i++) {
         rc = operand_to_value(p, &args->items[i], m->type);
         if (!rc)
@@ -166,9 +170,11 @@ static enum error_code check_degrees(struct parser *p, const struct measure *m, 
     int64_t max = (is_latitude ? 90 : 180) * (int64_t)(m->type == AS_DECIMAL ? DECIMAL_ONE : 1);
     if (m->kind != MEASURE_CONSTANT || (m->number >= -max && m->number <= max))
         return ERR_OK;
-    return parser_invalid(p, m->column,
-                          is_latitude ? "expected a latitude from -90 to 90, and then the longitude"
-                                      : "expected a longitude from -180 to 180");
+    return parser_invalid(
+        p, m->column,
+        is_latitude
+            ? CODED(bad_latitude, "expected a latitude from -90 to 90, and then the longitude")
+            : CODED(bad_longitude, "expected a longitude from -180 to 180"));
 }
 
 static enum error_code read_argument(struct parser *p, const struct value_function *f,
@@ -237,24 +243,31 @@ static enum error_code no_function(struct parser *p, const struct token *name)
     if (token_is_word(name, "percentile") || token_is_word(name, "median"))
         return parser_invalid(
             p, name->column,
-            "a percentile is a column of a report; compare with the number that "
-            "the report gives. One member's median takes a field, as in median(order.amount)");
+            CODED(percentile_outside_report,
+                  "a percentile is a column of a report; compare with the number that the report "
+                  "gives. One member's median takes a field, as in median(order.amount)"));
     if (token_is_word(name, "week") || token_is_word(name, "quarter"))
         return error_set(
             p->err, ERR_UNKNOWN_NAME,
-            "column %u: unknown function; write week_of(d) or quarter_of(d) for the first day",
+            CODED(
+                unknown_period_function,
+                "column %u: unknown function; write week_of(d) or quarter_of(d) for the first day"),
             name->column);
     if (token_is_word(name, "id"))
-        return parser_invalid(p, name->column,
-                              "id() stands only as a whole field of a watch, written as id(phone); "
-                              "elsewhere write has(phone), or export with --ids");
+        return parser_invalid(
+            p, name->column,
+            CODED(id_outside_watch, "id() stands only as a whole field of a watch, written as "
+                                    "id(phone); elsewhere write has(phone), or export with --ids"));
     if (token_is_word(name, "ranges"))
-        return parser_invalid(p, name->column, "ranges() stands only as a whole group of a report");
+        return parser_invalid(
+            p, name->column,
+            CODED(ranges_outside_report, "ranges() stands only as a whole group of a report"));
     if (token_is_word(name, "round") || token_is_word(name, "ceil"))
-        return error_set(p->err, ERR_UNKNOWN_NAME,
-                         "column %u: unknown function; write floor(x + 0.5) to round, and "
-                         "-floor(-x) to round up",
-                         name->column);
+        return error_set(
+            p->err, ERR_UNKNOWN_NAME,
+            CODED(unknown_rounding_function, "column %u: unknown function; write floor(x + 0.5) to "
+                                             "round, and -floor(-x) to round up"),
+            name->column);
     for (int k = KEYWORD_TAG; k <= KEYWORD_SEGMENT; k++)
         suggestion_add(&s, bytes_of_str(keyword_text((enum keyword)k)));
     for (int fold = FOLD_COUNT; fold <= FOLD_MEDIAN; fold++)
@@ -263,7 +276,7 @@ static enum error_code no_function(struct parser *p, const struct token *name)
         suggestion_add(&s, bytes_of_str(OTHERS[i].name));
     for (size_t i = 0; i < N_FUNCTIONS; i++)
         suggestion_add(&s, bytes_of_str(value_function_of(FUNCTIONS[i])->name));
-    return check_unknown_name(p, name, "function", &s);
+    return check_unknown_name(p, name, CODED(word_function, "function"), &s);
 }
 
 enum error_code parse_function(struct parser *p, struct operand *out)

@@ -21,14 +21,17 @@ static const struct {
     {"是", "=", false},       {"天前", "d ago", false}, {"天", "d", false},
 };
 
-static const char CASE_FORM[] = "write case CONDITION: RESULT, CONDITION: RESULT, else RESULT";
+static const char CASE_FORM[] =
+    CODED(hint_case, "write case CONDITION: RESULT, CONDITION: RESULT, else RESULT");
 static const struct {
     const char *word, *hint;
 } SQL_WORDS[] = {
     {"when", CASE_FORM},
     {"then", CASE_FORM},
-    {"is", "write = for 'is', not exists(TRAIT) for 'is null', exists(TRAIT) for 'is not null'"},
-    {"null", "for null, write not exists(TRAIT), or none as a result of a case"},
+    {"is",
+     CODED(hint_is,
+           "write = for 'is', not exists(TRAIT) for 'is null', exists(TRAIT) for 'is not null'")},
+    {"null", CODED(hint_null, "for null, write not exists(TRAIT), or none as a result of a case")},
 };
 
 static bool is_apart(uint8_t c)
@@ -60,8 +63,8 @@ static bool find_hint(struct bytes text, size_t from, char *out, size_t size)
             if (has_word_at(text, at, WORDS[i].word) &&
                 (WORDS[i].is_infix || ((at == from || text.data[at - 1] < 0x80) &&
                                        (end == text.len || text.data[end] < 0x80))))
-                return snprintf(out, size, "write '%s' for '%s'", WORDS[i].meant, WORDS[i].word) >
-                       0;
+                return snprintf(out, size, CODED(hint_word, "write '%s' for '%s'"), WORDS[i].meant,
+                                WORDS[i].word) > 0;
         }
     }
     return false;

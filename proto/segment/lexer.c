@@ -120,7 +120,9 @@ enum error_code lexer_init(struct lexer *lx, struct bytes text, struct arena *ar
             break;
         i += n;
     }
-    return error_set(err, ERR_SYNTAX, "column %u: expected UTF-8 text, found other bytes", column);
+    return error_set(
+        err, ERR_SYNTAX,
+        CODED(expression_not_utf8, "column %u: expected UTF-8 text, found other bytes"), column);
 }
 
 /* Moves over `n` bytes that are whole characters. */
@@ -206,12 +208,15 @@ static enum error_code lex_number(struct lexer *lx, struct token *out, struct er
     bool runs_on = out->kind == TOKEN_NUMBER && is_like_date(start, end);
     if (out->kind == TOKEN_NUMBER && start + n < end && start[n] == 'D' &&
         !word_char(start + n + 1, end))
-        return error_set(err, ERR_SYNTAX, "column %u: found 'D'; write days as 30d, in lower case",
-                         out->column + (unsigned)n);
+        return error_set(
+            err, ERR_SYNTAX,
+            CODED(days_in_upper_case, "column %u: found 'D'; write days as 30d, in lower case"),
+            out->column + (unsigned)n);
     if (runs_on || word_char(start + n + left_out, end))
         return error_set(err, ERR_SYNTAX,
-                         "column %u: expected a number, a date as 2026-01-31 or a window as 30d "
-                         "(quote a name or value that begins with a digit)",
+                         CODED(bad_numeric_token,
+                               "column %u: expected a number, a date as 2026-01-31 or a window as "
+                               "30d (quote a name or value that begins with a digit)"),
                          out->column);
     skip(lx, n + left_out);
     return ERR_OK;
@@ -225,9 +230,10 @@ static enum error_code lex_string(struct lexer *lx, struct token *out, struct er
         if (data[i] == '\\') {
             if (i + 1 == lx->text.len || (data[i + 1] != '"' && data[i + 1] != '\\')) {
                 skip(lx, i - lx->at);
-                return error_set(err, ERR_SYNTAX,
-                                 "column %u: expected \\\" or \\\\, found another escape",
-                                 lx->column);
+                return error_set(
+                    err, ERR_SYNTAX,
+                    CODED(bad_escape, "column %u: expected \\\" or \\\\, found another escape"),
+                    lx->column);
             }
             escapes++;
             i++;
@@ -235,8 +241,10 @@ static enum error_code lex_string(struct lexer *lx, struct token *out, struct er
         i++;
     }
     if (i >= lx->text.len)
-        return error_set(err, ERR_SYNTAX, "column %u: expected a closing quote, found the end",
-                         out->column);
+        return error_set(
+            err, ERR_SYNTAX,
+            CODED(unclosed_quote, "column %u: expected a closing quote, found the end"),
+            out->column);
     out->kind = TOKEN_STRING;
     out->text = bytes_of(data + start, i - start);
     if (escapes) {
@@ -271,18 +279,26 @@ static enum error_code wrong_sign(const struct lexer *lx, uint8_t c, struct erro
 {
     unsigned column = lx->column;
     if (c >= 0x80)
-        return error_set(err, ERR_SYNTAX, "column %u: %s", column,
+        return error_set(err, ERR_SYNTAX, CODED_AROUND(at_column, (2), "column %u: %s"), column,
                          character_hint(lx->text, lx->at).text);
     if (c == '\'')
-        return error_set(err, ERR_SYNTAX, "column %u: use double quotes for text", column);
+        return error_set(err, ERR_SYNTAX,
+                         CODED(needs_double_quotes, "column %u: use double quotes for text"),
+                         column);
     if (c == '&' || c == '|' || c == '!')
-        return error_set(err, ERR_SYNTAX, "column %u: found '%c'; write %s", column, c,
+        return error_set(err, ERR_SYNTAX,
+                         CODED_AROUND(symbol_for_keyword, (3), "column %u: found '%c'; write %s"),
+                         column, c,
                          c == '&'   ? "'and'"
                          : c == '|' ? "'or'"
-                                    : "'not' or '!='");
+                                    : CODED(word_not_or_unequal, "'not' or '!='"));
     if (c < 0x20 || c == 0x7F)
-        return error_set(err, ERR_SYNTAX, "column %u: found a control character", column);
-    return error_set(err, ERR_SYNTAX, "column %u: found '%c', which is not valid here", column, c);
+        return error_set(err, ERR_SYNTAX,
+                         CODED(found_control_character, "column %u: found a control character"),
+                         column);
+    return error_set(err, ERR_SYNTAX,
+                     CODED(invalid_character, "column %u: found '%c', which is not valid here"),
+                     column, c);
 }
 
 static enum error_code lex_sign(struct lexer *lx, struct token *out, struct error *err)
@@ -302,7 +318,8 @@ static enum error_code lex_sign(struct lexer *lx, struct token *out, struct erro
     for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++) {
         size_t n = strlen(foreign[i][0]);
         if (n <= left && memcmp(lx->text.data + lx->at, foreign[i][0], n) == 0)
-            return error_set(err, ERR_SYNTAX, "column %u: found '%s'; write '%s'", lx->column,
+            return error_set(err, ERR_SYNTAX,
+                             CODED(wrong_operator, "column %u: found '%s'; write '%s'"), lx->column,
                              foreign[i][0], foreign[i][1]);
     }
     for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {

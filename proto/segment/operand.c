@@ -4,16 +4,21 @@
 const char *type_text(enum measure_type type)
 {
     static const char *const texts[] = {
-        [AS_WHOLE] = "a number", [AS_DECIMAL] = "a number", [AS_DATE] = "a date",
-        [AS_TIME] = "a time",    [AS_TEXT] = "a text",      [AS_TRUTH] = "a condition",
+        [AS_WHOLE] = "a number",
+        [AS_DECIMAL] = "a number",
+        [AS_DATE] = CODED(word_a_date, "a date"),
+        [AS_TIME] = CODED(word_a_time, "a time"),
+        [AS_TEXT] = "a text",
+        [AS_TRUTH] = "a condition",
     };
     return texts[type];
 }
 
 enum error_code type_refuse(const struct parser *p, const struct measure *m, const char *expected)
 {
-    return error_set(p->err, ERR_INVALID, "column %u: expected %s, found %s", m->column, expected,
-                     type_text(m->type));
+    return error_set(p->err, ERR_INVALID,
+                     CODED_AROUND(expected_found, (2, 3), "column %u: expected %s, found %s"),
+                     m->column, expected, type_text(m->type));
 }
 
 enum error_code type_join(struct parser *p, const struct measure *m, enum measure_type *type)
@@ -116,7 +121,8 @@ static enum error_code read_time(struct parser *p, const struct operand *o, stru
 {
     uint32_t seconds = 0;
     if (!o->ago)
-        return parser_refuse(p, ERR_INVALID, &o->token, "a time such as 3h ago");
+        return parser_refuse(p, ERR_INVALID, &o->token,
+                             CODED(word_example_time, "a time such as 3h ago"));
     enum error_code rc = check_seconds(p, &o->token, &seconds);
     m->kind = MEASURE_NOW;
     m->type = AS_TIME;

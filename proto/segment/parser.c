@@ -78,7 +78,8 @@ static enum error_code check_canonical_size(struct buf *text, struct error *err)
     if (len <= SEGMENT_TEXT_MAX)
         return ERR_OK;
     return error_set(err, ERR_TOO_LARGE,
-                     "column 1: expected at most %d bytes in canonical form, found more",
+                     CODED(canonical_too_long,
+                           "column 1: expected at most %d bytes in canonical form, found more"),
                      SEGMENT_TEXT_MAX);
 }
 
@@ -101,7 +102,7 @@ enum error_code expr_parse_in(struct bytes text, const struct expr_scope *scope,
     if (!rc)
         rc = operand_to_condition(&p, &o);
     if (!rc)
-        rc = parser_take(&p, TOKEN_END, "'and', 'or' or the end");
+        rc = parser_take(&p, TOKEN_END, CODED(word_and_or_end, "'and', 'or' or the end"));
     if (!rc && p.is_new)
         rc = audit_condition(&p, &(struct audit){0}, o.condition);
     if (rc)
@@ -132,7 +133,7 @@ enum error_code measure_parse(struct bytes text, const struct expr_scope *scope,
     if (!rc)
         rc = parse_measure(&p, &m);
     if (!rc)
-        rc = parser_take(&p, TOKEN_END, "an operator or the end");
+        rc = parser_take(&p, TOKEN_END, CODED(word_operator_or_end, "an operator or the end"));
     if (!rc)
         rc = audit_measure(&p, &(struct audit){0}, m);
     if (rc)
@@ -176,7 +177,9 @@ enum error_code parse_field_to_end(struct parser *p, struct expr_field *out)
         rc = parse_last_days(p, e.event, &days);
     *out = (struct expr_field){e.event, e.field, days};
     return rc ? rc
-              : parser_take(p, TOKEN_END, days ? "the end" : "a window such as (30d), or the end");
+              : parser_take(p, TOKEN_END,
+                            days ? "the end"
+                                 : CODED(word_window_or_end, "a window such as (30d), or the end"));
 }
 
 enum error_code expr_parse_field(struct bytes text, const struct schema *schema,

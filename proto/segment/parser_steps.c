@@ -22,14 +22,30 @@ static bool is_schema_word(const struct schema *s, struct bytes word)
 static const char *token_kind_text(enum token_kind kind)
 {
     static const char *const texts[] = {
-        [TOKEN_END] = "the end",     [TOKEN_WORD] = "a name",   [TOKEN_STRING] = "a text",
-        [TOKEN_NUMBER] = "a number", [TOKEN_DAYS] = "a window", [TOKEN_DATE] = "a date",
-        [TOKEN_OPEN] = "'('",        [TOKEN_CLOSE] = "')'",     [TOKEN_COMMA] = "','",
-        [TOKEN_DOT] = "'.'",         [TOKEN_EQ] = "'='",        [TOKEN_NE] = "'!='",
-        [TOKEN_LT] = "'<'",          [TOKEN_LE] = "'<='",       [TOKEN_GT] = "'>'",
-        [TOKEN_GE] = "'>='",         [TOKEN_HOURS] = "hours",   [TOKEN_MINUTES] = "minutes",
-        [TOKEN_DOTS] = "'..'",       [TOKEN_COLON] = "':'",     [TOKEN_PLUS] = "'+'",
-        [TOKEN_MINUS] = "'-'",       [TOKEN_TIMES] = "'*'",     [TOKEN_SLASH] = "'/'",
+        [TOKEN_END] = "the end",
+        [TOKEN_WORD] = CODED(word_a_name, "a name"),
+        [TOKEN_STRING] = "a text",
+        [TOKEN_NUMBER] = "a number",
+        [TOKEN_DAYS] = CODED(word_a_window, "a window"),
+        [TOKEN_DATE] = "a date",
+        [TOKEN_OPEN] = "'('",
+        [TOKEN_CLOSE] = "')'",
+        [TOKEN_COMMA] = "','",
+        [TOKEN_DOT] = "'.'",
+        [TOKEN_EQ] = "'='",
+        [TOKEN_NE] = "'!='",
+        [TOKEN_LT] = "'<'",
+        [TOKEN_LE] = "'<='",
+        [TOKEN_GT] = "'>'",
+        [TOKEN_GE] = "'>='",
+        [TOKEN_HOURS] = CODED(word_hours, "hours"),
+        [TOKEN_MINUTES] = CODED(word_minutes, "minutes"),
+        [TOKEN_DOTS] = "'..'",
+        [TOKEN_COLON] = "':'",
+        [TOKEN_PLUS] = "'+'",
+        [TOKEN_MINUS] = "'-'",
+        [TOKEN_TIMES] = "'*'",
+        [TOKEN_SLASH] = "'/'",
     };
     return texts[kind];
 }
@@ -37,14 +53,16 @@ static const char *token_kind_text(enum token_kind kind)
 enum error_code parser_refuse(const struct parser *p, enum error_code code,
                               const struct token *found, const char *expected)
 {
-    if (found->keyword != KEYWORD_NONE)
-        return error_set(p->err, code, "column %u: expected %s, found '%s'", found->column,
-                         expected, keyword_text(found->keyword));
-    if (found->kind == TOKEN_WORD && is_schema_word(p->schema, found->text))
-        return error_set(p->err, code, "column %u: expected %s, found '%.*s'", found->column,
-                         expected, (int)found->text.len, (const char *)found->text.data);
-    return error_set(p->err, code, "column %u: expected %s, found %s", found->column, expected,
-                     token_kind_text(found->kind));
+    bool is_keyword = found->keyword != KEYWORD_NONE;
+    struct bytes word = is_keyword ? bytes_of_str(keyword_text(found->keyword)) : found->text;
+    if (is_keyword || (found->kind == TOKEN_WORD && is_schema_word(p->schema, word)))
+        return error_set(
+            p->err, code,
+            CODED_AROUND(expected_found_word, (2), "column %u: expected %s, found '%.*s'"),
+            found->column, expected, (int)word.len, (const char *)word.data);
+    return error_set(p->err, code,
+                     CODED_AROUND(expected_found, (2, 3), "column %u: expected %s, found %s"),
+                     found->column, expected, token_kind_text(found->kind));
 }
 
 enum error_code parser_expected(const struct parser *p, const struct token *found,
@@ -73,9 +91,12 @@ bool parser_at(const struct parser *p, enum keyword k)
 enum error_code parser_take_name(struct parser *p, const char *expected, struct token *out)
 {
     if (p->token.keyword != KEYWORD_NONE)
-        return error_set(p->err, ERR_SYNTAX,
-                         "column %u: expected %s, found '%s' (quote a keyword to use it as a name)",
-                         p->token.column, expected, keyword_text(p->token.keyword));
+        return error_set(
+            p->err, ERR_SYNTAX,
+            CODED_AROUND(
+                keyword_as_name, (2),
+                "column %u: expected %s, found '%s' (quote a keyword to use it as a name)"),
+            p->token.column, expected, keyword_text(p->token.keyword));
     if (!token_is_name(&p->token))
         return parser_expected(p, &p->token, expected);
     *out = p->token;
@@ -95,8 +116,10 @@ enum error_code parser_take_field(struct parser *p, const struct schema_event *e
 enum error_code parser_enter(struct parser *p, uint32_t column)
 {
     if (p->depth >= SEGMENT_DEPTH_MAX)
-        return error_set(p->err, ERR_TOO_LARGE, "column %u: expected at most %d levels of nesting",
-                         column, SEGMENT_DEPTH_MAX);
+        return error_set(
+            p->err, ERR_TOO_LARGE,
+            CODED(nesting_too_deep, "column %u: expected at most %d levels of nesting"), column,
+            SEGMENT_DEPTH_MAX);
     p->depth++;
     return ERR_OK;
 }
@@ -104,7 +127,8 @@ enum error_code parser_enter(struct parser *p, uint32_t column)
 enum error_code parser_count_term(struct parser *p, uint32_t column)
 {
     if (p->n_terms >= SEGMENT_TERMS_MAX)
-        return error_set(p->err, ERR_TOO_LARGE, "column %u: expected at most %d terms", column,
+        return error_set(p->err, ERR_TOO_LARGE,
+                         CODED(too_many_terms, "column %u: expected at most %d terms"), column,
                          SEGMENT_TERMS_MAX);
     p->n_terms++;
     return ERR_OK;
@@ -239,14 +263,17 @@ enum error_code parser_add_operand(struct parser *p, struct operand_list *list,
 
 enum error_code parser_invalid(const struct parser *p, uint32_t column, const char *text)
 {
-    return error_set(p->err, ERR_INVALID, "column %u: %s", column, text);
+    return error_set(p->err, ERR_INVALID, CODED_AROUND(at_column, (2), "column %u: %s"), column,
+                     text);
 }
 
 enum error_code parser_begin(struct parser *p, struct bytes text)
 {
     if (text.len > SEGMENT_TEXT_MAX)
-        return error_set(p->err, ERR_TOO_LARGE, "column 1: expected at most %d bytes, found %zu",
-                         SEGMENT_TEXT_MAX, text.len);
+        return error_set(
+            p->err, ERR_TOO_LARGE,
+            CODED(expression_too_long, "column 1: expected at most %d bytes, found %zu"),
+            SEGMENT_TEXT_MAX, text.len);
     return lexer_init(&p->lexer, text, p->arena, p->err);
 }
 

@@ -69,10 +69,12 @@ enum error_code period_resolve(const struct period *p, const struct schema_event
         out->day_to = m->today;
     if (needed >= oldest)
         return ERR_OK;
-    return error_set(err, ERR_INVALID,
-                     "column %u: event '%s' is kept only from %s on (%s: %u); choose later days",
-                     column, event->name, iso_time_date((int32_t)oldest).text,
-                     by_history ? "history_days" : "keep_days", days);
+    return error_set(
+        err, ERR_INVALID,
+        CODED(before_kept_days,
+              "column %u: event '%s' is kept only from %s on (%s: %u); choose later days"),
+        column, event->name, iso_time_date((int32_t)oldest).text,
+        by_history ? "history_days" : "keep_days", days);
 }
 
 enum error_code moment_at(const struct moment *m, struct period_day day, uint32_t column,
@@ -80,8 +82,9 @@ enum error_code moment_at(const struct moment *m, struct period_day day, uint32_
 {
     int32_t then = period_day_at(day, m);
     if (then > m->real_today)
-        return error_set(err, ERR_INVALID, "column %u: expected today or an earlier day after 'at'",
-                         column);
+        return error_set(
+            err, ERR_INVALID,
+            CODED(at_in_future, "column %u: expected today or an earlier day after 'at'"), column);
     *out = (struct moment){.today = then, .real_today = m->real_today, .now = m->now};
     return ERR_OK;
 }

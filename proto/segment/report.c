@@ -55,11 +55,14 @@ static enum error_code check_total(struct parser *p, const struct report_total *
         return ERR_OK;
     if (t->measure->type == AS_TEXT)
         return parser_invalid(p, t->measure->column,
-                              "expected a number, found a text; group by it, or count a condition "
-                              "on it, as in count(city = x)");
+                              CODED(text_as_total,
+                                    "expected a number, found a text; group by it, or count a "
+                                    "condition on it, as in count(city = x)"));
     if (t->fold == TOTAL_SUM && t->measure->type == AS_DATE)
-        return parser_invalid(p, t->measure->column,
-                              "dates cannot be added up; write min(), max() or median() around it");
+        return parser_invalid(
+            p, t->measure->column,
+            CODED(dates_as_total,
+                  "dates cannot be added up; write min(), max() or median() around it"));
     return ERR_OK;
 }
 
@@ -90,7 +93,8 @@ enum error_code report_parse_percent(struct parser *p, decimal_t *out)
 {
     struct operand o = {0};
     struct amount a = {0};
-    enum error_code rc = parser_take(p, TOKEN_COMMA, "',' and a percentage such as 90");
+    enum error_code rc = parser_take(
+        p, TOKEN_COMMA, CODED(word_comma_and_percentage, "',' and a percentage such as 90"));
     if (!rc)
         rc = parse_literal(p, &o);
     if (!rc)
@@ -98,7 +102,8 @@ enum error_code report_parse_percent(struct parser *p, decimal_t *out)
     *out = a.floor;
     if (rc || (a.floor > 0 && a.floor <= INT64_C(100) * DECIMAL_ONE))
         return rc;
-    return parser_invalid(p, o.token.column, "expected a percentage above 0 and at most 100");
+    return parser_invalid(p, o.token.column,
+                          CODED(bad_percentage, "expected a percentage above 0 and at most 100"));
 }
 
 /* The sum over the number of members that have a value. */
@@ -172,8 +177,8 @@ static enum error_code find_total(struct report_reading *r, const struct report_
         return ERR_OK;
     if (i == REPORT_TOTALS_MAX)
         return error_set(r->parser.err, ERR_TOO_LARGE,
-                         "column %u: expected at most %d different totals", out->column,
-                         REPORT_TOTALS_MAX - 1);
+                         CODED(too_many_totals, "column %u: expected at most %d different totals"),
+                         out->column, REPORT_TOTALS_MAX - 1);
     r->texts[i] = arena_copy(r->parser.arena, text);
     report->totals[report->n_totals++] = *t;
     return r->texts[i].data ? ERR_OK : parser_nomem(&r->parser);
@@ -186,7 +191,9 @@ static enum error_code read_total(struct report_reading *r, struct report_total 
     struct buf text = {0};
     if (at && !t.measure)
         return parser_invalid(
-            p, column, "'at' cannot move the number of members; count a condition on events");
+            p, column,
+            CODED(at_on_members,
+                  "'at' cannot move the number of members; count a condition on events"));
     enum error_code rc = check_total(p, &t);
     if (!rc && t.fold != TOTAL_MEMBERS)
         rc = birthday_to_solar(p, &t.measure);
@@ -225,10 +232,12 @@ static enum error_code read_bare(struct report_reading *r, const struct measure 
     if (r->report->of)
         return report_events_refuse_column(r, m->column);
     if (m->kind == MEASURE_EVENTS && m->events.fold == FOLD_MEDIAN)
-        return error_set(r->parser.err, ERR_INVALID,
-                         "column %u: the members' medians cannot be added up; add --of %s for the "
-                         "median of all events, or write median() or avg() around it",
-                         m->column, m->events.event->name);
+        return error_set(
+            r->parser.err, ERR_INVALID,
+            CODED(medians_as_total,
+                  "column %u: the members' medians cannot be added up; add --of %s for the median "
+                  "of all events, or write median() or avg() around it"),
+            m->column, m->events.event->name);
     enum error_code rc = read_total(r, t, at, m->column, out);
     r->needs_head |= !rc && t.fold == TOTAL_SUM && !report_is_additive(m);
     return rc;
@@ -295,7 +304,8 @@ static enum error_code parse_column(struct report_reading *r, struct bytes text)
     column->text = text;
     enum error_code rc = parse_measure(&r->parser, &m);
     if (!rc)
-        rc = parser_take(&r->parser, TOKEN_END, "an operator, ',' or the end");
+        rc = parser_take(&r->parser, TOKEN_END,
+                         CODED(word_operator_comma_end, "an operator, ',' or the end"));
     r->needs_head = false;
     if (!rc)
         rc = read_formula(r, m, NULL, &column->formula);
@@ -316,7 +326,9 @@ static enum error_code parse_bound(struct parser *p, const struct measure *m, in
         rc = check_amount(p, unit, &o, &a);
     *out = a.floor;
     if (!rc && a.fraction)
-        return parser_invalid(p, o.token.column, "expected a whole number, as the measure is one");
+        return parser_invalid(
+            p, o.token.column,
+            CODED(bound_not_whole, "expected a whole number, as the measure is one"));
     return rc;
 }
 
@@ -328,17 +340,20 @@ static enum error_code parse_bounds(struct parser *p, struct report_key *key)
     key->bounds = bounds;
     do {
         size_t n = key->n_bounds;
-        enum error_code rc = parser_take(p, TOKEN_COMMA, "',' and the start of a range");
+        enum error_code rc = parser_take(
+            p, TOKEN_COMMA, CODED(word_comma_and_bound, "',' and the start of a range"));
         uint32_t column = p->token.column;
         if (!rc && n == REPORT_BOUNDS_MAX)
-            return error_set(p->err, ERR_TOO_LARGE, "column %u: expected at most %d bounds", column,
-                             REPORT_BOUNDS_MAX);
+            return error_set(p->err, ERR_TOO_LARGE,
+                             CODED(too_many_bounds, "column %u: expected at most %d bounds"),
+                             column, REPORT_BOUNDS_MAX);
         if (!rc)
             rc = parse_bound(p, key->measure, &bounds[n]);
         if (rc)
             return rc;
         if (n > 0 && bounds[n] <= bounds[n - 1])
-            return parser_invalid(p, column, "expected a bound above the one before it");
+            return parser_invalid(
+                p, column, CODED(bounds_not_rising, "expected a bound above the one before it"));
         key->n_bounds++;
     } while (p->token.kind == TOKEN_COMMA);
     return parser_take(p, TOKEN_CLOSE, "',' or ')'");
@@ -388,8 +403,9 @@ static enum error_code parse_key(struct report_reading *r, struct bytes text, co
     *key = (struct report_key){.text = text, .type = AS_TEXT};
     if (next == TOKEN_END && token_is_name(&p->token) && find_set(p->schema, p->token.text, key))
         return is_of_events ? parser_invalid(p, p->token.column,
-                                             "with --of, a key has one value for each event; group "
-                                             "by a condition such as tag(vip)")
+                                             CODED(event_key_has_many,
+                                                   "with --of, a key has one value for each event; "
+                                                   "group by a condition such as tag(vip)"))
                             : ERR_OK;
     if (next == TOKEN_DOT && !is_of_events) {
         key->by = REPORT_BY_FIELD;
@@ -459,7 +475,8 @@ static enum error_code parse_list(struct report_reading *r, struct bytes text, b
         size_t from = (size_t)(parts[i].data - text.data);
         lexer_select(&p->lexer, from, from + parts[i].len);
         if (i == max)
-            rc = error_set(p->err, ERR_TOO_LARGE, "column %u: expected at most %zu measures",
+            rc = error_set(p->err, ERR_TOO_LARGE,
+                           CODED(too_many_measures, "column %u: expected at most %zu measures"),
                            p->lexer.column, max);
         if (!rc)
             rc = parser_advance(p);
@@ -472,7 +489,7 @@ static enum error_code parse_list(struct report_reading *r, struct bytes text, b
             rc = report_events_add_hint(r, &first);
     }
     if (parser_end(p, rc) && p->err)
-        (void)error_wrap(p->err, "%s", is_columns ? "measure" : "by");
+        (void)error_wrap(p->err, "%s", is_columns ? "measure" : CODED(word_by, "by"));
     return rc;
 }
 

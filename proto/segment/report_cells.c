@@ -49,14 +49,17 @@ size_t report_groups_max(const struct report *r)
 enum error_code report_refuse_memory(struct error *err)
 {
     return error_set(err, ERR_TOO_LARGE,
-                     "the report needs too much memory; ask for fewer groups or measures");
+                     CODED(report_too_large,
+                           "the report needs too much memory; ask for fewer groups or measures"));
 }
 
 enum error_code report_refuse_groups(const struct report *r, struct error *err)
 {
-    return error_set(err, ERR_TOO_LARGE, "by: more than %zu groups; %s", report_groups_max(r),
-                     r->of ? "narrow --during or --where, or use fewer or coarser keys"
-                           : "narrow the segment, or group by ranges(...)");
+    return error_set(
+        err, ERR_TOO_LARGE, CODED_AROUND(too_many_groups, (2), "by: more than %zu groups; %s"),
+        report_groups_max(r),
+        r->of ? CODED(narrow_events, "narrow --during or --where, or use fewer or coarser keys")
+              : CODED(narrow_segment, "narrow the segment, or group by ranges(...)"));
 }
 
 void report_find_alike(const struct report *r, uint8_t out[REPORT_TOTALS_MAX])

@@ -22,11 +22,13 @@ static enum error_code refuse_order_field(struct parser *p, uint32_t column,
                                           const struct schema_field *field)
 {
     return error_set(p->err, ERR_INVALID,
-                     "column %u: '%s' does not have its order's '%s'; list it under 'carry' in "
-                     "cluster.yml, or %s",
+                     CODED_AROUND(field_not_carried, (4),
+                                  "column %u: '%s' does not have its order's '%s'; list it under "
+                                  "'carry' in cluster.yml, or %s"),
                      column, of->name, field->name,
-                     of->reversal ? "report the orders"
-                                  : "declare it under lines: and send it with each line");
+                     of->reversal ? CODED(word_report_orders, "report the orders")
+                                  : CODED(word_declare_in_lines,
+                                          "declare it under lines: and send it with each line"));
 }
 
 /* The enum field of this name that `of` lacks and its order has, or NULL. */
@@ -61,8 +63,9 @@ static enum error_code parse_subject(struct parser *p, struct token *field)
         return ERR_OK;
     return error_set(
         p->err, ERR_INVALID,
-        "column %u: the report is of '%s'; write that in place of '%s', or change --of", column,
-        of->name, event->name);
+        CODED(report_of_other_event,
+              "column %u: the report is of '%s'; write that in place of '%s', or change --of"),
+        column, of->name, event->name);
 }
 
 /* --- keys --- */
@@ -79,11 +82,14 @@ static enum error_code parse_part(struct parser *p, struct operand *out)
         rc = check_field(p, m.events.event, &name, &m.events.field);
     }
     if (!rc && m.events.field && m.events.field->type != FIELD_ENUM)
-        return parser_invalid(p, name.column,
-                              "expected an enum field or 'day', found a number field; add it up in "
-                              "--measure, or compare it in --where");
+        return parser_invalid(
+            p, name.column,
+            CODED(number_field_as_key, "expected an enum field or 'day', found a number field; add "
+                                       "it up in --measure, or compare it in --where"));
     if (!rc && p->token.kind == TOKEN_OPEN)
-        return parser_invalid(p, p->token.column, "with --of, the window goes into --during");
+        return parser_invalid(
+            p, p->token.column,
+            CODED(window_in_event_report, "with --of, the window goes into --during"));
     return rc ? rc : parser_new_measure(p, &m, &out->measure);
 }
 
@@ -91,11 +97,12 @@ static enum error_code parse_part(struct parser *p, struct operand *out)
 
 enum error_code report_events_refuse_column(struct report_reading *r, uint32_t column)
 {
-    return error_set(r->parser.err, ERR_INVALID,
-                     "column %u: with --of, expected count, people, or the sum, avg, min, max, "
-                     "median or percentile of %s.FIELD; put anything else into --by, or "
-                     "leave out --of",
-                     column, r->report->of->events.event->name);
+    return error_set(
+        r->parser.err, ERR_INVALID,
+        CODED(bad_event_measure,
+              "column %u: with --of, expected count, people, or the sum, avg, min, max, median or "
+              "percentile of %s.FIELD; put anything else into --by, or leave out --of"),
+        column, r->report->of->events.event->name);
 }
 
 static const struct function {
@@ -143,9 +150,10 @@ static enum error_code parse_arguments(struct parser *p, const struct token *fun
     if (!rc && token_is_word(function, "percentile"))
         rc = report_parse_percent(p, percent);
     return rc ? rc
-              : parser_take(p, TOKEN_CLOSE,
-                            "')' (with --of, conditions go into --where or --by, and the window "
-                            "into --during)");
+              : parser_take(
+                    p, TOKEN_CLOSE,
+                    CODED(word_close_event_measure, "')' (with --of, conditions go into --where or "
+                                                    "--by, and the window into --during)"));
 }
 
 static enum error_code parse_function_total(struct parser *p, const struct function *f,
@@ -196,10 +204,11 @@ static enum error_code refuse_own(struct parser *p, struct operand *out)
     enum error_code rc = parse_event_name(p, true, &event);
     if (rc)
         return rc;
-    return error_set(p->err, ERR_UNKNOWN_NAME,
-                     "column %u: this report groups members, and a member has many events; add "
-                     "--of %s to group the events",
-                     t->column, event->name);
+    return error_set(
+        p->err, ERR_UNKNOWN_NAME,
+        CODED(report_groups_members, "column %u: this report groups members, and a member has many "
+                                     "events; add --of %s to group the events"),
+        t->column, event->name);
 }
 
 enum error_code report_events_parse_field(struct parser *p, struct expr_field *out)
@@ -218,13 +227,16 @@ enum error_code report_events_add_hint(struct report_reading *r, const struct to
     const struct schema_event *of = r->report->of ? r->report->of->events.event : NULL;
     struct parser *p = &r->parser;
     if (!of && p->takes_totals && token_is_word(name, "people"))
-        return error_set(p->err, ERR_UNKNOWN_NAME,
-                         "column %u: 'people' needs --of; without it, 'count' counts the members",
-                         name->column);
+        return error_set(
+            p->err, ERR_UNKNOWN_NAME,
+            CODED(people_needs_event,
+                  "column %u: 'people' needs --of; without it, 'count' counts the members"),
+            name->column);
     if (of && (token_is_word(name, "day") || schema_indexed_field_by_name(of, name->text)))
         return error_set(p->err, ERR_UNKNOWN_NAME,
-                         "column %u: unknown trait; did you mean %s.%.*s?", name->column, of->name,
-                         (int)name->text.len, (const char *)name->text.data);
+                         CODED(field_as_trait, "column %u: unknown trait; did you mean %s.%.*s?"),
+                         name->column, of->name, (int)name->text.len,
+                         (const char *)name->text.data);
     return ERR_UNKNOWN_NAME;
 }
 
@@ -242,13 +254,15 @@ static enum error_code parse_during(struct parser *p, struct measure_events *e)
     const uint32_t column = p->token.column;
     if (token_is_word(&p->token, "ever"))
         return error_set(p->err, ERR_INVALID,
-                         "column %u: events are grouped only within keep_days; write %ud", column,
-                         e->event->keep_days);
+                         CODED(groups_not_ever,
+                               "column %u: events are grouped only within keep_days; write %ud"),
+                         column, e->event->keep_days);
     if (parser_at_own_window(p))
         return error_set(p->err, ERR_INVALID,
-                         "column %u: expected one window for all members, such as last_month or "
-                         "2026-10-01..2026-10-31; for their own days, "
-                         "group by a key such as %s.day - first(order) between 1 and 30",
+                         CODED(needs_common_window,
+                               "column %u: expected one window for all members, such as last_month "
+                               "or 2026-10-01..2026-10-31; for their own days, group by a key such "
+                               "as %s.day - first(order) between 1 and 30"),
                          column, e->event->name);
     return parse_period(p, e);
 }
@@ -257,9 +271,11 @@ static enum error_code parse_where(struct parser *p, struct measure_events *e)
 {
     const struct schema_field *of_order = find_order_field(p, e->event, p->token.text);
     if (lexer_peek(&p->lexer, 1).kind == TOKEN_DOT)
-        return parser_invalid(p, p->token.column, "expected a field's name without its event");
+        return parser_invalid(p, p->token.column,
+                              CODED(needs_bare_field, "expected a field's name without its event"));
     if (token_is_word(&p->token, "day") && !schema_indexed_field_by_name(e->event, p->token.text))
-        return parser_invalid(p, p->token.column, "expected a field; choose days with --during");
+        return parser_invalid(p, p->token.column,
+                              CODED(day_in_where, "expected a field; choose days with --during"));
     return of_order ? refuse_order_field(p, p->token.column, e->event, of_order)
                     : parse_conditions(p, e);
 }
@@ -274,7 +290,9 @@ parse_text(struct parser *p, const char *name, struct bytes text,
     if (!rc)
         rc = parse(p, &m->events);
     if (!rc)
-        rc = parser_take(p, TOKEN_END, parse == parse_where ? "'and' or the end" : "the end");
+        rc = parser_take(p, TOKEN_END,
+                         parse == parse_where ? CODED(word_and_or_the_end, "'and' or the end")
+                                              : "the end");
     if (!rc)
         rc = audit_measure(p, &(struct audit){0}, m);
     if (parser_end(p, rc) && p->err)
@@ -296,9 +314,10 @@ enum error_code report_events_begin(struct report_reading *r, const struct repor
         return ERR_OK;
     }
     if (events->of.len == 0)
-        return error_set(p->err, ERR_INVALID,
-                         "of: during and where choose among events; name the event, as in --of "
-                         "order");
+        return error_set(
+            p->err, ERR_INVALID,
+            CODED(filter_needs_event,
+                  "of: during and where choose among events; name the event, as in --of order"));
     enum error_code rc = parser_new_measure(p, &COUNT, &m);
     if (!rc)
         rc = parse_text(p, "of", events->of, parse_of, m);

@@ -52,10 +52,11 @@ enum error_code segment_check_name(struct bytes name, struct error *err)
         ok = name.data[i] >= 0x20 && name.data[i] != 0x7F;
     if (ok)
         return ERR_OK;
-    return error_set(err, ERR_INVALID,
-                     "segment name: expected 1 to %d bytes of UTF-8 without control "
-                     "characters",
-                     SEGMENT_NAME_MAX);
+    return error_set(
+        err, ERR_INVALID,
+        CODED(bad_segment_name,
+              "segment name: expected 1 to %d bytes of UTF-8 without control characters"),
+        SEGMENT_NAME_MAX);
 }
 
 /* --- references in a tree --- */

@@ -64,7 +64,7 @@ static inline bool segment_has_texts(const struct segment *s, const struct catal
 }
 static inline const char *segment_kind_text(bool is_trait)
 {
-    return is_trait ? "computed trait" : "saved segment";
+    return is_trait ? "computed trait" : CODED(word_saved_segment, "saved segment");
 }
 
 /* 1 to SEGMENT_NAME_MAX bytes of UTF-8 without control characters. */

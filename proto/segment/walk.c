@@ -36,7 +36,8 @@ bool measure_walk(const struct measure *m, const struct measure_walk *w)
 
 static const char *feature_of_event(const struct schema_event *event)
 {
-    return event && event->reversal ? "a measure of refunds or voids" : NULL;
+    return event && event->reversal ? CODED(word_reversal_measure, "a measure of refunds or voids")
+                                    : NULL;
 }
 
 static bool is_older_term(void *ctx, const struct expr *e)
@@ -49,19 +50,21 @@ static bool is_older_term(void *ctx, const struct expr *e)
 static const char *feature_of_events(const struct measure_events *e)
 {
     if (e->fold >= FOLD_MEDIAN)
-        return "median(), first() or last() of a field";
+        return CODED(word_field_order_measure, "median(), first() or last() of a field");
     if (period_needs_sales(&e->period))
-        return e->period.kind == PERIOD_OWN ? "a person's own window" : "a week or quarter";
+        return e->period.kind == PERIOD_OWN ? CODED(word_own_window, "a person's own window")
+                                            : CODED(word_week_or_quarter, "a week or quarter");
     return feature_of_event(e->event);
 }
 
 static bool is_older_measure(void *ctx, const struct measure *m)
 {
     const char **feature = ctx;
-    *feature = m->kind == MEASURE_IDS        ? "a watch on identities"
-               : m->kind == MEASURE_SOLAR    ? "solar()"
-               : value_is_first_day(m->kind) ? "week_of(), month_of() or quarter_of()"
-                                             : feature_of_events(&m->events);
+    *feature = m->kind == MEASURE_IDS     ? CODED(word_identity_watch, "a watch on identities")
+               : m->kind == MEASURE_SOLAR ? "solar()"
+               : value_is_first_day(m->kind)
+                   ? CODED(word_period_functions, "week_of(), month_of() or quarter_of()")
+                   : feature_of_events(&m->events);
     return !*feature;
 }
 
@@ -70,7 +73,7 @@ const char *measure_programme_feature(const struct expr *e, const struct measure
     const char *feature = NULL;
     const struct measure_walk w = {is_older_term, is_older_measure, (void *)&feature, false};
     if (e ? e->has_bare_keyword : m->has_bare_keyword)
-        return "a keyword as a field's name without quotes";
+        return CODED(word_bare_keyword, "a keyword as a field's name without quotes");
     (void)(e ? expr_walk(e, &w) : measure_walk(m, &w));
     return feature;
 }

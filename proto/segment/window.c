@@ -41,8 +41,9 @@ enum error_code parse_day(struct parser *p, struct period_day *out)
 
 static enum error_code wrong_order(struct parser *p, uint32_t column)
 {
-    return parser_invalid(p, column,
-                          "expected the earlier end of the window first, as in 180d..90d");
+    return parser_invalid(
+        p, column,
+        CODED(window_reversed, "expected the earlier end of the window first, as in 180d..90d"));
 }
 
 /* A day, or two with both ends included. `30d ago` alone is more likely meant as `30d`. */
@@ -53,7 +54,9 @@ static enum error_code parse_days(struct parser *p, struct period *out)
     out->to = out->from;
     if (rc || (p->token.kind != TOKEN_DOTS && first.kind != TOKEN_DAYS))
         return rc;
-    rc = parser_take(p, TOKEN_DOTS, "'..' and the last day, or a window without 'ago'");
+    rc = parser_take(
+        p, TOKEN_DOTS,
+        CODED(word_last_day_or_window, "'..' and the last day, or a window without 'ago'"));
     if (!rc)
         rc = parse_day(p, &out->to);
     if (!rc && out->from.is_relative == out->to.is_relative && out->from.day > out->to.day)
@@ -75,7 +78,8 @@ static enum error_code parse_windows(struct parser *p, struct measure_events *e)
         if (!rc)
             rc = inner < outer ? parser_advance(p) : wrong_order(p, column);
         if (!rc && parser_at(p, KEYWORD_AGO))
-            rc = parser_expected(p, &p->token, "'ago' at both ends or at neither");
+            rc = parser_expected(p, &p->token,
+                                 CODED(word_ago_at_both_ends, "'ago' at both ends or at neither"));
     }
     e->period.from = (struct period_day){.is_relative = true, .day = 1 - (int32_t)outer};
     e->period.to = (struct period_day){.is_relative = true, .day = -(int32_t)inner};
@@ -142,7 +146,7 @@ static enum error_code parse_own_end(struct parser *p, const struct measure **ou
         return rc;
     *out = o.measure;
     if (o.measure->type != AS_DATE)
-        return type_refuse(p, o.measure, "a date such as first(order) + 30d");
+        return type_refuse(p, o.measure, CODED(word_own_date, "a date such as first(order) + 30d"));
     return birthday_to_solar(p, out);
 }
 
@@ -158,7 +162,7 @@ enum error_code parse_own_window(struct parser *p, struct measure_events *e,
     p->takes_totals = false;
     rc = parse_own_end(p, &ends[0]);
     if (!rc)
-        rc = parser_take(p, TOKEN_DOTS, "'..' and the last day");
+        rc = parser_take(p, TOKEN_DOTS, CODED(word_dots_and_last_day, "'..' and the last day"));
     if (!rc)
         rc = parse_own_end(p, &ends[1]);
     p->takes_totals = takes_totals;
@@ -176,7 +180,8 @@ enum error_code check_seconds(struct parser *p, const struct token *t, uint32_t 
         n = n * 10 + (uint64_t)(t->text.data[i] - '0');
     n *= t->kind == TOKEN_HOURS ? 3600 : 60;
     if (n > max)
-        return error_set(p->err, ERR_INVALID, "column %u: expected at most %dh", t->column,
+        return error_set(p->err, ERR_INVALID,
+                         CODED(too_many_hours, "column %u: expected at most %dh"), t->column,
                          SECONDS_DAYS_MAX * 24);
     *out = (uint32_t)n;
     return ERR_OK;
@@ -191,7 +196,9 @@ static enum error_code parse_seconds(struct parser *p, uint32_t *out)
 {
     struct operand o;
     if (!token_is_time(&p->token))
-        return parser_expected(p, &p->token, "hours or minutes at both ends, as in 24h..1h");
+        return parser_expected(
+            p, &p->token,
+            CODED(word_hours_at_both_ends, "hours or minutes at both ends, as in 24h..1h"));
     enum error_code rc = parse_literal(p, &o);
     return rc ? rc : check_seconds(p, &o.token, out);
 }
@@ -202,7 +209,8 @@ static enum error_code parse_hours(struct parser *p, struct period *out)
     out->kind = PERIOD_SECONDS;
     enum error_code rc = parse_seconds(p, &out->back);
     if (!rc && out->back == 0)
-        return parser_invalid(p, column, "expected a window of at least 1min");
+        return parser_invalid(p, column,
+                              CODED(window_under_minute, "expected a window of at least 1min"));
     if (rc || p->token.kind != TOKEN_DOTS)
         return rc;
     rc = parser_advance(p);
@@ -258,11 +266,12 @@ enum error_code parse_period(struct parser *p, struct measure_events *e)
     if (read_word(t, &e->period))
         return parser_advance(p);
     if (!token_is_time(t))
-        return parser_expected(p, t,
-                               t->kind == TOKEN_WORD
-                                   ? "a window such as 30d, today, this_month, "
-                                     "last_month, this_week, last_quarter, this_year or ever"
-                                   : "a window such as 30d");
+        return parser_expected(
+            p, t,
+            t->kind == TOKEN_WORD
+                ? CODED(word_window_forms, "a window such as 30d, today, this_month, last_month, "
+                                           "this_week, last_quarter, this_year or ever")
+                : "a window such as 30d");
     e->needs_history = true;
     return parse_hours(p, &e->period);
 }

@@ -49,11 +49,12 @@ static enum map_request_step fail(struct map_request *e, enum error_code code)
 
 static enum map_request_step give_up(struct map_request *e)
 {
-    static const char WHAT[] = "shard 0, which keeps the cluster map, ";
+    static const char WHAT[] = CODED(map_shard, "shard 0, which keeps the cluster map, ");
     if (e->sends == 0)
         return fail(e, error_set(&e->err, ERR_TIMEOUT, "no time was left to ask shard 0"));
     if (e->trouble.code == ERR_OK)
-        return fail(e, error_set(&e->err, ERR_TIMEOUT, "%sdid not answer in time", WHAT));
+        return fail(e, error_set(&e->err, ERR_TIMEOUT,
+                                 "%s" CODED(answer_too_late, "did not answer in time"), WHAT));
     return fail(
         e, error_set(&e->err, ERR_TIMEOUT, "%scould not do it in time: %s", WHAT, e->trouble.msg));
 }

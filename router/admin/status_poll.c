@@ -12,7 +12,7 @@ struct status_poll {
 
 struct status_poll *status_poll_new(const node_id *nodes, size_t n, msec_t now, msec_t deadline_ms)
 {
-    static const char SILENT[] = "no answer";
+    static const char SILENT[] = CODED(word_no_answer, "no answer");
     struct status_poll *s = calloc(1, sizeof *s);
     if (!s)
         return NULL;

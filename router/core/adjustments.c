@@ -26,8 +26,10 @@ static enum error_code check_trait(const struct schema_trait *t, const struct gr
         return error_set(err, ERR_INVALID, "traits: '%s' adds up; a counter belongs in counters",
                          t->name);
     if (!grant_may_see(grant, DATUM_TRAIT, bytes_of_str(t->name)))
-        return error_set(err, ERR_DENIED, "traits: only a caller who sees '%s' may adjust it",
-                         t->name);
+        return error_set(
+            err, ERR_DENIED,
+            CODED(adjusts_hidden_trait, "traits: only a caller who sees '%s' may adjust it"),
+            t->name);
     return ERR_OK;
 }
 

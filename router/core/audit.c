@@ -57,11 +57,17 @@ int audit_trouble(const struct turn *t)
 
 void audit_describe(const struct turn *t, int sys, char *out, size_t size)
 {
-    const char *why = sys == ENOSPC   ? "its disk is full; free space there"
-                      : sys == EDQUOT ? "its disk quota is full; free space there, or raise it"
-                      : sys == EROFS  ? "its file system is read-only; check that disk (dmesg)"
-                                      : "see audit_write_failed in its log";
-    (void)snprintf(out, size, "router %u cannot write its audit log: %s", t->o.id, why);
+    const char *why =
+        sys == ENOSPC ? CODED(audit_disk_full, "its disk is full; free space there")
+        : sys == EDQUOT
+            ? CODED(audit_quota_full, "its disk quota is full; free space there, or raise it")
+        : sys == EROFS
+            ? CODED(audit_read_only, "its file system is read-only; check that disk (dmesg)")
+            : "see audit_write_failed in its log";
+    (void)snprintf(
+        out, size,
+        CODED_AROUND(audit_write_refused, (2), "router %u cannot write its audit log: %s"), t->o.id,
+        why);
 }
 
 enum error_code audit_refuse(const struct turn *t, const char *outcome, struct error *err)

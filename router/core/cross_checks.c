@@ -200,7 +200,7 @@ void cross_checks_follow(void *ctx, struct task *t, const struct response *gathe
     struct cross_checks *c = ctx;
     struct error err;
     if (gathered->partial) {
-        leave_out(c, t, gathered, "a shard does not answer");
+        leave_out(c, t, gathered, CODED(some_shard_silent, "a shard does not answer"));
         return;
     }
     if (require_rules(c, &err) != ERR_OK) {

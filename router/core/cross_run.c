@@ -143,7 +143,8 @@ static void resend(struct cross_run *r)
     for (size_t i = 0; i < CROSS_CALLS && r->error.code == ERR_OK; i++) {
         struct cross_flight *f = &r->flights[i];
         if (f->call && now_of(r) >= f->give_up_ms)
-            (void)error_set(&r->error, ERR_UNAVAILABLE, "shard %u does not answer", f->call->shard);
+            (void)error_set(&r->error, ERR_UNAVAILABLE,
+                            CODED(shard_no_answer, "shard %u does not answer"), f->call->shard);
         else if (f->call && now_of(r) >= f->resend_ms)
             send_call(r, f);
     }

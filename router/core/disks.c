@@ -28,11 +28,13 @@ static bool name_full(const struct nodes *ns, char *out, size_t size)
             first = n->id;
     }
     if (n_full == 1)
-        (void)snprintf(out, size, "the disk of node %u is full; free space there", first);
+        (void)snprintf(out, size,
+                       CODED(write_disk_full, "the disk of node %u is full; free space there"),
+                       first);
     else if (n_full > 1)
         (void)snprintf(out, size,
-                       "the disk of node %u is full, and so on %zu more; free space on the nodes "
-                       "that oneidctl check names",
+                       CODED(write_disks_full, "the disk of node %u is full, and so on %zu more; "
+                                               "free space on the nodes that oneidctl check names"),
                        first, n_full - 1);
     return n_full > 0;
 }

@@ -153,7 +153,9 @@ static void note_denial(struct gate *g, struct caller *c, enum request_type type
 static enum error_code require_scopes(const struct gate *g, struct error *err)
 {
     if (schemas_number(g->schemas) == 0)
-        return error_set(err, ERR_BUSY, "the router has not got the cluster's schema yet");
+        return error_set(
+            err, ERR_BUSY,
+            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
     if (rules_require(g->schemas->catalogue->rules, RULES_SCOPES, "a scope", err) != ERR_OK)
         return err->code = ERR_DENIED;
     return ERR_OK;

@@ -138,7 +138,8 @@ static bool on_left(struct asking *a, const struct reply *r)
 
 static bool refuse_unknown(struct asking *a)
 {
-    return refuse(a, ERR_NOT_FOUND, "no such import: see oneidctl imports");
+    return refuse(a, ERR_NOT_FOUND,
+                  CODED(import_not_listed, "no such import: see oneidctl imports"));
 }
 
 static bool is_own(const struct asking *a, const Oneid__V1__ImportEntry *e)
@@ -161,7 +162,8 @@ static bool on_entry(struct asking *a, const Oneid__V1__ImportEntry *e)
     if (e->state == ONEID__V1__IMPORT_STATE__IMPORT_STATE_OPEN)
         return begin_pages(a);
     return e->undone_ms
-               ? refuse(a, ERR_UNDONE, "the import was undone already")
+               ? refuse(a, ERR_UNDONE,
+                        CODED(import_already_undone, "the import was undone already"))
                : refuse(a, ERR_TOO_OLD, "the import is closed, and can no longer be undone");
 }
 
@@ -213,7 +215,9 @@ static bool on_catalogue(struct asking *a, const struct reply *r)
         return fail(a);
     const struct catalogue *c = a->g->schemas->catalogue;
     if (!c || !c->schema)
-        return refuse(a, ERR_BUSY, "the router has not got the cluster's schema yet");
+        return refuse(
+            a, ERR_BUSY,
+            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
     if (c->rules < RULES_IMPORTS)
         return a->import ? refuse_unknown(a) : end_with_list(a);
     if (a->task->type != REQUEST_IMPORT_BEGIN)
@@ -323,9 +327,12 @@ static void on_tick(void *owner, struct task *t)
     else if (a->step == STEP_LEFT)
         (void)end_with_list(a);
     else
-        (void)refuse(a, ERR_TIMEOUT,
-                     a->step == STEP_PAGES ? "not every shard answered, and a preview needs all"
-                                           : "shard 0, which lists the imports, does not answer");
+        (void)refuse(
+            a, ERR_TIMEOUT,
+            a->step == STEP_PAGES
+                ? CODED(preview_needs_all_shards,
+                        "not every shard answered, and a preview needs all")
+                : CODED(imports_unavailable, "shard 0, which lists the imports, does not answer"));
 }
 
 static void on_layout(void *owner, struct task *t)

@@ -175,7 +175,8 @@ static void on_tick(void *owner, struct task *t)
         tasks_hand_over(t, &GATHERS_KIND, g,
                         &(struct request){.type = t->type, .name = bytes_of(a.source, a.len)});
     } else if (g->turn->now >= t->deadline_ms) {
-        tasks_fail(g->tasks, t, ERR_TIMEOUT, "shard 0, which keeps the list, does not answer");
+        tasks_fail(g->tasks, t, ERR_TIMEOUT,
+                   CODED(list_unavailable, "shard 0, which keeps the list, does not answer"));
     } else {
         if (l->outbox.number < a.report)
             l->report_ms = g->turn->now;

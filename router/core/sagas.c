@@ -84,10 +84,14 @@ static const char *answer_text(enum error_code code)
     if (code == ERR_ERASED)
         return "the event is of a person who was erased";
     if (code == ERR_CONFLICT)
-        return "the person has changed since the preview; look again";
+        return CODED(person_changed, "the person has changed since the preview; look again");
     if (code == ERR_SHORT)
-        return "the balance did not cover this spend; another attempt needs a new message_id";
-    return code == ERR_TIMEOUT ? "no answer from the shards within the deadline" : error_text(code);
+        return CODED(
+            spend_not_covered,
+            "the balance did not cover this spend; another attempt needs a new message_id");
+    return code == ERR_TIMEOUT
+               ? CODED(shards_timed_out, "no answer from the shards within the deadline")
+               : error_text(code);
 }
 
 /* Parts beyond the event's notes count without a reason. */

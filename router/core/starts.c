@@ -190,7 +190,9 @@ static enum error_code start_adjustment(struct starts *s, struct starting *w,
 static enum error_code require_consent(const struct starts *s, struct error *err)
 {
     if (schemas_number(s->schemas) == 0)
-        return error_set(err, ERR_BUSY, "the router has not got the cluster's schema yet");
+        return error_set(
+            err, ERR_BUSY,
+            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
     return rules_require(s->schemas->catalogue->rules, RULES_PROGRAMME, "a person's consent", err);
 }
 
@@ -300,7 +302,9 @@ enum error_code starts_prepare(struct starts *s, struct starting *w, const struc
         return start_sidebar(s, w, q, err);
     if (schemas_number(s->schemas) ==
         0) /* the cluster file's schema could refuse valid events for good */
-        return error_set(err, ERR_BUSY, "the router has not got the cluster's schema yet");
+        return error_set(
+            err, ERR_BUSY,
+            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
     if (q->type == REQUEST_INGEST || request_is(q->type, REQUEST_IS_ENROLMENT))
         return start_ingest(s, w, q, err);
     if (request_is(q->type, REQUEST_IS_ADJUSTMENT))

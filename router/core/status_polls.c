@@ -154,7 +154,8 @@ static void ask_nodes(struct status_polls *s, struct task *t)
     put_question(s, t, &question);
     for (size_t i = 0; i < n; i++) {
         if (!nodes_send(s->nodes, nodes[i], buf_bytes(&question)))
-            status_poll_fail(p->poll, nodes[i], bytes_of_str("no connection"), 0);
+            status_poll_fail(p->poll, nodes[i],
+                             bytes_of_str(CODED(word_no_connection, "no connection")), 0);
     }
     buf_free(&question);
     bool is_done = status_poll_is_done(p->poll, s->turn->now);

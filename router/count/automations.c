@@ -92,7 +92,7 @@ static enum error_code check(struct gather *g, const struct catalogue *c,
         return g->err.code;
     for (size_t i = 0; i < a->n_steps; i++) {
         if (check_segments(g, c, "if", a->steps[i].condition) != ERR_OK)
-            return error_wrap(&g->err, "step '%s'", a->steps[i].name);
+            return error_wrap(&g->err, CODED(in_step, "step '%s'"), a->steps[i].name);
     }
     return ERR_OK;
 }
@@ -145,8 +145,10 @@ static enum error_code check_kept(struct gather *g, const struct catalogue *next
         return ERR_OK;
     return error_set(
         &g->err, ERR_CONFLICT,
-        "the automation %s would no longer fit the schema (%s): change or drop it first", a.name,
-        why.msg);
+        CODED_AROUND(
+            schema_breaks_automation, (2),
+            "the automation %s would no longer fit the schema (%s): change or drop it first"),
+        a.name, why.msg);
 }
 
 enum error_code automations_check_schema(struct gather *g)
@@ -220,14 +222,17 @@ static enum error_code begin(struct gather *g, Oneid__V1__Automation *stored)
 {
     if (stored->created != g->created)
         return error_set(&g->err, ERR_CONFLICT,
-                         "the automation was dropped and defined anew: read it again");
+                         CODED(automation_redefined,
+                               "the automation was dropped and defined anew: read it again"));
     stored->begun = true;
     return compile(g, stored);
 }
 
 static enum error_code not_found(struct gather *g)
 {
-    return error_set(&g->err, ERR_NOT_FOUND, "no such automation: see `oneidctl automation list`");
+    return error_set(
+        &g->err, ERR_NOT_FOUND,
+        CODED(automation_not_listed, "no such automation: see `oneidctl automation list`"));
 }
 
 enum error_code automations_plan(struct gather *g)

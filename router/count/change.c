@@ -69,7 +69,8 @@ void change_advance(struct gather *g, msec_t now, struct gather_effects *fx)
         return;
     }
     if (g->type == REQUEST_UNDO && g->catalogue->rules < RULES_IMPORTS) { /* likewise */
-        sending_fail_with(g, ERR_NOT_FOUND, "no such import: see oneidctl imports", fx);
+        sending_fail_with(g, ERR_NOT_FOUND,
+                          CODED(import_not_listed, "no such import: see oneidctl imports"), fx);
         return;
     }
     g->wanted_there = true;

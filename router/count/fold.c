@@ -114,7 +114,8 @@ static enum error_code add_groups(struct gather *g, const struct reply *r)
         join_groups(a);
     if (a->n_groups <= GROUPS_MAX)
         return ERR_OK;
-    return error_set(&g->err, ERR_TOO_LARGE, "breakdown: more than %d groups", GROUPS_MAX);
+    return error_set(&g->err, ERR_TOO_LARGE,
+                     CODED(breakdown_too_large, "breakdown: more than %d groups"), GROUPS_MAX);
 }
 
 /* The shards have the same catalogue, so that their rows are of the same segments. */

@@ -567,25 +567,35 @@ static void give_up(struct gather *g, msec_t now, struct gather_effects *fx)
         return;
     }
     if (g->phase == PHASE_FETCHING && g->err.code != ERR_OK) { /* by the cached catalogue */
-        (void)error_wrap(&g->err, "shard 0, which may have newer definitions, does not answer");
+        (void)error_wrap(&g->err,
+                         CODED(definitions_unavailable,
+                               "shard 0, which may have newer definitions, does not answer"));
         sending_fail(g, is_checking_word(g) ? g->err.code : ERR_TIMEOUT, fx);
         return;
     }
     if (g->phase != PHASE_ASKING) {
         sending_fail_with(g, ERR_TIMEOUT,
-                          "shard 0, which keeps schema and saved segments, does not answer", fx);
+                          CODED(schema_unavailable,
+                                "shard 0, which keeps schema and saved segments, does not answer"),
+                          fx);
         return;
     }
     if (g->n_answered == 0 && !status) {
-        sending_fail_with(g, ERR_TIMEOUT, "no shard answered within the deadline", fx);
+        sending_fail_with(g, ERR_TIMEOUT,
+                          CODED(no_shard_answered, "no shard answered within the deadline"), fx);
         return;
     }
     if (g->is_new) {
-        sending_fail_with(g, ERR_TIMEOUT, "not every shard answered, and a listing needs all", fx);
+        sending_fail_with(
+            g, ERR_TIMEOUT,
+            CODED(listing_needs_all_shards, "not every shard answered, and a listing needs all"),
+            fx);
         return;
     }
     if (g->table.is_later_round) {
-        sending_fail_with(g, ERR_TIMEOUT, "the percentiles were not found within the deadline", fx);
+        sending_fail_with(
+            g, ERR_TIMEOUT,
+            CODED(percentiles_timed_out, "the percentiles were not found within the deadline"), fx);
         return;
     }
     g->answer.partial = true;

@@ -106,7 +106,8 @@ static inline bool gather_is_of_traits(const struct gather *g)
 
 static inline const char *gather_not_found_text(const struct gather *g)
 {
-    return gather_is_of_traits(g) ? "no such computed trait" : "no such saved segment";
+    return gather_is_of_traits(g) ? CODED(no_such_computed_trait, "no such computed trait")
+                                  : "no such saved segment";
 }
 
 /* --- plan.c: from a request to commands --- */

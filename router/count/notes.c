@@ -31,10 +31,11 @@ static void note_kept_days(struct gather *g, const struct schema_event *e,
 {
     bool is_derived = e->reversal == REVERSAL_ENTRY || (field && field->is_derived);
     note(g,
-         "a measure of '%s' has no window, so it covers only the last %u days "
-         "(keep_days); write %ud to confirm that%s",
+         CODED_AROUND(note_no_window, (4),
+                      "a measure of '%s' has no window, so it covers only the last %u days "
+                      "(keep_days); write %ud to confirm that%s"),
          e->name, e->keep_days, e->keep_days,
-         is_derived ? "" : ", or 'ever' for a count, sum or avg of all time");
+         is_derived ? "" : CODED(note_or_ever, ", or 'ever' for a count, sum or avg of all time"));
 }
 
 /* The catalogue has checked that references end, and that they expand to a bounded size. */
@@ -70,8 +71,8 @@ static void note_own_window(struct gather *g, const struct measure *m)
     const uint32_t days = by_history ? period_history_days(e) : e->keep_days;
     if (!is_within(m->operands[0], days))
         note(g,
-             "a measure of '%s' begins at a person's own date; it has no value if that lies before "
-             "the last %u days (%s)",
+             CODED(note_own_date, "a measure of '%s' begins at a person's own date; it has no "
+                                  "value if that lies before the last %u days (%s)"),
              e->name, days, by_history ? "history_days" : "keep_days");
 }
 
@@ -140,34 +141,40 @@ static void note_discounts(struct gather *g, const struct report *r)
         !has_total(r, schema_field_by_name(e, amount)) || has_total(r, paid))
         return;
     if (paid && paid->type == FIELD_NUMBER)
-        note(g, "%s.amount is before the order's discount; the field '%s' has what was paid",
+        note(g,
+             CODED(note_paid_field,
+                   "%s.amount is before the order's discount; the field '%s' has what was paid"),
              e->name, paid->name);
     else
         note(g,
-             "%s.amount is before the order's discount; for what was paid, give the event 'spread: "
-             "paid' in cluster.yml",
+             CODED(note_needs_spread, "%s.amount is before the order's discount; for what was "
+                                      "paid, give the event 'spread: paid' in cluster.yml"),
              e->name);
 }
 
 void notes_take_report(struct gather *g, const struct report *r)
 {
     if (r->of && r->of->events.period.kind == PERIOD_KEPT)
-        note(g, "without --during, the report covers only the last %u days of '%s' (keep_days)",
+        note(g,
+             CODED(note_no_period,
+                   "without --during, the report covers only the last %u days of '%s' (keep_days)"),
              r->of->events.event->keep_days, r->of->events.event->name);
     if (r->of)
         note_discounts(g, r);
     for (size_t k = 0; k < r->n_keys; k++) {
         if (r->keys[k].by == REPORT_BY_FIELD)
             note(g,
-                 "this report groups members, each with all of its figures under every '%s' that "
-                 "it has; add --of %s to group the events",
+                 CODED(note_groups_members,
+                       "this report groups members, each with all of its figures under every '%s' "
+                       "that it has; add --of %s to group the events"),
                  r->keys[k].field.field->name, r->keys[k].field.event->name);
     }
     for (size_t i = 0; i < r->n_columns; i++) {
         if (r->columns[i].head.len)
             note(g,
-                 "column %zu adds up the members' own values, which does not give that figure of "
-                 "the group; write sum() to confirm that, or avg() for their mean",
+                 CODED(note_adds_own_values,
+                       "column %zu adds up the members' own values, which does not give that "
+                       "figure of the group; write sum() to confirm that, or avg() for their mean"),
                  r->n_keys + i + 1);
     }
 }

@@ -207,7 +207,8 @@ enum error_code pages_resume(struct gather *g, struct bytes cursor)
     if (c.at[AT_CHECK] != check_of(g, &c))
         return error_set(
             &g->err, ERR_INVALID,
-            "cursor: of another query, or a definition that it uses has changed since");
+            CODED(cursor_of_other_query,
+                  "cursor: of another query, or a definition that it uses has changed since"));
     if (!fits_layout(g))
         return error_set(&g->err, ERR_UNAVAILABLE,
                          "cursor: from after a split that this router has yet to learn of: retry");

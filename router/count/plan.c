@@ -16,7 +16,7 @@ static enum error_code check_exprs(struct texts *t)
     for (size_t i = 0; i < g->command.n_exprs && rc == ERR_OK; i++) {
         rc = texts_take_expr(t, g->command.exprs[i]);
         if (rc != ERR_OK)
-            (void)error_wrap(&g->err, "segment %zu", i + 1);
+            (void)error_wrap(&g->err, CODED(in_segment, "segment %zu"), i + 1);
     }
     return rc;
 }
@@ -45,11 +45,12 @@ static enum error_code check_by(struct texts *t, struct bytes by)
     if (rc == ERR_OK && !(key.measure && key.measure->kind == MEASURE_CONSTANT))
         return tables_take_key(t, &key);
     if (rc != ERR_OK && (key.by == REPORT_BY_FIELD || !is_unknown_word(g, by)))
-        return error_wrap(&g->err, "breakdown");
-    return error_set(&g->err, ERR_UNKNOWN_NAME,
-                     "breakdown: unknown trait, expected one of the cluster file's, a computed "
-                     "one, level, tags, channels, a measure, or an event's field such as "
-                     "order.category(30d)");
+        return error_wrap(&g->err, CODED(word_breakdown, "breakdown"));
+    return error_set(
+        &g->err, ERR_UNKNOWN_NAME,
+        CODED(bad_breakdown,
+              "breakdown: unknown trait, expected one of the cluster file's, a computed one, "
+              "level, tags, channels, a measure, or an event's field such as order.category(30d)"));
 }
 
 static bool is_field(const struct schema *s, struct bytes name)
@@ -67,8 +68,9 @@ static enum error_code check_field(struct texts *t, struct bytes text)
     enum error_code rc = texts_parse_measure(t, text, &m);
     if (rc != ERR_OK && is_unknown_word(g, text))
         return error_set(&g->err, ERR_UNKNOWN_NAME,
-                         "expected a trait of the cluster file, level, tags, channels, or a "
-                         "measure such as count(order, 30d) or a computed trait");
+                         CODED(bad_export_field,
+                               "expected a trait of the cluster file, level, tags, channels, "
+                               "or a measure such as count(order, 30d) or a computed trait"));
     return rc == ERR_OK ? texts_take_measure(t, m) : rc;
 }
 
@@ -80,7 +82,7 @@ static enum error_code check_columns(struct texts *t)
         rc = check_by(t, c->by2);
     for (size_t i = 0; i < c->n_fields && rc == ERR_OK; i++) {
         if (check_field(t, c->fields[i]) != ERR_OK)
-            rc = error_wrap(&t->g->err, "field %zu", i + 1);
+            rc = error_wrap(&t->g->err, CODED(in_field, "field %zu"), i + 1);
     }
     return rc;
 }
@@ -124,17 +126,20 @@ enum error_code plan_check(struct gather *g)
     if (rc == ERR_OK)
         rc = check_columns(&texts);
     if (rc == ERR_OK && (g->type == REQUEST_ALLOWANCE_RESERVE || g->type == REQUEST_ALLOWANCES))
-        rc = rules_require(g->catalogue->rules, RULES_ALLOWANCES, "a daily allowance", &g->err);
+        rc = rules_require(g->catalogue->rules, RULES_ALLOWANCES,
+                           CODED(word_daily_allowance, "a daily allowance"), &g->err);
     if (rc == ERR_OK && g->type == REQUEST_SIZES)
         rc = sizes_plan(g);
     if (rc == ERR_OK && g->type == REQUEST_ACTIVITY)
         rc = activity_plan(g);
     if (rc == ERR_OK && g->type == REQUEST_SCHEMA_HISTORY)
-        rc = rules_require(g->catalogue->rules, RULES_OPERATIONS, "the schema's history", &g->err);
+        rc = rules_require(g->catalogue->rules, RULES_OPERATIONS,
+                           CODED(word_schema_history, "the schema's history"), &g->err);
     if (rc == ERR_OK && request_is(g->type, REQUEST_IS_OF_DIRECTORY))
-        rc = rules_require(g->catalogue->rules, RULES_DIRECTORY, "the directory", &g->err);
+        rc = rules_require(g->catalogue->rules, RULES_DIRECTORY,
+                           CODED(word_directory, "the directory"), &g->err);
     if (rc == ERR_OK && g->search)
-        rc = texts_require(&texts, RULES_SEARCH, "a search");
+        rc = texts_require(&texts, RULES_SEARCH, CODED(word_a_search, "a search"));
     if (rc == ERR_OK && g->search)
         rc = search_plan(g);
     if (rc == ERR_OK && gather_is_of_table(g))

@@ -51,9 +51,10 @@ enum error_code tables_take_key(struct texts *t, const struct report_key *key)
 /* The totals of such a report read nothing else. */
 static enum error_code take_events(struct texts *t, const struct measure *of)
 {
-    enum error_code rc = texts_require(t, RULES_SALES, "a report over events");
+    enum error_code rc =
+        texts_require(t, RULES_SALES, CODED(word_event_report, "a report over events"));
     if (rc == ERR_OK && permit_measure(&t->view, of, &t->g->err) != ERR_OK)
-        return error_wrap(&t->g->err, "of");
+        return error_wrap(&t->g->err, CODED(word_of, "of"));
     return rc;
 }
 
@@ -86,16 +87,18 @@ static enum error_code plan_top(struct texts *t)
     struct gather *g = t->g;
     struct measure *m = NULL;
     if (g->wanted > TOP_LIMIT_MAX)
-        return error_set(&g->err, ERR_INVALID, "limit: a sorted list has at most %d members",
+        return error_set(&g->err, ERR_INVALID,
+                         CODED(sorted_list_too_long, "limit: a sorted list has at most %d members"),
                          TOP_LIMIT_MAX);
     g->table.top =
         (struct top_list){.limit = g->wanted, .is_ascending = g->table.query.is_ascending};
     if (texts_parse_measure(t, g->table.query.sort, &m) != ERR_OK)
-        return error_wrap(&g->err, "sort");
+        return error_wrap(&g->err, CODED(word_sort, "sort"));
     enum error_code rc = take_measure(t, m, "sort");
     if (rc == ERR_OK && m->type == AS_TEXT)
-        return error_set(&g->err, ERR_INVALID,
-                         "sort: expected a number, a date or a condition, found a text");
+        return error_set(
+            &g->err, ERR_INVALID,
+            CODED(sort_by_text, "sort: expected a number, a date or a condition, found a text"));
     return rc;
 }
 
@@ -105,7 +108,8 @@ enum error_code tables_plan(struct texts *t)
     tables_close(g);
     g->table.is_later_round = false;
     enum error_code rc =
-        texts_require_rules(t, g->type == REQUEST_TOP ? "a sorted list" : "a report");
+        texts_require_rules(t, g->type == REQUEST_TOP ? CODED(word_sorted_list, "a sorted list")
+                                                      : CODED(word_a_report, "a report"));
     if (rc == ERR_OK && !g->table.has_query) /* the rounds replace it in the command */
         rc = report_query_unpack(g->command.content, &g->arena, &g->table.query, &g->err);
     if (rc != ERR_OK)

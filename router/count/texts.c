@@ -103,7 +103,7 @@ enum error_code texts_take_measure(struct texts *t, const struct measure *m)
     struct gather *g = t->g;
     enum error_code rc = texts_require_programme(t, NULL, m);
     if (rc == ERR_OK && measure_is_new(m))
-        rc = texts_require_rules(t, "this measure");
+        rc = texts_require_rules(t, CODED(word_this_measure, "this measure"));
     bool asked = catalogue_is_needed_by_measure(m);
     g->names_segments |= asked;
     if (rc != ERR_OK || (asked && !g->catalogue))

@@ -72,18 +72,18 @@ static const char *forbidden_part(const struct grant *g, const struct schema *sc
 {
     if (!writes_ids(g, schema, e->ids, e->n_ids) ||
         !writes_ids(g, schema, e->current, e->n_current))
-        return "ids";
+        return CODED(word_ids, "ids");
     if (!writes_traits(g, e->traits, e->n_traits) ||
         !writes_traits(g, e->traits_remove, e->n_traits_remove) ||
         !writes_names(g, DATUM_TRAIT, e->traits_replace, e->n_traits_replace))
-        return "traits";
+        return CODED(word_traits, "traits");
     if (!writes_traits(g, e->counters, e->n_counters))
-        return "counters";
+        return CODED(word_counters, "counters");
     if (!writes_traits(g, e->spends, e->n_spends))
         return "spend";
     if (!writes_names(g, DATUM_TAG, e->tags_add, e->n_tags_add) ||
         !writes_names(g, DATUM_TAG, e->tags_remove, e->n_tags_remove))
-        return "tags";
+        return CODED(word_tags, "tags");
     if (!writes_consents(g, schema, e))
         return "consent";
     return e->event.len == 0 || grant_may_write(g, DATUM_EVENT, e->event) ? NULL : "event";
@@ -113,16 +113,24 @@ static enum error_code check_event(const struct grant *g, const struct schema *s
     if (part)
         return error_set(
             err, ERR_DENIED,
-            "%s: the key may not write one of these names; add it to the key's write=", part);
+            CODED_AROUND(
+                may_not_write_names, (1),
+                "%s: the key may not write one of these names; add it to the key's write="),
+            part);
     if (e->profile && !writes_any_id(g, schema))
-        return error_set(err, ERR_DENIED,
-                         "one_id: the key may write no namespace; add one to the key's write=");
+        return error_set(
+            err, ERR_DENIED,
+            CODED(may_write_no_namespace,
+                  "one_id: the key may write no namespace; add one to the key's write="));
     if (e->is_paid)
         return error_set(
             err, ERR_DENIED,
-            "paid: a spend without a test of the balance needs a key without restrictions");
+            CODED(paid_needs_unrestricted,
+                  "paid: a spend without a test of the balance needs a key without restrictions"));
     if (probes_balance(g, schema, e))
-        return error_set(err, ERR_DENIED, "spend: it needs a key that may see the counter");
+        return error_set(
+            err, ERR_DENIED,
+            CODED(spend_needs_visible, "spend: it needs a key that may see the counter"));
     return ERR_OK;
 }
 
@@ -182,7 +190,8 @@ static enum error_code check_history(const struct grant *g, const struct schema 
     for (size_t i = 0; i < q->n_events && !q->with_last; i++) {
         const struct schema_event *e = schema_event_by_name(schema, q->events[i]);
         if (e && !sees(g, DATUM_EVENT, e->name))
-            return error_set(err, ERR_DENIED, "event: the key may not see '%s'", e->name);
+            return error_set(err, ERR_DENIED,
+                             CODED(may_not_see_event, "event: the key may not see '%s'"), e->name);
     }
     return ERR_OK;
 }
@@ -198,7 +207,9 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
     /* A gateway relays only the scope with graphs and reveals, and hides their fields itself. */
     bool sees_whole_people = is_scoped && !grant_hides(g);
     if (!request_is(q->type, REQUEST_IS_OPEN) && !sees_whole_people)
-        return error_set(err, ERR_DENIED, "%s needs an unrestricted key", request_name(q->type));
+        return error_set(err, ERR_DENIED,
+                         CODED(needs_unrestricted_key, "%s needs an unrestricted key"),
+                         request_name(q->type));
     switch ((int)q->type) {
     case REQUEST_ADJUST_TRIAL:
     case REQUEST_ADJUST:
@@ -208,14 +219,17 @@ enum error_code permit_request(const struct grant *g, const struct schema *schem
         if (q->aspect == ASPECT_PROFILE || q->aspect == ASPECT_STATEMENT ||
             q->aspect == ASPECT_CONSENT || (q->aspect == ASPECT_GRAPH && sees_whole_people))
             return ERR_OK;
-        return error_set(err, ERR_DENIED, "links, previews and receipts need an unrestricted key");
+        return error_set(err, ERR_DENIED,
+                         CODED(links_need_unrestricted,
+                               "links, previews and receipts need an unrestricted key"));
     case REQUEST_HISTORY:
         return check_history(g, schema, q, err);
     case REQUEST_WATCH: /* by name: the journal also has the transitions of earlier definitions */
         if (grant_may_watch(g, q->name))
             return ERR_OK;
         return error_set(err, ERR_DENIED,
-                         "the key may not watch this segment; add it to the key's watch=");
+                         CODED(may_not_watch_segment,
+                               "the key may not watch this segment; add it to the key's watch="));
     default:
         return ERR_OK;
     }
@@ -320,8 +334,10 @@ static enum error_code check_tree(struct permit_view *v, const struct expr *e,
     struct measure_walk walk = {.term = visit_term, .measure = visit_part, .ctx = &s};
     if (!grant_hides(v->grant) || (e ? expr_walk(e, &walk) : measure_walk(m, &walk)))
         return ERR_OK;
-    return error_set(err, ERR_DENIED, "column %u: the term uses data that the key may not see",
-                     s.column);
+    return error_set(
+        err, ERR_DENIED,
+        CODED(term_uses_hidden, "column %u: the term uses data that the key may not see"),
+        s.column);
 }
 
 static bool sees_entry(struct permit_view *v, const struct catalogue_entry *e, uint8_t *verdict)
@@ -384,7 +400,8 @@ enum error_code permit_parsed(const struct permit_view *v, enum error_code code,
     if (!v->has_named_hidden)
         return code;
     return error_set(err, ERR_DENIED,
-                     "a computed trait in the text uses data that the key may not see");
+                     CODED(trait_uses_hidden,
+                           "a computed trait in the text uses data that the key may not see"));
 }
 
 enum error_code permit_expr(struct permit_view *v, const struct expr *e, struct error *err)
@@ -430,7 +447,8 @@ enum error_code permit_column(const struct grant *g, const struct schema *schema
 {
     if (!grant_hides(g) || sees_column(g, schema, text))
         return ERR_OK;
-    return error_set(err, ERR_DENIED, "the key may not see one of the requested fields");
+    return error_set(err, ERR_DENIED,
+                     CODED(may_not_see_fields, "the key may not see one of the requested fields"));
 }
 
 uint64_t permit_listing(const struct grant *g, uint64_t listing)

@@ -33,16 +33,23 @@ static enum error_code check_event(const struct grant *g, const struct schema *s
                                    const struct event_message *e, struct error *err)
 {
     if (e->n_ids > 1)
-        return error_set(err, ERR_DENIED,
-                         "ids: with a scope, an event links nothing; send one identity or one_id");
+        return error_set(
+            err, ERR_DENIED,
+            CODED(scope_cannot_link,
+                  "ids: with a scope, an event links nothing; send one identity or one_id"));
     if (e->n_current > 0)
-        return error_set(err, ERR_DENIED,
-                         "current: with a scope, an event changes no identities; leave it out");
+        return error_set(
+            err, ERR_DENIED,
+            CODED(scope_cannot_set_current,
+                  "current: with a scope, an event changes no identities; leave it out"));
     if (e->import)
-        return error_set(err, ERR_DENIED, "an import needs a key without a scope");
-    if (may_move_person(g, schema, e))
         return error_set(err, ERR_DENIED,
-                         "traits: the key may not write a trait of its own scope; leave it out");
+                         CODED(import_needs_no_scope, "an import needs a key without a scope"));
+    if (may_move_person(g, schema, e))
+        return error_set(
+            err, ERR_DENIED,
+            CODED(writes_own_scope,
+                  "traits: the key may not write a trait of its own scope; leave it out"));
     return ERR_OK;
 }
 
@@ -50,7 +57,7 @@ enum error_code scoped_check(const struct grant *g, const struct schema *schema,
                              const struct request *q, struct error *err)
 {
     if (!request_is(q->type, REQUEST_IS_SCOPED) || q->explain)
-        return error_set(err, ERR_DENIED, "%s needs a key without a scope",
+        return error_set(err, ERR_DENIED, CODED(needs_no_scope, "%s needs a key without a scope"),
                          q->explain ? "explain" : request_name(q->type));
     /* It writes the traits of the scope (prepare/enrolment.h). */
     if (request_is(q->type, REQUEST_IS_ENROLMENT))

@@ -31,10 +31,14 @@ enum error_code permit_watched(struct permit_view *v, const struct schema *fallb
 {
     for (size_t i = 0; i < n; i++) {
         if (!may_watch(v->grant, fields[i]))
-            return error_set(err, ERR_DENIED,
-                             "the key may not watch one of the fields; add it to the key's watch=");
+            return error_set(
+                err, ERR_DENIED,
+                CODED(may_not_watch_fields,
+                      "the key may not watch one of the fields; add it to the key's watch="));
         if (grant_hides(v->grant) && !sees_field(v, fallback, fields[i]))
-            return error_set(err, ERR_DENIED, "the key may not see one of the watched fields");
+            return error_set(
+                err, ERR_DENIED,
+                CODED(may_not_see_watched, "the key may not see one of the watched fields"));
     }
     return ERR_OK;
 }

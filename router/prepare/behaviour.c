@@ -53,7 +53,8 @@ static enum error_code add_value(struct preparing *r, const char *where,
         (field && (field->type == FIELD_TEXT || is_in_key(ev, field->id)) && value_is_blank(v)))
         return ERR_OK;
     if (!field)
-        return error_set(r->err, ERR_UNKNOWN_NAME, "event: '%s' has no field '%s'", ev->name,
+        return error_set(r->err, ERR_UNKNOWN_NAME,
+                         CODED(event_unknown_field, "event: '%s' has no field '%s'"), ev->name,
                          prepare_show(v->name).text);
     struct record_value f = {.id = field->id, .type = field->type, .is_money = field->is_money};
     if (field->type == FIELD_NUMBER && !value_number(r, v, &f.number)) {
@@ -63,9 +64,12 @@ static enum error_code add_value(struct preparing *r, const char *where,
     }
     if (field->type != FIELD_NUMBER &&
         !(field->type == FIELD_ENUM ? value_label : value_text)(r, v, &f.text))
-        return prepare_wrong_type(r, where, field->name, "a text of 1 to 1024 bytes of UTF-8");
+        return prepare_wrong_type(r, where, field->name,
+                                  CODED(word_bounded_text, "a text of 1 to 1024 bytes of UTF-8"));
     if (!insert(values, &f))
-        return error_set(r->err, ERR_INVALID, "%s: field '%s' is given twice", where, field->name);
+        return error_set(r->err, ERR_INVALID,
+                         CODED_AROUND(event_field_twice, (1), "%s: field '%s' is given twice"),
+                         where, field->name);
     return ERR_OK;
 }
 
@@ -100,7 +104,7 @@ static enum error_code read_line(struct preparing *r, const struct schema_event 
     for (size_t i = 0; i < line->n_fields; i++) {
         enum error_code rc = add_value(r, "lines", ev, &line->fields[i], out);
         if (rc != ERR_OK && r->is_vital)
-            return error_wrap(r->err, "line %zu of the event", number + 1);
+            return error_wrap(r->err, CODED(in_event_line, "line %zu of the event"), number + 1);
         if (rc != ERR_OK && is_news(seen, line->fields[i].name) &&
             prepare_leave_out(r, rc) != ERR_OK)
             return rc;
@@ -183,7 +187,8 @@ static enum error_code complete_from_lines(struct preparing *r, struct event_val
         if (f->id != amount || !f->is_money || !most || record_values_find(v->fields, amount))
             continue;
         if (sum > MONEY_MAX || sum < -MONEY_MAX)
-            return prepare_wrong_type(r, "lines", "amount", "a sum within ±9e12");
+            return prepare_wrong_type(r, "lines", "amount",
+                                      CODED(word_bounded_sum, "a sum within ±9e12"));
         (void)insert(&v->fields,
                      &(struct record_value){amount, FIELD_NUMBER, true, (decimal_t)sum, {0}});
     }
@@ -234,7 +239,9 @@ static enum error_code find_rate(struct preparing *r, const struct named_value *
     if (most < 0)
         return ERR_OK;
     if (!read_code(named, code))
-        return prepare_wrong_type(r, "event", "currency", "a code of three letters, such as CNY");
+        return prepare_wrong_type(
+            r, "event", "currency",
+            CODED(word_currency_code, "a code of three letters, such as CNY"));
     if (strcmp(code, s->currency) == 0)
         v->currency = bytes_of_str(s->currency);
     for (size_t i = 0; i < s->n_rates; i++) {
@@ -244,12 +251,15 @@ static enum error_code find_rate(struct preparing *r, const struct named_value *
         v->rate = s->rates[i].rate;
     }
     if (v->currency.len == 0)
-        return error_set(r->err, ERR_INVALID,
-                         "event: its money is in %s, and the schema's is in %s; add %s to the "
-                         "schema's rates, or convert the amounts",
-                         code, s->currency, code);
+        return error_set(
+            r->err, ERR_INVALID,
+            CODED(currency_without_rate, "event: its money is in %s, and the schema's is in %s; "
+                                         "add %s to the schema's rates, or convert the amounts"),
+            code, s->currency, code);
     if (record_share(most, v->rate, DECIMAL_ONE) > MONEY_MAX)
-        return error_set(r->err, ERR_INVALID, "event: its money is beyond ±9e12 %s", s->currency);
+        return error_set(r->err, ERR_INVALID,
+                         CODED(money_out_of_range, "event: its money is beyond ±9e12 %s"),
+                         s->currency);
     return ERR_OK;
 }
 
@@ -296,22 +306,25 @@ static enum error_code check_nothing_lost(struct preparing *r, const struct sche
     decimal_t number;
     for (const struct named_value *v = sent; v < sent + n; v++) {
         if (ev->lines && is_named(v->name, "lines") && !value_is_blank(v))
-            return error_set(r->err, ERR_INVALID,
-                             "event: 'lines' expects a list of objects, and without them the "
-                             "refund would be for everything");
+            return error_set(
+                r->err, ERR_INVALID,
+                CODED(refund_bad_lines, "event: 'lines' expects a list of objects, and without "
+                                        "them the refund would be for everything"));
         const struct schema_field *f = schema_field_by_name(ev, v->name);
         if (f && f->is_money && value_is_blank(v))
             return error_set(
                 r->err, ERR_INVALID,
-                "event: the refund's '%s' is empty; fill it in, or leave it out if the "
-                "refund is for everything",
+                CODED(refund_empty_field, "event: the refund's '%s' is empty; fill it in, or leave "
+                                          "it out if the refund is for everything"),
                 f->name);
         if (value_number(r, v, &number) && !schema_any_field_by_name(ev, v->name) &&
             (ev->parent || !version_has_read(r, v->name)))
-            return error_set(r->err, ERR_UNKNOWN_NAME,
-                             "event: '%s' has no field '%s', and without a number the refund would "
-                             "be for everything; send 'amount', or leave the field out",
-                             ev->name, prepare_show(v->name).text);
+            return error_set(
+                r->err, ERR_UNKNOWN_NAME,
+                CODED(refund_unknown_field,
+                      "event: '%s' has no field '%s', and without a number the refund would be for "
+                      "everything; send 'amount', or leave the field out"),
+                ev->name, prepare_show(v->name).text);
     }
     return ERR_OK;
 }
@@ -326,7 +339,8 @@ static enum error_code check_refund(struct preparing *r, const struct event_valu
         return rc;
     if (!has_number && e->n_lines > v->n_lines)
         return error_set(r->err, ERR_UNKNOWN_NAME,
-                         "event: '%s' has no lines, so a refund in part needs its 'amount'",
+                         CODED(refund_needs_amount,
+                               "event: '%s' has no lines, so a refund in part needs its 'amount'"),
                          r->declared->name);
     if (!has_number && v->n_lines == 0)
         return check_nothing_lost(r, r->declared, e->fields, e->n_fields);
@@ -336,7 +350,9 @@ static enum error_code check_refund(struct preparing *r, const struct event_valu
         if (rc == ERR_OK && !has_number && !has_type(v->lines[i], false) &&
             most_money(&(struct event_values){.fields = v->lines[i]}) < 0)
             rc = error_set(r->err, ERR_INVALID,
-                           "lines: line %zu of the refund needs its 'sku' or its 'amount'", i + 1);
+                           CODED(refund_line_incomplete,
+                                 "lines: line %zu of the refund needs its 'sku' or its 'amount'"),
+                           i + 1);
     }
     if (rc == ERR_OK && r->version->v.is_extended && !r->version->v.is_exchange)
         prepare_note_mixed_signs(r, v);
@@ -366,8 +382,9 @@ static enum error_code check_not_empty(struct preparing *r, const struct event_v
         struct bytes name = e->fields[i].name;
         if (!version_has_read(r, name) && !schema_any_field_by_name(r->declared, name))
             return error_set(r->err, ERR_UNKNOWN_NAME,
-                             "event: '%s' has no field '%s', and without it this version would "
-                             "empty the record; send its whole state, or void: true",
+                             CODED(version_would_empty,
+                                   "event: '%s' has no field '%s', and without it this version "
+                                   "would empty the record; send its whole state, or void: true"),
                              r->declared->name, prepare_show(name).text);
     }
     return ERR_OK;

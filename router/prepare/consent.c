@@ -35,9 +35,10 @@ static enum error_code take_time(struct preparing *r, const struct consent_messa
     out->is_dated = true;
     out->at = c->is_given ? at : time_of_no(text, at);
     if (is_ahead)
-        return error_set(r->err, ERR_INVALID,
-                         "consent.at: a yes that is dated in the future lifts no withdrawal; check "
-                         "the sender's clock and time zone");
+        return error_set(
+            r->err, ERR_INVALID,
+            CODED(consent_in_future, "consent.at: a yes that is dated in the future lifts no "
+                                     "withdrawal; check the sender's clock and time zone"));
     return ERR_OK;
 }
 
@@ -61,11 +62,14 @@ static enum error_code unknown_name(struct preparing *r, struct bytes name)
     for (size_t i = 0; i < r->schema->n_consents; i++) {
         const char *full = r->schema->consents[i].name, *dot = strchr(full, '.');
         if (dot && bytes_equal(name, bytes_of_str(dot + 1)))
-            return error_set(r->err, ERR_UNKNOWN_NAME,
-                             "consent: unknown name '%s'; did you mean '%s'?", dot + 1, full);
+            return error_set(
+                r->err, ERR_UNKNOWN_NAME,
+                CODED(event_misspelt_consent, "consent: unknown name '%s'; did you mean '%s'?"),
+                dot + 1, full);
     }
     return error_set(r->err, ERR_UNKNOWN_NAME,
-                     "consent: unknown name '%s'; declare it under 'consents' in the schema",
+                     CODED(event_unknown_consent,
+                           "consent: unknown name '%s'; declare it under 'consents' in the schema"),
                      prepare_show(name).text);
 }
 
@@ -94,8 +98,10 @@ static enum error_code add_statement(struct preparing *r, const struct consent_m
         return refuse_name(r, c);
     if (c->is_given && r->event->is_public)
         return prepare_leave_out(
-            r, error_set(r->err, ERR_DENIED,
-                         "consent: a public source cannot say yes; send it from your server"));
+            r,
+            error_set(r->err, ERR_DENIED,
+                      CODED(public_consent,
+                            "consent: a public source cannot say yes; send it from your server")));
     struct consent_statement s = {.name = declared->id,
                                   .is_given = c->is_given,
                                   .source = schema_trimmed(r->event->source),
@@ -115,8 +121,9 @@ enum error_code consent_add_statements(struct preparing *r)
 {
     enum error_code rc = ERR_OK;
     if (r->schema->n_consents == 0)
-        return prepare_leave_out(
-            r, error_set(r->err, ERR_INVALID, "consent: the schema declares no 'consents'"));
+        return prepare_leave_out(r, error_set(r->err, ERR_INVALID,
+                                              CODED(no_consents_declared,
+                                                    "consent: the schema declares no 'consents'")));
     for (size_t i = 0; i < r->event->n_consents && rc == ERR_OK; i++)
         rc = add_statement(r, &r->event->consents[i]);
     return rc;

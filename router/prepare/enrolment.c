@@ -25,10 +25,11 @@ static enum error_code check_parts(const struct event_message *e, const struct s
     for (size_t i = 0; i < e->n_traits; i++) {
         const struct schema_trait *t = schema_trait_by_name(schema, e->traits[i].name);
         if (t && !yields(t, e->source))
-            return error_set(err, ERR_INVALID,
-                             "traits: '%s' cannot be enrolled, because of its merge policy; leave "
-                             "it out",
-                             t->name);
+            return error_set(
+                err, ERR_INVALID,
+                CODED(trait_not_enrolled,
+                      "traits: '%s' cannot be enrolled, because of its merge policy; leave it out"),
+                t->name);
     }
     return ERR_OK;
 }
@@ -87,8 +88,10 @@ enum error_code prepare_enrolment(const struct event_message *e, const struct pr
     if (left_out.code != ERR_OK)
         return error_set(err, ERR_INVALID, "%s", left_out.msg);
     if (!within_accepts(within, rules->schema, text_of, &out->facts))
-        return error_set(err, ERR_INVALID,
-                         "the new person would be outside the scope; ask an admin to set assign");
+        return error_set(
+            err, ERR_INVALID,
+            CODED(enrolled_outside_scope,
+                  "the new person would be outside the scope; ask an admin to set assign"));
     out->is_enrolment = true;
     return negate_times(&out->facts, arena) ? ERR_OK : error_set(err, ERR_NOMEM, "event");
 }

@@ -36,28 +36,32 @@ static enum error_code check_lines(struct preparing *r, const struct event_value
         leaves |= direction < 0;
         if (direction == 0)
             return error_set(r->err, ERR_INVALID,
-                             "lines: line %zu of the exchange needs a number, such as 'qty': "
-                             "negative if it leaves, positive if it arrives",
+                             CODED(exchange_line_needs_number,
+                                   "lines: line %zu of the exchange needs a number, such as 'qty': "
+                                   "negative if it leaves, positive if it arrives"),
                              i + 1);
         if (direction > 0 && amount && !r->is_priced &&
             !record_values_find(v->lines[i], amount->id))
             return error_set(r->err, ERR_INVALID,
-                             "lines: line %zu of the exchange arrives without 'amount', so it "
-                             "would be free; send it, or the exchange's own 'amount'",
+                             CODED(exchange_line_free,
+                                   "lines: line %zu of the exchange arrives without 'amount', so "
+                                   "it would be free; send it, or the exchange's own 'amount'"),
                              i + 1);
     }
     return leaves ? ERR_OK
                   : error_set(r->err, ERR_INVALID,
-                              "lines: no line of the exchange leaves; give the returned ones a "
-                              "negative number, or declare 'exchange' if it is a field");
+                              CODED(exchange_nothing_leaves,
+                                    "lines: no line of the exchange leaves; give the returned ones "
+                                    "a negative number, or declare 'exchange' if it is a field"));
 }
 
 enum error_code prepare_check_exchange(struct preparing *r, const struct event_values *v)
 {
     if (v->n_lines == 0)
-        return error_set(r->err, ERR_INVALID,
-                         "event: an exchange needs 'lines'; without them, send a refund or the "
-                         "record's new state");
+        return error_set(
+            r->err, ERR_INVALID,
+            CODED(exchange_without_lines, "event: an exchange needs 'lines'; without them, send a "
+                                          "refund or the record's new state"));
     for (size_t i = 0; i < r->version->n_counters; i++) {
         if (r->version->counters[i].amount != 0)
             return error_set(

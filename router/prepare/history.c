@@ -30,7 +30,9 @@ static enum error_code check_kept(const struct schema *schema, struct bytes name
                          schema_event_by_id(schema, e->parent)->name);
     if (e->history_days == 0)
         return error_set(err, ERR_INVALID,
-                         "event: '%s' has no history; give it history_days in the schema", e->name);
+                         CODED(event_without_history,
+                               "event: '%s' has no history; give it history_days in the schema"),
+                         e->name);
     return ERR_OK;
 }
 

@@ -37,7 +37,8 @@ static enum error_code change_set(struct preparing *r, const struct schema_trait
                                   const struct named_value *v, bool on)
 {
     if (v->type != VALUE_TEXT && v->type != VALUE_LIST)
-        return prepare_wrong_type(r, "traits", t->name, "a text or a list of texts");
+        return prepare_wrong_type(r, "traits", t->name,
+                                  CODED(word_text_or_list, "a text or a list of texts"));
     const struct bytes *list = v->type == VALUE_LIST ? v->list : &v->text;
     size_t n = v->type == VALUE_LIST ? v->n_list : 1;
     enum error_code rc = ERR_OK;
@@ -46,7 +47,8 @@ static enum error_code change_set(struct preparing *r, const struct schema_trait
             add_label(r, may_change(r) ? FACT_ELEMENT : FACT_UNION, t->id, list[i],
                       STRING_VALUE_MAX, on);
         else
-            rc = prepare_wrong_type(r, "traits", t->name, "texts of 1 to 1024 bytes of UTF-8");
+            rc = prepare_wrong_type(r, "traits", t->name,
+                                    CODED(word_bounded_texts, "texts of 1 to 1024 bytes of UTF-8"));
     }
     return rc;
 }
@@ -70,10 +72,12 @@ static enum error_code find_set(struct preparing *r, struct bytes name,
 {
     *out = schema_trait_by_name(r->schema, name);
     if (!*out)
-        return error_set(r->err, ERR_UNKNOWN_NAME, "traits: unknown trait '%s'",
+        return error_set(r->err, ERR_UNKNOWN_NAME,
+                         CODED(event_unknown_trait, "traits: unknown trait '%s'"),
                          prepare_show(name).text);
     if ((*out)->type != TRAIT_SET)
-        return error_set(r->err, ERR_INVALID, "traits: '%s' is not a set; send its value alone",
+        return error_set(r->err, ERR_INVALID,
+                         CODED(trait_not_set, "traits: '%s' is not a set; send its value alone"),
                          (*out)->name);
     return ERR_OK;
 }
@@ -123,7 +127,8 @@ static enum error_code add_listed(struct preparing *r, struct bytes tag, bool on
 static enum error_code add_tag(struct preparing *r, struct bytes tag, bool on)
 {
     if (!value_is_label(tag, TAG_MAX_LEN))
-        return error_set(r->err, ERR_INVALID, "tags: a tag is a text of 1 to %d bytes of UTF-8",
+        return error_set(r->err, ERR_INVALID,
+                         CODED(event_bad_tag, "tags: a tag is a text of 1 to %d bytes of UTF-8"),
                          TAG_MAX_LEN);
     if (r->event->is_listed)
         return add_listed(r, tag, on);

@@ -110,7 +110,8 @@ enum error_code prepare_link(const struct request *q, const struct schema *schem
     if (rc != ERR_OK)
         return rc;
     if (identity_equal(ids[0], ids[1]))
-        return error_set(err, ERR_INVALID, "two different identities are expected");
+        return error_set(err, ERR_INVALID,
+                         CODED(needs_two_identities, "two different identities are expected"));
     const struct schema_namespace *second = schema_namespace_by_id(schema, ids[1].ns);
     out->n_bridging = q->force || (second && second->bridges) ? 2 : 1;
     (void)snprintf(message_id, sizeof message_id, "link-%016" PRIx64, q->fingerprint);

@@ -90,9 +90,10 @@ static enum error_code sort_identities(struct preparing *r, struct candidate *c,
         const struct named_identity *in = &e->ids[i];
         const struct schema_namespace *ns = schema_namespace_by_name(r->schema, in->ns);
         if (!ns) {
-            enum error_code rc = prepare_leave_out(r, error_set(r->err, ERR_UNKNOWN_NAME,
-                                                                "ids: unknown namespace '%s'",
-                                                                prepare_show(in->ns).text));
+            enum error_code rc = prepare_leave_out(
+                r, error_set(r->err, ERR_UNKNOWN_NAME,
+                             CODED(event_unknown_namespace, "ids: unknown namespace '%s'"),
+                             prepare_show(in->ns).text));
             if (rc != ERR_OK)
                 return rc;
             continue;
@@ -122,13 +123,15 @@ static enum error_code no_identity(struct preparing *r)
         const struct schema_namespace *ns = schema_namespace_by_name(r->schema, e->ids[i].ns);
         if (ns)
             return error_set(r->err, ERR_NO_IDENTITY,
-                             "ids: none of the %zu can be used; the value of '%s' %s", e->n_ids,
-                             ns->name,
+                             CODED_AROUND(no_usable_value, (3),
+                                          "ids: none of the %zu can be used; the value of '%s' %s"),
+                             e->n_ids, ns->name,
                              identity_verdict_text(normalize(r, ns, e->ids[i].value, &value)));
     }
-    return error_set(r->err, ERR_NO_IDENTITY,
-                     "ids: none of the %zu can be used; unknown namespace '%s'", e->n_ids,
-                     prepare_show(e->ids[0].ns).text);
+    return error_set(
+        r->err, ERR_NO_IDENTITY,
+        CODED(no_usable_namespace, "ids: none of the %zu can be used; unknown namespace '%s'"),
+        e->n_ids, prepare_show(e->ids[0].ns).text);
 }
 
 static enum error_code prepare_ids(struct preparing *r, struct saga_ingest *out)
@@ -136,10 +139,13 @@ static enum error_code prepare_ids(struct preparing *r, struct saga_ingest *out)
     const struct event_message *e = r->event;
     struct error *err = r->err;
     if (e->n_ids == 0)
-        return error_set(err, ERR_NO_IDENTITY, "ids: at least one identity is expected");
+        return error_set(err, ERR_NO_IDENTITY,
+                         CODED(identity_needed, "ids: at least one identity is expected"));
     if (e->n_ids > EVENT_IDENTITIES_MAX)
-        return error_set(err, ERR_TOO_LARGE, "ids: %zu identities, at most %d are allowed",
-                         e->n_ids, EVENT_IDENTITIES_MAX);
+        return error_set(
+            err, ERR_TOO_LARGE,
+            CODED(event_too_many_identities, "ids: %zu identities, at most %d are allowed"),
+            e->n_ids, EVENT_IDENTITIES_MAX);
     struct candidate c[EVENT_IDENTITIES_MAX];
     size_t n = 0;
     struct skip *skips = arena_alloc(r->arena, e->n_ids * sizeof *skips);
@@ -166,12 +172,14 @@ enum error_code prepare_identity(const struct named_identity *i, const struct sc
 {
     const struct schema_namespace *ns = schema_namespace_by_name(schema, i->ns);
     if (!ns)
-        return error_set(err, ERR_UNKNOWN_NAME, "unknown namespace '%s'", prepare_show(i->ns).text);
+        return error_set(err, ERR_UNKNOWN_NAME, CODED(unknown_namespace, "unknown namespace '%s'"),
+                         prepare_show(i->ns).text);
     out->ns = ns->id;
     enum identity_verdict verdict = schema_normalize(ns, i->value, arena, &out->value);
     if (verdict != IDENTITY_OK)
-        return error_set(err, ERR_INVALID, "the value of namespace '%s' %s", ns->name,
-                         identity_verdict_text(verdict));
+        return error_set(err, ERR_INVALID,
+                         CODED_AROUND(unusable_identity, (2), "the value of namespace '%s' %s"),
+                         ns->name, identity_verdict_text(verdict));
     return ERR_OK;
 }
 
@@ -209,12 +217,14 @@ static bool is_impossible_day(struct bytes text)
 static const char *expected_day(const struct schema_trait *t, const struct named_value *v)
 {
     if (v->type == VALUE_TEXT && is_impossible_day(value_trimmed(v->text)))
-        return !t->is_birthday ? "a date that exists; check its year, month and day"
-                               : "a date that exists; a birthday may also be \"--MM-DD\" or begin "
-                                 "with \"lunar:\"";
+        return !t->is_birthday
+                   ? CODED(word_existing_date, "a date that exists; check its year, month and day")
+                   : CODED(word_existing_birthday, "a date that exists; a birthday may also be "
+                                                   "\"--MM-DD\" or begin with \"lunar:\"");
     return t->is_birthday
-               ? "a birthday \"YYYY-MM-DD\" or \"--MM-DD\", which may begin with \"lunar:\""
-               : "a date \"YYYY-MM-DD\"";
+               ? CODED(word_birthday_form,
+                       "a birthday \"YYYY-MM-DD\" or \"--MM-DD\", which may begin with \"lunar:\"")
+               : CODED(word_date_form, "a date \"YYYY-MM-DD\"");
 }
 
 static struct bytes source_of(struct preparing *r)
@@ -241,8 +251,9 @@ static enum error_code set_value(struct preparing *r, const struct schema_trait 
     case TRAIT_NUMBER:
         return value_number(r, v, &f->number) ? ERR_OK : prepare_no_number(r, "traits", t->name, v);
     case TRAIT_COUNTER:
-        return prepare_wrong_type(r, "traits", t->name,
-                                  "to be changed by \"counters\": it is a counter");
+        return prepare_wrong_type(
+            r, "traits", t->name,
+            CODED(word_counter_change, "to be changed by \"counters\": it is a counter"));
     case TRAIT_SET:
         break;
     }
@@ -253,7 +264,8 @@ static enum error_code add_trait(struct preparing *r, const struct named_value *
 {
     const struct schema_trait *t = schema_trait_by_name(r->schema, v->name);
     if (!t)
-        return error_set(r->err, ERR_UNKNOWN_NAME, "traits: unknown trait '%s'",
+        return error_set(r->err, ERR_UNKNOWN_NAME,
+                         CODED(event_unknown_trait, "traits: unknown trait '%s'"),
                          prepare_show(v->name).text);
     struct fact f = {.kind = facts_kind_of_merge(t->merge), .name = t->id, .ts = r->moment};
     if (v->type == VALUE_NULL && t->type == TRAIT_SET)
@@ -262,8 +274,8 @@ static enum error_code add_trait(struct preparing *r, const struct named_value *
         if (t->merge != MERGE_LATEST && t->merge != MERGE_SOURCE_PRIORITY)
             return error_set(
                 r->err, ERR_INVALID,
-                "traits: '%s' cannot be removed by null: only traits that merge by latest or "
-                "source_priority can",
+                CODED(trait_not_removable, "traits: '%s' cannot be removed by null: only traits "
+                                           "that merge by latest or source_priority can"),
                 t->name);
         f.type = FACT_NULL;
     } else {
@@ -294,7 +306,8 @@ enum error_code prepare_book(struct preparing *r, const struct schema_trait *t, 
     bool is_spend = is_in_spend || (t->has_min && amount < 0);
     bool is_bounded = is_spend || t->expires.months || t->pending_days;
     if (is_bounded && (amount > BOOKING_AMOUNT_MAX || amount < -BOOKING_AMOUNT_MAX))
-        return prepare_wrong_type(r, where, t->name, "at most 1e12 points at a time");
+        return prepare_wrong_type(r, where, t->name,
+                                  CODED(word_bounded_points, "at most 1e12 points at a time"));
     if (amount != 0 && (r->key.len ? is_spend && r->is_whole : is_bounded || t->has_ledger)) {
         if (r->n_bookings == BOOKINGS_MAX)
             return error_set(r->err, ERR_TOO_LARGE, "%s: an event takes at most %d bookings", where,
@@ -311,12 +324,15 @@ static enum error_code add_spend(struct preparing *r, const struct named_value *
     const struct schema_trait *t = schema_trait_by_name(r->schema, v->name);
     int64_t amount;
     if (!t)
-        return error_set(r->err, ERR_UNKNOWN_NAME, "spend: unknown counter '%s'",
+        return error_set(r->err, ERR_UNKNOWN_NAME,
+                         CODED(spend_unknown_counter, "spend: unknown counter '%s'"),
                          prepare_show(v->name).text);
     if (t->type != TRAIT_COUNTER)
-        return error_set(r->err, ERR_INVALID, "spend: '%s' is not a counter", t->name);
+        return error_set(r->err, ERR_INVALID,
+                         CODED(spend_not_counter, "spend: '%s' is not a counter"), t->name);
     if (!value_whole(r, v, &amount) || (amount < 0 && r->is_whole))
-        return prepare_wrong_type(r, "spend", t->name, "a whole number that is not negative");
+        return prepare_wrong_type(
+            r, "spend", t->name, CODED(word_natural_number, "a whole number that is not negative"));
     return prepare_book(r, t, amount < 0 ? amount : -amount, true);
 }
 
@@ -333,16 +349,19 @@ static enum error_code add_counter(struct preparing *r, const struct named_value
 {
     const struct schema_trait *t = schema_trait_by_name(r->schema, v->name);
     if (!t)
-        return error_set(r->err, ERR_UNKNOWN_NAME, "counters: unknown trait '%s'",
+        return error_set(r->err, ERR_UNKNOWN_NAME,
+                         CODED(event_unknown_counter, "counters: unknown trait '%s'"),
                          prepare_show(v->name).text);
     if (t->merge != MERGE_SUM)
-        return error_set(r->err, ERR_INVALID, "counters: '%s' is not a counter", t->name);
+        return error_set(r->err, ERR_INVALID,
+                         CODED(event_not_counter, "counters: '%s' is not a counter"), t->name);
     int64_t amount;
     enum error_code rc;
     if (t->type == TRAIT_COUNTER)
         rc = value_whole(r, v, &amount)
                  ? prepare_book(r, t, amount, false)
-                 : prepare_wrong_type(r, "counters", t->name, "a whole number");
+                 : prepare_wrong_type(r, "counters", t->name,
+                                      CODED(word_a_whole_number, "a whole number"));
     else
         rc = value_number(r, v, &amount) ? add_sum(r, t, amount, false)
                                          : prepare_no_number(r, "counters", t->name, v);
@@ -413,14 +432,18 @@ static enum error_code check_message_id(const struct preparing *r)
     if (r->event->message_id.len == 0 && !ev && r->event->event.len > 0)
         return ERR_OK; /* it may be a record with a misspelt name, and is refused for that */
     if (r->event->message_id.len == 0 && ev && ev->key)
-        return error_set(r->err, ERR_INVALID, "message_id: missing; send it, or the event's '%s'",
-                         schema_any_field_by_id(ev, ev->key)->name);
+        return error_set(
+            r->err, ERR_INVALID,
+            CODED(message_id_or_key, "message_id: missing; send it, or the event's '%s'"),
+            schema_any_field_by_id(ev, ev->key)->name);
     if (r->event->message_id.len == 0)
-        return error_set(r->err, ERR_INVALID, "message_id: missing");
+        return error_set(r->err, ERR_INVALID, CODED(message_id_missing, "message_id: missing"));
     if (schema_is_junk_message_id(r->event->message_id))
-        return error_set(r->err, ERR_INVALID,
-                         "message_id: it is a rounded number or stands for a missing value, so "
-                         "other events would be taken for copies; send the event's own id as text");
+        return error_set(
+            r->err, ERR_INVALID,
+            CODED(message_id_rounded,
+                  "message_id: it is a rounded number or stands for a missing value, so other "
+                  "events would be taken for copies; send the event's own id as text"));
     return ERR_OK;
 }
 
@@ -458,10 +481,10 @@ static enum error_code check_step(const struct preparing *r)
     if (r->event->profile && bytes_equal(r->event->source, bytes_of_str(STEP_SOURCE)) &&
         r->key.len > 0 && !(flags & (VERSION_IS_VOID | VERSION_IS_REFUND)))
         return ERR_OK;
-    return error_set(
-        r->err, ERR_UNKNOWN_NAME,
-        "event: '%s' is built in, and only automations record it; declare an event of another name",
-        r->declared->name);
+    return error_set(r->err, ERR_UNKNOWN_NAME,
+                     CODED(event_built_in, "event: '%s' is built in, and only automations record "
+                                           "it; declare an event of another name"),
+                     r->declared->name);
 }
 
 static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *out)
@@ -475,7 +498,8 @@ static enum error_code prepare_parts(struct preparing *r, struct saga_ingest *ou
         rc = prepare_facts(r);
     if (rc == ERR_OK && r->event->event.len > 0 && !r->has_lost_behaviour)
         rc = r->declared ? leave_out_behaviour(r, prepare_behaviour(r, out))
-                         : error_set(r->err, ERR_UNKNOWN_NAME, "event: unknown event '%s'",
+                         : error_set(r->err, ERR_UNKNOWN_NAME,
+                                     CODED(unknown_event, "event: unknown event '%s'"),
                                      prepare_show(r->event->event).text);
     if (rc == ERR_OK) /* only now, because the behaviour may earn points */
         rc = finish_facts(r, &out->facts);
@@ -489,8 +513,11 @@ static enum error_code check_history(const struct event_message *e, uint32_t rul
         return error_set(err, ERR_INVALID,
                          "adds_balance: it is for opening balances; set is_opening too");
     if (e->adds_balance)
-        return rules_require(rules, RULES_BALANCES, "an added balance", err);
-    return e->is_backfill ? rules_require(rules, RULES_BACKFILL, "a backfill", err) : ERR_OK;
+        return rules_require(rules, RULES_BALANCES, CODED(word_added_balance, "an added balance"),
+                             err);
+    return e->is_backfill
+               ? rules_require(rules, RULES_BACKFILL, CODED(word_backfill, "a backfill"), err)
+               : ERR_OK;
 }
 
 /* A table's balance counts once for good, also from a source whose ids begin anew each day. */
@@ -526,7 +553,8 @@ enum error_code prepare_event(const struct event_message *e, const struct prepar
     if (rc == ERR_OK)
         rc = check_history(e, rules->active_rules, err);
     if (rc == ERR_OK && e->is_opening)
-        rc = rules_require(rules->active_rules, RULES_IMPORTS, "an opening balance", err);
+        rc = rules_require(rules->active_rules, RULES_IMPORTS,
+                           CODED(word_opening_balance, "an opening balance"), err);
     if (rc != ERR_OK)
         return rc;
     out->ts = r.ts;

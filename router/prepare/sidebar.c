@@ -110,7 +110,8 @@ static enum error_code reread_visible(struct planning *p, struct bytes field, st
     *out = arena_copy(p->scratch, buf_bytes(&text));
     buf_free(&text);
     if (check_text(p, *out) != ERR_OK)
-        return error_set(&p->err, ERR_DENIED, "the key may not see this measure");
+        return error_set(&p->err, ERR_DENIED,
+                         CODED(may_not_see_measure, "the key may not see this measure"));
     return ERR_OK;
 }
 
@@ -149,8 +150,8 @@ static void take_segments(struct planning *p)
 static enum error_code refuse_at(struct planning *p, enum error_code code, struct bytes field,
                                  const uint8_t *at, const char *expected)
 {
-    return error_set(&p->err, code, "column %zu: expected %s", (size_t)(at - field.data) + 1,
-                     expected);
+    return error_set(&p->err, code, CODED_AROUND(column_expected, (2), "column %zu: expected %s"),
+                     (size_t)(at - field.data) + 1, expected);
 }
 
 static bool is_number(struct bytes text)
@@ -253,7 +254,9 @@ static enum error_code take_field(struct planning *p, struct bytes field)
     if (sidebar_is_in_profile(p->rules->grant, p->rules->schema, field))
         return ERR_OK;
     if (!c)
-        return error_set(&p->err, ERR_BUSY, "the router has not got the cluster's schema yet");
+        return error_set(
+            &p->err, ERR_BUSY,
+            CODED(router_lacks_schema, "the router has not got the cluster's schema yet"));
     struct sidebar_section section = sidebar_section_of(field);
     if (p->too_early.code != ERR_OK)
         return section.kind || sidebar_is_measure(field) ? note_failed(p, field, p->too_early.msg)
@@ -282,7 +285,7 @@ static enum error_code take_fields(struct planning *p, const struct request *q)
         if (fields[i].len == 0)
             return error_set(&p->err, ERR_SYNTAX, "field %zu: empty", i + 1);
         if (!is_repeated(fields, i) && take_field(p, fields[i]) != ERR_OK)
-            return error_wrap(&p->err, "field %zu", i + 1);
+            return error_wrap(&p->err, CODED(in_field, "field %zu"), i + 1);
     }
     return ERR_OK;
 }

@@ -11,8 +11,8 @@
  * longer is corrected as the others are, and the events of a client keep their order. */
 enum { CLOCK_STEP_MS = 15 * 60000 };
 
-static const char ADVICE[] =
-    "Expected milliseconds since 1970, or ISO 8601 such as 2026-12-15T10:00:00Z";
+static const char ADVICE[] = CODED(
+    time_advice, "Expected milliseconds since 1970, or ISO 8601 such as 2026-12-15T10:00:00Z");
 
 /* Large enough for every time. */
 struct moment_text {
@@ -24,7 +24,7 @@ static struct moment_text show(msec_t ms)
     struct moment_text s;
     const msec_t last = INT64_C(253402300799999); /* of the year 9999 */
     if (ms < -last || ms > last) {
-        (void)snprintf(s.text, sizeof s.text, "about the year %" PRId64,
+        (void)snprintf(s.text, sizeof s.text, CODED(word_about_year, "about the year %" PRId64),
                        1970 + ms / 1000 / 31556952);
         return s;
     }
@@ -42,24 +42,26 @@ static const char *guess_unit(msec_t ts, const struct prepare_rules *rules)
 {
     msec_t as_seconds;
     if (!__builtin_mul_overflow(ts, (msec_t)1000, &as_seconds) && is_in_range(as_seconds, rules))
-        return " These are seconds.";
+        return CODED(time_in_seconds, " These are seconds.");
     if (is_in_range(ts / 1000, rules))
-        return " These are microseconds.";
-    return is_in_range(ts / 1000000, rules) ? " These are nanoseconds." : "";
+        return CODED(time_in_microseconds, " These are microseconds.");
+    return is_in_range(ts / 1000000, rules) ? CODED(time_in_nanoseconds, " These are nanoseconds.")
+                                            : "";
 }
 
 static enum error_code refuse(const char *name, msec_t ts, const struct prepare_rules *rules,
                               struct error *err)
 {
-    const char *why = "more than a day from now";
-    char earlier[40];
-    if (ts < rules->earliest_ms) {
-        (void)snprintf(earlier, sizeof earlier, "before %.10s (earliest)",
-                       show(rules->earliest_ms).text);
-        why = earlier;
-    }
-    return error_set(err, ERR_INVALID, "%s: %s is %s.%s %s", name, show(ts).text, why,
-                     guess_unit(ts, rules), ADVICE);
+    if (ts < rules->earliest_ms)
+        return error_set(err, ERR_INVALID,
+                         CODED_AROUND(event_time_too_early, (2, 4, 5),
+                                      "%s: %s is before %.10s (earliest).%s %s"),
+                         name, show(ts).text, show(rules->earliest_ms).text, guess_unit(ts, rules),
+                         ADVICE);
+    return error_set(
+        err, ERR_INVALID,
+        CODED_AROUND(event_time_in_future, (2, 3, 4), "%s: %s is more than a day from now.%s %s"),
+        name, show(ts).text, guess_unit(ts, rules), ADVICE);
 }
 
 struct bytes prepare_without_values(struct bytes text, char *room, size_t size)
@@ -72,7 +74,8 @@ struct bytes prepare_without_values(struct bytes text, char *room, size_t size)
     const char *why = strstr(whole.msg, " is ");
     if (!why)
         return text;
-    (void)snprintf(room, size, "%.*s: the time%s", (int)strcspn(whole.msg, ":"), whole.msg, why);
+    (void)snprintf(room, size, "%.*s: " CODED(word_the_time, "the time") "%s",
+                   (int)strcspn(whole.msg, ":"), whole.msg, why);
     return bytes_of_str(room);
 }
 
@@ -103,8 +106,8 @@ enum error_code prepare_moment(const char *name, struct bytes text,
 {
     if (!parse_digits(text, out) && !iso_time_parse(text, out))
         return error_set(err, ERR_INVALID,
-                         "%s: expected milliseconds since 1970, or ISO 8601 such as "
-                         "2026-12-15T10:00:00+08:00",
+                         CODED(event_bad_time, "%s: expected milliseconds since 1970, or ISO 8601 "
+                                               "such as 2026-12-15T10:00:00+08:00"),
                          name);
     return is_in_range(*out, rules) ? ERR_OK : refuse(name, *out, rules, err);
 }

@@ -49,7 +49,9 @@ void prepare_lose_figure(struct preparing *r)
 enum error_code prepare_wrong_type(struct preparing *r, const char *where, const char *name,
                                    const char *expected)
 {
-    return error_set(r->err, ERR_INVALID, "%s: '%s' expects %s", where, name, expected);
+    return error_set(r->err, ERR_INVALID,
+                     CODED_AROUND(wrong_value_type, (1, 3), "%s: '%s' expects %s"), where, name,
+                     expected);
 }
 
 enum error_code prepare_no_number(struct preparing *r, const char *where, const char *name,
@@ -62,7 +64,8 @@ enum error_code prepare_no_number(struct preparing *r, const char *where, const 
     bool is_large = v->type == VALUE_INTEGER || (v->type == VALUE_REAL && !isnan(v->real)) ||
                     (n == text.len && digits >= 13);
     return prepare_wrong_type(r, where, name,
-                              is_large ? "a number within ±9e12" : "a number such as 1234.5");
+                              is_large ? CODED(word_bounded_number, "a number within ±9e12")
+                                       : CODED(word_example_amount, "a number such as 1234.5"));
 }
 
 bool value_is_text(struct bytes b, size_t max)

@@ -69,13 +69,16 @@ static enum error_code read_id(struct preparing *r, enum mark mark, const struct
     else
         *out = v->type == VALUE_TEXT ? value_trimmed(v->text) : bytes_of(NULL, 0);
     if (!value_is_text(*out, RECORD_KEY_MAX))
-        return prepare_wrong_type(r, "event", name_of_mark(r, mark),
-                                  "a text of 1 to 100 bytes of UTF-8; write a long number as text");
+        return prepare_wrong_type(
+            r, "event", name_of_mark(r, mark),
+            CODED(word_key_text, "a text of 1 to 100 bytes of UTF-8; write a long number as text"));
     if (is_placeholder(*out))
-        return error_set(r->err, ERR_INVALID,
-                         "event: '%s' is a rounded number or stands for a missing value, so other "
-                         "records would be taken for this one; send its own number as text",
-                         name_of_mark(r, mark));
+        return error_set(
+            r->err, ERR_INVALID,
+            CODED(record_key_rounded,
+                  "event: '%s' is a rounded number or stands for a missing value, so other records "
+                  "would be taken for this one; send its own number as text"),
+            name_of_mark(r, mark));
     return ERR_OK;
 }
 
@@ -107,7 +110,8 @@ static enum error_code read_flag(struct preparing *r, enum mark mark, const stru
     r->version->v.flags |= flag;
     return is_true(v) || is_word(v, "1")
                ? ERR_OK
-               : prepare_wrong_type(r, "event", name_of_mark(r, mark), "true or false");
+               : prepare_wrong_type(r, "event", name_of_mark(r, mark),
+                                    CODED(word_true_or_false, "true or false"));
 }
 
 static bool has_message_id(const struct preparing *r)
@@ -154,15 +158,16 @@ static enum error_code read_exchange(struct preparing *r, const struct named_val
     r->version->has_stray_exchange = !is_meant_as_exchange(r, v);
     if (r->version->has_stray_exchange)
         return ERR_OK;
-    enum error_code rc =
-        rules_require(r->rules->active_rules, RULES_PROGRAMME, "an exchange", r->err);
+    enum error_code rc = rules_require(r->rules->active_rules, RULES_PROGRAMME,
+                                       CODED(word_an_exchange, "an exchange"), r->err);
     if (rc != ERR_OK)
         return rc;
     if (out->flags & VERSION_IS_REFUND)
         return error_set(r->err, ERR_INVALID,
                          "event: it has both 'refund' and 'exchange'; send one of them");
     if (!may_be_id(v))
-        return prepare_wrong_type(r, "event", "exchange", "its id, such as \"E1\"");
+        return prepare_wrong_type(r, "event", "exchange",
+                                  CODED(word_exchange_id, "its id, such as \"E1\""));
     out->is_exchange = true;
     out->flags = (out->flags | VERSION_IS_REFUND) & ~(unsigned)VERSION_IS_ORIGINAL;
     return read_id(r, MARK_EXCHANGE, v, &out->refund_id);
@@ -223,12 +228,16 @@ static enum error_code read_scope(struct preparing *r, const struct schema_key_s
         if (bytes_equal(v->name, bytes_of_str(name)) && !value_is_blank(v))
             return value_label(r, v, out)
                        ? ERR_OK
-                       : prepare_wrong_type(r, "event", name, "a text: it is a part of the key");
+                       : prepare_wrong_type(
+                             r, "event", name,
+                             CODED(word_key_part_text, "a text: it is a part of the key"));
     }
     if (scope->fallback.len == 0)
-        return error_set(r->err, ERR_INVALID,
-                         "event: '%s' is a part of the key, and is missing; send it with '%s'",
-                         name, name_of_mark(r, MARK_KEY));
+        return error_set(
+            r->err, ERR_INVALID,
+            CODED(record_key_part_missing,
+                  "event: '%s' is a part of the key, and is missing; send it with '%s'"),
+            name, name_of_mark(r, MARK_KEY));
     return ERR_OK;
 }
 
@@ -277,9 +286,10 @@ static enum error_code read_marks(struct preparing *r, const struct named_value 
     if (rc != ERR_OK || (!marks[MARK_KEY] && r->is_whole))
         return rc;
     if (!marks[MARK_KEY])
-        return error_set(r->err, ERR_INVALID, "event: %s needs '%s'",
-                         v->is_exchange ? "an exchange" : "a void or a refund",
-                         name_of_mark(r, MARK_KEY));
+        return error_set(
+            r->err, ERR_INVALID, CODED_AROUND(reversal_needs_key, (1), "event: %s needs '%s'"),
+            v->is_exchange ? "an exchange" : CODED(word_void_or_refund, "a void or a refund"),
+            name_of_mark(r, MARK_KEY));
     v->updated = prepare_sent(r->event, r->rules);
     if (marks[MARK_UPDATED])
         rc = read_updated(r, marks[MARK_UPDATED]);
@@ -511,15 +521,17 @@ static enum error_code rank_last(struct preparing *r)
 {
     if (r->n_bookings > 0)
         return error_set(r->err, ERR_INVALID,
-                         "spend: its record has a counter or an amount that cannot be read; "
-                         "correct that, and send the event again");
+                         CODED(spend_record_unreadable,
+                               "spend: its record has a counter or an amount that cannot be read; "
+                               "correct that, and send the event again"));
     version_backdate(&r->version->v);
     r->version->v.digest = mix(r->version->v.digest, 1);
-    return prepare_leave_out(r,
-                             error_set(r->err, ERR_INVALID,
-                                       "event: this version of '%s' lacks a figure, so it does "
-                                       "not replace a complete one; correct it, and send it again",
-                                       r->declared->name));
+    return prepare_leave_out(
+        r, error_set(r->err, ERR_INVALID,
+                     CODED(version_incomplete,
+                           "event: this version of '%s' lacks a figure, so it does not replace a "
+                           "complete one; correct it, and send it again"),
+                     r->declared->name));
 }
 
 enum error_code version_finish(struct preparing *r, const struct event_values *values,

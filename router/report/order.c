@@ -43,8 +43,8 @@ enum error_code order_find_column(struct report_join *j, struct bytes sort, stru
     if (!decimal_parse(sort, &number) || number % DECIMAL_ONE != 0 || number < DECIMAL_ONE ||
         number / DECIMAL_ONE > n)
         return error_set(err, ERR_INVALID,
-                         "sort: expected a column as it is written in by or measure, or its number "
-                         "from 1 to %d",
+                         CODED(bad_sort_column, "sort: expected a column as it is written in by or "
+                                                "measure, or its number from 1 to %d"),
                          n);
     j->sort = (int)(number / DECIMAL_ONE) - 1;
     return ERR_OK;

@@ -149,10 +149,13 @@ enum error_code percentiles_open(struct report_join *j, struct error *err)
             j->open[j->n_open] = (struct percentile){.group = j->rows[row], .total = t};
             j->n_open += open_one(j, alike, &j->open[j->n_open]);
             if (j->n_open > most)
-                return error_set(err, ERR_TOO_LARGE,
+                return error_set(
+                    err, ERR_TOO_LARGE,
+                    CODED_AROUND(too_many_percentiles, (2),
                                  "measure: more than %d percentiles%s in all rows; narrow the "
-                                 "segment, or give a limit and sort by another column",
-                                 REPORT_SEARCHES_MAX, j->report.of ? ", minima and maxima" : "");
+                                 "segment, or give a limit and sort by another column"),
+                    REPORT_SEARCHES_MAX,
+                    j->report.of ? CODED(and_extremes, ", minima and maxima") : "");
         }
     }
     return ERR_OK;

@@ -162,7 +162,8 @@ enum error_code report_join_table(struct report_join *j, struct report_table *ou
 {
     *out = (struct report_table){0};
     if (!order_for_table(j) || !pack_table(j, &out->packed))
-        return error_set(err, ERR_TOO_LARGE, "the table has more than %d MiB; give a limit",
+        return error_set(err, ERR_TOO_LARGE,
+                         CODED(table_too_large, "the table has more than %d MiB; give a limit"),
                          REPORT_BYTES_MAX >> 20);
     for (uint32_t group = 0; group < j->n_groups; group++)
         out->members += cells_of(j, group)->members;

@@ -85,7 +85,8 @@ static enum error_code take(struct top_list *t, const struct reply *r, struct ar
     *t = next;
     if (t->rows.len <= REPORT_BYTES_MAX)
         return ERR_OK;
-    return error_set(err, ERR_TOO_LARGE, "the list has more than %d MiB; lower the limit",
+    return error_set(err, ERR_TOO_LARGE,
+                     CODED(top_list_too_large, "the list has more than %d MiB; lower the limit"),
                      REPORT_BYTES_MAX >> 20);
 }
 

@@ -157,7 +157,8 @@ static void finish(struct watch_batch *f, msec_t now, struct watch_batch_effects
     }
     if (silent + early == f->n_parts) {
         fail(f,
-             error_set(&f->err, ERR_TIMEOUT, "no shard answered within the deadline%s",
+             error_set(&f->err, ERR_TIMEOUT,
+                       CODED(no_shard_answered, "no shard answered within the deadline") "%s",
                        hint_of_silence(f)),
              fx);
         return;

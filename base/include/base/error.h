@@ -16,35 +16,35 @@
 /* X(name, wire code, may the caller retry, text). Wire codes are frozen: append, never renumber. */
 #define ERROR_LIST(X)                                                                              \
     X(OK, 0, false, "ok")                                                                          \
-    X(NOMEM, 1, true, "out of memory")                                                             \
-    X(IO, 2, false, "input/output error")                                                          \
-    X(DISK_FULL, 3, true, "disk full")                                                             \
-    X(CORRUPT, 4, false, "damaged data")                                                           \
-    X(MISMATCH, 5, false, "belongs to another cluster, shard or version")                          \
-    X(CONFIG, 6, false, "invalid cluster file")                                                    \
-    X(USAGE, 7, false, "wrong usage")                                                              \
-    X(MALFORMED, 8, false, "malformed message")                                                    \
-    X(TOO_LARGE, 9, false, "too large")                                                            \
-    X(INVALID, 10, false, "invalid input")                                                         \
-    X(UNKNOWN_NAME, 11, false, "unknown name")                                                     \
-    X(NOT_FOUND, 12, false, "not found")                                                           \
-    X(NO_IDENTITY, 13, false, "no usable identity")                                                \
-    X(BUSY, 14, true, "busy")                                                                      \
-    X(TIMEOUT, 15, true, "deadline exceeded")                                                      \
-    X(UNAVAILABLE, 16, true, "not reachable")                                                      \
-    X(NOT_LEADER, 17, true, "not the leader")                                                      \
-    X(WRONG_SHARD, 18, true, "slot belongs to another shard")                                      \
-    X(STALE_EPOCH, 19, true, "cluster map is stale")                                               \
-    X(CANCELLED, 20, false, "cancelled")                                                           \
-    X(SYNTAX, 21, false, "syntax error")                                                           \
-    X(ERASED, 22, false, "erased")                                                                 \
-    X(SHUTDOWN, 23, true, "shutting down")                                                         \
-    X(INTERNAL, 24, false, "internal error")                                                       \
-    X(TOO_OLD, 25, false, "no longer available")                                                   \
-    X(DENIED, 26, false, "not allowed")                                                            \
-    X(CONFLICT, 27, false, "conflicts with the current state")                                     \
-    X(SHORT, 28, false, "insufficient balance")                                                    \
-    X(UNDONE, 29, false, "the import was undone")
+    X(NOMEM, 1, true, CODED(out_of_memory, "out of memory"))                                       \
+    X(IO, 2, false, CODED(word_io_error, "input/output error"))                                    \
+    X(DISK_FULL, 3, true, CODED(word_disk_full, "disk full"))                                      \
+    X(CORRUPT, 4, false, CODED(word_damaged_data, "damaged data"))                                 \
+    X(MISMATCH, 5, false, CODED(word_mismatch, "belongs to another cluster, shard or version"))    \
+    X(CONFIG, 6, false, CODED(word_bad_cluster_file, "invalid cluster file"))                      \
+    X(USAGE, 7, false, CODED(word_wrong_usage, "wrong usage"))                                     \
+    X(MALFORMED, 8, false, CODED(word_malformed, "malformed message"))                             \
+    X(TOO_LARGE, 9, false, CODED(word_too_large, "too large"))                                     \
+    X(INVALID, 10, false, CODED(word_invalid_input, "invalid input"))                              \
+    X(UNKNOWN_NAME, 11, false, CODED(word_unknown_name, "unknown name"))                           \
+    X(NOT_FOUND, 12, false, CODED(word_not_found, "not found"))                                    \
+    X(NO_IDENTITY, 13, false, CODED(word_no_identity, "no usable identity"))                       \
+    X(BUSY, 14, true, CODED(word_busy, "busy"))                                                    \
+    X(TIMEOUT, 15, true, CODED(word_deadline, "deadline exceeded"))                                \
+    X(UNAVAILABLE, 16, true, CODED(word_not_reachable, "not reachable"))                           \
+    X(NOT_LEADER, 17, true, CODED(word_not_leader, "not the leader"))                              \
+    X(WRONG_SHARD, 18, true, CODED(word_wrong_shard, "slot belongs to another shard"))             \
+    X(STALE_EPOCH, 19, true, CODED(word_stale_map, "cluster map is stale"))                        \
+    X(CANCELLED, 20, false, CODED(word_cancelled, "cancelled"))                                    \
+    X(SYNTAX, 21, false, CODED(word_syntax_error, "syntax error"))                                 \
+    X(ERASED, 22, false, CODED(word_erased, "erased"))                                             \
+    X(SHUTDOWN, 23, true, CODED(word_shutting_down, "shutting down"))                              \
+    X(INTERNAL, 24, false, CODED(word_internal_error, "internal error"))                           \
+    X(TOO_OLD, 25, false, CODED(word_too_old, "no longer available"))                              \
+    X(DENIED, 26, false, CODED(word_not_allowed, "not allowed"))                                   \
+    X(CONFLICT, 27, false, CODED(word_conflict, "conflicts with the current state"))               \
+    X(SHORT, 28, false, CODED(word_insufficient_balance, "insufficient balance"))                  \
+    X(UNDONE, 29, false, CODED(import_undone, "the import was undone"))
 
 enum error_code {
 #define X(name, wire, retry, text) ERR_##name = (wire),

@@ -534,7 +534,7 @@ static void refuse(struct shard *s, struct mail *m)
 {
     struct turn *t = s->turn;
     if (t->stopping_ms)
-        turn_refuse(t, m, ERR_SHUTDOWN, "the node is shutting down");
+        turn_refuse(t, m, ERR_SHUTDOWN, CODED(node_stopping, "the node is shutting down"));
     else if (s->phase == SHARD_LOST && answer_check_of_lost(s, m))
         mail_free(m);
     else if (s->phase == SHARD_LOST && group_is_alone(&s->group))

@@ -62,7 +62,8 @@ void writes_add(struct writes *w, struct mail *request)
     else if (t->board->disk_full)
         turn_refuse(t, request, ERR_DISK_FULL, "the node's disk is full");
     else if (t->board->disk_hang_ms)
-        turn_refuse(t, request, ERR_BUSY, "the node's disk does not answer");
+        turn_refuse(t, request, ERR_BUSY,
+                    CODED(node_disk_silent, "the node's disk does not answer"));
     else if (writes_await_checkpoint(w))
         turn_refuse(t, request, ERR_BUSY, "a checkpoint is behind");
     else

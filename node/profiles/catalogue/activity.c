@@ -7,7 +7,7 @@
 #include <proto/ignored.h>
 
 enum { ROW_VERSION = 1 };
-static const char HEAD_KEY[] = "a", WHAT[] = "daily activity";
+static const char HEAD_KEY[] = "a", WHAT[] = CODED(word_daily_activity, "daily activity");
 
 static struct bytes key_of(struct machine *m, int32_t day)
 {

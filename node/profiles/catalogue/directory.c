@@ -251,14 +251,22 @@ static enum error_code admit(const Oneid__V1__DirectoryChange *c,
 {
     const char *kind = directory_kind(c->kind)->name;
     if (!live && (c->remove || c->only_secret))
-        return error_set(err, ERR_NOT_FOUND, "the directory has no such %s", kind);
+        return error_set(err, ERR_NOT_FOUND,
+                         CODED_AROUND(no_such_entry, (1), "the directory has no such %s"), kind);
     if (c->only_guide && !(live && live->guide))
-        return error_set(err, ERR_DENIED,
-                         "a gateway with the role writer changes only the passwords of guides");
+        return error_set(
+            err, ERR_DENIED,
+            CODED(writer_changes_only_guides,
+                  "a gateway with the role writer changes only the passwords of guides"));
     if (live && c->replaces == 0)
-        return error_set(err, ERR_CONFLICT, "the directory has this %s already", kind);
+        return error_set(
+            err, ERR_CONFLICT,
+            CODED_AROUND(directory_entry_exists, (1), "the directory has this %s already"), kind);
     if (c->replaces != (live ? live->version : 0))
-        return error_set(err, ERR_CONFLICT, "the %s has changed meanwhile: read it again", kind);
+        return error_set(err, ERR_CONFLICT,
+                         CODED_AROUND(directory_entry_changed, (1),
+                                      "the %s has changed meanwhile: read it again"),
+                         kind);
     return ERR_OK;
 }
 
@@ -269,7 +277,9 @@ static enum error_code take_room(struct directory_head *h, const Oneid__V1__Dire
     h->counts[e->kind] = h->counts[e->kind] + !e->removed - (live != NULL);
     h->bytes = h->bytes + size_of(e) - size_of(live);
     if (h->counts[e->kind] > kind->entries_max)
-        return error_set(err, ERR_TOO_LARGE, "%s: the directory holds at most %u; remove one first",
+        return error_set(err, ERR_TOO_LARGE,
+                         CODED_AROUND(directory_full, (1),
+                                      "%s: the directory holds at most %u; remove one first"),
                          kind->name, kind->entries_max);
     if (h->bytes > DIRECTORY_BYTES_MAX)
         return error_set(err, ERR_TOO_LARGE, "the directory holds at most %d MiB; remove entries",

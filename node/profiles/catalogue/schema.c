@@ -105,8 +105,9 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
     }
     if (was && c->version != 0 && c->version != was->number)
         return error_set(err, ERR_CONFLICT,
-                         "the schema has changed, from version %u to %u: compare again", c->version,
-                         was->number);
+                         CODED(schema_changed_meanwhile,
+                               "the schema has changed, from version %u to %u: compare again"),
+                         c->version, was->number);
     enum error_code rc = schema_version_open_with_steps(was ? was->number + 1 : 1, text,
                                                         schema_version_step_event(was), &next, err);
     uint32_t rules = was ? machine_rules(m) : c->rules ? c->rules : RULES_OLDEST;

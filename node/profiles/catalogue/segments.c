@@ -257,7 +257,8 @@ void segments_read(struct machine *m, const struct command *c, struct arena *are
                    struct reply *out)
 {
     if (!m->takes_events && m->o.shard == SEGMENTS_AUTHORITY)
-        reply_fail(out, ERR_BUSY, "the first schema is not committed yet: retry");
+        reply_fail(out, ERR_BUSY,
+                   CODED(schema_not_committed, "the first schema is not committed yet: retry"));
     else if (c->catalogue == m->catalogue->version)
         *out = (struct reply){.status = REPLY_OK, .catalogue = m->catalogue->version};
     else

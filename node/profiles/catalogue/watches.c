@@ -154,10 +154,12 @@ static enum error_code check_names(const struct machine *m, const struct command
         if (code == ERR_OK)
             code = catalogue_require_measure_rules(machine_rules(m), field, err);
         if (code == ERR_OK && !is_name(field))
-            code = error_set(err, ERR_INVALID,
-                             "a watched field must be a trait, a counter, level or a computed "
-                             "trait, or id(), consent() or pending(): name the measure with "
-                             "`oneidctl trait define`");
+            code = error_set(
+                err, ERR_INVALID,
+                CODED(
+                    bad_watched_field,
+                    "a watched field must be a trait, a counter, level or a computed trait, or "
+                    "id(), consent() or pending(): name the measure with `oneidctl trait define`"));
     }
     arena_close(&arena);
     return code;

@@ -233,7 +233,8 @@ static struct listed *find(struct list l, uint32_t id, struct reply *out)
         if (l.items[i].id == id)
             return &l.items[i];
     }
-    reply_fail(out, ERR_NOT_FOUND, "no such import: see oneidctl imports");
+    reply_fail(out, ERR_NOT_FOUND,
+               CODED(import_not_listed, "no such import: see oneidctl imports"));
     return NULL;
 }
 

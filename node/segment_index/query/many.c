@@ -120,7 +120,7 @@ static enum error_code overlap_prepare(struct overlap *o, const struct index_que
         enum error_code code =
             program_compile(&o->s.ix->core, &queries[i], arena, &o->roots[i], err);
         if (code != ERR_OK)
-            return error_wrap(err, "segment %zu", i + 1);
+            return error_wrap(err, CODED(in_segment, "segment %zu"), i + 1);
     }
     o->regs = aligned_alloc(64, o->n * sizeof *o->regs);
     o->scratch = arena_alloc(arena, o->n * CHUNK_BYTES);

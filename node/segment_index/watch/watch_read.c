@@ -292,7 +292,8 @@ static enum error_code find_usable(const struct core *c, struct bytes name,
                                    const struct watch **out, struct error *err)
 {
     const struct watch *w = *out = watches_find(c, name);
-    const char *subject = index_watch_is_of_fields(name) ? "a field" : "the segment";
+    const char *subject =
+        index_watch_is_of_fields(name) ? CODED(word_a_field, "a field") : "the segment";
     if (w && watch_has_failed(w))
         return error_set(err, ERR_INVALID, "%s cannot be evaluated, define it again: %s", subject,
                          w->failure.msg);

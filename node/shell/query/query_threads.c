@@ -58,7 +58,7 @@ static void answer_one(struct query_thread *t, const struct mail *m, struct quer
     }
     bool stopping = atomic_load_explicit(&p->is_stopping, memory_order_relaxed);
     if (rc == ERR_CANCELLED && stopping) /* the router should ask another node */
-        rc = error_set(&r->err, ERR_SHUTDOWN, "the node is shutting down");
+        rc = error_set(&r->err, ERR_SHUTDOWN, CODED(node_stopping, "the node is shutting down"));
     if (rc != ERR_OK)
         reply =
             (struct reply){.status = REPLY_ERROR, .error = rc, .text = bytes_of_str(r->err.msg)};
@@ -73,7 +73,7 @@ static enum error_code answer(struct query_thread *t, const struct mail *m, stru
     struct command *commands;
     size_t n;
     if (atomic_load(&p->is_stopping))
-        return error_set(err, ERR_SHUTDOWN, "the node is shutting down");
+        return error_set(err, ERR_SHUTDOWN, CODED(node_stopping, "the node is shutting down"));
     enum error_code rc =
         command_decode(m->envelope.body, m->envelope.items, arena, &commands, &n, err);
     if (rc != ERR_OK)
@@ -171,7 +171,8 @@ void query_threads_put(struct query_threads *q, struct mail *m)
     else if (query_pool_put(&q->pool, m))
         return;
     else if (atomic_load(&q->process->is_stopping))
-        process_refuse(q->process, m, ERR_SHUTDOWN, "the node is shutting down");
+        process_refuse(q->process, m, ERR_SHUTDOWN,
+                       CODED(node_stopping, "the node is shutting down"));
     else
         process_refuse(q->process, m, ERR_BUSY, "too many queries wait at the node");
     mail_free(m);

@@ -147,7 +147,8 @@ enum error_code reports_run_top(struct query_run *r, struct reply *out)
     if (rc == ERR_OK)
         rc = index_top(r->state->index, &r->query, &query, r->arena, &top, &r->err);
     if (rc == ERR_OK && !pack_top(r, &query, &top, &packed, out))
-        rc = error_set(&r->err, ERR_TOO_LARGE, "the list has more than %d MiB; lower the limit",
+        rc = error_set(&r->err, ERR_TOO_LARGE,
+                       CODED(top_list_too_large, "the list has more than %d MiB; lower the limit"),
                        REPORT_BYTES_MAX >> 20);
     buf_free(&packed);
     return rc;

@@ -191,7 +191,7 @@ static long let_go(struct watch_thread *w)
 
 static void refuse(struct watch_thread *w, struct mail *m)
 {
-    process_refuse(w->process, m, ERR_SHUTDOWN, "the node is shutting down");
+    process_refuse(w->process, m, ERR_SHUTDOWN, CODED(node_stopping, "the node is shutting down"));
     mail_free(m);
 }
 

@@ -171,7 +171,8 @@ static void on_request(struct transfer_thread *t, const struct mail *m)
     struct serve_effects effects;
     if (t->stopping || !process_has_shard(t->process, m->envelope.shard)) {
         process_refuse(t->process, m, t->stopping ? ERR_SHUTDOWN : ERR_WRONG_SHARD,
-                       t->stopping ? "the node is shutting down" : "the shard is not on this node");
+                       t->stopping ? CODED(node_stopping, "the node is shutting down")
+                                   : "the shard is not on this node");
         return;
     }
     serve_request(t->serve, clock_mono_ms(), m->envelope.shard, m->envelope.request_id,

@@ -1,0 +1,107 @@
+/* Describes the changes of an event's earning rules. */
+#include "schema_comparing.h"
+
+#include <base/iso_time.h>
+#include <cluster/earn_where.h>
+
+#include <string.h>
+
+static bool is_same_test(const struct earn_test *a, const struct earn_test *b)
+{
+    return a->field->id == b->field->id && a->is_of_line == b->is_of_line &&
+           a->accepts == b->accepts && a->number == b->number &&
+           is_same_list(a->texts, a->n_texts, b->texts, b->n_texts);
+}
+
+/* Compares all but `until`. */
+static bool is_same_rule(const struct schema_earn *a, const struct schema_earn *b)
+{
+    bool same = a->counter->id == b->counter->id && a->basis == b->basis &&
+                (a->basis == EARN_FIXED ||
+                 (a->of->id == b->of->id && a->of->is_derived == b->of->is_derived)) &&
+                a->rate == b->rate && a->from == b->from && a->n_where == b->n_where &&
+                a->n_levels == b->n_levels && a->birthday == b->birthday &&
+                a->is_first == b->is_first &&
+                (a->birthday == EARN_ANY_DAY || a->birthday_of->id == b->birthday_of->id);
+    for (size_t i = 0; i < a->n_where && same; i++)
+        same = is_same_test(&a->where[i], &b->where[i]);
+    for (size_t i = 0; i < a->n_levels && same; i++)
+        same = a->levels[i] == b->levels[i];
+    return same;
+}
+
+struct rule_pairs {
+    const struct schema_earn *old_of[EARN_RULES_MAX]; /* for each new rule; NULL: none */
+    bool stays[EARN_RULES_MAX];                       /* for each old one */
+};
+
+static void pair_rules(const struct schema_event *was, const struct schema_event *now,
+                       bool needs_same_end, struct rule_pairs *p)
+{
+    for (size_t i = 0; i < now->n_earn; i++) {
+        for (size_t k = 0; k < was->n_earn && !p->old_of[i]; k++) {
+            if (p->stays[k] || !is_same_rule(&was->earn[k], &now->earn[i]) ||
+                (needs_same_end && was->earn[k].until != now->earn[i].until))
+                continue;
+            p->stays[k] = true;
+            p->old_of[i] = &was->earn[k];
+        }
+    }
+}
+
+/* `for_records` says what happens to stored records. */
+static void say_rule(const struct comparing *c, const struct schema_event *e,
+                     const struct schema_earn *rule, const char *change, const char *for_records)
+{
+    const char *effect =
+        e->key ? for_records : CODED(stored_events_stay, "Stored events stay as they are.");
+    if (rule->until == INT32_MAX)
+        say(c, SCHEMA_CHANGES,
+            CODED_AROUND(earning_rule_changed, (4, 5),
+                         "event %s: a rule that earns %s from %s %s. %s"),
+            e->name, rule->counter->name, iso_time_date(rule->from).text, change, effect);
+    else
+        say(c, SCHEMA_CHANGES,
+            CODED_AROUND(ending_rule_changed, (5, 6),
+                         "event %s: a rule that earns %s from %s until %s %s. %s"),
+            e->name, rule->counter->name, iso_time_date(rule->from).text,
+            iso_time_date(rule->until).text, change, effect);
+}
+
+static bool is_before_discounts(const struct schema_earn *rule)
+{
+    return rule->basis == EARN_LINES && strcmp(rule->of->name, "amount") == 0;
+}
+
+void schema_compare_earning(const struct comparing *c, const struct schema_event *was,
+                            const struct schema_event *now)
+{
+    struct rule_pairs p = {0};
+    pair_rules(was, now, true, &p);
+    pair_rules(was, now, false, &p);
+    for (size_t i = 0; i < was->n_earn; i++) {
+        if (!p.stays[i])
+            say_rule(c, was, &was->earn[i], CODED(word_goes, "goes"),
+                     CODED(rule_removal_effect,
+                           "A stored record of those days loses these points with its next "
+                           "version. To end a rule, keep it and give it 'until'."));
+    }
+    for (size_t i = 0; i < now->n_earn; i++) {
+        if (!p.old_of[i])
+            say_rule(c, now, &now->earn[i], CODED(word_is_new, "is new"),
+                     CODED(rule_backdated_effect,
+                           "If it is backdated, it reaches a stored record only with its next "
+                           "version, or with 'oneidctl import --correct'."));
+        else if (p.old_of[i]->until != now->earn[i].until)
+            say_rule(c, now, &now->earn[i], CODED(word_other_end, "had another end"),
+                     CODED(rule_end_effect,
+                           "A stored record between the two ends changes only with its "
+                           "next version, or with 'oneidctl import --correct'."));
+        if (!p.old_of[i] && now->key && is_before_discounts(&now->earn[i]))
+            say(c, SCHEMA_CHANGES,
+                CODED(earns_before_discount,
+                      "event %s: line.amount is before the order's discount. To earn on what was "
+                      "paid, use spread and line.paid."),
+                now->name);
+    }
+}
