@@ -1,10 +1,12 @@
 #include <proto/reason.h>
 
+#include <base/coded.h>
+
 const char REASON_WORDS[] =
     "wrong_merge, same_person, number_changed_hands, customer_request, legal, test_data, other";
 const char ADJUSTMENT_REASONS[] = "goodwill, missing_order, correction, customer_request, other";
-const char TICKET_FORM[] =
-    "up to 24 letters, digits, - and _, with a letter first and at most 10 digits";
+const char TICKET_FORM[] = CODED(
+    ticket_form, "up to 24 letters, digits, - and _, with a letter first and at most 10 digits");
 
 static bool is_among(const char *words, struct bytes word)
 {

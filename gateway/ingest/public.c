@@ -292,9 +292,10 @@ static void admit_consents(struct public_call *c, const struct public_rules *rul
         if (name.len == 0) {
             note(c, "consent: expected {\"NAME\": {\"given\": false}}");
         } else if (!schema_consent_by_name(rules->sdk.schema, name)) {
-            note(c, "consent: unknown consent '%s'", show(name).text);
+            note(c, CODED(public_unknown_consent, "consent: unknown consent '%s'"),
+                 show(name).text);
         } else if (said->is_given) {
-            note(c, CODED(public_consent_yes,
+            note(c, CODED(public_consent,
                           "consent: a public source cannot say yes; send it from your server"));
         } else if (!grant_may_write(rules->limits->grant, DATUM_CONSENT, name)) {
             note(c,
@@ -407,7 +408,7 @@ bool public_admit(struct public_call *c, const struct public_rules *rules,
                                     .ignored = e->ignored,
                                     .n_ignored = e->n_ignored};
     if (c->is_out_of_memory || e->n_ids > EVENT_IDENTITIES_MAX)
-        return refuse(c, CODED(public_too_many_ids, "ids: more than 64 identities"), "");
+        return refuse(c, CODED(over_64_identities, "ids: more than 64 identities"), "");
     if (e->one_id)
         return refuse(c, CODED(public_one_id, "one_id: a public source cannot write by One-ID"),
                       "");

@@ -268,7 +268,8 @@ static bool check_request(struct job *j, bool is_guide)
     if ((needs_reason || is_given(q->reason)) && !reason_is_of_adjustment(bytes_of_str(q->reason)))
         return job_fail(j, 400, "invalid", "reason: expected one of %s", ADJUSTMENT_REASONS);
     if (is_given(q->ticket) && !reason_is_ticket(bytes_of_str(q->ticket)))
-        return job_fail(j, 400, "invalid", "ticket: expected %s", TICKET_FORM);
+        return job_fail(j, 400, "invalid", CODED_AROUND(bad_ticket, (1), "ticket: expected %s"),
+                        TICKET_FORM);
     return !is_given(q->note) || check_note(j);
 }
 

@@ -11,6 +11,7 @@
 #include <permit/permit.h>
 #include <proto/directory.h>
 #include <proto/reason.h>
+#include <base/coded.h>
 
 #include <assert.h>
 #include <inttypes.h>
@@ -266,9 +267,10 @@ enum error_code gate_check(struct gate *g, const struct router_client *who, stru
         return error_set(err, ERR_NOMEM, "request");
     unsigned missing = role_of(q, like) & ~who->roles;
     enum error_code rc =
-        missing ? error_set(err, ERR_DENIED, "%s needs a key with the role %s",
-                            q->force ? "force" : request_name(like), role_name(missing))
-                : check_gateway(g, who, key, c, q, err);
+        missing
+            ? error_set(err, ERR_DENIED, CODED(needs_key_role, "%s needs a key with the role %s"),
+                        q->force ? "force" : request_name(like), role_name(missing))
+            : check_gateway(g, who, key, c, q, err);
     if (rc == ERR_OK)
         rc = check_grant(g, c, q, err);
     if (rc == ERR_OK) {

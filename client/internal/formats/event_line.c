@@ -547,7 +547,7 @@ static bool read_rare_key(struct event_line *l, const char *key, struct tree *v)
     else if (tree_key_is(key, "paid"))
         leave_out(l, "paid: true or false is expected");
     else
-        leave_out(l, "unknown key '%s'", document_show(key).text);
+        leave_out(l, CODED(event_unknown_key, "unknown key '%s'"), document_show(key).text);
     return true;
 }
 

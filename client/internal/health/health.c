@@ -168,10 +168,13 @@ static void check_folders(struct look *l, const struct oneid_replica *leader)
         struct finding *f = finding_add(l, FINDING_REPLICA_LOST);
         f->shard = mark_of_shard(leader->shard);
         f->node = m->node;
-        finding_says(f,
-                     CODED(replica_folder_missing,
-                           "shard %u has a replica in a folder that node %u does not have%s"),
-                     leader->shard, m->node, r ? " any more" : "");
+        finding_says(
+            f,
+            r ? CODED(replica_folder_gone,
+                      "shard %u has a replica in a folder that node %u does not have any more")
+              : CODED(replica_folder_missing,
+                      "shard %u has a replica in a folder that node %u does not have"),
+            leader->shard, m->node);
         finding_remedy(
             f, CODED(await_folder_replacement,
                      "the leader replaces it with the node's current folder automatically; if "

@@ -10,6 +10,7 @@
 #define PROTO_IGNORED_H
 
 #include <base/clock.h>
+#include <base/coded.h>
 #include <proto/generated.h>
 
 #include <oneid/v1/status.pb-c.h>
@@ -27,7 +28,7 @@ enum {
 
 /* Begins the reason of an HTTP request that has failed as a whole; one such reason. */
 #define IGNORED_REQUEST "refused request: "
-#define IGNORED_NO_PATH "there is no such path"
+#define IGNORED_NO_PATH CODED(no_such_path, "there is no such path")
 
 /* Zero it. */
 struct ignored {

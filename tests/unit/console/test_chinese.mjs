@@ -3,11 +3,15 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { load } from './load.mjs';
+import { filled, FORMATS, matched } from './probe.mjs';
 
 Object.defineProperty(globalThis, 'navigator', { value: { language: 'zh-CN' } });
 Object.assign(globalThis, { document: { documentElement: { dataset: {} } }, matchMedia: () => ({}) });
-const { fieldName, headings, inChinese, labels, pathOfKey, PATTERNS, valueName } = await load(
-  ['core/chinese/translate', 'core/refusals', 'core/labels', 'core/words', 'editor/tokens']);
+const { CHINESE, fieldName, headings, labels, pathOfKey, serverText, valueName, withoutColumn, WORDING } = await load(
+  ['core/chinese/codes', 'core/refusals', 'core/labels', 'core/words', 'editor/tokens', 'pages/data/wording']);
+
+const allInChinese = (texts) => matched(texts).map(({ text, text_parts }) => serverText(text, text_parts));
+const inChinese = (text) => allInChinese([text])[0];
 
 const ROOT = new URL('../../../', import.meta.url);
 const read = (path) => readFileSync(new URL(path, ROOT), 'utf8');
@@ -21,16 +25,17 @@ function textsOf(path) {
   const code = read(path).replace(/\/\*.*?\*\/|'"'|_Static_assert\([^;]*/gs, '').replace(/PRI\w+/g, '"u"');
   return (code.match(/(?:"(?:[^"\\\n]|\\.)*"[\s\\]*)+/g) ?? []).map((run) =>
     run.match(/"(?:[^"\\\n]|\\.)*"/g).map((one) => one.slice(1, -1)).join('').replaceAll('\\"', '"')
-      .replace(/%[-.*\d]*[lz]*[sudgfcx]/g, '7'));
+      .replace(/%%|%[-.*\d]*[lz]*[sudgfcx]/g, (found) => (found === '%%' ? '%' : '7')));
 }
 
 /** Two words in a row, outside commands and code. */
 const englishOf = (text) => text.replace(/`[^`]*`|oneid(ctl|-\w+)( [a-z]+){0,2}( [-\dA-Z'][^ ]*( start)?)*/g, '')
   .match(/\b[A-Za-z][a-z']*(,? [a-z][a-z']+)+/g) ?? [];
 
-/** A server joins some texts from pieces. Each piece must be part of a pattern. */
-const lacking = (paths) => paths.flatMap(textsOf).filter((text) =>
-  englishOf(inChinese(text)).some((words) => !PATTERNS.some(([pattern]) => pattern.includes(words))));
+/** A marked text has its Chinese by another test. Any other must consist of marked ones. */
+const MARKED = new Set(FORMATS.map(({ format }) => filled(format, () => '7').text));
+const lacking = (paths) => allInChinese(paths.flatMap(textsOf).filter((text) => !MARKED.has(text)))
+  .filter((text) => englishOf(text).length > 0);
 
 test('each finding, warning and remedy has its Chinese', () => {
   const paths = sourcesIn('client/internal/health').filter((path) => /\/(health\w*|warnings|majority)\.c$/.test(path));
@@ -39,7 +44,8 @@ test('each finding, warning and remedy has its Chinese', () => {
 });
 
 test('each effect of a change of the schema has its Chinese', () => {
-  assert.deepEqual(lacking(['proto/cluster/schema_change.c', 'client/internal/formats/answer/schema_preview.c']), []);
+  const paths = sourcesIn('proto/cluster').filter((path) => path.includes('/schema_change'));
+  assert.deepEqual(lacking([...paths, 'client/internal/formats/answer/schema_preview.c']), []);
 });
 
 test('the refusals of a summed trait and of an impossible day have their Chinese', () => {
@@ -53,26 +59,58 @@ test('the refusals of a summed trait and of an impossible day have their Chinese
 
 test('each error code has its Chinese', () => {
   const codes = sourcesIn('gateway').flatMap((path) => read(path).match(/(?<=\b[45]\d\d,\s+")\w+(?=")/g) ?? []);
-  const texts = read('base/include/base/error.h').match(/(?<=[1-9]\d*, (true|false), ")[^"]+/g);
+  const texts = read('base/include/base/error.h').match(/(?<=[1-9]\d*, (true|false),[\s\\]+(CODED\(\w+,[\s\\]+)?")[^"]+/g);
   assert.ok(codes.includes('over_allowance') && texts.includes('disk full'));
   assert.deepEqual(codes.filter((code) => !/\p{sc=Han}/u.test(headings[code])), []);
-  assert.deepEqual(texts.filter((text) => /[a-z]/.test(inChinese(text))), []);
+  assert.deepEqual(allInChinese(texts).filter((text) => /[a-z]/.test(text)), []);
 });
 
-test('no pattern is hidden by another, or names a part that it lacks', () => {
-  const wrong = PATTERNS.filter(([pattern, chinese]) => {
-    let n = 0;
-    return inChinese(pattern.replace(/[%~@]/g, () => `$${++n}`)) !== chinese || chinese.includes(`$${n + 1}`);
-  });
+test('each code has one Chinese text, and each Chinese text has a code', () => {
+  assert.deepEqual(CHINESE.map(([code]) => code).sort(), FORMATS.map(({ code }) => code).sort());
+  assert.deepEqual(CHINESE.filter(([, text]) => !/\p{sc=Han}/u.test(text) && englishOf(text).length > 0), []);
+});
+
+const FORMAT_OF = new Map(FORMATS.map(({ code, format }) => [code, format]));
+const numbersIn = (wording) => (wording.match(/(?<=\$)\d+/g) ?? []).map(Number);
+
+test('no wording names an argument that its format lacks', () => {
+  const wrong = [...CHINESE, ...Object.entries(WORDING)].filter(([code, wording]) => !FORMAT_OF.has(code) ||
+    numbersIn(wording).some((n) => n < 1 || n > filled(FORMAT_OF.get(code), () => '').args.length));
   assert.deepEqual(wrong, []);
+});
+
+/** Their Chinese leaves out an argument that is English grammar, or that the page does not need. */
+const SHORTENED = `adjustment_over_balance cell_count_differs choose_sheet clock_off entry_changed entry_exists
+  import_has_stops job_tag_denied order_in_earlier_rows order_key_incomplete other_person_unknown over_allowance
+  people_missed ref_expired replica_stuck start_silent_nodes task_waits_for_node`.split(/\s+/);
+
+test('the Chinese has each argument, except plural endings', () => {
+  const shortened = CHINESE.filter(([code, chinese]) => filled(FORMAT_OF.get(code) ?? '', (letter, i, before) =>
+    numbersIn(chinese).includes(i + 1) || (letter === 's' && /[a-z]{2}$/.test(before))).args.includes(false));
+  assert.deepEqual(shortened.map(([code]) => code).sort(), SHORTENED);
+});
+
+test('a code of a later release stays in English', () => {
+  const parts = [{ code: 'wrong_password', args: [], text: 'the password is wrong' }, { text: '; ' },
+    { code: 'constructor', args: ['3'], text: '3 tries are left' }];
+  assert.equal(serverText('the password is wrong; 3 tries are left', parts), '密码不正确；3 tries are left');
+});
+
+test('a page can leave out the place at the beginning', () => {
+  for (const [place, text, chinese] of [['mapping:3:6: ', 'the password is wrong', '密码不正确'],
+    ['refused: ', 'the password is wrong', '密码不正确']]) {
+    assert.equal(serverText(text, matched([place + text])[0].text_parts), chinese);
+  }
+  const [{ text, text_parts }] = matched(["by: column 12: unknown trait 'x'"]);
+  assert.equal(withoutColumn(text, text_parts), '未定义的属性“x”');
 });
 
 test('names, commands and unknown clauses stay as they are', () => {
   for (const [text, chinese = text] of [
     ["column 1: unknown trait 'ctiy'; did you mean 'city'?", '第 1 个字符：未定义的属性“ctiy”；是否想写“city”？'],
-    ["unknown segment 'a text; $1: busy'", '未定义的人群“a text; $1: busy”'],
-    ["expected 'and', 'or' or the end, found 'level'", '应为“and”、“or”或结尾，实际为“level”'],
-    ['expected a date such as 2026-01-31, found a text', '应为日期（如 2026-01-31），实际为文本'],
+    ["column 9: unknown segment 'a text; $1: busy'", '第 9 个字符：未定义的人群“a text; $1: busy”'],
+    ["column 9: expected 'and', 'or' or the end, found 'level'", '第 9 个字符：应为“and”、“or”或结尾，实际为“level”'],
+    ['column 9: expected a date such as 2026-01-31, found a text', '第 9 个字符：应为日期（如 2026-01-31），实际为文本'],
     ['start it: oneid-node -c FILE -n 3; if it runs, see its log', '请启动它：oneid-node -c FILE -n 3；若已在运行，请查看其日志'],
     ['feed orders cannot go on: all brokers are down', '数据流 orders 无法继续：all brokers are down'],
     ['trait skin is new.', '新增属性 skin。'],

@@ -15,9 +15,9 @@ const codesOf = (text) => matched([text])[0].text_parts?.map((part) => part.code
 
 function seeded(letter, _, before) {
   if (letter !== 's') return { c: 'q', x: '1f', f: '2.5', g: '2.5' }[letter] ?? `${2 + below(9000)}`;
-  if (/(^| )'$/.test(before)) return pick(['城市', 'a; b: c. d, e', 'x: out of memory; busy', "Anna's shop", '$1 %s']);
+  if (/(^| )'$/.test(before)) return pick(['城市', 'a; b: c, d', 'x: out of memory; busy', "Anna's shop", '$1 %s']);
   // Nothing tells where the first of two adjacent arguments ends.
-  return /%[a-z]$/.test(before) ? '' : pick(['zq_7', '门店', 'zq.x']);
+  return /%[a-z]'?$/.test(before) ? '' : pick(['zq_7', '门店', 'zq-x']);
 }
 
 test('each format gives its code and its arguments back', () => {
@@ -56,7 +56,9 @@ test('no byte is lost of joined, cut, repeated or broken texts', () => {
 test('a code covers whole clauses, outside quotes', () => {
   assert.deepEqual(codesOf('zq: the password is wrong; zq zq'), ['zq: ', 'wrong_password', '; zq zq']);
   for (const text of ['the password is wrongly set', 'zq the password is wrong', 'the password is wrong today',
-    "zq 'a; the password is wrong; b'", "zq 'a; the password is wrong"]) assert.equal(codesOf(text), undefined, text);
+    'zq zq since 1970', 'this is zq', "zq 'a. the password is wrong; b'", "zq 'a; the password is wrong"]) {
+    assert.equal(codesOf(text), undefined, text);
+  }
 });
 
 test('a cut text keeps its code if it has all its arguments', () => {

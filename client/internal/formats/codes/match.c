@@ -6,11 +6,11 @@
 enum {
     IMPOSSIBLE = -1000000,
     GAIN_BYTE = 8,
-    LOSS_FORMAT = 1,                  /* one long format beats two short ones */
-    LOSS_CLAUSE = 2,                  /* an argument runs on into the next clause */
-    LOSS_COMMA = 4,                   /* a clause ends at a comma, which may be in a list */
-    LOSS_CUT = 8 * GAIN_BYTE,         /* the text ends before its format does */
-    LOSS_LONG_ENDING = 8 * GAIN_BYTE, /* the argument of "row%s" has several words */
+    LOSS_FORMAT = 1,            /* one long format beats two short ones */
+    LOSS_CLAUSE = 2,            /* an argument runs on into the next clause */
+    LOSS_COMMA = 4,             /* a clause ends at a comma, which may be in a list */
+    LOSS_CUT = 8 * GAIN_BYTE,   /* the text ends before its format does */
+    LOSS_WORDS = 8 * GAIN_BYTE, /* several words in "row%s", or in a leading %s */
 };
 enum { DEPTH_MAX = 96, CUT_TEXT_MIN = 60, CUT_WORDS_MIN = 24, TRIPLES = 4096 };
 
@@ -138,25 +138,33 @@ static void take_argument(struct attempt *a, const char *rest, size_t from, size
     a->now.n_args--;
 }
 
+/* Two adjacent arguments do not share a word, and an apostrophe ends no quoted one. */
+static bool may_end_string(const struct match *m, const char *rest, size_t from, size_t at)
+{
+    const char *c = m->text + at;
+    if (*rest == '\0' || *rest == '%')
+        return at == from || !is_alphanumeric(c[-1]) || !is_alphanumeric(*c);
+    return *rest == *c && !(*c == '\'' && m->is_quoted[from] && is_alphanumeric(c[1]));
+}
+
 /* Tries each end of a %s. It never ends within quotes that it has opened. */
 static void try_strings(struct attempt *a, const char *rest, size_t from, int score)
 {
     struct match *m = a->m;
     bool is_first = from == a->now.range.from, is_quoted = m->is_quoted[from];
-    bool is_ending =
-        !is_first && is_alphanumeric(m->text[from - 1]) && !is_nested(a->now.format, a->now.n_args);
+    bool is_one_word = (is_first || is_alphanumeric(m->text[from - 1])) && !is_quoted &&
+                       !is_nested(a->now.format, a->now.n_args);
     for (size_t at = from; at <= a->to && take_steps(m, 1); at++) {
-        bool may_go_on = *rest == '\0' || *rest == '%' || *rest == m->text[at];
-        if (may_go_on && (is_quoted || !m->is_quoted[at] || at == a->to))
+        if (may_end_string(m, rest, from, at) && (is_quoted || !m->is_quoted[at] || at == a->to))
             take_argument(a, rest, from, at, score);
         if (separator_at(m, at, a->to) && m->text[at] != ',') {
             if (is_first || is_quoted)
                 return;
             score -= LOSS_CLAUSE;
         }
-        if (is_ending && m->text[at] == ' ') {
-            score -= LOSS_LONG_ENDING;
-            is_ending = false;
+        if (is_one_word && m->text[at] == ' ') {
+            score -= LOSS_WORDS;
+            is_one_word = false;
         }
     }
 }

@@ -7,6 +7,7 @@
 #include <base/alloc.h>
 #include <base/hash.h>
 #include <formats/csv_look.h>
+#include <base/coded.h>
 
 #include <assert.h>
 #include <inttypes.h>
@@ -551,7 +552,7 @@ void csv_join_blame(struct csv_join *j, const struct csv_row *rows, struct compl
         *why = own;
         size_t len = strlen(why->reason);
         (void)snprintf(why->reason + len, sizeof why->reason - len,
-                       CSV_IN_LINE "%" PRIu64 " of the items)", rows->item_line);
+                       CODED(in_item_line, " (in line %" PRIu64 " of the items)"), rows->item_line);
         return;
     }
 }

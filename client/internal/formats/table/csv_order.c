@@ -365,8 +365,8 @@ static bool read_lines(struct csv_events *e, const struct csv_row *rows, struct 
             continue;
         size_t len = strlen(why->reason);
         if (row != rows)
-            (void)snprintf(why->reason + len, sizeof why->reason - len, CSV_IN_LINE "%llu)",
-                           (unsigned long long)row->line);
+            (void)snprintf(why->reason + len, sizeof why->reason - len,
+                           CODED(in_file_line, " (in line %llu)"), (unsigned long long)row->line);
         return false;
     }
     e->out.event.lines = (const void *)e->lines.data;

@@ -83,25 +83,26 @@ static bool has_at(const struct buf *b, size_t at, const char *magic)
 static const char *find_other_format(const struct buf *b)
 {
     static const char ARCHIVE[] =
-        CODED(file_is_archive, "an archive; unpack it, and import the files in it");
-    static const char MARKUP[] =
-        CODED(file_is_web_page, "a web page or XML, whatever its name; if it shows a table, "
-                                "open it in a spreadsheet and save it as .xlsx or CSV");
+        CODED(file_is_archive, "this is an archive; unpack it, and import the files in it");
+    static const char MARKUP[] = CODED(
+        file_is_web_page, "this is a web page or XML, whatever its name; if it shows a table, "
+                          "open it in a spreadsheet and save it as .xlsx or CSV");
     static const struct {
         const char *magic, *what;
     } FORMATS[] = {
         {"\xD0\xCF\x11\xE0",
          CODED(file_is_old_excel,
-               "an old Excel file (.xls), or a workbook with a password; save it as "
+               "this is an old Excel file (.xls), or a workbook with a password; save it as "
                ".xlsx without a password, or as CSV")},
-        {"%PDF-", CODED(file_is_pdf, "a PDF; ask for the table as .xlsx or CSV")},
-        {"PAR1\x15", CODED(file_is_parquet, "a Parquet file; convert it to CSV or JSON lines")},
+        {"%PDF-", CODED(file_is_pdf, "this is a PDF; ask for the table as .xlsx or CSV")},
+        {"PAR1\x15",
+         CODED(file_is_parquet, "this is a Parquet file; convert it to CSV or JSON lines")},
         {"Rar!\x1A", ARCHIVE},
         {"7z\xBC\xAF", ARCHIVE},
         {"\3757zXZ", ARCHIVE},
         {"BZh91AY", ARCHIVE},
         {"\x28\xB5\x2F\xFD", ARCHIVE},
-        {"\x1F\x8B", CODED(file_gzipped_twice, "packed with gzip twice; unpack it once")},
+        {"\x1F\x8B", CODED(file_gzipped_twice, "this is packed with gzip twice; unpack it once")},
         {"<?xml", MARKUP},
         {"<html", MARKUP},
         {"<HTML", MARKUP},
@@ -161,8 +162,7 @@ static enum error_code open_stages(struct unpack *u, struct error *err)
     if (has_at(b, 0, "PK\3\4") || has_at(b, 0, "PK\5\6"))
         return open_workbook(u, err);
     if (find_other_format(b))
-        return error_set(err, ERR_INVALID, CODED_AROUND(file_format_unread, (1), "this is %s"),
-                         find_other_format(b));
+        return error_set(err, ERR_INVALID, "%s", find_other_format(b));
     if (u->plan.sheet)
         return error_set(err, ERR_USAGE, "--sheet: this is not a workbook (.xlsx)");
     u->converts = u->plan.encoding || has_at(b, 0, "\xFF\xFE") || has_at(b, 0, "\xFE\xFF");

@@ -3,6 +3,7 @@
 #include "reconcile_internal.h"
 
 #include <cluster/walk_in.h>
+#include <base/coded.h>
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -46,8 +47,10 @@ enum error_code expected_parse(struct bytes text, struct expected *out, struct e
             is_sound = false;
     } while (is_sound && (take(&text, ", ") || take(&text, ",")));
     if (!is_sound || !e.has_amount || orders < 0 || orders % DECIMAL_ONE != 0)
-        return error_set(err, ERR_USAGE,
-                         "write the total as amount=56136.50, or amount=56136.50,orders=313");
+        return error_set(
+            err, ERR_USAGE,
+            CODED(expected_total_form,
+                  "write the total as amount=56136.50, or amount=56136.50,orders=313"));
     e.orders = (uint64_t)(orders / DECIMAL_ONE);
     *out = e;
     return ERR_OK;

@@ -42,7 +42,7 @@ export function reworded(parts: Parts, wording: Wording, isChinese: boolean): st
       const arg = args[Number(n) - 1] ?? '';
       return isParts(arg) ? reworded(arg, wording, isChinese) : englishOf(arg);
     });
-    if (filled !== undefined) return before + filled;
+    if (filled !== undefined) return before + (before.endsWith('。') ? filled.replace(/^[。；，]/, '') : filled);
     // A wording that is a whole sentence needs no separator after it.
     const afterWording = (mark: string): string => (/[.?。？]$/.test(before) ? (isChinese ? '' : ' ') : markOf(mark));
     const rest = templates[i - 1] ? text.replace(/^[:;.,]( |$)/, afterWording) : text;

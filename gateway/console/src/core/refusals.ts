@@ -9,6 +9,10 @@ import { texts } from './texts';
 export const serverText = (text: string, parts: Parts | undefined): string =>
   language.value === 'zh' ? reworded(partsOf(text, parts), chineseOf, true) : text;
 
+/** Of the refusal of an expression: all that follows its position. */
+export const withoutColumn = (text: string, parts: Parts | undefined): string =>
+  serverText(text, parts).replace(/^.*?(column \d+(: |：)|第 \d+ 个字符：)/, '');
+
 const REFUSED = ['The request was refused.', '请求未被接受。'] as const;
 const DENIED = ['Your account may not do this.', '您的账号没有此权限。'] as const;
 const CONFLICT = ['This is not possible at present.', '当前无法执行此操作。'] as const;

@@ -5,7 +5,8 @@ import { EditorView, keymap, placeholder as placeholderOf } from '@codemirror/vi
 import { CircleAlert } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { serverText } from '../core/refusals';
+import { partsOfError } from '../core/api';
+import { withoutColumn } from '../core/refusals';
 import { texts } from '../core/texts';
 import { Failure } from '../ui/states';
 import { completion } from './completion';
@@ -73,14 +74,14 @@ const extensionsOf = (now: { current: EditorProps }, onComposing: (is: boolean) 
 ];
 
 function Refusal({ error }: { error: Error }): JSX.Element {
-  const [, column, reason] = /^(?:[\w ]+: )?column (\d+): (.*)/s.exec(error.message) ?? [];
+  const [, column] = /^(?:[\w ]+: )?column (\d+): /.exec(error.message) ?? [];
   if (!column) return <Failure error={error} />;
   return (
     <div class="editor-error" role="alert">
       <CircleAlert size={14} />
       <span>
         {t.at(column)}
-        {serverText(reason ?? '')}
+        {withoutColumn(error.message, partsOfError(error))}
       </span>
     </div>
   );

@@ -60,9 +60,9 @@ export const PartialNotice = (): JSX.Element => <Notice tone="warn">{t.partial}<
 
 /** Two notes are reworded for the page, in English too. */
 function wordingOf(note: string, parts?: Parts): string {
-  const [, own, kept] = /^a measure of '(.+?)' begins at a person's own date.* the last (\d+) days/.exec(note) ?? [];
+  const [own, kept] = argsOf(parts, 'note_own_date') ?? [];
   if (own && kept) return t.ownWindow(own, kept);
-  const [, event, days] = /^a measure of '(.+?)' has no window, so it covers only the last (\d+) days/.exec(note) ?? [];
+  const [event, days] = argsOf(parts, 'note_no_window') ?? [];
   return event && days ? t.keptDays(event, days) : serverText(note, parts);
 }
 

@@ -330,7 +330,7 @@ export const EXPRESSIONS = {
   note_needs_spread: '$1.amount 未扣除整单优惠；如需实付金额，请在数据模型中为该事件添加 spread: paid',
   note_no_period: '未指定时间范围，报表只统计“$2”最近 $1 天的数据',
   note_groups_members: '此报表按会员分组，会员的全部数值会计入其每个“$1”；如需按事件分组，请改为统计事件 $2',
-  note_adds_own_values: '第 $1 个字符：第 $1 列是各会员数值之和，并非整组的该项指标；请写 sum() 加以确认，或用 avg() 求平均',
+  note_adds_own_values: '第 $1 列是各会员数值之和，并非整组的该项指标；请写 sum() 加以确认，或用 avg() 求平均',
   in_segment: '第 $1 个人群',
   bad_breakdown: '未定义的属性；可按属性、计算标签、等级、标签、渠道、指标或事件字段（如 order.category(30d)）分组',
   bad_export_field: '应为属性、等级、标签、渠道、计算标签或指标（如 count(order, 30d)）',

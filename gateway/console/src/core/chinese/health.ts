@@ -271,4 +271,5 @@ export const HEALTH = {
   key_list_bad_line: '$1 的密钥许可名单有一行错误，已忽略：$2',
   minutes_ago: '（$1 分钟前）',
   hours_ago: '（$1 小时前）',
+  replica_folder_gone: '分片 $1 的副本所在的目录已不在节点 $2 上',
 };

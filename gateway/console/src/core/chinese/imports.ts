@@ -184,7 +184,6 @@ export const IMPORTS = {
   file_is_parquet: '这是 Parquet 文件，请转换为 CSV。',
   file_gzipped_twice: '文件经过两次 gzip 压缩，请先解压一次。',
   workbook_over_limit: '工作簿或压缩包超过 $1 MiB，请另存为 CSV 或先解压。',
-  file_format_unread: '$1',
   workbook_cut_off: '工作簿已损坏，请重新下载或保存。',
   file_is_opendocument: '这是 OpenDocument 文件，请另存为 .xlsx 或 CSV。',
   zip_not_workbook: '这是压缩包，请先解压。',
@@ -246,4 +245,8 @@ export const IMPORTS = {
   row_lacks_identity: '没有身份标识：',
   ask_date_order: '日期是日在前还是月在前？请在“更多设置”中选择。',
   ask_decimal_mark: '小数点是哪个符号？请在“更多设置”中选择。',
+  event_unknown_key: '未定义的键“$1”',
+  expected_total_form: '预期总金额须为数字，例如 56136.50。',
+  in_item_line: '（明细文件第 $1 行）',
+  in_file_line: '（第 $1 行）',
 };

@@ -242,4 +242,5 @@ export const REQUESTS = {
   word_sort: '排序',
   word_of: '统计对象',
   word_breakdown: '分组',
+  needs_key_role: '$1 需要角色为 $2 的密钥',
 };

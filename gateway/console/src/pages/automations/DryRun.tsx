@@ -1,6 +1,6 @@
 /** Shows whom a definition would reach, and then saves it. */
 import type { JSX } from 'preact';
-import { call } from '../../core/api';
+import { call, partsOfError } from '../../core/api';
 import * as format from '../../core/format';
 import { useAction, useLoad } from '../../core/load';
 import { argsOf } from '../../core/parts';
@@ -71,7 +71,7 @@ export function DryRunDialog({ name, definition, onClose }: Props): JSX.Element 
   const confirm = { ...save, text: run.data?.replaces ? t.replace : t.start, disabled: !run.data };
   return (
     <Dialog title={t.title(name)} onClose={onClose} confirm={confirm}>
-      {run.error?.message.includes('needs rules 20') && (
+      {argsOf(partsOfError(run.error), 'needs_rules')?.[1] === '20' && (
         <Notice tone="accent">
           <p>{t.upgrade}</p>
           <p>{t.meanwhile}</p>

@@ -1,7 +1,7 @@
 /** The notes of a dry run or of an automation's figures. */
 import type { JSX } from 'preact';
 import * as format from '../../core/format';
-import { argsOf, type Parts } from '../../core/parts';
+import { argsOf, hasCode, type Parts } from '../../core/parts';
 import { serverText } from '../../core/refusals';
 import { texts } from '../../core/texts';
 import { Notice, type Tone } from '../../ui/states';
@@ -61,34 +61,40 @@ const t = texts({
   failure: [(why: string) => `A step fails. Tell your operator: ${why}`, (why: string) => `有步骤执行失败，请联系运维人员：${why}`],
 });
 
-const WORDINGS: [RegExp, Tone, (part: string) => string][] = [
-  [/^it is paused/, 'warn', () => t.paused],
-  [/^only (\d+) of the budget/, 'warn', (n) => t.budget(format.number(Number(n)))],
-  [/^'from: now' leaves out/, 'plain', () => t.leftOut],
-  [/^people who are under way/, 'plain', () => t.underWay],
-  [/^these steps also post to people who have opted out[^:]*: (.*);/, 'warn', (steps) => t.noConsent(steps)],
-  [/^the brake will pause it after (\d+)/, 'warn', (n) => t.brake(format.number(Number(n)))],
-  [/^'when' holds for one day/, 'warn', () => t.oneDay],
-  [/^people who still match/, 'warn', () => t.again],
-  [/^anybody who may set its tag/, 'warn', () => t.tagged],
-  [/^people who were missed in the last 30 days: (\d+)/, 'warn', (n) => t.missed(format.number(Number(n)))],
-  [/^missed people cannot be counted: .* needs rules/, 'plain', () => t.uncounted],
-  [/^an order during a run .*>= (\d+)d/, 'warn', (n) => t.orders(n)],
-  [/^the automations are held/, 'warn', () => t.held],
-  [/^this cluster is a rehearsal/, 'warn', () => t.rehearsal],
-  [/^no gateway runs/, 'warn', () => t.unattended],
-  [/^gateway \d+ reports a failure: (.*)/, 'bad', (why) => t.failure(serverText(why))],
+const figure = (digits?: string): string => format.number(Number(digits));
+
+const WORDINGS: [code: string, Tone, (args: string[], parts?: Parts) => string | undefined][] = [
+  ['automation_stays_paused', 'warn', () => t.paused],
+  ['budget_nearly_spent', 'warn', ([n]) => t.budget(figure(n))],
+  ['present_matches_left_out', 'plain', () => t.leftOut],
+  ['runs_keep_steps', 'plain', () => t.underWay],
+  ['steps_lack_consent', 'warn', ([, steps = '']) => t.noConsent(steps)],
+  ['brake_will_pause', 'warn', ([n]) => t.brake(figure(n))],
+  ['entry_holds_one_day', 'warn', () => t.oneDay],
+  ['enters_again_at_once', 'warn', () => t.again],
+  ['tag_gives_points', 'warn', () => t.tagged],
+  ['people_missed', 'warn', ([, n]) => t.missed(figure(n))],
+  ['missed_uncounted', 'plain', (_, parts) => (hasCode(parts, 'needs_rules') ? t.uncounted : undefined)],
+  ['order_may_miss_run', 'warn', ([n = '']) => t.orders(n)],
+  ['automations_held', 'warn', () => t.held],
+  ['rehearsal_takes_no_steps', 'warn', () => t.rehearsal],
+  ['automations_unattended_now', 'warn', () => t.unattended],
+  ['gateway_reports_failure', 'bad', ([, why = ''], parts) => t.failure(causeOf(why, parts))],
 ];
 
-function Remark({ note }: { note: string }): JSX.Element {
-  const [pattern, tone = 'plain', word] = WORDINGS.find(([other]) => other.test(note)) ?? [];
-  return <Notice tone={tone}>{word?.(pattern?.exec(note)?.[1] ?? '') ?? serverText(note)}</Notice>;
+/** A cause of several clauses goes on after the first part. */
+const causeOf = (beginning: string, parts: Parts = []): string =>
+  serverText([beginning, ...parts.slice(1).map(({ text }) => text)].join(''), parts);
+
+function Remark({ note, parts }: { note: string; parts?: Parts }): JSX.Element {
+  const [code = '', tone = 'plain', word] = WORDINGS.find(([other]) => other === parts?.[0]?.code) ?? [];
+  return <Notice tone={tone}>{word?.(argsOf(parts, code) ?? [], parts) ?? serverText(note, parts)}</Notice>;
 }
 
-export const Remarks = ({ notes }: { notes: string[] }): JSX.Element => (
+export const Remarks = ({ notes, parts }: { notes: string[]; parts?: Parts[] }): JSX.Element => (
   <>
-    {notes.map((note) => (
-      <Remark key={note} note={note} />
+    {notes.map((note, i) => (
+      <Remark key={note} note={note} parts={parts?.[i]} />
     ))}
   </>
 );

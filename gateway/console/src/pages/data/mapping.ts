@@ -95,7 +95,7 @@ export function placeOf(
   { columns }: Mapping,
 ): { column?: Column; text: string } {
   const [place, line] = /^mapping:(\d+):\d+: /.exec(problem) ?? [''];
-  const isOfColumn = !problem.includes('no column is an identity');
+  const isOfColumn = !hasCode(parts, 'mapping_no_identity', 'no_identity_column');
   return { column: isOfColumn ? columns[Number(line) - 2] : undefined, text: problem.slice(place.length) };
 }
 

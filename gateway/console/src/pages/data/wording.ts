@@ -1,4 +1,9 @@
 /** The gateway's notes and reasons speak of the mapping file. These speak of the page, as their Chinese does. */
+import { hasCode, type Parts, partsOf, reworded } from '../../core/parts';
+import { serverText } from '../../core/refusals';
+import { language } from '../../core/settings';
+import { texts } from '../../core/texts';
+
 export const WORDING: Record<string, string> = {
   order_rows_differ: 'The rows of one order differ here. ',
   order_partly_cancelled: 'Only some items are cancelled. ',
@@ -132,7 +137,6 @@ export const WORDING: Record<string, string> = {
   file_is_pdf: 'This is a PDF. Ask for the table as .xlsx or CSV.',
   file_is_parquet: 'This is a Parquet file. Convert it to CSV.',
   file_gzipped_twice: 'It is packed twice. Unpack it once.',
-  file_format_unread: '$1',
   workbook_cut_off: 'The workbook is damaged.',
   zip_not_workbook: 'This is an archive. Unpack it first.',
   choose_sheet: '$1. Choose one.',
@@ -175,6 +179,8 @@ export const WORDING: Record<string, string> = {
   mapping_needs_expiry: 'It needs a column of points that expire.',
   mapping_needs_date: 'It needs the column of that date.',
   mapping_needs_lines: 'It needs the columns of the items.',
+  expected_total_form: 'Write the expected total as a number, such as 56136.50.',
+  word_date_form: 'a date such as 2024-01-31',
   identity_blocked: 'It stands for nobody.',
   identity_rounded: 'A spreadsheet has rounded it. Export it as text.',
   event_time_in_future: 'The time is in the future.',
@@ -182,3 +188,17 @@ export const WORDING: Record<string, string> = {
   source_over_rate: 'The source sends faster than it may.',
   spend_not_covered: 'The balance is too small for this change. The row’s other cells may have come in.',
 };
+
+const t = texts({
+  upgrade: [
+    'History and added balances work when an administrator has finished the upgrade, with oneidctl upgrade.',
+    '管理员执行 oneidctl upgrade 完成升级后，才能导入历史数据或累加余额。',
+  ],
+});
+
+/** Plain text stays as it is, such as the name of a column. */
+export function plain(text: string, parts: Parts | undefined): string {
+  if (hasCode(parts, 'needs_rules') && hasCode(parts, 'word_backfill', 'word_added_balance')) return t.upgrade;
+  if (language.value === 'zh') return serverText(text, parts);
+  return reworded(partsOf(text, parts), (code) => WORDING[code], false);
+}

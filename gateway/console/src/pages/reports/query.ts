@@ -6,6 +6,7 @@ import type { Catalogue } from '../../core/catalogue';
 import { dateBefore } from '../../core/format';
 import { type Load, useLoad, useSettled } from '../../core/load';
 import { hasCode, type Parts } from '../../core/parts';
+import { withoutColumn } from '../../core/refusals';
 import { type Days, daysOf, type Unit, unitWithin } from './dates';
 
 export type Cell = string | number | null;
@@ -56,7 +57,7 @@ export interface Caveats {
 }
 
 /** Reads the reports that make up one answer, and collects their caveats. */
-export class Reader implements Caveats {
+export class Reader {
   partial = false;
   notes = new Map<string, Parts>();
   cutAt?: string;
@@ -109,7 +110,19 @@ export class NoPast extends Error {
   }
 }
 
-export const isExpired = (error: unknown): boolean => isRefusal(error) && /keep_days|history_days/.test(error.message);
+const EXPIRED = [
+  'before_kept_days',
+  'beyond_keep_days',
+  'entries_not_ever',
+  'event_without_history',
+  'ever_not_allowed',
+  'fields_not_ever',
+  'groups_not_ever',
+  'needs_history',
+];
+const UNKEPT = ['at_on_members', 'at_only_events', 'at_with_hours', 'at_with_seconds'];
+
+export const isExpired = (error: unknown): boolean => isRefusal(error) && hasCode(error.parts, ...EXPIRED);
 
 /** The places in a refusal of a text that this page has made mean nothing to the user. So it asks with `typed`, the
  * user's own texts for today, and throws the refusal of those, if there is one. */
@@ -118,8 +131,8 @@ async function explain(error: unknown, typed: Query, signal: AbortSignal): Promi
   await readFigures({ expr: typed.expr }, 1, signal);
   await readFigures({ ...typed, expr: 'false' }, 1, signal);
   if (isExpired(error)) throw new NoPast('expired');
-  if (/'at' (takes|moves|cannot)/.test(error.message)) throw new NoPast('unkept');
-  throw new ApiError(error.status, error.code, error.message.replace(/column \d+: /, ''));
+  if (hasCode(error.parts, ...UNKEPT)) throw new NoPast('unkept');
+  throw new ApiError(error.status, error.code, withoutColumn(error.message, error.parts));
 }
 
 const TYPING_MS = 250;

@@ -1,0 +1,13 @@
+/** The Chinese of each code of the servers (docs/internals/codes.md). $1, $2… stand for its arguments. */
+import { EXPRESSIONS } from './expressions';
+import { GATEWAY } from './gateway';
+import { HEALTH } from './health';
+import { IMPORTS } from './imports';
+import { REQUESTS } from './requests';
+import { SCHEMA } from './schema';
+
+const TABLES: Record<string, string>[] = [EXPRESSIONS, GATEWAY, HEALTH, IMPORTS, REQUESTS, SCHEMA];
+export const CHINESE = TABLES.flatMap((table) => Object.entries(table));
+const BY_CODE = new Map(CHINESE);
+
+export const chineseOf = (code: string): string | undefined => BY_CODE.get(code);
