@@ -203,7 +203,6 @@ static void emit_event(struct preview *p, uint64_t line, const struct csv_event 
     for (size_t i = 0; i < event->n_ignored; i++) {
         emit_object(e, NULL);
         feeder_emit_refusal(e, line, &row->left_out[i], bytes_of(NULL, 0));
-        codes_emit_parts(e, "reason", bytes_of_str(row->left_out[i].reason));
         emit_end(e);
     }
     emit_end(e);

@@ -90,7 +90,6 @@ static void tell_refusal(void *run, uint64_t line, const struct complaint *c, st
 {
     struct emit e = begin_line(run, "refused");
     feeder_emit_refusal(&e, line, c, text);
-    codes_emit_parts(&e, "reason", bytes_of_str(c->reason));
     end_line(&e);
 }
 
@@ -101,7 +100,6 @@ static void tell_left_out(void *run, uint64_t line, const struct complaint *c)
         return;
     struct emit e = begin_line(r, "left_out");
     feeder_emit_refusal(&e, line, c, bytes_of(NULL, 0));
-    codes_emit_parts(&e, "reason", bytes_of_str(c->reason));
     end_line(&e);
 }
 

@@ -9,6 +9,7 @@
 #include <cluster/rules.h>
 #include <formats/imports.h>
 #include <formats/statement.h>
+#include <formats/codes.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -616,7 +617,7 @@ void feeder_emit_refusal(struct emit *e, uint64_t line, const struct complaint *
     emit_unsigned(e, "line", line);
     if (c->column)
         emit_unsigned(e, "column", c->column);
-    emit_string(e, "reason", c->reason);
+    codes_emit_string(e, "reason", c->reason);
     if (c->counter) {
         emit_string(e, "counter", c->counter);
         emit_integer(e, "balance", c->balance);

@@ -413,7 +413,9 @@ static void test_rejects_file_is_private_json_lines(void **state)
     assert_int_equal(st.st_mode & 0777, 0600);
     assert_string_equal(
         read_file(path),
-        "{\"line\":2,\"column\":4,\"reason\":\"not JSON\",\"text\":\"{\\\"a\\\\\\t\"}\n"
+        "{\"line\":2,\"column\":4,\"reason\":\"not JSON\","
+        "\"reason_parts\":[{\"code\":\"not_json\",\"args\":[],\"text\":\"not JSON\"}],"
+        "\"text\":\"{\\\"a\\\\\\t\"}\n"
         "{\"line\":9,\"reason\":\"say \\\"why\\\"\"}\n");
     tempdir_remove(dir);
 }
