@@ -6,7 +6,8 @@
 enum {
     IMPOSSIBLE = -1000000,
     GAIN_BYTE = 8,
-    LOSS_FORMAT = 1,            /* one long format beats two short ones */
+    GAIN_NESTED = 1,            /* a format within an argument beats one after it */
+    LOSS_FORMAT = 2,            /* one long format beats two short ones */
     LOSS_CLAUSE = 2,            /* an argument runs on into the next clause */
     LOSS_COMMA = 4,             /* a clause ends at a comma, which may be in a list */
     LOSS_CUT = 8 * GAIN_BYTE,   /* the text ends before its format does */
@@ -68,7 +69,7 @@ static int score_of_arguments(struct match *m, const struct match_part *p)
         const struct match_part *inner = is_nested(p->format, i) && r.from < r.to
                                              ? read_range(m, r.from, r.to, MATCH_AFTER_CLAUSE)
                                              : NULL;
-        score += inner && inner->score > 0 ? inner->score : 0;
+        score += inner && inner->score > 0 ? inner->score + GAIN_NESTED : 0;
     }
     return score;
 }
