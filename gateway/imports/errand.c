@@ -187,11 +187,11 @@ static enum error_code check_rights(const struct grant *g, const struct column_m
                              CODED(column_not_writable, "you may not write '%s'; skip its column"),
                              c->target);
         if (g && c->role == COLUMN_SPEND)
-            return error_set(
-                err, ERR_DENIED,
-                CODED(spend_column_restricted, "'spend' needs a source or an account without "
-                                               "restrictions; skip the column '%s'"),
-                c->name);
+            return error_set(err, ERR_DENIED,
+                             CODED(spend_column_restricted,
+                                   "'spend' needs a source or an account without "
+                                   "restrictions; skip the column '%s'"),
+                             c->name);
     }
     if (m->event && !grant_may_write(g, DATUM_EVENT, bytes_of_str(m->event->name)))
         return error_set(err, ERR_DENIED,

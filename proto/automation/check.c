@@ -168,11 +168,11 @@ static enum error_code check_edited_steps(const struct automation *old, const st
         n_kept++;
     }
     if (removed && n_kept < a->n_steps)
-        return error_set(
-            err, ERR_CONFLICT,
-            CODED(step_renamed, "step '%s' cannot be renamed: people who are under way would get "
-                                "it again. Keep its name, or add and remove steps in two edits"),
-            removed);
+        return error_set(err, ERR_CONFLICT,
+                         CODED(step_renamed,
+                               "step '%s' cannot be renamed: people who are under way would get "
+                               "it again. Keep its name, or add and remove steps in two edits"),
+                         removed);
     return ERR_OK;
 }
 
@@ -180,11 +180,11 @@ enum error_code automation_check_edit(const struct automation *old, const struct
                                       struct error *err)
 {
     if (old->once != a->once || old->is_from_start != a->is_from_start)
-        return error_set(
-            err, ERR_CONFLICT,
-            CODED(automation_key_fixed, "'%s' cannot change, because the records of steps depend "
-                                        "on it; define an automation with another name"),
-            old->once != a->once ? "once" : "from");
+        return error_set(err, ERR_CONFLICT,
+                         CODED(automation_key_fixed,
+                               "'%s' cannot change, because the records of steps depend "
+                               "on it; define an automation with another name"),
+                         old->once != a->once ? "once" : "from");
     if (a->budget && old->counter && strcmp(old->counter, a->counter) != 0)
         return error_set(
             err, ERR_CONFLICT,

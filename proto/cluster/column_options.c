@@ -105,9 +105,9 @@ static void read_updates(struct config_node n, struct column_map *m)
     m->sets_only_changed = config_choice(n, WORDS, 2, 0) == 1;
     if (m->sets_only_changed && (m->event || column_map_find(m, COLUMN_EVENT) ||
                                  column_map_find(m, COLUMN_ADD) || column_map_has_spend(m)))
-        config_fail(
-            n, CODED(mapping_changed_not_members, "'changed' is for a table of members, without an "
-                                                  "event, 'add' or 'spend'; remove it"));
+        config_fail(n, CODED(mapping_changed_not_members,
+                             "'changed' is for a table of members, without an "
+                             "event, 'add' or 'spend'; remove it"));
 }
 
 void column_options_read(struct config_node root, struct column_map *m)

@@ -98,9 +98,9 @@ static enum error_code parse_at(struct parser *p, struct operand *o)
 {
     if (operand_is_literal(o) && !o->is_enclosed &&
         !(token_is_name(&o->token) && parser_knows(p, o->token.text, NULL)))
-        return parser_invalid(
-            p, p->token.column,
-            CODED(at_needs_measure, "expected a measure or a computed trait before 'at'; to move a "
+        return parser_invalid(p, p->token.column,
+                              CODED(at_needs_measure,
+                                    "expected a measure or a computed trait before 'at'; to move a "
                                     "whole condition, write (CONDITION) at 30d ago"));
     struct measure m = {.kind = MEASURE_AT, .n_operands = 1};
     enum error_code rc = operand_to_measure(p, o);

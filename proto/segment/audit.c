@@ -300,10 +300,10 @@ static enum error_code check_label(const struct place *at, const struct measure 
 static enum error_code visit_comparison(const struct place *at, const struct expr *e)
 {
     if (e->subject->type == AS_TIME && at->is_in_at)
-        return parser_invalid(
-            at->p, at->column,
-            CODED(at_with_seconds, "'at' moves whole days, so it takes no comparison by the "
-                                   "second; to compare days, write last(a) - last(b) > 0"));
+        return parser_invalid(at->p, at->column,
+                              CODED(at_with_seconds,
+                                    "'at' moves whole days, so it takes no comparison by the "
+                                    "second; to compare days, write last(a) - last(b) > 0"));
     enum error_code rc = visit_measure(*at, e->subject);
     for (size_t i = 0; !rc && i < e->n_others; i++) {
         rc = visit_measure(*at, e->others[i]);
@@ -342,10 +342,10 @@ static enum error_code check_measure(const struct place *at, const struct measur
     if (m->kind == MEASURE_OF_EVENT && at->is_in_at)
         return has_no_past(at, CODED(word_report_event_part, "a part of the report's event"));
     if (m->kind == MEASURE_OF_EVENT && at->is_in_window)
-        return parser_invalid(
-            at->p, at->column,
-            CODED(window_uses_report_event, "a window's ends are dates of the member, such as "
-                                            "first(order), and no part of the report's event"));
+        return parser_invalid(at->p, at->column,
+                              CODED(window_uses_report_event,
+                                    "a window's ends are dates of the member, such as "
+                                    "first(order), and no part of the report's event"));
     if (m->kind == MEASURE_TRAIT && m->trait->type == TRAIT_SET)
         return error_set(at->p->err, ERR_INVALID,
                          CODED(set_is_no_measure,

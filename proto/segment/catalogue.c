@@ -139,11 +139,11 @@ static bool add_nodes(struct checking *k, uint64_t nodes, uint32_t column)
 {
     k->nodes += nodes;
     if (k->nodes > CATALOGUE_NODES_MAX)
-        k->code = error_set(
-            k->err, ERR_TOO_LARGE,
-            CODED(too_many_expanded_terms, "column %u: expected at most %d terms, including those "
-                                           "of saved segments and computed traits"),
-            column, CATALOGUE_NODES_MAX);
+        k->code = error_set(k->err, ERR_TOO_LARGE,
+                            CODED(too_many_expanded_terms,
+                                  "column %u: expected at most %d terms, including those "
+                                  "of saved segments and computed traits"),
+                            column, CATALOGUE_NODES_MAX);
     return k->code == ERR_OK;
 }
 

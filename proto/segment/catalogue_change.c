@@ -180,11 +180,11 @@ static enum error_code check_trait_name(struct bytes name, const struct schema *
                                         struct error *err)
 {
     if (segment_check_name(name, NULL) != ERR_OK || !is_bare(name))
-        return error_set(
-            err, ERR_INVALID,
-            CODED(bad_computed_name, "name of a computed trait: expected 1 to %d bytes of letters, "
-                                     "digits and _, with no digit first"),
-            SEGMENT_NAME_MAX);
+        return error_set(err, ERR_INVALID,
+                         CODED(bad_computed_name,
+                               "name of a computed trait: expected 1 to %d bytes of letters, "
+                               "digits and _, with no digit first"),
+                         SEGMENT_NAME_MAX);
     if (is_reserved(name))
         return error_set(
             err, ERR_INVALID,

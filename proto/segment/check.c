@@ -92,11 +92,11 @@ enum error_code check_trait(struct parser *p, const struct token *name,
                          name->column);
     const struct schema_namespace *ns = schema_namespace_by_name(p->schema, name->text);
     if (ns)
-        return error_set(
-            p->err, ERR_UNKNOWN_NAME,
-            CODED(identity_as_trait, "column %u: expected a trait, found an identity; write "
-                                     "has(%s), or get one person by the key %s:VALUE"),
-            name->column, ns->name, ns->name);
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         CODED(identity_as_trait,
+                               "column %u: expected a trait, found an identity; write "
+                               "has(%s), or get one person by the key %s:VALUE"),
+                         name->column, ns->name, ns->name);
     const struct schema_consent *consent = schema_consent_by_name(p->schema, name->text);
     if (consent)
         return error_set(p->err, ERR_UNKNOWN_NAME,

@@ -21,12 +21,12 @@ enum error_code check_bare_reversal(struct parser *p, const struct token *name)
         const struct schema_event *e = &p->schema->events[i];
         struct bytes stem = schema_event_stem(bytes_of_str(e->name));
         if (e->reversal == kind)
-            return error_set(
-                p->err, ERR_UNKNOWN_NAME,
-                CODED(misspelt_reversal, "column %u: unknown event '%.*s'; did you mean '%s'? Sums "
-                                         "of '%.*s' are net of it already"),
-                name->column, (int)name->text.len, (const char *)name->text.data, e->name,
-                (int)stem.len, (const char *)stem.data);
+            return error_set(p->err, ERR_UNKNOWN_NAME,
+                             CODED(misspelt_reversal,
+                                   "column %u: unknown event '%.*s'; did you mean '%s'? Sums "
+                                   "of '%.*s' are net of it already"),
+                             name->column, (int)name->text.len, (const char *)name->text.data,
+                             e->name, (int)stem.len, (const char *)stem.data);
     }
     return ERR_OK;
 }
@@ -90,11 +90,11 @@ enum error_code check_misplaced_field(struct parser *p, const struct schema_even
 {
     const struct schema_field *f = schema_any_field_by_name(event, name->text);
     if (f)
-        return error_set(
-            p->err, ERR_INVALID,
-            CODED(text_field_in_query, "column %u: expected an enum or number field; '%s' of event "
-                                       "'%s' is a text, which only the history keeps"),
-            name->column, f->name, event->name);
+        return error_set(p->err, ERR_INVALID,
+                         CODED(text_field_in_query,
+                               "column %u: expected an enum or number field; '%s' of event "
+                               "'%s' is a text, which only the history keeps"),
+                         name->column, f->name, event->name);
     if (event->parent && !event->reversal && is_spelt(name, "paid") && !schema_spread_field(event))
         return error_set(p->err, ERR_UNKNOWN_NAME,
                          CODED(no_paid_field, "column %u: '%s' has no field 'paid'; give its event "

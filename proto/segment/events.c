@@ -44,10 +44,10 @@ static enum error_code parse_subject(struct parser *p, struct measure_events *e)
         return parse_event(p, false, e);
     if (takes_number && e->fold != FOLD_SUM && lexer_peek(&p->lexer, 1).kind == TOKEN_COMMA &&
         !schema_event_by_name(p->schema, p->token.text))
-        return parser_invalid(
-            p, p->token.column,
-            CODED(needs_event_field, "expected an event's field such as order.amount; to choose "
-                                     "among measures, write least(a, b) or greatest(a, b)"));
+        return parser_invalid(p, p->token.column,
+                              CODED(needs_event_field,
+                                    "expected an event's field such as order.amount; to choose "
+                                    "among measures, write least(a, b) or greatest(a, b)"));
     enum error_code rc = parse_event_field(p, e, &field);
     if (rc)
         return rc;
@@ -161,12 +161,12 @@ static enum error_code check_ever(struct parser *p, const struct measure_events 
         return parser_invalid(
             p, column,
             CODED(fields_not_ever, "fields are kept only within keep_days; leave 'ever' out"));
-    return error_set(
-        p->err, ERR_INVALID,
-        CODED(ever_not_allowed, "column %u: 'ever' goes only with count, sum, avg, first and last, "
-                                "without 'where'; leave it out for the last %u days, and raise "
-                                "keep_days of event '%s' in cluster.yml for more"),
-        column, e->event->keep_days, e->event->name);
+    return error_set(p->err, ERR_INVALID,
+                     CODED(ever_not_allowed,
+                           "column %u: 'ever' goes only with count, sum, avg, first and last, "
+                           "without 'where'; leave it out for the last %u days, and raise "
+                           "keep_days of event '%s' in cluster.yml for more"),
+                     column, e->event->keep_days, e->event->name);
 }
 
 /* Only the counts tell whether a day or a value occurs, and what a single event's number is. */

@@ -254,20 +254,20 @@ static enum error_code no_function(struct parser *p, const struct token *name)
                 "column %u: unknown function; write week_of(d) or quarter_of(d) for the first day"),
             name->column);
     if (token_is_word(name, "id"))
-        return parser_invalid(
-            p, name->column,
-            CODED(id_outside_watch, "id() stands only as a whole field of a watch, written as "
+        return parser_invalid(p, name->column,
+                              CODED(id_outside_watch,
+                                    "id() stands only as a whole field of a watch, written as "
                                     "id(phone); elsewhere write has(phone), or export with --ids"));
     if (token_is_word(name, "ranges"))
         return parser_invalid(
             p, name->column,
             CODED(ranges_outside_report, "ranges() stands only as a whole group of a report"));
     if (token_is_word(name, "round") || token_is_word(name, "ceil"))
-        return error_set(
-            p->err, ERR_UNKNOWN_NAME,
-            CODED(unknown_rounding_function, "column %u: unknown function; write floor(x + 0.5) to "
-                                             "round, and -floor(-x) to round up"),
-            name->column);
+        return error_set(p->err, ERR_UNKNOWN_NAME,
+                         CODED(unknown_rounding_function,
+                               "column %u: unknown function; write floor(x + 0.5) to "
+                               "round, and -floor(-x) to round up"),
+                         name->column);
     for (int k = KEYWORD_TAG; k <= KEYWORD_SEGMENT; k++)
         suggestion_add(&s, bytes_of_str(keyword_text((enum keyword)k)));
     for (int fold = FOLD_COUNT; fold <= FOLD_MEDIAN; fold++)

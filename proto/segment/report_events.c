@@ -82,10 +82,10 @@ static enum error_code parse_part(struct parser *p, struct operand *out)
         rc = check_field(p, m.events.event, &name, &m.events.field);
     }
     if (!rc && m.events.field && m.events.field->type != FIELD_ENUM)
-        return parser_invalid(
-            p, name.column,
-            CODED(number_field_as_key, "expected an enum field or 'day', found a number field; add "
-                                       "it up in --measure, or compare it in --where"));
+        return parser_invalid(p, name.column,
+                              CODED(number_field_as_key,
+                                    "expected an enum field or 'day', found a number field; add "
+                                    "it up in --measure, or compare it in --where"));
     if (!rc && p->token.kind == TOKEN_OPEN)
         return parser_invalid(
             p, p->token.column,
@@ -150,10 +150,10 @@ static enum error_code parse_arguments(struct parser *p, const struct token *fun
     if (!rc && token_is_word(function, "percentile"))
         rc = report_parse_percent(p, percent);
     return rc ? rc
-              : parser_take(
-                    p, TOKEN_CLOSE,
-                    CODED(word_close_event_measure, "')' (with --of, conditions go into --where or "
-                                                    "--by, and the window into --during)"));
+              : parser_take(p, TOKEN_CLOSE,
+                            CODED(word_close_event_measure,
+                                  "')' (with --of, conditions go into --where or "
+                                  "--by, and the window into --during)"));
 }
 
 static enum error_code parse_function_total(struct parser *p, const struct function *f,
@@ -204,11 +204,11 @@ static enum error_code refuse_own(struct parser *p, struct operand *out)
     enum error_code rc = parse_event_name(p, true, &event);
     if (rc)
         return rc;
-    return error_set(
-        p->err, ERR_UNKNOWN_NAME,
-        CODED(report_groups_members, "column %u: this report groups members, and a member has many "
-                                     "events; add --of %s to group the events"),
-        t->column, event->name);
+    return error_set(p->err, ERR_UNKNOWN_NAME,
+                     CODED(report_groups_members,
+                           "column %u: this report groups members, and a member has many "
+                           "events; add --of %s to group the events"),
+                     t->column, event->name);
 }
 
 enum error_code report_events_parse_field(struct parser *p, struct expr_field *out)

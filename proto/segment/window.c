@@ -266,12 +266,12 @@ enum error_code parse_period(struct parser *p, struct measure_events *e)
     if (read_word(t, &e->period))
         return parser_advance(p);
     if (!token_is_time(t))
-        return parser_expected(
-            p, t,
-            t->kind == TOKEN_WORD
-                ? CODED(word_window_forms, "a window such as 30d, today, this_month, last_month, "
+        return parser_expected(p, t,
+                               t->kind == TOKEN_WORD
+                                   ? CODED(word_window_forms,
+                                           "a window such as 30d, today, this_month, last_month, "
                                            "this_week, last_quarter, this_year or ever")
-                : "a window such as 30d");
+                                   : "a window such as 30d");
     e->needs_history = true;
     return parse_hours(p, &e->period);
 }

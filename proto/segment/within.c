@@ -22,11 +22,11 @@ enum error_code within_parse(struct bytes text, const struct schema *schema, str
         return rc;
     const struct expr *unfit = first_unfit(e);
     if (unfit)
-        return error_set(
-            err, ERR_INVALID,
-            CODED(bad_scope_expression, "column %u: expected '=' or 'in' on a stored enum, string "
-                                        "or set trait, joined by 'and' or 'or'"),
-            unfit->column);
+        return error_set(err, ERR_INVALID,
+                         CODED(bad_scope_expression,
+                               "column %u: expected '=' or 'in' on a stored enum, string "
+                               "or set trait, joined by 'and' or 'or'"),
+                         unfit->column);
     *out = e;
     return ERR_OK;
 }

@@ -251,11 +251,11 @@ static enum error_code find_rate(struct preparing *r, const struct named_value *
         v->rate = s->rates[i].rate;
     }
     if (v->currency.len == 0)
-        return error_set(
-            r->err, ERR_INVALID,
-            CODED(currency_without_rate, "event: its money is in %s, and the schema's is in %s; "
-                                         "add %s to the schema's rates, or convert the amounts"),
-            code, s->currency, code);
+        return error_set(r->err, ERR_INVALID,
+                         CODED(currency_without_rate,
+                               "event: its money is in %s, and the schema's is in %s; "
+                               "add %s to the schema's rates, or convert the amounts"),
+                         code, s->currency, code);
     if (record_share(most, v->rate, DECIMAL_ONE) > MONEY_MAX)
         return error_set(r->err, ERR_INVALID,
                          CODED(money_out_of_range, "event: its money is beyond ±9e12 %s"),
@@ -306,17 +306,17 @@ static enum error_code check_nothing_lost(struct preparing *r, const struct sche
     decimal_t number;
     for (const struct named_value *v = sent; v < sent + n; v++) {
         if (ev->lines && is_named(v->name, "lines") && !value_is_blank(v))
-            return error_set(
-                r->err, ERR_INVALID,
-                CODED(refund_bad_lines, "event: 'lines' expects a list of objects, and without "
-                                        "them the refund would be for everything"));
+            return error_set(r->err, ERR_INVALID,
+                             CODED(refund_bad_lines,
+                                   "event: 'lines' expects a list of objects, and without "
+                                   "them the refund would be for everything"));
         const struct schema_field *f = schema_field_by_name(ev, v->name);
         if (f && f->is_money && value_is_blank(v))
-            return error_set(
-                r->err, ERR_INVALID,
-                CODED(refund_empty_field, "event: the refund's '%s' is empty; fill it in, or leave "
-                                          "it out if the refund is for everything"),
-                f->name);
+            return error_set(r->err, ERR_INVALID,
+                             CODED(refund_empty_field,
+                                   "event: the refund's '%s' is empty; fill it in, or leave "
+                                   "it out if the refund is for everything"),
+                             f->name);
         if (value_number(r, v, &number) && !schema_any_field_by_name(ev, v->name) &&
             (ev->parent || !version_has_read(r, v->name)))
             return error_set(

@@ -35,10 +35,10 @@ static enum error_code take_time(struct preparing *r, const struct consent_messa
     out->is_dated = true;
     out->at = c->is_given ? at : time_of_no(text, at);
     if (is_ahead)
-        return error_set(
-            r->err, ERR_INVALID,
-            CODED(consent_in_future, "consent.at: a yes that is dated in the future lifts no "
-                                     "withdrawal; check the sender's clock and time zone"));
+        return error_set(r->err, ERR_INVALID,
+                         CODED(consent_in_future,
+                               "consent.at: a yes that is dated in the future lifts no "
+                               "withdrawal; check the sender's clock and time zone"));
     return ERR_OK;
 }
 

@@ -58,10 +58,10 @@ static enum error_code check_lines(struct preparing *r, const struct event_value
 enum error_code prepare_check_exchange(struct preparing *r, const struct event_values *v)
 {
     if (v->n_lines == 0)
-        return error_set(
-            r->err, ERR_INVALID,
-            CODED(exchange_without_lines, "event: an exchange needs 'lines'; without them, send a "
-                                          "refund or the record's new state"));
+        return error_set(r->err, ERR_INVALID,
+                         CODED(exchange_without_lines,
+                               "event: an exchange needs 'lines'; without them, send a "
+                               "refund or the record's new state"));
     for (size_t i = 0; i < r->version->n_counters; i++) {
         if (r->version->counters[i].amount != 0)
             return error_set(

@@ -272,11 +272,11 @@ static enum error_code add_trait(struct preparing *r, const struct named_value *
         return lists_clear(r, t);
     if (v->type == VALUE_NULL) {
         if (t->merge != MERGE_LATEST && t->merge != MERGE_SOURCE_PRIORITY)
-            return error_set(
-                r->err, ERR_INVALID,
-                CODED(trait_not_removable, "traits: '%s' cannot be removed by null: only traits "
-                                           "that merge by latest or source_priority can"),
-                t->name);
+            return error_set(r->err, ERR_INVALID,
+                             CODED(trait_not_removable,
+                                   "traits: '%s' cannot be removed by null: only traits "
+                                   "that merge by latest or source_priority can"),
+                             t->name);
         f.type = FACT_NULL;
     } else {
         enum error_code rc = set_value(r, t, v, &f);

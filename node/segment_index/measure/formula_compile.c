@@ -177,11 +177,11 @@ static enum error_code count_kept(struct compiler *k)
 {
     if (++k->n_kept <= FORMULA_KEPT_MAX)
         return ERR_OK;
-    return error_set(
-        k->err, ERR_TOO_LARGE,
-        CODED(too_many_event_measures, "a query may calculate with %d different measures of events "
-                                       "and repeated computed traits; split it into several"),
-        FORMULA_KEPT_MAX);
+    return error_set(k->err, ERR_TOO_LARGE,
+                     CODED(too_many_event_measures,
+                           "a query may calculate with %d different measures of events "
+                           "and repeated computed traits; split it into several"),
+                     FORMULA_KEPT_MAX);
 }
 
 static void take_operands(struct compiler *k, struct step *s, uint32_t first, uint32_t last);
