@@ -29,15 +29,15 @@ export const titles = texts({
 
 /** Each page's place in the manual. */
 export const manualPages: typeof titles = texts({
-  overview: ['docs/console.md#overview', 'docs/zh-CN/README.md'],
-  audiences: ['docs/console.md#audiences', 'docs/zh-CN/concepts.md#人群'],
-  automations: ['docs/console.md#automations', 'docs/zh-CN/concepts.md#自动化'],
-  reports: ['docs/console.md#reports', 'docs/zh-CN/concepts.md#指标计算标签与报表'],
-  person: ['docs/console.md#person', 'docs/zh-CN/concepts.md#客户档案'],
+  overview: ['docs/console.md#overview', 'docs/zh-CN/console.md#概览'],
+  audiences: ['docs/console.md#audiences', 'docs/zh-CN/console.md#人群'],
+  automations: ['docs/console.md#automations', 'docs/zh-CN/console.md#自动化'],
+  reports: ['docs/console.md#reports', 'docs/zh-CN/console.md#报表'],
+  person: ['docs/console.md#person', 'docs/zh-CN/console.md#客户'],
   sales: ['docs/recipes/guides.md', 'docs/zh-CN/recipes/guides.md'],
-  data: ['docs/console.md#data', 'docs/zh-CN/concepts.md#数据接入'],
-  cluster: ['docs/console.md#cluster', 'docs/zh-CN/concepts.md#集群'],
-  settings: ['docs/settings.md', 'docs/zh-CN/concepts.md#账号与数据范围'],
+  data: ['docs/console.md#data', 'docs/zh-CN/console.md#数据'],
+  cluster: ['docs/console.md#cluster', 'docs/zh-CN/console.md#集群'],
+  settings: ['docs/settings.md', 'docs/zh-CN/console.md#设置'],
 });
 
 export interface PageEntry {
