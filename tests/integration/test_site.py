@@ -110,6 +110,8 @@ class ServingTest(unittest.TestCase):
         self.assertNotRegex(page.headers["Content-Security-Policy"], r"unsafe|\*|https?:|connect-src")
         known = {"If-None-Match": page.headers["ETag"]}
         self.assertEqual([self.get(path, known).status for path in ("/zh-CN/recipes/", "/")], [304, 200])
+        head = self.cluster.http("HEAD", "/manual/zh-CN/recipes/", key=None)
+        self.assertEqual((head.status, head.headers["ETag"]), (200, page.headers["ETag"]))
         self.assertEqual(self.get("").headers["Location"], "manual/")
         for path in ("/none.html", "/index.html/", "/../manual.tar", "/..%2f..%2fbin/oneid-gateway", "/" + "a" * 500):
             self.assertEqual(self.get(path).status, 404, path)
@@ -121,7 +123,7 @@ class ServingTest(unittest.TestCase):
     def test_a_gateway_without_the_manual_says_why(self):
         whole = ARCHIVE.read_bytes()
         for archive, console, words in ((whole, "false", "console: true"), (None, "true", "tools/site"),
-                                        (whole[:600], "true", "tools/site")):
+                                        (whole[:len(whole) * 9 // 10], "true", "tools/site")):
             self.start(archive, console)
             answer = self.get("/")
             self.assertEqual(answer.status, 404)
@@ -160,9 +162,13 @@ class ReaderTest(ConsoleTest):
                             ("如何备份", "backup.html"), ("<img(鑫淼", None)):
             self.assertEqual(self.first_hit(b, query), page, query)
         b.click("English")
-        b.find("h1", "Concepts")
+        b.find("h1", "The console")
         b.resize(PHONE)
-        self.assertRegex(self.first_hit(b, "keep_days"), "^(?!internals|releases|reference/configuration-keys)")
-        b.find("#manual-hits a:first-child mark", "keep_days")
+        for name, page in (("POST /v1/events", "routes"), ("oneidctl export", "commands"),
+                           ("oneid_node_shards", "metrics"), ("start_failed", "log-events"),
+                           ("router_waits", "troubleshooting"), ("keep_days", "configuration-keys")):
+            self.assertEqual(self.first_hit(b, name), f"reference/{page}.html", name)
+        b.find("#manual-hits a:first-child mark", "keep_days").click()
+        b.find("tr:target code", "keep_days")
         b.fill("Search the manual", "How do I undo a wrong merge?\n")
         b.wait(lambda: "/manual/recipes/undo-a-merge.html" in b.driver.current_url, "Enter opens the first hit")

@@ -2,7 +2,7 @@
 import os
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from html import escape
 from pathlib import Path
 from urllib.parse import unquote
@@ -15,6 +15,10 @@ DOCS = ROOT / "docs"
 PARSER = MarkdownIt("commonmark").enable(["table", "strikethrough"])
 # The site has this switch in its header.
 LANGUAGE_LINE = re.compile(r"^(\[English\]\(.*\) \| 简体中文|English \| \[简体中文\]\(.*\))$", re.M)
+# A route with or without its method, or a command.
+ENTRY_HEADING = re.compile(r"(?:[a-z]+ )?(/.+|oneid.+)")
+# Such as keep_days or --dry-run. A plain word is more likely meant as a topic.
+ENTRY_CELL = re.compile(r"[\w.]+[_.]\w+|--[\w-]+")
 
 
 @dataclass
@@ -23,7 +27,7 @@ class Section:
     anchor: str
     heading: str
     text: str = ""
-    names: str = ""  # the code in the first column of its tables: the names that it defines
+    names: dict[str, str] = field(default_factory=dict)  # the names that it defines, in lower case, with their anchors
 
 
 def plain(tokens: list[Token] | None) -> str:
@@ -64,7 +68,7 @@ class Document:
             elif self.sections and token.type in ("inline", "fence", "code_block"):
                 self.sections[-1].text += " ".join((plain(token.children) or token.content).split()) + " "
                 if self.tokens[i - 1].type == "tr_open":
-                    self.sections[-1].names += "".join(f"{t.content} " for t in token.children or [] if t.tag == "code")
+                    self.add_row(self.tokens[i - 1], token.children or [])
         self.title = self.sections[0].heading if self.sections else path.stem
 
     def add_section(self, opening: Token, heading: str) -> None:
@@ -75,6 +79,14 @@ class Document:
             anchor = f"{stem}-{repeats}"
         opening.attrs["id"] = anchor
         self.sections.append(Section(int(opening.tag[1]), anchor, heading))
+        if self.is_generated and (entry := ENTRY_HEADING.fullmatch(heading.lower())):
+            self.sections[-1].names = {entry[0]: anchor, entry[1]: anchor}
+
+    def add_row(self, opening: Token, first_cell: list[Token]) -> None:
+        section = self.sections[-1]
+        for name in (token.content.lower() for token in first_cell if token.tag == "code"):
+            if ENTRY_CELL.fullmatch(name) and name not in section.names:
+                section.names[name] = str(opening.attrs.setdefault("id", f"{section.anchor}.{name}"))
 
     def has_anchor(self, anchor: str) -> bool:
         return any(section.anchor == anchor for section in self.sections)

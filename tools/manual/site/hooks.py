@@ -90,13 +90,15 @@ def weight_of(page: Document) -> float:
     """The factor of a page's score in a search. The pages that explain a task to a user come first."""
     if page.path.name == "README.md" or page.url.startswith(("internals/", "releases/")):
         return 0.45
-    return 0.6 if page.is_generated or page.url in ("benchmarks.html", "CONTRIBUTING.html") else 1
+    if page.is_generated or page.url in ("benchmarks.html", "CONTRIBUTING.html"):
+        return 0.6
+    return 0.88 if page.url.startswith("reference/") else 1
 
 
 def write_search_index(site: Path) -> None:
     """Scripts, not JSON, so that the search also works in a folder without a server."""
     pages = [{"url": page.url, "title": page.title, "labels": labels[path], "weight": weight_of(page),
-              "sections": [vars(section) for section in page.sections]}
+              "isGenerated": page.is_generated, "sections": [vars(section) for section in page.sections]}
              for path, page in documents.items() if not page.is_moved and path not in INDEXES]
     lines = Path(__file__).with_name("synonyms.txt").read_text(encoding="utf-8").splitlines()
     synonyms = [line.split(", ") for line in lines if line and not line.startswith("#")]
@@ -108,7 +110,8 @@ def write_search_index(site: Path) -> None:
 def write_archive(site: Path) -> None:
     """For gateway/console/manual.c: a tar file whose members are each packed with gzip."""
     with tarfile.open(site.with_name("manual.tar.new"), "w", format=tarfile.USTAR_FORMAT) as archive:
-        for path in sorted(filter(Path.is_file, site.rglob("*"))):
+        # The gateway refuses an archive without index.html. It comes last, so that a truncated archive lacks it.
+        for path in sorted(filter(Path.is_file, site.rglob("*")), key=lambda path: (path == site / "index.html", path)):
             member = tarfile.TarInfo(str(path.relative_to(site)))
             if member.name.count("/") > 2 or len(member.name.encode()) >= tarfile.LENGTH_NAME:
                 log.warning("the gateway cannot serve %s: a path has at most 2 folders and 99 bytes", member.name)

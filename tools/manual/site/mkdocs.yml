@@ -10,5 +10,5 @@ theme:
   logo: icon.svg
   favicon: icon.svg
 extra_css: [assets/manual.css]
-plugins: []  # Debian 12's search cannot split Chinese, so the theme has its own
+plugins: []  # the theme has its own search: see docs/internals/site.md
 hooks: [hooks.py]

@@ -2,18 +2,22 @@
 // Chinese has no spaces, so a query is cut into the words of synonyms.txt, and the rest into pairs of characters.
 'use strict';
 
-/** @typedef {{anchor: string, heading: string, text: string, names: string}} Section */
-/** @typedef {{url: string, title: string, labels: string, weight: number, sections: Section[]}} Page */
+/** @typedef {{anchor: string, heading: string, text: string, names: Record<string, string>}} Section */
+/**
+ * @typedef {{url: string, title: string, labels: string, weight: number, isGenerated: boolean,
+ *   sections: Section[]}} Page
+ */
 /** @typedef {{pages: Page[], synonyms: string[][]}} Index */
 /** @typedef {{typed: RegExp, any: RegExp, weight: number}} Term `any` also matches the synonyms. */
-/** @typedef {{page: Page, section: Section, score: number}} Hit */
+/** @typedef {{page: Page, section: Section, score: number, anchor?: string}} Hit */
 
 const SITE = new URL('..', /** @type {HTMLScriptElement} */ (document.currentScript).src);
 const IS_CHINESE = document.documentElement.lang.startsWith('zh');
 const HAN = /\p{sc=Han}/u;
 const FILLERS = new RegExp(
   '(?<![\\w-])(an?|and|are|be|by|can|do|does|for|from|happens|how|i|if|in|is|it|many|me|much|my|of|on|or|our|s|' +
-    'should|that|the|to|was|we|what|when|where|which|who|why|with)(?![\\w-])|' +
+    'about|all|any|has|have|must|need|there|this|want|will|you|your|' +
+    'should|that|the|to|was|we|what|when|where|which|who|why|with|without)(?![\\w-])|' +
     '怎么[办样]?|怎样|如何|为?什么(时候)?|哪[些里个]|多少|可以|能不能|是否|需要|[一两][个次下台]|[的了吗呢我把给和]',
   'g',
 );
@@ -22,12 +26,14 @@ const SYNONYM_WEIGHT = 0.7;
 const NAME = /[a-z0-9]+([_.][a-z0-9]+)+|--[a-z][a-z-]*|\/v1[a-z/-]+/g;
 const NAME_WEIGHT = 2;
 const USUAL_SECTION_LENGTH = 900;
+/** An exponent below 1 favours a section that has all terms over one that has a single term often. */
+const DAMPING = 0.7;
 const HITS_MAX = 12;
 
 /** Matches a word with any of its English endings. @param {string} word */
 function patternOf(word) {
   if (HAN.test(word)) return word;
-  const stem = word.replace(/(?<=[a-z]{3})(ies|ied|ing|ed|es|(?<!s)s|e|y)$/, '').replace(/(?<=..)([gnpt])\1$/, '$1');
+  const stem = word.replace(/(?<=[a-z]{3})(ies|ied|ing|ed|es|(?<!s|http)s|e|y)$/, '').replace(/(?<=..)([gnpt])\1$/, '$1');
   return `(?<![a-z0-9])${stem.replaceAll('.', '\\.')}(?:${stem.at(-1)}?(?:ing|ed)|ies|ied|es|s|e|y)?(?![a-z0-9])`;
 }
 
@@ -73,8 +79,8 @@ function matchesOf(page, term) {
   return page.sections.map(({ heading, text, names }, i) => {
     const inHeading = i === 0 ? inTitle / 2 : Math.min(1, countOf(term, heading)) * (1 - inTitle / 2);
     const inText = counts[i] / (counts[i] + 0.6 + (0.6 * text.length) / USUAL_SECTION_LENGTH);
-    const isDefined = term.weight === NAME_WEIGHT && countOf(term, names) > 0;
-    return 0.8 * (inTitle + inHeading + Number(isDefined)) + inText + (0.5 * inPage) / (inPage + 5);
+    const isDefined = term.weight === NAME_WEIGHT && countOf(term, Object.keys(names).join(' ')) > 0;
+    return 0.8 * (2 * inTitle + inHeading + Number(isDefined)) + inText + (0.5 * inPage) / (inPage + 5);
   });
 }
 
@@ -87,18 +93,28 @@ function rank(all, terms, inChinese) {
     const found = matches.filter((sections) => sections.some(Boolean)).length;
     // A Chinese word is not rare merely because most pages are English.
     const among = /[a-z0-9]/.test(term.any.source) ? pages.length : all.length - pages.length;
-    return { matches, weight: found && term.weight * Math.log(2 + among / (found + 2)) };
+    return { matches, weight: found && term.weight * Math.log(1 + among / (found + 2)) };
   });
   const hits = pages.flatMap((page, p) => {
     const factor = page.weight * (page.url.startsWith('zh-CN/') ? 1.25 : 1);
     const scored = page.sections.map((section, s) => {
-      // The roots favour a section that has all terms over one that has a single term often.
-      const sum = columns.reduce((total, { matches, weight }) => total + weight * Math.sqrt(matches[p][s]), 0);
-      return { page, section, score: factor * sum ** 2 };
+      const sum = columns.reduce((total, { matches, weight }) => total + weight * matches[p][s] ** DAMPING, 0);
+      return { page, section, score: factor * sum ** (1 / DAMPING) };
     });
     return scored.sort((a, b) => b.score - a.score).slice(0, 1);
   });
   return hits.filter(({ score }) => score > 0).sort((a, b) => b.score - a.score);
+}
+
+/** Puts first the pages that define exactly this name. @param {Hit[]} hits @param {string} query @returns {Hit[]} */
+function withEntriesFirst(hits, query) {
+  const name = query.toLowerCase().replaceAll('`', '').replace(/\s+/g, ' ');
+  const entries = hits.flatMap(({ page, score }) => {
+    const section = page.url.startsWith('reference/') && page.sections.find(({ names }) => Object.hasOwn(names, name));
+    return section ? [{ page, section, score, anchor: section.names[name] }] : [];
+  });
+  entries.sort((a, b) => Number(b.page.isGenerated) - Number(a.page.isGenerated));
+  return [...entries, ...hits.filter((hit) => entries.every(({ page }) => page !== hit.page))];
 }
 
 /** @param {string} tag @param {(string | Node)[]} children */
@@ -109,7 +125,7 @@ function element(tag, ...children) {
 }
 
 /** @param {Hit} hit @param {Term[]} terms */
-function linkTo({ page, section }, terms) {
+function linkTo({ page, section, anchor }, terms) {
   const words = new RegExp(`(${terms.map(({ any }) => any.source).join('|')})`, 'i');
   const from = Math.max(0, section.text.search(words) - 40);
   const excerpt = `${from ? '…' : ''}${section.text.slice(from, from + (page.url.startsWith('zh-CN/') ? 90 : 170))}…`;
@@ -120,7 +136,7 @@ function linkTo({ page, section }, terms) {
     ...excerpt.split(words).map((part, i) => (i % 2 ? element('mark', part) : part)),
     element('small', page.url.replace('.html', '')),
   );
-  link.setAttribute('href', `${SITE}${page.url}${isTop ? '' : `#${section.anchor}`}`);
+  link.setAttribute('href', `${SITE}${page.url}${isTop && !anchor ? '' : `#${anchor ?? section.anchor}`}`);
   return link;
 }
 
@@ -155,7 +171,7 @@ async function search() {
   const query = input.value.trim();
   if (query === list.dataset.query) return;
   const terms = termsOf(query, index);
-  const hits = rank(index.pages, terms, IS_CHINESE || HAN.test(query)).slice(0, HITS_MAX);
+  const hits = withEntriesFirst(rank(index.pages, terms, IS_CHINESE || HAN.test(query)), query).slice(0, HITS_MAX);
   list.replaceChildren(...hits.map((hit) => linkTo(hit, terms)));
   if (query && !hits.length) say('No page has these words.', '没有找到相关页面。');
   list.dataset.query = query;
