@@ -1,5 +1,7 @@
 #include "receipt.h"
 
+#include <base/coded.h>
+
 #include "client.h"
 #include "status.h"
 
@@ -67,7 +69,8 @@ static struct oneid_result *on_receipt(struct oneid_call *call, struct oneid_res
     struct step next = {
         .request = {.type = REQUEST_STATUS}, .type = &REPORTS_RESULT, .then = on_reports};
     if (r->code != ONEID_OK)
-        return result_explain(r, ONEID_ERR_NOT_FOUND, "no such person was erased");
+        return result_explain(r, ONEID_ERR_NOT_FOUND,
+                              CODED(erasure_not_found, "no such person was erased"));
     call->kept = r;
     return call_continue(call, next);
 }
@@ -78,7 +81,8 @@ static struct oneid_result *on_receipt_by_identity(struct oneid_call *call, stru
         return on_receipt(call, r);
     return result_explain(
         r, ONEID_ERR_NOT_FOUND,
-        "no such person was erased, or the identity is in use again: ask by One-ID");
+        CODED(erasure_not_found_by_identity,
+              "no such person was erased, or the identity is in use again: ask by One-ID"));
 }
 
 struct oneid_call *oneid_erased(struct oneid_client *c, const struct oneid_identity *id,

@@ -9,7 +9,9 @@ static const char *name_of_channel(struct config_node n, const char *purpose)
     if (!name)
         return "";
     if (snprintf(name, NAME_MAX_LEN + 1, "%s.%s", purpose, config_name(n)) > NAME_MAX_LEN)
-        config_fail(n, "expected a shorter name: PURPOSE.CHANNEL has at most %d bytes",
+        config_fail(n,
+                    CODED(consent_name_too_long,
+                          "expected a shorter name: PURPOSE.CHANNEL has at most %d bytes"),
                     NAME_MAX_LEN);
     return name;
 }

@@ -29,9 +29,11 @@ static const struct schema_trait *read_trait(struct config_node n, const struct 
     const char *name = config_name(n);
     const struct schema_trait *t = schema_trait_by_name(s, bytes_of_str(name));
     if (name[0] && (!t || t->type != type))
-        config_fail(n, "expected a trait of type %s, '%s' is %s",
+        config_fail(n,
+                    CODED_AROUND(earn_trait_type, (3), "expected a trait of type %s, '%s' is %s"),
                     type == TRAIT_DATE ? "date" : "counter", name,
-                    t ? "of another type" : "not declared");
+                    t ? CODED(word_of_another_type, "of another type")
+                      : CODED(word_not_declared, "not declared"));
     return t;
 }
 
@@ -45,7 +47,7 @@ static void read_of(struct config_node n, const struct schema_event *e, struct s
     rule->of = is_of_lines ? schema_indexed_field_by_name(e + 1, bytes_of_str(name + prefix))
                            : schema_field_by_name(e, bytes_of_str(name));
     if (!rule->of && is_of_lines && strcmp(name + prefix, "paid") == 0)
-        config_fail(n, "expected 'spread: paid' in '%s' too", e->name);
+        config_fail(n, CODED(earn_needs_spread, "expected 'spread: paid' in '%s' too"), e->name);
     else if (!rule->of || rule->of->type != FIELD_NUMBER)
         config_fail(
             n,
@@ -59,7 +61,7 @@ static void read_basis(struct config_node n, const struct schema_event *e, struc
     struct config_node of = config_get(n, "of"), rate = config_get(n, "rate"),
                        gives = config_get(n, "gives");
     if (config_exists(of) != config_exists(rate) || config_exists(of) == config_exists(gives)) {
-        config_fail(n, "expected either 'of' with 'rate', or 'gives'");
+        config_fail(n, CODED(earn_needs_basis, "expected either 'of' with 'rate', or 'gives'"));
     } else if (config_exists(gives)) {
         rule->rate = config_int(gives, 1, GIVES_MAX, 1) * DECIMAL_ONE;
     } else {
@@ -74,7 +76,8 @@ static int32_t read_day(struct config_node n)
     const char *text = config_text(n, NAME_MAX_LEN);
     int32_t day = 0;
     if (strlen(text) != strlen("YYYY-MM-DD") || clock_parse_date(text, &day) != 0)
-        config_fail(n, "expected a date YYYY-MM-DD, found %s", config_show(n, shown));
+        config_fail(n, CODED_AROUND(earn_date_form, (1), "expected a date YYYY-MM-DD, found %s"),
+                    config_show(n, shown));
     return day;
 }
 
@@ -82,14 +85,16 @@ static void read_days(struct config_node n, struct schema_earn *rule)
 {
     struct config_node from = config_get(n, "from"), until = config_get(n, "until");
     if (!config_exists(from)) {
-        config_fail(n, "expected the key 'from', the rule's first day: older orders must not earn "
-                       "on top of an opening balance");
+        config_fail(
+            n, CODED(earn_needs_from,
+                     "expected the key 'from', the rule's first day: older orders must not earn "
+                     "on top of an opening balance"));
         return;
     }
     rule->from = read_day(from);
     rule->until = config_exists(until) ? read_day(until) : INT32_MAX;
     if (rule->until < rule->from && config_doc_ok(n.doc))
-        config_fail(until, "expected a day that is not before 'from'");
+        config_fail(until, CODED(earn_ends_too_early, "expected a day that is not before 'from'"));
 }
 
 static name_id read_level(struct config_node n, const struct schema *s)
@@ -99,7 +104,10 @@ static name_id read_level(struct config_node n, const struct schema *s)
     while (i < s->n_levels && strcmp(s->levels[i].name, name) != 0)
         i++;
     if (i == s->n_levels)
-        config_fail(n, "expected one of the steps of 'levels', '%s' is not declared", name);
+        config_fail(n,
+                    CODED(earn_unknown_level,
+                          "expected one of the steps of 'levels', '%s' is not declared"),
+                    name);
     return name_id_of(NAME_LEVEL, bytes_of_str(name));
 }
 
@@ -116,7 +124,7 @@ static void read_levels(struct config_node n, const struct schema *s, struct sch
             ids[at] = ids[at - 1];
         ids[at] = id;
         if (at > 0 && ids[at - 1] == id)
-            config_fail(config_item(n, i), "expected each level once");
+            config_fail(config_item(n, i), CODED(earn_level_twice, "expected each level once"));
     }
 }
 
@@ -137,7 +145,9 @@ static void read_birthday(struct config_node n, const struct schema *s,
         const struct schema_trait *other = e->earn[i].birthday_of;
         if (other && other != rule->birthday_of)
             config_fail(config_get(n, "of"),
-                        "expected '%s': the rules of an event share one birthday", other->name);
+                        CODED(earn_birthday_differs,
+                              "expected '%s': the rules of an event share one birthday"),
+                        other->name);
     }
 }
 
@@ -156,11 +166,15 @@ static bool read_rule(struct config_node n, const struct schema *s, const struct
     read_birthday(config_get(n, "birthday"), s, e, rule);
     if (!e->key && (rule->n_levels > 0 || rule->birthday_of))
         config_fail(config_get(n, rule->birthday_of ? "birthday" : "level"),
-                    "expected a 'key' in '%s': only a record earns by level or birthday", e->name);
+                    CODED(earn_by_level_needs_key,
+                          "expected a 'key' in '%s': only a record earns by level or birthday"),
+                    e->name);
     rule->is_first = config_bool(config_get(n, "first"), false);
     if (!e->key && rule->is_first)
         config_fail(config_get(n, "first"),
-                    "expected a 'key' in '%s': only a record earns as the first", e->name);
+                    CODED(earn_first_needs_key,
+                          "expected a 'key' in '%s': only a record earns as the first"),
+                    e->name);
     return rule->counter && config_doc_ok(n.doc);
 }
 

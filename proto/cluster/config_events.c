@@ -104,7 +104,8 @@ static void read_metric(struct config_node n, struct schema_event *e)
                 "expected count, or sum(field) with a number field of this event; found %s"),
             config_show(n, shown));
     else if (is_count ? e->counted : f->summed)
-        config_fail(n, "expected each metric once, %s is there twice", config_show(n, shown));
+        config_fail(n, CODED(schema_metric_twice, "expected each metric once, %s is there twice"),
+                    config_show(n, shown));
     else if (is_count)
         e->counted = true;
     else
@@ -141,12 +142,15 @@ static struct config_node read_scopes(struct config_node key, struct schema_even
         const char *name = config_name(part);
         const struct schema_field *f = schema_any_field_by_name(e, bytes_of_str(name));
         if (scope_named(e, name) || strcmp(name, config_name(last)) == 0)
-            config_fail(part, "expected '%s' once in the key", name);
+            config_fail(part, CODED(schema_key_part_twice, "expected '%s' once in the key"), name);
         else if (f && f->type != FIELD_NUMBER)
             e->scopes[e->n_scopes++].field = f;
         else if (config_doc_ok(key.doc))
-            config_fail(part, "expected a field of type enum or text: add '%s: enum' to the fields",
-                        name);
+            config_fail(
+                part,
+                CODED(schema_needs_enum_or_text,
+                      "expected a field of type enum or text: add '%s: enum' to the fields"),
+                name);
     }
     return last;
 }
@@ -160,10 +164,12 @@ static void read_key_defaults(struct config_node n, struct schema_event *e)
         struct schema_key_scope *scope = scope_named(e, config_name(name));
         struct bytes fallback = schema_trimmed(bytes_of_str(config_text(value, RECORD_KEY_MAX)));
         if (!scope)
-            config_fail(name, "expected a part of the key before its last, such as shop in 'key: "
-                              "[shop, order_no]'");
+            config_fail(name,
+                        CODED(schema_needs_key_part,
+                              "expected a part of the key before its last, such as shop in 'key: "
+                              "[shop, order_no]'"));
         else if (fallback.len == 0)
-            config_fail(value, "expected a value that is not blank");
+            config_fail(value, CODED(schema_blank_value, "expected a value that is not blank"));
         else
             scope->fallback = fallback;
     }
@@ -183,7 +189,10 @@ static void read_key(struct events_reading *r, struct config_node n, struct sche
     if (f && f->type == FIELD_TEXT)
         e->key = f->id;
     else if (config_doc_ok(n.doc))
-        config_fail(key, "expected a field of type text: add '%s: text' to the fields", name);
+        config_fail(key,
+                    CODED(schema_needs_text_field,
+                          "expected a field of type text: add '%s: text' to the fields"),
+                    name);
 }
 
 static void read_history(struct events_reading *r, struct config_node n, struct schema_event *e)
@@ -195,8 +204,9 @@ static void read_history(struct events_reading *r, struct config_node n, struct 
     e->history_days = (uint32_t)config_int(days, 1, HISTORY_DAYS_MAX, e->key ? e->keep_days : 0);
     if (e->key && e->history_days < e->keep_days && config_doc_ok(n.doc))
         config_fail(days,
-                    "expected at least keep_days, %u: an event with a key is counted from "
-                    "its history",
+                    CODED(schema_history_too_short,
+                          "expected at least keep_days, %u: an event with a key is counted from "
+                          "its history"),
                     e->keep_days);
     r->schema->has_records = r->schema->has_records || e->history_days > 0;
 }
@@ -208,16 +218,20 @@ static void read_charges(struct events_reading *r, struct config_node n, struct 
         return;
     r->schema->programme_key = "a schema with the key 'charges'";
     if (!amount || !amount->is_money)
-        config_fail(n, "expected the field 'amount: money' too: charges are a part of it");
+        config_fail(n, CODED(schema_charges_need_amount,
+                             "expected the field 'amount: money' too: charges are a part of it"));
     for (size_t i = 0; i < config_count(n); i++) {
         struct config_node item = config_item(n, i);
         const char *name = config_name(item);
         const struct schema_field *f = schema_field_by_name(e, bytes_of_str(name));
         if (!f || !f->is_money)
-            config_fail(item, "expected a field of type money: add '%s: money' to the fields",
+            config_fail(item,
+                        CODED(schema_needs_money_field,
+                              "expected a field of type money: add '%s: money' to the fields"),
                         name);
         else if (f == amount || f->is_charge)
-            config_fail(item, "expected each charge once, and not 'amount' itself");
+            config_fail(item, CODED(schema_charge_twice,
+                                    "expected each charge once, and not 'amount' itself"));
         else
             e->has_charges = e->fields[f - e->fields].is_charge = true;
     }
@@ -228,7 +242,9 @@ static const char *name_of_lines(struct config_node key, const char *parent)
     size_t size = strlen(parent) + sizeof LINE_SUFFIX;
     char *name = config_doc_alloc(key.doc, size, 1);
     if (size > NAME_MAX_LEN + 1)
-        config_fail(key, "expected a name of at most %zu bytes for an event with lines",
+        config_fail(key,
+                    CODED(schema_event_name_too_long,
+                          "expected a name of at most %zu bytes for an event with lines"),
                     NAME_MAX_LEN - strlen(LINE_SUFFIX));
     if (!name)
         return "";
@@ -279,7 +295,10 @@ static void read_event(struct events_reading *r, struct config_node key, struct 
         read_lines(r, key, n, e);
     bool has_texts = e->n_texts > 0 || (e->lines && e[1].n_texts > 0);
     if (has_texts && e->history_days == 0 && config_doc_ok(n.doc))
-        config_fail(key, "expected history_days in '%s': only the history keeps texts", e->name);
+        config_fail(key,
+                    CODED(schema_texts_need_history,
+                          "expected history_days in '%s': only the history keeps texts"),
+                    e->name);
 }
 
 /* Nobody declares a reversal, so it must never make a stored schema invalid. It counts towards no
@@ -357,8 +376,12 @@ static const struct schema_trait *read_level_by(struct config_node n, const stru
             t = &s->traits[i];
     }
     if (config_doc_ok(n.doc) && (!t || (t->type != TRAIT_COUNTER && t->type != TRAIT_NUMBER)))
-        config_fail(n, "expected a trait of type counter or number, '%s' is %s", name,
-                    t ? "of another type" : "not declared");
+        config_fail(n,
+                    CODED_AROUND(schema_needs_numeric_trait, (2),
+                                 "expected a trait of type counter or number, '%s' is %s"),
+                    name,
+                    t ? CODED(word_of_another_type, "of another type")
+                      : CODED(word_not_declared, "not declared"));
     return t;
 }
 
@@ -382,8 +405,10 @@ static void read_steps(struct config_node n, struct schema *s)
         config_names_add(&names, key, l.name, false);
         for (size_t j = 0; j < i && config_doc_ok(n.doc); j++) {
             if (s->levels[j].at_least == l.at_least)
-                config_fail(value, "expected another threshold than that of '%s'",
-                            s->levels[j].name);
+                config_fail(
+                    value,
+                    CODED(schema_threshold_twice, "expected another threshold than that of '%s'"),
+                    s->levels[j].name);
         }
         s->levels[s->n_levels++] = l;
     }

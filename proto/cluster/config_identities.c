@@ -89,8 +89,11 @@ static bool forgive_block_value(struct config_node n, const struct schema_namesp
         config_warn(
             n, "this blocked value has no effect: it is no phone number, so it is refused anyway");
     else
-        config_fail(n, "expected a value that 'normalize: %s' accepts; others are refused anyway",
-                    NORMALIZE_WORDS[ns->normalize]);
+        config_fail(
+            n,
+            CODED(schema_blocked_value_invalid,
+                  "expected a value that 'normalize: %s' accepts; others are refused anyway"),
+            NORMALIZE_WORDS[ns->normalize]);
     return is_forgiven;
 }
 
@@ -102,7 +105,9 @@ static void read_block_pattern(struct config_node n, struct schema_namespace *ns
     for (size_t i = 0; i < text.len; i++)
         all = all && text.data[i] == '*';
     if (all || text.len > WILD_LEN_MAX) {
-        config_fail(n, "expected a pattern of at most %d bytes that leaves some values",
+        config_fail(n,
+                    CODED(schema_pattern_invalid,
+                          "expected a pattern of at most %d bytes that leaves some values"),
                     WILD_LEN_MAX);
         return;
     }
@@ -148,14 +153,17 @@ static const struct phone_plan *read_country(struct config_node n, enum normaliz
 {
     if (how != NORMALIZE_PHONE) {
         if (config_exists(n))
-            config_fail(n, "expected no country: only 'normalize: phone' has one");
+            config_fail(n, CODED(schema_country_unused,
+                                 "expected no country: only 'normalize: phone' has one"));
         return NULL;
     }
     char shown[CONFIG_SHOW_MAX];
     const char *region = config_exists(n) ? config_text(n, IDENTITY_VALUE_MAX) : PHONE_COUNTRY;
     const struct phone_plan *plan = phone_plan_of(region);
     if (!plan && region[0])
-        config_fail(n, "expected a country in two capital letters, such as CN; found %s",
+        config_fail(n,
+                    CODED_AROUND(schema_country_form, (1),
+                                 "expected a country in two capital letters, such as CN; found %s"),
                     config_show(n, shown));
     return plan;
 }
@@ -181,7 +189,9 @@ static struct schema_namespace read_namespace(struct config_node n, size_t place
     };
     ns.id = config_names_add(names, name, ns.name, false);
     if (ns.id >= NAMESPACE_FORMER || strcmp(ns.name, NAMESPACE_FORMER_NAME) == 0)
-        config_fail(name, "expected another name than '%s': it is reserved", ns.name);
+        config_fail(name,
+                    CODED(schema_name_reserved, "expected another name than '%s': it is reserved"),
+                    ns.name);
     ns.country = read_country(config_get(n, "country"), ns.normalize);
     read_block(n, &ns, is_file);
     ns.hash = config_read_hash(hash, ns.normalize);
@@ -194,10 +204,12 @@ static void refuse_equal_priority(struct config_node list, const struct schema *
     struct config_node item = config_item(list, i), at = config_get(item, "priority");
     for (size_t j = 0; j < i; j++) {
         if (s->namespaces[j].priority == s->namespaces[i].priority)
-            config_fail(config_exists(at) ? at : item,
-                        "expected another priority, %u is that of '%s' (the default is the place "
-                        "in the list)",
-                        s->namespaces[i].priority, s->namespaces[j].name);
+            config_fail(
+                config_exists(at) ? at : item,
+                CODED(schema_priority_twice,
+                      "expected another priority, %u is that of '%s' (the default is the place "
+                      "in the list)"),
+                s->namespaces[i].priority, s->namespaces[j].name);
     }
 }
 

@@ -21,8 +21,10 @@ name_id config_names_add(struct config_names *s, struct config_node at, const ch
         if (s->ids[i] != id)
             continue;
         if (strcmp(s->names[i], name) != 0)
-            config_fail(at, "expected another name than '%s': its hash is that of '%s'", name,
-                        s->names[i]);
+            config_fail(at,
+                        CODED(schema_name_hash_taken,
+                              "expected another name than '%s': its hash is that of '%s'"),
+                        name, s->names[i]);
         else if (!may_repeat)
             config_fail(at, CODED(config_name_twice, "expected '%s' once, it is declared twice"),
                         name);

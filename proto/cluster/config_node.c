@@ -160,8 +160,7 @@ static bool has_anchor(const yaml_event_t *e)
            (e->type == YAML_MAPPING_START_EVENT && e->data.mapping_start.anchor);
 }
 
-/* Checks syntax, nesting depth and the number of anchors. libyaml is quadratic in both, so a bad
- * file could take minutes. */
+/* Checks syntax, and limits depth and anchors: libyaml is quadratic in both. */
 static enum error_code check_shape(yaml_parser_t *p, const char *path, struct bytes text,
                                    struct error *err)
 {
@@ -176,7 +175,8 @@ static enum error_code check_shape(yaml_parser_t *p, const char *path, struct by
         yaml_mark_t at = e.start_mark;
         yaml_event_delete(&e);
         if (depth > DEPTH_MAX)
-            return set_mistake(err, path, at, "expected at most 16 levels of nesting");
+            return set_mistake(err, path, at,
+                               CODED(yaml_too_deep, "expected at most 16 levels of nesting"));
         if (anchors > ANCHORS_MAX)
             return set_mistake(err, path, at, "expected at most 256 anchors");
     }

@@ -1,6 +1,8 @@
 /* The derived fields of an event's `spread`, `carry` and `entries` (docs/reference/paid.md). */
 #include "config_internal.h"
 
+#include <base/coded.h>
+
 static bool has_amount(const struct schema_event *e)
 {
     const struct schema_field *f = schema_field_by_name(e, bytes_of_str("amount"));
@@ -12,12 +14,16 @@ static void add_derived(struct config_node at, struct schema_event *e, struct sc
     struct bytes name = bytes_of_str(f.name);
     f.is_derived = true;
     if (schema_indexed_field_by_name(e, name) || schema_any_field_by_name(e, name))
-        config_fail(at, "expected another name: '%s' has a field '%s' already", e->name, f.name);
+        config_fail(
+            at, CODED(schema_field_exists, "expected another name: '%s' has a field '%s' already"),
+            e->name, f.name);
     else if (schema_n_indexed(e) == EVENT_FIELDS_MAX)
-        config_fail(at,
-                    "expected at most %d numbers and enums in '%s', with those of 'spread' and "
-                    "'carry': leave one out",
-                    EVENT_FIELDS_MAX, e->name);
+        config_fail(
+            at,
+            CODED(schema_too_many_line_fields,
+                  "expected at most %d numbers and enums in '%s', with those of 'spread' and "
+                  "'carry': leave one out"),
+            EVENT_FIELDS_MAX, e->name);
     else
         e->fields[e->n_fields + e->n_derived++] = f;
 }
@@ -28,9 +34,13 @@ static void read_spread(struct config_node n, struct config_names *fields, struc
         .name = config_name(n), .type = FIELD_NUMBER, .summed = true, .is_money = true};
     f.id = config_names_add(fields, n, f.name, true);
     if (strcmp(f.name, "true") == 0 || strcmp(f.name, "false") == 0)
-        config_fail(n, "expected a name for the lines' new field: write 'spread: paid'");
+        config_fail(n, CODED(schema_spread_needs_name,
+                             "expected a name for the lines' new field: write 'spread: paid'"));
     else if (!e->lines || !has_amount(e) || !has_amount(e + 1))
-        config_fail(n, "expected 'amount: money' in the fields and in the lines of '%s'", e->name);
+        config_fail(n,
+                    CODED(schema_spread_needs_amount,
+                          "expected 'amount: money' in the fields and in the lines of '%s'"),
+                    e->name);
     else
         add_derived(n, e + 1, f);
 }
@@ -42,11 +52,14 @@ static void read_entries(struct config_node n, struct config_names *fields, stru
     struct schema_field kind = {.name = "kind", .type = FIELD_ENUM};
     kind.id = config_names_add(fields, n, kind.name, true);
     if (!has_amount(e))
-        config_fail(n, "expected 'amount: money' in the fields of '%s'", e->name);
+        config_fail(n, CODED(schema_needs_amount, "expected 'amount: money' in the fields of '%s'"),
+                    e->name);
     else if (schema_any_field_by_name(e, bytes_of_str("entry")))
-        config_fail(n, "expected no field 'entry' in an event with entries");
+        config_fail(n, CODED(schema_entry_field_reserved,
+                             "expected no field 'entry' in an event with entries"));
     else if (!entry)
-        config_fail(n, "expected a shorter name for an event with entries");
+        config_fail(n, CODED(schema_entries_name_too_long,
+                             "expected a shorter name for an event with entries"));
     else
         add_derived(n, &s->events[entry - s->events], kind);
 }
@@ -57,7 +70,10 @@ static void read_carried(struct config_node n, struct schema *s, const struct sc
     const char *name = config_name(n);
     const struct schema_field *f = schema_field_by_name(e, bytes_of_str(name));
     if (!f || f->type != FIELD_ENUM) {
-        config_fail(n, "expected a field of type enum: add '%s: enum' to the fields", name);
+        config_fail(n,
+                    CODED(schema_needs_enum_field,
+                          "expected a field of type enum: add '%s: enum' to the fields"),
+                    name);
         return;
     }
     for (struct schema_event *to = s->events; to < s->events + s->n_events; to++) {
@@ -78,9 +94,11 @@ void config_read_paid(struct config_node n, struct config_names *fields, struct 
     if (!config_exists(any))
         return;
     if (!e->key) {
-        config_fail(any,
-                    "expected a 'key' in '%s': only a record has 'spread', 'carry' or 'entries'",
-                    e->name);
+        config_fail(
+            any,
+            CODED(schema_option_needs_key,
+                  "expected a 'key' in '%s': only a record has 'spread', 'carry' or 'entries'"),
+            e->name);
         return;
     }
     s->has_paid_key = e->is_deriving = true;

@@ -1,5 +1,7 @@
 #include "config_search.h"
 
+#include <base/coded.h>
+
 bool config_read_search(struct config_node owner, enum name_kind kind, bool is_possible,
                         struct schema *s)
 {
@@ -16,7 +18,9 @@ bool config_read_search(struct config_node owner, enum name_kind kind, bool is_p
         config_fail(n, "expected no 'search': only %s has it",
                     kind == NAME_TRAIT ? "a trait of type string" : "an event with a key");
     if (++s->n_searched == SCHEMA_SEARCHED_MAX + 1)
-        config_fail(n, "expected 'search' on at most %d identities, traits and events together",
+        config_fail(n,
+                    CODED(schema_too_many_searches,
+                          "expected 'search' on at most %d identities, traits and events together"),
                     SCHEMA_SEARCHED_MAX);
     return true;
 }

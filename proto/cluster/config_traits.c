@@ -1,6 +1,8 @@
 #include "config_internal.h"
 #include "config_search.h"
 
+#include <base/coded.h>
+
 #include <string.h>
 
 /* @keys traits[]: See [the schema](docs/reference/schema.md) and
@@ -89,7 +91,7 @@ void config_read_sources(struct config_node n, struct bytes **out, size_t *n_out
         struct bytes source = bytes_of_str(config_text(item, SOURCE_MAX_LEN));
         for (size_t j = 0; j < *n_out; j++) {
             if (source.len > 0 && bytes_equal(source, (*out)[j]))
-                config_fail(item, "expected each source once");
+                config_fail(item, CODED(schema_source_twice, "expected each source once"));
         }
         (*out)[(*n_out)++] = source;
     }
@@ -111,9 +113,12 @@ static void check_merge(struct config_node n, const struct schema_trait *t)
                     MERGE_WORDS[t->merge], RULES[t->type].list);
     if (ranked && !config_exists(sources))
         config_fail(config_get(n, "merge"),
-                    "expected the key 'sources' too: merge by source_priority ranks by it");
+                    CODED(schema_needs_sources,
+                          "expected the key 'sources' too: merge by source_priority ranks by it"));
     if (!ranked && config_exists(sources))
-        config_fail(sources, "expected no 'sources': only merge by source_priority uses them");
+        config_fail(sources,
+                    CODED(schema_sources_unused,
+                          "expected no 'sources': only merge by source_priority uses them"));
 }
 
 static struct schema_expiry read_expiry(struct config_node n)
@@ -138,7 +143,9 @@ static struct config_node counter_key(struct config_node n, const struct schema_
 {
     struct config_node value = config_get(n, key);
     if (config_exists(value) && t->type != TRAIT_COUNTER && config_doc_ok(n.doc))
-        config_fail(value, "expected no '%s': only a counter has it", key);
+        config_fail(value,
+                    CODED(schema_option_needs_counter, "expected no '%s': only a counter has it"),
+                    key);
     return value;
 }
 
@@ -146,7 +153,8 @@ static void read_counter(struct config_node n, struct schema_trait *t)
 {
     struct config_node min = counter_key(n, t, "min");
     if (config_int(min, INT32_MIN, INT32_MAX, 0) != 0)
-        config_fail(min, "expected 0: a balance has no other minimum");
+        config_fail(min,
+                    CODED(schema_minimum_not_zero, "expected 0: a balance has no other minimum"));
     t->has_min = config_exists(min);
     t->expires = read_expiry(counter_key(n, t, "expires"));
     t->has_ledger = config_bool(counter_key(n, t, "ledger"), false);
@@ -163,7 +171,9 @@ static void read_pending(struct config_node n, struct schema_trait *t, struct sc
     s->has_pending = s->has_pending || t->pending_days > 0;
     if (t->expires.months && t->pending_days >= t->expires.months * SHORTEST_MONTH &&
         config_doc_ok(n.doc))
-        config_fail(days, "expected fewer than %u days: points could expire before they begin",
+        config_fail(days,
+                    CODED(schema_pending_too_long,
+                          "expected fewer than %u days: points could expire before they begin"),
                     t->expires.months * SHORTEST_MONTH);
 }
 
@@ -174,10 +184,13 @@ static void read_birthday(struct config_node n, struct schema_trait *t, struct s
     s->programme_key = "a schema with the key 'birthday'";
     t->is_birthday = config_bool(n, false);
     if (t->type != TRAIT_DATE && config_doc_ok(n.doc))
-        config_fail(n, "expected no 'birthday': only a date has it");
+        config_fail(
+            n, CODED(schema_birthday_needs_date, "expected no 'birthday': only a date has it"));
     else if (t->is_birthday && (t->merge == MERGE_MIN || t->merge == MERGE_MAX))
-        config_fail(n, "expected merge by latest, first or source_priority: lunar birthdays and "
-                       "those without a year have no order");
+        config_fail(n,
+                    CODED(schema_birthday_merge,
+                          "expected merge by latest, first or source_priority: lunar birthdays and "
+                          "those without a year have no order"));
 }
 
 static struct schema_trait read_trait(struct config_node n, struct config_names *names,
@@ -193,7 +206,10 @@ static struct schema_trait read_trait(struct config_node n, struct config_names 
                                               RULES[t.type].fallback);
     t.id = config_names_add(names, name, t.name, false);
     if (is_segment_word(t.name))
-        config_fail(name, "expected another name: '%s' is a word of the segment language", t.name);
+        config_fail(name,
+                    CODED(schema_name_is_keyword,
+                          "expected another name: '%s' is a word of the segment language"),
+                    t.name);
     config_read_sources(config_get(n, "sources"), &t.sources, &t.n_sources);
     read_counter(n, &t);
     read_pending(n, &t, s);

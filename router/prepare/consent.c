@@ -76,10 +76,12 @@ static enum error_code unknown_name(struct preparing *r, struct bytes name)
 /* It may be a no, so a sender that can hear a refusal gets one. */
 static enum error_code refuse_name(struct preparing *r, const struct consent_message *c)
 {
-    enum error_code rc = c->name.len == 0
-                             ? error_set(r->err, ERR_INVALID,
-                                         "consent: expected {\"NAME\": {\"given\": true or false}}")
-                             : unknown_name(r, c->name);
+    enum error_code rc =
+        c->name.len == 0
+            ? error_set(
+                  r->err, ERR_INVALID,
+                  CODED(consent_form, "consent: expected {\"NAME\": {\"given\": true or false}}"))
+            : unknown_name(r, c->name);
     return r->event->keeps_rest || (c->is_given && c->name.len) ? prepare_leave_out(r, rc) : rc;
 }
 

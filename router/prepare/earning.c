@@ -2,6 +2,7 @@
  * A plain event never changes, so it gets the points themselves. */
 #include "preparing.h"
 
+#include <base/coded.h>
 #include <proto/earn_rules.h>
 
 /* A message that names the counter keeps its number. */
@@ -77,10 +78,11 @@ static enum error_code leave_out_personal_rules(struct preparing *r, const struc
             earn_rule_covers(rule, r->day) && !is_named(r->event, rule->counter) &&
             earn_rule_holds(rule, v))
             return prepare_leave_out(
-                r,
-                error_set(r->err, ERR_INVALID, "event: '%s' earns %s only with its key; send '%s'",
-                          e->name, rule->is_first ? "as the first" : "by level or birthday",
-                          schema_any_field_by_id(e, e->key)->name));
+                r, error_set(r->err, ERR_INVALID,
+                             CODED(earning_needs_key,
+                                   "event: '%s' earns %s only with its key; send '%s'"),
+                             e->name, rule->is_first ? "as the first" : "by level or birthday",
+                             schema_any_field_by_id(e, e->key)->name));
     }
     return ERR_OK;
 }

@@ -1,5 +1,7 @@
 #include <prepare/hashes.h>
 
+#include <base/coded.h>
+
 #include <string.h>
 
 /* A value, then its hashes. */
@@ -117,7 +119,8 @@ enum error_code hashes_add(const struct hashers *h, struct arena *arena, struct 
     size_t n = drop_repeats(families, in);
     if (n + in->n_skips > EVENT_IDENTITIES_MAX)
         return error_set(err, ERR_TOO_LARGE,
-                         "ids: %zu identities with their hashes, at most %d are allowed",
+                         CODED(too_many_hashed_identities,
+                               "ids: %zu identities with their hashes, at most %d are allowed"),
                          n + in->n_skips, EVENT_IDENTITIES_MAX);
     struct identity *ids = arena_alloc(arena, n * sizeof *ids);
     uint8_t *origins = arena_zalloc(arena, n);

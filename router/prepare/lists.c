@@ -157,7 +157,8 @@ static enum error_code add_current(struct preparing *r, const struct named_ident
                          "current: '%s' is no namespace with over_limit: newest",
                          prepare_show(id->ns).text);
     if (id->value.len > 0 && !is_among_ids(r->event, id))
-        return error_set(r->err, ERR_INVALID, "current: the value of '%s' must be in ids too",
+        return error_set(r->err, ERR_INVALID,
+                         CODED(current_not_in_ids, "current: the value of '%s' must be in ids too"),
                          ns->name);
     if (!may_change(r)) /* the newest link is current, as it was */
         return id->value.len > 0 || r->rules->is_strict ? ERR_OK

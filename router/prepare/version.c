@@ -164,7 +164,8 @@ static enum error_code read_exchange(struct preparing *r, const struct named_val
         return rc;
     if (out->flags & VERSION_IS_REFUND)
         return error_set(r->err, ERR_INVALID,
-                         "event: it has both 'refund' and 'exchange'; send one of them");
+                         CODED(refund_and_exchange,
+                               "event: it has both 'refund' and 'exchange'; send one of them"));
     if (!may_be_id(v))
         return prepare_wrong_type(r, "event", "exchange",
                                   CODED(word_exchange_id, "its id, such as \"E1\""));

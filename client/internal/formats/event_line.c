@@ -82,7 +82,9 @@ static void add_identity(struct event_line *l, const char *ns, const struct tree
     if (document_word(&l->doc, v, &id->value))
         l->event.n_ids++;
     else
-        leave_out(l, "ids.%s: a text, a whole number or a list of them is expected",
+        leave_out(l,
+                  CODED(json_identity_form,
+                        "ids.%s: a text, a whole number or a list of them is expected"),
                   document_show(ns).text);
 }
 
@@ -102,7 +104,8 @@ static size_t elements_of(struct tree *object)
 static bool read_ids(struct event_line *l, struct tree *object)
 {
     if (!tree_is_object(object))
-        return refuse(l, "ids: an object of namespaces and values is expected");
+        return refuse(l,
+                      CODED(json_ids_form, "ids: an object of namespaces and values is expected"));
     struct oneid_identity *ids =
         array(l, elements_of(object) + tree_object_size(tree_object_get(l->doc.root, "current")),
               sizeof *ids);
@@ -125,12 +128,12 @@ static bool read_ids(struct event_line *l, struct tree *object)
 static bool read_one_id(struct event_line *l, const struct tree *v)
 {
     if (l->event.n_ids > 0) {
-        leave_out(l, "one_id: it counts only in an event without ids");
+        leave_out(l, CODED(json_one_id_with_ids, "one_id: it counts only in an event without ids"));
         return true;
     }
     if (!tree_is_string(v) || !oneid_parse(tree_string_value(v), &l->event.one_id) ||
         l->event.one_id == 0)
-        return refuse(l, "one_id: a text of 16 hex digits is expected");
+        return refuse(l, CODED(json_one_id_form, "one_id: a text of 16 hex digits is expected"));
     v = tree_object_get(l->doc.root, "current");
     return !v || tree_is_null(v) || (tree_is_object(v) && tree_object_size(v) == 0) ||
            refuse(l, "current: it needs ids in place of one_id");
@@ -173,12 +176,12 @@ static bool read_texts(struct event_line *l, const char *what, struct tree *v,
     *out = to;
     *n_out = 0;
     if (!tree_is_array(v) && !tree_is_null(v))
-        leave_out(l, "%s: a list of texts is expected", what);
+        leave_out(l, CODED(json_texts_form, "%s: a list of texts is expected"), what);
     for (size_t i = 0; to && i < n; i++) {
         if (document_word(&l->doc, tree_array_get(v, i), &to[*n_out]))
             ++*n_out;
         else
-            leave_out(l, "%s: a list of texts is expected", what);
+            leave_out(l, CODED(json_texts_form, "%s: a list of texts is expected"), what);
     }
     return to != NULL;
 }
@@ -220,8 +223,9 @@ static bool add_value(struct event_line *l, const char *what, const char *name, 
     if (is_passed_on)
         return true;
     --*n;
-    leave_out(l, "%s.%s: a text, a number, a list of texts or null is expected", what,
-              document_show(name).text);
+    leave_out(
+        l, CODED(json_value_form, "%s.%s: a text, a number, a list of texts or null is expected"),
+        what, document_show(name).text);
     return true;
 }
 
@@ -236,7 +240,8 @@ static bool read_values(struct event_line *l, const char *what, struct tree *obj
         return false;
     *out = to;
     if (!tree_is_object(object) && !tree_is_null(object))
-        leave_out(l, "%s: an object of names and values is expected", what);
+        leave_out(l, CODED(json_values_form, "%s: an object of names and values is expected"),
+                  what);
     tree_object_foreach(object, name, v)
     {
         if (!add_value(l, what, name, v, is_passed_on, to, n))
@@ -320,7 +325,9 @@ static bool read_counters(struct event_line *l, const char *key, struct tree *v)
     if (e->counters)
         return refuse(l, "counters and add mean the same: give only counters");
     if (!tree_is_object(v) && !is_empty(v))
-        return refuse(l, "%s: an object of counters and whole numbers is expected", key);
+        return refuse(
+            l, CODED(json_counters_form, "%s: an object of counters and whole numbers is expected"),
+            key);
     return read_values(l, key, v, true, &e->counters, &e->n_counters);
 }
 
@@ -375,7 +382,7 @@ static bool read_tags(struct event_line *l, struct tree *v)
         else if (tree_key_is(key, "remove"))
             ok = read_texts(l, "tags.remove", list, &e->tags_remove, &e->n_tags_remove);
         else
-            leave_out(l, "tags: unknown key '%s', add or remove is expected",
+            leave_out(l, CODED(json_tags_key, "tags: unknown key '%s', add or remove is expected"),
                       document_show(key).text);
         if (!ok)
             return false;
@@ -409,9 +416,11 @@ static struct oneid_consent statement_of(struct event_line *l, const char *name,
             c.at = word_for_router(l, part);
         } else if (tree_key_is(key, "proof")) {
             if (!is_nothing(part) && !document_word(&l->doc, part, &c.proof))
-                leave_out(l, "consent: proof: a text is expected");
+                leave_out(l, CODED(json_proof_form, "consent: proof: a text is expected"));
         } else if (!tree_key_is(key, "given")) {
-            leave_out(l, "consent: unknown key '%s'; given, at or proof is expected",
+            leave_out(l,
+                      CODED(json_consent_key,
+                            "consent: unknown key '%s'; given, at or proof is expected"),
                       document_show(key).text);
         }
     }
@@ -431,8 +440,9 @@ static bool read_consents(struct event_line *l, struct tree *object)
     tree_object_foreach(object, name, v)
     {
         if (tree_is_null(v))
-            leave_out(l, "consent.%s: null says nothing; a withdrawal is false",
-                      document_show(name).text);
+            leave_out(
+                l, CODED(json_consent_null, "consent.%s: null says nothing; a withdrawal is false"),
+                document_show(name).text);
         else
             to[l->event.n_consents++] = statement_of(l, name, v);
     }
@@ -508,7 +518,7 @@ static bool read_behaviour(struct event_line *l, struct tree *v)
     if (is_nothing(v))
         return true;
     if (!tree_is_string(name) || tree_string_length(name) == 0)
-        return refuse(l, "event: an object with a name is expected");
+        return refuse(l, CODED(json_event_form, "event: an object with a name is expected"));
     l->event.name = tree_string_value(name);
     return name == v || read_fields(l, v, name);
 }
@@ -556,7 +566,7 @@ static bool read_key(struct event_line *l, const char *key, struct tree *v)
     struct oneid_event *e = &l->event;
     if (tree_key_is(key, "message_id"))
         return tree_is_null(v) || document_word(&l->doc, v, &e->message_id) ||
-               refuse(l, "message_id: a text is expected");
+               refuse(l, CODED(json_message_id_form, "message_id: a text is expected"));
     if (tree_key_is(key, "ids"))
         return read_ids(l, v);
     if (tree_key_is(key, "ts"))
@@ -576,10 +586,11 @@ static bool read_key(struct event_line *l, const char *key, struct tree *v)
     if (!tree_key_is(key, "source"))
         return read_rare_key(l, key, v);
     if (!tree_is_null(v) && !document_word(&l->doc, v, &e->source))
-        leave_out(l, "source: a text is expected");
+        leave_out(l, CODED(json_source_form, "source: a text is expected"));
     if (e->source.len > SOURCE_MAX_LEN) {
         e->source.len = 0;
-        leave_out(l, "source: at most %d bytes are expected", SOURCE_MAX_LEN);
+        leave_out(l, CODED(json_source_too_long, "source: at most %d bytes are expected"),
+                  SOURCE_MAX_LEN);
     }
     return true;
 }
@@ -601,7 +612,7 @@ static bool read_line(struct event_line *l, struct bytes line)
     l->event.is_paid = l->event.is_paid && event_line_may_spend(&l->event);
     /* With fields, it may be a record. */
     if (l->event.message_id.len == 0 && l->event.n_fields == 0 && !l->may_lack_id)
-        return refuse(l, "message_id is missing");
+        return refuse(l, CODED(json_message_id_missing, "message_id is missing"));
     v = tree_object_get(l->doc.root, "one_id");
     if (v && !tree_is_null(v) && !read_one_id(l, v))
         return false;

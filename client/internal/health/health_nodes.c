@@ -192,9 +192,13 @@ static void say_away(struct look *l, const struct oneid_node *named)
                        f->node);
         return;
     }
-    finding_says(f, CODED(node_silent, "node %u does not answer: ") "%.80s%s%.80s", f->node,
-                 named->text, place ? CODED(at_endpoint, ", at ") : "",
-                 place ? place->endpoint : "");
+    if (place)
+        finding_says(f,
+                     CODED_AROUND(node_silent_at, (2), "node %u does not answer: %.80s, at %.80s"),
+                     f->node, named->text, place->endpoint);
+    else
+        finding_says(f, CODED(node_silent, "node %u does not answer: ") "%.80s", f->node,
+                     named->text);
     advise_on_away(l, f);
 }
 

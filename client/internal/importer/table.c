@@ -69,11 +69,13 @@ static enum csv_status read_event(struct table *t, bool may_wait, struct csv_row
     if (count < 2)
         return CSV_ROW;
     *why = (struct complaint){0};
-    (void)snprintf(
-        why->reason, sizeof why->reason,
-        CODED(order_in_earlier_rows, "this order is in earlier rows too, and only those count; %s"),
-        t->joiner ? "give each order its own number"
-                  : "sort the file by order number and import it again");
+    (void)snprintf(why->reason, sizeof why->reason,
+                   t->joiner
+                       ? CODED(order_number_repeated, "this order is in earlier rows too, and only "
+                                                      "those count; give each order its own number")
+                       : CODED(order_in_earlier_rows,
+                               "this order is in earlier rows too, and only those count; sort the "
+                               "file by order number and import it again"));
     return CSV_REFUSED;
 }
 

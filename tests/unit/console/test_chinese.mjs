@@ -80,8 +80,8 @@ test('no wording names an argument that its format lacks', () => {
 });
 
 /** Their Chinese leaves out an argument that is English grammar, or that the page does not need. */
-const SHORTENED = `adjustment_over_balance cell_count_differs choose_sheet clock_off entry_changed entry_exists
-  import_has_stops job_tag_denied order_in_earlier_rows order_key_incomplete other_person_unknown over_allowance
+const SHORTENED = `adjustment_over_balance choose_sheet clock_off entry_changed entry_exists
+  import_has_stops job_tag_denied order_key_incomplete other_person_unknown over_allowance
   people_missed ref_expired replica_stuck start_silent_nodes task_waits_for_node`.split(/\s+/);
 
 test('the Chinese has each argument, except plural endings', () => {
@@ -114,6 +114,11 @@ test('names, commands and unknown clauses stay as they are', () => {
     ['start it: oneid-node -c FILE -n 3; if it runs, see its log', '请启动它：oneid-node -c FILE -n 3；若已在运行，请查看其日志'],
     ['feed orders cannot go on: all brokers are down', '数据流 orders 无法继续：all brokers are down'],
     ['trait skin is new.', '新增属性 skin。'],
+    ['3 cells, but the head has 2; put cells with a separator in quotes', '该行有 3 个单元格，应为 2 个。请给含分隔符的单元格加上引号。'],
+    ['node 2 does not answer: zq, at tcp://127.0.0.1:7002', '节点 2 无响应：zq，地址 tcp://127.0.0.1:7002'],
+    ['no such person was erased', '没有该客户的删除记录'],
+    ["refused: event: a track call needs the event's name", '无法应用：track 调用缺少事件名称'],
+    ['9 things of a later release, at most 8 are allowed'],
     ['something else: of a later release.'],
     [''],
   ]) assert.equal(inChinese(text), chinese);

@@ -1,5 +1,6 @@
 #include "sdk_internal.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 
 #include <inttypes.h>
@@ -208,7 +209,7 @@ static bool parse(struct sdk_reader *r, const struct sdk_slimming *how, struct b
     if (mended.len == 0)
         return false;
     *r->complaint = (struct complaint){0};
-    sdk_leave_out(r, "NaN and Infinity are not JSON; they count as null");
+    sdk_leave_out(r, CODED(sdk_not_finite, "NaN and Infinity are not JSON; they count as null"));
     return document_parse(&r->doc, &r->arena, mended, DOCUMENT_LAST_KEY_WINS, r->complaint);
 }
 
@@ -266,8 +267,9 @@ const struct oneid_event *sdk_finish(struct sdk_reader *r)
     if (r->is_out_of_memory || e->n_ids == 0) {
         (void)sdk_complain(r->complaint, r->is_out_of_memory
                                              ? COMPLAINT_NO_MEMORY
-                                             : "no identity: a user id or an anonymous id is "
-                                               "expected, in a namespace of the schema");
+                                             : CODED(sdk_no_identity,
+                                                     "no identity: a user id or an anonymous id is "
+                                                     "expected, in a namespace of the schema"));
         return NULL;
     }
     e->traits = r->traits.values;

@@ -91,15 +91,17 @@ void sdk_add_identity(struct sdk_reader *r, const char *name, const char *ns, co
         sdk_leave_out(r, CODED(event_unknown_namespace, "ids: unknown namespace '%s'"),
                       document_show(to).text);
     } else if (!document_word(&r->doc, v, &value) || value.len > IDENTITY_VALUE_MAX) {
-        sdk_leave_out(r, "ids: '%s' expects a whole number or a text of at most %d bytes",
+        sdk_leave_out(r,
+                      CODED(sdk_identity_form,
+                            "ids: '%s' expects a whole number or a text of at most %d bytes"),
                       document_show(name).text, IDENTITY_VALUE_MAX);
     } else if (value.len == 0 || has_identity(r, declared, value)) {
         return;
     } else if (r->rules.omits_device && strcmp(declared->name, "device") == 0) {
-        sdk_leave_out(r, "ids: 'device' is not in the source's write");
+        sdk_leave_out(r, CODED(sdk_device_denied, "ids: 'device' is not in the source's write"));
     } else if (r->event.n_ids == EVENT_IDENTITIES_MAX ||
                !sdk_take_room(r, value.len + strlen(to))) {
-        sdk_leave_out(r, "ids: too many identities");
+        sdk_leave_out(r, CODED(sdk_too_many_identities, "ids: too many identities"));
     } else {
         r->namespaces[r->event.n_ids] = declared;
         r->ids[r->event.n_ids++] = (struct oneid_identity){declared->name, value};
@@ -138,7 +140,7 @@ static void put_current(struct sdk_reader *r, const struct schema_namespace *ns,
         return;
     if (at == r->current + EVENT_IDENTITIES_MAX ||
         !sdk_take_room(r, value.len + strlen(ns->name))) {
-        sdk_leave_out(r, "ids: too many identities");
+        sdk_leave_out(r, CODED(sdk_too_many_identities, "ids: too many identities"));
         return;
     }
     r->event.n_current += at == end;
@@ -156,7 +158,10 @@ static void set_current(struct sdk_reader *r, const char *to, const struct tree 
         (!v || (document_word(&r->doc, v, &value) && has_identity(r, ns, value))))
         put_current(r, ns, value);
     else if (!v && !r->rules.is_strict) /* which would refuse every call with an empty field */
-        sdk_leave_out(r, "ids: '%s' is not cleared; that needs over_limit: newest", ns->name);
+        sdk_leave_out(r,
+                      CODED(sdk_identity_not_cleared,
+                            "ids: '%s' is not cleared; that needs over_limit: newest"),
+                      ns->name);
 }
 
 bool sdk_take_as_identity(struct sdk_reader *r, enum sdk_use use, const char *key,
@@ -204,7 +209,8 @@ static void drop_unasked(struct sdk_reader *r, const struct schema_namespace *an
     }
     if (n == 0 || n == r->event.n_ids)
         return;
-    sdk_leave_out(r, "ids: a source with a scope links no anonymous id or device");
+    sdk_leave_out(r, CODED(sdk_scope_links_nothing,
+                           "ids: a source with a scope links no anonymous id or device"));
     r->event.n_ids = n;
 }
 
@@ -232,7 +238,9 @@ void sdk_guard_anonymous(struct sdk_reader *r)
             r->ids[n++] = r->ids[i];
     }
     if (other && n < r->event.n_ids)
-        sdk_leave_out(r, "ids: '%s' is not linked to '%s' without a login; see anonymous_joins",
+        sdk_leave_out(r,
+                      CODED(public_link_needs_login,
+                            "ids: '%s' is not linked to '%s' without a login; see anonymous_joins"),
                       anonymous->name, other->name);
     r->event.n_ids = n;
 }

@@ -3,6 +3,7 @@
 #include "order_line.h"
 #include "sdk_internal.h"
 
+#include <base/coded.h>
 #include <formats/value.h>
 
 /* The call's currency, or else the schema's. NULL: neither names one. */
@@ -76,13 +77,17 @@ static void read_value(struct sdk_reader *r, const struct schema_field *f, struc
         return;
     const char *currency = f->is_money ? currency_of(r, code) : NULL;
     if (currency && !csv_cell_may_be_in(text, currency))
-        sdk_leave_out(r,
-                      "event: the sign of '%s' is not that of its currency; send the right one "
-                      "as 'currency'",
-                      f->name);
+        sdk_leave_out(
+            r,
+            CODED(sdk_currency_sign_differs,
+                  "event: the sign of '%s' is not that of its currency; send the right one "
+                  "as 'currency'"),
+            f->name);
     else if (currency && !name_currency(r, text))
         sdk_leave_out(
-            r, "event: the sign of the refund's '%s' fits several currencies; send 'currency'",
+            r,
+            CODED(sdk_currency_sign_unclear,
+                  "event: the sign of the refund's '%s' fits several currencies; send 'currency'"),
             f->name);
     else
         *v = order_line_number(v->name, number);

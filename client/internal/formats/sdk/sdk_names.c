@@ -216,8 +216,9 @@ void sdk_set_name(struct sdk_reader *r, const char *name, bool is_listed)
 {
     struct sdk_call call = sdk_find_call(r, name);
     if (call.event && !call.event->key && call.effect > EFFECT_ORIGINAL) {
-        sdk_leave_out(r, "event: '%s' has no key, so '%s' cannot change it", call.event->name,
-                      document_show(name).text);
+        sdk_leave_out(
+            r, CODED(sdk_change_needs_key, "event: '%s' has no key, so '%s' cannot change it"),
+            call.event->name, document_show(name).text);
     } else if (call.event) {
         r->declared = call.event;
         r->effect = call.effect;

@@ -2,6 +2,7 @@
 #include "order_line.h"
 #include "sdk_internal.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 #include <cluster/rules.h>
 
@@ -128,9 +129,11 @@ void sdk_add_lines(struct sdk_reader *r, const char *key, struct tree *items)
         }
         r->has_lost_figures = true;
         if (r->declared->lines)
-            sdk_leave_out(r, "event: '%s' expects a list of objects", document_show(key).text);
+            sdk_leave_out(r, CODED(sdk_lines_form, "event: '%s' expects a list of objects"),
+                          document_show(key).text);
         else
-            sdk_leave_out(r, "event: '%s' has no lines", r->declared->name);
+            sdk_leave_out(r, CODED(sdk_event_has_no_lines, "event: '%s' has no lines"),
+                          r->declared->name);
         return;
     }
 }
@@ -201,19 +204,26 @@ static bool finish_record(struct sdk_reader *r)
     bool has_key = has_field(r, schema_any_field_by_id(r->declared, r->declared->key)->name);
     if (!has_key)
         return r->effect == EFFECT_NONE || r->effect == EFFECT_ORIGINAL ||
-               sdk_complain(r->complaint, "order_id: missing; an update, a cancellation or a "
-                                          "refund must name its order");
+               sdk_complain(r->complaint, CODED(sdk_order_id_missing,
+                                                "order_id: missing; an update, a cancellation or a "
+                                                "refund must name its order"));
     if (r->effect == EFFECT_UPDATE && r->lines.len == 0 && !has_figures(r))
-        return sdk_complain(r->complaint, "an update replaces the whole order, and this one would "
-                                          "leave it empty; send its total or its products");
+        return sdk_complain(r->complaint,
+                            CODED(sdk_update_empty,
+                                  "an update replaces the whole order, and this one would "
+                                  "leave it empty; send its total or its products"));
     if (r->effect == EFFECT_REFUND && r->has_lost_figures && r->lines.len == 0 && !has_figures(r))
-        return sdk_complain(r->complaint,
-                            "the refund has numbers or products that the schema lacks, and "
-                            "without them it would be for everything; send its total, or map them");
+        return sdk_complain(
+            r->complaint,
+            CODED(sdk_refund_unmapped,
+                  "the refund has numbers or products that the schema lacks, and "
+                  "without them it would be for everything; send its total, or map them"));
     if (r->effect == EFFECT_REFUND && r->has_vague_line && !has_figures(r))
-        return sdk_complain(r->complaint,
-                            "a product of the refund has only numbers that the schema lacks, so "
-                            "one piece would be refunded; send its quantity, or map the name");
+        return sdk_complain(
+            r->complaint,
+            CODED(sdk_refund_product_unmapped,
+                  "a product of the refund has only numbers that the schema lacks, so "
+                  "one piece would be refunded; send its quantity, or map the name"));
     if (r->effect == EFFECT_ORIGINAL)
         put_flag(r, "original");
     else if (r->effect == EFFECT_VOID)
@@ -249,7 +259,8 @@ static bool keep_only_person(struct sdk_reader *r)
 /* False: refused. An update or a refund would mean something else without its lines. */
 static bool fit_lines(struct sdk_reader *r)
 {
-    static const char WHY[] = "more than 2000 products, or 256 KiB of them; send fewer";
+    static const char WHY[] =
+        CODED(sdk_too_many_products, "more than 2000 products, or 256 KiB of them; send fewer");
     if (!has_too_many_lines(&r->event))
         return true;
     if (r->effect == EFFECT_UPDATE || r->effect == EFFECT_REFUND)

@@ -1,5 +1,6 @@
 #include "sdk_internal.h"
 
+#include <base/coded.h>
 #include <base/iso_time.h>
 
 #include <stdio.h>
@@ -32,7 +33,7 @@ bool segment_open(struct bytes body, const char *type, struct sdk_batch *out,
     *complaint = (struct complaint){0};
     *out = (struct sdk_batch){.type = type, .rest = body};
     if (!sdk_unwrap(body, '{', &rest))
-        return sdk_complain(complaint, "the body is not a JSON object");
+        return sdk_complain(complaint, CODED(body_not_object, "the body is not a JSON object"));
     while (sdk_next_member(&rest, &key, &value)) {
         if (is(key, "batch"))
             list = value;
@@ -44,9 +45,9 @@ bool segment_open(struct bytes body, const char *type, struct sdk_batch *out,
             out->sent_ms = 0;
     }
     if (rest.len > 0)
-        return sdk_complain(complaint, "the body is not JSON");
+        return sdk_complain(complaint, CODED(body_not_json, "the body is not JSON"));
     return type || sdk_items_of(list, &out->rest) ||
-           sdk_complain(complaint, "batch: a list of calls is expected");
+           sdk_complain(complaint, CODED(sdk_batch_form, "batch: a list of calls is expected"));
 }
 
 bool segment_is_call(struct bytes line)
@@ -111,7 +112,8 @@ static void read_external_ids(struct sdk_reader *r, const struct tree *list)
         const char *collection = tree_string_value(tree_object_get(entry, "collection"));
         char name[2 * NAME_MAX_LEN];
         if (!type || (collection && strcmp(collection, "users") != 0)) {
-            sdk_leave_out(r, "externalIds: a type, and the collection users are expected");
+            sdk_leave_out(r, CODED(sdk_external_ids_form,
+                                   "externalIds: a type, and the collection users are expected"));
             continue;
         }
         (void)snprintf(name, sizeof name, "externalIds.%s", type);
@@ -139,7 +141,9 @@ static struct tree *context_of_batch(struct sdk_reader *r, const struct sdk_batc
         document_parse(&doc, &r->context_arena, b->context, DOCUMENT_LAST_KEY_WINS, &unused))
         r->context = doc.root;
     else
-        sdk_leave_out(r, "context: that of a batch must be JSON of at most %d bytes", CONTEXT_MAX);
+        sdk_leave_out(
+            r, CODED(sdk_context_form, "context: that of a batch must be JSON of at most %d bytes"),
+            CONTEXT_MAX);
     if (r->context)
         r->context_token = document_take_token(&doc);
     return r->context;
@@ -169,7 +173,8 @@ static bool read_by_type(struct sdk_reader *r, const struct tree *call, const ch
     if (is_track || strcmp(type, "page") == 0 || strcmp(type, "screen") == 0) {
         const char *name = is_track ? tree_string_value(tree_object_get(call, "event")) : type;
         if (!name || !name[0])
-            return sdk_complain(r->complaint, "event: a track call needs the event's name");
+            return sdk_complain(r->complaint, CODED(sdk_call_needs_event,
+                                                    "event: a track call needs the event's name"));
         sdk_set_name(r, name, true);
         sdk_add_values(r, SDK_FIELDS, tree_object_get(call, "properties"));
     } else if (strcmp(type, "identify") == 0) {
@@ -177,10 +182,11 @@ static bool read_by_type(struct sdk_reader *r, const struct tree *call, const ch
     } else if (strcmp(type, "alias") == 0) {
         sdk_add_identity(r, "previousId", r->anonymous, tree_object_get(call, "previousId"));
     } else if (strcmp(type, "group") == 0) { /* its traits, such as a phone, are a company's */
-        sdk_leave_out(r, "group: groups and their traits are not stored");
+        sdk_leave_out(r, CODED(sdk_group_ignored, "group: groups and their traits are not stored"));
     } else {
-        return sdk_complain(r->complaint,
-                            "type: identify, track, page, screen, group or alias is expected");
+        return sdk_complain(
+            r->complaint, CODED(sdk_call_type,
+                                "type: identify, track, page, screen, group or alias is expected"));
     }
     return true;
 }

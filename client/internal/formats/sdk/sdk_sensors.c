@@ -1,5 +1,6 @@
 #include "sdk_internal.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 #include <formats/gzip.h>
 
@@ -91,15 +92,19 @@ bool sensors_open(struct bytes form, size_t max, struct buf *text, struct sdk_ba
     *complaint = (struct complaint){0};
     *out = (struct sdk_batch){0};
     if (!find_parameter(form, "data_list=", &data) && !find_parameter(form, "data=", &data))
-        return sdk_complain(complaint, "the parameter data or data_list is expected");
+        return sdk_complain(complaint,
+                            CODED(sdk_data_missing, "the parameter data or data_list is expected"));
     if (!decode(data, text))
-        return sdk_complain(complaint, "data: base64 is expected");
+        return sdk_complain(complaint, CODED(sdk_data_not_base64, "data: base64 is expected"));
     enum error_code rc = unpack(text, max);
     if (rc != ERR_OK)
-        return sdk_complain(complaint, rc == ERR_TOO_LARGE ? "data: too large; send smaller batches"
-                                                           : "data: the gzip stream is damaged");
+        return sdk_complain(complaint,
+                            rc == ERR_TOO_LARGE
+                                ? CODED(sdk_data_too_large, "data: too large; send smaller batches")
+                                : CODED(sdk_data_damaged, "data: the gzip stream is damaged"));
     return sdk_batch_of_json(buf_bytes(text), out) ||
-           sdk_complain(complaint, "data: JSON is expected; turn the SDK's encryption off");
+           sdk_complain(complaint, CODED(sdk_data_not_json,
+                                         "data: JSON is expected; turn the SDK's encryption off"));
 }
 
 /* --- one record --- */
@@ -157,7 +162,7 @@ static void read_identities(struct sdk_reader *r, const struct tree *record, boo
 static void decline(struct sdk_reader *r, const char *type, const char *command)
 {
     r->event.n_ids = r->event.n_ids > 0;
-    sdk_leave_out(r, "%s: not applied; use oneidctl %s", type, command);
+    sdk_leave_out(r, CODED(sdk_use_command, "%s: not applied; use oneidctl %s"), type, command);
 }
 
 static bool takes_lines(const struct schema_event *e)
@@ -179,8 +184,10 @@ static bool take_as_detail(struct sdk_reader *r, struct bytes item, const char *
         return false;
     const struct sdk_part *part = sdk_details_find(&r->details, item);
     if (!part || !part->is_joined)
-        sdk_leave_out(r, "event: '%s' is a line only in one request with its '%s'",
-                      document_show(name).text, document_show(order).text);
+        sdk_leave_out(
+            r,
+            CODED(sdk_line_needs_order, "event: '%s' is a line only in one request with its '%s'"),
+            document_show(name).text, document_show(order).text);
     return true;
 }
 
@@ -221,7 +228,8 @@ static bool read_by_type(struct sdk_reader *r, struct bytes item, const struct t
         }
     }
     if (is_track && (!name || !name[0]))
-        return sdk_complain(r->complaint, "event: a track record needs the event's name");
+        return sdk_complain(r->complaint, CODED(sdk_record_needs_event,
+                                                "event: a track record needs the event's name"));
     if (is_track || strcmp(type, "track_signup") == 0 || strcmp(type, "track_id_bind") == 0) {
         sdk_set_name(r, name ? name : type, is_track && !take_as_detail(r, item, name));
         sdk_add_values(r, SDK_FIELDS, properties);
@@ -232,7 +240,8 @@ static bool read_by_type(struct sdk_reader *r, struct bytes item, const struct t
     } else if (strcmp(type, "profile_delete") == 0) {
         decline(r, type, "erase");
     } else {
-        return sdk_complain(r->complaint, "type: a track or profile record is expected");
+        return sdk_complain(r->complaint,
+                            CODED(sdk_record_type, "type: a track or profile record is expected"));
     }
     return true;
 }

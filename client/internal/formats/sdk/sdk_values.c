@@ -116,7 +116,9 @@ static void add_field(struct sdk_reader *r, struct sdk_target t, const struct tr
     } else if (is_of_record(r)) {
         add_unreadable(r, field, t.rank);
     } else {
-        sdk_leave_out(r, "event: the value of '%s' is nested or too large", field->name);
+        sdk_leave_out(r,
+                      CODED(sdk_field_too_large, "event: the value of '%s' is nested or too large"),
+                      field->name);
     }
 }
 
@@ -149,13 +151,20 @@ static void add_trait(struct sdk_reader *r, enum sdk_use use, struct sdk_target 
     const struct schema_trait *trait = t.found;
     struct oneid_value value = {.name = trait->name};
     if (use == SDK_SET_ONCE && trait->merge != MERGE_FIRST) {
-        sdk_leave_out(r, "traits: profile_set_once needs merge: first for '%s'", trait->name);
+        sdk_leave_out(
+            r,
+            CODED(sdk_set_once_needs_first, "traits: profile_set_once needs merge: first for '%s'"),
+            trait->name);
     } else if (use == SDK_APPEND && trait->type != TRAIT_SET) {
-        sdk_leave_out(r, "traits: profile_append needs type: set for '%s'", trait->name);
+        sdk_leave_out(
+            r, CODED(sdk_append_needs_set, "traits: profile_append needs type: set for '%s'"),
+            trait->name);
     } else if (use == SDK_APPEND && tree_is_null(v)) {
         return; /* the cluster would empty the set */
     } else if (!read_value(r, use == SDK_UNSET ? NULL : v, &value)) {
-        sdk_leave_out(r, "traits: the value of '%s' is nested or too large", trait->name);
+        sdk_leave_out(
+            r, CODED(sdk_trait_too_large, "traits: the value of '%s' is nested or too large"),
+            trait->name);
     } else {
         if (trait->type == TRAIT_DATE)
             cut_time(r, &value.text);

@@ -764,10 +764,11 @@ static enum csv_status fit_to_head(struct csv *c, struct csv_row *row, struct co
         row->is_footer = c->n_cells < c->n_named && is_footer(c, n_totals);
         *why = (struct complaint){0};
         (void)snprintf(why->reason, sizeof why->reason,
-                       CODED(cell_count_differs, "%zu cells, but the head has %zu; %s"), c->n_cells,
-                       c->n_head,
-                       c->n_cells > c->n_head ? "put cells with a separator in quotes"
-                                              : "complete the row, or remove it");
+                       CODED(cell_count_differs, "%zu cells, but the head has %zu") "; %s",
+                       c->n_cells, c->n_head,
+                       c->n_cells > c->n_head
+                           ? CODED(quote_cells, "put cells with a separator in quotes")
+                           : CODED(complete_row, "complete the row, or remove it"));
         return CSV_REFUSED;
     }
     while (c->n_cells < c->n_head)

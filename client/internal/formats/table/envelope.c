@@ -3,6 +3,7 @@
 #include "envelope_holds.h"
 #include "holding_internal.h"
 
+#include <base/coded.h>
 #include <base/alloc.h>
 #include <base/hash.h>
 
@@ -318,11 +319,14 @@ static enum csv_status open_message(struct envelope *v, struct complaint *why)
     if (f->problem)
         return say(why, CSV_REFUSED, f->problem);
     if (!f->table && t->next && v->format != ENVELOPE_ROWS)
-        return say(why, CSV_REFUSED, "the message names no table; give its feed only one mapping");
+        return say(
+            why, CSV_REFUSED,
+            CODED(envelope_no_table, "the message names no table; give its feed only one mapping"));
     if (!f->table && t->items)
         return say(why, CSV_REFUSED,
-                   "the message names no table, so it may be an order or an item; send the "
-                   "messages of Canal or Debezium unchanged");
+                   CODED(envelope_table_unclear,
+                         "the message names no table, so it may be an order or an item; send the "
+                         "messages of Canal or Debezium unchanged"));
     if (!with_items && is_second_table(f, t)) {
         (void)snprintf(why->reason, sizeof why->reason,
                        "'%s' is a second table; choose one with --table NAME, or --table 'NAME_*'",

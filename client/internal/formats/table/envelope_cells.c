@@ -171,7 +171,8 @@ void envelope_head_close(struct envelope_head *h)
 /* --- Debezium's types --- */
 
 static const char UNAVAILABLE[] = "__debezium_unavailable_value";
-static const char LEFT_OUT[] = "Debezium has left out the value; set REPLICA IDENTITY FULL";
+static const char LEFT_OUT[] =
+    CODED(envelope_value_left_out, "Debezium has left out the value; set REPLICA IDENTITY FULL");
 
 /* The column's entry in the schema, or NULL. */
 static const struct tree *field_of(const struct tree *types, const char *name)
@@ -337,8 +338,9 @@ static struct bytes canal_text_of(struct filling *f, const struct tree *v, size_
         envelope_labels_read(&h->columns[column], bytes_of_str(type), v->text, &h->labels);
     if (labels == ENVELOPE_LABELS_TOO_FEW && h->columns[column].mapped)
         refuse(f, v->key,
-               "its ENUM or SET has no such label in 'mysqlType'; let Canal read the table's "
-               "definition again");
+               CODED(envelope_unknown_label,
+                     "its ENUM or SET has no such label in 'mysqlType'; let Canal read the table's "
+                     "definition again"));
     f->doubts |=
         doubt_if(labels == ENVELOPE_LABELS_UNSURE && h->columns[column].mapped, DOUBT_ENUM_NUMBER);
     return labels == ENVELOPE_LABELS_FOUND ? labels_text(f) : text_of(f, v);
@@ -403,7 +405,9 @@ static struct bytes debezium_text_of(struct filling *f, const struct tree *v, si
     bool is_encoded = types ? strstr(type, "Decimal") && !tree_is_number(v) && !tree_is_null(v)
                             : use == ENVELOPE_AS_NUMBER && looks_like_base64(v);
     if (is_encoded && (f->head->is_mapped ? use != ENVELOPE_UNUSED : use == ENVELOPE_AS_NUMBER)) {
-        refuse(f, v->key, "a decimal in base64; set Debezium's decimal.handling.mode to string");
+        refuse(f, v->key,
+               CODED(envelope_decimal_encoded,
+                     "a decimal in base64; set Debezium's decimal.handling.mode to string"));
         if (!f->head->is_mapped) /* a guess would leave out the money */
             f->status = CSV_FAILED;
     }
@@ -462,12 +466,14 @@ static void put_object(struct filling *f, struct bytes *cells, const char *outer
 static void put_lines(struct filling *f, const char *name, const struct tree *list)
 {
     if (list->len > EVENT_LINES_MAX)
-        refuse(f, name, "the order has more than 2,000 lines; give its parts their own numbers");
+        refuse(f, name,
+               CODED(envelope_too_many_lines,
+                     "the order has more than 2,000 lines; give its parts their own numbers"));
     for (size_t i = 0; i < list->len && f->status == CSV_ROW; i++) {
         if (i == f->n_lines)
             f->lines[f->n_lines++] = arena_zalloc(f->arena, f->width * sizeof *f->own);
         if (!tree_is_object(&list->items[i]))
-            refuse(f, name, "a line is no JSON object; correct the row");
+            refuse(f, name, CODED(envelope_line_form, "a line is no JSON object; correct the row"));
         if (is_allocated(f, f->lines[i]))
             put_object(f, f->lines[i], name, &list->items[i]);
     }
@@ -491,7 +497,9 @@ static bool put_inner(struct filling *f, struct bytes *cells, const char *name,
              (is_wanted || tree_is_object(tree_array_get(v, 0))))
         put_lines(f, name, v);
     else if (is_wanted && !tree_is_null(v))
-        refuse(f, name, "expected a JSON object, or one array of them; correct the row");
+        refuse(f, name,
+               CODED(envelope_lines_form,
+                     "expected a JSON object, or one array of them; correct the row"));
     else
         return is_wanted;
     return true;
@@ -548,9 +556,12 @@ static void check_whole(struct filling *f)
         f->own[i] = bytes_of("", 0);
         if (h->is_mapped && h->uses[i] != ENVELOPE_UNUSED && f->frame->format != ENVELOPE_ROWS &&
             !tree_object_get(f->frame->declared, h->texts[i]))
-            refuse(f, h->texts[i],
-                   "the row lacks this column; correct the mapping, or set binlog_row_image=FULL "
-                   "or REPLICA IDENTITY FULL");
+            refuse(
+                f, h->texts[i],
+                CODED(
+                    envelope_column_missing,
+                    "the row lacks this column; correct the mapping, or set binlog_row_image=FULL "
+                    "or REPLICA IDENTITY FULL"));
     }
 }
 
@@ -598,7 +609,9 @@ enum csv_status envelope_cells_read(struct envelope_head *h, struct envelope_fra
     if (!is_allocated(&f, f.own))
         return f.status;
     if (frame->rows[i].len > COLUMNS_MAX)
-        refuse(&f, "the row", "more than 1,024 columns; leave some out at the producer");
+        refuse(&f, "the row",
+               CODED(envelope_too_many_columns,
+                     "more than 1,024 columns; leave some out at the producer"));
     put_columns(&f, &frame->rows[i], is_old ? &frame->old[i] : NULL);
     if (frame->format == ENVELOPE_ROWS)
         doubt_flattened(&f, &frame->rows[i]);

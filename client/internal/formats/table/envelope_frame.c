@@ -3,12 +3,16 @@
 #include "csv_cell.h"
 #include "envelope_internal.h"
 
+#include <base/coded.h>
+
 #include <stdlib.h>
 
-static const char TRUNCATED[] = "the table was truncated, and the message names no rows; they "
-                                "still count, so cancel its orders by an import if they should not";
-static const char NO_ROWS[] = "the change has no row; set binlog_format=ROW and "
-                              "binlog_row_image=FULL, or REPLICA IDENTITY FULL";
+static const char TRUNCATED[] = CODED(
+    envelope_table_truncated, "the table was truncated, and the message names no rows; they "
+                              "still count, so cancel its orders by an import if they should not");
+static const char NO_ROWS[] =
+    CODED(envelope_no_row, "the change has no row; set binlog_format=ROW and "
+                           "binlog_row_image=FULL, or REPLICA IDENTITY FULL");
 
 static const char *text_at(const struct tree *object, const char *key)
 {
@@ -31,7 +35,8 @@ static msec_t time_at(struct envelope_frame *f, const struct tree *object, const
     bool has_digits = tree_is_string(v) && strspn(v->text, "0123456789") == v->len;
     double n = has_digits ? strtod(v->text, NULL) : tree_number_value(v);
     if ((!has_digits && !tree_is_number(v)) || n < 0 || n >= 1000 * seconds_max) {
-        f->problem = "the time of the change cannot be read; write milliseconds since 1970";
+        f->problem = CODED(envelope_time_form,
+                           "the time of the change cannot be read; write milliseconds since 1970");
         return 0;
     }
     return (msec_t)(n < seconds_max ? n * 1000 : n);
@@ -60,12 +65,15 @@ static void read_canal_rows(struct envelope_frame *f, const struct tree *root, c
     f->n_rows = tree_array_size(data);
     f->old = f->op == ENVELOPE_UPDATE ? tree_array_get(old, 0) : NULL;
     if (tree_is_object(data))
-        f->problem = "not a message of Canal, but perhaps of Maxwell: 'data' is no array; use "
-                     "Canal's or Debezium's format";
+        f->problem =
+            CODED(envelope_maybe_maxwell,
+                  "not a message of Canal, but perhaps of Maxwell: 'data' is no array; use "
+                  "Canal's or Debezium's format");
     else if (!are_objects(data))
         f->problem = NO_ROWS;
     else if (f->old && tree_array_size(old) != f->n_rows)
-        f->problem = "'old' and 'data' differ in length; give each row its old values";
+        f->problem = CODED(envelope_old_rows_differ,
+                           "'old' and 'data' differ in length; give each row its old values");
 }
 
 static void read_canal(struct envelope_frame *f, const struct tree *root)
@@ -85,7 +93,8 @@ static void read_canal(struct envelope_frame *f, const struct tree *root)
     else if (is_among(type, "query|gtid|xacommit|mheartbeat|tidb_watermark|"))
         f->skip = ENVELOPE_SKIP_CONTROL;
     else
-        f->problem = "not a message of Canal: it has no known 'type'; check the format";
+        f->problem = CODED(envelope_not_canal,
+                           "not a message of Canal: it has no known 'type'; check the format");
 }
 
 static const struct tree *find_types(const struct tree *schema)
@@ -114,8 +123,9 @@ static void read_debezium_row(struct envelope_frame *f, const struct tree *root,
     f->old = f->op == ENVELOPE_UPDATE && tree_is_object(before) ? before : NULL;
     f->n_rows = 1;
     if (tree_is_string(f->rows) || (!tree_is_object(f->rows) && text_at(source, "collection")))
-        f->problem =
-            "the row is no JSON object, but perhaps a document of MongoDB; send rows of tables";
+        f->problem = CODED(
+            envelope_row_form,
+            "the row is no JSON object, but perhaps a document of MongoDB; send rows of tables");
     else if (!tree_is_object(f->rows))
         f->problem = NO_ROWS;
 }
@@ -148,8 +158,9 @@ static void read_debezium(struct envelope_frame *f, const struct tree *outer)
     else if (is_among(op, "m|") || is_control(root))
         f->skip = ENVELOPE_SKIP_CONTROL;
     else
-        f->problem = "not a message of Debezium: it has no known 'op'; check the format, and "
-                     "remove the transform ExtractNewRecordState";
+        f->problem = CODED(envelope_not_debezium,
+                           "not a message of Debezium: it has no known 'op'; check the format, and "
+                           "remove the transform ExtractNewRecordState");
 }
 
 bool envelope_frame_read(struct envelope_frame *f, enum envelope_format format, struct arena *arena,
@@ -163,8 +174,10 @@ bool envelope_frame_read(struct envelope_frame *f, enum envelope_format format, 
     } else if (text.len > ENVELOPE_MAX) {
         f->problem = ENVELOPE_TOO_LONG;
     } else if (text.data[0] < '\t') {
-        f->problem = "not JSON, but perhaps Avro or Protobuf; use Debezium's JsonConverter, or "
-                     "canal.mq.flatMessage=true";
+        f->problem =
+            CODED(envelope_not_json,
+                  "not JSON, but perhaps Avro or Protobuf; use Debezium's JsonConverter, or "
+                  "canal.mq.flatMessage=true");
     } else if (!document_parse(&f->document, arena, text, DOCUMENT_UNIQUE_KEYS, why)) {
         return false;
     } else if (format == ENVELOPE_ROWS) {

@@ -2,6 +2,7 @@
 #include "csv_internal.h"
 #include "envelope_internal.h"
 
+#include <base/coded.h>
 #include <base/hash.h>
 
 #include <assert.h>
@@ -262,7 +263,9 @@ bool envelope_monitor_check(struct envelope_monitor *m, const struct envelope_fr
     m->warn(m->ctx, FEED_WARNING_NO_OLD_ROW, join(f->database, f->table).text);
     if (f->op != ENVELOPE_DELETE || csv_outcome_of(e, row) == CSV_LEFT_OUT)
         return true;
-    *why = (struct complaint){.reason = "the delete has only the primary key, so its order still "
-                                        "counts; give the table REPLICA IDENTITY FULL"};
+    *why = (struct complaint){.reason =
+                                  CODED(envelope_delete_incomplete,
+                                        "the delete has only the primary key, so its order still "
+                                        "counts; give the table REPLICA IDENTITY FULL")};
     return false;
 }

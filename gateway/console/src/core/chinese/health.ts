@@ -3,7 +3,7 @@ export const HEALTH = {
   replica_folder_missing: '节点 $2 上没有分片 $1 的副本目录',
   shards_lack_replicas: '分片 $2 等 $1 个分片的副本少于 $3 个',
   node_silent: '节点 $1 无响应：',
-  at_endpoint: '，地址 ',
+  node_silent_at: '节点 $1 无响应：$2，地址 $3',
   start_silent_nodes: '若$1 能恢复，请启动；否则',
   majority_missing: '$2 个投票副本中只有 $1 个可用，须过半数',
   replica_stands_still: '，且没有进展',
