@@ -1,5 +1,6 @@
 """The manual as a site: its build, the gateway that serves it, its search, and the console's links to it."""
 import gzip
+import json
 import os
 import re
 import shutil
@@ -57,6 +58,7 @@ class BuildTest(unittest.TestCase):
             "docs/zh-CN/README.md": "# 目录\n## 指南\n[积分](../a.md)",
             "docs/a.md": "# A\n## 积分 & `keep_days`\n<!-- set-up -->\n## 积分 & `keep_days`",
             "docs/old.md": "<!-- moved -->\n# Pointer\nSee [A](a.md).",
+            "tools/manual/site/questions.txt": "a#积分--keep_days: expiry; 过期\n../CONTRIBUTING: help",
         }.items():
             (top / name).write_text(text, encoding="utf-8")
         done = build(top)
@@ -70,11 +72,42 @@ class BuildTest(unittest.TestCase):
         first = (top / "build/manual.tar").stat().st_ino
         self.assertEqual(build(top).returncode, 0)
         (top / "docs/stray.md").write_text("# Stray\n[x](a.md#none) [y](none.md)")
+        (top / "tools/manual/site/questions.txt").write_text("a#lost: x\ngone: y\nold: z")
         refused = build(top)
         self.assertEqual(refused.returncode, 1)
-        for words in ("docs/stray.md is not in the navigation", "broken link: a.md#none", "broken link: none.md"):
+        for words in ("docs/stray.md is not in the navigation", "broken link: a.md#none", "broken link: none.md",
+                      "broken link: a#lost", "broken link: gone", "broken link: old", "docs/stray.md needs a line"):
             self.assertIn(words, refused.stderr)
         self.assertEqual((top / "build/manual.tar").stat().st_ino, first, "only a good change replaces the archive")
+
+
+@needs_mkdocs
+@unittest.skipUnless(shutil.which("node"), "Node is not installed")
+class RankingTest(unittest.TestCase):
+    def test_questions_in_other_words_find_their_pages(self):
+        require_site()
+        expected = {
+            "Can I revert an upload I did this morning?": "recipes/undo-an-import",
+            "How do I download the members of an audience?": "reference/exports",
+            "How do I rotate the TLS cert?": "reference/certificates",
+            "How do we comply with a PIPL deletion request?": "recipes/erase-a-person",
+            "Does an upgrade interrupt service?": "upgrades",
+            "导购走了她的会员怎么办": "zh-CN/recipes/guides",
+            "积分想改成两年后过期": "zh-CN/recipes/points",
+            "硬盘快满了怎么处理": "reference/troubleshooting",
+            "想把数据恢复到上周二": "restoring",
+            "支持什么浏览器": "console",  # the shortened translation does not say
+            "kuber": "kubernetes",
+            "merge protocol": "internals/protocol",
+        }
+        files = [*sorted(SITE.glob("assets/index-*.js")), SITE / "assets/search.js"]
+        script = "const parts = [], document = {currentScript: {set index(part) { parts.push(part); }}};"
+        script += "".join(path.read_text(encoding="utf-8") for path in files).partition("// The search box.")[0]
+        script += f"""
+            const ranker = new Ranker(parts.flatMap((part) => part.pages), parts.flatMap((part) => part.synonyms));
+            for (const query of {json.dumps(list(expected))}) console.log(ranker.rank(query, false)[0].page.url);"""
+        found = subprocess.check_output(["node"], input=script, encoding="utf-8").replace(".html", "").split()
+        self.assertEqual(dict(zip(expected, found)), expected)
 
 
 @needs_mkdocs

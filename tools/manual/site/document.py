@@ -28,6 +28,7 @@ class Section:
     heading: str
     text: str = ""
     names: dict[str, str] = field(default_factory=dict)  # the names that it defines, in lower case, with their anchors
+    questions: list[str] = field(default_factory=list)
 
 
 def plain(tokens: list[Token] | None) -> str:
@@ -60,6 +61,8 @@ class Document:
         self.is_chinese = self.url.startswith("zh-CN/")
         self.is_moved = source.startswith("<!-- moved -->")
         self.is_generated = source.startswith("*Generated from ")
+        self.is_for_users = not (self.is_moved or path.name == "README.md"
+                                 or self.url.startswith(("internals/", "releases/")))
         self.tokens = PARSER.parse(LANGUAGE_LINE.sub("", source))
         self.sections: list[Section] = []
         for i, (before, token) in enumerate(zip(self.tokens, self.tokens[1:])):

@@ -9,11 +9,12 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from document import DOCS, ROOT, Document, plain
+from document import DOCS, ROOT, Document
 from mkdocs.structure.files import File
 from mkdocs.structure.nav import Navigation
 from mkdocs.structure.toc import AnchorLink, TableOfContents
 from navigation import navigation
+from questions import add_questions, lines_of
 
 TOP_PAGES = [path for path in (ROOT / "CONTRIBUTING.md", ROOT / "SECURITY.md") if path.exists()]
 INDEXES = [DOCS / "README.md", DOCS / "zh-CN/README.md"]
@@ -21,7 +22,6 @@ SEARCH_PARTS = 8  # the gateway holds a whole answer in memory, so no file is la
 
 log = logging.getLogger("mkdocs.oneid")
 documents = {path: Document(path) for path in [*sorted(DOCS.rglob("*.md")), *TOP_PAGES]}
-labels = dict.fromkeys(documents, "")  # the indexes' words for a page, which the search treats as its title
 
 
 def on_config(config: Any) -> None:
@@ -35,9 +35,8 @@ def on_config(config: Any) -> None:
             if page.is_chinese == index.is_chinese and not page.is_moved and path not in placed:
                 log.warning("%s is not in the navigation: link to it from %s", path.relative_to(ROOT),
                             index.path.relative_to(ROOT))
-        for link in index.local_links():
-            if (path := index.target_of(link)[0]) in labels:
-                labels[path] += f" {plain(link)}"
+    for fault in add_questions(documents):
+        log.warning("%s", fault)
 
 
 def on_files(files: Any, config: Any) -> None:
@@ -88,20 +87,17 @@ def on_page_context(context: Any, page: Any, config: Any, nav: Any) -> None:
 
 def weight_of(page: Document) -> float:
     """The factor of a page's score in a search. The pages that explain a task to a user come first."""
-    if page.path.name == "README.md" or page.url.startswith(("internals/", "releases/")):
-        return 0.45
-    if page.is_generated or page.url in ("benchmarks.html", "CONTRIBUTING.html"):
-        return 0.6
-    return 0.88 if page.url.startswith("reference/") else 1
+    if page.is_generated or not any(section.questions for section in page.sections):
+        return 0.8
+    return 0.92 if page.url.startswith("reference/") else 1
 
 
 def write_search_index(site: Path) -> None:
     """Scripts, not JSON, so that the search also works in a folder without a server."""
-    pages = [{"url": page.url, "title": page.title, "labels": labels[path], "weight": weight_of(page),
+    pages = [{"url": page.url, "title": page.title, "weight": weight_of(page),
               "isGenerated": page.is_generated, "sections": [vars(section) for section in page.sections]}
              for path, page in documents.items() if not page.is_moved and path not in INDEXES]
-    lines = Path(__file__).with_name("synonyms.txt").read_text(encoding="utf-8").splitlines()
-    synonyms = [line.split(", ") for line in lines if line and not line.startswith("#")]
+    synonyms = [line.split(", ") for line in lines_of("synonyms.txt")]
     for i in range(SEARCH_PARTS):
         part = json.dumps({"pages": pages[i::SEARCH_PARTS], "synonyms": synonyms[i::SEARCH_PARTS]}, ensure_ascii=False)
         (site / f"assets/index-{i}.js").write_text(f"document.currentScript.index = {part};\n", encoding="utf-8")
