@@ -1,5 +1,6 @@
 // Bundles the console, and writes its files as a table for gateway/console/files.c.
 // Usage: node gateway/console/build.mjs OUTPUT. It prints nothing, or with --sizes the compressed size of each file.
+import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
@@ -57,7 +58,17 @@ async function bundle() {
   return files.set('licences.txt', Buffer.from(licencesOf(Object.keys(metafile.inputs))));
 }
 
-const packed = [...(await bundle())].map(([name, bytes]) => ({ name, bytes: gzipSync(bytes, { level: 9 }) }));
+/**
+ * libdeflate's files are 4 % smaller than zlib's. The console also builds without it.
+ * @param {Uint8Array} bytes
+ * @returns {Uint8Array}
+ */
+function gzip(bytes) {
+  const { status, stdout } = spawnSync('libdeflate-gzip', ['-12', '-c'], { input: bytes });
+  return status === 0 ? stdout : gzipSync(bytes, { level: 9 });
+}
+
+const packed = [...(await bundle())].map(([name, bytes]) => ({ name, bytes: gzip(bytes) }));
 const rows = packed.map(({ name, bytes }) => {
   const tag = createHash('sha256').update(bytes).digest('hex').slice(0, 20);
   return `{"${name}", "${TYPES[extname(name)]}", "W/\\"${tag}\\"", ${bytes.length},\n(const uint8_t[]){${bytes.join()}}},\n`;
