@@ -302,8 +302,8 @@ class ReconcileTest(FormTest):
             found = cut.pop("reconciliation")
             self.assertGreater(found["totals"]["counted"]["rows"], cut["checked"])
             if is_damaged:
-                self.assertEqual((bool(cut.pop("unread")), found["whole"]), (True, False))
-            cut.pop("unread", None)
+                self.assertEqual((bool(cut["unread"]), found["whole"]), (True, False))
+            self.assertEqual("".join(part["text"] for part in cut.pop("unread_parts", [])), cut.pop("unread", ""))
             self.assertEqual((cut, cut["whole"], cut["refused"]), (whole, False, 0))
 
     def test_a_first_pass_leaves_the_loop_free_and_ends_with_its_client(self):

@@ -180,12 +180,14 @@ def request_for(r, state, method, pattern):
     names = {"key": KEY if "projects" in pattern else f"member:p{r.randrange(50)}", "space": "s", "file": "icon.svg",
              "name": "other" if method in ("PUT", "DELETE") else r.choice(["all", "all", "other"]),
              "id": r.choice([state.imports.get(method), number]), "version": r.choice([state.schema_version, number])}
+    if pattern.startswith("/manual"):
+        names.update(folder="zh-CN", subfolder="recipes", file="index.html")
     if pattern.startswith(("/v1/traits", "/v1/automations")):
         names["name"] = "twice"
     if pattern.startswith("/v1/webhooks") and method == "PUT":
         names["name"] = "all"
     query, body = content_for(r, state, method, pattern)
-    path = f"{pattern.format(**names)}{'/' * (pattern == '/console')}?{query}"
+    path = f"{pattern.format(**names)}{'/' * (pattern in ('/console', '/manual'))}?{query}"
     body = r.choices([body, mutate(r, gzip.compress(body)), BOMB], [30, 8, 1])[0]
     head = f"{r.choice([method] * 18 + ['HEAD', 'OPTIONS'])} {path} HTTP/1.1\r\nHost: x\r\nOrigin: http://a\r\nConnection: close\r\n"
     head += caller_for(r, state, method, pattern)
@@ -273,6 +275,8 @@ def run(seconds, seed):
                 sections=f"accounts: ./accounts.yml\nwebhook_targets: {targets}",
                 gateway_options="console: true, access_log: false, limits: {request_seconds: 2, idle_seconds: 2}")
     try:
+        if seconds >= 60:  # each route must then succeed, also those of the manual
+            subprocess.check_call([os.path.join(os.path.dirname(__file__), "../../../tools/site")])
         add_account(c, "boss", "admin")
         c.start()
         c.ctl("directory", "secret")
