@@ -24,8 +24,12 @@ class LinesCase(ArchiveCase):
 
     def wait_stored(self, c):
         """Returns a time that the following backup has passed, and that has all earlier events."""
+        def restorable_ms():
+            return (c.json("status")["backup"] or {}).get("restorable_ms", 0)
+
+        c.wait(restorable_ms, "the first copy is stored")  # no time before that copy can be restored
         at = now_ms() + CLOCK_MS
-        c.wait(lambda: (c.json("status")["backup"] or {}).get("restorable_ms", 0) > at, "the backup has passed")
+        c.wait(lambda: restorable_ms() > at, "the backup has passed")
         return iso(at)
 
 
