@@ -58,6 +58,8 @@ ROUTES = {
        (f"GET /v1/{kind}", *(f"{method} /v1/{kind}/{{name}}" for method in ("GET", "PUT", "DELETE")))},
     "GET /console": alike(status=None),  # a build may lack the console's files
     "GET /console/{file}": alike(status=None),
+    **{f"GET /manual{path}": alike(status=None)
+       for path in ("", "/{file}", "/{folder}/{file}", "/{folder}/{subfolder}/{file}")},
     "POST /v1/profiles": alike(PERSON, {**PERSON, "fields": SIDEBAR}),
     "GET /v1/profiles/{key}": alike(),
     "POST /v1/profiles/{key}": alike({"fields": ["city"]}),
