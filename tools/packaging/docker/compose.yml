@@ -38,6 +38,10 @@ x-admin: &admin
 x-healthy: &healthy
   healthcheck: {test: [CMD, curl, -fsS, "http://127.0.0.1:9100/healthz"], interval: 10s, start_period: 1m}
 
+# A DNS query may get no answer while containers start. By default, that hides a node for 10 seconds.
+x-peer: &peer
+  dns_opt: ["timeout:1", "attempts:1"]
+
 services:
   # docker compose run --rm admin oneidctl status
   admin:
@@ -94,22 +98,22 @@ services:
       - backup-keys:/deal/backup
 
   node-1:
-    <<: [*server, *healthy]
+    <<: [*server, *healthy, *peer]
     command: oneid-node -c cluster.yml -n 1
     volumes: [*cluster, *trust, "node-1-keys:/etc/oneid/keys:ro", "node-1:/var/lib/oneid"]
     ports: ["127.0.0.1:9101:9100"]
   node-2:
-    <<: [*server, *healthy]
+    <<: [*server, *healthy, *peer]
     command: oneid-node -c cluster.yml -n 2
     volumes: [*cluster, *trust, "node-2-keys:/etc/oneid/keys:ro", "node-2:/var/lib/oneid"]
     ports: ["127.0.0.1:9102:9100"]
   node-3:
-    <<: [*server, *healthy]
+    <<: [*server, *healthy, *peer]
     command: oneid-node -c cluster.yml -n 3
     volumes: [*cluster, *trust, "node-3-keys:/etc/oneid/keys:ro", "node-3:/var/lib/oneid"]
     ports: ["127.0.0.1:9103:9100"]
   router-1:
-    <<: [*server, *healthy]
+    <<: [*server, *healthy, *peer]
     command: oneid-router -c cluster.yml -r 1
     volumes: [*cluster, *trust, "router-1-keys:/etc/oneid/keys:ro", "router-1:/var/lib/oneid"]
     ports: ["127.0.0.1:9001:9100"]
