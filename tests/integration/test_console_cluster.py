@@ -44,7 +44,8 @@ class ClusterPageTest(browser.ConsoleTest):
 
 class TitlesTest(unittest.TestCase):
     def test_each_finding_and_warning_has_a_title(self):
-        findings = re.findall(r'X\(\w+, "(\w+)"\)', (ROOT / "client/internal/health/include/health/health.h").read_text())
+        findings = re.findall(r'X\(\w+, "(\w+)"\)',
+                              (ROOT / "client/internal/health/include/health/health.h").read_text())
         warnings = re.findall(r'\{\s*"(\w+)",', (ROOT / "client/internal/health/warnings.c").read_text())
         self.assertCountEqual(re.findall(r"^  (\w+): \[", (PAGE / "kinds.ts").read_text("utf-8"), re.M),
                               findings + warnings)

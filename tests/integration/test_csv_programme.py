@@ -1,4 +1,4 @@
-"""Tables of a member programme, through oneidctl and the gateway (docs/reference/csv-mapping.md#consent-and-opt-outs, csv-orders.md)."""
+"""Tables of a member programme, through oneidctl and the gateway (docs/reference/csv-mapping.md, csv-orders.md)."""
 import datetime
 import json
 import os

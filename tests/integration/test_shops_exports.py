@@ -1,4 +1,4 @@
-"""Exports whose stops are settled by their first offers, and the money of lines (docs/reference/csv-orders.md#refunded-lines-and-amounts)."""
+"""Exports whose stops are settled by their first offers, and the money of lines (docs/reference/csv-orders.md)."""
 import json
 import re
 import unittest

@@ -1,4 +1,4 @@
-"""Rows from a pipe that stays open count without waiting for more (docs/reference/files.md#pipes-and-standard-input)."""
+"""Rows from a pipe that stays open count without waiting for more (docs/reference/files.md)."""
 import json
 import os
 import random
