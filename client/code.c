@@ -35,6 +35,8 @@ const char *oneid_code_text(enum oneid_code code)
         return "conflicts with the current state";
     case ONEID_ERR_SHORT:
         return "insufficient balance";
+    case ONEID_ERR_NOT_VALID:
+        return error_text(ERR_NOT_VALID);
     case ONEID_ERR_UNDONE:
         return CODED(import_undone, "the import was undone");
     }
@@ -88,6 +90,8 @@ enum oneid_code code_of_error(enum error_code code)
         return ONEID_ERR_CONFLICT;
     case ERR_SHORT:
         return ONEID_ERR_SHORT;
+    case ERR_NOT_VALID:
+        return ONEID_ERR_NOT_VALID;
     case ERR_UNDONE:
         return ONEID_ERR_UNDONE;
     case ERR_IO:

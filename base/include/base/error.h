@@ -44,7 +44,8 @@
     X(DENIED, 26, false, CODED(word_not_allowed, "not allowed"))                                   \
     X(CONFLICT, 27, false, CODED(word_conflict, "conflicts with the current state"))               \
     X(SHORT, 28, false, CODED(word_insufficient_balance, "insufficient balance"))                  \
-    X(UNDONE, 29, false, CODED(import_undone, "the import was undone"))
+    X(UNDONE, 29, false, CODED(import_undone, "the import was undone"))                            \
+    X(NOT_VALID, 30, false, CODED(word_coupon_not_valid, "the coupon is not valid here"))
 
 enum error_code {
 #define X(name, wire, retry, text) ERR_##name = (wire),

@@ -68,7 +68,8 @@ enum oneid_code {
     ONEID_ERR_CONFLICT, /* the cluster's state does not allow this */
     ONEID_ERR_ERASED,   /* the event is of an erased person and does not count */
     ONEID_ERR_SHORT,    /* the balance does not cover a spend */
-    ONEID_ERR_UNDONE    /* the import was undone: stop sending its events */
+    ONEID_ERR_UNDONE,   /* the import was undone: stop sending its events */
+    ONEID_ERR_NOT_VALID /* the event does not meet the condition of a coupon that it spends */
 };
 
 /* A static text. */

@@ -123,6 +123,8 @@ static enum error_code take(struct machine *m, const struct command *c, struct c
         rc = rules_require(rules, RULES_SEARCH, "a schema with the key 'search'", err);
     if (rc == ERR_OK && next->config->schema.has_passive_key)
         rc = rules_require(rules, RULES_WITHDRAWALS, "a schema with the key 'passive'", err);
+    if (rc == ERR_OK && next->config->schema.loyalty_key)
+        rc = rules_require(rules, RULES_LOYALTY, next->config->schema.loyalty_key, err);
     if (rc == ERR_OK && next->config->schema.has_paid_key)
         rc = rules_require(rules, RULES_PAID, "a schema with 'spread', 'carry' or 'entries'", err);
     if (rc == ERR_OK && next->config->schema.has_first_key)

@@ -33,6 +33,8 @@
  *      brakes, rests and last moments of automations; a no follows the person
  *  21  shards hold the rows of orders and items; `spread`, `carry` and `entries`
  *  22  the rows of bases are packed; queries travel in convoys
+ *  23  kept, given and paid levels; coupons, and expiry in days; `inherit`;
+ *      earning by `per`, days and `if`, once a year, and `pending_from`; the role `marketer`
  */
 #ifndef CLUSTER_RULES_H
 #define CLUSTER_RULES_H
@@ -75,7 +77,10 @@ enum {
     RULES_HOLDS = 21,
     RULES_PAID = 21,
     RULES_PACKED = 22,
-    RULES_NEWEST = 22,
+    RULES_LOYALTY = 23,
+    RULES_BONUSES = 23,
+    RULES_COUPONS = 23,
+    RULES_NEWEST = 23,
 };
 
 /* ERR_MISMATCH unless this release supports `rules`. `who` has them, such as "the cluster". */

@@ -98,16 +98,19 @@ enum trait_merge {
     MERGE_SOURCE_PRIORITY, /* best-ranked source; within one source the latest */
 };
 
-enum expiry_at { EXPIRY_DAY, EXPIRY_MONTH_END, EXPIRY_YEAR_END };
+enum expiry_at { EXPIRY_DAY, EXPIRY_MONTH_END, EXPIRY_YEAR_END, EXPIRY_IN_DAYS };
 enum { EXPIRY_MONTHS_MAX = 1200 };
 
-/* Points are valid for `months`, and then until the end of that day, month or year. */
+/* Points are valid for `months`, and then until the end of that day, month or year. With
+ * EXPIRY_IN_DAYS, which needs RULES_COUPONS, `months` counts days, and the first is included. */
 struct schema_expiry {
     uint32_t months; /* 0: they never expire */
     enum expiry_at at;
 };
 /* The last day on which points of the day `earned` are valid. */
 int32_t schema_last_day(const struct schema_expiry *e, int32_t earned);
+
+struct coupon; /* cluster/coupon.h */
 
 struct schema_trait {
     const char *name;
@@ -118,11 +121,13 @@ struct schema_trait {
     size_t n_sources;
     /* Counters only (docs/reference/points.md). */
     struct schema_expiry expires;
-    bool has_min;          /* a negative number in `counters` is a spend */
-    bool has_ledger;       /* each change is kept for statements */
-    uint32_t pending_days; /* points begin this many days after their event's day */
-    bool is_birthday;      /* a date that may be lunar, or lack its year */
-    bool is_searched;      /* a string, by its whole value */
+    bool has_min;                /* a negative number in `counters` is a spend */
+    bool has_ledger;             /* each change is kept for statements */
+    uint32_t pending_days;       /* points begin this many days after their event's day */
+    bool is_birthday;            /* a date that may be lunar, or lack its year */
+    bool is_searched;            /* a string, by its whole value */
+    bool waits_from_earned;      /* `pending_from: earned` */
+    const struct coupon *coupon; /* NULL: the counter is none */
 };
 
 /* FIELD_TEXT is only kept in the history: indexes and behaviour never have it. */
@@ -190,7 +195,16 @@ struct schema_earn {
     bool is_first; /* only for a record that arrives while no other of its event stands */
     enum earn_birthday birthday;
     const struct schema_trait *birthday_of; /* the same in all of an event's rules that have one */
+    /* The rest needs RULES_BONUSES. */
+    bool is_once_a_year; /* of a birthday's bonus */
+    decimal_t per;       /* `rate` is given for each full one of this; 0: for each unit, exactly */
+    uint32_t days;       /* bit 0 is a month's first day; 0: any */
+    uint8_t weekdays;    /* bit 0 is Monday; 0: any */
+    struct bytes condition; /* the text of `if`; empty: none */
 };
+
+struct inherit;     /* cluster/inherit.h */
+struct level_rules; /* cluster/levels.h */
 
 struct schema_event {
     const char *name;
@@ -216,6 +230,7 @@ struct schema_event {
     /* See docs/reference/paid.md. Derived fields follow the `n_fields` declared ones. */
     uint8_t n_derived;
     bool is_deriving; /* it has one of the three keys, or is the lines of an event that has */
+    const struct inherit *inherit; /* NULL: no field takes a trait's value */
 };
 
 /* The fields that the index has, and that expressions may name. */
@@ -293,6 +308,9 @@ struct schema {
     bool has_search_key;  /* also as `false`; it needs RULES_SEARCH */
     bool has_passive_key; /* likewise RULES_WITHDRAWALS */
     bool has_paid_key;    /* `spread`, `carry` or `entries`; likewise RULES_PAID */
+    bool has_coupons;
+    const char *loyalty_key;               /* as `programme_key`, for RULES_LOYALTY */
+    const struct level_rules *level_rules; /* NULL: the balance of `level_by` alone decides */
 };
 
 /* Builds the look-up tables in `arena`, which must outlive the schema. False: out of memory. Only
