@@ -22,32 +22,64 @@ traits:
   - {name: points, type: counter, min: 0, ledger: true, pending_days: 7, expires: {months: 36}}
   - {name: bonus, type: counter, expires: {months: 12}}
   - {name: growth, type: counter}
+  - {name: stars, type: counter, pending_days: 7, pending_from: earned}
+  - {name: year_spend, type: counter, expires: {months: 12, at: month_end}}
+  - {name: plus_card, type: counter, expires: {months: 12}}
+  - {name: given_level, type: enum}
+  - {name: given_until, type: date}
+  - {name: off20, type: counter, min: 0, ledger: true, expires: {days: 7},
+     coupon: {event: order, where: "amount >= 200", price: {points: 50}, stock: 5}}
+levels:
+  by: year_spend
+  steps: {silver: 1000, gold: 3000}
+  keep: true
+  given: {level: given_level, until: given_until}
+  paid: {plus: plus_card}
 consents: {marketing: [email, sms]}
 events:
   order:
     key: order_no
-    fields: {order_no: text, amount: number}
+    fields: {order_no: text, amount: number, guide: enum}
+    inherit: {fields: {guide: guide}, from: 2020-01-01}
     lines: {qty: number, amount: number}
     spread: paid
     entries: true
     metrics: [count, sum(amount)]
     keep_days: 1100
-    earn: [{counter: points, of: amount, rate: 1, from: 2020-01-01}]
+    earn:
+      - {counter: points, of: amount, rate: 1, from: 2020-01-01}
+      - {counter: year_spend, of: amount, rate: 1, from: 2020-01-01}
+      - {counter: stars, of: amount, per: 3, gives: 1, from: 2020-01-01}
+      - {counter: stars, of: amount, per: 100, gives: 10, days: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10], from: 2020-01-01}
+      - {counter: stars, gives: 5, weekdays: [sat, sun], from: 2020-01-01}
+      - {counter: stars, gives: 7, if: "guide = g2", from: 2020-01-01}
+  service:
+    key: ticket
+    fields: {ticket: text, stage: enum}
+    metrics: [count]
+    keep_days: 1100
+    earn:
+      - {counter: stars, gives: 1, where: "stage = done", from: 2020-01-01}
+      - {counter: stars, gives: 20, where: "stage = done", level: [gold], from: 2020-01-01}
+      - {counter: stars, gives: 30, where: "stage = done", level: [plus], from: 2020-01-01}
+      - {counter: stars, gives: 400, where: "stage = party", birthday: {of: birth, in: month, once: year},
+         from: 2020-01-01}
   message: {passive: true, fields: {template: enum}, metrics: [count], keep_days: 400}
   survey: {passive: true, key: sheet, fields: {sheet: text}, lines: {answer: text}, metrics: [count], keep_days: 400}
 """
 PENDING_DAYS, UNDO_DAYS = 7, 30
 SETTINGS = f"limits: {{import_undo_days: {UNDO_DAYS}, scrub_seconds: 4}}\naccounts: ./accounts.yml\n"
-SOURCES = {"desk": ("desk", "read, adjust, update", None, "daily: {points: 1000000}"),
+SOURCES = {"desk": ("desk", "read, adjust, update, redeem", None, "daily: {points: 1000000}"),
            "guide": ("guide", "read, enrol", None, 'scope: "guide = g1", assign: {guide: g1}, daily: {enrol: 100}')}
 ROLES = {"member": "id member", "tmall": "id tmall", "phone": "id phone", "birth": "trait birth",
          "balance": "balance points", "sms": "consent marketing.sms", "stop": "optout marketing.sms",
          "order_no": "field order_no", "amount": "field amount", "spend": "spend points", "time": "time",
-         "updated": "updated", "growth": "balance growth"}
+         "updated": "updated", "growth": "balance growth", "level": "trait given_level", "until": "trait given_until"}
 REVENUE, LINES = "sum(order.amount, ever)", "count(order.line, ever)"
 PAID, ENTRIES = "sum(order.line.paid, 1100d)", "sum(order.entry.amount, 1100d)"
+COMMISSION = "sum(order.amount where guide = g1, 1100d)"
 FIELDS = (f"identities, counters, pending(points), guide, {REVENUE}, {LINES}, {PAID}, {ENTRIES}, "
-          "consent(marketing.sms), history(step, 200)")
+          f"level, pending(stars), {COMMISSION}, consent(marketing.sms), history(step, 200)")
 
 
 def vips(least_revenue):
@@ -64,6 +96,8 @@ def view_of(answer):
             "bonus": counters.get("bonus", 0), "revenue": measures[REVENUE] or 0, "lines": measures[LINES],
             "consents": measures["consent(marketing.sms)"], "guide": answer.get("traits", {}).get("guide"),
             "paid": measures[PAID] or 0, "entries": measures[ENTRIES] or 0,
+            "level": answer.get("level"), "stars": counters.get("stars", 0) + (measures["pending(stars)"] or 0),
+            "commission": measures[COMMISSION] or 0, "coupons": counters.get("off20", 0),
             "steps": outcomes(answer["history"]["step"])}
 
 
@@ -95,6 +129,17 @@ class BrandCluster(TravellingCluster):
         people, revenue, points, pending = (value or 0 for value in answer["rows"][0])
         return [people, revenue, points + pending]
 
+    def levels(self):
+        """People by level, as the index has them."""
+        return dict(self.json("report", "true", "--by", "level", *PATIENT)["rows"])
+
+    def owed(self):
+        table = self.json("points-report", "true", "--counter", "points", *PATIENT)
+        return table["rows"][0][table["columns"].index("owed")]
+
+    def own_sales(self):
+        return sum(row[1] for row in self.call("guide", "my/sales?during=1100d&by=month", None, "GET").json["rows"])
+
     def one_ids(self, keys):
         return [answer["one_id"] for answer in self.read(keys, "points")]
 
@@ -125,7 +170,7 @@ class BrandCluster(TravellingCluster):
         """Returns the summary."""
         return self.json(*self.import_words(rows), *flags, check=check)
 
-    def call(self, caller, path, body, method="POST"):
+    def call(self, caller, path, body, method="POST", refusal=None):
         """Repeats the request after a 503, as the manual says."""
         answers, access = [], (caller,) if caller in SOURCES else (None, session_headers(self, caller))
 
@@ -134,7 +179,7 @@ class BrandCluster(TravellingCluster):
             return answers[-1].status != 503
 
         self.wait(is_answered, f"{path} is answered")
-        assert answers[-1].status in (200, 202), answers[-1].body
+        assert answers[-1].status in (200, 202, refusal), answers[-1].body
         return answers[-1]
 
     def adjust(self, key, **change):

@@ -3,7 +3,6 @@
 A story is a generator, which yields after each act. Other stories go on in between. An act changes each person at
 most once, or only in ways that no automation tests, so it has one right result.
 """
-import collections
 import dataclasses
 import itertools
 import json
@@ -15,12 +14,12 @@ from brand import UNDO_DAYS, vips
 from brand_shop import MEMBERS, Shop
 from harness import PATIENT
 from model_brand import AUTOMATIONS, Message, Refund, Step, Version
+from model_brand_programme import Sale
 from undoing import lines
 
 ORDERS = binlog.Table("orders", {"order_no": binlog.TEXT, "member": binlog.TEXT, "tmall": binlog.TEXT,
                                  "phone": binlog.TEXT, "amount": binlog.MONEY, "time": "datetime"})
 BRAKE, CROWD = 3, 1200
-Sale = collections.namedtuple("Sale", "who time")
 
 
 def cells(*identities):
@@ -32,7 +31,7 @@ class Stories:
         self.test, self.rng, self.cluster, self.model = test, rng, cluster, model
         self.numbers, self.seconds = itertools.count(1), itertools.count()
         self.sent = []  # the events that the brand's systems can send again
-        self.sales, self.shop = {}, Shop(cluster, self.moment)
+        self.sales, self.shop = model.sales, Shop(cluster, self.moment)
         self.open_imports = {}  # those that a story will undo, and their last days
         self.reserved = set()  # identities that their own story merges, or needs later
         self.erased = {}  # One-IDs, and the identities
@@ -60,8 +59,8 @@ class Stories:
         return self.reserved.isdisjoint(person.identities)
 
     def sale(self, who, spend, days_ago=0):
-        key = f"A{next(self.numbers)}"
-        self.sales[key] = Sale(who, self.moment() - timedelta(days_ago))
+        key, buyer = f"A{next(self.numbers)}", self.model.person(who)
+        self.sales[key] = Sale(who, self.moment() - timedelta(days_ago), buyer and buyer.guide())
         return Version(key, self.rng.randrange(200, 1200), spend)
 
     def standing(self, n, fits=lambda order: True):
@@ -94,14 +93,14 @@ class Stories:
         return batch
 
     def order_event(self, version):
-        (who, when), version = self.sales[version.key], version._replace(lines=version.amount and (900,))
+        (who, when, _), version = self.sales[version.key], version._replace(lines=version.amount and (900,))
         state = {"amount": version.amount, "lines": [{"qty": 1, "amount": 900}]} if version.amount else {"void": True}
         order = {"name": "order", "order_no": version.key, "updated": self.moment().isoformat(), **state}
         spend = {"spend": {"points": version.spend}} if version.spend else {}
         return self.event(who, ts=when.isoformat(), event=order, **spend), Message((who,), version=version)
 
     def order_row(self, version, *more_identities):
-        who, when = self.sales[version.key]
+        who, when, _ = self.sales[version.key]
         row = {**cells(who, *more_identities), "order_no": version.key, "amount": version.amount, "time": when,
                "updated": self.moment(), **({} if version.spend is None else {"spend": version.spend})}
         return row, Message((who, *more_identities), version=version)

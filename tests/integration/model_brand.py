@@ -7,6 +7,8 @@ import collections
 import dataclasses
 import datetime
 
+import model_brand_programme
+
 NAMESPACES = ("member", "tmall", "phone")  # the strongest first
 SMS = {"post": "sms", "consent": "marketing.sms"}
 BIRTHDAY_DAYS = BONUS_DAYS = 30
@@ -52,6 +54,10 @@ class Message:
     enrolled_by: str = None
     gives_up_phone: bool = False
     step: Step = None
+    stars: int = None  # of a service
+    given: model_brand_programme.Given = None
+    card: datetime.date = None  # the day on which a paid level was bought
+    coupon: model_brand_programme.Coupon = None
 
 
 class Person:
@@ -116,16 +122,17 @@ class Person:
         return any(0 <= (today - birth.replace(year=year)).days <= BIRTHDAY_DAYS
                    for birth in self.all("birth")[-1:] for year in (today.year - 1, today.year))
 
-    def view(self, today):
+    def view(self, today, sales):
         return {"identities": self.identities, "points": self.points(), "bonus": self.bonus(today),
                 "revenue": self.revenue(), "lines": self.lines(), "consents": self.consents(), "guide": self.guide(),
-                "paid": self.paid_for_lines(), "entries": self.revenue(),
+                "paid": self.paid_for_lines(), "entries": self.revenue(), **model_brand_programme.view(self, sales, today),
                 "steps": sorted((key_of(step), step.outcome) for step in self.steps())}
 
 
 class Brand:
     def __init__(self, today):
         self.today, self.vip_from, self.journal = today, 1500, []
+        self.sales = {}  # by the order's number
 
     def people(self):
         groups = {}

@@ -1,8 +1,9 @@
 """One brand, one year: the stories of brand_stories.py meet each other, a split, kills and a restore.
 
-After each round, every person has the identities, points, revenue, consent, guide and steps of model_brand.py, and the
-receiver has got exactly the model's posts. ONEID_MODEL_SEED chooses another year.
+After each round, every person has the identities, points, level, coupons, revenue, consent, guide and steps of
+model_brand.py, and the receiver has got exactly the model's posts. ONEID_MODEL_SEED chooses another year.
 """
+import collections
 import os
 import pathlib
 import random
@@ -12,7 +13,7 @@ from datetime import date, datetime, time, timedelta
 
 from bases import PACKED_STAMP
 from brand import PENDING_DAYS, BrandCluster, vips
-from brand_stories import Stories
+from brand_programme import ProgrammeStories
 from harness import PATIENT, faketime_library, read_files
 from marks import long_form, unsanitized
 from model_brand import AUTOMATIONS, Brand, Message
@@ -28,14 +29,14 @@ class Year:
         self.test, self.rng = test, random.Random(seed)
         self.model = Brand(date(2027, 1, 1) + timedelta(self.rng.randrange(730)))
         self.cluster = BrandCluster(self.noon(), nodes)
-        self.stories, self.told = Stories(test, self.rng, self.cluster, self.model), []
+        self.stories, self.told = ProgrammeStories(test, self.rng, self.cluster, self.model), []
 
     def noon(self):
         return datetime.combine(self.model.today, time(12))
 
     def compare(self, posts):
         c, found = self.cluster, {}
-        wanted = {person.who: person.view(self.model.today) for person in self.model.people()}
+        wanted = {person.who: person.view(self.model.today, self.model.sales) for person in self.model.people()}
         moment = f"on {self.model.today}, after {', '.join(self.told)}"
 
         def has_all_steps(keys):
@@ -52,6 +53,10 @@ class Year:
         self.test.assertEqual(c.take_posts(), posts, moment)
         totals = [len(wanted), *(sum(view[part] for view in wanted.values()) for part in ("revenue", "points"))]
         self.test.assertEqual(c.totals(), totals, f"people, revenue and points {moment}")
+        self.test.assertEqual(c.levels(), collections.Counter(view["level"] for view in wanted.values()), moment)
+        self.test.assertEqual(c.owed(), totals[-1], f"the report of points {moment}")
+        if "gateway-1" in c.processes:
+            self.test.assertEqual(c.own_sales(), sum(view["commission"] for view in wanted.values()), moment)
 
     def end_round(self, name):
         self.told.append(name)
